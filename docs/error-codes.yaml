@@ -47,6 +47,9 @@ topics:
   - topic: The signer
     about: These are reasons of an unsigned Task. [The signer](guides/signer.md) also relays those of the planner and the masters.
     codes:
+      Planning:
+        cause: The signer has seen the Task, and plans one question at a time.
+        fix: Wait.
       Answered:
         cause: The verified answer is in the Secret `NAME-result`.
         fix: Nothing.

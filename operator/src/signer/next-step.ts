@@ -4,9 +4,9 @@
  */
 import { rulesInForce } from '@scs/client/cluster';
 import { ScsError } from '@scs/client/core';
-import { signManifest, type PlanOptions } from '@scs/client/submit';
-import { checkQuorum, type TaskProof } from '@scs/client/tasks';
-import type { Note } from '@scs/protocol/core';
+import { signManifest, type EarlierTasks, type PlanOptions } from '@scs/client/submit';
+import { checkQuorum, tryDecodeTaskRecord, type TaskProof } from '@scs/client/tasks';
+import { formatSym, type Note } from '@scs/protocol/core';
 import { API_VERSION, type Task } from '@scs/protocol/resources';
 import { warningsAmong } from './answer.ts';
 import { costOf, Delay, QUESTION_LABEL, type AppliedTask } from './applied-task.ts';
@@ -40,9 +40,10 @@ const planChanged = (): ScsError =>
 const groupUnseen = (what: string): Delay =>
   new Delay('WaitingForGroup', `The masters' cluster does not show ${what}.`);
 
-const replay = async (group: Group, step: Step | undefined, wanted: Task): Promise<TaskProof> => {
-  if (!step) throw new MustRunFirst(wanted);
-  const proof = await verifiedProof(group, step);
+const chargeOf = ({ bundle }: TaskProof): bigint => tryDecodeTaskRecord(bundle.task)?.charge ?? 0n;
+
+const replay = async (proof: TaskProof | undefined, wanted: Task): Promise<TaskProof> => {
+  if (!proof) throw new MustRunFirst(wanted);
   if (proof.task.spec.sqlPlan !== wanted.spec.sqlPlan) throw planChanged();
   return proof;
 };
@@ -68,16 +69,7 @@ const signAnswer = async (
     settings,
     { yaml, file: `task/${question.name}`, validSeconds: VALID_SECONDS, missingBounds: 'find' },
     genesis,
-    {
-      ...options,
-      rules: () => Promise.resolve(rules),
-      earlierTasks: {
-        isResuming: question.steps.length > 0,
-        validSeconds: VALID_SECONDS,
-        nameOf: (index) => `${name}-${index + 1}`,
-        run: (wanted, index) => replay(group, question.steps[index], wanted),
-      },
-    },
+    { ...options, rules: () => Promise.resolve(rules) },
   );
   // A rejection by the masters is final, so a Task that they would reject is not sent.
   const { refusal, resolved, vaults } = await preview();
@@ -95,6 +87,13 @@ export const nextStep = async (group: Group, applied: AppliedTask, question: Que
       "The signer can't open a result that is sealed to spec.resultKey. Leave that field out.",
     );
   const signedAtMs = group.settings.now().getTime();
+  const proofs = await Promise.all(question.steps.map((step) => verifiedProof(group, step)));
+  const earlierTasks: EarlierTasks = {
+    isResuming: proofs.length > 0,
+    validSeconds: VALID_SECONDS,
+    nameOf: (index) => `${signedName(question)}-${index + 1}`,
+    run: (wanted, index) => replay(proofs[index], wanted),
+  };
   const notes: Note[] = [];
   const onNotes = (more: readonly Note[]): void => void notes.push(...more);
   const stepOf = (task: Task, answers: boolean): Step => {
@@ -108,6 +107,7 @@ export const nextStep = async (group: Group, applied: AppliedTask, question: Que
       answers,
       signature,
       signedAtMs,
+      chargedBefore: formatSym(proofs.reduce((sum, proof) => sum + chargeOf(proof), 0n)),
       warnings: answers ? warningsAmong(notes) : [],
       unsent: JSON.stringify({ ...task, metadata }),
     };
@@ -115,7 +115,7 @@ export const nextStep = async (group: Group, applied: AppliedTask, question: Que
   // All steps read `current_date` as the day of the first.
   const today = new Date(question.steps[0]?.signedAtMs ?? signedAtMs).toISOString().slice(0, 10);
   try {
-    return stepOf(await signAnswer(group, applied, question, { today, onNotes }), true);
+    return stepOf(await signAnswer(group, applied, question, { today, onNotes, earlierTasks }), true);
   } catch (error) {
     if (error instanceof MustRunFirst) return stepOf(error.task, false);
     throw error instanceof ScsError && error.code === 'BoundsUnknown' ? groupUnseen('any Vault for this Task') : error;

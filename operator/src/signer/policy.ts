@@ -2,7 +2,6 @@
  * Decides whether a listed user created a Task. The Task itself proves nothing, because its creator
  * chose all of it but the time. The admission policy must have been in force at that time.
  */
-import { randomUUID } from 'node:crypto';
 import { ScsError } from '@scs/client/core';
 import { API_VERSION } from '@scs/protocol/resources';
 import type { Cluster } from '../kube/client.ts';
@@ -40,11 +39,11 @@ const notInForce = (problem: string): ScsError =>
 
 /** The signer is no listed user, so the policy must deny its dry run. Throws ScsError otherwise. */
 export const probePolicy = async ({ cluster, config }: Installation): Promise<void> => {
-  const metadata = { name: `probe-${randomUUID()}`, namespace: config.taskNamespace };
+  const metadata = { name: 'scs-signer-probe', namespace: config.taskNamespace };
   try {
     await cluster.create({ apiVersion: API_VERSION, kind: 'Task', metadata, spec: PROBE_SPEC }, { dryRun: true });
   } catch (error) {
-    if (!isApiError(error, 'Forbidden', 'Invalid')) throw error;
+    if (!isApiError(error, 'Forbidden', 'Invalid', 'AlreadyExists')) throw error;
     if (error.message.includes(`'${config.policy}' with binding '${config.policy}' denied`)) return;
     throw notInForce(`it can't test its admission policy: ${error.message}`);
   }

@@ -104,7 +104,7 @@ const deliver = async (
   const written = answerSecret(task, question.id, answer, secret);
   await (secret ? cluster.replace(written) : cluster.create(written));
   if (answer.warnings.length > 0) events.record(warningsEvent(task, answer));
-  return { ...answered(task), signed: proof.training?.parent ?? proof.task };
+  return { ...answered(task), latest: { step, signed: proof.training?.parent ?? proof.task } };
 };
 
 const pursue = async (signer: Signer, asked: Asked): Promise<Progress> => {
@@ -125,7 +125,10 @@ const pursue = async (signer: Signer, asked: Asked): Promise<Progress> => {
     );
   if (hasFailed(signed) || !signed.status?.result) return progressOfSigned(step, signed);
   if (!step.answers) return goOn(signNext(signer, task, question));
-  return deliver(signer, asked, step).catch((error: unknown) => ({ ...progressOfError(error), signed }));
+  return deliver(signer, asked, step).catch((error: unknown) => ({
+    ...progressOfError(error),
+    latest: { step, signed },
+  }));
 };
 
 /**
@@ -140,7 +143,9 @@ const review = async (signer: Signer, asked: Asked, step: Step): Promise<Progres
     await removeAnswer(signer, question);
     return progressOfSigned(step, signed);
   }
-  return signed.status?.state === 'completed' ? deliver(signer, asked, step) : { ...answered(task), signed };
+  return signed.status?.state === 'completed'
+    ? deliver(signer, asked, step)
+    : { ...answered(task), latest: { step, signed } };
 };
 
 /**

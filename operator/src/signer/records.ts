@@ -23,6 +23,8 @@ const Step = Cost.extend({
   answers: z.boolean(),
   signature: z.string(),
   signedAtMs: z.int(),
+  /** The verified charges of the steps before it, in SYM. */
+  chargedBefore: z.string(),
   /** The planner's, which the result may lack. */
   warnings: z.array(Warning),
   /** The whole Task as JSON, until the masters' cluster is known to have it. */

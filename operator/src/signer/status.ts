@@ -1,13 +1,14 @@
 /** The status of an unsigned Task, with the conditions that kstatus reads. */
 import { ServerFailure } from '@scs/client/cluster';
 import { ScsError } from '@scs/client/core';
+import { formatSym, parseSym } from '@scs/protocol/core';
 import type { Task, TaskStatus } from '@scs/protocol/resources';
 import { errorCode } from '@scs/runtime';
 import { rfc3339 } from '../kube/conditions.ts';
 import { isApiError, REFUSALS } from '../kube/errors.ts';
 import { cutUtf8 } from '../kube/text.ts';
 import { answerName } from './answer.ts';
-import { Delay, type AppliedTask } from './applied-task.ts';
+import { costOf, Delay, type AppliedTask } from './applied-task.ts';
 import { hasFailed } from './group.ts';
 import type { Step } from './records.ts';
 
@@ -19,9 +20,15 @@ export interface Progress {
   readonly phase: (typeof PHASES)[number];
   readonly reason: string;
   readonly message: string;
-  /** Without it, the status keeps what it shows of the signed Task. */
-  readonly signed?: Task;
+  /** The question's last step, and its Task as the masters show it. */
+  readonly latest?: { readonly step: Step; readonly signed: Task };
 }
+
+export const PLANNING: Progress = {
+  phase: 'Reconciling',
+  reason: 'Planning',
+  message: 'The signer checks and plans the Task.',
+};
 
 export const answered = ({ metadata }: AppliedTask): Progress => ({
   phase: 'Ready',
@@ -42,7 +49,7 @@ export const progressOfSigned = (step: Step, signed: Task): Progress => {
       phase: 'Stalled',
       reason: asReason(reason, 'Rejected'),
       message: `${prefix}${message ?? `It ended ${state}.`} To ask again, apply the Task under a new name.`,
-      signed,
+      latest: { step, signed },
     };
   const said = conditions.find(
     ({ type, status }) => (type === 'Reconciling' || type === 'Stalled') && status === 'True',
@@ -53,7 +60,7 @@ export const progressOfSigned = (step: Step, signed: Task): Progress => {
     phase: seen?.type === 'Stalled' ? 'Stalled' : 'Reconciling',
     reason: asReason(seen?.reason ?? reason, 'Submitted'),
     message: `${prefix}${seen?.message ?? message ?? `The signed Task is ${state}.`}`,
-    signed,
+    latest: { step, signed },
   };
 };
 
@@ -79,15 +86,34 @@ export const progressOfError = (error: unknown): Progress => {
   };
 };
 
-export const statusOf = (
-  task: AppliedTask,
-  { phase, reason, signed, ...progress }: Progress,
-  nowMs: number,
-): TaskStatus => {
+/** The fee is that of the whole question, with the Tasks that found its keys and bounds. */
+const factsOf = (task: AppliedTask, step: Step, { metadata, status }: Task): TaskStatus => {
+  const { state, fee, vaults, coverage, training } = status ?? {};
+  const withEarlier = (amount: string | undefined) =>
+    amount && formatSym(parseSym(amount) + parseSym(step.chargedBefore));
+  const whole = fee && {
+    maximum: costOf(task).maxFee,
+    locked: fee.locked,
+    quoted: step.answers ? withEarlier(fee.quoted) : undefined,
+    charged: withEarlier(fee.charged),
+  };
+  return {
+    state,
+    fee: whole,
+    vaults,
+    coverage,
+    training,
+    signer: { task: metadata.name, namespace: metadata.namespace },
+  };
+};
+
+export const statusOf = (task: AppliedTask, progress: Progress, nowMs: number): TaskStatus => {
   const { generation: observedGeneration, name } = task.metadata;
   const message = cutUtf8(progress.message, MAX_MESSAGE_BYTES);
-  const { state, fee, vaults, coverage, training } = (signed ?? task).status ?? {};
-  const where = signed ? { task: signed.metadata.name, namespace: signed.metadata.namespace } : task.status?.signer;
+  const { phase, reason, latest } = progress;
+  // A delivered answer keeps its facts. Otherwise the status shows only what was just read.
+  const kept = phase === 'Ready' ? task.status : { signer: task.status?.signer };
+  const facts = latest ? factsOf(task, latest.step, latest.signed) : kept;
   const conditions = PHASES.map((type) => {
     const status = type === phase ? 'True' : 'False';
     const unchanged = task.status?.conditions?.find(
@@ -96,6 +122,6 @@ export const statusOf = (
     const lastTransitionTime = unchanged?.lastTransitionTime ?? rfc3339(nowMs);
     return { type, status, reason, message, observedGeneration, lastTransitionTime } as const;
   });
-  const signer = { ...where, secret: phase === 'Ready' ? answerName(name) : undefined };
-  return { observedGeneration, reason, message, state, fee, vaults, coverage, training, signer, conditions };
+  const signer = { ...facts?.signer, secret: phase === 'Ready' ? answerName(name) : undefined };
+  return { ...facts, observedGeneration, reason, message, signer, conditions };
 };

@@ -12,14 +12,14 @@ import { findSigned } from './group.ts';
 import { createdAtMs } from './policy.ts';
 import { abandon, advance, idOf, type Signer } from './questions.ts';
 import type { Question } from './records.ts';
-import { progressOfError, statusOf, type Progress } from './status.ts';
+import { PLANNING, progressOfError, statusOf, type Progress } from './status.ts';
 
 /**
  * The signer looks at an old Task less often. A look at a running Task is cheap, and planning is
  * not.
  */
-const pauseMs = ({ phase, signed }: Progress, ageMs: number): number =>
-  phase === 'Reconciling' && signed ? Math.min(15_000, 100 + ageMs / 100) : Math.min(300_000, 2_000 + ageMs / 10);
+const pauseMs = ({ phase, latest }: Progress, ageMs: number): number =>
+  phase === 'Reconciling' && latest ? Math.min(15_000, 100 + ageMs / 100) : Math.min(300_000, 2_000 + ageMs / 10);
 
 /** Returns the record of the Task's question, if there is one. */
 const abandonOthers = async (
@@ -65,20 +65,24 @@ const expiryMs = ({ spec }: AppliedTask, { state, conditions }: TaskStatus): num
   return Date.parse(ended.lastTransitionTime) + ttl * 1000;
 };
 
-const expire = async ({ cluster, group, records }: Signer, task: AppliedTask): Promise<void> => {
+const deleteSteps = async ({ group, records }: Signer, task: AppliedTask): Promise<void> => {
   const { uid } = task.metadata;
   const question = (await records.all()).find(({ taskUid }) => taskUid === uid);
   for (const step of question?.steps ?? []) {
     const signed = await findSigned(group, step);
     if (signed) await group.kube.deleteTask(signed);
   }
-  await cluster.delete(refOf(task), { uid });
 };
 
 /** `task` is the unsigned Task of that name, if one exists. Throws what a retry may fix. */
 export const reconcileTask = async (signer: Signer, name: string, task: AppliedTask | undefined): Promise<Requeue> => {
   if (!task) {
     await abandonOthers(signer, name, undefined);
+    return {};
+  }
+  if (task.status?.signer === undefined) {
+    // The default status says that no signer runs. This write brings the Task back into the queue.
+    await publish(signer, task, PLANNING);
     return {};
   }
   const progress = await abandonOthers(signer, name, task)
@@ -93,6 +97,8 @@ export const reconcileTask = async (signer: Signer, name: string, task: AppliedT
   const leftMs = expiryMs(task, status) - nowMs;
   if (leftMs > 0)
     return { requeueAfterMs: Math.min(leftMs, pauseMs(progress, Math.max(0, nowMs - createdAtMs(task)))) };
-  await expire(signer, task);
+  // A failure is not verified, so its Task may yet have a result.
+  if (progress.phase === 'Ready') await deleteSteps(signer, task);
+  await signer.cluster.delete(refOf(task), { uid: task.metadata.uid });
   return {};
 };

@@ -38,7 +38,11 @@ const runUntilWrite = async (signal?: AbortSignal): Promise<string | undefined> 
       if (write && reply.statusCode! < 300) {
         written = write.slice(1).join(' ');
         child.kill('SIGKILL');
-      } else reply.pipe(outgoing.writeHead(reply.statusCode!, reply.headers));
+        return;
+      }
+      // A quiet watch has no body yet.
+      outgoing.writeHead(reply.statusCode!, reply.headers).flushHeaders();
+      reply.pipe(outgoing);
     });
     upstream.on('error', () => outgoing.destroy());
     outgoing.on('close', () => upstream.destroy());

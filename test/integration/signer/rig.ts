@@ -5,12 +5,20 @@ import { QUESTION_LABEL, type AppliedTask } from '@scs/operator/internal/signer/
 import { parseSym } from '@scs/protocol/core';
 import { API_VERSION } from '@scs/protocol/resources';
 import { actorKey } from '@scs/protocol/testing/keys.ts';
+import { openHelm, theOne } from '../charts/helm.ts';
 import { startSystem, type SystemOptions } from '../console/system.ts';
 import { until } from '../masters/group.ts';
 
 export const SIGNER = 'system:serviceaccount:roastery:scs-signer';
 export const POLICY = 'scs-signer-roastery';
 const namespace = 'roastery';
+const CLUSTER_ROLE = {
+  group: 'rbac.authorization.k8s.io',
+  version: 'v1',
+  plural: 'clusterroles',
+  kind: 'ClusterRole',
+  namespaced: false,
+};
 
 export const taskRef = (name: string): kinds.ObjectRef => ({ kind: kinds.scpKind('Task'), namespace, name });
 export const answerRef = (name: string): kinds.ObjectRef => ({ kind: kinds.Secret, namespace, name: `${name}-result` });
@@ -34,10 +42,10 @@ export const buyersOf = (product: 'coffee' | 'tea'): object => ({
   query: { domain: 'retail.purchase', where: [{ attribute: 'product_group', in: [product] }] },
 });
 
-/** It needs a first Task, which finds the bound of its sum. */
+/** A first Task finds the bound of its sum. Both together take 49 % of the submitter's budget. */
 export const TOTAL_SPEND = {
   sql: 'SELECT sum(spend) AS cents FROM retail.purchase',
-  privacy: { epsilon: '0.8', minimumResultCardinality: 10 },
+  privacy: { epsilon: '0.7', minimumResultCardinality: 10 },
 };
 /** Each of the three Vaults holds twelve purchases of 600 + 4h cents for each household h. */
 export const TRUE_SPEND = 3 * 12 * 300 * (600 + 2 * 299);
@@ -47,43 +55,13 @@ export const startRig = async (ending: AsyncDisposableStack, options: SystemOpti
   const { group } = system;
   const { admin, plane } = group;
   group.chain.deposit(actorKey('roastery').address, parseSym('900'));
-  const installChart = async (): Promise<void> => {
-    const rule = {
-      apiGroups: ['scp.symphony.foundation'],
-      apiVersions: ['*'],
-      operations: ['CREATE'],
-      resources: ['tasks'],
-    };
-    const expression =
-      "has(object.spec.authorization) || has(object.spec.round) || request.name == 'scs-admission-probe' || request.userInfo.username == 'analyst'";
-    const objects = [
-      [
-        'admissionregistration',
-        'ValidatingAdmissionPolicy',
-        'validatingadmissionpolicies',
-        { spec: { matchConstraints: { resourceRules: [rule] }, validations: [{ expression }] } },
-      ],
-      [
-        'admissionregistration',
-        'ValidatingAdmissionPolicyBinding',
-        'validatingadmissionpolicybindings',
-        { spec: { policyName: POLICY, validationActions: ['Deny'] } },
-      ],
-      [
-        'rbac.authorization',
-        'ClusterRoleBinding',
-        'clusterrolebindings',
-        { roleRef: { kind: 'ClusterRole', name: 'cluster-admin' }, subjects: [{ kind: 'User', name: SIGNER }] },
-      ],
-    ] as const;
-    for (const [api, name, plural, content] of objects) {
-      const kind = { group: `${api}.k8s.io`, version: 'v1', plural, kind: name, namespaced: false };
-      await admin.apply(
-        { apiVersion: kinds.apiVersionOf(kind), kind: name, metadata: { name: POLICY }, ...content },
-        { kind },
-      );
-    }
-  };
+  const helm = ending.adopt(await openHelm(), (open) => open.close());
+  const values = { namespace, genesis: group.genesis, set: ['users={analyst}'] };
+  const installChart = () => helm.install('scs-signer', 'scs-signer', plane.kubeconfig, values);
+  const ofMasters = await helm.template('scs', {
+    set: ['simulation=true', 'devnet.enabled=true', 'submitterNamespaces={roastery}'],
+  });
+  await admin.apply(theOne(ofMasters, 'ClusterRole', 'scs-public-reader'), { kind: CLUSTER_ROLE });
   await installChart();
   const shownVaults = async () => JSON.parse(await system.command(['describe', 'purchase', '-o', 'json'])).vaults;
   await until('the Vaults are shown', async () => (await shownVaults())?.length === 3);
@@ -94,14 +72,14 @@ export const startRig = async (ending: AsyncDisposableStack, options: SystemOpti
     installChart,
     task,
     /** The one listed user. */
-    analyst: group.clusterAs(plane.user('analyst', ['system:masters']), 'kubectl'),
+    analyst: group.clusterAs(plane.user('analyst'), 'kubectl'),
     environment: {
       SCS_NAMESPACE: namespace,
       SCS_KEYS: system.at('roastery'),
       SCS_GENESIS: system.at('genesis.bin'),
       SCS_POLICY: POLICY,
       SCS_MAX_FEE_PER_TASK: '50',
-      SCS_MAX_FEE_PER_DAY: '1000',
+      SCS_MAX_FEE_PER_DAY: '9000',
       SCS_MAX_EPSILON_PER_TASK: '1',
       SCS_MAX_EPSILON_PER_DAY: '10',
       SCS_HEALTH_PORT: '0',

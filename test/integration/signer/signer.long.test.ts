@@ -6,6 +6,7 @@ import type { KubeEvent, KubeObject, Secret } from '@scs/operator/internal/kube/
 import { readConfig } from '@scs/operator/internal/signer/config.ts';
 import { openGroup, type Group } from '@scs/operator/internal/signer/group.ts';
 import { runSigner } from '@scs/operator/internal/signer/signer.ts';
+import { formatSym } from '@scs/protocol/core';
 import { realClock as clock } from '@scs/runtime';
 import { silent as logger } from '@scs/runtime/testing/loggers.ts';
 import { until } from '../masters/group.ts';
@@ -71,6 +72,8 @@ test('SQL finds its bounds, and its answer is what `result` prints', async () =>
   expect(await isProvisional()).toBe(true);
   await rig.settled('spend');
   expect([await isProvisional(), await rig.answer('spend')]).toEqual([false, csv]);
+  const charged = rig.admitted('spend').reduce((sum, { charge }) => sum + charge!, 0n);
+  expect((await rig.task('spend'))?.status?.fee).toMatchObject({ maximum: '20', charged: formatSym(charged) });
 });
 
 test('a Task that is created again pays nothing, and a changed spec gets its own answer', async () => {
@@ -129,6 +132,7 @@ test("a warning has its text in the JSON, and only its code in the Task's events
 test.each([
   ['typo', { sql: 'SELECT count(*)\nFROM retail.purchase WHERE colour = 1' }, 'SqlUnknownName', 'line 2, column 28'],
   ['expensive', { ...buyersOf('tea'), maxFee: '51' }, 'SignerLimitExceeded', 'limits.feePerTask'],
+  ['cheap', { ...buyersOf('tea'), maxFee: '0.01' }, 'FeeAboveMaximum', 'maxFee'],
   ['foreign', { ...buyersOf('tea'), resultKey: 'a'.repeat(64) }, 'WrongKey', 'spec.resultKey'],
 ])('the Task %s stalls before anything is signed', async (name, spec, reason, advice) => {
   await using _signer = await startSigner();
@@ -136,13 +140,6 @@ test.each([
   expect((await rig.reaches(name, 'Stalled', reason)).message).toContain(advice);
   expect(await rig.signedFor(name)).toEqual([]);
   await remove(name);
-});
-
-test("the masters' rejection stalls the Task", async () => {
-  await using _signer = await startSigner();
-  await ask('poor', { ...buyersOf('tea'), maxFee: '0.01' });
-  expect((await rig.reaches('poor', 'Stalled', 'FeeAboveMaximum')).state).toBe('rejected');
-  await remove('poor');
 });
 
 test("somebody else's Secret stays, and nothing is paid until it is gone", async () => {
@@ -172,6 +169,13 @@ test("Tasks that arrive together share the day's limit, which outlives a restart
   await rig.reaches('daily-c', 'Reconciling', 'DailyLimitReached');
   expect(rig.admitted('daily')).toHaveLength(1);
   await remove('daily-c');
+});
+
+test("the masters' rejection stalls the Task", async () => {
+  await using _signer = await startSigner({ SCS_MAX_FEE_PER_TASK: '2000' });
+  await ask('poor', { ...buyersOf('tea'), maxFee: '2000' });
+  expect((await rig.reaches('poor', 'Stalled', 'EscrowInsufficient')).state).toBe('rejected');
+  await remove('poor');
 });
 
 test("another Task's result is not delivered, and an overturned one is withdrawn", async () => {

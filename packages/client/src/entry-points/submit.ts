@@ -21,3 +21,4 @@ export { signManifest, type ManifestToSign } from '../submit/submit-manifest.ts'
 export { submitOnce } from '../submit/submit-once.ts';
 export { inlineFiles } from '../submit/inline-files.ts';
 export { questionId } from '../submit/question.ts';
+export type { EarlierTasks } from '../submit/earlier-tasks.ts';

@@ -1,7 +1,15 @@
 /**
  * Fills in `spec.sqlPlan` of a manifest that has `spec.sql`, for `submit`, `sign` and `resolve`.
  */
-import { distinctNotes, formatEpsilon, formatSym, parseEpsilon, parseSym, type Note } from '@scs/protocol/core';
+import {
+  distinctNotes,
+  formatEpsilon,
+  formatSym,
+  parseEpsilon,
+  parseSym,
+  type ErrorCode,
+  type Note,
+} from '@scs/protocol/core';
 import { affiliationInGenesis, type Genesis } from '@scs/protocol/governance';
 import { DEFAULT_QUORUM, type TaskSpec } from '@scs/protocol/resources';
 import { decodeReportPlan, encodeSqlPlan, tablesOf, type JoinMember } from '@scs/protocol/sql';
@@ -63,6 +71,17 @@ export type MissingBounds = 'find' | 'refuse' | 'stand-in';
 const boundsUnknown = (message: string): ScsError => new ScsError('BoundsUnknown', message);
 const invalid = (message: string): ScsError => new ScsError('ManifestInvalid', message);
 
+/** A quote's advice names the flags of `sql`. */
+const MANIFEST_ADVICE: Partial<Record<ErrorCode, string>> = {
+  BudgetExhausted: 'In a manifest, lower spec.privacy.epsilon: half of it takes a quarter of the budget.',
+  FeeAboveMaximum: 'In a manifest, the limit is spec.maxFee.',
+  QuorumUnreachable: 'In a manifest, the quorum is spec.coordination.quorum.',
+};
+const forManifest = (obstacle: ScsError): ScsError => {
+  const advice = MANIFEST_ADVICE[obstacle.code];
+  return advice ? new ScsError(obstacle.code, `${obstacle.message} ${advice}`) : obstacle;
+};
+
 const termsOf = ({ spec, asksAll }: SqlManifest, genesis: Genesis): Terms => ({
   usage: spec.usage,
   minimum: spec.privacy.minimumResultCardinality,
@@ -116,7 +135,7 @@ const withBoundsFound = async (
   }
   const obstacle = obstacleTo(plannedRequests(preparation), quoteContext);
   // The budget that the Vaults show lacks what a resumed report has spent already.
-  if (obstacle && !runner.isResuming) throw obstacle;
+  if (obstacle && !runner.isResuming) throw forManifest(obstacle);
   const first =
     (preparation.search ?? preparation.preliminary)
       ? `Other Tasks ${preparation.search ? 'find the keys' : 'run'}`

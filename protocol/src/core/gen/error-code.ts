@@ -399,6 +399,7 @@ export type ErrorCode =
   | 'PlanMismatch'
   | 'PlanMissing'
   | 'PlanUnfit'
+  | 'Planning'
   | 'PluginFailed'
   | 'PodCreated'
   | 'PodEnded'
