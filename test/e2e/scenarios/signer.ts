@@ -7,7 +7,7 @@ import { stringify } from 'yaml';
 import type { Task } from '@scs/protocol/resources';
 import { kubectlOf } from '../../../tools/cluster/kubectl.ts';
 import { ownQuestion } from '../../../tools/demo/own-question.ts';
-import { campaign, followTo, manifestFile, type TaskManifest } from '../../../tools/demo/scenario.ts';
+import { campaign, manifestFile, type TaskManifest } from '../../../tools/demo/scenario.ts';
 import { readAnswer, signedNameOf, untilAnswered } from '../../../tools/demo/signer.ts';
 import { helm } from '../../../tools/demo/system.ts';
 import type { SqlAnswer } from '../../../tools/demo/truth.ts';
@@ -15,8 +15,9 @@ import { tryRun } from '../../../tools/scripts/host/run.ts';
 import { expectCounts, type CountResult } from '../examples/example.ts';
 import { coffeeBuyers, trueCountsByAge } from '../examples/purchases.ts';
 import { expectNearTruth } from '../examples/sql.ts';
+import { RECEIPTS } from '../installation/people.ts';
 import { scenario } from '../installation/scenario.ts';
-import { PATIENCE_MS, system } from '../installation/system.ts';
+import { system } from '../installation/system.ts';
 
 const inRoastery = (...args: readonly string[]): Promise<string> => system.kubectl('-n', 'roastery', ...args);
 const taskCalled = async (name: string): Promise<Task> =>
@@ -52,8 +53,13 @@ export const chartWithTask = scenario('helm install --wait of a chart with a Tas
   });
 
   test('it fails for a Task that the masters reject', async () => {
-    const unoffered = campaign((spec) => (spec.usage = 'personal'));
-    await expect(installChart('rejected', unoffered)).rejects.toThrow(/rejected.*Failed/);
+    // Cedar's quota refuses this usage, which the signer can't know beforehand.
+    const refused = campaign((spec) => {
+      spec.usage = 'personal';
+      spec.query = { domain: RECEIPTS, where: [] };
+      spec.coordination = { quorum: 'all' };
+    });
+    await expect(installChart('rejected', refused)).rejects.toThrow(/status: Failed.*QuotaExceeded/);
     const { status } = await taskCalled('rejected');
     expect(status?.state, status?.message).toBe('rejected');
     expect(await inRoastery('get', 'secret', 'rejected-result', '--ignore-not-found')).toBe('');
@@ -67,8 +73,8 @@ export const repeatedApply = scenario('a GitOps tool', () => {
     await kubectl('apply', ...manifest);
     await untilAnswered(system, 'synced');
     const signed = await signedNameOf(kubectl, 'synced');
-    await followTo(system, signed, 'completed', PATIENCE_MS);
-    // The signer may still copy the settlement into the status.
+    // The signer writes the status until the Task is settled.
+    await inRoastery('wait', 'task/synced', '--for=jsonpath={.status.state}=completed', '--timeout=10m');
     const stored = async () => {
       const { metadata, spec } = await taskCalled('synced');
       const answer = await inRoastery('get', 'secret', 'synced-result', '-o=json');

@@ -16,14 +16,7 @@ const PATIENTS = { F: 2000, M: 1000 };
 /** This is more than six standard deviations of the noise. */
 const MAX_ERROR = 150;
 
-const GROUP = {
-  name: 'study',
-  profile: 'pilot',
-  catalogue: 'kit/examples/hospitals/tables.yaml',
-  policy: { privacy: 'study' },
-  chain: 'none',
-  enterprises: [{ name: 'alder', contributesCompute: true }],
-};
+const GROUP_FILE = join(repository, 'examples/hospitals/group.yaml');
 const TASK = {
   apiVersion: API_VERSION,
   kind: 'Task',
@@ -38,36 +31,42 @@ const TASK = {
   },
 };
 
-const unpack = (party: Party, ...images: readonly string[]): Promise<string> =>
+const unpackPlugin = (party: Party): Promise<string> =>
+  party.run(`mkdir bin && tar -xzf kubectl-symphony-${version}-linux-amd64.tar.gz -C bin; export PATH=$PWD/bin:$PATH`);
+
+const copyImages = (party: Party, ...images: readonly string[]): Promise<string> =>
   party.run(`
-tar -xzf scs-kit-${version}.tar.gz
-mkdir bin && tar -xzf kubectl-symphony-${version}-linux-amd64.tar.gz -C bin
-export PATH=$PWD/bin:$PATH
 for image in ${images.join(' ')}; do
   skopeo copy --quiet --all --preserve-digests oci-archive:images/$image.tar docker://$REGISTRY/$image
 done`);
 
-/** The operator also plays the hospital. */
 const found = async (operator: Party): Promise<void> => {
-  await unpack(operator, 'scs-master', 'scs-agent', 'scs-vault', 'scs-enclave-sidecar', 'scs-executor');
+  await copyImages(operator, 'scs-master', 'scs-agent', 'scs-vault', 'scs-enclave-sidecar', 'scs-executor');
   await usePublicAddress(operator);
-  writeFileSync(join(operator.folder, 'group.yaml'), stringify(GROUP));
   await operator.run(`
-kubectl symphony group new -f group.yaml --registry $REGISTRY
-kubectl apply --server-side -f study/secrets.yaml -f study/enterprises/alder/secrets.yaml
+kubectl symphony group new -f '${GROUP_FILE}' --registry $REGISTRY
+kubectl apply --server-side -f study/secrets.yaml
 helm install scs scs-${version}.tgz -n scs -f study/values.yaml
-helm install scs-enterprise scs-enterprise-${version}.tgz -n alder -f study/enterprises/alder/values.yaml
 kubectl -n scs wait statefulset --all --for='jsonpath={.status.readyReplicas}=1' --timeout=10m
-kubectl symphony group invite institute --submitter`);
+kubectl symphony group invite institute --submitter
+kubectl symphony group invite alder`);
 };
 
-const openVault = async (operator: Party): Promise<void> => {
+const admit = async (operator: Party, alder: Party): Promise<void> => {
+  await alder.run(`
+kubectl symphony join --invitation alder.invitation --registry $REGISTRY --compute
+kubectl apply --server-side -f alder/secrets.yaml
+helm install scs-enterprise scs-enterprise-${version}.tgz -n alder -f alder/values.yaml`);
+  await operator.run('kubectl symphony group admit alder');
+};
+
+const openVault = async (alder: Party): Promise<void> => {
   const rows = Object.entries(PATIENTS).flatMap(([sex, length]) =>
     Array.from({ length }, (_, i) => `${sex}${i},${sex},50,false,1.00,2020-01-01,365,false`),
   );
   const heading = 'id,sex,age,smoker,creatinine,enrolled,follow_up,died';
-  writeFileSync(join(operator.folder, 'study.patient.csv'), [heading, ...rows].join('\n'));
-  await operator.run(`
+  writeFileSync(join(alder.folder, 'study.patient.csv'), [heading, ...rows].join('\n'));
+  await alder.run(`
 kubectl symphony vault new hospital -n alder --table study.patient --allow institute | kubectl apply -f -
 kubectl symphony vault import hospital -n alder -f study.patient.csv --subject id --grant analytics --basis Contract
 kubectl -n alder wait vault/hospital --for=condition=Ready --timeout=5m`);
@@ -94,11 +93,12 @@ kubectl -n questions get secret sexes-result -o jsonpath='{.data.result\\.csv}' 
 
 export const trySigner = (release: string, folder: string): Promise<void> =>
   onTwoSites(release, folder, 'small', async ({ outside, inside }) => {
-    const [operator, institute] = [await outside('operator'), await inside('institute')];
-    await Promise.all([found(operator), unpack(institute, 'scs-signer')]);
-    handOverInvitations({ operator, institute });
+    const [operator, alder, institute] = [await outside('operator'), await outside('alder'), await inside('institute')];
+    await Promise.all([operator, alder, institute].map(unpackPlugin));
+    await Promise.all([found(operator), copyImages(institute, 'scs-signer')]);
+    handOverInvitations({ operator, alder, institute });
     await followPage({ operator, institute }, { from: 'An analyst joins', until: 'An enterprise joins' });
-    await Promise.all([openVault(operator), installSigner(institute)]);
+    await Promise.all([admit(operator, alder).then(() => openVault(alder)), installSigner(institute)]);
     await ask(institute);
     // The masters' cluster got the signed Task, and neither key nor answer.
     const atMasters = await operator.run('kubectl -n analysts get tasks,secrets -o name');
