@@ -8,6 +8,7 @@ import { afterAll, beforeAll, expect, test } from 'vitest';
 import { parse } from 'yaml';
 import { readCatalogue } from '@scs/cli/internal/genesis/catalogue-file.ts';
 import { symphony } from '@scs/cli/testing/cli.ts';
+import { loadPostgres } from '@scs/client/postgres';
 import { testApiServer } from '@scs/client/testing/api-server.ts';
 import { submitterFolder } from '@scs/client/testing/settled-task.ts';
 import { costOf, type AppliedTask } from '@scs/operator/internal/signer/applied-task.ts';
@@ -50,6 +51,8 @@ const at = (name: string): string => join(folder.path, name);
 const read = (name: string): string => readFileSync(at(name), 'utf8');
 
 beforeAll(async () => {
+  // Its start blocks this process, in which the fake server would then close idle connections.
+  await loadPostgres();
   cpSync(EXAMPLES, folder.path, { recursive: true });
   writeFileSync(at('compute/program.wasm'), assembled(read('compute/program.wat')));
   const { kind, features } = parse(read('propensity/train.yaml')).spec.train.model;
