@@ -105,7 +105,7 @@ test('a formula with the term vault is not planned for unknown Vaults', async ()
   expect(await print(BY_SITE)).toMatchObject({ out: '', err: expect.stringContaining('Add --context') }));
 
 test('any text comes back from its entry, which hides no character', () => {
-  const unit = fc.constantFrom(...' \t\n\r#:-|"\'\\aß😀\0\u0085\u00A0\u2028\u202E\uFEFF\u{E0041}', '---');
+  const unit = fc.constantFrom(...Array.from(' \t\n\r#:-|"\'\\aß😀\0\u0085\u00A0\u2028\u202E\uFEFF\u{E0041}'), '---');
   fc.assert(
     fc.property(fc.string({ unit }), (text) => {
       const entry = { ...AGES, sql: asBlock(`${text}.`) };

@@ -9,7 +9,7 @@ import { mkdir, mkdtemp, readdir, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { DuckDBInstance, type DuckDBConnection } from '@duckdb/node-api';
 import { sqlOn, StoreError, type Row, type Sql, type Values } from '@scs/ingest/staging';
-import { quoteIdentifier, quoteLiteral } from '@scs/protocol/core';
+import { quoteLiteral } from '@scs/protocol/core';
 import type { WriteProgress } from '../../liveness.ts';
 import { Mutex } from './mutex.ts';
 
