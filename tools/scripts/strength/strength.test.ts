@@ -4,11 +4,11 @@ import { allFiles } from '../testing/repository.ts';
 import { byFolder } from './by-folder.ts';
 import { reasonsToRefuse } from './mutation/refusals.ts';
 import { sampleOf } from './sample.ts';
-import { filesOf, GUARDS } from './targets.ts';
+import { filesOf, NAMED_TARGETS } from './targets.ts';
 
-test('every path of a guard exists', () => {
+test('every path of a named target exists', () => {
   const files = allFiles();
-  const starts = Object.values(GUARDS).flatMap(({ sources, tests }) => [...sources, ...tests]);
+  const starts = Object.values(NAMED_TARGETS).flatMap(({ sources, tests }) => [...sources, ...tests]);
   expect(starts.filter((start) => !files.some((file) => file.startsWith(start)))).toEqual([]);
 });
 

@@ -63,25 +63,40 @@ export const GUARDS: Readonly<Record<string, Target>> = {
   },
 };
 
+const ANALYSIS_PACKAGES = ['planner', 'statistics', 'client', 'trial', 'study-report'].map(
+  (name) => `packages/${name}/`,
+);
+
+export const NAMED_TARGETS: Readonly<Record<string, Target>> = {
+  ...GUARDS,
+  // A fault here gives an analyst a wrong answer.
+  analysis: {
+    sources: ANALYSIS_PACKAGES,
+    tests: [...ANALYSIS_PACKAGES, 'test/sql/', 'cli/src/commands/tasks/', 'cli/src/task/', 'cli/src/masters/'],
+  },
+};
+
 export const isSource = (file: string): boolean =>
   /^(packages\/)?[\w-]+\/src\/.*\.ts$/.test(file) && !/\.(test|d)\.ts$|\/(testing|gen)\//.test(file);
 const isShortTest = (file: string): boolean => /(?<!\.long)\.test\.ts$/.test(file);
 
 const targetOf = (name: string): Target => {
-  const guard = GUARDS[name];
-  if (guard) return guard;
+  const named = NAMED_TARGETS[name];
+  if (named) return named;
   if (name.endsWith('.ts')) return { sources: [name], tests: [`${dirname(name)}/`] };
   const folder = name.replace(/\/?$/, '/');
   return { sources: [folder], tests: [folder] };
 };
 
-/** Each name is a guard, a folder or a file. Throws if one has no source. */
+/** Each name is a named target, a folder or a file. Throws if one has no source. */
 export const filesOf = (names: readonly string[], files: readonly string[]): Target => {
   const under = (starts: readonly string[]): string[] =>
     files.filter((file) => starts.some((start) => file.startsWith(start)));
   const unknown = names.find((name) => !under(targetOf(name).sources).some(isSource));
   if (unknown !== undefined)
-    throw new Error(`${unknown} has no source. Give a folder, a file, or one of ${Object.keys(GUARDS).join(', ')}.`);
+    throw new Error(
+      `${unknown} has no source. Give a folder, a file, or one of ${Object.keys(NAMED_TARGETS).join(', ')}.`,
+    );
   const targets = names.map(targetOf);
   return {
     sources: under(targets.flatMap(({ sources }) => sources)).filter(isSource),

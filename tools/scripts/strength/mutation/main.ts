@@ -36,8 +36,9 @@ const guards = Object.keys(GUARDS);
 const target = filesOf(positionals.length > 0 ? positionals : guards, allFiles());
 
 console.log('instrumenting the sources');
-// All guards are instrumented, so that a test's reach is measured once for all of them.
-const instrumented = await instrument(filesOf([...guards, ...positionals], allFiles()).sources);
+// The guards are instrumented together, so that a test's reach is measured once for all of them.
+const scope = positionals.every((name) => guards.includes(name)) ? guards : positionals;
+const instrumented = await instrument(filesOf(scope, allFiles()).sources);
 const mutants = instrumented.filter(({ file }) => target.sources.includes(file));
 const chosen = values.refusals ? mutants.filter((mutant) => mutant.switchesRefusalOff) : mutants;
 const byKey = new Map(chosen.map((mutant) => [mutant.key, mutant]));
@@ -46,15 +47,16 @@ const keys = [...byKey.keys()];
 const drawn = new Set(values.sample ? sampleOf(keys, Number(values.sample), values.seed) : keys);
 
 await using runner = await startRunner();
-const reach = new Reach(runner, instrumented);
+const reach = new Reach(runner, instrumented, scope);
 const atLoad = await reach.atLoad();
 const tests: TestReach[] = [];
 for (const file of target.tests) tests.push(...(await reach.of(file)));
 
+const byFile = Map.groupBy(mutants, ({ file }) => file);
 /** A constant may matter to any test that uses its file, or is named after it. */
 const testsOf = ({ key, file }: Mutant): TestReach[] => {
   if (!atLoad.has(key)) return tests.filter(({ reached }) => reached.has(key));
-  const ofFile = mutants.filter((other) => other.file === file);
+  const ofFile = byFile.get(file)!;
   const hasOnlyConstants = ofFile.every((other) => atLoad.has(other.key));
   if (hasOnlyConstants) return tests.filter((test) => dirname(test.file) === dirname(file));
   const ownTests = file.replace(/ts$/, 'test.ts');

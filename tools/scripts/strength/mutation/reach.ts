@@ -27,8 +27,11 @@ export class Reach {
   readonly #runner: Runner;
   readonly #mutants: readonly Mutant[];
   readonly #keys: ReadonlyMap<number, string>;
+  readonly #scope: readonly string[];
 
-  constructor(runner: Runner, mutants: readonly Mutant[]) {
+  /** `scope` names the instrumented targets. A result for other targets would lack these mutants. */
+  constructor(runner: Runner, mutants: readonly Mutant[], scope: readonly string[]) {
+    this.#scope = scope;
     this.#runner = runner;
     this.#mutants = mutants;
     this.#keys = new Map(mutants.map(({ id, key }) => [id, key]));
@@ -45,7 +48,7 @@ export class Reach {
 
   async of(file: string): Promise<TestReach[]> {
     const beside = this.#mutants.filter((mutant) => dirname(mutant.file) === dirname(file)).map(({ key }) => key);
-    const path = join(CACHE, hash('sha256', [file, readFileSync(file, 'utf8'), ...beside].join('\n')));
+    const path = join(CACHE, hash('sha256', [...this.#scope, file, readFileSync(file, 'utf8'), ...beside].join('\n')));
     if (!existsSync(path)) {
       console.log(`measuring ${file}`);
       const module = await this.#measure(file);
