@@ -19,7 +19,7 @@ const ownerOf = (vault: string): string => vault.split('/')[0]!;
 export const siteName = (vault: string, vaults: readonly string[]): string =>
   vaults.filter((one) => ownerOf(one) === ownerOf(vault)).length === 1 ? ownerOf(vault) : vault;
 
-export const namesOf = ({ labels, units, vaults }: StudyResult): Names => {
+export const namesOf = ({ labels, units, vaults }: Pick<StudyResult, 'labels' | 'units' | 'vaults'>): Names => {
   const given = new Map(Object.entries({ vault: 'Site', ...labels }));
   // A fit may spell a column's name with capitals.
   const nameOf = (column: string): string => (units.has(column) || given.has(column) ? column : column.toLowerCase());

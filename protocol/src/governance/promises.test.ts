@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { aPilot } from '../testing/pilot.ts';
 import { explainPolicy } from './explain-policy.ts';
-import { answerSecrecy } from './pilot.ts';
+import { answerSecrecy, pilotSentences } from './pilot.ts';
 import { firstPolicy } from './proposal.ts';
 
 test.each([
@@ -19,6 +19,7 @@ test("A4: a pilot's subjects read the limit of the genesis, and no promise that 
   const policy = { ...first.policy, privacy: { ...first.policy.privacy, subjectLimitMicroRho } };
   const text = explainPolicy({ ...first, policy }, genesis)[0]!.sentences.join(' ');
   expect(text).toContain('all tasks together may cost a person at most epsilon 5 at');
+  expect(pilotSentences(genesis).join()).toContain('in up to 3 Vaults loses at most epsilon 5 at');
   expect(text).toContain('could still see its totals');
   expect(text).not.toMatch(/fee|message|Three operators/);
 });

@@ -59,6 +59,7 @@ test('the example gives a pilot under the policy for a study, and all that its m
 
 test('founders see what the overlap costs, and can give each site the whole budget', async () => {
   const rowsOf = (out: string) => out.match(/^ {2}\d.*/gm)?.map((row) => row.trim().split(/ {2,}/));
+  // By the call in opendp-losses.ts, epsilon 5 is rho 0.463065. Its multiples give the others.
   expect(rowsOf((await found()).out)).toEqual([
     ['1', 'x 0.58', '20', '5', '7.43', '9.42'],
     ['2', 'x 0.82', '40', '3.4', '5', '6.3'],

@@ -8,7 +8,8 @@ import { noteOf } from '@scs/protocol/core';
 import { encodeGenesis } from '@scs/protocol/governance';
 import { planDigest } from '@scs/protocol/plan';
 import { aCatalogue, aCatalogueOfNumbers, aGenesis, aPolicy } from '@scs/protocol/testing/genesis.ts';
-import { epsilonOfRho, lossText, privacyLoss } from '@scs/protocol/privacy';
+import { lossText } from '@scs/protocol/privacy';
+import { LOSS_AT_DELTA_6 } from '@scs/protocol/testing/privacy/opendp-losses.ts';
 import { aPolicyWith } from '@scs/protocol/testing/privacy/shared-noise.ts';
 import { aTask, type TaskBuilder } from '@scs/protocol/testing/task.ts';
 import { World } from '@scs/protocol/testing/world.ts';
@@ -42,8 +43,8 @@ test('B9: without a cluster, the loss holds also if the Vaults share their noise
   const over = (bands: number[]) => resolveTask(aTask().epsilon('0.1').spec(), genesis, bands);
   expect(over([0, 0, 0]).expected.privacyLoss).toMatchObject({ epsilon: '0.2', delta: 0 });
   const sharing = over([0, 0, 0, 0]);
-  expect(sharing.expected.privacyLoss).toEqual({ ...privacyLoss({ microRho: 5000n, vaults: 2 }), upToVaults: 2 });
-  const fourfold = lossText(privacyLoss({ microRho: 4n * 5000n, vaults: 2 }));
+  expect(sharing.expected.privacyLoss).toEqual({ ...LOSS_AT_DELTA_6[0.01], upToVaults: 2 });
+  const fourfold = lossText(LOSS_AT_DELTA_6[0.04]);
   expect(resolvedLines(sharing).join('\n')).toContain(`at most ${fourfold} for a person in 4`);
 });
 test('S3: a Vault’s own attributes, by its manifest: that Vault alone, at a quorum of one', () => {
@@ -85,12 +86,8 @@ test('B7: what all tasks together may tell of a subject, once, at the delta of t
   const told = resolveTask(aTask().spec(), aGenesis({ policy: withDelta }), undefined);
   const { microRho, epsilon } = told.limit;
   expect(microRho).toBe(policy.privacy.subjectLimitMicroRho.marketing);
-  expect(Number(epsilon)).toBe(
-    Math.ceil(Number(epsilonOfRho(microRho, { numerator: 1n, denominator: 1_000_000n })) / 1e4) / 100,
-  );
-  expect(resolvedLines(told).join('\n')).toMatch(
-    /limit +epsilon \d+\.\d+ at delta 10\^-6 a subject until replenishment/,
-  );
+  expect(epsilon).toBe(LOSS_AT_DELTA_6[1.5].epsilon);
+  expect(resolvedLines(told).join('\n')).toMatch(/limit +epsilon 9\.85 at delta 10\^-6 a subject until replenishment/);
   expect(resolved(aTask()).limit).toEqual({ microRho });
 });
 

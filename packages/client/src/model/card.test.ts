@@ -1,5 +1,6 @@
-import { expect, test } from 'vitest';
-import type { Feature, LearnerTraining } from '@scs/protocol/plan';
+import { describe, expect, test } from 'vitest';
+import { ONE, type Feature, type LearnerTraining } from '@scs/protocol/plan';
+import { LOSS_AT_DELTA_6 } from '@scs/protocol/testing/privacy/opendp-losses.ts';
 import { aTraining, itemRows, labelledRows, trainOn } from '@scs/protocol/testing/training.ts';
 import { cardLines } from './card-lines.ts';
 import { modelCardOf, type TrainingOutcome } from './card.ts';
@@ -98,4 +99,35 @@ test('a model for scoring has its days shifted, or its one item', () => {
   expect(() => toScoringModel(items, undefined)).toThrow('Give --item with one of item_0, item_1');
   expect(() => toScoringModel(logistic, 'a')).toThrow('--item is for a model of kind items');
   expect(() => toScoringModel(logistic, undefined, '1.5')).toThrow('--shift-days takes a whole number');
+});
+
+describe('by hand', () => {
+  const outcome = trained('logistic');
+  const cardWith = (state: Partial<TrainingOutcome['state']>, more: Partial<TrainingOutcome> = {}) =>
+    modelCardOf({ ...outcome, ...more, state: { ...outcome.state, ...state } });
+
+  test('B7: the first round costs 11/20 of rho 0.5, in one Vault, in the two that were asked, and in three', () => {
+    const coverage = { complete: false, answered: 1, total: 2, missing: [] };
+    expect(cardWith({ rounds: 1 }, { coverage }).privacy).toMatchObject({
+      microRho: 275_000,
+      epsilonAtDelta: LOSS_AT_DELTA_6[0.275].epsilon,
+      loss: { ...LOSS_AT_DELTA_6[0.55], vaults: 2 },
+      epsilonAtOverlap: LOSS_AT_DELTA_6[0.825].epsilon,
+    });
+  });
+
+  test('B7: a round that an outage spent counts twice', () => {
+    expect(cardWith({}, { spentInVain: [1] }).privacy.epsilonAtDelta).toBe(LOSS_AT_DELTA_6[0.775].epsilon);
+  });
+
+  test('the reach adds up the bands from each edge, and no count is negative', () => {
+    const bands = { edges: [0, ONE], no: [500, 40, -3], yes: [50, 60, 70] };
+    const card = cardWith({ quality: { metric: 'auc', value: 800, noise: 50, baseline: 500, after: 2, bands } });
+    // Log-odds of 1 are a chance of e / (1 + e).
+    expect(card.quality?.reach).toEqual([
+      { chance: 0.731, subjects: 70, yes: 70 },
+      { chance: 0.5, subjects: 167, yes: 130 },
+    ]);
+    expect(cardLines(card).join()).toMatch(/AUC 0\.800, .* \+-0\.098 /);
+  });
 });

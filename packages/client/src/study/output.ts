@@ -12,6 +12,8 @@ import { answerLines, tableLines } from '../sql/output/text.ts';
 import { percentText } from './file.ts';
 import type { Flow, Repeats, StepResult, StudyResult } from './result.ts';
 
+type PrintedStudy = Pick<StudyResult, 'title' | 'warnings' | 'steps' | 'rehearsal' | 'spent'>;
+
 const countsOf = ({ assessed, stages, included }: Flow): (Figure | null)[] => [
   assessed,
   ...stages.map(({ excluded }) => excluded),
@@ -67,7 +69,7 @@ const repeatsText = ({ runs, effects, allKept }: Repeats): string =>
     ]),
   ].join('\n');
 
-const spentText = ({ rehearsal, spent: { percent, privacyLoss, runs } }: StudyResult): string => {
+const spentText = ({ rehearsal, spent: { percent, privacyLoss, runs } }: PrintedStudy): string => {
   const unused = runs
     .filter(({ outcome }) => outcome !== 'used')
     .map(({ task, outcome }) => `task/${task} (${outcome})`);
@@ -76,7 +78,7 @@ const spentText = ({ rehearsal, spent: { percent, privacyLoss, runs } }: StudyRe
   return `${opening} ${percentText(percent)} of your budget: at most ${lossText(privacyLoss)} for a person.${included}`;
 };
 
-export const studyText = (result: StudyResult, now: Date): string => {
+export const studyText = (result: PrintedStudy, now: Date): string => {
   const { title, warnings, steps, rehearsal } = result;
   return [
     [`# ${inOneLine(title)}`, ...textsOf(warnings)].join('\n'),

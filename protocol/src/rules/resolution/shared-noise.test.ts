@@ -61,11 +61,12 @@ describe('B1: the policy says how many Vaults hold one person', () => {
     ]).toEqual([true, false, false]);
   });
 
+  // The call in opendp-losses.ts converts rho 12 and 24 to 36.405 and 58.826.
   test.each([
-    [{ vaultsPerPerson: 3 }, /in up to 3 of them.*in 6 it is twice as large, .* epsilon 36\.\d /],
+    [{ vaultsPerPerson: 3 }, /in up to 3 of them.*in 6 it is twice as large, .* epsilon 36\.5 /],
     [
       { vaultsPerPerson: 3, colludingEnterprises: 2 },
-      /in 6 it is up to four times as large.*at most 2 other companies work together with whoever asks/,
+      /in 6 it is up to four times as large.* epsilon 58\.9 .*at most 2 other companies work together with whoever asks/,
     ],
   ])('C4: subjects are told how the promise weakens under %j', (privacy, words) => {
     const genesis = aGenesis({ policy: aPolicyWith(privacy) });

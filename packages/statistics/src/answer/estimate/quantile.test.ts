@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { seededNormal } from '../../numbers/gaussian.ts';
-import { quantileEstimate } from './quantile.ts';
+import { quantileEstimate, quantileInterval } from './quantile.ts';
 
 const edges = Array.from({ length: 101 }, (_, i) => i);
 const bell = (people: number, middle: number, spread: number): number[] =>
@@ -25,4 +25,33 @@ test.each([
   ['all bins are clear', bell(200_000, 50, 20), 1.01],
 ])("damping keeps a median's error down where %s", (_, people, most) => {
   expect(typicalError(people, 25, true) / typicalError(people, 25, undefined)).toBeLessThan(most);
+});
+
+const MEDIAN = { kind: 'quantile', fraction: 0.5, edges: [0, 10, 20, 30, 40], whole: false } as const;
+const COUNTS = [100, 200, 300, 400];
+
+test.each([
+  [{}, 20 + 10 * (2 / 3)],
+  [{ whole: true }, 20 + 9 * (2 / 3)],
+  [{ fraction: 0.25 }, 17.5],
+  [{ fraction: 0.9, edges: [0, 10, 20, 30, Infinity] }, 30],
+])('a percentile with %o is interpolated at %d', (change, value) => {
+  expect(quantileEstimate({ statistic: { ...MEDIAN, ...change }, counts: COUNTS, deviation: 0 })).toBeCloseTo(value, 9);
+});
+
+// The median lies 100 rows below 30, and 200 above 20. Its rank has the noise of one bin, and in a
+// sample the variance 250 too. The quartile lies 50 rows below 20, with 1.118 times that noise.
+test.each([
+  [{}, 50, 20, 30],
+  [{}, 51, 20, 40],
+  [{}, 102, 10, 40],
+  [{ sample: true }, 47, 20, 30],
+  [{ sample: true }, 48, 20, 40],
+  [{ fraction: 0.25 }, 22, 10, 20],
+  [{ fraction: 0.25 }, 23, 10, 30],
+] as const)('with %o and a noise of %i, its interval is %i to %i', (change, deviation, low, high) => {
+  expect(quantileInterval({ statistic: { ...MEDIAN, ...change }, counts: COUNTS, deviation }, 0)).toEqual({
+    low,
+    high,
+  });
 });

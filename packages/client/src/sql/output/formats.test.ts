@@ -1,0 +1,169 @@
+/** One answer with every optional figure, in each format. Its numbers are rounded by hand. */
+import { expect, test } from 'vitest';
+import type { ResultValue, StatementResult } from '@scs/statistics/answer';
+import { TASK, withBars } from '../../testing/made-up-answers.ts';
+import { answerCsv } from './csv.ts';
+import { answerOf } from './json.ts';
+import { taskNotes } from './notes.ts';
+import type { PrintableAnswer, PrintableTask } from './printable-answer.ts';
+import { answerLines } from './text.ts';
+
+const NOW = new Date(90_000);
+const privacyLoss = { epsilon: '3.55', delta: 1e-6, vaults: 2 };
+const task: PrintableTask = {
+  ...TASK,
+  privacyLoss,
+  price: '4.5',
+  join: { identifier: 'email', vaults: ['a/b', 'c/d'] },
+  capped: { value: 5, interval: { low: 1, high: 9 } },
+};
+const bound = { sum: 'sum(cost * 100)', unit: 'EUR', divisor: 100, bound: 2500, limit: { norm: 9000, rows: 30 } };
+const result: StatementResult = {
+  columns: [
+    { name: 'ward', type: 25, unit: undefined, noised: false, key: 0 },
+    {
+      name: 'cost',
+      type: 1700,
+      unit: 'EUR',
+      noised: true,
+      key: undefined,
+      noiseOnly: true,
+      bounds: [{ ...bound, isLimit: false, isExceeded: false, isFarBelowLimit: false }],
+    },
+  ],
+  rows: [
+    [
+      { text: 'eye' },
+      {
+        text: '1000.4',
+        interval: { low: 900.7, high: Infinity, unbiased: { low: 900.7, high: 1200.2 } },
+        mostlyNoise: false,
+        clipped: { text: '950.04', interval: { low: 945.09, high: 954.91 } },
+        trial: { truth: 1020, typicalError: 61.5, coverage: 0.949, typicalWidth: 290 },
+      },
+    ],
+  ],
+  cells: 2,
+  suppressed: [['lung']],
+  scaledDown: { value: 17, interval: { low: 11, high: 23 } },
+  clipped: { value: 8, interval: { low: 4, high: 12 } },
+};
+const answerWith = (changes: Partial<StatementResult>): PrintableAnswer => ({
+  warnings: [],
+  tasks: [task],
+  tables: [
+    {
+      title: undefined,
+      sql: '',
+      result: { ...result, ...changes },
+      groupBy: undefined,
+      bounds: [],
+      notes: [],
+      tasks: [task],
+    },
+  ],
+});
+const answer = { ...answerWith({}), trial: { dummyData: true, runs: 40, budget: '10%', vaults: 2, privacyLoss } };
+const BOUND = 'clipped at 25 EUR in sum(cost) a person, counting at most 30 rows a person';
+
+test('each column of the CSV has its own number', () => {
+  const [heads = [], fields = []] = answerCsv(answer)
+    .split('\n')
+    .map((line) => line.split(/,(?! )/));
+  expect(fields.map((field, i) => [heads[i], field])).toEqual([
+    ['ward', 'eye'],
+    ['cost', '1000'],
+    ['cost_low', '900'],
+    ['cost_high', ''],
+    ['cost_unit', 'EUR'],
+    ['suppressed', 'false'],
+    ['cells_suppressed', '1'],
+    ['people_scaled_down', '17'],
+    ['vaults_answered', '2'],
+    ['vaults_total', '3'],
+    ['people_clipped', '8'],
+    ['matched_by', 'email'],
+    ['noise_only', 'cost'],
+    ['unsupplied', 'a/b:t.x a/b:t.y'],
+    ['cost_truth', '1020'],
+    ['cost_typical_error', '61.5'],
+    ['cost_coverage', '0.949'],
+    ['dummy_data', 'true'],
+    ['cost_clipped', '950.0'],
+    ['cost_clipped_low', '945.0'],
+    ['cost_clipped_high', '955.0'],
+    ['cost_bound', `"${BOUND}"`],
+    ['cost_typical_width', '290'],
+  ]);
+});
+
+test('the JSON has the same numbers', () => {
+  const cost = {
+    value: 1000,
+    low: 900,
+    high: Infinity,
+    noiseOnly: true,
+    unbiased: { low: 900, high: 1201 },
+    clipped: { value: 950, low: 945, high: 955 },
+    truth: 1020,
+  };
+  expect(answerOf(answer, NOW)).toMatchObject({
+    statements: [
+      {
+        columns: [
+          { name: 'ward', type: 'text' },
+          { name: 'cost', type: 'number', unit: 'EUR', bound: BOUND },
+        ],
+        rows: [{ ward: 'eye', cost }],
+        intervalsCover: 'noise',
+        scaledDown: { value: 17, low: 11, high: 23 },
+        clipped: { value: 8, low: 4, high: 12 },
+        addedBack: [],
+        tasks: ['deaths'],
+      },
+    ],
+    tasks: [
+      {
+        ageSeconds: 90,
+        epsilon: '0.5',
+        privacyLoss,
+        join: task.join,
+        capped: { value: 5, low: 1, high: 9 },
+        provisional: false,
+      },
+    ],
+  });
+});
+
+test('the terminal has the same numbers', () => {
+  expect(answerLines(answer, NOW).slice(0, 4)).toEqual([
+    'ward  cost (EUR)  95 %                                             truth  typical error  coverage  typical width  clipped  95 %',
+    'eye        1,000  at least 900, may be biased (else 900 to 1,201)  1,020           61.5      94 %            290    950.0  ±5.0',
+    '',
+    `- cost: ${BOUND}.`,
+  ]);
+});
+
+test.each<[ResultValue, string]>([
+  [{ text: '100', interval: { low: 80, high: 121 } }, '100|±21'],
+  [{ text: '100', interval: { low: 80, high: 122 } }, '100|80 to 122'],
+  [{ text: '10', interval: { low: 0, high: 30 } }, '10|0 to 30 *'],
+  [{ text: '100', interval: { low: -Infinity, high: 120 } }, '100|at most 120 *'],
+  [{ text: '100', interval: { low: -Infinity, high: Infinity } }, '100|unbounded *'],
+  [{ text: null }, 'NULL'],
+  [{ text: null, isWithheld: true }, 'withheld'],
+])('%o reads %s', (value, text) => {
+  const columns = [{ name: 'n', type: 20, unit: undefined, noised: true, key: undefined }];
+  expect(withBars(answerLines(answerWith({ columns, rows: [[value]] }), NOW))[1]).toBe(text);
+});
+
+test.each([
+  [1, '1 second'],
+  [119, '119 seconds'],
+  [120, '2 minutes'],
+  [10_799, '2 hours'],
+  [172_800, '2 days'],
+])('after %i seconds, a stored result is %s old', (seconds, age) => {
+  const [note] = taskNotes({ warnings: [], tables: [], tasks: [{ ...task, stored: true }] }, new Date(1000 * seconds));
+  expect(note?.text).toContain(` ${age} old`);
+});
