@@ -2,6 +2,7 @@
 import { appendFileSync, existsSync, readFileSync, realpathSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { parseArgs } from 'node:util';
+import { remembered } from '@scs/protocol/core';
 import { allFiles } from '../../testing/repository.ts';
 import { byFolder, type FileScore } from '../by-folder.ts';
 import { sampleOf } from '../sample.ts';
@@ -52,16 +53,16 @@ const atLoad = await reach.atLoad();
 const tests: TestReach[] = [];
 for (const file of target.tests) tests.push(...(await reach.of(file)));
 
-const byFile = Map.groupBy(mutants, ({ file }) => file);
 /** A constant may matter to any test that uses its file, or is named after it. */
-const testsOf = ({ key, file }: Mutant): TestReach[] => {
-  if (!atLoad.has(key)) return tests.filter(({ reached }) => reached.has(key));
-  const ofFile = byFile.get(file)!;
+const testsOfConstants = remembered((file: string): TestReach[] => {
+  const ofFile = mutants.filter((other) => other.file === file);
   const hasOnlyConstants = ofFile.every((other) => atLoad.has(other.key));
   if (hasOnlyConstants) return tests.filter((test) => dirname(test.file) === dirname(file));
   const ownTests = file.replace(/ts$/, 'test.ts');
   return tests.filter((test) => test.file === ownTests || ofFile.some((other) => test.reached.has(other.key)));
-};
+});
+const testsOf = ({ key, file }: Mutant): TestReach[] =>
+  atLoad.has(key) ? testsOfConstants(file) : tests.filter(({ reached }) => reached.has(key));
 
 const killersBySource = new Map(target.sources.map((file): [string, string[]] => [file, []]));
 const judge = async (mutant: Mutant): Promise<Verdict> => {
@@ -84,8 +85,10 @@ const judge = async (mutant: Mutant): Promise<Verdict> => {
   return kill ? 'killed' : 'survived';
 };
 
+const everReached = new Set(atLoad);
+for (const { reached } of tests) for (const key of reached) everReached.add(key);
 for (const mutant of chosen)
-  if (!drawn.has(mutant.key) && testsOf(mutant).length === 0)
+  if (!drawn.has(mutant.key) && !everReached.has(mutant.key))
     console.log(`${mutant.description}  [not reached, outside the sample]`);
 
 const lines = values.resume && existsSync(VERDICTS) ? readFileSync(VERDICTS, 'utf8').split('\n') : [];
