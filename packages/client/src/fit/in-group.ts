@@ -9,6 +9,7 @@ import type { FitOptions } from '../api/options.ts';
 import { UsageError } from '../errors.ts';
 import type { RulesInForce } from '../governance/in-force.ts';
 import { readPublicFile } from '../keys/key-folder.ts';
+import type { KubeAccess } from '../kube/client.ts';
 import { withRulesOn, type Asker } from '../permissions/ruled-quote.ts';
 import { openProof } from '../result/open-proof.ts';
 import { readProof } from '../result/proof.ts';
@@ -38,7 +39,7 @@ export const quoteInGroup = async (
   rows: PlannedRows,
   options: FitOptions,
   group: Group,
-  asker: Asker,
+  asker: Asker<KubeAccess>,
 ): Promise<TrainingQuote> => {
   const { kube, keys } = asker;
   const { tables } = rows;

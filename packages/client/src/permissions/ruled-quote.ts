@@ -17,9 +17,8 @@ import {
 } from '@scs/protocol/sql';
 import type { Report } from '@scs/planner';
 import { ScsError } from '../errors.ts';
-import type { KubeAccess } from '../kube/client.ts';
 import type { Setting } from '../sql/asking/bounds/sum-bound.ts';
-import { domainObject, type QuoteContext } from '../sql/asking/quote-context.ts';
+import { domainObject, type PublishedOffers, type QuoteContext } from '../sql/asking/quote-context.ts';
 import { inOneLine, ownRulesIn, type OwnRule } from './own-rules.ts';
 import { wholePlan } from './whole-plan.ts';
 import { supplyWarnings } from '../result/unsupplied.ts';
@@ -63,7 +62,7 @@ const sharesLeft = async (
   rules: readonly OwnRule[],
   tables: readonly Table[],
   { terms }: QuoteContext,
-  kube: KubeAccess,
+  kube: PublishedOffers,
 ): Promise<number[]> => {
   if (rules.every(({ rule }) => rule.budgetPercent === undefined)) return [];
   const odometers = (
@@ -86,8 +85,8 @@ export const settingUnderRules = async (
   keys: string | undefined,
 ): Promise<Setting> => settingUnder(await ownRulesIn(vaults, keys), setting);
 
-export interface Asker {
-  readonly kube: KubeAccess | undefined;
+export interface Asker<Kube = PublishedOffers> {
+  readonly kube: Kube | undefined;
   readonly keys: string | undefined;
   readonly now: Date;
 }
