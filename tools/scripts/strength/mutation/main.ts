@@ -14,7 +14,7 @@ import { instrument, type Mutant } from './mutants.ts';
 import { Reach, type TestReach } from './reach.ts';
 import { startRunner } from './runner.ts';
 
-type Verdict = 'killed' | 'survived' | 'survived so far' | 'not reached';
+type Verdict = 'killed' | 'survived' | 'survived so far' | 'not reached' | 'not tried';
 
 /** Each line has a mutant's key and its verdict. */
 const VERDICTS = 'build/verdicts.tsv';
@@ -64,9 +64,11 @@ const testsOfConstants = remembered((file: string): TestReach[] => {
 const testsOf = ({ key, file }: Mutant): TestReach[] =>
   atLoad.has(key) ? testsOfConstants(file) : tests.filter(({ reached }) => reached.has(key));
 
+const affordsNewProcess = Number(values.limit) >= PROCESS_START_SECONDS;
 const killersBySource = new Map(target.sources.map((file): [string, string[]] => [file, []]));
 const judge = async (mutant: Mutant): Promise<Verdict> => {
   const inNewProcess = atLoad.has(mutant.key);
+  if (inNewProcess && !affordsNewProcess) return 'not tried';
   const startSeconds = inNewProcess ? PROCESS_START_SECONDS : 0;
   const candidates = testsOf(mutant).map((test) => ({ ...test, setUpSeconds: test.setUpSeconds + startSeconds }));
   if (candidates.length === 0) return 'not reached';
@@ -78,7 +80,7 @@ const judge = async (mutant: Mutant): Promise<Verdict> => {
     if (kill?.failedTest && kill.failedTest !== killers[0]) killers.unshift(kill.failedTest);
     if (kill) return 'killed';
   }
-  if (affordable.length < batches.length) return 'survived so far';
+  if (affordable.length < batches.length || !affordsNewProcess) return 'survived so far';
   // A cache in the kept worker may have answered in the mutant's place.
   const { file, testIds, cpuSeconds: expectedSeconds } = batches[0]!;
   const kill = await tryToKill(runner, { file, testIds, mutant: mutant.id, inNewProcess: true, expectedSeconds });
