@@ -156,3 +156,8 @@ test.each<[Partial<ComparisonSpec>, string, string]>([
     expect.objectContaining({ path: [field], message: expect.stringContaining(message) }),
   );
 });
+
+test('an outcome with fractions between 0 and 1 has a mean, and no risk', async () => {
+  const cohort = 'SELECT *, days / 30.0 AS part FROM patient';
+  expect((await asked(plan({ outcome: 'part' }, cohort))).exact.measure).toBe('mean');
+});

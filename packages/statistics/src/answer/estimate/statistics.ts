@@ -90,7 +90,11 @@ const standardError = ([n = 0, sum = 0, squares]: readonly number[]): number => 
 export const isAdditive = ({ statistic: { kind } }: PrintableMeasure): boolean => kind === 'count' || kind === 'sum';
 
 /** The values that a statistic can have at all. */
-export const rangeOf = ({ statistic: { kind }, possible, ranges }: PrintableMeasure): Interval => {
+export const rangeOf = ({
+  statistic: { kind },
+  possible,
+  ranges,
+}: Pick<PrintableMeasure, 'statistic' | 'possible' | 'ranges'>): Interval => {
   if (possible) return possible;
   if (ranges?.[0] && (kind === 'mean' || kind === 'sampleMean')) return ranges[0];
   if (kind === 'correlation') return { low: -1, high: 1 };
