@@ -66,7 +66,7 @@ describe('a regression has the estimates, robust errors and tests of statsmodels
       // predict(d.assign(treated=0)).mean(), and with 1
       risks: { unexposed: { value: near(0.373069) }, exposed: { value: near(0.460284) } },
     });
-    // scipy's mannwhitneyu of the predictions, over the number of pairs. Bands of scores lose a bit.
+    // scipy's mannwhitneyu of the predictions, over the number of pairs. Score bands lose a bit.
     const auc = 0.61808;
     expect(auc - fit.auc!.value).toBeLessThan(0.01);
     expect(fit.auc!.low).toBeLessThan(auc);

@@ -29,7 +29,7 @@ export class Reach {
   readonly #keys: ReadonlyMap<number, string>;
   readonly #scope: readonly string[];
 
-  /** `scope` names the instrumented targets. A result for other targets would lack these mutants. */
+  /** `scope` names the instrumented targets. A result for other targets lacks these mutants. */
   constructor(runner: Runner, mutants: readonly Mutant[], scope: readonly string[]) {
     this.#scope = scope;
     this.#runner = runner;
