@@ -18,13 +18,15 @@ const field = (name: string, lines: readonly string[]): readonly string[] =>
 const said = ({ status }: ProposalObject, approve: boolean): string =>
   status?.votes.flatMap((vote) => (vote.approve === approve ? [vote.master] : [])).join(',') || '-';
 
+/** Until a master has seen a proposal, it has only the default status, of generation 0. */
+const stateOf = ({ status }: ProposalObject): string =>
+  status && status.observedGeneration !== 0 ? status.state : '-';
+
 export const proposalTable = (objects: readonly ProposalObject[]): readonly string[] =>
   alignColumns([
     ['NAME', 'KIND', 'STATE', 'YES FROM', 'NO FROM', 'REASON'],
     ...objects.map((o) =>
-      [o.metadata.name, o.spec.change.kind, o.status?.state ?? '-', said(o, true), said(o, false), o.spec.reason].map(
-        printable,
-      ),
+      [o.metadata.name, o.spec.change.kind, stateOf(o), said(o, true), said(o, false), o.spec.reason].map(printable),
     ),
   ]);
 

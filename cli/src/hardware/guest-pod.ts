@@ -1,6 +1,6 @@
 /**
  * Describes all that the agent's pods of enclaves may hold, for Kata's policy (ADR 0088).
- * test/kata.test.ts compares it with those pods.
+ * test/kata/policy.test.ts compares it with those pods.
  */
 import { GUEST_ANNOTATIONS, PEER_POD_ANNOTATIONS } from '@scs/runtime';
 import { ScsError } from '@scs/client/core';

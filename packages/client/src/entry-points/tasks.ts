@@ -47,4 +47,4 @@ export { tryDecodeTaskRecord } from '../verify/task-record.ts';
 export { verifyProof, type VerifiedProof } from '../verify-proof.ts';
 export { coverageOfRounds, recordsOfRounds, roundsSpentInVain } from '../result/rounds.ts';
 export { findProof } from '../result/find-proof.ts';
-export { orUnsigned, type UnsignedTask } from '../task/unsigned-task.ts';
+export { orUnsigned, type UnsignedTask } from '../kube/unsigned-task.ts';

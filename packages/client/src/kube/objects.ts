@@ -12,7 +12,7 @@ import {
 } from '@scs/protocol/resources';
 
 import { parseAs } from '../files/yaml-file.ts';
-import { UnsignedTaskError, unsignedTaskFrom } from '../task/unsigned-task.ts';
+import { UnsignedTaskError, unsignedTaskFrom } from './unsigned-task.ts';
 
 const SERVER = "The API server's answer";
 const TaskObject = z.object({

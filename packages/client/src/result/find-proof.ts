@@ -2,7 +2,7 @@
 import { ignoring, ScsError } from '../errors.ts';
 import { connect } from '../kube/client.ts';
 import { withTexts, type Settings } from '../settings.ts';
-import { UnsignedTaskError, type UnsignedTask } from '../task/unsigned-task.ts';
+import { UnsignedTaskError, type UnsignedTask } from '../kube/unsigned-task.ts';
 import { readProof, type TaskProof } from './proof.ts';
 import { readRestoredProof } from './restored-proof.ts';
 

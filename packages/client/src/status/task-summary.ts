@@ -6,7 +6,7 @@ import { coverageFrom, coverageWarning, unsuppliedText, type Coverage } from '@s
 import { describePlan } from '@scs/planner';
 import type { TaskEvent } from '../kube/objects.ts';
 import { suppressionOf, type Suppression } from '../spec-query/suppression.ts';
-import type { UnsignedTask } from '../task/unsigned-task.ts';
+import type { UnsignedTask } from '../kube/unsigned-task.ts';
 import { derivedCoverage, derivedDeadlines, embeddedRecord } from './legacy/older-status.ts';
 
 /**

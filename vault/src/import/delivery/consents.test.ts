@@ -208,6 +208,9 @@ if (LONG_RUN)
     await expect(load(lines, mapping)).rejects.toThrow(
       /^column Accepts Email Marketing, row 1: expected a time for this grant.* exportedAt$/,
     );
+    // The refused file's revocation holds, and counts from the import.
+    expect(await decisions()).toEqual(['bob marketing no 06-01 12:00']);
+    await forget();
     await expect(load(lines, { ...mapping, exportedAt: '2999-01-01T00:00Z' })).rejects.toMatchObject({
       code: 'MappingInvalid',
     });

@@ -5,8 +5,8 @@
  *   keys/        find the values of free text, by private partition selection
  *   bounds/      choose each sum's contribution bound, from a histogram that a first Task buys
  *   budget/      split the budget among the sums, and spend only what the target error takes
- *   ../answer/   estimate the true values, and give their confidence intervals
  *
+ * `@scs/statistics/answer` then estimates the true values, and gives their confidence intervals.
  * `prepare` is free. Each preliminary question is asked first, as a report of its own.
  */
 import {
