@@ -21,7 +21,7 @@ const run = async (files: readonly string[]): Promise<Outcome> => {
 
   using folder = mkdtempDisposableSync(join(tmpdir(), 'scs-test-'));
   const outcomeFile = join(folder.path, 'outcome.json');
-  const args = ['run', '--reporter=default', '--reporter=./scripts/testing/reporter.ts', ...selecting(files)];
+  const args = ['run', '--reporter=default', '--reporter=./tools/scripts/testing/reporter.ts', ...selecting(files)];
   const variables = { [OUTCOME_VARIABLE]: outcomeFile };
   const ok = files.some((file) => projectOf(file) === 'e2e')
     ? await runCommand('node', ['test/e2e/run.ts', ...args], variables)

@@ -11,6 +11,7 @@ import type { VaultStore } from '../store/vault-store.ts';
 import { checkRecords } from './check.ts';
 import { undoImport } from './delivery/undo.ts';
 import { grantForFile, importConsents, importRecords, type RecordOptions } from './import.ts';
+import { lostReports, waiveImports } from './missing.ts';
 import { importReports } from './report.ts';
 
 const column = (derivation: DerivationRule, name = derivation.from) => ({ name, derivation });
@@ -184,6 +185,9 @@ test('C4, B8: a stated ground undoes no revocation and no erasure, and outlives 
 
   await store.close();
   store = await open('backup');
+  // The backup also lacks the files of the earlier tests, which would have to return first.
+  const earlier = (await lostReports(store)).filter(({ domain }) => domain === VISIT).slice(0, -1);
+  for (const { lost } of earlier) await waiveImports(store, lost.id, quiet);
   await load(VISIT, text);
   expect([await granted(), (await readSubjectConsents(store, 'plain')).history]).toEqual([['plain'], history]);
 });
