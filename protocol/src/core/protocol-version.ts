@@ -172,6 +172,8 @@ export const INTRODUCED_IN = {
   pendingVaultsUnnamed: 7,
   /** A regression can weight people, and have a formula or a count as its label. */
   weightedFits: 7,
+
+  // Version 8
 } as const;
 export type ProtocolFeature = keyof typeof INTRODUCED_IN;
 
@@ -179,7 +181,7 @@ export const FIRST_PROTOCOL = 1;
 /**
  * A bundler's `define` raises this number for a build under test, which then has the newest rules.
  */
-export const NEWEST_PROTOCOL: number = typeof SCS_NEWEST_PROTOCOL === 'number' ? SCS_NEWEST_PROTOCOL : 7;
+export const NEWEST_PROTOCOL: number = typeof SCS_NEWEST_PROTOCOL === 'number' ? SCS_NEWEST_PROTOCOL : 8;
 
 /** For code that holds a version, such as an envelope's. The rules ask `has(state, feature)`. */
 export const versionHas = (version: number | bigint, feature: ProtocolFeature): boolean =>
