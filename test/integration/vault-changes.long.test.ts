@@ -117,6 +117,13 @@ const expectClaimsGrow = async ({ cluster, declare, expectSaid, administer }: Ru
 
 const expectKeyRecovered = async ({ cluster, expectSaid, plugin }: RunningVault) => {
   const { data, metadata } = (await cluster.get<Secret>(KEY))!;
+  // The agent remembers the needed key for each pod, and no controller makes one here.
+  const pod = await cluster.create({
+    apiVersion: 'v1',
+    kind: 'Pod',
+    metadata: { namespace, name: 'vault-orders-0' },
+    spec: { containers: [{ name: 'vault', image: 'v' }] },
+  });
   await cluster.delete(KEY);
   await expectSaid({}, 'Ready', /^DataKeyMissing/);
   expect(await cluster.get(KEY)).toBeUndefined();
@@ -130,6 +137,7 @@ const expectKeyRecovered = async ({ cluster, expectSaid, plugin }: RunningVault)
   await cluster.replace({ ...full, data: { key: other } });
   await expectSaid({}, 'Ready', /^DataKeyMissing/);
   expect(await plugin('recover-key')).toContain('as "previous"');
+  await cluster.delete(kinds.refOf(pod));
 };
 
 const expectRulesHold = async ({ declare, expectSaid, restart, administer, summary }: RunningVault) => {
