@@ -33,6 +33,30 @@ tolerations: []
 # PriorityClass of the agent, Vaults and slices.
 # @schema {maxLength: 253}
 priorityClassName: ""
+# Affinity of the agent, Vaults and slices, as in a pod. Slices keep their need for confidential nodes.
+# @schema {type: object, additionalProperties: false, properties: {nodeAffinity: {type: object}, podAffinity: {type: object}, podAntiAffinity: {type: object}}}
+affinity: {}
+# Spread of the agent, Vaults and slices, as in a pod. A constraint without `labelSelector` counts the pods of the same program.
+# @schema {type: array, maxItems: 8, items: {type: object, required: [maxSkew, topologyKey, whenUnsatisfiable]}}
+topologySpreadConstraints: []
+
+# Labels of every object, also of those that the agent makes. They don't replace SCS's own.
+# @schema {type: object, additionalProperties: {type: string}}
+commonLabels: {}
+# Annotations of the same objects.
+# @schema {type: object, additionalProperties: {type: string}}
+commonAnnotations: {}
+# Further labels of every pod.
+# @schema {type: object, additionalProperties: {type: string}}
+podLabels: {}
+# Further annotations of every pod.
+# @schema {type: object, additionalProperties: {type: string}}
+podAnnotations: {}
+# Let the roles `view`, `edit` and `admin` read Vaults and Slices. This makes a ClusterRole, unless `masters` names Services of this cluster, whose chart has one.
+aggregateClusterRoles: true
+# Holders of the Role `scs-vault-owner`, who may change this namespace's Vaults: RBAC subjects such as `{kind: Group, name: data-owners}`.
+# @schema {type: array, maxItems: 200, items: {type: object, required: [kind, name], additionalProperties: false, properties: {kind: {enum: [User, Group, ServiceAccount]}, name: {type: string, minLength: 1}, namespace: {type: string}, apiGroup: {type: string}}}}
+owners: []
 
 # Set to true on OpenShift. Pods then take the user ids of their namespace, and DNS is reached in namespace openshift-dns on port 5353.
 openshift: false
@@ -100,6 +124,9 @@ vaults:
   # The part of its `spec.resources.memoryMiB` that each Vault requests of its node. A Vault that uses more than it requests is evicted early, so lower this only for small data.
   # @schema {type: integer, minimum: 1, maximum: 100}
   memoryRequestPercent: 75
+  # Requests and limits of each Vault, for `cpu` and `ephemeral-storage`. Its memory follows from `spec.resources`.
+  # @schema {type: object, propertyNames: {enum: [requests, limits]}, additionalProperties: {type: object, propertyNames: {enum: [cpu, ephemeral-storage]}, additionalProperties: {type: [string, number], pattern: "^[0-9]*[.]?[0-9]+(m|k|[KMGT]i|[MGT])?$"}}}
+  resources: {}
 
 slices:
   # Let simulated enclaves run on nodes that are not labelled as confidential. In a pilot they always may.
@@ -113,6 +140,14 @@ slices:
   # The most pods of one slice. 1: no helpers.
   # @schema {type: integer, minimum: 1, maximum: 16}
   mostPods: 8
+  executor:
+    # Requests and limits of executors and receipt readers, for `cpu` and `ephemeral-storage`. A CPU limit below 2 would break the timing padding, and is refused.
+    # @schema {type: object, propertyNames: {enum: [requests, limits]}, additionalProperties: {type: object, propertyNames: {enum: [cpu, ephemeral-storage]}, additionalProperties: {type: [string, number], pattern: "^[0-9]*[.]?[0-9]+(m|k|[KMGT]i|[MGT])?$"}}}
+    resources: {}
+  sidecar:
+    # The same for the sidecars of slices and aggregators, which take any CPU limit. A slice's memory follows from its Vault's size band.
+    # @schema {type: object, propertyNames: {enum: [requests, limits]}, additionalProperties: {type: object, propertyNames: {enum: [cpu, ephemeral-storage]}, additionalProperties: {type: [string, number], pattern: "^[0-9]*[.]?[0-9]+(m|k|[KMGT]i|[MGT])?$"}}}
+    resources: {}
   warm:
     # Pods that wait for tasks, for each Vault, and for aggregators if the enterprise contributes compute. A warm pod saves a task the start of its own. Each task has new keys and a new attestation. 0: each task gets pods of its own.
     # @schema {type: integer, minimum: 0, maximum: 100}
@@ -140,6 +175,13 @@ subjectRights:
   # Type of those Services. TLS must end in the Vault: a load balancer or gateway in front passes TCP through.
   # @schema {enum: [ClusterIP, NodePort, LoadBalancer]}
   serviceType: ClusterIP
+
+doctor:
+  # Compute resources of the pod of `helm test`.
+  # @schema {type: object}
+  resources:
+    requests: { cpu: 20m, memory: 128Mi }
+    limits: { memory: 512Mi }
 
 alerts:
   # Make a PrometheusRule with alerts on the agent and Vaults, and the PodMonitor that has their figures read. Needs the Prometheus operator's custom resources, and networkPolicy.metricsFrom.

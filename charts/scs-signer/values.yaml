@@ -61,6 +61,28 @@ tolerations: []
 # PriorityClass of the signer.
 # @schema {maxLength: 253}
 priorityClassName: ""
+# Affinity of the signer, as in a pod.
+# @schema {type: object, additionalProperties: false, properties: {nodeAffinity: {type: object}, podAffinity: {type: object}, podAntiAffinity: {type: object}}}
+affinity: {}
+# Spread of the signer, as in a pod. A constraint without `labelSelector` counts the pods of the same program.
+# @schema {type: array, maxItems: 8, items: {type: object, required: [maxSkew, topologyKey, whenUnsatisfiable]}}
+topologySpreadConstraints: []
+
+# Labels of every object, also of those that the signer makes. They don't replace SCS's own.
+# @schema {type: object, additionalProperties: {type: string}}
+commonLabels: {}
+# Annotations of the same objects.
+# @schema {type: object, additionalProperties: {type: string}}
+commonAnnotations: {}
+# Further labels of every pod.
+# @schema {type: object, additionalProperties: {type: string}}
+podLabels: {}
+# Further annotations of every pod.
+# @schema {type: object, additionalProperties: {type: string}}
+podAnnotations: {}
+# Let the roles `view`, `edit` and `admin` read Tasks, where this chart installs their definition.
+aggregateClusterRoles: true
+
 # Set to true on OpenShift. The pod then takes the user id of its namespace.
 openshift: false
 # Requests and limits of the signer. It plans SQL with an embedded PostgreSQL.
@@ -71,3 +93,13 @@ resources:
 # How much the signer logs.
 # @schema {enum: [debug, info, warn, error]}
 logLevel: info
+
+networkPolicy:
+  # Make a NetworkPolicy that lets nothing in, and lets the signer reach only API servers and DNS. The cluster's CNI has to enforce it.
+  enabled: true
+  # Ports of this cluster's API server, behind its Service too, and of the server or proxy in `group.kubeconfigSecret`.
+  # @schema {type: array, minItems: 1, maxItems: 8, items: {type: integer, minimum: 1, maximum: 65535}}
+  apiServerPorts: [443, 6443]
+  # The DNS servers, as a list of NetworkPolicy peers. Empty: pods labelled `k8s-app: kube-dns` in namespace kube-system.
+  # @schema {type: array, maxItems: 16, items: {type: object}}
+  dns: []

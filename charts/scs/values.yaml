@@ -24,6 +24,27 @@ tolerations: []
 # PriorityClass of the masters and the devnet.
 # @schema {maxLength: 253}
 priorityClassName: ""
+# Affinity of the masters, as in a pod. A `podAntiAffinity` replaces their preference for different nodes and zones. The other pods get only `nodeAffinity`.
+# @schema {type: object, additionalProperties: false, properties: {nodeAffinity: {type: object}, podAffinity: {type: object}, podAntiAffinity: {type: object}}}
+affinity: {}
+# Spread of the masters, as in a pod. A constraint without `labelSelector` counts the pods of the same program.
+# @schema {type: array, maxItems: 8, items: {type: object, required: [maxSkew, topologyKey, whenUnsatisfiable]}}
+topologySpreadConstraints: []
+
+# Labels of every object, also of those that the masters make. They don't replace SCS's own.
+# @schema {type: object, additionalProperties: {type: string}}
+commonLabels: {}
+# Annotations of the same objects.
+# @schema {type: object, additionalProperties: {type: string}}
+commonAnnotations: {}
+# Further labels of every pod.
+# @schema {type: object, additionalProperties: {type: string}}
+podLabels: {}
+# Further annotations of every pod.
+# @schema {type: object, additionalProperties: {type: string}}
+podAnnotations: {}
+# Let the roles `view`, `edit` and `admin` read Vaults, Slices, Tasks and Challenges.
+aggregateClusterRoles: true
 
 # Set to true on OpenShift. Pods then take the user ids of their namespace, and DNS is reached in namespace openshift-dns on port 5353.
 openshift: false
@@ -97,6 +118,11 @@ devnet:
   storage: 1Gi
   # Let anyone who reaches it move its clock forward (POST /v1/devnet/advance_time {"seconds": N}): to try what waits for hours on chain.
   timeTravel: false
+  # Compute resources of the devnet.
+  # @schema {type: object}
+  resources:
+    requests: { cpu: 50m, memory: 128Mi }
+    limits: { memory: 1Gi }
 
 # Has no meaning: masters have no trusted counters. Accepted, so that values of an earlier version fit.
 # @schema {type: object}
@@ -146,6 +172,20 @@ masters:
   resources:
     requests: { cpu: 100m, memory: 192Mi }
     limits: { memory: 1Gi }
+
+rollout:
+  # Compute resources of the Job that restarts masters.
+  # @schema {type: object}
+  resources:
+    requests: { cpu: 20m, memory: 96Mi }
+    limits: { memory: 256Mi }
+
+doctor:
+  # Compute resources of the pod of `helm test`.
+  # @schema {type: object}
+  resources:
+    requests: { cpu: 20m, memory: 128Mi }
+    limits: { memory: 512Mi }
 
 alerts:
   # Make a PrometheusRule with alerts on masters, and the PodMonitor that has their figures read. Needs the Prometheus operator's custom resources; for a Prometheus in another namespace set networkPolicy.metricsFrom, too.

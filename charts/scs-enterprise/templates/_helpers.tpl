@@ -8,20 +8,6 @@
 {{- if and (.Values.proxy).urlSecret (not .Values.proxy.url) }}{{ fail "proxy.urlSecret needs proxy.url too, without the password: the NetworkPolicies open its port" }}{{ end -}}
 {{- if ne (len .Values.masters) 3 }}{{ fail "masters needs three host:port entries" }}{{ end -}}
 {{- end -}}
-{{- define "enterprise.labels" -}}
-app.kubernetes.io/part-of: symphony
-app.kubernetes.io/managed-by: {{ .Release.Service }}
-app.kubernetes.io/version: {{ .Chart.AppVersion | quote }}
-helm.sh/chart: {{ printf "%s-%s" .Chart.Name .Chart.Version | replace "+" "_" | trunc 63 | trimAll "-_." }}
-{{- end -}}
-
-{{/* Who answers the cluster's names, as NetworkPolicy peers in JSON. */}}
-{{- define "enterprise.dns" -}}
-{{- if .Values.networkPolicy.dns }}{{ toJson .Values.networkPolicy.dns }}
-{{- else if .Values.openshift }}[{"namespaceSelector": {"matchLabels": {"kubernetes.io/metadata.name": "openshift-dns"}}}]
-{{- else }}[{"namespaceSelector": {"matchLabels": {"kubernetes.io/metadata.name": "kube-system"}}, "podSelector": {"matchLabels": {"k8s-app": "kube-dns"}}}]
-{{- end }}
-{{- end -}}
 
 {{/* The masters' ports, each once, as NetworkPolicy ports. */}}
 {{- define "enterprise.masterPorts" -}}
@@ -62,16 +48,6 @@ helm.sh/chart: {{ printf "%s-%s" .Chart.Name .Chart.Version | replace "+" "_" | 
 {{- .Values.networkPolicy.masters | default ($named | ternary list (uniq $peers)) | toJson -}}
 {{- end -}}
 
-{{/* The egress rules that every pod has: DNS, and the proxy's port. */}}
-{{- define "enterprise.commonEgress" -}}
-{{- $port := .Values.openshift | default false | ternary 5353 53 -}}
-- to: {{ include "enterprise.dns" . }}
-  ports: [{ port: {{ $port }}, protocol: UDP }, { port: {{ $port }}, protocol: TCP }]
-{{- with (.Values.proxy).url }}
-- ports: [{ port: {{ splitList ":" . | last }}, protocol: TCP }]
-{{- end }}
-{{- end -}}
-
 {{- define "enterprise.noProxy" -}}
 {{ concat (list ".svc" ".cluster.local" "localhost") (.Values.proxy.except | default list) | join "," }}
 {{- end -}}
@@ -88,18 +64,19 @@ helm.sh/chart: {{ printf "%s-%s" .Chart.Name .Chart.Version | replace "+" "_" | 
 - { name: NODE_USE_ENV_PROXY, value: "1" }
 {{- end -}}
 
-{{/* Those fields of a pod that the values set, in JSON. */}}
-{{- define "enterprise.placement" -}}
-{{- $set := dict -}}
-{{- range $name, $value := pick .Values "imagePullSecrets" "nodeSelector" "tolerations" "priorityClassName" }}
-{{- if $value }}{{ $_ := set $set $name $value }}{{ end }}
-{{- end }}
-{{- toJson $set }}
-{{- end -}}
-
 {{/* The full name of an image, from a list of the root and the image's key in the values. */}}
 {{- define "scs-enterprise.image" -}}
 {{- $images := (first .).Values.image -}}
 {{- $name := get $images (last .) -}}
 {{- if and $images.registry (not (contains "/" $name)) }}{{ trimSuffix "/" $images.registry }}/{{ end }}{{ $name }}
+{{- end -}}
+
+{{/* The resources that the values set for the agent's pods, in JSON. The agent checks the CPU limit too, since a LimitRange can add one. */}}
+{{- define "enterprise.resources" -}}
+{{- $slices := .Values.slices -}}
+{{- with ((($slices.executor).resources).limits).cpu -}}
+{{- $cores := divf (toString . | trimSuffix "m") (toString . | hasSuffix "m" | ternary 1000 1) -}}
+{{- if lt $cores 2.0 }}{{ fail (printf "slices.executor.resources.limits.cpu is %v, and must be at least 2. The executor runs two threads. If they are throttled, they can outlast the timing padding, and an answer's time then reveals something of the records. To reserve less, lower requests.cpu" .) }}{{ end -}}
+{{- end -}}
+{{- include "scs.nonEmpty" (dict "vault" (.Values.vaults).resources "executor" ($slices.executor).resources "sidecar" ($slices.sidecar).resources) -}}
 {{- end -}}

@@ -3,7 +3,7 @@ apiVersion: v1
 kind: ConfigMap
 metadata:
   name: scs-genesis
-  labels: {{- include "enterprise.labels" . | nindent 4 }}
+  {{- include "scs.metadata" . | nindent 2 }}
 data:
   genesis.bin: {{ .Values.genesis | toJson }}
 {{- with (.Values.hardware).initdata }}
@@ -12,7 +12,7 @@ apiVersion: v1
 kind: ConfigMap
 metadata:
   name: scs-initdata
-  labels: {{- include "enterprise.labels" $ | nindent 4 }}
+  {{- include "scs.metadata" $ | nindent 2 }}
 binaryData:
   initdata.toml: {{ b64enc . | quote }}
   {{- with $.Values.hardware.previousInitdata }}
@@ -24,14 +24,14 @@ apiVersion: v1
 kind: ServiceAccount
 metadata:
   name: scs-agent
-  labels: {{- include "enterprise.labels" . | nindent 4 }}
+  {{- include "scs.metadata" . | nindent 2 }}
 ---
 # In this namespace only (N10).
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
 metadata:
   name: scs-agent
-  labels: {{- include "enterprise.labels" . | nindent 4 }}
+  {{- include "scs.metadata" . | nindent 2 }}
 rules:
   - apiGroups: [scp.symphony.foundation]
     resources: [vaults]
@@ -87,7 +87,7 @@ apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding
 metadata:
   name: scs-agent
-  labels: {{- include "enterprise.labels" . | nindent 4 }}
+  {{- include "scs.metadata" . | nindent 2 }}
 roleRef: { apiGroup: rbac.authorization.k8s.io, kind: Role, name: scs-agent }
 subjects:
   - { kind: ServiceAccount, name: scs-agent, namespace: {{ .Release.Namespace }} }
@@ -96,27 +96,20 @@ apiVersion: apps/v1
 kind: Deployment
 metadata:
   name: scs-agent
-  labels:
-    {{- include "enterprise.labels" . | nindent 4 }}
-    app.kubernetes.io/name: scs-agent
+  {{- include "scs.metadata" (dict "root" . "labels" (dict "app.kubernetes.io/name" "scs-agent")) | nindent 2 }}
 spec:
   replicas: 1
   strategy: { type: Recreate }
   selector: { matchLabels: { app.kubernetes.io/name: scs-agent } }
   template:
     metadata:
-      labels:
-        {{- include "enterprise.labels" . | nindent 8 }}
-        app.kubernetes.io/name: scs-agent
-      annotations:
-        scp.symphony.foundation/genesis-digest: {{ .Values.genesis | sha256sum }}
-        {{- with (.Values.hardware).initdata }}
-        scp.symphony.foundation/initdata-digest: {{ sha256sum . | quote }}
-        {{- end }}
+      {{- $digests := dict "scp.symphony.foundation/genesis-digest" (sha256sum .Values.genesis) }}
+      {{- with (.Values.hardware).initdata }}{{ $_ := set $digests "scp.symphony.foundation/initdata-digest" (sha256sum .) }}{{ end }}
+      {{- include "scs.podMetadata" (dict "root" . "labels" (dict "app.kubernetes.io/name" "scs-agent") "annotations" $digests) | nindent 6 }}
     spec:
       serviceAccountName: scs-agent
       enableServiceLinks: false
-      {{- with include "enterprise.placement" . | fromJson }}{{ toYaml . | nindent 6 }}{{ end }}
+      {{- with include "scs.placementOf" (list . "scs-agent") | fromJson }}{{ toYaml . | nindent 6 }}{{ end }}
       securityContext:
         runAsNonRoot: true
         {{- if not .Values.openshift }}
@@ -156,7 +149,9 @@ spec:
             - { name: SCS_PREVIOUS_INITDATA, value: /etc/scs/initdata/previous.toml }
             {{- end }}
             {{- end }}
-            - { name: SCS_PLACEMENT, value: {{ include "enterprise.placement" . | quote }} }
+            - { name: SCS_PLACEMENT, value: {{ include "scs.placementValues" . | quote }} }
+            - { name: SCS_METADATA, value: {{ include "scs.inherited" . }} }
+            - { name: SCS_RESOURCES, value: {{ include "enterprise.resources" . | quote }} }
             - { name: SCS_SLICE_MEMORY, value: {{ .Values.slices.scratch | quote }} }
             - { name: SCS_SUBJECTS_PER_POD, value: {{ .Values.slices.subjectsPerPod | default 1048576 | int64 | quote }} }
             - { name: SCS_MOST_PODS, value: {{ .Values.slices.mostPods | default 8 | quote }} }
@@ -175,7 +170,7 @@ spec:
             {{- end }}
             - { name: SCS_SUBJECT_RIGHTS, value: {{ .Values.subjectRights.enabled | quote }} }
             - { name: SCS_RIGHTS_SERVICE, value: {{ .Values.subjectRights.serviceType | quote }} }
-            - { name: SCS_DNS, value: {{ include "enterprise.dns" . | quote }} }
+            - { name: SCS_DNS, value: {{ include "scs.dns" . | quote }} }
             {{- if .Values.openshift }}
             - { name: SCS_OPENSHIFT, value: "true" }
             {{- end }}

@@ -1,13 +1,12 @@
 {{- if (.Values.alerts).enabled }}
 {{- $runbook := .Values.alerts.runbookUrl | default "docs/troubleshooting.md" }}
 {{- $here := printf "namespace=%q" .Release.Namespace }}
-{{- $labels := merge (include "enterprise.labels" . | fromYaml) (.Values.alerts.labels | default dict) }}
 # Slices are not read: nothing may come in to them.
 apiVersion: monitoring.coreos.com/v1
 kind: PodMonitor
 metadata:
   name: scs-enterprise
-  labels: {{ toJson $labels }}
+  {{- include "scs.metadata" (dict "root" . "labels" .Values.alerts.labels) | nindent 2 }}
 spec:
   selector:
     matchExpressions: [{ key: app.kubernetes.io/name, operator: In, values: [scs-agent, scs-vault] }]
@@ -17,7 +16,7 @@ apiVersion: monitoring.coreos.com/v1
 kind: PrometheusRule
 metadata:
   name: scs-enterprise
-  labels: {{ toJson $labels }}
+  {{- include "scs.metadata" (dict "root" . "labels" .Values.alerts.labels) | nindent 2 }}
 spec:
   groups:
     - name: scs-enterprise
@@ -119,7 +118,7 @@ apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:
   name: {{ . }}-metrics
-  labels: {{- include "enterprise.labels" $ | nindent 4 }}
+  {{- include "scs.metadata" $ | nindent 2 }}
 spec:
   podSelector: { matchLabels: { app.kubernetes.io/name: {{ . }} } }
   policyTypes: [Ingress]

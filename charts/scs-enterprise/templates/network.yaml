@@ -4,7 +4,7 @@ apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:
   name: scs-slices
-  labels: {{- include "enterprise.labels" . | nindent 4 }}
+  {{- include "scs.metadata" . | nindent 2 }}
 spec:
   podSelector: { matchLabels: { app.kubernetes.io/name: scs-slice } }
   policyTypes: [Ingress, Egress]
@@ -17,7 +17,7 @@ spec:
     {{- end }}
     - to: [{ podSelector: { matchLabels: { app.kubernetes.io/name: scs-vault } } }]
       ports: [{ port: 7445, protocol: TCP }]
-    {{- include "enterprise.commonEgress" . | nindent 4 }}
+    {{- include "scs.commonEgress" . | nindent 4 }}
     {{- range concat (.Values.networkPolicy.registry | default list) (.Values.networkPolicy.segments | default list) }}
     - {{ toJson . }}
     {{- end }}
@@ -28,7 +28,7 @@ apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:
   name: scs-joiners
-  labels: {{- include "enterprise.labels" $ | nindent 4 }}
+  {{- include "scs.metadata" $ | nindent 2 }}
 spec:
   podSelector: { matchLabels: { app.kubernetes.io/name: scs-slice, app.kubernetes.io/component: aggregator } }
   policyTypes: [Egress]
@@ -41,7 +41,7 @@ apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:
   name: scs-warm-slices
-  labels: {{- include "enterprise.labels" . | nindent 4 }}
+  {{- include "scs.metadata" . | nindent 2 }}
 spec:
   podSelector: { matchLabels: { app.kubernetes.io/name: scs-slice, scp.symphony.foundation/warm: "true" } }
   policyTypes: [Ingress]
@@ -55,7 +55,7 @@ apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:
   name: scs-agent
-  labels: {{- include "enterprise.labels" . | nindent 4 }}
+  {{- include "scs.metadata" . | nindent 2 }}
 spec:
   podSelector: { matchLabels: { app.kubernetes.io/name: scs-agent } }
   policyTypes: [Ingress, Egress]
@@ -71,5 +71,5 @@ spec:
     - to: [{ podSelector: { matchLabels: { app.kubernetes.io/name: scs-slice, scp.symphony.foundation/warm: "true" } } }]
       ports: [{ port: 7446, protocol: TCP }]
     {{- end }}
-    {{- include "enterprise.commonEgress" . | nindent 4 }}
+    {{- include "scs.commonEgress" . | nindent 4 }}
 {{- end }}

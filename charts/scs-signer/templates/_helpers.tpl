@@ -15,14 +15,6 @@
 {{- end -}}
 {{- end -}}
 
-{{- define "signer.labels" -}}
-app.kubernetes.io/name: scs-signer
-app.kubernetes.io/part-of: symphony
-app.kubernetes.io/managed-by: {{ .Release.Service }}
-app.kubernetes.io/version: {{ .Chart.AppVersion | quote }}
-helm.sh/chart: {{ printf "%s-%s" .Chart.Name .Chart.Version | replace "+" "_" | trunc 63 | trimAll "-_." }}
-{{- end -}}
-
 {{- define "signer.user" -}}
 system:serviceaccount:{{ .Release.Namespace }}:scs-signer
 {{- end -}}

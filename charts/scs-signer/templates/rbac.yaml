@@ -5,14 +5,14 @@ apiVersion: v1
 kind: ServiceAccount
 metadata:
   name: scs-signer
-  labels: {{- include "signer.labels" . | nindent 4 }}
+  {{- include "scs.metadata" . | nindent 2 }}
 ---
 # The signer records each question in a Secret, and never deletes a record.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
 metadata:
   name: scs-signer-records
-  labels: {{- include "signer.labels" . | nindent 4 }}
+  {{- include "scs.metadata" . | nindent 2 }}
 rules:
   - apiGroups: [""]
     resources: [secrets]
@@ -22,7 +22,7 @@ apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding
 metadata:
   name: scs-signer-records
-  labels: {{- include "signer.labels" . | nindent 4 }}
+  {{- include "scs.metadata" . | nindent 2 }}
 roleRef: { apiGroup: rbac.authorization.k8s.io, kind: Role, name: scs-signer-records }
 subjects: {{ $signer }}
 ---
@@ -32,7 +32,7 @@ kind: Role
 metadata:
   name: scs-signer-answers
   namespace: {{ $tasks | quote }}
-  labels: {{- include "signer.labels" . | nindent 4 }}
+  {{- include "scs.metadata" . | nindent 2 }}
 rules:
   - apiGroups: [scp.symphony.foundation]
     resources: [tasks]
@@ -53,7 +53,7 @@ kind: RoleBinding
 metadata:
   name: scs-signer-answers
   namespace: {{ $tasks | quote }}
-  labels: {{- include "signer.labels" . | nindent 4 }}
+  {{- include "scs.metadata" . | nindent 2 }}
 roleRef: { apiGroup: rbac.authorization.k8s.io, kind: Role, name: scs-signer-answers }
 subjects: {{ $signer }}
 ---
@@ -62,7 +62,7 @@ apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:
   name: {{ $policy }}
-  labels: {{- include "signer.labels" . | nindent 4 }}
+  {{- include "scs.metadata" . | nindent 2 }}
 rules:
   - apiGroups: [admissionregistration.k8s.io]
     resources: [validatingadmissionpolicies, validatingadmissionpolicybindings]
@@ -73,7 +73,7 @@ apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRoleBinding
 metadata:
   name: {{ $policy }}
-  labels: {{- include "signer.labels" . | nindent 4 }}
+  {{- include "scs.metadata" . | nindent 2 }}
 roleRef: { apiGroup: rbac.authorization.k8s.io, kind: ClusterRole, name: {{ $policy }} }
 subjects: {{ $signer }}
 ---
@@ -83,7 +83,7 @@ kind: Role
 metadata:
   name: scs-signer-users
   namespace: {{ $tasks | quote }}
-  labels: {{- include "signer.labels" . | nindent 4 }}
+  {{- include "scs.metadata" . | nindent 2 }}
 rules:
   - apiGroups: [scp.symphony.foundation]
     resources: [tasks]
@@ -97,7 +97,7 @@ kind: RoleBinding
 metadata:
   name: scs-signer-users
   namespace: {{ $tasks | quote }}
-  labels: {{- include "signer.labels" . | nindent 4 }}
+  {{- include "scs.metadata" . | nindent 2 }}
 roleRef: { apiGroup: rbac.authorization.k8s.io, kind: Role, name: scs-signer-users }
 subjects:
   {{- range .Values.users }}
@@ -114,7 +114,7 @@ kind: Role
 metadata:
   name: scs-submit-for-{{ $tasks }}
   namespace: {{ include "signer.groupNamespace" . | quote }}
-  labels: {{- include "signer.labels" . | nindent 4 }}
+  {{- include "scs.metadata" . | nindent 2 }}
 rules:
   - apiGroups: [scp.symphony.foundation]
     resources: [tasks]
@@ -128,7 +128,7 @@ kind: RoleBinding
 metadata:
   name: scs-submit-for-{{ $tasks }}
   namespace: {{ include "signer.groupNamespace" . | quote }}
-  labels: {{- include "signer.labels" . | nindent 4 }}
+  {{- include "scs.metadata" . | nindent 2 }}
 roleRef: { apiGroup: rbac.authorization.k8s.io, kind: Role, name: scs-submit-for-{{ $tasks }} }
 subjects: {{ $signer }}
 ---
@@ -136,7 +136,7 @@ apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRoleBinding
 metadata:
   name: scs-public-reader-for-{{ $tasks }}
-  labels: {{- include "signer.labels" . | nindent 4 }}
+  {{- include "scs.metadata" . | nindent 2 }}
 roleRef: { apiGroup: rbac.authorization.k8s.io, kind: ClusterRole, name: scs-public-reader }
 subjects: {{ $signer }}
 {{- end }}

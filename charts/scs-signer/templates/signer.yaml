@@ -4,7 +4,7 @@ apiVersion: v1
 kind: Secret
 metadata:
   name: scs-signer-genesis
-  labels: {{- include "signer.labels" . | nindent 4 }}
+  {{- include "scs.metadata" . | nindent 2 }}
 data:
   genesis.bin: {{ b64enc .Values.genesis | quote }}
 ---
@@ -12,7 +12,7 @@ apiVersion: apps/v1
 kind: Deployment
 metadata:
   name: scs-signer
-  labels: {{- include "signer.labels" . | nindent 4 }}
+  {{- include "scs.metadata" (dict "root" . "labels" (dict "app.kubernetes.io/name" "scs-signer")) | nindent 2 }}
 spec:
   # Two signers at once could each spend what is left of the day's limit.
   replicas: 1
@@ -20,19 +20,14 @@ spec:
   selector: { matchLabels: { app.kubernetes.io/name: scs-signer } }
   template:
     metadata:
-      labels: {{- include "signer.labels" . | nindent 8 }}
-      annotations:
-        scp.symphony.foundation/genesis-digest: {{ sha256sum .Values.genesis | quote }}
-        # A changed policy replaces the pod, so that `helm upgrade --wait` lasts until the policy is in force.
-        scp.symphony.foundation/policy-digest: {{ include (print .Template.BasePath "/admission.yaml") . | sha256sum | quote }}
+      # A changed policy replaces the pod, so that `helm upgrade --wait` lasts until the policy is in force.
+      {{- $policy := include (print .Template.BasePath "/admission.yaml") . }}
+      {{- $digests := dict "scp.symphony.foundation/genesis-digest" (sha256sum .Values.genesis) "scp.symphony.foundation/policy-digest" (sha256sum $policy) }}
+      {{- include "scs.podMetadata" (dict "root" . "labels" (dict "app.kubernetes.io/name" "scs-signer") "annotations" $digests) | nindent 6 }}
     spec:
       serviceAccountName: scs-signer
       enableServiceLinks: false
-      {{- range $name, $value := pick .Values "imagePullSecrets" "nodeSelector" "tolerations" "priorityClassName" }}
-      {{- if $value }}
-      {{ $name }}: {{ toJson $value }}
-      {{- end }}
-      {{- end }}
+      {{- with include "scs.placementOf" (list . "scs-signer") | fromJson }}{{ toYaml . | nindent 6 }}{{ end }}
       securityContext:
         runAsNonRoot: true
         {{- if not .Values.openshift }}
@@ -59,6 +54,7 @@ spec:
             - { name: SCS_MAX_FEE_PER_DAY, value: {{ include "signer.decimal" .Values.limits.feePerDay }} }
             - { name: SCS_MAX_EPSILON_PER_TASK, value: {{ include "signer.decimal" .Values.limits.epsilonPerTask }} }
             - { name: SCS_MAX_EPSILON_PER_DAY, value: {{ include "signer.decimal" .Values.limits.epsilonPerDay }} }
+            - { name: SCS_METADATA, value: {{ include "scs.inherited" . }} }
             - { name: SCS_LOG_LEVEL, value: {{ .Values.logLevel | quote }} }
           ports: [{ name: health, containerPort: 8081 }]
           startupProbe: { httpGet: { path: /livez, port: health }, periodSeconds: 2, timeoutSeconds: 5, failureThreshold: 300 }
@@ -84,3 +80,4 @@ spec:
         - name: group
           secret: { secretName: {{ . | quote }}, defaultMode: 288 }
         {{- end }}
+{{- include "scs.apiClientPolicy" (list . "scs-signer") }}

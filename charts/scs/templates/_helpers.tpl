@@ -43,13 +43,6 @@ to ask (`helm template`) even kube-system isn't found, and nothing is said.
 scs-register-{{ splitList "\n" .Values.genesis | rest | join "" | default "[]" | fromJsonArray | len }}
 {{- end -}}
 
-{{- define "scs.labels" -}}
-app.kubernetes.io/part-of: symphony
-app.kubernetes.io/managed-by: {{ .Release.Service }}
-app.kubernetes.io/version: {{ .Chart.AppVersion | quote }}
-helm.sh/chart: {{ printf "%s-%s" .Chart.Name .Chart.Version | replace "+" "_" | trunc 63 | trimAll "-_." }}
-{{- end -}}
-
 {{/* host:port of the three masters, in index order. Context: dict root port. */}}
 {{- define "scs.masters" -}}
 {{- $list := list -}}
@@ -69,14 +62,6 @@ devnet.enabled=true stands beside {{ .Values.chain.urls | empty | ternary "chain
 devnet.enabled=true without simulation=true: the devnet is no real chain and is for development only. Set chain.urls, or simulation=true for development
 {{- end -}}
 {{- end -}}
-{{- end -}}
-
-{{/* Who answers the cluster's names, as NetworkPolicy peers. */}}
-{{- define "scs.dns" -}}
-{{- if .Values.networkPolicy.dns }}{{ toJson .Values.networkPolicy.dns }}
-{{- else if .Values.openshift }}[{"namespaceSelector": {"matchLabels": {"kubernetes.io/metadata.name": "openshift-dns"}}}]
-{{- else }}[{"namespaceSelector": {"matchLabels": {"kubernetes.io/metadata.name": "kube-system"}}, "podSelector": {"matchLabels": {"k8s-app": "kube-dns"}}}]
-{{- end }}
 {{- end -}}
 
 {{/* The masters as the API server names them, as a list in CEL. */}}
@@ -126,16 +111,6 @@ v1/Pod: there the Kubernetes version decides (--kube-version).
 {{- end }}
 {{- end -}}
 
-{{/* The egress rules that every pod has: DNS, and the proxy's port. */}}
-{{- define "scs.commonEgress" -}}
-{{- $port := .Values.openshift | default false | ternary 5353 53 -}}
-- to: {{ include "scs.dns" . }}
-  ports: [{ port: {{ $port }}, protocol: UDP }, { port: {{ $port }}, protocol: TCP }]
-{{- with (.Values.proxy).url }}
-- ports: [{ port: {{ splitList ":" . | last }}, protocol: TCP }]
-{{- end }}
-{{- end -}}
-
 {{- define "scs.noProxy" -}}
 {{ concat (list ".svc" ".cluster.local" "localhost") (.Values.proxy.except | default list) | join "," }}
 {{- end -}}
@@ -150,15 +125,6 @@ v1/Pod: there the Kubernetes version decides (--kube-version).
   {{- end }}
 - { name: no_proxy, value: {{ include "scs.noProxy" . | quote }} }
 - { name: NODE_USE_ENV_PROXY, value: "1" }
-{{- end -}}
-
-{{/* Those fields of a pod that the values set, in JSON. */}}
-{{- define "scs.placement" -}}
-{{- $set := dict -}}
-{{- range $name, $value := pick .Values "imagePullSecrets" "nodeSelector" "tolerations" "priorityClassName" }}
-{{- if $value }}{{ $_ := set $set $name $value }}{{ end }}
-{{- end }}
-{{- toJson $set }}
 {{- end -}}
 
 {{/*
@@ -216,4 +182,12 @@ The genesis tells them from new ones, because Argo CD renders an upgrade like an
 {{- if include "scs.isOpen" . }}{{ $readers = list (dict "kind" "Group" "name" "system:authenticated") }}{{ end -}}
 {{- range $readers }}{{ if ne .kind "ServiceAccount" }}{{ $_ := set . "apiGroup" "rbac.authorization.k8s.io" }}{{ end }}{{ end -}}
 {{- uniq $readers | toJson -}}
+{{- end -}}
+
+{{/* The metadata of a StatefulSet's claim in JSON. Kubernetes refuses a change, so an installed one stays. Context: a list of the root and its name. */}}
+{{- define "scs.claimMetadata" -}}
+{{- $root := first . -}}
+{{- $metadata := dict "name" "data" "labels" $root.Values.commonLabels "annotations" $root.Values.commonAnnotations -}}
+{{- with lookup "apps/v1" "StatefulSet" $root.Release.Namespace (last .) }}{{ $metadata = (first .spec.volumeClaimTemplates).metadata }}{{ end -}}
+{{- include "scs.nonEmpty" $metadata -}}
 {{- end -}}

@@ -8,7 +8,7 @@ apiVersion: admissionregistration.k8s.io/{{ $stamp }}
 kind: MutatingAdmissionPolicy
 metadata:
   name: scs-stamp-submitter
-  labels: {{- include "scs.labels" . | nindent 4 }}
+  {{- include "scs.metadata" . | nindent 2 }}
 spec:
   failurePolicy: Fail
   reinvocationPolicy: Never
@@ -28,7 +28,7 @@ apiVersion: admissionregistration.k8s.io/{{ $stamp }}
 kind: MutatingAdmissionPolicyBinding
 metadata:
   name: scs-stamp-submitter
-  labels: {{- include "scs.labels" . | nindent 4 }}
+  {{- include "scs.metadata" . | nindent 2 }}
 spec:
   policyName: scs-stamp-submitter
 ---
@@ -38,7 +38,7 @@ apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
 metadata:
   name: scs-check-stamp
-  labels: {{- include "scs.labels" . | nindent 4 }}
+  {{- include "scs.metadata" . | nindent 2 }}
 spec:
   failurePolicy: Fail
   matchConstraints: {{- include "scs.matching" (list "scp.symphony.foundation" "v1alpha1" "tasks" "CREATE, UPDATE") | nindent 4 }}
@@ -62,7 +62,7 @@ apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicyBinding
 metadata:
   name: scs-check-stamp
-  labels: {{- include "scs.labels" . | nindent 4 }}
+  {{- include "scs.metadata" . | nindent 2 }}
 spec:
   policyName: scs-check-stamp
   validationActions: [Deny]
@@ -85,7 +85,7 @@ apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
 metadata:
   name: scs-check-presenter
-  labels: {{- include "scs.labels" . | nindent 4 }}
+  {{- include "scs.metadata" . | nindent 2 }}
 spec:
   failurePolicy: Fail
   matchConstraints: {{- include "scs.matching" (list "scp.symphony.foundation" "v1alpha1" "tasks" "CREATE, UPDATE, DELETE") | nindent 4 }}
@@ -137,7 +137,7 @@ apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicyBinding
 metadata:
   name: scs-check-presenter
-  labels: {{- include "scs.labels" . | nindent 4 }}
+  {{- include "scs.metadata" . | nindent 2 }}
 spec:
   policyName: scs-check-presenter
   validationActions: [Deny]
@@ -147,7 +147,7 @@ apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
 metadata:
   name: scs-check-amendment
-  labels: {{- include "scs.labels" . | nindent 4 }}
+  {{- include "scs.metadata" . | nindent 2 }}
 spec:
   failurePolicy: Fail
   matchConstraints: {{- include "scs.matching" (list "scp.symphony.foundation" "v1alpha1" "registrations" "CREATE, UPDATE") | nindent 4 }}
@@ -162,7 +162,7 @@ apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicyBinding
 metadata:
   name: scs-check-amendment
-  labels: {{- include "scs.labels" . | nindent 4 }}
+  {{- include "scs.metadata" . | nindent 2 }}
 spec:
   policyName: scs-check-amendment
   validationActions: [Deny]

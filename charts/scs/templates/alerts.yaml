@@ -5,11 +5,7 @@ apiVersion: monitoring.coreos.com/v1
 kind: PodMonitor
 metadata:
   name: scs-masters
-  labels:
-    {{- include "scs.labels" . | nindent 4 }}
-    {{- with .Values.alerts.labels }}
-    {{- toYaml . | nindent 4 }}
-    {{- end }}
+  {{- include "scs.metadata" (dict "root" . "labels" .Values.alerts.labels) | nindent 2 }}
 spec:
   selector: { matchLabels: { app.kubernetes.io/name: scs-master } }
   podMetricsEndpoints: [{ port: health, path: /metrics }]
@@ -19,11 +15,7 @@ apiVersion: monitoring.coreos.com/v1
 kind: PrometheusRule
 metadata:
   name: scs-masters
-  labels:
-    {{- include "scs.labels" . | nindent 4 }}
-    {{- with .Values.alerts.labels }}
-    {{- toYaml . | nindent 4 }}
-    {{- end }}
+  {{- include "scs.metadata" (dict "root" . "labels" .Values.alerts.labels) | nindent 2 }}
 spec:
   groups:
     - name: scs-masters

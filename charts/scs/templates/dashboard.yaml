@@ -13,7 +13,7 @@ apiVersion: v1
 kind: ConfigMap
 metadata:
   name: scs-dashboard
-  labels: {{ merge (include "scs.labels" . | fromYaml) (.Values.dashboard.labels | default dict) | toJson }}
+  {{- include "scs.metadata" (dict "root" . "labels" .Values.dashboard.labels) | nindent 2 }}
 data:
   scs-{{ .Release.Namespace }}.json: |
     {

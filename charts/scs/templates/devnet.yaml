@@ -4,7 +4,7 @@ apiVersion: v1
 kind: Service
 metadata:
   name: scs-devnet
-  labels: {{- include "scs.labels" . | nindent 4 }}
+  {{- include "scs.metadata" . | nindent 2 }}
 spec:
   selector: { app.kubernetes.io/name: scs-devnet }
   ports: [{ name: http, port: 8080, targetPort: http }]
@@ -13,16 +13,14 @@ apiVersion: apps/v1
 kind: StatefulSet
 metadata:
   name: scs-devnet
-  labels: {{- include "scs.labels" . | nindent 4 }}
+  {{- include "scs.metadata" . | nindent 2 }}
 spec:
   serviceName: scs-devnet
   replicas: 1
   selector: { matchLabels: { app.kubernetes.io/name: scs-devnet } }
   template:
     metadata:
-      labels:
-        {{- include "scs.labels" . | nindent 8 }}
-        app.kubernetes.io/name: scs-devnet
+      {{- include "scs.podMetadata" (dict "root" . "labels" (dict "app.kubernetes.io/name" "scs-devnet")) | nindent 6 }}
     spec:
       automountServiceAccountToken: false
       enableServiceLinks: false
@@ -38,7 +36,7 @@ spec:
           readinessProbe: { httpGet: { path: /v1, port: http }, periodSeconds: 3, timeoutSeconds: 5 }
           livenessProbe: { httpGet: { path: /v1, port: http }, periodSeconds: 30, timeoutSeconds: 30, failureThreshold: 6 }
           securityContext: {{- include "scs.containerSecurity" . | nindent 12 }}
-          resources: { requests: { cpu: 50m, memory: 128Mi }, limits: { memory: 1Gi } }
+          resources: {{ (.Values.devnet).resources | default dict | toJson }}
           volumeMounts:
             - { name: data, mountPath: /var/lib/devnet }
             - { name: tmp, mountPath: /tmp }
@@ -48,7 +46,7 @@ spec:
   volumeClaimTemplates:
     - apiVersion: v1
       kind: PersistentVolumeClaim
-      metadata: { name: data }
+      metadata: {{ include "scs.claimMetadata" (list . "scs-devnet") }}
       spec:
         volumeMode: Filesystem
         accessModes: [ReadWriteOnce]

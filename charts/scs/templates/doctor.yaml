@@ -3,11 +3,13 @@ apiVersion: v1
 kind: ServiceAccount
 metadata:
   name: scs-doctor
+  {{- include "scs.metadata" . | nindent 2 }}
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
 metadata:
   name: scs-doctor
+  {{- include "scs.metadata" . | nindent 2 }}
 rules:
   - apiGroups: [""]
     resources: [pods, persistentvolumeclaims, serviceaccounts, services, events]
@@ -25,6 +27,7 @@ apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding
 metadata:
   name: scs-doctor
+  {{- include "scs.metadata" . | nindent 2 }}
 roleRef: { apiGroup: rbac.authorization.k8s.io, kind: Role, name: scs-doctor }
 subjects:
   - { kind: ServiceAccount, name: scs-doctor, namespace: {{ .Release.Namespace }} }
@@ -34,8 +37,10 @@ apiVersion: v1
 kind: Pod
 metadata:
   name: scs-doctor
-  labels: { app.kubernetes.io/name: scs-doctor, sidecar.istio.io/inject: "false" }
-  annotations: { helm.sh/hook: test, helm.sh/hook-delete-policy: before-hook-creation }
+  # Doctor examines the pods that are part of symphony, and must not find itself starting.
+  {{- $labels := dict "app.kubernetes.io/name" "scs-doctor" "app.kubernetes.io/part-of" "symphony-test" "sidecar.istio.io/inject" "false" }}
+  {{- $hook := dict "helm.sh/hook" "test" "helm.sh/hook-delete-policy" "before-hook-creation" }}
+  {{- include "scs.podMetadata" (dict "root" . "labels" $labels "annotations" $hook) | nindent 2 }}
 spec:
   serviceAccountName: scs-doctor
   enableServiceLinks: false
@@ -48,6 +53,5 @@ spec:
       imagePullPolicy: {{ .Values.image.pullPolicy }}
       args: [doctor, --namespace, {{ .Release.Namespace | quote }}]
       securityContext: { allowPrivilegeEscalation: false, readOnlyRootFilesystem: true, capabilities: { drop: [ALL] } }
-      resources:
-        requests: { cpu: 20m, memory: 128Mi }
-        limits: { memory: 512Mi }
+      resources: {{ (.Values.doctor).resources | default dict | toJson }}
+{{- include "scs.apiClientPolicy" (list . "scs-doctor") }}

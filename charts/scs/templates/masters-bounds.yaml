@@ -5,7 +5,7 @@ apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
 metadata:
   name: scs-bound-masters-tasks
-  labels: {{- include "scs.labels" . | nindent 4 }}
+  {{- include "scs.metadata" . | nindent 2 }}
 spec:
   failurePolicy: Fail
   matchConstraints: {{- include "scs.matching" (list "scp.symphony.foundation" "v1alpha1" "tasks" "CREATE, DELETE") | nindent 4 }}
@@ -33,7 +33,7 @@ apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicyBinding
 metadata:
   name: scs-bound-masters-tasks
-  labels: {{- include "scs.labels" . | nindent 4 }}
+  {{- include "scs.metadata" . | nindent 2 }}
 spec:
   policyName: scs-bound-masters-tasks
   validationActions: [Deny]
@@ -44,7 +44,7 @@ apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
 metadata:
   name: scs-bound-masters-results
-  labels: {{- include "scs.labels" . | nindent 4 }}
+  {{- include "scs.metadata" . | nindent 2 }}
 spec:
   failurePolicy: Fail
   matchConstraints: {{- include "scs.matching" (list "" "v1" "configmaps" "CREATE, UPDATE, DELETE") | nindent 4 }}
@@ -73,7 +73,7 @@ apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicyBinding
 metadata:
   name: scs-bound-masters-results
-  labels: {{- include "scs.labels" . | nindent 4 }}
+  {{- include "scs.metadata" . | nindent 2 }}
 spec:
   policyName: scs-bound-masters-results
   validationActions: [Deny]

@@ -6,18 +6,14 @@ apiVersion: v1
 kind: ServiceAccount
 metadata:
   name: {{ $name }}
-  labels: {{- include "scs.labels" $root | nindent 4 }}
+  {{- include "scs.metadata" $root | nindent 2 }}
 ---
 apiVersion: v1
 kind: Service
 metadata:
   name: {{ $name }}
-  labels:
-    {{- include "scs.labels" $root | nindent 4 }}
-    app.kubernetes.io/name: scs-master
-  {{- with $root.Values.publicDomain }}
-  annotations: { scp.symphony.foundation/public-domain: {{ . | quote }} }
-  {{- end }}
+  {{- $domain := include "scs.nonEmpty" (dict "scp.symphony.foundation/public-domain" $root.Values.publicDomain) | fromJson }}
+  {{- include "scs.metadata" (dict "root" $root "labels" (dict "app.kubernetes.io/name" "scs-master") "annotations" $domain) | nindent 2 }}
 spec:
   selector: { app.kubernetes.io/name: scs-master, app.kubernetes.io/instance: {{ $name }} }
   # Masters must find each other before they are ready.
@@ -32,10 +28,7 @@ apiVersion: v1
 kind: Service
 metadata:
   name: {{ $name }}-public
-  labels: {{- include "scs.labels" $root | nindent 4 }}
-  {{- with $balancers.annotations }}
-  annotations: {{ toJson . }}
-  {{- end }}
+  {{- include "scs.metadata" (dict "root" $root "annotations" $balancers.annotations) | nindent 2 }}
 spec:
   type: LoadBalancer
   {{- with $balancers.sourceRanges }}
@@ -52,11 +45,8 @@ apiVersion: apps/v1
 kind: StatefulSet
 metadata:
   name: {{ $name }}
-  labels:
-    {{- include "scs.labels" $root | nindent 4 }}
-    app.kubernetes.io/name: scs-master
-  annotations:
-    scp.symphony.foundation/rollout: {{ include "scs.rollout" $root | quote }}
+  {{- $rollout := dict "scp.symphony.foundation/rollout" (include "scs.rollout" $root) }}
+  {{- include "scs.metadata" (dict "root" $root "labels" (dict "app.kubernetes.io/name" "scs-master") "annotations" $rollout) | nindent 2 }}
 spec:
   serviceName: {{ $name }}
   replicas: 1
@@ -66,19 +56,18 @@ spec:
     matchLabels: { app.kubernetes.io/name: scs-master, app.kubernetes.io/instance: {{ $name }} }
   template:
     metadata:
-      labels:
-        {{- include "scs.labels" $root | nindent 8 }}
-        app.kubernetes.io/name: scs-master
-        app.kubernetes.io/instance: {{ $name }}
-      annotations:
-        scp.symphony.foundation/genesis-digest: {{ $root.Values.genesis | sha256sum }}
+      {{- $labels := dict "app.kubernetes.io/name" "scs-master" "app.kubernetes.io/instance" $name }}
+      {{- $digest := dict "scp.symphony.foundation/genesis-digest" (sha256sum $root.Values.genesis) }}
+      {{- include "scs.podMetadata" (dict "root" $root "labels" $labels "annotations" $digest) | nindent 6 }}
     spec:
       serviceAccountName: {{ $name }}
       enableServiceLinks: false
-      {{- with include "scs.placement" $root | fromJson }}{{ toYaml . | nindent 6 }}{{ end }}
+      {{- with omit (include "scs.placementOf" (list $root "scs-master") | fromJson) "affinity" }}{{ toYaml . | nindent 6 }}{{ end }}
       terminationGracePeriodSeconds: 20
       securityContext: {{- include "scs.podSecurity" $root | nindent 8 }}
       affinity:
+        {{- with $root.Values.affinity }}{{ toYaml . | nindent 8 }}{{ end }}
+        {{- if not (hasKey ($root.Values.affinity | default dict) "podAntiAffinity") }}
         podAntiAffinity:
           preferredDuringSchedulingIgnoredDuringExecution:
             - weight: 100
@@ -90,6 +79,7 @@ spec:
               podAffinityTerm:
                 topologyKey: topology.kubernetes.io/zone
                 labelSelector: { matchLabels: { app.kubernetes.io/name: scs-master } }
+        {{- end }}
       containers:
         - name: master
           image: {{ include "scs.image" (list $root "master") }}
@@ -123,6 +113,7 @@ spec:
             - { name: SCS_ARCHIVE, value: {{ .endpoint | empty | ternary (omit . "endpoint") . | toJson | quote }} }
             {{- end }}
             {{- end }}
+            - { name: SCS_METADATA, value: {{ include "scs.inherited" $root }} }
             - { name: SCS_LOG_LEVEL, value: {{ $root.Values.masters.logLevel | quote }} }
             {{- if ($root.Values.proxy).url }}{{ include "scs.proxyEnv" $root | nindent 12 }}{{ end }}
             {{- if ($root.Values.trustedCa).configMap }}
@@ -159,7 +150,7 @@ spec:
   volumeClaimTemplates:
     - apiVersion: v1
       kind: PersistentVolumeClaim
-      metadata: { name: data }
+      metadata: {{ include "scs.claimMetadata" (list $root $name) }}
       spec:
         volumeMode: Filesystem
         accessModes: [ReadWriteOnce]
@@ -174,7 +165,7 @@ apiVersion: policy/v1
 kind: PodDisruptionBudget
 metadata:
   name: scs-masters
-  labels: {{- include "scs.labels" . | nindent 4 }}
+  {{- include "scs.metadata" . | nindent 2 }}
 spec:
   minAvailable: 2
   selector: { matchLabels: { app.kubernetes.io/name: scs-master } }

@@ -5,7 +5,7 @@ apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:
   name: scs-masters
-  labels: {{- include "scs.labels" . | nindent 4 }}
+  {{- include "scs.metadata" . | nindent 2 }}
 spec:
   podSelector: { matchLabels: { app.kubernetes.io/name: scs-master } }
   policyTypes: [Ingress, Egress]
@@ -61,7 +61,7 @@ apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:
   name: scs-devnet
-  labels: {{- include "scs.labels" . | nindent 4 }}
+  {{- include "scs.metadata" . | nindent 2 }}
 spec:
   podSelector: { matchLabels: { app.kubernetes.io/name: scs-devnet } }
   policyTypes: [Ingress, Egress]

@@ -4,7 +4,7 @@ apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:
   name: scs-master-projection
-  labels: {{- include "scs.labels" . | nindent 4 }}
+  {{- include "scs.metadata" . | nindent 2 }}
 rules:
   - apiGroups: [scp.symphony.foundation]
     resources: [proposals, policyversions, epochs, settlements, actors, domains, canonicalattributes, queryattributes]
@@ -25,7 +25,7 @@ apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:
   name: scs-applicant
-  labels: {{- include "scs.labels" . | nindent 4 }}
+  {{- include "scs.metadata" . | nindent 2 }}
 rules:
   - apiGroups: [scp.symphony.foundation]
     resources: [registrations, proposals]
@@ -37,7 +37,7 @@ apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:
   name: scs-master-tasks
-  labels: {{- include "scs.labels" . | nindent 4 }}
+  {{- include "scs.metadata" . | nindent 2 }}
 rules:
   - apiGroups: [scp.symphony.foundation]
     resources: [tasks]
@@ -62,9 +62,7 @@ apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:
   name: scs-submitter
-  labels:
-    {{- include "scs.labels" . | nindent 4 }}
-    rbac.authorization.k8s.io/aggregate-to-edit: "true"
+  {{- include "scs.metadata" (dict "root" . "labels" (dict "rbac.authorization.k8s.io/aggregate-to-edit" "true")) | nindent 2 }}
 rules:
   - apiGroups: [scp.symphony.foundation]
     resources: [tasks, challenges]
@@ -82,7 +80,7 @@ apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:
   name: scs-proposer
-  labels: {{- include "scs.labels" . | nindent 4 }}
+  {{- include "scs.metadata" . | nindent 2 }}
 rules:
   - apiGroups: [scp.symphony.foundation]
     resources: [proposals]
@@ -94,9 +92,7 @@ apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:
   name: scs-public-reader
-  labels:
-    {{- include "scs.labels" . | nindent 4 }}
-    rbac.authorization.k8s.io/aggregate-to-view: "true"
+  {{- include "scs.metadata" (dict "root" . "labels" (dict "rbac.authorization.k8s.io/aggregate-to-view" "true")) | nindent 2 }}
 rules:
   - apiGroups: [scp.symphony.foundation]
     resources: [proposals, policyversions, epochs, settlements, actors, domains, canonicalattributes, queryattributes]
@@ -106,7 +102,7 @@ apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRoleBinding
 metadata:
   name: scs-public-reader
-  labels: {{- include "scs.labels" . | nindent 4 }}
+  {{- include "scs.metadata" . | nindent 2 }}
 roleRef: { apiGroup: rbac.authorization.k8s.io, kind: ClusterRole, name: scs-public-reader }
 subjects: {{ include "scs.readers" . }}
 ---
@@ -115,7 +111,7 @@ apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
 metadata:
   name: scs-genesis-reader
-  labels: {{- include "scs.labels" . | nindent 4 }}
+  {{- include "scs.metadata" . | nindent 2 }}
 rules:
   - apiGroups: [""]
     resources: [configmaps]
@@ -126,7 +122,7 @@ apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding
 metadata:
   name: scs-genesis-reader
-  labels: {{- include "scs.labels" . | nindent 4 }}
+  {{- include "scs.metadata" . | nindent 2 }}
 roleRef: { apiGroup: rbac.authorization.k8s.io, kind: Role, name: scs-genesis-reader }
 subjects: {{ include "scs.readers" . }}
 ---
@@ -134,7 +130,7 @@ apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRoleBinding
 metadata:
   name: scs-master-projection
-  labels: {{- include "scs.labels" . | nindent 4 }}
+  {{- include "scs.metadata" . | nindent 2 }}
 roleRef: { apiGroup: rbac.authorization.k8s.io, kind: ClusterRole, name: scs-master-projection }
 subjects:
   {{- range $i := until 3 }}
@@ -145,7 +141,7 @@ apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
 metadata:
   name: scs-master-events
-  labels: {{- include "scs.labels" . | nindent 4 }}
+  {{- include "scs.metadata" . | nindent 2 }}
 rules:
   - apiGroups: [events.k8s.io]
     resources: [events]
@@ -155,7 +151,7 @@ apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding
 metadata:
   name: scs-master-events
-  labels: {{- include "scs.labels" . | nindent 4 }}
+  {{- include "scs.metadata" . | nindent 2 }}
 roleRef: { apiGroup: rbac.authorization.k8s.io, kind: Role, name: scs-master-events }
 subjects:
   {{- range $i := until 3 }}
@@ -168,10 +164,11 @@ kind: RoleBinding
 metadata:
   name: scs-master-tasks
   namespace: {{ . }}
-  labels: {{- include "scs.labels" $root | nindent 4 }}
+  {{- include "scs.metadata" $root | nindent 2 }}
 roleRef: { apiGroup: rbac.authorization.k8s.io, kind: ClusterRole, name: scs-master-tasks }
 subjects:
   {{- range $i := until 3 }}
   - { kind: ServiceAccount, name: scs-master-{{ $i }}, namespace: {{ $root.Release.Namespace }} }
   {{- end }}
 {{- end }}
+{{- include "scs.viewerRole" (list . "scs-viewer" "vaults, slices, tasks, challenges") }}

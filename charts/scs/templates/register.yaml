@@ -9,17 +9,15 @@ apiVersion: v1
 kind: ConfigMap
 metadata:
   name: {{ include "scs.register" . }}
-  labels: {{- include "scs.labels" . | nindent 4 }}
-  annotations:
-    scp.symphony.foundation/group: {{ $group }}
-    # The masters' volumes outlast an uninstall, and are of no use without it.
-    helm.sh/resource-policy: keep
+  # The masters' volumes outlast an uninstall, and are of no use without it.
+  {{- $annotations := dict "scp.symphony.foundation/group" $group "helm.sh/resource-policy" "keep" }}
+  {{- include "scs.metadata" (dict "root" . "annotations" $annotations) | nindent 2 }}
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
 metadata:
   name: scs-master-register
-  labels: {{- include "scs.labels" . | nindent 4 }}
+  {{- include "scs.metadata" . | nindent 2 }}
 rules:
   - apiGroups: [""]
     resources: [configmaps]
@@ -30,7 +28,7 @@ apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding
 metadata:
   name: scs-master-register
-  labels: {{- include "scs.labels" . | nindent 4 }}
+  {{- include "scs.metadata" . | nindent 2 }}
 roleRef: { apiGroup: rbac.authorization.k8s.io, kind: Role, name: scs-master-register }
 subjects:
   {{- range $i := until 3 }}
@@ -42,7 +40,7 @@ apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
 metadata:
   name: scs-register
-  labels: {{- include "scs.labels" . | nindent 4 }}
+  {{- include "scs.metadata" . | nindent 2 }}
 spec:
   failurePolicy: Fail
   matchConstraints: {{- include "scs.matching" (list "" "v1" "configmaps" "UPDATE") | nindent 4 }}
@@ -89,7 +87,7 @@ apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicyBinding
 metadata:
   name: scs-register
-  labels: {{- include "scs.labels" . | nindent 4 }}
+  {{- include "scs.metadata" . | nindent 2 }}
 spec:
   policyName: scs-register
   validationActions: [Deny]

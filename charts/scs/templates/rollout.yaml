@@ -4,13 +4,13 @@ apiVersion: v1
 kind: ServiceAccount
 metadata:
   name: scs-rollout
-  labels: {{- include "scs.labels" . | nindent 4 }}
+  {{- include "scs.metadata" . | nindent 2 }}
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
 metadata:
   name: scs-rollout
-  labels: {{- include "scs.labels" . | nindent 4 }}
+  {{- include "scs.metadata" . | nindent 2 }}
 rules:
   - apiGroups: [apps]
     resources: [statefulsets]
@@ -25,7 +25,7 @@ apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding
 metadata:
   name: scs-rollout
-  labels: {{- include "scs.labels" . | nindent 4 }}
+  {{- include "scs.metadata" . | nindent 2 }}
 roleRef: { apiGroup: rbac.authorization.k8s.io, kind: Role, name: scs-rollout }
 subjects:
   - { kind: ServiceAccount, name: scs-rollout, namespace: {{ .Release.Namespace }} }
@@ -35,18 +35,13 @@ apiVersion: batch/v1
 kind: Job
 metadata:
   name: scs-rollout-{{ $mark }}
-  labels:
-    {{- include "scs.labels" . | nindent 4 }}
-    app.kubernetes.io/name: scs-rollout
+  {{- include "scs.metadata" (dict "root" . "labels" (dict "app.kubernetes.io/name" "scs-rollout")) | nindent 2 }}
 spec:
   backoffLimit: 100
   template:
     metadata:
-      labels:
-        {{- include "scs.labels" . | nindent 8 }}
-        app.kubernetes.io/name: scs-rollout
-        # A mesh's proxy would keep the pod from ending.
-        sidecar.istio.io/inject: "false"
+      # A mesh's proxy would keep the pod from ending.
+      {{- include "scs.podMetadata" (dict "root" . "labels" (dict "app.kubernetes.io/name" "scs-rollout" "sidecar.istio.io/inject" "false")) | nindent 6 }}
     spec:
       serviceAccountName: scs-rollout
       enableServiceLinks: false
@@ -59,16 +54,14 @@ spec:
           imagePullPolicy: {{ .Values.image.pullPolicy }}
           args: [rollout, {{ .Release.Namespace | quote }}, {{ $mark | quote }}]
           securityContext: {{- include "scs.containerSecurity" . | nindent 12 }}
-          resources:
-            requests: { cpu: 20m, memory: 96Mi }
-            limits: { memory: 256Mi }
+          resources: {{ (.Values.rollout).resources | default dict | toJson }}
 {{- if .Values.networkPolicy.enabled }}
 ---
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:
   name: scs-rollout
-  labels: {{- include "scs.labels" . | nindent 4 }}
+  {{- include "scs.metadata" . | nindent 2 }}
 spec:
   podSelector: { matchLabels: { app.kubernetes.io/name: scs-rollout } }
   policyTypes: [Ingress, Egress]

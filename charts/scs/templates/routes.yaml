@@ -16,7 +16,7 @@ kind: TLSRoute
 metadata:
   name: {{ .name }}
   namespace: {{ .namespace }}
-  labels: {{- include "scs.labels" $ | nindent 4 }}
+  {{- include "scs.metadata" $ | nindent 2 }}
 spec:
   parentRefs:
     {{- range $.Values.gateways }}

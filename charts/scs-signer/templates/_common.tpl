@@ -1,0 +1,1 @@
+../../scs/templates/_common.tpl

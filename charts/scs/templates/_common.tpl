@@ -1,0 +1,121 @@
+{{/* All three charts share this file. */}}
+
+{{/*
+The labels and annotations of an object. SCS's own win over the values, because selectors need them.
+Context: the root, or a dict of `root` and further `labels` and `annotations`.
+*/}}
+{{- define "scs.metadata" -}}
+{{- $root := .root | default . -}}
+{{- $labels := deepCopy ($root.Values.commonLabels | default dict) -}}
+{{- $annotations := deepCopy ($root.Values.commonAnnotations | default dict) -}}
+{{- if .isPod -}}
+{{- $labels = mergeOverwrite $labels ($root.Values.podLabels | default dict) -}}
+{{- $annotations = mergeOverwrite $annotations ($root.Values.podAnnotations | default dict) -}}
+{{- end -}}
+labels: {{- mergeOverwrite $labels (include "scs.chartLabels" $root | fromYaml) (.labels | default dict) | toYaml | nindent 2 }}
+{{- with mergeOverwrite $annotations (.annotations | default dict) }}
+annotations: {{- toYaml . | nindent 2 }}
+{{- end }}
+{{- end -}}
+
+{{/* The same for a pod. Context: such a dict. */}}
+{{- define "scs.podMetadata" -}}
+{{- include "scs.metadata" (set . "isPod" true) -}}
+{{- end -}}
+
+{{- define "scs.chartLabels" -}}
+app.kubernetes.io/part-of: symphony
+app.kubernetes.io/managed-by: {{ .Release.Service }}
+app.kubernetes.io/version: {{ .Chart.AppVersion | quote }}
+helm.sh/chart: {{ printf "%s-%s" .Chart.Name .Chart.Version | replace "+" "_" | trunc 63 | trimAll "-_." }}
+{{- end -}}
+
+{{/* The entries of a dict that are not empty, in JSON. */}}
+{{- define "scs.nonEmpty" -}}
+{{- $set := dict -}}
+{{- range $name, $value := . }}{{ if $value }}{{ $_ := set $set $name $value }}{{ end }}{{ end -}}
+{{- toJson $set -}}
+{{- end -}}
+
+{{/* The value of SCS_METADATA, which a program adds to the objects that it makes. */}}
+{{- define "scs.inherited" -}}
+{{- include "scs.nonEmpty" (pick .Values "commonLabels" "commonAnnotations" "podLabels" "podAnnotations") | quote -}}
+{{- end -}}
+
+{{/* The fields of a pod that the values set, in JSON. */}}
+{{- define "scs.placementValues" -}}
+{{- include "scs.nonEmpty" (pick .Values "imagePullSecrets" "nodeSelector" "tolerations" "priorityClassName" "affinity" "topologySpreadConstraints") -}}
+{{- end -}}
+
+{{/* The same for one program, whose pods a constraint without a selector spreads. Context: a list of the root and the program's name. */}}
+{{- define "scs.placementOf" -}}
+{{- $set := include "scs.placementValues" (first .) | fromJson -}}
+{{- range $set.topologySpreadConstraints -}}
+{{- if not (hasKey . "labelSelector") }}{{ $_ := set . "labelSelector" (dict "matchLabels" (dict "app.kubernetes.io/name" (last $))) }}{{ end -}}
+{{- end -}}
+{{- toJson $set -}}
+{{- end -}}
+
+{{/* The same for a Job or a test. A rule that keeps three masters apart would leave it no node among three, so it gets only the rules on nodes. */}}
+{{- define "scs.placement" -}}
+{{- $set := omit (include "scs.placementValues" . | fromJson) "affinity" "topologySpreadConstraints" -}}
+{{- with (.Values.affinity).nodeAffinity }}{{ $_ := set $set "affinity" (dict "nodeAffinity" .) }}{{ end -}}
+{{- toJson $set -}}
+{{- end -}}
+
+{{/* The servers of the cluster's DNS, as NetworkPolicy peers in JSON. */}}
+{{- define "scs.dns" -}}
+{{- if .Values.networkPolicy.dns }}{{ toJson .Values.networkPolicy.dns }}
+{{- else if .Values.openshift }}[{"namespaceSelector": {"matchLabels": {"kubernetes.io/metadata.name": "openshift-dns"}}}]
+{{- else }}[{"namespaceSelector": {"matchLabels": {"kubernetes.io/metadata.name": "kube-system"}}, "podSelector": {"matchLabels": {"k8s-app": "kube-dns"}}}]
+{{- end }}
+{{- end -}}
+
+{{/* The egress rules that every pod has: DNS, and the proxy's port. */}}
+{{- define "scs.commonEgress" -}}
+{{- $port := .Values.openshift | default false | ternary 5353 53 -}}
+- to: {{ include "scs.dns" . }}
+  ports: [{ port: {{ $port }}, protocol: UDP }, { port: {{ $port }}, protocol: TCP }]
+{{- with (.Values.proxy).url }}
+- ports: [{ port: {{ splitList ":" . | last }}, protocol: TCP }]
+{{- end }}
+{{- end -}}
+
+{{/* The NetworkPolicy of a program that calls only API servers. Context: a list of the root and the program's name. */}}
+{{- define "scs.apiClientPolicy" -}}
+{{- $root := first . -}}
+{{- if $root.Values.networkPolicy.enabled }}
+---
+apiVersion: networking.k8s.io/v1
+kind: NetworkPolicy
+metadata:
+  name: {{ last . }}
+  {{- include "scs.metadata" $root | nindent 2 }}
+spec:
+  podSelector: { matchLabels: { app.kubernetes.io/name: {{ last . }} } }
+  policyTypes: [Ingress, Egress]
+  egress:
+    - ports:
+        {{- range $root.Values.networkPolicy.apiServerPorts }}
+        - { port: {{ . }}, protocol: TCP }
+        {{- end }}
+    {{- include "scs.commonEgress" $root | nindent 4 }}
+{{- end }}
+{{- end -}}
+
+{{/* Lets the roles view, edit and admin read resources. Context: a list of the root, the ClusterRole's name and the resources. */}}
+{{- define "scs.viewerRole" -}}
+{{- if ne (toString (first .).Values.aggregateClusterRoles) "false" }}
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRole
+metadata:
+  name: {{ index . 1 }}
+  {{- /* Kubernetes aggregates view into edit, and edit into admin. */}}
+  {{- include "scs.metadata" (dict "root" (first .) "labels" (dict "rbac.authorization.k8s.io/aggregate-to-view" "true")) | nindent 2 }}
+rules:
+  - apiGroups: [scp.symphony.foundation]
+    resources: [{{ last . }}]
+    verbs: [get, list, watch]
+{{- end }}
+{{- end -}}
