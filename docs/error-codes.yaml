@@ -1787,6 +1787,15 @@ topics:
       KeyNotProved:
         cause: The key that is to be added did not sign the request.
         fix: Add its signature as `new-key`.
+      AccountIsKey:
+        cause: The `account` of a receipt is the person's public or secret key. Nobody could collect from it.
+        fix: Leave it out, and call `PUT /v1/account`. Replace a secret key that was sent.
+      AccountDiffers:
+        cause: The `account` of a receipt is not the one that the person has proved.
+        fix: Leave it out, or change the account with `PUT /v1/account`.
+      AccountNotProved:
+        cause: A warning. The `account` of a receipt was taken, and belongs to none of the person's keys.
+        fix: Prove the account with `PUT /v1/account`.
       KeyTaken:
         cause: The key belongs to somebody already.
         fix: Make another.

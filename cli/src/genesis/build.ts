@@ -40,11 +40,16 @@ const wholeSeconds = (ms: number): bigint => BigInt(Math.ceil(ms / 1000));
 const economyOf = (config: NonNullable<GenesisConfig['policy']['economy']>): NonNullable<Policy['economy']> => ({
   stakes: config.stakes ?? DEFAULT_ECONOMY.stakes,
   nodeRewards: config.nodeRewards ?? DEFAULT_ECONOMY.nodeRewards,
-  dividends: config.dividends
-    ? { subjectBits: config.dividends.subjectBits, claimSeconds: wholeSeconds(config.dividends.claim) }
-    : DEFAULT_ECONOMY.dividends,
+  dividends: {
+    subjectBits: config.dividends?.subjectBits ?? DEFAULT_ECONOMY.dividends.subjectBits,
+    claimSeconds:
+      config.dividends?.claim === undefined
+        ? DEFAULT_ECONOMY.dividends.claimSeconds
+        : wholeSeconds(config.dividends.claim),
+    ...(config.dividends?.payout !== undefined && { payoutMs: config.dividends.payout }),
+  },
   creditBasisPoints: config.creditBasisPoints ?? DEFAULT_ECONOMY.creditBasisPoints,
-  quality: config.quality ?? DEFAULT_ECONOMY.quality,
+  quality: { ...DEFAULT_ECONOMY.quality, ...config.quality },
 });
 
 /** Merges the launch measurements of the file and of the command line. Throws ScsError. */

@@ -55,19 +55,28 @@ const economy = z.strictObject({
     .strictObject({ master: amount.default(0n), enterprise: amount.default(0n), producer: amount.default(0n) })
     .exactOptional(),
   nodeRewards: z.strictObject({ masters: z.int(), enterprises: z.int() }).exactOptional(),
-  dividends: z.strictObject({ subjectBits: z.array(z.int()).min(1), claim: windowMs }).exactOptional(),
+  dividends: z
+    .strictObject({
+      subjectBits: z.array(z.int()).min(1).exactOptional(),
+      claim: windowMs.exactOptional(),
+      payout: windowMs.exactOptional(),
+    })
+    .exactOptional(),
   creditBasisPoints: z.int().exactOptional(),
   quality: z
     .strictObject({
       pot: amount,
       cap: amount,
-      weights: z.strictObject({
-        parsability: z.int(),
-        completeness: z.int(),
-        freshness: z.int(),
-        nonDuplication: z.int(),
-        demand: z.int(),
-      }),
+      receiptsPerWeek: z.int().exactOptional(),
+      weights: z
+        .strictObject({
+          parsability: z.int(),
+          completeness: z.int(),
+          freshness: z.int(),
+          nonDuplication: z.int(),
+          demand: z.int(),
+        })
+        .exactOptional(),
     })
     .exactOptional(),
 });

@@ -211,6 +211,7 @@ test('P4: a batch whose landing was not heard of is landed again, once', async (
       },
       appoint: async () => {},
       land: async () => {},
+      rollOver: async () => false,
       mintDue: async () => {},
       report: async () => {},
     },

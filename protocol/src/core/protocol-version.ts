@@ -174,6 +174,12 @@ export const INTRODUCED_IN = {
   weightedFits: 7,
 
   // Version 8
+  /** A policy can have a payout period, whose pots become one root for each Vault. */
+  payoutPeriods: 8,
+  /** A policy can limit how many of a person's receipts are rewarded in a week. */
+  weeklyRewards: 8,
+  /** Masters roll expired roots of dividends over, and record how far that has come. */
+  rollOvers: 8,
 } as const;
 export type ProtocolFeature = keyof typeof INTRODUCED_IN;
 

@@ -12,7 +12,7 @@ export {
 } from './dividends.ts';
 export { equivocationFault, type Equivocation } from './equivocation.ts';
 export { decodeNodeRewards, encodeNodeRewards, mintedBy, nodeRewardsKey, YEAR_SECONDS } from './inflation.ts';
-export { DEFAULT_ECONOMY, economyOf } from './parameters.ts';
+export { DEFAULT_ECONOMY, economyOf, payoutPeriodEnd } from './parameters.ts';
 export { qualityRewards } from './quality.ts';
 export {
   batchKey,

@@ -32,6 +32,12 @@ export const Economy = z.strictObject({
       .bigint()
       .min(3600n)
       .max(10n * 31_536_000n),
+    /** The payout period. It is one epoch by default, and wherever producers need a stake. */
+    payoutMs: z
+      .int()
+      .min(100)
+      .max(366 * 86_400_000)
+      .exactOptional(),
   }),
   /** The share of an unaffiliated payer's fee that enterprises earn as credits (N3). */
   creditBasisPoints: z.int().min(0).max(9_999),
@@ -39,6 +45,8 @@ export const Economy = z.strictObject({
   quality: z.strictObject({
     pot: Sym,
     cap: Sym,
+    /** Each Vault rewards at most this many of a person's receipts in seven days. */
+    receiptsPerWeek: z.int().min(1).max(10_000).exactOptional(),
     weights: z
       .strictObject({
         parsability: basisPoints,
@@ -65,3 +73,15 @@ export const DEFAULT_ECONOMY: Economy = {
 };
 export const economyOf = (policy: { readonly economy?: Economy | undefined }): Economy =>
   policy.economy ?? DEFAULT_ECONOMY;
+
+/**
+ * Returns the end of the payout period that `time` lies in, or undefined if each epoch is paid out
+ * alone. Periods count from the genesis. A required stake rules them out, because a root has one
+ * time since which its producers must have been staked (K5).
+ */
+export const payoutPeriodEnd = (
+  { dividends: { payoutMs }, stakes }: Economy,
+  genesisTime: number,
+  time: number,
+): number | undefined =>
+  payoutMs === undefined || stakes.producer > 0n ? undefined : time - ((time - genesisTime) % payoutMs) + payoutMs;

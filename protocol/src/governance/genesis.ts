@@ -163,6 +163,16 @@ export const Genesis = GenesisFields.refine(
       'the policy has privacy.yearlyLimit.schedule',
       ({ policy }) => policy.privacy.yearlyLimit?.schedule,
     ),
+    needs(
+      'payoutPeriods',
+      'the policy has economy.dividends.payout',
+      ({ policy }) => policy.economy?.dividends.payoutMs,
+    ),
+    needs(
+      'weeklyRewards',
+      'the policy has economy.quality.receiptsPerWeek',
+      ({ policy }) => policy.economy?.quality.receiptsPerWeek,
+    ),
     needs('tables', 'the catalogue has the types, names or joins of table files', (one) => needsTables(one.catalogue)),
     needs('rowLimits', 'a table has maxRows', ({ catalogue }) => catalogue.domains.some(({ maxRows }) => maxRows)),
     needs('bridges', 'a link has maxMatches', ({ catalogue }) => catalogue.domains.some(isBridge)),

@@ -156,6 +156,8 @@ export const EconomyReading = z.strictObject({
   unpromised: counter,
   /** For each kind of leaf, the last number up to which all have reached the chain. */
   landed: z.strictObject({ 'node-rewards': counter, dividends: counter, slash: counter, governance: counter }),
+  /** The new end of the roots of dividends that have rolled over, if it has moved (K6). */
+  rolledOverTo: counter.exactOptional(),
   bonds: z
     .array(
       z.discriminatedUnion('role', [

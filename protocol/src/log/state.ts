@@ -134,6 +134,11 @@ export interface EconomyRecord {
   readonly next: Readonly<Record<LeafKind, bigint>>;
   /** The highest number up to which all leaves are on the chain. */
   readonly landed: Readonly<Record<LeafKind, bigint>>;
+  /**
+   * The roots of dividends from `from` and below `to` have nothing left to claim, as last read.
+   * `from` is the first root of protocol version 8. Masters leave earlier roots alone.
+   */
+  readonly rolledOver?: { readonly from: bigint; readonly to: bigint };
 }
 /** The earnings of a Vault's subjects in an epoch, in base units (K6). */
 export interface PotRecord {
@@ -148,6 +153,13 @@ export interface PotRecord {
    * (K4).
    */
   readonly quality?: { readonly points: bigint; readonly pot: bigint; readonly cap: bigint; readonly earned: bigint };
+  /**
+   * The first pot of a payout period lists the epochs of all its pots, and their sum. From the log
+   * time `closedAt` on, the Vault may publish one root over them, under this pot's epoch.
+   */
+  readonly period?: { readonly epochs: readonly number[]; readonly total: bigint; readonly closedAt?: number };
+  /** A later pot of a payout period names the epoch of the first. */
+  readonly paidWith?: number;
   /** The Vault's published root, and the number of its leaf `dividends/<n>`. */
   readonly root?: string;
   readonly number?: bigint;

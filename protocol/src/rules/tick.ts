@@ -34,6 +34,7 @@ import { replenishDue } from './budget/replenishment.ts';
 import { endTask } from './execution/ending.ts';
 import { finishDepartures } from './members/leaving.ts';
 import { transitioned, saveTask } from './common/lifecycle.ts';
+import { advancePeriods } from './settlement/payout-periods.ts';
 import { closePots } from './settlement/dividend-pots.ts';
 import { recordEpoch } from './governance/governance-record.ts';
 import { moduleDue } from './admission/modules.ts';
@@ -190,7 +191,8 @@ const closeEpoch = (draft: Draft, ctx: RuleContext): boolean => {
   finishDepartures(draft, ctx);
   replenishDue(draft, { number: meta.epoch, start: meta.epochStart }, ctx);
   rewardNodes(draft, meta.epoch, ctx);
-  closePots(draft, meta.epoch);
+  const vaultsWithPots = closePots(draft, meta.epoch);
+  advancePeriods(draft, meta.epoch, vaultsWithPots, ctx);
   adoptPolicy(draft, ctx, meta.protocolVersion);
   if (hasChain(ctx.genesis)) recordEpoch(draft, meta.epoch, ctx);
   handOver(draft, ctx);

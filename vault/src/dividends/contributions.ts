@@ -2,14 +2,35 @@
  * Adds up what each producer contributed to an epoch's tasks (rules K4, K6). The database does the
  * sums on a reading connection, so neither the writer nor the event loop waits for them.
  */
-import { quoteLiteral } from '@scs/protocol/core';
+import { quoteIdentifier, quoteLiteral } from '@scs/protocol/core';
 import type { ProducerContribution } from '@scs/protocol/economy';
+import { RECEIPT_DOMAIN } from '@scs/protocol/task';
+import { SELF } from '../store/dividends/payout-accounts.ts';
 import { totalsBySubjectSql } from '../store/budget/cohorts.ts';
 import { type Database, type Sql } from '../store/database/database.ts';
-import { keysTable, recordsTable } from '../store/database/schema.ts';
+import { IMPORT_ID_COLUMN, keysTable, recordsTable } from '../store/database/schema.ts';
 import { decodeReadSet } from '../store/snapshots/read-set.ts';
 
 const BATCH_PRODUCERS = 4096;
+
+export interface Contribution extends ProducerContribution {
+  /** Set if the producer is a subject, who earns by their own receipts under whatever account. */
+  readonly person?: bigint;
+}
+
+/**
+ * Selects each subject of a table with each of its producers, which is NULL for the subject
+ * themselves. A receipt earns for its person, unless the enterprise claimed it from its folders.
+ */
+const producersSql = (table: string): string => {
+  const document = `-${quoteIdentifier(IMPORT_ID_COLUMN)}`;
+  const ofEnterprise = 'SELECT id FROM parse_tasks WHERE NOT by_person AND account IS NOT NULL AND id IS NOT NULL';
+  const producer =
+    table === RECEIPT_DOMAIN
+      ? `if(${document} > 0 AND ${document} NOT IN (${ofEnterprise}), NULL, producer)`
+      : 'producer';
+  return `SELECT DISTINCT subject, ${producer} AS producer FROM ${recordsTable(table)} WHERE subject >= 0`;
+};
 
 /**
  * Selects the subjects whose records were already imported for another person (K4). It compares
@@ -35,11 +56,12 @@ const sharesSql = (readSets: readonly string[]): string =>
  * none.
  */
 const inTablesSql = (tables: readonly string[], readSets: readonly string[]): string =>
-  `SELECT r.producer, count(*) AS brought, sum(c.total) AS charged, sum(c.total) FILTER (l.subject IS NOT NULL) AS again
-     FROM (${tables.map((table) => `SELECT DISTINCT subject, producer FROM ${recordsTable(table)} WHERE subject >= 0`).join(' UNION ')}) r
+  `SELECT r.producer, if(r.producer IS NULL, r.subject, NULL) AS person, count(*) AS brought,
+       sum(c.total) AS charged, sum(c.total) FILTER (l.subject IS NOT NULL) AS again
+     FROM (${tables.map(producersSql).join(' UNION ')}) r
      LEFT JOIN (${totalsBySubjectSql(sharesSql(readSets))}) c ON c.id = r.subject
      LEFT JOIN (${duplicateSubjectsSql(tables)}) l ON l.subject = r.subject
-     GROUP BY r.producer`;
+     GROUP BY 1, 2`;
 
 /** Fills the temporary table `contributions`. Returns false if the epoch's tasks read nothing. */
 const addUp = async (sql: Sql, epoch: number): Promise<boolean> => {
@@ -54,20 +76,20 @@ const addUp = async (sql: Sql, epoch: number): Promise<boolean> => {
     .join(' UNION ALL ');
   await sql.run(
     `CREATE TEMPORARY TABLE contributions AS
-       SELECT p.address AS account, c.brought, c.charged, c.again
-       FROM (SELECT producer, max(brought) AS brought, coalesce(sum(charged), 0) AS charged, coalesce(sum(again), 0) AS again
-               FROM (${domains}) GROUP BY producer) c
-       JOIN producers p ON p.id = c.producer ORDER BY account`,
+       SELECT coalesce(p.address, a.account, '${SELF}') AS account, c.person, c.brought, c.charged, c.again
+       FROM (SELECT producer, person, max(brought) AS brought, coalesce(sum(charged), 0) AS charged, coalesce(sum(again), 0) AS again
+               FROM (${domains}) GROUP BY producer, person) c
+       LEFT JOIN producers p ON p.id = c.producer LEFT JOIN payout_accounts a ON a.subject = c.person ORDER BY c.person, 1`,
     { epoch },
   );
   return true;
 };
 
-/** Yields the producers of the domains that the epoch's tasks read, in batches, by account. */
+/** Yields the producers of the domains that the epoch's tasks read, in batches. */
 export async function* contributionsTo(
   database: Database,
   epoch: number,
-): AsyncGenerator<readonly ProducerContribution[], void> {
+): AsyncGenerator<readonly Contribution[], void> {
   const copy = await database.copyToTemporaryTables((sql) => addUp(sql, epoch), 'dividends');
   try {
     if (!copy.taken) return;
@@ -78,6 +100,7 @@ export async function* contributionsTo(
       if (rows.length === 0) return;
       yield rows.map((row) => ({
         account: String(row['account']),
+        ...(typeof row['person'] === 'bigint' && { person: row['person'] }),
         brought: row['brought'] as bigint,
         charged: row['charged'] as bigint,
         again: row['again'] as bigint,

@@ -30,7 +30,8 @@ import { aFolder, copiedIn, DOMAIN, openStore, parquetOf } from '../testing/a-st
 import { manifestOf, OURS, mastersOf } from '../testing/a-group.ts';
 import { Issuer, openRights, rightsManifest, send, signed } from '../testing/a-rights.ts';
 import { Dividends } from './dividends.ts';
-import { LEAVES_PER_PART, savePart } from '../store/dividends/leaves.ts';
+import { AMOUNTS_PER_PART } from '../store/dividends/amounts.ts';
+import { savePart } from '../store/dividends/leaves.ts';
 import { saveTaskShare } from '../store/dividends/tables.ts';
 import { allContributions } from '../testing/contributions.ts';
 
@@ -228,35 +229,41 @@ describe('K6: a Vault publishes its dividends', () => {
     });
 
   if (LONG_RUN)
-    test('B8: leaves in several parts; an attempt that ends between them promises nothing, also after a restore', async () => {
-      const accounts = Array.from({ length: LEAVES_PER_PART + 2 }, (_, i) => `0x${String(i + 1).padStart(64, '0')}`);
-      let parts = 0;
-      const failSecondPart = (step: string): void => {
-        if (step === 'dividends:before' && ++parts === 2) throw new Error('the Vault was killed');
-      };
-      const people = Object.fromEntries(accounts.map((account, i) => [`s${i}`, account]));
-      const { store, folder, world, dividends, again } = await scenario(people, false, failSecondPart);
-      await mkdir(join(folder, 'restored', 'data'), { recursive: true });
-      await store.database.copyTo(join(folder, 'data', 'store', 'old.db'), 'ab'.repeat(32));
-      await rename(join(folder, 'data', 'store', 'old.db'), join(folder, 'restored', 'data', 'vault.db'));
-      await expect(dividends.runOnce()).rejects.toThrow('killed');
-      expect([isPublished(world), (await dividends.earnedBy(accounts[0]!)).claims]).toEqual([false, []]);
+    test.each([
+      ['accruals', 0],
+      ['dividends', 1],
+    ])(
+      'B8: an attempt that ends between two parts of %s is replaced, also after a restore',
+      async (kind, claimsOfErased) => {
+        const accounts = Array.from({ length: AMOUNTS_PER_PART + 2 }, (_, i) => `0x${String(i + 1).padStart(64, '0')}`);
+        let parts = 0;
+        const failSecondPart = (step: string): void => {
+          if (step === `${kind}:before` && ++parts === 2) throw new Error('the Vault was killed');
+        };
+        const people = Object.fromEntries(accounts.map((account, i) => [`s${i}`, account]));
+        const { store, folder, world, dividends, again } = await scenario(people, false, failSecondPart);
+        await mkdir(join(folder, 'restored', 'data'), { recursive: true });
+        await store.database.copyTo(join(folder, 'data', 'store', 'old.db'), 'ab'.repeat(32));
+        await rename(join(folder, 'data', 'store', 'old.db'), join(folder, 'restored', 'data', 'vault.db'));
+        await expect(dividends.runOnce()).rejects.toThrow('killed');
+        expect([isPublished(world), (await dividends.earnedBy(accounts[0]!)).claims]).toEqual([false, []]);
 
-      await store.erase('s0');
-      await dividends.runOnce();
-      const restored = await opened(folder, join(folder, 'restored'));
-      cleanups.push(() => restored.close());
-      const after = again(restored);
-      await after.runOnce();
-      const { root } = decodeDividendRoot(world.state.map.get(dividendKey(1n))!);
-      for (const vault of [dividends, after]) {
-        expect((await vault.earnedBy(accounts[0]!)).claims).toEqual([]);
-        for (const account of [accounts[1]!, accounts.at(-1)!]) {
-          const { index, amount, path } = (await vault.earnedBy(account)).claims[0]!;
-          expect(hex(rootFromPath(index, 2 ** 21, dividendLeaf({ account, amount }), path)!)).toBe(root);
+        await store.erase('s0');
+        await dividends.runOnce();
+        const restored = await opened(folder, join(folder, 'restored'));
+        cleanups.push(() => restored.close());
+        const after = again(restored);
+        await after.runOnce();
+        const { root } = decodeDividendRoot(world.state.map.get(dividendKey(1n))!);
+        for (const vault of [dividends, after]) {
+          expect((await vault.earnedBy(accounts[0]!)).claims).toHaveLength(claimsOfErased);
+          for (const account of [accounts[1]!, accounts.at(-1)!]) {
+            const { index, amount, path } = (await vault.earnedBy(account)).claims[0]!;
+            expect(hex(rootFromPath(index, 2 ** 21, dividendLeaf({ account, amount }), path)!)).toBe(root);
+          }
         }
-      }
-    });
+      },
+    );
 
   if (LONG_RUN)
     test('leaves as release 3 stored them, without a tree, give the same proofs at the first request', async () => {

@@ -1,23 +1,37 @@
 /**
  * The Vault's side of dividends (rule K6). Once an epoch's pot is fixed and all its tasks are
- * known, the Vault computes each producer's amount, stores the leaves, and sends only the root to
- * the masters. Every step can be repeated after a crash: leaves are computed once, and a root is
- * decided once. Producers get their proofs only from the Vault.
+ * known, each producer's amount accrues. When the payout period closes, the Vault stores one leaf
+ * for each account, and sends only the root to the masters. Every step can be repeated after a
+ * crash: amounts are computed once, and a root is decided once. Only the Vault has the proofs.
  */
 import { createHmac } from 'node:crypto';
 import { setImmediate } from 'node:timers/promises';
 import { fromHex, signStatement } from '@scs/protocol/core';
-import { dividendRate, economyOf, pointsOf, type DividendProofs, type Transfer } from '@scs/protocol/economy';
+import { dividendRate, economyOf, pointsOf, type DividendProofs } from '@scs/protocol/economy';
 import { isPilot, type Genesis } from '@scs/protocol/governance';
 import { decodeRecord, type PotRecord } from '@scs/protocol/log';
 import type { VaultSpec } from '@scs/protocol/resources';
 import { isTerminal, leavesUnderRoot, subjectsOfBand } from '@scs/protocol/rules';
 import type { Logger } from '@scs/runtime';
 import { certifiedTask } from '../masters/certified.ts';
-import { saveReceiptRewards, saveVerdicts, rewardsOf } from '../receipts/tasks.ts';
+import { rewardsOf, saveReceiptRewards } from '../receipts/rewards.ts';
+import { saveVerdicts } from '../receipts/tasks.ts';
 import type { StatementSender } from '../masters/statements.ts';
 import { contributionsTo } from './contributions.ts';
-import { hasDividendLeaves, leavesOfAccount, promiseLeaves } from '../store/dividends/leaves.ts';
+import { readPayoutTerms, type PayoutTerms } from './payout-terms.ts';
+import {
+  accrue,
+  accruedEpochs,
+  lapsedOfSubject,
+  markShown,
+  payoutOf,
+  pendingOfAccount,
+  pendingOfSubject,
+} from '../store/dividends/accruals.ts';
+import type { Owed, Payee } from '../store/dividends/amounts.ts';
+import { payoutAccountOf, type PayoutAccount } from '../store/dividends/payout-accounts.ts';
+import { subjectId } from '../store/subjects/subjects.ts';
+import { hasDividendLeaves, leavesOfAccount, promiseLeaves, pruneLeaves } from '../store/dividends/leaves.ts';
 import {
   dividendRootFor,
   markPotEmpty,
@@ -28,6 +42,7 @@ import {
   saveTaskShare,
   sumOfShares,
   tasksWithoutShare,
+  unprunedRoots,
 } from '../store/dividends/tables.ts';
 import { DividendTrees } from './trees.ts';
 
@@ -44,30 +59,46 @@ export interface ProducerEarnings extends DividendProofs {
     readonly amount: bigint;
     readonly signature: string;
   }[];
+  /** The `before` of the next page, if there is one. */
+  readonly next?: bigint;
+  /** The sum of the claims on all pages. */
+  readonly published: bigint;
+  readonly pending: bigint;
 }
+export interface PersonBalance {
+  readonly account?: PayoutAccount;
+  readonly pending: bigint;
+  readonly lapsed: bigint;
+}
+type FixedPot = PotRecord & { readonly total: bigint };
+const isFixed = (pot: PotRecord | undefined): pot is FixedPot => pot?.total !== undefined;
+
 const MAX_TASKS = 500;
-/** The limit on roots per answer, which equals the contract's limit per claim. */
-const MAX_ROOTS = 64;
+/** A closed period waits this long for a task that the Vault lacks, as after a lost journal. */
+const MISSING_TASK_MS = 7 * 86_400_000;
 const READ_OPTIONS = { timeoutMs: 10_000 } as const;
 
 export class Dividends {
   readonly #options: DividendsOptions;
   readonly #trees: DividendTrees;
+  #terms: Promise<PayoutTerms | undefined> | undefined;
   constructor(options: DividendsOptions) {
     this.#options = options;
     this.#trees = new DividendTrees(options.store, (epoch) => this.#secret('dividends', epoch));
   }
 
   /**
-   * Fetches the masters' new decisions, and publishes the complete epochs. Throws
+   * Fetches the masters' new decisions, and publishes the closed periods. Throws
    * MastersUnavailable and StoreError.
    */
   async runOnce(): Promise<void> {
+    this.#terms = undefined;
     // Shares follow from records without noise, and a pilot's masters could invent a pot.
     if (isPilot(this.#options.genesis)) return;
     const { database } = this.#options.store;
     for (const task of await database.read((sql) => tasksWithoutShare(sql, MAX_TASKS))) await this.#fetchShare(task);
-    for (const epoch of await database.read(openEpochs)) await this.#publish(epoch);
+    for (const epoch of await database.read(openEpochs)) await this.#advance(epoch);
+    await this.#prune();
     for (const root of await database.read(rootsWithoutTree)) await this.#trees.save(root);
   }
 
@@ -88,15 +119,63 @@ export class Dividends {
     return leaf && decodeRecord('pot', leaf.value);
   }
 
-  async #publish(epoch: number): Promise<void> {
+  /** Accrues the payout period that an epoch belongs to, and publishes it once it is closed. */
+  async #advance(epoch: number): Promise<void> {
+    const own = await this.#pot(epoch);
+    const first = own?.paidWith === undefined ? own : await this.#pot(own.paidWith);
+    if (!isFixed(first)) return;
+    if (first.total === 0n) {
+      await saveVerdicts(this.#options);
+      return this.#options.store.database.write((sql) =>
+        saveReceiptRewards(sql, first).then(() => markPotEmpty(sql, epoch)),
+      );
+    }
+    const isComplete = await this.#accrue(first);
+    if (isComplete && (!first.period || first.period.closedAt !== undefined)) await this.#publish(first);
+  }
+
+  /** Returns false while some tasks of the period's pots are unknown. */
+  async #accrue(first: FixedPot): Promise<boolean> {
+    const { store } = this.#options;
+    const accrued = await store.database.read((sql) => accruedEpochs(sql, first.epoch));
+    const root = await store.database.read((sql) => dividendRootFor(sql, first.epoch));
+    let isComplete = true;
+    for (const epoch of first.period?.epochs ?? [first.epoch]) {
+      if (accrued.get(epoch) === true) continue;
+      const pot = epoch === first.epoch ? first : await this.#pot(epoch);
+      if (!isFixed(pot)) return false;
+      if (pot.quality) await saveVerdicts(this.#options);
+      if (!root && !accrued.has(epoch)) {
+        if (await this.#awaitsTasks(pot, first.period?.closedAt)) {
+          isComplete = false;
+          continue;
+        }
+        await accrue(store, epoch, first.period && first.epoch, await this.#amounts(pot));
+      }
+      await store.database.write((sql) => saveReceiptRewards(sql, pot).then(() => markShown(sql, epoch)));
+    }
+    return isComplete;
+  }
+
+  /** One lost task must not hold back a whole period for good. */
+  async #awaitsTasks({ epoch, amount }: FixedPot, closedAt: number | undefined): Promise<boolean> {
+    const { store, masters, log } = this.#options;
+    if ((await store.database.read((sql) => sumOfShares(sql, epoch))) === amount) return false;
+    if (
+      closedAt === undefined ||
+      (await store.database.read((sql) => tasksWithoutShare(sql, MAX_TASKS))).length === MAX_TASKS
+    )
+      return true;
+    const meta = await masters.getLeaf('meta/', READ_OPTIONS);
+    if (!meta || decodeRecord('meta', meta.value).epochStart < closedAt + MISSING_TASK_MS) return true;
+    log.warn({ epoch }, 'this Vault lacks tasks of an epoch, so their dividends will roll over');
+    return false;
+  }
+
+  async #publish(pot: FixedPot): Promise<void> {
     const { store, masters, log, genesisDigest } = this.#options;
-    const pot = await this.#pot(epoch);
-    if (pot?.total === undefined) return;
-    if (pot.quality) await saveVerdicts(this.#options);
-    if (pot.total === 0n)
-      return store.database.write((sql) => saveReceiptRewards(sql, pot).then(() => markPotEmpty(sql, epoch)));
-    const root = await this.#ensureRoot(epoch, { ...pot, total: pot.total });
-    if (root === undefined) return;
+    const { epoch } = pot;
+    const root = await this.#ensureRoot(epoch);
     if (pot.root === undefined) {
       const statement = { vault: store.vault, epoch, root };
       const signature = signStatement(store.keys.signSeed, 'vault.dividends', genesisDigest, statement);
@@ -108,55 +187,63 @@ export class Dividends {
     const number = decided?.number;
     if (decided?.root !== root || number === undefined)
       return log.error({ epoch }, 'other dividends of this Vault are decided: was its file restored without them?');
-    await store.database.write((sql) => saveReceiptRewards(sql, pot).then(() => saveRootNumber(sql, epoch, number)));
+    await store.database.write((sql) => saveRootNumber(sql, epoch, number));
     log.info({ epoch }, 'dividends are published');
   }
 
-  /**
-   * Returns the epoch's root, computing and storing it on the first call. Returns undefined while
-   * some of its tasks are unknown.
-   */
-  async #ensureRoot(epoch: number, pot: PotRecord & { readonly total: bigint }): Promise<string | undefined> {
+  /** Returns the root of the period from this epoch, which the first call computes and stores. */
+  async #ensureRoot(epoch: number): Promise<string> {
     const { store, genesis } = this.#options;
     const known = await store.database.read((sql) => dividendRootFor(sql, epoch));
     if (known) return known.root;
-    if ((await store.database.read((sql) => sumOfShares(sql, epoch))) !== pot.amount) return undefined;
     // Only the size bands are read, and no policy version changes those.
     const bits = leavesUnderRoot(economyOf(genesis.policy)).toString(2).length - 1;
-    const leaves = await this.#leaves(epoch, pot);
+    const { leaves, lapsed } = await payoutOf(store.database, epoch);
     const tree = await this.#trees.build(epoch, bits, leaves);
     const promised = { epoch, root: tree.root, bits };
-    await promiseLeaves(store, promised, leaves);
+    await promiseLeaves(store, promised, leaves, lapsed);
     await this.#trees.save(promised, tree);
     return tree.root;
   }
 
-  /** Returns each producer's dividend and reward as one leaf, and then those with rewards alone. */
-  async #leaves(epoch: number, pot: PotRecord & { readonly total: bigint }): Promise<readonly Transfer[]> {
+  /** An expired root still pays until it has rolled over, so only the masters' reading counts. */
+  async #prune(): Promise<void> {
+    const { store, masters } = this.#options;
+    const roots = await store.database.read(unprunedRoots);
+    const leaf = roots.length === 0 ? undefined : await masters.getLeaf('economy/', READ_OPTIONS);
+    const rolledOver = leaf && decodeRecord('economy', leaf.value).rolledOver;
+    if (!rolledOver) return;
+    for (const { epoch, number } of roots)
+      if (number! >= rolledOver.from && number! < rolledOver.to)
+        await store.database.write((sql) => pruneLeaves(sql, epoch));
+  }
+
+  /** Adds up each producer's dividend and reward, and then lists those with rewards alone. */
+  async #amounts(pot: FixedPot): Promise<readonly Owed[]> {
     const { store, genesis, manifest } = this.#options;
+    const { epoch } = pot;
     const seed = this.#secret('dividend-rate', epoch);
     const shared = { amount: pot.amount, total: pot.total - (pot.quality?.earned ?? 0n) };
-    const batches: (readonly { readonly account: string; readonly points: bigint }[])[] = [];
+    const batches: (readonly { readonly payee: Payee; readonly points: bigint }[])[] = [];
     let allPoints = 0n;
     for await (const producers of contributionsTo(store.database, epoch)) {
-      const batch = producers.map((one) => ({ account: one.account, points: pointsOf(one, shared, seed) }));
+      const batch = producers.map((one) => ({ payee: one.person ?? one.account, points: pointsOf(one, shared, seed) }));
       for (const { points } of batch) allPoints += points;
       batches.push(batch);
     }
     const subjects = subjectsOfBand(economyOf(genesis.policy), manifest.sizeBand);
     const amountOf = dividendRate(allPoints, shared, { subjects, seed });
-    const rewarded = await store.database.read((sql) => rewardsOf(sql, pot));
-    const rewards = new Map(rewarded.map(({ account, amount }) => [account, amount]));
-    const leaves: Transfer[] = [];
+    const rewards = await store.database.read((sql) => rewardsOf(sql, pot));
+    const amounts: Owed[] = [];
     for (const batch of batches) {
-      for (const { account, points } of batch) {
-        const amount = amountOf(points) + (rewards.get(account) ?? 0n);
-        rewards.delete(account);
-        if (amount > 0n) leaves.push({ account, amount });
+      for (const { payee, points } of batch) {
+        const amount = amountOf(points) + (rewards.get(payee) ?? 0n);
+        rewards.delete(payee);
+        if (amount > 0n) amounts.push({ payee, amount });
       }
       await setImmediate();
     }
-    return leaves.concat(rewarded.filter(({ account }) => rewards.has(account)));
+    return amounts.concat(Array.from(rewards, ([payee, amount]) => ({ payee, amount })));
   }
 
   /** Derives an epoch's secret from a key that never leaves the Vault. */
@@ -166,20 +253,48 @@ export class Dividends {
       .digest();
   }
 
-  /** Checks whether the account has any leaves in this Vault. */
+  /** Checks whether the account has any leaves or pending earnings in this Vault. */
   hasEarnings(account: string): Promise<boolean> {
-    return this.#options.store.database.read((sql) => hasDividendLeaves(sql, account));
+    return this.#options.store.database.read(
+      async (sql) => (await hasDividendLeaves(sql, account)) || (await pendingOfAccount(sql, account)) > 0n,
+    );
+  }
+
+  /** Asks the masters at most once between two runs. Returns undefined if none answers. */
+  terms(): Promise<PayoutTerms | undefined> {
+    return (this.#terms ??= readPayoutTerms(this.#options.masters, this.#options.genesis).catch(() => undefined));
+  }
+
+  ofPerson(subject: string): Promise<PersonBalance> {
+    return this.#options.store.database.read(async (sql) => {
+      const id = await subjectId(sql, subject);
+      if (id === undefined) return { pending: 0n, lapsed: 0n };
+      const account = await payoutAccountOf(sql, id);
+      return {
+        ...(account && { account }),
+        pending: await pendingOfSubject(sql, id),
+        lapsed: await lapsedOfSubject(sql, id),
+      };
+    });
   }
 
   /**
    * Returns a producer's claims, newest first, each with a receipt. The caller must have
    * authenticated the producer.
    */
-  async earnedBy(account: string): Promise<ProducerEarnings> {
+  async earnedBy(
+    account: string,
+    { before, limit = Infinity }: { readonly before?: bigint; readonly limit?: number } = {},
+  ): Promise<ProducerEarnings> {
     const { store, genesisDigest } = this.#options;
+    const { leaves, pending } = await store.database.read(async (sql) => ({
+      leaves: await leavesOfAccount(sql, account),
+      pending: await pendingOfAccount(sql, account),
+    }));
+    const older = leaves.filter(({ number }) => before === undefined || number < before);
     const claims = [];
     const receipts = [];
-    for (const leaf of await store.database.readOne((sql) => leavesOfAccount(sql, account, MAX_ROOTS))) {
+    for (const leaf of older.slice(0, limit)) {
       const { epoch, number } = leaf;
       const claim = await this.#trees.claimOf(leaf);
       const receipt = { vault: store.vault, epoch, number, account, amount: claim.amount };
@@ -187,6 +302,14 @@ export class Dividends {
       const signature = signStatement(store.keys.signSeed, 'vault.dividend-receipt', genesisDigest, receipt);
       receipts.push({ epoch, number, amount: claim.amount, signature });
     }
-    return { account, claims, receipts };
+    const published = leaves.reduce((sum, { amount }) => sum + amount, 0n);
+    return {
+      account,
+      claims,
+      receipts,
+      published,
+      pending,
+      ...(older.length > limit && { next: claims.at(-1)!.number }),
+    };
   }
 }

@@ -48,6 +48,8 @@ export type JournalKind =
   | 'replenish'
   | 'batch'
   | 'activate'
+  | 'payout-account'
+  | 'accruals'
   | 'dividends';
 
 export const EMPTY_JOURNAL_HEAD: JournalHead = { sequence: 0n, head: '0'.repeat(64) };

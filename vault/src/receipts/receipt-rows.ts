@@ -17,18 +17,26 @@ import { recordsOf } from './fields.ts';
 
 const MAX_LISTED_RECEIPTS = 100;
 const OF_SUBJECT = `SELECT d.id, d.document, d.name, d.time, r.state, r.message, r.fields, t.task, t.account, t.verdict, t.height, t.score,
-    t.earned, t.by_person, t.claimed IS NOT NULL AS claims
+    t.earned, t.by_person, t.over_limit, t.claimed IS NOT NULL AS claims
   FROM (FROM receipts WHERE subject = $subject::BIGINT) r JOIN documents d USING (id) JOIN parse_tasks t USING (id)`;
 
 const NO_REWARD_MESSAGES: Readonly<Record<string, string>> = {
-  Unclaimed: 'It was not kept with an account within a day, so it earns no reward.',
+  Unclaimed: 'It was not claimed within a day, so it earns no reward.',
   Duplicate: 'This receipt was handed in before, so it earns no reward.',
   Lapsed: 'It reached the masters too late for a reward.',
   Rejected: 'The masters no longer accept the reader that read it, so it earns no reward.',
 };
-const rewardOf = ({ claims, account, verdict, score, earned, by_person: byPerson }: Row): Receipt['reward'] => {
+const rewardOf = ({
+  claims,
+  account,
+  verdict,
+  score,
+  earned,
+  by_person: byPerson,
+  over_limit: isOver,
+}: Row): Receipt['reward'] => {
   if (byPerson === false && account !== null)
-    return { state: 'none', message: 'The enterprise handed it in, so its reward is not yours.' };
+    return { state: 'none', message: 'The enterprise handed it in, so its reward and its dividends are not yours.' };
   if (claims !== true) {
     const needs = `shop, date and total can be read in the picture, and it is at most ${REWARDED_DAYS} days old`;
     return {
@@ -36,16 +44,17 @@ const rewardOf = ({ claims, account, verdict, score, earned, by_person: byPerson
       message: `It earns no reward. Where a Vault pays rewards, a receipt earns one if ${needs}.`,
     };
   }
+  if (isOver === true)
+    return { state: 'none', message: 'You had reached the weekly limit of rewarded receipts, so it earns no reward.' };
   if (typeof verdict !== 'string')
     return {
       state: 'waiting',
-      message: account === null ? 'Keep it with an account within a day to earn a reward.' : 'It is being scored.',
+      message: account === null ? 'Keep it within a day to earn a reward.' : 'It is being scored.',
     };
   if (NO_REWARD_MESSAGES[verdict] !== undefined) return { state: 'none', message: NO_REWARD_MESSAGES[verdict] };
   if (typeof earned !== 'bigint')
     return { state: 'scored', score: Number(score), message: 'Its reward is fixed when the epoch ends.' };
-  const message =
-    earned > 0n ? 'Claim it with your dividends. Without a stake you get half.' : "Its epoch's pot had nothing for it.";
+  const message = earned > 0n ? 'It counts towards your earnings.' : "Its epoch's pot had nothing for it.";
   return { state: 'earned', score: Number(score), amount: String(earned), message };
 };
 const receiptFromRow = (row: Row): Receipt => ({
@@ -75,7 +84,7 @@ export const receiptsOf = async (sql: Sql, subject: bigint): Promise<ReceiptList
   );
   const [sums] = await sql.rows(
     `SELECT (SELECT count(*) FROM receipts WHERE subject = $subject::BIGINT) AS total,
-       coalesce(sum(earned), 0)::VARCHAR AS earned, arg_max(account, time) AS account
+       coalesce(sum(earned), 0)::VARCHAR AS earned, (SELECT account FROM payout_accounts WHERE subject = $subject::BIGINT) AS account
      FROM parse_tasks WHERE subject = $subject::BIGINT AND by_person`,
     { subject },
   );

@@ -118,7 +118,12 @@ describe("the person's way", () => {
       },
     ]);
     expect((await ask({ path: '/v1/export' }, BEN)).json).toMatchObject({ receipts: [] });
-    expect((await ask({ method: 'DELETE', path })).json).toEqual({ receipts: [], total: 0, earned: '0' });
+    expect((await ask({ method: 'DELETE', path })).json).toEqual({
+      receipts: [],
+      total: 0,
+      earned: '0',
+      account: ANN.address,
+    });
     expect([await recordsOf('ann'), await readdir(store.folders.documents)]).toEqual([[], []]);
   });
 
@@ -187,7 +192,7 @@ describe('as a task', () => {
     const { keep, receipts, masters, world, genesis, clock } = scenario;
     for (const time of ['08:00', '09:00']) await keep('ann', at(time), ANN.address);
     for (const time of ['09:00', '10:00']) await keep('ben', at(time), BEN.address);
-    await keep('ben', at('11:00'));
+    await scenario.add('ben', at('11:00'));
     clock.now += 86_400_000;
     masters.after = () => {
       throw new Error('the reply was lost');

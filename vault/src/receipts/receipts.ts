@@ -22,7 +22,9 @@ import type { StatementSender } from '../masters/statements.ts';
 import { ReaderQueue, type VerifiedParse } from './reader-queue.ts';
 import { corrected, fieldsOf, isConfident } from './fields.ts';
 import { isKeptAlready, keepReceipt, receiptOf, receiptsOf, type ReceiptToKeep } from './receipt-rows.ts';
-import { claimReward, DAY_MS, saveParseTask, saveVerdicts, sendBatch, type Claimant } from './tasks.ts';
+import { claimReward, type Claimant } from './rewards.ts';
+import { takeTypedAccount } from './typed-account.ts';
+import { DAY_MS, saveParseTask, saveVerdicts, sendBatch } from './tasks.ts';
 
 export interface ReceiptsOptions extends StatementSender {
   readonly genesis: Genesis;
@@ -234,9 +236,9 @@ export class Receipts {
     return (await receiptOf(sql, subject, document))!.receipt;
   }
 
-  async #keep(sql: Sql, receipt: Omit<ReceiptToKeep, 'producer'>, claimant: Claimant | undefined): Promise<void> {
-    const { store, manifest } = this.#options;
-    const producer = (await claimReward(sql, receipt.id, claimant)) ?? manifest.enterprise;
+  async #keep(sql: Sql, receipt: Omit<ReceiptToKeep, 'producer'>, claimant: Claimant): Promise<void> {
+    const { store } = this.#options;
+    const producer = await claimReward(sql, receipt, claimant);
     await keepReceipt(sql, { ...receipt, producer }, store.catalogue, store.columnsOf(RECEIPT_DOMAIN));
   }
 
@@ -248,13 +250,19 @@ export class Receipts {
     const latest = new Date(this.#options.now() + DAY_MS).toISOString().slice(0, 10);
     if (correction.date < '1970' || correction.date > latest)
       throw new RequestRefused('RequestInvalid', 'date: must be between 1970 and today.');
-    return this.#options.store.write('import receipt', async (sql) => {
+    const { store } = this.#options;
+    const { policy } = this.#terms ?? (await this.#refreshTerms());
+    const claimant = { byPerson: true, receiptsPerWeek: policy.economy?.quality.receiptsPerWeek } as const;
+    return store.write('import receipt', async (sql) => {
       const subject = await requirePersonalConsent(sql, name);
       const found = await receiptOf(sql, subject, document);
       if (!found) throw new RequestRefused('NotFound');
-      const claimant = correction.account === undefined ? undefined : { account: correction.account, byPerson: true };
+      const warning =
+        correction.account === undefined
+          ? undefined
+          : await takeTypedAccount(sql, { id: subject, name }, correction.account, store.keys.subjectKey);
       await this.#keep(sql, { id: found.id, subject, fields: corrected(found.receipt.fields, correction) }, claimant);
-      return (await receiptOf(sql, subject, document))!.receipt;
+      return { ...(await receiptOf(sql, subject, document))!.receipt, ...(warning && { warning }) };
     });
   }
 

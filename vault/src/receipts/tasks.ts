@@ -1,11 +1,10 @@
 /**
- * Submits parse tasks to the masters' log, and computes their rewards (rules T1, K1, K4). The
+ * Submits parse tasks to the masters' log (rules T1, K1, K4). The
  * certified record holds the last batch's verdicts, and the next batch is built only after they are
  * stored. A crash or a lost reply therefore neither loses a task nor counts one twice.
  */
 import { quoteLiteral, signStatement } from '@scs/protocol/core';
-import { qualityRewards, type Transfer } from '@scs/protocol/economy';
-import { decodeRecord, type PotRecord } from '@scs/protocol/log';
+import { decodeRecord } from '@scs/protocol/log';
 import { MAX_PARSE_BATCH_TASKS, ParseEvidence, ReaderEnclave, type ParseRecord } from '@scs/protocol/task';
 import { markEpochScored } from '../store/dividends/tables.ts';
 import { type Sql } from '../store/database/database.ts';
@@ -29,31 +28,10 @@ export const saveParseTask = (
 ): Promise<void> => {
   const due = claimed && id !== null ? time + DAY_MS : 0;
   const evidence = [enclave, bare, claimed].map((part) => (part ? JSON.stringify(part) : null));
-  const undecided = [null, null, null, null, null, null];
+  const undecided = [null, null, null, null, null, null, null];
   return sql.append('parse_tasks', [
     [bare.task, subject, id, BigInt(time), byPerson, BigInt(due), ...evidence, ...undecided],
   ]);
-};
-export interface Claimant {
-  readonly account: string;
-  readonly byPerson: boolean;
-}
-/**
- * Returns the account that earns from the receipt's records. A claim by the enterprise cannot be
- * taken over.
- */
-export const claimReward = async (
-  sql: Sql,
-  id: bigint,
-  claimant: Claimant | undefined,
-): Promise<string | undefined> => {
-  const [task] = await sql.rows('SELECT account, by_person FROM parse_tasks WHERE id = $id::BIGINT', { id });
-  const before = (task?.['account'] as string | null) ?? undefined;
-  if (!claimant || (before !== undefined && task?.['by_person'] === false)) return before;
-  const claim =
-    'UPDATE parse_tasks SET account = $account, by_person = $byPerson, due = 0 WHERE id = $id::BIGINT AND verdict IS NULL';
-  await sql.run(claim, { id, ...claimant });
-  return claimant.account;
 };
 
 /**
@@ -122,34 +100,4 @@ export const sendBatch = async (
       sql.run("UPDATE parse_tasks SET verdict = 'Rejected', enclave = NULL WHERE enclave = $enclave", { enclave }),
     );
   return reply.code;
-};
-
-const SCORES = `SELECT account, sum(score)::BIGINT AS points FROM parse_tasks
-  WHERE epoch = $epoch::BIGINT AND score > 0 AND account IS NOT NULL GROUP BY account`;
-
-/**
- * People who share a receipt each keep its score, so a Vault's scores can add up to more than its
- * points.
- */
-const pointsToShare = (sql: Sql, epoch: number, points: bigint): Promise<bigint> =>
-  sql.bigint(`SELECT greatest(sum(points), ${points})::BIGINT FROM (${SCORES})`, { epoch });
-
-/** Computes each producer's quality reward from a fixed pot. */
-export const rewardsOf = async (sql: Sql, { epoch, quality }: PotRecord): Promise<readonly Transfer[]> => {
-  if (!quality) return [];
-  const scores = (await sql.rows(SCORES, { epoch })).map((row) => ({
-    account: String(row['account']),
-    amount: row['points'] as bigint,
-  }));
-  return qualityRewards(scores, { ...quality, points: await pointsToShare(sql, epoch, quality.points) });
-};
-/** Stores each receipt's part of the quality reward, for display. */
-export const saveReceiptRewards = async (sql: Sql, { epoch, quality }: PotRecord): Promise<void> => {
-  if (!quality) return;
-  const points = await pointsToShare(sql, epoch, quality.points);
-  await sql.run(
-    `UPDATE parse_tasks t SET earned = least(${quality.earned}::HUGEINT * s.points // ${points}, ${quality.cap}) * t.score // s.points
-       FROM (${SCORES}) s WHERE t.account = s.account AND t.epoch = $epoch::BIGINT AND t.score > 0`,
-    { epoch },
-  );
 };

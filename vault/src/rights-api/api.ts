@@ -8,6 +8,7 @@ import { usages } from '@scs/protocol/governance';
 import { consentKinds } from '@scs/protocol/resources';
 import { consentStates } from '@scs/protocol/rules';
 import { MAX_DOCUMENT_BYTES } from '../store/subjects/documents.ts';
+import { Address, Earnings, EarningsQuery, PersonEarnings } from './earnings-api.ts';
 import { ReceiptCorrection, ExportedReceipt, Picture, PictureName, Receipt, ReceiptList } from './receipts-api.ts';
 
 const Usage = z.enum(usages);
@@ -193,30 +194,6 @@ export const Audit = z
   })
   .meta({ description: 'Limits, odometers and tasks; nothing of a subject.' });
 
-const BaseUnits = z
-  .string()
-  .regex(/^\d{1,20}$/)
-  .meta({ description: 'Base units of SYM (10^-8), a whole number as text.' });
-const Address = z.string().regex(/^0x[0-9a-f]{64}$/);
-export const Earnings = z
-  .strictObject({
-    proofs: z
-      .strictObject({
-        account: Address,
-        claims: z.array(z.strictObject({ number: BaseUnits, index: z.int(), amount: BaseUnits, path: z.array(Hex32) })),
-      })
-      .meta({ description: 'As a file, what kubectl symphony account claim --dividends takes (K6).' }),
-    receipts: z.array(
-      z.strictObject({
-        epoch: z.int(),
-        number: BaseUnits,
-        amount: BaseUnits,
-        signature: z.string().regex(/^[0-9a-f]{128}$/),
-      }),
-    ),
-  })
-  .meta({ description: "Proofs of the producer's own dividends, newest first, and the Vault's signed word for each." });
-
 export const AuthorizationCode = z.strictObject({
   code: z.string().regex(/^[ -~]{1,3072}$/),
   verifier: z.string().regex(/^[\w.~-]{43,128}$/),
@@ -225,7 +202,12 @@ export const AuthorizationCode = z.strictObject({
 export const IdentityToken = z.strictObject({ token: z.string() });
 
 export const Erasure = z.strictObject({ confirm: z.literal('erase') });
-export const Erased = z.strictObject({ erased: z.boolean() });
+export const Erased = z.strictObject({
+  erased: z.boolean(),
+  owedTo: Address.optional().meta({
+    description: 'This account has earnings. Its key still gets them at /v1/dividends.',
+  }),
+});
 export const ConsentChange = z.strictObject({ state: ConsentState });
 export const NewKey = z.strictObject({ publicKey: PublicKey });
 
@@ -402,11 +384,30 @@ export const operations = {
     reply: Keys,
     writes: true,
   },
+  setAccount: {
+    method: 'PUT',
+    path: '/v1/account',
+    summary: "Pay me to this key's account; the key signs this request, too",
+    audience: 'subject',
+    body: NewKey,
+    reply: PersonEarnings,
+    writes: true,
+    addsKey: true,
+  },
+  earnings: {
+    method: 'GET',
+    path: '/v1/earnings',
+    summary: 'My account, what waits for the next payout, and the proofs to claim the rest',
+    audience: 'subject',
+    query: EarningsQuery,
+    reply: PersonEarnings,
+  },
   dividends: {
     method: 'GET',
     path: '/v1/dividends',
     summary: 'What my records earned, with the proofs to claim it on the chain',
     audience: 'producer',
+    query: EarningsQuery,
     reply: Earnings,
     writes: true,
   },
@@ -443,6 +444,7 @@ export const components = {
   Erasure,
   Erased,
   Earnings,
+  PersonEarnings,
   Receipt,
   ReceiptList,
   Correction: ReceiptCorrection,

@@ -25,6 +25,15 @@ export const problems = {
   NotFound: { status: 404, detail: 'There is nothing at this address.' },
   MethodNotAllowed: { status: 405, detail: 'This address does not take this method.' },
   KeyTaken: { status: 409, detail: 'The key belongs to somebody already. Make another.' },
+  AccountIsKey: {
+    status: 422,
+    detail:
+      'This is your key, not the address of an account. Nothing was stored. Leave out the account, and set it with PUT /v1/account.',
+  },
+  AccountDiffers: {
+    status: 409,
+    detail: 'You have proved another account. Leave out the account, or change it with PUT /v1/account.',
+  },
   TooManyKeys: { status: 409, detail: 'No more keys fit. Remove one first.' },
   BodyTooLarge: { status: 413, detail: 'The body is larger than the API needs.' },
   MediaTypeUnsupported: { status: 415, detail: 'Send JSON, as application/json.' },

@@ -16,7 +16,7 @@ const cents = z.int().min(0);
 const BaseUnits = z
   .string()
   .regex(/^\d{1,20}$/)
-  .meta({ description: 'Base units of SYM (10^-8); half of it is paid without a stake.' });
+  .meta({ description: 'Base units of SYM (10^-8). Where the policy requires a stake, half is paid without one.' });
 const Address = z.string().regex(/^0x[0-9a-f]{64}$/, 'is 0x and 64 hex digits');
 
 /** Bytes, not JSON. */
@@ -48,6 +48,7 @@ export const Receipt = z
       score: z.int().optional(),
       amount: BaseUnits.optional(),
     }),
+    warning: z.strictObject({ code: z.literal('AccountNotProved'), message: z.string() }).optional(),
     task: z
       .strictObject({ id: z.string(), height: z.string().optional() })
       .meta({ description: 'The parse task, and the block in which the masters verified its evidence.' }),
@@ -59,7 +60,7 @@ export const ReceiptList = z
   .strictObject({ receipts: z.array(Receipt), total: z.int(), earned: BaseUnits, account: Address.optional() })
   .meta({
     description:
-      'A hundred receipts, first those to be checked and then the newest; and the account that was named last.',
+      'A hundred receipts, first those to be checked and then the newest; and the account that the person is paid to.',
   });
 export type ReceiptList = z.infer<typeof ReceiptList>;
 
@@ -76,7 +77,10 @@ export const ReceiptCorrection = z
     city: name.optional(),
     total: cents,
     items: z.array(z.strictObject({ name, quantity: z.int().min(1), cents })).max(READING_LIMITS.items),
-    account: Address.optional().meta({ description: 'Who earns by it. Without one it earns no quality reward.' }),
+    account: Address.optional().meta({
+      deprecated: true,
+      description: 'Names the account for all earnings of the person, without proof. Use PUT /v1/account.',
+    }),
   })
   .meta({ description: 'What the receipt says, as the person confirms it.' });
 export type ReceiptCorrection = z.infer<typeof ReceiptCorrection>;

@@ -3,7 +3,6 @@
  * responses.
  */
 import type { z } from 'zod';
-import { dividendProofsJson } from '@scs/protocol/economy';
 import { usages } from '@scs/protocol/governance';
 import type { ConsentKind } from '@scs/protocol/resources';
 import { lastReportedHead } from '../masters/rollback-check.ts';
@@ -22,12 +21,12 @@ import {
   NewKey,
   type Audit,
   type Consents,
-  type Earnings,
   type Keys,
   type OperationName,
   type Service,
   type Uses,
 } from '../rights-api/api.ts';
+import { accountEarnings, accountOwed, personEarnings, setAccount } from './earnings.ts';
 import { documentFile, exportAnswer } from './export.ts';
 import { RequestRefused } from '../rights-api/problem.ts';
 import type { ReceiptCorrection } from '../rights-api/receipts-api.ts';
@@ -109,15 +108,6 @@ const auditAnswer = async (context: RightsContext, before: string | undefined): 
   };
 };
 
-const earningsAnswer = async ({ dividends }: RightsContext, account: string): Promise<z.input<typeof Earnings>> => {
-  if (!dividends) throw new RequestRefused('NotFound');
-  const { claims, receipts } = await dividends.earnedBy(account);
-  return {
-    proofs: dividendProofsJson({ account, claims }),
-    receipts: receipts.map((receipt) => ({ ...receipt, number: `${receipt.number}`, amount: `${receipt.amount}` })),
-  };
-};
-
 const receiptsOf = ({ receipts }: RightsContext): NonNullable<RightsContext['receipts']> => {
   if (!receipts) throw new RequestRefused('NotFound', 'This Vault reads no receipts.');
   return receipts;
@@ -162,8 +152,14 @@ const forSubject = async (
       return consentsAnswer(context, subject);
     case 'export':
       return exportAnswer(context, subject, query as { format: 'json' | 'csv'; domain?: string });
-    case 'erase':
-      return { erased: await store.erase(subject) };
+    case 'earnings':
+      return personEarnings(context, subject, query);
+    case 'setAccount':
+      return setAccount(context, subject, NewKey.parse(body).publicKey);
+    case 'erase': {
+      const owedTo = await accountOwed(context, subject);
+      return { erased: await store.erase(subject), owedTo };
+    }
     case 'keys':
       return keysAnswer(context, subject);
     case 'addKey': {
@@ -190,7 +186,8 @@ export const answer = (
   if (name === 'service') return Promise.resolve(service(context));
   if (name === 'audit' && caller?.kind === 'auditor')
     return auditAnswer(context, (request.query as { before?: string }).before);
-  if (name === 'dividends' && caller?.kind === 'producer') return earningsAnswer(context, caller.account);
+  if (name === 'dividends' && caller?.kind === 'producer')
+    return accountEarnings(context, caller.account, request.query);
   if (caller?.kind === 'subject') return forSubject(name, context, caller.subject, request);
   return Promise.reject(new RequestRefused('NotPermitted'));
 };

@@ -392,7 +392,12 @@ if (LONG_RUN)
       inside++;
       return held.promise;
     };
-    const dividends = { hasEarnings, earnedBy: () => Promise.reject(new Error('nobody earned')) };
+    const dividends = {
+      hasEarnings,
+      earnedBy: () => Promise.reject(new Error('nobody earned')),
+      ofPerson: () => Promise.resolve({ pending: 0n, lapsed: 0n }),
+      terms: () => Promise.resolve(undefined),
+    };
     const crowded = await openRights(folder, store, rightsManifest(issuer.jwks), { now: () => now, dividends });
     now += 60_000;
     const asked = (name: string, sent: Sent) => {

@@ -13,7 +13,7 @@ import type { Consents, Keys, Uses } from '../rights-api/api.ts';
 export interface RightsContext extends Pick<TaskCheckContext, 'genesis' | 'manifest' | 'policies'> {
   readonly store: VaultStore;
   /** Present if the Vault computes dividends (K6). */
-  readonly dividends?: Pick<Dividends, 'earnedBy' | 'hasEarnings'>;
+  readonly dividends?: Pick<Dividends, 'earnedBy' | 'hasEarnings' | 'ofPerson' | 'terms'>;
   /** Present if the Vault parses receipts. */
   readonly receipts?: Receipts | undefined;
   /** The catalogues adopted since the genesis. */

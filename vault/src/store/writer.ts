@@ -57,13 +57,14 @@ const CACHE_PRESERVING_STEPS: ReadonlySet<string> = new Set([
   'erase',
   'key',
   'activate',
+  'accruals',
   'dividends',
   'document',
   'journal',
 ]);
 const preservesCache = (step: string): boolean => CACHE_PRESERVING_STEPS.has(step) || step.startsWith('import ');
 /** The steps that touch nothing that an import reads or changes. */
-const PASSING_STEPS: ReadonlySet<string> = new Set(['look', 'replenish', 'activate', 'dividends']);
+const PASSING_STEPS: ReadonlySet<string> = new Set(['look', 'replenish', 'activate', 'accruals', 'dividends']);
 const MAX_BATCH_STEPS = 256;
 const MAX_WAITING = 10_000;
 

@@ -96,6 +96,9 @@ export class AptosChain implements Chain {
   appoint(link: ReplacementLink): Promise<void> {
     return this.#sender.serialized(() => this.#economy.appoint(link));
   }
+  rollOver(number: bigint): Promise<boolean> {
+    return this.#sender.serialized(() => this.#economy.rollOver(number));
+  }
   mintDue(): Promise<void> {
     return this.#sender.serialized(() => this.#economy.mintDue());
   }

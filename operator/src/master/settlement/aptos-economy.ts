@@ -3,7 +3,7 @@
  * batches. Each leaf is looked up before it is sent, and an "already done" abort counts as success.
  * A crash at any point therefore repeats nothing.
  */
-import { AccountAddress, MoveVector, U8, type MoveValue } from '@aptos-labs/ts-sdk';
+import { AccountAddress, MoveVector, U64, U8, type MoveValue } from '@aptos-labs/ts-sdk';
 import { stakeRoles, type Equivocation } from '@scs/protocol/economy';
 import { encodeHead, fromHex, hex, leafKinds, type CertifiedLeaf, type LeafKind } from '@scs/protocol/core';
 import { appointedBy, committeeLeaf, type ReplacementLink } from '@scs/protocol/log';
@@ -15,6 +15,8 @@ import type { EntryName, ViewName } from './scs-abi.ts';
 
 /** This keeps a view call's arguments far below the node's limits. */
 export const ADDRESSES_PER_VIEW = 500;
+/** Each root takes a request, so a backlog is spread over several readings. */
+const ROLL_OVERS_PER_READING = 16n;
 
 /** The node operations that the economy needs. */
 export interface ContractClient {
@@ -58,7 +60,10 @@ export class AptosEconomy {
     this.#node = node;
   }
 
-  async figures({ enterprises, masters, open }: EconomyQuery, { ledgerVersion }: ChainPoint): Promise<EconomySnapshot> {
+  async figures(
+    { enterprises, masters, open, nextToRollOver }: EconomyQuery,
+    { ledgerVersion }: ChainPoint,
+  ): Promise<EconomySnapshot> {
     const [, , minted] = await this.#node.view('inflation::schedule', [], ledgerVersion);
     const [, pot] = await this.#node.view('treasury::totals', [], ledgerVersion);
     const [promised] = await this.#node.view('dividends::promised', [], ledgerVersion);
@@ -80,7 +85,27 @@ export class AptosEconomy {
       unpromised: parseAptosInteger(pot) - parseAptosInteger(promised),
       bonded,
       landed,
+      ...(nextToRollOver !== undefined && (await this.#rolledOver(nextToRollOver, landed.dividends, ledgerVersion))),
     };
+  }
+
+  async #rolledOver(from: bigint, last: bigint, version: bigint): Promise<Pick<EconomySnapshot, 'rolledOverTo'>> {
+    let to = from;
+    while (to <= last && to < from + ROLL_OVERS_PER_READING && (await this.#isSpent(to, version))) to += 1n;
+    return to > from ? { rolledOverTo: to } : {};
+  }
+  async #isSpent(root: bigint, version: bigint): Promise<boolean> {
+    const [, , total, paid] = await this.#node.view('dividends::root', [root], version);
+    return parseAptosInteger(total) === parseAptosInteger(paid);
+  }
+
+  async rollOver(number: bigint): Promise<boolean> {
+    const { ledgerVersion, timestampMs } = await this.#node.ledger();
+    const [, , expiresAt] = await this.#node.view('dividends::terms', [number], ledgerVersion);
+    if (timestampMs < parseAptosInteger(expiresAt) * 1000n) return false;
+    if (!(await this.#isSpent(number, ledgerVersion)))
+      throwUnlessReason(await this.#node.transact('dividends::roll_over', [new U64(number)]), 'ZeroAmount');
+    return true;
   }
 
   async #landed(kind: LeafKind, { from, to }: { from: bigint; to: bigint }, version: bigint): Promise<bigint> {

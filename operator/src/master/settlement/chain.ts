@@ -51,6 +51,8 @@ export interface EconomyQuery {
   /** The masters' public keys, in hex. */
   readonly masters: readonly string[];
   readonly open: Readonly<Record<LeafKind, { readonly from: bigint; readonly to: bigint }>>;
+  /** The first root of dividends that is not known to have rolled over. */
+  readonly nextToRollOver?: bigint;
 }
 export interface EconomySnapshot {
   /** The base units that the schedule has minted so far (K7). */
@@ -61,6 +63,8 @@ export interface EconomySnapshot {
   readonly bonded: Readonly<Record<string, bigint>>;
   /** For each kind, the last of the consecutive landed leaves from `from`, or `from` - 1. */
   readonly landed: Readonly<Record<LeafKind, bigint>>;
+  /** The end of the consecutive roots from `nextToRollOver` with nothing left, if there are any. */
+  readonly rolledOverTo?: bigint;
 }
 
 export interface Chain {
@@ -92,6 +96,11 @@ export interface Chain {
   appoint(link: ReplacementLink): Promise<void>;
   /** Mints whatever the schedule owes (K7). Anyone may call it, repeatedly. Throws ChainError. */
   mintDue(): Promise<void>;
+  /**
+   * Returns the rest of a landed root of dividends to the pot (K6). Resolves to false, and sends
+   * nothing, if the root has not expired. Throws ChainError.
+   */
+  rollOver(number: bigint): Promise<boolean>;
   /** Reports a master's double vote unless the contract has it already (G4). Throws ChainError. */
   report(proof: Equivocation): Promise<void>;
   /** Throws ChainError. */

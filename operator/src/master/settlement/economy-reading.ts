@@ -9,7 +9,7 @@ export const economyQueryOf = (
   { actors, masters }: Pick<Genesis, 'actors' | 'masters'>,
   state: State,
 ): EconomyQuery => {
-  const { landed, next } = economyIn(state);
+  const { landed, next, rolledOver } = economyIn(state);
   const open = (kind: (typeof leafKinds)[number]) => ({ from: landed[kind] + 1n, to: next[kind] });
   return {
     enterprises: actorsIn(state, { actors })
@@ -22,6 +22,7 @@ export const economyQueryOf = (
       slash: open('slash'),
       governance: open('governance'),
     },
+    ...(rolledOver && { nextToRollOver: rolledOver.to }),
   };
 };
 
@@ -41,13 +42,14 @@ export const economyChanges = (
   const bonds = bondsOf(question, figures).filter(
     ({ role, holder, bonded }) => bondedBy(state, role, holder) !== bonded,
   );
-  const { minted, unpromised, landed } = figures;
+  const { minted, unpromised, landed, rolledOverTo } = figures;
   const same =
     bonds.length === 0 &&
+    rolledOverTo === undefined &&
     minted === known.minted &&
     unpromised === known.unpromised &&
     leafKinds.every((kind) => landed[kind] === known.landed[kind]);
-  return same ? undefined : { minted, unpromised, landed, bonds };
+  return same ? undefined : { minted, unpromised, landed, bonds, ...(rolledOverTo !== undefined && { rolledOverTo }) };
 };
 
 /**
@@ -62,6 +64,7 @@ export const economyReadingProblem = (
 ): string | undefined => {
   if (figures.minted !== claimed.minted) return 'so much is not minted';
   if (figures.unpromised !== claimed.unpromised) return 'another amount is in the dividend pot for no one';
+  if (figures.rolledOverTo !== claimed.rolledOverTo) return 'other dividends have rolled over';
   const kind = leafKinds.find((k) => figures.landed[k] !== claimed.landed[k]);
   if (kind) return `${kind} have landed otherwise`;
   const reported = new Map(claimed.bonds.map(({ role, holder, bonded }) => [`${role}/${holder}`, bonded]));

@@ -10,7 +10,7 @@ import { economyIn } from '@scs/protocol/rules';
 import type { Log } from '../log/log.ts';
 import type { Chain } from './chain.ts';
 
-export type LanesChain = Pick<Chain, 'appoint' | 'settle' | 'land' | 'mintDue' | 'report'>;
+export type LanesChain = Pick<Chain, 'appoint' | 'settle' | 'land' | 'mintDue' | 'rollOver' | 'report'>;
 export interface ChainWorkItem {
   /** A name for logs, such as `batch/7` or `mint/3`. */
   readonly what: string;
@@ -112,6 +112,27 @@ const minting = (o: LanesOptions): SettlementLane => {
   };
 };
 
+/** Rolls expired roots of dividends over in order (K6). One that is not due waits an epoch. */
+const rollOvers = (o: LanesOptions): SettlementLane => {
+  let next = 0n;
+  let notDueIn: number | undefined;
+  return {
+    next: (state) => {
+      const [{ epoch }, { rolledOver, landed }] = [state.must('meta'), economyIn(state)];
+      if (!rolledOver || notDueIn === epoch) return undefined;
+      const number = next > rolledOver.to ? next : rolledOver.to;
+      if (number > landed.dividends) return undefined;
+      return {
+        what: `expiry-check/${number}`,
+        run: async () => {
+          if (await o.chain.rollOver(number)) next = number + 1n;
+          else notDueIn = epoch;
+        },
+      };
+    },
+  };
+};
+
 /** Every master submits its own proofs. They need no vote, and no other may have them (G4). */
 const accusations = (o: LanesOptions): SettlementLane => {
   const brought = new Set<string>();
@@ -137,5 +158,6 @@ export const lanesOf = (o: LanesOptions): readonly SettlementLane[] => [
   batches(o),
   ...leafKinds.map((kind) => leaves(kind, o)),
   minting(o),
+  rollOvers(o),
   accusations(o),
 ];

@@ -27,6 +27,8 @@ const FEATURE_OF_PARAMETER: Readonly<Record<string, ProtocolFeature>> = {
   'privacy.yearlyLimit.epsilon': 'yearlyLimits',
   ...Object.fromEntries(usages.map((usage) => [`privacy.yearlyLimit.shares.${usage}`, 'yearlyLimits'] as const)),
   'privacy.yearlyLimit.schedule': 'budgetSchedules',
+  'economy.dividends.payout': 'payoutPeriods',
+  'economy.quality.receiptsPerWeek': 'weeklyRewards',
   'windows.grace': 'graceBeyondQuorum',
   'enclave.amdRevoked': 'azureAndRevocations',
   'enclave.azure.paravisors': 'azureAndRevocations',

@@ -15,6 +15,7 @@ import { withdrawOffer } from './register-vault.ts';
 import { stopWaitingFor } from '../execution/interrupted-rounds.ts';
 import { fixSurvivors } from '../execution/release.ts';
 import { afterAnswer } from '../execution/vault-answer.ts';
+import { closePeriods } from '../settlement/payout-periods.ts';
 import { has, featureInactiveFault } from '../common/versions.ts';
 
 const REFUSAL = { code: 'VaultRemoved', message: 'its enterprise removed this Vault' };
@@ -59,6 +60,7 @@ export const removeVault: Rule<'vault.remove'> = (draft, { statement, signature 
   withdrawOffer(draft, known);
   const { away: _, ...record } = known;
   draft.put('vault', vault, { ...record, removedAt: ctx.height });
+  closePeriods(draft, ctx.time, (first) => first.vault === vault);
   stopWaitingFor(draft, vault);
   for (const uid of tasksUnderWay(draft, ctx)) goOnWithout(draft, vault, uid, ctx);
   return undefined;

@@ -69,13 +69,22 @@ export const finalizeLeaves = (
 };
 
 /** A reading may not go backwards, or report a leaf that the masters never created. */
-export const economyFault = (draft: Draft, { minted, landed, bonds }: EconomyReading): Fault | undefined => {
+export const economyFault = (
+  draft: Draft,
+  { minted, landed, bonds, rolledOverTo }: EconomyReading,
+): Fault | undefined => {
   const known = economyIn(draft);
   if (minted < known.minted) return fault('ReadingBehind', `${known.minted} base units are decided to be minted`);
   for (const kind of leafKinds) {
     if (landed[kind] < known.landed[kind])
       return fault('ReadingBehind', `${kind} ${known.landed[kind]} is decided to have landed`);
     if (landed[kind] >= known.next[kind]) return fault('BatchMismatch', `${kind} ${landed[kind]} was not decided`);
+  }
+  if (rolledOverTo !== undefined) {
+    if (!known.rolledOver || rolledOverTo > landed.dividends + 1n)
+      return fault('BatchMismatch', `dividends ${rolledOverTo - 1n} can't have rolled over`);
+    if (rolledOverTo < known.rolledOver.to)
+      return fault('ReadingBehind', `dividends ${known.rolledOver.to - 1n} is decided to have rolled over`);
   }
   const stranger = bonds.find(({ role, holder }) => role === 'enterprise' && !draft.get('actor', holder)?.enterprise);
   if (stranger) return fault('ActorUnknown', `${stranger.holder} is no registered enterprise`);
@@ -91,7 +100,10 @@ const taken = (draft: Draft, from: bigint, landed: bigint): bigint => {
   return sum;
 };
 
-export const readEconomy = (draft: Draft, { minted, unpromised, landed, bonds }: EconomyReading): void => {
+export const readEconomy = (
+  draft: Draft,
+  { minted, unpromised, landed, bonds, rolledOverTo }: EconomyReading,
+): void => {
   const known = economyIn(draft);
   for (const { role, holder, bonded } of bonds) draft.put('bond', bondName(role, holder), { bonded });
   for (const kind of leafKinds)
@@ -99,7 +111,16 @@ export const readEconomy = (draft: Draft, { minted, unpromised, landed, bonds }:
       finalizeLeaves(draft, (number) => leafName(kind, number), known.landed[kind] + 1n, landed[kind]);
   const mintedEpoch = minted > known.minted ? draft.must('meta').epoch : known.mintedEpoch;
   const earmarked = known.earmarked - taken(draft, known.landed.dividends + 1n, landed.dividends);
-  draft.put('economy', '', { ...known, minted, mintedEpoch, unpromised, earmarked, landed });
+  const rolledOver = known.rolledOver && { ...known.rolledOver, to: rolledOverTo ?? known.rolledOver.to };
+  draft.put('economy', '', {
+    ...known,
+    minted,
+    mintedEpoch,
+    unpromised,
+    earmarked,
+    landed,
+    ...(rolledOver && { rolledOver }),
+  });
 };
 
 /** Bounds one transaction (P1, ADR 0108). Before version 5, only the contract's bounds apply. */

@@ -13,6 +13,7 @@ import { distribute } from '../../economy/settlement.ts';
 import type { PotRecord } from '../../log/state.ts';
 import { fault, policyOf, type Fault, type Rule } from '../common/context.ts';
 import type { Draft } from '../common/draft.ts';
+import { has } from '../common/versions.ts';
 import { decideLeaf, economyIn } from './chain-leaves.ts';
 
 type Publish = CommandOf<'vault.dividends'>;
@@ -78,11 +79,11 @@ const partsOf = (
 
 /**
  * Fixes the pots when the epoch closes, adding the chain's unpromised surplus and the quality
- * rewards (rule K4).
+ * rewards (rule K4). Returns the Vaults that have one.
  */
-export const closePots = (draft: Draft, epoch: number): void => {
+export const closePots = (draft: Draft, epoch: number): readonly string[] => {
   const vaults = draft.get('index', potsIndex(epoch)) ?? [];
-  if (vaults.length === 0) return;
+  if (vaults.length === 0) return [];
   draft.drop('index', potsIndex(epoch));
   const economy = economyIn(draft);
   const pots = vaults.map((vault) => draft.must('pot', potName(epoch, vault)));
@@ -100,6 +101,7 @@ export const closePots = (draft: Draft, epoch: number): void => {
       ...(pot.quality && { quality: { ...pot.quality, earned: earned(pot) } }),
     });
   if (surplus > 0n) draft.put('economy', '', { ...economy, earmarked: economy.earmarked + fromSurplus + rest });
+  return vaults;
 };
 
 const publishedBefore = (pot: PotRecord, { vault, epoch, root }: Publish['statement']): Fault =>
@@ -109,7 +111,7 @@ const publishedBefore = (pot: PotRecord, { vault, epoch, root }: Publish['statem
 
 /**
  * Applies `vault.dividends`. The root that a Vault signs for a closed epoch becomes the next leaf
- * `dividends/<n>`, with the pot as its total.
+ * `dividends/<n>`, with the pot as its total, or all pots of the payout period that it begins.
  */
 export const publishDividends: Rule<'vault.dividends'> = (draft, { statement, signature }, ctx) => {
   const { vault, epoch, root } = statement;
@@ -120,7 +122,11 @@ export const publishDividends: Rule<'vault.dividends'> = (draft, { statement, si
   const pot = draft.get('pot', potName(epoch, vault));
   if (!pot) return fault('NotDue', `${vault} has no pot of epoch ${epoch}`);
   if (pot.root !== undefined) return publishedBefore(pot, statement);
-  const { total } = pot;
+  if (pot.paidWith !== undefined)
+    return fault('NotDue', `the pot of ${vault} for epoch ${epoch} is paid with that of epoch ${pot.paidWith}`);
+  if (pot.period && pot.period.closedAt === undefined)
+    return fault('NotDue', `the payout period of ${vault} from epoch ${epoch} is still open`);
+  const { total } = pot.period ?? pot;
   if (total === undefined || total === 0n)
     return fault('NotDue', `the pot of ${vault} for epoch ${epoch} is not fixed, or empty`);
   const economy = economyOf(policyOf(ctx, draft.must('epoch', String(epoch)).policyVersion));
@@ -133,6 +139,9 @@ export const publishDividends: Rule<'vault.dividends'> = (draft, { statement, si
   const number = decideLeaf(draft, 'dividends', epoch, (n) =>
     encodeDividendRoot({ number: n, root, count, total, ...terms }),
   );
-  draft.put('pot', potName(epoch, vault), { ...pot, root, number });
+  for (const paid of pot.period?.epochs ?? [epoch])
+    draft.put('pot', potName(paid, vault), { ...draft.must('pot', potName(paid, vault)), root, number });
+  if (has(draft, 'rollOvers') && !economyIn(draft).rolledOver)
+    draft.put('economy', '', { ...economyIn(draft), rolledOver: { from: number, to: number } });
   return undefined;
 };

@@ -21,6 +21,11 @@ beforeAll(() => void vi.useFakeTimers({ toFake: ['Date'], now: WRITTEN_AT }));
 afterAll(() => void vi.useRealTimers());
 
 const shown = recorded<object>('shown.json');
+/** A reward's state and amount must stay, while its sentence may be reworded. */
+const withoutSentences = (value: object): object =>
+  JSON.parse(
+    JSON.stringify(value, (key, part: object) => (key === 'reward' ? { ...part, message: undefined } : part)),
+  ) as object;
 
 describe.each([
   ['volume', openVolume, shown],
@@ -35,7 +40,9 @@ describe.each([
   }, 120_000);
 
   test('shows the same keys, receipts, records and proofs', async () => {
-    expect({ ...(await shownBy(vault.store)), ...(await shownToProducers(vault)) }).toMatchObject(before);
+    expect({ ...(await shownBy(vault.store)), ...(await shownToProducers(vault)) }).toMatchObject(
+      withoutSentences(before),
+    );
   });
 
   test.each([

@@ -6,6 +6,7 @@ import { attributeTypes, Catalogue, localColumn, recordAttributesOf, type OwnAtt
 import { decodeCanonical, encodeCanonical, quoteIdentifier } from '@scs/protocol/core';
 import { SQL_TYPES, sqlType, type RecordColumn } from '@scs/ingest/staging';
 import { COHORTS_MIGRATION } from '../budget/ledger-schema.ts';
+import { EARNINGS_MIGRATION } from '../dividends/earnings-schema.ts';
 import { LOST_IMPORTS_MIGRATION } from '../imports/lost-imports-schema.ts';
 import { SEGMENTS_MIGRATION } from '../snapshots/segment-rows.ts';
 import { nameCodeSql } from '../subjects/spellings.ts';
@@ -259,6 +260,7 @@ const migrations: readonly (readonly string[])[] = [
     'CREATE TABLE awaited_erasures (folded VARCHAR NOT NULL, last_account BIGINT NOT NULL, sequence BIGINT NOT NULL)',
   ],
   LOST_IMPORTS_MIGRATION,
+  EARNINGS_MIGRATION,
 ];
 export const SCHEMA_VERSION = migrations.length;
 

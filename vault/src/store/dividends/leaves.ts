@@ -7,32 +7,19 @@ import type { Transfer } from '@scs/protocol/economy';
 import type { Database, Sql } from '../database/database.ts';
 import { appendJournal } from '../journaling/table.ts';
 import { dividendRootOf, type PromisedRoot, type StoredDividendRoot } from './tables.ts';
-
-/** A part is about 300 KB of the journal. */
-export const LEAVES_PER_PART = 4096;
+import { dropAccruals } from './accruals.ts';
+import { AMOUNTS_PER_PART, pack, partsOf, unpack, type Owed, type StepWriter } from './amounts.ts';
 
 /** A part as the journal has it. Release 3 wrote all leaves as one part, without `from`. */
 export interface LeavesEntry {
   readonly epoch: bigint;
   /** The index of the part's first leaf. */
   readonly from?: bigint;
-  /** A comma-separated list of `account amount`. */
+  /** A comma-separated list of `account amount`, and then the lapsed `subject amount`. */
   readonly leaves: string;
   readonly root?: string;
   readonly bits?: bigint;
 }
-
-const pack = (leaves: readonly Transfer[]): string =>
-  leaves.map(({ account, amount }) => `${account} ${amount}`).join(',');
-/** Throws RangeError on malformed input. */
-const unpack = (packed: string): readonly Transfer[] =>
-  packed === ''
-    ? []
-    : packed.split(',').map((leaf) => {
-        const match = /^(0x[0-9a-f]{64}) (\d{1,18})$/.exec(leaf);
-        if (!match) throw new RangeError('malformed leaf');
-        return { account: match[1]!, amount: BigInt(match[2]!) };
-      });
 
 /** Applies a journal entry. Throws RangeError if its leaves are malformed. */
 export const savePart = async (
@@ -40,26 +27,37 @@ export const savePart = async (
   { epoch, from = 0n, leaves: packed, root, bits }: LeavesEntry,
   leaves = unpack(packed),
 ): Promise<void> => {
-  if (from === 0n) await sql.run('DELETE FROM dividend_leaves WHERE epoch = $epoch::BIGINT', { epoch });
+  if (from === 0n)
+    for (const table of ['dividend_leaves', 'lapsed_earnings'])
+      await sql.run(`DELETE FROM ${table} WHERE epoch = $epoch::BIGINT`, { epoch });
+  const { paid = [], lapsed = [] } = Object.groupBy(leaves, ({ payee }) =>
+    typeof payee === 'string' ? 'paid' : 'lapsed',
+  );
   await sql.append(
     'dividend_leaves',
-    leaves.map(({ account, amount }, i) => [epoch, from + BigInt(i), account, amount]),
+    paid.map(({ payee, amount }, i) => [epoch, from + BigInt(i), payee, amount]),
   );
-  if (root !== undefined && bits !== undefined) await sql.append('dividend_roots', [[epoch, root, bits, null, null]]);
+  await sql.append(
+    'lapsed_earnings',
+    lapsed.map(({ payee, amount }) => [epoch, payee, amount]),
+  );
+  if (root === undefined || bits === undefined) return;
+  await sql.append('dividend_roots', [[epoch, root, bits, null, null]]);
+  await dropAccruals(sql, epoch);
 };
 
-/** Stores the leaves in index order, and then their root. */
+/** Stores the leaves in index order, and then their root, which replaces the period's accruals. */
 export const promiseLeaves = async (
-  store: { write(step: string, work: (sql: Sql) => Promise<void>): Promise<void> },
+  store: StepWriter,
   { epoch, root, bits }: PromisedRoot,
   leaves: readonly Transfer[],
+  lapsed: readonly Owed[] = [],
 ): Promise<void> => {
-  for (let from = 0, isLast = false; !isLast; from += LEAVES_PER_PART) {
-    isLast = from + LEAVES_PER_PART >= leaves.length;
-    const part = leaves.slice(from, from + LEAVES_PER_PART);
+  const paid = leaves.map(({ account, amount }): Owed => ({ payee: account, amount }));
+  for (const { from, part, isLast } of partsOf(paid.concat(lapsed))) {
     const entry: LeavesEntry = {
       epoch: BigInt(epoch),
-      from: BigInt(from),
+      from,
       leaves: pack(part),
       ...(isLast && { root, bits: BigInt(bits) }),
     };
@@ -78,7 +76,7 @@ export const leavesOf = async (database: Database, epoch: number): Promise<reado
       sql.rows(
         `SELECT account, amount FROM dividend_leaves
            WHERE epoch = $epoch::BIGINT AND index >= $from::BIGINT AND index < $until::BIGINT ORDER BY index`,
-        { epoch, from: leaves.length, until: leaves.length + LEAVES_PER_PART },
+        { epoch, from: leaves.length, until: leaves.length + AMOUNTS_PER_PART },
       ),
     );
     if (rows.length === 0) return leaves;
@@ -92,11 +90,11 @@ export interface PromisedLeaf extends StoredDividendRoot {
   readonly amount: bigint;
 }
 /** Returns the account's leaves under decided roots, newest first. */
-export const leavesOfAccount = async (sql: Sql, account: string, limit: number): Promise<readonly PromisedLeaf[]> =>
+export const leavesOfAccount = async (sql: Sql, account: string): Promise<readonly PromisedLeaf[]> =>
   (
     await sql.rows(
       `SELECT r.*, l.index, l.amount FROM dividend_leaves l JOIN dividend_roots r USING (epoch)
-         WHERE l.account = $account AND r.number IS NOT NULL ORDER BY r.epoch DESC LIMIT ${limit}`,
+         WHERE l.account = $account AND r.number IS NOT NULL ORDER BY r.number DESC`,
       { account },
     )
   ).map((row) => ({
@@ -108,3 +106,10 @@ export const leavesOfAccount = async (sql: Sql, account: string, limit: number):
 
 export const hasDividendLeaves = (sql: Sql, account: string): Promise<boolean> =>
   sql.hasRows('dividend_leaves WHERE account = $account', { account });
+
+/** Deletes all that lies under a root. Its own row stays, so that it is not published again. */
+export const pruneLeaves = async (sql: Sql, epoch: number): Promise<void> => {
+  for (const table of ['dividend_leaves', 'dividend_pages', 'lapsed_earnings'])
+    await sql.run(`DELETE FROM ${table} WHERE epoch = $epoch::BIGINT`, { epoch });
+  await sql.run('UPDATE dividend_roots SET has_tree = false WHERE epoch = $epoch::BIGINT', { epoch });
+};

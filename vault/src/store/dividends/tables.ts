@@ -42,9 +42,13 @@ export const markEpochScored = (sql: Sql, epoch: number): Promise<void> =>
 export const markPotEmpty = (sql: Sql, epoch: number): Promise<void> =>
   sql.run(`UPDATE dividend_tasks SET epoch = ${NONE} WHERE task = $task`, { task: scoresOf(epoch) });
 
-/** Returns the epochs that have shares, scores or a root, but no decided root number. */
+/**
+ * Returns the epochs that have shares, scores, accruals or a root, but no decided root number. A
+ * payout period's first epoch stands for those that have accrued to it.
+ */
 export const openEpochs = async (sql: Sql): Promise<readonly number[]> => {
-  const open = `SELECT epoch FROM (SELECT epoch FROM dividend_tasks UNION SELECT epoch FROM dividend_roots)
+  const open = `SELECT epoch FROM (SELECT epoch FROM dividend_tasks UNION SELECT epoch FROM dividend_roots
+      UNION SELECT period FROM accrued_epochs EXCEPT SELECT epoch FROM accrued_epochs WHERE epoch <> period)
     WHERE epoch >= 0 AND epoch NOT IN (SELECT epoch FROM dividend_roots WHERE number IS NOT NULL) ORDER BY epoch LIMIT 32`;
   return (await sql.texts(open)).map(Number);
 };
@@ -65,5 +69,8 @@ export const dividendRootFor = async (sql: Sql, epoch: number): Promise<StoredDi
 /** Returns the roots whose tree is not stored, newest first. */
 export const rootsWithoutTree = async (sql: Sql): Promise<readonly StoredDividendRoot[]> =>
   (await sql.rows('SELECT * FROM dividend_roots WHERE has_tree IS NULL ORDER BY epoch DESC')).map(dividendRootOf);
+/** Returns the decided roots that still have their leaves. `has_tree` is false once pruned. */
+export const unprunedRoots = async (sql: Sql): Promise<readonly StoredDividendRoot[]> =>
+  (await sql.rows('FROM dividend_roots WHERE number IS NOT NULL AND has_tree IS NOT false')).map(dividendRootOf);
 export const saveRootNumber = (sql: Sql, epoch: number, number: bigint): Promise<void> =>
   sql.run('UPDATE dividend_roots SET number = $number::BIGINT WHERE epoch = $epoch::BIGINT', { epoch, number });

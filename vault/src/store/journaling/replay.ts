@@ -10,6 +10,8 @@ import type { Catalogue } from '@scs/protocol/catalogue';
 import { usages } from '@scs/protocol/governance';
 import { consentKinds, KeyChange } from '@scs/protocol/resources';
 import { Incident } from '@scs/protocol/rules';
+import { AccrualsEntry, saveAccruals } from '../dividends/accruals.ts';
+import { PayoutAccountEntry, savePayoutAccount } from '../dividends/payout-accounts.ts';
 import { savePart } from '../dividends/leaves.ts';
 import { AliasEntry, forgetLostRecords, replayAliases } from '../subjects/aliases.ts';
 import { AwaitedErasure, recordAwaitedErasure } from '../subjects/awaited-erasures.ts';
@@ -180,6 +182,8 @@ const Entry = z.discriminatedUnion('kind', [
   z.object({ kind: z.literal('commit'), task, used: amount, height: amount.exactOptional() }),
   z.object({ kind: z.literal('release'), task }),
   z.object({ kind: z.literal('replenish'), usage, count: amount }),
+  PayoutAccountEntry.extend({ kind: z.literal('payout-account'), accounts }),
+  AccrualsEntry.extend({ kind: z.literal('accruals') }),
   z.object({
     kind: z.literal('dividends'),
     epoch: amount,
@@ -369,6 +373,11 @@ const apply = async (sql: Sql, e: Entry, sequence: bigint, records: ReplayedReco
       return settleReservation(sql, e.task, 'released', 0n);
     case 'replenish':
       return applyReplenishment(sql, e.usage, e.count);
+    case 'payout-account':
+      await replayAccounts(sql, e.accounts);
+      return savePayoutAccount(sql, e);
+    case 'accruals':
+      return saveAccruals(sql, e);
     case 'dividends':
       return savePart(sql, e);
   }

@@ -9,6 +9,7 @@ import { namingOf, normalFormOf } from './spellings.ts';
 import { forgetImportedObjects, recordErasure } from './erasures.ts';
 import { appendJournal } from '../journaling/table.ts';
 import { keysOwnedBy } from '../links/key-owners.ts';
+import { detachEarnings } from '../dividends/payout-accounts.ts';
 import { eraseRecords } from '../records.ts';
 import { accountReferences, NO_ACCOUNTS, subjectHashSql, type AccountRange, type NewAccounts } from './accounts.ts';
 import { awaitErasure } from './awaited-erasures.ts';
@@ -145,6 +146,7 @@ export const eraseAccount = async (
   await sql.run('DELETE FROM undated_revocations WHERE id = $id::BIGINT', { id });
   await sql.run('DELETE FROM audience_members WHERE id = $id::BIGINT', { id });
   await sql.run('DELETE FROM feature_values WHERE id = $id::BIGINT', { id });
+  await detachEarnings(sql, id);
   await sql.run('DELETE FROM subject_keys WHERE id = $id::BIGINT', { id });
   await sql.run('DELETE FROM subjects WHERE id = $id::BIGINT', { id });
   await sql.run('DELETE FROM spellings WHERE id = $id::BIGINT', { id });

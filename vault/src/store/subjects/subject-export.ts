@@ -3,6 +3,7 @@
  * temporary tables, then paged out at the consumer's pace.
  */
 import type { TemporaryCopy, Row } from '../database/database.ts';
+import { SELF } from '../dividends/payout-accounts.ts';
 import { documentsOf, type StoredDocument } from './documents.ts';
 import { featuresOf, type SubjectFeatures } from '../snapshots/features.ts';
 import { keysOf, type SubjectKey } from './subject-keys.ts';
@@ -45,7 +46,7 @@ const PAGE_ROWS = 2_000;
 const NO_ACCOUNT = -1n;
 
 const RECEIPTS = `SELECT d.time, json_object('document', d.document, 'state', r.state, 'fields', r.fields::JSON, 'reading', r.reading::JSON,
-    'account', if(t.by_person, t.account, NULL), 'earned', if(t.by_person, t.earned::VARCHAR, NULL))::VARCHAR AS receipt
+    'account', if(t.by_person, nullif(t.account, '${SELF}'), NULL), 'earned', if(t.by_person, t.earned::VARCHAR, NULL))::VARCHAR AS receipt
   FROM receipts r JOIN documents d USING (id) JOIN parse_tasks t USING (id) WHERE r.subject = $id::BIGINT`;
 
 const pagesOf = async function* <T>(

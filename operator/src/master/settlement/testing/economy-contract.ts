@@ -48,6 +48,7 @@ export const describeEconomy = (name: string, start: () => Promise<ChainUnderTes
       enterprises: [...submitters, worker],
       masters: contractCommittee.keys,
       open: { 'node-rewards': open, dividends: open, slash: open, governance: open },
+      nextToRollOver: 1n,
     };
     try {
       await use(under, async () => chain.economy(question, await chain.observe([])));
@@ -90,10 +91,10 @@ export const describeEconomy = (name: string, start: () => Promise<ChainUnderTes
         );
       }));
 
-    test('K6: a root lands once the pot holds its total', () =>
+    test('K6: a root lands once the pot holds its total, and rolls over once it has expired', () =>
       withChain(async ({ chain, submitters, deposit }, figures) => {
         const { root } = dividendTree(1n, [{ account: worker, amount: 40n }]);
-        const leaf = certified(dividendKey(1n), encodeDividendRoot(root));
+        const leaf = certified(dividendKey(1n), encodeDividendRoot({ ...root, expiresAt: 0n }));
         expect(await reasonOf(chain.land('dividends', 1n, leaf))).toBe('PotInsufficient');
         await deposit(0, 500n);
         const settled = {
@@ -111,6 +112,13 @@ export const describeEconomy = (name: string, start: () => Promise<ChainUnderTes
         await chain.land('dividends', 1n, leaf);
         await chain.land('dividends', 1n, leaf);
         expect((await figures()).landed.dividends).toBe(1n);
+        expect((await figures()).rolledOverTo).toBeUndefined();
+
+        expect([await chain.rollOver(1n), await chain.rollOver(1n)]).toEqual([true, true]);
+        expect(await figures()).toMatchObject({ unpromised: 40n, rolledOverTo: 2n });
+        await chain.land('dividends', 2n, certified(dividendKey(2n), encodeDividendRoot({ ...root, number: 2n })));
+        expect(await chain.rollOver(2n)).toBe(false);
+        expect(await figures()).toMatchObject({ unpromised: 0n, rolledOverTo: 2n });
       }));
 
     test('G1, X4: a closed epoch is recorded once, in order', () =>

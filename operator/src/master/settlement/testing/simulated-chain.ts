@@ -136,6 +136,7 @@ export const simulatedChain = (setup: { genesis: string; committee: Committee; s
       }),
     land: (kind, number, leaf) => answer(() => economy.land(kind, number, leaf)),
     appoint: (link) => answer(() => appoint(link)),
+    rollOver: (number) => answer(() => economy.rollOver(number, timestampMs)),
     mintDue: () => answer(economy.mintDue),
     report: (proof) => answer(() => economy.report(proof)),
     economyOutside: economy.outside,

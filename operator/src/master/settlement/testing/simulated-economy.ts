@@ -31,6 +31,8 @@ export const simulatedEconomy = (setup: { genesis: string; committee: Committee 
   let [due, minted, pot, dividends] = [0n, 0n, 0n, 0n];
   const bonded = new Map<string, bigint>();
   const landed = new Set<string>();
+  const roots = new Map<bigint, { readonly total: bigint; readonly expiresAt: bigint }>();
+  const rolledOver = new Set<bigint>();
   const reported: Equivocation[] = [];
 
   const take = (kind: LeafKind, value: Uint8Array): void => {
@@ -45,15 +47,24 @@ export const simulatedEconomy = (setup: { genesis: string; committee: Committee 
       bonded.set(offender, held - penaltyOf(held, offence, 0).amount);
     }
     if (kind === 'dividends') {
-      const { total } = decodeDividendRoot(value);
+      const { number, total, expiresAt } = decodeDividendRoot(value);
       if (total > dividends) throw refuse('PotInsufficient');
       dividends -= total;
+      roots.set(number, { total, expiresAt });
     }
   };
   /** Captures the current state for later queries. */
   const snapshot = () => {
-    const then = { minted, unpromised: dividends, bonded: new Map(bonded), landed: new Set(landed) };
-    return ({ enterprises, masters, open }: EconomyQuery): EconomySnapshot => {
+    const then = {
+      minted,
+      unpromised: dividends,
+      bonded: new Map(bonded),
+      landed: new Set(landed),
+      rolledOver: new Set(rolledOver),
+    };
+    return ({ enterprises, masters, open, nextToRollOver = 0n }: EconomyQuery): EconomySnapshot => {
+      let rolledOverTo = nextToRollOver;
+      while (then.rolledOver.has(rolledOverTo)) rolledOverTo += 1n;
       const last = (kind: LeafKind): bigint => {
         let number = open[kind].from;
         while (number < open[kind].to && then.landed.has(`${kind}/${number}`)) number += 1n;
@@ -66,6 +77,7 @@ export const simulatedEconomy = (setup: { genesis: string; committee: Committee 
           [...enterprises, ...masters].map((holder) => [holder, then.bonded.get(holder) ?? 0n]),
         ),
         landed: Object.fromEntries(leafKinds.map((kind) => [kind, last(kind)])) as EconomySnapshot['landed'],
+        ...(rolledOverTo > nextToRollOver && { rolledOverTo }),
       };
     };
   };
@@ -83,6 +95,14 @@ export const simulatedEconomy = (setup: { genesis: string; committee: Committee 
     [minted, pot, due] = [minted + due, pot + due, 0n];
     commit();
   };
+  const rollOver = (number: bigint, nowMs: bigint): boolean => {
+    const root = roots.get(number);
+    if (!root || nowMs < root.expiresAt * 1000n) return false;
+    if (!rolledOver.has(number)) dividends += root.total;
+    rolledOver.add(number);
+    commit();
+    return true;
+  };
   const outside: EconomyControls = {
     owe: (amount) => {
       due += amount;
@@ -99,6 +119,7 @@ export const simulatedEconomy = (setup: { genesis: string; committee: Committee 
     snapshot,
     land,
     mintDue,
+    rollOver,
     report: (proof: Equivocation): void => {
       const fault = equivocationFault(proof, setup.genesis, setup.committee);
       if (fault) throw refuse(fault.code);

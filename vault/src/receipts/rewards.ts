@@ -1,0 +1,79 @@
+/**
+ * Decides who earns a receipt's quality reward, and how much (rule K4). A person has one cap and
+ * one weekly limit, whatever accounts they name. The enterprise has one cap for its folders.
+ */
+import { qualityRewards } from '@scs/protocol/economy';
+import type { PotRecord } from '@scs/protocol/log';
+import type { Sql } from '../store/database/database.ts';
+import type { Payee } from '../store/dividends/amounts.ts';
+import { payoutAccountOf, SELF } from '../store/dividends/payout-accounts.ts';
+
+const WEEK_MS = 7 * 86_400_000;
+
+export type Claimant =
+  | { readonly byPerson: false; readonly account: string }
+  | { readonly byPerson: true; readonly receiptsPerWeek: number | undefined };
+
+/** A removed receipt keeps its score, and so still counts. */
+const REWARDED_SINCE = `SELECT count(*) FROM parse_tasks
+  WHERE subject = $subject::BIGINT AND by_person AND time > $since::BIGINT
+    AND (score > 0 OR (verdict IS NULL AND account IS NOT NULL AND claimed IS NOT NULL))`;
+
+/**
+ * Claims the reward of a receipt that is being kept, and returns the producer of its records. A
+ * claim by the enterprise cannot be taken over.
+ */
+export const claimReward = async (
+  sql: Sql,
+  { id, subject }: { readonly id: bigint; readonly subject: bigint },
+  claimant: Claimant,
+): Promise<string> => {
+  const which = 'subject = $subject::BIGINT AND id = $id::BIGINT';
+  const [task] = await sql.rows(`SELECT account, by_person, time FROM parse_tasks WHERE ${which}`, { id, subject });
+  const { account: before, by_person: wasByPerson, time } = task!;
+  if (typeof before === 'string' && wasByPerson === false) return before;
+
+  const { byPerson } = claimant;
+  const account = byPerson ? ((await payoutAccountOf(sql, subject))?.address ?? SELF) : claimant.account;
+  const limit = byPerson && before === null ? claimant.receiptsPerWeek : undefined;
+  const isOver =
+    limit !== undefined && (await sql.bigint(REWARDED_SINCE, { subject, since: Number(time) - WEEK_MS })) >= limit;
+  await sql.run(
+    `UPDATE parse_tasks SET account = $account, by_person = $byPerson, over_limit = $isOver, due = 0 WHERE ${which} AND verdict IS NULL`,
+    { id, subject, account: isOver ? null : account, byPerson, isOver },
+  );
+  return account;
+};
+
+const PAYEE = 'if(by_person, subject::VARCHAR, account)';
+const IS_SCORED = 'epoch = $epoch::BIGINT AND score > 0 AND account IS NOT NULL';
+const SCORES = `SELECT ${PAYEE} AS payee, sum(score)::BIGINT AS points FROM parse_tasks WHERE ${IS_SCORED} GROUP BY 1`;
+
+/**
+ * People who share a receipt each keep its score, so a Vault's scores can add up to more than its
+ * points.
+ */
+const pointsToShare = (sql: Sql, epoch: number, points: bigint): Promise<bigint> =>
+  sql.bigint(`SELECT greatest(sum(points), ${points})::BIGINT FROM (${SCORES})`, { epoch });
+
+/** Computes each payee's quality reward from a fixed pot. */
+export const rewardsOf = async (sql: Sql, { epoch, quality }: PotRecord): Promise<Map<Payee, bigint>> => {
+  if (!quality) return new Map();
+  const scores = (await sql.rows(SCORES, { epoch })).map((row) => ({
+    account: String(row['payee']),
+    amount: row['points'] as bigint,
+  }));
+  const rewards = qualityRewards(scores, { ...quality, points: await pointsToShare(sql, epoch, quality.points) });
+  return new Map(rewards.map(({ account, amount }) => [account.startsWith('0x') ? account : BigInt(account), amount]));
+};
+
+/** Stores each receipt's part of the quality reward, for display. */
+export const saveReceiptRewards = async (sql: Sql, { epoch, quality }: PotRecord): Promise<void> => {
+  if (!quality) return;
+  const points = await pointsToShare(sql, epoch, quality.points);
+  await sql.run(
+    `UPDATE parse_tasks SET earned = least(${quality.earned}::HUGEINT * s.points // ${points}, ${quality.cap}) * score // s.points
+       FROM (${SCORES}) s WHERE ${PAYEE} = s.payee AND ${IS_SCORED} AND earned IS NULL`,
+    { epoch },
+  );
+};

@@ -1,0 +1,36 @@
+/**
+ * Takes the deprecated `account` of a receipt's correction, which no signature proves. An address,
+ * a public key and a secret key all have 64 hex digits, so a person easily types the wrong one.
+ */
+import { addressOf, publicKeyOf } from '@scs/protocol/core';
+import { RequestRefused } from '../rights-api/problem.ts';
+import type { Receipt } from '../rights-api/receipts-api.ts';
+import type { Sql } from '../store/database/database.ts';
+import { payoutAccountOf } from '../store/dividends/payout-accounts.ts';
+import { namePayoutAccount } from '../store/subjects/name-account.ts';
+import { keysOf } from '../store/subjects/subject-keys.ts';
+
+const NOT_PROVED = {
+  code: 'AccountNotProved',
+  message:
+    'All your earnings go to this account, and nothing shows that it is yours. If you typed a key and not an address, nobody can collect them. Prove your account with PUT /v1/account.',
+} as const;
+
+/** Warns unless the address is that of one of the subject's keys. Throws RequestRefused. */
+export const takeTypedAccount = async (
+  sql: Sql,
+  { id, name }: { readonly id: bigint; readonly name: string },
+  address: string,
+  subjectKey: string,
+): Promise<Receipt['warning']> => {
+  const current = await payoutAccountOf(sql, id);
+  const own = [name, ...(await keysOf(sql, id)).map(({ publicKey }) => addressOf(publicKey))];
+  const digits = address.slice(2);
+  if ([digits, publicKeyOf(digits)].some((key) => [...own, current?.address].includes(addressOf(key))))
+    throw new RequestRefused('AccountIsKey');
+  if (current?.address !== address) {
+    if (current?.proved) throw new RequestRefused('AccountDiffers');
+    await namePayoutAccount(sql, name, { address, proved: false }, subjectKey);
+  }
+  return current?.proved || own.includes(address) ? undefined : NOT_PROVED;
+};
