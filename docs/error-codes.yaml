@@ -1345,9 +1345,26 @@ topics:
         fix: Let the chart's `image.vault` follow the agent's release, or fix what Kubernetes refuses.
       ObjectRefused:
         cause: |-
-          Condition `ManifestApplied` is False: the API server refuses an object that this Vault needs, for example
-          because of a quota of the namespace. The message has its words.
-        fix: Raise the quota, or fix what else the message names.
+          Condition `ManifestApplied` or `EnclavesStart` is False: the API server refuses an object that this Vault
+          needs, because of a quota, a LimitRange or a policy. The message has its words.
+        fix: |-
+          Meet the rule with [the chart's values](operate/house-rules.md), or have it changed. The agent tries again by
+          itself.
+      PodMutated:
+        cause: |-
+          A webhook or a policy changes a pod [in a way that SCS does not tolerate](operate/house-rules.md#injectors-and-mirrors),
+          or an injected init container fails. The message names the change.
+        fix: |-
+          Exempt SCS's pods. Most injectors have a label or an annotation for that, which goes into the chart value
+          `podLabels` or `podAnnotations`. If the message names a pod, delete it afterwards.
+      CpuLimitTooLow:
+        cause: |-
+          A LimitRange or a policy gives the executor less than two cores. That would
+          [break the timing padding](operate/house-rules.md#quotas-and-cpu-limits), so the agent starts no slice.
+        fix: Set the chart value `slices.executor.resources.limits.cpu=2`. The CPU request can stay small.
+      ImageUnavailable:
+        cause: A node can't pull an enclave's image. The message has its name, after any mirror has changed it.
+        fix: Copy the image there, or correct `image` or `imagePullSecrets` in the chart's values.
       SecretMissing:
         cause: |-
           The Secret that `spec.cloudSecret` names is not in the Vault's namespace. The Vault's pod waits until it is
@@ -1465,6 +1482,11 @@ topics:
         cause: A Vault has served nothing for five minutes.
         fix: |-
           `kubectl -n NAMESPACE describe vault NAME` shows a reason, which has its heading on this page.
+      VaultBlocked:
+        cause: A Vault's condition `ManifestApplied` or `EnclavesStart` has been False for five minutes.
+        fix: |-
+          The alert's label `reason` has its heading on this page. `kubectl symphony doctor -n NAMESPACE` prints the
+          whole message.
       VaultUpkeepFails:
         cause: A backup or a renewal of keys has failed within the last hour.
         fix: The Vault's log names the cause, such as a permission that it lacks on its bucket or KMS.
@@ -2629,6 +2651,7 @@ notCodes:
   - JoinsPrivate
   - JournalCopied
   - LoadBalancer
+  - EnclavesStart
   - ManifestApplied
   - RulesEnforced
   - VolumesSized
@@ -2664,3 +2687,10 @@ notCodes:
   - UnrecognizedClientException
   - UpToDate
   - VipsForeignLoad
+  # The kubelet's reasons for a waiting container.
+  - ContainerCreating
+  - ErrImageNeverPull
+  - ErrImagePull
+  - ImagePullBackOff
+  - InvalidImageName
+  - PodInitializing

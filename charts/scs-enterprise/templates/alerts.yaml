@@ -35,6 +35,13 @@ spec:
           annotations:
             summary: A Vault serves no tasks.
             runbook_url: "{{ $runbook }}#vaultdown"
+        - alert: VaultBlocked
+          expr: scs_vault_condition{ {{- $here }},condition=~"ManifestApplied|EnclavesStart",status="False"} == 1
+          for: 5m
+          labels: { severity: warning }
+          annotations:
+            summary: A part of a Vault's manifest has no effect, or its enclaves don't start. The label reason says why.
+            runbook_url: "{{ $runbook }}#vaultblocked"
         {{- $failed := printf "scs_vault_tasks_total{%s,what=~\"backup failed|keys failed\"}" $here }}
         # The counter begins with the first failure, which increase() does not see.
         - alert: VaultUpkeepFails

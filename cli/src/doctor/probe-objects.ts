@@ -7,6 +7,11 @@ import type { RenderedChart } from './rendered-chart.ts';
 
 export const RUN_LABEL = 'scp.symphony.foundation/probe';
 export const PROBE_SECONDS = 300;
+const PROBE_LABELS = {
+  'app.kubernetes.io/name': 'scs-probe',
+  'app.kubernetes.io/part-of': 'symphony-test',
+  'sidecar.istio.io/inject': 'false',
+};
 
 const podSpecOf = ({ spec }: V1StatefulSet): V1PodSpec => spec!.template.spec!;
 const isTrustedCa = ({ name }: { readonly name: string }): boolean => name === 'ca';
@@ -34,10 +39,13 @@ const copyOf = (workload: V1StatefulSet, change: Partial<V1Container>): V1PodSpe
 export const probeObjects = ({ genesis, workloads, policy, devnet }: RenderedChart, run: string) => {
   const first = workloads[0]!;
   const labelsOf = (mode: string) => ({ [RUN_LABEL]: run, 'app.kubernetes.io/component': mode });
+  // The cluster's rules may demand the labels and annotations of the chart's values.
+  const { labels, annotations } = first.spec!.template.metadata ?? {};
   const metadataOf = (mode: string) => ({
     // AWS's CNI gives the same rules to all pods whose names differ only after the last dash.
     generateName: `scs-probe-${mode}-`,
-    labels: { ...labelsOf(mode), 'sidecar.istio.io/inject': 'false' },
+    labels: { ...labels, ...PROBE_LABELS, ...labelsOf(mode) },
+    ...(annotations && { annotations }),
   });
   const pod = (mode: string, spec: V1PodSpec): V1Pod => ({ metadata: metadataOf(mode), spec });
   const policyOf = (mode: string, egress = policy?.spec?.egress ?? []): V1NetworkPolicy => ({

@@ -61,7 +61,7 @@ export const groupStanding = (figures: readonly MasterMetricValues[]): HealthSta
 
 export const vaultStanding = ({ metadata, status }: ShownVault, now: number): HealthStatus => {
   const { state, conditions = [] } = currentVaultStatus(status, now);
-  const told = conditions.filter(({ type }) => type === 'Ready' || type === 'ManifestApplied');
+  const told = conditions.filter(({ type }) => ['Ready', 'ManifestApplied', 'EnclavesStart'].includes(type));
   const wrong = told.find((condition) => condition.status !== 'True');
   const asked = conditions.find(({ type }) => ['TablesAccepted', 'ColumnsSupplied', 'VolumesSized'].includes(type));
   const { reason, message } = wrong ?? asked ?? told[0] ?? { message: 'Its agent has said nothing of it yet.' };

@@ -62,7 +62,7 @@ const masterFindings = (all: Workloads): readonly HealthStatus[] => {
   const nodes = masters.flatMap(({ spec }) => spec?.nodeName ?? []);
   const warnings = [
     new Set(nodes).size < nodes.length && 'Two masters share a node, and the group stops if it fails.',
-    new Set(masters.map(({ spec }) => spec?.containers[0]?.image)).size > 1 &&
+    new Set(masters.map(({ spec }) => spec?.containers.find(({ name }) => name === 'master')?.image)).size > 1 &&
       'The masters run different images, so an upgrade is under way or has stopped. See docs/operate/upgrading.md.',
   ];
   return [

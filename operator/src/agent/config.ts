@@ -1,22 +1,25 @@
 /** Reads the agent's settings from the environment variables that the chart sets. */
+import type { V1Affinity, V1TopologySpreadConstraint } from '@kubernetes/client-node';
 import * as z from 'zod';
 import { HOST_PORT } from '@scs/runtime';
+import { InheritedText, JsonText, type Inherited } from '../kube/inherited.ts';
+import type { Raw } from '../kube/objects.ts';
 import type { PoolLimits } from './slices/decide-pool.ts';
 
-const json = (text: string, context: z.RefinementCtx): unknown => {
-  try {
-    return JSON.parse(text);
-  } catch {
-    context.addIssue('not JSON');
-    return z.NEVER;
-  }
-};
 const Placement = z.strictObject({
   imagePullSecrets: z.array(z.object({ name: z.string() })).exactOptional(),
   nodeSelector: z.record(z.string(), z.string()).exactOptional(),
   tolerations: z.array(z.looseObject({})).exactOptional(),
   priorityClassName: z.string().exactOptional(),
+  // The API server checks these, and has accepted them for the agent's own pod.
+  affinity: z.custom<Raw<V1Affinity>>().exactOptional(),
+  topologySpreadConstraints: z.array(z.custom<Raw<V1TopologySpreadConstraint>>()).exactOptional(),
 });
+const Quantities = z.record(z.string(), z.coerce.string()).exactOptional();
+const Resources = z.partialRecord(
+  z.enum(['vault', 'executor', 'sidecar']),
+  z.strictObject({ requests: Quantities, limits: Quantities }),
+);
 
 const Environment = z.object({
   SCS_NAMESPACE: z.string().min(1).max(63),
@@ -39,7 +42,9 @@ const Environment = z.object({
   SCS_INITDATA: z.string().min(1).optional(),
   SCS_PREVIOUS_INITDATA: z.string().min(1).optional(),
   SCS_MEASUREMENT: z.string().min(1).optional(),
-  SCS_PLACEMENT: z.string().default('{}').transform(json).pipe(Placement),
+  SCS_PLACEMENT: JsonText.pipe(Placement).default({}),
+  SCS_RESOURCES: JsonText.pipe(Resources).default({}),
+  SCS_METADATA: InheritedText,
   SCS_DEPLOYMENT: z.string().min(1).default('scs-agent'),
   SCS_HEALTH_PORT: z.coerce.number().int().min(0).max(65_535).default(8080),
   SCS_SLICE_MEMORY: z
@@ -80,7 +85,7 @@ const Environment = z.object({
     .default(
       '[{"namespaceSelector":{"matchLabels":{"kubernetes.io/metadata.name":"kube-system"}},"podSelector":{"matchLabels":{"k8s-app":"kube-dns"}}}]',
     )
-    .transform(json)
+    .pipe(JsonText)
     .pipe(z.array(z.looseObject({})).min(1)),
 });
 
@@ -110,6 +115,9 @@ export interface AgentConfig {
   readonly recoveries?: number;
   /** Scheduling fields for every pod that the agent creates. */
   readonly placement?: z.infer<typeof Placement>;
+  /** The requests and limits that the chart's values add to the agent's own. */
+  readonly resources?: z.infer<typeof Resources>;
+  readonly inherited?: Inherited;
   readonly deployment: string;
   readonly healthPort: number;
   readonly sliceMemory: string;
@@ -165,6 +173,8 @@ export const readConfig = (environment: Readonly<Record<string, string | undefin
     previousInitdataFile: env.SCS_PREVIOUS_INITDATA,
     measurement: env.SCS_MEASUREMENT,
     placement: env.SCS_PLACEMENT,
+    resources: env.SCS_RESOURCES,
+    inherited: env.SCS_METADATA,
     deployment: env.SCS_DEPLOYMENT,
     healthPort: env.SCS_HEALTH_PORT,
     sliceMemory: env.SCS_SLICE_MEMORY,

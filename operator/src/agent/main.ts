@@ -28,12 +28,14 @@ import { createCluster, type Cluster } from '../kube/client.ts';
 import { createEventRecorder, type EventRecorder } from '../kube/events.ts';
 import { startHealth, type Health } from '../kube/health.ts';
 import { startInformer, type Informer } from '../kube/informer.ts';
+import { inheriting } from '../kube/inherited.ts';
 import * as kinds from '../kube/kinds.ts';
 import { informerMetrics, queueMetrics } from '../kube/metrics.ts';
 import type { OwnerReference, Pod } from '../kube/objects.ts';
 import { probe, type Check } from '../kube/probe.ts';
 import { createWorkQueue, type Requeue, type WorkQueue } from '../kube/work-queue.ts';
 import { markVaultsUnknown } from './vaults/agent-stopped.ts';
+import { AdmissionGuard } from './admission-guard.ts';
 import { checkAgentKey, readAgentKey, ENTERPRISE_KEY_WARNING, type AgentKey } from './agent-key.ts';
 import { readConfig, type AgentConfig } from './config.ts';
 import { deregisterDeletedVaults } from './vaults/deleted-vaults.ts';
@@ -46,6 +48,7 @@ import { SLICE_LABEL, WORKER_PORT } from './slices/slice-objects.ts';
 import { reconcileTask, SliceReconciler } from './slices/slice-reconciler.ts';
 import { CertifiedTasks } from './tasks.ts';
 import { vaultClients, vaultHealth } from './vaults/vault-health.ts';
+import { publishVaultConditions } from './vaults/vault-metrics.ts';
 import { vaultAddress } from './vaults/vault-objects.ts';
 import { reconcileVault, type RegistrationFailure } from './vaults/vault-reconciler.ts';
 import { isWarm, vaultOf } from './slices/warm-objects.ts';
@@ -149,7 +152,8 @@ const connectAgent = async (): Promise<Agent> => {
   const config = { ...settings, ...forKata, recoveries: recoveriesOf(identity.genesis) };
   const kubeConfig = new KubeConfig();
   kubeConfig.loadFromDefault();
-  const cluster = createCluster(kubeConfig, { fieldManager: 'scs-agent', userAgent: 'scs-agent' });
+  const client = createCluster(kubeConfig, { fieldManager: 'scs-agent', userAgent: 'scs-agent' });
+  const cluster = inheriting(client, config.inherited);
   const deployment = await cluster.get({ kind: DEPLOYMENT, namespace: config.namespace, name: config.deployment });
   if (!deployment)
     throw new Error(
@@ -195,6 +199,7 @@ const startInformers = (
       queue.add(warmKey(object.metadata.name));
     },
   });
+  publishVaultConditions(registry, () => vaults.list());
   const sliceIndex = new SliceIndex();
   const slices = startInformer<Slice & Pod>({
     ...watched(kinds.scpKind('Slice')),
@@ -242,7 +247,16 @@ const createReconcilers = (
   const configAt = (version: number | undefined): AgentConfig =>
     configUnder(releases, (version === undefined ? undefined : policies.of(version)) ?? policies.newest.policy);
   const subjectsOfBand = (band: number): number => bandSubjects(policies.newest.policy, band);
-  const shared = { cluster, enterprise: identity.address, simulated, owner, now: Date.now, pods: () => pods.list() };
+  const known = { enterprise: identity.address, simulated, owner, now: Date.now, pods: () => pods.list() };
+  const guard = new AdmissionGuard({
+    ...known,
+    cluster,
+    onRefusal: (diagnosis) => {
+      log.warn(diagnosis, 'an enclave is not admitted');
+      for (const { metadata } of vaults.list()) queue.add(`vault:${metadata.name}`);
+    },
+  });
+  const shared = { ...known, cluster: { ...cluster, create: guard.create, apply: guard.apply } };
   const warm: WarmPods = new WarmPods({
     ...shared,
     get config() {
@@ -276,6 +290,7 @@ const createReconcilers = (
   const sliceContext = { ...shared, warm, config, configAt, events, tasks, subjectsOfBand, slices: sliceIndex };
   const sliceReconciler = new SliceReconciler(sliceContext);
   const vaultContext = {
+    guard,
     cluster,
     masters,
     get config() {

@@ -12,7 +12,7 @@ const TEE_ADVICE =
 /** Returns undefined if the pod is healthy or has no status yet. */
 export const diagnosePod = (pod: Pod | undefined): Diagnosis | undefined => {
   if (!pod?.status) return undefined;
-  return unschedulable(pod) ?? waiting(pod) ?? failed(pod);
+  return unschedulable(pod) ?? injectedFailure(pod) ?? waiting(pod) ?? failed(pod);
 };
 
 const otherClaimsHint = (spec: Pod['spec']): string => {
@@ -23,7 +23,8 @@ const otherClaimsHint = (spec: Pod['spec']): string => {
 };
 const adviceFor = ({ metadata: { name, labels }, spec }: Pod, message: string): string => {
   const program = labels?.['app.kubernetes.io/name'];
-  if (program === 'scs-slice' && spec?.affinity?.nodeAffinity) return ` ${TEE_ADVICE}`;
+  const needsTee = JSON.stringify(spec?.affinity ?? {}).includes('cpu-security');
+  if (program === 'scs-slice' && needsTee) return ` ${TEE_ADVICE}`;
   if (program === 'scs-vault' && message.includes('Insufficient memory'))
     return " Add a node, or lower spec.resources.memoryMiB or the chart's vaults.memoryRequestPercent.";
   return message.includes('unbound')
@@ -41,10 +42,18 @@ const unschedulable = (pod: Pod): Diagnosis | undefined => {
   };
 };
 
-export const isReady = (pod: Pod): boolean =>
-  pod.status?.conditions?.some(({ type, status }) => type === 'Ready' && status === 'True') === true;
+/** An injected container that has ended keeps a pod unready, though ours serve. */
+export const isReady = (pod: Pod): boolean => {
+  const { status, reason } = pod.status?.conditions?.find(({ type }) => type === 'Ready') ?? {};
+  const own = ownStatuses(pod);
+  return status === 'True' || (reason === 'ContainersNotReady' && own.length > 0 && own.every(({ ready }) => ready));
+};
 
 const statuses = (pod: Pod) => [...(pod.status?.initContainerStatuses ?? []), ...(pod.status?.containerStatuses ?? [])];
+
+const OWN_CONTAINERS: ReadonlySet<string> = new Set(['vault', 'enclave-sidecar', 'executor', 'reader']);
+/** Leaves out the containers that the cluster has injected. */
+export const ownStatuses = (pod: Pod) => statuses(pod).filter(({ name }) => OWN_CONTAINERS.has(name));
 
 type Status = ReturnType<typeof statuses>[number];
 type Ended = NonNullable<NonNullable<Status['lastState']>['terminated']>;
@@ -59,10 +68,43 @@ const diagnoseTermination = (name: string, ended: Ended | undefined): Diagnosis 
   return { reason: 'OOMKilled', message: `Container ${name} took more memory than its limit and was ended.${advice}` };
 };
 
+const PULL_FAILURES: ReadonlySet<string | undefined> = new Set([
+  'ErrImagePull',
+  'ImagePullBackOff',
+  'ErrImageNeverPull',
+  'InvalidImageName',
+]);
+const STARTING: ReadonlySet<string> = new Set(['PodInitializing', 'ContainerCreating']);
+
+/** Only an init container can keep ours from starting. */
+const injectedFailure = (pod: Pod): Diagnosis | undefined => {
+  if (pod.status?.conditions?.some(({ type, status }) => type === 'Initialized' && status === 'True')) return undefined;
+  for (const { name, state } of pod.status?.initContainerStatuses ?? []) {
+    const cause = state?.terminated?.exitCode ? `exit code ${state.terminated.exitCode}` : state?.waiting?.reason;
+    if (OWN_CONTAINERS.has(name) || cause === undefined || STARTING.has(cause)) continue;
+    return {
+      reason: 'PodMutated',
+      message: `The injected container ${name} keeps the pod from starting (${cause}). Fix it, or exempt SCS's pods from its injector. Then delete pod ${pod.metadata.name}.`,
+    };
+  }
+  return undefined;
+};
+
+/** Returns a cause that would stop the pod's replacement too: an injector, or a missing image. */
+export const startFailure = (pod: Pod): Diagnosis | undefined => {
+  if (pod.metadata.deletionTimestamp) return undefined;
+  const unpulled = ownStatuses(pod).find(({ state }) => PULL_FAILURES.has(state?.waiting?.reason));
+  if (!unpulled) return injectedFailure(pod);
+  return {
+    reason: 'ImageUnavailable',
+    message: `The node can't pull ${unpulled.image}. Put it there, or correct the chart's values or the mirror. Then delete pod ${pod.metadata.name}.`,
+  };
+};
+
 const waiting = (pod: Pod): Diagnosis | undefined => {
-  for (const { name, state, lastState } of statuses(pod)) {
+  for (const { name, state, lastState } of ownStatuses(pod)) {
     const reason = state?.waiting?.reason;
-    if (!reason || reason === 'PodInitializing' || reason === 'ContainerCreating') continue;
+    if (!reason || STARTING.has(reason)) continue;
     const said = lastState?.terminated?.message?.trim() || state?.waiting?.message || reason;
     const message = `Container ${name}: ${said}`.slice(0, 800);
     return diagnoseTermination(name, lastState?.terminated) ?? { reason, message };
@@ -74,7 +116,7 @@ const waiting = (pod: Pod): Diagnosis | undefined => {
  * Returns why an unready container last terminated. If it is restarting, it may fail the same way.
  */
 export const lastTermination = (pod: Pod | undefined): Diagnosis | undefined => {
-  for (const { name, ready, state, lastState } of pod ? statuses(pod) : []) {
+  for (const { name, ready, state, lastState } of pod ? ownStatuses(pod) : []) {
     const found = ready ? undefined : diagnoseTermination(name, state?.terminated ?? lastState?.terminated);
     if (found) return found;
   }
@@ -88,9 +130,9 @@ const failed = (pod: Pod): Diagnosis | undefined => {
   return { reason: pod.status.reason ?? 'PodFailed', message: message.slice(0, 800) };
 };
 
-/** Returns why any container terminated, even if it runs again. Such a warm pod is discarded. */
+/** Returns why a container of ours ended, even if it runs again. Such a warm pod is discarded. */
 export const anyTermination = (pod: Pod): Diagnosis | undefined => {
-  for (const { name, state, lastState } of statuses(pod)) {
+  for (const { name, state, lastState } of ownStatuses(pod)) {
     const ended = state?.terminated ?? lastState?.terminated;
     if (!ended) continue;
     const message = `Container ${name} ended with exit code ${ended.exitCode}.`;

@@ -1,8 +1,9 @@
 /** Parts that all pods of an enterprise share: security settings, genesis and TLS identity. */
 import type { Pod } from '../kube/objects.ts';
+import { coresOf } from '../kube/quantity.ts';
 import type { AgentConfig } from './config.ts';
 
-type PodSpec = NonNullable<Pod['spec']>;
+export type PodSpec = NonNullable<Pod['spec']>;
 export type Container = PodSpec['containers'][number];
 export type Volume = NonNullable<PodSpec['volumes']>[number];
 
@@ -17,6 +18,22 @@ export const containerSecurity = (): Container['securityContext'] => ({
   readOnlyRootFilesystem: true,
   capabilities: { drop: ['ALL'] },
 });
+
+type Resources = NonNullable<Container['resources']>;
+
+/** Adds the chart's values. The agent's own CPU request shrinks to fit their limit. */
+export const withResources = (own: Resources, given: Resources = {}): Resources => {
+  const [request, limit] = [own.requests?.['cpu'] ?? '0', given.limits?.['cpu']];
+  const fitted = limit !== undefined && coresOf(limit) < coresOf(request) && { cpu: limit };
+  return { requests: { ...own.requests, ...fitted, ...given.requests }, limits: { ...own.limits, ...given.limits } };
+};
+
+/** A spread constraint without a selector counts the pods of the same program, as in the charts. */
+export const placementOf = ({ placement = {} }: Pick<AgentConfig, 'placement'>, program: string) => {
+  const labelSelector = { matchLabels: { 'app.kubernetes.io/name': program } };
+  const spread = placement.topologySpreadConstraints?.map((constraint) => ({ labelSelector, ...constraint }));
+  return { ...placement, ...(spread && { topologySpreadConstraints: spread }) };
+};
 
 export const tcp = (port: number) => ({ port, protocol: 'TCP' });
 

@@ -8,3 +8,7 @@ export const bytesOf = (quantity: string): number => {
   const factor = FRACTIONS[unit] ?? (binary ? 1024 : 1000) ** (POWERS.indexOf(unit.toUpperCase()) + 1);
   return Math.round(Number(number) * factor);
 };
+
+/** Reads a quantity of CPU, such as 1.5 or 500m. */
+export const coresOf = (quantity: string): number =>
+  quantity.endsWith('m') ? Number(quantity.slice(0, -1)) / 1000 : Number(quantity);

@@ -15,6 +15,7 @@ import { genesisDigest, type Genesis } from '@scs/protocol/governance';
 import { committeeOf, decodeGenesisFile } from '@scs/protocol/log';
 import { parseHostPort, realClock } from '@scs/runtime';
 import { createCluster } from '../kube/client.ts';
+import { InheritedText, inheriting } from '../kube/inherited.ts';
 import { createRegistry, startHealth } from '../kube/health.ts';
 import { probe, type Check } from '../kube/probe.ts';
 import { readConfig, type MasterConfig } from './startup/config.ts';
@@ -87,7 +88,10 @@ const run = async (config: MasterConfig): Promise<void> => {
   const seat = {
     index: config.SCS_MASTER_INDEX,
     namespace: config.SCS_NAMESPACE,
-    cluster: createCluster(kubeConfig, { fieldManager: MASTER_MANAGER }),
+    cluster: inheriting(
+      createCluster(kubeConfig, { fieldManager: MASTER_MANAGER }),
+      InheritedText.parse(process.env['SCS_METADATA']),
+    ),
     clock: realClock,
   };
   const ordering = genesis.chain

@@ -1,6 +1,7 @@
 /** The signer's settings, which its chart passes in the environment. */
 import * as z from 'zod';
 import { parseEpsilon, parseSym } from '@scs/protocol/core';
+import { InheritedText, type Inherited } from '../kube/inherited.ts';
 import type { Limits } from './limits.ts';
 
 const text = z.string().min(1);
@@ -21,6 +22,7 @@ const Environment = z.object({
   SCS_SYSTEM_NAMESPACE: text.optional(),
   SCS_KEYS: text,
   SCS_GENESIS: text,
+  SCS_METADATA: InheritedText,
   SCS_POLICY: text,
   SCS_MAX_FEE_PER_TASK: fee,
   SCS_MAX_FEE_PER_DAY: fee,
@@ -37,6 +39,7 @@ export interface GroupConfig {
   readonly systemNamespace: string | undefined;
   readonly keysFolder: string;
   readonly genesisFile: string;
+  readonly inherited?: Inherited;
 }
 
 export interface SignerConfig extends GroupConfig {
@@ -63,6 +66,7 @@ export const readConfig = (environment: NodeJS.ProcessEnv): SignerConfig => {
     systemNamespace: env.SCS_SYSTEM_NAMESPACE,
     keysFolder: env.SCS_KEYS,
     genesisFile: env.SCS_GENESIS,
+    inherited: env.SCS_METADATA,
     policy: env.SCS_POLICY,
     limits: {
       feePerTask: env.SCS_MAX_FEE_PER_TASK,

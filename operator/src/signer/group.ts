@@ -5,6 +5,7 @@ import { checkResultKey, failedChecks, readProof, verifyProof, type TaskProof } 
 import type { Genesis } from '@scs/protocol/governance';
 import type { Task } from '@scs/protocol/resources';
 import { sleep, type Clock } from '@scs/runtime';
+import { commonMetadata, type Inherited } from '../kube/inherited.ts';
 import type { GroupConfig } from './config.ts';
 import type { Step } from './records.ts';
 
@@ -13,11 +14,12 @@ export interface Group {
   readonly kube: KubeAccess;
   readonly genesis: Genesis;
   readonly resultKey: string;
+  readonly inherited?: Inherited | undefined;
 }
 
 /** Sends no request. Throws ScsError if the genesis or the keys are unusable. */
 export const openGroup = async (config: GroupConfig, clock: Clock, signal: AbortSignal): Promise<Group> => {
-  const { keysFolder, genesisFile } = config;
+  const { keysFolder, genesisFile, inherited } = config;
   const texts: Partial<Record<SettingName, string | undefined>> = {
     keys: keysFolder,
     genesis: genesisFile,
@@ -37,7 +39,7 @@ export const openGroup = async (config: GroupConfig, clock: Clock, signal: Abort
   if (!resultKey)
     throw new ScsError('KeyFolderKind', `The signer needs a submitter's keys, and these are of kind ${kind}.`);
   await Promise.all([checkResultKey(keysFolder, resultKey), readSeed(keysFolder, 'actor.key')]);
-  return { settings, kube: connect(settings), genesis: await loadGenesis(genesisFile), resultKey };
+  return { settings, kube: connect(settings), genesis: await loadGenesis(genesisFile), resultKey, inherited };
 };
 
 /** The plugin's command for a signed Task. */
@@ -58,8 +60,9 @@ export const findSigned = async ({ kube }: Group, step: Step): Promise<Task | un
 
 /** It is safe to repeat, because the masters admit a signature only once. Throws ScsError. */
 export const send = async (group: Group, step: Step, json: string): Promise<void> => {
+  const task = taskFrom(JSON.parse(json), "The signer's record");
   const created = await group.kube
-    .createTask(taskFrom(JSON.parse(json), "The signer's record"), false)
+    .createTask({ ...task, metadata: commonMetadata(task.metadata, group.inherited) }, false)
     .catch(ignoring('AlreadyExists'));
   if (created ?? (await findSigned(group, step))) return;
   throw new ScsError(

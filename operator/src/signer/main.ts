@@ -8,6 +8,7 @@ import { loadPostgres } from '@scs/client/postgres';
 import { errorFields, realClock as clock } from '@scs/runtime';
 import { createCluster } from '../kube/client.ts';
 import { startHealth } from '../kube/health.ts';
+import { inheriting } from '../kube/inherited.ts';
 import { readConfig } from './config.ts';
 import { openGroup } from './group.ts';
 import { runSigner } from './signer.ts';
@@ -21,7 +22,8 @@ const run = async (signal: AbortSignal): Promise<void> => {
   const config = readConfig(process.env);
   const kubeConfig = new KubeConfig();
   kubeConfig.loadFromDefault();
-  const cluster = createCluster(kubeConfig, { fieldManager: 'scs-signer', userAgent: 'scs-signer' });
+  const client = createCluster(kubeConfig, { fieldManager: 'scs-signer', userAgent: 'scs-signer' });
+  const cluster = inheriting(client, config.inherited);
   const group = await openGroup(config, clock, signal);
   const health = await startHealth({ port: config.healthPort, logger });
   // PostgreSQL takes a second to start, which the first question should not wait for.

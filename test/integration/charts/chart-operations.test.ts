@@ -96,7 +96,10 @@ test('each alert links to its heading, and alerts and dashboards ask for figures
     .map(({ targets }) => targets[0]);
   expect(panels).toContainEqual(expect.objectContaining({ expr: 'scs_vault_ready{namespace="alder"}' }));
   expect(panels).toContainEqual(expect.objectContaining({ expr: 'scs_log_height{namespace="scs"}' }));
-  const told = read('vault/src/health.ts') + read('operator/src/master/metrics.ts');
+  const told =
+    read('vault/src/health.ts') +
+    read('operator/src/agent/vaults/vault-metrics.ts') +
+    read('operator/src/master/metrics.ts');
   const asked = [...rules, ...panels].flatMap(({ expr }) => expr.match(/scs_\w+/g) ?? []);
   expect(asked.filter((name) => !told.includes(`'${name.replace(/_bucket$/, '')}'`))).toEqual([]);
 });

@@ -55,6 +55,7 @@ test.each<[string, Pod, string | undefined]>([
   ["an uncaught error, or a warm executor's dead child", ended('executor', 1, 'Error'), 'Crashed'],
   ['a fault that the sidecar has judged', ended('executor', 3, 'Error'), undefined],
   ["a sidecar's own error", ended('enclave-sidecar', 1, 'Error'), undefined],
+  ['an injected container out of memory', ended('scanner', 137, 'OOMKilled'), undefined],
   ['a deleted pod', ended('executor', 137, 'Error'), undefined],
   ['a restarted node', ended('executor', 255, 'Unknown'), undefined],
   ['a drained node', ended('executor', 1, 'Error', DRAINED), undefined],

@@ -4,6 +4,8 @@
  */
 import { AGAIN, errorCode, retry, type Clock, type Logger } from '@scs/runtime';
 import type { Pod } from '../../kube/objects.ts';
+import { ownStatuses } from '../pod-diagnosis.ts';
+import { vaultOfEnclave } from './slice-objects.ts';
 
 /** 128 plus SIGILL, SIGTRAP, SIGABRT, SIGBUS, SIGFPE or SIGSEGV. A drain sends none of them. */
 const FATAL_SIGNALS: ReadonlySet<number> = new Set([132, 133, 134, 135, 136, 139]);
@@ -12,11 +14,11 @@ const RETRY_MS = 2_000;
 const MAX_TRIES = 300;
 
 /** Returns the causes of the pod's crashes, each under a key of its own. */
-const crashesOf = ({ status }: Pod): { readonly key: string; readonly code: string }[] => {
+const crashesOf = (pod: Pod): { readonly key: string; readonly code: string }[] => {
+  const { status } = pod;
   const isDisrupted = status?.conditions?.some((one) => one.type === 'DisruptionTarget' && one.status === 'True');
   if (!status || isDisrupted || status.reason === 'Evicted') return [];
-  const containers = [...(status.initContainerStatuses ?? []), ...(status.containerStatuses ?? [])];
-  return containers.flatMap(({ name, state, lastState }) => {
+  return ownStatuses(pod).flatMap(({ name, state, lastState }) => {
     const ended = state?.terminated ?? lastState?.terminated;
     if (!ended) return [];
     const key = `${name} ${ended.containerID}`;
@@ -26,12 +28,6 @@ const crashesOf = ({ status }: Pod): { readonly key: string; readonly code: stri
     return hasCrashed ? [{ key, code: 'Crashed' }] : [];
   });
 };
-
-const vaultOf = ({ spec }: Pod): string | undefined =>
-  spec?.initContainers
-    ?.flatMap(({ env }) => env ?? [])
-    .find(({ name }) => name === 'SCS_SUBJECT')
-    ?.value?.split('/')[1];
 
 interface CrashContext {
   readonly report: (vault: string, crash: { readonly pod: string; readonly code: string }) => Promise<unknown>;
@@ -45,7 +41,7 @@ export const crashReporter = ({ report, clock, log, signal }: CrashContext) => {
   const reported = new Map<string, readonly string[]>();
   return async (changed: Pod, isDeleted: boolean): Promise<void> => {
     const pod = changed.metadata.name;
-    const vault = vaultOf(changed);
+    const vault = vaultOfEnclave(changed);
     const crashes = crashesOf(changed);
     const crash = crashes.find(({ key }) => !reported.get(pod)?.includes(key));
     const keys = crashes.map(({ key }) => key);

@@ -96,6 +96,10 @@ export const waitingStatus = (input: SliceInput, now: number): SliceStatus => {
   return statusOf(input, now, { state: 'Pending', reason: 'WaitingForWarmPod', message }, 0);
 };
 
+/** Returns the status of a Slice whose next pod the cluster does not admit. */
+export const refusedStatus = (input: SliceInput, now: number, refusal: Diagnosis, made: number): SliceStatus =>
+  statusOf(input, now, { state: 'Pending', ...refusal }, made);
+
 /** A review without a Vault replays a join. */
 const reviewOf = ({ slice: { metadata, spec }, enterprise, record }: SliceInput) =>
   record && reviewAt(record, spec.vault === undefined ? enterprise : `${metadata.namespace}/${spec.vault}`);

@@ -14,11 +14,14 @@ import {
   HEALTH_PORT,
   httpProbe,
   memoryVolume,
+  placementOf,
   podSecurity,
   proxyEnv,
   TLS_MOUNT,
   tlsVolume,
+  withResources,
   type Container,
+  type PodSpec,
 } from '../pod-parts.ts';
 import { HELPER_LABEL, helperName } from './helper-pods.ts';
 import { recoveryLabel } from './recoveries.ts';
@@ -122,7 +125,7 @@ export const slicePod = (slice: Slice, attempt: number, options: SlicePodOptions
         [SLICE_LABEL]: slice.metadata.name,
         ...(helper !== undefined && { [HELPER_LABEL]: String(helper) }),
       },
-      ...(config.guest && { annotations: config.guest }),
+      annotations: enclaveAnnotations(config),
       ownerReferences: [ownerReference(slice, scpKind('Slice'))],
     },
     spec: slicePodSpec(work, options),
@@ -149,6 +152,7 @@ interface PodAssignment {
 export const slicePodSpec = (part: PodAssignment, options: SlicePodOptions): NonNullable<Pod['spec']> => {
   const { config, simulated } = options;
   const sidecar = sidecarContainer(part, options);
+  const affinity = config.placement?.affinity ?? {};
   const executors = part.vault === undefined ? [] : [executorContainer(part, config)];
   return {
     automountServiceAccountToken: false,
@@ -157,10 +161,11 @@ export const slicePodSpec = (part: PodAssignment, options: SlicePodOptions): Non
     terminationGracePeriodSeconds: 10,
     // Kata's policy names the user, and one policy serves all enterprises.
     securityContext: podSecurity(config.isOpenShift && simulated)!,
-    ...config.placement,
+    ...placementOf(config, 'scs-slice'),
     affinity: {
-      ...(!(simulated && config.anyNode) && teeAffinity()),
-      ...(part.role === 'helper' && apartFromTask(part.task!)),
+      ...affinity,
+      ...(!(simulated && config.anyNode) && teeAffinity(affinity)),
+      ...(part.role === 'helper' && apartFromTask(affinity, part.task!)),
     },
     ...(config.runtimeClass && { runtimeClassName: config.runtimeClass }),
     ...(config.guest && { resources: guestSize([sidecar, ...executors]) }),
@@ -178,25 +183,50 @@ export const slicePodSpec = (part: PodAssignment, options: SlicePodOptions): Non
   };
 };
 
-/** Returns whether the pod's images differ from the configured ones. */
-export const hasOtherImages = (pod: Pod, { images }: AgentConfig): boolean =>
-  [...(pod.spec?.initContainers ?? []), ...(pod.spec?.containers ?? [])].some(
-    ({ name, image }) => image !== (name === 'executor' ? images.executor : images.sidecar),
-  );
-
-/** Requires a node that can launch either SEV-SNP or TDX guests. The terms are ORed. */
-const teeAffinity = () => ({
-  nodeAffinity: {
-    requiredDuringSchedulingIgnoredDuringExecution: {
-      nodeSelectorTerms: NODE_LABELS.map((key) => ({ matchExpressions: [{ key, operator: 'In', values: ['true'] }] })),
-    },
-  },
+/** A mirror changes the names in a pod's spec, so this annotation keeps the agent's. */
+const IMAGES = 'scp.symphony.foundation/images';
+export const enclaveAnnotations = ({ guest, images }: AgentConfig): Record<string, string> => ({
+  ...guest,
+  [IMAGES]: `${images.sidecar} ${images.executor}`,
 });
 
+/** Returns whether the pod was made with other images than the configured ones. */
+export const hasOtherImages = ({ metadata }: Pod, config: AgentConfig): boolean =>
+  metadata.annotations?.[IMAGES] !== enclaveAnnotations(config)[IMAGES];
+
+/** Returns undefined for an aggregator, and for a pod that is no enclave. */
+export const vaultOfEnclave = ({ spec }: Pod): string | undefined =>
+  spec?.initContainers
+    ?.flatMap(({ env }) => env ?? [])
+    .find(({ name }) => name === 'SCS_SUBJECT')
+    ?.value?.split('/')[1];
+
+/** Returns whether the pod computes Tasks for the Vault or, without one, aggregates them. */
+export const isEnclaveOf = (pod: Pod, vault: string | undefined): boolean => {
+  const { 'app.kubernetes.io/name': program, 'app.kubernetes.io/component': role } = pod.metadata.labels ?? {};
+  return program === 'scs-slice' && role !== 'reader' && vaultOfEnclave(pod) === vault;
+};
+
+type Affinity = NonNullable<PodSpec['affinity']>;
+
+/** Also requires a node that can launch SEV-SNP or TDX guests. Terms are ORed, so each gets it. */
+const teeAffinity = ({ nodeAffinity }: Affinity): Affinity => {
+  const given = nodeAffinity?.requiredDuringSchedulingIgnoredDuringExecution?.nodeSelectorTerms ?? [{}];
+  const nodeSelectorTerms = given.flatMap((term) =>
+    NODE_LABELS.map((key) => ({
+      ...term,
+      matchExpressions: [...(term.matchExpressions ?? []), { key, operator: 'In', values: ['true'] }],
+    })),
+  );
+  return { nodeAffinity: { ...nodeAffinity, requiredDuringSchedulingIgnoredDuringExecution: { nodeSelectorTerms } } };
+};
+
 /** Prefers a node without another pod of the task, where a helper has the cores to itself. */
-const apartFromTask = (task: string) => ({
+const apartFromTask = ({ podAntiAffinity }: Affinity, task: string): Affinity => ({
   podAntiAffinity: {
+    ...podAntiAffinity,
     preferredDuringSchedulingIgnoredDuringExecution: [
+      ...(podAntiAffinity?.preferredDuringSchedulingIgnoredDuringExecution ?? []),
       {
         weight: 100,
         podAffinityTerm: {
@@ -236,7 +266,7 @@ const sidecarContainer = (
   ports: [HEALTH_PORT, ...(task === undefined ? [{ name: 'worker', containerPort: WORKER_PORT }] : [])],
   securityContext: containerSecurity()!,
   terminationMessagePolicy: 'File',
-  resources: sidecarResources(subjects, config, holdsManyRows),
+  resources: withResources(sidecarResources(subjects, config, holdsManyRows), config.resources?.sidecar),
   livenessProbe: httpProbe('/livez', {
     periodSeconds: 30,
     timeoutSeconds: 30,
@@ -265,6 +295,6 @@ const executorContainer = ({ task, subjects = 0 }: PodAssignment, config: AgentC
   ],
   securityContext: containerSecurity()!,
   terminationMessagePolicy: 'File',
-  resources: sliceSize(subjects, config, task === undefined).executor,
+  resources: withResources(sliceSize(subjects, config, task === undefined).executor, config.resources?.executor),
   volumeMounts: [{ name: 'scratch', mountPath: '/scratch' }],
 });

@@ -3,14 +3,15 @@ import type { Slice } from '@scs/protocol/resources';
 import { isSliceDue } from '@scs/protocol/rules';
 import { mayAggregate, reviewAt, runningReview, type TaskRecord } from '@scs/protocol/task';
 import type { Cluster } from '../../kube/client.ts';
-import { ignoring, isApiError } from '../../kube/errors.ts';
+import { ignoring } from '../../kube/errors.ts';
 import type { EventRecorder } from '../../kube/events.ts';
 import * as kinds from '../../kube/kinds.ts';
 import type { OwnerReference, Pod } from '../../kube/objects.ts';
 import { ownerUid } from '../../kube/owner.ts';
 import type { Requeue } from '../../kube/work-queue.ts';
+import { whyNotAdmitted } from '../admission-guard.ts';
 import type { AgentConfig } from '../config.ts';
-import { decideSlice, isPodFinished, waitingStatus, type SliceDecision } from './decide-slice.ts';
+import { decideSlice, isPodFinished, refusedStatus, waitingStatus, type SliceDecision } from './decide-slice.ts';
 import { isCounting, isHelper, missingHelpers } from './helper-pods.ts';
 import { hasMissedRecovery } from './recoveries.ts';
 import type { SliceIndex } from './slice-index.ts';
@@ -132,8 +133,13 @@ export class SliceReconciler {
       const taken = mayBeWarm ? await warm.take(slice, signal) : undefined;
       if (taken === 'waiting')
         return { requeueAfterMs: (await this.#statusWriter.report(slice, waitingStatus(input, now()))) ?? RECHECK_MS };
+      const refusal =
+        !taken && (await this.#create(slicePod(slice, decision.attempt, options), signal).catch(whyNotAdmitted));
+      if (refusal) {
+        await this.#statusWriter.report(slice, refusedStatus(input, now(), refusal, decision.attempt - 1));
+        return { requeueAfterMs: RECHECK_MS };
+      }
       this.#recordAttempt(uid, decision.attempt);
-      if (!taken) await this.#create(slicePod(slice, decision.attempt, options), signal);
       await tendHelpers();
       if (taken) return { requeueAfterMs: STATUS_DELAY_MS };
     } else await tendHelpers();
@@ -181,9 +187,9 @@ export class SliceReconciler {
         await this.#create(slicePod(slice, attempt, options, helper), signal);
     } catch (thrown) {
       // A quota may refuse a helper. The slice then goes on with the pods that it has.
-      if (!isApiError(thrown, 'Forbidden')) throw thrown;
+      const note = whyNotAdmitted(thrown).message;
       const regarding = kinds.identityOf(slice);
-      events.record({ regarding, type: 'Warning', reason: 'HelperRefused', action: 'Reconcile', note: thrown.message });
+      events.record({ regarding, type: 'Warning', reason: 'HelperRefused', action: 'Reconcile', note });
     }
   }
 
@@ -202,7 +208,7 @@ export class SliceReconciler {
     const pauseMs = Math.min(MAX_BACKOFF_MS, FIRST_BACKOFF_MS * 2 ** Math.min(attempt - 1, 10));
     this.#attempts.set(uid, { made: attempt, notBefore: this.#context.now() + pauseMs });
   }
-  async #create(pod: Pod, signal: AbortSignal): Promise<void> {
+  async #create(pod: Pod, signal: AbortSignal): Promise<undefined> {
     // Either we created it and lost the reply, or the name is taken and the next attempt avoids it.
     await this.#context.cluster.create(pod, { signal }).catch(ignoring('AlreadyExists'));
   }

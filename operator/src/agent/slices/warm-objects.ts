@@ -2,7 +2,7 @@
 import { hash } from 'node:crypto';
 import type { OwnerReference, Pod } from '../../kube/objects.ts';
 import { recoveryLabel } from './recoveries.ts';
-import { partName, sliceLabels, slicePodSpec, type SlicePodOptions } from './slice-objects.ts';
+import { enclaveAnnotations, partName, sliceLabels, slicePodSpec, type SlicePodOptions } from './slice-objects.ts';
 
 /** The chart's NetworkPolicy lets the agent reach pods with this label. */
 const WARM = 'scp.symphony.foundation/warm';
@@ -32,7 +32,7 @@ export const warmPod = (options: WarmPodOptions): Pod => {
   const { vault, subjects, config, trustDigest, owner, mark } = options;
   const role = vault === undefined ? 'aggregator' : 'slice';
   const spec = slicePodSpec({ namespace: config.namespace, role, vault, task: undefined, subjects }, options);
-  const settings = [spec, trustDigest, ...Object.values(config.guest ?? {})];
+  const settings = [spec, trustDigest, ...Object.values(config.guest ?? {}), ...Object.entries(config.inherited ?? {})];
   const template = hash('sha256', JSON.stringify(settings)).slice(0, 32);
   return {
     apiVersion: 'v1',
@@ -41,7 +41,11 @@ export const warmPod = (options: WarmPodOptions): Pod => {
       name: `${partName(vault)}-warm-${mark}`,
       namespace: config.namespace,
       labels: { ...sliceLabels(role), ...recoveryLabel(config), [WARM]: 'true', [POOL_LABEL]: partName(vault) },
-      annotations: { ...config.guest, [TEMPLATE]: template, ...(vault !== undefined && { [VAULT]: vault }) },
+      annotations: {
+        ...enclaveAnnotations(config),
+        [TEMPLATE]: template,
+        ...(vault !== undefined && { [VAULT]: vault }),
+      },
       ownerReferences: [{ ...owner, controller: true, blockOwnerDeletion: false }],
     },
     spec,

@@ -2,6 +2,7 @@ import { expect, test } from 'vitest';
 import type { Slice, Vault } from '@scs/protocol/resources';
 import { silent } from '@scs/runtime/testing/loggers.ts';
 import type { Pod } from '../../kube/objects.ts';
+import { NotAdmitted } from '../admission-guard.ts';
 import { readConfig } from '../config.ts';
 import type { TaskLoad } from './warm-places.ts';
 import { WarmPods } from './warm-pods.ts';
@@ -276,4 +277,32 @@ test('M1: a pod made from other images, or for another genesis, gets no task', a
     await after.find(sliceOf('u1'), never);
     expect(await after.take(sliceOf('u1'), never)).toBe('waiting');
   }
+});
+
+test('a refused pool backs off, and its slice gets a place once a pod is admitted', async () => {
+  const { warm, context, pods, time } = setUp();
+  const { create } = context.cluster;
+  context.cluster.create = () => Promise.reject(new NotAdmitted({ reason: 'PodMutated', message: '' }));
+  await warm.reconcile('shoppers', never);
+  expect(await warm.take(sliceOf('u1'), never)).toBeUndefined();
+  context.cluster.create = create;
+  await warm.reconcile('shoppers', never);
+  expect(pods.size).toBe(0);
+  time.now += 30_000;
+  await warm.reconcile('shoppers', never);
+  expect(await warm.take(sliceOf('u1'), never)).toMatchObject({ kind: 'Pod' });
+});
+
+test('a pod that an injected container has stopped is replaced only after five minutes', async () => {
+  const { warm, pods, time } = setUp();
+  await warm.reconcile('shoppers', never);
+  const [name, pod] = [...pods][0]!;
+  const scanner = { name: 'scanner', image: '', imageID: '', ready: false, restartCount: 0 };
+  pod.status = { phase: 'Failed', initContainerStatuses: [{ ...scanner, state: { terminated: { exitCode: 1 } } }] };
+  time.now += 299_000;
+  await warm.reconcile('shoppers', never);
+  expect([...pods.keys()]).toEqual([name]);
+  time.now += 1_000;
+  await warm.reconcile('shoppers', never);
+  expect([pods.size, pods.has(name)]).toEqual([1, false]);
 });

@@ -9,8 +9,9 @@ import type { Cluster } from '../../kube/client.ts';
 import * as kinds from '../../kube/kinds.ts';
 import type { Pod } from '../../kube/objects.ts';
 import type { Requeue } from '../../kube/work-queue.ts';
+import { NotAdmitted } from '../admission-guard.ts';
 import type { AgentConfig } from '../config.ts';
-import { isReady, type Diagnosis } from '../pod-diagnosis.ts';
+import { isReady, startFailure, type Diagnosis } from '../pod-diagnosis.ts';
 import { decidePool, poolSize } from './decide-pool.ts';
 import { isPodFinished } from './decide-slice.ts';
 import type { QueuedTask } from './warm-queue.ts';
@@ -44,6 +45,8 @@ export interface WarmContext extends Omit<WarmPodOptions, 'vault' | 'subjects' |
 
 const RECHECK_MS = 60_000;
 const AFTER_FAILURE_MS = 30_000;
+/** A pod that can't start stays so long. It shows the cause, which would stop the next one too. */
+const KEEP_UNSTARTED_MS = 5 * 60_000;
 const WHILE_BUSY_MS = 2_000;
 /** If no warm pod is ready by then, the task gets a dedicated pod, whose Slice shows the cause. */
 const STARTS_WITHIN_MS = 60_000;
@@ -107,6 +110,8 @@ export class WarmPods {
     const { vault, taskUid } = slice.spec;
     const { now, patienceMs, config } = this.#context;
     const demand = this.#addDemand(vault, taskUid);
+    // A slice whose own pod was refused stands in line again.
+    demand.cold.delete(taskUid);
     for (const pod of this.#podsOf(vault)) await this.#discoverTasks(pod, signal);
     const pod = this.#nextAssignments(vault).get(taskUid);
     if (pod) {
@@ -158,7 +163,7 @@ export class WarmPods {
       name: pod.metadata.name,
       task: this.#workers.placesOf(pod) === undefined ? undefined : (this.tasksOf(pod.metadata.name)[0] ?? ''),
       current: this.#isCurrent(pod, vault),
-      over: isPodFinished(pod),
+      over: startFailure(pod) ? this.#ageMs(pod) >= KEEP_UNSTARTED_MS : isPodFinished(pod),
     }));
     const decision = decidePool({ ...demand, pods: states, open: this.#isOpen(vault) }, config.warm, now());
     // Keep a pod that received a task in the meantime.
@@ -166,9 +171,14 @@ export class WarmPods {
       if (decision.remove.includes(pod.metadata.name) && this.tasksOf(pod.metadata.name).length === 0)
         await this.#remove(pod, signal);
     if (states.some(({ over }) => over)) demand.notBefore = now() + AFTER_FAILURE_MS;
-    for (let i = 0; i < decision.create; i++) {
-      const made = await cluster.create(this.#make(vault, randomBytes(3).toString('hex')), { signal });
-      this.#made.set(made.metadata.name, made);
+    try {
+      for (let i = 0; i < decision.create; i++) {
+        const made = await cluster.create(this.#make(vault, randomBytes(3).toString('hex')), { signal });
+        this.#made.set(made.metadata.name, made);
+      }
+    } catch (thrown) {
+      if (!(thrown instanceof NotAdmitted)) throw thrown;
+      demand.notBefore = now() + AFTER_FAILURE_MS;
     }
     this.#forget();
     if (now() - demand.checkedAt >= WHILE_BUSY_MS) {
@@ -184,8 +194,11 @@ export class WarmPods {
     return this.#workers.tasksOf(pod);
   }
 
+  #ageMs({ metadata }: Pod): number {
+    return this.#context.now() - Date.parse(metadata.creationTimestamp ?? '');
+  }
   #isCurrent(pod: Pod, vault: string | undefined): boolean {
-    const isOld = this.#context.now() - Date.parse(pod.metadata.creationTimestamp ?? '') >= MAX_AGE_MS;
+    const isOld = this.#ageMs(pod) >= MAX_AGE_MS;
     return !isOld && templateOf(pod) === this.#template(vault);
   }
   /** Returns the pods that can take a task, at once or after their current ones. */

@@ -403,3 +403,14 @@ test('C5: a declined entry shows in a condition, and an invalid one or a replace
   for (const reason of ['ApprovalEntryInvalid', 'KeyReplaced'])
     expect(decide({ certified, health: { ...health, reason } }).status.state).toBe('Degraded');
 });
+
+test.each([
+  [true, 'Degraded'],
+  [false, 'Ready'],
+])("enclaves that don't start have a condition; if that stops Tasks is %s, the Vault is %s", (stopsTasks, state) => {
+  const { status } = decide({ health, certified, enclaves: { reason: 'PodMutated', message: 'Why.', stopsTasks } });
+  expect(status.state).toBe(state);
+  expect(status.conditions).toContainEqual(
+    expect.objectContaining({ type: 'EnclavesStart', status: 'False', reason: 'PodMutated' }),
+  );
+});

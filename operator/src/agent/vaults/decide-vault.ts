@@ -16,6 +16,7 @@ import {
 import { sameOffer, wholeMicroRho } from '@scs/protocol/rules';
 import type { Pod } from '../../kube/objects.ts';
 import { rfc3339, setCondition, type Condition, type NewCondition } from '../../kube/conditions.ts';
+import type { EnclaveTrouble } from '../admission-guard.ts';
 import { diagnosePod, isReady, lastTermination, type Diagnosis } from '../pod-diagnosis.ts';
 import { rulesEnforced, whyNotEnforced, type EnforcementReport } from './enforcement.ts';
 import { approvalsInForce } from './approval-status.ts';
@@ -63,6 +64,8 @@ export interface VaultInput {
   readonly unapplied?: Diagnosis | undefined;
   /** The names in the manifest that the masters have yet to resolve. */
   readonly pendingNames?: readonly string[];
+  /** Why new enclaves don't start. */
+  readonly enclaves?: EnclaveTrouble | undefined;
   /** Why a volume is smaller than the manifest says. */
   readonly undersized?: Diagnosis | undefined;
   /** Whether the pod has the agent's own claim for the journal's copy. */
@@ -139,6 +142,7 @@ export const decideVault = (given: VaultInput, now: number): VaultDecision => {
     ...subjectsServed(input),
     ...joinsPrivate(input),
     ...manifestApplied(input),
+    ...enclavesStart(input),
     ...volumesSized(input),
     ...sourcesMatch(sources),
     ...approvalsInForce(approvals),
@@ -219,6 +223,10 @@ const joinsPrivate = ({ vault: { metadata, spec }, simulated }: VaultInput): New
 /** This condition exists only while part of the manifest has no effect. */
 const manifestApplied = ({ unapplied }: VaultInput): NewCondition[] =>
   unapplied ? unmet('ManifestApplied', unapplied.reason, unapplied.message) : [];
+
+/** This condition exists only while the cluster keeps new enclaves from starting. */
+const enclavesStart = ({ enclaves }: VaultInput): NewCondition[] =>
+  enclaves ? unmet('EnclavesStart', enclaves.reason, enclaves.message) : [];
 
 /** This condition exists only while a volume is smaller than the manifest says. */
 const volumesSized = ({ undersized }: VaultInput): NewCondition[] =>
@@ -328,6 +336,7 @@ const diagnoseVault = (input: JudgedInput, registered: boolean): VaultFinding =>
       'MastersUnavailable',
       'No master answers. Check the masters and the network between; the agent tries on.',
     );
+  if (input.enclaves?.stopsTasks) return degraded(input.enclaves.reason, input.enclaves.message);
   if (registered && DEGRADED_REASONS.has(health.reason)) return degraded(health.reason, health.message);
   if (registered && !lacksSources(input))
     return {

@@ -6,7 +6,7 @@
 import type { Vault } from '@scs/protocol/resources';
 import type { StatefulSet } from '../../kube/objects.ts';
 import type { AgentConfig } from '../config.ts';
-import { httpProbe, type Container } from '../pod-parts.ts';
+import { httpProbe, withResources, type Container } from '../pod-parts.ts';
 import { partName, sliceLabels, slicePodSpec } from '../slices/slice-objects.ts';
 import { metadataOf } from './vault-objects.ts';
 
@@ -60,7 +60,7 @@ export const readerStatefulSet = (
             ...executor,
             name: 'reader',
             image: config.images.reader,
-            resources,
+            resources: withResources(resources, config.resources?.executor),
           })),
         },
       },

@@ -10,7 +10,7 @@ import * as kinds from '../../kube/kinds.ts';
 import type { PersistentVolumeClaim, StatefulSet } from '../../kube/objects.ts';
 import { bytesOf } from '../../kube/quantity.ts';
 import type { Diagnosis } from '../pod-diagnosis.ts';
-import { unownedMetadata, vaultObjectName, type OwnClaims } from './vault-objects.ts';
+import { unownedMetadata, vaultObjectName, type ClaimTemplate, type OwnClaims } from './vault-objects.ts';
 
 type ClaimPurpose = keyof OwnClaims;
 const VOLUMES = ['data', 'journal', 'backup'] as const;
@@ -27,6 +27,8 @@ const sizeOf = (spec: VaultSpec, purpose: VolumePurpose): string =>
 
 const claimName = ({ metadata }: Vault, purpose: VolumePurpose): string =>
   `${purpose}-${vaultObjectName(metadata.name)}-0`;
+
+export const claimNames = (vault: Vault): string[] => VOLUMES.map((purpose) => claimName(vault, purpose));
 
 const claimOf = (cluster: Pick<Cluster, 'get'>, vault: Vault, purpose: VolumePurpose, signal: AbortSignal) =>
   cluster.get<PersistentVolumeClaim>(
@@ -100,15 +102,15 @@ export const ensureClaims = async (
   }
 };
 
-/** Returns the size in the claim template of an existing StatefulSet, which can't change. */
-export const templateSize = async (
+/** Returns the claim template of an existing StatefulSet, which can't change. */
+export const installedTemplate = async (
   cluster: Pick<Cluster, 'get'>,
   { metadata }: Vault,
   signal: AbortSignal,
-): Promise<string | undefined> => {
+): Promise<ClaimTemplate | undefined> => {
   const ref = { kind: kinds.StatefulSet, namespace: metadata.namespace!, name: vaultObjectName(metadata.name) };
   const set = await cluster.get<StatefulSet>(ref, { signal });
-  return set?.spec?.volumeClaimTemplates?.[0]?.spec?.resources?.requests?.['storage'];
+  return set?.spec?.volumeClaimTemplates?.[0];
 };
 
 const growClaim = async (

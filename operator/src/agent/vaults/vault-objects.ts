@@ -11,6 +11,7 @@ import {
 } from '@scs/protocol/resources';
 import { parseHostPort } from '@scs/runtime';
 import { activationParts } from './activation-objects.ts';
+import { commonMetadata } from '../../kube/inherited.ts';
 import { scpKind } from '../../kube/kinds.ts';
 import type { ConfigMap, KubeObject, Secret, Service, StatefulSet } from '../../kube/objects.ts';
 import { ownerReference } from '../../kube/owner.ts';
@@ -23,12 +24,14 @@ import {
   HEALTH_PORT,
   httpProbe,
   memoryVolume,
+  placementOf,
   podSecurity,
   proxyEnv,
   tcp,
   TLS_MOUNT,
   tlsVolume,
   trustedCaParts,
+  withResources,
   type Volume,
 } from '../pod-parts.ts';
 import { rightsObjectName, rightsParts, rightsServiceSpec } from './rights-objects.ts';
@@ -157,7 +160,18 @@ const extraVolumesOf = ({ journal, backup, cloudSecret, importVolumeClaim, recei
   };
 };
 
-type PodSetting = 'masters' | 'images' | 'placement' | 'isOpenShift' | 'proxy' | 'trustedCa' | 'vaultRequestPercent';
+export type ClaimTemplate = NonNullable<NonNullable<StatefulSet['spec']>['volumeClaimTemplates']>[number];
+
+type PodSetting =
+  | 'masters'
+  | 'images'
+  | 'placement'
+  | 'resources'
+  | 'inherited'
+  | 'isOpenShift'
+  | 'proxy'
+  | 'trustedCa'
+  | 'vaultRequestPercent';
 
 /**
  * A change of `trustDigest` restarts the Vault, which reads the list of masters and its
@@ -167,7 +181,7 @@ export const vaultStatefulSet = (
   vault: Vault,
   config: Pick<AgentConfig, PodSetting> & { readonly trustDigest: string },
   own: OwnClaims = {},
-  templateSize?: string,
+  installed?: ClaimTemplate,
 ): StatefulSet => {
   const labels = labelsOf(vault);
   const spec = VaultSpec.parse(vault.spec);
@@ -199,7 +213,7 @@ export const vaultStatefulSet = (
         },
         spec: {
           ...(spec.serviceAccountName !== undefined && { serviceAccountName: spec.serviceAccountName }),
-          ...config.placement,
+          ...placementOf(config, 'scs-vault'),
           automountServiceAccountToken: false,
           enableServiceLinks: false,
           securityContext: podSecurity(config.isOpenShift)!,
@@ -224,10 +238,10 @@ export const vaultStatefulSet = (
               ],
               ports: [{ name: 'grpc', containerPort: VAULT_PORT }, HEALTH_PORT, ...rights.ports],
               securityContext: containerSecurity()!,
-              resources: {
-                requests: { cpu: '50m', memory: `${requestMiB}Mi` },
-                limits: { memory: `${resources.memoryMiB}Mi` },
-              },
+              resources: withResources(
+                { requests: { cpu: '50m', memory: `${requestMiB}Mi` }, limits: { memory: `${resources.memoryMiB}Mi` } },
+                config.resources?.vault,
+              ),
               startupProbe: httpProbe('/livez', { periodSeconds: 2, timeoutSeconds: 5, failureThreshold: 300 }),
               livenessProbe: httpProbe('/livez', { periodSeconds: 30, timeoutSeconds: 30, failureThreshold: 6 }),
               readinessProbe: httpProbe('/readyz', { periodSeconds: 3, timeoutSeconds: 5 }),
@@ -269,11 +283,11 @@ export const vaultStatefulSet = (
       },
       volumeClaimTemplates: [
         {
-          metadata: { name: 'data' },
+          metadata: installed?.metadata ?? commonMetadata({ name: 'data' }, config.inherited),
           spec: {
             accessModes: ['ReadWriteOnce'],
             ...(storage.storageClassName && { storageClassName: storage.storageClassName }),
-            resources: { requests: { storage: templateSize ?? storage.size } },
+            resources: { requests: { storage: installed?.spec?.resources?.requests?.['storage'] ?? storage.size } },
           },
         },
       ],

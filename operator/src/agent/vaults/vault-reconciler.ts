@@ -10,6 +10,7 @@ import * as kinds from '../../kube/kinds.ts';
 import type { Pod, Secret, Service, StatefulSet } from '../../kube/objects.ts';
 import { sameJson } from '../../kube/same-json.ts';
 import type { Requeue } from '../../kube/work-queue.ts';
+import type { AdmissionGuard } from '../admission-guard.ts';
 import type { AgentConfig } from '../config.ts';
 import {
   isActorName,
@@ -25,11 +26,13 @@ import { decideVault, isNormalReason, type VaultHealth, type VaultInput } from '
 import { signedDeclaration, type SignedDeclaration } from './enforcement.ts';
 import type { Diagnosis } from '../pod-diagnosis.ts';
 import { readerStatefulSet } from './reader-objects.ts';
+import { relabel } from './relabel.ts';
 import { withAllowedRights } from './rights-objects.ts';
 import { unknownRuleName } from './rule-names.ts';
 import { ensureSourceSecret, sourceSecretName } from './source-objects.ts';
 import { isStale } from './stale-pod.ts';
-import { ensureClaims, growClaims, templateSize } from './vault-claims.ts';
+import { diagnoseStatefulPod } from './stateful-pod.ts';
+import { ensureClaims, growClaims, installedTemplate } from './vault-claims.ts';
 import {
   metadataOf,
   rightsService,
@@ -45,6 +48,8 @@ export interface VaultContext {
   readonly cluster: Pick<Cluster, 'get' | 'apply' | 'applyStatus' | 'create' | 'replace' | 'delete'>;
   readonly masters: Pick<MastersPort, 'getLeaf' | 'submit'>;
   readonly config: AgentConfig;
+  /** Without it, the status says nothing of refused or changed pods. */
+  readonly guard?: AdmissionGuard;
   readonly events: Pick<EventRecorder, 'record'>;
   readonly enterprise: { readonly address: string; readonly seed: string };
   readonly founders: ActorDirectory['founders'];
@@ -112,6 +117,7 @@ export const reconcileVault = async (
       refusalAhead: ahead,
       pendingNames: pendingNames(written, actors),
       unapplied: unapplied ?? (health && (unknownActors(actors) ?? misnamed)),
+      enclaves: await context.guard?.troubleOf(vault.metadata.name, signal),
       undersized: isOurs ? await growClaims(cluster, vault, signal) : undefined,
       hasJournalClaim: hasJournalClaim(vault, pod, config.journalClaims && unapplied?.reason !== 'ClaimRefused'),
       subjectRights: config.subjectRights,
@@ -149,12 +155,13 @@ const ensureObjects = async (
   pod: Pod | undefined,
   signal: AbortSignal,
 ): Promise<Diagnosis | undefined> => {
-  const { cluster, config, trustDigest } = context;
+  const { cluster, config, trustDigest, guard } = context;
   const vault = withAllowedRights(asked, config);
   try {
     const withoutKey = await ensureDataKey(context, vault, pod, signal);
     // The running pod may hold the last copy of the key, so nothing may replace it.
     if (withoutKey) return withoutKey;
+    await relabel(cluster, vault, config.inherited, signal);
     const secret = metadataOf(vault, sourceSecretName(vaultObjectName(vault.metadata.name)));
     const withoutPassword = await ensureSourceSecret(cluster, vault, secret, signal);
     await cluster.apply(vaultConfigMap(vault, publicKeyOf(context.enterprise.seed)), { signal });
@@ -162,19 +169,25 @@ const ensureObjects = async (
     await ensureRightsService(context, vault, signal);
     await cluster.apply(vaultNetworkPolicy(vault, config), { signal });
     const { own, refused } = await ensureClaims(cluster, vault, config.journalClaims, signal);
-    const size = await templateSize(cluster, vault, signal);
-    const set = await cluster.apply(vaultStatefulSet(vault, { ...config, trustDigest }, own, size), { signal });
+    const wanted = vaultStatefulSet(
+      vault,
+      { ...config, trustDigest },
+      own,
+      await installedTemplate(cluster, vault, signal),
+    );
+    const set = await cluster.apply(wanted, { signal });
     if (isStale(set, pod)) {
       // The pod is deleted only if it is unchanged, so one that has just become ready stays.
       const { uid, resourceVersion } = pod.metadata;
       await cluster.delete(kinds.refOf(pod, kinds.Pod), { uid, resourceVersion, signal });
     }
-    await ensureReaders(context, vault, signal);
-    return (await missingSecret(cluster, vault, pod, signal)) ?? refused ?? withoutPassword;
+    const ofReaders = await ensureReaders(context, vault, signal);
+    const ofPod = guard && (await diagnoseStatefulPod(cluster, guard, { wanted, stored: set }, signal));
+    return (await missingSecret(cluster, vault, pod, signal)) ?? ofPod ?? refused ?? withoutPassword ?? ofReaders;
   } catch (thrown) {
     if (!isApiError(thrown, ...REFUSALS)) throw thrown;
     const advice = ['Forbidden', 'Internal'].includes(thrown.code)
-      ? "Ask the cluster's administrator"
+      ? "Meet that rule with the chart's values, or ask the cluster's administrator"
       : "Correct the manifest, or ask the cluster's administrator";
     return {
       reason: 'ObjectRefused',
@@ -184,13 +197,19 @@ const ensureObjects = async (
 };
 
 /** The agent may not delete StatefulSets, so it scales an unneeded one to zero. */
-const ensureReaders = async (context: VaultContext, vault: Vault, signal: AbortSignal): Promise<void> => {
+const ensureReaders = async (
+  context: VaultContext,
+  vault: Vault,
+  signal: AbortSignal,
+): Promise<Diagnosis | undefined> => {
+  const { cluster, guard } = context;
   const wanted = readerStatefulSet(vault, context);
   if (!vault.spec.receipts) {
-    const found = await context.cluster.get<StatefulSet>(kinds.refOf(wanted), { signal });
-    if (!found?.metadata.ownerReferences?.some(({ uid }) => uid === vault.metadata.uid)) return;
+    const found = await cluster.get<StatefulSet>(kinds.refOf(wanted), { signal });
+    if (!found?.metadata.ownerReferences?.some(({ uid }) => uid === vault.metadata.uid)) return undefined;
   }
-  await context.cluster.apply(wanted, { signal });
+  const stored = await cluster.apply(wanted, { signal });
+  return guard && diagnoseStatefulPod(cluster, guard, { wanted, stored }, signal);
 };
 
 /** Returns whether the TLS certificate for serving subjects exists (C4). */
@@ -257,7 +276,7 @@ const register = async (
   else refusals.set(offer.vault, { code: submitted.code, message: submitted.message });
 };
 
-const WARNED_CONDITIONS = ['ManifestApplied', 'SubmittersServed', 'TablesAccepted', 'ColumnsSupplied'];
+const WARNED_CONDITIONS = ['ManifestApplied', 'EnclavesStart', 'SubmittersServed', 'TablesAccepted', 'ColumnsSupplied'];
 
 const writeStatus = async ({ cluster, events }: VaultContext, vault: Vault, status: VaultStatus): Promise<void> => {
   const before = vault.status;
