@@ -138,7 +138,6 @@ spec:
                       type: array
                       items:
                         type: string
-                        minLength: 1
                         maxLength: 64
                     places:
                       description: Digits after the point; for kinds number and listedNumbers.
@@ -209,6 +208,21 @@ spec:
                 nullable:
                   description: False if Vaults refuse a row in which it would be NULL.
                   type: boolean
+                sqlType:
+                  description: The type of PostgreSQL by whose rules SQL compares and divides it.
+                  type: string
+                  maxLength: 20
+                  pattern: ^(integer|numeric|real|float8|enum|citext|char\([1-9][0-9]*\)|time|uuid|other)$
+                collation:
+                  description: The locale by which its database orders it.
+                  type: string
+                  minLength: 1
+                  maxLength: 100
+                timeZone:
+                  description: It holds instants, on the clock of this zone.
+                  type: string
+                  maxLength: 64
+                  pattern: ^[A-Za-z][A-Za-z0-9_/+-]*$
                 measure:
                   description: Public bounds of sums, means and quantiles (B7); for numbers.
                   type: object

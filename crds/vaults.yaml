@@ -1441,6 +1441,9 @@ spec:
                               type: string
                               maxLength: 254
                               description: A marker.
+                          verbatim:
+                            description: "Stores texts as a database has them: spaces stay, and neither '' nor the word NULL is missing."
+                            type: boolean
                           timeZone:
                             description: Where instants (timestamps and texts in UTC, Unix times) have their day and time, such as Europe/Berlin.
                             type: string

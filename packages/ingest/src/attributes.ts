@@ -25,6 +25,8 @@ export interface ImportAttribute {
   readonly name: string;
   readonly type: CanonicalAttribute['type'];
   readonly places?: number | undefined;
+  /** The clock of its table, which comes before a mapping's. */
+  readonly timeZone?: string | undefined;
   /** The short name from the table's file. */
   readonly field?: string | undefined;
   readonly identifier?: IdentifierForm | undefined;
@@ -71,6 +73,7 @@ export const importAttributesOf = (catalogue: Catalogue, domain: string): readon
     identifier,
     field:
       field ?? (hasShortNames && tables?.some((table) => lineage.includes(table)) ? identifierName(name) : undefined),
+    timeZone: allColumns.find(({ derivation }) => derivation.from === name)?.timeZone,
     isReplaced: state === 'superseded',
     isDropped: !directlyQueryable && hasLostItsColumns(name),
     limits: columns.filter(({ derivation }) => derivation.from === name).flatMap(limitsOf),

@@ -1,4 +1,5 @@
 /** Derives the fields that a mapping expects, and matches them to a file's columns. */
+import type { DeclaredType } from '@scs/protocol/catalogue';
 import type { Mapping } from '@scs/protocol/resources';
 import type { ImportAttribute } from './attributes.ts';
 import { columnFinder, type ColumnMatch } from './column-names.ts';
@@ -47,6 +48,16 @@ export interface ImportField extends CellFormat, Partial<IdentifierReading> {
   /** Strings that may mean a missing value, but are stored. */
   readonly doubtful?: readonly string[];
   readonly timeZone?: string | undefined;
+  /** Its texts are neither trimmed nor normalized. */
+  readonly isVerbatim?: boolean;
+}
+export interface DatabaseType extends Omit<DeclaredType, 'timeZone'> {
+  /** The digits after the point, if the type limits them. */
+  readonly scale?: number | undefined;
+  /** The values of an enum, in their order. */
+  readonly labels?: readonly string[];
+  /** Whether a row has NaN or infinity. */
+  readonly hasNonFinite?: boolean;
 }
 export interface FileColumn {
   readonly name: string;
@@ -54,6 +65,7 @@ export interface FileColumn {
   readonly type: string;
   /** Whether its writer declared it as text, so that inference looks for no other type. */
   readonly isText?: boolean | undefined;
+  readonly declared?: DatabaseType | undefined;
   /** Whether it is a field of a structure, such as `customer.id`. */
   readonly isInner?: boolean | undefined;
   /**
@@ -79,6 +91,8 @@ export interface CellProblem {
   /** Describes the expected value, if the field's usual description does not apply. */
   readonly says?: string;
 }
+/** No table stores them. From a database they are missing values, as NaN is. */
+const FLOAT_INFINITIES = ['inf', '-inf'];
 export const MAX_TEXT_LENGTH = 4096;
 export const MAX_NAME_LENGTH = 256;
 /** The labels of a report's totals row, which appear in place of a person. */
@@ -144,6 +158,13 @@ export const readingOf = (
     ? { ...format, kind: 'integer', places, scale: places, round: format.round ?? true }
     : { ...format, kind: type };
 
+/** A column that the mapping converts is tidied first, like that of any file. */
+export const staysVerbatim = (
+  mapping: Partial<Mapping> | undefined,
+  own: Mapping['attributes'][number] | undefined,
+): boolean =>
+  mapping?.verbatim === true && !(own && (own.values.length > 0 || own.missing || own.dateFormat || isAmount(own)));
+
 /** Returns the fields in the order in which they are checked. Throws ImportError MappingInvalid. */
 export const fieldsOf = (
   domain: string,
@@ -172,11 +193,15 @@ export const fieldsOf = (
       ...(identifier && { identifier }),
       ...(mapped?.keepOthers ? { values: [], replacements: values } : { values }),
       optional: mapped ? undefined : unmapped,
-      markers: [...markers, ...own].filter(
-        (marker) => !doubtful.includes(marker) && !values.some(({ from }) => from === marker),
-      ),
+      markers: [
+        ...markers,
+        ...own,
+        ...(mapping?.verbatim && ['integer', 'decimal'].includes(type) ? FLOAT_INFINITIES : []),
+      ].filter((marker) => !doubtful.includes(marker) && !values.some(({ from }) => from === marker)),
       doubtful,
-      timeZone: mapping?.timeZone,
+      timeZone: of.timeZone ?? mapping?.timeZone,
+      ...(type === 'string' &&
+        staysVerbatim(mapping, mapped) && { isVerbatim: true, markers: chosen ?? [], doubtful: [] }),
     };
   };
   const field = (name: string, from: string, kind: ImportField['kind']): ImportField => ({ name, from, kind, markers });

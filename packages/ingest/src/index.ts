@@ -94,3 +94,4 @@ export {
 } from './formats/text.ts';
 export { tableFieldsOf } from './table-fields.ts';
 export { withPathInCommand } from './formats/conversions.ts';
+export type { DatabaseType } from './fields.ts';

@@ -3,6 +3,7 @@
  * semantic version.
  */
 import * as z from 'zod';
+import { DeclaredType } from './declared-type.ts';
 import { encodeCanonical } from '../core/encoding/canonical.ts';
 import { digest, type Digest } from '../core/encoding/hash.ts';
 import { NumberText, Places } from './numbers.ts';
@@ -142,7 +143,7 @@ export const DerivationRule = z.discriminatedUnion('kind', [
   z.strictObject({
     kind: z.literal('values'),
     from: name,
-    values: z.array(z.string().min(1).max(64)).min(1).max(MAX_LISTED_VALUES),
+    values: z.array(z.string().max(64)).min(1).max(MAX_LISTED_VALUES),
     otherwise: z.string().min(1).max(64).optional(),
   }),
   /**
@@ -242,6 +243,7 @@ export const QueryAttribute = z.strictObject({
   groupable: z.boolean(),
   /** Vaults refuse a row in which it would be NULL. Neither privacy nor cost may rely on that. */
   nullable: z.literal(false).exactOptional(),
+  ...DeclaredType.shape,
   /** Only numbers have bounds. */
   measure: MeasureBounds.optional(),
   /** Shown beside a number, such as "cents". */

@@ -57,3 +57,4 @@ export {
   TableDefinition,
 } from './tables/definition.ts';
 export { connectionDifference, tableDifference } from './tables/difference.ts';
+export { DECLARED_KEYS, DeclaredType, isNumberType } from './declared-type.ts';

@@ -180,6 +180,8 @@ export const INTRODUCED_IN = {
   weeklyRewards: 8,
   /** Masters roll expired roots of dividends over, and record how far that has come. */
   rollOvers: 8,
+  /** A column may keep its database's type, collation and time zone, and list the empty text. */
+  declaredTypes: 8,
 } as const;
 export type ProtocolFeature = keyof typeof INTRODUCED_IN;
 

@@ -6,7 +6,7 @@
 import * as z from 'zod';
 import { U64_MAX } from '../core/amounts.ts';
 import { Catalogue } from '../catalogue/catalogue.ts';
-import { isBridge, needsLinks, needsNotNull, needsTables } from '../catalogue/tables/version.ts';
+import { hasDeclaredType, isBridge, needsLinks, needsNotNull, needsTables } from '../catalogue/tables/version.ts';
 import { decodeCanonical, encodeCanonical } from '../core/encoding/canonical.ts';
 import { digest, type Digest } from '../core/encoding/hash.ts';
 import { INFLATION, mintedBy, YEAR_SECONDS } from '../economy/inflation.ts';
@@ -195,6 +195,11 @@ export const Genesis = GenesisFields.refine(
     path: ['actors'],
     message: 'a group without a chain has no coin, so leave out every allocation',
   })
+  .check(
+    needs('declaredTypes', 'a column has sqlType, collation, timeZone or "" in its list', (one) =>
+      one.catalogue.queryAttributes.some(hasDeclaredType),
+    ),
+  )
   .check(needs('notNull', 'a column has nullable: false', (one) => needsNotNull(one.catalogue.queryAttributes)))
   .refine((genesis) => supplyAfterSchedule(genesis) <= U64_MAX, {
     path: ['actors'],

@@ -3,6 +3,7 @@
  * (rule G7). Edits have no effect and are reverted. The proof in `status` is authoritative (N6).
  */
 import * as z from 'zod';
+import { DeclaredType } from '../catalogue/declared-type.ts';
 import { actorStates } from '../governance/membership.ts';
 import {
   attributeStates,
@@ -381,7 +382,7 @@ export const QueryAttributeSpec = z.object({
         .optional()
         .describe('Names of the groups; for kinds bucket, boolean and threshold.'),
       values: z
-        .array(z.string().min(1).max(64))
+        .array(z.string().max(64))
         .max(MAX_LISTED_VALUES)
         .optional()
         .describe('The values; for kinds values and listedNumbers.'),
@@ -409,6 +410,7 @@ export const QueryAttributeSpec = z.object({
     .describe('A finer predicate is refused (S2).'),
   groupable: z.boolean().describe('Whether results may be grouped by it (S8).'),
   nullable: z.boolean().optional().describe('False if Vaults refuse a row in which it would be NULL.'),
+  ...DeclaredType.shape,
   measure: z
     .object({
       low: z.int().describe("Least that a subject's total counts."),

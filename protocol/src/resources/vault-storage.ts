@@ -194,6 +194,10 @@ export const Mapping = z.object({
     .max(20)
     .optional()
     .describe('Markers of a missing value, besides an empty cell. Without it: NULL, NaN and the like.'),
+  verbatim: z
+    .boolean()
+    .optional()
+    .describe("Stores texts as a database has them: spaces stay, and neither '' nor the word NULL is missing."),
   timeZone: TimeZone.optional().describe(
     'Where instants (timestamps and texts in UTC, Unix times) have their day and time, such as Europe/Berlin.',
   ),

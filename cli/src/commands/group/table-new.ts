@@ -60,7 +60,12 @@ const publicLines = ({ name, derivation: rule }: ColumnDefinition): readonly str
   if (rule.kind === 'number' && rule.range) return [`  ${name}: from ${rule.range.low} to ${rule.range.high}`];
   if (rule.kind !== 'values' && rule.kind !== 'listedNumbers') return [];
   const more = rule.values.length - SHOWN_VALUES;
-  return [`  ${name}: ${rule.values.slice(0, SHOWN_VALUES).join(', ')}${more > 0 ? `, and ${more} more` : ''}`];
+  return [
+    `  ${name}: ${rule.values
+      .slice(0, SHOWN_VALUES)
+      .map((value) => value || "''")
+      .join(', ')}${more > 0 ? `, and ${more} more` : ''}`,
+  ];
 };
 
 /** Empty if an import needs to be told nothing but the subject's column. */
@@ -151,7 +156,11 @@ than --min-people people, and no names, addresses or free text. Its ranges are r
       tables.length > 1 && lines.length > 0 ? [`${name}:`, ...lines] : lines;
     const notes = tables.flatMap((table) => ofTable(table.definition.name, textsOf(table.notes)));
     const published = definitions.flatMap(({ name, columns }) => ofTable(name, columns.flatMap(publicLines)));
-    const except = definitions.some(isWithoutPeople) ? ', except in the tables without people' : '';
+    const exempt = [
+      ...(definitions.some(isWithoutPeople) ? ['the tables without people'] : []),
+      ...(definitions.some(({ columns }) => columns.some(({ sqlType }) => sqlType === 'enum')) ? ['enums'] : []),
+    ];
+    const except = exempt.length > 0 ? `, except in ${exempt.join(' and ')}` : '';
     const mapped = tables.flatMap(({ definition, mappings, files }) =>
       files.map(({ path, database }, i) => ({
         domain: definition.name,

@@ -1,6 +1,7 @@
 /** Reads one line under `columns` or `fields`. Each function throws LineFault. */
 import {
   ColumnDefinition,
+  DECLARED_KEYS,
   FieldDefinition,
   IdentifierDefinition,
   type DerivationRule,
@@ -44,6 +45,16 @@ const granularityOf = (item: Item, rule: DerivationRule): ColumnDefinition['gran
   return { minimumDays: PERIOD_DAYS.get(textOf(item, example)) ?? integerOf(item, example) };
 };
 
+const timeZoneOf = (item: Item): string => {
+  const timeZone = textOf(item, 'timeZone: America/New_York');
+  try {
+    new Date(0).toLocaleString('en', { timeZone });
+    return timeZone;
+  } catch {
+    throw new LineFault(item, `there is no time zone ${timeZone}; write it as America/New_York`);
+  }
+};
+
 const MEASURE = 'measure: { low: 0, high: 20000, grid: [0, 500, 20000] }';
 const measureOf = (item: Item): object => {
   const settings = entriesOf(item, MEASURE);
@@ -75,7 +86,14 @@ export const readColumn = (name: string, item: Item): ColumnDefinition | Identif
     const given = settings.get(key);
     if (!given) continue;
     const { rule, keys } = read(given, settings, from);
-    refuseOthers(settings, [key, ...keys, 'nullable', 'from', 'description']);
+    refuseOthers(settings, [
+      key,
+      ...keys,
+      ...DECLARED_KEYS.filter((one) => settings.has(one)),
+      'nullable',
+      'from',
+      'description',
+    ]);
     const finest = settings.get('finest');
     const column = {
       ...common,
@@ -83,6 +101,9 @@ export const readColumn = (name: string, item: Item): ColumnDefinition | Identif
       ...(finest && { granularity: granularityOf(finest, rule) }),
       ...(isTrue(settings, 'groupable') === false && { groupable: false }),
       ...(isTrue(settings, 'nullable') === false && { nullable: false }),
+      ...optional(settings, 'sqlType', (type) => textOf(type, 'sqlType: enum')),
+      ...optional(settings, 'collation', (locale) => textOf(locale, 'collation: en_US')),
+      ...optional(settings, 'timeZone', timeZoneOf),
       ...optional(settings, 'measure', measureOf),
       ...optional(settings, 'unit', (unit) => textOf(unit, 'unit: mg/dl')),
     };

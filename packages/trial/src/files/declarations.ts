@@ -1,4 +1,6 @@
 /** A database's own statements about a table. They come before any guess. */
+import type { Client } from 'pg';
+import type { FileColumn, MappingPreset } from '@scs/ingest';
 import type { PostgresSource } from '@scs/protocol/resources';
 
 export interface ForeignKey {
@@ -7,7 +9,33 @@ export interface ForeignKey {
   readonly table: string;
   readonly to: readonly string[];
 }
+export interface TableCopy {
+  /** The Parquet file with the rows. */
+  readonly path: string;
+  readonly columns: ReadonlyMap<string, Pick<FileColumn, 'declared' | 'problem'>>;
+  /** Under these settings an import keeps the database's meaning. */
+  readonly settings: MappingPreset;
+}
+/** A table by its name in the database, and by that in the trial. */
+export interface RelationName {
+  readonly schema: string;
+  readonly relname: string;
+  /** Whether the search path finds it by its name alone. */
+  readonly isVisible: boolean;
+  /** Whether it stands for a parent without its children, as after ONLY. */
+  readonly isOnly?: boolean;
+  readonly name: string;
+}
+export interface DatabaseSession {
+  /** It includes the tables that are not read. */
+  readonly relations: readonly RelationName[];
+  readonly timeZone: string;
+  /** Reads in the snapshot of the copies. */
+  readonly read: <T>(reader: (client: Client) => Promise<T>) => Promise<T>;
+}
 export interface DatabaseTable {
+  readonly relation: RelationName;
+  readonly session: DatabaseSession;
   readonly primaryKey: readonly string[];
   readonly foreignKeys: readonly ForeignKey[];
   /** The keys to which other tables refer, the commonest first. */
@@ -16,6 +44,6 @@ export interface DatabaseTable {
   readonly origins: ReadonlyMap<string, string>;
   /** A Vault reads the same rows by this source. */
   readonly source: PostgresSource;
-  /** Returns the path of a Parquet file with the rows. Throws ImportError and ScsError. */
-  readonly copy: (query?: string) => Promise<string>;
+  /** Throws ImportError and ScsError. */
+  readonly copy: (query?: string) => Promise<TableCopy>;
 }

@@ -153,10 +153,20 @@ const openCopy = async (
   { copy }: DatabaseTable,
   { mappings = [], catalogue }: ReadOptions,
 ): Promise<OpenFile> => {
-  const opened = await scratch.read(await copy(), { rules: {}, ...(!catalogue && { onColumns: refuseWide }) });
-  const columns = opened.table.columns.map((column) => ({ ...column, isText: column.type === 'VARCHAR' }));
+  const copied = await copy();
+  const opened = await scratch.read(copied.path, { rules: {}, ...(!catalogue && { onColumns: refuseWide }) });
+  const columns = opened.table.columns.map((column) => ({
+    ...column,
+    ...copied.columns.get(column.name),
+    isText: column.type === 'VARCHAR',
+  }));
   const own = mappings.filter((mapping) => isFor(mapping, path)).map(({ settings }) => settingsFor(columns, settings));
-  return { ...opened, table: { ...opened.table, columns }, path, settings: own.reduce(mergedSettings, {}) };
+  return {
+    ...opened,
+    table: { ...opened.table, columns },
+    path,
+    settings: own.reduce(mergedSettings, copied.settings),
+  };
 };
 
 /** The other settings may name a computed column, so they are chosen again. */
@@ -168,7 +178,8 @@ const withComputedColumns = async (
   const own = mappings.filter((mapping) => isFor(mapping, file.path)).map(({ settings }) => settings);
   const { table, computed } = await withOwnComputed(sql, file.table, own.reduce(mergedSettings, {}));
   if (computed.length === 0) return { ...file, table };
-  const settings = { ...own.map((one) => settingsFor(table.columns, one)).reduce(mergedSettings, {}), computed };
+  const { where: _chosenAgain, ...earlier } = file.settings;
+  const settings = { ...own.map((one) => settingsFor(table.columns, one)).reduce(mergedSettings, earlier), computed };
   await assertComputes(sql, { ...file, table, settings });
   return { ...file, table, settings };
 };

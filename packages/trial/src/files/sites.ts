@@ -74,7 +74,7 @@ export const splitTableNotes = ({ tables }: Site, isUsed: (table: string) => boo
   };
   const noted = new Set<TablePlace>();
   return tables.flatMap((table) => {
-    if (noted.has(table) || !isUsed(table.name)) return [];
+    if (table.database || noted.has(table) || !isUsed(table.name)) return [];
     const others = tables.filter((other) => other !== table && isPartOf(table, other));
     for (const other of others) noted.add(other);
     if (others.length === 0) return [];

@@ -44,12 +44,15 @@ export const checkDatabase = async (
     const name = query === undefined ? table.path : `the query of ${check.domain}`;
     const { copy, source } = table.database;
     say(`Checking ${name}.`);
-    const path = await copy(query).catch(inFile(name));
+    const { path, settings } = await copy(query).catch(inFile(name));
     const postgres = { ...source, query: query ?? source.query };
-    await checkRecordFile({ ...file, path, name }, catalogue, { ...check, postgres }).catch((cause: unknown) => {
-      if (!(cause instanceof ScsError)) throw cause;
-      refusals.push(cause);
-    });
+    const preset = { ...(!check.mapping && settings), ...check.preset };
+    await checkRecordFile({ ...file, path, name }, catalogue, { ...check, postgres, preset }).catch(
+      (cause: unknown) => {
+        if (!(cause instanceof ScsError)) throw cause;
+        refusals.push(cause);
+      },
+    );
     say('');
   }
   for (const note of [...textsOf(unreadNotes(unread)), ...(missing.length > 0 ? [lacking] : [])]) say(`Note: ${note}`);

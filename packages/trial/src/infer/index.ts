@@ -22,6 +22,7 @@ import type { Profiled, SourceFile, Sql } from '@scs/ingest/staging';
 import { Mentions } from '../names/mentions.ts';
 import { columnNeed } from '../files/needed-columns.ts';
 import { inferColumn } from './column.ts';
+import { asDeclared } from './declared.ts';
 import { columnCalled, headingsOf, layoutNotes, tableColumns, type TableColumn } from '../names/headings.ts';
 import { identifierKind, identifierSpelling } from './identifier.ts';
 import type { Evidence, InferredColumn } from './inferred-column.ts';
@@ -201,11 +202,15 @@ const inferTable = async (
   const matched = identifier === undefined ? undefined : columnCalled(columns, identifier);
   const others = columns.filter((column) => column !== subject || column === matched);
   const listing = withoutPeople && isWhole ? { ...options, minimumPeople: 1 } : options;
+  const timeZone = files.map(({ settings }) => settings.timeZone).find(Boolean);
+  const typed = (column: Evidence): InferredColumn => {
+    const inferred = retyped(column.name, inferColumn(withoutPeople ? asOfThings(column) : column));
+    // Both ends of a link need one stored form, so a key gains no places.
+    return asDeclared(keys.includes(column.name) ? { ...column, isProposal: false } : column, inferred, timeZone);
+  };
   const described = evidenceOf(habits, files, others, listing).map((column, i): Described => ({
     ...column,
-    ...(others[i] === matched
-      ? asIdentifier(column)
-      : retyped(column.name, inferColumn(withoutPeople ? asOfThings(column) : column))),
+    ...(others[i] === matched ? asIdentifier(column) : typed(column)),
   }));
 
   const kept = described.filter((column) => column.rule ?? column.identifier);
@@ -240,7 +245,12 @@ const inferTable = async (
       ...(subject.name !== 'subject' && subject !== matched && { subject: subject.name }),
       columns: kept.flatMap((column) =>
         column.rule
-          ? { name: column.name, derivation: column.rule, ...(declared.includes(column) && { nullable: false }) }
+          ? {
+              name: column.name,
+              derivation: column.rule,
+              ...column.declared,
+              ...(declared.includes(column) && { nullable: false }),
+            }
           : [],
       ),
       ...(identifiers.length > 0 && { identifiers }),

@@ -22,6 +22,8 @@ const PARAMETERS = {
   options: 'PGOPTIONS',
   connect_timeout: 'PGCONNECT_TIMEOUT',
   application_name: 'PGAPPNAME',
+  timezone: 'PGTZ',
+  currentSchema: '',
   schema: '',
   tables: '',
 };

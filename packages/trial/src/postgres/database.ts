@@ -12,22 +12,32 @@ import { unreadNotes, withNotes, type Site } from '../files/sites.ts';
 import { addressOf, isSocket, serverOf, type Address } from './address.ts';
 import { connect } from './connect.ts';
 import { copyRows } from './copy.ts';
-import type { DatabaseTable, ForeignKey } from '../files/declarations.ts';
+import type { DatabaseSession, DatabaseTable, ForeignKey } from '../files/declarations.ts';
 import { relationsOf, type Relation } from './relations.ts';
+import { Snapshot } from './snapshot.ts';
 
 export interface OpenDatabase extends Site, Disposable {
   readonly tables: readonly (TablePlace & { readonly database: DatabaseTable })[];
+  /** Call it once the tables are copied. */
+  readonly closeWhenIdle: () => void;
 }
 interface DatabaseSearch {
-  /** A view is read only if it is wanted, because it may repeat the tables at any cost. */
+  /** A view or a partition is read only if it is wanted, because it repeats other tables. */
   readonly isWanted: (view: string) => boolean;
   /** The owners of the earlier sites. */
   readonly taken?: readonly string[];
 }
 
-/** All tables are read in one state, and no setting of the role changes how values are spelled. */
-const BEGIN = `BEGIN ISOLATION LEVEL REPEATABLE READ READ ONLY; SET LOCAL DateStyle = ISO;
-  SET LOCAL TimeZone = UTC; SET LOCAL extra_float_digits = 3; SET LOCAL lock_timeout = '30s'`;
+/** A zone in POSIX's form has no name that an import knows, so its instants count in UTC. */
+const timeZoneOf = async (client: Client): Promise<string> => {
+  const { TimeZone: timeZone } = (await client.query<{ TimeZone: string }>('SHOW TimeZone')).rows[0]!;
+  try {
+    const known = new Intl.DateTimeFormat('en', { timeZone }).resolvedOptions().timeZone;
+    return known === 'UTC' || /^[+-]/.test(known) ? 'UTC' : timeZone;
+  } catch {
+    return 'UTC';
+  }
+};
 
 const chosenBy = ({ parameter, database }: Address, all: readonly Relation[]): readonly Relation[] => {
   const namesOf = {
@@ -54,6 +64,16 @@ const withTrialNames = (relations: readonly Relation[]): Relation[] => {
   );
 };
 
+/** A parent without its children is a table of its own. */
+const withOnly = (relation: Relation): Relation[] => {
+  const { id, name, select, selectOnly } = relation;
+  if (!select || !selectOnly) return [relation];
+  return [
+    relation,
+    { ...relation, id: `only ${id}`, name: `only_${name}`, select: selectOnly, isOnly: true, isPart: true },
+  ];
+};
+
 const keysOf = (tables: readonly Relation[]) => {
   const names = new Map(tables.map(({ id, name }) => [id, name]));
   const foreignKeysOf = ({ keys }: Relation): ForeignKey[] =>
@@ -69,7 +89,7 @@ const keysOf = (tables: readonly Relation[]) => {
     for (const place of chain) chain.add(next.get(place) ?? place);
     return [...chain].at(-1)!;
   };
-  return (table: Relation): Omit<DatabaseTable, 'source' | 'copy'> => {
+  return (table: Relation): Omit<DatabaseTable, 'source' | 'copy' | 'relation' | 'session'> => {
     const primaryKey = table.keys.find(({ target }) => target === null)?.columns ?? [];
     const foreignKeys = foreignKeysOf(table);
     const incoming = all.filter((key) => key.table === table.name && key.from !== table.name);
@@ -95,7 +115,7 @@ const hiddenParts = ({ hasRowSecurity, forbidden }: Relation, path: string): Unr
     ...(forbidden.length > 0 ? [`the role lacks SELECT on ${formatColumnNames(forbidden)}`] : []),
   ].map((reason) => ({ path: `Part of ${path}`, reason }));
 
-/** The caller closes it once the tables are open. Throws ScsError. */
+/** The caller closes it. Throws ScsError. */
 export const openDatabase = async (
   scratch: Scratch,
   url: string,
@@ -105,7 +125,7 @@ export const openDatabase = async (
   const { host, port, database } = address;
   const client = await connect(address, scratch.signal);
   using closing = new DisposableStack();
-  closing.defer(() => void client.end());
+  const snapshot = closing.use(new Snapshot(client));
   closing.use(addAbortListener(scratch.signal, () => void client.end()));
   const explained = (what: string) => (cause: unknown) => {
     scratch.signal.throwIfAborted();
@@ -114,11 +134,15 @@ export const openDatabase = async (
       throw new ScsError('QueryFailed', printable(`${start} says: ${cause.message}.`));
     throw client.connection.stream.destroyed ? new ScsError('SourceUnavailable', `${start} went away.`) : cause;
   };
-  const listed = await client
-    .query(BEGIN)
-    .then(() => relationsOf(client))
+  const { listed, timeZone } = await snapshot
+    .begin({ search_path: address.parameter('currentSchema'), TimeZone: address.parameter('timezone') })
+    .then(async () => ({ listed: await relationsOf(client), timeZone: await timeZoneOf(client) }))
     .catch(explained(`Database ${database}`));
-  const relations = withTrialNames(chosenBy(address, listed));
+  const chosen = chosenBy(address, listed);
+  const named = withTrialNames(chosen).flatMap(withOnly);
+  const isListed = ({ isOnly }: Relation): boolean => !isOnly && address.parameter('tables') !== undefined;
+  const relations = named.filter((one) => !one.isPart || isListed(one) || isWanted(one.name));
+  const session: DatabaseSession = { relations: named, timeZone, read: (reader) => snapshot.read(reader) };
 
   const plain = wordsOfPath(plainName(database)).join('-');
   const owner = taken.includes(plain) ? `${plain}-${taken.length + 1}` : plain;
@@ -148,10 +172,22 @@ export const openDatabase = async (
     headings: relation.columns,
     database: {
       ...declaredIn(relation),
+      relation,
+      session,
       source: { ...server, query: relation.select! },
-      copy: (query = relation.select!) => copyRows(client, scratch, query).catch(explained(pathOf(relation))),
+      copy: (query = relation.select!) =>
+        snapshot
+          .read(() => copyRows(client, scratch, query, { timeZone, times: relation.times }))
+          .catch(explained(pathOf(relation))),
     },
   }));
   const open = closing.move();
-  return { owner, tables, isAlone: false, unread, [Symbol.dispose]: () => open.dispose() };
+  return {
+    owner,
+    tables,
+    isAlone: false,
+    unread,
+    closeWhenIdle: () => snapshot.closeWhenIdle(),
+    [Symbol.dispose]: () => open.dispose(),
+  };
 };

@@ -1,15 +1,18 @@
 /** Reads a database's tables and keys from PostgreSQL's own catalog. */
 import type { Client } from 'pg';
+import type { RelationName } from '../files/declarations.ts';
 
-export interface Relation {
+export interface Relation extends RelationName {
   readonly id: string;
-  readonly schema: string;
-  readonly name: string;
   /** The query of all columns that the role may read. It is null if there is none. */
   readonly select: string | null;
   readonly isView: boolean;
-  /** Whether the search path finds it by its name alone. */
-  readonly isVisible: boolean;
+  /** Whether its rows are also read with those of another table. */
+  readonly isPart: boolean;
+  /** The query without the rows of its children. It is null if it has none. */
+  readonly selectOnly: string | null;
+  /** The columns with times of day. */
+  readonly times: readonly string[];
   readonly hasRowSecurity: boolean;
   readonly columns: readonly string[];
   readonly forbidden: readonly string[];
@@ -25,19 +28,22 @@ const namesSql = (numbers: string, table: string): string =>
   `ARRAY(SELECT attname FROM unnest(${numbers}) WITH ORDINALITY u(attnum, place)
      JOIN pg_attribute USING (attnum) WHERE attrelid = ${table} ORDER BY place)`;
 
-/** An import would read money as a text, and no time of day at all. */
-const CASTS = `(VALUES ('money'::regtype::oid, '::numeric'), ('time'::regtype::oid, '::text')) casts(atttypid, conversion)`;
+/** An import would read money as a text, and no time of day. A domain has its base's output. */
+const CASTS = `(VALUES ('cash_out'::regproc, '::numeric'), ('time_out'::regproc, '::text')) casts(typoutput, conversion)`;
 
 /**
  * The information schema hides keys from a role that only reads. A partition's rows come with its
  * parent, and so do its foreign keys.
  */
 const RELATIONS = `
-  SELECT c.oid::text AS id, nspname AS schema, relname AS name, relkind NOT IN ('r', 'p') AS "isView",
+  SELECT c.oid::text AS id, nspname AS schema, relname, relname AS name, relkind NOT IN ('r', 'p') AS "isView",
     pg_table_is_visible(c.oid) AS "isVisible", row_security_active(c.oid) AS "hasRowSecurity",
     coalesce(columns, '{}') AS columns, coalesce(forbidden, '{}') AS forbidden,
     CASE WHEN has_schema_privilege(n.oid, 'USAGE') AND list IS NOT NULL
       THEN format('SELECT %s FROM %I.%I', CASE WHEN forbidden IS NULL AND NOT has_casts THEN '*' ELSE list END, nspname, relname) END AS "select",
+    CASE WHEN relhassubclass THEN format('SELECT %s FROM ONLY %I.%I', list, nspname, relname) END AS "selectOnly",
+    EXISTS (SELECT FROM pg_inherits WHERE inhrelid = c.oid AND has_any_column_privilege(inhparent, 'SELECT')) AS "isPart",
+    coalesce(times, '{}') AS times,
     (SELECT coalesce(jsonb_agg(DISTINCT jsonb_build_object('columns', ${namesSql('conkey', 'conrelid')},
         'target', nullif(confrelid, 0)::text, 'to', ${namesSql('confkey', 'confrelid')})), '[]')
       FROM pg_constraint WHERE conrelid = ANY (c.oid || ARRAY(SELECT inhrelid FROM pg_inherits WHERE inhparent = c.oid))
@@ -46,11 +52,11 @@ const RELATIONS = `
     SELECT array_agg(attname::text ORDER BY attnum) FILTER (WHERE allowed) AS columns,
       array_agg(attname::text ORDER BY attnum) FILTER (WHERE NOT allowed) AS forbidden,
       string_agg(concat(quote_ident(attname), conversion), ', ' ORDER BY attnum) FILTER (WHERE allowed) AS list,
+      array_agg(attname::text) FILTER (WHERE conversion = '::text') AS times,
       count(conversion) > 0 AS has_casts
-    FROM pg_attribute LEFT JOIN ${CASTS} USING (atttypid), has_column_privilege(c.oid, attnum, 'SELECT') allowed
+    FROM pg_attribute JOIN pg_type t ON t.oid = atttypid LEFT JOIN ${CASTS} USING (typoutput), has_column_privilege(c.oid, attnum, 'SELECT') allowed
     WHERE attrelid = c.oid AND attnum > 0 AND NOT attisdropped) a
   WHERE relkind IN ('r', 'p', 'v', 'm', 'f') AND nspname !~ '^(pg_|information_schema$)'
-    AND NOT EXISTS (SELECT FROM pg_inherits WHERE inhrelid = c.oid AND has_any_column_privilege(inhparent, 'SELECT'))
     AND NOT EXISTS (SELECT FROM pg_depend WHERE classid = 'pg_class'::regclass AND objid = c.oid AND deptype = 'e')
   ORDER BY relname, nspname`;
 

@@ -14,6 +14,7 @@ import {
   type QueryAttribute,
 } from '../catalogue.ts';
 import { sourceProblem, type CatalogueFault } from '../catalogue-problem.ts';
+import { isNumberType } from '../declared-type.ts';
 import { domainNamed, isWithoutPeople, ownerLinkOf, storedFields } from '../links.ts';
 import { staysFilled } from './column-difference.ts';
 import {
@@ -170,6 +171,29 @@ const checkNotNull = (edit: TableEdit, isNew: boolean, before: ReadonlyMap<strin
   }
 };
 
+/** Vaults have stored each time on one clock, and no vote moves it to another. */
+const checkDeclaredType = (edit: TableEdit, base: Catalogue, column: ColumnDefinition): void => {
+  const { name, derivation, sqlType, collation, timeZone } = column;
+  const { type } = formOf(derivation);
+  const isText = derivation.kind === 'values' || derivation.kind === 'text';
+  const isNumber =
+    derivation.kind !== 'threshold' && (type === 'integer' || (type === 'decimal' && sqlType !== 'integer'));
+  if (sqlType === 'enum' && derivation.kind !== 'values')
+    edit.refuse(name, `${name} is an enum; list its values in their order`);
+  else if (sqlType && !(isNumberType(column) ? isNumber : isText))
+    edit.refuse(name, `sqlType ${sqlType} does not fit the values of ${name}; leave it out`);
+  if (collation && !isText) edit.refuse(name, `${name} is no text; leave out collation`);
+  if (timeZone && type !== 'timestamp' && type !== 'date') edit.refuse(name, `${name} is no time; leave out timeZone`);
+  const field = findField(edit, derivation.from)?.name;
+  const readers = [...base.queryAttributes, ...edit.query.values()].filter((one) => one.derivation.from === field);
+  const other = readers.find((one) => one.timeZone !== timeZone);
+  if (other)
+    edit.refuse(
+      name,
+      `the field of ${name} has ${other.timeZone ? `timeZone ${other.timeZone}` : 'no timeZone'}; keep that, or write from: ${edit.freeName(edit.table, name)} for a new field`,
+    );
+};
+
 const checkSize = (edit: TableEdit): void => {
   if (edit.domains.size > MAX_DOMAINS)
     edit.refuse('table', `a catalogue has at most ${MAX_DOMAINS} tables and families`);
@@ -198,6 +222,7 @@ export const withTable = (
   setIdentifiers(edit, definition);
   for (const old of before.values()) if (isServed(old)) edit.query.set(fullName(old), { ...old, state: 'retired' });
   for (const column of columns) setColumn(edit, column, before.get(column.name));
+  for (const column of columns) checkDeclaredType(edit, base, column);
   checkStoredRows(edit, base, definition);
   checkNotNull(edit, !domainNamed(base, table), before);
   checkSize(edit);

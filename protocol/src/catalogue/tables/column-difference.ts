@@ -1,6 +1,7 @@
 /** Tells those who vote what columns make public, and what a repaired one does (rule G5). */
 import { someOf } from '../../core/lists.ts';
 import { groupNames, isServed, type DerivationRule, type QueryAttribute } from '../catalogue.ts';
+import { DECLARED_KEYS } from '../declared-type.ts';
 
 const MAX_NAMED_VALUES = 10;
 
@@ -47,6 +48,9 @@ export const changesOfColumn = (column: QueryAttribute, before: QueryAttribute):
     ...(now.kind === 'text' && old.kind !== 'text' ? ['becomes open text, so a question may name any value'] : []),
     ...(rangeOf(now) === rangeOf(old) ? [] : [`range: ${rangeOf(old) ?? 'none'} -> ${rangeOf(now) ?? 'none'}`]),
     ...(finestOf(column) === finestOf(before) ? [] : [`finest: ${finestOf(before)} -> ${finestOf(column)}`]),
+    ...DECLARED_KEYS.filter((key) => column[key] !== before[key]).map(
+      (key) => `${key}: ${before[key] ?? 'none'} -> ${column[key] ?? 'none'}`,
+    ),
     ...(column.groupable && !before.groupable ? ['can be grouped by'] : []),
   ];
 };

@@ -4,6 +4,7 @@
  */
 import * as z from 'zod';
 import { CanonicalAttribute, Domain, IdentifierForm, QueryAttribute, type DerivationRule } from '../catalogue.ts';
+import { DeclaredType } from '../declared-type.ts';
 
 const { joins, description } = Domain.shape;
 const { name } = QueryAttribute.shape;
@@ -19,6 +20,7 @@ export const ColumnDefinition = QueryAttribute.pick({ name: true, derivation: tr
     /** Without it, a column can be grouped by if its kind allows that. */
     groupable: z.literal(false).exactOptional(),
     nullable: QueryAttribute.shape.nullable,
+    ...DeclaredType.shape,
     description: description.exactOptional(),
   },
 );

@@ -7,6 +7,7 @@ import {
   type QueryAttribute,
 } from '../catalogue.ts';
 import type { CatalogueChange } from '../catalogue-change.ts';
+import { DECLARED_KEYS, type DeclaredType } from '../declared-type.ts';
 
 const isNewDomain = ({ rows, joins }: Domain): boolean => (rows ?? joins) !== undefined;
 const isNewCanonical = ({ type, places, field, tables, formerTables }: CanonicalAttribute): boolean =>
@@ -43,6 +44,15 @@ export const needsNotNull = (columns: readonly Pick<QueryAttribute, 'nullable'>[
 
 export const changeNeedsNotNull = (change: CatalogueChange): boolean =>
   change.kind === 'setTable' && needsNotNull(change.table.columns);
+
+export const hasDeclaredType = (column: DeclaredType & Pick<QueryAttribute, 'derivation'>): boolean =>
+  DECLARED_KEYS.some((key) => key in column) ||
+  (column.derivation.kind === 'values' && column.derivation.values.includes(''));
+
+export const changeNeedsDeclaredTypes = (change: CatalogueChange): boolean =>
+  change.kind === 'addQuery'
+    ? hasDeclaredType(change.attribute)
+    : change.kind === 'setTable' && change.table.columns.some(hasDeclaredType);
 
 export const changeNeedsRowLimits = (change: CatalogueChange): boolean =>
   change.kind === 'addDomain' ? 'maxRows' in change.domain : change.kind === 'setTable' && 'maxRows' in change.table;

@@ -8,6 +8,7 @@ import { fullName, semanticVersion, sortedCatalogue, type Catalogue } from '../.
 import { applyCatalogueChanges, type CatalogueChange } from '../../catalogue/catalogue-change.ts';
 import {
   changeNeedsBridges,
+  changeNeedsDeclaredTypes,
   changeNeedsLinks,
   changeNeedsNotNull,
   changeNeedsRowLimits,
@@ -112,6 +113,8 @@ export const stageCatalogue = (
     return featureInactiveFault('a table with subject, key or links, or a name beyond ASCII,', 'links');
   if (changes.some(changeNeedsRowLimits) && !has(draft, 'rowLimits'))
     return featureInactiveFault('a table with maxRows', 'rowLimits');
+  if (changes.some(changeNeedsDeclaredTypes) && !has(draft, 'declaredTypes'))
+    return featureInactiveFault('a column with sqlType, collation, timeZone or "" in its list', 'declaredTypes');
   if (changes.some(changeNeedsBridges) && !has(draft, 'bridges'))
     return featureInactiveFault('a link with maxMatches', 'bridges');
   if (changes.some(changeNeedsNotNull) && !has(draft, 'notNull'))

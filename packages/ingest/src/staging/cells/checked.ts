@@ -77,7 +77,7 @@ const batchSql = (batch: Batch, digests: Pass['digests'], mayBeUntidy: boolean) 
     wrong: cases.length > 0 ? unlessPlain(`CASE ${cases.join(' ')} END`) : undefined,
     cells: `${batch.cells(type === 'VARCHAR' ? ({ raw }) => raw : tidyCell)} AS ${cell}`,
     plain: define('plain', ofPlain),
-    tidy: tidies ? define('tidy', unlessPlain(normalizeNameSql(cell))) : [],
+    tidy: tidies ? define('tidy', field.isVerbatim ? cell : unlessPlain(normalizeNameSql(cell))) : [],
     flags: tidies ? define('flag', unlessPlain(flagsSql(field, cell, tidy))) : [],
     tidyCells: tidies ? define('cell', unmarked) : [],
     values: define('value', ofPlain ? `coalesce(${plain}, ${value})` : value),

@@ -47,7 +47,7 @@ export const withMarksOfFile = async (
 };
 /** Checks for missing-value markers that parse as valid values, such as -999 or 1900-01-01. */
 export const hasValidMarkers = ({ field }: FieldInput): boolean =>
-  field.markers.some((marker) => /\d|infinity/.test(marker));
+  field.markers.some((marker) => /\d|infinity|^-?inf$/.test(marker));
 export const tidyCell = (input: FieldInput): string => {
   const { field, raw, type } = input;
   if (type !== 'VARCHAR' && !hasValidMarkers(input)) return raw;

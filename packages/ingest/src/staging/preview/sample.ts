@@ -4,7 +4,7 @@ import { MAX_LISTED_VALUES } from '@scs/protocol/catalogue';
 import { columnFinder } from '../../column-names.ts';
 import { examplesOf, type Profile } from '../../guess/profile.ts';
 import { habitsOf, type Habits } from '../../guess/readings.ts';
-import { INSTANT_TYPE } from '../../fields.ts';
+import { INSTANT_TYPE, staysVerbatim } from '../../fields.ts';
 import { MARKERS, normalizeName } from '../../spelling.ts';
 import type { MappedAttribute, MappingPreset } from '../../guess/settings.ts';
 import type { Row, Sql } from '../database/sql.ts';
@@ -53,11 +53,11 @@ export const withSettings = ({ table, settings }: SourceFile): readonly SourceCo
   return table.columns.map((column) => ({ ...column, given: given.get(column) }));
 };
 
-const textSql = ({ sql, type, given }: SourceColumn): string => {
+const textSql = ({ sql, type, given, declared }: SourceColumn): string => {
   const text =
     type === INSTANT_TYPE
       ? `coalesce(make_timestamp(epoch_us(${sql}))::VARCHAR || 'Z', ${sql}::VARCHAR)`
-      : asText(sql, type);
+      : asText(declared?.hasNonFinite ? `if(isfinite(${sql}), ${sql}, NULL)` : sql, type);
   const values = [...(given?.values ?? []), ...(given?.missing ?? []).map((from) => ({ from, to: '' }))];
   return values.length > 0 ? meantSql(normalizeNameSql(text), values, text) : text;
 };
@@ -142,6 +142,24 @@ export class Sample implements AsyncDisposable {
     return `v${this.#place(column)}`;
   }
 
+  /** Whether the cell of `file` and `place` is a text that an import stores as it is. */
+  get #isVerbatim(): string {
+    const ofFiles = this.#files.flatMap(({ settings }, file) => {
+      const places = this.#columns.flatMap(({ inFiles: { [file]: own } }, place) =>
+        own?.type === 'VARCHAR' && staysVerbatim(settings, own.given) ? place : [],
+      );
+      const markers = (settings.missing ?? []).map(quoteLiteral).join();
+      return places.length > 0
+        ? `file = ${file} AND place IN (${places.join()}) AND NOT list_contains([${markers}]::VARCHAR[], cell)`
+        : [];
+    });
+    return `(${ofFiles.join(' OR ') || 'false'})`;
+  }
+
+  get #value(): string {
+    return `${this.#isVerbatim} AS is_verbatim, if(is_verbatim, cell, ${normalizeNameSql('cell')}) AS value`;
+  }
+
   #isPresent(text: string): string {
     const lists = this.#files.map(({ settings: { missing = MARKERS } }) =>
       ['', ...missing].map(normalizeName).map(quoteLiteral),
@@ -177,7 +195,7 @@ export class Sample implements AsyncDisposable {
       own?.type === 'BIGINT' && !own.given
         ? [own.sql, 'hash(name)', 'name IS NOT NULL']
         : [`if(contains(${text}, ' '), trim(${text}), ${text})`, 'hash(lower(name))', this.#isPresent('name')];
-    return `SELECT person, unnest([${columns.map((column) => this.#place(column)).join()}]) AS place, unnest(cells) AS cell FROM (
+    return `SELECT ${file} AS file, person, unnest([${columns.map((column) => this.#place(column)).join()}]) AS place, unnest(cells) AS cell FROM (
       SELECT ${person} AS person, cells FROM (
         SELECT ${file} AS file, ${name} AS name, [${columns.map(textOf).join()}] AS cells
         FROM ${keptRows(table, settings).source}) WHERE ${isNamed})`;
@@ -191,8 +209,8 @@ export class Sample implements AsyncDisposable {
     for (const file of this.#files.keys())
       await this.#sql.rows(
         `${file === 0 ? `CREATE OR REPLACE TEMP TABLE ${TALLY} AS` : `INSERT INTO ${TALLY}`}
-         SELECT ${file} AS file, * EXCLUDE (cell), ${normalizeNameSql('cell')} AS value FROM (
-           SELECT place, cell, count(*) AS n, min(person) AS one, max(person) AS other, bit_or(1::UBIGINT << (person % 63)) AS seen
+         SELECT * EXCLUDE (cell), ${this.#value} FROM (
+           SELECT ${file}::INT AS file, place, cell, count(*) AS n, min(person) AS one, max(person) AS other, bit_or(1::UBIGINT << (person % 63)) AS seen
            FROM (${this.#allCells(file, subject, [subject, ...columns])}) GROUP BY ALL
            HAVING place <> ${this.#place(subject)} OR count(*) > 1)`,
       );
@@ -211,7 +229,7 @@ export class Sample implements AsyncDisposable {
     if (doubtful.length === 0) return values;
     const cells = this.#files.map((_, file) => this.#allCells(file, subject, [column])).join(' UNION ALL ');
     const exact = await this.#sql.rows(
-      `SELECT hash(${normalizeNameSql('cell')}) AS digest, count(DISTINCT person) AS people FROM (${cells})
+      `SELECT hash(value) AS digest, count(DISTINCT person) AS people FROM (SELECT person, ${this.#value} FROM (${cells}))
          WHERE digest IN (${doubtful.join()}) GROUP BY 1`,
     );
     return values.map((row) => ({ ...row, ...exact.find(({ digest }) => digest === row['digest']) }));
@@ -247,10 +265,10 @@ export class Sample implements AsyncDisposable {
     const places = columns.map((column) => this.#place(column));
     const all = this.#tallied
       ? `FROM ${TALLY} WHERE place IN (${places.join()})`
-      : `SELECT *, ${normalizeNameSql('cell')} AS value, 1 AS n, person AS one, person AS other FROM (
+      : `SELECT *, ${this.#value}, 1 AS n, person AS one, person AS other FROM (
           SELECT file, coalesce(person, rowid::UBIGINT) AS person, unnest([${places.join()}]) AS place,
             unnest([${columns.map((column) => this.#cell(column)).join()}]) AS cell FROM ${SAMPLE})`;
-    const cells = `FROM (${all}) WHERE ${this.#isPresent('value')}`;
+    const cells = `FROM (${all}) WHERE is_verbatim OR ${this.#isPresent('value')}`;
     const byColumn = async (select: string, order: string, limit: number) => {
       const first =
         columns.length > 1
