@@ -1113,7 +1113,7 @@ topics:
         fix: Give the uid.
       ActivationNotConfigured:
         cause: The Vault's manifest does not say how audiences are activated.
-        fix: Add `spec.activation`.
+        fix: Add `spec.rights` for an offer, or `spec.activation` for a webhook.
       ActivationKeyMissing:
         cause: The Secret that `spec.activation` names has no key.
         fix: Add the entry `key`.
@@ -1293,6 +1293,14 @@ topics:
           begun: commits, releases, revocations and erasures go on. It refuses new tasks with `StorageFull`, and imports
           and backups wait.
         fix: Raise `spec.storage.size`, if the storage class allows expansion. The Vault then goes on by itself.
+      AttachmentsFailed:
+        cause: |-
+          The Vault serves, but can't write or delete [the journal's attachments](operate/vault-operations.md#attachments).
+          So people may be unable to keep receipts, and an erased person's may stay in the journal's copy. It tries
+          again, at least once an hour.
+        fix: |-
+          With `StorageFull`, raise `spec.journal.size`. In a bucket, let the Vault list, read, write and delete under
+          `attachments/`.
       CompactionFailed:
         cause: |-
           The Vault serves, but could not cut or merge its [segments](operate/vault-operations.md#segments), so deleted

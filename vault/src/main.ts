@@ -19,7 +19,9 @@
  *   document --subject <s> --document <d> [--remove]  > file
  *   sources [--compare] [--confirm <source>]   (reads the manifest's sources at once)
  *   receipts   (reads the manifest's picture folders at once)
- *   activate --task <uid> --message <text>
+ *   activate --task <uid> --message <text> [--code <code of an offer> [--until <day>]]
+ *   activate --task <uid> --withdraw
+ *   offers   (lists the audiences with their offers, as JSON)
  *   key --subject <s> --key <Ed25519 public key, hex> [--remove]
  *
  * `import` reads standard input, unless a file in the pod is named. `key` lets a key sign for a
@@ -69,6 +71,9 @@ const options = {
   key: { type: 'string' },
   task: { type: 'string' },
   message: { type: 'string' },
+  code: { type: 'string' },
+  until: { type: 'string' },
+  withdraw: { type: 'boolean', default: false },
   name: { type: 'string' },
   bytes: { type: 'string' },
   digest: { type: 'string' },
@@ -124,7 +129,7 @@ const run = async (args: readonly string[]): Promise<AdminOutcome> => {
   const [command = 'serve'] = positionals;
   const { subject, domain, remove } = values;
   const call = (request?: AdminRequest) => callAdminSocket(data, command, { ...request, say });
-  const send = (body: object) => call({ body: JSON.stringify(body) });
+  const send = (body: object, path = command) => callAdminSocket(data, path, { body: JSON.stringify(body), say });
   switch (command) {
     case 'serve':
       return runServe();
@@ -160,6 +165,7 @@ const run = async (args: readonly string[]): Promise<AdminOutcome> => {
     case 'imports':
     case 'receipts':
     case 'audiences':
+    case 'offers':
     case 'requests':
     case 'summary':
     case 'tables':
@@ -173,8 +179,12 @@ const run = async (args: readonly string[]): Promise<AdminOutcome> => {
       return call({ query: { submitter: values.submitter } });
     case 'sources':
       return call({ query: { compare: values.compare ? 'true' : undefined, confirm: values.confirm } });
-    case 'activate':
-      return send({ task: values.task, message: values.message });
+    case 'activate': {
+      const { task, message, code, until, withdraw } = values;
+      if (withdraw) return send({ task }, 'withdraw');
+      const isOffer = code !== undefined || until !== undefined;
+      return isOffer ? send({ task, text: message, code, until }, 'offer') : send({ task, message });
+    }
     case 'consent':
       return send({ subject, usage: values.usage, state: values.state });
     case 'erase': {
@@ -199,7 +209,7 @@ const run = async (args: readonly string[]): Promise<AdminOutcome> => {
     }
     default:
       throw new ConfigError(
-        `unknown command ${command}; known: serve, import, backup, backups, rotate-key, recover-key, imports, audiences, activate, consent, erase, subject, document, documents, key, sources, receipts, requests, decide, resume, log, summary, tables, catalogue`,
+        `unknown command ${command}; known: serve, import, backup, backups, rotate-key, recover-key, imports, audiences, offers, activate, consent, erase, subject, document, documents, key, sources, receipts, requests, decide, resume, log, summary, tables, catalogue`,
       );
   }
 };

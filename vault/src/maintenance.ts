@@ -14,6 +14,7 @@ import type { KeyManager } from './keys/key-file.ts';
 import { KeyError } from './keys/key-source.ts';
 import { rotateDataKey } from './keys/rotate.ts';
 import type { VaultHealthStatus } from './grpc-server.ts';
+import { repairAttachments } from './store/attachments/repair.ts';
 import { StoreError } from './store/database/database.ts';
 import { Mutex } from './store/database/mutex.ts';
 import type { VaultStore } from './store/vault-store.ts';
@@ -28,8 +29,8 @@ export interface MaintenanceOptions {
   /** Returns Unix time in milliseconds. */
   readonly now: () => number;
   /**
-   * Called for metrics with each outcome: `backup`, `backup failed`, `keys renewed`, `keys failed`
-   * or `compaction failed`.
+   * Called for metrics with each outcome: `backup`, `backup failed`, `keys renewed`, `keys failed`,
+   * `compaction failed` or `attachments failed`.
    */
   readonly onDone?: (what: string) => void;
 }
@@ -38,7 +39,7 @@ const MINUTE_MS = 60_000;
 /** Owners import their tables one after another, and one backup should hold them all. */
 const AFTER_FIRST_IMPORT_MS = 10 * MINUTE_MS;
 
-type MaintenanceJob = 'keys' | 'backup' | 'compaction';
+type MaintenanceJob = 'keys' | 'backup' | 'compaction' | 'attachments';
 interface JobFailure {
   readonly health: Omit<VaultHealthStatus, 'ready'>;
   readonly times: number;
@@ -46,7 +47,12 @@ interface JobFailure {
   readonly until: number;
 }
 const KEY_WARNING = 'Do not restart the Vault. If its Secret has lost the key, run kubectl symphony vault recover-key.';
-const REASONS = { keys: 'KeysFailed', backup: 'BackupFailed', compaction: 'CompactionFailed' } as const;
+const REASONS = {
+  keys: 'KeysFailed',
+  backup: 'BackupFailed',
+  compaction: 'CompactionFailed',
+  attachments: 'AttachmentsFailed',
+} as const;
 /**
  * Each attempt at a backup or a compaction may read the whole Vault, so the backoff grows to an
  * hour. Key checks are cheap.
@@ -68,13 +74,19 @@ export class Maintenance {
   /** Two backups of one second have the same ID, and would mix their files. */
   readonly #backingUp = new Mutex();
   #lastBackupTime: string | undefined;
+  #areAttachmentsWhole = false;
   constructor(options: MaintenanceOptions) {
     this.#options = options;
   }
 
   /** The current failure, for the Vault's condition. */
   get failure(): Omit<VaultHealthStatus, 'ready'> | undefined {
-    return (this.#failures.get('keys') ?? this.#failures.get('backup') ?? this.#failures.get('compaction'))?.health;
+    return (
+      this.#failures.get('keys') ??
+      this.#failures.get('backup') ??
+      this.#failures.get('attachments') ??
+      this.#failures.get('compaction')
+    )?.health;
   }
 
   /**
@@ -109,6 +121,25 @@ export class Maintenance {
     return this.#runJob('compaction', async () => {
       await store.resumeImport();
       await store.compact();
+    });
+  }
+
+  /** Deletes the journal's outdated attachments. After a start, it also writes those that lack. */
+  keepAttachments(): Promise<void> {
+    const { store, log } = this.#options;
+    return this.#runJob('attachments', async () => {
+      await store.deleteDiscardedAttachments();
+      if (!this.#areAttachmentsWhole) {
+        const { written, lost } = await repairAttachments(store);
+        if (written > 0) log.info({}, 'earlier receipts or keys were copied beside the journal');
+        if (lost > 0)
+          log.warn(
+            { code: 'JournalDamaged', lost },
+            "receipts were not restored, because the journal's copy lacks their attachments",
+          );
+        this.#areAttachmentsWhole = written === 0;
+      }
+      await store.ensureRoomToAttach();
     });
   }
 

@@ -45,6 +45,7 @@ const RULE_NOTES_MS = 2_000;
 /** A changed rule goes into the next offer, unless the masters are slow to name its key. */
 const SEALING_MS = 500;
 const PARSE_BATCH_MS = 15_000;
+const PICTURES_MS = 10 * 60_000;
 const DIVIDENDS_MS = 60_000;
 /** An object is removed at most this long after its segment, while the bucket answers. */
 const BUCKET_SWEEP_MS = 5 * 60_000;
@@ -166,6 +167,7 @@ export const serve = async (given: VaultConfig, signal: AbortSignal): Promise<vo
       ...context,
       dividends,
       receipts,
+      consentsRefusal: () => sources.refusal(),
       onRefusal: probes.countRightsRefusal,
       ...rightsSettings(config),
     });
@@ -198,6 +200,7 @@ export const serve = async (given: VaultConfig, signal: AbortSignal): Promise<vo
     missing && sources.readAll(() => undefined).catch(logUnfollowed(log)),
     every(MAINTENANCE_MS, () => maintenance.runDueJobs()),
     every(MAINTENANCE_MS, () => removeAbandonedUploads(store.folders.incoming, now())),
+    every(MAINTENANCE_MS, () => maintenance.keepAttachments()),
     every(COMPACTION_MS, () => maintenance.compact()),
     every(MANIFEST_POLL_MS, () => enforcement.followFile()),
     every(MANIFEST_POLL_MS, async () => enforcement.refusal ?? access.retry(), 'an approval is not journaled yet'),
@@ -207,6 +210,7 @@ export const serve = async (given: VaultConfig, signal: AbortSignal): Promise<vo
     every(DIVIDENDS_MS, async () => missing ?? dividends.runOnce(), 'dividends are not done; trying again'),
     bucket && every(BUCKET_SWEEP_MS, () => bucket.sweep()),
     receipts && every(PARSE_BATCH_MS, () => receipts.sendDueBatches(), 'parse tasks are not logged; trying again'),
+    receipts && every(PICTURES_MS, () => receipts.expirePictures(), 'old pictures are not deleted; trying again'),
     folders?.run(ending),
     learning,
     loading,

@@ -1,7 +1,7 @@
 /** Lets the owners' console reach a Vault as the commands do, by `kubectl exec` (ADR 0120). */
 import { text } from 'node:stream/consumers';
 import { semanticVersion } from '@scs/protocol/catalogue';
-import { VaultSummary } from '@scs/protocol/rules';
+import { ListedAudience, VaultSummary } from '@scs/protocol/rules';
 import { reviewRequest } from '@scs/client/sql';
 import type { ShownUse } from '@scs/console/api';
 import type { VaultAccess, VaultView } from '@scs/console/owner';
@@ -36,15 +36,17 @@ const viewOf = async (invocation: Invocation, vault: string): Promise<VaultView>
   };
 };
 
+const printedBy = async (invocation: Invocation, vault: string, args: readonly string[]): Promise<string> => {
+  let printed = '';
+  const read = async (output: NodeJS.ReadableStream) => void (printed = await text(output));
+  await execInVault(invocation, { vault, args, read });
+  return printed;
+};
+
 export const vaultAccess = (invocation: Invocation, vault: string): VaultAccess => ({
   name: vault,
   view: () => viewOf(invocation, vault),
-  summary: async () => {
-    let printed = '';
-    const read = async (output: NodeJS.ReadableStream) => void (printed = await text(output));
-    await execInVault(invocation, { vault, args: ['summary'], read });
-    return VaultSummary.parse(JSON.parse(printed));
-  },
+  summary: async () => VaultSummary.parse(JSON.parse(await printedBy(invocation, vault, ['summary']))),
   backup: async () => backupStanding(vault, (await vaultObjects(invocation, vault).vault()).status),
   requests: () => listRequests(invocation, vault),
   approve: (request, columns) =>
@@ -55,5 +57,22 @@ export const vaultAccess = (invocation: Invocation, vault: string): VaultAccess 
       columns.map((column) => ({ column })),
     ),
   decide: (decision) => decide(invocation, vault, decision),
+  audiences: async () => {
+    const lines = (await printedBy(invocation, vault, ['offers'])).split('\n').filter(Boolean);
+    return lines.map((line) => ListedAudience.parse(JSON.parse(line)));
+  },
+  showOffer: async (task, { text: message, code, until }) => {
+    const lastDay = until === undefined ? [] : [`--until=${until}`];
+    await printedBy(invocation, vault, [
+      'activate',
+      `--task=${task}`,
+      `--message=${message}`,
+      `--code=${code}`,
+      ...lastDay,
+    ]);
+  },
+  withdrawOffer: async (task) => {
+    await printedBy(invocation, vault, ['activate', `--task=${task}`, '--withdraw']);
+  },
   csv: (uses) => `${[CSV_HEADER, ...uses.map(useCsv)].join('\n')}\n`,
 });

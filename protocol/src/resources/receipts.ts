@@ -6,6 +6,20 @@ import { S3Location } from './vault-storage.ts';
 export const ReceiptsSpec = z.object({
   readers: z.int().min(1).max(64).default(1).describe('Reader slices. Each reads one picture at a time, on one core.'),
   perPersonPerDay: z.int().min(0).max(2000).default(50).describe('Pictures that one person may upload in 24 hours.'),
+  limit: z
+    .int()
+    .min(0)
+    .max(1_000_000_000)
+    .optional()
+    .describe('Receipts that the Vault holds at most; a million if absent.'),
+  pictureDays: z
+    .int()
+    .min(1)
+    .max(36_500)
+    .optional()
+    .describe(
+      "Days after which a receipt's picture is deleted, while its records stay. Without it, pictures stay too.",
+    ),
   digestSecret: z
     .string()
     .min(1)

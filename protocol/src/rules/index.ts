@@ -70,6 +70,7 @@ export { boundOnGrid, STEPS_PER_DOUBLING } from './permissions/bound-grid.ts';
 export { CataloguePin, cataloguePin, tablesDiffering } from './permissions/catalogue-pin.ts';
 export type { Parameter } from '../resources/vault-approvals.ts';
 export { oddBounds, Template } from './permissions/template.ts';
+export { ListedAudience, NewOffer, Offer } from './uses/offers.ts';
 export { lastMissedIndex } from './uses/missed-tasks.ts';
 export { APPROVAL_EXPIRED } from './permissions/hold.ts';
 export { allowsColumn, allowsTable, hasEnded, ruleRefusal } from './permissions/submitter-rule.ts';

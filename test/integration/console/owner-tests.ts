@@ -14,6 +14,8 @@ import { socketPath, startAdmin } from '@scs/vault/internal/admin/socket.ts';
 import { KeyManager } from '@scs/vault/internal/keys/key-file.ts';
 import { SecretSource } from '@scs/vault/internal/keys/secret-source.ts';
 import { Maintenance } from '@scs/vault/internal/maintenance.ts';
+import { Issuer, rightsManifest } from '@scs/vault/testing/a-rights.ts';
+import { keepAudience } from '@scs/vault/testing/an-audience.ts';
 import { bundleVault } from '../../group/vault-program.ts';
 import { activate } from '../browser/activate.ts';
 import { expectText, system, visit } from './rig.ts';
@@ -30,7 +32,11 @@ export const serveAdmin = async (ending: AsyncDisposableStack): Promise<void> =>
   const common = { store, manifest: {}, log, now: Date.now };
   const keeper = new KeyManager(data, { preferred: new SecretSource(system.at('key'), 'alder'), others: [] });
   const upkeep = new Maintenance({ ...common, keeper, place: undefined });
-  const activation = activationCommands({ ...common, keyFolder: undefined });
+  const activation = activationCommands({
+    ...common,
+    manifest: rightsManifest((await Issuer.make()).jwks),
+    keyFolder: undefined,
+  });
   const admin = await startAdmin({ store, approvals, uses, upkeep, activation }, socketPath(data), log);
   ending.defer(() => admin.close());
   manifest.rules = [{ actor: actorKey('roastery').address, statements: 'approved', budgetPercent: 60 }];
@@ -150,5 +156,29 @@ export const ownerTests = (): void => {
     expect((await asOwner('resume', '--submitter', 'roastery')).out).toBe('Vault shoppers serves roastery again.');
     expect((await asOwner('resume')).out).toBe('Vault shoppers has not suspended anybody.');
     expect((await vaultLog('--task', uid, '--verify')).out).toMatch(/an owner has resumed.*verified +ok/s);
+  });
+
+  test('T1: an offer is shown and withdrawn, on the page and by the command', async () => {
+    await keepAudience(system.contexts.get('alder')!.store, 'regulars', [], actorKey('roastery').address);
+    await using page = await open('Offers', 'Chosen by roastery');
+    const card = page.getByRole('region', { name: 'roastery/regulars' });
+    await card.getByLabel('Text').fill('-20 % on <b>coffee</b>');
+    await card.getByLabel('Code').fill('BEANS');
+    await card.getByLabel('Last day').fill('2020-01-01');
+    await activate(card.getByRole('button', { name: 'Show the offer' }));
+    await expectText(card, 'last day must be from');
+    await expectUsable(page, 'new-offer');
+    await card.getByLabel('Last day').fill('');
+    await activate(card.getByRole('button', { name: 'Show the offer' }));
+    await expectText(card, /-20 % on <b>coffee<\/b>.*BEANS/s);
+    await expectUsable(page, 'offer');
+    await activate(card.getByRole('button', { name: 'Withdraw' }));
+    await expectText(card, 'Show the offer');
+
+    const command = (...args: string[]) => asOwner('activate', '--task', 'regulars', ...args);
+    expect((await command('--message', 'Tea', '--code', 'LEAVES')).out).toContain('find the offer on their page until');
+    expect((await asOwner('audiences')).out).toContain('offer LEAVES until');
+    expect((await command('--withdraw', '--code', 'LEAVES')).err).toContain('--withdraw takes only --task');
+    expect((await command('--withdraw')).out).toBe('The offer is withdrawn.');
   });
 };

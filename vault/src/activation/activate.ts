@@ -4,7 +4,7 @@
  * subject's access log. The masters and the submitter learn nothing about them.
  */
 import { randomUUID } from 'node:crypto';
-import type { Logger } from '@scs/runtime';
+import { CodedError, type Logger } from '@scs/runtime';
 import { packSubjectIds } from '../journal/subject-ids.ts';
 import type { Refusal } from '../refusal.ts';
 import { appendAccessLog } from '../store/subjects/access-log.ts';
@@ -18,6 +18,8 @@ import {
   readyAudiences,
   type AudienceSummary,
 } from '../store/audiences.ts';
+import type { Sql } from '../store/database/database.ts';
+import { recordOffer } from '../store/offers.ts';
 import { appendJournal } from '../store/journaling/table.ts';
 import type { VaultStore } from '../store/vault-store.ts';
 import type { Webhook } from './webhook.ts';
@@ -33,6 +35,17 @@ export interface ActivationContext {
 }
 export type ActivationOutcome = { readonly ok: true; readonly activated: number } | ({ readonly ok: false } & Refusal);
 
+export class ActivationError extends CodedError<
+  | 'ActivationNotConfigured'
+  | 'ActivationKeyMissing'
+  | 'AudienceAmbiguous'
+  | 'AudienceUnknown'
+  | 'NotFound'
+  | 'RequestInvalid'
+> {}
+export const NO_AUDIENCE =
+  'this Vault keeps no audience of that task: not released, found invalid, expired, or none asked for';
+
 /** A revocation takes effect from the next batch. */
 const BATCH = 200;
 export const MAX_MESSAGE = 500;
@@ -43,12 +56,22 @@ export const listReadyAudiences = ({
 }: Pick<ActivationContext, 'store' | 'now'>): Promise<readonly AudienceSummary[]> =>
   store.database.read((sql) => readyAudiences(sql, now()));
 
+/** Returns false if the audience had no offer. */
+export const withdrawOfferOf = async (sql: Sql, task: string): Promise<boolean> => {
+  const hadOffer = await recordOffer(sql, { task });
+  if (hadOffer) await appendJournal(sql, 'offer', { task });
+  return hadOffer;
+};
+
 /**
  * Drops the audience of a task whose result is invalid (H3). A running activation stops before its
  * next batch.
  */
 export const withdrawAudience = (store: VaultStore, task: string): Promise<void> =>
-  store.write('activate', (sql) => dropAudience(sql, task));
+  store.write('activate', async (sql) => {
+    await withdrawOfferOf(sql, task);
+    await dropAudience(sql, task);
+  });
 
 /**
  * Stores the next batch's members before anything is sent, so that a retry sends the same batch.
@@ -97,11 +120,7 @@ export const activate = async (
   for (;;) {
     const ready = await listReadyAudiences(context);
     if (!ready.some((audience) => audience.task === task))
-      return {
-        ok: false,
-        code: 'AudienceUnknown',
-        message: 'this Vault keeps no audience of that task: not released, found invalid, expired, or none asked for',
-      };
+      return { ok: false, code: 'AudienceUnknown', message: NO_AUDIENCE };
     const refused = await context.refusal?.();
     if (refused) return { ok: false, ...refused };
     const batch = await store.database.read((sql) => unconfirmedBatch(sql, task));

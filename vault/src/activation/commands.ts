@@ -5,8 +5,16 @@
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { VaultSpec } from '@scs/protocol/resources';
-import { CodedError } from '@scs/runtime';
-import { activate, listReadyAudiences, type ActivationContext, type ActivationOutcome } from './activate.ts';
+import type { ListedAudience, NewOffer, Offer } from '@scs/protocol/rules';
+import type { Refusal } from '../refusal.ts';
+import {
+  activate,
+  ActivationError,
+  listReadyAudiences,
+  type ActivationContext,
+  type ActivationOutcome,
+} from './activate.ts';
+import { audiencesWithOffers, showOffer, withdrawOffer } from './offers.ts';
 import { httpWebhook, webhookUrl, type Webhook } from './webhook.ts';
 
 export interface ActivationCommands {
@@ -14,12 +22,16 @@ export interface ActivationCommands {
   readonly list: () => Promise<readonly string[]>;
   /** Throws ActivationError, WebhookError and StoreError. */
   readonly activate: (task: string, message: string) => Promise<ActivationOutcome>;
+  readonly audiences: () => Promise<readonly ListedAudience[]>;
+  /** Like `withdraw`, it throws ActivationError and StoreError. */
+  readonly offer: (
+    task: string,
+    offer: NewOffer,
+  ) => Promise<({ readonly ok: true } & Offer) | ({ readonly ok: false } & Refusal)>;
+  readonly withdraw: (task: string) => Promise<void>;
 }
-export class ActivationError extends CodedError<
-  'ActivationNotConfigured' | 'ActivationKeyMissing' | 'AudienceAmbiguous'
-> {}
 export interface ActivationOptions extends Omit<ActivationContext, 'webhook'> {
-  readonly manifest: Pick<VaultSpec, 'activation'>;
+  readonly manifest: Pick<VaultSpec, 'activation' | 'rights'>;
   /**
    * The folder with the file `key`, and with `ca.crt` if a private CA issued the webhook's
    * certificate.
@@ -31,7 +43,7 @@ const webhookOf = async ({ manifest, keyFolder, now }: ActivationOptions): Promi
   if (!manifest.activation || keyFolder === undefined)
     throw new ActivationError(
       'ActivationNotConfigured',
-      'the manifest has no spec.activation: say where activations go',
+      "the manifest has no spec.activation: say where activations go, or give --code to show an offer on the subjects' page",
     );
   const key = await readFile(join(keyFolder, 'key')).catch(() => {
     throw new ActivationError(
@@ -57,12 +69,27 @@ const uidOf = async (task: string, options: ActivationOptions): Promise<string> 
   return named[0] ?? task;
 };
 
+const lineOf = ({ task, name, submitter, expires, offer }: ListedAudience): string =>
+  [
+    `${task}  of ${submitter}  until ${expires}`,
+    ...(name === undefined ? [] : [`task ${name}`]),
+    ...(offer ? [`offer ${offer.code} until ${offer.expires}`] : []),
+  ].join('  ');
+
 export const activationCommands = (options: ActivationOptions): ActivationCommands => ({
-  list: async () =>
-    (await listReadyAudiences(options)).map(
-      ({ task, name, submitter, expires }) =>
-        `${task}  of ${submitter}  until ${new Date(Number(expires)).toISOString()}${name === undefined ? '' : `  task ${name}`}`,
-    ),
+  list: async () => (await audiencesWithOffers(options)).map(lineOf),
+  audiences: () => audiencesWithOffers(options),
+  offer: async (task, offer) => {
+    if (!options.manifest.rights)
+      throw new ActivationError(
+        'ActivationNotConfigured',
+        "an offer is shown on the subjects' page, and the manifest has none: set spec.rights",
+      );
+    const refused = await options.refusal?.();
+    if (refused) return { ok: false, ...refused };
+    return { ok: true, ...(await showOffer(await uidOf(task, options), offer, options)) };
+  },
+  withdraw: async (task) => withdrawOffer(await uidOf(task, options), options),
   activate: async (task, message) =>
     activate(await uidOf(task, options), message, { ...options, webhook: await webhookOf(options) }),
 });

@@ -17,6 +17,7 @@
  *   POST /consent {subject, usage, state}
  *   POST /erase {subject}, /subject {subject}, /key {subject, publicKey, remove}
  *   POST /activate {task, message}
+ *   POST /offer {task, text, code, until}, /withdraw {task}, /offers
  *   POST /requests, /decide {a Decision}
  *   POST /resume[?submitter=<address>]   without a submitter, it lists the waiting incidents
  *   POST /tables   gives the catalogue that it serves, and one that waits for the owner
@@ -34,10 +35,10 @@ import { join } from 'node:path';
 import * as z from 'zod';
 import { MastersUnavailable } from '@scs/proto';
 import { consentKinds } from '@scs/protocol/resources';
-import { consentStates, Decision, UseQuery } from '@scs/protocol/rules';
+import { consentStates, Decision, NewOffer, UseQuery } from '@scs/protocol/rules';
 import { close, errorCode, listen, readAtMost, type Logger } from '@scs/runtime';
-import { MAX_MESSAGE } from '../activation/activate.ts';
-import { ActivationError, type ActivationCommands } from '../activation/commands.ts';
+import { ActivationError, MAX_MESSAGE } from '../activation/activate.ts';
+import type { ActivationCommands } from '../activation/commands.ts';
 import { WebhookError } from '../activation/webhook.ts';
 import { BackupError } from '../backup/storage.ts';
 import { ImportError } from '@scs/ingest';
@@ -70,7 +71,8 @@ const subject = z.string().min(1).max(MAX_SUBJECT_LENGTH);
 const Consent = z.strictObject({ subject, usage: z.enum(consentKinds), state: z.enum(consentStates) });
 const Subject = z.strictObject({ subject });
 const Key = z.strictObject({ subject, publicKey: z.string().regex(/^[0-9a-f]{64}$/), remove: z.boolean() });
-const Activate = z.strictObject({ task: z.string().min(1).max(320), message: z.string().min(1).max(MAX_MESSAGE) });
+const Audience = z.strictObject({ task: z.string().min(1).max(320) });
+const Activate = Audience.extend({ message: z.string().min(1).max(MAX_MESSAGE) });
 const MAX_BODY = 4096;
 /** A decision can hold a report's text and its plan. */
 export const MAX_DECISION_BYTES = 1024 * 1024;
@@ -222,6 +224,22 @@ const answer = async (
       if (done.ok) say(`${done.activated} activated`);
       return done;
     }
+    case 'POST /offer': {
+      const { task, ...offer } = Audience.extend(NewOffer.shape).parse(await bodyOf(request));
+      const done = await activation.offer(task, offer);
+      if (done.ok)
+        say(
+          `Members who consent to marketing find the offer on their page until ${done.expires.slice(0, 16).replace('T', ' ')} UTC.`,
+        );
+      return done;
+    }
+    case 'POST /withdraw':
+      await activation.withdraw(Audience.parse(await bodyOf(request)).task);
+      say('The offer is withdrawn.');
+      return { ok: true };
+    case 'POST /offers':
+      for (const audience of await activation.audiences()) say(JSON.stringify(audience));
+      return { ok: true };
     case 'POST /requests':
       for (const known of (await approvals?.listed()) ?? []) say(JSON.stringify(known));
       return { ok: true };

@@ -5,8 +5,16 @@
  */
 import { concat, utf8 } from '@scs/protocol/core';
 import { CloudError, type Bucket } from '@scs/runtime/cloud';
+import { bucketAttachments } from './attachment-files.ts';
 import { EMPTY_JOURNAL_HEAD, type JournalEntry, type JournalHead } from './chain.ts';
-import { JournalError, SPARE_KEYS, type EntrySeal, type JournalCopy, type SpareKeyFile } from './copy.ts';
+import {
+  JournalError,
+  SPARE_KEYS,
+  type AttachmentFiles,
+  type EntrySeal,
+  type JournalCopy,
+  type SpareKeyFile,
+} from './copy.ts';
 import {
   segmentFirstSequence,
   segmentName,
@@ -26,12 +34,14 @@ interface BucketTail {
 }
 
 export class BucketCopy implements JournalCopy, SpareKeyFile {
+  readonly attachments: AttachmentFiles;
   readonly #bucket: Bucket;
   readonly #seal: EntrySeal;
   #tail: BucketTail | undefined;
   constructor(bucket: Bucket, seal: EntrySeal) {
     this.#bucket = bucket;
     this.#seal = seal;
+    this.attachments = bucketAttachments(bucket);
   }
 
   async head(): Promise<JournalHead> {

@@ -26,6 +26,18 @@ export interface JournalCopy {
   append(after: JournalHead, entries: readonly JournalEntry[]): Promise<void>;
   /** Yields the entries after `sequence`, in order. */
   read(sequence: bigint): AsyncIterable<JournalEntry>;
+  readonly attachments: AttachmentFiles;
+}
+
+/** The files of `attachment-files.ts`, by their decimal IDs. Every method throws JournalError. */
+export interface AttachmentFiles {
+  /** Writes atomically and durably. */
+  put(id: string, sealed: Uint8Array): Promise<void>;
+  get(id: string): Promise<Uint8Array | undefined>;
+  /** A missing file is no error. */
+  remove(id: string): Promise<void>;
+  list(): Promise<readonly string[]>;
+  hasRoom(): Promise<boolean>;
 }
 
 /** The file of the Vault's wrapped keys, beside the copy. Both methods throw JournalError. */

@@ -8,8 +8,16 @@ import { open, readdir, readFile, rm, stat, truncate } from 'node:fs/promises';
 import { join } from 'node:path';
 import { concat } from '@scs/protocol/core';
 import { writeDurably } from '../durable-file.ts';
+import { folderAttachments } from './attachment-files.ts';
 import { EMPTY_JOURNAL_HEAD, type JournalEntry, type JournalHead } from './chain.ts';
-import { JournalError, SPARE_KEYS, type EntrySeal, type JournalCopy, type SpareKeyFile } from './copy.ts';
+import {
+  JournalError,
+  SPARE_KEYS,
+  type AttachmentFiles,
+  type EntrySeal,
+  type JournalCopy,
+  type SpareKeyFile,
+} from './copy.ts';
 import { segmentFirstSequence, segmentName, encodeJournalRecord, parseJournalRecords } from './records.ts';
 
 const SEGMENT_BYTES = 8 * 1024 * 1024;
@@ -31,12 +39,14 @@ const flush = async (path: string, bytes?: Uint8Array): Promise<void> => {
 };
 
 export class FolderCopy implements JournalCopy, SpareKeyFile {
+  readonly attachments: AttachmentFiles;
   readonly #folder: string;
   readonly #seal: EntrySeal;
   #tail: FolderTail | undefined;
   constructor(folder: string, seal: EntrySeal) {
     this.#folder = folder;
     this.#seal = seal;
+    this.attachments = folderAttachments(folder);
   }
 
   async head(): Promise<JournalHead> {
@@ -95,6 +105,7 @@ export class FolderCopy implements JournalCopy, SpareKeyFile {
     return this.#withJournalErrors(async () => {
       await rm(join(this.#folder, SPARE_KEYS), { force: true });
       for (const { name } of await this.#segments()) await rm(join(this.#folder, name));
+      for (const id of await this.attachments.list()) await this.attachments.remove(id);
       await flush(this.#folder);
       this.#tail = undefined;
     });

@@ -10,15 +10,19 @@ import type { RecordColumn } from '@scs/ingest/staging';
 import { RequestRefused } from '../rights-api/problem.ts';
 import { Fields, type Receipt, type ReceiptList } from '../rights-api/receipts-api.ts';
 import { type Row, type Sql } from '../store/database/database.ts';
-import { dropReceiptRecords } from '../store/subjects/document-rows.ts';
+import { documentIds, dropReceiptRecords } from '../store/subjects/document-rows.ts';
 import { IMPORT_ID_COLUMN } from '../store/database/schema.ts';
 import { insertRecords } from '../store/records.ts';
 import { recordsOf } from './fields.ts';
 
 const MAX_LISTED_RECEIPTS = 100;
-const OF_SUBJECT = `SELECT d.id, d.document, d.name, d.time, r.state, r.message, r.fields, t.task, t.account, t.verdict, t.height, t.score,
+/** Each table is filtered before the join, which would otherwise read two of them whole. */
+const receiptsWhere = (
+  condition: string,
+): string => `SELECT d.id, d.gone, d.document, d.name, d.time, r.state, r.message, r.fields, t.task, t.account, t.verdict, t.height, t.score,
     t.earned, t.by_person, t.over_limit, t.claimed IS NOT NULL AS claims
-  FROM (FROM receipts WHERE subject = $subject::BIGINT) r JOIN documents d USING (id) JOIN parse_tasks t USING (id)`;
+  FROM (FROM receipts WHERE ${condition}) r JOIN (FROM documents WHERE ${condition}) d USING (id)
+    JOIN (FROM parse_tasks WHERE ${condition}) t USING (id)`;
 
 const NO_REWARD_MESSAGES: Readonly<Record<string, string>> = {
   Unclaimed: 'It was not claimed within a day, so it earns no reward.',
@@ -63,23 +67,29 @@ const receiptFromRow = (row: Row): Receipt => ({
   addedAt: new Date(Number(row['time'])).toISOString(),
   state: row['state'] as Receipt['state'],
   ...(typeof row['message'] === 'string' && { message: row['message'] }),
+  ...(row['gone'] !== null && { picture: row['gone'] as Receipt['picture'] }),
   fields: Fields.parse(JSON.parse(String(row['fields']))),
   reward: rewardOf(row),
   task: { id: String(row['task']), ...(typeof row['height'] === 'bigint' && { height: String(row['height']) }) },
 });
+
+export const receiptById = async (sql: Sql, id: bigint): Promise<Receipt> =>
+  receiptFromRow((await sql.rows(receiptsWhere(`id = ${id}`)))[0]!);
 
 export const receiptOf = async (
   sql: Sql,
   subject: bigint,
   document: string,
 ): Promise<{ readonly id: bigint; readonly receipt: Receipt } | undefined> => {
-  const [row] = await sql.rows(`${OF_SUBJECT} WHERE d.document = $document`, { subject, document });
+  const ids = await documentIds(sql, subject, document);
+  if (ids.length === 0) return undefined;
+  const [row] = await sql.rows(receiptsWhere(`id IN (${ids.join()})`));
   return row && { id: row['id'] as bigint, receipt: receiptFromRow(row) };
 };
 
 export const receiptsOf = async (sql: Sql, subject: bigint): Promise<ReceiptList> => {
   const rows = await sql.rows(
-    `${OF_SUBJECT} ORDER BY r.state = 'read' DESC, d.time DESC LIMIT ${MAX_LISTED_RECEIPTS}`,
+    `${receiptsWhere('subject = $subject::BIGINT')} ORDER BY r.state = 'read' DESC, d.time DESC LIMIT ${MAX_LISTED_RECEIPTS}`,
     { subject },
   );
   const [sums] = await sql.rows(

@@ -14,14 +14,15 @@ import { policyAt } from '@scs/proto';
 import type { Logger } from '@scs/runtime';
 import { RequestRefused } from '../rights-api/problem.ts';
 import type { ReceiptCorrection, Fields, Receipt, ReceiptList } from '../rights-api/receipts-api.ts';
-import { LATEST_CONSENT_SQL } from '../store/subjects/consents.ts';
+import { hasConsented } from '../store/subjects/consents.ts';
 import type { Sql } from '../store/database/database.ts';
 import { documentHash, removeDocument, sealDocument } from '../store/subjects/documents.ts';
+import { expirePictures } from '../store/receipts/pictures.ts';
 import { subjectId } from '../store/subjects/subjects.ts';
 import type { StatementSender } from '../masters/statements.ts';
 import { ReaderQueue, type VerifiedParse } from './reader-queue.ts';
 import { corrected, fieldsOf, isConfident } from './fields.ts';
-import { isKeptAlready, keepReceipt, receiptOf, receiptsOf, type ReceiptToKeep } from './receipt-rows.ts';
+import { isKeptAlready, keepReceipt, receiptById, receiptOf, receiptsOf, type ReceiptToKeep } from './receipt-rows.ts';
 import { claimReward, type Claimant } from './rewards.ts';
 import { takeTypedAccount } from './typed-account.ts';
 import { DAY_MS, saveParseTask, saveVerdicts, sendBatch } from './tasks.ts';
@@ -57,16 +58,14 @@ interface ParseTerms {
   readonly room: number;
   readonly number: number;
 }
-const MAX_RECEIPTS = { ofOne: 5_000, ofAll: 1_000_000 };
+const MAX_RECEIPTS_OF_ONE = 5_000;
+/** This is the largest size that the benchmark `people` has measured. */
+const DEFAULT_LIMIT = 1_000_000;
 
 /** Returns the subject's ID. Throws RequestRefused unless they consent to the usage `personal`. */
 const requirePersonalConsent = async (sql: Sql, subject: string): Promise<bigint> => {
   const id = (await subjectId(sql, subject)) ?? -1n;
-  const [row] = await sql.rows(
-    `SELECT ${LATEST_CONSENT_SQL} AS granted FROM consents WHERE id = $id::BIGINT AND usage = 'personal'`,
-    { id },
-  );
-  if (row?.['granted'] !== true) throw new RequestRefused('ConsentMissing');
+  if (!(await hasConsented(sql, id, 'personal'))) throw new RequestRefused('ConsentMissing');
   return id;
 };
 
@@ -88,6 +87,13 @@ export class Receipts {
       if (code === 'Idle') return;
       if (code !== 'Sent') return this.#options.log.warn({ code }, 'the masters did not take a batch of parse tasks');
     }
+  }
+
+  /** Deletes the pictures that are older than the manifest allows. Throws StoreError. */
+  async expirePictures(): Promise<void> {
+    const { store, manifest, now } = this.#options;
+    const days = manifest.receipts?.pictureDays;
+    if (days !== undefined) await expirePictures(store, now() - days * DAY_MS);
   }
 
   async #refreshTerms(): Promise<ParseTerms> {
@@ -176,12 +182,14 @@ export class Receipts {
   /** Throws RequestRefused if a limit is reached. */
   async #admit(sql: Sql, subject: bigint, { room, policy }: ParseTerms, byPerson: boolean): Promise<undefined> {
     const [counts] = await sql.rows(
-      `FROM (SELECT count(*) FILTER (verdict IS NULL) AS waiting,
-          count(*) FILTER (subject = $subject::BIGINT AND by_person AND time > $since::BIGINT) AS today FROM parse_tasks),
-        (SELECT count(*) AS everybody, count(*) FILTER (subject = $subject::BIGINT) AS one FROM receipts)`,
+      `FROM (SELECT count(*) AS waiting FROM parse_tasks WHERE verdict IS NULL),
+        (SELECT count(*) AS today FROM parse_tasks WHERE time > $since::BIGINT AND subject = $subject::BIGINT AND by_person),
+        (SELECT count(*) AS everybody FROM receipts),
+        (SELECT count(*) AS one FROM receipts WHERE subject = $subject::BIGINT)`,
       { subject, since: this.#options.now() - DAY_MS },
     );
-    const daily = byPerson ? this.#options.manifest.receipts!.perPersonPerDay : Infinity;
+    const { perPersonPerDay, limit = DEFAULT_LIMIT } = this.#options.manifest.receipts!;
+    const daily = byPerson ? perPersonPerDay : Infinity;
     const limits = [
       ['today', daily, `A person may upload ${daily} pictures in 24 hours here. Come again tomorrow.`],
       [
@@ -189,11 +197,11 @@ export class Receipts {
         room,
         `This Vault may read ${parseQuota(policy)} pictures in an epoch. More can be read in the next one.`,
       ],
-      ['everybody', MAX_RECEIPTS.ofAll, `A Vault holds ${MAX_RECEIPTS.ofAll} receipts at most.`],
+      ['everybody', limit, `This Vault has reached its limit of receipts, which is ${limit}. Its owner can raise it.`],
     ] as const;
     for (const [count, max, detail] of limits)
       if (Number(counts![count]) >= max) throw new RequestRefused('QuotaExceeded', detail);
-    if (Number(counts!['one']) >= MAX_RECEIPTS.ofOne) throw new RequestRefused('TooManyDocuments');
+    if (Number(counts!['one']) >= MAX_RECEIPTS_OF_ONE) throw new RequestRefused('TooManyDocuments');
     return undefined;
   }
 
@@ -233,13 +241,15 @@ export class Receipts {
     ]);
     if (producer !== undefined && twin === null && isConfident(fields))
       await this.#keep(sql, { id, subject, fields }, { account: producer, byPerson: false });
-    return (await receiptOf(sql, subject, document))!.receipt;
+    return receiptById(sql, id);
   }
 
   async #keep(sql: Sql, receipt: Omit<ReceiptToKeep, 'producer'>, claimant: Claimant): Promise<void> {
     const { store } = this.#options;
     const producer = await claimReward(sql, receipt, claimant);
     await keepReceipt(sql, { ...receipt, producer }, store.catalogue, store.columnsOf(RECEIPT_DOMAIN));
+    await store.ensureRoomToAttach();
+    await store.attach(sql, receipt.subject, receipt.id);
   }
 
   /**
@@ -262,7 +272,7 @@ export class Receipts {
           ? undefined
           : await takeTypedAccount(sql, { id: subject, name }, correction.account, store.keys.subjectKey);
       await this.#keep(sql, { id: found.id, subject, fields: corrected(found.receipt.fields, correction) }, claimant);
-      return { ...(await receiptOf(sql, subject, document))!.receipt, ...(warning && { warning }) };
+      return { ...(await receiptById(sql, found.id)), ...(warning && { warning }) };
     });
   }
 

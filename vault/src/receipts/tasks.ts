@@ -3,10 +3,10 @@
  * certified record holds the last batch's verdicts, and the next batch is built only after they are
  * stored. A crash or a lost reply therefore neither loses a task nor counts one twice.
  */
-import { quoteLiteral, signStatement } from '@scs/protocol/core';
+import { signStatement } from '@scs/protocol/core';
 import { decodeRecord } from '@scs/protocol/log';
 import { MAX_PARSE_BATCH_TASKS, ParseEvidence, ReaderEnclave, type ParseRecord } from '@scs/protocol/task';
-import { markEpochScored } from '../store/dividends/tables.ts';
+import { hasVerdicts, takeVerdicts } from '../store/receipts/verdicts.ts';
 import { type Sql } from '../store/database/database.ts';
 import type { StatementSender } from '../masters/statements.ts';
 import type { VerifiedParse } from './reader-queue.ts';
@@ -34,38 +34,14 @@ export const saveParseTask = (
   ]);
 };
 
-/**
- * A person sees `Duplicate` only for a receipt that they claimed before. Otherwise a shop could
- * sign in as a person and test which of its customers use this Vault.
- */
-const hideOthersDuplicates = async (sql: Sql, height: bigint): Promise<void> => {
-  const undecided = "t.height = $height::BIGINT AND t.verdict = 'Duplicate' AND t.score > 0";
-  await sql.run(
-    `UPDATE parse_tasks t SET score = 0 WHERE ${undecided} AND (NOT t.by_person OR EXISTS (
-       SELECT 1 FROM parse_tasks own WHERE own.subject = t.subject AND own.score > 0
-         AND (own.claimed ->> '$.claim.mark') = (t.claimed ->> '$.claim.mark') AND (own.verdict = 'Scored' OR own.task < t.task)))`,
-    { height },
-  );
-  await sql.run(`UPDATE parse_tasks t SET verdict = 'Scored' WHERE ${undecided}`, { height });
-};
-
 /** Stores the verdicts of the last decided batch. Throws MastersUnavailable and StoreError. */
 export const saveVerdicts = async ({ store, masters }: StatementSender): Promise<ParseRecord | undefined> => {
   const leaf = await masters.getLeaf(`parse/${store.vault}`, { timeoutMs: 10_000 });
   if (!leaf) return undefined;
   const record = decodeRecord('parse', leaf.value);
-  const verdicts = record.last.map(
-    ({ task, verdict, score }) => `(${quoteLiteral(task)}, ${quoteLiteral(verdict)}, ${score})`,
-  );
-  await store.database.write(async (sql) => {
-    if (record.last.some(({ score }) => score > 0)) await markEpochScored(sql, record.epoch);
-    await sql.run(
-      `UPDATE parse_tasks t SET verdict = v.verdict, score = v.score, epoch = $epoch::BIGINT, height = $height::BIGINT, enclave = NULL
-         FROM (VALUES ${verdicts.join(', ')}) v(task, verdict, score) WHERE t.task = v.task AND t.verdict IS NULL`,
-      { epoch: record.epoch, height: record.height },
-    );
-    if (record.last.some(({ verdict }) => verdict === 'Duplicate')) await hideOthersDuplicates(sql, record.height);
-  });
+  const entry = { epoch: record.epoch, height: record.height, verdicts: [...record.last] };
+  if (await store.database.readOne((sql) => hasVerdicts(sql, entry))) return record;
+  await store.write('verdicts', (sql) => takeVerdicts(sql, entry));
   return record;
 };
 

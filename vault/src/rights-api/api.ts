@@ -46,7 +46,7 @@ export const Service = z
     /** Present if the Vault takes part in joins. */
     matching: z.strictObject({ identifiers: z.array(z.string()), partners: z.array(z.string()) }).optional(),
     /** Present if the Vault parses receipts. */
-    receipts: z.strictObject({ maxBytes: z.int() }).optional(),
+    receipts: z.strictObject({ maxBytes: z.int(), pictureDays: z.int().optional() }).optional(),
     login: z
       .strictObject({
         clientId: z.string(),
@@ -145,6 +145,23 @@ export const Consents = z
 export const Keys = z
   .strictObject({ keys: z.array(z.strictObject({ publicKey: PublicKey, since: Time })) })
   .meta({ description: 'Keys that may sign requests in the name of the subject.' });
+
+export const Offers = z
+  .strictObject({
+    offers: z.array(
+      z.strictObject({
+        task: z.string(),
+        submitter: taskFields.submitter,
+        text: z.string(),
+        code: z.string(),
+        expires: Time,
+      }),
+    ),
+  })
+  .meta({
+    description:
+      'Plain text with a code that the whole audience shares. Redeeming it reveals that the subject was chosen.',
+  });
 
 export const Words = z
   .strictObject({
@@ -270,6 +287,13 @@ export const operations = {
     summary: 'Who used it, for what and when, and what is left of my budgets',
     audience: 'subject',
     reply: Uses,
+  },
+  offers: {
+    method: 'GET',
+    path: '/v1/offers',
+    summary: 'The offers for me, while I consent to marketing',
+    audience: 'subject',
+    reply: Offers,
   },
   consents: {
     method: 'GET',
@@ -435,6 +459,7 @@ export const components = {
   IdentityToken,
   Holdings,
   Words,
+  Offers,
   Uses,
   Consents,
   ConsentChange,

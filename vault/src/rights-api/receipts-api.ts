@@ -41,6 +41,10 @@ export const Receipt = z
     addedAt: z.iso.datetime(),
     state: z.enum(['read', 'kept', 'document']).meta({ description: 'To be checked; stored as records; no receipt.' }),
     message: z.string().optional(),
+    picture: z
+      .enum(['expired', 'lost'])
+      .optional()
+      .meta({ description: 'Present if the picture is gone: by its age, or with a lost volume.' }),
     fields: Fields,
     reward: z.strictObject({
       state: z.enum(['none', 'waiting', 'scored', 'earned']),

@@ -7,6 +7,7 @@ import { usages } from '@scs/protocol/governance';
 import type { ConsentKind } from '@scs/protocol/resources';
 import { lastReportedHead } from '../masters/rollback-check.ts';
 import { readAuditView } from '../store/budget/audit-view.ts';
+import { offersFor } from '../store/offers.ts';
 import { listDocuments, MAX_DOCUMENT_BYTES } from '../store/subjects/documents.ts';
 import {
   readSubjectConsents,
@@ -22,6 +23,7 @@ import {
   type Audit,
   type Consents,
   type Keys,
+  type Offers,
   type OperationName,
   type Service,
   type Uses,
@@ -62,7 +64,9 @@ const service = ({ store, manifest, genesis }: RightsContext): z.infer<typeof Se
     subjectKeys,
     ...(!genesis.chain && { chainless: true }),
     ...(matching && { matching: { identifiers: matching.identifiers, partners: matching.partners } }),
-    ...(manifest.receipts && { receipts: { maxBytes: MAX_DOCUMENT_BYTES } }),
+    ...(manifest.receipts && {
+      receipts: { maxBytes: MAX_DOCUMENT_BYTES, pictureDays: manifest.receipts.pictureDays },
+    }),
     ...(oidc?.login && { login: publicLogin(oidc.login) }),
   };
 };
@@ -79,6 +83,12 @@ const consentsAnswer = async (context: RightsContext, subject: string): Promise<
 const keysAnswer = async ({ store }: RightsContext, subject: string): Promise<z.infer<typeof Keys>> => ({
   keys: keysShape(await readSubjectKeys(store, subject)),
 });
+
+const offersAnswer = async (context: RightsContext, subject: string): Promise<z.infer<typeof Offers>> => {
+  const offers = await context.store.database.read((sql) => offersFor(sql, subject, context.now()));
+  if (offers.length > 0 && (await context.consentsRefusal?.())) return { offers: [] };
+  return { offers: offers.map((offer) => ({ ...offer, submitter: submitterOf(offer.submitter, context) })) };
+};
 
 const auditAnswer = async (context: RightsContext, before: string | undefined): Promise<z.infer<typeof Audit>> => {
   const { store } = context;
@@ -141,6 +151,8 @@ const forSubject = async (
       return receiptsOf(context).keep(subject, parameter as string, body as ReceiptCorrection);
     case 'removeReceipt':
       return receiptsOf(context).remove(subject, parameter as string);
+    case 'offers':
+      return offersAnswer(context, subject);
     case 'uses':
       return usesAnswer(await readSubjectUses(store, subject), context);
     case 'consents':

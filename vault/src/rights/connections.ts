@@ -9,7 +9,8 @@ export interface ConnectionLimits {
   readonly all: number;
   readonly ofAddress: number;
 }
-const BOUNDS: ConnectionLimits = { all: 512, ofAddress: 128 };
+/** A browser opens six connections, and 64 visitors may have a load balancer's address. */
+const BOUNDS: ConnectionLimits = { all: 1024, ofAddress: 384 };
 
 type RemoteEndpoint = Pick<Socket, 'remoteAddress' | 'remotePort'>;
 interface TrackedSocket extends RemoteEndpoint {

@@ -410,7 +410,7 @@ if (LONG_RUN)
       return send(crowded.port, { ...sent, headers: signed(sent, by) });
     };
     try {
-      const knocking = Array.from({ length: 33 }, (_, i) => asked(`stranger-${i}`, { path: '/v1/held' }));
+      const knocking = Array.from({ length: 321 }, (_, i) => asked(`stranger-${i}`, { path: '/v1/held' }));
       expect(await Promise.race(knocking)).toMatchObject({ status: 503 });
       expect(inside).toBe(1);
       const authorization = `Bearer ${await token({ sub: 'ann' })}`;
@@ -418,7 +418,7 @@ if (LONG_RUN)
       expect((await asked('phone', put('marketing', 'revoked'))).status).toBe(200);
       held.resolve(false);
       const codes = (await Promise.all(knocking)).map(({ status }) => status);
-      expect(codes.toSorted((a, b) => a - b)).toEqual([...Array<number>(32).fill(401), 503]);
+      expect(codes.toSorted((a, b) => a - b)).toEqual([...Array<number>(320).fill(401), 503]);
     } finally {
       held.resolve(false);
       await crowded.close();
@@ -436,7 +436,7 @@ if (LONG_RUN)
     );
     const agent = new https.Agent({ keepAlive: true });
     try {
-      for (let i = 0; i < 200; i++) await byKey('stranger', { path: '/v1/held', agent });
+      for (let i = 0; i < 400; i++) await byKey('stranger', { path: '/v1/held', agent });
       expect((await byKey('stranger', { path: '/v1/held' })).status).toBe(429);
       expect((await send(server.port, { path: '/v1/service' })).status).toBe(200);
       expect((await as('ann', put('marketing', 'revoked'))).status).toBe(200);

@@ -53,14 +53,15 @@ const MAX_BODY = 4_096;
 /** The time allowed for a small body to arrive, and for a picture from a phone. */
 const BODY_MS = 10_000;
 const UPLOAD_MS = 120_000;
-/** The limits on concurrent uploads, per caller and in total. */
-const MAX_UPLOADS = { ofOne: 2, ofAll: 16 };
+/** The limits on concurrent uploads, per caller and in total. Each is held in memory. */
+const MAX_UPLOADS = { ofOne: 2, ofAll: 64, bytes: 128 * 1024 ** 2 };
 const MAX_TARGET = 2_048;
 /** The limit on codes that are being redeemed at the issuer. */
 const MAX_SIGN_INS = 32;
 const RELOAD_MS = 60_000;
 const VERSION = '1.0.0';
-const MAX_WAITING = 32;
+/** A visit takes about ten requests, so each queue has room for 32 visitors who come at once. */
+const MAX_WAITING = 320;
 /**
  * Queues to the store that each run one request at a time, leaving its remaining capacity to tasks.
  * Flooding one kind of queue does not block the others. A stranger is a caller whose key has not
@@ -70,6 +71,8 @@ const lanes = () => ({
   strangers: new Mutex(MAX_WAITING),
   strangersWhoRevoke: new Mutex(MAX_WAITING),
   revoking: new Mutex(MAX_WAITING),
+  erasing: new Mutex(MAX_WAITING),
+  writing: new Mutex(MAX_WAITING),
   asking: [new Mutex(MAX_WAITING), new Mutex(MAX_WAITING)] as const,
 });
 /** The limits on concurrent exports and on their duration. */
@@ -149,12 +152,12 @@ class RightsService {
   #nextLane = 0;
   readonly #exports = new ConcurrencyLimit(MAX_EXPORTS);
   readonly #signIns = new ConcurrencyLimit(MAX_SIGN_INS);
-  readonly #uploading: string[] = [];
+  readonly #uploading = new Set<{ readonly caller: string; readonly bytes: number }>();
   /**
    * This limit applies only to strangers, whose lookups load the store, because many subjects may
    * share one address.
    */
-  readonly #byAddress = new RateLimit({ burst: 200, perSecond: 20 });
+  readonly #byAddress = new RateLimit({ burst: 400, perSecond: 20 });
   readonly #signInsByAddress = new RateLimit({ burst: 60, perSecond: 2 });
   readonly #reads = new RateLimit({ burst: 60, perSecond: 1 });
   readonly #writes = new RateLimit({ burst: 20, perSecond: 0.1 });
@@ -198,13 +201,15 @@ class RightsService {
     };
     const caller = await this.#admit(route.operation, received, request.socket.remoteAddress ?? '');
     if (caller) response.once('close', this.connections.hold(request.socket));
-    using _slot = large ? this.#acquireUploadSlot(JSON.stringify(caller)) : undefined;
+    using _slot = large ? this.#acquireUploadSlot(JSON.stringify(caller), request, large) : undefined;
     clearTimeout(slow);
     const body = received.body === 'unread' ? await largeBodyOf(request, large!) : received.body;
     const asked = this.#read(route, new URLSearchParams(search), request.headers['content-type'], body);
     if (route.operation.addsKey) this.#gatekeeper.checkNewKey(received, NewKey.parse(asked.body).publicKey);
     const { name } = route;
     if (name === 'signIn') return this.#signIn(response, asked.body, request.socket.remoteAddress ?? '');
+    // A revocation finds an account without a name by itself, and must not wait.
+    if (caller?.kind === 'subject' && !route.operation.revokes) await this.#options.store.recall(caller.subject);
     const work = () => answer(name, this.#options, caller, asked);
     // A picture waits for a reader, and must hold no lane meanwhile.
     const answered = route.name === 'addReceipt' ? work : () => this.#laneOf(route.operation).run(work);
@@ -223,17 +228,23 @@ class RightsService {
   }
 
   /** Throws RequestRefused. */
-  #acquireUploadSlot(caller: string): Disposable {
-    const all = this.#uploading;
-    if (all.filter((other) => other === caller).length >= MAX_UPLOADS.ofOne)
+  #acquireUploadSlot(caller: string, { headers }: http.IncomingMessage, maxBytes: number): Disposable {
+    const upload = { caller, bytes: Math.min(Number(headers['content-length'] ?? maxBytes), maxBytes) };
+    const others = [...this.#uploading];
+    if (others.filter((other) => other.caller === caller).length >= MAX_UPLOADS.ofOne)
       throw new RequestRefused('TooManyRequests');
-    if (all.length >= MAX_UPLOADS.ofAll) throw new RequestRefused('Busy');
-    all.push(caller);
-    return { [Symbol.dispose]: () => void all.splice(all.indexOf(caller), 1) };
+    const bytes = others.reduce((sum, other) => sum + other.bytes, upload.bytes);
+    if (others.length >= MAX_UPLOADS.ofAll || bytes > MAX_UPLOADS.bytes) throw new RequestRefused('Busy');
+    this.#uploading.add(upload);
+    return { [Symbol.dispose]: () => void this.#uploading.delete(upload) };
   }
 
-  #laneOf({ revokes }: Operation): Mutex {
-    return revokes ? this.#lanes.revoking : this.#lanes.asking[this.#nextLane++ % 2]!;
+  /** Erasures and other writes wait for an import, and must hold up no revocation or read. */
+  #laneOf(operation: Operation): Mutex {
+    const { erasing, revoking, writing, asking } = this.#lanes;
+    if (operation === operations.erase) return erasing;
+    if (operation.revokes) return revoking;
+    return operation.method === 'GET' ? asking[this.#nextLane++ % 2]! : writing;
   }
 
   /** Throws RequestRefused and Busy. */

@@ -5,6 +5,7 @@ import type { SubjectKey } from '../store/subjects/subject-keys.ts';
 import type { Catalogues } from '../masters/catalogues.ts';
 import type { Dividends } from '../dividends/dividends.ts';
 import { vaultBudgetLimit, type TaskCheckContext } from '../permissions/task-checks.ts';
+import type { Refusal } from '../refusal.ts';
 import type { Receipts } from '../receipts/receipts.ts';
 import type { SubjectConsents, SubjectUse, SubjectUses } from '../store/subjects/subject-view.ts';
 import type { VaultStore } from '../store/vault-store.ts';
@@ -16,6 +17,8 @@ export interface RightsContext extends Pick<TaskCheckContext, 'genesis' | 'manif
   readonly dividends?: Pick<Dividends, 'earnedBy' | 'hasEarnings' | 'ofPerson' | 'terms'>;
   /** Present if the Vault parses receipts. */
   readonly receipts?: Receipts | undefined;
+  /** Returns a refusal while the stored consents may be outdated. No offer is shown then. */
+  readonly consentsRefusal?: () => Promise<Refusal | undefined>;
   /** The catalogues adopted since the genesis. */
   readonly catalogues?: Pick<Catalogues, 'overlapBoundOf' | 'attributes'>;
   /** Returns Unix time in milliseconds. */

@@ -41,6 +41,7 @@ export const isSelected = (bitmap: Uint8Array, i: number): boolean => ((bitmap[i
  * The value of `sent` for a subject who was charged but not selected, and so is never activated.
  */
 const NOT_SELECTED = 0n;
+export const IS_SELECTED_SQL = `sent IS DISTINCT FROM ${NOT_SELECTED}`;
 /** `expires` is Unix time in milliseconds. */
 export const recordAudience = (
   sql: Sql,
@@ -64,7 +65,7 @@ export const dropAudience = (sql: Sql, task: string): Promise<void> =>
   sql.run('DELETE FROM audiences WHERE task = $task', { task });
 
 /** Selects the audiences that can be activated: those that are released and not expired. */
-const READY_AUDIENCES = `SELECT a.task, a.name, r.submitter, a.expires FROM audiences a JOIN reservations r USING (task) WHERE r.state = 'committed' AND a.expires > $now::BIGINT`;
+export const READY_AUDIENCES = `SELECT a.task, a.name, r.submitter, a.expires FROM audiences a JOIN reservations r USING (task) WHERE r.state = 'committed' AND a.expires > $now::BIGINT`;
 export const readyAudiences = async (sql: Sql, now: number): Promise<readonly AudienceSummary[]> =>
   (await sql.rows(`${READY_AUDIENCES} ORDER BY a.expires, a.task`, { now: BigInt(now) })).map((row) => ({
     task: String(row['task']),
@@ -122,11 +123,12 @@ export const markActivated = (sql: Sql, task: string, time: bigint, numbers: Uin
     numbers: numbers.join(','),
   });
 
-/** Deletes audiences that expired or were never released. */
+/** Deletes audiences that expired or were never released, and their offers. */
 export const pruneAudiences = async (sql: Sql, now: number): Promise<void> => {
   await sql.run(
     `DELETE FROM audiences a WHERE expires <= $now::BIGINT
        OR EXISTS (SELECT 1 FROM reservations r WHERE r.task = a.task AND r.state = 'released')`,
     { now: BigInt(now) },
   );
+  await sql.run('DELETE FROM offers WHERE task NOT IN (SELECT task FROM audiences)');
 };

@@ -8,16 +8,20 @@
  * the snapshot. Otherwise the reservation is spent (`commit`). `tasks/task-steps.ts` explains
  * each step.
  */
-import { stat } from 'node:fs/promises';
+import { rm, stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { Catalogue } from '@scs/protocol/catalogue';
 import type { Usage } from '@scs/protocol/governance';
 import type { Plan } from '@scs/protocol/plan';
 import { currentAddress, type RightsSpec } from '@scs/protocol/resources';
 import type { CertifiedValues, ConsentEntry, VaultUse } from '@scs/protocol/rules';
-import type { SubjectSet } from '@scs/protocol/task';
+import { RECEIPT_DOMAIN, type SubjectSet } from '@scs/protocol/task';
 import { storageFullError, type RecordColumn } from '@scs/ingest/staging';
-import type { JournalCopy } from '../journal/copy.ts';
+import { JournalError, type AttachmentFiles, type JournalCopy } from '../journal/copy.ts';
+import { attach, NAME_ONLY, type AttachmentPlaces } from './attachments/attach.ts';
+import { ColumnsMissing } from './attachments/copied-receipt.ts';
+import { deleteDiscarded } from './personal-files.ts';
+import { isAnyUnnamed } from './subjects/aliases.ts';
 import { recordRequest, type RequestEntry } from './statement-requests.ts';
 import { bindOnce, type JoinBinding } from './tasks/join-bindings.ts';
 import { syncAtStartup, moveCopy, assertNoCopyNeeded } from './journaling/sync.ts';
@@ -28,7 +32,7 @@ import type { WriterCache } from './writer-cache.ts';
 import { eraseSubject } from './subjects/consents.ts';
 import type { Decision } from './subjects/decision-rows.ts';
 import { Decisions } from './subjects/decisions.ts';
-import { Database, storeFolder, type Sql } from './database/database.ts';
+import { Database, StoreError, storeFolder, type Sql } from './database/database.ts';
 import { removeOrphanedDocuments } from './subjects/document-rows.ts';
 import { keptColumns } from './snapshots/features.ts';
 import { leftoverDeletions, pruneExpired } from './retention.ts';
@@ -70,7 +74,7 @@ import { RANGE_LIMITS } from './snapshots/segment-writer.ts';
 import { Snapshots } from './snapshots/snapshots.ts';
 import { prepareFolders, type StoreFolders, type StoreOptions } from './store-options.ts';
 import { addKey, removeKey, type KeyChange, type KeyChangeOutcome } from './subjects/subject-keys.ts';
-import { subjectId } from './subjects/subjects.ts';
+import { isUnnamed, recallName, subjectId } from './subjects/subjects.ts';
 import { AcceptedKeys, recordKeyChanges } from './accepted-keys.ts';
 import { recordIncidents, Suspensions } from './suspensions.ts';
 import {
@@ -130,6 +134,8 @@ export class VaultStore {
   readonly #schema: RecordSchema;
   readonly #now = (): number => (this.#options.now ?? Date.now)();
   #file: string;
+  /** A restore had left accounts without their names when the store opened. */
+  #hasUnnamed = false;
 
   private constructor(options: StoreOptions, database: Database, keys: VaultKeys, folders: StoreFolders) {
     this.#options = options;
@@ -191,6 +197,9 @@ export class VaultStore {
     await store.finishErasures();
     await removeOtherFiles(options.folder, store.#file);
     await removeIncoming(folders.incoming);
+    await database.read((sql) => removeOrphanedDocuments(sql, folders.documents));
+    await store.deleteDiscardedFiles();
+    store.#hasUnnamed = await database.read(isAnyUnnamed);
     await store.cleanUp();
     return store;
   }
@@ -198,18 +207,55 @@ export class VaultStore {
   async #syncWithJournalCopy(): Promise<void> {
     const copy = this.#copy;
     if (!copy) return this.database.read(assertNoCopyNeeded);
-    const { formerJournalCopy, journalLost: lost, journalRebuildAt: rebuildAt, onStep } = this.#options;
-    const former = formerJournalCopy?.(this.keys);
+    const former = this.#options.formerJournalCopy?.(this.keys);
     if (former) await moveCopy(former, copy);
-    await this.database.write(async (sql) => {
-      await syncAtStartup(sql, copy, { lost, rebuildAt }, this.#records());
-      onStep?.('adopt:uncommitted');
-    });
+    await this.#catchUp(copy);
     // A leftover copy could later confirm an old volume as the latest.
     await former?.clear();
   }
+  async #catchUp(copy: JournalCopy): Promise<void> {
+    const { journalLost: lost, journalRebuildAt: rebuildAt, onStep } = this.#options;
+    try {
+      await this.database.write(async (sql) => {
+        await syncAtStartup(sql, copy, { lost, rebuildAt }, this.#records());
+        onStep?.('adopt:uncommitted');
+      });
+    } catch (error) {
+      if (!(error instanceof ColumnsMissing)) throw error;
+      await this.database.write((sql) => addDomain(sql, RECEIPT_DOMAIN, error.columns));
+      await this.#schema.load();
+      await this.#catchUp(copy);
+    }
+  }
   #records(): ReplayedRecords {
-    return { tables: this.#schema.recordTables(), catalogue: this.catalogue, subjectKey: this.keys.subjectKey };
+    return {
+      tables: this.#schema.recordTables(),
+      catalogue: this.catalogue,
+      subjectKey: this.keys.subjectKey,
+      attachments: this.#attachmentPlaces(),
+    };
+  }
+
+  /** Undefined if the journal has no copy. */
+  get attachmentFiles(): AttachmentFiles | undefined {
+    return this.#copy?.attachments;
+  }
+  #attachmentPlaces(): AttachmentPlaces | undefined {
+    const files = this.attachmentFiles;
+    return files && { files, documents: this.folders.documents, columns: this.storedColumns.get(RECEIPT_DOMAIN) };
+  }
+  /** Within a step, makes an account's name and one of its receipts outlast the volume (B8). */
+  async attach(sql: Sql, account: bigint, receipt = NAME_ONLY): Promise<void> {
+    const places = this.#attachmentPlaces();
+    if (places) await attach(sql, places, account, receipt);
+  }
+  /** Throws StoreError StorageFull. A removal must not call it. */
+  async ensureRoomToAttach(): Promise<void> {
+    if ((await this.attachmentFiles?.hasRoom()) === false)
+      throw new StoreError(
+        'StorageFull',
+        "the journal's volume has no room for more receipts or keys: raise spec.journal.size",
+      );
   }
 
   /** The attributes of each domain that has records here, whether the manifest offers it or not. */
@@ -341,11 +387,20 @@ export class VaultStore {
     for (const deletion of await this.database.read(leftoverDeletions, 'leftovers'))
       await this.#writer.runUnjournaled('tidy', (sql) => sql.run(deletion));
     await this.#snapshots.sweep();
-    await this.removeOrphans();
   }
-  /** Deletes the document files that have no database entry. */
-  removeOrphans(): Promise<void> {
-    return this.#writer.runUnjournaled('orphans', (sql) => removeOrphanedDocuments(sql, this.folders.documents));
+  /** Follows a step that has discarded files. Maintenance reports and retries a failing copy. */
+  async deleteDiscardedFiles(): Promise<void> {
+    await deleteDiscarded(this.database, 'document', (id) =>
+      rm(sealedPath(this.folders.documents, BigInt(id)), { force: true }),
+    );
+    await this.deleteDiscardedAttachments().catch((error: unknown) => {
+      if (!(error instanceof JournalError)) throw error;
+    });
+  }
+  /** Throws JournalError and StoreError. */
+  async deleteDiscardedAttachments(): Promise<void> {
+    const files = this.attachmentFiles;
+    if (files) await deleteDiscarded(this.database, 'attachment', (id) => files.remove(id));
   }
   /**
    * Cuts new records into segments before a task asks for them, merges segments, and rids them of
@@ -372,9 +427,15 @@ export class VaultStore {
     const known = await this.write('erase', (sql) =>
       eraseSubject(sql, subject, this.#schema.recordTables(), this.#now(), this.keys.subjectKey),
     );
-    await this.removeOrphans();
+    await this.deleteDiscardedFiles();
     await removeUploads(this.folders.incoming);
     return known;
+  }
+  /** After a restore, a person who signs in gets their account back before any file names them. */
+  async recall(subject: string): Promise<void> {
+    const { subjectKey } = this.keys;
+    if (!this.#hasUnnamed || !(await this.database.read((sql) => isUnnamed(sql, subject, subjectKey)))) return;
+    await this.write('key', (sql) => recallName(sql, subject, subjectKey));
   }
   /** Carries out the erasures that have waited for a name to return after a restore (C4). */
   async finishErasures(): Promise<void> {
@@ -388,7 +449,16 @@ export class VaultStore {
   }
   /** Lets a key sign requests for the subject (C4). */
   addKey(change: Omit<KeyChange, 'time'>): Promise<KeyChangeOutcome> {
-    return this.write('key', (sql) => addKey(sql, { ...change, time: this.#now() }, this.keys.subjectKey));
+    return this.write('key', async (sql) => {
+      const outcome = await addKey(sql, { ...change, time: this.#now() }, this.keys.subjectKey);
+      if (!outcome.ok) return outcome;
+      // A key leads to a name, which the journal's entries lack.
+      const account = (await subjectId(sql, change.subject))!;
+      if (await sql.hasRows(`attachments WHERE account = ${account} AND receipt = ${NAME_ONLY}`)) return outcome;
+      await this.ensureRoomToAttach();
+      await this.attach(sql, account);
+      return outcome;
+    });
   }
   removeKey(change: Omit<KeyChange, 'time'>): Promise<boolean> {
     return this.write('key', (sql) => removeKey(sql, { ...change, time: this.#now() }));

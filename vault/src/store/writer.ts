@@ -60,11 +60,12 @@ const CACHE_PRESERVING_STEPS: ReadonlySet<string> = new Set([
   'accruals',
   'dividends',
   'document',
+  'verdicts',
   'journal',
 ]);
 const preservesCache = (step: string): boolean => CACHE_PRESERVING_STEPS.has(step) || step.startsWith('import ');
 /** The steps that touch nothing that an import reads or changes. */
-const PASSING_STEPS: ReadonlySet<string> = new Set(['look', 'replenish', 'activate', 'accruals', 'dividends']);
+const PASSING_STEPS: ReadonlySet<string> = new Set(['look', 'replenish', 'activate', 'accruals', 'dividends', 'verdicts']);
 const MAX_BATCH_STEPS = 256;
 const MAX_WAITING = 10_000;
 

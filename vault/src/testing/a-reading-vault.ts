@@ -15,14 +15,26 @@ import { World } from '@scs/protocol/testing/world.ts';
 import { generateSealKey, openContext, packSealed, seal } from '@scs/proto';
 import { silent } from '@scs/runtime/testing/loggers.ts';
 import { Receipts } from '../receipts/receipts.ts';
+import type { StoreOptions } from '../store/store-options.ts';
 import { readSubjectRecords } from '../store/subjects/subject-view.ts';
 import { manifestOf, OURS, mastersOf } from './a-group.ts';
 import { aFolder, openStore } from './a-store.ts';
 
-export const aReadingVault = async (genesis: Genesis, more: object = {}) => {
+/** Registers what ends a Vault or its reader. A benchmark brings its own. */
+type OnEnd = (end: () => Promise<void>) => void;
+
+export const aReadingVault = async (
+  genesis: Genesis,
+  more: object = {},
+  optionsIn: (folder: string) => Partial<StoreOptions> = () => ({}),
+  onEnd: OnEnd = onTestFinished,
+) => {
   const { folder, remove } = await aFolder();
-  const store = await openStore(folder, { vault: OURS, catalogue: genesis.catalogue, domains: [RECEIPT_DOMAIN] });
-  onTestFinished(() => store.close().then(remove));
+  const options = { vault: OURS, catalogue: genesis.catalogue, domains: [RECEIPT_DOMAIN], ...optionsIn(folder) };
+  let store = await openStore(folder, options);
+  let closed: Promise<void> | undefined;
+  const close = (): Promise<void> => (closed ??= store.close());
+  onEnd(() => close().then(remove));
   for (const subject of ['ann', 'ben']) await store.consent({ subject, usage: 'personal', state: 'granted', time: 1 });
   const world = new World(genesis);
   world.block(registerCommand(world, aReadingOffer(OURS, { publicKey: store.keys.publicKey })));
@@ -42,16 +54,26 @@ export const aReadingVault = async (genesis: Genesis, more: object = {}) => {
     log: silent,
   };
   const clock = { now: GENESIS_TIME };
-  const receipts = new Receipts({ ...context, digestKeyFile, now: () => clock.now++ });
+  const newReceipts = () => new Receipts({ ...context, store, digestKeyFile, now: () => clock.now++ });
   const recordsOf = async (subject: string) =>
     (await readSubjectRecords(store, subject, 100)).flatMap(({ records }) => records);
-  return { ...context, folder, world, clock, receipts, recordsOf };
+  /** Replaces `store` and `receipts`, which then need a new reader. */
+  const restart = async (meanwhile: () => Promise<unknown>, changes?: Partial<StoreOptions>): Promise<void> => {
+    await close();
+    await meanwhile();
+    store = await openStore(folder, { ...options, ...changes });
+    closed = undefined;
+    Object.assign(vault, { store, receipts: newReceipts() });
+  };
+  const vault = { ...context, folder, world, clock, receipts: newReceipts(), recordsOf, restart };
+  return vault;
 };
 
 /** Runs an attested reader until the test ends. `read` supplies a picture's content. */
 export const aCannedReader = async (
   { receipts, genesisDigest }: { readonly receipts: Receipts; readonly genesisDigest: string },
   read: (picture: Uint8Array) => ReceiptReading,
+  onEnd: OnEnd = onTestFinished,
 ) => {
   const [keys, stop] = [await generateSealKey(), new AbortController()];
   const { enclave, sign } = aReader(genesisDigest, OURS, { sealKey: keys.publicKey });
@@ -74,6 +96,6 @@ export const aCannedReader = async (
     }
   };
   const serving = serve();
-  onTestFinished(() => (stop.abort(), serving));
+  onEnd(() => (stop.abort(), serving));
   return reader;
 };

@@ -9,7 +9,7 @@ import { vaultAccess } from '../../console-ports/vault-access.ts';
 
 export const vaultConsole = defineCommand({
   usage: 'kubectl symphony vault console NAME -n NAMESPACE',
-  about: `Serves a page on 127.0.0.1 and opens it: the requests that wait, the log, budgets, earnings, sources and consents.
+  about: `Serves a page on 127.0.0.1 and opens it: waiting requests, offers, the log, budgets, earnings, sources and consents.
 It reaches the Vault as the other vault commands do, with your own rights, and needs no keys.`,
   options: {
     port: { value: 'PORT', help: 'port on 127.0.0.1 (default: any free one)' },

@@ -125,20 +125,34 @@ export const vaultReceipts = vaultCommand({
 
 export const vaultAudiences = listing(
   'audiences',
-  "Each line has a task's uid, its submitter, when the audience expires, and the task's name.",
+  "Each line has a task's uid, its submitter, when the audience expires, the task's name, and any offer.",
 );
 
 export const vaultActivate = vaultCommand({
   verb: 'activate',
-  usage: ['--task TASK --message TEXT'],
-  about: 'Sends those who still consent to the address in spec.activation. After a failure, run it again.',
+  usage: [
+    '--task TASK --message TEXT --code CODE [--until DAY]',
+    '--task TASK --withdraw',
+    '--task TASK --message TEXT',
+  ],
+  about: `With --code, the audience's members find an offer on their page, and no name leaves the Vault.
+Without it, sends those who still consent to the address in spec.activation. After a failure, run it again.`,
   options: {
     task: { value: 'TASK', help: 'its name or uid, as "vault audiences" lists it' },
-    message: { value: 'TEXT', help: 'what the webhook gets with each batch' },
+    message: { value: 'TEXT', help: "the offer's plain text, or what the webhook gets with each batch" },
+    code: { value: 'CODE', help: "the offer's code, the same for every member" },
+    until: { value: 'DAY', help: "the offer's last day in UTC (default: until the audience expires)" },
+    withdraw: { help: "stop showing the audience's offer" },
   },
-  run: ({ required }, vault) => {
+  run: ({ required, flag, text }, vault) => {
     required('task');
-    required('message');
+    if (flag('withdraw')) {
+      if ((text('message') ?? text('code') ?? text('until')) !== undefined)
+        throw new UsageError('--withdraw takes only --task. To replace an offer, leave out --withdraw.');
+    } else {
+      required('message');
+      if (text('until') !== undefined) required('code');
+    }
     return vault.call();
   },
 });

@@ -46,7 +46,7 @@ export const forOwners: readonly ListedCommand[] = [
   listed('vault document', vaultSubject, "add, read or remove a person's document"),
   listed('vault documents', vaultSubject, "list a person's documents"),
   listed('vault audiences', vault, 'list the audiences that a Vault keeps'),
-  listed('vault activate', vault, "send an audience to the Vault's webhook"),
+  listed('vault activate', vault, 'show an audience an offer, or send it to a webhook'),
   listed('vault backup', vault, 'back up a Vault now'),
   listed('vault backups', vault, "list a Vault's backups"),
   listed('vault restore', vaultRestore, 'restore a Vault from a backup'),

@@ -95,6 +95,7 @@ export const DEGRADED_REASONS: ReadonlySet<string> = new Set([
   'KeyReplaced',
   'RecordsMissing',
   'CompactionFailed',
+  'AttachmentsFailed',
   'SourceFailed',
   'ConsentsOverdue',
   'BackupFailed',

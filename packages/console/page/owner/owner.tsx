@@ -6,11 +6,12 @@ import { Heading } from '../parts.tsx';
 import { useApi, type ApiOutput } from '../server.ts';
 import { ProblemNotice } from '../trouble.tsx';
 import { LogPage } from './log-page.tsx';
+import { OffersPage } from './offers-page.tsx';
 import { OverviewPage } from './overview-page.tsx';
 import { RequestsPage } from './requests-page.tsx';
 import { HasMoney } from '../has-money.ts';
 
-const SCREENS = { overview: 'Overview', requests: 'Requests', log: 'Log' };
+const SCREENS = { overview: 'Overview', requests: 'Requests', offers: 'Offers', log: 'Log' };
 
 const Frame = ({ session }: { readonly session: ApiOutput<'owner/session'> }) => {
   const hash = useHash();
@@ -39,6 +40,7 @@ const Frame = ({ session }: { readonly session: ApiOutput<'owner/session'> }) =>
       <main>
         {screen === 'overview' && <OverviewPage vault={session.vault} waiting={waiting} />}
         {screen === 'requests' && <RequestsPage requests={requests} onDecided={() => setDecisions((n) => n + 1)} />}
+        {screen === 'offers' && <OffersPage />}
         {screen === 'log' && <LogPage session={session} />}
       </main>
     </HasMoney.Provider>

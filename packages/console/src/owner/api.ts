@@ -27,6 +27,14 @@ export interface StudyPage extends Pick<RequestCard, 'facts'> {
   readonly heading: string;
 }
 
+export interface AudienceCard {
+  readonly task: string;
+  readonly name: string;
+  readonly submitter: string;
+  readonly expires: string;
+  readonly offer?: { readonly text: string; readonly code: string; readonly expires: string } | undefined;
+}
+
 export interface UsageBudget {
   readonly usage: string;
   readonly used: number;
@@ -79,6 +87,9 @@ export interface OwnerApi {
   'owner/review-study'(file: { readonly name: string; readonly text: string; readonly submitter: string }): StudyPage;
   'owner/approve-study'(decision: Pick<StudyPage, 'review'>): null;
   'owner/decline'(decision: { readonly number: number; readonly reason: string }): null;
+  'owner/audiences'(): readonly AudienceCard[];
+  'owner/offer'(offer: { task: string; text: string; code: string; until: string | undefined }): null;
+  'owner/withdraw-offer'(audience: Pick<AudienceCard, 'task'>): null;
   'owner/log'(page: { readonly filter: LogFilter; readonly limit: number }): readonly ShownUse[];
   'owner/csv'(filter: LogFilter): string;
   'owner/verify'(use: { readonly uid: string }): Pick<ShownUse, 'verified' | 'problem'>;

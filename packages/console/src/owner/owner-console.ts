@@ -3,7 +3,7 @@ import { randomUUID } from 'node:crypto';
 import { aborted } from 'node:util';
 import * as z from 'zod';
 import { DAY_MS } from '@scs/protocol/core';
-import { useOutcomes, type StatementRequest, type UseQuery } from '@scs/protocol/rules';
+import { NewOffer, useOutcomes, type StatementRequest, type UseQuery } from '@scs/protocol/rules';
 import { ScsError } from '@scs/client/core';
 import type { ReviewedRequest } from '@scs/client/sql';
 import type { ConsoleSettings } from '../settings.ts';
@@ -35,6 +35,7 @@ const Approval = z.object({ number: z.int(), parameters: z.array(z.string().min(
 const Refusal = z.object({ number: z.int(), reason: z.string().trim().min(1).max(300) });
 const StudyToReview = z.object({ name: z.string().max(255), text: z.string(), submitter: z.string().max(66) });
 const StudyApproval = z.object({ review: z.string() });
+const Audience = z.object({ task: z.string().min(1).max(64) });
 const OneUse = z.object({ uid: z.string().max(64) });
 
 const queryOf = ({ since, until, submitter, outcome, column }: z.infer<typeof Filter>): UseQuery => ({
@@ -122,6 +123,19 @@ const routesOf = (sources: ConsoleSources, vault: VaultAccess): RoutesOf<OwnerAp
     },
     'owner/decline': async (input) => {
       await vault.decide({ kind: 'decline', ...request(Refusal, input) });
+      return null;
+    },
+    'owner/audiences': async () => {
+      const [{ nameOf }, audiences] = await Promise.all([view(), vault.audiences()]);
+      return audiences.map((one) => ({ ...one, name: one.name ?? one.task, submitter: nameOf(one.submitter) }));
+    },
+    'owner/offer': async (input) => {
+      const { task, ...offer } = request(Audience.extend(NewOffer.shape), input);
+      await vault.showOffer(task, offer);
+      return null;
+    },
+    'owner/withdraw-offer': async (input) => {
+      await vault.withdrawOffer(request(Audience, input).task);
       return null;
     },
     'owner/log': (input) => {

@@ -1,4 +1,4 @@
-import type { Decision, StatementRequest, UseQuery, VaultSummary } from '@scs/protocol/rules';
+import type { Decision, ListedAudience, NewOffer, StatementRequest, UseQuery, VaultSummary } from '@scs/protocol/rules';
 import type { SqlSource } from '@scs/client/planner';
 import type { ReviewedRequest } from '@scs/client/sql';
 import type { ShownUse } from './shown-use.ts';
@@ -29,5 +29,8 @@ export interface VaultAccess {
   /** Approves what the review showed, for any constants of these columns. */
   approve(request: ReviewedRequest, columns: readonly string[]): Promise<StatementRequest>;
   decide(decision: Decision): Promise<StatementRequest>;
+  audiences(): Promise<ListedAudience[]>;
+  showOffer(task: string, offer: NewOffer): Promise<void>;
+  withdrawOffer(task: string): Promise<void>;
   csv(uses: readonly ShownUse[]): string;
 }

@@ -167,6 +167,7 @@ if (LONG_RUN)
         return {
           head: () => copy.head(),
           read: (sequence) => copy.read(sequence),
+          attachments: copy.attachments,
           append: async (after, entries) => {
             await copy.append(after, cut ? entries.slice(0, 1) : entries);
             if (cut) throw new JournalError('JournalUnavailable', 'died here');

@@ -50,6 +50,7 @@ import { type Database, type Row, type Sql } from './database.ts';
  * - quota_uses: each submitter's reservations and their times, for the manifest's quotas.
  * - audiences: the subjects that released tasks selected, until they expire (T1). `batch` is the
  *   batch that a member was sent in, and `sent` is when that batch was accepted.
+ * - offers: the text and the code that an audience's members find on their page.
  * - feature_sets, feature_values: the numbers that released tasks computed per subject, until they
  *   expire (T1). `numbers` holds big-endian int32 values.
  * - subject_keys: the keys with which subjects sign their requests (C4).
@@ -62,7 +63,9 @@ import { type Database, type Row, type Sql } from './database.ts';
  *   (C4).
  * - undated_revocations: the revocations without a time that each source has brought.
  * - documents: subjects' documents and their keys. Each is a sealed file named by `id`. Erasure
- *   deletes them.
+ *   deletes them. `gone` says whether a receipt's picture has `expired` or was `lost`.
+ * - attachments: the files beside the journal's copy that hold a receipt or a name (B8).
+ * - discarded_files: the documents and attachments whose files have yet to be deleted.
  * - receipts: the fields parsed from document `id`. `reading` and `nonce` open the commitment of
  *   its task.
  * - parse_tasks: the evidence of each parse, the masters' verdict, and its reward (K4).
@@ -261,6 +264,12 @@ const migrations: readonly (readonly string[])[] = [
   ],
   LOST_IMPORTS_MIGRATION,
   EARNINGS_MIGRATION,
+  [
+    'ALTER TABLE documents ADD COLUMN gone VARCHAR',
+    'CREATE TABLE attachments (id BIGINT NOT NULL, account BIGINT NOT NULL, receipt BIGINT NOT NULL)',
+    'CREATE TABLE discarded_files (kind VARCHAR NOT NULL, id BIGINT NOT NULL)',
+    'CREATE TABLE offers (task VARCHAR NOT NULL, text VARCHAR NOT NULL, code VARCHAR NOT NULL, expires BIGINT NOT NULL)',
+  ],
 ];
 export const SCHEMA_VERSION = migrations.length;
 

@@ -280,6 +280,7 @@ test('B8: without its copy at hand, a Vault neither opens nor changes anything',
           await real.append(after, entries);
         },
         read: (sequence) => real.read(sequence),
+        attachments: real.attachments,
       };
     },
   });
@@ -390,6 +391,7 @@ if (LONG_RUN)
       return {
         head: () => copy.head(),
         read: (sequence) => copy.read(sequence),
+        attachments: copy.attachments,
         append: async (after, entries) => {
           if (fails && appended.length === 1) throw new JournalError('JournalUnavailable', 'away');
           await copy.append(after, entries);

@@ -1,8 +1,8 @@
 /**
  * Replays the journal (rule B8) into a database that is behind it: the ledger, consents, erasures,
- * stored outputs and the imports that were taken back. Records are not in the journal, and must be
- * imported again. A replayed reservation finds its snapshot if the database has it, and otherwise
- * gets one when it is needed.
+ * stored outputs, kept receipts and the imports that were taken back. Imported records are not in
+ * the journal, and must be imported again. A replayed reservation finds its snapshot if the
+ * database has it, and otherwise gets one when it is needed.
  */
 import { decodeCanonical, fromHex, Hex32 } from '@scs/protocol/core';
 import * as z from 'zod';
@@ -13,6 +13,9 @@ import { Incident } from '@scs/protocol/rules';
 import { AccrualsEntry, saveAccruals } from '../dividends/accruals.ts';
 import { PayoutAccountEntry, savePayoutAccount } from '../dividends/payout-accounts.ts';
 import { savePart } from '../dividends/leaves.ts';
+import { AttachmentEntry, replayAttachment, type AttachmentPlaces } from '../attachments/attach.ts';
+import { OfferEntry, recordOffer } from '../offers.ts';
+import { recordVerdicts, VerdictsEntry } from '../receipts/verdicts.ts';
 import { AliasEntry, forgetLostRecords, replayAliases } from '../subjects/aliases.ts';
 import { AwaitedErasure, recordAwaitedErasure } from '../subjects/awaited-erasures.ts';
 import { DueReadsEntry, recordDueReads } from '../subjects/due-reads.ts';
@@ -118,6 +121,9 @@ const Entry = z.discriminatedUnion('kind', [
     hashes: z.array(z.string()).optional(),
     keys: z.array(OwnedKey).default([]),
   }),
+  AttachmentEntry.extend({ kind: z.literal('attachment') }),
+  VerdictsEntry.extend({ kind: z.literal('verdicts') }),
+  OfferEntry.extend({ kind: z.literal('offer') }),
   AwaitedErasure.extend({ kind: z.literal('awaited-erasure') }),
   AliasEntry.extend({ kind: z.literal('aliases') }),
   DueReadsEntry.extend({ kind: z.literal('due-reads') }),
@@ -287,6 +293,7 @@ export interface ReplayedRecords {
   readonly tables: readonly string[];
   readonly catalogue: Catalogue;
   readonly subjectKey: string;
+  readonly attachments?: AttachmentPlaces | undefined;
 }
 
 const apply = async (sql: Sql, e: Entry, sequence: bigint, records: ReplayedRecords): Promise<void> => {
@@ -327,7 +334,13 @@ const apply = async (sql: Sql, e: Entry, sequence: bigint, records: ReplayedReco
         ? sql.append('subject_keys', [[e.account, e.publicKey, e.time]])
         : sql.run('DELETE FROM subject_keys WHERE public_key = $publicKey', { publicKey: e.publicKey });
     case 'document':
-      return e.added ? undefined : dropDocument(sql, e.account, e.document);
+      return e.added ? undefined : void (await dropDocument(sql, e.account, e.document));
+    case 'attachment':
+      return replayAttachment(sql, e, records.attachments);
+    case 'verdicts':
+      return recordVerdicts(sql, e);
+    case 'offer':
+      return void (await recordOffer(sql, e));
     case 'erase':
       await restoreKeysOf(await beginLinking(sql, records.catalogue, records.subjectKey), e.account, e.keys);
       await eraseAccount(sql, e.account, records.tables, e.hashes);

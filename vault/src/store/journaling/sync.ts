@@ -79,6 +79,10 @@ export const appendMissingEntries = async (sql: Sql, copy: JournalCopy, remote: 
 export const moveCopy = async (from: JournalCopy, to: JournalCopy): Promise<void> => {
   let head = await to.head();
   if ((await from.head()).sequence <= head.sequence) return;
+  for (const id of await from.attachments.list()) {
+    const sealed = await from.attachments.get(id);
+    if (sealed) await to.attachments.put(id, sealed);
+  }
   let entries: JournalEntry[] = [];
   const flush = async (): Promise<void> => {
     await to.append(head, entries);

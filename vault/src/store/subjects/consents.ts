@@ -10,6 +10,7 @@ import { forgetImportedObjects, recordErasure } from './erasures.ts';
 import { appendJournal } from '../journaling/table.ts';
 import { keysOwnedBy } from '../links/key-owners.ts';
 import { detachEarnings } from '../dividends/payout-accounts.ts';
+import { discardFiles, dropAttachments } from '../personal-files.ts';
 import { eraseRecords } from '../records.ts';
 import { accountReferences, NO_ACCOUNTS, subjectHashSql, type AccountRange, type NewAccounts } from './accounts.ts';
 import { awaitErasure } from './awaited-erasures.ts';
@@ -22,6 +23,14 @@ export const LATEST_CONSENT_SQL = 'arg_max(granted, 2 * time + (NOT granted)::BI
 export const GROUND_TIME = 0;
 /** A table expression of the accounts that consent to `$usage`. */
 export const CONSENTING = `(SELECT id FROM (SELECT id, ${LATEST_CONSENT_SQL} AS granted FROM consents WHERE usage = $usage GROUP BY id) WHERE granted)`;
+
+export const hasConsented = async (sql: Sql, id: bigint, usage: string): Promise<boolean> => {
+  const [row] = await sql.rows(
+    `SELECT ${LATEST_CONSENT_SQL} AS granted FROM consents WHERE id = ${id} AND usage = $usage`,
+    { usage },
+  );
+  return row?.['granted'] === true;
+};
 
 /** One journal entry's part of the added consents. */
 interface AddedConsents {
@@ -139,6 +148,8 @@ export const eraseAccount = async (
   recordTables: readonly string[],
   hashes: readonly string[] = [],
 ): Promise<void> => {
+  await discardFiles(sql, 'document', `documents WHERE subject = ${id}`);
+  await dropAttachments(sql, `account = ${id}`);
   await eraseRecords(sql, id, recordTables);
   await sql.run('DELETE FROM consents WHERE id = $id::BIGINT', { id });
   await sql.run('DELETE FROM grounds WHERE id = $id::BIGINT', { id });

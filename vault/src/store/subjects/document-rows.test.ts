@@ -26,7 +26,7 @@ const OTHER = { name: 'b.pdf', content: Buffer.from('b'), time: 4 };
 const document = documentHash(store, PDF.content);
 const add = (subject: string, more: Partial<NewDocument> = {}) => addDocument(store, { subject, ...PDF, ...more });
 const documents = (subject: number, count: number): string =>
-  `SELECT ${subject}, 'd' || i, i, '', NULL, NULL, 1, 1, '' FROM range(1, ${count + 1}) t(i)`;
+  `SELECT ${subject}, 'd' || i, i, '', NULL, NULL, 1, 1, '', NULL FROM range(1, ${count + 1}) t(i)`;
 const receipt = (id: number): string => `(${id}, 1, 'read', NULL, '{}', NULL, '{}', '')`;
 
 test.each([

@@ -5,7 +5,15 @@ import { quoteIdentifier } from '@scs/protocol/core';
 import { RECEIPT_DOMAIN } from '@scs/protocol/task';
 import { type Sql } from '../database/database.ts';
 import { IMPORT_ID_COLUMN } from '../database/schema.ts';
+import { discardFiles, LISTED_IDS } from '../personal-files.ts';
 import { deleteRecords } from '../records.ts';
+
+/** A content has two IDs if the operator added it after its receipt's picture had gone. */
+export const documentIds = async (sql: Sql, account: bigint, document: string): Promise<readonly bigint[]> => {
+  // With the hash as a condition, DuckDB may decompress everybody's hashes.
+  const own = await sql.rows(`SELECT id, document FROM documents WHERE subject = ${account}`);
+  return own.filter((row) => row['document'] === document).map((row) => row['id'] as bigint);
+};
 
 /** Deletes the records that were parsed from the receipt in this document. */
 export const dropReceiptRecords = async (sql: Sql, id: bigint): Promise<void> => {
@@ -14,13 +22,16 @@ export const dropReceiptRecords = async (sql: Sql, id: bigint): Promise<void> =>
 
 /**
  * Also deletes the document's receipt, its records and any reward that is not final yet.
- * `removeOrphanedDocuments` removes the file.
+ * Returns the receipt's ID if it had records.
  */
-export const dropDocument = async (sql: Sql, account: bigint, document: string): Promise<void> => {
-  const which = 'FROM documents WHERE subject = $account::BIGINT AND document = $document';
-  const [receipt] = await sql.rows(`SELECT id FROM receipts WHERE id IN (SELECT id ${which})`, { account, document });
-  await sql.run(`DELETE ${which}`, { account, document });
-  if (!receipt) return;
+export const dropDocument = async (sql: Sql, account: bigint, document: string): Promise<bigint | undefined> => {
+  const ids = await documentIds(sql, account, document);
+  if (ids.length === 0) return undefined;
+  const listed = `WHERE id IN (${ids.join()})`;
+  await discardFiles(sql, 'document', `documents ${listed}`);
+  await sql.deleteRows(`documents ${listed}`);
+  const [receipt] = await sql.rows(`SELECT id, state FROM receipts ${listed}`);
+  if (!receipt) return undefined;
   const id = receipt['id'] as bigint;
   await dropReceiptRecords(sql, id);
   await sql.run('DELETE FROM receipts WHERE id = $id::BIGINT', { id });
@@ -29,13 +40,20 @@ export const dropDocument = async (sql: Sql, account: bigint, document: string):
     'UPDATE parse_tasks SET account = NULL, claimed = if(score > 0, claimed, NULL), due = 0 WHERE id = $id::BIGINT',
     { id },
   );
+  return receipt['state'] === 'kept' ? id : undefined;
 };
 
 /**
- * Removes files without a committed entry. This runs as the writer, so no transaction is creating
- * one meanwhile.
+ * Removes the files that a crash or a restore has left without a row. It lists all documents, and
+ * none may be added meanwhile, so it runs only at a start.
  */
 export const removeOrphanedDocuments = async (sql: Sql, folder: string): Promise<void> => {
-  const held = new Set((await sql.rows('SELECT id FROM documents')).map((row) => `${String(row['id'])}.sealed`));
-  for (const name of await readdir(folder)) if (!held.has(name)) await rm(join(folder, name), { force: true });
+  const names = await readdir(folder);
+  const idOf = (name: string): string | undefined => /^(\d{1,19})\.sealed$/.exec(name)?.[1];
+  const orphans = await sql.texts(
+    `SELECT id || '.sealed' FROM ${LISTED_IDS} ANTI JOIN (FROM documents WHERE gone IS NULL) USING (id)`,
+    { ids: names.flatMap((name) => idOf(name) ?? []).join() },
+  );
+  const unfinished = names.filter((name) => idOf(name) === undefined);
+  for (const name of [...orphans, ...unfinished]) await rm(join(folder, name), { force: true });
 };

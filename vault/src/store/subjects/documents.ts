@@ -3,14 +3,15 @@
  * with its own key that exists only in the encrypted database. An erasure deletes that key with the
  * records, which destroys the document. Only the operator and the subject can read documents.
  */
-import { createCipheriv, createHmac, randomBytes } from 'node:crypto';
+import { createHmac, randomBytes } from 'node:crypto';
 import { join } from 'node:path';
 import { fromHex } from '@scs/protocol/core';
 import { writeDurably } from '../../durable-file.ts';
 import type { Row, Sql } from '../database/database.ts';
-import { dropDocument } from './document-rows.ts';
+import { documentIds, dropDocument } from './document-rows.ts';
 import { appendJournal } from '../journaling/table.ts';
 import { hasRecordKey, type RecordName } from '../imports/record-keys.ts';
+import { encryptFile, newFileId } from '../personal-files.ts';
 import { openSealed } from '../snapshots/sealed-file.ts';
 import { subjectId } from './subjects.ts';
 import type { VaultStore } from '../vault-store.ts';
@@ -45,15 +46,6 @@ export type AddDocumentOutcome =
       readonly code: 'SubjectUnknown' | 'RecordUnknown' | 'TooManyDocuments' | 'DocumentTooLarge' | 'DocumentEmpty';
     };
 
-const IV = new Uint8Array(12);
-/** As with snapshots, each key encrypts a single file, so the nonce can be fixed. */
-const encryptDocument = (content: Uint8Array, key: Uint8Array): Uint8Array => {
-  const cipher = createCipheriv('aes-256-gcm', key, IV);
-  return Buffer.concat([cipher.update(content), cipher.final(), cipher.getAuthTag()]);
-};
-/** IDs are random and never reused, so that a backup cannot mistake one file for another. */
-const newDocumentId = (): bigint => BigInt(`0x${randomBytes(7).toString('hex')}`);
-
 const isAtDocumentLimit = async (sql: Sql, subject: bigint): Promise<boolean> => {
   const counted = 'documents ANTI JOIN receipts USING (id)';
   const own = await sql.countRows(`${counted} WHERE subject = $subject::BIGINT`, { subject });
@@ -76,10 +68,21 @@ export const sealDocument = async (
   const document = documentHash(store, content);
   const known = await rowOf(sql, subject, document);
   if (known) return known['id'] as bigint;
-  const [id, key] = [newDocumentId(), randomBytes(32)];
-  await writeDurably(join(store.folders.documents, `${id}.sealed`), encryptDocument(content, key));
+  const [id, key] = [newFileId(), randomBytes(32)];
+  await writeDurably(join(store.folders.documents, `${id}.sealed`), encryptFile(content, key));
   await sql.append('documents', [
-    [subject, document, id, name, of?.domain ?? null, of?.record ?? null, BigInt(content.length), BigInt(time), key],
+    [
+      subject,
+      document,
+      id,
+      name,
+      of?.domain ?? null,
+      of?.record ?? null,
+      BigInt(content.length),
+      BigInt(time),
+      key,
+      null,
+    ],
   ]);
   await appendJournal(sql, 'document', { account: subject, document, added: true });
   return id;
@@ -118,12 +121,13 @@ export const addDocument = async (
 export const removeDocument = async (store: VaultStore, subject: string, document: string): Promise<boolean> => {
   const removed = await store.write('document', async (sql) => {
     const account = await subjectId(sql, subject);
-    if (account === undefined || !(await rowOf(sql, account, document))) return false;
-    await dropDocument(sql, account, document);
+    if (account === undefined || (await documentIds(sql, account, document)).length === 0) return false;
+    const receipt = await dropDocument(sql, account, document);
     await appendJournal(sql, 'document', { account, document, added: false });
+    if (receipt !== undefined) await store.attach(sql, account, receipt);
     return true;
   });
-  if (removed) await store.removeOrphans();
+  if (removed) await store.deleteDiscardedFiles();
   return removed;
 };
 /**
@@ -142,10 +146,11 @@ export const wasWithdrawn = (store: VaultStore, subject: string, content: Uint8A
     );
     return last?.['gone'] === true;
   });
-const rowOf = async (sql: Sql, subject: bigint, document: string): Promise<Row | undefined> =>
-  (
-    await sql.rows('FROM documents WHERE subject = $subject::BIGINT AND document = $document', { subject, document })
-  )[0];
+const rowOf = async (sql: Sql, subject: bigint, document: string): Promise<Row | undefined> => {
+  const ids = await documentIds(sql, subject, document);
+  if (ids.length === 0) return undefined;
+  return (await sql.rows(`FROM documents WHERE id IN (${ids.join()}) AND gone IS NULL`))[0];
+};
 const storedDocumentOf = (row: Row): StoredDocument => ({
   document: String(row['document']),
   name: String(row['name']),
@@ -156,7 +161,9 @@ const storedDocumentOf = (row: Row): StoredDocument => ({
 
 /** Returns an account's documents, oldest first. */
 export const documentsOf = async (sql: Sql, id: bigint): Promise<readonly StoredDocument[]> =>
-  (await sql.rows('FROM documents WHERE subject = $id::BIGINT ORDER BY time, document', { id })).map(storedDocumentOf);
+  (await sql.rows('FROM documents WHERE subject = $id::BIGINT AND gone IS NULL ORDER BY time, document', { id })).map(
+    storedDocumentOf,
+  );
 export const listDocuments = (store: VaultStore, subject: string): Promise<readonly StoredDocument[]> =>
   store.database.read(async (sql) => {
     const id = await subjectId(sql, subject);

@@ -47,7 +47,7 @@ const NO_ACCOUNT = -1n;
 
 const RECEIPTS = `SELECT d.time, json_object('document', d.document, 'state', r.state, 'fields', r.fields::JSON, 'reading', r.reading::JSON,
     'account', if(t.by_person, nullif(t.account, '${SELF}'), NULL), 'earned', if(t.by_person, t.earned::VARCHAR, NULL))::VARCHAR AS receipt
-  FROM receipts r JOIN documents d USING (id) JOIN parse_tasks t USING (id) WHERE r.subject = $id::BIGINT`;
+  FROM receipts r JOIN documents d USING (id, subject) JOIN parse_tasks t USING (id, subject) WHERE r.subject = $id::BIGINT`;
 
 const pagesOf = async function* <T>(
   rows: TemporaryCopy<unknown>['rows'],

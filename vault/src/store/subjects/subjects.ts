@@ -4,10 +4,10 @@
  */
 import type { Sql } from '../database/database.ts';
 import { accountHashes, type NewAccounts } from './accounts.ts';
-import { isAnyUnnamed } from './aliases.ts';
+import { isAnyUnnamed, unnamedMatchesSql } from './aliases.ts';
 import { STILL_ERASED } from './erasures.ts';
 import { enrol, identify } from './people.ts';
-import { nameCodeSql, namesakesOf } from './spellings.ts';
+import { nameCodeSql, namesakesOf, namingOf, normalFormOf } from './spellings.ts';
 
 export { MAX_NAME_LENGTH as MAX_SUBJECT_LENGTH } from '@scs/ingest';
 
@@ -28,6 +28,14 @@ export const recallName = async (sql: Sql, subject: string, subjectKey: string):
   await sql.run(`DELETE FROM people WHERE spelling IS NULL OR ${isErased}`);
   await enrol(sql, subjectKey);
   await sql.dropTables('recalled', 'people');
+};
+
+/** Checks whether a restore has left this subject's account without its name. */
+export const isUnnamed = async (sql: Sql, subject: string, subjectKey: string): Promise<boolean> => {
+  if ((await subjectId(sql, subject)) !== undefined) return false;
+  const naming = await namingOf(sql);
+  const matches = unnamedMatchesSql('(SELECT $name AS name)', naming.kind);
+  return sql.hasRows(`${matches} WHERE is_own`, { name: normalFormOf(subject, naming), subjectKey });
 };
 
 /** Enrols one subject. A known subject costs only a lookup. */

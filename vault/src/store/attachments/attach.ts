@@ -1,0 +1,73 @@
+/**
+ * No file of the enterprise brings back what a person stored on the page. So a kept receipt, and
+ * the name behind a key, go into an attachment of the journal (rules B8, C4).
+ *
+ * The file is written before its entry, which holds the file's key. A crash between the two leaves
+ * a file that nobody can read. A correction, a removal and an erasure delete the earlier file, and
+ * a replay passes over its entry.
+ */
+import { randomBytes } from 'node:crypto';
+import { deflateRawSync, inflateRawSync } from 'node:zlib';
+import * as z from 'zod';
+import { fromHex, hex, Hex32 } from '@scs/protocol/core';
+import { JournalError, type AttachmentFiles } from '../../journal/copy.ts';
+import type { Sql } from '../database/database.ts';
+import { appendJournal } from '../journaling/table.ts';
+import { decryptFile, dropAttachments, encryptFile, newFileId } from '../personal-files.ts';
+import { CopiedReceipt, copyReceipt, restoreReceipt, type ReceiptPlaces } from './copied-receipt.ts';
+import { CopiedRows, copyRows, insertRows } from './copied-rows.ts';
+
+export interface AttachmentPlaces extends ReceiptPlaces {
+  readonly files: AttachmentFiles;
+}
+
+/** Stands in place of a receipt's ID, for an attachment that holds only the name. */
+export const NAME_ONLY = 0n;
+
+export const AttachmentEntry = z.object({ id: z.bigint(), key: Hex32, account: z.bigint(), receipt: z.bigint() });
+type AttachmentEntry = z.infer<typeof AttachmentEntry>;
+const Content = z.object({ subjects: CopiedRows, spellings: CopiedRows, receipt: CopiedReceipt.optional() });
+
+const recordAttachment = async (sql: Sql, { id, account, receipt }: AttachmentEntry): Promise<void> => {
+  await dropAttachments(sql, `receipt = ${receipt} AND account = ${account}`);
+  await sql.append('attachments', [[id, account, receipt]]);
+};
+
+/** Runs in the writer's step, after the rows have changed. Throws JournalError. */
+export const attach = async (sql: Sql, places: AttachmentPlaces, account: bigint, receipt: bigint): Promise<void> => {
+  const content: z.infer<typeof Content> = {
+    subjects: await copyRows(sql, `subjects WHERE id = ${account}`),
+    spellings: await copyRows(sql, `spellings WHERE id = ${account}`),
+    receipt: receipt === NAME_ONLY ? undefined : await copyReceipt(sql, receipt, places),
+  };
+  // The person was erased meanwhile.
+  if (content.subjects.length === 0) return;
+  const key = randomBytes(32);
+  const entry = { id: newFileId(), key: hex(key), account, receipt };
+  await places.files.put(String(entry.id), encryptFile(deflateRawSync(JSON.stringify(content)), key));
+  await recordAttachment(sql, entry);
+  await appendJournal(sql, 'attachment', entry);
+};
+
+/** Throws JournalError and ColumnsMissing. */
+export const replayAttachment = async (
+  sql: Sql,
+  entry: AttachmentEntry,
+  places: AttachmentPlaces | undefined,
+): Promise<void> => {
+  await recordAttachment(sql, entry);
+  const sealed = await places?.files.get(String(entry.id));
+  if (!places || !sealed) return;
+  const packed = decryptFile(sealed, fromHex(entry.key));
+  if (!packed)
+    throw new JournalError(
+      'JournalDamaged',
+      `attachments/${entry.id} of the journal's copy was altered: put the file back, or delete it and lose its receipt`,
+    );
+  const { subjects, spellings, receipt } = Content.parse(JSON.parse(inflateRawSync(packed).toString()));
+  if ((await sql.deleteRows(`nameless WHERE id = ${entry.account}`)) > 0n) {
+    await insertRows(sql, 'subjects', subjects);
+    await insertRows(sql, 'spellings', spellings);
+  }
+  if (receipt) await restoreReceipt(sql, entry.receipt, receipt, places);
+};

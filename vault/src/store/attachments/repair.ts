@@ -1,0 +1,45 @@
+/**
+ * Compares the journal's attachments with the database. Files are lacking after an upgrade from
+ * release 7, and in a copy that is new or was rebuilt. A crash can leave one too many.
+ */
+import { discardFiles, LISTED_IDS } from '../personal-files.ts';
+import type { VaultStore } from '../vault-store.ts';
+import { NAME_ONLY } from './attach.ts';
+
+/** This bounds the memory of one pass. */
+const MAX_WRITTEN = 50_000;
+const NEEDED = `(SELECT subject AS account, id AS receipt FROM receipts WHERE state = 'kept'
+  UNION ALL SELECT DISTINCT id, ${NAME_ONLY} FROM subject_keys SEMI JOIN subjects USING (id))`;
+const STRAY = `${LISTED_IDS} ANTI JOIN attachments USING (id)`;
+
+export interface Repair {
+  readonly written: number;
+  /** The number of receipts that the journal names, and that neither copy nor database has. */
+  readonly lost: number;
+}
+
+/** Call it again until it writes nothing. Throws JournalError and StoreError. */
+export const repairAttachments = async (store: VaultStore): Promise<Repair> => {
+  if (!store.attachmentFiles) return { written: 0, lost: 0 };
+  const listed = { ids: (await store.attachmentFiles.list()).join() };
+  const { lacking, stray, lost } = await store.database.read(
+    async (sql) => ({
+      lacking: await sql.rows(
+        `FROM ${NEEDED} ANTI JOIN (FROM attachments SEMI JOIN ${LISTED_IDS} USING (id)) USING (account, receipt) LIMIT ${MAX_WRITTEN}`,
+        listed,
+      ),
+      stray: await sql.texts(`FROM ${STRAY}`, listed),
+      lost: await sql.countRows(`attachments ANTI JOIN parse_tasks t ON t.id = receipt WHERE receipt <> ${NAME_ONLY}`),
+    }),
+    'attachments',
+  );
+
+  // The writer checks again, because a file's step may have been under way.
+  if (stray.length > 0)
+    await store.write('document', (sql) => discardFiles(sql, 'attachment', STRAY, { ids: stray.join() }));
+  for (const { account, receipt } of lacking) {
+    await store.ensureRoomToAttach();
+    await store.write('document', (sql) => store.attach(sql, account as bigint, receipt as bigint));
+  }
+  return { written: lacking.length, lost: Number(lost) };
+};
