@@ -1957,6 +1957,18 @@ spec:
                       minimum: 0
                       maximum: 2000
                       format: int64
+                    limit:
+                      description: Receipts that the Vault holds at most; a million if absent.
+                      type: integer
+                      minimum: 0
+                      maximum: 1000000000
+                      format: int64
+                    pictureDays:
+                      description: Days after which a receipt's picture is deleted, while its records stay. Without it, pictures stay too.
+                      type: integer
+                      minimum: 1
+                      maximum: 36500
+                      format: int64
                     digestSecret:
                       description: Secret whose entry `key` the group's Vaults share to find duplicates. Without it, receipts earn no quality
                         rewards.

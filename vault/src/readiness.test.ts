@@ -30,7 +30,12 @@ test("B8: the journal's copy can't be reached, until it can", async () => {
     const copy = new FolderCopy(folder, new EntrySeal(keys.journalKey, 'enterprise-a/main'));
     const head = (): Promise<JournalHead> =>
       down ? Promise.reject(new JournalError('JournalUnavailable', 'unplugged')) : copy.head();
-    return { head, append: (after, entries) => copy.append(after, entries), read: (sequence) => copy.read(sequence) };
+    return {
+      attachments: copy.attachments,
+      head,
+      append: (after, entries) => copy.append(after, entries),
+      read: (sequence) => copy.read(sequence),
+    };
   };
   const { store } = await aStore({ journalCopy });
   expect(await readinessOf(store)).toEqual(SERVING);

@@ -209,7 +209,7 @@ class RightsService {
     const { name } = route;
     if (name === 'signIn') return this.#signIn(response, asked.body, request.socket.remoteAddress ?? '');
     // A revocation finds an account without a name by itself, and must not wait.
-    if (caller?.kind === 'subject' && !route.operation.revokes) await this.#options.store.recall(caller.subject);
+    if (caller?.kind === 'subject' && name !== 'consent') await this.#options.store.recall(caller.subject);
     const work = () => answer(name, this.#options, caller, asked);
     // A picture waits for a reader, and must hold no lane meanwhile.
     const answered = route.name === 'addReceipt' ? work : () => this.#laneOf(route.operation).run(work);

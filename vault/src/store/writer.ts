@@ -65,7 +65,14 @@ const CACHE_PRESERVING_STEPS: ReadonlySet<string> = new Set([
 ]);
 const preservesCache = (step: string): boolean => CACHE_PRESERVING_STEPS.has(step) || step.startsWith('import ');
 /** The steps that touch nothing that an import reads or changes. */
-const PASSING_STEPS: ReadonlySet<string> = new Set(['look', 'replenish', 'activate', 'accruals', 'dividends', 'verdicts']);
+const PASSING_STEPS: ReadonlySet<string> = new Set([
+  'look',
+  'replenish',
+  'activate',
+  'accruals',
+  'dividends',
+  'verdicts',
+]);
 const MAX_BATCH_STEPS = 256;
 const MAX_WAITING = 10_000;
 

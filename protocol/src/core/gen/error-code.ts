@@ -43,6 +43,7 @@ export type ErrorCode =
   | 'ArchiveIncomplete'
   | 'ArchiveMissing'
   | 'ArchiveNotSent'
+  | 'AttachmentsFailed'
   | 'AttestationInvalid'
   | 'AttributeNotOffered'
   | 'AttributeRetired'

@@ -49,12 +49,17 @@ export const recordVerdicts = async (sql: Sql, entry: VerdictsEntry): Promise<vo
   await sql.run(`INSERT OR REPLACE INTO meta VALUES (${LAST_BATCH}, encode($batch))`, { batch: batchOf(entry) });
 };
 
-/** Journals the verdicts as they are stored, since a replay may lack the receipt that one repeats. */
+/** Journals the verdicts as they are stored, since a replay may lack the repeated receipt. */
 export const takeVerdicts = async (sql: Sql, entry: VerdictsEntry): Promise<void> => {
   const { height, verdicts } = entry;
   await recordVerdicts(sql, entry);
   if (verdicts.some(({ verdict }) => verdict === 'Duplicate')) await hideOthersDuplicates(sql, height);
-  const rows = await sql.rows(`SELECT task, verdict, score::INTEGER AS score FROM parse_tasks WHERE height = ${height}`);
+  const rows = await sql.rows(
+    `SELECT task, verdict, score::INTEGER AS score FROM parse_tasks WHERE height = ${height}`,
+  );
   const stored = new Map(rows.map((row) => [row['task'], row]));
-  await appendJournal(sql, 'verdicts', { ...entry, verdicts: verdicts.map((one) => ({ ...one, ...stored.get(one.task) })) });
+  await appendJournal(sql, 'verdicts', {
+    ...entry,
+    verdicts: verdicts.map((one) => ({ ...one, ...stored.get(one.task) })),
+  });
 };

@@ -80,7 +80,7 @@ describe('C4: an erasure', () => {
       feature_values: "'t', i, true, ''",
       subject_keys: "i, 'key', 5",
       spellings: "i, 'a ', 'a', false",
-      documents: "i, 'hash', i, 'a.pdf', NULL, NULL, 1, 5, ''",
+      documents: "i, 'hash', i, 'a.pdf', NULL, NULL, 1, 5, '', NULL",
     };
     await addSubjects(['ann', 'bob', 'cem']);
     await addRecords([1, 2, 3]);

@@ -45,7 +45,7 @@ test.each<[string, number[], Rows, string[]]>([
   ['both have records', [1, 2], {}, ['1 false']],
   ['neither has records', [], {}, ['1 false']],
   ['it has spent budget', [1], { folded: "(2, 'marketing', 1)" }, ['1 false']],
-  ['it has a document', [1], { documents: "(2, 'hash', 9, 'a.pdf', NULL, NULL, 1, 5, '')" }, ['1 false']],
+  ['it has a document', [1], { documents: "(2, 'hash', 9, 'a.pdf', NULL, NULL, 1, 5, '', NULL)" }, ['1 false']],
 ])('an account in the normal form or its namesake becomes idle: %s', async (_, stocked, rows, idle) => {
   await addSubjects(['Ann@x.org', 'ann@x.org', 'Bob@x.org', 'bob@x.org']);
   await addRecords([...stocked, 3, 4]);

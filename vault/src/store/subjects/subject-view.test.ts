@@ -185,7 +185,7 @@ test.each([
 test("an export has keys, documents and receipts, without the enterprise's rewards", async () => {
   await insert({
     subject_keys: "(1, 'k1', 2), (1, 'k2', 1), (2, 'k3', 1)",
-    documents: "SELECT if(i = 3, 2, 1), 'd' || i, i, '', NULL, NULL, 1, i, '' FROM range(1, 4) t(i)",
+    documents: "SELECT if(i = 3, 2, 1), 'd' || i, i, '', NULL, NULL, 1, i, '', NULL FROM range(1, 4) t(i)",
     receipts: "SELECT id, subject, 'read', NULL, '[1]', NULL, '[2]', '' FROM documents",
     'parse_tasks (task, subject, id, time, by_person, due, bare, account, earned)':
       "SELECT 't', subject, id, 0, id = 1, 0, '', '0xa', 7 FROM documents",
