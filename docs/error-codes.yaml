@@ -12,14 +12,26 @@ topics:
         fix: Wait.
       AdmissionPolicyMissing:
         cause: |-
-          The API server would take a Task with a forged submitter, or with none, so the masters admit nothing. The
-          message names the namespace.
+          The API server would take a Task with a forged submitter, or with none, so the masters admit nothing
+          from that namespace.
         fix: |-
           Install the chart with `admission.enabled=true`, or apply the policies of
           `charts/scs/templates/admission.yaml`.
-
-          If the message says that it could not be tried, look at the code in brackets. `Forbidden` means that somebody
-          changed the masters' RBAC. `Timeout` and `Network` mean that the API server is unreachable.
+      AdmissionProbeRefused:
+        cause: |-
+          A policy or webhook of the namespace denies the masters' dry run, so they can't tell whether submitters' names
+          are true there. Other namespaces go on.
+        fix: |-
+          Exempt the Task `scs-admission-probe` from that policy. If it demands a label, the masters' `commonLabels` can
+          supply it.
+      NamespaceUnavailable:
+        cause: |-
+          The masters' dry run fails in a listed namespace. It was deleted, its RoleBinding `scs-master-tasks` is gone,
+          or the API server or a webhook does not answer. The masters' logs have the answer. Other namespaces go on.
+        fix: Remove a deleted namespace from `submitterNamespaces`. Any `helm upgrade` restores the RoleBinding.
+      WaitingForTurn:
+        cause: The group lists several submitter namespaces, and 32 Tasks of this one are running.
+        fix: Wait. For a long batch, sign with `--valid-for`, because a signature must last until the admission.
       ChainAway:
         cause: |-
           On a Task: the masters have not read the escrows for longer than the policy's `settlement.maxEscrowAge`, so
@@ -193,6 +205,9 @@ topics:
       RoundNotCreated:
         cause: The API server refused the Task of a training's next round, for example because of a quota.
         fix: Remove the obstacle that the event names. The masters try again.
+      ResultRefused:
+        cause: The Task has its result, but a quota or policy of its namespace refuses the result's ConfigMap.
+        fix: Change the rule that the message names, or delete old Tasks. The masters deliver the result within a minute.
       ResultNameTaken:
         cause: The ConfigMap that should hold the result exists, and belongs to somebody else.
         fix: Delete or rename the ConfigMap that the event names.
@@ -1132,8 +1147,8 @@ topics:
       replaces a pod that is not ready.
     codes:
       Starting:
-        cause: The Vault's pod starts.
-        fix: If it stays here, run `kubectl describe pod vault-NAME-0`.
+        cause: The Vault's pod starts, or a master reads its state from its volume.
+        fix: If it stays here, run `kubectl describe pod` for `vault-NAME-0` or `scs-master-N-0`.
       Opening:
         cause: The Vault opens its encrypted file.
         fix: Nothing.
@@ -2367,6 +2382,11 @@ topics:
           The API server does not enforce the admission policy `scs-register`, so one master could fork the log. This
           lasts a few seconds after an installation.
         fix: Run `helm upgrade` with the same values, which puts the policy and its binding back.
+      RegisterRefused:
+        cause: |-
+          A policy or webhook denies the masters' writes to the ConfigMap `scs-register-N`, or changes more in it than
+          labels and annotations. The masters' logs have the API server's answer.
+        fix: Exempt the ConfigMaps `scs-register-*` from that policy. The masters then go on by themselves.
       RegisterBehind:
         cause: The register lacks a decided block, because etcd was restored or the ConfigMap was created again.
         fix: |-
@@ -2455,10 +2475,20 @@ topics:
         fix: If it comes again, two processes share this master's key or volume. Stop one.
       MastersReadOnly:
         cause: |-
-          Commands wait, and nothing was decided for minutes. Or no master reports metrics. Two masters must be up,
-          hear each other and reach the chain.
+          The group can't decide. Two masters must be up, hear each other and reach the chain, or the register of a
+          pilot. Waiting Tasks and all Vaults show this reason meanwhile. The alert also fires if commands have waited
+          for minutes, or if no master reports metrics.
         fix: |-
-          `kubectl symphony masters` names what hinders each.
+          The group's operator runs `kubectl symphony masters`, which names what hinders each. Owners and analysts need
+          change nothing, but a Task may pass its deadline.
+      TasksNotAdmitted:
+        cause: A Task has waited over two minutes for its admission, and not behind other Tasks of its namespace.
+        fix: Look up the reason that `kubectl get tasks -A` shows.
+      NamespaceNotServed:
+        cause: |-
+          A listed namespace has the condition [NamespaceUnavailable](#namespaceunavailable),
+          [AdmissionProbeRefused](#admissionproberefused) or [AdmissionPolicyMissing](#admissionpolicymissing).
+        fix: Follow the advice of `kubectl symphony doctor` in the masters' namespace.
       ArchiveIncomplete:
         cause: |-
           This master lacks decided blocks or forgotten records. Either it began with a snapshot, or a file of
@@ -2500,7 +2530,8 @@ topics:
       RegisterUnfit:
         cause: |-
           For more than two minutes, a master's condition has been [RegisterAway](#registeraway),
-          [RegisterUnguarded](#registerunguarded), [RegisterBehind](#registerbehind) or [LogBehind](#logbehind).
+          [RegisterUnguarded](#registerunguarded), [RegisterRefused](#registerrefused),
+          [RegisterBehind](#registerbehind) or [LogBehind](#logbehind).
         fix: Look up the condition that `kubectl symphony masters` shows.
       ChainNodeUnfit:
         cause: |-

@@ -71,6 +71,8 @@ export interface MastersPort {
    * name. Repeating the call asks another master.
    */
   getBlob(task: string, name: string, callOptions?: MastersCallOptions): Promise<Uint8Array | undefined>;
+  /** Returns whether every master that answers finds the group unable to decide. It is a hint. */
+  isReadOnly?(signal: AbortSignal): Promise<boolean>;
   /** Returns the latest generation of masters that this client knows. */
   generation?(): bigint;
   close(): void;
@@ -110,6 +112,7 @@ export class LeafInvalid extends Error {
 }
 
 const ATTEMPT_MS = 10_000;
+const STATUS_MS = 2_000;
 const MAX_BACKOFF_MS = 5_000;
 const DEFAULT_TIMEOUT_MS = 30_000;
 const MIN_AGREEING = 2;
@@ -257,6 +260,16 @@ class GrpcMasters implements MastersPort {
       }
       if (!rotate.aborted) await this.#pause(failures++, signal);
     }
+  }
+
+  async isReadOnly(signal: AbortSignal): Promise<boolean> {
+    let isSaid = false;
+    for (const client of [...this.#clients.slice(this.#preferred), ...this.#clients.slice(0, this.#preferred)]) {
+      const reply = await client.status({}, { timeoutMs: STATUS_MS, signal }).catch(() => undefined);
+      if (reply?.readOnly === false) return false;
+      isSaid ||= reply !== undefined;
+    }
+    return isSaid;
   }
 
   generation(): bigint {

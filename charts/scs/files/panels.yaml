@@ -3,6 +3,10 @@
   expr: max by (state) (scs_tasks{HERE})
   legend: '{{state}}'
   unit: short
+- title: Time to a Task's result, 90 %
+  expr: histogram_quantile(0.9, sum by (le) (rate(scs_task_duration_seconds_bucket{HERE,outcome="result"}[1h])))
+  legend: 'duration'
+  unit: s
 - title: Conditions of the agreement
   expr: scs_agreement_condition{HERE} == 1
   legend: '{{pod}} {{code}}'

@@ -21,12 +21,26 @@ spec:
     - name: scs-masters
       rules:
         - alert: MastersReadOnly
-          expr: max(increase(scs_log_height[5m])) == 0 and max(scs_log_pending_commands) > 0 or absent(scs_log_height)
+          expr: min(scs_group_read_only) == 1 or max(increase(scs_log_height[5m])) == 0 and max(scs_log_pending_commands) > 0 or absent(scs_log_height)
           for: 2m
           labels: { severity: critical }
           annotations:
             summary: Nothing is decided. Two masters must be up, hear each other and reach the {{ if include "scs.hasChain" . }}chain{{ else }}API server{{ end }}.
             runbook_url: "{{ $runbook }}#mastersreadonly"
+        - alert: TasksNotAdmitted
+          expr: min(scs_admission_wait_seconds) > 120
+          for: 1m
+          labels: { severity: warning }
+          annotations:
+            summary: A Task has waited minutes for its admission. Its status says why.
+            runbook_url: "{{ $runbook }}#tasksnotadmitted"
+        - alert: NamespaceNotServed
+          expr: max by (submitter_namespace, code) (scs_namespace_condition) == 1
+          for: 5m
+          labels: { severity: warning }
+          annotations:
+            summary: The masters admit no Task from a submitter's namespace. The labels name it and the cause.
+            runbook_url: "{{ $runbook }}#namespacenotserved"
         - alert: MasterAway
           expr: count by (namespace) (scs_log_height) < 3 or absent(scs_log_height)
           for: 5m
@@ -76,7 +90,7 @@ spec:
             runbook_url: "{{ $runbook }}#chainnodeunfit"
         {{- else }}
         - alert: RegisterUnfit
-          expr: scs_agreement_condition{code=~"RegisterAway|RegisterUnguarded|RegisterBehind|LogBehind"} == 1
+          expr: scs_agreement_condition{code=~"RegisterAway|RegisterUnguarded|RegisterRefused|RegisterBehind|LogBehind"} == 1
           for: 2m
           labels: { severity: critical }
           annotations:

@@ -50,7 +50,7 @@ metadata:
 spec:
   serviceName: {{ $name }}
   replicas: 1
-  # An upgrade must not take two at once (N1): the Job of rollout.yaml deletes the pods in turn.
+  # An upgrade must not take two at once (N1): the pod of rollout.yaml deletes the pods in turn.
   updateStrategy: { type: OnDelete }
   selector:
     matchLabels: { app.kubernetes.io/name: scs-master, app.kubernetes.io/instance: {{ $name }} }

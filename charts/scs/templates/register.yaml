@@ -11,6 +11,8 @@ metadata:
   name: {{ include "scs.register" . }}
   # The masters' volumes outlast an uninstall, and are of no use without it.
   {{- $annotations := dict "scp.symphony.foundation/group" $group "helm.sh/resource-policy" "keep" }}
+  {{- $_ := set $annotations "argocd.argoproj.io/sync-options" "Prune=false,Delete=false" }}
+  {{- $_ = set $annotations "argocd.argoproj.io/compare-options" "IgnoreExtraneous" }}
   {{- include "scs.metadata" (dict "root" . "annotations" $annotations) | nindent 2 }}
 ---
 apiVersion: rbac.authorization.k8s.io/v1
@@ -77,11 +79,23 @@ spec:
     # An owner would let the garbage collector delete the register, and `immutable` would freeze it.
     - expression: >-
         !variables.isMaster || (!has(object.immutable) && !has(object.binaryData)
-        {{- range list "ownerReferences" "finalizers" "labels" "annotations" "generateName" }} &&
+        {{- range list "ownerReferences" "finalizers" "generateName" }} &&
         object.metadata.?{{ . }} == oldObject.metadata.?{{ . }}
         {{- end }})
       message: a master changes only the register's data
       reason: Forbidden
+    # A webhook's labels and annotations arrive as part of a master's write. By these keys, a liar could make a tool delete the register.
+    {{- $guarded := "(helm[.]sh|argoproj[.]io|fluxcd[.]io|symphony[.]foundation)/|^app[.]kubernetes[.]io/(managed-by|instance)$|[/-](ttl|expires)$" }}
+    {{- range list "labels" "annotations" }}
+    - expression: >-
+        !variables.isMaster || (
+        size(object.metadata.?{{ . }}.orValue({})) <= 100 &&
+        oldObject.metadata.?{{ . }}.orValue({}).all(key, key in object.metadata.?{{ . }}.orValue({})) &&
+        object.metadata.?{{ . }}.orValue({}).all(key, !key.matches('{{ $guarded }}') ||
+        object.metadata.?{{ . }}[?key] == oldObject.metadata.?{{ . }}[?key]))
+      message: a master keeps the register's {{ . }}, at most 100, and sets none that deployment or cleanup tools obey
+      reason: Forbidden
+    {{- end }}
 ---
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicyBinding

@@ -30,22 +30,28 @@ roleRef: { apiGroup: rbac.authorization.k8s.io, kind: Role, name: scs-rollout }
 subjects:
   - { kind: ServiceAccount, name: scs-rollout, namespace: {{ .Release.Namespace }} }
 ---
-# Restarts the masters one at a time (N1). Other values give another name, so each upgrade has its own Job.
-apiVersion: batch/v1
-kind: Job
+# Restarts the masters one at a time (N1), and becomes ready once they all are. Helm's --wait needs that, because it
+# waits neither for a Job nor for a StatefulSet with OnDelete. Other values give another mark, and so a new pod.
+apiVersion: apps/v1
+kind: Deployment
 metadata:
-  name: scs-rollout-{{ $mark }}
+  name: scs-rollout
   {{- include "scs.metadata" (dict "root" . "labels" (dict "app.kubernetes.io/name" "scs-rollout")) | nindent 2 }}
 spec:
-  backoffLimit: 100
+  replicas: 1
+  # Two pods could each restart a master.
+  strategy: { type: Recreate }
+  # Each of three masters has ten minutes to start.
+  progressDeadlineSeconds: 2400
+  selector: { matchLabels: { app.kubernetes.io/name: scs-rollout } }
   template:
     metadata:
-      # A mesh's proxy would keep the pod from ending.
+      # It calls only the API server, and its NetworkPolicy would cut off a mesh's proxy.
       {{- include "scs.podMetadata" (dict "root" . "labels" (dict "app.kubernetes.io/name" "scs-rollout" "sidecar.istio.io/inject" "false")) | nindent 6 }}
     spec:
       serviceAccountName: scs-rollout
       enableServiceLinks: false
-      restartPolicy: OnFailure
+      terminationGracePeriodSeconds: 1
       {{- with include "scs.placement" . | fromJson }}{{ toYaml . | nindent 6 }}{{ end }}
       securityContext: {{- include "scs.podSecurity" . | nindent 8 }}
       containers:
@@ -53,6 +59,8 @@ spec:
           image: {{ include "scs.image" (list . "master") }}
           imagePullPolicy: {{ .Values.image.pullPolicy }}
           args: [rollout, {{ .Release.Namespace | quote }}, {{ $mark | quote }}]
+          ports: [{ name: health, containerPort: 8080 }]
+          readinessProbe: { httpGet: { path: /readyz, port: health }, periodSeconds: 5, timeoutSeconds: 5 }
           securityContext: {{- include "scs.containerSecurity" . | nindent 12 }}
           resources: {{ (.Values.rollout).resources | default dict | toJson }}
 {{- if .Values.networkPolicy.enabled }}

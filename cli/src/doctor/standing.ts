@@ -1,5 +1,6 @@
 /** Judges the masters and a Vault, for `doctor` and the console. Each reason names a runbook. */
 import type { HealthStatus, ShownVault } from '@scs/console/api';
+import { admissionProblems } from '../masters/admission.ts';
 import { summarizeGroup } from '../masters/status-table.ts';
 import type { MasterMetricValues } from '../masters/metrics.ts';
 import { currentVaultStatus } from '../vault/current-status.ts';
@@ -56,7 +57,8 @@ export const groupStanding = (figures: readonly MasterMetricValues[]): HealthSta
     ...(condition === 'fine' ? { mood: 'good' } : { mood: 'bad', reason: condition }),
   }));
   const mood = each.every((master) => master.mood === 'good') ? 'good' : 'bad';
-  return [{ name: 'The group', mood, message: notes[0] ?? '' }, ...each, ...ringing(OF_MASTERS, figures)];
+  const admission = admissionProblems(figures).map((problem): HealthStatus => ({ ...problem, mood: 'bad' }));
+  return [{ name: 'The group', mood, message: notes[0] ?? '' }, ...each, ...admission, ...ringing(OF_MASTERS, figures)];
 };
 
 export const vaultStanding = ({ metadata, status }: ShownVault, now: number): HealthStatus => {

@@ -33,6 +33,8 @@ const podFindings = (all: Workloads): readonly HealthStatus[] =>
   all.pods.flatMap((pod): HealthStatus[] => {
     if (isReady(pod) || pod.status?.phase === 'Succeeded' || pod.metadata?.deletionTimestamp) return [];
     const [name, trouble] = [`pod/${pod.metadata?.name}`, troubleOf(pod, all)];
+    if (programOf(pod) === 'scs-rollout' && pod.status?.containerStatuses?.every(({ state }) => state?.running))
+      return [{ name, mood: 'waiting', message: 'It waits until all masters are up to date and ready.' }];
     // Slices come and go with their tasks, which report what became of them.
     if (programOf(pod) === 'scs-slice') return trouble ? [{ name, mood: 'waiting', message: trouble }] : [];
     return [{ name, mood: 'bad', message: trouble ?? `It is not ready. See kubectl describe ${name}, and its log.` }];

@@ -3,6 +3,7 @@
  * (rules N1, N7).
  */
 import { alignColumns } from '@scs/runtime';
+import { admissionProblems } from './admission.ts';
 import { counterSummaryOf, type CounterSummary } from './legacy/counter-metrics.ts';
 import { type MasterMetricValues, labelOf, figure } from './metrics.ts';
 
@@ -34,9 +35,11 @@ const AWAY = 'MasterAway';
 const masterNow = (figures: MasterMetricValues, master: number): MasterSummary => {
   if (!figures) return { master, condition: AWAY, primary: false };
   const halted = figures.get('scs_log_halted') === 1;
+  // A master that has not read its state yet serves only the metrics of its process.
+  const ifRunning = figures.has('scs_log_height') ? 'fine' : 'Starting';
   return {
     master,
-    condition: labelOf(figures, 'scs_agreement_condition', 'code') ?? (halted ? 'MasterHalted' : 'fine'),
+    condition: labelOf(figures, 'scs_agreement_condition', 'code') ?? (halted ? 'MasterHalted' : ifRunning),
     primary: figures.get('scs_log_primary') === 1,
     ...figure(figures, 'height', 'scs_log_height'),
     ...figure(figures, 'liveFrom', 'scs_log_live_from'),
@@ -103,6 +106,7 @@ export const summarizeGroup = (figures: readonly MasterMetricValues[]): GroupSum
     notes: [
       verdictOn(masters),
       ...runbooks,
+      ...admissionProblems(figures).map(({ reason, message }) => `${reason}: ${message}`),
       ...masters.flatMap(lagNote),
       ...figures.flatMap(missingBlocksNotes),
       ...(proven ? [TWICE] : []),

@@ -208,7 +208,7 @@ describe('what goes wrong', () => {
     expect(logger.lines[0]?.fields).toMatchObject({ code: 'Timeout' });
   });
 
-  test('a watch that falls silent is cut after the inactivity limit, and resumes', async () => {
+  test('a watch that falls silent is cut after the inactivity limit, and resumes without a failure', async () => {
     const watch = await watching();
     watch.line({ type: 'ADDED', object: item('y', '11') });
     await untilTold(2);
@@ -217,25 +217,8 @@ describe('what goes wrong', () => {
     expect(logger.lines).toEqual([]);
     clock.advance(1);
     await watch.gone;
-    await letRetry(firstBackoffMs);
     await nextWatch('11');
-    expect(logger.lines[0]?.level).toBe('info');
-    expect(logger.lines[0]?.fields).toMatchObject({
-      code: 'Timeout',
-      message: `the watch was silent for ${inactivityMs} ms`,
-    });
-  });
-
-  test('one that falls silent again and again is followed as soon each time', async () => {
-    let watch = await watching();
-    for (let i = 0; i < 3; i++) {
-      await clock.untilSleeping((ms) => ms === inactivityMs);
-      clock.advance(inactivityMs);
-      await watch.gone;
-      await letRetry(firstBackoffMs);
-      watch = await nextWatch('10');
-    }
-    expect(logger.lines.map(({ fields }) => fields)).toMatchObject(Array(3).fill({ waitMs: firstBackoffMs }));
+    expect(logger.lines).toEqual([]);
   });
 
   test('bookmarks keep a quiet watch alive', async () => {

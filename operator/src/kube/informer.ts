@@ -15,7 +15,7 @@ export interface InformerOptions<T extends KubeObject> extends ObjectSelection, 
   readonly onChange: (change: Change<T>) => void | Promise<void>;
   /** The interval for relisting and redelivering everything. The default is 10 minutes. */
   readonly resyncMs?: number;
-  /** A watch this silent counts as dead. The default is 120 s, as bookmarks come each minute. */
+  /** A watch this silent is opened again. The default is 120 s, as bookmarks come each minute. */
   readonly inactivityMs?: number;
   readonly pageSize?: number;
   readonly maxItems?: number;
@@ -176,9 +176,9 @@ class Reflector<T extends KubeObject> {
       }
     } catch (thrown) {
       if (!watch.signal.aborted || this.#stopped()) throw thrown;
-      if (monotonic(this.#clock) >= this.#resyncAt) return; // A resync is due.
-      this.#failures = 0; // The watch was healthy until then, and a growing backoff would leave a quiet cluster unwatched.
-      throw new ApiError('Timeout', 0, `the watch was silent for ${this.#inactivityMs} ms`);
+      // A resync is due, or the watch was silent. A healthy one is too, if nothing changes.
+      this.#failures = 0;
+      return;
     } finally {
       over.abort();
       this.#signal.removeEventListener('abort', stop);
@@ -203,9 +203,7 @@ class Reflector<T extends KubeObject> {
       backoffMs(this.#failures, this.#options.backoff ?? DEFAULT_BACKOFF, this.#random),
       isApiError(thrown) ? (thrown.retryAfterMs ?? 0) : 0,
     );
-    // A watch of objects that rarely change falls silent on a healthy cluster too.
-    const level = isApiError(thrown, 'Timeout') && this.#failures === 1 ? 'info' : 'warn';
-    this.#options.logger[level](
+    this.#options.logger.warn(
       { plural: this.#options.kind.plural, failures: this.#failures, waitMs, ...errorFields(thrown) },
       'listing or watching failed; trying again',
     );

@@ -233,3 +233,16 @@ describe('liveness and stop', () => {
     expect(told).toBe(true);
   });
 });
+
+test("a group's backlog holds up no other group", async () => {
+  const { reconcile, started, letGo } = gate();
+  const queue = createWorkQueue<string>({
+    reconcile,
+    concurrency: 1,
+    groupOf: ([first]) => first,
+    logger: memoryLogger(),
+  });
+  for (const key of ['a1', 'a2', 'b1', 'b2']) queue.add(key);
+  await letGo('b1');
+  expect([started, queue.depth()]).toEqual([['a1', 'b1', 'b2'], 1]);
+});

@@ -17,7 +17,10 @@ export interface Requeue {
 export interface WorkQueueOptions<K extends string> {
   /** Reconciles one key. It should honour the signal and throw only errors that a retry may fix. */
   readonly reconcile: (key: K, signal: AbortSignal) => Promise<Requeue | void>;
+  /** The most keys of one group that run at once. */
   readonly concurrency: number;
+  /** A group's keys never wait for another's. By default all keys form one group. */
+  readonly groupOf?: (key: K) => string | undefined;
   /**
    * The most waiting and delayed keys, by default 100,000. Further keys are refused and counted,
    * and a resync adds them again.
@@ -50,6 +53,11 @@ export interface WorkQueue<K extends string> {
   stop(graceMs?: number): Promise<number>;
 }
 
+interface Group<K> {
+  readonly waiting: Set<K>;
+  running: number;
+}
+
 const silent: QueueObserver = { depth: () => {}, finished: () => {}, refused: () => {} };
 
 /**
@@ -66,6 +74,7 @@ export function createWorkQueue<K extends string>(options: WorkQueueOptions<K>):
   const maxDepth = options.maxDepth ?? 100_000;
   const backoff = options.backoff ?? { baseMs: 200, capMs: 60_000 };
   const waiting = new Set<K>();
+  const groups = new Map<string | undefined, Group<K>>();
   const running = new Map<K, { readonly startedAt: number; again: boolean }>();
   const delayed = new Map<K, { readonly dueAt: number; readonly cancel: AbortController }>();
   const failures = new Map<K, number>();
@@ -84,9 +93,13 @@ export function createWorkQueue<K extends string>(options: WorkQueueOptions<K>):
     if (open && inWork !== undefined) inWork.again = true;
     if (open && (inWork !== undefined || waiting.has(key))) return true;
     if (!fits()) return false;
+    const name = options.groupOf?.(key);
+    const group = groups.get(name) ?? { waiting: new Set<K>(), running: 0 };
+    groups.set(name, group);
+    group.waiting.add(key);
     waiting.add(key);
     observer.depth(waiting.size);
-    startMore();
+    startMore(group);
     return true;
   };
 
@@ -108,10 +121,11 @@ export function createWorkQueue<K extends string>(options: WorkQueueOptions<K>):
     return true;
   };
 
-  const run = async (key: K): Promise<void> => {
+  const run = async (key: K, group: Group<K>): Promise<void> => {
     const mine = { startedAt: clock.now(), again: false };
     const from = monotonic(clock);
     running.set(key, mine);
+    group.running += 1;
     let requeueAfterMs: number | undefined;
     let failed = false;
     try {
@@ -130,16 +144,18 @@ export function createWorkQueue<K extends string>(options: WorkQueueOptions<K>):
       );
     }
     running.delete(key);
+    group.running -= 1;
     if (requeueAfterMs !== undefined) addAfter(key, requeueAfterMs);
     if (mine.again && !failed) add(key); // A failed key always waits for its backoff.
-    startMore();
+    startMore(group);
   };
 
-  const startMore = (): void => {
-    for (const key of waiting) {
-      if (running.size >= concurrency || giveUp.signal.aborted) break;
+  const startMore = (group: Group<K>): void => {
+    for (const key of group.waiting) {
+      if (group.running >= concurrency || giveUp.signal.aborted) break;
       waiting.delete(key);
-      void run(key);
+      group.waiting.delete(key);
+      void run(key, group);
     }
     observer.depth(waiting.size);
     if (running.size === 0) for (const tell of idle) tell();

@@ -1,11 +1,11 @@
 /**
  * Checks that the API server enforces a Task's submitter (rule N5). The admission policy must
  * reject a Task that names somebody else. A Task that names nobody must get our name or be
- * rejected. The probe repeats dry runs in each listed namespace, and no task is admitted until they
- * pass.
+ * rejected. The probe repeats dry runs in each listed namespace, and admits no task of that
+ * namespace until they pass.
  */
 import { API_VERSION, SUBMITTED_BY } from '@scs/protocol/resources';
-import { errorFields, type Clock, type Logger } from '@scs/runtime';
+import { errorFields, monotonic, type Clock, type Logger } from '@scs/runtime';
 import type { Cluster } from '../kube/client.ts';
 import { isApiError } from '../kube/errors.ts';
 import type { ConditionReason } from './projection/conditions.ts';
@@ -14,6 +14,33 @@ import type { TaskObject } from './task-objects.ts';
 const FORGED = 'scp-probe:somebody-else';
 const REFUSED = Symbol('refused by the policy');
 const RECHECK_MS = { refused: 60_000, not: 2_000 } as const;
+/** A new policy takes some seconds to come into force, and longer with a new CRD. */
+const STARTING_MS = 20_000;
+const UNPROVEN: ConditionReason = {
+  reason: 'AdmissionPolicyUnproven',
+  message: 'The masters are still checking that the API server enforces who submits a Task.',
+};
+
+const policyMissing = (task: string, namespace: string): ConditionReason => ({
+  reason: 'AdmissionPolicyMissing',
+  message: `${task} would be accepted in namespace ${namespace}. Install the chart with admission.enabled, or its ValidatingAdmissionPolicy.`,
+});
+
+/** The API server has these words for the denials of admission policies and of webhooks. */
+const isDenial = (thrown: unknown): boolean => isApiError(thrown) && /denied (the )?request/.test(thrown.message);
+
+const probeFailure = (thrown: unknown, namespace: string): ConditionReason => {
+  const said = errorFields(thrown).message;
+  if (isDenial(thrown))
+    return {
+      reason: 'AdmissionProbeRefused',
+      message: `A policy of namespace ${namespace} refuses the masters' dry run, so they admit no Task there. Exempt the Task scs-admission-probe from it. The API server said: ${said}`,
+    };
+  return {
+    reason: 'NamespaceUnavailable',
+    message: `The masters can't use namespace ${namespace}, so they admit no Task there. Ask the group's operator to run kubectl symphony doctor. The API server said: ${said}`,
+  };
+};
 
 const probeTask = (namespace: string, annotations: Record<string, string>): TaskObject => ({
   apiVersion: API_VERSION,
@@ -44,52 +71,54 @@ export class AdmissionProbe {
   readonly #namespaces: readonly string[];
   readonly #clock: Clock;
   readonly #logger: Logger;
-  #why: ConditionReason | undefined = {
-    reason: 'AdmissionPolicyUnproven',
-    message: 'The masters are still checking that the API server enforces who submits a Task.',
-  };
+  readonly #startedAt: number;
+  readonly #problems: Map<string, ConditionReason>;
 
   constructor(cluster: Cluster, namespaces: readonly string[], clock: Clock, logger: Logger) {
     this.#cluster = cluster;
     this.#namespaces = namespaces;
     this.#clock = clock;
     this.#logger = logger;
+    this.#startedAt = monotonic(clock);
+    this.#problems = new Map(namespaces.map((namespace) => [namespace, UNPROVEN]));
   }
 
-  /**
-   * Returns why no task may be admitted, or undefined if forged submitters are rejected everywhere.
-   */
-  notAdmitting(): ConditionReason | undefined {
-    return this.#why;
+  /** Has an entry for each listed namespace whose Tasks may not be admitted. */
+  problems(): ReadonlyMap<string, ConditionReason> {
+    return this.#problems;
+  }
+
+  /** A master waits briefly for every namespace, so that a Task works right after an install. */
+  hasStarted(): boolean {
+    return this.#problems.size === 0 || monotonic(this.#clock) - this.#startedAt >= STARTING_MS;
   }
 
   async run(signal: AbortSignal): Promise<void> {
+    await Promise.all(this.#namespaces.map((namespace) => this.#follow(namespace, signal)));
+  }
+
+  async #follow(namespace: string, signal: AbortSignal): Promise<void> {
     while (!signal.aborted) {
-      const problems = await Promise.all(this.#namespaces.map((namespace) => this.#problem(namespace)));
-      const problem = problems.find((p) => p !== undefined);
-      const message =
-        problem && `${problem} Install the chart with admission.enabled, or its ValidatingAdmissionPolicy.`;
-      if (message !== this.#why?.message)
-        this.#logger.info(
-          { admitting: problem === undefined },
-          message ?? 'forged submitters are refused; tasks are admitted',
-        );
-      this.#why = message === undefined ? undefined : { reason: 'AdmissionPolicyMissing', message };
+      const problem = await this.#problem(namespace).catch((thrown: unknown) => probeFailure(thrown, namespace));
+      if (problem?.reason !== this.#problems.get(namespace)?.reason) {
+        if (problem) this.#logger.warn({ namespace, code: problem.reason }, problem.message);
+        else this.#logger.info({ namespace }, 'forged submitters are refused; tasks are admitted');
+      }
+      if (problem) this.#problems.set(namespace, problem);
+      else this.#problems.delete(namespace);
       await this.#clock.sleep(problem ? RECHECK_MS.not : RECHECK_MS.refused, signal);
     }
   }
 
-  async #problem(namespace: string): Promise<string | undefined> {
-    try {
-      if ((await this.#nameStored(namespace, { [SUBMITTED_BY]: FORGED })) !== REFUSED)
-        return `A Task with a forged ${SUBMITTED_BY} would be accepted in namespace ${namespace}.`;
-      return (await this.#nameStored(namespace, {}))
-        ? undefined
-        : `A Task that names no submitter would be accepted in namespace ${namespace}.`;
-    } catch (thrown) {
-      const { code, message } = errorFields(thrown);
-      return `The admission policy of namespace ${namespace} could not be tried (${code}: ${message.slice(0, 200)}).`;
-    }
+  async #problem(namespace: string): Promise<ConditionReason | undefined> {
+    if ((await this.#nameStored(namespace, { [SUBMITTED_BY]: FORGED })) !== REFUSED)
+      return policyMissing(`A Task with a forged ${SUBMITTED_BY}`, namespace);
+    // A full quota refuses this one. Any refusal will do, since the rules reject an empty name too.
+    const stored = await this.#nameStored(namespace, {}).catch((thrown: unknown) => {
+      if (isApiError(thrown, 'Forbidden') || isDenial(thrown)) return REFUSED;
+      throw thrown;
+    });
+    return stored ? undefined : policyMissing('A Task that names no submitter', namespace);
   }
 
   /** Returns REFUSED only for a denial by the policy, because an RBAC denial proves nothing. */

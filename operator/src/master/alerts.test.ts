@@ -5,6 +5,7 @@ import { expect, test } from 'vitest';
 import { SimulatedMasters } from './log/testing/simulated-masters.ts';
 import { archiveMetrics, CONDITION_CODES, forgettingMetrics, masterMetrics, settlementMetrics } from './metrics.ts';
 import { TaskIndex } from './task-index.ts';
+import { taskMetrics } from './task-metrics.ts';
 
 const alerts = readFileSync(new URL('../../../charts/scs/templates/alerts.yaml', import.meta.url), 'utf8');
 const expressions = [...alerts.matchAll(/expr: (.*)/g)].map(([, expression = '']) => expression);
@@ -20,11 +21,15 @@ const toldBy = async (): Promise<string> => {
     log,
     clock: group.clock,
     peers: [{ index: 1 }, { index: 2 }],
-    tasks: new TaskIndex(log),
     streams: () => 0,
     offences: () => 0,
     gas: () => 0n,
-    waiting: () => 0,
+  });
+  taskMetrics(registry, {
+    log,
+    tasks: new TaskIndex(log),
+    probe: { problems: () => new Map() },
+    proposer: { waiting: () => 0, longestWaitMs: () => 0 },
   });
   settlementMetrics(registry, {
     chainReadAt: () => 0,

@@ -10,6 +10,7 @@ import { awaitsReadmission } from '@scs/protocol/task';
 import { errorFields, type Clock, type Logger } from '@scs/runtime';
 import type { Change } from '../kube/informer.ts';
 import type { Candidates } from './log/log.ts';
+import type { ConditionReason } from './projection/conditions.ts';
 import { isChainReadingFresh } from './settlement/stale-reading.ts';
 import type { ChainReader } from './settlement/chain-reader.ts';
 import { parseTaskObject, type TaskObject, type TaskObjects } from './task-objects.ts';
@@ -24,7 +25,9 @@ export interface CandidateCollectorOptions {
   /**
    * False until the API server has rejected a forged submitter, so that submitters can be trusted.
    */
-  readonly mayAdmit: () => boolean;
+  readonly mayAdmit: (namespace: string) => boolean;
+  /** Returns how many more tasks of the namespace may run. */
+  readonly roomIn: (namespace: string) => number;
   readonly mayBeForgotten: (object: TaskObject) => boolean;
   readonly wake: () => void;
   readonly clock: Clock;
@@ -33,18 +36,33 @@ export interface CandidateCollectorOptions {
 
 /** The most candidates per block. */
 const MAX_CANDIDATES = 200;
-/** Limits the waiting tasks. The informer's resync delivers the rest. */
+/**
+ * Vaults serve tasks in the order of their dispatch, so a namespace's Task waits behind at most
+ * this many of each other namespace. It fills two warm pods of the default size.
+ */
+export const MAX_RUNNING_TASKS = 32;
+/** Limits the waiting tasks of a namespace. The informer's resync delivers the rest. */
 const MAX_WAITING = 20_000;
+/** A full namespace has room for a moment whenever one of its tasks ends. */
+const REFILL_MS = 10_000;
 const RETRY_AFTER_MS = 2_000;
 /** How long an admission waits for the escrow that would cover it to be read from the chain. */
 const ESCROW_WAIT_MS = 3_000;
 /** A reading must still be fresh at the time of its block. */
 const USABLE_AGE_FRACTION = 0.75;
 
-interface WaitingCandidate {
-  readonly command: Command;
+interface WaitingCandidate<C extends Command = Command> {
+  readonly command: C;
   readonly since: number;
   notBefore: number;
+}
+
+type Admission = WaitingCandidate<Extract<Command, { type: 'task.admit' }>>;
+interface NamespaceQueue {
+  /** By uid, oldest first. */
+  readonly admissions: Map<string, Admission>;
+  /** When the namespace last had no room. */
+  fullAt: number;
 }
 
 /** A task that is evicted has ended, so this never reads the disk. */
@@ -53,11 +71,17 @@ const isToBeAdmitted = (state: State, uid: string): boolean =>
 
 export class CandidateCollector implements Candidates {
   readonly #options: CandidateCollectorOptions;
-  readonly #admissions = new Map<string, WaitingCandidate>();
+  readonly #queues = new Map<string, NamespaceQueue>();
   readonly #cancels = new Map<string, WaitingCandidate>();
 
   constructor(options: CandidateCollectorOptions) {
     this.#options = options;
+  }
+
+  #admissionsOf({ namespace = '' }: { readonly namespace?: string | undefined }): Map<string, Admission> {
+    const queue = this.#queues.get(namespace) ?? { admissions: new Map<string, Admission>(), fullAt: -Infinity };
+    this.#queues.set(namespace, queue);
+    return queue.admissions;
   }
 
   /** Handles a change of a Task object. */
@@ -65,34 +89,34 @@ export class CandidateCollector implements Candidates {
     const { uid } = object.metadata;
     if (uid === undefined) return;
     if (type === 'deleted') {
-      this.#admissions.delete(uid);
+      this.#admissionsOf(object.metadata).delete(uid);
       void this.checkGone(uid);
     } else this.#offer(uid, object);
   }
 
-  /** Queues the second admission of the tasks whose wait for owners these commands ended. */
+  /** Drops decided admissions, and queues a second one for each task whose owners have agreed. */
   decided(commands: readonly Command[]): void {
     for (const command of commands) {
+      if (command.type === 'task.admit') this.#admissionsOf(command).delete(command.uid);
       if (command.type !== 'vault.answer' || command.statement.answer.kind !== 'willing') continue;
       const { task } = command.statement;
       const object = this.#options.tasks().byUid(task);
-      // A master that has not proposed since may still list the first admission.
-      this.#admissions.delete(task);
       if (object) this.#offer(task, object);
     }
   }
 
   #offer(uid: string, object: TaskObject): void {
+    const admissions = this.#admissionsOf(object.metadata);
     if (
-      !this.#admissions.has(uid) &&
-      this.#admissions.size < MAX_WAITING &&
+      !admissions.has(uid) &&
+      admissions.size < MAX_WAITING &&
       isToBeAdmitted(this.#options.state(), uid) &&
       !this.#options.mayBeForgotten(object)
     ) {
       const seen = parseTaskObject(object, this.#options.state());
       if (typeof seen === 'string') return this.#options.logger.warn({ uid }, `a Task can not be judged: ${seen}`);
       const now = this.#options.clock.now();
-      this.#admissions.set(uid, { command: { type: 'task.admit', ...seen }, since: now, notBefore: now });
+      admissions.set(uid, { command: { type: 'task.admit', ...seen }, since: now, notBefore: now });
       this.#options.wake();
     }
   }
@@ -131,36 +155,55 @@ export class CandidateCollector implements Candidates {
       if (!record || isTerminal(record.state) || record.cancelRequested) this.#cancels.delete(uid);
       else if (waiting.notBefore <= nowMs && commands.length < MAX_CANDIDATES) commands.push(waiting.command);
     }
-    if (!this.#options.mayAdmit()) return commands;
-    for (const [uid, waiting] of this.#admissions) {
-      if (commands.length >= MAX_CANDIDATES) break;
-      if (!isToBeAdmitted(state, uid)) this.#admissions.delete(uid);
-      else if (waiting.notBefore <= nowMs && !this.#waitsForEscrow(state, waiting, nowMs, isFresh || confirms))
-        commands.push(waiting.command);
-    }
+    const queues = [...this.#queues].filter(([, { admissions }]) => admissions.size > 0);
+    const share = Math.ceil(MAX_CANDIDATES / queues.length);
+    for (const [namespace, queue] of queues)
+      commands.push(...this.#dueAdmissions(namespace, queue, state, nowMs, isFresh || confirms).take(share));
     return commands;
+  }
+
+  *#dueAdmissions(
+    namespace: string,
+    queue: NamespaceQueue,
+    state: State,
+    nowMs: number,
+    isFresh: boolean,
+  ): Generator<Command> {
+    if (!this.#options.mayAdmit(namespace)) return;
+    let room = this.#options.roomIn(namespace);
+    if (room <= 0) queue.fullAt = nowMs;
+    for (const [uid, waiting] of queue.admissions) {
+      // A round has its training's place.
+      const needsRoom = !waiting.command.spec.round;
+      if (needsRoom && room <= 0) continue;
+      if (!isToBeAdmitted(state, uid)) queue.admissions.delete(uid);
+      else if (waiting.notBefore <= nowMs && !this.#waitsForEscrow(state, waiting, nowMs, isFresh)) {
+        if (needsRoom) room -= 1;
+        yield waiting.command;
+      }
+    }
   }
 
   /** Returns whether tasks wait, and the decided escrows cover all of them together. */
   #areAllCovered(state: State): boolean {
     const needed = new Map<string, bigint>();
-    for (const { command } of this.#admissions.values()) {
-      if (command.type !== 'task.admit' || command.spec.round) continue;
+    for (const { command } of this.#queues.values().flatMap(({ admissions }) => admissions.values())) {
+      if (command.spec.round) continue;
       const { submitter, maxFee } = command.spec;
       const escrow = state.get('escrow', submitter);
       needed.set(submitter, (needed.get(submitter) ?? 0n) + parseSym(maxFee));
       if (escrow && freeBalanceOf(escrow) < needed.get(submitter)!) return false;
     }
-    return this.#admissions.size > 0;
+    return this.waiting() > 0;
   }
 
   /**
    * A recent deposit may not be in the log yet, so this requests a chain reading before the task is
    * rejected. Without a fresh reading, admission waits indefinitely (K2).
    */
-  #waitsForEscrow(state: State, waiting: WaitingCandidate, nowMs: number, fresh: boolean): boolean {
+  #waitsForEscrow(state: State, waiting: Admission, nowMs: number, fresh: boolean): boolean {
     const reader = this.#options.reader();
-    if (!reader || waiting.command.type !== 'task.admit') return false;
+    if (!reader) return false;
     const { spec } = waiting.command;
     if (spec.round) return false; // The parent holds the lock.
     const escrow = state.get('escrow', spec.submitter);
@@ -176,7 +219,7 @@ export class CandidateCollector implements Candidates {
     if (command.type === 'chain.observed') this.#options.reader()?.drop();
     const uid = command.type === 'task.admit' || command.type === 'task.cancel' ? command.uid : undefined;
     if (uid === undefined) return;
-    const list = command.type === 'task.admit' ? this.#admissions : this.#cancels;
+    const list = command.type === 'task.admit' ? this.#admissionsOf(command) : this.#cancels;
     if (code === 'AlreadyDecided') list.delete(uid);
     const waiting = list.get(uid);
     if (!waiting) return;
@@ -186,6 +229,25 @@ export class CandidateCollector implements Candidates {
 
   /** Returns the number of Tasks that are not admitted yet. */
   waiting(): number {
-    return this.#admissions.size;
+    return this.#queues.values().reduce((sum, { admissions }) => sum + admissions.size, 0);
+  }
+
+  /** Returns the longest wait for admission. A wait behind a namespace's own Tasks is no fault. */
+  longestWaitMs(): number {
+    const now = this.#options.clock.now();
+    const waits = this.#queues.values().map(({ admissions, fullAt }) => {
+      const [oldest] = admissions.values();
+      return oldest ? now - Math.max(oldest.since, fullAt) : 0;
+    });
+    return Math.max(0, ...waits);
+  }
+
+  whyQueued(namespace: string): ConditionReason | undefined {
+    const fullAt = this.#queues.get(namespace)?.fullAt ?? -Infinity;
+    if (this.#options.clock.now() - fullAt > REFILL_MS) return undefined;
+    return {
+      reason: 'WaitingForTurn',
+      message: `Namespace ${namespace} runs at most ${MAX_RUNNING_TASKS} Tasks at once. This one waits for its turn, and is rejected for free if its signature expires first.`,
+    };
   }
 }

@@ -29,7 +29,7 @@ const objectOf = (task = aTask().named('fresh').signed(genesis)): TaskObject => 
   spec: task.spec,
 });
 
-const proposerOn = (world: World) => {
+const proposerOn = (world: World, room: Record<string, number> = {}) => {
   const clock = fakeClock(world.time);
   const there = new Map<string, TaskObject>();
   let mayAdmit = true;
@@ -49,7 +49,8 @@ const proposerOn = (world: World) => {
       request: () => void (requests += 1),
       lastReadAt: () => lastReadAt,
     }),
-    mayAdmit: () => mayAdmit,
+    mayAdmit: (namespace) => mayAdmit || namespace !== 'roastery',
+    roomIn: (namespace) => room[namespace] ?? Infinity,
     mayBeForgotten: () => false,
     wake: () => {},
     clock,
@@ -83,6 +84,44 @@ describe('proposer', () => {
     proposer.changed({ type: 'added', object: objectOf() });
     forbid();
     expect(types()).toEqual([]);
+  });
+
+  /** Namespace roastery has 300 Tasks, and another has one that came later. */
+  const flooded = (room: Record<string, number>) => {
+    const world = World.ready(genesis);
+    const made = proposerOn(world, room);
+    const { metadata, spec } = objectOf();
+    for (let i = 0; i <= 300; i++) {
+      const own = { uid: String(i).padStart(32, '0'), namespace: i < 300 ? 'roastery' : 'other' };
+      made.proposer.changed({ type: 'added', object: { metadata: { ...metadata, ...own }, spec: spec! } });
+    }
+    const counts = (): number[] => {
+      const taken = made.proposer.take(world.state, made.clock.now());
+      return ['roastery', 'other'].map((of) => taken.filter((c) => 'namespace' in c && c.namespace === of).length);
+    };
+    return { ...made, counts };
+  };
+
+  test("a flood takes only its namespace's room, and its share of a block", () => {
+    const room = { roastery: Infinity };
+    const { counts, forbid, proposer } = flooded(room);
+    expect([counts(), proposer.waiting()]).toEqual([[100, 1], 301]);
+    room.roastery = 5;
+    expect(counts()).toEqual([5, 1]);
+    forbid();
+    expect(counts()).toEqual([0, 1]);
+  });
+
+  test('a wait behind the own namespace is explained, and is no fault of the group', () => {
+    const room = { roastery: 0, other: 0 };
+    const { counts, proposer, clock } = flooded(room);
+    const after = (ms: number) => {
+      clock.advance(ms);
+      return [counts(), proposer.longestWaitMs(), proposer.whyQueued('other')?.reason];
+    };
+    expect(after(5_000)).toEqual([[0, 0], 0, 'WaitingForTurn']);
+    room.other = 1;
+    expect(after(11_000)).toEqual([[0, 1], 11_000, undefined]);
   });
 
   test('K2: an escrow that does not cover maxFee yet is read again before the task is judged', () => {
@@ -261,6 +300,12 @@ describe('N5: the admission policy is proven before anything is admitted', () =>
       if (forged) throw denied;
       return task;
     },
+    'a full quota': (forged: boolean) => {
+      throw forged ? denied : new ApiError('Forbidden', 403, 'exceeded quota: tasks');
+    },
+    'a webhook': () => {
+      throw new ApiError('BadRequest', 400, 'admission webhook "labels" denied the request: no team');
+    },
     'a want of rights': () => {
       throw new ApiError('Forbidden', 403, 'user master cannot create resource tasks');
     },
@@ -270,18 +315,31 @@ describe('N5: the admission policy is proven before anything is admitted', () =>
     ['enforced by an API server that writes no name itself', undefined],
     ['absent', 'AdmissionPolicyMissing'],
     ['without the stamp', 'AdmissionPolicyMissing'],
-    ['a want of rights', 'AdmissionPolicyMissing'],
+    ['a full quota', undefined],
+    ['a webhook', 'AdmissionProbeRefused'],
+    ['a want of rights', 'NamespaceUnavailable'],
   ] as const)('%s', async (how, reason) => {
     const clock = fakeClock();
     const create = async (task: TaskObject): Promise<TaskObject> =>
-      answers[how](task.metadata.annotations?.[SUBMITTED_BY] !== undefined, task);
-    const probe = new AdmissionProbe({ create } as Pick<Cluster, 'create'> as Cluster, ['roastery'], clock, silent);
-    expect(probe.notAdmitting()?.reason).toBe('AdmissionPolicyUnproven');
+      answers[task.metadata.namespace === 'other' ? 'enforced' : how](
+        task.metadata.annotations?.[SUBMITTED_BY] !== undefined,
+        task,
+      );
+    const probe = new AdmissionProbe(
+      { create } as Pick<Cluster, 'create'> as Cluster,
+      ['other', 'roastery'],
+      clock,
+      silent,
+    );
+    expect(probe.problems().get('roastery')?.reason).toBe('AdmissionPolicyUnproven');
     const over = new AbortController();
     const running = probe.run(over.signal);
     await clock.untilSleeping();
     over.abort();
     await running;
-    expect(probe.notAdmitting()?.reason).toBe(reason);
+    expect([...probe.problems()]).toMatchObject(reason ? [['roastery', { reason }]] : []);
+    expect(probe.hasStarted()).toBe(reason === undefined);
+    clock.advance(20_000);
+    expect(probe.hasStarted()).toBe(true);
   });
 });

@@ -10,10 +10,11 @@ import type { Rules } from './log/rules-port.ts';
 import type { Witness } from './log/log.ts';
 import type { MasterOptions } from './startup/master-options.ts';
 import type { Projector } from './projection/projector.ts';
-import { CandidateCollector } from './candidate-collector.ts';
+import { CandidateCollector, MAX_RUNNING_TASKS } from './candidate-collector.ts';
 import { witnessRegistration } from './registrations.ts';
 import { ChainReader, IDLE_MS } from './settlement/chain-reader.ts';
 import { isChainReadingFresh } from './settlement/stale-reading.ts';
+import type { TaskIndex } from './task-index.ts';
 import { TaskObjects, type TaskObject } from './task-objects.ts';
 import { createWitness } from './witness.ts';
 import { hasEndedInLostBlock } from './projection/lost-tasks.ts';
@@ -26,8 +27,6 @@ export interface MasterInputs {
   readonly reader: ChainReader | undefined;
   readonly proposer: CandidateCollector;
   readonly witness: Witness;
-  /** Returns whether all Tasks have been listed. */
-  readonly isListed: () => boolean;
   readonly maxEscrowAgeMs: () => number;
 }
 export interface MasterInputsOptions extends MasterOptions {
@@ -35,6 +34,7 @@ export interface MasterInputsOptions extends MasterOptions {
   /** These parts are built later, so they are passed as functions. */
   readonly log: () => AnchoredLog;
   readonly blobs: () => Pick<Blobs, 'find'>;
+  readonly taskIndex: () => Pick<TaskIndex, 'runningIn'>;
   readonly projector: () => Pick<Projector, 'taskChanged'>;
 }
 
@@ -49,9 +49,9 @@ export const watchInputs = (o: MasterInputsOptions): MasterInputs => {
     !log().state().map.has(`task/${object.metadata.uid}`) &&
     (o.archiveBatches.mayHaveForgotten(object.metadata, log().state()) || hasEndedInLostBlock(object, o));
   const shared = { ...o, accounts, mayBeForgotten, state: () => log().state() };
-  let isListed = false;
 
   const probe = new AdmissionProbe(cluster, namespaces, clock, logger);
+  const mayAdmit = (namespace: string): boolean => !probe.problems().has(namespace);
   const objects: TaskObjects = new TaskObjects({
     ...o,
     observer: informerMetrics(o.registry, 'Task'),
@@ -87,25 +87,20 @@ export const watchInputs = (o: MasterInputsOptions): MasterInputs => {
     maxEscrowAgeMs,
     tasks: () => objects,
     reader: () => reader,
-    mayAdmit: () => isListed && probe.notAdmitting() === undefined,
+    mayAdmit,
+    // A group's only namespace delays nobody else.
+    roomIn: (namespace) => (namespaces.length > 1 ? MAX_RUNNING_TASKS - o.taskIndex().runningIn(namespace) : Infinity),
     wake: () => log().wake(),
   });
   const witness = createWitness({
     ...shared,
     tasks: objects,
     chain,
-    mayAdmit: () => probe.notAdmitting() === undefined,
+    mayAdmit,
     hasBlob: async (task, name) => (await o.blobs().find(task, name)) !== undefined,
     checkSum: (state, task) => checkSum({ ...o, blobs: o.blobs() }, state, task),
     registration: (command) => witnessRegistration(command, o),
     pending: () => log().pending(),
   });
-  void objects.hasSynced().then(
-    () => {
-      isListed = true;
-      log().wake();
-    },
-    () => {}, // The master was stopped first.
-  );
-  return { activity, probe, objects, reader, proposer, witness, maxEscrowAgeMs, isListed: () => isListed };
+  return { activity, probe, objects, reader, proposer, witness, maxEscrowAgeMs };
 };

@@ -21,6 +21,7 @@ import { SettlementEffects } from './settlement/effects.ts';
 import { equivocationIn } from './settlement/equivocations.ts';
 import { GasWatch } from './settlement/gas-watch.ts';
 import { TaskIndex } from './task-index.ts';
+import { taskMetrics } from './task-metrics.ts';
 import type { MasterInputs } from './inputs.ts';
 
 export interface LogConsumers {
@@ -103,8 +104,12 @@ export const createLogConsumers = (o: LogConsumersOptions): LogConsumers => {
     blockAt,
     events,
     committee,
-    notAdmitting: () =>
-      probe.notAdmitting() ?? (reader && staleReadingReason(log.state(), clock.now(), maxEscrowAgeMs())),
+    isCurrent: () => log.isCurrent(),
+    isReadOnly: () => log.isReadOnly(),
+    notAdmitting: (namespace) =>
+      probe.problems().get(namespace) ??
+      (reader && staleReadingReason(log.state(), clock.now(), maxEscrowAgeMs())) ??
+      proposer.whyQueued(namespace),
     observer: queueMetrics(registry, 'projection'),
   });
   const settlement = o.chain && reader && createSettlement({ ...o, chain: o.chain }, reader, events);
@@ -115,18 +120,23 @@ export const createLogConsumers = (o: LogConsumersOptions): LogConsumers => {
   });
   masterMetrics(registry, {
     ...o,
-    tasks,
     streams: () => streams.count(),
     offences: () => disk.offences(),
     gas: () => settlement?.gas.balance(),
-    waiting: () => proposer.waiting(),
   });
+  taskMetrics(registry, { log, tasks, probe, proposer });
   archiveMetrics(registry, archive, archivist);
   forgettingMetrics(registry, { ...o, state: () => log.state() });
   const forgetting = [
     new BatchProposer(o),
     new BatchArchivist({ ...o, state: () => log.state() }),
-    new ForgottenTasks({ ...o, blobs, blockAt, committee, isLevel: () => log.condition() === undefined }),
+    new ForgottenTasks({
+      ...o,
+      blobs,
+      blockAt,
+      committee,
+      isLevel: () => log.isCurrent() && log.condition() === undefined,
+    }),
   ];
   return { tasks, blobs, streams, events, projector, settlement, archivist, forgetting };
 };

@@ -10,6 +10,7 @@ import { hostname } from 'node:os';
 import { join } from 'node:path';
 import { KubeConfig } from '@kubernetes/client-node';
 import { pino } from 'pino';
+import { Registry } from 'prom-client';
 import { publicKeyOf } from '@scs/protocol/core';
 import { genesisDigest, type Genesis } from '@scs/protocol/governance';
 import { committeeOf, decodeGenesisFile } from '@scs/protocol/log';
@@ -18,7 +19,7 @@ import { createCluster } from '../kube/client.ts';
 import { InheritedText, inheriting } from '../kube/inherited.ts';
 import { createRegistry, startHealth } from '../kube/health.ts';
 import { probe, type Check } from '../kube/probe.ts';
-import { readConfig, type MasterConfig } from './startup/config.ts';
+import { HEALTH_LISTEN, readConfig, type MasterConfig } from './startup/config.ts';
 import { printLog, printState, serveLog } from './log/log-socket.ts';
 import { startMaster, type Master } from './master.ts';
 import { MASTER_MANAGER } from './projection/results/result-files.ts';
@@ -142,11 +143,15 @@ const run = async (config: MasterConfig): Promise<void> => {
   process.once('SIGINT', stop);
 };
 
-const runRollout = ([namespace = '', mark = '']: readonly string[]): Promise<void> => {
+/** The health port keeps the process alive afterwards. */
+const runRollout = async ([namespace = '', mark = '']: readonly string[]): Promise<void> => {
   const kubeConfig = new KubeConfig();
   kubeConfig.loadFromDefault();
   const log = pino({ name: 'rollout', base: {} });
-  return rollOut({ cluster: createCluster(kubeConfig), namespace, mark, clock: realClock, log });
+  const health = await startHealth({ ...parseHostPort(HEALTH_LISTEN), registry: new Registry(), logger: log });
+  const markDone = health.require({ name: 'masters', ready: () => false });
+  await rollOut({ cluster: createCluster(kubeConfig), namespace, mark, clock: realClock, log });
+  markDone();
 };
 
 const runProbe = ([mode, chainId]: readonly string[]): Promise<void> => {

@@ -44,6 +44,7 @@ export const startMaster = async (o: MasterOptions): Promise<Master> => {
     rules,
     log: () => log,
     blobs: () => consumers.blobs,
+    taskIndex: () => consumers.tasks,
     projector: () => consumers.projector,
   });
   const { activity, objects, proposer, reader, probe, witness } = inputs;
@@ -57,6 +58,7 @@ export const startMaster = async (o: MasterOptions): Promise<Master> => {
     random: Math.random,
     isIdle: () => activity.isIdle(),
     onPrimary: () => consumers.projector.enqueueAll(),
+    onStanding: () => consumers.projector.standingChanged(),
   });
   const consumers: LogConsumers = createLogConsumers({ ...o, log, peers, world: inputs });
   const { tasks, blobs, streams, projector, settlement, archivist, forgetting, events } = consumers;
@@ -77,8 +79,10 @@ export const startMaster = async (o: MasterOptions): Promise<Master> => {
   const stopping = new AbortController();
   const { signal } = stopping;
   const settling = settlement ? [settlement.reader, settlement.effects, settlement.gas] : [];
+  const isServed = (namespace: string): boolean =>
+    objects.isSynced(namespace) && probe.problems().get(namespace)?.reason !== 'NamespaceUnavailable';
   const loops = Promise.all([
-    sweep({ ...o, ...consumers, objects, proposer, log }, signal),
+    sweep({ ...o, ...consumers, objects, proposer, log, isServed }, signal),
     ...[probe, archivist, ...settling, ...forgetting].map((part) => part.run(signal)),
     ...o.namespaces.map((namespace) => watchForgotten(o, namespace, signal)),
     ...o.buckets.map((bucket) => bucket.run(o, signal)),
@@ -99,10 +103,10 @@ export const startMaster = async (o: MasterOptions): Promise<Master> => {
       };
       for (const [name, loop] of Object.entries(watched))
         health.watchLoop({ name, lastProgressAt: () => loop.lastProgressAt(), maxAgeMs: STUCK_MS });
-      health.require({ name: 'tasks-listed', ready: inputs.isListed });
+      health.require({ name: 'caught-up', ready: () => log.isCurrent() });
       health.require({ name: 'log-going-on', ready: () => log.halted() === undefined });
       health.require({ name: 'agreement', ready: () => log.isReady() });
-      health.require({ name: 'admission-policy', ready: () => probe.notAdmitting() === undefined });
+      health.require({ name: 'admission-policy', ready: () => probe.hasStarted() });
     },
     stop: async () => {
       stopping.abort();

@@ -10,7 +10,6 @@ import type { Archive } from './log/archive/archive.ts';
 import type { ArchiveBatches } from './forgetting/archive-batches.ts';
 import type { BucketStore } from './log/archive/bucket-store.ts';
 import type { Archivist } from './log/archive/archivist.ts';
-import type { TaskIndex } from './task-index.ts';
 
 export interface SettlementMetrics {
   chainFault(code: string): void;
@@ -20,12 +19,10 @@ export interface MetricSources {
   readonly log: AnchoredLog;
   readonly clock: Pick<Clock, 'now'>;
   readonly peers: readonly { readonly index: number }[];
-  readonly tasks: TaskIndex;
   readonly streams: () => number;
   readonly offences: () => number;
   /** The gas balance in base units, or undefined before the first read. */
   readonly gas: () => bigint | undefined;
-  readonly waiting: () => number;
 }
 export interface SettlementSources extends Pick<MetricSources, 'gas'> {
   readonly chainReadAt: () => number;
@@ -42,6 +39,7 @@ export const CONDITION_CODES = [
   'OrderMissing',
   'RegisterAway',
   'RegisterUnguarded',
+  'RegisterRefused',
   'RegisterBehind',
   'LogBehind',
   'PeersAway',
@@ -68,7 +66,7 @@ const gaugesIn =
 
 export const masterMetrics = (registry: Registry, m: MetricSources): void => {
   const gauge = gaugesIn(registry);
-  const { counter, histogram, gauge: labelled } = instrumentsOf(registry);
+  const { counter, histogram } = instrumentsOf(registry);
   gauge('scs_log_height', 'Height of the last decided block.', () => Number(m.log.height()));
   gauge('scs_log_primary', '1 where this master does the effects of what is decided.', () =>
     m.log.isPrimary() ? 1 : 0,
@@ -78,10 +76,9 @@ export const masterMetrics = (registry: Registry, m: MetricSources): void => {
   gauge('scs_log_chainless', '1 where the group has no chain.', () => (m.genesis.chain ? 0 : 1));
   gauge('scs_offences', 'Proofs that a master signed twice.', m.offences);
   gauge('scs_task_streams', 'Open streams of task changes.', m.streams);
-  gauge('scs_tasks_waiting', 'Task objects that are not in the log yet.', m.waiting);
-  labelled('scs_tasks', 'Tasks by state.', ['state'], (series) => {
-    for (const [state, uids] of m.tasks.counts()) series.set({ state }, uids.size);
-  });
+  gauge('scs_group_read_only', '1 where this master finds that the group can decide nothing.', () =>
+    m.log.isReadOnly() ? 1 : 0,
+  );
   const decided = counter('scs_commands_decided_total', 'Decided commands by type.', ['type']);
   const took = histogram(
     'scs_round_seconds',
@@ -92,7 +89,7 @@ export const masterMetrics = (registry: Registry, m: MetricSources): void => {
   const sizes = histogram('scs_block_commands', 'Commands a block.', [], [1, 2, 5, 10, 50, 100, 400, 1_000]);
   m.log.onDecided(({ block }) => {
     for (const { type } of block.commands) decided.inc({ type });
-    took.observe(Math.max(0, m.clock.now() - block.time) / 1_000);
+    if (m.log.isCurrent()) took.observe(Math.max(0, m.clock.now() - block.time) / 1_000);
     sizes.observe(block.commands.length);
   });
   agreementMetrics(registry, m);

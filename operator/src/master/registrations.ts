@@ -12,7 +12,7 @@ import { startInformer } from '../kube/informer.ts';
 import { scpKind } from '../kube/kinds.ts';
 import type { KubeObject } from '../kube/objects.ts';
 import { createWorkQueue, type Requeue } from '../kube/work-queue.ts';
-import type { Log } from './log/log.ts';
+import type { AnchoredLog } from './log/anchored-log.ts';
 import type { MasterOptions } from './startup/master-options.ts';
 import { writeStatus } from './projection/write-object.ts';
 import type { WitnessObjection } from './witness.ts';
@@ -56,6 +56,7 @@ export const witnessRegistration = async (
     : invalid(`there is no Registration ${name}`);
 };
 
+const CATCHING_UP_MS = 1_000;
 /** The retry delay for each temporary refusal. */
 const RETRY_MS: Readonly<Record<string, number>> = {
   TooManyRegistrations: REGISTRATION_RATE.everyMs / 4,
@@ -76,7 +77,7 @@ const statementStatus = (
 };
 
 type Options = Pick<MasterOptions, 'cluster' | 'clock' | 'logger'> &
-  MasterNamespaces & { readonly log: Pick<Log, 'propose' | 'state'> };
+  MasterNamespaces & { readonly log: Pick<AnchoredLog, 'propose' | 'state' | 'isCurrent'> };
 
 const submitRegistration = async ({ metadata, spec }: RegistrationObject, o: Options): Promise<WitnessObjection> => {
   const { register, amend, leave, signature } = spec;
@@ -95,6 +96,7 @@ const submitRegistration = async ({ metadata, spec }: RegistrationObject, o: Opt
 };
 
 const reconcile = async (object: RegistrationObject, o: Options): Promise<Requeue> => {
+  if (!o.log.isCurrent()) return { requeueAfterMs: CATCHING_UP_MS };
   const stands = statementStatus(o.log.state(), object.spec);
   if (stands === 'outdated' && object.status) return {};
   const found = stands === 'decided' ? undefined : await submitRegistration(object, o);

@@ -10,7 +10,9 @@ import type { TaskIndex } from './task-index.ts';
 import type { TaskObjects } from './task-objects.ts';
 
 export interface SweepOptions {
-  readonly objects: Pick<TaskObjects, 'hasSynced' | 'byUid' | 'read'>;
+  readonly objects: Pick<TaskObjects, 'byUid' | 'read'>;
+  /** Returns whether the namespace's Tasks are cached, and may be read. */
+  readonly isServed: (namespace: string) => boolean;
   readonly tasks: TaskIndex;
   readonly proposer: Pick<CandidateCollector, 'checkGone'>;
   readonly blobs: Blobs;
@@ -20,6 +22,8 @@ export interface SweepOptions {
   readonly log: Pick<Log, 'state'>;
 }
 const EVERY_MS = 60_000;
+/** The first sweeps follow sooner, to find Tasks that were deleted while the master was down. */
+const FIRST_PAUSE_MS = 1_000;
 
 /**
  * The result of a round is kept for as long as its training's Task exists. The cache is not enough,
@@ -38,13 +42,15 @@ const isDeleted = async ({ objects }: SweepOptions, { uid, namespace, name, spec
 };
 
 const sweepOnce = async (o: SweepOptions, signal: AbortSignal): Promise<void> => {
-  const { objects, tasks, proposer, blobs, disk, archiveBatches, clock, log } = o;
-  for (const uid of tasks.unfinished()) if (!objects.byUid(uid)) await proposer.checkGone(uid);
+  const { objects, tasks, proposer, blobs, disk, archiveBatches, clock, log, isServed } = o;
+  for (const uid of tasks.unfinished())
+    if (!objects.byUid(uid) && isServed(tasks.record(uid)!.namespace)) await proposer.checkGone(uid);
   const deleted = new Set<string>();
   for (const uid of disk.blobTasks()) {
     const record = objects.byUid(uid) || signal.aborted ? undefined : tasks.record(uid);
-    if (record && (await isDeleted(o, record))) deleted.add(uid);
-    else if (record && !record.spec.round) archiveBatches.checks.add([uid], clock.now());
+    if (!record || !isServed(record.namespace)) continue;
+    if (await isDeleted(o, record)) deleted.add(uid);
+    else if (!record.spec.round) archiveBatches.checks.add([uid], clock.now());
   }
   blobs.collectGarbage(
     (uid) => !deleted.has(uid),
@@ -52,15 +58,10 @@ const sweepOnce = async (o: SweepOptions, signal: AbortSignal): Promise<void> =>
   );
 };
 
-/** Runs from the time when all Tasks are listed until the signal aborts. */
+/** Runs until the signal aborts. */
 export const sweep = async (o: SweepOptions, signal: AbortSignal): Promise<void> => {
-  try {
-    await o.objects.hasSynced();
-  } catch {
-    return; // The master was stopped first.
-  }
-  while (!signal.aborted) {
+  for (let pauseMs = FIRST_PAUSE_MS; !signal.aborted; pauseMs = Math.min(EVERY_MS, 4 * pauseMs)) {
     await sweepOnce(o, signal);
-    await o.clock.sleep(EVERY_MS, signal);
+    await o.clock.sleep(pauseMs, signal);
   }
 };

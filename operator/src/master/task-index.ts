@@ -1,12 +1,24 @@
 /** Indexes tasks by state. It follows the log's changes, so that nothing has to scan the state. */
 import { setImmediate as turn } from 'node:timers/promises';
-import { isTerminal } from '@scs/protocol/rules';
-import type { TaskRecord } from '@scs/protocol/task';
+import { awaitedVaults, isTerminal } from '@scs/protocol/rules';
+import { isHeld, type TaskRecord } from '@scs/protocol/task';
 import type { Log } from './log/log.ts';
+
+/**
+ * Returns whether a task uses Vaults and pods. A training counts in place of its rounds. A task
+ * that waits for owners or for a site's return may do so for days, and does not count.
+ */
+const isRunning = (record: TaskRecord): boolean =>
+  ['accepted', 'resolving', 'dispatched'].includes(record.state) &&
+  !record.spec.round &&
+  !(isHeld(record) && record.hold.hasWaited) &&
+  awaitedVaults(record).length === 0;
 
 export class TaskIndex {
   readonly #log: Pick<Log, 'state' | 'onDecided'>;
   readonly #unfinished = new Set<string>();
+  /** The uids of each namespace's running tasks. */
+  readonly #running = new Map<string, Set<string>>();
   readonly #counts = new Map<TaskRecord['state'], Set<string>>();
 
   constructor(log: Pick<Log, 'state' | 'onDecided'>) {
@@ -32,10 +44,12 @@ export class TaskIndex {
     if (!key.startsWith('task/')) return;
     const uid = key.slice('task/'.length);
     const record = this.#log.state().head(uid);
-    for (const uids of this.#counts.values()) uids.delete(uid);
+    for (const uids of [...this.#counts.values(), ...this.#running.values()]) uids.delete(uid);
     this.#unfinished.delete(uid);
     if (!record) return;
     if (!isTerminal(record.state)) this.#unfinished.add(uid);
+    if (this.#unfinished.has(uid) && isRunning(this.record(uid)!))
+      this.#running.set(record.namespace, (this.#running.get(record.namespace) ?? new Set<string>()).add(uid));
     const uids = this.#counts.get(record.state) ?? new Set();
     this.#counts.set(record.state, uids.add(uid));
   }
@@ -51,6 +65,9 @@ export class TaskIndex {
   }
   unfinished(): Iterable<string> {
     return this.#unfinished;
+  }
+  runningIn(namespace: string): number {
+    return this.#running.get(namespace)?.size ?? 0;
   }
   counts(): ReadonlyMap<TaskRecord['state'], ReadonlySet<string>> {
     return this.#counts;

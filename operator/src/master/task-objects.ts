@@ -11,6 +11,7 @@ import { isTerminal, rowsSectionOf } from '@scs/protocol/rules';
 import type { Clock, Logger } from '@scs/runtime';
 import type { z } from 'zod';
 import type { Cluster } from '../kube/client.ts';
+import { ignoring } from '../kube/errors.ts';
 import { startInformer, type Change, type Informer, type InformerObserver } from '../kube/informer.ts';
 import { scpKind } from '../kube/kinds.ts';
 import type { KubeObject } from '../kube/objects.ts';
@@ -128,6 +129,7 @@ export interface TaskObjectsOptions {
 export class TaskObjects {
   readonly #informers: ReadonlyMap<string, Informer<TaskObject>>;
   readonly #cluster: Cluster;
+  readonly #synced = new Set<string>();
   readonly #byUid = new Map<string, TaskObject>();
 
   constructor({ cluster, namespaces, clock, logger, observer, onChange, isAdmitted }: TaskObjectsOptions) {
@@ -154,11 +156,13 @@ export class TaskObjects {
     this.#informers = new Map(
       namespaces.map((namespace) => [namespace, startInformer<TaskObject>({ ...shared, namespace })]),
     );
+    for (const [namespace, informer] of this.#informers)
+      void informer.hasSynced().then(() => this.#synced.add(namespace), ignoring('Aborted'));
   }
 
-  /** Resolves when every namespace has been listed once. */
-  async hasSynced(): Promise<void> {
-    await Promise.all([...this.#informers.values()].map((i) => i.hasSynced()));
+  /** Returns whether the namespace's Tasks have been read. Those of a deleted one never are. */
+  isSynced(namespace: string): boolean {
+    return this.#synced.has(namespace);
   }
   listed(namespace: string): boolean {
     return this.#informers.has(namespace);

@@ -28,7 +28,7 @@ export interface WitnessOptions {
   /** The genesis accounts with an escrow. All accounts are compared, so none can be left out. */
   readonly accounts: readonly string[];
   /** False until the API server has rejected a forged submitter (N5). */
-  readonly mayAdmit: () => boolean;
+  readonly mayAdmit: (namespace: string) => boolean;
   readonly mayBeForgotten: (object: TaskObject) => boolean;
   /** Returns whether this master has the blob or can fetch it from a peer. */
   readonly hasBlob: (task: string, name: string) => Promise<boolean>;
@@ -66,7 +66,7 @@ const checkAdmission = async (
   after: State,
 ): Promise<WitnessObjection> => {
   const { uid, namespace, name } = command;
-  if (!options.mayAdmit()) throw new NotYetKnown('admission policies are not seen to be enforced yet');
+  if (!options.mayAdmit(namespace)) throw new NotYetKnown('admission policies are not seen to be enforced yet');
   // A task may have been parted from the reading that it was proposed with. It then waits (K2).
   if (after.head(uid)?.rejection?.code === 'EscrowReadingStale')
     throw new NotYetKnown('the block has no fresh reading of the escrows before it');

@@ -17,6 +17,7 @@ export type AdmitCommand = Extract<Command, { type: 'task.admit' }>;
 
 export class TaskBuilder {
   #name = nextTaskName();
+  #namespace = 'roastery';
   #submitter = 'roastery';
   #user: string | undefined;
   #expiry = '2026-01-10T00:00:00Z';
@@ -38,6 +39,10 @@ export class TaskBuilder {
     resultKey: testKey('result').publicKey,
   };
 
+  in(namespace: string): this {
+    this.#namespace = namespace;
+    return this;
+  }
   named(name: string): this {
     this.#name = name;
     return this;
@@ -109,7 +114,7 @@ export class TaskBuilder {
   }
   unsigned(): AdmitCommand {
     const user = this.#user ?? this.#submitter;
-    return { type: 'task.admit', uid: this.uid, namespace: 'roastery', name: this.#name, spec: this.spec(), user };
+    return { type: 'task.admit', uid: this.uid, namespace: this.#namespace, name: this.#name, spec: this.spec(), user };
   }
   /** Signs the task with the submitter's key for this genesis. */
   signed(genesis: Genesis): AdmitCommand {

@@ -201,9 +201,7 @@ describe.each<[Chart, ChartOptions]>([
     const text = `${new TextDecoder().decode(encodeGenesis(aGenesis()))}\n[]`;
     const objects = await helm.template(chart, { ...options, genesis: text });
     expect(theOne(objects, 'ConfigMap', 'scs-genesis').data?.['genesis.bin']).toBe(text);
-    // The rollout's Job is named after the values.
-    const names = (all: typeof objects): string[] =>
-      all.filter(({ kind }) => kind !== 'Job').map(({ kind, metadata }) => `${kind}/${metadata.name}`);
+    const names = (all: typeof objects): string[] => all.map(({ kind, metadata }) => `${kind}/${metadata.name}`);
     expect(names(objects)).toEqual(names(await helm.template(chart, options)));
   });
 

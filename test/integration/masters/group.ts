@@ -76,6 +76,9 @@ export class InProcessGroup {
   /** As an administrator. */
   readonly admin: Cluster;
   readonly masters: (Master | undefined)[] = [undefined, undefined, undefined];
+  /** The submitter namespaces that the chart and a starting master get. */
+  namespaces = ['roastery'];
+  readonly registries: ReturnType<typeof createRegistry>[] = [];
   /** The bucket that each master gets for its archive when it starts. */
   readonly buckets: StorageOptions['bucketAt'][] = [];
   /** The chain's order of blocks; each master has a node of its own. */
@@ -148,7 +151,7 @@ export class InProcessGroup {
     const options = {
       namespace: 'scs-system',
       genesis: fromUtf8(encodeGenesisFile(first, links)),
-      set: ['installCrds=false', 'submitterNamespaces={roastery}', 'masters.restartOnUpgrade=false'],
+      set: ['installCrds=false', `submitterNamespaces={${this.namespaces.join()}}`, 'masters.restartOnUpgrade=false'],
     };
     return helm.install('scs', 'scs', this.plane.kubeconfig, options).finally(() => helm.close());
   }
@@ -218,6 +221,7 @@ export class InProcessGroup {
     const ordering = this.genesis.chain
       ? { chain: this.chain, register: this.nodes[index]! }
       : orderingInCluster(this.genesis, { cluster, namespace: 'scs-system', index, clock: this.clock });
+    this.registries[index] = createRegistry();
     const master = await startMaster({
       genesis: this.genesis,
       genesisDigest: this.genesisDigest,
@@ -228,14 +232,14 @@ export class InProcessGroup {
       liveBlocks: 8_192,
       cluster,
       ...ordering,
-      namespaces: ['roastery'],
+      namespaces: this.namespaces,
       namespace: 'scs-system',
       peers: this.#peerPorts.map((port) => `127.0.0.1:${port}`),
       listen: { peers: `127.0.0.1:${this.#peerPorts[index]}`, public: `127.0.0.1:${this.#publicPorts[index]}` },
       instance: `test-${index}-${Date.now()}`,
       clock: this.clock,
       logger: process.env['SCS_TEST_LOG'] ? consoleLogger(index) : silent,
-      registry: createRegistry(),
+      registry: this.registries[index],
       followMs: 1_000,
     });
     this.masters[index] = master;

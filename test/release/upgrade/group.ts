@@ -144,7 +144,7 @@ const upgrade = async (running: Running, folder: string): Promise<void> => {
 
   await step('a master that does not come back stops the upgrade', async () => {
     await helmUpgrade('scs', SYSTEM, ...images('master'), '--set=masters.resources.requests.cpu=1000');
-    await until('the Job to wait', 10 * MINUTES, async () => {
+    await until('the rollout to wait', 10 * MINUTES, async () => {
       const log = await kubectl('logs', '-n', SYSTEM, '-l', 'app.kubernetes.io/name=scs-rollout').catch(() => '');
       return log.includes('no other is restarted') || undefined;
     });

@@ -55,10 +55,11 @@ const projector = new Projector({
   tasks: () => objects,
   blockAt: (height) => Promise.resolve(evidenceAt(height)),
   events: { record: () => {} },
+  isCurrent: () => true,
   notAdmitting: () => undefined,
 });
 projector.start();
-await objects.hasSynced();
+while (!objects.isSynced(namespace)) await sleep(10);
 
 const finishBatch = async (): Promise<void> => {
   const uids = uidsAt(log.height() + 1n);

@@ -60,6 +60,7 @@ export class PublishedTask {
       succession: undefined,
       policy: () => world.genesis.policy,
       clock: { now: () => this.#now },
+      isReadOnly: () => false,
       notAdmitting: () => undefined,
       forgotten: false,
     };

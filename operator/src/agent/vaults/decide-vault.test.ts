@@ -93,6 +93,7 @@ test.each`
   ${'B8'} | ${'a moved journal is no new offer'}      | ${{ certified: { ...certified, journal: { ...head, sequence: 9n } } }}                         | ${'Ready'}        | ${'Registered'}         | ${false}
   ${'N3'} | ${'another enterprise in the spec'}       | ${{ enterprise: `0x${'b'.repeat(64)}` }}                                                       | ${'Degraded'}     | ${'WrongEnterprise'}    | ${false}
   ${'N1'} | ${'masters away: it says so'}             | ${{ mastersReachable: false }}                                                                 | ${'Degraded'}     | ${'MastersUnavailable'} | ${false}
+  ${'N1'} | ${'a read-only group: it says so'}        | ${{ certified, mastersReadOnly: true }}                                                        | ${'Degraded'}     | ${'MastersReadOnly'}    | ${false}
   ${'B8'} | ${'importing: not registered yet'}        | ${{ health: { ...health, ready: false, reason: 'Importing', message: 'x' } }}                  | ${'Importing'}    | ${'Importing'}          | ${false}
   ${'C5'} | ${'full: it was registered'}              | ${{ certified, health: { ...health, ready: false, reason: 'StorageFull', message: 'x' } }}     | ${'Degraded'}     | ${'StorageFull'}        | ${false}
   ${'B8'} | ${'an older copy is no import'}           | ${{ health: { ...health, ready: false, reason: 'JournalBehind', message: 'x' } }}              | ${'Degraded'}     | ${'JournalBehind'}      | ${false}

@@ -54,6 +54,7 @@ export interface VaultInput {
   readonly certified: VaultRecord | undefined;
   /** False if no master answers, in which case `certified` is meaningless. */
   readonly mastersReachable: boolean;
+  readonly mastersReadOnly?: boolean | undefined;
   /** The group's protocol version, which decides what an offer may say. */
   readonly protocolVersion?: number | undefined;
   /** The masters' last refusal of the registration, if any. */
@@ -338,6 +339,11 @@ const diagnoseVault = (input: JudgedInput, registered: boolean): VaultFinding =>
       'No master answers. Check the masters and the network between; the agent tries on.',
     );
   if (input.enclaves?.stopsTasks) return degraded(input.enclaves.reason, input.enclaves.message);
+  if (input.mastersReadOnly)
+    return degraded(
+      'MastersReadOnly',
+      "The group is read-only: its masters answer, but can't decide, so no Task runs. Tell the group's operator.",
+    );
   if (registered && DEGRADED_REASONS.has(health.reason)) return degraded(health.reason, health.message);
   if (registered && !lacksSources(input))
     return {

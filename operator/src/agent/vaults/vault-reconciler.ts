@@ -46,7 +46,7 @@ import {
 
 export interface VaultContext {
   readonly cluster: Pick<Cluster, 'get' | 'apply' | 'applyStatus' | 'create' | 'replace' | 'delete'>;
-  readonly masters: Pick<MastersPort, 'getLeaf' | 'submit'>;
+  readonly masters: Pick<MastersPort, 'getLeaf' | 'submit' | 'isReadOnly'>;
   readonly config: AgentConfig;
   /** Without it, the status says nothing of refused or changed pods. */
   readonly guard?: AdmissionGuard;
@@ -126,7 +126,7 @@ export const reconcileVault = async (
     },
     context.now(),
   );
-  if (decision.register) await register(context, decision.register, refusals, signal);
+  if (decision.register && !known.mastersReadOnly) await register(context, decision.register, refusals, signal);
   await writeStatus(context, vault, { ...decision.status, ...(actors.length > 0 && { actors }) });
   if (decision.status.state !== 'Ready') return { requeueAfterMs: NOT_READY_MS };
   const approves = vault.spec.rules?.some(({ statements }) => statements === 'approved');
@@ -254,13 +254,17 @@ const certifiedVault = async ({ masters }: VaultContext, key: string, signal: Ab
     const certified = await readRecord(masters, 'vault', key, { signal, timeoutMs: 5_000 });
     const meta = await readRecord(masters, 'meta', '', { signal, timeoutMs: 5_000 });
     const { protocolVersion, semanticVersion } = meta ?? {};
-    return { mastersReachable: true, certified, protocolVersion, semanticVersion };
+    const mastersReadOnly = await masters.isReadOnly?.(signal);
+    return { mastersReachable: true, mastersReadOnly, certified, protocolVersion, semanticVersion };
   } catch (thrown) {
     if (thrown instanceof MastersUnavailable) return { mastersReachable: false, certified: undefined };
     throw thrown;
   }
 };
-interface CertifiedVault extends Pick<VaultInput, 'mastersReachable' | 'certified' | 'protocolVersion'> {
+interface CertifiedVault extends Pick<
+  VaultInput,
+  'mastersReachable' | 'mastersReadOnly' | 'certified' | 'protocolVersion'
+> {
   readonly semanticVersion?: string | undefined;
 }
 

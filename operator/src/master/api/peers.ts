@@ -136,8 +136,12 @@ export const peersService = (
       return { block };
     },
     last: () => {
-      const { certificate, time = 0 } = log.last();
-      return { ...(certificate && { certificate: certificateToWire(certificate) }), time: BigInt(Math.floor(time)) };
+      const { certificate, time = 0, condition = '' } = log.last();
+      return {
+        ...(certificate && { certificate: certificateToWire(certificate) }),
+        time: BigInt(Math.floor(time)),
+        condition,
+      };
     },
     snapshot: (_request, from) => {
       const block = log.snapshot(from);
@@ -217,10 +221,11 @@ export const connectPeer = (
     },
     body: async (digest) => (await orNone(client.body({ digest: fromHex(digest) }, { timeoutMs: BLOB_MS })))?.block,
     last: async () => {
-      const { certificate, time } = await client.last({}, { timeoutMs: QUICK_MS });
+      const { certificate, time, condition } = await client.last({}, { timeoutMs: QUICK_MS });
       return {
         certificate: certificate && certificateFromWire(certificate),
         time: time > 0n ? Number(time) : undefined,
+        condition,
       };
     },
     snapshot: async () => {

@@ -7,6 +7,7 @@ import { itemOf } from '@scs/protocol/rules';
 import { errorCode } from '@scs/runtime';
 import { viewNow, type CertifiedView, type ArchiveBatches } from '../forgetting/archive-batches.ts';
 import { commandOfBytes } from '../log/blocks/command-bytes.ts';
+import type { AnchoredLog } from '../log/anchored-log.ts';
 import type { Log } from '../log/log.ts';
 import { involvesEnterprise, type TaskIndex } from '../task-index.ts';
 import { proposeOrAccuse } from './accuse.ts';
@@ -66,7 +67,7 @@ const enterprise = (identity: string): string => {
 };
 
 export interface MastersApi {
-  readonly log: Log;
+  readonly log: Log & Pick<AnchoredLog, 'isReadOnly'>;
   readonly archiveBatches: Pick<ArchiveBatches, 'recall'>;
   readonly tasks: TaskIndex;
   readonly blobs: Blobs;
@@ -142,6 +143,7 @@ export const mastersService = (
       stateRoot: hex(log.state().root()),
       leader: log.isPrimary(),
       genesis,
+      readOnly: log.isReadOnly(),
     }),
     succession: () => ({
       links: encodeSuccession(links()),

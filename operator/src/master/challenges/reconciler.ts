@@ -10,7 +10,7 @@ import { startInformer, type Informer } from '../../kube/informer.ts';
 import { scpKind } from '../../kube/kinds.ts';
 import type { KubeObject } from '../../kube/objects.ts';
 import { createWorkQueue, type Requeue, type WorkQueue } from '../../kube/work-queue.ts';
-import type { Log } from '../log/log.ts';
+import type { AnchoredLog } from '../log/anchored-log.ts';
 import type { Rules } from '../log/rules-port.ts';
 import type { MasterOptions } from '../startup/master-options.ts';
 import { sameStatus } from '../projection/compare-status.ts';
@@ -23,7 +23,7 @@ interface ChallengeReconcilerOptions
   extends
     SumChecker,
     Pick<MasterOptions, 'cluster' | 'namespaces' | 'genesis' | 'genesisDigest' | 'clock' | 'logger' | 'followMs'> {
-  readonly log: Log;
+  readonly log: AnchoredLog;
   readonly rules: Rules;
   readonly tasks: Pick<TaskIndex, 'counts'>;
 }
@@ -81,6 +81,7 @@ export class ChallengeReconciler {
   }
 
   async #reconcile(key: ChallengeKey): Promise<Requeue | void> {
+    if (!this.#options.log.isCurrent()) return RETRY;
     const [verb, first = '', second = ''] = key.split('/');
     if (verb === 'sum') return this.#checkSum(first);
     if (verb === 'create') return this.#create(first);

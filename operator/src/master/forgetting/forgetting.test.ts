@@ -241,11 +241,13 @@ test('N6: a Task that a lying master marks as forgotten keeps its result, and is
   master.site.objects.delete('Task/brief');
   const stop = new AbortController();
   const objects = {
-    hasSynced: async () => {},
     byUid: () => undefined,
     read: async (_: string, name: string) => taskIn(master.site, name),
   };
-  const sweeping = sweep({ ...master, objects, proposer: { checkGone: async () => {} } }, stop.signal);
+  const sweeping = sweep(
+    { ...master, objects, isServed: () => true, proposer: { checkGone: async () => {} } },
+    stop.signal,
+  );
   await master.clock.untilSleeping();
   stop.abort();
   await sweeping;

@@ -34,6 +34,7 @@ import { ReplicaError, type ReplicaOptions } from './replica.ts';
 import { ReplicaLog } from './replica-log.ts';
 import type { Rules } from './rules-port.ts';
 import { BlockSigner } from './blocks/block-signer.ts';
+import { nextStanding, STARTING } from './standing.ts';
 import { afterBlock, primaryAt, proposerOrderAt, recentBlocksAt, type RecentBlocks } from './turns.ts';
 import { voteFor } from './voting.ts';
 import { VotePool } from './vote-pool.ts';
@@ -56,6 +57,8 @@ export interface AnchoredLogOptions extends Pick<ReplicaOptions, 'archiveBatches
   readonly logger: Logger;
   /** Called when this master becomes the primary, which carries out the side effects. */
   readonly onPrimary?: () => void;
+  /** Called when `isCurrent` or `isReadOnly` changes. */
+  readonly onStanding?: () => void;
   /** Returns whether the group is idle, so that the register can be polled rarely. */
   readonly isIdle?: () => boolean;
 }
@@ -103,6 +106,7 @@ export class AnchoredLog extends ReplicaLog implements Log, PeerHandlers {
   #halted: MasterCondition | undefined;
   /** A condition that clears with the next block. */
   #transientCondition: MasterCondition | undefined;
+  #standing = STARTING;
   #wasPrimary = false;
   #loggedCode: string | undefined;
   #lastStepAt: number;
@@ -192,6 +196,7 @@ export class AnchoredLog extends ReplicaLog implements Log, PeerHandlers {
       this.#commands.expire();
       let hasMoreWork = false;
       try {
+        this.#trackStanding();
         hasMoreWork = !this.#halted && (await this.#step());
       } catch (thrown) {
         this.#failed(thrown);
@@ -363,6 +368,25 @@ export class AnchoredLog extends ReplicaLog implements Log, PeerHandlers {
     if (now && now.code !== this.#loggedCode) this.#options.logger.warn({ code: now.code }, now.message);
     this.#loggedCode = now?.code;
   }
+  #trackStanding(): void {
+    const before = this.#standing;
+    const codes = [this.#ownCode(), ...this.#peerMonitor.codes()];
+    this.#standing = nextStanding(before, { lag: this.#lag(), codes, nowMs: monotonic(this.#options.clock) });
+    if (before.isCurrent !== this.isCurrent() || before.isReadOnly !== this.isReadOnly()) this.#options.onStanding?.();
+  }
+  #ownCode(): string {
+    return (this.condition() ?? this.warning())?.code ?? (this.isCurrent() ? '' : 'MasterBehind');
+  }
+  /** The peers' heights alone count only while the register is away, as they may lag too. */
+  #lag(): number | undefined {
+    const hearsPeer = this.#peerMonitor.hasHeard() && !this.#peerMonitor.allUnreachable();
+    const syncState = this.#syncState();
+    const isKnown = this.#watch.condition() ? hearsPeer : syncState !== undefined;
+    if (!isKnown || syncState === 'replaced') return undefined;
+    const heights = this.#options.peers.map(({ index }) => this.#peerMonitor.heightOf(index));
+    if (syncState === 'next' || syncState === 'behind') heights.push(this.registerHeight()!);
+    return Math.max(0, ...heights.map((height) => Number(height - this.height())));
+  }
   #trackPrimary(): void {
     const is = this.isPrimary();
     if (is && !this.#wasPrimary) this.#options.onPrimary?.();
@@ -430,7 +454,7 @@ export class AnchoredLog extends ReplicaLog implements Log, PeerHandlers {
     return this.#options.disk.signed(block);
   }
   last(): PeerTip {
-    return { certificate: this.certificate(), time: this.#options.clock.now() };
+    return { certificate: this.certificate(), time: this.#options.clock.now(), condition: this.#ownCode() };
   }
   snapshot(from: number): StoredBlock | undefined {
     const last = this.#options.disk.block(this.height());
@@ -472,6 +496,14 @@ export class AnchoredLog extends ReplicaLog implements Log, PeerHandlers {
   /** Returns whether it takes part. Conditions take seconds to show, so a start proves nothing. */
   isReady(): boolean {
     return this.#peerMonitor.hasHeard() && this.#watch.latest() !== undefined && this.condition() === undefined;
+  }
+  /** Returns whether this master has caught up. Otherwise it would publish outdated state. */
+  isCurrent(): boolean {
+    return this.#standing.isCurrent;
+  }
+  /** Returns whether too few masters take part for a block, as far as this one can tell. */
+  isReadOnly(): boolean {
+    return this.#standing.isReadOnly;
   }
   /** Returns a problem that the other two masters make up for. This master stays ready. */
   warning(): MasterCondition | undefined {

@@ -27,6 +27,7 @@ export class PeerMonitor {
   readonly #heights = new Map<number, bigint>();
   /** The minimum lead of this master's clock over each peer's. It is negative if it lags. */
   readonly #leadsMs = new Map<number, number>();
+  readonly #conditions = new Map<number, string>();
   readonly #outbox: Command[] = [];
   readonly #startedAt: number;
   #heardAt: number | undefined;
@@ -54,6 +55,10 @@ export class PeerMonitor {
   hasHeard(): boolean {
     return this.#heardAt !== undefined;
   }
+  /** Returns the condition of each peer that answered its last poll. */
+  codes(): Iterable<string> {
+    return this.#conditions.values();
+  }
   /** Warns if this master's clock is off in the same direction from every reachable peer's (T5). */
   clockWarning(): MasterCondition | undefined {
     const leads = [...this.#leadsMs.values()];
@@ -71,10 +76,11 @@ export class PeerMonitor {
     while (!signal.aborted) {
       try {
         const asked = clock.now();
-        const { certificate, time = asked } = await peer.last();
+        const { certificate, time = asked, condition = '' } = await peer.last();
         // The peer read its clock between request and reply, so a slow reply adds no skew.
         this.#leadsMs.set(peer.index, Math.max(0, asked - time) + Math.min(0, clock.now() - time));
         this.#heardAt = monotonic(clock);
+        this.#conditions.set(peer.index, condition);
         const height = certificate && holds(certificate) ? certificate.head.height : 0n;
         const before = this.heightOf(peer.index);
         this.#heights.set(peer.index, height);
@@ -82,6 +88,7 @@ export class PeerMonitor {
       } catch {
         this.#heights.delete(peer.index); // The peer is unreachable until the next poll succeeds.
         this.#leadsMs.delete(peer.index);
+        this.#conditions.delete(peer.index);
       }
       await clock.sleep(POLL_MS, signal);
     }

@@ -28,6 +28,8 @@ export interface PeerTip {
   readonly certificate: Certificate | undefined;
   /** The master's clock, in milliseconds. Older releases do not send it. */
   readonly time: number | undefined;
+  /** The code of what hinders the master. It is empty if nothing does, and in older releases. */
+  readonly condition?: string;
 }
 
 export interface Peer {

@@ -36,7 +36,9 @@ const comparablePart = (status: Status): object => {
   return { ...rest, ...(conditions && { conditions: conditions.toSorted((a, b) => (a.type < b.type ? -1 : 1)) }) };
 };
 const withoutMissingNewerFields = (found: Status, wanted: Status): Status => {
-  const fields = Object.entries(wanted).filter(([field]) => field in found || !NEWER_FIELDS.includes(field));
+  // Older builds give a Task no reason before it has a state.
+  const newer = 'state' in wanted ? NEWER_FIELDS : [...NEWER_FIELDS, 'reason'];
+  const fields = Object.entries(wanted).filter(([field]) => field in found || !newer.includes(field));
   const hasNewer = found.conditions?.some(({ type }) => NEWER_CONDITIONS.includes(type)) ?? false;
   const conditions = wanted.conditions?.filter(({ type }) => hasNewer || !NEWER_CONDITIONS.includes(type));
   return { ...Object.fromEntries(fields), conditions };

@@ -30,6 +30,8 @@ import { hasEndedInLostBlock } from './lost-tasks.ts';
 
 export interface ProjectorOptions extends Omit<TaskReconcilerOptions, 'genesis' | 'succession' | 'policy'> {
   readonly log: Log;
+  /** False while this master catches up. It then publishes nothing of its state. */
+  readonly isCurrent: () => boolean;
   readonly tasks: () => Pick<TaskObjects, 'byUid' | 'uids'>;
   readonly genesis: Genesis;
   readonly genesisDigest: string;
@@ -57,6 +59,9 @@ export class Projector {
   readonly #unsubscribe: () => void;
   readonly #followMs: number;
   readonly #failoverDelay: FailoverDelay;
+  /** The keys that came up while this master was catching up. */
+  readonly #postponed = new Set<ProjectionKey>();
+  #wasReadOnly = false;
   readonly #resync = new ResyncQueue<ProjectionKey>();
 
   constructor(options: ProjectorOptions) {
@@ -74,6 +79,7 @@ export class Projector {
     this.#queue = createWorkQueue<ProjectionKey>({
       reconcile: (key) => this.#reconcile(key),
       concurrency: 8,
+      groupOf: (key) => this.#taskOf(key)?.metadata.namespace,
       clock,
       logger,
       ...(observer && { observer }),
@@ -133,6 +139,15 @@ export class Projector {
       if (!this.#resync.has(`task/${uid}`)) this.#queue.add(`task/${uid}`);
     for (const [kind, name] of desiredNames(this.#sources())) this.#queue.add(`object/${kind}/${name}`);
   }
+  /** Call this when the master has caught up, and when the group stops or resumes deciding. */
+  standingChanged(): void {
+    const postponed = [...this.#postponed];
+    this.#postponed.clear();
+    for (const key of postponed) this.#add(key);
+    const isReadOnly = this.#options.isReadOnly?.() ?? false;
+    if (isReadOnly !== this.#wasReadOnly) this.enqueueAll();
+    this.#wasReadOnly = isReadOnly;
+  }
   lastProgressAt(): number {
     return this.#queue.lastProgressAt();
   }
@@ -164,7 +179,19 @@ export class Projector {
     return { genesis, state: log.state(), leaf: (key) => log.leaf(key) };
   }
 
+  #taskOf(key: ProjectionKey): TaskObject | undefined {
+    return key.startsWith('task/') ? this.#options.tasks().byUid(key.slice('task/'.length)) : undefined;
+  }
+  /** If all masters lack blocks, a new Task must still learn that the group is read-only. */
+  #mayPublish(key: ProjectionKey): boolean {
+    const { isCurrent, isReadOnly, log } = this.#options;
+    if (isCurrent()) return true;
+    const task = isReadOnly?.() ? this.#taskOf(key) : undefined;
+    return task !== undefined && !task.status?.state && !log.state().map.has(key);
+  }
+
   async #reconcile(key: ProjectionKey): Promise<Requeue | void> {
+    if (!this.#mayPublish(key)) return void this.#postponed.add(key);
     if (key === 'patrol') return this.#resyncTick();
     const putOffMs = key.startsWith('task/') ? this.#failoverDelay.deferMs(key, this.#options.log.isPrimary()) : 0;
     if (putOffMs > 0 && !this.#isUrgent(key.slice('task/'.length))) return { requeueAfterMs: putOffMs };

@@ -35,7 +35,7 @@ const RELEVANT_KEYS = /^(proposal|governance|version|upgrade|semantics|replaceme
 const reconcile = async (name: string, found: ProposalObject | undefined, o: Options): Promise<Requeue | void> => {
   const { log, cluster, genesis, genesisDigest, clock } = o;
   // A master that is behind would write an outdated status.
-  if (log.condition() !== undefined) return RETRY;
+  if (!log.isCurrent() || log.condition() !== undefined) return RETRY;
   const state = log.state();
   const record = state.get('proposal', name);
   if (record && isPending(record)) {

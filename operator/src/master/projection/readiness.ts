@@ -55,5 +55,22 @@ export const unadmittedStatus = (why: ConditionReason, createdAt: string | undef
     type,
     status: type === trueType ? 'True' : 'False',
   }));
-  return { observedGeneration: 1, conditions: [...readiness, accepted] };
+  return { observedGeneration: 1, reason: why.reason, conditions: [...readiness, accepted] };
 };
+
+export const READ_ONLY: ConditionReason = {
+  reason: 'MastersReadOnly',
+  message:
+    "The group is read-only: its masters can't decide, so this Task waits. Ask the group's operator to run kubectl symphony masters.",
+};
+
+/** Adds a reason for a Task's wait that lies outside the log. */
+export const withObstacle = (status: TaskStatus, why: ConditionReason): TaskStatus => ({
+  ...status,
+  ...why,
+  conditions: status.conditions?.map((condition) =>
+    READINESS_TYPES.some((type) => type === condition.type)
+      ? { ...condition, ...why, status: condition.type === 'Reconciling' ? 'True' : 'False' }
+      : condition,
+  ),
+});

@@ -23,6 +23,7 @@ const scenario = ({ until = 'awaiting_settlement' as 'awaiting_settlement' | 'di
     status: undefined as TaskStatus | undefined,
     writes: 0,
     hasTask: true,
+    isReadOnly: false,
     meanwhile: (): void => undefined,
   };
   const store = (map: ResultConfigMap): ResultConfigMap =>
@@ -56,6 +57,7 @@ const scenario = ({ until = 'awaiting_settlement' as 'awaiting_settlement' | 'di
     forgotten: false,
     policy: () => world.genesis.policy,
     clock,
+    isReadOnly: () => server.isReadOnly,
     notAdmitting: () => undefined,
   };
   const reconciler = new TaskReconciler(parts as TaskReconcilerOptions);
@@ -63,7 +65,7 @@ const scenario = ({ until = 'awaiting_settlement' as 'awaiting_settlement' | 'di
     clock.advance(afterMs);
     return reconciler.reconcile(uid);
   };
-  return { world, server, store, events, look, cancel: () => world.block({ type: 'task.cancel', uid }) };
+  return { world, cluster, server, store, events, look, cancel: () => world.block({ type: 'task.cancel', uid }) };
 };
 
 test('N6: a result is written once, and again when it was altered or deleted; labels that others gave it stay', async () => {
@@ -126,4 +128,34 @@ test.each([true, false])('T7: an ended Task is deleted after its time by the pri
   expect(server.hasTask).toBe(true);
   await look(2_000);
   expect(server.hasTask).toBe(!isPrimary);
+});
+
+const readinessOf = (status: TaskStatus | undefined) => {
+  const { type, reason } = status!.conditions!.find((condition) => condition.status === 'True')!;
+  return `${type} ${reason}`;
+};
+
+test.each([
+  ['dispatched', 'Reconciling MastersReadOnly', 'Reconciling WaitingForEnclaves'],
+  ['awaiting_settlement', 'Ready Verified', 'Ready Verified'],
+] as const)('a Task that is %s says "%s" while the group is read-only', async (until, meanwhile, afterwards) => {
+  const { server, look } = scenario({ until });
+  server.isReadOnly = true;
+  await look();
+  expect(readinessOf(server.status)).toBe(meanwhile);
+  server.isReadOnly = false;
+  await look();
+  expect(readinessOf(server.status)).toBe(afterwards);
+});
+
+test('a Task is not ready while a quota refuses its result', async () => {
+  const { server, cluster, look } = scenario();
+  const { create } = cluster;
+  cluster.create = () => Promise.reject(new ApiError('Forbidden', 403, 'exceeded quota: maps'));
+  await expect(look()).rejects.toThrow('exceeded quota');
+  expect(readinessOf(server.status)).toBe('Reconciling ResultRefused');
+  expect(server.status?.message).toContain('exceeded quota: maps');
+  cluster.create = create;
+  await look();
+  expect(readinessOf(server.status)).toBe('Ready Verified');
 });

@@ -8,7 +8,7 @@ import { isTerminal } from '@scs/protocol/rules';
 import type { TaskRecord } from '@scs/protocol/task';
 import type { Clock } from '@scs/runtime';
 import type { Cluster } from '../../kube/client.ts';
-import { isApiError } from '../../kube/errors.ts';
+import { isApiError, REFUSALS } from '../../kube/errors.ts';
 import type { EventRecorder } from '../../kube/events.ts';
 import { ConfigMap, scpKind } from '../../kube/kinds.ts';
 import type { Requeue } from '../../kube/work-queue.ts';
@@ -17,7 +17,7 @@ import type { Log } from '../log/log.ts';
 import { parseTaskObject, whyUnjudged, type TaskObject, type TaskObjects } from '../task-objects.ts';
 import { withBudgetReturn } from './budget-return.ts';
 import type { ConditionReason } from './conditions.ts';
-import { unadmittedStatus } from './readiness.ts';
+import { READ_ONLY, unadmittedStatus, withObstacle } from './readiness.ts';
 import { ReleaseTimes, withShownTimes } from './release-times.ts';
 import { cancellationEvent } from './cancellation-event.ts';
 import {
@@ -52,8 +52,9 @@ export interface TaskReconcilerOptions {
   readonly succession: string | undefined;
   readonly policy: (version: number) => Policy;
   readonly clock: Clock;
-  /** Returns the reason why no tasks are being admitted, if there is one. */
-  readonly notAdmitting: () => ConditionReason | undefined;
+  /** Returns the reason why a namespace's Tasks are not being admitted, if there is one. */
+  readonly notAdmitting: (namespace: string) => ConditionReason | undefined;
+  readonly isReadOnly?: () => boolean;
 }
 
 /** Polling intervals for a result's ConfigMap. A watch would hold every result in memory. */
@@ -65,6 +66,8 @@ const RECHECK_MS = { raced: 200, fresh: 60_000, old: 600_000 } as const;
 const FRESH_MS = 3_600_000;
 /** A Task that is not in the log after this long gets a condition that says why. */
 const EXPLAIN_AFTER_MS = 5_000;
+/** A flood has thousands of waiting Tasks, so an old one is looked at less often. */
+const MAX_EXPLAIN_PAUSE_MS = 60_000;
 const TRANSIENT_STATES: ReadonlySet<string> = new Set(['resolving', 'verifying']);
 
 /** The last successful check of a result's ConfigMap: record digest, resource versions and time. */
@@ -73,6 +76,14 @@ interface ResultCheck {
   readonly version: string | undefined;
   readonly at: number;
 }
+
+/** The API server refuses to create a result's ConfigMap. */
+class ResultRefused extends Error {}
+
+const resultRefused = ({ namespace }: TaskRecord, said: string): ConditionReason => ({
+  reason: 'ResultRefused',
+  message: `The result is ready, but namespace ${namespace} refuses its ConfigMap. Change the quota or policy, and the masters deliver it within a minute. The API server said: ${said}`,
+});
 
 const versionOf = (maps: readonly (ResultConfigMap | undefined)[]): string =>
   maps.map((map) => map?.metadata.resourceVersion).join();
@@ -110,10 +121,16 @@ export class TaskReconciler {
     const status = withShownTimes(taskStatus(shown, log.leaf(`task/${uid}`)), object.status);
     // Write the result first, so that a client that sees it in the status can find it.
     let resultMs: number | undefined;
+    const isWaiting = !status.result && !isTerminal(record.state);
+    let obstacle = isWaiting && this.#options.isReadOnly?.() ? READ_ONLY : undefined;
     try {
       resultMs = await this.#reconcileResult(object, record);
+    } catch (thrown) {
+      if (thrown instanceof ResultRefused && !record.rejection) obstacle = resultRefused(record, thrown.message);
+      throw thrown;
     } finally {
-      await this.#reconcileStatus(object, record, this.#options.forgotten ? { ...status, forgotten: true } : status);
+      const told = obstacle ? withObstacle(status, obstacle) : status;
+      await this.#reconcileStatus(object, record, this.#options.forgotten ? { ...told, forgotten: true } : told);
     }
     const roundsMs = await this.#resultsOfDeletedRounds(object, record);
     const startMs = await this.#rounds.start(object, record);
@@ -152,17 +169,22 @@ export class TaskReconciler {
     const seen = parseTaskObject(object, this.#options.log.state());
     const age = this.#options.clock.now() - Date.parse(object.metadata.creationTimestamp ?? '');
     if (typeof seen !== 'string' && !(age > EXPLAIN_AFTER_MS)) return { requeueAfterMs: EXPLAIN_AFTER_MS };
-    const why: ConditionReason =
+    const why =
       typeof seen === 'string'
         ? whyUnjudged(object, this.#options.log.state(), seen)
-        : (this.#options.notAdmitting() ?? {
-            reason: 'WaitingForMasters',
-            message: 'The masters have not decided on it yet.',
-          });
+        : this.#whyWaiting(seen.namespace);
     const status = unadmittedStatus(why, object.metadata.creationTimestamp);
     if (!sameStatus(object.status, status, this.#options.genesis, this.#options.committee))
       await writeStatus(this.#options.cluster, 'Task', object, status);
-    return { requeueAfterMs: EXPLAIN_AFTER_MS };
+    return { requeueAfterMs: age > EXPLAIN_AFTER_MS ? Math.min(age, MAX_EXPLAIN_PAUSE_MS) : EXPLAIN_AFTER_MS };
+  }
+
+  #whyWaiting(namespace: string): ConditionReason {
+    const { isReadOnly, notAdmitting } = this.#options;
+    if (isReadOnly?.()) return READ_ONLY;
+    return (
+      notAdmitting(namespace) ?? { reason: 'WaitingForMasters', message: 'The masters have not decided on it yet.' }
+    );
   }
 
   /** Records an event for each new transition, except for transient states that have passed. */
@@ -250,7 +272,7 @@ export class TaskReconciler {
       return [await write(files, found), ...written];
     } catch (thrown) {
       if (isApiError(thrown, 'AlreadyExists', 'Conflict')) return 'raced';
-      throw thrown;
+      throw !found && isApiError(thrown, ...REFUSALS) ? new ResultRefused(thrown.message) : thrown;
     }
   }
 

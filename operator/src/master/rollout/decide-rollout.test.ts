@@ -15,10 +15,10 @@ const PODS = {
   leaving: pod(true, undefined, true),
   none: undefined,
 };
-const decide = (names: string, hasBegun = true) =>
+const decide = (names: string, hasRestarted = true, hadMajority = true) =>
   decideRollout(
     names.split(' ').map((name) => PODS[name as keyof typeof PODS]),
-    hasBegun,
+    { hasRestarted, hadMajority },
   );
 
 test.each([
@@ -30,18 +30,31 @@ test.each([
   ['new old old', { kind: 'restart', master: 1 }],
   ['old old oldDown', { kind: 'restart', master: 2 }],
   ['old oldDown oldDown', { kind: 'wait', masters: [1, 2] }],
+  ['newDown oldDown oldDown', { kind: 'wait', masters: [0, 1, 2] }],
+  ['new oldDown oldDown', { kind: 'restart', master: 1 }],
   ['new new newDown', { kind: 'wait', masters: [2] }],
   ['new new new', { kind: 'done' }],
 ])('N1: %s', (names, step) => expect(decide(names)).toEqual(step));
 
-test('an installation has nothing to restart, and waits for nobody', () =>
-  expect(decide('none newDown newDown', false)).toEqual({ kind: 'done' }));
+test.each([
+  ['none newDown fresh', { kind: 'wait', masters: [0, 1] }],
+  ['fresh fresh fresh', { kind: 'done' }],
+])('an installation waits until all are ready: %s', (names, step) => expect(decide(names, false, false)).toEqual(step));
 
-test('N1: in no state is a master restarted unless the two others are ready', () => {
+test.each([
+  ['oldDown oldDown oldDown', { kind: 'restart', master: 0 }],
+  ['leaving oldDown oldDown', { kind: 'restart', master: 1 }],
+  ['old newDown oldDown', { kind: 'restart', master: 2 }],
+  ['old newDown newDown', { kind: 'wait', masters: [1, 2] }],
+])('an upgrade repairs a group without a majority: %s', (names, step) =>
+  expect(decide(names, true, false)).toEqual(step),
+);
+
+test.each([true, false])('N1: a ready master is restarted only while the two others are ready', (hadMajority) => {
   const names = Object.keys(PODS);
   for (const state of names.flatMap((a) => names.flatMap((b) => names.map((c) => [a, b, c])))) {
-    const step = decide(state.join(' '));
-    const others = step.kind === 'restart' ? state.toSpliced(step.master, 1) : [];
+    const step = decide(state.join(' '), true, hadMajority);
+    const others = step.kind === 'restart' && state[step.master] !== 'oldDown' ? state.toSpliced(step.master, 1) : [];
     expect(others.filter((name) => name !== 'old' && name !== 'new')).toEqual([]);
   }
 });

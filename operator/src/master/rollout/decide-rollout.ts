@@ -1,4 +1,5 @@
 /** Chooses the master to restart after an upgrade, so that two always run (rule N1). */
+import { QUORUM } from '@scs/protocol/core';
 
 export interface MasterPod {
   /** The pod was made from an earlier template than its StatefulSet has now. */
@@ -15,13 +16,31 @@ export type RolloutStep =
 /** A master that fails soon after it became ready has not come back. */
 export const SETTLE_MS = 10_000;
 
-/** `pods` has undefined for a master without a pod. `hasBegun` means that one was restarted. */
-export const decideRollout = (pods: readonly (MasterPod | undefined)[], hasBegun: boolean): RolloutStep => {
+export interface RolloutHistory {
+  readonly hasRestarted: boolean;
+  /** Whether two masters were ready at some time during this rollout. */
+  readonly hadMajority: boolean;
+}
+/** Has undefined for a master without a pod. */
+type Pods = readonly (MasterPod | undefined)[];
+
+export const hasMajority = (pods: Pods): boolean =>
+  pods.filter((pod) => pod?.readyForMs !== undefined).length >= QUORUM;
+
+export const decideRollout = (pods: Pods, { hasRestarted, hadMajority }: RolloutHistory): RolloutStep => {
   const all = [...pods.keys()];
   const outdated = all.filter((i) => pods[i]?.isOutdated === true && !pods[i].isLeaving);
+  const unready = all.filter((i) => pods[i]?.readyForMs === undefined);
   const away = all.filter((i) => (pods[i]?.readyForMs ?? -1) < SETTLE_MS);
-  if (outdated.length === 0) return hasBegun && away.length > 0 ? { kind: 'wait', masters: away } : { kind: 'done' };
-  // The one master that is away may go first. That is how a rollback fixes a bad upgrade.
-  const master = outdated.find((i) => away.every((other) => other === i));
+  if (outdated.length === 0) {
+    const awaited = hasRestarted ? away : unready;
+    return awaited.length > 0 ? { kind: 'wait', masters: awaited } : { kind: 'done' };
+  }
+  // A group without a majority has nothing to lose, and the upgrade may be its repair. If the
+  // majority was lost on the way, the upgrade may be the cause, so one master must run it well.
+  const isProven = all.some((i) => !outdated.includes(i) && !away.includes(i));
+  const isRepair = !hasMajority(pods) && (!hadMajority || isProven);
+  // Otherwise the one master that is away may go first. A rollback fixes a bad upgrade that way.
+  const master = outdated.find((i) => (isRepair ? unready.includes(i) : away.every((other) => other === i)));
   return master === undefined ? { kind: 'wait', masters: away } : { kind: 'restart', master };
 };

@@ -1,12 +1,12 @@
 /**
- * The program of the chart's Job, which restarts the masters after `helm upgrade` (ADR 0091). It
- * never gives up: while a master is away it restarts no other, and says whom it waits for.
+ * The program of the Deployment scs-rollout, which restarts the masters after `helm upgrade` and
+ * waits until they are ready (ADR 0091). It never gives up, and says whom it waits for.
  */
 import type { Clock, Logger } from '@scs/runtime';
 import type { Cluster } from '../../kube/client.ts';
 import * as kinds from '../../kube/kinds.ts';
 import type { Pod, StatefulSet } from '../../kube/objects.ts';
-import { decideRollout, type MasterPod } from './decide-rollout.ts';
+import { decideRollout, hasMajority, type MasterPod } from './decide-rollout.ts';
 
 export interface RolloutContext {
   readonly cluster: Pick<Cluster, 'get' | 'delete'>;
@@ -44,24 +44,25 @@ const stateOf = ({ metadata, status }: Pod, revision: string, now: number): Mast
   };
 };
 
-/** Throws ApiError. The Job then starts it again, and it goes on where the pods stand. */
+/** Throws ApiError. The kubelet then starts it again, and it goes on where the pods stand. */
 export const rollOut = async (context: RolloutContext): Promise<void> => {
   const { cluster, namespace, clock, log } = context;
   const refOf = (master: number) => ({ kind: kinds.Pod, namespace, name: `${MASTERS[master]}-0` });
-  let [hasBegun, saidAt] = [false, clock.now()];
+  const history = { hasRestarted: false, hadMajority: false };
+  let saidAt = clock.now();
   for (; ; await clock.sleep(LOOK_EVERY_MS)) {
     const revisions = await revisionsOf(context);
     if (!revisions) continue;
     const pods = await Promise.all(MASTERS.map((_, master) => cluster.get<Pod>(refOf(master))));
-    const step = decideRollout(
-      pods.map((pod, master) => pod && stateOf(pod, revisions[master]!, clock.now())),
-      hasBegun,
-    );
-    if (step.kind === 'done') return log.info({}, 'no master is left to restart');
+    const states = pods.map((pod, master) => pod && stateOf(pod, revisions[master]!, clock.now()));
+    history.hadMajority ||= hasMajority(states);
+    const step = decideRollout(states, history);
+    if (step.kind === 'done') return log.info({}, 'all masters are up to date and ready');
     if (step.kind === 'restart') {
       log.info({ master: step.master }, 'restarting');
       await cluster.delete(refOf(step.master), { uid: pods[step.master]!.metadata.uid! });
-      [hasBegun, saidAt] = [true, clock.now()];
+      history.hasRestarted = true;
+      saidAt = clock.now();
     } else if (clock.now() - saidAt >= COMPLAIN_EVERY_MS) {
       saidAt = clock.now();
       log.warn({ masters: step.masters }, 'not ready, so no other is restarted; kubectl symphony masters says why');

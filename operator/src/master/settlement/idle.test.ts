@@ -66,6 +66,7 @@ const collectorOf = ({ world, clock, reader }: Awaited<ReturnType<typeof anIdleG
     tasks: () => ({ byUid: () => undefined, read: async () => undefined }),
     reader: () => reader,
     mayAdmit: () => true,
+    roomIn: () => Infinity,
     mayBeForgotten: () => false,
     wake: () => {},
     clock,

@@ -3,6 +3,8 @@ import * as z from 'zod';
 import { S3Location } from '@scs/protocol/resources';
 import { HOST_PORT, LISTEN } from '@scs/runtime';
 
+export const HEALTH_LISTEN = '0.0.0.0:8080';
+
 const list = z.string().transform((text) => text.split(','));
 const namespace = z.string().regex(/^[a-z0-9]([-a-z0-9]{0,61}[a-z0-9])?$/);
 const listen = z.string().regex(LISTEN);
@@ -40,7 +42,7 @@ const Environment = z.object({
     .optional(),
   SCS_PEERS_LISTEN: listen.default('0.0.0.0:7443'),
   SCS_LISTEN: listen.default('0.0.0.0:7444'),
-  SCS_HEALTH_LISTEN: listen.default('0.0.0.0:8080'),
+  SCS_HEALTH_LISTEN: listen.default(HEALTH_LISTEN),
   SCS_LOG_LEVEL: z.enum(['trace', 'debug', 'info', 'warn', 'error', 'silent']).default('info'),
 });
 export type MasterConfig = z.infer<typeof Environment>;

@@ -93,6 +93,7 @@ export const readFiles = async (kube: KubeAccess, task: Task): Promise<ProofFile
     );
   const files = await readResultMap(kube, namespace ?? kube.namespace, name);
   if (files) return files;
+  if (status.reason === 'ResultRefused') throw new ScsError('NoResult', `Task ${taskName}: ${status.message}`);
   const remedy = status.forgotten
     ? `The masters write it again from their archive when the Task changes: kubectl annotate task ${taskName} -n ${namespace ?? kube.namespace} --overwrite restore=$(date +%s)`
     : 'The masters write it again within a minute.';

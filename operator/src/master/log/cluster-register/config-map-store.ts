@@ -6,7 +6,7 @@ import { isApiError } from '../../../kube/errors.ts';
 import { ConfigMap as ConfigMapKind } from '../../../kube/kinds.ts';
 import type { ConfigMap } from '../../../kube/objects.ts';
 import type { SlotStore, StoredSlots } from './cluster-register.ts';
-import { RegisterUnguarded } from './diagnosis.ts';
+import { RegisterRefused, RegisterUnguarded } from './diagnosis.ts';
 import { slotKey, withSlot, type Slots } from './slots.ts';
 
 export interface ConfigMapStoreOptions {
@@ -22,6 +22,11 @@ const PROBE_EVERY_MS = 60_000;
 /** The log repeats a failed call by itself. */
 const ONCE = { attempts: 1, timeoutMs: 8_000 } as const;
 
+const throwAsRefusal = (thrown: unknown): never => {
+  if (!isApiError(thrown, 'Forbidden', 'Invalid', 'BadRequest')) throw thrown;
+  throw new RegisterRefused(`The API server refuses this master's writes to the register: ${thrown.message}.`);
+};
+
 export class ConfigMapStore implements SlotStore {
   readonly #options: ConfigMapStoreOptions;
   #guardedAt = -Infinity;
@@ -30,7 +35,7 @@ export class ConfigMapStore implements SlotStore {
     this.#options = options;
   }
 
-  /** Throws ApiError and RegisterUnguarded. */
+  /** Throws ApiError, RegisterRefused and RegisterUnguarded. */
   async read(): Promise<StoredSlots> {
     const { cluster, namespace, generation, clock } = this.#options;
     const name = `scs-register-${generation}`;
@@ -46,11 +51,12 @@ export class ConfigMapStore implements SlotStore {
       return true;
     } catch (thrown) {
       if (isApiError(thrown, 'Conflict')) return false;
+      this.#guardedAt = -Infinity; // The next reading finds the cause.
       throw thrown;
     }
   }
 
-  /** Tries the two writes with which a liar could fork the log, as dry runs. */
+  /** Tries a legal write, and the two with which a liar could fork the log, as dry runs. */
   async #probe(found: ConfigMap): Promise<void> {
     const { index, clock } = this.#options;
     const other = (index + 1) % MASTERS;
@@ -58,19 +64,24 @@ export class ConfigMapStore implements SlotStore {
     const text = crypto.randomUUID();
     const legal = withSlot(found.data ?? {}, index, text);
     await Promise.all([
+      this.#dryRun(found, legal).catch(throwAsRefusal),
       this.#requireDenial(found, { ...legal, [slotKey(other)]: text }),
       this.#requireDenial(found, { ...legal, writers: `${index}${other}` }),
     ]);
     this.#guardedAt = monotonic(clock);
   }
 
+  #dryRun(found: ConfigMap, data: Slots): Promise<ConfigMap> {
+    return this.#options.cluster.replace({ ...found, data }, { ...ONCE, dryRun: true });
+  }
+
   /** Only a denial by the policy proves anything, so a conflict fails this reading too. */
   async #requireDenial(found: ConfigMap, data: Slots): Promise<void> {
     try {
-      await this.#options.cluster.replace({ ...found, data }, { ...ONCE, dryRun: true });
+      await this.#dryRun(found, data);
     } catch (thrown) {
       if (isApiError(thrown, 'Forbidden') && thrown.message.includes(`ValidatingAdmissionPolicy '${POLICY}'`)) return;
-      throw thrown;
+      throwAsRefusal(thrown);
     }
     throw new RegisterUnguarded(
       `The API server does not enforce the admission policy ${POLICY}, so this master signs nothing.`,

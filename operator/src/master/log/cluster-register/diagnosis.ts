@@ -7,6 +7,8 @@ import type { LogTip } from '../sync/sync-state.ts';
 
 /** The API server would let one master overwrite another's slot, and so fork the log. */
 export class RegisterUnguarded extends Error {}
+/** A policy or webhook of the cluster denies a master's legal write. */
+export class RegisterRefused extends Error {}
 
 const AWAY_MS = 10_000;
 /** Log and register differ for a moment at every block. A difference counts if it stays so long. */
@@ -42,6 +44,7 @@ export class RegisterDiagnosis {
     const blocks = `${tip.block}/${this.#head?.block}`;
     if (blocks !== this.#standing.blocks) this.#standing = { blocks, since: now };
     if (this.#failure instanceof RegisterUnguarded) return conditionOf('RegisterUnguarded', this.#failure.message);
+    if (this.#failure instanceof RegisterRefused) return conditionOf('RegisterRefused', this.#failure.message);
     if (now - this.#readAt >= AWAY_MS) {
       const cause = this.#failure === undefined ? 'the API server does not answer' : errorFields(this.#failure).message;
       return conditionOf('RegisterAway', `This master can't use the register, so it signs nothing: ${cause}.`);

@@ -110,6 +110,7 @@ const waitsForReturn = ({ status }: Task): boolean => status?.reason === 'Waitin
 const whyWaiting = (task: Task): string | undefined => {
   const { state, message, conditions, training } = task.status ?? {};
   if (waitsForOwners(task) || waitsForReturn(task)) return message;
+  if (task.status?.reason === 'MastersReadOnly' && message) return message;
   if (training) return `round ${training.round}`;
   return state ? undefined : conditions?.find(({ type }) => type === 'Accepted')?.message;
 };

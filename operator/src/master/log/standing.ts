@@ -1,0 +1,42 @@
+/**
+ * Judges whether this master has caught up, and whether the group can decide (rule N7). Both affect
+ * only what users are shown, so a peer's word is taken on trust.
+ */
+import { QUORUM } from '@scs/protocol/core';
+
+export interface Observation {
+  /** The most blocks that the register or a peer is ahead. Undefined if neither is known. */
+  readonly lag: number | undefined;
+  /** The condition's code of this master and of each peer that it hears. It is empty for none. */
+  readonly codes: readonly string[];
+  /** On the monotonic clock. */
+  readonly nowMs: number;
+}
+
+/** Every block is in the register before it is decided. */
+const USUAL_LAG = 1;
+/** A restart or a busy moment passes sooner. */
+const READ_ONLY_AFTER_MS = 10_000;
+/** With these codes a master still signs and votes. */
+const TAKING_PART = new Set(['', 'GasUsedUp', 'ClockWrong']);
+
+const canDecide = (codes: readonly string[]): boolean => {
+  const takingPart = codes.filter((code) => TAKING_PART.has(code));
+  return takingPart.length >= QUORUM && takingPart.some((code) => code !== 'GasUsedUp');
+};
+
+export interface Standing {
+  readonly isCurrent: boolean;
+  readonly isReadOnly: boolean;
+  readonly unableSinceMs?: number | undefined;
+}
+export const STARTING: Standing = { isCurrent: false, isReadOnly: false };
+
+export const nextStanding = (before: Standing, { lag, codes, nowMs }: Observation): Standing => {
+  const unableSinceMs = canDecide(codes) ? undefined : (before.unableSinceMs ?? nowMs);
+  return {
+    isCurrent: lag !== undefined && lag <= (before.isCurrent ? USUAL_LAG : 0),
+    isReadOnly: unableSinceMs !== undefined && nowMs - unableSinceMs >= READ_ONLY_AFTER_MS,
+    unableSinceMs,
+  };
+};
