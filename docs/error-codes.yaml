@@ -686,7 +686,7 @@ topics:
         fix: See why with `kubectl symphony status task/NAME`.
       ResultKeyWrong:
         cause: The result is sealed to another key.
-        fix: Give the submitter's folder with `--keys`.
+        fix: Give the submitter's folder with `--keys`. For a study that began with an earlier key, add `--old-keys`.
       ResultKeyElsewhere:
         cause: The console lacks the key to which the result is sealed.
         fix: Start it with the submitter's `--keys`.

@@ -13,6 +13,7 @@ import * as z from 'zod';
 import { fileWriteError, parseYamlWithSchema, readText, ScsError } from '@scs/client/core';
 import { withPrinted } from '@scs/client/sql';
 import {
+  folderFor,
   studyJson,
   StudyRecord,
   type FinishedStudy,
@@ -124,9 +125,12 @@ export class ResultsFolder {
   }
 
   /** The proofs of replaced steps stay, because nothing could bring them back. */
-  async write({ result, record, proofs }: FinishedStudy, keys: string): Promise<void> {
+  async write({ result, record, proofs }: FinishedStudy, keys: string, oldKeys?: readonly string[]): Promise<void> {
     await writing(this.#path, mkdir(join(this.#path, TASKS), { recursive: true }));
-    for (const [task, proof] of proofs) await saveResult(proofPath(this.#path, task), await withPrinted(proof, keys));
+    for (const [task, proof] of proofs) {
+      const opener = await folderFor(proof.task, { keys, oldKeys });
+      await saveResult(proofPath(this.#path, task), await withPrinted(proof, opener));
+    }
     const files = await resultFiles(result, new Date(record.time));
     await this.#replace([...files, { name: STUDY_COPY, content: result.file.text }], record);
   }

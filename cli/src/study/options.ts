@@ -18,6 +18,7 @@ export const STUDY_OPTIONS = {
   catalogue: TRY_OPTIONS.catalogue,
   ...MAPPING_OPTIONS,
   keys: TASK_OPTIONS.keys,
+  'old-keys': { value: 'FOLDER', help: 'an earlier key of yours, to open the steps that it paid for; repeatable' },
   'max-fee': TASK_OPTIONS['max-fee'],
   'chain-url': { value: 'URL', help: 'Aptos fullnode REST API (or $SCS_CHAIN_URL), to check the escrow before paying' },
   ...GENESIS_OPTIONS,

@@ -75,7 +75,8 @@ const askGroup = async (invocation: Given, request: Request): Promise<StudyOutco
   const ofFiles = FILE_OPTIONS.find(invocation.text);
   if (ofFiles) throw new UsageError(`--${ofFiles} is about files. Give them with --data.`);
   const maxFee = option(invocation, 'max-fee', 'an amount of SYM, such as 12.5', (text) => formatSym(parseSym(text)));
-  const options = { maxFee, saved: await folder?.savedRuns(), onProgress: progressPrinter(invocation) };
+  const oldKeys = invocation.texts('old-keys');
+  const options = { maxFee, oldKeys, saved: await folder?.savedRuns(), onProgress: progressPrinter(invocation) };
   if (invocation.flag('explain')) {
     const offline = isOffline(invocation);
     const quote = await new GroupStudy(file, invocation, { ...options, offline }).quote();
@@ -95,7 +96,7 @@ const askGroup = async (invocation: Given, request: Request): Promise<StudyOutco
     return folder.create();
   };
   const finished = await new GroupStudy(file, invocation, { ...options, onQuote }).run();
-  await folder.write(finished, keysOf(invocation));
+  await folder.write(finished, keysOf(invocation), oldKeys);
   return { result: finished.result, report: folder.report };
 };
 

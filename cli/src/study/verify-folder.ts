@@ -1,10 +1,11 @@
 /** Checks a study's folder: the steps' proofs, and that the other files follow from them. */
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { keysIfGiven, readText, ScsError, type Settings } from '@scs/client/core';
+import { keysIfGiven, readText, ScsError, withTexts, type Settings } from '@scs/client/core';
 import { loadPostgres } from '@scs/client/postgres';
 import { catalogueOf } from '@scs/client/sql';
 import {
+  folderFor,
   planCohort,
   planSteps,
   provenUnits,
@@ -77,7 +78,11 @@ const differingFiles = async (
 };
 
 /** A check that fails is returned. Throws ScsError if the checks can't run. */
-export const verifyFolder = async (settings: Settings, folder: string): Promise<VerifiedProof> => {
+export const verifyFolder = async (
+  settings: Settings,
+  folder: string,
+  oldKeys: readonly string[],
+): Promise<VerifiedProof> => {
   const { notPrivate, release = VERSION, study: record } = await readRecord(folder);
   if (notPrivate) throw invalid(`${folder} holds a rehearsal, which has no proof and is not private.`);
   const runs = record?.runs ?? [];
@@ -87,7 +92,11 @@ export const verifyFolder = async (settings: Settings, folder: string): Promise<
   const newest = [...saved.proofs.keys()].at(-1);
   if (!record || newest === undefined) throw invalid(`${folder} holds no results. Run the study again.`);
   const byTask = new Map<string, VerifiedProof>();
-  for (const [task, proof] of saved.proofs) byTask.set(task, await verifyProof(settings, () => Promise.resolve(proof)));
+  const keys = keysIfGiven(settings);
+  for (const [task, proof] of saved.proofs) {
+    const opener = keys && (await folderFor(proof.task, { keys, oldKeys }));
+    byTask.set(task, await verifyProof(withTexts(settings, { keys: opener }), () => Promise.resolve(proof)));
+  }
   const verified = { ...byTask.get(newest)!, checks: merged(byTask) };
   // Only a text whose proofs hold is worth planning.
   if (failedChecks(verified.checks).length > 0) return verified;
@@ -106,7 +115,6 @@ export const verifyFolder = async (settings: Settings, folder: string): Promise<
     ...verified,
     checks: [...verified.checks, ...ofSteps, { ...FILES, ...outcome }, ...ofTotal],
   });
-  const keys = keysIfGiven(settings);
   if (failedChecks(ofSteps).length > 0) return withFiles({ skipped: 'a step failed its check' });
   const used = study.steps
     .flatMap((step) => runsAnswering(study, step, runs))
@@ -117,6 +125,7 @@ export const verifyFolder = async (settings: Settings, folder: string): Promise<
     return withFiles({ skipped: "no --keys given, so the report's numbers are NOT checked" }, ofTotal);
   const result = await resultOfRuns(study, record, {
     keys,
+    oldKeys,
     proofOf: (task) => Promise.resolve(saved.proofs.get(task)!),
   });
   const files = await resultFiles(result, new Date(record.time));

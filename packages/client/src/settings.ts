@@ -25,6 +25,8 @@ export interface Settings extends GroupChoice {
   readonly signal: AbortSignal;
   /** If it is given, every request goes through it, and no kubeconfig is read again. */
   readonly kubeConfig?: Kubeconfig;
+  /** Sends each request to the API server, and may repeat it. */
+  readonly retrying?: <T>(request: () => Promise<T>) => Promise<T>;
 }
 
 /** `--genesis`, $SCS_GENESIS, or the remembered group's. */

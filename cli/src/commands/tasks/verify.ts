@@ -19,6 +19,7 @@ The last line names the commit that the enclaves were built from.
 In a study's folder it checks every step, and computes the report again. Exit code 1 also if it can't, as without --keys.`,
   options: {
     keys: { value: 'FOLDER', help: "the submitter's key folder, to check the opening too (or $SCS_KEYS)" },
+    'old-keys': { value: 'FOLDER', help: "for a study's folder: an earlier key of the submitter; repeatable" },
     'chain-url': {
       value: 'URL',
       help: 'Aptos fullnode REST API, ending in /v1 (or $SCS_CHAIN_URL), to check the settlement there',
@@ -41,10 +42,11 @@ In a study's folder it checks every step, and computes the report again. Exit co
     if (repository === '') throw new UsageError('--rebuild takes a git repository: a folder or a URL.');
     if (invocation.texts('initdata').length > 0 && !repository) throw new UsageError('--initdata goes with --rebuild.');
     const path = invocation.text('file') ?? '';
+    const oldKeys = invocation.texts('old-keys');
     const isFolder = existsSync(path) && statSync(path).isDirectory();
     if (isFolder && repository) throw new UsageError(`--rebuild takes one result. Give a file of ${path}/tasks.`);
     const { found, genesis, checks } = isFolder
-      ? await (await import('../../study/verify-folder.ts')).verifyFolder(invocation, path)
+      ? await (await import('../../study/verify-folder.ts')).verifyFolder(invocation, path, oldKeys)
       : await verifyProof(
           invocation,
           find,

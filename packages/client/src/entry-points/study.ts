@@ -15,3 +15,4 @@ export { answeredBy, chargeOf } from '../study/runs.ts';
 export { studyJsonSchema } from '../study/schema.ts';
 export { sitesTable } from '../study/sites.ts';
 export { studyStarter } from '../study/starter.ts';
+export { folderFor } from '../study/old-keys.ts';

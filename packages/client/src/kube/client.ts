@@ -74,7 +74,7 @@ export const connect = (settings: Settings): KubeAccess => {
   const core = config.makeApiClient(CoreV1Api);
   const authentication = config.makeApiClient(AuthenticationV1Api);
   const tasks = { group: GROUP, version: VERSION, plural: 'tasks' };
-  const ask = apiCaller(settings.signal, config);
+  const ask = callerFor(settings, config);
   const find = <T>(what: string, call: () => Promise<T>, limitMs?: number): Promise<T | undefined> =>
     ask(what, call, limitMs).catch(ignoring('NotFound'));
   const clusterObject = (plural: string, name: string): Promise<unknown> =>
@@ -97,9 +97,18 @@ export const connect = (settings: Settings): KubeAccess => {
       const self = await review.catch(ignoring('Forbidden'));
       const body = withSubmitterAnnotation(task, self?.status?.userInfo?.username);
       const request = { ...tasks, namespace: of, body, fieldManager: 'kubectl-symphony', fieldValidation: 'Strict' };
-      return ask(`task ${of}/${task.metadata.name}`, async () =>
-        taskFrom(await objects.createNamespacedCustomObject(dryRun ? { ...request, dryRun: 'All' } : request)),
-      );
+      const { name } = task.metadata;
+      let attempts = 0;
+      return ask(`task ${of}/${name}`, async () => {
+        attempts++;
+        try {
+          return taskFrom(await objects.createNamespacedCustomObject(dryRun ? { ...request, dryRun: 'All' } : request));
+        } catch (cause) {
+          // An attempt whose answer was lost may have created the Task.
+          if (attempts === 1 || !(cause instanceof ApiException) || cause.code !== 409) throw cause;
+          return taskFrom(await objects.getNamespacedCustomObject({ ...tasks, namespace: of, name }));
+        }
+      });
     },
     deleteTask: async ({ metadata: { name, namespace: of = namespace, uid = '' } }) => {
       const request = { ...tasks, namespace: of, name, body: { preconditions: { uid } } };
@@ -183,6 +192,11 @@ export const apiCaller =
     }
   };
 
+const callerFor = ({ signal, retrying }: Settings, config: Kubeconfig): ReturnType<typeof apiCaller> => {
+  const ask = apiCaller(signal, config);
+  return retrying ? (what, call, limitMs) => retrying(() => ask(what, call, limitMs)) : ask;
+};
+
 /** Accepts "task/name", "tasks/name" or "name". Throws UsageError. */
 export const taskName = (word: string | undefined): string => {
   const name = word?.replace(/^(tasks?|tasks?\.scp\.symphony\.foundation)\//, '');
@@ -199,7 +213,7 @@ export const requestClusterObject = async <T>(
   call: (api: CustomObjectsApi) => Promise<unknown>,
 ): Promise<T> => {
   const config = kubeConfig(settings);
-  const ask = apiCaller(settings.signal, config);
+  const ask = callerFor(settings, config);
   const answer = await ask(what, () => call(config.makeApiClient(CustomObjectsApi)));
   return parseAs(schema, answer, 'AnswerMalformed', `The API server's answer is not ${what}`);
 };

@@ -9,7 +9,7 @@ import { withKeysOf, type Report } from '@scs/planner';
 import { ScsError } from '../errors.ts';
 import { fitWarnings, type FitAnswer } from '../fit/answer.ts';
 import { fitOfProof } from '../fit/task-fit.ts';
-import { openProof } from '../result/open-proof.ts';
+import { openProof, type OpenedProof } from '../result/open-proof.ts';
 import type { TaskProof } from '../result/proof.ts';
 import { releaseOf } from '../sql/asking/cluster-runner.ts';
 import { presentationOf } from '../sql/asking/present.ts';
@@ -20,6 +20,7 @@ import type { PrintableAnswer } from '../sql/output/printable-answer.ts';
 import { answerOfTask, presentationOfTask } from '../sql/task-answer.ts';
 import { BudgetUnits, spendingOf } from './budget.ts';
 import { errorAt, percentOf, percentText, noteWithFields } from './file.ts';
+import { requireFolderFor, type KeyFolders } from './old-keys.ts';
 import { printedCohort, sitesAsked, type PlannedStep, type PlannedStudy } from './plan.ts';
 import type { PaidRun, StepAnswer, StepResult, StudyResult } from './result.ts';
 import { answeringRun, microRhoOf, Run } from './runs.ts';
@@ -35,9 +36,7 @@ export const StudyRecord = z.object({
 });
 export type StudyRecord = z.infer<typeof StudyRecord>;
 
-export interface Proofs {
-  /** The submitter's key folder. */
-  readonly keys: string;
+export interface Proofs extends KeyFolders {
   readonly proofOf: (task: string) => Promise<TaskProof>;
 }
 
@@ -53,14 +52,18 @@ export const runsAnswering = (study: PlannedStudy, step: PlannedStep, runs: read
     );
   });
 
+/** Throws ScsError. */
+export const openRun = async (proof: TaskProof, folders: KeyFolders): Promise<OpenedProof> =>
+  openProof(proof, await requireFolderFor(proof.task, folders));
+
 /** After an edit that needs no other sums, such as a new ORDER BY, the new text presents them. */
 const reportAnswerOf = async (
   { catalogue }: PlannedStudy,
   report: Report,
   proof: TaskProof,
-  keys: string,
+  folders: KeyFolders,
 ): Promise<ReportAnswer> => {
-  const release = releaseOf(proof.task, await openProof(proof, keys));
+  const release = releaseOf(proof.task, await openRun(proof, folders));
   const presentation =
     proof.task.spec.sql === report.source.text
       ? await presentationOfTask(proof.task, () => Promise.resolve(catalogue))
@@ -75,14 +78,14 @@ export const openStep = async (
   study: PlannedStudy,
   step: PlannedStep,
   runs: readonly Run[],
-  { keys, proofOf }: Proofs,
+  { proofOf, ...folders }: Proofs,
 ): Promise<Opened> => {
   const proofs = await Promise.all(runsAnswering(study, step, runs).map(({ task }) => proofOf(task)));
   if (step.kind === 'fit') {
-    const answer = fitOfProof(proofs[0]!, await openProof(proofs[0]!, keys));
+    const answer = fitOfProof(proofs[0]!, await openRun(proofs[0]!, folders));
     return [{ kind: step.kind, answer }, [answer]];
   }
-  const answers = await Promise.all(proofs.map((proof) => reportAnswerOf(study, step.report, proof, keys)));
+  const answers = await Promise.all(proofs.map((proof) => reportAnswerOf(study, step.report, proof, folders)));
   if (step.kind === 'sql') return [{ kind: step.kind, answer: answers[0]! }, answers];
   if (step.kind === 'flow') return [{ kind: step.kind, answer: step.analysis.read(answers[0]!) }, answers];
   if (step.kind === 'comparison') return [{ kind: step.kind, answer: step.analysis.read(answers[0]!) }, answers];

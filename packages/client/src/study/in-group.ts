@@ -6,10 +6,11 @@ import { MAX_PARENT_NAME } from '@scs/protocol/task';
 import { loadPostgres } from '@scs/planner/postgres';
 import type { WaitOptions } from '../api/options.ts';
 import { Ledger } from '../chain/ledger.ts';
-import { ScsError } from '../errors.ts';
+import { ignoring, ScsError } from '../errors.ts';
 import { vaultNamesOf } from '../fit/quote.ts';
 import { readPublicFile } from '../keys/key-folder.ts';
 import { connect, type KubeAccess } from '../kube/client.ts';
+import { withRetries } from '../kube/outage.ts';
 import { pinned } from '../kube/pinned.ts';
 import { ownRulesIn } from '../permissions/own-rules.ts';
 import { readProof, type TaskProof } from '../result/proof.ts';
@@ -17,11 +18,13 @@ import { Session } from '../session.ts';
 import { chainUrlOf, keysIfGiven, keysOf, withTexts, type Settings } from '../settings.ts';
 import { waitForResult } from '../sql/asking/cluster-runner.ts';
 import { lockedBy } from '../task/locked-fees.ts';
-import { openStep, resultOfRuns, runsAnswering, type Proofs, type StudyRecord } from './answers.ts';
+import { openRun, openStep, resultOfRuns, runsAnswering, type Proofs, type StudyRecord } from './answers.ts';
 import { approvalObstacles } from './approval.ts';
 import { cohortContext, unitsOf } from './budget.ts';
 import { checkEscrow, type EscrowCheck } from './escrow.ts';
 import { errorAt, type StudyFile } from './file.ts';
+import { lostAmong, lostSitesObstacle, sitesOf, type LostSites } from './lost-sites.ts';
+import { formerAddresses, requireFolderFor, type KeyFolders } from './old-keys.ts';
 import { planCohort, planSteps, sitesAsked, type PlannedStep, type PlannedStudy } from './plan.ts';
 import { provenUnits } from './proven.ts';
 import { quotaObstacles } from './quotas.ts';
@@ -31,13 +34,14 @@ import {
   priceOf,
   quoteStudy,
   totalObstacle,
+  vaultsFor,
   type Order,
   type Standing,
   type StepQuote,
   type StudyQuote,
 } from './quote.ts';
 import type { StudyResult } from './result.ts';
-import { answeringRun, cohortKeyOf, forAttempt, runsIn, type Run, type RunNote } from './runs.ts';
+import { answeringRun, cohortKeyOf, forAttempt, noteOn, runsIn, type Run, type RunNote } from './runs.ts';
 
 /** An earlier result's runs and proofs. They stand in for Tasks that were deleted since. */
 export interface SavedRuns {
@@ -45,7 +49,7 @@ export interface SavedRuns {
   readonly proofs: ReadonlyMap<string, TaskProof>;
 }
 
-interface StudyOptions extends Pick<WaitOptions, 'onProgress'> {
+interface StudyOptions extends Pick<WaitOptions, 'onProgress'>, Pick<KeyFolders, 'oldKeys'> {
   /** Asks no cluster, and can then only quote. */
   readonly offline?: boolean;
   /** In SYM, for all steps that are still to be paid. */
@@ -66,6 +70,10 @@ export interface FinishedStudy extends Pick<SavedRuns, 'proofs'> {
  */
 const turnOf = ({ step: { kind } }: StepQuote): number => (kind === 'flow' ? 0 : kind === 'fit' ? 1 : 2);
 
+/** The runs that answer a step, or will. */
+const answeringRuns = ({ study, runs }: Standing): Run[] =>
+  study.steps.flatMap((step) => sitesAsked(study, step).flatMap((site) => answeringRun(study, step, site, runs) ?? []));
+
 const GOES_ON = 'Finished steps are kept, and the same command goes on from here.';
 
 export class GroupStudy {
@@ -79,7 +87,9 @@ export class GroupStudy {
   constructor(file: StudyFile, settings: Settings, options: StudyOptions = {}) {
     const { offline = false } = options;
     this.#file = file;
-    this.#settings = offline ? settings : withTexts(pinned(settings), { namespace: connect(settings).namespace });
+    this.#settings = offline
+      ? settings
+      : withRetries(withTexts(pinned(settings), { namespace: connect(settings).namespace }));
     this.#options = options;
     this.#session = new Session(this.#settings, { offline });
     this.#kube = offline ? undefined : connect(this.#settings);
@@ -92,7 +102,8 @@ export class GroupStudy {
 
   /** Pays for the steps that have no answer yet, and only if all of them can run. */
   async run(): Promise<FinishedStudy> {
-    const proofs = { keys: keysOf(this.#settings), proofOf: (task: string) => this.#proofOf(task) };
+    const folders = { keys: keysOf(this.#settings), oldKeys: this.#options.oldKeys };
+    const proofs = { ...folders, proofOf: (task: string) => this.#proofOf(task) };
     const standing = await this.#standing();
     const { study, context } = standing;
     const units = unitsOf(context);
@@ -107,21 +118,21 @@ export class GroupStudy {
         const obstacle = totalObstacle(this.#file, runs, [...open], units);
         if (obstacle) throw new ScsError(obstacle.code, `${obstacle.message} ${GOES_ON}`);
         // An earlier step may have asked the same.
-        if (!answeringRun(study, step, order.site, runs)) await this.#pay(step, order);
+        if (!answeringRun(study, step, order.site, runs)) await this.#pay(standing, step, order);
         open.delete(order);
         runs = await this.#runs();
       }
       if (step.kind === 'flow' && open.size > 0) await this.#checkCohort(study, step, runs, proofs);
     }
-    return this.#finished(study, runs, proofs.keys);
+    return this.#finished(study, runs, folders);
   }
 
-  async #finished(study: PlannedStudy, runs: Run[], keys: string): Promise<FinishedStudy> {
+  async #finished(study: PlannedStudy, runs: Run[], folders: KeyFolders): Promise<FinishedStudy> {
     const used: TaskProof[] = [];
     for (const { task } of study.steps.flatMap((step) => runsAnswering(study, step, runs)))
       used.push(await this.#proofOf(task));
     const units = provenUnits(study, (await this.#session.rules()).genesis, used);
-    const proofs = { keys, proofOf: (task: string) => Promise.resolve(this.#proofs.get(task)!) };
+    const proofs = { ...folders, proofOf: (task: string) => Promise.resolve(this.#proofs.get(task)!) };
     const time = this.#settings.now().toISOString();
     const record = { name: this.#file.spec.name, time, sites: [...study.sites], units, runs };
     return { result: await resultOfRuns(study, record, proofs), record, proofs: this.#proofs };
@@ -132,10 +143,16 @@ export class GroupStudy {
     return keys === undefined ? undefined : (await readPublicFile(keys)).address;
   }
 
+  /** Includes those of the submitter's earlier keys, if the study has any. */
   async #ownTasks(): Promise<Task[]> {
     const submitter = await this.#submitter();
     if (submitter === undefined || !this.#kube) return [];
-    return (await this.#kube.tasks(this.#kube.namespace, Infinity)).filter(({ spec }) => spec.submitter === submitter);
+    const tasks = await this.#kube.tasks(this.#kube.namespace, Infinity);
+    const given = await Promise.all((this.#options.oldKeys ?? []).map(readPublicFile));
+    const own = [submitter, ...given.map(({ address }) => address)];
+    if (tasks.some((task) => !own.includes(task.spec.submitter) && noteOn(task, this.#file.spec.name)))
+      own.push(...(await formerAddresses(this.#settings, submitter)));
+    return tasks.filter(({ spec }) => own.includes(spec.submitter));
   }
 
   async #runs(): Promise<Run[]> {
@@ -154,8 +171,15 @@ export class GroupStudy {
     const context = await cohortContext(cohort, policy, this.#kube, await this.#submitter());
     const runs = await this.#runs();
     const key = cohortKeyOf(cohort);
-    const begun = runs.findLast((run) => run.cohort === key && run.state !== 'failed');
-    return { study: planSteps(cohort, begun?.sites ?? vaultNamesOf(context)), context, runs };
+    const ofCohort = runs.filter((run) => run.cohort === key);
+    return { study: planSteps(cohort, sitesOf(ofCohort, vaultNamesOf(context))), context, runs };
+  }
+
+  /** Looks at all Vaults, since a site that is no longer among the largest can still answer. */
+  async #lostSites({ study, context: { policy, terms } }: Standing): Promise<LostSites> {
+    if (!this.#kube) return [];
+    const { availability } = await cohortContext({ ...study, choice: undefined }, policy, this.#kube, terms.submitter);
+    return lostAmong(study.sites, availability);
   }
 
   #sessionFor(note: RunNote): Session {
@@ -186,12 +210,32 @@ export class GroupStudy {
     return checkEscrow(url ? new Ledger(url, genesis, this.#settings) : undefined, { submitter, price, locked });
   }
 
+  /** The report needs every step, so an earlier one that does not open must stop the payments. */
+  async #reportObstacles(standing: Standing, earlier: readonly Task[]): Promise<ScsError[]> {
+    const keys = keysIfGiven(this.#settings);
+    if (keys === undefined || !this.#kube) return [];
+    const folders = { keys, oldKeys: this.#options.oldKeys };
+    try {
+      for (const { task, state } of answeringRuns(standing)) {
+        const listed = earlier.find(({ metadata }) => metadata.name === task);
+        if (state === 'done') await openRun(await this.#proofOf(task), folders);
+        else if (listed) await requireFolderFor(listed, folders);
+      }
+      return [];
+    } catch (error) {
+      if (error instanceof ScsError && !this.#settings.signal.aborted) return [error];
+      throw error;
+    }
+  }
+
   async #quoted(standing: Standing): Promise<StudyQuote> {
-    const quote = await quoteStudy(standing, (note) => this.#sessionFor(note));
+    const lost = await this.#lostSites(standing);
+    const quote = await quoteStudy({ ...standing, lost }, (note) => this.#sessionFor(note));
     const { maxFee } = this.#options;
     const earlier = await this.#ownTasks();
     const { obstacles: ofEscrow = [], warnings = [] } = await this.#checkEscrow(priceOf(quote), earlier);
     const obstacles = [...quote.obstacles, ...(await this.#ownersObstacles(quote, earlier)), ...ofEscrow];
+    obstacles.push(...(await this.#reportObstacles(standing, earlier)));
     const unserved = this.#kube && ordersOf(quote).find(({ context }) => !context.availability);
     if (unserved) {
       const refusal = new ScsError('QuorumUnreachable', 'No Vault serves its tables. See kubectl symphony tables.');
@@ -205,13 +249,10 @@ export class GroupStudy {
   }
 
   /** An earlier command may have left a Task behind. If that fails, its step is open again. */
-  async #awaitRunning({ study, runs }: Standing): Promise<void> {
+  async #awaitRunning(standing: Standing): Promise<void> {
     const kube = connect(this.#settings);
     const waiting = { ...this.#settings, kube, onProgress: this.#options.onProgress };
-    const answering = study.steps.flatMap((step) =>
-      sitesAsked(study, step).flatMap((site) => answeringRun(study, step, site, runs) ?? []),
-    );
-    for (const { task } of answering.filter(({ state }) => state === 'running'))
+    for (const { task } of answeringRuns(standing).filter(({ state }) => state === 'running'))
       await waitForResult(await kube.task(task), waiting).catch(async (error: unknown) => {
         const hasFailed =
           !waiting.signal.aborted && (await this.#runs()).some((run) => run.task === task && run.state === 'failed');
@@ -219,17 +260,26 @@ export class GroupStudy {
       });
   }
 
-  async #pay(step: PlannedStep, { note, options }: Order): Promise<void> {
+  async #pay(standing: Standing, step: PlannedStep, { note, options }: Order): Promise<void> {
+    const { study } = standing;
+    // Members may have left or joined since the quote.
+    const sitesObstacle = async () => lostSitesObstacle(study, step, note.site, await this.#lostSites(standing));
+    const obstacle = await sitesObstacle();
+    if (obstacle) throw obstacle;
+    const context = await cohortContext(study, standing.context.policy, this.#kube, await this.#submitter());
+    const vaults = vaultsFor({ ...standing, context }, step, note.site);
     const session = this.#sessionFor(note);
     const name = `${this.#file.spec.name}-${step.name}-${randomBytes(4).toString('hex')}`.slice(0, MAX_PARENT_NAME);
-    const asking = { ...options, name, waitForApproval: true, onProgress: this.#options.onProgress };
+    const asking = { ...options, ...vaults, name, waitForApproval: true, onProgress: this.#options.onProgress };
     try {
       await (step.kind === 'fit'
         ? session.fit(step.source, { ...step.options, ...asking })
         : session.ask(step.source, asking));
     } catch (error) {
       if (!(error instanceof ScsError)) throw error;
-      throw errorAt(this.#file, ['steps', step.name], new ScsError(error.code, `${error.message}\n${GOES_ON}`));
+      const ofSites = error.code === 'ClusterUnreachable' ? undefined : await sitesObstacle().catch(ignoring());
+      const message = `${error.message}\n${ofSites?.message ?? GOES_ON}`;
+      throw errorAt(this.#file, ['steps', step.name], new ScsError(error.code, message));
     }
   }
 

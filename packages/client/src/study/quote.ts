@@ -10,6 +10,7 @@ import { epsilonFor, MILLION } from '../sql/asking/request.ts';
 import { plannedRequests } from '../sql/asking/tasks.ts';
 import { inMicroRho, inPercent, unitsOf, type BudgetUnits } from './budget.ts';
 import { errorAt, failingAt, noteWithFields, percentOf, percentText, withFields, type StudyFile } from './file.ts';
+import { lostSitesObstacle, type LostSites } from './lost-sites.ts';
 import { sitesAsked, type PlannedStep, type PlannedStudy } from './plan.ts';
 import { fitPrecision, sqlPrecision } from './precision.ts';
 import {
@@ -59,6 +60,8 @@ export interface Standing {
   readonly context: QuoteContext;
   /** The oldest comes first. */
   readonly runs: readonly Run[];
+  /** Set where a cluster shows the Vaults. */
+  readonly lost?: LostSites;
 }
 
 export interface StudyQuote extends Standing {
@@ -89,7 +92,7 @@ const claimOf = ({ study, context, runs }: Standing, step: PlannedStep): Claim =
 };
 
 /** All steps on the cohort ask the same Vaults, even if another one has joined since the first. */
-const vaultsFor = ({ study, context }: Standing, step: PlannedStep, site: string | undefined): AskOptions => {
+export const vaultsFor = ({ study, context }: Standing, step: PlannedStep, site: string | undefined): AskOptions => {
   const { sites, file } = study;
   if (site !== undefined) return { vaults: site };
   if (!step.isOnCohort || sites.length === 0) return { vaults: file.spec.vaults };
@@ -195,7 +198,9 @@ export const totalObstacle = (
 };
 
 const leftObstacle = (file: StudyFile, orders: readonly Order[], units: BudgetUnits): ScsError | undefined => {
-  const left = Math.round(MILLION * Math.min(...orders.map(({ context }) => context.leftRho)));
+  // Without a quorum, `leftRho` is zero whatever the Vaults have left.
+  const answerable = orders.filter(({ context }) => context.vaults.length >= context.quorum);
+  const left = Math.round(MILLION * Math.min(...answerable.map(({ context }) => context.leftRho)));
   const needed = microRhoOf(orders);
   if (needed <= left) return undefined;
   const message = `The steps need ${percentText(inPercent(needed, units))} of your budget, and ${Math.floor(10 * inPercent(left, units)) / 10}% is left. Ask for less, or wait until budget comes back.`;
@@ -204,7 +209,7 @@ const leftObstacle = (file: StudyFile, orders: readonly Order[], units: BudgetUn
 
 /** Throws ScsError. */
 export const quoteStudy = async (standing: Standing, quoterFor: (note: RunNote) => Quoter): Promise<StudyQuote> => {
-  const { study, context, runs } = standing;
+  const { study, context, runs, lost = [] } = standing;
   const { file } = study;
   const units = unitsOf(context);
   const claims = study.steps.map((step) => claimOf(standing, step));
@@ -212,15 +217,21 @@ export const quoteStudy = async (standing: Standing, quoterFor: (note: RunNote) 
   const shares = study.steps.map(({ name }, i): [string, number] => [name, percents[i]!]);
   const common = { shares, cohort: cohortKeyOf(study), sites: [...study.sites] };
   const steps: StepQuote[] = [];
+  let ofSites: ScsError | undefined;
   for (const [i, step] of study.steps.entries()) {
     const percent = percents[i]!;
     const orders: Order[] = [];
     for (const site of sitesAsked(study, step).filter((one) => !answeringRun(study, step, one, runs))) {
       const note = { ...common, step: step.name, site, attempt: attemptOf(study, step, site, percent) };
-      orders.push(await orderFor(standing, step, note, quoterFor(note)).catch(failingAt(file, ['steps', step.name])));
+      const blocked = lostSitesObstacle(study, step, site, lost);
+      ofSites ??= blocked;
+      // A step that names a Vault which is gone can't even be priced.
+      const fail = blocked ? () => Promise.reject(blocked) : failingAt(file, ['steps', step.name]);
+      orders.push(await orderFor(standing, step, note, quoterFor(note)).catch(fail));
     }
     steps.push({ step, percent, orders, state: stateOf(standing, step, orders) });
   }
+  if (ofSites) return { ...standing, steps, obstacles: [ofSites], warnings: [] };
   const orders = ordersOf({ steps });
   const obstacles = [
     ...orders.map(({ note, obstacle }) => obstacle && errorAt(file, ['steps', note.step], obstacle)),

@@ -119,7 +119,7 @@ export const ownChargeOf = (task: Task, least: bigint): number => {
   return Math.max(Number(least), Number(roundRho(training.value, round.number - 1, whole)));
 };
 
-const noteOn = ({ metadata, spec }: Task, study: string): RunNote | undefined => {
+export const noteOn = ({ metadata, spec }: Task, study: string): RunNote | undefined => {
   if (metadata.labels?.[STUDY_LABEL] !== study || spec.round) return undefined;
   return parseJsonAs(RunNote, metadata.annotations?.[NOTE_ANNOTATION] ?? '');
 };

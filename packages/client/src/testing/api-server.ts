@@ -18,18 +18,20 @@ const refused = (code: number, reason: string, message: string): FakeApiResponse
   body: { kind: 'Status', apiVersion: 'v1', status: 'Failure', message, reason, code },
 });
 
+type Reply = FakeApiResponse | 'hang up' | undefined;
+
 export interface TestApiServer extends AsyncDisposable {
   /** The kubeconfig as YAML. */
   readonly kubeconfig: string;
 }
 /** `answer` gets each request's path without the query, and its body if it has one. */
 export const testApiServer = async (
-  answer: (path: string, body: unknown) => FakeApiResponse | 'hang up' | undefined,
+  answer: (path: string, body: unknown) => Reply | Promise<Reply>,
 ): Promise<TestApiServer> => {
   const reply = async (request: IncomingMessage, response: ServerResponse): Promise<void> => {
     const path = decodeURIComponent((request.url ?? '').split('?')[0]!);
     const sent = await text(request);
-    const given = answer(path, sent === '' ? undefined : JSON.parse(sent));
+    const given = await answer(path, sent === '' ? undefined : JSON.parse(sent));
     if (given === 'hang up') return void request.socket.destroy();
     const { status = 200, body } = given ?? {
       status: 404,

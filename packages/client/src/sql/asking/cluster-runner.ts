@@ -23,6 +23,8 @@ import { relayedError, ScsError } from '../../errors.ts';
 import { readPublicFile } from '../../keys/key-folder.ts';
 import { ServerFailure } from '../../kube-errors.ts';
 import type { KubeAccess } from '../../kube/client.ts';
+import { throughOutage } from '../../kube/outage.ts';
+import { awaitedSites } from '../../task/awaited-sites.ts';
 import { approvalError, waitsForOwners } from '../../task/awaited-approval.ts';
 import { taskFactsOf } from '../../result/facts.ts';
 import { openProof, type OpenedProof } from '../../result/open-proof.ts';
@@ -80,6 +82,7 @@ const SLOW_POLL_MS = 2_000;
 const pollMs = (ageMs: number): number => Math.min(250, 75 + ageMs / 100);
 /** A site that is down holds a Task in one state for minutes. */
 const MAX_SILENT_SECONDS = 60;
+const API_SERVER_AWAY = 'the API server does not answer; trying again';
 const SIGNATURE_SECONDS = 900;
 const MAX_NAME_LENGTH = 200;
 
@@ -134,16 +137,19 @@ export const waitForResult = async (created: Task, waiting: Waiting): Promise<Ta
     const seconds = (now().getTime() - start) / 1000;
     const isReminderDue = !mayTakeDays && seconds - shownAtSeconds >= MAX_SILENT_SECONDS;
     if (`${state} ${why}` !== shown || isReminderDue) {
-      onProgress?.({ task: name, state, ...(why && { why }), seconds });
+      const detail = [why, isReminderDue && (await awaitedSites(task, kube))].filter(Boolean).join(', ');
+      onProgress?.({ task: name, state, ...(detail && { why: detail }), seconds });
       shown = `${state} ${why}`;
       shownAtSeconds = seconds;
     }
     await sleep(mayTakeDays ? SLOW_POLL_MS : pollMs(now().getTime() - start), signal);
     if (signal.aborted) throw interrupted();
-    const last = task;
-    task = await kube.task(name).catch((cause: unknown) => {
-      // In so long a wait, a cluster that is away for a while ends nothing.
-      if (mayTakeDays && cause instanceof ScsError && cause.code === 'ClusterUnreachable') return last;
+    const onOutage = (): void => {
+      shown = '';
+      onProgress?.({ task: name, state, why: API_SERVER_AWAY, seconds: (now().getTime() - start) / 1000 });
+    };
+    const limitMs = mayTakeDays ? Infinity : undefined;
+    task = await throughOutage(() => kube.task(name), { signal, now, onOutage, limitMs }).catch((cause: unknown) => {
       throw signal.aborted ? interrupted() : cause;
     });
   }
