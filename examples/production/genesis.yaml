@@ -38,5 +38,5 @@ policy:
   windows: { answer: 2m, execution: 10m, verification: 2m, challenge: 1h, clockBound: 400ms, maxTask: 2h, aggregatorReplace: 2m }
   settlement: { maxTasks: 100, maxDelay: 10m, maxEscrowAge: 5m }
   epoch: { length: 1d }
-  # Write the lowest firmware that you trust in place of 0, and name your initdata (docs/operate/hardware.md).
+  # Name your initdata, and compare the default amdProcessors with AMD's bulletins (docs/operate/hardware.md).
   enclave: { minimumTcb: 0, initdata: [] }

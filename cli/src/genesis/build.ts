@@ -21,6 +21,7 @@ import {
 } from '@scs/client/core';
 import { readCatalogue } from './catalogue-file.ts';
 import { DEFAULT_ECONOMY } from '@scs/protocol/economy';
+import { DEFAULT_AMD_PROCESSORS } from '../hardware/amd-processors.ts';
 import { readAmdRevocations } from '../hardware/amd-revocations.ts';
 import { hostDataOf } from '../hardware/initdata.ts';
 import type { AllowedBuilds } from '../source/allowed.ts';
@@ -67,16 +68,21 @@ const measurementsOf = (config: GenesisConfig['policy'], more: readonly string[]
   return [...new Set(all)];
 };
 
+type AmdFirmware = Pick<Policy['enclave'], 'minimumTcb' | 'amdProcessors'>;
+
 /**
  * Firmware with a known vulnerability still attests successfully, so the policy must exclude it.
  */
-const minimumTcbOf = ({ policy }: GenesisConfig, enclave: Genesis['enclave']): bigint => {
-  const { minimumTcb } = policy.enclave;
-  if (enclave.kind === 'hardware' && !enclave.roots.every(isIntelRoot) && minimumTcb === 0n)
+const amdFirmwareOf = ({ protocolVersion, policy }: GenesisConfig, enclave: Genesis['enclave']): AmdFirmware => {
+  const trustsAmd = enclave.kind === 'hardware' && !enclave.roots.every(isIntelRoot);
+  const byDefault = trustsAmd && versionHas(protocolVersion, 'amdProcessors') ? DEFAULT_AMD_PROCESSORS : [];
+  const { minimumTcb, amdProcessors = byDefault } = policy.enclave;
+  if (amdProcessors.length > 0) return { minimumTcb, amdProcessors };
+  if (trustsAmd && minimumTcb === 0n)
     throw invalidGenesis(
       'policy.enclave.minimumTcb is missing: with hardware enclaves, give the lowest version of the processors\' firmware (TCB) that you trust, as "0x...".',
     );
-  return minimumTcb;
+  return { minimumTcb };
 };
 
 /** Older protocol versions would reject every enclave that needs these settings. */
@@ -137,7 +143,7 @@ export const privacyOf = (privacy: GenesisConfig['policy']['privacy']): Policy['
 const policyOf = (
   config: GenesisConfig['policy'],
   measurements: readonly string[],
-  minimumTcb: bigint,
+  amdFirmware: AmdFirmware,
   ofInitdata: readonly string[],
   amdRevoked: string[],
 ): Policy => ({
@@ -165,7 +171,7 @@ const policyOf = (
   enclave: {
     measurements: measurementsOf(config, measurements),
     ...(config.enclave.sources && { sources: config.enclave.sources }),
-    minimumTcb,
+    ...amdFirmware,
     ...(config.enclave.minimumTurinTcb !== undefined && { minimumTurinTcb: config.enclave.minimumTurinTcb }),
     ...(config.enclave.tdx && { tdx: config.enclave.tdx }),
     ...(config.enclave.azure && { azure: config.enclave.azure }),
@@ -291,7 +297,7 @@ export const buildGenesis = async (
   const policy = policyOf(
     config.policy,
     [...measurements, ...(more.allow ?? []).map(({ measurement }) => measurement)],
-    minimumTcbOf(config, enclave),
+    amdFirmwareOf(config, enclave),
     [...ofInitdata, ...(more.allowHostData ?? []).map(({ hostData }) => hostData)],
     await readAmdRevocations(config.policy.enclave.amdRevocationLists.map(at), 'roots' in enclave ? enclave.roots : []),
   );

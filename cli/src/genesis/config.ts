@@ -4,7 +4,7 @@
  */
 import * as z from 'zod';
 import { FIRST_PROTOCOL, NEWEST_PROTOCOL, parseEpsilon, parseSym } from '@scs/protocol/core';
-import { Policy, usages } from '@scs/protocol/governance';
+import { AMD_PROCESSOR_FORM, parseAmdProcessor, Policy, usages } from '@scs/protocol/governance';
 import { asChip, cloudAsChip } from '@scs/protocol/attestation';
 
 const path = z.string().min(1).max(512);
@@ -37,6 +37,14 @@ const decimal = <T>(parse: (text: string) => T) =>
 const tcb = z
   .union([z.int().min(0), z.string().regex(/^0x[0-9a-f]{1,16}$/, 'minimumTcb is written in hex, as "0x..."')])
   .transform(BigInt);
+const amdProcessor = z.string().transform((text, context) => {
+  try {
+    return parseAmdProcessor(text);
+  } catch {
+    context.addIssue({ code: 'custom', message: `is written as ${AMD_PROCESSOR_FORM}` });
+    return z.NEVER;
+  }
+});
 const amount = decimal((text): bigint => parseSym(text));
 const epsilon = decimal((text): bigint => parseEpsilon(text));
 const MILLISECONDS = { ms: 1, s: 1000, m: 60_000, h: 3_600_000, d: 86_400_000 };
@@ -211,6 +219,8 @@ export const GenesisConfig = z.strictObject({
       sources: Policy.shape.enclave.shape.sources,
       minimumTcb: tcb.default(0n),
       minimumTurinTcb: tcb.exactOptional(),
+      /** An empty list turns the default off. */
+      amdProcessors: z.array(amdProcessor).exactOptional(),
       tdx: Policy.shape.enclave.shape.tdx,
       azure: Policy.shape.enclave.shape.azure,
       /** Files whose serial numbers become `amdRevoked`. */

@@ -2,6 +2,7 @@
 import { stat, readFile } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import { guestOf, issuedBy, listedHostData, paravisorProblem, type Guest } from '@scs/protocol/attestation';
+import { INTRODUCED_IN, versionHas } from '@scs/protocol/core';
 import type { Genesis } from '@scs/protocol/governance';
 import { assembleAttestation, certificatesIn, filesIn, MAX_FILE_BYTES, parseGuestEvidence } from '@scs/proto';
 import { fileReadError, ScsError, UsageError } from '@scs/client/core';
@@ -87,6 +88,7 @@ export const checkMachine = async (path: string, invocation: Invocation<'collate
   line('machine', guest.technology);
   line(guest.cloud ? 'cloud' : 'chip', guest.cloud ?? guest.chip?.replace(/(0{16})+$/, '') ?? 'masked by the host');
   line('tcb', guest.tcb);
+  if (guest.processor) line('processor', guest.processor);
   line('measurement', guest.measurement);
   if (guest.paravisor) line('paravisor', guest.paravisor.measurement);
   line(guest.paravisor ? 'PCR 8' : 'host data', guest.hostData);
@@ -94,6 +96,11 @@ export const checkMachine = async (path: string, invocation: Invocation<'collate
   line('roots', genesisFile ?? `those in ${folder}; give --genesis to check against a group`);
   out('');
   for (const [check, problem] of findings) line(check, problem === undefined ? 'yes' : `NO: ${problem}`);
+  const isExtended = typeof guestOf(attestation, { from: time, until: time }, false) === 'string';
+  if (isExtended && genesis && !versionHas(genesis.protocolVersion, 'extendedQuotes'))
+    out(
+      `\nThe masters accept this quote only once they have activated protocol version ${INTRODUCED_IN.extendedQuotes}.`,
+    );
   const known = genesis?.policy.enclave.amdRevoked ?? [];
   if (genesis && amdRevoked.some((serial) => !known.includes(serial))) {
     const all = [...new Set([...known, ...amdRevoked])].join(',');

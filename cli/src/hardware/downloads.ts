@@ -5,6 +5,7 @@
 import {
   isByVlek,
   isTurin,
+  isVenice,
   parseSnpReport,
   parseTdxQuote,
   platformOf,
@@ -20,7 +21,7 @@ const curl = (file: string, url: string): string => `curl -fsS -o ${file} '${url
 
 /** A report of version 2 does not distinguish Milan from Genoa. */
 const productsOf = (report: SnpReport): readonly string[] => {
-  if (isTurin(report)) return ['Turin'];
+  if (isTurin(report)) return [isVenice(report) ? 'Venice' : 'Turin'];
   if (report.version === 2) return ['Milan', 'Genoa'];
   return [report.cpuid.startsWith('190') ? 'Milan' : 'Genoa'];
 };

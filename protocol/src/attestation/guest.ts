@@ -25,6 +25,8 @@ export interface Guest {
   readonly paravisor?: { readonly measurement: string; readonly isStateless: boolean };
   /** The firmware versions, for display. */
   readonly tcb: string;
+  /** The strictest entry of `amdProcessors` that an AMD machine meets, for display. */
+  readonly processor?: string | undefined;
   /** Checks that the host can neither debug nor migrate the guest. */
   isolated(policy: FirmwarePolicy): string | undefined;
   /** Checks that the firmware and keys are still trusted. */
@@ -32,7 +34,10 @@ export interface Guest {
   /** Checks that the signatures lead to a root that the genesis pins. */
   genuine(enclave: Genesis['enclave']): string | undefined;
 }
-export type FirmwarePolicy = Pick<Policy['enclave'], 'minimumTcb' | 'minimumTurinTcb' | 'amdRevoked' | 'tdx'>;
+export type FirmwarePolicy = Pick<
+  Policy['enclave'],
+  'minimumTcb' | 'minimumTurinTcb' | 'amdProcessors' | 'amdRevoked' | 'tdx'
+>;
 
 /** Pads an ID with zeros, as Turin's reports do. Turin's IDs have 8 bytes, and Intel's 16. */
 export const asChip = (id: string): string => id.padEnd(128, '0');

@@ -7,6 +7,7 @@ export {
   endorsementProblem,
   isByVlek,
   isTurin,
+  isVenice,
   verifyReportSignature,
 } from './snp-certificates.ts';
 export { encodeSnpReport, parseSnpReport, type SnpReport } from './snp-report.ts';

@@ -38,7 +38,12 @@ const [BOOT_LOADER, TEE, SNP, MICROCODE, FMC] = [`${TCB}.1`, `${TCB}.2`, `${TCB}
 const MILAN = { idBytes: 64, components: { [BOOT_LOADER]: 0, [TEE]: 1, [SNP]: 6, [MICROCODE]: 7 } };
 const TURIN = { idBytes: 8, components: { [FMC]: 0, [BOOT_LOADER]: 1, [TEE]: 2, [SNP]: 3, [MICROCODE]: 7 } };
 
-/** Turin is family 1Ah. A report of version 2 has no family, but its short chip ID shows it. */
+/** Models 50h to 57h, 90h to AFh and C0h to C7h of family 1Ah, as the library virtee/sev has it. */
+export const isVenice = ({ cpuid }: SnpReport): boolean => /^1a([5c][0-7]|[9a])/.test(cpuid);
+/**
+ * Family 1Ah has Turin's layout, so this includes Venice. A report of version 2 has no family, but
+ * its short chip ID shows it.
+ */
 export const isTurin = ({ version, cpuid, chipId }: SnpReport): boolean =>
   version > 2 ? cpuid.startsWith('1a') : /^(?!0{16}).{16}0+$/.test(chipId);
 export const isByVlek = ({ keyFlags }: SnpReport): boolean => keyFlags >> 2 === 1;

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { attestationFault } from './verify-attestation.ts';
+import { attestationFault, guestOf } from './verify-attestation.ts';
 import { counterAttestationFault } from './legacy/counter.ts';
 import { type Attestation } from './attestation.ts';
 import { counterReportData } from './legacy/counter.ts';
@@ -74,4 +74,35 @@ test('A2: a VLEK counts only for an enterprise that registered its provider, and
   expect(counterAttestationFault(ofCounter, counter, group, group.policy, AN_HOUR)?.problem).toMatch(
     /not signed by a VCEK/,
   );
+});
+
+const patched = { version: 5, cpuid: '191101', launchMitigations: 0xbn, currentMitigations: 0xfn, platformInfo: 0x25n };
+const demands = { minimumTcb: milan.tcb, mitigations: 0xan, platformInfo: 0x20n };
+const listing = onHardware(roots, chips, {
+  amdProcessors: [
+    { ...demands, cpuid: '00aa0f02', minimumTcb: milan.tcb - 1n },
+    { ...demands, cpuid: '00a10f11' },
+  ],
+});
+
+test.each<[string, Partial<SnpReport>, string | undefined]>([
+  ['a patched Genoa', {}, undefined],
+  ['a Bergamo at its lower minimum', { cpuid: '19a002', committedTcb: milan.tcb - 1n }, undefined],
+  ["a Genoa at Bergamo's minimum", { committedTcb: milan.tcb - 1n }, 'is below the policy'],
+  ['a launch before a mitigation', { launchMitigations: 0x9n }, 'LAUNCH_MIT_VECTOR lacks the bits 0x2 '],
+  ['a mitigation that was undone', { currentMitigations: 0x3n }, 'CURRENT_MIT_VECTOR lacks the bits 0x8 '],
+  ['no alias check', { platformInfo: 0x5fn }, 'PLATFORM_INFO lacks the bits 0x20 '],
+  ['another stepping', { cpuid: '191102' }, 'processor 00a10f12 is not'],
+  ['a dense Turin', { cpuid: '1a1100' }, 'processor 00b10f10 is not'],
+  ['version 2', { version: 2, cpuid: '000000', launchMitigations: 0n, currentMitigations: 0n }, 'names no processor'],
+])('A5: a policy that lists processors judges %s', (_, fields, expected) => {
+  expect(problem(by(milan, { ...patched, ...fields }), listing)).toEqual(expected && expect.stringContaining(expected));
+});
+
+test('a machine is shown with the lowest of each component and the fixes that it proves', () => {
+  const fields = { ...patched, cpuid: '1a5000', launchTcb: 0x4800_0000_0303_0201n };
+  expect(guestOf(by(turin, fields), AN_HOUR)).toMatchObject({
+    technology: 'SEV-SNP, Venice',
+    processor: '00b50f00:0x4700000003030201:0xb:0x20',
+  });
 });

@@ -2,9 +2,18 @@
 import type { Attestation } from './attestation.ts';
 import { fromHex } from '../core/encoding/bytes.ts';
 import { isPublicKey, verifySignature } from '../core/keys.ts';
+import { formatAmdProcessor } from '../governance/policy-parameters.ts';
+import type { AmdProcessor } from '../governance/policy.ts';
 import { chipStatement, SIMULATED_ALGORITHM } from './simulated-enclave.ts';
-import { cloudOf, isByVlek, isTurin, snpCertificateProblem } from './snp-certificates.ts';
-import { GUEST_POLICY, parseSnpReport, SNP_SIGNED_BYTES, meetsMinimumTcb, type SnpReport } from './snp-report.ts';
+import { cloudOf, isByVlek, isTurin, isVenice, snpCertificateProblem } from './snp-certificates.ts';
+import {
+  cpuidOf,
+  GUEST_POLICY,
+  parseSnpReport,
+  SNP_SIGNED_BYTES,
+  meetsMinimumTcb,
+  type SnpReport,
+} from './snp-report.ts';
 import { cloudAsChip, type Guest, type ValidityPeriod } from './guest.ts';
 import { readCertificate, serialOf } from './x509.ts';
 
@@ -17,11 +26,49 @@ const isolationProblem = ({ vmpl, policy }: SnpReport): string | undefined => {
   return (policy & GUEST_POLICY.migration) === 0n ? undefined : 'the guest policy allows migration';
 };
 
+const tcbsOf = (report: SnpReport): bigint[] => [
+  report.reportedTcb,
+  report.currentTcb,
+  report.committedTcb,
+  report.launchTcb,
+];
+
 const tcbProblem = (report: SnpReport, minimum: bigint): string | undefined => {
-  const low = [report.reportedTcb, report.currentTcb, report.committedTcb, report.launchTcb].find(
-    (tcb) => !meetsMinimumTcb(tcb, minimum),
-  );
+  const low = tcbsOf(report).find((tcb) => !meetsMinimumTcb(tcb, minimum));
   return low === undefined ? undefined : `TCB ${low.toString(16)} is below the policy's ${minimum.toString(16)}`;
+};
+
+const bitsProblem = (field: string, shown: bigint, demanded: bigint): string | undefined => {
+  const lacking = demanded & ~shown;
+  return lacking === 0n ? undefined : `${field} lacks the bits 0x${lacking.toString(16)} of the policy's amdProcessors`;
+};
+
+/** A guest that was launched before a mitigation may already have been attacked. */
+const processorProblem = (report: SnpReport, listed: readonly AmdProcessor[] | undefined): string | undefined => {
+  if (!listed) return undefined;
+  const cpuid = cpuidOf(report);
+  if (cpuid === undefined) return "the report names no processor for the policy's amdProcessors; update the firmware";
+  const demanded = listed.find((one) => one.cpuid === cpuid);
+  if (!demanded) return `processor ${cpuid} is not in the policy's amdProcessors`;
+  return (
+    tcbProblem(report, demanded.minimumTcb) ??
+    bitsProblem('LAUNCH_MIT_VECTOR', report.launchMitigations, demanded.mitigations) ??
+    bitsProblem('CURRENT_MIT_VECTOR', report.currentMitigations, demanded.mitigations) ??
+    bitsProblem('PLATFORM_INFO', report.platformInfo, demanded.platformInfo)
+  );
+};
+
+/** Bits 5 and 6 of PLATFORM_INFO show fixes. The others show settings, such as SMT. */
+const PLATFORM_FIXES = 0x60n;
+
+const processorOf = (report: SnpReport): string | undefined => {
+  const cpuid = cpuidOf(report);
+  if (cpuid === undefined) return undefined;
+  let minimumTcb = 0n;
+  for (let shift = 0n; shift < 64n; shift += 8n)
+    minimumTcb |= BigInt(Math.min(...tcbsOf(report).map((tcb) => Number((tcb >> shift) & 0xffn)))) << shift;
+  const mitigations = report.launchMitigations & report.currentMitigations;
+  return formatAmdProcessor({ cpuid, minimumTcb, mitigations, platformInfo: report.platformInfo & PLATFORM_FIXES });
 };
 
 /** AMD revokes only the keys that sign for chips and clouds. Every VCEK has serial number 0. */
@@ -62,7 +109,7 @@ const chipOf = ({ chipId, keyFlags }: SnpReport): string | undefined =>
  * are not recognized. Never throws.
  */
 export const snpGuest = (
-  { report: digits, collateral }: Attestation,
+  { kind, report: digits, collateral }: Attestation,
   period: ValidityPeriod | undefined,
 ): Guest | string => {
   if (!/^[0-9a-f]{2368}$/.test(digits)) return 'the report is not 1184 bytes of lowercase hex';
@@ -72,15 +119,18 @@ export const snpGuest = (
   const turin = period !== undefined && isTurin(report);
   const cloud = period && isByVlek(report) ? cloudOf(collateral[0] ?? '') : undefined;
   return {
-    technology: turin ? 'SEV-SNP, Turin' : 'SEV-SNP',
+    technology: turin ? `SEV-SNP, ${isVenice(report) ? 'Venice' : 'Turin'}` : 'SEV-SNP',
     reportData: report.reportData,
     measurement: report.measurement,
     hostData: report.hostData,
     ...(cloud === undefined ? { chip: chipOf(report) } : { chip: cloudAsChip(cloud), cloud }),
     tcb: `0x${report.reportedTcb.toString(16).padStart(16, '0')}`,
+    processor: processorOf(report),
     isolated: () => isolationProblem(report),
-    upToDate: ({ minimumTcb, minimumTurinTcb = minimumTcb, amdRevoked }) =>
-      revocationProblem(collateral, amdRevoked) ?? tcbProblem(report, turin ? minimumTurinTcb : minimumTcb),
+    upToDate: ({ minimumTcb, minimumTurinTcb = minimumTcb, amdRevoked, amdProcessors }) =>
+      revocationProblem(collateral, amdRevoked) ??
+      tcbProblem(report, turin ? minimumTurinTcb : minimumTcb) ??
+      (kind === 'simulated' ? undefined : processorProblem(report, amdProcessors)),
     genuine: (enclave) =>
       enclave.kind === 'simulated'
         ? simulatedProblem(raw, report, collateral, enclave.root)

@@ -111,6 +111,17 @@ export const snpReport = (fields: Partial<SnpReport>): SnpReport => {
   return { ...parsed, ...fields };
 };
 
+/**
+ * Returns EAX of CPUID leaf 1 in hex, or undefined for a report of version 2. From the left, its
+ * digits are 0, the family above 15 (two), the model's upper, 0, f, its lower, and the stepping.
+ */
+export const cpuidOf = ({ cpuid }: SnpReport): string | undefined => {
+  const [family = 0, model = 0, stepping = 0] = fromHex(cpuid);
+  if (family < 0xf) return undefined;
+  const eax = ((family - 0xf) << 20) | ((model >> 4) << 16) | 0xf00 | ((model & 0xf) << 4) | (stepping & 0xf);
+  return eax.toString(16).padStart(8, '0');
+};
+
 /** Compares TCB_VERSION byte by byte. Every component must reach its minimum. */
 export const meetsMinimumTcb = (tcb: bigint, minimum: bigint): boolean =>
   Array.from({ length: 8 }, (_, i) => BigInt(8 * i)).every(

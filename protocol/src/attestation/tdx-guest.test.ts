@@ -24,12 +24,33 @@ test.each<[string, TdxChanges]>([
   ['a machine whose neighbour is revoked', { revoked: [intel.stranger] }],
 ])('A5: a quote of %s holds', (_, changes) => expect(problem(quoted(changes))).toBeUndefined());
 
+const extended = (body: TdxChanges['body'] = {}) => quoted({ version: 5, isExtended: true, body });
+
+test('X4: a body of type 4 holds from version 8 on, whatever its ID and first platform', () => {
+  const quote = extended({ 649: 'ff'.repeat(80), 785: 'ff'.repeat(44) });
+  const under = (version: number, one = quote) =>
+    attestationFault(one, A_SLICE, group, group.policy, AN_HOUR, undefined, version)?.problem;
+  const unread = 'the report is no TDX quote of version 4 or 5 with its PCK chain';
+  expect([under(8), under(7), under(7, good)]).toEqual([undefined, unread, undefined]);
+});
+
+test.each([
+  [648, 648, /VM 1 of a partitioned TD/],
+  [729, 776, /^INIT_SERVTD_HASH/],
+  [777, 784, /SERVTD_ATTR/],
+  [829, 876, /^CUR_SERVTD_HASH/],
+  [877, 884, /SERVTD_ATTR/],
+])('A5: bytes %i to %i of a body of type 4 are checked', (first, last, expected) => {
+  for (const at of [first, last]) expect(problem(extended({ [at]: '01' }))).toMatch(expected);
+});
+
 test('A5: a service TD counts where the policy lists it', () => {
   const listing = onHardware([TDX_ROOT], [PPID], { tdx: { serviceTds: ['5d'.repeat(48)] } });
   const problems = ['00', '5d', '5e'].map((byte) =>
     problem(quoted({ version: 5, body: { 600: byte.repeat(48) } }), listing),
   );
   expect(problems).toEqual([undefined, undefined, expect.stringContaining('MRSERVICETD')]);
+  expect(problem(extended({ 729: '5d'.repeat(48), 829: '5d'.repeat(48) }), listing)).toBeUndefined();
 });
 
 test.each<[string, TdxChanges, RegExp]>([

@@ -9,7 +9,15 @@ import { sha256Hex, sha384Hex } from '../core/encoding/hash.ts';
 import { asChip, type Guest, type ValidityPeriod } from './guest.ts';
 import { collateralProblem } from './tdx-collateral.ts';
 import { platformOf, type TdxPlatform } from './tdx-platform.ts';
-import { bodyField, encodeTdxQuote, littleEndian, parseTdxQuote, qeField, type TdxQuote } from './tdx-quote.ts';
+import {
+  bodyField,
+  encodeTdxQuote,
+  isExtended,
+  littleEndian,
+  parseTdxQuote,
+  qeField,
+  type TdxQuote,
+} from './tdx-quote.ts';
 import { verifyEcdsa, issuedBy, keyOf, P256, p256Key } from './x509.ts';
 
 /**
@@ -24,6 +32,28 @@ const UNDER_DEBUG = 0xff;
 const SEPT_VE_DISABLE = 1 << 28;
 const MIGRATABLE = 1 << 29;
 
+const SERVICE_TD_HASHES = [
+  ['MRSERVICETD', 'mrServiceTd'],
+  ['INIT_SERVTD_HASH', 'initialServiceTd'],
+  ['CUR_SERVTD_HASH', 'currentServiceTd'],
+] as const;
+
+/** The host chooses a service TD, which may read and write some of the guest's control fields. */
+const serviceTdProblem = (quote: TdxQuote, listed: readonly string[]): string | undefined => {
+  for (const [name, field] of SERVICE_TD_HASHES) {
+    const bound = hex(bodyField(quote, field));
+    if (!/^0*$/.test(bound) && !listed.includes(bound)) return `${name} ${bound} is not in the policy's tdx.serviceTds`;
+  }
+  // The attributes say how a hash is computed, and Intel calls only zero safe.
+  const attributes = concat(
+    bodyField(quote, 'initialServiceTdAttributes'),
+    bodyField(quote, 'currentServiceTdAttributes'),
+  );
+  return attributes.every((byte) => byte === 0)
+    ? undefined
+    : 'a service TD is bound with a SERVTD_ATTR other than zero';
+};
+
 const isolationProblem = (
   quote: TdxQuote,
   hasParavisor: boolean,
@@ -35,11 +65,9 @@ const isolationProblem = (
   // Azure's paravisor takes these exceptions itself, and its guests lack the bit.
   if ((attributes & SEPT_VE_DISABLE) === 0 && !hasParavisor)
     return 'the TD attributes lack SEPT_VE_DISABLE; start the guest with sept-ve-disable=on';
-  // The host chooses a service TD, which may read and write some of the guest's control fields.
-  const bound = hex(bodyField(quote, 'mrServiceTd'));
-  return /^0*$/.test(bound) || serviceTds.includes(bound)
-    ? undefined
-    : `MRSERVICETD ${bound} is not in the policy's tdx.serviceTds`;
+  // In a partitioned TD, more privileged software runs beneath every VM but the first.
+  const vmId = littleEndian(bodyField(quote, 'vmId'));
+  return vmId === 0 ? serviceTdProblem(quote, serviceTds) : `the quote is from VM ${vmId} of a partitioned TD, not 0`;
 };
 
 const signatureProblem = (
@@ -60,9 +88,14 @@ const signatureProblem = (
 };
 
 /** Returns the guest, or a sentence if the quote can't be read. Never throws. */
-export const tdxGuest = ({ report, collateral, tpm }: Attestation, period: ValidityPeriod): Guest | string => {
+export const tdxGuest = (
+  { report, collateral, tpm }: Attestation,
+  period: ValidityPeriod,
+  extendedQuotes: boolean,
+): Guest | string => {
   const quote = parseTdxQuote(Buffer.from(report, 'hex'));
-  if (!quote) return 'the report is no TDX quote of version 4 or 5 with its PCK chain';
+  if (!quote || (isExtended(quote) && !extendedQuotes))
+    return 'the report is no TDX quote of version 4 or 5 with its PCK chain';
   if (hex(encodeTdxQuote(quote)) !== report)
     return 'the quote is not in its one spelling (the lower s, nothing after the chain)';
   const platform = platformOf(quote);

@@ -24,8 +24,8 @@ export interface TdxQuote {
 /** The header bytes after the version, which specify a P-256 attestation key and TDX. */
 const KEY_AND_TEE = '020081000000';
 const INTELS_QE = '939a7233f79c4ca9940a0db3957f0607';
-/** The body's size by its type: 2 is TDX 1.0, and 3 is TDX 1.5. */
-const BODY_BYTES: Readonly<Record<number, number>> = { 2: 584, 3: 648 };
+/** The body's size by its type: 2 is TDX 1.0, 3 is TDX 1.5, and 4 extends 3. */
+const BODY_BYTES: Readonly<Record<number, number>> = { 2: 584, 3: 648, 4: 885 };
 const [QE_REPORT, PCK_CHAIN] = [6, 5];
 
 export const littleEndian = (bytes: Uint8Array): number => bytes.reduceRight((n, byte) => n * 256 + byte, 0);
@@ -95,6 +95,12 @@ const BODY = {
   reportData: [520, 64],
   /** A body of TDX 1.0 lacks this field, so it reads as empty. */
   mrServiceTd: [600, 48],
+  // Only type 4 has the rest (sgx_report2_body_v1_5_ex_t in Intel's sgx_quote_5.h).
+  vmId: [648, 1],
+  initialServiceTd: [729, 48],
+  initialServiceTdAttributes: [777, 8],
+  currentServiceTd: [829, 48],
+  currentServiceTdAttributes: [877, 8],
 } as const;
 const QE = {
   miscSelect: [16, 4],
@@ -109,4 +115,5 @@ const field = (bytes: Uint8Array, [offset, length]: readonly [number, number]): 
   bytes.subarray(offset, offset + length);
 export const bodyField = ({ signed }: TdxQuote, name: keyof typeof BODY): Uint8Array =>
   field(signed.subarray(signed[0] === 4 ? 48 : 54), BODY[name]);
+export const isExtended = (quote: TdxQuote): boolean => bodyField(quote, 'vmId').length > 0;
 export const qeField = ({ qeReport }: TdxQuote, name: keyof typeof QE): Uint8Array => field(qeReport, QE[name]);

@@ -11,6 +11,7 @@ import { listedHostData, type Guest, type ValidityPeriod } from './guest.ts';
 import { snpGuest } from './snp-guest.ts';
 import { tdxGuest } from './tdx-guest.ts';
 import type { Policy } from '../governance/policy.ts';
+import { NEWEST_PROTOCOL, versionHas } from '../core/protocol-version.ts';
 import { RecentCache } from '../core/recent-cache.ts';
 
 export interface AttestationFault {
@@ -30,6 +31,8 @@ interface Claim {
   readonly genesis: Genesis;
   readonly policy: Policy;
   readonly period: ValidityPeriod | undefined;
+  /** Whether a TDX quote may have a body of type 4. */
+  readonly extendedQuotes?: boolean;
   readonly guest: Guest;
 }
 type Check = (claim: Claim) => string | undefined;
@@ -41,14 +44,24 @@ const enclaveKindProblem = ({ kind }: Attestation, genesis: Genesis): string | u
   return kind !== 'simulated' && simulated ? `${kind} hardware, but genesis names simulated enclaves only` : undefined;
 };
 
-const machineOf = (attestation: Attestation, period: ValidityPeriod | undefined): Guest | string => {
+const machineOf = (
+  attestation: Attestation,
+  period: ValidityPeriod | undefined,
+  extendedQuotes: boolean,
+): Guest | string => {
   if (attestation.kind !== 'tdx') return snpGuest(attestation, period);
-  return period ? tdxGuest(attestation, period) : 'TDX quotes are not verified by this protocol version; use SEV-SNP';
+  return period
+    ? tdxGuest(attestation, period, extendedQuotes)
+    : 'TDX quotes are not verified by this protocol version; use SEV-SNP';
 };
 
 /** Returns the guest, or a sentence if the report can't be read. */
-export const guestOf = (attestation: Attestation, period: ValidityPeriod | undefined): Guest | string => {
-  const machine = machineOf(attestation, period);
+export const guestOf = (
+  attestation: Attestation,
+  period: ValidityPeriod | undefined,
+  extendedQuotes = true,
+): Guest | string => {
+  const machine = machineOf(attestation, period, extendedQuotes);
   return attestation.tpm && typeof machine !== 'string'
     ? azureGuest(machine, attestation.kind, attestation.tpm)
     : machine;
@@ -116,7 +129,8 @@ const checks: readonly Check[] = [
 /**
  * Returns undefined if the attestation proves `identity`. `policy` is the version at the task's
  * admission, `period` comes from `periodOf`, and `member` is the state's record of the enclave's
- * enterprise. Never throws.
+ * enterprise. The masters give the `protocolVersion` in force, so that their log replays. Never
+ * throws.
  */
 export const attestationFault = (
   attestation: Attestation,
@@ -125,9 +139,12 @@ export const attestationFault = (
   policy: Policy,
   period?: ValidityPeriod,
   member?: Actor,
+  protocolVersion = NEWEST_PROTOCOL,
 ): AttestationFault | undefined => {
   const expected = reportData(identity);
-  return claimFault({ attestation, expected, identity, member, period, genesis, policy }, identity.subject);
+  const extendedQuotes = versionHas(protocolVersion, 'extendedQuotes');
+  const claim = { attestation, expected, identity, member, period, genesis, policy, extendedQuotes };
+  return claimFault(claim, identity.subject);
 };
 
 /**
@@ -138,12 +155,13 @@ const verifiedAttestations = new RecentCache<readonly unknown[]>(1024);
 
 /** Runs every check against the expected report_data. */
 export const claimFault = (about: Omit<Claim, 'guest'>, subject: string): AttestationFault | undefined => {
-  const { attestation, identity, member, period, genesis, policy } = about;
+  const { attestation, identity, member, period, genesis, policy, extendedQuotes = false } = about;
   const given = [
     genesis,
     policy,
     JSON.stringify(identity?.signedChips),
     member,
+    extendedQuotes,
     period?.from,
     period?.until,
     attestation.kind,
@@ -156,7 +174,7 @@ export const claimFault = (about: Omit<Claim, 'guest'>, subject: string): Attest
   const fault = (problem: string): AttestationFault => ({ code: 'AttestationInvalid', subject, problem });
   const wrongKind = enclaveKindProblem(attestation, genesis);
   if (wrongKind) return fault(wrongKind);
-  const guest = guestOf(attestation, period);
+  const guest = guestOf(attestation, period, extendedQuotes);
   if (typeof guest === 'string') return fault(guest);
   const claim: Claim = { ...about, guest };
   for (const check of checks) {

@@ -182,6 +182,10 @@ export const INTRODUCED_IN = {
   rollOvers: 8,
   /** A column may keep its database's type, collation and time zone, and list the empty text. */
   declaredTypes: 8,
+  /** A policy can demand a firmware version and mitigation bits of each AMD processor. */
+  amdProcessors: 8,
+  /** A TDX quote can have a body of type 4. */
+  extendedQuotes: 8,
 } as const;
 export type ProtocolFeature = keyof typeof INTRODUCED_IN;
 

@@ -152,6 +152,7 @@ export const Genesis = GenesisFields.refine(
   .refine(({ policy }) => !canForceReplenishment(policy), { path: ['policy'], message: FORCED_REPLENISHMENT_PROBLEM })
   .refine(({ policy }) => !sharesWithoutOverlap(policy), { path: ['policy'], message: SHARES_WITHOUT_OVERLAP_PROBLEM })
   .check(
+    needs('amdProcessors', 'the policy has enclave.amdProcessors', ({ policy }) => policy.enclave.amdProcessors),
     needs('vaultsPerPerson', 'the policy has privacy.vaultsPerPerson', ({ policy }) => policy.privacy.vaultsPerPerson),
     needs(
       'yearlyLimits',

@@ -6,7 +6,7 @@ export { encodeGovernanceLeaf, governanceKey, type GovernanceLeaf } from './gove
 export { changedPolicy, withSources } from './policy-change.ts';
 export { answerSecrecy, isPilot, needsCoins, PILOT_CAVEAT, pilotSentences } from './pilot.ts';
 export { Amendment, ChipList, isListedUser, Registration, SignedChips } from './membership.ts';
-export { parameters, printedValue } from './policy-parameters.ts';
+export { AMD_PROCESSOR_FORM, parseAmdProcessor, parameters, printedValue } from './policy-parameters.ts';
 export { challengePolicy, overlapOf, Policy, usages, type Usage, retentionMs } from './policy.ts';
 export {
   Ballot,

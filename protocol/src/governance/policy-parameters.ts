@@ -5,7 +5,7 @@
 import * as z from 'zod';
 import { formatEpsilon, formatSym, parseEpsilon, parseSym } from '../core/amounts.ts';
 import { economyOf } from '../economy/parameters.ts';
-import { challengePolicy, Policy } from './policy.ts';
+import { AmdProcessor, challengePolicy, Policy } from './policy.ts';
 
 interface Unit {
   /** The text that follows "is written as" in an error message. */
@@ -36,7 +36,25 @@ export const formatPolicyDuration = (ms: number): string => {
 };
 const digits = (text: string): string => matching(text, /^\d{1,15}$/);
 
+/** Throws RangeError. */
+export const parseAmdProcessor = (text: string): AmdProcessor => {
+  const [cpuid, tcb, mitigations, platformInfo] = matching(
+    text.toLowerCase(),
+    /^[0-9a-f]{8}(:0x[0-9a-f]{1,16}){3}$/,
+  ).split(':');
+  return {
+    cpuid: cpuid!,
+    minimumTcb: BigInt(tcb!),
+    mitigations: BigInt(mitigations!),
+    platformInfo: BigInt(platformInfo!),
+  };
+};
+export const formatAmdProcessor = ({ cpuid, minimumTcb, mitigations, platformInfo }: AmdProcessor): string =>
+  [cpuid, ...[minimumTcb, mitigations, platformInfo].map((value) => `0x${value.toString(16)}`)].join(':');
+export const AMD_PROCESSOR_FORM = 'CPUID:TCB:MITIGATIONS:PLATFORM_INFO, such as 00a10f11:0x561b000000000000:0x2:0x20';
+
 const units = {
+  amdProcessor: { form: AMD_PROCESSOR_FORM, read: parseAmdProcessor, print: formatAmdProcessor },
   span: { form: '300ms, 5s, 10m, 2h or 7d', read: readSpan, print: formatPolicyDuration },
   seconds: {
     form: '5s, 10m, 2h or 7d',
@@ -63,6 +81,7 @@ const listOf = (unit: Unit): Unit => ({
 
 const unitOf = (schema: unknown, field: string): Unit => {
   if (schema instanceof z.ZodArray) return listOf(unitOf(schema.element, field));
+  if (schema === AmdProcessor) return units.amdProcessor;
   if (schema instanceof z.ZodNumber) return field.endsWith('Ms') ? units.span : units.whole;
   if (schema instanceof z.ZodBoolean) return units.truth;
   if (!(schema instanceof z.ZodBigInt)) return units.text;

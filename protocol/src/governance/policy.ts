@@ -16,6 +16,20 @@ const windowMs = z
   .min(100)
   .max(90 * 86_400_000);
 
+const bitMask = z.bigint().min(0n).max(U64_MAX);
+
+/** The least that a report of one AMD processor must show (A5). */
+export const AmdProcessor = z.strictObject({
+  /** EAX of CPUID leaf 1, as AMD's bulletins print it: 00a10f11 is Genoa. */
+  cpuid: z.string().regex(/^[0-9a-f]{8}$/, 'a CPUID has 8 hex digits in lower case, such as "00a10f11"'),
+  minimumTcb: tcbVersion,
+  /** These bits must be set in LAUNCH_MIT_VECTOR and in CURRENT_MIT_VECTOR. */
+  mitigations: bitMask,
+  /** These bits must be set in PLATFORM_INFO. */
+  platformInfo: bitMask,
+});
+export type AmdProcessor = z.infer<typeof AmdProcessor>;
+
 /** Basis points of a charge (K3). */
 export const FeeShares = z
   .strictObject({
@@ -199,6 +213,13 @@ export const Policy = z.strictObject({
      * `minimumTcb`.
      */
     minimumTurinTcb: tcbVersion.exactOptional(),
+    /** With this list, other AMD processors are refused. The two minimums above apply as well. */
+    amdProcessors: z
+      .array(AmdProcessor)
+      .min(1)
+      .max(32)
+      .refine((all) => new Set(all.map(({ cpuid }) => cpuid)).size === all.length, 'a CPUID is listed twice')
+      .exactOptional(),
     /** The serial numbers in AMD's revocation lists, in hex without leading zeros. */
     amdRevoked: z
       .array(z.string().regex(/^[1-9a-f][0-9a-f]{0,39}$/))
@@ -216,7 +237,7 @@ export const Policy = z.strictObject({
       .strictObject({
         /** The minimum `tcbEvaluationDataNumber` of Intel's collateral. */
         minimumEvaluation: z.int().min(0).exactOptional(),
-        /** The accepted values of MRSERVICETD, besides zero. */
+        /** The accepted hashes of service TDs, such as MRSERVICETD, besides zero. */
         serviceTds: z.array(measurement).max(8).exactOptional(),
         /** Intel's TCB statuses that are accepted besides UpToDate. */
         tolerate: z

@@ -62,7 +62,11 @@ const buildGenesis = (root: string, where: string, enclave: string, measurement:
 
 test.each<[string, string, (hostData: string) => Attestation]>([
   ['Turin', turin.root, ofTurin],
-  ['a cloud', cloud.root, (hostData) => attestSnp(cloud, A_SLICE, MEASUREMENT, { keyFlags: 4, hostData })],
+  [
+    'a cloud',
+    cloud.root,
+    (hostData) => attestSnp(cloud, A_SLICE, MEASUREMENT, { version: 3, cpuid: '191101', keyFlags: 4, hostData }),
+  ],
   ['TDX', TDX_ROOT, (hostData) => attestTdx('00', { body: { 184: hostData } })],
   ['TDX on Azure', TDX_ROOT, (hostData) => attestOnAzure('ff01', attestTdx, { hostData })],
 ])(
@@ -79,7 +83,8 @@ test.each<[string, string, (hostData: string) => Attestation]>([
     const first = await check(evidence(attest(hostData)));
     expect(first.code).toBe(0);
     const printed = (what: string) => new RegExp(`^${what} +(.*)$`, 'm').exec(first.out)?.[1];
-    const firmware = root === TDX_ROOT ? 'tdx: { minimumEvaluation: 18 }' : `minimumTcb: "${printed('tcb')}"`;
+    const firmware =
+      root === TDX_ROOT ? 'tdx: { minimumEvaluation: 18 }' : `amdProcessors: ["${printed('processor')}"]`;
     const azure = name.includes('Azure') ? `, azure: { paravisors: ["${printed('paravisor')}"] }` : '';
     const where = printed('cloud') ? `clouds: ["${printed('cloud')}"]` : `chips: ["${printed('chip')}"]`;
     const built = await buildGenesis(root, where, firmware + azure, printed('measurement')!);
@@ -92,11 +97,29 @@ test.each<[string, string, (hostData: string) => Attestation]>([
   },
 );
 
+test("A5: a new group demands AMD's mitigations unasked", async () => {
+  const genoa = testChip('c4'.repeat(64), 0x561b_0000_0000_000an);
+  await initdata();
+  await buildGenesis(genoa.root, `chips: ["${genoa.chipId}"]`, 'minimumTcb: 0', MEASUREMENT);
+  const checked = async (launchMitigations: bigint) => {
+    const fields = { version: 5, cpuid: '191101', platformInfo: 0x25n, currentMitigations: 0xbn, launchMitigations };
+    const evidence = machine(attestationAgentReply(attestSnp(genoa, A_SLICE, MEASUREMENT, fields)));
+    return (await check(evidence, '--genesis', GENESIS)).out;
+  };
+  expect(await checked(0xbn)).toMatch(/^up to date +yes/m);
+  expect(await checked(0x9n)).toMatch(/^up to date +NO: LAUNCH_MIT_VECTOR/m);
+});
+
 test("A5: AMD's revocation list is read, and a genesis with it refuses the revoked key", async () => {
   const evidence = machine(attestationAgentReply(ofTurin()), [turin.root, turin.revocation]);
   expect((await check(evidence)).out).toMatch(/^not revoked +NO: AMD has revoked its signing key 1;/m);
   const group = (lists: string) =>
-    buildGenesis(turin.root, 'chips: ["c2c2c2c2c2c2c2c2"]', `minimumTcb: "0x1"${lists}`, MEASUREMENT);
+    buildGenesis(
+      turin.root,
+      'chips: ["c2c2c2c2c2c2c2c2"]',
+      `amdProcessors: [], minimumTcb: "0x1"${lists}`,
+      MEASUREMENT,
+    );
   await initdata();
   await group('');
   expect((await check(evidence, '--genesis', GENESIS)).out).toMatch(/^up to date +yes.*enclave.amdRevoked=1$/ms);

@@ -296,8 +296,15 @@ describe('what nobody is likely to mean is said when the file is built, and the 
     ])
       expect(await build(given)).toMatchObject({ code: 0, err: expect.stringContaining('root of EPYC Milan') });
   });
+  test('X4: a genesis of version 7 lists no processors', async () => {
+    const older = hardware('ark.pem').replace(/Version: \d+/, 'Version: 7');
+    expect(await build(older)).toMatchObject({ code: 0 });
+    const listing = (entry: string) => build(older.replace('minimumTcb:', `amdProcessors: ["${entry}"], minimumTcb:`));
+    expect((await listing('00a10f11:0x1:0x0:0x0')).err).toContain('at least 8');
+    expect((await listing('Genoa')).err).toContain('CPUID:TCB');
+  });
   test('A5: hardware without the least firmware that counts is refused', async () => {
-    const { code, err } = await build(hardware('ark.pem').replace(/minimumTcb: "0x\w+"/, 'minimumTcb: 0'));
+    const { code, err } = await build(hardware('ark.pem').replace(/minimumTcb: "0x\w+"/, 'amdProcessors: []'));
     expect([code, err]).toEqual([1, expect.stringContaining('policy.enclave.minimumTcb is missing')]);
   });
   test("A5: a vendor's file with Windows line ends, and the certificates below the root in it", async () => {

@@ -60,7 +60,9 @@ const attested = (
   ctx: RuleContext,
 ): Fault | undefined => {
   const identity = { ...enclave, genesis: ctx.genesisDigest, task: task.uid, signKey, sealKey };
-  const bad = attestationFault(attestation, identity, ctx.genesis, policyOf(ctx, task.policyVersion), periodOf(task));
+  const policy = policyOf(ctx, task.policyVersion);
+  const { protocolVersion } = ctx.state.must('meta');
+  const bad = attestationFault(attestation, identity, ctx.genesis, policy, periodOf(task), undefined, protocolVersion);
   return bad && fault('AttestationInvalid', `the attestation of ${bad.subject} does not hold: ${bad.problem}`);
 };
 

@@ -71,7 +71,8 @@ const proofFault = (
   const policy = policyOf(ctx, task.policyVersion);
   const member = enterpriseOf(ctx.state, statement.subject);
   const identity = identityOf(statement, ctx.genesisDigest);
-  const bad = attestationFault(statement.attestation, identity, ctx.genesis, policy, period, member);
+  const { protocolVersion } = ctx.state.must('meta');
+  const bad = attestationFault(statement.attestation, identity, ctx.genesis, policy, period, member, protocolVersion);
   return bad && fault('AttestationInvalid', `the attestation of ${bad.subject} does not hold: ${bad.problem}`);
 };
 

@@ -75,7 +75,16 @@ const evidenceFault = ({ vault, enclave, tasks }: Batch['statement'], ctx: RuleC
   const period = { from: ctx.time - CLAIM_DAYS * 86_400_000, until: ctx.time };
   const identity = readerIdentity(enclave, vault, ctx.genesisDigest);
   const member = enterpriseOf(ctx.state, vault);
-  const bad = attestationFault(enclave.attestation, identity, ctx.genesis, policyInForce(ctx), period, member);
+  const { protocolVersion } = ctx.state.must('meta');
+  const bad = attestationFault(
+    enclave.attestation,
+    identity,
+    ctx.genesis,
+    policyInForce(ctx),
+    period,
+    member,
+    protocolVersion,
+  );
   if (bad) return fault(bad.code, bad.problem);
   const forged = tasks.find(
     ({ signature, ...said }) => !verifyStatement(enclave.signKey, 'parse.evidence', ctx.genesisDigest, said, signature),

@@ -56,6 +56,7 @@ const EVERYTHING = {
   ...under('enclave', {
     minimumTurinTcb: '0x1',
     hostData: '0'.repeat(64),
+    amdProcessors: '00a10f11:0x561b000000000000:0x2:0x20,00b00f21:0x51:0x1:0x0',
     amdRevoked: '20001',
     'azure.paravisors': '9a'.repeat(48),
     'azure.statelessTpm': 'true',
@@ -182,6 +183,18 @@ test('A2: on hardware a commit stands beside host data, and goes when that goes'
   expect(() => enact(aWorld(), { kind: 'policy', allowHostData: [next] })).toThrow(
     'simulated enclaves have no host data',
   );
+});
+
+test("X4: AMD's processors can be listed from version 8 on, each once", () => {
+  const genoa = '00A10F11:0x56:0x2:0x20';
+  const listing = (text: string) => ({ kind: 'policy', set: { 'enclave.amdProcessors': text } }) as const;
+  const older = World.ready({ ...onHardware([TDX_ROOT], [PPID]), protocolVersion: 7 });
+  expect(() => enact(older, listing(genoa))).toThrow('comes with version 8');
+  expect(changedPolicy(aPolicy(), listing(genoa))).toHaveProperty('enclave.amdProcessors', [
+    { cpuid: '00a10f11', minimumTcb: 0x56n, mitigations: 2n, platformInfo: 0x20n },
+  ]);
+  expect(changedPolicy(aPolicy(), listing(`${genoa},${genoa}`))).toContain('listed twice');
+  expect(changedPolicy(aPolicy(), listing('00a10f11:0x56'))).toContain('CPUID:TCB:MITIGATIONS');
 });
 
 test('any value of any parameter gives a sentence, or a policy that differs in it alone', () => {

@@ -30,6 +30,7 @@ const FEATURE_OF_PARAMETER: Readonly<Record<string, ProtocolFeature>> = {
   'economy.dividends.payout': 'payoutPeriods',
   'economy.quality.receiptsPerWeek': 'weeklyRewards',
   'windows.grace': 'graceBeyondQuorum',
+  'enclave.amdProcessors': 'amdProcessors',
   'enclave.amdRevoked': 'azureAndRevocations',
   'enclave.azure.paravisors': 'azureAndRevocations',
   'enclave.azure.statelessTpm': 'azureAndRevocations',

@@ -69,6 +69,8 @@ const laidOut = (length: number, fields: Fields): Buffer => {
 /** The differences from a machine that is up to date. */
 export interface TdxChanges {
   readonly version?: 4 | 5;
+  /** With version 5, the body has type 4 in place of 3. */
+  readonly isExtended?: boolean;
   readonly body?: Fields;
   readonly qeReport?: Fields;
   readonly quote?: Partial<TdxQuote>;
@@ -144,6 +146,7 @@ const collateralOf = ({
 /** `data` is the report_data, 64 bytes in hex. */
 export const attestTdx = (data: string, changes: TdxChanges = {}): Attestation => {
   const { version = 4, svn = 5, pceSvn = 5, valid = {}, issuerOf = {} } = changes;
+  const [typeAndSize, size] = changes.isExtended ? ['040075030000', 885] : ['030088020000', 648];
   const header = laidOut(48, { 0: `0${version}00020081`, 12: '939a7233f79c4ca9940a0db3957f0607' });
   const body = {
     0: '050105',
@@ -155,7 +158,7 @@ export const attestTdx = (data: string, changes: TdxChanges = {}): Attestation =
     ...changes.body,
   };
   const signed =
-    version === 4 ? concat(header, laidOut(584, body)) : concat(header, fromHex('030088020000'), laidOut(648, body));
+    version === 4 ? concat(header, laidOut(584, body)) : concat(header, fromHex(typeAndSize), laidOut(size, body));
   const attestationKey = intel.quoting.publicKey.export({ format: 'der', type: 'spki' }).subarray(-64);
   const qeData = Uint8Array.from({ length: 32 }, (_, i) => i);
   const bound = hash('sha256', concat(attestationKey, qeData), 'hex');
