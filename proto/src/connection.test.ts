@@ -65,7 +65,8 @@ test("the proxy that the chart names carries a master's TLS", async () => {
   });
   await once(proxy.listen(0, '127.0.0.1'), 'listening');
   vi.stubEnv('https_proxy', `http://127.0.0.1:${(proxy.address() as AddressInfo).port}`);
-  vi.stubEnv('no_proxy', '.svc,.cluster.local,localhost');
+  // The last entry is a suffix of the master's name, but no domain of it.
+  vi.stubEnv('no_proxy', '.svc,.cluster.local,localhost,ter.invalid');
   const connection = new ReconnectingChannel('master.invalid:7444', credentials, {}, 30_000);
   ends.push(() => {
     connection.close();

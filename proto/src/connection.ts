@@ -4,10 +4,27 @@
  * backoff would otherwise delay the connection for minutes after the network recovers.
  */
 import { Client, connectivityState, type ChannelCredentials, type ChannelOptions } from '@grpc/grpc-js';
+import { grpcProxyFor } from '@scs/runtime';
 import { closeRefusedTunnels } from './refused-tunnels.ts';
 
 /** This exceeds a handshake on a busy machine, and the pause between two attempts. */
 const CONNECT_TIMEOUT_MS = 8_000;
+
+/**
+ * grpc-js has no option for a proxy, and exempts every host that merely ends like an entry of
+ * no_proxy. It reads its variables in the constructor, so they hold our choice just for that call.
+ */
+const newClient = (address: string, credentials: ChannelCredentials, options: ChannelOptions): Client => {
+  const proxy = options['grpc.enable_http_proxy'] === 0 ? undefined : grpcProxyFor(address, process.env);
+  if (proxy === undefined) return new Client(address, credentials, { ...options, 'grpc.enable_http_proxy': 0 });
+  const { grpc_proxy = '', no_grpc_proxy = '' } = process.env;
+  Object.assign(process.env, { grpc_proxy: proxy, no_grpc_proxy: 'localhost' });
+  try {
+    return new Client(address, credentials, options);
+  } finally {
+    Object.assign(process.env, { grpc_proxy, no_grpc_proxy });
+  }
+};
 
 export class ReconnectingChannel {
   readonly #make: () => Client;
@@ -24,7 +41,7 @@ export class ReconnectingChannel {
   ) {
     closeRefusedTunnels();
     // With the global subchannel pool, the new channel would wait for the old one's attempt.
-    this.#make = () => new Client(address, credentials, { ...options, 'grpc.use_local_subchannel_pool': 1 });
+    this.#make = () => newClient(address, credentials, { ...options, 'grpc.use_local_subchannel_pool': 1 });
     this.#connectTimeoutMs = connectTimeoutMs;
     this.#client = this.#begin();
   }

@@ -1,7 +1,7 @@
 /** Finds the three addresses of the masters' public ports, and the client certificate for them. */
 import { join } from 'node:path';
 import type { TlsFiles } from '@scs/proto';
-import { grpcProxyVariables, HOST_PORT } from '@scs/runtime';
+import { grpcProxyFor, grpcProxyVariables, HOST_PORT } from '@scs/runtime';
 import { readText, UsageError } from '@scs/client/core';
 import type { Invocation, Options } from '../shell/command.ts';
 import { keysOf } from '../shell/options.ts';
@@ -27,6 +27,11 @@ export const masterEndpoints = async (
 ): Promise<{ readonly addresses: readonly string[]; readonly tls: TlsFiles }> => {
   const addresses = addressesOf(invocation);
   Object.assign(process.env, grpcProxyVariables(addresses, process.env));
+  try {
+    for (const address of addresses) grpcProxyFor(address, process.env);
+  } catch (cause) {
+    throw cause instanceof RangeError ? new UsageError(cause.message) : cause;
+  }
   const keys = keysOf(invocation);
   const [certificatePem, keyPem] = await Promise.all([
     readText(join(keys, 'tls.crt'), 'a TLS certificate'),

@@ -44,7 +44,7 @@ test("a master is reached through the chart's proxy", async () => {
   vi.stubEnv('NODE_USE_ENV_PROXY', '1');
   vi.stubEnv('https_proxy', `http://127.0.0.1:${await portOf(proxy)}`);
   vi.stubEnv('no_proxy', '.svc');
-  expect(await problemAt(await freePort(), 0)).toBe('');
+  expect(await problemOf(() => reachMaster('master.invalid:443', genesis.masters[0]!.tlsAuthority), [])).toBe('');
 });
 
 test('a check passes if a later attempt does', async () => {

@@ -14,7 +14,7 @@ export { allowHeapToDouble } from './heap-growth.ts';
 export { httpRequest } from './http-request.ts';
 export { GUEST_ANNOTATIONS, guestAnnotations, guestResources, isPeerPod, PEER_POD_ANNOTATIONS } from './kata-guest.ts';
 export { errorCode, errorFields, type Logger } from './logger.ts';
-export { agentProxy, grpcProxyVariables, proxyFor } from './proxy.ts';
+export { agentProxy, grpcProxyFor, grpcProxyVariables, proxyFor } from './proxy.ts';
 export { reachMaster } from './reach-master.ts';
 export { readAtMost } from './read-at-most.ts';
 export { AGAIN, retry, type RetryOptions } from './retry.ts';

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { grpcProxyVariables, proxyFor } from './proxy.ts';
+import { grpcProxyFor, grpcProxyVariables, proxyFor } from './proxy.ts';
 
 test.each([
   ['https://api.example.com', '', true],
@@ -37,4 +37,20 @@ test.each([
   [{ HTTPS_PROXY: 'proxy:3128', grpc_proxy: 'http://other' }, {}],
 ])('with %j, gRPC is given %j', (environment, added) => {
   expect(grpcProxyVariables(['a.example:443', '127.0.0.1:7001'], environment)).toEqual(added);
+});
+
+test.each([
+  ['master-0.corp.example:443', {}, undefined],
+  ['othercorp.example:443', {}, 'http://proxy'],
+  ['master-0.corp.example:443', { grpc_proxy: 'http://own', no_grpc_proxy: 'other' }, 'http://own'],
+  ['master-0.corp.example:443', { https_proxy: 'socks5://proxy' }, undefined],
+  ['unix:/run/executor.sock', {}, undefined],
+])('except for corp.example, gRPC reaches %s with %j through %s', (address, more, proxy) => {
+  expect(grpcProxyFor(address, { https_proxy: 'http://proxy', no_proxy: 'corp.example', ...more })).toBe(proxy);
+});
+
+test.each(['https', 'socks5'])('a proxy with %s is refused, without showing its password', (scheme) => {
+  expect(() => grpcProxyFor('a.example:443', { https_proxy: `${scheme}://me:secret@proxy` })).toThrow(
+    `with ${scheme}://. Give`,
+  );
 });

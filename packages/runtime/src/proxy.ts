@@ -51,3 +51,20 @@ export const grpcProxyVariables = (addresses: readonly string[], environment: En
   const direct = urls.filter((url) => !proxyFor(url, environment)).map(hostOf);
   return { ...(proxy && { grpc_proxy: proxy }), no_grpc_proxy: ['localhost', ...direct].join(',') };
 };
+
+/**
+ * Reads the variables that gRPC reads, and decides by `proxyFor`. Throws RangeError for a proxy
+ * that gRPC can't use, where it would connect directly.
+ */
+export const grpcProxyFor = (address: string, environment: Environment): string | undefined => {
+  if (address.startsWith('unix:') || !URL.canParse(`https://${address}`)) return undefined;
+  const proxy = proxyFor(new URL(`https://${address}`), {
+    HTTPS_PROXY: environment['grpc_proxy'] || environment['https_proxy'] || environment['http_proxy'],
+    NO_PROXY: environment['no_grpc_proxy'] || environment['no_proxy'],
+  });
+  const scheme = proxy?.split('://')[0]!.toLowerCase() ?? 'http';
+  if (scheme === 'http') return proxy;
+  throw new RangeError(
+    `gRPC can't reach ${address} through a proxy with ${scheme}://. Give one with http://, or list the host in NO_PROXY (in a chart, proxy.except).`,
+  );
+};

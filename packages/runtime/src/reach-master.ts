@@ -1,4 +1,4 @@
-import { agentProxy } from './proxy.ts';
+import { agentProxy, grpcProxyFor } from './proxy.ts';
 
 const TIMEOUT_MS = 5_000;
 
@@ -11,7 +11,9 @@ export const reachMaster = (address: string, ca: string): Promise<void> =>
       resolve();
       return new Error('the handshake is enough');
     };
-    const agent = new Agent({ ...agentProxy(), ca, checkServerIdentity, ALPNProtocols: ['h2'] });
+    // Node reads no_proxy by other rules, and the probe must take the way that gRPC takes.
+    const proxyEnv = { https_proxy: grpcProxyFor(address, agentProxy().proxyEnv ?? {}) };
+    const agent = new Agent({ proxyEnv, ca, checkServerIdentity, ALPNProtocols: ['h2'] });
     const signal = AbortSignal.timeout(TIMEOUT_MS);
     get(`https://${address}`, { agent, signal }).on('error', reject);
   });
