@@ -35,6 +35,9 @@ jobs:
       fail-fast: false
       matrix:
         runner: [macos-15, ubuntu-24.04-arm]
+        node: [20]
+        include:
+          - { runner: ubuntu-24.04, node: 24 }
     runs-on: ${{ matrix.runner }}
     timeout-minutes: 30
     steps:
@@ -44,7 +47,7 @@ jobs:
           persist-credentials: false
       - uses: actions/setup-node@v5
         with:
-          node-version: 20
+          node-version: ${{ matrix.node }}
       - uses: actions/setup-python@v6
         with:
           python-version: '3.12'

@@ -8,7 +8,7 @@ import { chainOf, type Genesis } from '@scs/protocol/governance';
 import { parseYamlWithSchema, readText, ScsError } from '@scs/client/core';
 import type { Invocation } from '../shell/command.ts';
 import { runProgram } from '../shell/programs.ts';
-import { CHAIN_IDS, SEATS } from './group-file.ts';
+import { SEATS } from './group-file.ts';
 
 /** This pays for the largest batch, and is well above the level of the alert GasLow. */
 export const APT_PER_MASTER = 5;
@@ -56,7 +56,12 @@ export const buildForAptos = async (
 };
 
 /** Throws ScsError. */
-export const packageCode = async (invocation: Invocation<'release'>, name: PackageName, genesis: Genesis) => {
+export const packageCode = async (
+  invocation: Invocation<'release'>,
+  name: PackageName,
+  genesis: Genesis,
+  isDevnet: boolean,
+) => {
   const sources = join(invocation.required('release'), 'kit', 'contracts');
   const compiled = await readText(join(sources, `${name}.devnet.json`), 'a package').catch(() => {
     throw new ScsError(
@@ -64,9 +69,8 @@ export const packageCode = async (invocation: Invocation<'release'>, name: Packa
       `${sources} lacks the contracts. Unpack the release's kit, or give --release FOLDER.`,
     );
   });
-  const { chainId, contract } = chainOf(genesis);
-  if (chainId === CHAIN_IDS.devnet)
-    return codeIn(compiled.replaceAll(PLACEHOLDER_ADDRESS.slice(2), contract.slice(2)), name);
+  const { contract } = chainOf(genesis);
+  if (isDevnet) return codeIn(compiled.replaceAll(PLACEHOLDER_ADDRESS.slice(2), contract.slice(2)), name);
   const aptos = (args: readonly string[]): Promise<string> => runProgram(invocation, 'aptos', args);
   const version = (await aptos(['--version'])).trim();
   invocation.err(`Building the package ${name} with ${version} ...`);

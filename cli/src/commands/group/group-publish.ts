@@ -38,6 +38,8 @@ const awaitMasters = async (invocation: Invocation, namespace: string): Promise<
   invocation.out('The masters are ready. Invite the members next: kubectl symphony group invite NAME.');
 };
 
+const DEVNET_GIT_HASH = 'devnet-not-aptos';
+
 const publish = async (
   invocation: Invocation<'release'>,
   ledger: Ledger,
@@ -48,7 +50,9 @@ const publish = async (
   const { contract, chainId } = chainOf(genesis);
   readOwnWrites(aptos, invocation.err);
   await ledger.check();
-  if (chainId === CHAIN_IDS.devnet) await fundOnDevnet(aptos, genesis);
+  // Aptos' own localnet has the same chain ID as the devnet.
+  const isDevnet = chainId === CHAIN_IDS.devnet && (await aptos.getLedgerInfo()).git_hash === DEVNET_GIT_HASH;
+  if (isDevnet) await fundOnDevnet(aptos, genesis);
   const unfunded = [];
   for (const { rewardAddress } of genesis.masters)
     if ((await ledger.gasBalance(rewardAddress)) === 0n) unfunded.push(rewardAddress);
@@ -56,7 +60,7 @@ const publish = async (
   const missing = [];
   for (const { name, module } of PACKAGES)
     if (!(await publishedModule(aptos, contract, module)))
-      missing.push({ name, code: await packageCode(invocation, name, genesis) });
+      missing.push({ name, code: await packageCode(invocation, name, genesis, isDevnet) });
   for (const { name, code } of missing) {
     if ((await ledger.gasBalance(contract)) <= unfunded.length * OCTAS_PER_MASTER)
       throw new ScsError(
