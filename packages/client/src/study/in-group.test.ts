@@ -1,10 +1,15 @@
 import { describe, expect, test } from 'vitest';
+import { loadPostgres } from '@scs/planner/postgres';
+import { sealRuleNote } from '@scs/proto';
 import type { Task } from '@scs/protocol/resources';
 import { actorKey } from '@scs/protocol/testing/keys.ts';
 import { aSlot, PlayedGroup, studyOf } from '../testing/played-group.ts';
 import { studyExplanation } from './explain.ts';
 import { readStudy } from './file.ts';
 import { GroupStudy, type FinishedStudy } from './in-group.ts';
+
+// Loading takes seconds, which must not count against the first test's time limit.
+await loadPostgres();
 
 type Options = NonNullable<ConstructorParameters<typeof GroupStudy>[2]> & { readonly keys?: string };
 
@@ -91,6 +96,31 @@ describe('paying', () => {
     expect(group.created).toEqual([]);
   });
 
+  test("an owner's approval and quota are asked for, counting only the Tasks of that Vault", async () => {
+    const { group, explain } = await aGroup();
+    const { address: actor, publicKey } = actorKey('ruled');
+    const sealed = await sealRuleNote(publicKey, BIRCH, {
+      rule: { statements: 'approved' },
+      statements: [],
+      quotas: [{ tasksPerDay: 1 }],
+    });
+    group.changeSlot(BIRCH, { rules: [{ actor, sealed: sealed! }] });
+    expect((await explain(studyOf('flow', 'sites'), { keys: await group.newKeys('ruled') })).obstacles).toEqual([
+      expect.stringContaining('birch/shoppers has not approved this study'),
+      expect.stringContaining('raise tasksPerDay to 2.'),
+    ]);
+  });
+
+  test('the price may reach the most fee, and an escrow that is not checked is named', async () => {
+    const { group, explain } = await aGroup();
+    expect(await explain(FLOW, { maxFee: '0' })).toMatchObject({ obstacles: [], warnings: [] });
+    group.chargeFees();
+    const { price, obstacles, warnings } = await explain(FLOW, { maxFee: '0' });
+    expect(obstacles).toEqual([`The steps cost ${price} SYM. Raise --max-fee.`]);
+    expect(warnings).toEqual([expect.stringContaining(`unless it has ${price} SYM free`)]);
+    expect((await explain(FLOW, { maxFee: price })).obstacles).toEqual([]);
+  });
+
   test('a table without Vaults is an obstacle, but not offline', async () => {
     const { group, explain } = await aGroup();
     group.slots = [];
@@ -133,7 +163,7 @@ describe('earlier runs', () => {
 });
 
 describe('a reset connection', () => {
-  test('after any request but the first costs nothing, even if that created a Task', async () => {
+  test('after every other request costs nothing, even if that created a Task', async () => {
     const { group, run } = await aGroup();
     const losesAnswer = new Map<string, boolean>();
     const onQuote = async () => {

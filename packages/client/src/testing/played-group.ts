@@ -7,8 +7,10 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { onTestFinished } from 'vitest';
 import { generateSealKey, open, packSealed, seal, unpackSealed } from '@scs/proto';
+import { decodeGenesis, encodeGenesis } from '@scs/protocol/governance';
 import type { Task } from '@scs/protocol/resources';
 import { blobDigest, envelopeAad } from '@scs/protocol/task';
+import { aGenesis } from '@scs/protocol/testing/genesis.ts';
 import { readSeed } from '../keys/key-folder.ts';
 import type { PublicOdometer, PublishedSlot } from '../kube/objects.ts';
 import { readSavedResult, type SavedResult } from '../result/saved-result.ts';
@@ -52,6 +54,7 @@ export class PlayedGroup {
   /** Every Task that was created, as it was sent. */
   readonly created: Task[] = [];
   readonly said: string[] = [];
+  #genesis = recorded('genesis.bin');
   slots = RECORD.sites.map(aSlot);
   odometers: PublicOdometer[] = [];
   actors: object[] = [];
@@ -80,7 +83,7 @@ export class PlayedGroup {
   }
 
   flags(keys = this.keys): Record<string, string> {
-    return { kubeconfig: join(this.folder, 'kubeconfig'), genesis: recorded('genesis.bin'), keys };
+    return { kubeconfig: join(this.folder, 'kubeconfig'), genesis: this.#genesis, keys };
   }
 
   settings(keys?: string): Settings {
@@ -99,6 +102,13 @@ export class PlayedGroup {
     const { publicKey, privateKey: seed } = await generateSealKey();
     await submitterFolder(join(this.folder, actor), actor, { publicKey, seed });
     return join(this.folder, actor);
+  }
+
+  /** The recorded group is a free pilot. With fees and a chain, it can only be quoted. */
+  chargeFees(): void {
+    const { catalogue } = decodeGenesis(readFileSync(this.#genesis));
+    this.#genesis = join(this.folder, 'genesis.bin');
+    writeFileSync(this.#genesis, encodeGenesis(aGenesis({ catalogue })));
   }
 
   changeSlot(vault: string, change: Partial<PublishedSlot>): void {
