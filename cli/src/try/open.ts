@@ -43,6 +43,8 @@ const ABOUT_ROWS = new Set<NoteCode>([
   'deletions-unmapped',
   'change-log',
   'rows-left-out',
+  'person-placeholder',
+  'person-key-partial',
   'computed-unread',
 ]);
 

@@ -257,7 +257,7 @@ export const describeExpected = (field: ImportField): string => {
     string: `text of at most ${MAX_TEXT_LENGTH} characters`,
     part: `text of at most ${MAX_TEXT_LENGTH} characters`,
     identifier: `text of at most ${MAX_TEXT_LENGTH} characters`,
-    filter: 'text, a number or a day',
+    filter: 'text, a number or a day; a timestamp can only be tested for being empty, as by is: [""]',
     name: `text of 1 to ${MAX_NAME_LENGTH} characters`,
     address: "the producer's address, 0x and 64 hex digits",
     integer: isAmount(field)
@@ -298,11 +298,13 @@ const typeProblem = (field: ImportField, type: string): string | undefined => {
     return 'the day of an instant depends on the place; set mapping.timeZone, such as UTC or America/New_York';
   const isText = TEXT_TYPES.includes(type);
   const isNumber = isInteger(type) || hasFractions(type) || type === 'BOOLEAN';
+  // A filter can tell whether a timestamp is empty, but a day would silently match none.
+  const namesDay = field.filter?.values.some((value) => /^\d{4}/.test(value));
   const isCompatible =
     isText ||
     (isNumber && kind !== 'time') ||
     (isTime(type) && ['date', 'timestamp', 'time', 'part'].includes(kind)) ||
-    (type === 'DATE' && kind === 'filter');
+    (kind === 'filter' && (type === 'DATE' || (isTime(type) && !namesDay)));
   if (type.startsWith('STRUCT') && !type.endsWith(']')) return `name one of its fields, as ${field.from}.FIELD`;
   return isCompatible ? undefined : `expected ${describeExpected(field)}`;
 };

@@ -64,6 +64,9 @@ export {
   isSubjectHeading,
   repeatedReferences,
 } from './guess/person-column.ts';
+export { partialKeyNote, personKeyOf, referringKey, wholeKeyColumn, type PersonKey } from './guess/person-key.ts';
+export { placeholderNotes, placeholdersAmong, type CountedName } from './guess/placeholders.ts';
+export { cellReader } from './cells.ts';
 export { examplesOf, isPresent, rowsOf, type CountedValue, type Profile } from './guess/profile.ts';
 export {
   dateReading,
@@ -80,7 +83,7 @@ export {
   type WrittenColumn,
 } from './guess/readings.ts';
 export { mergedSettings, settingText, toYamlFlow, type MappingPreset, type Spelling } from './guess/settings.ts';
-export { isCurrencyName } from './remarks.ts';
+export { isCurrencyName, mayBeMoney } from './remarks.ts';
 export { FALSE_WORDS, isAmount, isFlag, MARKERS, normalizeName, TRUE_WORDS } from './spelling.ts';
 export {
   conversionAdvice,

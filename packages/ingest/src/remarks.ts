@@ -38,10 +38,20 @@ export const withDecimalMark = (field: ImportField, cells: readonly string[]): I
 };
 
 const CURRENCY_NAME =
-  /^(.*[_.]|presentment|transaction)?(currency|ccy|währung|waehrung|devise|moneda)(_?iso)?(_?code)?$/;
-export const isCurrencyName = (name: string): boolean => CURRENCY_NAME.test(foldColumnName(name));
-/** Returns the unread columns that seem to name the currency of an amount that is read. */
-export const currencyColumns = <C extends FileColumn>(fields: readonly ImportField[], unread: readonly C[]): C[] =>
-  fields.some(({ name, scale }) => scale !== undefined || name.endsWith('cents'))
-    ? unread.filter(({ name, type, problem }) => type === 'VARCHAR' && !problem && isCurrencyName(name))
+  /^(.*currency|(.*[_.])?(ccy|curr|währung|waehrung|wahrung|devise|moneda|moeda|valuta))(_?iso)?(_?(code|cd|id))?$/;
+export const isCurrencyName = (name: string): boolean =>
+  CURRENCY_NAME.test(foldColumnName(name)) && !/concurrency/i.test(name);
+
+const MONEY =
+  /amount|amt|price|total|cost|revenue|sales|spend|paid|fee|tax|gross|(^|_)net|value|balance|refund|cents|betrag|preis|umsatz/;
+const NOT_MONEY =
+  /(^|_)(usd|eur|gbp|jpy|chf|converted|qty|quantity|count|items|units|weight|kg|grams|rate|rating|score|pct|percent|age|id)(_|$)/;
+/** Whether a number may be money in the row's own currency. `amount_usd` is converted already. */
+export const mayBeMoney = (name: string, hasPlaces: boolean): boolean =>
+  (hasPlaces || MONEY.test(name)) && !NOT_MONEY.test(name);
+
+/** Returns the columns that seem to name the currency of an amount that is read. */
+export const currencyColumns = <C extends FileColumn>(fields: readonly ImportField[], columns: readonly C[]): C[] =>
+  fields.some(({ name, kind, scale }) => kind === 'integer' && mayBeMoney(name.split('.').at(-1)!, scale !== undefined))
+    ? columns.filter(({ name, type, problem }) => type === 'VARCHAR' && !problem && isCurrencyName(name))
     : [];

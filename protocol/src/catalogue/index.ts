@@ -15,6 +15,8 @@ export {
   isServed,
   lineageOf,
   MAX_DOMAINS,
+  columnPeriods,
+  MAX_COMMON_VALUES,
   MAX_LISTED_VALUES,
   MAX_MATCHES,
   MAX_ROW_LIMIT,

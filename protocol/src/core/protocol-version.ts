@@ -186,6 +186,8 @@ export const INTRODUCED_IN = {
   amdProcessors: 8,
   /** A TDX quote can have a body of type 4. */
   extendedQuotes: 8,
+  /** A column may name its common values, the period of its dates, or that it is a key. */
+  columnHints: 8,
 } as const;
 export type ProtocolFeature = keyof typeof INTRODUCED_IN;
 

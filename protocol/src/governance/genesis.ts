@@ -6,7 +6,14 @@
 import * as z from 'zod';
 import { U64_MAX } from '../core/amounts.ts';
 import { Catalogue } from '../catalogue/catalogue.ts';
-import { hasDeclaredType, isBridge, needsLinks, needsNotNull, needsTables } from '../catalogue/tables/version.ts';
+import {
+  hasDeclaredType,
+  hasHints,
+  isBridge,
+  needsLinks,
+  needsNotNull,
+  needsTables,
+} from '../catalogue/tables/version.ts';
 import { decodeCanonical, encodeCanonical } from '../core/encoding/canonical.ts';
 import { digest, type Digest } from '../core/encoding/hash.ts';
 import { INFLATION, mintedBy, YEAR_SECONDS } from '../economy/inflation.ts';
@@ -176,6 +183,7 @@ export const Genesis = GenesisFields.refine(
     ),
     needs('tables', 'the catalogue has the types, names or joins of table files', (one) => needsTables(one.catalogue)),
     needs('rowLimits', 'a table has maxRows', ({ catalogue }) => catalogue.domains.some(({ maxRows }) => maxRows)),
+    needs('columnHints', 'a column has common, period or key', (one) => one.catalogue.queryAttributes.some(hasHints)),
     needs('bridges', 'a link has maxMatches', ({ catalogue }) => catalogue.domains.some(isBridge)),
     needs('links', 'a table has subject, key or links, or a name beyond ASCII', (one) => needsLinks(one.catalogue)),
   )

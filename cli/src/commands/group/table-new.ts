@@ -56,12 +56,13 @@ const minimumPeopleOf = ({ text }: Given): number => {
   throw new UsageError('--min-people takes a whole number from 2 on.');
 };
 
-const publicLines = ({ name, derivation: rule }: ColumnDefinition): readonly string[] => {
+const publicLines = ({ name, derivation: rule, common }: ColumnDefinition): readonly string[] => {
   if (rule.kind === 'number' && rule.range) return [`  ${name}: from ${rule.range.low} to ${rule.range.high}`];
-  if (rule.kind !== 'values' && rule.kind !== 'listedNumbers') return [];
-  const more = rule.values.length - SHOWN_VALUES;
+  const values = rule.kind === 'values' || rule.kind === 'listedNumbers' ? rule.values : common;
+  if (!values) return [];
+  const more = values.length - SHOWN_VALUES;
   return [
-    `  ${name}: ${rule.values
+    `  ${name}: ${values
       .slice(0, SHOWN_VALUES)
       .map((value) => value || "''")
       .join(', ')}${more > 0 ? `, and ${more} more` : ''}`,

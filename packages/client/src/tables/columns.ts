@@ -2,6 +2,7 @@
 import {
   ColumnDefinition,
   DECLARED_KEYS,
+  columnPeriods,
   FieldDefinition,
   IdentifierDefinition,
   type DerivationRule,
@@ -21,7 +22,7 @@ import {
   wordOf,
   type Item,
 } from './items.ts';
-import { PERIOD_DAYS, placesOf, READERS, typeOf, type Settings } from './rules.ts';
+import { PERIOD_DAYS, placesOf, READERS, textsOf, typeOf, type Settings } from './rules.ts';
 
 /** A bare type and a bare list are short for `{ type: ... }` and `{ values: ... }`. */
 const settingsOf = (item: Item): Settings =>
@@ -104,6 +105,9 @@ export const readColumn = (name: string, item: Item): ColumnDefinition | Identif
       ...optional(settings, 'sqlType', (type) => textOf(type, 'sqlType: enum')),
       ...optional(settings, 'collation', (locale) => textOf(locale, 'collation: en_US')),
       ...optional(settings, 'timeZone', timeZoneOf),
+      ...optional(settings, 'common', textsOf),
+      ...optional(settings, 'period', (period) => wordOf(period, 'period', columnPeriods)),
+      ...(isTrue(settings, 'key') && { key: true }),
       ...optional(settings, 'measure', measureOf),
       ...optional(settings, 'unit', (unit) => textOf(unit, 'unit: mg/dl')),
     };

@@ -73,7 +73,7 @@ const listedText = (item: Item): string => {
     );
   return item.text;
 };
-const textsOf = (item: Item): string[] => distinct(itemsOf(item, '[red, green]'), listedText);
+export const textsOf = (item: Item): string[] => distinct(itemsOf(item, '[red, green]'), listedText);
 
 /** Without a type, `250.00` could be a number or a code, and only the user knows which. */
 const unambiguousNumber = (item: Item): string => {
@@ -147,8 +147,8 @@ const typed: Reader = (item, settings, from) => {
   switch (type) {
     case 'integer':
       return settings.has('range')
-        ? { rule: { kind: 'number', from, ...optional(settings, 'range', rangeOf) }, keys: ['range', 'unit'] }
-        : { rule: { kind: 'aggregate', from, unit: 'number' }, keys: ['range', 'unit', 'measure'] };
+        ? { rule: { kind: 'number', from, ...optional(settings, 'range', rangeOf) }, keys: ['range', 'unit', 'key'] }
+        : { rule: { kind: 'aggregate', from, unit: 'number' }, keys: ['range', 'unit', 'measure', 'key'] };
     case 'decimal':
       return {
         rule: { kind: 'number', from, places: placesOf(settings, item), ...optional(settings, 'range', rangeOf) },
@@ -157,11 +157,11 @@ const typed: Reader = (item, settings, from) => {
     case 'boolean':
       return { rule: { kind: 'nullableBoolean', from }, keys: ['groupable'] };
     case 'date':
-      return { rule: { kind: 'aggregate', from, unit: 'day' }, keys: ['finest'] };
+      return { rule: { kind: 'aggregate', from, unit: 'day' }, keys: ['finest', 'period'] };
     case 'timestamp':
       return { rule: { kind: type, from }, keys: ['finest'] };
     case 'text':
-      return { rule: { kind: type, from }, keys: ['groupable'] };
+      return { rule: { kind: type, from }, keys: ['groupable', 'common', 'key'] };
     case 'key':
       return { rule: { kind: type, from }, keys: [] };
   }

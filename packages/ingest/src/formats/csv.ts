@@ -131,13 +131,12 @@ export const csvLayout = async (
     if (known.size > 0) return new Set(cells.map(foldColumnName).filter((name) => known.has(name))).size;
     const below = firstRows(text, end, delimiter, 1)[0] ?? cells;
     const full = cells.filter((cell) => !isBlank(cell)).length * 2 > cells.length;
-    return Number(
-      full &&
-        cells.length > 1 &&
-        below.length > 1 &&
-        Math.abs(below.length - cells.length) <= 1 &&
-        cells.length * 2 > widest,
-    );
+    if (!full || cells.length < 2 || below.length < 2 || Math.abs(below.length - cells.length) > 1) return 0;
+    if (cells.length * 2 > widest) return 1;
+    // A list such as a;b;c in a cell makes its line look wider than the table. The last row that
+    // was read may be cut short.
+    const rows = firstRows(text, end, delimiter, LINES_SEARCHED + 1).slice(0, -1);
+    return Number(rows.length > 0 && rows.every((row) => row.length === cells.length));
   };
   const starts = [0, ...[...text.matchAll(LINE_END)].slice(0, LINES_SEARCHED).map((end) => end.index + end[0].length)];
   const candidates = starts.flatMap((at, before) =>

@@ -14,11 +14,11 @@ export interface ProfiledColumn {
 /** `isDoubt` says that some columns may name the person. */
 export type SubjectGuess<C> = { readonly column: C } | { readonly question: string; readonly isDoubt: boolean };
 
-const PERSON =
+export const PERSON =
   'subject|person|patient|participant|respondent|individual|customer|cust|client|user|member|household|shopper|' +
   'visitor|student|pupil|learner|employee|emp|worker|applicant|borrower|policyholder|subscriber|player|athlete|' +
   'passenger|guest|donor|voter|kunden?|cliente';
-const NUMBER = 'id|uuid|guid|key|no|nr|num|number|nummer|code|ref|reference';
+export const NUMBER = 'id|uuid|guid|key|no|nr|num|number|nummer|code|ref|reference';
 const THING =
   'order|visit|product|item|store|shop|claim|stay|event|transaction|account|concept|movie|encounter|session';
 /** These are matched against a heading without its spaces. */
@@ -41,7 +41,7 @@ const MAX_CATEGORIES = 20;
 /** Some people share an address or a policy. With fewer distinct values, a column truly repeats. */
 const NEARLY_ALL = 0.9;
 
-const compact = (heading: string): string => sqlNameOf(heading).replaceAll('_', '');
+export const compact = (heading: string): string => sqlNameOf(heading).replaceAll('_', '');
 /** Whether the heading is that of a number or code which only tells things apart. */
 export const isKeyHeading = (heading: string): boolean =>
   KEY_WORD.test(wordsOf(heading).at(-1) ?? '') || wordsOf(heading)[0] === 'id';

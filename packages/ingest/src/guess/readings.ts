@@ -134,7 +134,8 @@ const readingWith = (column: WrittenColumn, decimal: 'point' | 'comma'): NumberR
   const isPercent = cells.length > 0 && cells.every((cell) => cell.endsWith('%'));
   const { currency = isPercent ? '%' : undefined } = given;
   const parse = cellReader({ kind: 'integer', scale, decimal, round, currency });
-  if (!(given.decimal ? cells.some(parse) : cells.every(parse))) return undefined;
+  // A mapping that names a mark or a currency means that the other cells do not map.
+  if (!((given.decimal ?? given.currency) ? cells.some(parse) : cells.every(parse))) return undefined;
   const isPlain = decimal === 'point' && cells.every((cell) => PLAIN_NUMBER.test(cell));
   return {
     spelling: { ...(!isPlain && { decimal }), ...(currency && { currency }), ...markedReading(column).spelling },

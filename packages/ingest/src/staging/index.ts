@@ -46,6 +46,7 @@ export { dryRunConsents, dryRunRecords, recordsSql, type DryRun, type RecordChec
 export { proposeMapping } from './preview/proposal.ts';
 export { Sample, withSettings, type Profiled, type SourceColumn, type SourceFile } from './preview/sample.ts';
 export { findRepeats, repeatedKeys, type ChangeRule } from './rows/repeated-keys.ts';
+export { partialKeyNotes } from './rows/merged-people.ts';
 export { rowLimitNotes } from './rows/row-limit.ts';
 export { laterRowsSql, secondRowIn } from './rows/second-row.ts';
 export { attributesOf, columnOf, keyPartsOf, namesPeople, stagedRowsSql, wholeKeySql } from './rows/staged-rows.ts';

@@ -21,6 +21,7 @@ import type { Computing } from './computed/columns.ts';
 import { findingsOf } from './findings.ts';
 import { assertNoSharedIdentifier, digestReaders } from './identifiers.ts';
 import { countLocal, type LocalCount } from './local-counts.ts';
+import { partialKeyNotes, stagedPlaceholderNotes } from './rows/merged-people.ts';
 import { withFormatErrors, type FileTable, type TableColumn } from './table.ts';
 
 export interface StagingRules extends Computing {
@@ -30,7 +31,7 @@ export interface StagingRules extends Computing {
   /** Whether unread columns are ignored, counted (S3) or named in a note. */
   readonly others: 'ignore' | 'report' | 'note';
   readonly unmatched: 'refuse' | 'skip';
-  /** The lists and ranges were made from this very file. */
+  /** The lists and ranges were made from this very file, and inference has noted its doubts. */
   readonly skipsFindings?: boolean | undefined;
   readonly csv?: Mapping['csv'];
   readonly sheet?: Mapping['sheet'];
@@ -115,7 +116,8 @@ export const stage = (sql: Sql, table: FileTable, rules: StagingRules): Promise<
     );
     const digests = await digestReaders(sql, table.source, identifiers);
     const failures = expected.flatMap((field, i) => (found[i]?.failed ? { field, failed: found[i].failed } : []));
-    const pass = { expected, inputs, isKept, currencies: currencyColumns(fields, unread), digests, failures };
+    const currencies = currencyColumns(fields, rules.skipsFindings ? unread : table.columns);
+    const pass = { expected, inputs, isKept, currencies, digests, failures };
     const notes = [
       ...table.notes,
       ...absentNotes(expected, found),
@@ -144,6 +146,9 @@ export const stage = (sql: Sql, table: FileTable, rules: StagingRules): Promise<
          FROM checked ${checked.isWhole ? '' : 'WHERE wrong IS NULL'}`,
     );
     await assertNoSharedIdentifier(sql, fields);
+    const person = found[expected.findIndex(({ name }) => name === 'subject')];
+    if (person && attributes.length > 0 && !rules.skipsFindings)
+      notes.push(...(await partialKeyNotes(sql, table, person)), ...(await stagedPlaceholderNotes(sql, person.name)));
     return {
       rows: (right?.['rows'] as bigint | undefined) ?? 0n,
       subjects: Math.max(1, Number(right?.['subjects'] ?? 1)),

@@ -124,6 +124,10 @@ export interface Scope {
 /** A computed value has no column to name. */
 export const aboutColumn = (source: Value['source']): NoteSubject => (source ? { columns: [source.name] } : {});
 
+/** Whether a text or a number is declared as a key. Such a key is unique only within its Vault. */
+export const isDeclaredKey = ({ source }: Value, { context }: Scope): boolean =>
+  source?.attribute.key === true && !source.linked && !context.report.matching;
+
 /** A warning comes before payment, and a note stays with the stored answer. */
 export const warnAndNote = ({ warnings, preliminary }: Context, note: Note): void => {
   warnings.push(note);

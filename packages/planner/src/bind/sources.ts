@@ -22,7 +22,7 @@
  */
 import type { Alias, Node, RangeVar, SelectStmt } from 'libpg-query';
 import { vaultChoiceText } from '@scs/protocol/resources';
-import type { ColumnType, Table } from '@scs/protocol/sql';
+import type { ColumnType, Expression, Table, TableColumn } from '@scs/protocol/sql';
 import { PostgresError, type Postgres, type Rows } from '../postgres/postgres.ts';
 import { as, findAll, fromItems, namesOf, rewrite, tableName } from '../postgres/syntax-tree.ts';
 import { findTable } from '../find-table.ts';
@@ -138,10 +138,13 @@ const SQL_TYPES: Readonly<Record<ColumnType, SqlType>> = {
   key: 'key',
 };
 
+const expressionOf = ({ name, type, attribute: { period } }: TableColumn): Expression =>
+  period && type === 'date' ? { op: 'dateTrunc', period, value: column(name) } : column(name);
+
 export const columnsOf = ({ columns }: Table): Binding[] =>
   columns.map((source) => {
     const type = SQL_TYPES[source.type];
-    return { name: source.name, value: { expression: column(source.name), type, unit: source.unit, source } };
+    return { name: source.name, value: { expression: expressionOf(source), type, unit: source.unit, source } };
   });
 
 /** It is no column of any table, so it can be joined with itself alone. */

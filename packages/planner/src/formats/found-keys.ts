@@ -33,3 +33,9 @@ export const foundKeysIn = (dimension: Dimension): FoundKeys | undefined => {
 
 /** They hold the places of so many keys, until the keys are found. */
 export const standInKeys = (count: number): string[] => Array.from({ length: count }, (_, i) => `(key ${i + 1})`);
+
+/** The cells of a text's common values. Their order tells them from keys that a search found. */
+export const commonDimension = (common: FoundKeys): Dimension => ({
+  ...dimensionWith(common),
+  cells: [...common.keys, null, OTHER_KEY],
+});

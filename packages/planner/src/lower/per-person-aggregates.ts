@@ -9,7 +9,7 @@ import { condition } from './operators.ts';
 import { keptInRange } from '../algebra/declared-ranges.ts';
 import { Refusal } from '../refusal.ts';
 import { aggregate, join } from '../algebra/relation.ts';
-import { fingerprint, translate, type GroupKey, type Scope } from '../bind/scope.ts';
+import { isDeclaredKey, fingerprint, translate, type GroupKey, type Scope } from '../bind/scope.ts';
 import {
   and,
   call,
@@ -101,7 +101,7 @@ export const aggregateInput = (
   return {
     value: isSubject ? undefined : value,
     isSubject,
-    isPerSubject: value?.type === 'key',
+    isPerSubject: value !== undefined && (value.type === 'key' || isDeclaredKey(value, scope)),
     filter: and(...filters, isSubject ? value.expression : TRUE),
   };
 };
@@ -203,7 +203,9 @@ const aggregatePerPerson = (
 
 /** Whether grouping by this value keeps people apart. A subject that may be NULL would not. */
 export const separatesPeople = (value: Value, scope: Scope): boolean =>
-  value.type === 'key' || (value.type === 'subject' && isAlwaysTrue(value.expression, scope.relation.facts));
+  value.type === 'key' ||
+  isDeclaredKey(value, scope) ||
+  (value.type === 'subject' && isAlwaysTrue(value.expression, scope.relation.facts));
 
 /**
  * The scope after GROUP BY, where `keys` include the subject or a key column. Each of `dependent`

@@ -2,7 +2,7 @@
 import type { TableLink } from '@scs/protocol/sql';
 import { identifies, misusedIdentity, type Value } from '../algebra/value.ts';
 import { linksOfValue, tableOfValue } from '../bind/links.ts';
-import type { Scope } from '../bind/scope.ts';
+import { isDeclaredKey, type Scope } from '../bind/scope.ts';
 import { Refusal } from '../refusal.ts';
 import { unify } from './operators.ts';
 
@@ -33,9 +33,17 @@ const isAlongLink = (pair: Pair, pairs: readonly Pair[], { context }: Scope): bo
   return linksOfValue(pair.left, context).some((first) => others.some((second) => meet(first, second)));
 };
 
+const areOneDeclaredKey = ({ left, right }: Pair, scope: Scope): boolean =>
+  isDeclaredKey(left, scope) && isDeclaredKey(right, scope) && left.source?.name === right.source?.name;
+
 /** A link holds within one Vault, and across Vaults its plain numbers would match others too. */
 export const tiesPerson = (pairs: readonly Pair[], scope: Scope): boolean =>
-  pairs.some((pair) => identifies(pair.left) || (!scope.context.report.matching && isAlongLink(pair, pairs, scope)));
+  pairs.some(
+    (pair) =>
+      identifies(pair.left) ||
+      areOneDeclaredKey(pair, scope) ||
+      (!scope.context.report.matching && isAlongLink(pair, pairs, scope)),
+  );
 
 /** Throws unless the pairs are comparable, and one of them ties both sides to the same person. */
 export const checkSamePerson = (pairs: readonly Pair[], scope: Scope, at: object): void => {

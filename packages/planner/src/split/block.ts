@@ -24,7 +24,15 @@ import { as, columnNode, locationOf, rewrite } from '../postgres/syntax-tree.ts'
 import { missingRange } from '../lower/evaluate.ts';
 import { valuesOf } from '../algebra/facts.ts';
 import { anyOverflow, overflowsIn } from '../algebra/product.ts';
-import { isSearched, MIN_FOUND_KEYS, othersLast, topListLength, withStandIns } from './searched-dimensions.ts';
+import {
+  commonValuesOf,
+  isSearched,
+  MIN_FOUND_KEYS,
+  noteCommonValues,
+  othersLast,
+  topListLength,
+  withStandIns,
+} from './searched-dimensions.ts';
 import { Measures } from './statistics-to-sums.ts';
 import type { Block, Grouping, OutputColumn } from '../model.ts';
 import { aggregateCalls } from '../lower/per-person-aggregates.ts';
@@ -298,8 +306,11 @@ export const planBlock = (select: SelectStmt, scope: Scope, aggregation: Aggrega
   const listed = keys.map((key, i) =>
     isSearched(key, scope) ? undefined : dimensionOf(key, narrowed(scope, limits[i]!)),
   );
-  const searched = [...keys.keys()].filter((index) => !listed[index]);
+  const freeTexts = [...keys.keys()].filter((index) => !listed[index]);
+  const searched = freeTexts.filter((index) => !commonValuesOf(keys[index]!));
   const dimensions = withStandIns(keys, listed);
+  for (const index of freeTexts)
+    if (!searched.includes(index)) noteCommonValues(keys[index]!, dimensions[index]!, scope);
   const measures = new Measures(
     scope,
     Math.max(...sets.map((set) => cellCount({ dimensions: set.map((index) => dimensions[index]!) }))),
@@ -355,7 +366,7 @@ export const planBlock = (select: SelectStmt, scope: Scope, aggregation: Aggrega
     }),
     ...(sortClause && {
       sortClause: [
-        ...othersLast(distinctClause ? [] : searched.map((index) => `${CELLS}.key${index}`), scope),
+        ...othersLast(distinctClause ? [] : freeTexts.map((index) => `${CELLS}.key${index}`), scope),
         ...sortClause.map((item) => ({ SortBy: { ...as('SortBy', item), node: ordering(as('SortBy', item)!.node!) } })),
       ],
     }),

@@ -1,12 +1,12 @@
 /** Makes room in GROUP BY for the values of free texts, which a search finds later (ADR 0115). */
 import type { FuncCall, Node, SelectStmt } from 'libpg-query';
-import { quoteLiteral } from '@scs/protocol/core';
+import { noteOf, quoteLiteral } from '@scs/protocol/core';
 import { cellCount, type Dimension } from '@scs/protocol/sql';
 import { as, findOwn, locationOf } from '../postgres/syntax-tree.ts';
-import { dimensionWith, MAX_FOUND_KEYS, OTHER_KEY, standInKeys } from '../formats/found-keys.ts';
+import { commonDimension, dimensionWith, MAX_FOUND_KEYS, OTHER_KEY, standInKeys } from '../formats/found-keys.ts';
 import { VAULT } from '../algebra/relation.ts';
 import { columnsIn, withOrigin } from '../algebra/value.ts';
-import { fingerprint, namedTarget, type GroupKey, type Scope, type Target } from '../bind/scope.ts';
+import { aboutColumn, fingerprint, namedTarget, type GroupKey, type Scope, type Target } from '../bind/scope.ts';
 import { isOpenValue } from '../lower/free-text.ts';
 import { Refusal } from '../refusal.ts';
 
@@ -23,7 +23,11 @@ export const isSearched = ({ node, value }: GroupKey, scope: Scope): boolean => 
   throw new Refusal('SqlCellsUnknown', message, node);
 };
 
-/** `listed` has the dimension of each key, and undefined where the key is searched. */
+/** A key whose column lists its common values needs no search. */
+export const commonValuesOf = ({ value: { source } }: GroupKey): readonly string[] | undefined =>
+  source?.attribute.common && [...new Set(source.attribute.common)].filter((one) => one !== OTHER_KEY);
+
+/** `listed` has the dimension of each key, and undefined where the key is a free text. */
 export const withStandIns = (
   keys: readonly GroupKey[],
   listed: readonly (Dimension | undefined)[],
@@ -31,11 +35,22 @@ export const withStandIns = (
 ): Dimension[] => {
   const dimensions = listed.filter((dimension) => dimension !== undefined);
   const cells = (USUAL_CELLS / cellCount({ dimensions })) ** (1 / (keys.length - dimensions.length));
-  const room = Math.min(most, Math.max(MIN_FOUND_KEYS, Math.floor(cells) - 2));
-  return keys.map(
-    ({ node, value }, i) =>
-      listed[i] ?? withOrigin(dimensionWith({ text: value.expression, keys: standInKeys(room) }), locationOf(node)),
-  );
+  const room = Math.max(MIN_FOUND_KEYS, Math.floor(cells) - 2);
+  const ofText = (key: GroupKey): Dimension => {
+    const text = key.value.expression;
+    const common = commonValuesOf(key);
+    return common
+      ? commonDimension({ text, keys: common.slice(0, room) })
+      : dimensionWith({ text, keys: standInKeys(Math.min(most, room)) });
+  };
+  return keys.map((key, i) => listed[i] ?? withOrigin(ofText(key), locationOf(key.node)));
+};
+
+export const noteCommonValues = ({ node, value }: GroupKey, { cells }: Dimension, { context }: Scope): void => {
+  const name = context.postgres.deparse(node);
+  const count = cells.filter((cell) => cell !== null && cell !== OTHER_KEY).length;
+  const text = `${name} is grouped by ${count} common ${count === 1 ? 'value' : 'values'} that its table lists. All others are in the row ${OTHER_KEY}, which ORDER BY puts last. To see one of those, name it with WHERE ${name} IN (...).`;
+  context.preliminary?.notes.push(noteOf('common-values-only', text, aboutColumn(value.source)));
 };
 
 /**

@@ -251,7 +251,7 @@ export class Measures {
    */
   #warnOfSharedKey({ source }: Value): void {
     const { tables, warnings, report } = this.#scope.context;
-    if (source?.type !== 'key') return;
+    if (source?.type !== 'key' && !source?.attribute.key) return;
     const person = report.matching?.identifier.name ?? 'subject';
     const { key, links = [] } = tables.find(({ name }) => name === source.attribute.domain) ?? {};
     const checked = [key, links.find(({ owner }) => owner)?.columns];

@@ -33,6 +33,8 @@ export interface Search {
 
 /** Deeper folders are more likely a program's than an export's. */
 const MAX_DEPTH = 3;
+/** A table may gain columns from part to part, but its parts share more than half of them. */
+const MIN_OVERLAP = 0.5;
 const HIDDEN = 'its name marks it as hidden or temporary';
 const NO_ENDING = 'its name does not end as that of CSV, Parquet, JSON Lines or Excel';
 
@@ -55,48 +57,113 @@ const otherFile = async (path: string): Promise<Unread> => {
 const isBlank = async (path: string): Promise<boolean> =>
   (await stat(path)).isFile() && (await isEmptyFile(path).catch(() => false));
 
-/** Undefined if the folder's files are tables of their own. */
-const asParts = async (folder: string, search: Search, isSite: boolean): Promise<Entry[] | undefined> => {
-  const { mentions, headingsOf } = search;
-  const name = tableNameOf(folder);
-  const at = (part: string): string => join(folder, part);
-  const names = await listFilesRecursively(folder);
-  const logged = loggedTableIn(names);
-  if (logged && logged.folder !== '') return undefined;
-  if (logged)
-    return [{ path: folder, reason: `it is ${logged.kind}, whose files hold deleted rows too; export it as Parquet` }];
-  const isData = (one: string): boolean => hasTableEnding(one) && !isDocument(one);
-  const { data, pending, others, hidden } = await sortedFiles(names, isData, (one) => readFile(at(one), 'utf8'));
-  const areNumbered = data.every((part) => isPartName(part) || (!isSite && tableNameOf(part).startsWith(name)));
-  // A site's own files are tables, unless only an export tool would name them so.
-  const areTables = (): boolean =>
-    data.length < 2 || data.some((part) => /^[^/=]*\//.test(part) || mentions.names(tableNameOf(part)));
-  if (isSite && (!areNumbered || areTables())) return undefined;
+const isData = (name: string): boolean => hasTableEnding(name) && !isDocument(name);
+/** A partition's column may begin with an underscore too. */
+const isHidden = (name: string): boolean => /^[._]/.test(name) && !name.includes('=');
 
-  const parts: { part: string; headings: readonly string[] | undefined }[] = [];
-  const unread: Unread[] = [];
-  for (const part of data) {
-    if (await isBlank(at(part))) unread.push({ path: at(part) });
-    else parts.push({ part, headings: await headingsOf(at(part)) });
-    const [first = [], last = first] = [parts[0]?.headings, parts.at(-1)?.headings];
-    const overlap = first.length > 0 ? overlapOf(first, last) : 1;
-    if (overlap === 1) continue;
-    const isOneTable = (areNumbered && !/^[^/=]*\//.test(part)) || mentions.reads(name);
-    if (overlap > 0.5 && isOneTable) continue;
-    if (isSite || !isOneTable) return undefined;
-    return [{ path: folder, reason: `its parts ${parts[0]?.part} and ${part} have different columns` }];
+const isFileError = (cause: unknown): cause is NodeJS.ErrnoException =>
+  cause instanceof Error && 'syscall' in cause && 'code' in cause;
+
+/** Throws any error that is not the file system's. */
+const fileErrorCode = (cause: unknown): string => {
+  if (isFileError(cause)) return String(cause.code);
+  throw cause;
+};
+
+/** A folder whose files may be the parts of one table. */
+interface Folder {
+  readonly path: string;
+  /** The name that its table would have. */
+  readonly name: string;
+  /** Whether it was given as `--data` itself. */
+  readonly isSite: boolean;
+  /** The paths of its files of records, from the folder. */
+  readonly data: readonly string[];
+}
+interface Part {
+  readonly name: string;
+  readonly headings: readonly string[] | undefined;
+}
+
+/** A partition such as `day=1/` is no subfolder in this sense. */
+const isInSubfolder = (part: string): boolean => /^[^/=]*\//.test(part);
+
+/** Export tools name parts as `part-0.csv`, and people as `orders/orders_2024.csv`. */
+const areNamedAsParts = ({ name, isSite, data }: Folder): boolean =>
+  data.every((part) => isPartName(part) || (!isSite && tableNameOf(part).startsWith(name)));
+
+/** A site's own files are tables, unless only an export tool would name them so. */
+const isSiteOfTables = (folder: Folder, mentions: Mentions): boolean => {
+  const { isSite, data } = folder;
+  if (!isSite) return false;
+  if (!areNamedAsParts(folder) || data.length < 2) return true;
+  return data.some((part) => isInSubfolder(part) || mentions.names(tableNameOf(part)));
+};
+
+/** Whether the names or the statement make the file a part, whatever its columns are. */
+const isMeantAsPart = (folder: Folder, part: string, mentions: Mentions): boolean =>
+  (areNamedAsParts(folder) && !isInSubfolder(part)) || mentions.reads(folder.name);
+
+/** Whether the folder only wraps files that go by their own names. */
+const isWrapper = (folder: Folder, parts: readonly Part[], mentions: Mentions): boolean => {
+  const ownNames = folder.data.flatMap((part) => part.split('/').map(tableNameOf)).filter((own) => own !== folder.name);
+  const wrapsOneFile = parts.length === 1 && !areNamedAsParts(folder);
+  return (wrapsOneFile || ownNames.some((own) => mentions.reads(own))) && !mentions.reads(folder.name);
+};
+
+/** Reads the parts' headings, up to the `misfit` whose columns are not those of the first. */
+const readParts = async (folder: Folder, { mentions, headingsOf }: Search) => {
+  const parts: Part[] = [];
+  const blank: Unread[] = [];
+  for (const name of folder.data) {
+    const path = join(folder.path, name);
+    if (await isBlank(path)) {
+      blank.push({ path });
+      continue;
+    }
+    const headings = await headingsOf(path);
+    const expected = parts[0]?.headings;
+    const overlap = expected?.length && headings ? overlapOf(expected, headings) : 1;
+    const fits = overlap === 1 || (overlap > MIN_OVERLAP && isMeantAsPart(folder, name, mentions));
+    if (!fits) return { parts, blank, misfit: name };
+    parts.push({ name, headings });
   }
-  const [first, second] = parts;
+  return { parts, blank, misfit: undefined };
+};
+
+/** Returns the table and its blank parts, or why it is unread. Undefined if it is no one table. */
+const tableOfParts = async (folder: Folder, search: Search): Promise<Entry[] | undefined> => {
+  const { path, name, isSite, data } = folder;
+  const { mentions } = search;
+  if (isSiteOfTables(folder, mentions)) return undefined;
+  const { parts, blank, misfit } = await readParts(folder, search);
+  const [first] = parts;
   if (!first) return undefined;
-  const ownNames = data.flatMap((part) => part.split('/').map(tableNameOf)).filter((own) => own !== name);
-  const isWrapper = (!second && !areNumbered) || ownNames.some((own) => mentions.reads(own));
-  if (isWrapper && !mentions.reads(name)) return undefined;
+  if (misfit !== undefined) {
+    const isBroken = !isSite && isMeantAsPart(folder, misfit, mentions);
+    return isBroken ? [{ path, reason: `its parts ${first.name} and ${misfit} have different columns` }] : undefined;
+  }
+  if (isWrapper(folder, parts, mentions)) return undefined;
   const twice = [...Map.groupBy(data, withoutEnding).values()].find(({ length }) => length > 1);
-  if (twice) return [{ path: folder, reason: `${formatColumnNames(twice)} seem to be one part; keep one of them` }];
-  for (const other of others) unread.push(await otherFile(at(other)));
+  if (twice) return [{ path, reason: `${formatColumnNames(twice)} seem to be one part; keep one of them` }];
+  return [{ name, path, parts: parts.map((part) => part.name), headings: first.headings }, ...blank];
+};
+
+/** Accounts for all files of a folder that is one table. Undefined for any other folder. */
+const asOneTable = async (path: string, search: Search, isSite: boolean): Promise<Entry[] | undefined> => {
+  const at = (part: string): string => join(path, part);
+  const names = await listFilesRecursively(path);
+  const lakeTable = loggedTableIn(names);
+  if (lakeTable) {
+    const reason = `it is ${lakeTable.kind}, whose files hold deleted rows too; export it as Parquet`;
+    return lakeTable.folder === '' ? [{ path, reason }] : undefined;
+  }
+  const { data, pending, others, hidden } = await sortedFiles(names, isData, (one) => readFile(at(one), 'utf8'));
+  const entries = await tableOfParts({ path, name: tableNameOf(path), isSite, data }, search);
+  if (!entries?.some(isPlace)) return entries;
+  for (const other of others) entries.push(await otherFile(at(other)));
   return [
-    { name, path: folder, parts: parts.map(({ part }) => part), headings: first.headings },
-    ...unread,
+    ...entries,
     ...hidden.map((part) => ({ path: at(part), reason: HIDDEN })),
     ...pending.map((part) => ({ path: at(part), reason: 'Databricks did not commit it, or replaced it' })),
   ];
@@ -106,9 +173,9 @@ const asParts = async (folder: string, search: Search, isSite: boolean): Promise
 const entriesAt = async (path: string, name: string, search: Search, above: readonly string[]): Promise<Entry[]> => {
   const found = await stat(path);
   if (isLeftover(found.isDirectory() ? `${name}/` : name)) return [];
-  if (/^[._]/.test(name) && !name.includes('=')) return [{ path, reason: HIDDEN }];
+  if (isHidden(name)) return [{ path, reason: HIDDEN }];
   if (found.isDirectory()) return entriesIn(path, search, above);
-  if (isDocument(name) || !hasTableEnding(name)) return [await otherFile(path)];
+  if (!isData(name)) return [await otherFile(path)];
   if (await isBlank(path)) return [{ path, reason: 'it is empty' }];
   return [{ name: tableNameOf(path), path, headings: await search.headingsOf(path) }];
 };
@@ -118,22 +185,20 @@ export const entriesIn = async (folder: string, search: Search, above: readonly 
   const real = await realpath(folder);
   if (above.includes(real)) return [{ path: folder, reason: 'it links back to a folder above it' }];
   if (above.length > MAX_DEPTH) return [{ path: folder, reason: `it lies over ${MAX_DEPTH} folders deep` }];
-  // If something can't be opened, the loop below names it.
-  const table = await asParts(folder, search, above.length === 0).catch((cause: unknown) =>
-    cause instanceof ImportError ? [{ path: folder, reason: cause.message }] : void systemCodeOf(cause),
-  );
-  if (table) return table;
+  const isSite = above.length === 0;
+  try {
+    const table = await asOneTable(folder, search, isSite);
+    if (table) return table;
+  } catch (cause) {
+    if (cause instanceof ImportError) return [{ path: folder, reason: cause.message }];
+    // The loop below names a file that can't be opened.
+    if (!isFileError(cause)) throw cause;
+  }
   const entries: Entry[] = [];
   for (const name of (await readdir(folder)).toSorted()) {
     const path = join(folder, name);
-    const unopened = (cause: unknown): Entry[] => [{ path, reason: `it can't be opened (${systemCodeOf(cause)})` }];
+    const unopened = (cause: unknown): Entry[] => [{ path, reason: `it can't be opened (${fileErrorCode(cause)})` }];
     entries.push(...(await entriesAt(path, name, search, [...above, real]).catch(unopened)));
   }
-  return entries.length > 0 || above.length === 0 ? entries : [{ path: folder, reason: 'it has no file' }];
-};
-
-/** Throws any error that is not the file system's. */
-const systemCodeOf = (cause: unknown): string => {
-  if (cause instanceof Error && 'syscall' in cause && 'code' in cause) return String(cause.code);
-  throw cause;
+  return entries.length > 0 || isSite ? entries : [{ path: folder, reason: 'it has no file' }];
 };

@@ -184,6 +184,12 @@ const withComputedColumns = async (
   return { ...file, table, settings };
 };
 
+/** Later steps read the filtered rows, and could not name the file in a refusal. */
+const withValidFilters = (file: OpenFile): OpenFile => {
+  keptRows(file.table, file.settings);
+  return file;
+};
+
 const checkUsed = async ({ sql }: Scratch, mapping: FileMapping, files: readonly OpenFile[]): Promise<void> => {
   const own = files.filter(({ path }) => isFor(mapping, path));
   const paths = (own.length > 0 ? own : files).map(({ path }) => path).join(', ');
@@ -219,7 +225,12 @@ export const openFiles = async (
     const opening =
       (database && openCopy(scratch, path, database, options)) ??
       (parts ? openParts(scratch, path, parts, options) : openFile(scratch, path, options));
-    files.push(await opening.then((file) => withComputedColumns(scratch, file, options)).catch(inFile(path)));
+    files.push(
+      await opening
+        .then((file) => withComputedColumns(scratch, file, options))
+        .then(withValidFilters)
+        .catch(inFile(path)),
+    );
   }
   for (const mapping of options.mappings ?? []) await checkUsed(scratch, mapping, files);
   return files;

@@ -2,8 +2,9 @@
 import type { Catalogue } from '@scs/protocol/catalogue';
 import { textsOf } from '@scs/protocol/core';
 import { ScsError } from '@scs/client/errors';
-import { formatColumnNames } from '@scs/ingest';
+import { formatColumnNames, mergedSettings, wholeKeyColumn } from '@scs/ingest';
 import { checkRecordFile, type LocalCheck, type LocalFile } from './check.ts';
+import { personKeysIn } from '../files/person-keys.ts';
 import { inFile, Scratch } from '../files/scratch.ts';
 import { unreadNotes, withNotes } from '../files/sites.ts';
 import { openDatabase } from '../postgres/database.ts';
@@ -46,8 +47,11 @@ export const checkDatabase = async (
     say(`Checking ${name}.`);
     const { path, settings } = await copy(query).catch(inFile(name));
     const postgres = { ...source, query: query ?? source.query };
-    const preset = { ...(!check.mapping && settings), ...check.preset };
-    await checkRecordFile({ ...file, path, name }, catalogue, { ...check, postgres, preset }).catch(
+    const isProposed = !check.mapping && query === undefined;
+    const keys = isProposed ? personKeysIn(tables, check.preset?.subject).filter((key) => key.table === table) : [];
+    const declared = { ...(!check.mapping && settings), ...(keys[0] && { computed: keys.map(wholeKeyColumn) }) };
+    const preset = mergedSettings(declared, check.preset ?? {});
+    await checkRecordFile({ ...file, path, name }, catalogue, { ...check, preset, postgres }).catch(
       (cause: unknown) => {
         if (!(cause instanceof ScsError)) throw cause;
         refusals.push(cause);

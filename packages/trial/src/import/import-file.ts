@@ -2,6 +2,7 @@
 import { noteOf, quoteIdentifier, quoteLiteral, type Note } from '@scs/protocol/core';
 import type { Catalogue } from '@scs/protocol/catalogue';
 import type { Mapping } from '@scs/protocol/resources';
+import { formatNumber } from '@scs/client/sql';
 import {
   assertLossesAllowed,
   describeLoss,
@@ -55,6 +56,13 @@ interface Importing {
 /** Nobody is rewarded for the records of a trial. */
 const NO_PRODUCER = `0x${'0'.repeat(64)}`;
 
+const unnamedRowsNote = (column: string, rows: number): Note =>
+  noteOf(
+    'rows-left-out',
+    `left out ${formatNumber(rows)} ${rows === 1 ? 'row' : 'rows'} without a person in column ${column}, also from the truth; a Vault does so with the mapping unmatched: skip`,
+    { columns: [column] },
+  );
+
 /** Throws ImportError MappingInvalid. */
 export const stagingRules = (catalogue: Catalogue, domain: string, mapping: Mapping): StagingRules => ({
   ...mapping,
@@ -83,8 +91,14 @@ const imported = async (
   const { subject, unmatched } = mapping;
   const columns = importAttributesOf(catalogue, domain);
   const rules = stagingRules(catalogue, domain, { ...mapping, producer: NO_PRODUCER });
-  const staged = await stage(sql, table, { ...rules, skipsFindings: isNoted });
-  const { losses, fields, notes, findings } = staged;
+  // Inference has not seen the rows without a person, so their other cells must not be judged.
+  const person = rules.expected.find(({ name }) => name === 'subject');
+  const expected = person ? [person, ...rules.expected.filter((field) => field !== person)] : rules.expected;
+  const staged = await stage(sql, table, { ...rules, expected, skipsFindings: isNoted });
+  const { fields, notes, findings } = staged;
+  const { unnamed = [], losses = [] } = Object.groupBy(staged.losses, ({ column, reason }) =>
+    column === person?.from && reason === 'Missing' && staged.rows > 0n ? 'unnamed' : 'losses',
+  );
   assertLossesAllowed(losses, Number(staged.rows), unmatched);
   const records = await keptRecords(scratch, staged, mapping);
   const rows = Number(mapping.key === undefined ? staged.rows : await sql.countRows(records));
@@ -106,6 +120,7 @@ const imported = async (
     rows,
     notes: [
       ...notes,
+      ...unnamed.map((loss) => unnamedRowsNote(loss.column, Number(loss.rows))),
       ...losses.map((loss) => noteOf('rows-left-out', `left out ${describeLoss(loss)}`, { columns: [loss.column] })),
       ...findings.map((finding) => noteOf('values-changed', findingLine(finding), { columns: [finding.column] })),
       ...beyond,

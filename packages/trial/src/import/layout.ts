@@ -1,5 +1,5 @@
 /** Decides which files are one Vault, and which of them hold the same table. */
-import { prefixedNote, type Note } from '@scs/protocol/core';
+import { distinctNotes, prefixedNote, type Note } from '@scs/protocol/core';
 import { sqlNameOf } from '@scs/ingest';
 import { changeLogNotes, withFormatErrors, withSettings } from '@scs/ingest/staging';
 import { isDatabaseUrl } from '../postgres/address.ts';
@@ -7,6 +7,7 @@ import { openDatabase } from '../postgres/database.ts';
 import type { TablePlace } from '../files/discovery.ts';
 import { Mentions } from '../names/mentions.ts';
 import { neededTables } from '../files/needed-tables.ts';
+import { personKeysIn, wholeKeyMapping, wholeKeyNote } from '../files/person-keys.ts';
 import { inFile, type Scratch } from '../files/scratch.ts';
 import { headingsOf, isMapped, openFiles, type OpenFile, type ReadOptions } from '../files/settings.ts';
 import { siteAt, splitTableNotes, unreadNotes, type Site } from '../files/sites.ts';
@@ -74,13 +75,24 @@ export const openData = async (scratch: Scratch, paths: readonly string[], optio
       : undefined;
   // A Vault's only table may be asked by another name.
   const places = all.filter(({ name, isOnly }) => !needed || needed.has(name) || isOnly);
-  const files = (await openFiles(scratch, places, options)).map((file, i) => ({ ...file, ...places[i]! }));
+  const keys = [...sites.values()]
+    .flatMap(({ tables }) => personKeysIn(tables, subject))
+    .filter(({ table }) => places.some(({ path }) => path === table.path));
+  const mappings = [...keys.map(wholeKeyMapping), ...(options.mappings ?? [])];
+  const files = (await openFiles(scratch, places, { ...options, mappings })).map((file, i) => ({
+    ...file,
+    ...places[i]!,
+  }));
   const isUsed = (table: string): boolean => !mentions.isSelective || mentions.names(table);
   const ofSites = [...sites.values()].flatMap((site) => [
     ...unreadNotes(site.unread),
     ...splitTableNotes(site, isUsed),
   ]);
-  return { files, sites, notes: [...ofSites, ...(await fileNotes(scratch, files))] };
+  return {
+    files,
+    sites,
+    notes: [...ofSites, ...distinctNotes(keys.map(wholeKeyNote)), ...(await fileNotes(scratch, files))],
+  };
 };
 
 export const columnNamesOf = (file: DataFile): Set<string> =>

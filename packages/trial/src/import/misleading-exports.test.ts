@@ -119,7 +119,7 @@ const FURTHER_CASES: readonly Case[] = [
   ],
   [
     'a bad row in a part',
-    { 'a/visits/0.csv': visits(), 'a/visits/1.csv': 'visit_id,patient_id,cost\n1,1,1\n2,,1\n' },
+    { 'a/visits/0.csv': visits(), 'a/visits/1.csv': `visit_id,patient_id,cost\n1,1,1\n2,${'x'.repeat(300)},1\n` },
     VISITS,
     undefined,
     /visits: 1.csv: column patient_id, row 2/,

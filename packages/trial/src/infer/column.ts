@@ -20,7 +20,9 @@ import {
 import { readingsOf, typedColumn, type Evidence, type InferredColumn } from './inferred-column.ts';
 import { asNumber } from './numbers.ts';
 import { personalByContent, personalByHeading } from './personal.ts';
-import { asPersonal, asText } from './texts.ts';
+import { periodOf } from './periods.ts';
+import { hasTellingPrefixes, KEY_NOTE, withKeyHint } from './serial-numbers.ts';
+import { asPersonal, asText, withCutNote } from './texts.ts';
 
 const DATE_HEADING = /(^|_)(date|datetime|timestamp|dob|born|birthday|birthdate)(_|$)|_(at|on)$/;
 
@@ -47,12 +49,10 @@ const asDate = (column: Evidence): InferredColumn | undefined => {
     dateReading(own) ?? (DATE_HEADING.test(from) && !isAmount(own.given) ? serialReading(own) : undefined);
   const readings = readingsOf(column, read);
   if (!readings) return undefined;
-  const hasTime = readings.some((reading) => reading.hasTime);
-  return typedColumn(
-    column,
-    hasTime ? { kind: 'timestamp', from } : { kind: 'aggregate', from, unit: 'day' },
-    readings,
-  );
+  if (readings.some(({ hasTime }) => hasTime)) return typedColumn(column, { kind: 'timestamp', from }, readings);
+  const days = typedColumn(column, { kind: 'aggregate', from, unit: 'day' }, readings);
+  const period = column.isDisclosed ? undefined : periodOf(column, readings);
+  return period ? { ...days, hints: { period } } : days;
 };
 
 const withSerialNote = (column: Evidence, inferred: InferredColumn | undefined): InferredColumn | undefined => {
@@ -78,7 +78,7 @@ const isKey = ({ heading, isShared, longest, values, written }: Evidence): boole
   !values.some(({ value }) => /^\d+\.\d*[1-9]$/.test(value)) &&
   !personalByContent(values)?.isLeftOut;
 
-export const inferColumn = (column: Evidence): InferredColumn => {
+const columnByType = (column: Evidence): InferredColumn => {
   const { name, heading } = column;
   const present = column.values.map(({ value }) => value).filter(isPresent);
   if (present.length === 0) return { notes: [noteOf('column-left-out', 'is left out: it is empty')] };
@@ -90,10 +90,10 @@ export const inferColumn = (column: Evidence): InferredColumn => {
   const typed = isText ? undefined : (asBoolean(column) ?? asDate(column));
   if (typed) return typed;
   if (isKey(column))
-    return {
-      rule: { kind: 'key', from: name },
-      notes: [noteOf('column-is-key', 'is a key: no two people share a value')],
-    };
+    return { rule: { kind: hasTellingPrefixes(column) ? 'text' : 'key', from: name }, notes: [KEY_NOTE] };
   if (isPersonHeading(heading)) return asPersonal(column, { holds: "people's ids", isLeftOut: false });
   return (isText ? undefined : withSerialNote(column, asNumber(column))) ?? asText(column);
 };
+
+export const inferColumn = (column: Evidence): InferredColumn =>
+  withCutNote(column, withKeyHint(column, columnByType(column)));

@@ -28,6 +28,7 @@ const asDeclaredNumber = (
   return {
     ...inferred,
     rule: { ...kept, ...(places > 0 && { places }) },
+    ...(places > 0 && { hints: {} }),
     ...((sqlType !== 'numeric' || places === 0) && { declared: { sqlType } }),
     notes: inferred.notes.flatMap((note) => (wasRounded && note.code === 'cells-rounded' ? rounding : note)),
   };
@@ -36,7 +37,7 @@ const asDeclaredNumber = (
 const asDeclaredTime = (column: Evidence, inferred: InferredColumn, timeZone: string): InferredColumn => {
   const hasInstants = column.written.some(({ type }) => type === INSTANT_TYPE);
   // Midnights count as days. They may be none on another clock, or in later rows.
-  const needsTime = column.isProposal || (hasInstants && timeZone !== 'UTC');
+  const needsTime = (column.isProposal && !inferred.hints?.period) || (hasInstants && timeZone !== 'UTC');
   return {
     ...inferred,
     ...(needsTime && { rule: { kind: 'timestamp', from: column.name } }),
@@ -62,6 +63,8 @@ const withType = (column: Evidence, inferred: InferredColumn, type: DatabaseType
     const kept = labels || (isNumberType(type) && sqlType !== 'integer') ? 'other' : sqlType;
     return {
       ...inferred,
+      // Inference has told apart spellings that this type holds equal.
+      ...(sqlType === 'citext' && { hints: {} }),
       declared: { ...(kept && kept !== 'integer' && { sqlType: kept }), ...(collation && { collation }) },
     };
   }

@@ -85,11 +85,11 @@ describe('a column gets the type that its cells have', () => {
     ['Order ID', (row) => 5000 + row, 'order_id: key'],
     ['store_id', oneOf(3, 4), 'store_id: { values: [3, 4], nullable: false }'],
     ['l_orderkey', (row) => 5000 + row, 'l_orderkey: key'],
-    ['product_id', (row) => (row < 100 ? row % 2 : row), 'product_id: text'],
-    ['drug_id', (row) => `d${row < 119 ? row % 2 : row}`, 'drug_id: text'],
+    ['product_id', (row) => (row < 100 ? row % 2 : row), 'product_id: { type: text, common: ["0", "1"] }'],
+    ['drug_id', (row) => `d${row < 119 ? row % 2 : row}`, 'drug_id: { type: text, common: [d0, d1] }'],
     ['visit_no', (row) => 1 + (row % 15), 'visit_no: { type: integer, range: [0, 20] }'],
     ['town', (row) => (row < 118 ? 'Ulm' : 'Ys'), 'town: { values: [Ulm, Ys], nullable: false }'],
-    ['town', (row) => (row < 110 ? 'Ulm' : `Ys${row}`), 'town: text'],
+    ['town', (row) => (row < 110 ? 'Ulm' : `Ys${row}`), 'town: { type: text, common: [Ulm] }'],
     ['cause', oneOf('250.1', '250.10'), 'cause: { values: ["250.1", "250.10"], nullable: false }'],
     ['icd9', oneOf('250.10', '401.9'), 'icd9: { values: ["250.10", "401.9"], nullable: false }'],
     ['price', oneOf('2.5', '2.50'), 'price: { values: [2.5], places: 2, nullable: false }'],
@@ -135,7 +135,9 @@ describe('a column gets the type that its cells have', () => {
 
   test('values that are too long together for a catalogue are free text', async () => {
     const title = (row: number): string => `Film${row % 600}`.padEnd(60, 'x');
-    expect(linesOf(await infer({ playerID: id, title }, { minimumPeople: 1 }, 600))).toEqual(['title: text']);
+    expect(linesOf(await infer({ playerID: id, title }, { minimumPeople: 1 }, 600))).toEqual([
+      'title: { type: text, key: true }',
+    ]);
   });
 
   test('a proposal samples long files from end to end, and has one note on that', async () => {
@@ -252,8 +254,8 @@ describe('the description holds nothing of few people', () => {
       drug: (row: number) => (row < 20 ? 'rare' : 'common'),
     };
     const table = await infer([cells, cells], { minimumPeople: 5, subject: 'id', isProposal: true });
-    expect(linesOf(table)).toEqual(['drug: text']);
-    expect(textsOf(table.notes).join()).toContain('fewer than 5 people in 40 of 240 rows');
+    expect(linesOf(table)).toEqual(['drug: { type: text, common: [common] }']);
+    expect(textsOf(table.notes).join()).toContain('lists 1 of its values as common');
     expect(table.definition.rows).toBeUndefined();
     expect(linesOf(await infer(cells, { minimumPeople: 4, subject: 'id', isProposal: true }))).toEqual([
       'drug: [common, rare]',

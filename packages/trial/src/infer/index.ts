@@ -8,8 +8,10 @@ import {
   deletionNote,
   examplesOf,
   INSTANT_TYPE,
+  isCurrencyName,
   isDeletionName,
   isPresent,
+  mayBeMoney,
   problemOf,
   rowsOf,
   settingText,
@@ -18,9 +20,10 @@ import {
 } from '@scs/ingest';
 import { groupNames, isWithoutPeople, type IdentifierDefinition, type TableDefinition } from '@scs/protocol/catalogue';
 import { Mapping } from '@scs/protocol/resources';
-import type { Profiled, SourceFile, Sql } from '@scs/ingest/staging';
+import { withFormatErrors, type Profiled, type SourceFile, type Sql } from '@scs/ingest/staging';
 import { Mentions } from '../names/mentions.ts';
 import { columnNeed } from '../files/needed-columns.ts';
+import { inFile } from '../files/scratch.ts';
 import { inferColumn } from './column.ts';
 import { asDeclared } from './declared.ts';
 import { columnCalled, headingsOf, layoutNotes, tableColumns, type TableColumn } from '../names/headings.ts';
@@ -173,6 +176,30 @@ const notesOf = ({ name, heading, inFiles, notes, rule }: Described, files: read
   ];
 };
 
+/** A trial says these things beside an answer, and only if they concern it. */
+const proposalNotes = (columns: readonly Described[]): Note[] => {
+  const amounts = columns.filter(
+    ({ name, rule }) =>
+      (rule?.kind === 'number' || rule?.kind === 'listedNumbers') && mayBeMoney(name, 'places' in rule),
+  );
+  return columns.flatMap(({ name, heading, values, hints }) => {
+    const about = { columns: [heading] };
+    if (hints?.period)
+      return noteOf(
+        'read-as-periods',
+        `Column ${heading} has ${hints.period}s. If other days may follow, remove its period, or each counts as the first of its ${hints.period}.`,
+        about,
+      );
+    const hasCurrencies = isCurrencyName(heading) && new Set(values.map(({ value }) => value.toUpperCase())).size > 1;
+    if (!hasCurrencies || !amounts[0] || amounts.some((amount) => amount.name === name)) return [];
+    return noteOf(
+      'several-currencies',
+      `Column ${heading} names several currencies, so a sum of ${amounts[0].name} must group or filter by ${name}. Or convert the amounts by mapping.computed.`,
+      about,
+    );
+  });
+};
+
 /** A table needs a column, so a trial gives one of names only its person again, as a key. */
 const asStandIn = (subject: Evidence): Described => ({
   ...subject,
@@ -225,8 +252,15 @@ const inferTable = async (
     'never-null',
     `No row lacks ${filled.map((column) => column.name).join(', ')}. If that holds at every site, give each nullable: false, so that answers need no cell for NULL.`,
   );
+  const skipsUnnamed = options.isProposal && profiles.hasUnnamedRows;
+  const unnamed = noteOf(
+    'rows-left-out',
+    `Some rows have no person in column ${subject.heading}. The mapping leaves them out by unmatched: skip.`,
+  );
   const notes = [
     ...ofPeople,
+    ...(skipsUnnamed ? [unnamed] : []),
+    ...(options.isProposal ? proposalNotes(kept) : []),
     ...all.filter(problemIn).map((column) =>
       noteOf('column-left-out', `Column ${column.heading} is left out: it ${problemIn(column)}.`, {
         columns: [column.heading],
@@ -249,13 +283,17 @@ const inferTable = async (
               name: column.name,
               derivation: column.rule,
               ...column.declared,
+              ...column.hints,
               ...(declared.includes(column) && { nullable: false }),
             }
           : [],
       ),
       ...(identifiers.length > 0 && { identifiers }),
     },
-    mappings: files.map((file, i) => mappingOf(file, i, subject, kept)),
+    mappings: files.map((file, i) => ({
+      ...mappingOf(file, i, subject, kept),
+      ...(skipsUnnamed && { unmatched: 'skip' }),
+    })),
     notes,
     unneeded: readable
       .filter((column) => column.name !== subject.name && !isNeeded(column))
@@ -307,7 +345,16 @@ export const inferTables = async (
   }
   const inferred: InferredTable[] = [];
   const isAsked = columnNeed(columns, options.mentions ?? new Mentions());
-  for (const table of tables) inferred.push(await inferTable(sql, table, options, isAsked));
+  for (const table of tables) {
+    const { files } = table;
+    const explained = {
+      rows: (select: string) =>
+        withFormatErrors(files[0]!.table, () => sql.rows(select)).catch(
+          inFile(files.map(({ path }) => path).join(' or ')),
+        ),
+    };
+    inferred.push(await inferTable(explained, table, options, isAsked));
+  }
   if (inferred[0] && inferred.every(isBare)) {
     const paths = tables[0]!.files.map(({ path }) => path).join(' and ');
     throw new ScsError(

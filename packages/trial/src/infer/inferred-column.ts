@@ -1,7 +1,7 @@
 /** The input and the outcome of inferring one column. */
 import { prefixedNote, type Note } from '@scs/protocol/core';
 import type { Profile, Reading, Spelling, WrittenColumn } from '@scs/ingest';
-import type { DeclaredType, DerivationRule } from '@scs/protocol/catalogue';
+import type { ColumnDefinition, DeclaredType, DerivationRule } from '@scs/protocol/catalogue';
 import type { TableColumn } from '../names/headings.ts';
 
 export interface Evidence extends TableColumn, Profile {
@@ -18,6 +18,7 @@ export interface InferredColumn {
   /** A column without a rule is left out. */
   readonly rule?: DerivationRule;
   readonly declared?: DeclaredType;
+  readonly hints?: Pick<ColumnDefinition, 'common' | 'period' | 'key'>;
   /** There is one for each file. */
   readonly spellings?: readonly Spelling[];
   /** Each continues the sentence "column x ...". */

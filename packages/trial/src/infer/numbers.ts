@@ -14,7 +14,7 @@ import {
 import { readingsOf, typedColumn, type Evidence, type InferredColumn } from './inferred-column.ts';
 import { numberText, roundedRange } from './range.ts';
 import { categoryNotes, scaleNotes } from './sites.ts';
-import { asText, MAX_LISTED_CODES } from './texts.ts';
+import { asFreeText, asText, MAX_LISTED_CODES } from './texts.ts';
 
 interface CountedNumber extends CountedValue {
   readonly number: number;
@@ -28,7 +28,7 @@ const CODE_WORD = /^(code|cd|icd\d*|dx\d*|diag(nosis)?\d*|sku|ean|upc|cpt|ndc|dr
 const CODED_WORD = /^(cause|condition|disease|proc(edure)?|section|item|question)\d*$/;
 /** If people share such a number, it may count a person's visits or an order's lines. */
 const ORDINAL_WORD = /^(no|nr|session|encounter|ref|reference)$/;
-const QUANTITY_WORD =
+export const QUANTITY_WORD =
   /^(price|amount|cost|total|fee|salary|income|weight|height|age|dose|score|rate|bmi|quantity|count|number|num|n|days|years|kg|cm|mg)$/;
 
 /** Each file's values, as that file spells numbers, in rising order. */
@@ -141,11 +141,7 @@ export const asNumber = (column: Evidence): InferredColumn | undefined => {
       ...categoryNotes(column, respelled),
     ]);
   }
-  if (isCode)
-    return {
-      rule: { kind: 'text', from: name },
-      notes: [noteOf('free-text', 'is free text: it holds codes, which are too many or too rare for a list')],
-    };
+  if (isCode) return asFreeText(column, 'it holds codes, which are too many or too rare for a list');
   notes.push(...scaleNotes(column, numbers));
   const problem = rangeProblem(column, numbers, most - least, places);
   if (problem)

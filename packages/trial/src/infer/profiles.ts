@@ -1,9 +1,17 @@
 /** Finds a table's person, and profiles the columns that are needed. */
+import { prefixedNote, type Note } from '@scs/protocol/core';
 import { ScsError } from '@scs/client/errors';
-import { isPersonHeading, isSubjectHeading, type Habits } from '@scs/ingest';
-import { Sample, type SourceFile, type Sql } from '@scs/ingest/staging';
+import {
+  isPersonHeading,
+  isSubjectHeading,
+  placeholderNotes,
+  placeholdersAmong,
+  type CountedName,
+  type Habits,
+} from '@scs/ingest';
+import { keptRows, partialKeyNotes, Sample, type SourceFile, type Sql } from '@scs/ingest/staging';
 import { columnCalled, layoutNotes, type TableColumn } from '../names/headings.ts';
-import { peopleOf, type People } from './subject.ts';
+import { LINKED_PERSON, peopleOf, type People } from './subject.ts';
 
 export interface Profiles extends People {
   /** There is one for each file. */
@@ -13,6 +21,7 @@ export interface Profiles extends People {
   /** The number of rows that the profiles follow, and whether these are all. */
   readonly rows: number;
   readonly isWhole: boolean;
+  readonly hasUnnamedRows: boolean;
 }
 interface Profiling {
   readonly subject?: string | undefined;
@@ -23,6 +32,22 @@ interface Profiling {
 
 /** Where a heading settles the person, a trial's sample only shows how the file spells values. */
 const FEW_ROWS = 10_000;
+
+/** Notes the signs that one name stands for several people. */
+const mergedPeopleNotes = async (
+  sql: Pick<Sql, 'rows'>,
+  files: readonly SourceFile[],
+  { heading, inFiles }: TableColumn,
+  placeholders: readonly CountedName[],
+): Promise<Note[]> => {
+  const paths = files.map(({ path }) => path).join(' and ');
+  const notes = placeholderNotes(heading, placeholders).map((note) => prefixedNote(`${paths}: `, note));
+  for (const [i, { path, table, settings }] of files.entries()) {
+    const ofKey = await partialKeyNotes(sql, keptRows(table, settings), inFiles[i]!);
+    notes.push(...ofKey.map((note) => prefixedNote(`${path}: `, note)));
+  }
+  return notes;
+};
 
 /** A proposal follows a sample of a long file, and a trial all its rows. Throws ScsError. */
 export const profilesOf = async (
@@ -61,12 +86,20 @@ export const profilesOf = async (
   const unneeded = readable.filter((column) => !isNeeded(column));
   const habits: Habits[] = [];
   for (const file of files.keys()) habits.push(sample.habitsOf(file, columns, await sample.someCells(file, unneeded)));
+  const hasOneRowEach = found.hasOneRowEach && heaviest.every(({ rows }) => rows === 1);
+  const namesPerson = subject.heading !== LINKED_PERSON;
+  const doubts =
+    namesPerson && !hasOneRowEach
+      ? await mergedPeopleNotes(sql, files, subject, placeholdersAmong(heaviest, sample.total))
+      : [];
   return {
     ...found,
+    notes: [...found.notes, ...doubts],
     columns,
     habits,
-    heaviest,
-    hasOneRowEach: found.hasOneRowEach && heaviest.every((rows) => rows === 1),
+    heaviest: heaviest.map(({ rows }) => rows),
+    hasOneRowEach,
+    hasUnnamedRows: namesPerson && sample.hasUnnamedRows,
     rows: sample.rows.reduce((a, b) => a + b),
     isWhole: sample.isWhole,
   };

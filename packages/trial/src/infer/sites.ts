@@ -39,7 +39,7 @@ export const categoryNotes = (column: Evidence, values: readonly CountedValue[])
       return [
         noteOf(
           'values-differ',
-          `differs between the files: only ${a.path} has ${shown(ofA)}, and only ${b.path} has ${shown(ofB)}; ${advice(b.heading, ofB[0].value, 'VALUE')}`,
+          `differs between the files: only ${a.path} has ${shown(ofA)}, and only ${b.path} has ${shown(ofB)}; ${advice(b.heading, ofB[0].value, 'OTHER VALUE')}`,
         ),
       ];
   }

@@ -5,6 +5,9 @@ import { doubtAbout, guessSubject, isSubjectHeading, repeatedReferences, isPerso
 import type { Profiled, Sample, SourceFile } from '@scs/ingest/staging';
 import { columnCalled, layoutNotes, type TableColumn } from '../names/headings.ts';
 
+/** The heading of the column that is added to a table whose rows don't name their person. */
+export const LINKED_PERSON = 'the linked person';
+
 export interface People {
   readonly subject: Profiled<TableColumn>;
   /** The subject is among them. */

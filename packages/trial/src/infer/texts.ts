@@ -1,7 +1,17 @@
 /** Decides whether a column of texts gets a public list of its values. */
-import { noteOf, type Note, type NoteCode } from '@scs/protocol/core';
-import { dateReading, isKeyHeading, isPresent, MAX_TEXT_LENGTH, numberReading, rowsOf, settingText } from '@scs/ingest';
-import { MAX_LISTED_VALUES } from '@scs/protocol/catalogue';
+import { noteOf, quoteIdentifier, type Note } from '@scs/protocol/core';
+import {
+  dateReading,
+  isKeyHeading,
+  isPresent,
+  MAX_TEXT_LENGTH,
+  numberReading,
+  rowsOf,
+  settingText,
+  toYamlFlow,
+} from '@scs/ingest';
+import { MAX_COMMON_VALUES, MAX_LISTED_VALUES } from '@scs/protocol/catalogue';
+import { MAX_TEXT_CHARACTERS } from '@scs/protocol/sql';
 import type { Evidence, InferredColumn } from './inferred-column.ts';
 import { mayBeListed, NAMES, personalByContent, type Personal } from './personal.ts';
 import { categoryNotes } from './sites.ts';
@@ -13,6 +23,10 @@ const MAX_LIST_BYTES = 24_000;
 /** Categories may have a few rare values, such as typing errors. More are a long tail. */
 const MAX_RARE_VALUES = 3;
 const MIN_COMMON_SHARE = 0.8;
+/** If the common values have fewer of the rows, the column is more like names than categories. */
+const MIN_HINTED_SHARE = 0.2;
+/** A plan spells each common value three times. */
+const MAX_COMMON_BYTES = MAX_LIST_BYTES / 3;
 /** A laboratory writes so what lies beyond its instrument's limit, and a survey its top bracket. */
 const CENSORED = /^(?:[<>]=?|[≤≥]) ?(-?[\d.,]+)$|^(\d+)\+$/;
 
@@ -66,6 +80,41 @@ export const asPersonal = (column: Evidence, { holds, isLeftOut }: Personal): In
   };
 };
 
+/** The listable values that enough people have, the commonest first. */
+const commonValuesOf = ({ values, rows, minimumPeople, isDisclosed }: Evidence): string[] => {
+  const common = values.filter(({ value, people }) => people >= minimumPeople && value !== '' && mayBeListed(value));
+  if (isDisclosed || rowsOf(common) < MIN_HINTED_SHARE * rows) return [];
+  const texts = common
+    .toSorted((a, b) => b.people - a.people || b.rows - a.rows || (a.value < b.value ? -1 : 1))
+    .slice(0, MAX_COMMON_VALUES)
+    .map(({ value }) => value);
+  while (Buffer.byteLength(texts.join()) > MAX_COMMON_BYTES) texts.pop();
+  return texts;
+};
+
+/** `cause` says why the column has no complete list. */
+export const asFreeText = (column: Evidence, cause: string): InferredColumn => {
+  const rule = { kind: 'text', from: column.name } as const;
+  const common = commonValuesOf(column);
+  if (common.length === 0) return { rule, notes: [noteOf('free-text', `is free text, without a list: ${cause}`)] };
+  const note = noteOf(
+    'rare-values-unlisted',
+    `lists ${common.length} of its values as common, and keeps the others as text`,
+  );
+  // A trial's answer says so where it matters.
+  return { rule, hints: { common }, notes: column.isProposal ? [note] : [] };
+};
+
+export const withCutNote = ({ name, heading, longest }: Evidence, inferred: InferredColumn): InferredColumn => {
+  if (inferred.rule?.kind !== 'text' || longest <= MAX_TEXT_CHARACTERS) return inferred;
+  const computed = toYamlFlow([{ column: `${name}_matches`, sql: `contains(${quoteIdentifier(heading)}, $$TEXT$$)` }]);
+  const note = noteOf(
+    'text-cut',
+    `has up to ${longest} characters, and a pattern or comparison sees only the first ${MAX_TEXT_CHARACTERS}; to search all of it, give the mapping computed: ${computed}`,
+  );
+  return { ...inferred, notes: [...inferred.notes, note] };
+};
+
 /** `reason` says why the column has no other type. */
 export const asText = (column: Evidence, reason?: Note): InferredColumn => {
   const { name: from, heading, values, rows, minimumPeople } = column;
@@ -75,10 +124,10 @@ export const asText = (column: Evidence, reason?: Note): InferredColumn => {
   if (personal) return asPersonal(column, personal);
   const why = reason ?? strayNote(column);
   const ofSites = categoryNotes(column, values);
-  const asFree = (cause: string, code: NoteCode = 'free-text'): InferredColumn => ({
-    rule: { kind: 'text', from },
-    notes: [why ?? noteOf(code, `is free text, without a list: ${cause}`), ...ofSites],
-  });
+  const asFree = (cause: string): InferredColumn => {
+    const free = asFreeText(column, cause);
+    return { ...free, notes: [...(why ? [why] : free.notes), ...ofSites] };
+  };
   const common = values.filter(({ people }) => people >= minimumPeople);
   const isCode = isKeyHeading(heading);
   if (values.length - common.length > (isCode ? 0 : MAX_RARE_VALUES) || rowsOf(common) < MIN_COMMON_SHARE * rows)
@@ -92,18 +141,8 @@ export const asText = (column: Evidence, reason?: Note): InferredColumn => {
   const notes = [...(why ? [why] : []), ...ofSites];
   if (common.length === values.length) return { rule, notes };
   const rare = `has values of fewer than ${minimumPeople} people in ${rows - rowsOf(common)} of ${rows} rows`;
-  // Nothing of a trial becomes public, and a search for its values would miss even common ones.
-  if (!column.isProposal)
-    return {
-      rule,
-      notes: [
-        ...notes,
-        noteOf('listed-in-trial', `${rare}; this trial lists them, but for a group table new proposes free text`),
-      ],
-    };
-  const setting = settingText(from, heading, { missing: ['VALUE'] });
-  return asFree(
-    `it ${rare}; write its list into the table file, or make those NULL by the mapping ${setting}`,
-    'rare-values-unlisted',
-  );
+  if (column.isProposal) return asFree(`it ${rare}`);
+  // Nothing of a trial becomes public, and a complete list allows more functions than free text.
+  const note = noteOf('listed-in-trial', `${rare}; this trial lists them, but table new lists only the common ones`);
+  return { rule, notes: [...notes, note] };
 };

@@ -18,6 +18,7 @@ import type { Scratch } from '../files/scratch.ts';
 import { columnCalled, tableColumns, type TableColumn } from '../names/headings.ts';
 import { inferTables, isBare, type InferenceOptions, type InferredTable, type TableFiles } from '../infer/index.ts';
 import type { InferredColumn } from '../infer/inferred-column.ts';
+import { LINKED_PERSON } from '../infer/subject.ts';
 import { limitMatches } from './bridges.ts';
 import { copyCandidates, numberSql, type Candidate, type CopiedTable } from './candidates.ts';
 import { narrowTo, peopleIn } from './asked.ts';
@@ -89,7 +90,7 @@ const withPerson = (table: FoundTable, file: DataFile, index: number): DataFile 
   const source = owner
     ? `(SELECT r.*, p.${PERSON} FROM ${own} LEFT ${joinSql(owner.target, [quoteLiteral(file.vault), ...parts])})`
     : `(SELECT *, hash(${parts.join()}) AS ${PERSON} FROM ${own})`;
-  const person = { name: 'the linked person', type: 'BIGINT', sql: PERSON };
+  const person = { name: LINKED_PERSON, type: 'BIGINT', sql: PERSON };
   const columns = [...file.table.columns, person];
   return { ...file, table: { ...file.table, source, columns }, settings: { ...file.settings, subject: person.name } };
 };
@@ -109,7 +110,8 @@ const keyColumn = (column: Candidate, inferred: InferredColumn, tables: readonly
   const homes = tables.filter(({ key }) => key.some((part) => ends.has(part)));
   const from = column.name;
   const kind = inferred.rule?.kind;
-  if (homes.length === 0 || kind === 'aggregate' || kind === 'timestamp') return inferred;
+  if (homes.length === 0) return inferred;
+  if (kind === 'aggregate' || kind === 'timestamp') return { ...inferred, hints: {} };
   if (kind && ends.size === 1 && homes[0]!.owned) {
     if (inferred.rule?.kind !== 'number') return inferred;
     const { range: _range, ...rule } = inferred.rule;
@@ -119,7 +121,7 @@ const keyColumn = (column: Candidate, inferred: InferredColumn, tables: readonly
     return { rule: { kind: 'key', from }, notes: [] };
   const isInteger = [...ends].every((end) => end.isInteger);
   const isListed = kind === (isInteger ? 'listedNumbers' : 'values') && !('places' in inferred.rule!);
-  return isListed ? inferred : asCode(from, isInteger);
+  return isListed || (inferred.hints?.common && !isInteger) ? inferred : asCode(from, isInteger);
 };
 
 const toInfer = (table: FoundTable, tables: readonly FoundTable[]): TableFiles => ({

@@ -1,9 +1,8 @@
 /** Opens files, describes their table, and closes them. */
 import { noteOf } from '@scs/protocol/core';
-import { withFormatErrors } from '@scs/ingest/staging';
 import { documentsOf, sentence } from '../import/account.ts';
 import { byTable, fileNotes, openData } from '../import/layout.ts';
-import { inFile, Scratch } from '../files/scratch.ts';
+import { Scratch } from '../files/scratch.ts';
 import { openFiles, type ReadOptions } from '../files/settings.ts';
 import { withNotes } from '../files/sites.ts';
 import { inferDatabase, type DatabaseOptions, type InferredDatabase } from '../links/index.ts';
@@ -18,14 +17,9 @@ export const inferFromFiles = async (
 ): Promise<readonly InferredTable[]> => {
   using scratch = await Scratch.open(options.signal);
   const files = await openFiles(scratch, paths, options);
-  const [first] = files;
-  if (!first) return [];
-  const sql = {
-    rows: (select: string) =>
-      withFormatErrors(first.table, () => scratch.sql.rows(select)).catch(inFile(paths.join(' or '))),
-  };
+  if (files.length === 0) return [];
   const notes = await fileNotes(scratch, files);
-  const tables = await inferTables(sql, [{ name, files }], options);
+  const tables = await inferTables(scratch.sql, [{ name, files }], options);
   return tables.map((table) => ({ ...table, notes: [...notes, ...table.notes] }));
 };
 

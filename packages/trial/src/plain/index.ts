@@ -30,7 +30,8 @@ interface Sources {
 /** SCS's result without noise and bounds. */
 type OwnResults = readonly [limited: StatementResult, unlimited: StatementResult];
 
-const isSearched = ({ aggregates }: PlannedStatement): boolean => aggregates.some(({ searched }) => searched?.length);
+const groupsRareValues = ({ aggregates }: PlannedStatement): boolean =>
+  aggregates.some(({ dimensions }) => dimensions.some(({ cells }) => cells.includes(OTHER_KEY)));
 
 const causesIn = (planned: PlannedStatement): string[] =>
   [
@@ -41,7 +42,7 @@ const causesIn = (planned: PlannedStatement): string[] =>
     planned.notes.some(({ code }) => code === 'cells-searched') && 'The search for cells leaves out rare values.',
     /\b(row_number|lag|lead|first_value|last_value|distinct\s+on)\b/i.test(planned.text) &&
       'If rows tie in ORDER BY, each engine may choose another.',
-    isSearched(planned) && `Rare values of a free text are grouped as ${OTHER_KEY}.`,
+    groupsRareValues(planned) && `Rare values of a free text are grouped as ${OTHER_KEY}.`,
   ].filter((cause) => typeof cause === 'string');
 
 const independentTruth = async (planned: PlannedStatement, own: OwnResults, sources: Sources): Promise<Truth> => {
@@ -59,7 +60,7 @@ const independentTruth = async (planned: PlannedStatement, own: OwnResults, sour
   const [first = [], all = first] = small ?? (await inDuckDb(statement, pool, scratch.sql, postgres));
   const limited = shapedLike(own[0], first);
   const unlimited = shapedLike(own[1], all);
-  const difference = differenceOf(own[1], unlimited, !isSearched(planned));
+  const difference = differenceOf(own[1], unlimited, !groupsRareValues(planned));
   if (difference) {
     const causes = [...(await pool.causes()), ...causesIn(planned)].join(' ');
     const unknown = `The cause is not known, and the truth is ${small ? 'PostgreSQL' : 'DuckDB'}'s. The manual's page on SQL lists where SCS differs.`;

@@ -2,7 +2,7 @@
 import { quoteIdentifier, quoteLiteral } from '@scs/protocol/core';
 import { RECORD_CAP } from '@scs/protocol/plan';
 import { matchingVaults } from '@scs/protocol/resources';
-import type { ColumnType, TableColumn } from '@scs/protocol/sql';
+import { MAX_TEXT_CHARACTERS, type ColumnType, type TableColumn } from '@scs/protocol/sql';
 import { formatNumber } from '@scs/client/sql';
 import { type Sql } from '@scs/ingest/staging';
 import type { StoredTable } from '../records.ts';
@@ -71,12 +71,28 @@ const limitCause = async (sql: Sql, rows: string, column: TableColumn): Promise<
   return count > 0 ? [`In ${formatNumber(count)} of the rows, ${name} is ${fate}.`] : [];
 };
 
+/** Finds texts that a plan cuts, and values that belie a column's hints. */
+const readingCauses = async (sql: Sql, rows: string, column: TableColumn): Promise<string[]> => {
+  const { name, derivation, period, key } = column.attribute;
+  const stored = storedSql(column);
+  const has = async (clauses: string) => (await countOf(sql, `SELECT 1 FROM (${rows}) ${clauses}`)) > 0;
+  const causes = [];
+  if (derivation.kind === 'text' && (await has(`WHERE length(${stored}) > ${MAX_TEXT_CHARACTERS}`)))
+    causes.push(`SCS sees the first ${MAX_TEXT_CHARACTERS} characters of ${name}, and some values are longer.`);
+  if (period && (await has(`WHERE ${stored} <> date_trunc('${period}', ${stored})`)))
+    causes.push(`Each day of ${name} counts as the first of its ${period}.`);
+  if (key && (await has(`GROUP BY ${stored} HAVING count(DISTINCT (vault, subject)) > 1`)))
+    causes.push(`People or Vaults share values of ${name}, but as a key it belongs to one person.`);
+  return causes;
+};
+
 const causesIn = async (sql: Sql, { table, rows, columns }: PooledRead): Promise<string[]> => {
   const count = table.withoutPeople ? 0 : await countOf(sql, `FROM (${rows}) WHERE subject IS NULL`);
   const found = count > 0 ? [`SCS uses no row without a person, and ${table.name} has ${formatNumber(count)}.`] : [];
   if (table.withoutPeople && (await countOf(sql, `SELECT DISTINCT count(*) FROM (${rows}) GROUP BY vault`)) > 1)
     found.push(`The Vaults have different rows in ${table.name}, and each joins only its own.`);
-  for (const column of columns) found.push(...(await limitCause(sql, rows, column)));
+  for (const column of columns)
+    found.push(...(await limitCause(sql, rows, column)), ...(await readingCauses(sql, rows, column)));
   return found;
 };
 

@@ -13,6 +13,7 @@ import { inDuckDb } from '../plain/engines.ts';
 import { poolOf, type Pool } from '../plain/pool.ts';
 import { plainStatement, type PlainStatement } from '../plain/statement.ts';
 import type { StoredTable } from '../records.ts';
+import { amountsAmong, currencyNotes } from './currencies.ts';
 import { measuresOf, namesIn, type Measure } from './measures.ts';
 import { haveOtherScales, pairsOf, type Spread } from './scales.ts';
 
@@ -125,13 +126,20 @@ export const unitNotes = async (text: string, sources: Sources): Promise<Note[]>
   const notes: Note[] = [];
   try {
     const statement = plainStatement(text, tables, postgres);
-    const measures = measuresOf(statement).filter(
+    const all = measuresOf(statement);
+    const amounts = amountsAmong(all, statement);
+    const measures = all.filter(
       ({ unit, read }) => unit ?? stored.filter(({ table }) => table === read.table.name).length > 1,
     );
-    if (measures.length === 0) return [];
-    const needsColumn = (name: string) => statement.needsColumn(name) || measures.some(({ unit }) => unit === name);
+    if (measures.length + amounts.length === 0) return [];
+    const needsColumn = (name: string) =>
+      statement.needsColumn(name) ||
+      measures.some(({ unit }) => unit === name) ||
+      amounts.some(({ currency }) => currency.name === name);
     // The pool has the column `vault` for a text that names it.
     const pool = await poolOf(scratch.sql, { ...statement, text: `${statement.text} -- vault`, needsColumn }, stored);
+    for (const amount of amounts)
+      notes.push(...(await currencyNotes(amount, statement, { pool, sql: scratch.sql, postgres })));
     for (const measure of measures) notes.push(...(await notesOn(measure, statement, pool, sources)));
   } catch (cause) {
     scratch.signal.throwIfAborted();

@@ -22,8 +22,11 @@ const valuesBeyond = (rule: DerivationRule | undefined, other: DerivationRule | 
   return valuesOf(rule).filter((value) => !known.has(value));
 };
 
+const commonBeyond = ({ common = [] }: QueryAttribute, other: QueryAttribute | undefined): readonly string[] =>
+  common.filter((value) => !other?.common?.includes(value));
+
 export const publishesValues = (column: QueryAttribute, old: QueryAttribute | undefined): boolean =>
-  valuesBeyond(column.derivation, old?.derivation).length > 0;
+  valuesBeyond(column.derivation, old?.derivation).length > 0 || commonBeyond(column, old).length > 0;
 
 /** Whether each row that Vaults took under the old column has a value under the new one. */
 export const staysFilled = ({ derivation: now }: QueryAttribute, old: QueryAttribute | undefined): boolean =>
@@ -40,8 +43,8 @@ export const publishesRange = (column: QueryAttribute, old: QueryAttribute | und
 export const changesOfColumn = (column: QueryAttribute, before: QueryAttribute): string[] => {
   const { derivation: now } = column;
   const { derivation: old } = before;
-  const gained = valuesBeyond(now, old);
-  const lost = valuesBeyond(old, now);
+  const gained = [...valuesBeyond(now, old), ...commonBeyond(column, before)];
+  const lost = [...valuesBeyond(old, now), ...commonBeyond(before, column)];
   return [
     ...(gained.length > 0 ? [`also lists ${someOf(gained, MAX_NAMED_VALUES)}`] : []),
     ...(lost.length > 0 ? [`no longer lists ${someOf(lost, MAX_NAMED_VALUES)}`] : []),
@@ -51,6 +54,8 @@ export const changesOfColumn = (column: QueryAttribute, before: QueryAttribute):
     ...DECLARED_KEYS.filter((key) => column[key] !== before[key]).map(
       (key) => `${key}: ${before[key] ?? 'none'} -> ${column[key] ?? 'none'}`,
     ),
+    ...(column.period === before.period ? [] : [`period: ${before.period ?? 'day'} -> ${column.period ?? 'day'}`]),
+    ...(column.key === before.key ? [] : [column.key ? 'becomes a key' : 'is no longer a key']),
     ...(column.groupable && !before.groupable ? ['can be grouped by'] : []),
   ];
 };

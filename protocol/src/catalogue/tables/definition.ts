@@ -21,6 +21,9 @@ export const ColumnDefinition = QueryAttribute.pick({ name: true, derivation: tr
     groupable: z.literal(false).exactOptional(),
     nullable: QueryAttribute.shape.nullable,
     ...DeclaredType.shape,
+    common: QueryAttribute.shape.common,
+    period: QueryAttribute.shape.period,
+    key: QueryAttribute.shape.key,
     description: description.exactOptional(),
   },
 );

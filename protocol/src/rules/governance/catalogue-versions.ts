@@ -9,6 +9,7 @@ import { applyCatalogueChanges, type CatalogueChange } from '../../catalogue/cat
 import {
   changeNeedsBridges,
   changeNeedsDeclaredTypes,
+  changeNeedsHints,
   changeNeedsLinks,
   changeNeedsNotNull,
   changeNeedsRowLimits,
@@ -115,6 +116,8 @@ export const stageCatalogue = (
     return featureInactiveFault('a table with maxRows', 'rowLimits');
   if (changes.some(changeNeedsDeclaredTypes) && !has(draft, 'declaredTypes'))
     return featureInactiveFault('a column with sqlType, collation, timeZone or "" in its list', 'declaredTypes');
+  if (changes.some(changeNeedsHints) && !has(draft, 'columnHints'))
+    return featureInactiveFault('a column with common, period or key', 'columnHints');
   if (changes.some(changeNeedsBridges) && !has(draft, 'bridges'))
     return featureInactiveFault('a link with maxMatches', 'bridges');
   if (changes.some(changeNeedsNotNull) && !has(draft, 'notNull'))

@@ -139,6 +139,24 @@ test('X4, G5: a row limit needs version 7, and voters read it', () => {
   );
 });
 
+test.each<[Partial<ColumnDefinition>, ColumnDefinition['derivation'], string]>([
+  [{ common: ['tea'] }, { kind: 'text', from: 'x' }, 'also lists tea'],
+  [{ key: true }, { kind: 'text', from: 'x' }, 'becomes a key'],
+  [{ period: 'month' }, { kind: 'aggregate', from: 'x', unit: 'day' }, 'period: day -> month'],
+])('X4, G5: the hint %j needs version 8, and voters read it', (hint, derivation, difference) => {
+  const change = (more: typeof hint): CatalogueChange => ({
+    kind: 'setTable',
+    table: { name: 'visit', columns: [{ name: 'x', derivation, ...more }] },
+  });
+  const world = new World();
+  enacted(world, change({}));
+  expect(String(enacted(world, change(hint)).difference)).toContain(difference);
+  const old = new World(aGenesis({ protocolVersion: 7 }));
+  expect(old.faultOf(aCatalogueChange(old, [change(hint)]))).toBe('ProtocolVersionOld');
+  const genesis = Genesis.safeParse({ ...old.genesis, catalogue: catalogueInForce(world.state) });
+  expect(genesis.error?.message).toContain('common, period or key');
+});
+
 test('X4, G5: maxMatches needs version 7, and voters read it', () => {
   const columns = ['id', 'parent'].map((name) => ({ name, derivation: { kind: 'text' as const, from: name } }));
   const links = [{ columns: ['parent'], table: 'concept', maxMatches: 4 }];

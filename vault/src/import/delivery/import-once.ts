@@ -3,7 +3,7 @@
  * K4). Importing it again adds only the rows of subjects who were erased and have since consented
  * again. A refused file changes nothing, except that its valid revocations take effect.
  */
-import { textsOf } from '@scs/protocol/core';
+import { distinctNotes, textsOf } from '@scs/protocol/core';
 import {
   findingLine,
   LOGGED,
@@ -265,7 +265,7 @@ export const importOnce = async (
       await recordImported(sql, request, seen, sequence);
     }
     const lost = lostRowsOf(staged);
-    notes = [...(request.notes ?? []), ...staged.notes, ...loaded.notes];
+    notes = distinctNotes([...(request.notes ?? []), ...staged.notes, ...loaded.notes]);
     const result = {
       ...loaded,
       fresh: true,

@@ -27,6 +27,7 @@ import { checkKeysOfErased, dropOvertaken, findOwners, matchNotes, noteKeysOfEra
 import { assertMostStay, countGone, type LossGuard } from './losses.ts';
 import { assertOneRowEach, replaceHeldRows } from './one-row.ts';
 import { replacePeriod, type Replacement } from './periods.ts';
+import { checkNewNames, newNamesIn } from './renamed-people.ts';
 import { dropStoredRows, noteRepeats } from './repeats.ts';
 import { leaveOut } from './staged-people.ts';
 
@@ -137,6 +138,7 @@ export const loadRecords = async (given: RecordStep, file: RecordFile, catalogue
   const { format, replacement, isReread, guard } = file;
   const { sql, staged, mapping, again, subjectKey } = step;
   const compares = step.hasOneRow || isKeyed(staged) || mapping.cumulative === true || replacement !== undefined;
+  const newNames = await newNamesIn(step);
   const wanted = again ? await keepReturned(step) : staged.rows;
   const unmatched = again
     ? []
@@ -151,6 +153,7 @@ export const loadRecords = async (given: RecordStep, file: RecordFile, catalogue
   const sum = (count: 'duplicates' | 'replaced' | 'deleted'): bigint =>
     changes.reduce((all, one) => all + (one[count] ?? 0n), 0n);
   if (guard && !again) await assertMostStay(step, sum('replaced') + sum('deleted') - stored.rows, guard);
+  const nameNotes = checkNewNames(step, newNames, sum('replaced') + sum('deleted'), guard);
   if (table && hasKeysOfErased) await checkKeysOfErased(step, table);
   const overtaken = table && again ? await dropOvertaken(step, table) : 0n;
   const linkNotes = table
@@ -167,7 +170,7 @@ export const loadRecords = async (given: RecordStep, file: RecordFile, catalogue
     replaced: sum('replaced'),
     deleted: sum('deleted'),
     unmatched,
-    notes: [...distinctNotes(changes.flatMap(({ notes = [] }) => notes)), ...linkNotes, ...limitNotes],
+    notes: [...distinctNotes(changes.flatMap(({ notes = [] }) => notes)), ...nameNotes, ...linkNotes, ...limitNotes],
     journaled: newAccounts(accounts).map((entry) => ({ ...entry, ...(computed.length > 0 && { computed }) })),
   };
 };

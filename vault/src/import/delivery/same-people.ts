@@ -41,7 +41,7 @@ export const withSamePeople = async (
     const role = name === 'subject' ? 'names' : 'leads to';
     const advice =
       before === undefined
-        ? 'read it as written, so remove it from mapping.computed, and repair it in the export'
+        ? 'read it as written, so remove it from mapping.computed; people can get other names only in a new Vault'
         : `computed it, so keep this in mapping.computed: ${before}`;
     throw new ImportError(
       'SubjectExpressionChanged',

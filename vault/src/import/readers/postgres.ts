@@ -30,6 +30,7 @@ import { copiedColumns, describeQuery, engineTypes, remote, remoteRow } from './
 import type { CopiedColumn, Query } from './postgres-columns.ts';
 import { advance, type CursorPosition } from './postgres-cursor.ts';
 import { explainPostgres } from './postgres-errors.ts';
+import { personKeyNotes } from './postgres-person-key.ts';
 import { columnsCalled } from './read-columns.ts';
 import { digestOf, secretEntry, secretPath, type Reading, type SourceReader } from './reader.ts';
 
@@ -228,6 +229,7 @@ const copyRows = async (reading: Reading, engine: Engine, postgres: PostgresSour
     extent.condition === undefined
       ? []
       : await changeLogNotes(reading, engine, { ...query, columns }, extent.condition);
+  const keyNotes = extent.condition === undefined ? await personKeyNotes(reading, engine, query) : [];
   await engine.rows('COMMIT');
   if (rowSecurity !== undefined && count === 0 && position.allowed !== 'none' && !reading.isConfirmed)
     throw heldBack(sourceNameOf(reading.source), `${rowSecurity}, and it sees none`);
@@ -237,7 +239,7 @@ const copyRows = async (reading: Reading, engine: Engine, postgres: PostgresSour
     ...extent.next,
     allowed: isWhole ? (rowSecurity === undefined ? undefined : allowed) : position.allowed,
   };
-  return { isWhole, next, notes: [...extent.notes, ...logNotes], rowSecurity };
+  return { isWhole, next, notes: [...extent.notes, ...logNotes, ...keyNotes], rowSecurity };
 };
 
 const GONE = 'the Vault holds records whose rows are gone; say in postgres.deletedRows whether to keep or remove them';
@@ -267,6 +269,8 @@ export const readPostgres =
         const commit = moveTo({ ...next, content: isComparing ? position.content : content });
         if (content === position.content && !isComparing) {
           await writeMarks(store, commit);
+          // A Vault from an earlier release has never said this of its rows.
+          for (const note of notes) if (note.code === 'person-key-partial') saySentence(say, sentence`note: ${note}`);
           say('done: the rows are the same as before, nothing changed', LOGGED);
           return { isPartial: isComparable };
         }

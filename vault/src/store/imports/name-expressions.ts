@@ -20,7 +20,8 @@ export const saveNameExpressions = async (sql: Sql, domain: string, expressions:
   await sql.run('INSERT OR REPLACE INTO meta VALUES ($key, encode($json))', { key: keyOf(domain), json });
 };
 
-const dependsOnNames = async (sql: Sql): Promise<boolean> =>
+/** Whether a spent budget, an erasure or a revocation belongs to some name. */
+export const dependsOnNames = async (sql: Sql): Promise<boolean> =>
   (await sql.hasRows("journal WHERE kind IN ('reserve', 'erase', 'lost')")) ||
   (await sql.hasRows('consents WHERE NOT granted'));
 

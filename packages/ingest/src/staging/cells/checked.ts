@@ -29,7 +29,7 @@ interface Pass {
   readonly expected: readonly ExpectedField[];
   readonly inputs: readonly FieldInput[];
   readonly isKept: string;
-  /** The unread columns that name a currency. */
+  /** The columns that name a currency. */
   readonly currencies: readonly TableColumn[];
   readonly digests: ReadonlyMap<string, DigestReader>;
   /** The computed fields, each with the condition under which its expression fails. */

@@ -3,6 +3,7 @@ import { quoteLiteral } from '@scs/protocol/core';
 import { MAX_LISTED_VALUES } from '@scs/protocol/catalogue';
 import { columnFinder } from '../../column-names.ts';
 import { examplesOf, type Profile } from '../../guess/profile.ts';
+import type { CountedName } from '../../guess/placeholders.ts';
 import { habitsOf, type Habits } from '../../guess/readings.ts';
 import { INSTANT_TYPE, staysVerbatim } from '../../fields.ts';
 import { MARKERS, normalizeName } from '../../spelling.ts';
@@ -85,6 +86,8 @@ export class Sample implements AsyncDisposable {
   /** The number of sampled rows of each file. */
   readonly rows: number[] = [];
   isWhole = true;
+  /** Whether `countPeopleBy` met a row that names nobody. */
+  hasUnnamedRows = false;
   readonly #sql: Pick<Sql, 'rows'>;
   readonly #files: readonly SourceFile[];
   readonly #columns: readonly SampledColumn[];
@@ -127,6 +130,11 @@ export class Sample implements AsyncDisposable {
       sample.isWhole &&= every <= 1;
     }
     return sample;
+  }
+
+  /** The number of rows in the whole files. */
+  get total(): number {
+    return this.#totals.reduce((sum, rows) => sum + rows);
   }
 
   async #count(statement: string): Promise<number> {
@@ -173,7 +181,7 @@ export class Sample implements AsyncDisposable {
    */
   async countPeopleBy(subject: SampledColumn): Promise<{ readonly people: number; readonly hasOneRowEach: boolean }> {
     const name = normalizeNameSql(this.#cell(subject));
-    await this.#sql.rows(`DELETE FROM ${SAMPLE} WHERE ${this.#isPresent(name)} IS NOT TRUE`);
+    this.hasUnnamedRows = (await this.#count(`DELETE FROM ${SAMPLE} WHERE ${this.#isPresent(name)} IS NOT TRUE`)) > 0;
     const named = await this.#count(`UPDATE ${SAMPLE} SET person = hash(lower(${name}))`);
     const people = await this.#count(`SELECT count(DISTINCT person) FROM ${SAMPLE}`);
     if (people === named) return { people, hasOneRowEach: true };
@@ -235,8 +243,8 @@ export class Sample implements AsyncDisposable {
     return values.map((row) => ({ ...row, ...exact.find(({ digest }) => digest === row['digest']) }));
   }
 
-  /** The rows of the people who have most, in falling order. It follows the whole files. */
-  async mostRowsBy(subject: SampledColumn, people: number): Promise<number[]> {
+  /** The people who have most rows, in falling order. It follows the whole files. */
+  async mostRowsBy(subject: SampledColumn, people: number): Promise<CountedName[]> {
     const counts = this.#tallied
       ? [`SELECT file, value AS name, n FROM ${TALLY} WHERE place = ${this.#place(subject)}`]
       : this.#files.map(
@@ -245,11 +253,14 @@ export class Sample implements AsyncDisposable {
            SELECT ${textSql(subject.inFiles[file]!)} AS cell, count(*) AS n FROM ${keptRows(table, settings).source} GROUP BY 1)`,
         );
     const rows = await this.#sql.rows(
-      `SELECT max(n) AS most FROM (${counts.join(' UNION ALL ')}) WHERE ${this.#isPresent('name')}
-         GROUP BY lower(name) ORDER BY most DESC LIMIT ${people}`,
+      `SELECT arg_max(name, n) AS spelling, max(n) AS most FROM (${counts.join(' UNION ALL ')}) WHERE ${this.#isPresent('name')}
+         GROUP BY lower(name) ORDER BY most DESC, spelling LIMIT ${people}`,
     );
     // The tally leaves out the people with one row, who may be millions.
-    return Array.from({ length: this.#tallied ? people : rows.length }, (_, i) => Number(rows[i]?.['most'] ?? 1));
+    return Array.from({ length: this.#tallied ? people : rows.length }, (_, i) => ({
+      name: (rows[i]?.['spelling'] as string | undefined) ?? '',
+      rows: Number(rows[i]?.['most'] ?? 1),
+    }));
   }
 
   /** The columns of a short file share their queries, each of which takes milliseconds to plan. */

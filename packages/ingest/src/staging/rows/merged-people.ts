@@ -1,0 +1,54 @@
+/** Looks for signs that one name in a file stands for several people. */
+import { quoteLiteral } from '@scs/protocol/core';
+import { problemOf } from '../../fields.ts';
+import { isScopeHeading, partialKeyNote } from '../../guess/person-key.ts';
+import {
+  MIN_PLACEHOLDER_ROWS,
+  PLACEHOLDER_NAME,
+  placeholderNotes,
+  usualPlaceholdersAmong,
+} from '../../guess/placeholders.ts';
+import type { ImportNote } from '../../import-note.ts';
+import type { Sql } from '../database/sql.ts';
+import type { FileTable, TableColumn } from '../file-table.ts';
+
+/** A file of purchases repeats a pair of shop and customer early, which saves reading it all. */
+const FIRST_ROWS = 20_000;
+/** Fewer repeated names are likelier to be people who changed their shop. */
+const MIN_REPEATS = { rows: 20, share: 0.1 };
+const COMPARED_NAMES = 10;
+
+/** A list of customers in which each shop counts from 1 repeats names, but never within a shop. */
+export const partialKeyNotes = async (
+  sql: Pick<Sql, 'rows'>,
+  { source, columns }: FileTable,
+  person: TableColumn,
+): Promise<ImportNote[]> => {
+  if (person.expression) return [];
+  const scopes = columns.filter((one) => one.name !== person.name && isScopeHeading(one.name) && !problemOf(one));
+  for (const scope of scopes) {
+    const counted = async (limit: string) => {
+      const [row = {}] = await sql.rows(
+        `SELECT count(*) AS rows, count(DISTINCT hash(name)) AS names, count(DISTINCT (hash(name), hash(scope))) AS pairs
+           FROM (SELECT ${person.sql} AS name, ${scope.sql} AS scope FROM ${source} ${limit}) WHERE name IS NOT NULL`,
+      );
+      return { rows: Number(row['rows']), names: Number(row['names']), isUnique: row['pairs'] === row['rows'] };
+    };
+    if (!(await counted(`LIMIT ${FIRST_ROWS}`)).isUnique) continue;
+    const { rows, names, isUnique } = await counted('');
+    if (isUnique && rows - names >= Math.max(MIN_REPEATS.rows, MIN_REPEATS.share * rows))
+      return [partialKeyNote({ scope: [scope.name], person: person.name })];
+  }
+  return [];
+};
+
+/** An import's report outlives an erasure, so it names only the usual placeholders. */
+export const stagedPlaceholderNotes = async (sql: Sql, column: string): Promise<ImportNote[]> => {
+  const isUsual = `regexp_matches(subject, ${quoteLiteral(PLACEHOLDER_NAME)}, 'i')`;
+  if (!(await sql.hasRows(`(SELECT 1 FROM staged WHERE ${isUsual} OFFSET ${MIN_PLACEHOLDER_ROWS - 1})`))) return [];
+  const rows = await sql.rows(
+    `SELECT subject, count(*) AS rows FROM staged GROUP BY 1 ORDER BY 2 DESC, 1 LIMIT ${COMPARED_NAMES}`,
+  );
+  const heaviest = rows.map((row) => ({ name: String(row['subject']), rows: Number(row['rows']) }));
+  return placeholderNotes(column, usualPlaceholdersAmong(heaviest));
+};

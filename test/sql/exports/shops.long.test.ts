@@ -1,0 +1,74 @@
+/** Three shops in one PostgreSQL database count their 300 customers each from 1. */
+import { join } from 'node:path';
+import { afterAll, expect, onTestFinished, test } from 'vitest';
+import { parse } from 'yaml';
+import { Source } from '@scs/protocol/resources';
+import { symphony } from '@scs/cli/testing/cli.ts';
+import { withTableFile } from '@scs/client/tables';
+import { aFolder, openStore, PRODUCER } from '@scs/vault/testing/a-store.ts';
+import { importSources } from '@scs/vault/testing/import-sources.ts';
+import { extensionsFolder } from '../../../vault/scripts/fetch-extensions.ts';
+import { startPostgres } from '../../../tools/cluster/postgres.ts';
+import { put, tried } from './tried.ts';
+
+const { folder, remove } = await aFolder();
+const server = await startPostgres();
+afterAll(() => server.stop().then(remove));
+const admin = await server.connect();
+await admin.query(`
+  CREATE TABLE customers (shop_id int, customer_id int, segment text, "deletedAt" timestamp, PRIMARY KEY (shop_id, customer_id));
+  CREATE TABLE orders (shop_id int, order_id int, customer_id int, total int, PRIMARY KEY (shop_id, order_id),
+    FOREIGN KEY (shop_id, customer_id) REFERENCES customers);
+  INSERT INTO customers SELECT s, i, chr(96 + s), CASE WHEN i % 4 = 0 THEN timestamp '2025-01-02 10:00' END
+    FROM generate_series(1, 3) s, generate_series(1, 300) i;
+  INSERT INTO orders SELECT shop_id, 2 * customer_id + n, customer_id, 10 * shop_id FROM customers, generate_series(0, 1) n;
+  CREATE ROLE reader LOGIN PASSWORD 'secret';
+  GRANT SELECT ON customers, orders TO reader`);
+const SHOPS = `postgresql://reader:secret@127.0.0.1:${server.port}/postgres`;
+
+test.each([
+  ['SELECT count(DISTINCT subject) FROM orders', 900],
+  ["SELECT sum(total) FROM orders JOIN customers USING (shop_id, customer_id) WHERE segment = 'b'", 12_000],
+])('the whole key answers %s', async (statement, truth) => {
+  const { truths, said } = await tried([SHOPS], statement);
+  expect(truths, said).toEqual([truth]);
+  expect(said).not.toContain('Even without noise');
+});
+
+test('the advice on soft deletes works for a timestamp, and a day is refused with its cause', async () => {
+  const count = (...flags: string[]) => tried([SHOPS], 'SELECT count(*) FROM customers', ...flags);
+  const advice = /where: \[.*\]/.exec((await count()).said)![0];
+  expect((await count('--mapping', advice)).truths).toEqual([675]);
+  const { said } = await count('--mapping', 'where: [{ column: deletedAt, is: ["2025-01-02"] }]');
+  expect(said).toMatch(/tested for being empty.*ColumnTypeInvalid/);
+});
+
+test('a new Vault keeps the people apart, and one that has merged them warns and keeps its key', async () => {
+  const { out, err } = await symphony(['table', 'new', '--from', SHOPS]);
+  const sources = Source.array().parse(parse(/spec\.sources:\n((?: .*\n)+)/.exec(err)![1]!));
+  const whole = sources.find(({ domain }) => domain === 'orders')!;
+  const { computed: _, ...partial } = whole.mapping!;
+  for (const [entry, value] of Object.entries({ username: 'reader', password: 'secret', 'ca.crt': server.certificate }))
+    put(join(folder, `postgres-reader.${entry}`), value);
+  const places = { folder, secrets: folder, extensions: await extensionsFolder(), bucket: () => expect.unreachable() };
+  const vault = async (name: string) => {
+    const catalogue = withTableFile(out, 'tables', 'CatalogueInvalid');
+    const store = await openStore(join(folder, name), {
+      catalogue,
+      domains: ['customers', 'orders'],
+      enterprise: PRODUCER,
+    });
+    onTestFinished(() => store.close());
+    return async (source: Source) => {
+      const said: string[] = [];
+      await importSources(store, [source], places, (line) => said.push(line));
+      const people = await store.database.read((sql) => sql.countRows('subjects'));
+      return { people, warns: said.join().includes('unique only together with shop_id') };
+    };
+  };
+  const readNew = await vault('new');
+  expect(await readNew(whole)).toEqual({ people: 900n, warns: false });
+  const readOld = await vault('old');
+  expect(await readOld({ ...whole, mapping: partial })).toEqual({ people: 300n, warns: true });
+  await expect(readOld(whole)).rejects.toMatchObject({ code: 'SubjectExpressionChanged' });
+});

@@ -1,0 +1,51 @@
+/**
+ * An export or a query can rename people without any computed column, as from 17 to 2/17. Their
+ * revocations, erasures and budgets would stay with the old names (rules B5, C4).
+ */
+import { ImportError, importNote, type ImportNote } from '@scs/ingest';
+import { columnOf, namesPeople } from '@scs/ingest/staging';
+import { dependsOnNames } from '../../store/imports/name-expressions.ts';
+import type { RecordStep } from './incoming.ts';
+import { heldBack, LEAST_GUARDED, type LossGuard } from './losses.ts';
+
+/** All names of a file are new. If `extended`, most are a known name with one more part. */
+type NewNames = 'extended' | 'unrelated';
+
+const SAMPLED_NAMES = 1000;
+const SEPARATORS = '-/:_|.#, ';
+const STAY_BEHIND = 'revocations, erasures and budgets would not follow people to new names';
+
+/** Runs before the file's people are enrolled. Undefined if no renaming could do harm. */
+export const newNamesIn = async ({ sql, staged }: RecordStep): Promise<NewNames | undefined> => {
+  if (!namesPeople(staged.fields) || staged.rows < LEAST_GUARDED) return undefined;
+  if ((await sql.hasRows('people WHERE id IS NOT NULL')) || !(await dependsOnNames(sql))) return undefined;
+  const isKnownWithout = (part: string): string =>
+    `regexp_replace(written, '${part}', '') IN (SELECT subject FROM subjects)`;
+  const [row = {}] = await sql.rows(
+    `SELECT count(*) AS names, count(*) FILTER (${isKnownWithout(`^[^${SEPARATORS}]*[${SEPARATORS}]`)}
+         OR ${isKnownWithout(`[${SEPARATORS}][^${SEPARATORS}]*$`)}) AS extended
+       FROM (FROM people LIMIT ${SAMPLED_NAMES})`,
+  );
+  if (Number(row['names']) < LEAST_GUARDED) return undefined;
+  return 2 * Number(row['extended']) > Number(row['names']) ? 'extended' : 'unrelated';
+};
+
+/**
+ * New names beside the old records may be a new shop's customers, so only a delivery that `removed`
+ * records is refused. Throws ImportError.
+ */
+export const checkNewNames = (
+  { staged }: RecordStep,
+  names: NewNames | undefined,
+  removed: bigint,
+  guard: LossGuard | undefined,
+): ImportNote[] => {
+  const column = columnOf(staged, 'subject');
+  const replaces = removed >= LEAST_GUARDED;
+  if (names === 'unrelated' && replaces && guard)
+    throw heldBack(guard.source, `the read would replace all its people by others, and ${STAY_BEHIND}`);
+  if (names !== 'extended') return [];
+  const finding = `column ${column} seems to name known people by a longer key, and ${STAY_BEHIND}`;
+  if (replaces) throw new ImportError('SubjectExpressionChanged', `${finding}; keep the old key, or use a new Vault`);
+  return [importNote('people-renamed', { column })`${finding}; if they are the same people, undo this import`];
+};
