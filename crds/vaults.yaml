@@ -1267,6 +1267,11 @@ spec:
                               - verify-ca
                               - require
                               - disable
+                          channelBinding:
+                            description: Logs in only by SCRAM that is bound to TLS, as libpq's channel_binding.
+                            type: string
+                            enum:
+                              - require
                           query:
                             type: string
                             minLength: 1

@@ -135,6 +135,8 @@ test.each([
   [{ secret: 'own' }, ['genuine']],
   [{ secret: 'public' }, ['genuine']],
   [{ secret: 'own', sslMode: 'verify-ca' }, ['genuine', 'misnamed']],
+  [{ secret: 'own', sslMode: 'require' }, ['genuine', 'misnamed']],
+  [{ secret: 'public', sslMode: 'verify-ca' }, ['genuine']],
   [{ secret: 'public', sslMode: 'require' }, ['genuine', 'foreign', 'misnamed', 'expired']],
 ])('a PostgreSQL source with %j logs in at %j', async (settings, trusted) => {
   if (settings.secret === 'public') trustByDefault();

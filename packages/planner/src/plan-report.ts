@@ -18,6 +18,7 @@ import { tablesOf, type Table } from '@scs/protocol/sql';
 import { relationsIn, withColumnsLinkedIn } from './algebra/tables-read.ts';
 import { PostgresError, type Postgres } from './postgres/postgres.ts';
 import { identifierIn, matchingBy, reportJoin, tablesOfSides } from './bind/join-identifier.ts';
+import { withDeclaredMeaning } from './bind/declared/statement.ts';
 import { tablesNamedIn } from './bind/links.ts';
 import { tablesTogether } from './bind/several-tables.ts';
 import type { Over } from './assemble/assemble.ts';
@@ -65,7 +66,11 @@ const postProcessingOf = (select: SelectStmt, postgres: Postgres): PlannedStatem
 type Base = Pick<Context, 'postgres' | 'tables'>;
 
 /** The context in which a statement begins. It hands the earlier phases their way back in. */
-export const contextOf = ({ choices, select }: ParsedStatement, base: Base, report: Context['report']): Context => ({
+export const contextOf = (
+  { choices, select, warnings = [] }: ParsedStatement,
+  base: Base,
+  report: Context['report'],
+): Context => ({
   ...base,
   report,
   choices,
@@ -73,7 +78,7 @@ export const contextOf = ({ choices, select }: ParsedStatement, base: Base, repo
   outermost: select,
   blocks: [],
   selection: { measures: [], isAggregated: false },
-  warnings: [],
+  warnings: [...warnings],
   named: new Map(),
   outer: [],
   planQuery,
@@ -192,7 +197,8 @@ export const planReport = (given: SqlSource, catalogue: Catalogue, postgres: Pos
   try {
     const planned = parseStatements(source.text, postgres).map((parsed) => {
       start = parsed.tokens[0]!.start;
-      const { statement, reads = [], matching } = planStatement(parsed, base);
+      const meant = withDeclaredMeaning(parsed.select, base.tables, postgres);
+      const { statement, reads = [], matching } = planStatement({ ...parsed, ...meant }, base);
       const { choices } = parsed;
       return { statement: { ...statement, ...design }, blocks: statement.blocks, reads, matching, choices, start };
     });

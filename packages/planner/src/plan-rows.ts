@@ -27,6 +27,7 @@ import { assembleRows } from './assemble/assemble.ts';
 import { checkRows } from './assemble/check-plan.ts';
 import { identifierIn, matchingBy } from './bind/join-identifier.ts';
 import type { Context } from './bind/scope.ts';
+import { withDeclaredMeaning } from './bind/declared/statement.ts';
 import { tablesTogether } from './bind/several-tables.ts';
 import { parseStatements } from './parse/parse.ts';
 import { signedText, type SignedText } from './parse/signed-text.ts';
@@ -152,9 +153,10 @@ export const planRows = (
     const [parsed, second] = parseStatements(signed.source.text, postgres);
     if (!parsed || second) throw new Refusal('SqlInvalid', 'Write exactly one SELECT.', second?.tokens[0]?.start);
     start = parsed.tokens[0]!.start;
-    const select = rewrite(parsed.select);
+    const meant = withDeclaredMeaning(parsed.select, tablesOf(catalogue), postgres);
+    const select = rewrite(meant.select);
     const report = matchedBy ? { matching: matchingBy(matchedBy, select, tablesOf(catalogue)) } : {};
-    const context = contextOf({ ...parsed, select }, { postgres, tables: tablesOf(catalogue) }, report);
+    const context = contextOf({ ...parsed, ...meant, select }, { postgres, tables: tablesOf(catalogue) }, report);
     const { relation, columns } = planPeople(select, context);
     if (!mergesRows && !hasOneRowEach(relation))
       throw new Refusal(

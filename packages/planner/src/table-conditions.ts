@@ -1,5 +1,6 @@
-/** Limits the rows that a statement reads, by putting a subquery in the place of each table. */
+/** Puts a subquery with a condition, or another table, in the place of a statement's tables. */
 import type { RangeVar, ScanToken, SelectStmt } from 'libpg-query';
+import { quoteIdentifier } from '@scs/protocol/core';
 import type { Table } from '@scs/protocol/sql';
 import { findTable } from './find-table.ts';
 import { edited, type Edit } from './parse/edits.ts';
@@ -52,6 +53,32 @@ export const withConditions = (
       { start, end: start, text: '(SELECT * FROM ' },
       { start: end, end, text: ` WHERE ${condition})${alias}` },
     ];
+  });
+  return edited(text, edits)?.text ?? text;
+};
+
+/**
+ * `sqlFor` gives the name or the subquery that replaces a table, together with its ONLY. Columns
+ * still find it under its old name. Throws Refusal.
+ */
+export const withTableNames = (
+  text: string,
+  sqlFor: (range: RangeVar) => string | undefined,
+  postgres: Postgres,
+): string => {
+  const { trees, tokens } = parseTrees(text, postgres);
+  const named = namedQueriesIn(trees);
+  const edits = findAll('RangeVar', trees).flatMap((range): Edit[] => {
+    const sql = named.has(range) ? undefined : sqlFor(range);
+    if (sql === undefined) return [];
+    const { location = 0, inh, alias, relname } = range;
+    const before = tokens.filter((token) => token.start < location && !isComment(token));
+    const isEnclosed = !inh && before.at(-1)!.text === '(';
+    const last = endOf(range, tokens);
+    const next = tokens.find((token) => token.start >= last && !isComment(token));
+    const start = inh ? location : before.at(isEnclosed ? -2 : -1)!.start;
+    const end = isEnclosed || next?.text === '*' ? next!.end : last;
+    return [{ start, end, text: alias ? `${sql} ` : `${sql} ${quoteIdentifier(relname!)}` }];
   });
   return edited(text, edits)?.text ?? text;
 };

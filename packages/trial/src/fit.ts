@@ -65,14 +65,14 @@ const lenient = <Quote extends FitQuote>(quote: Quote, { privacy }: Policy): Quo
 /** Throws ScsError. */
 const quoteTrialFit = async (
   records: FileRecords,
-  source: SqlSource,
+  written: SqlSource,
   options: FitOptions,
   now: Date,
   given: Policy,
 ): Promise<TrialFitQuote> => {
   const postgres = await loadPostgres();
   const policy = withTrainingBudget(given);
-  const { catalogue, renamed } = namedAsIn(source, records, postgres);
+  const { source, catalogue, renamed } = namedAsIn(written, records, postgres);
   const today = todayOf(options.today, now);
   const joined = withUnknownNames(records, () => planLookalike(source, options, catalogue, postgres, today));
   if (joined)

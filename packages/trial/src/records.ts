@@ -2,6 +2,7 @@
 import type { Catalogue } from '@scs/protocol/catalogue';
 import type { Report } from '@scs/client/planner';
 import type { LocalSnapshot } from '@scs/executor';
+import type { Origin } from './files/declarations.ts';
 
 export interface TrialVault {
   /** The enterprise and the name, such as north/main. */
@@ -19,6 +20,7 @@ export type Snapshots = ReadonlyMap<string, TrialSnapshot>;
 export interface StoredTable extends Pick<TrialVault, 'vault' | 'labels'> {
   readonly table: string;
   readonly path: string;
+  readonly origin?: Origin | undefined;
 }
 
 export interface TrialRecords extends Disposable {
@@ -30,6 +32,8 @@ export interface TrialRecords extends Disposable {
   readonly reserved?: readonly string[];
   /** The names of all tables that each Vault was given, loaded or not. */
   readonly sites?: ReadonlyMap<string, readonly string[]>;
+  /** Dummy data has none until it is asked. */
+  readonly stored?: readonly StoredTable[];
   /** Sentences on what the files have and the catalogue lacks. */
   readonly beyondCatalogue?: readonly string[];
   /** Dummy data has Vaults only for a report. */

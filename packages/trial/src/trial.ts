@@ -122,6 +122,8 @@ const truthsOf = async (
   return truths;
 };
 
+const comesFirst = ({ code }: Note): boolean => code === 'differs-from-database';
+
 /** Noise can make a run fail, as by a bound that puts the accuracy out of reach. */
 const unlessRefused = ignoring('AccuracyUnreachable', 'SqlFailed', 'SqlTooManyCells');
 
@@ -183,9 +185,9 @@ export class Trial {
     return (await this.#planned(source, {})).report;
   }
 
-  async #planned(source: SqlSource, options: Pick<QuoteOptions, 'today'>): Promise<Planned> {
+  async #planned(given: SqlSource, options: Pick<QuoteOptions, 'today'>): Promise<Planned> {
     const postgres = await loadPostgres();
-    const { catalogue, renamed } = namedAsIn(source, this.#records, postgres);
+    const { source, catalogue, renamed } = namedAsIn(given, this.#records, postgres);
     const report = withUnknownNames(this.#records, () =>
       planReport(source, catalogue, postgres, todayOf(options.today, this.#now())),
     );
@@ -290,7 +292,12 @@ export class Trial {
     const isDefaultBudget = [options.budget, options.epsilon, options.within].every((one) => one === undefined);
     const cost = costOf(answer.paid, quoteContext);
     return {
-      warnings: [this.warning, ...asked.warnings, ...answer.warnings],
+      warnings: [
+        ...truths.flatMap(({ notes }) => notes.filter(comesFirst)),
+        this.warning,
+        ...asked.warnings,
+        ...answer.warnings,
+      ],
       tasks: answer.tasks,
       tables: answer.tables.map((table, i) => {
         const comparison = comparisons[i]!;
@@ -298,7 +305,13 @@ export class Trial {
         return {
           ...table,
           result: comparison.result,
-          notes: [...table.notes, ...truths[i]!.notes, ...misses[i]!, ...advice, ...runsNote(comparison, runs ?? 0)],
+          notes: [
+            ...table.notes,
+            ...truths[i]!.notes.filter((note) => !comesFirst(note)),
+            ...misses[i]!,
+            ...advice,
+            ...runsNote(comparison, runs ?? 0),
+          ],
         };
       }),
       trial: {

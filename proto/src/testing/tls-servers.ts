@@ -8,7 +8,15 @@ import { connect, createServer, type Server, type Socket } from 'node:net';
 import { pipeline } from 'node:stream';
 import { createServer as createTlsServer, getCACertificates, setDefaultCACertificates } from 'node:tls';
 import { expect, onTestFinished, vi } from 'vitest';
-import { AUTHORITY, certificate, der, extension, FOR_YEARS, sequence } from '@scs/protocol/testing/enclaves/x509.ts';
+import {
+  AUTHORITY,
+  certificate,
+  der,
+  extension,
+  FOR_YEARS,
+  revocations,
+  sequence,
+} from '@scs/protocol/testing/enclaves/x509.ts';
 import { listen } from '@scs/runtime';
 
 const aParty = (name: string) => ({ name, serial: 1, ...generateKeyPairSync('ec', { namedCurve: 'P-256' }) });
@@ -16,6 +24,11 @@ const [issuer, stranger, holder] = [aParty('test authority'), aParty('another au
 
 /** It issued every certificate but the foreign one. */
 export const TEST_AUTHORITY = certificate(issuer, issuer, [AUTHORITY]);
+/** The authority's revocation list, with all of its certificates or with none. */
+export const revocationList = (revokes: boolean): string => {
+  const list = revocations(issuer, [{ ...holder, serial: revokes ? holder.serial : 99 }], FOR_YEARS);
+  return `-----BEGIN X509 CRL-----\n${Buffer.from(list).toString('base64')}\n-----END X509 CRL-----\n`;
+};
 /** The only name in the misnamed certificate. */
 export const OTHER_NAME = 'other.invalid';
 

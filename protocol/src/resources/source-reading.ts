@@ -26,6 +26,10 @@ export const PostgresSource = z.object({
     .enum(['verify-full', 'verify-ca', 'require', 'disable'])
     .default('verify-full')
     .describe("How the connection is protected, as libpq's sslmode."),
+  channelBinding: z
+    .enum(['require'])
+    .optional()
+    .describe("Logs in only by SCRAM that is bound to TLS, as libpq's channel_binding."),
   query: z.string().min(1).max(10_000).describe('One SELECT.'),
   cursor: column(
     'Column of the query that grows with each new or changed row: a time or a whole number. Without it, each read takes all rows, and records whose rows are gone are deleted.',

@@ -19,6 +19,8 @@ export {
   todayOf,
   withChoices,
   withConditions,
+  withDeclaredMeaning,
+  withTableNames,
   withKeys,
   withKeysOf,
   withoutFindings,

@@ -24,6 +24,7 @@ export {
   sizedAs,
   sumsStatement,
 } from '../assemble/sums-statements.ts';
+export { withDeclaredMeaning } from '../bind/declared/statement.ts';
 export { identifierIn } from '../bind/join-identifier.ts';
 export { findTable } from '../find-table.ts';
 export { named } from '../fit/columns.ts';
@@ -55,6 +56,6 @@ export { planRows, type PlannedRows, type RowColumn } from '../plan-rows.ts';
 export { describePlan } from '../plan-text.ts';
 export { Refusal, SqlError, type LookupRows, type RefusalCode, type SqlSource } from '../refusal.ts';
 export { COARSE_BINS, coarseEdges } from '../split/percentile-grid.ts';
-export { withConditions } from '../table-conditions.ts';
+export { withConditions, withTableNames } from '../table-conditions.ts';
 export { PLANNER_VERSION } from '../version.ts';
 export { textWithScores } from '../parse/score-text.ts';

@@ -24,7 +24,7 @@
  * The choice of Vaults has left the tree, so all later phases read plain PostgreSQL.
  */
 import type { FuncCall, ScanToken, SelectStmt } from 'libpg-query';
-import { nearestName } from '@scs/protocol/core';
+import { nearestName, type Note } from '@scs/protocol/core';
 import { MAX_SQL_TEXT_LENGTH } from '@scs/protocol/sql';
 import { PostgresError, type Postgres } from '../postgres/postgres.ts';
 import { as, findAll, functionName, lastName, locationOf, walk } from '../postgres/syntax-tree.ts';
@@ -42,6 +42,7 @@ export interface ParsedStatement {
   readonly title: string | undefined;
   readonly tokens: readonly ScanToken[];
   readonly choices: TableChoices;
+  readonly warnings?: readonly Note[];
 }
 
 const MAX_PARENTHESES = 50;

@@ -1,7 +1,7 @@
 /** A database's own statements about a table. They come before any guess. */
 import type { Client } from 'pg';
 import type { FileColumn, MappingPreset } from '@scs/ingest';
-import type { PostgresSource } from '@scs/protocol/resources';
+import type { Mapping, PostgresSource } from '@scs/protocol/resources';
 
 export interface ForeignKey {
   /** Columns go by their headings, and tables by their names in the trial. */
@@ -24,7 +24,10 @@ export interface RelationName {
   readonly isVisible: boolean;
   /** Whether it stands for a parent without its children, as after ONLY. */
   readonly isOnly?: boolean;
+  /** It is empty if the URL has not chosen the table. */
   readonly name: string;
+  /** The columns that the role may read. */
+  readonly columns: readonly string[];
 }
 export interface DatabaseSession {
   /** It includes the tables that are not read. */
@@ -46,4 +49,14 @@ export interface DatabaseTable {
   readonly source: PostgresSource;
   /** Throws ImportError and ScsError. */
   readonly copy: (query?: string) => Promise<TableCopy>;
+}
+/** How a stored table came from a database. */
+export interface Origin {
+  readonly database: DatabaseTable;
+  /** The columns and the number of rows of its copy. */
+  readonly columns: readonly FileColumn[];
+  readonly rows: bigint | undefined;
+  readonly mapping: Mapping;
+  /** The part of the mapping that was not inferred. */
+  readonly given: MappingPreset;
 }

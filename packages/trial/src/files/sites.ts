@@ -15,6 +15,8 @@ export interface Site {
   /** Whether its one table was given itself, and not in a folder. */
   readonly isAlone: boolean;
   readonly unread: readonly Unread[];
+  /** A database stays connected to check answers. Call this once its tables are imported. */
+  readonly closeWhenIdle?: () => void;
 }
 
 export const unreadNotes = (unread: readonly Unread[]): Note[] =>

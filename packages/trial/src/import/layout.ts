@@ -33,6 +33,8 @@ interface DataOptions extends ReadOptions {
   readonly subject?: string | undefined;
   readonly identifier?: string | undefined;
   readonly mentions?: Mentions | undefined;
+  /** Without it, databases are closed as soon as their tables are copied. */
+  readonly connections?: DisposableStack;
 }
 
 /** An import says these too, but a proposal makes none, and inference may fail before it. */
@@ -61,7 +63,7 @@ export const openData = async (scratch: Scratch, paths: readonly string[], optio
   for (const given of paths) {
     const taken = Array.from(sites.values(), ({ owner }) => owner);
     const site = isDatabaseUrl(given)
-      ? connections.use(await openDatabase(scratch, given, { isWanted, taken }))
+      ? (options.connections ?? connections).use(await openDatabase(scratch, given, { isWanted, taken }))
       : await siteAt(given, { mentions, headingsOf: (path) => headingsOf(scratch, path, options) });
     const vault = `${site.owner}/main`;
     sites.set(sites.has(vault) ? `${vault}-${sites.size + 1}` : vault, site);

@@ -141,6 +141,9 @@ const withTrueRows = (catalogue: Catalogue, files: readonly ReadFile[]): Catalog
   }),
 });
 
+const originOf = ({ file: { database, table, settings }, mapping }: MappedFile): StoredTable['origin'] =>
+  database && { database, columns: table.columns, rows: table.rows, mapping, given: settings };
+
 const importedVaults = async (
   scratch: Scratch,
   loaded: MappedFiles,
@@ -168,6 +171,7 @@ const importedVaults = async (
       const imported = await importFile(scratch, one, { catalogue, needsOneRow, write });
       const { rows, people, unowned } = imported;
       tables[table] = imported.path;
+      stored.push({ vault, table, path: imported.path, origin: originOf(one) });
       if (isPlain) only = imported;
       const subject = (described.owner ?? described.withoutPeople) ? undefined : mapping.subject;
       files.push({ path: file.path, vault, table, subject, rows, people });
@@ -181,7 +185,6 @@ const importedVaults = async (
           ),
         );
     }
-    stored.push(...Object.entries(tables).map(([table, path]) => ({ vault, table, path })));
     if (!only) notes.push(...(await nearSubjectNotes(scratch, tables)));
     snapshots.set(
       vault,
@@ -201,13 +204,14 @@ const importedVaults = async (
 export const recordsFor = async (mentions: Mentions, options: FileOptions): Promise<FileRecords> => {
   using closing = new DisposableStack();
   const scratch = closing.use(await Scratch.open(options.signal));
-  const data = await openData(scratch, options.data, { ...options, mentions });
+  const data = await openData(scratch, options.data, { ...options, mentions, connections: closing });
   const explained = (cause: unknown): Promise<never> => Promise.reject(withNotes(cause, data.notes));
   const loaded = await mappedFiles(scratch, data, mentions, options).catch(explained);
   const { files, vaults, stored, snapshots, notes } = await importedVaults(scratch, loaded, options, closing).catch(
     explained,
   );
   const declared = options.catalogue && (await declaredMatchRates(scratch.sql, options.catalogue, stored));
+  for (const site of data.sites.values()) site.closeWhenIdle?.();
   const open = closing.move();
   return {
     ...accountOf(data, loaded, !options.catalogue),

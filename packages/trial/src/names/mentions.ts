@@ -3,11 +3,22 @@
  * them, because it needs the tables first.
  */
 import { nearestName } from '@scs/protocol/core';
+import { sqlNameOf } from '@scs/ingest';
 
 const WORD = /[\p{L}\p{M}\d_]+/gu;
 /** A star that multiplies has an operand before it, and that of count(*) a bracket. */
 const ALL_COLUMNS = /(\b(select|distinct|all)|[.,])\s*\*|\*\s*(,|from\b)|\b(natural|table)\s/;
 const COMMENT = /--.*|\/\*[^]*?\*\//g;
+
+/** A trial has the names order_items, archive_orders and only_orders for a database's tables. */
+const trialNamesIn = (statement: string): string[] => {
+  const text = statement.replaceAll(/"([^"]+)"/g, (_, name: string) => ` ${sqlNameOf(name)} `).toLowerCase();
+  const qualified = text.replaceAll(/\s*\.\s*/g, '.').matchAll(/(\bonly[\s(]+)?(?:(\w+)\.)*(\w+)/g);
+  return [...qualified].flatMap(([, only, schema, name]) => {
+    const names = schema ? [name!, `${schema}_${name}`] : [name!];
+    return only ? [...names, ...names.map((one) => `only_${one}`)] : names;
+  });
+};
 
 const wordingOf = (statement: string) => {
   const text = statement.toLowerCase().replaceAll('"', '');
@@ -15,6 +26,7 @@ const wordingOf = (statement: string) => {
     // A literal may look like a comment, so both readings count.
     text: `${text};${text.replaceAll(COMMENT, ' ')}`,
     words: new Set(text.match(WORD)),
+    trialNames: new Set(trialNamesIn(statement)),
     compared: [...text.matchAll(/(\w+)\s*=\s*\w+\.([a-z]\w*)/g)].map((pair) => pair.slice(1)),
   };
 };
@@ -40,7 +52,7 @@ export class Mentions {
   }
 
   names(name: string): boolean {
-    return this.#ask(`names ${name}`, ({ words }) => words.has(name.toLowerCase()));
+    return this.#ask(`names ${name}`, ({ words, trialNames }) => words.has(name.toLowerCase()) || trialNames.has(name));
   }
 
   /** Whether the name follows FROM or JOIN. */

@@ -56,7 +56,7 @@ const shown = (text: string | null, { type }: Column): string => {
 
 /** The relative difference of two numbers. Another boolean or label counts as 1. */
 const gapOf = (ours: string | null, truth: string | null, column: Column): number =>
-  LABEL_OIDS.has(column.type)
+  LABEL_OIDS.has(column.type) || /^(NaN|-?Infinity)$/.test(truth ?? '')
     ? Number(shown(ours, column) !== shown(truth, column))
     : Math.abs(Number(ours) - Number(truth)) / Math.max(1, Math.abs(Number(truth)));
 
@@ -64,7 +64,15 @@ const gapOf = (ours: string | null, truth: string | null, column: Column): numbe
  * The largest difference, which continues "SCS would ...". `findsAll` is false if SCS shows only
  * the commonest values of a free text.
  */
-export const differenceOf = (own: StatementResult, plain: StatementResult, findsAll: boolean): string | undefined => {
+export const differenceOf = (
+  own: StatementResult,
+  plain: StatementResult,
+  findsAll: boolean,
+  {
+    engine = 'plain SQL',
+    tolerance = TOLERANCE,
+  }: { readonly engine?: string; readonly tolerance?: number | undefined } = {},
+): string | undefined => {
   const { columns } = own;
   const pairs = counterparts(own, plain);
   const keyOf = (row: Row): string => {
@@ -74,18 +82,18 @@ export const differenceOf = (own: StatementResult, plain: StatementResult, finds
   const values = [...pairs].flatMap(([row, plainRow]) =>
     row.map(({ text }, i) => ({ row, plainRow, i, gap: gapOf(text, plainRow[i]!.text, columns[i]!) })),
   );
-  const [worst] = values.filter(({ gap }) => gap > TOLERANCE).toSorted((a, b) => b.gap - a.gap);
+  const [worst] = values.filter(({ gap }) => gap > tolerance).toSorted((a, b) => b.gap - a.gap);
   if (worst) {
     const { row, plainRow, i } = worst;
     const column = columns[i]!;
-    return `give ${shown(row[i]!.text, column)} as ${column.name}${keyOf(row)}, where plain SQL gives ${shown(plainRow[i]!.text, column)}`;
+    return `give ${shown(row[i]!.text, column)} as ${column.name}${keyOf(row)}, where ${engine} gives ${shown(plainRow[i]!.text, column)}`;
   }
   const matched = new Set([...pairs].flat());
   // A row about nobody is always suppressed.
   const isAlone = (row: Row): boolean =>
     !matched.has(row) && row.some(({ text }, i) => columns[i]!.noised && Number(text) !== 0);
   const lacking = findsAll ? plain.rows.find(isAlone) : undefined;
-  if (lacking) return `lack plain SQL's row${keyOf(lacking)}`;
+  if (lacking) return `lack ${engine}'s row${keyOf(lacking)}`;
   const extra = own.rows.find((row) => isAlone(row) && !isOfOthers(row));
-  return extra && `give a row${keyOf(extra)} that plain SQL lacks`;
+  return extra && `give a row${keyOf(extra)} that ${engine} lacks`;
 };

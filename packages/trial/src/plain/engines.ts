@@ -24,7 +24,7 @@ const MAX_POSTGRES = { rows: 100_000, cost: 1_000_000 };
 
 const POSTGRES_TYPES: Partial<Record<ColumnType, string>> = { integer: 'bigint', key: 'bigint' };
 
-const unlimited = (limited: SelectStmt): Node[] => {
+export const unlimited = (limited: SelectStmt): Node[] => {
   const { limitCount, limitOffset, limitOption: _, ...select } = limited;
   return (limitCount ?? limitOffset) ? [{ SelectStmt: select }] : [];
 };

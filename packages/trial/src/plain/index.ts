@@ -1,5 +1,5 @@
 /**
- * The truth of a trial: the user's own statement, run by a plain SQL engine on the pooled rows
+ * The truth of a trial: the user's own statement, run in their database or on the pooled rows
  * (ADR 0117). Neither the planner nor the executor computes it, so it can show their faults.
  */
 import { noteOf, type Note } from '@scs/protocol/core';
@@ -9,10 +9,11 @@ import { PostgresError, type Postgres } from '@scs/client/postgres';
 import type { StatementResult } from '@scs/client/sql';
 import type { Scratch } from '../files/scratch.ts';
 import type { StoredTable } from '../records.ts';
+import { databaseTruth } from './database.ts';
 import { differenceOf, isOfOthers, shapedLike } from './difference.ts';
 import { inDuckDb, inPostgres } from './engines.ts';
-import { poolOf } from './pool.ts';
-import { plainStatement } from './statement.ts';
+import { poolOf, type Pool } from './pool.ts';
+import { plainStatement, type PlainStatement } from './statement.ts';
 
 export interface Truth {
   /** A row's truth is in the first of these that has the row. */
@@ -45,26 +46,45 @@ const causesIn = (planned: PlannedStatement): string[] =>
     groupsRareValues(planned) && `Rare values of a free text are grouped as ${OTHER_KEY}.`,
   ].filter((cause) => typeof cause === 'string');
 
-const independentTruth = async (planned: PlannedStatement, own: OwnResults, sources: Sources): Promise<Truth> => {
-  const { scratch, postgres, tables, stored } = sources;
-  const statement = plainStatement(planned.text, tables, postgres);
-  const notes = statement.ownWords.map((word) => noteOf('only-in-scs', `Only SCS has ${word}.`));
-  await scratch.sql.run("SET memory_limit = '1GiB'");
-  const pool = await poolOf(scratch.sql, statement, stored);
+/** The statement's rows from the pooled copies, with the name of the engine that gave them. */
+const pooledAnswer = async (statement: PlainStatement, pool: Pool, { scratch, postgres }: Sources, notes: Note[]) => {
   const small = await inPostgres(statement, pool, scratch.sql, postgres).catch((cause: unknown) => {
     if (!(cause instanceof PostgresError)) throw cause;
     notes.push(
       noteOf('truth-by-duckdb', `PostgreSQL fails on this statement (${cause.message}), so the truth is DuckDB's.`),
     );
   });
-  const [first = [], all = first] = small ?? (await inDuckDb(statement, pool, scratch.sql, postgres));
+  return {
+    results: small ?? (await inDuckDb(statement, pool, scratch.sql, postgres)),
+    engine: small ? 'PostgreSQL' : 'DuckDB',
+  };
+};
+
+const independentTruth = async (planned: PlannedStatement, own: OwnResults, sources: Sources): Promise<Truth> => {
+  const { scratch, postgres, tables, stored } = sources;
+  const statement = plainStatement(planned.text, tables, postgres);
+  const notes = statement.ownWords.map((word) => noteOf('only-in-scs', `Only SCS has ${word}.`));
+  await scratch.sql.run("SET memory_limit = '1GiB'");
+  const pool = await poolOf(scratch.sql, statement, stored);
+  const { note, answer } = (await databaseTruth(statement, own[1], { ...sources, sql: scratch.sql })) ?? {};
+  if (note) notes.push(note);
+  const { results, engine } = answer
+    ? { ...answer, engine: 'the database' }
+    : await pooledAnswer(statement, pool, sources, notes);
+  const [first = [], all = first] = results;
   const limited = shapedLike(own[0], first);
   const unlimited = shapedLike(own[1], all);
-  const difference = differenceOf(own[1], unlimited, !groupsRareValues(planned));
+  const difference = differenceOf(own[1], unlimited, !groupsRareValues(planned), answer && { ...answer, engine });
   if (difference) {
-    const causes = [...(await pool.causes()), ...causesIn(planned)].join(' ');
-    const unknown = `The cause is not known, and the truth is ${small ? 'PostgreSQL' : 'DuckDB'}'s. The manual's page on SQL lists where SCS differs.`;
-    notes.push(noteOf('differs-without-noise', `Even without noise, SCS would ${difference}. ${causes || unknown}`));
+    const known = [...(await pool.causes()), ...causesIn(planned)];
+    const causes = ((await answer?.causes(known)) ?? known).join(' ');
+    const unknown = `The cause is not known, and the truth is ${engine}'s. The manual's page on SQL lists where SCS differs.`;
+    notes.push(
+      noteOf(
+        answer ? 'differs-from-database' : 'differs-without-noise',
+        `Even without noise, SCS would ${difference}. ${causes || unknown}`,
+      ),
+    );
   }
   const others = own.map((result) => ({ ...result, rows: result.rows.filter(isOfOthers) }));
   if (others[0]!.rows.length > 0)

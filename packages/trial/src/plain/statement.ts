@@ -2,7 +2,7 @@
 import type { Node, SelectStmt } from 'libpg-query';
 import type { VaultChoice } from '@scs/protocol/resources';
 import type { Table } from '@scs/protocol/sql';
-import { findTable, takeChoices } from '@scs/client/planner';
+import { findTable, takeChoices, withDeclaredMeaning } from '@scs/client/planner';
 import type { Postgres } from '@scs/client/postgres';
 import { as, findAll, functionName, lastName, nameNodes, rewrite, tableName, walk } from '@scs/client/syntax-tree';
 
@@ -17,6 +17,8 @@ export interface PlainStatement {
   /** The user's own text, unless something had to be rewritten. */
   readonly text: string;
   readonly select: SelectStmt;
+  /** The statement for the user's database, which has the declared types itself. */
+  readonly asWritten: SelectStmt;
   readonly reads: readonly TableRead[];
   readonly needsColumn: (name: string) => boolean;
   /** The words that only SCS has, each with what the truth makes of it. */
@@ -70,7 +72,8 @@ export const plainStatement = (text: string, tables: readonly Table[], postgres:
   const given = as('SelectStmt', postgres.parse(text)[0]?.stmt)!;
   const { tree, choices } = takeChoices(given);
   const reads = new Map<string, TableRead>();
-  const renamed = rewrite(rewrite(rewrite(tree, withoutBins), plainAggregate), (node) => {
+  const asWritten = rewrite(rewrite(tree, withoutBins), plainAggregate);
+  const renamed = rewrite(withDeclaredMeaning(asWritten, tables, postgres).select, (node) => {
     const range = as('RangeVar', node);
     const table = range && findTable(tableName(range), tables);
     if (!range || typeof table !== 'object') return undefined;
@@ -83,12 +86,13 @@ export const plainStatement = (text: string, tables: readonly Table[], postgres:
   const read = [...reads.values()].map(({ table }) => table);
   const select = withQuotedCodes(renamed, read);
   const person = read.find(({ subject }) => subject)?.subject;
-  const names = new Set(findAll('String', given).map(({ sval }) => sval));
+  const names = new Set(findAll('String', [given, select]).map(({ sval }) => sval));
   const options = new Set(findAll('NamedArgExpr', given).map(({ name }) => name));
   const needsAll = readsUnnamedColumns(select);
   return {
     text: JSON.stringify(select) === JSON.stringify(given) ? text : postgres.deparse({ SelectStmt: select }),
     select,
+    asWritten,
     reads: [...reads.values()],
     needsColumn: (name) => needsAll || names.has(name),
     ownWords: [

@@ -10,6 +10,16 @@ test.each([
   ['postgres:///', { host: 'usual', port: 5432, user: 'ann', database: 'ann' }],
   ['postgresql+psycopg://a%40b@[::1]/my%20db', { host: '::1', user: 'a@b', database: 'my db' }],
   ['jdbc:postgresql:///x?host=/run/pg&sslmode=require', { host: '/run/pg', sslMode: 'require' }],
+  ['postgres://ann@:6543/x', { host: 'usual', port: 6543, user: 'ann' }],
+  ['postgres://%2Frun%2Fpg/x', { host: '/run/pg' }],
+  ['postgresql://a@ep.example/x?sslmode=require&channel_binding=require&options=endpoint%3Dep', { sslMode: 'require' }],
+  ['postgres://postgres.ref@pool.example:6543/x?pgbouncer=true&connection_limit=1', { user: 'postgres.ref' }],
+  ['postgres://db/x?target_session_attrs=any&gssencmode=disable&keepalives=1', { sslMode: 'prefer' }],
+  ['jdbc:postgresql://db/x?ssl=true&currentSchema=shop&user=bob', { sslMode: 'verify-full', user: 'bob' }],
+  ['jdbc:postgresql://db/x?ssl=true&sslmode=require', { sslMode: 'require' }],
+  ['postgres://db/x?ssl=true', { sslMode: 'require' }],
+  ['postgres://db/x?requiressl=1&sslmode=verify-ca', { sslMode: 'verify-ca' }],
+  ['postgres://db/x?sslrootcert=system', { sslMode: 'verify-full' }],
 ])('%s', (url, address) => expect(addressOf(url, ENV)).toMatchObject(address));
 
 test.each([
@@ -40,4 +50,29 @@ test('no part of a password is taken for a part that messages name', () => {
 test('the first matching line of a password file counts', () => {
   const text = '#db:*:*:*:old\ndb:1:*:*:port\n\\*:*:*:*:star\r\ndb:5432:*:ann:a\\:b\\\\\r\n*:*:*:*:any';
   expect(passwordIn(text, addressOf('postgres://db/x', ENV))).toBe('a:b\\');
+});
+
+test.each([
+  ['postgres://ann:a#b?c%2Fd e@f@db/x', 'a#b?c/d e@f'],
+  ['postgres://db/x?password=a+b%26', 'a+b&'],
+])('the password of %s', (url, password) => expect(addressOf(url, ENV).parameter('password')).toBe(password));
+
+test('the oldest variable demands TLS too', () => {
+  expect(addressOf('postgres://db/x', { PGREQUIRESSL: '1' }).sslMode).toBe('require');
+});
+
+test.each([
+  ['service', 'PGSERVICE', 'shop'],
+  ['hostaddr', 'PGHOSTADDR', '127.0.0.1'],
+  ['gssencmode', 'PGGSSENCMODE', 'require'],
+  ['requirepeer', 'PGREQUIREPEER', 'postgres'],
+  ['sslcrldir', 'PGSSLCRLDIR', 'lists'],
+  ['sslcertmode', 'PGSSLCERTMODE', 'require'],
+  ['sslsni', 'PGSSLSNI', '0'],
+  ['sslmode', 'PGSSLMODE', 'verify'],
+  ['channel_binding', 'PGCHANNELBINDING', 'yes'],
+  ['min_protocol_version', 'PGMINPROTOCOLVERSION', '3.2'],
+])('%s and %s are refused with the value %s', (name, variable, value) => {
+  expect(() => addressOf(`postgres://db/x?${name}=${value}`, {})).toThrow(new RegExp(`^${name} `));
+  expect(() => addressOf('postgres://db/x', { [variable]: value })).toThrow(new RegExp(`^${variable} `));
 });

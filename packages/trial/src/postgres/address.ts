@@ -4,29 +4,9 @@
  */
 import { existsSync } from 'node:fs';
 import { userInfo } from 'node:os';
+import { parse } from 'pg-connection-string';
 import { UsageError } from '@scs/client/errors';
-
-const SSL_MODES = ['disable', 'allow', 'prefer', 'require', 'verify-ca', 'verify-full'] as const;
-/** Each parameter, with the variable that gives its default. The last two are not libpq's. */
-const PARAMETERS = {
-  host: 'PGHOST',
-  port: 'PGPORT',
-  dbname: 'PGDATABASE',
-  user: 'PGUSER',
-  password: 'PGPASSWORD',
-  passfile: 'PGPASSFILE',
-  sslmode: 'PGSSLMODE',
-  sslrootcert: 'PGSSLROOTCERT',
-  sslcert: 'PGSSLCERT',
-  sslkey: 'PGSSLKEY',
-  options: 'PGOPTIONS',
-  connect_timeout: 'PGCONNECT_TIMEOUT',
-  application_name: 'PGAPPNAME',
-  timezone: 'PGTZ',
-  currentSchema: '',
-  schema: '',
-  tables: '',
-};
+import { parametersOf, SSL_MODES, type ParameterName } from './parameters.ts';
 
 export interface Address {
   /** It may be the folder of a Unix socket. */
@@ -35,24 +15,50 @@ export interface Address {
   readonly database: string;
   readonly user: string;
   readonly sslMode: (typeof SSL_MODES)[number];
-  readonly parameter: (name: keyof typeof PARAMETERS) => string | undefined;
+  readonly parameter: (name: ParameterName) => string | undefined;
 }
 
-const URL_PARTS =
-  /^(?:jdbc:)?postgres(?:ql)?(?:\+\w+)?:\/\/(?:(?<user>[^:/?]*)(?::(?<password>[^/]*))?@)?(?<host>\[[\da-f:.]+\]|[\w.%-]*)(?::(?<port>\d*))?(?:\/(?<dbname>[^/?@&=;\s]*))?(?:\?(?<query>[^@]*))?$/i;
+const SCHEME = /^(jdbc:)?postgres(ql)?(\+\w+)?:\/\//i;
 const FORM =
-  'Write a database as postgresql://USER@HOST:PORT/NAME, with %40 for @, %2F for / and %25 for % inside a part. From other databases and from the web, save the tables as files first.';
+  'Write a database as postgresql://USER@HOST:PORT/NAME, with one host, %40 for @, %2F for / and %25 for % inside a part. From other databases and from the web, save the tables as files first.';
 
 /** It also holds for addresses that are refused, which a message about a file would quote. */
 export const isDatabaseUrl = (given: string): boolean =>
   /^[a-z][\w+:.-]+:\/|^(jdbc|postgres(ql)?):|\b(password|pwd) *=|^\w+:.*@/i.test(given) && !existsSync(given);
 
-const decoded = (text: string): string => {
+/**
+ * The library gets no parameters, because it would read their files and give `sslmode` its own
+ * meanings. An @ in the wrong place is a sign of a password that was not encoded.
+ */
+const partsOf = (url: string): (readonly [string, string])[] => {
+  const [, server, path = '', query = ''] =
+    /^((?:[^:/?]*(?::[^/]*)?@)?[^/?@#,]*)(?:\/([^/?@&=;\s]*))?(?:\?([^@]*))?$/.exec(url.replace(SCHEME, '')) ?? [];
+  if (server === undefined || !SCHEME.test(url)) throw new UsageError(FORM);
   try {
-    return decodeURIComponent(text);
+    // Unlike libpq, the library wants these signs encoded, and a host before a port.
+    const [, login = '', lonePort] = /^(.*@)?:(\d+)$/.exec(server) ?? [];
+    const { user, password, host, port } = parse(
+      `postgres://${(lonePort ? login : server).replaceAll(/[?# ]/g, encodeURIComponent)}/`,
+    );
+    const parts = { user, password, host, port: lonePort ?? port, dbname: decodeURIComponent(path) };
+    return [
+      ...Object.entries(parts).map(([name, value]) => [name, value ?? ''] as const),
+      ...new URLSearchParams(query.replaceAll('+', '%2B')),
+    ];
   } catch {
     throw new UsageError(FORM);
   }
+};
+
+const sslModeOf = (url: string, parameter: Address['parameter']): Address['sslMode'] => {
+  // JDBC's ssl=true checks the certificate and its name, and libpq's does not.
+  const isStrictJdbc = /^jdbc:.*[?&]ssl(=true)?(&|$)/i.test(url) && !url.includes('sslmode=');
+  if (isStrictJdbc || parameter('sslrootcert') === 'system') return 'verify-full';
+  const mode =
+    SSL_MODES.find((one) => one === parameter('sslmode')) ?? (parameter('requiressl') === '1' ? 'require' : 'prefer');
+  if (parameter('sslnegotiation') === 'direct' && !/^(require|verify)/.test(mode))
+    throw new UsageError('sslnegotiation=direct needs sslmode=require, verify-ca or verify-full.');
+  return mode;
 };
 
 const defaultHost = (port: number): string =>
@@ -60,18 +66,8 @@ const defaultHost = (port: number): string =>
 
 /** Throws UsageError. */
 export const addressOf = (url: string, env = process.env): Address => {
-  const groups = URL_PARTS.exec(url)?.groups;
-  if (!groups) throw new UsageError(FORM);
-  const { query = '', ...parts } = groups;
-  const pairs = (query.match(/[^&]+/g) ?? []).map((pair) => pair.split(/=(.*)/s));
-  const given = new Map([...Object.entries(parts), ...pairs].map(([name = '', value = '']) => [name, decoded(value)]));
-  if (given.keys().some((name) => !Object.hasOwn(PARAMETERS, name)))
-    throw new UsageError(`A database's URL takes only the parameters ${Object.keys(PARAMETERS).join(', ')}.`);
-  if (env['PGSERVICE'] && !given.get('host'))
-    throw new UsageError("PGSERVICE is not read. Write the server into the database's URL.");
-  const parameter: Address['parameter'] = (name) => [given.get(name), env[PARAMETERS[name]]].find(Boolean);
-  const sslMode = SSL_MODES.find((mode) => mode === (parameter('sslmode') ?? 'prefer'));
-  if (!sslMode) throw new UsageError(`sslmode is one of ${SSL_MODES.join(', ')}.`);
+  const parameter = parametersOf(partsOf(url), env);
+  const sslMode = sslModeOf(url, parameter);
   const port = Number(parameter('port') ?? 5432);
   if (!Number.isInteger(port) || port < 1 || port > 65_535) throw new UsageError(FORM);
   const user = parameter('user') ?? userInfo().username;

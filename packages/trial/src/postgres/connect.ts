@@ -1,33 +1,26 @@
-/** Connects to PostgreSQL with the meanings that libpq gives to `sslmode`. */
-import { existsSync, readFileSync } from 'node:fs';
-import { homedir } from 'node:os';
-import { join } from 'node:path';
-import type { ConnectionOptions } from 'node:tls';
+/** Connects to PostgreSQL with the meanings that libpq gives to its settings. */
 import { Client } from 'pg';
 import { ScsError } from '@scs/client/errors';
 import { printable } from '@scs/ingest';
 import { isSocket, serverOf, type Address } from './address.ts';
+import { guardLogin } from './login.ts';
 import { storedPassword, typedPassword } from './password.ts';
+import { tlsOf } from './tls.ts';
 
 const CONNECT_SECONDS = 10;
 
-const pemFile = (given: string | undefined, name: string): Buffer | undefined => {
-  const usual = join(homedir(), '.postgresql', name);
-  return given === undefined && !existsSync(usual) ? undefined : readFileSync(given ?? usual);
-};
+const SESSION_KINDS = `SELECT CASE WHEN pg_is_in_recovery() THEN 'standby' ELSE 'primary' END AS role,
+  CASE current_setting('transaction_read_only') WHEN 'on' THEN 'read-only' ELSE 'read-write' END AS access`;
 
-const tlsOf = ({ host, sslMode, parameter }: Address): ConnectionOptions => {
-  const trustsSystem = parameter('sslrootcert') === 'system';
-  const ca = trustsSystem ? undefined : pemFile(parameter('sslrootcert'), 'root.crt');
-  const key = pemFile(parameter('sslkey'), 'postgresql.key');
-  return {
-    host,
-    ca,
-    ...(key && { key, cert: pemFile(parameter('sslcert'), 'postgresql.crt') }),
-    rejectUnauthorized: sslMode.startsWith('verify') || trustsSystem || ca !== undefined,
-    // Anybody can get a certificate from a public authority, so its name is always checked.
-    ...(ca && sslMode !== 'verify-full' && { checkServerIdentity: () => undefined }),
-  };
+const checkSessionKind = async (client: Client, address: Address): Promise<void> => {
+  const wanted = address.parameter('target_session_attrs') ?? 'any';
+  if (wanted === 'any' || wanted === 'prefer-standby') return;
+  const { role, access } = (await client.query<Record<'role' | 'access', string>>(SESSION_KINDS)).rows[0]!;
+  if (wanted !== role && wanted !== access)
+    throw new ScsError(
+      'DatabaseRefused',
+      `${serverOf(address)} is a ${access} ${role}, but target_session_attrs is ${wanted}. Name another host.`,
+    );
 };
 
 class PasswordNeeded extends Error {}
@@ -46,6 +39,8 @@ const attempt = async (address: Address, hasTls: boolean, typed?: string): Promi
     user,
     password,
     ssl: hasTls && tlsOf(address),
+    sslnegotiation: hasTls && parameter('sslnegotiation') === 'direct' ? 'direct' : 'postgres',
+    enableChannelBinding: hasTls && parameter('channel_binding') !== 'disable',
     options: parameter('options'),
     application_name: parameter('application_name') ?? 'kubectl-symphony',
     connectionTimeoutMillis: 1000 * Number(parameter('connect_timeout') ?? CONNECT_SECONDS),
@@ -53,8 +48,10 @@ const attempt = async (address: Address, hasTls: boolean, typed?: string): Promi
   });
   // A connection that breaks while it is idle fails its next query.
   client.on('error', () => undefined);
+  guardLogin(client.connection, address, hasTls);
   try {
     await client.connect();
+    await checkSessionKind(client, address);
     return client;
   } catch (cause) {
     client.connection.stream.destroy();
@@ -67,7 +64,7 @@ const explained = (address: Address, cause: unknown): unknown => {
   const server = serverOf(address);
   const why = printable(cause.message || String('code' in cause && cause.code));
   if ('severity' in cause) return new ScsError('DatabaseRefused', `${server} says: ${why}.`);
-  if (/certificate|SSL|, open '/.test(why))
+  if (/certificate|SSL|CRL|decrypt|, (open|stat) '/.test(why))
     return new ScsError(
       'DatabaseRefused',
       `TLS with ${server} failed: ${why}. Check sslmode and sslrootcert in the URL.`,
@@ -77,8 +74,8 @@ const explained = (address: Address, cause: unknown): unknown => {
 
 /** The caller ends the client. Throws ScsError. */
 export const connect = async (address: Address, signal: AbortSignal): Promise<Client> => {
-  const { sslMode, parameter } = address;
-  const mayBePlain = (sslMode === 'prefer' || sslMode === 'allow') && parameter('sslrootcert') !== 'system';
+  const { sslMode } = address;
+  const mayBePlain = sslMode === 'prefer' || sslMode === 'allow';
   const withPassword = (typed?: string): Promise<Client> =>
     attempt(address, sslMode !== 'disable' && !isSocket(address), typed).catch((cause: unknown) => {
       if (mayBePlain && /does not support SSL|pg_hba\.conf/.test(String(cause))) return attempt(address, false, typed);

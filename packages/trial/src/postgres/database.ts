@@ -15,11 +15,10 @@ import { copyRows } from './copy.ts';
 import type { DatabaseSession, DatabaseTable, ForeignKey } from '../files/declarations.ts';
 import { relationsOf, type Relation } from './relations.ts';
 import { Snapshot } from './snapshot.ts';
+import { authorityOf } from './tls.ts';
 
 export interface OpenDatabase extends Site, Disposable {
   readonly tables: readonly (TablePlace & { readonly database: DatabaseTable })[];
-  /** Call it once the tables are copied. */
-  readonly closeWhenIdle: () => void;
 }
 interface DatabaseSearch {
   /** A view or a partition is read only if it is wanted, because it repeats other tables. */
@@ -105,6 +104,9 @@ const keysOf = (tables: readonly Relation[]) => {
 /** A Vault checks the certificate, unless the URL or the server rules that out. */
 const sslModeFor = (address: Address, { connection }: Client): PostgresSource['sslMode'] => {
   const { sslMode } = address;
+  const hasAuthority = authorityOf(address) !== undefined;
+  if (sslMode === 'require' && hasAuthority) return 'verify-ca';
+  if (sslMode === 'verify-ca' && !hasAuthority) return 'verify-full';
   if (sslMode !== 'prefer' && sslMode !== 'allow') return sslMode;
   return isSocket(address) || connection.stream instanceof TLSSocket ? 'verify-full' : 'disable';
 };
@@ -142,7 +144,11 @@ export const openDatabase = async (
   const named = withTrialNames(chosen).flatMap(withOnly);
   const isListed = ({ isOnly }: Relation): boolean => !isOnly && address.parameter('tables') !== undefined;
   const relations = named.filter((one) => !one.isPart || isListed(one) || isWanted(one.name));
-  const session: DatabaseSession = { relations: named, timeZone, read: (reader) => snapshot.read(reader) };
+  const session: DatabaseSession = {
+    relations: [...named, ...listed.filter((one) => !chosen.includes(one)).map((one) => ({ ...one, name: '' }))],
+    timeZone,
+    read: (reader) => snapshot.read(reader),
+  };
 
   const plain = wordsOfPath(plainName(database)).join('-');
   const owner = taken.includes(plain) ? `${plain}-${taken.length + 1}` : plain;
@@ -165,7 +171,15 @@ export const openDatabase = async (
 
   const declaredIn = keysOf(read);
   const sslMode = sslModeFor(address, client);
-  const server = { host: isSocket(address) ? 'localhost' : host, port, database, secret: `${owner}-reader`, sslMode };
+  const binding = address.parameter('channel_binding') === 'require' && ({ channelBinding: 'require' } as const);
+  const server = {
+    host: isSocket(address) ? 'localhost' : host,
+    port,
+    database,
+    secret: `${owner}-reader`,
+    sslMode,
+    ...binding,
+  };
   const tables = read.map((relation) => ({
     name: relation.name,
     path: pathOf(relation),

@@ -3,22 +3,15 @@ import { readFile, stat } from 'node:fs/promises';
 import { homedir } from 'node:os';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline/promises';
+import pgpass from 'pgpass/lib/helper.js';
 import { ScsError } from '@scs/client/errors';
 import { isSocket, serverOf, type Address } from './address.ts';
 
-const FIELD = '((?:\\\\.|[^\\\\:])*)';
-const ENTRY = new RegExp(`^(?!#)${Array.from({ length: 5 }, () => FIELD).join(':')}`);
-const unescaped = (field: string): string => field.replaceAll(/\\(.)/g, '$1');
-
 /** A line is host:port:database:user:password, and the first that matches counts. */
 export const passwordIn = (text: string, address: Address): string | undefined => {
-  const { host, port, database, user } = address;
-  const wanted = [isSocket(address) ? [host, 'localhost'] : [host], [String(port)], [database], [user]];
-  const entry = text
-    .split(/\r?\n/)
-    .map((line) => ENTRY.exec(line)?.slice(1))
-    .find((fields) => fields && wanted.every((own, i) => fields[i] === '*' || own.includes(unescaped(fields[i]!))));
-  return entry && unescaped(entry[4]!);
+  const hosts = isSocket(address) ? [address.host, 'localhost'] : [address.host];
+  const entries = text.split(/\r?\n/).flatMap((line) => pgpass.parseLine(line) ?? []);
+  return entries.find((entry) => hosts.some((host) => pgpass.match({ ...address, host }, entry)))?.password;
 };
 
 /** Throws ScsError. */

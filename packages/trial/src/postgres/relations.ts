@@ -14,7 +14,6 @@ export interface Relation extends RelationName {
   /** The columns with times of day. */
   readonly times: readonly string[];
   readonly hasRowSecurity: boolean;
-  readonly columns: readonly string[];
   readonly forbidden: readonly string[];
   /** The primary key has no target. */
   readonly keys: readonly {

@@ -28,6 +28,7 @@ export const explainPostgres =
       [/database "[^"]*" does not exist/, `${server} has no database ${database}`],
       [/permission denied for database/, `the role of Secret ${secret} lacks CONNECT on database ${database}`],
       [/does not support SSL/, `${server} has no TLS; turn it on there, or set sslMode: disable`],
+      [/channel binding/, `${server} does not log in by SCRAM over TLS, which channelBinding demands`],
       [/does not match host name/, `the certificate of ${server} has another name; use that as host`],
       [
         /certificate verify failed|root certificate/,

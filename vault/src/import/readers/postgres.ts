@@ -57,7 +57,7 @@ const OPEN_TRANSACTIONS = `SELECT l.virtualxid AS id FROM pg_locks l JOIN pg_sta
   UNION SELECT 'prepared' FROM pg_prepared_xacts WHERE database = current_database()`;
 
 const engineFor = async ({ places }: Reading, postgres: PostgresSource): Promise<EngineOptions> => {
-  const { host, port, database, secret, sslMode } = postgres;
+  const { host, port, database, secret, sslMode, channelBinding } = postgres;
   const [username, password, ca] = await Promise.all(
     ['username', 'password', 'ca.crt'].map((entry) => secretEntry(places, secret, entry)),
   );
@@ -77,10 +77,11 @@ const engineFor = async ({ places }: Reading, postgres: PostgresSource): Promise
       PGDATABASE: database,
       PGUSER: username,
       PGPASSWORD: password,
-      PGSSLMODE: sslMode,
-      ...(sslMode.startsWith('verify') && {
-        PGSSLROOTCERT: ca === undefined ? authorities : secretPath(places, secret, 'ca.crt'),
-      }),
+      // Anybody can get a certificate from a public authority, so its name is always checked.
+      PGSSLMODE: sslMode === 'verify-ca' && ca === undefined ? 'verify-full' : sslMode,
+      ...(sslMode.startsWith('verify') && { PGSSLROOTCERT: authorities }),
+      ...(ca !== undefined && { PGSSLROOTCERT: secretPath(places, secret, 'ca.crt') }),
+      ...(channelBinding && { PGCHANNELBINDING: channelBinding }),
       PGCLIENTENCODING: 'UTF8',
       PGCONNECT_TIMEOUT: '10',
       PGAPPNAME: 'scs-vault',

@@ -1,0 +1,57 @@
+/** A plan has integers of 64 bits and decimals. These rules add PostgreSQL's other numbers. */
+import type { Node } from 'libpg-query';
+import { as } from '../../postgres/syntax-tree.ts';
+import {
+  calledIn,
+  castIn,
+  castNode,
+  comparedIn,
+  isFloat,
+  operandsOf,
+  operatorIn,
+  typeAmong,
+  withOperands,
+  type Rule,
+} from './typing.ts';
+
+/** The last place of a plan's decimals. No stored float has a digit there. */
+const LEAST_STEP = 1e-9;
+
+/** A decimal divides with a fraction, even if its values are stored as integers. */
+const fractions: Rule = (node, { types }) => {
+  const operands = operatorIn(node) === '/' ? operandsOf(node) : [];
+  const decimals = operands.filter((one) => isFloat(types.get(one)) || types.get(one)?.sqlType === 'numeric');
+  return decimals.length > 0 ? withOperands(node, decimals, (operand) => castNode(operand, 'numeric')) : undefined;
+};
+
+/** The sum of a bigint is a numeric, but that of an integer divides without a fraction. */
+const wholeSums: Rule = (node, typing) => {
+  const operands = calledIn(node) === 'sum' && typing.divides ? operandsOf(node) : [];
+  if (typeAmong(operands, typing)?.sqlType !== 'integer') return undefined;
+  return withOperands(node, operands, (operand) => castNode(operand, 'int4'));
+};
+
+/** A float rounds its halves to even. */
+const roundedFloats: Rule = (node, typing) => {
+  const operands = calledIn(node) === 'round' || /^int[248]$/.test(castIn(node)) ? operandsOf(node) : [];
+  if (operands.length !== 1 || !isFloat(typeAmong(operands, typing))) return undefined;
+  return withOperands(node, operands, (operand) => castNode(operand, 'float8'));
+};
+
+/** The real 0.1 is a little above 0.1. It is stored as 0.1, so the constant moves down instead. */
+const besideReal = (operand: Node): Node => {
+  const written = Number(as('A_Const', operand)?.fval?.fval);
+  const side = Math.sign(Math.fround(written) - written);
+  return side ? { A_Const: { fval: { fval: (written - side * LEAST_STEP).toFixed(9) } } } : operand;
+};
+
+const comparedReals: Rule = (node, typing) => {
+  const operands = comparedIn(node);
+  // PostgreSQL converts a list of several constants to real.
+  const isList = as('A_Expr', node)?.kind === 'AEXPR_IN' && operands.length > 2;
+  return !isList && typeAmong(operands, typing)?.sqlType === 'real'
+    ? withOperands(node, operands, besideReal)
+    : undefined;
+};
+
+export const NUMBER_RULES = [fractions, wholeSums, roundedFloats, comparedReals];

@@ -1,0 +1,180 @@
+/** A plan compares texts by their bytes. These rules add enums, citext, char(n) and collations. */
+import type { Node } from 'libpg-query';
+import { noteOf, quoteLiteral } from '@scs/protocol/core';
+import { as, integerNode, lastName, nameNodes } from '../../postgres/syntax-tree.ts';
+import { Refusal } from '../../refusal.ts';
+import { queryAt } from '../sources.ts';
+import {
+  alternativesIn,
+  calledIn,
+  callNode,
+  comparedIn,
+  isExtreme,
+  isOrdering,
+  operandsOf,
+  operatorIn,
+  textIn,
+  textNode,
+  typeAmong,
+  withOperands,
+  type Rule,
+  type Typed,
+  type Typing,
+} from './typing.ts';
+
+const rankOf = (node: Node, { name, values = [] }: Typed): Node => {
+  const label = textIn(node);
+  if (label === undefined)
+    return callNode('array_position', { A_ArrayExpr: { elements: values.map((one) => textNode(one)) } }, node);
+  if (values.includes(label)) return integerNode(values.indexOf(label) + 1);
+  throw new Refusal(
+    'SqlUnknownName',
+    `${name} has no value ${quoteLiteral(label)}. It has ${values.map(quoteLiteral).join(', ')}.`,
+    node,
+  );
+};
+
+const labelOf = (rank: Node, { values = [] }: Typed): Node => ({
+  CaseExpr: {
+    arg: rank,
+    args: values.map((label, i) => ({ CaseWhen: { expr: integerNode(i + 1), result: textNode(label) } })),
+  },
+});
+
+/** A locale that Unicode lacks is ordered as English, which has Unicode's default order. */
+const collatorOf = (collation: string): Intl.Collator =>
+  new Intl.Collator([/^[a-z]{2}(?![a-z])/.exec(collation)?.[0] ?? 'en', 'en'], {
+    numeric: /-kn\b(?!-false)/.test(collation),
+  });
+
+/** Whether bytes and collation put each value on the same side of each limit, or of each other. */
+const ordersAlike = (collation: string, values: readonly string[], limits: readonly string[]): boolean => {
+  const collator = collatorOf(collation);
+  const agree = (a: string, b: string): boolean =>
+    Math.sign(collator.compare(a, b)) === Buffer.compare(Buffer.from(a), Buffer.from(b));
+  if (limits.length > 0) return limits.every((limit) => values.every((value) => agree(value, limit)));
+  return values.toSorted().every((value, i, sorted) => agree(value, sorted[i + 1] ?? value));
+};
+
+/** Refuses an order that is known to change a comparison, and warns of one that may matter. */
+const checkOrder = ({ name, sqlType, collation, values }: Typed, node: Node, { warnings }: Typing): void => {
+  const folded = (text: string): string => (sqlType === 'citext' ? text.toLowerCase() : text);
+  const limits = operandsOf(node).flatMap((operand) => textIn(operand) ?? []);
+  const isAlike = !collation || (values && ordersAlike(collation, values.map(folded), limits.map(folded)));
+  if (isAlike && sqlType !== 'other') return;
+  const order = collation ? `the collation ${collation}` : 'a type that SCS lacks';
+  const message = `The database orders ${name} by ${order}, and SCS orders texts by their bytes. Name the values with IN (...), or write ${name}::text COLLATE "C".`;
+  if (!('SortBy' in node) && (values || sqlType === 'other')) throw new Refusal('SqlUnsupported', message, node);
+  warnings.push(noteOf('ordered-by-bytes', message, { columns: [name] }));
+};
+
+const orderedIn = (node: Node): Node[] => {
+  if ('SortBy' in node) return [node.SortBy.node!];
+  return isOrdering(node) || isExtreme(node) ? operandsOf(node) : [];
+};
+
+const orders: Rule = (node, typing) => {
+  const operands = orderedIn(node);
+  const type = typeAmong(operands, typing);
+  if (!type) return undefined;
+  checkOrder(type, node, typing);
+  if (type.sqlType !== 'enum') return undefined;
+  const ranked = withOperands(node, operands, (operand) => rankOf(operand, type));
+  if ('SortBy' in ranked) typing.types.set(ranked, type);
+  return isExtreme(node) ? labelOf(ranked, type) : ranked;
+};
+
+/** A percentile, a row and ANY of a subquery order their operands too, but take no ranks. */
+const unrankedEnums: Rule = (node, typing) => {
+  const { agg_within_group: isPercentile, agg_order: ordered = [] } = as('FuncCall', node) ?? {};
+  const { operName, subselect } = as('SubLink', node) ?? {};
+  const operands = [
+    ...(isPercentile ? ordered : []),
+    ...(/^[<>]=?$/.test(lastName(operName)) ? [subselect!] : []),
+    ...orderedIn(node).flatMap((operand) => as('RowExpr', operand)?.args ?? []),
+  ];
+  const type = operands.map((operand) => typing.types.get(operand)).find((one) => one?.sqlType === 'enum');
+  if (!type) return undefined;
+  throw new Refusal(
+    'SqlUnsupported',
+    `${type.name} is an enum, whose order does not reach here. Number its values with CASE.`,
+    node,
+  );
+};
+
+const byteOrder: Rule = (node) => {
+  const { arg, collname } = as('CollateClause', node) ?? {};
+  // The copy has no type, and so no collation.
+  return arg && lastName(collname) === 'C' ? { ...arg } : undefined;
+};
+
+const spellings = new WeakMap<Node, Node>();
+/** A citext column as it is stored, where the statement needs more than its lower case. */
+export const asSpelled = (node: Node): Node => spellings.get(node) ?? node;
+
+const hasOneSpellingEach = ({ values }: Typed): boolean =>
+  new Set(values?.map((value) => value.toLowerCase())).size === values?.length;
+const CASELESS_FUNCTIONS = /^(replace|split_part|strpos|translate|regexp_\w+)$/;
+
+/** A citext column is read in lower case, so that its spellings are grouped and counted as one. */
+const caseless: Rule = (node, typing) => {
+  const isCaseless = (one: Node): boolean => typing.types.get(one)?.sqlType === 'citext';
+  if ('ColumnRef' in node) {
+    if (!isCaseless(node) || hasOneSpellingEach(typing.types.get(node)!)) return undefined;
+    const lowered = callNode('lower', node);
+    spellings.set(lowered, node);
+    return lowered;
+  }
+  const compared = comparedIn(node);
+  if (compared.some(isCaseless)) {
+    // Beside a value of the type text, a citext is compared as text.
+    const ignoresCase = compared.every((one) => isCaseless(one) || 'A_Const' in one);
+    return withOperands(node, compared, (one) => (ignoresCase ? callNode('lower', one) : asSpelled(one)));
+  }
+  const operands = operandsOf(node);
+  if (!operands.some(isCaseless)) return undefined;
+  if ('A_Expr' in node && /^!?~~?\*?$/.test(operatorIn(node))) {
+    const { kind } = node.A_Expr;
+    if (kind === 'AEXPR_SIMILAR')
+      throw new Refusal('SqlUnsupported', 'On a citext, write LIKE or ~ in place of SIMILAR TO.', node);
+    const name = nameNodes(operatorIn(node).replace(/~$/, '~*'));
+    return { A_Expr: { ...node.A_Expr, name, ...(kind === 'AEXPR_LIKE' && { kind: 'AEXPR_ILIKE' }) } };
+  }
+  const hasLetters = operands.some((one) => /\p{L}/u.test(textIn(one) ?? ''));
+  if (CASELESS_FUNCTIONS.test(calledIn(node)) && hasLetters)
+    throw new Refusal(
+      'SqlUnsupported',
+      `${calledIn(node)}() ignores the case of a citext, and SCS can't. Give it lower() of the column.`,
+      node,
+    );
+  const needsNoCase = alternativesIn(node).length > 0 || /^(count|lower|upper|initcap|length)$/.test(calledIn(node));
+  return needsNoCase ? undefined : withOperands(node, operands, asSpelled);
+};
+
+/** A constant beside these types is spelled as the stored values are: '9:00' is '09:00:00'. */
+const constants: Rule = (node, typing) => {
+  const operands = comparedIn(node);
+  const type = /^(char|time|uuid)/.exec(typeAmong(operands, typing)?.sqlType ?? '')?.[0].replace('char', 'bpchar');
+  if (!type) return undefined;
+  return withOperands(node, operands, (operand) => {
+    const text = textIn(as('TypeCast', operand)?.arg ?? operand);
+    if (text === undefined) return operand;
+    return textNode(
+      queryAt(typing.postgres, `SELECT ${quoteLiteral(text)}::${type}::text`, operand).rows[0]![0]!,
+      operand,
+    );
+  });
+};
+
+/** A char(n) is stored without its padding, which only patterns and a few functions see. */
+const padding: Rule = (node, { types }) => {
+  const operands = operandsOf(node);
+  const isPattern = /^!?~/.test(operatorIn(node)) && !/^[^ _]*%$/.test(textIn(operands[1]) ?? '');
+  if (!isPattern && !/^(concat(_ws)?|format|octet_length)$/.test(calledIn(node))) return undefined;
+  const lengthOf = (operand: Node): number => Number(/\((\d+)/.exec(types.get(operand)?.sqlType ?? '')?.[1] ?? 0);
+  return withOperands(node, operands.filter(lengthOf), (operand) =>
+    callNode('rpad', operand, integerNode(lengthOf(operand))),
+  );
+};
+
+export const TEXT_RULES = [unrankedEnums, orders, byteOrder, caseless, constants, padding];

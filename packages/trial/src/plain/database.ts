@@ -1,0 +1,112 @@
+/** Takes a trial's truth from the user's own database, and holds SCS's result against it. */
+import { noteOf, type Note } from '@scs/protocol/core';
+import type { TableColumn } from '@scs/protocol/sql';
+import type { Postgres, Row } from '@scs/client/postgres';
+import type { StatementResult } from '@scs/client/sql';
+import type { Sql } from '@scs/ingest/staging';
+import { askDatabase, changedColumns, NotAsked } from '../postgres/ask.ts';
+import type { CopiedTable } from '../postgres/kept-rows.ts';
+import type { StoredTable } from '../records.ts';
+import { unlimited } from './engines.ts';
+import type { PlainStatement } from './statement.ts';
+
+export interface DatabaseTruth {
+  /** It says where the truth comes from. */
+  readonly note: Note;
+  /** Absent if the database could not answer. */
+  readonly answer?: {
+    readonly results: readonly (readonly Row[])[];
+    readonly tolerance: number | undefined;
+    /** Adds the likely column to the `known` causes of a difference. */
+    causes(known: readonly string[]): Promise<readonly string[]>;
+  };
+}
+interface Sources {
+  readonly sql: Sql;
+  readonly postgres: Postgres;
+  readonly stored: readonly StoredTable[];
+}
+
+/** PostgreSQL adds reals with 24 bits, and so loses about this share of a long sum. */
+const TOLERANCE_OF_REALS = 1e-3;
+
+const doubtAbout = ({ attribute: { sqlType, collation, timeZone } }: TableColumn): string | undefined => {
+  if (sqlType === 'real' || sqlType === 'float8') return 'it is a float, and SCS computes with decimals';
+  if (timeZone) return `it holds instants, which SCS stores on the clock of ${timeZone}`;
+  if (sqlType === 'other') return 'SCS reads its type as text';
+  return collation && `it has the collation ${collation}, and SCS orders texts by their bytes`;
+};
+
+const guessedCauses = (columns: readonly TableColumn[]): string[] => {
+  const doubtful = columns
+    .filter(doubtAbout)
+    .map((column) => `The likely column is ${column.name}: ${doubtAbout(column)}.`);
+  if (doubtful.length > 0 || columns.length === 0) return doubtful;
+  return [
+    `The likely column is ${columns.map(({ name }) => name).join(' or ')}: compare its type in the database with that in SCS.`,
+  ];
+};
+
+/** The database shows any one spelling for a group of a citext. */
+const spelledAs = (own: StatementResult): ((row: Row) => Row) => {
+  const texts = own.columns.map((_, i) => new Set(own.rows.map((row) => row[i]!.text)));
+  return (row) =>
+    row.map((text, i) =>
+      text && !texts[i]?.has(text) && texts[i]?.has(text.toLowerCase()) ? text.toLowerCase() : text,
+    );
+};
+
+const answered = async (
+  statement: PlainStatement,
+  own: StatementResult,
+  copies: readonly CopiedTable[],
+  sources: Sources,
+): Promise<DatabaseTruth> => {
+  const { sql, postgres } = sources;
+  const { asWritten, needsColumn: isNamed } = statement;
+  const texts = [{ SelectStmt: asWritten }, ...unlimited(asWritten)].map((node) => postgres.deparse(node));
+  const { results, hasLeftOutRows, hasReals } = await askDatabase(texts, copies, { sql, postgres, isNamed });
+  const columns = copies.flatMap(({ table }) => table.columns).filter(({ name }) => isNamed(name));
+  const isCaseless = columns.some(({ attribute }) => attribute.sqlType === 'citext');
+  const causes = async (known: readonly string[]) => {
+    // A count that the database refuses only costs the hint.
+    const counted = await Promise.allSettled(copies.map((copied) => changedColumns(copied, sql, isNamed)));
+    const found = [...known, ...counted.flatMap((one) => (one.status === 'fulfilled' ? one.value : []))];
+    return found.length > 0 ? found : guessedCauses(columns);
+  };
+  return {
+    note: noteOf(
+      'truth-by-database',
+      `The truth is the database's own answer${hasLeftOutRows ? ', without the rows that the trial left out' : ''}.`,
+    ),
+    answer: {
+      results: isCaseless ? results.map((rows) => rows.map(spelledAs(own))) : results,
+      tolerance: hasReals ? TOLERANCE_OF_REALS : undefined,
+      causes,
+    },
+  };
+};
+
+const notAsked = (reason: string): DatabaseTruth => ({
+  note: noteOf('database-not-asked', `The truth comes from the copy, and the database has not checked it: ${reason}.`),
+});
+
+/** Undefined if no table of the statement comes from a database. */
+export const databaseTruth = async (
+  statement: PlainStatement,
+  own: StatementResult,
+  sources: Sources,
+): Promise<DatabaseTruth | undefined> => {
+  const tables = [...new Set(statement.reads.map(({ table }) => table))];
+  const read = tables.flatMap((table) =>
+    sources.stored.filter((one) => one.table === table.name).map((one) => ({ ...one, table })),
+  );
+  const copies = read.flatMap(({ origin, table, path }) => (origin ? { ...origin, table, path } : []));
+  if (copies.length === 0) return undefined;
+  if (new Set(read.map(({ vault }) => vault)).size > 1)
+    return notAsked('the statement reads several sites; try each one alone');
+  return answered(statement, own, copies, sources).catch((cause: unknown) => {
+    if (cause instanceof NotAsked) return notAsked(cause.message);
+    throw cause;
+  });
+};

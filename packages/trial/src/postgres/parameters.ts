@@ -1,0 +1,100 @@
+/** The parameters of libpq and of other drivers. Each is heeded, harmless or refused. */
+import { UsageError } from '@scs/client/errors';
+
+interface Parameter {
+  /** It gives the default. */
+  readonly variable?: string;
+  /** Any other value is refused. */
+  readonly values?: readonly string[];
+  /** The way out of a refusal. */
+  readonly advice?: string;
+}
+
+export const SSL_MODES = ['disable', 'allow', 'prefer', 'require', 'verify-ca', 'verify-full'] as const;
+export const TLS_VERSIONS = ['TLSv1', 'TLSv1.1', 'TLSv1.2', 'TLSv1.3'] as const;
+const USE_TLS = 'Connect with sslmode=verify-full instead.';
+
+const PARAMETERS = {
+  host: { variable: 'PGHOST' },
+  hostaddr: { variable: 'PGHOSTADDR', values: [], advice: 'Give the address as the host.' },
+  port: { variable: 'PGPORT' },
+  dbname: { variable: 'PGDATABASE' },
+  user: { variable: 'PGUSER' },
+  password: { variable: 'PGPASSWORD' },
+  passfile: { variable: 'PGPASSFILE' },
+  service: { variable: 'PGSERVICE', values: [], advice: "Write the service's settings into the URL instead." },
+  require_auth: { variable: 'PGREQUIREAUTH' },
+  channel_binding: { variable: 'PGCHANNELBINDING', values: ['disable', 'prefer', 'require'] },
+  sslmode: { variable: 'PGSSLMODE', values: SSL_MODES },
+  requiressl: { variable: 'PGREQUIRESSL', values: ['0', '1'] },
+  ssl: { values: ['true', '1', 'require', 'false', '0'] },
+  sslnegotiation: { variable: 'PGSSLNEGOTIATION', values: ['postgres', 'direct'] },
+  sslrootcert: { variable: 'PGSSLROOTCERT' },
+  sslcrl: { variable: 'PGSSLCRL' },
+  sslcrldir: { variable: 'PGSSLCRLDIR', values: [], advice: 'Put the lists into one file, and give it as sslcrl.' },
+  sslcert: { variable: 'PGSSLCERT' },
+  sslkey: { variable: 'PGSSLKEY' },
+  sslpassword: {},
+  sslcertmode: { variable: 'PGSSLCERTMODE', values: ['disable', 'allow'] },
+  sslsni: { variable: 'PGSSLSNI', values: ['1'] },
+  ssl_min_protocol_version: { variable: 'PGSSLMINPROTOCOLVERSION', values: TLS_VERSIONS },
+  ssl_max_protocol_version: { variable: 'PGSSLMAXPROTOCOLVERSION', values: TLS_VERSIONS },
+  min_protocol_version: { variable: 'PGMINPROTOCOLVERSION', values: ['3.0'] },
+  gssencmode: { variable: 'PGGSSENCMODE', values: ['disable', 'prefer'], advice: USE_TLS },
+  requirepeer: { variable: 'PGREQUIREPEER', values: [], advice: USE_TLS },
+  target_session_attrs: {
+    variable: 'PGTARGETSESSIONATTRS',
+    values: ['any', 'read-write', 'read-only', 'primary', 'standby', 'prefer-standby'],
+  },
+  options: { variable: 'PGOPTIONS' },
+  connect_timeout: { variable: 'PGCONNECT_TIMEOUT' },
+  application_name: { variable: 'PGAPPNAME' },
+  timezone: { variable: 'PGTZ' },
+  currentSchema: {},
+  schema: {},
+  tables: {},
+} satisfies Record<string, Parameter>;
+export type ParameterName = keyof typeof PARAMETERS;
+
+/** JDBC and the drivers of Go spell these otherwise. */
+const SYNONYMS = new Map<string, ParameterName>([
+  ['channelBinding', 'channel_binding'],
+  ['gssEncMode', 'gssencmode'],
+  ['ApplicationName', 'application_name'],
+  ['connectTimeout', 'connect_timeout'],
+  ['search_path', 'currentSchema'],
+  ['TimeZone', 'timezone'],
+]);
+
+/** They tune sockets, pools or Kerberos, and protect nothing of one connection that reads. */
+const HARMLESS = new Set(
+  `keepalives keepalives_idle keepalives_interval keepalives_count tcp_user_timeout client_encoding sslcompression
+   fallback_application_name load_balance_hosts max_protocol_version krbsrvname gsslib gssdelegation
+   pgbouncer connection_limit pool_timeout socket_timeout statement_cache_size pool_mode supa uselibpqcompat
+   tcpKeepAlive socketTimeout loginTimeout prepareThreshold reWriteBatchedInserts`.split(/\s+/),
+);
+
+/** An unknown name or value may be a part of a password, so none is quoted. Throws UsageError. */
+export const parametersOf = (pairs: readonly (readonly [string, string])[], env: NodeJS.ProcessEnv) => {
+  const given = new Map(pairs.map(([name, value]) => [SYNONYMS.get(name) ?? name, value]));
+  const known: readonly [string, Parameter][] = Object.entries(PARAMETERS);
+  if (given.keys().some((name) => !Object.hasOwn(PARAMETERS, name) && !HARMLESS.has(name))) {
+    const names = known.filter(([, { values }]) => values?.length !== 0).map(([name]) => name);
+    throw new UsageError(`The database's URL has an unknown parameter. Leave out all but ${names.join(', ')}.`);
+  }
+  // The older ways to demand TLS come before PGSSLMODE, as all of the URL does.
+  const demandsTls = ['ssl', 'requiressl'].some((name) => /^(true|1|require)$/.test(given.get(name) ?? ''));
+  if (demandsTls && !/^(require|verify)/.test(given.get('sslmode') ?? env['PGSSLMODE'] ?? ''))
+    given.set('sslmode', 'require');
+  const found = new Map<string, string>();
+  for (const [name, { variable = '', values, advice = '' }] of known) {
+    const value = given.get(name) || env[variable];
+    if (!value) continue;
+    if (values && !values.includes(value)) {
+      const limit = values.length > 0 ? `can only be ${values.join(', ')} here` : 'is not supported';
+      throw new UsageError(`${given.get(name) ? name : variable} ${limit}. ${advice}`.trim());
+    }
+    found.set(name, value);
+  }
+  return (name: ParameterName): string | undefined => found.get(name);
+};
