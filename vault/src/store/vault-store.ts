@@ -289,11 +289,11 @@ export class VaultStore {
   }
   async reservation(task: string): Promise<Reservation | undefined> {
     const known = this.#writer.readable?.committed(task);
-    return known ? known.reservation : this.database.read((sql) => reservationOfTask(sql, task));
+    return known ? known.reservation : this.database.readOne((sql) => reservationOfTask(sql, task));
   }
   async output(task: string): Promise<StoredOutput | undefined> {
     const none = this.#writer.readable?.committed(task)?.hasOutput === false;
-    return none ? undefined : this.database.read((sql) => outputOfTask(sql, task));
+    return none ? undefined : this.database.readOne((sql) => outputOfTask(sql, task));
   }
   unfinished(): Promise<readonly Reservation[]> {
     return this.database.read(unfinishedReservations);
@@ -326,7 +326,7 @@ export class VaultStore {
    * carries that count, so most calls do nothing.
    */
   async replenish(usage: Usage, count: number): Promise<void> {
-    if (await this.database.read((sql) => isReplenished(sql, usage, count))) return;
+    if (await this.database.readOne((sql) => isReplenished(sql, usage, count))) return;
     await this.write('replenish', (sql) => replenish(sql, usage, count));
   }
 

@@ -21,7 +21,7 @@ const EXPIRED = `reservations r LEFT JOIN quota_uses q USING (task)
 export const expiredTasks = async ({ store, genesis }: ExpiryContext, only?: string): Promise<readonly string[]> => {
   if (!isPilot(genesis)) return [];
   const select = `SELECT task FROM ${EXPIRED} ${only === undefined ? '' : 'AND task = $only'}`;
-  return store.database.read((sql) => sql.texts(select, { now: BigInt(Date.now()), only: only ?? null }));
+  return store.database.readOne((sql) => sql.texts(select, { now: BigInt(Date.now()), only: only ?? null }));
 };
 
 /** It asks no master, because any answer or silence of theirs could delay it. Throws StoreError. */

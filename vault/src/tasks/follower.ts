@@ -125,7 +125,7 @@ export class TaskFollower {
     await this.#options.policies?.learn(record.policyVersion);
     await this.#held.follow(record);
     const reservation = await store.reservation(record.uid);
-    const stored = reservation ? await store.output(record.uid) : undefined;
+    const stored = reservation?.state === 'reserved' ? await store.output(record.uid) : undefined;
     const duty = dutyOf(record, store.vault, reservation, stored !== undefined);
     if (duty.kind === 'answer') await this.#answer(record);
     else if (!reservation) await this.#options.uses?.note(record);

@@ -118,10 +118,10 @@ export class UseLog {
    */
   async catchUp(after?: UseKey, limit = TASKS_PER_ROUND): Promise<UseKey | undefined> {
     const { store } = this.#context;
-    this.#differences = await store.database.read((sql) => countDifferences(sql, Date.now() - ALERT_MS), 'log');
+    this.#differences = await store.database.readOne((sql) => countDifferences(sql, Date.now() - ALERT_MS), 'log');
     if (!(await store.hasFreeSpace())) return undefined;
     if (await cachedRollbackRefusal(this.#context, TIMEOUT_MS)) return undefined;
-    const open = await store.database.read((sql) => openUses(sql, after, limit), 'log');
+    const open = await store.database.readOne((sql) => openUses(sql, after, limit), 'log');
     for (let i = 0; i < open.length; i += FETCHED_AT_ONCE)
       await Promise.all(open.slice(i, i + FETCHED_AT_ONCE).map(({ uid }) => this.#fetch(uid)));
     await this.#fetchMissed(limit);

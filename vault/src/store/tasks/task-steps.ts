@@ -41,7 +41,7 @@ import { shareProblem } from '../budget/submitter-share.ts';
 import { listKeptPart, storeKeptParts } from './kept-parts.ts';
 import type { DataSnapshot } from '../snapshots/segment-rows.ts';
 import { Unprepared } from '../unprepared.ts';
-import { journalUse } from '../uses/save-use.ts';
+import { storeUse } from '../uses/save-use.ts';
 import { useOfTask } from '../uses/use-table.ts';
 import { addEvent, wasOpened, type TaskEvent } from './task-events.ts';
 
@@ -198,7 +198,8 @@ export const reserveTask = async (step: TaskStepContext, request: ReserveRequest
     ...(request.study && { study: request.study.request }),
     ...journaledAttempt(reservation, current.snapshot.commitment),
   });
-  if (use) await journalUse(step, { ...use, microRho: String(ask), difference: logged?.difference });
+  const line = use && { ...use, microRho: String(ask), difference: logged?.difference };
+  if (line) await storeUse(step, line, { isNew: !logged, isJournaled: true });
   return { ok: true, reservation };
 };
 
@@ -322,11 +323,8 @@ export const releaseTask = async (step: TaskStepContext, task: string): Promise<
 export const endTask = async ({ sql, cache, buffer }: TaskStepContext, task: string): Promise<void> => {
   await buffer.flush();
   cache.end(task);
-  await sql.run("UPDATE reservations SET ended = true WHERE task = $task AND state <> 'reserved'", { task });
-  await sql.run(
-    'DELETE FROM outputs o WHERE task = $task AND EXISTS (SELECT 1 FROM reservations r WHERE r.task = o.task AND r.ended)',
-    {
-      task,
-    },
-  );
+  const ended = await sql.bigint("UPDATE reservations SET ended = true WHERE task = $task AND state <> 'reserved'", {
+    task,
+  });
+  if (ended > 0n) await sql.deleteRows('outputs WHERE task = $task', { task });
 };

@@ -4,18 +4,28 @@ import { chargeOf } from '../budget/reservations.ts';
 import type { TaskStepContext } from '../tasks/attempts.ts';
 import { eventsOf, isOpening } from '../tasks/task-events.ts';
 import { mergedUse, withDifference, type OwnFacts } from './merge-use.ts';
-import { putUse, useEntry, useOfTask } from './use-table.ts';
+import { putUse, useEntry, useOfTask, useRow } from './use-table.ts';
 
-/** Journals a line, which takes the place of the task's earlier one. */
-export const journalUse = ({ sql, cache, journal }: TaskStepContext, use: VaultUse, proof?: string): Promise<void> => {
-  journal('use', useEntry(use, proof));
-  return putUse(sql, use, cache.head.sequence);
+interface Storing {
+  /** The task has no line yet. */
+  readonly isNew: boolean;
+  readonly isJournaled: boolean;
+  readonly proof?: string;
+}
+/** Stores a line, which takes the place of the task's earlier one. */
+export const storeUse = (
+  { sql, cache, journal }: TaskStepContext,
+  use: VaultUse,
+  { isNew, isJournaled, proof }: Storing,
+): Promise<void> => {
+  if (isJournaled) journal('use', useEntry(use, proof));
+  return putUse(sql, useRow(use, isJournaled ? cache.head.sequence : null), { isNew });
 };
 
 /** Stores the first line of a task that has no reservation. */
 export const noteUse = async (step: TaskStepContext, use: VaultUse, isJournaled: boolean): Promise<void> => {
   if (await useOfTask(step.sql, use.uid)) return;
-  await (isJournaled ? journalUse(step, use) : putUse(step.sql, use, null));
+  await storeUse(step, use, { isNew: true, isJournaled });
 };
 
 export interface CertifiedUse {
@@ -56,7 +66,7 @@ export const saveUse = async (step: TaskStepContext, { use, proof, asksOtherKey 
       : mergedUse(known, use, facts ?? NOTHING_DONE, step.now());
   if (JSON.stringify(known) === JSON.stringify(line)) return;
   const isJournaled = line.isFinal || line.difference !== known?.difference;
-  await (isJournaled ? journalUse(step, line, proof) : putUse(step.sql, line, null));
+  await storeUse(step, line, { isNew: !known, isJournaled, proof });
 };
 
 /**
@@ -67,5 +77,5 @@ export const noteDifference = async (step: TaskStepContext, task: string, shown:
   const known = await useOfTask(step.sql, task);
   if (known?.computation === undefined) return;
   const line = withDifference(known, shown, step.now());
-  if (line !== known) await journalUse(step, { ...line, isFinal: false });
+  if (line !== known) await storeUse(step, { ...line, isFinal: false }, { isNew: false, isJournaled: true });
 };

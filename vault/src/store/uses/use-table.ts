@@ -21,7 +21,7 @@ export const unpackUse = ({ packed }: UseEntry): { readonly line: string; readon
   return { line: text.slice(0, end), proof: text.slice(end + 1) };
 };
 
-/** The other columns repeat parts of `line`, for filters and sums. */
+/** The cells are in the table's order. Most repeat parts of `line`, for filters and sums. */
 export const useRow = (use: VaultUse, sequence: bigint | null, line = JSON.stringify(use)) => ({
   task: use.uid,
   time: BigInt(use.time),
@@ -38,17 +38,26 @@ export const useRow = (use: VaultUse, sequence: bigint | null, line = JSON.strin
   differsSince: use.difference ? BigInt(use.difference.time) : null,
 });
 
-export const putUse = (sql: Sql, use: VaultUse, sequence: bigint | null, line?: string): Promise<void> =>
-  sql.run(
-    `INSERT OR REPLACE INTO uses VALUES ($task, $time::BIGINT, $submitter, $name, $tables, $columns, $outcome,
-       $earnings::BIGINT, $isFinal, $sequence::BIGINT, $line, $differsSince::BIGINT)`,
-    useRow(use, sequence, line),
-  );
+/** The caller knows whether the task has a line, and DuckDB plans an upsert as a slow join. */
+export const putUse = (
+  sql: Sql,
+  row: ReturnType<typeof useRow>,
+  { isNew }: { readonly isNew: boolean },
+): Promise<void> =>
+  isNew
+    ? sql.append('uses', [Object.values(row)])
+    : sql.run(
+        `UPDATE uses SET time = $time, submitter = $submitter, name = $name, tables = $tables, columns = $columns,
+           outcome = $outcome, earnings = $earnings, is_final = $isFinal, sequence = $sequence, line = $line,
+           differs_since = $differsSince WHERE task = $task`,
+        row,
+      );
 
 /** Keeps the journal's own text, because parsing reorders keys and the check compares bytes. */
-export const replayUse = (sql: Sql, entry: UseEntry, sequence: bigint): Promise<void> => {
+export const replayUse = async (sql: Sql, entry: UseEntry, sequence: bigint): Promise<void> => {
   const { line } = unpackUse(entry);
-  return putUse(sql, VaultUse.parse(JSON.parse(line)), sequence, line);
+  const row = useRow(VaultUse.parse(JSON.parse(line)), sequence, line);
+  await putUse(sql, row, { isNew: !(await hasUse(sql, row.task)) });
 };
 
 export const useOfTask = async (sql: Sql, task: string): Promise<VaultUse | undefined> => {

@@ -49,7 +49,7 @@ export const bindingRefusal = async (
   reservation: Reservation,
   context: CheckContext,
 ): Promise<Refusal | undefined> => {
-  const events = await context.store.database.read((sql) => eventsOf(sql, reservation));
+  const events = await context.store.database.readOne((sql) => eventsOf(sql, reservation));
   const { computation, envelope } = bindingOf(record);
   const changed = [{ computation }, { envelope }].find((shown) => !keepsBinding(events, shown));
   if (changed) return refuseChanged(record.uid, changed, context);
