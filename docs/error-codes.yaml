@@ -1315,7 +1315,7 @@ topics:
           again, at least once an hour.
         fix: |-
           With `StorageFull`, raise `spec.journal.size`. In a bucket, let the Vault list, read, write and delete under
-          `attachments/`.
+          `journal/attachments/`.
       CompactionFailed:
         cause: |-
           The Vault serves, but could not cut or merge its [segments](operate/vault-operations.md#segments), so deleted

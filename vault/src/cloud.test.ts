@@ -8,6 +8,9 @@ import { join } from 'node:path';
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, test, vi } from 'vitest';
 import { LONG_RUN } from '@scs/protocol/testing/long-run.ts';
 import { mountedCredentials, PART_BYTES, S3Bucket } from '@scs/runtime/cloud';
+import { BucketCopy } from './journal/bucket-copy.ts';
+import { EMPTY_JOURNAL_HEAD, entryAfter } from './journal/chain.ts';
+import { EntrySeal } from './journal/copy.ts';
 import { KmsSource } from './keys/kms-source.ts';
 import { BadDay, cutOff, halfAnAnswer, kmsError, s3Error, type ProxiedRequest } from './testing/bad-day.ts';
 import { aFolder } from './testing/a-store.ts';
@@ -52,6 +55,21 @@ const large = async function* (): AsyncGenerator<Uint8Array, void> {
 const bytes = (text: string): Uint8Array => Uint8Array.from(Buffer.from(text));
 
 describe('a bucket', () => {
+  test("B8, C4: the journal's attachments lie under its prefix, and can be deleted", async () => {
+    const copy = () => new BucketCopy(bucket(), new EntrySeal('ab'.repeat(32), 'a/main'));
+    const { attachments } = copy();
+    await copy().append(EMPTY_JOURNAL_HEAD, [entryAfter(EMPTY_JOURNAL_HEAD, 'lost', {})]);
+    for (const id of ['1', '2']) await attachments.put(id, bytes(id));
+    for (const id of ['1', '3']) await attachments.remove(id);
+    expect([await attachments.list(), await attachments.get('1'), await attachments.get('2')]).toEqual([
+      ['2'],
+      undefined,
+      bytes('2'),
+    ]);
+    expect(await bucket().stat('journal/attachments/2')).toMatchObject({ bytes: 1 });
+    expect(await copy().head()).toMatchObject({ sequence: 1n });
+  });
+
   if (LONG_RUN)
     test.each([
       ['an error in an answer of 200', s3Error(200, 'InternalError')],

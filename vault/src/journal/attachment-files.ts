@@ -10,6 +10,8 @@ import { flushFolder, writeDurably } from '../durable-file.ts';
 import { JournalError, type AttachmentFiles } from './copy.ts';
 
 const FOLDER = 'attachments';
+/** A bucket's policy may let the Vault write only under `journal/`. */
+const PREFIX = `journal/${FOLDER}/`;
 const MAX_BYTES = 16 * 1024 ** 2;
 /** A full volume would stop revocations, so attachments leave this much of it to the journal. */
 const RESERVE = { share: 1 / 8, bytes: 256 * 1024 ** 2, files: 1000 };
@@ -51,12 +53,12 @@ export const folderAttachments = (copyFolder: string): AttachmentFiles => {
 };
 
 export const bucketAttachments = (bucket: Bucket): AttachmentFiles => ({
-  put: (id, sealed) => withJournalErrors(() => bucket.put(`${FOLDER}/${id}`, [sealed])),
-  get: (id) => withJournalErrors(() => bucket.get(`${FOLDER}/${id}`, MAX_BYTES).catch(unlessMissing)),
-  remove: (id) => withJournalErrors(() => bucket.remove(`${FOLDER}/${id}`).catch(unlessMissing)),
+  put: (id, sealed) => withJournalErrors(() => bucket.put(PREFIX + id, [sealed])),
+  get: (id) => withJournalErrors(() => bucket.get(PREFIX + id, MAX_BYTES).catch(unlessMissing)),
+  remove: (id) => withJournalErrors(() => bucket.remove(PREFIX + id).catch(unlessMissing)),
   list: () =>
     withJournalErrors(async () => {
-      const names = await Array.fromAsync(bucket.list(`${FOLDER}/`), ({ name }) => name.slice(FOLDER.length + 1));
+      const names = await Array.fromAsync(bucket.list(PREFIX), ({ name }) => name.slice(PREFIX.length));
       return names.filter(isId);
     }),
   hasRoom: () => Promise.resolve(true),

@@ -24,6 +24,8 @@ import {
 } from './records.ts';
 
 const FOLDER = 'journal/';
+/** Each object of entries has a leading zero, so this prefix lists none of the attachments. */
+const ENTRIES = `${FOLDER}0`;
 const MAX_OBJECT_BYTES = 1024 ** 3;
 const MAX_KEY_BYTES = 64 * 1024;
 
@@ -105,7 +107,7 @@ export class BucketCopy implements JournalCopy, SpareKeyFile {
   async #objects(after?: bigint): Promise<readonly bigint[]> {
     const found: bigint[] = [];
     const from = after === undefined ? '' : FOLDER + segmentName(after);
-    for await (const { name } of this.#bucket.list(FOLDER, from)) {
+    for await (const { name } of this.#bucket.list(ENTRIES, from)) {
       const first = segmentFirstSequence(name.slice(FOLDER.length));
       if (first !== undefined) found.push(first);
     }
