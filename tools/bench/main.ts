@@ -17,6 +17,7 @@ import { largeQuestion, living, size } from './living/benchmark.ts';
 import { links } from './links/benchmark.ts';
 import { memory } from './memory/benchmark.ts';
 import { years } from './memory/years.ts';
+import { people } from './people/benchmark.ts';
 import { pluginStart } from './plugin-start.ts';
 import { pods } from './pods.ts';
 import { privacy } from './privacy.ts';
@@ -64,6 +65,7 @@ const usage = `node tools/bench/main.ts [options] [benchmark ...]
   sources      a million rows from PostgreSQL into a Vault, beside DuckDB's bare copy
   pods         one slice as one, two and eight pods: the wait, the CPU time and the bytes
   dividends    an epoch's dividends for a million producers, and their proofs, beside bare hashing
+  people       uploads, erasures and visitors in a Vault of a million receipts, beside one of 10,000
   delivery     a night's 100,000 rows into a Vault of 30 M records, beside an empty Vault
   living       a Vault that changes: questions with real enclaves beside bare DuckDB, revocations, memory, the volume
   size         a Vault that grows: CPU time and memory of its imports and of a question, beside bare DuckDB
@@ -158,6 +160,7 @@ const main = async (): Promise<void> => {
       ),
     dividends: () =>
       dividends(counts('--producers', values.producers ?? (values.quick ? '10000' : '1000000'), 7).at(-1)!),
+    people: () => (values.quick ? people(100, 1000, 1) : people(10_000, 1_000_000, 9)),
     delivery: () => delivery(counts('--records', values.records ?? (values.quick ? '100000' : '30000000'), 9).at(-1)!),
     living: () =>
       living(
