@@ -88,7 +88,9 @@ type Round = Awaited<ReturnType<typeof oneRound>>;
 const failedVisits = async ({ visit }: Vault): Promise<string> => {
   const visitors = await Promise.all(Array.from({ length: VISITORS }, visit));
   const outcomes = await Promise.allSettled(visitors.map(({ load, upload }) => load().then(upload)));
-  return String(outcomes.filter(({ status }) => status === 'rejected').length);
+  const errors = outcomes.flatMap((outcome) => (outcome.status === 'rejected' ? String(outcome.reason) : []));
+  for (const error of new Set(errors)) process.stderr.write(`    ${error}\n`);
+  return String(errors.length);
 };
 
 export const people = async (few: number, many: number, runs: number): Promise<BenchReport> => {

@@ -9,15 +9,18 @@ import { aReadingGenesis, aReceipt, sure } from '@scs/protocol/testing/parse.ts'
 import { EntrySeal, JournalError } from '../journal/copy.ts';
 import { FolderCopy } from '../journal/folder-copy.ts';
 import { repairAttachments } from '../store/attachments/repair.ts';
+import { payoutAccountOf } from '../store/dividends/payout-accounts.ts';
 import type { StoreOptions } from '../store/store-options.ts';
 import { addDocument, listDocuments, openDocument } from '../store/subjects/documents.ts';
+import { namePayoutAccount } from '../store/subjects/name-account.ts';
 import { subjectOfKey } from '../store/subjects/subject-keys.ts';
 import { readSubjectConsents } from '../store/subjects/subject-view.ts';
+import { subjectId } from '../store/subjects/subjects.ts';
 import { OURS } from '../testing/a-group.ts';
 import { aCannedReader, aReadingVault } from '../testing/a-reading-vault.ts';
 import { copiedIn } from '../testing/a-store.ts';
 
-const { publicKey } = testKey('phone');
+const { publicKey, address } = testKey('phone');
 
 /** A picture here is the receipt's total, as text. */
 const aVault = async (receipts: object = {}) => {
@@ -74,6 +77,9 @@ test('B8, C4: all that was confirmed comes back, and nothing that was removed or
 
   for (const newcomer of ['Cleo@example.org', 'dan', 'eve']) await join(newcomer);
   await vault.store.addKey({ subject: 'fay', publicKey, by: 'subject' });
+  await vault.store.write('key', (sql) =>
+    namePayoutAccount(sql, 'gil', { address, proved: true }, vault.store.keys.subjectKey),
+  );
   await keep('ann', 100, 101);
   await vault.receipts.remove('ann', removed);
   await keep('Cleo@example.org', 400);
@@ -104,7 +110,9 @@ test('B8, C4: all that was confirmed comes back, and nothing that was removed or
   const picture = await openDocument(vault.store, 'ann', before.ann.receipts[0]!.document);
   expect(Buffer.concat(await Array.fromAsync(picture!.content)).toString()).toBe('100');
   expect([await holder(), await files('data/documents')]).toEqual(['fay', 1]);
-  for (const name of ['eve', 'ben']) await vault.store.recall(name);
+  for (const name of ['eve', 'gil', 'ben']) await vault.store.recall(name);
+  const account = await vault.store.database.read(async (sql) => payoutAccountOf(sql, (await subjectId(sql, 'gil'))!));
+  expect(account).toEqual({ address, proved: true });
   expect((await readSubjectConsents(vault.store, 'eve')).consents).toContainEqual({ usage: 'personal', granted: true });
   expect(await repairAttachments(vault.store)).toEqual({ written: 0, lost: 0 });
 

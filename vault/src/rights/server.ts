@@ -55,6 +55,8 @@ const BODY_MS = 10_000;
 const UPLOAD_MS = 120_000;
 /** The limits on concurrent uploads, per caller and in total. Each is held in memory. */
 const MAX_UPLOADS = { ofOne: 2, ofAll: 64, bytes: 128 * 1024 ** 2 };
+/** A signed-in caller's connection stays open this long while the request waits for its turn. */
+const QUEUE_MS = 120_000;
 const MAX_TARGET = 2_048;
 /** The limit on codes that are being redeemed at the issuer. */
 const MAX_SIGN_INS = 32;
@@ -214,6 +216,7 @@ class RightsService {
     // A picture waits for a reader, and must hold no lane meanwhile.
     const answered = route.name === 'addReceipt' ? work : () => this.#laneOf(route.operation).run(work);
     if (route.name === 'export' || route.name === 'document') return this.#export(response, answered);
+    if (caller && !large) request.socket.setTimeout(QUEUE_MS);
     this.#send(response, 200, jsonFile(route.operation.reply.parse(await answered())));
   }
 
