@@ -116,6 +116,12 @@ test('a full quota stops no other namespace, and its own Task says why it has no
   await untilReason('stranger', 'last', 'Verified');
 });
 
+test('a deleted result returns', async () => {
+  const result = { kind: ConfigMap, namespace: 'stranger', name: 'last-result' };
+  expect(await group.admin.delete(result)).toBe('deleted');
+  await until('it is back', () => group.admin.get(result));
+});
+
 test("a flood waits for its turn, and another namespace's Task passes it", async () => {
   const releases = Promise.withResolvers<void>();
   onTestFinished(() => releases.resolve());

@@ -3,6 +3,7 @@ import { afterAll, beforeAll, expect, test } from 'vitest';
 import { textsOf } from '@scs/protocol/core';
 import { ask, prepare } from '@scs/client/internal/sql/asking/ask.ts';
 import type { BudgetRequest } from '@scs/client/internal/sql/asking/preparation.ts';
+import { labelOf, labelsFor } from '@scs/client/internal/sql/asking/stored/row-labels.ts';
 import { planReport } from '@scs/planner/internal/plan-report.ts';
 import { loadPostgres, type Postgres } from '@scs/planner/internal/postgres/postgres.ts';
 import { aSqlCatalogue } from '@scs/planner/internal/testing/catalogue.ts';
@@ -47,6 +48,13 @@ const DERIVED = [
   over("purchase_day >= '2017-03-01' AND purchase_day < '2017-06-01' AND brand IN ('National', 'Private')", 'brand'),
   "SELECT avg(spend), count(*) FROM purchase WHERE age_band IN ('19_to_24', '25_to_34')",
 ];
+
+test.each(DERIVED)('the stored table has a label that is looked for: %s', async (text) => {
+  const { release, planned } = [...(await prepared(text, ANY_ACCURACY)).reused.values()][0]!;
+  const statements = release.plan.statements.filter(({ input }) => input === planned.input);
+  for (const stored of [release.plan, { ...release.plan, statements }])
+    expect(labelsFor(plan(text))).toContain(labelOf(stored, 'ownPeriod'));
+});
 
 test('each cell is made of the stored cells that it covers', async () => {
   // The stored table has twelve months of National, then of Private, then of NULL.

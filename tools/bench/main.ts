@@ -10,6 +10,7 @@ import { dividends } from './dividends.ts';
 import { adjusted } from './fits/adjusted.ts';
 import { fits } from './fits/benchmark.ts';
 import { flchain } from './fits/flchain.ts';
+import { history } from './history.ts';
 import { joins } from './joins/benchmark.ts';
 import { lookalike } from './joins/lookalike.ts';
 import { latency } from './latency.ts';
@@ -54,6 +55,7 @@ const usage = `node tools/bench/main.ts [options] [benchmark ...]
   latency      apply to completed on the embedded cluster, beside a bare Job (starts a new cluster)
   throughput   tasks/s with fake pods, beside bare Jobs; memory and CPU time
   memory       what 10,000 finished tasks add to a master's memory, beside its disk
+  history      an idle master's API requests and the start of sql with 5,000 finished Tasks, beside none; takes --tasks
   years        a master's memory and start after many tasks that it forgets, beside those after 10,000
   wide-rules   one task over 10 to 1,000 Vaults in the rules, also on SEV-SNP and TDX, beside its bare signatures
   wide-group   tasks over 100 Vaults through three real masters to the devnet, with stand-ins for Vaults and pods
@@ -144,6 +146,7 @@ const main = async (): Promise<void> => {
     latency: () => latency(values.quick, values.attach),
     throughput: () => throughput(counts('--tasks', values.tasks ?? (values.quick ? '10' : '100,1000'), 5)),
     memory: () => memory(values.quick),
+    history: () => history(counts('--tasks', values.tasks ?? (values.quick ? '100' : '5000'), 5).at(-1)!),
     years: () => years(counts('--tasks', values.tasks ?? (values.quick ? '4000' : '20000'), 8).at(-1)!),
     'wide-rules': () => wideRules(values.quick),
     'wide-group': () => wideGroup(values.quick ? 12 : 100),

@@ -299,9 +299,20 @@ describe('what goes wrong', () => {
   });
 });
 
-test('resync lists again, repairs what the watch missed, and tells everything once more', async () => {
+test('a resync tells everything once more, without a list', async () => {
   const watch = await watching({ resyncMs: 60_000 });
   await clock.untilSleeping((ms) => ms === 54_000);
+  clock.advance(54_000);
+  await watch.gone;
+  await nextWatch('10');
+  expect(told).toEqual(['added x@1', 'modified x@1']);
+});
+
+test('after a failure, a resync lists again and repairs what the watch missed', async () => {
+  const broken = await watching({ resyncMs: 60_000 });
+  broken.line({ type: 'ERROR', object: { code: 503 } });
+  await letRetry(firstBackoffMs);
+  const watch = await nextWatch('10');
   clock.advance(54_000);
   await watch.gone;
   await nextList(listOf('40', item('x', '1'), item('missed', '35')));

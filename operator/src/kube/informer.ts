@@ -13,7 +13,7 @@ export interface InformerOptions<T extends KubeObject> extends ObjectSelection, 
   readonly kind: ResourceKind;
   /** Called for each change, in order, and not awaited. Its errors are logged and counted. */
   readonly onChange: (change: Change<T>) => void | Promise<void>;
-  /** The interval for relisting and redelivering everything. The default is 10 minutes. */
+  /** The interval for redelivering everything. The default is 10 minutes. */
   readonly resyncMs?: number;
   /** A watch this silent is opened again. The default is 120 s, as bookmarks come each minute. */
   readonly inactivityMs?: number;
@@ -76,6 +76,8 @@ class Reflector<T extends KubeObject> {
   #resyncAt = 0;
   #resourceVersion: string | undefined;
   #failures = 0;
+  /** An API server that was away may have come back with a restored etcd. */
+  #hasFailedSinceList = false;
 
   constructor(options: InformerOptions<T>, signal: AbortSignal) {
     this.#options = options;
@@ -129,9 +131,23 @@ class Reflector<T extends KubeObject> {
     this.#noteActivity();
     this.store.replace(items, redeliver);
     this.#resourceVersion = version;
-    this.#resyncAt = monotonic(this.#clock) + (this.#options.resyncMs ?? 600_000) * (0.9 + this.#random() * 0.2);
+    this.#hasFailedSinceList = false;
+    this.#scheduleResync();
     this.#options.observer?.listed(items.length);
     this.synced.resolve();
+  }
+
+  #scheduleResync(): void {
+    this.#resyncAt = monotonic(this.#clock) + (this.#options.resyncMs ?? 600_000) * (0.9 + this.#random() * 0.2);
+  }
+
+  /** An unbroken watch has missed nothing, so its resync needs no request. */
+  async #resync(): Promise<void> {
+    if (this.#hasFailedSinceList) return this.#relist();
+    const objects = this.store.list().map((object) => this.#keep(object));
+    this.store.replace(objects, true);
+    this.#options.observer?.listed(objects.length);
+    this.#scheduleResync();
   }
 
   /** Aborts the watch when it is inactive or a resync is due, with one timer per watch. */
@@ -190,12 +206,14 @@ class Reflector<T extends KubeObject> {
   }
 
   async #step(): Promise<void> {
-    if (this.#resourceVersion === undefined || monotonic(this.#clock) >= this.#resyncAt) await this.#relist();
+    if (this.#resourceVersion === undefined) await this.#relist();
+    else if (monotonic(this.#clock) >= this.#resyncAt) await this.#resync();
     else await this.#watchOnce(this.#resourceVersion);
   }
 
   async #recover(thrown: unknown): Promise<void> {
     this.#failures += 1;
+    this.#hasFailedSinceList = true;
     this.#options.observer?.failed(isApiError(thrown) ? thrown.code : 'Unknown');
     if (!isTransient(thrown) && !isApiError(thrown, 'Unauthorized', 'Forbidden')) this.#resourceVersion = undefined; // Only a new list can fix other errors.
     if (isApiError(thrown, 'Gone') && this.#failures === 1) return; // This is normal after a compaction, so relist at once.
@@ -225,7 +243,7 @@ class Reflector<T extends KubeObject> {
 
 /**
  * Caches a kind's objects and reports each change. It lists, then watches, and lists again after a
- * 410 or for a resync. It retries forever with capped, jittered backoff. The objects are shared, so
+ * 410 or a failure. It retries forever with capped, jittered backoff. The objects are shared, so
  * callers must not modify them.
  */
 export function startInformer<T extends KubeObject>(options: InformerOptions<T>): Informer<T> {

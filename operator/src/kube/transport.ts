@@ -9,6 +9,7 @@ export interface HttpRequest {
   readonly method: 'GET' | 'POST' | 'PUT' | 'PATCH' | 'DELETE';
   readonly path: string;
   readonly query?: Readonly<Record<string, string>>;
+  readonly accept?: string;
   readonly contentType?: string;
   readonly body?: string;
   readonly signal?: AbortSignal | undefined;
@@ -94,7 +95,7 @@ export function createTransport(kubeConfig: KubeConfig, options: TransportOption
         ...(requestOptions.auth === undefined || requestOptions.auth === null ? {} : { auth: requestOptions.auth }),
         headers: {
           ...credentials(requestOptions.headers),
-          accept: 'application/json',
+          accept: request.accept ?? 'application/json',
           'user-agent': options.userAgent,
           ...(body === undefined
             ? {}

@@ -8,6 +8,8 @@ import { type ObjectSelection, asObject, selectionQuery } from './wire.ts';
 export interface WatchOptions extends ObjectSelection {
   readonly resourceVersion: string;
   readonly timeoutSeconds: number;
+  /** The events then carry only each object's metadata. */
+  readonly metadataOnly?: boolean;
   readonly signal?: AbortSignal;
   readonly maxLineBytes?: number | undefined;
 }
@@ -18,6 +20,7 @@ export type WatchEvent<T> =
 
 /** etcd limits objects to 1.5 MiB, but JSON escapes can enlarge them. */
 const MAX_LINE_BYTES = 8 * 1024 * 1024;
+const METADATA_ONLY = 'application/json;as=PartialObjectMetadata;g=meta.k8s.io;v=v1';
 
 /** Yields the events of one watch connection. See `Cluster.rawWatch`. */
 export async function* watchEvents<T extends KubeObject>(
@@ -35,6 +38,7 @@ export async function* watchEvents<T extends KubeObject>(
       resourceVersion: options.resourceVersion,
       timeoutSeconds: String(options.timeoutSeconds),
     },
+    ...(options.metadataOnly && { accept: METADATA_ONLY }),
     signal: options.signal,
   });
   for await (const line of lines(stream, options.maxLineBytes ?? MAX_LINE_BYTES)) yield decode<T>(line);

@@ -85,6 +85,7 @@ export const startMaster = async (o: MasterOptions): Promise<Master> => {
     sweep({ ...o, ...consumers, objects, proposer, log, isServed }, signal),
     ...[probe, archivist, ...settling, ...forgetting].map((part) => part.run(signal)),
     ...o.namespaces.map((namespace) => watchForgotten(o, namespace, signal)),
+    ...o.namespaces.map((namespace) => projector.watchResults(namespace, signal)),
     ...o.buckets.map((bucket) => bucket.run(o, signal)),
     tasks.countFinished(signal).catch((error: unknown) => o.logger.error(errorFields(error), 'tasks are not counted')),
     streams.endWhile(isAlone, signal),

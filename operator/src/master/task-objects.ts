@@ -114,7 +114,9 @@ class EndedTask implements TaskObject {
  * Compacts a finished Task. A status can be forged, so the spec stays until the log has the task.
  */
 export const compactIfFinished = (object: TaskObject, isAdmitted: boolean): TaskObject =>
-  isAdmitted && object.status?.state && isTerminal(object.status.state) ? new EndedTask(object) : object;
+  isAdmitted && !(object instanceof EndedTask) && object.status?.state && isTerminal(object.status.state)
+    ? new EndedTask(object)
+    : object;
 
 export interface TaskObjectsOptions {
   readonly isAdmitted: (uid: string) => boolean;

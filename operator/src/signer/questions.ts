@@ -26,6 +26,8 @@ export interface Signer extends Installation {
   readonly records: Records;
   /** Questions are signed one at a time, so that two can't both take the rest of a day's limit. */
   readonly signing: ConcurrencyLimiter;
+  /** The names of the Tasks that wait for their turn to be checked. */
+  readonly finished: Set<string>;
   readonly events: EventRecorder;
   readonly clock: Clock;
   readonly logger: Logger;

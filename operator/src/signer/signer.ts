@@ -9,6 +9,7 @@ import { scpKind } from '../kube/kinds.ts';
 import { informerMetrics, queueMetrics } from '../kube/metrics.ts';
 import { createWorkQueue } from '../kube/work-queue.ts';
 import type { AppliedTask } from './applied-task.ts';
+import { checkInTurns } from './finished-tasks.ts';
 import { inForceSinceMs, probePolicy } from './policy.ts';
 import type { Signer } from './questions.ts';
 import { Records } from './records.ts';
@@ -65,7 +66,7 @@ export const runSigner = async (
   health.require({ name: 'admission policy', ready: () => isReady });
   const events = createEventRecorder({ cluster, controller: `${GROUP}/signer`, instance: hostname(), logger });
   const records = new Records(cluster, config.namespace);
-  const signer: Signer = { ...parts, events, records, signing: new ConcurrencyLimiter(1) };
+  const signer: Signer = { ...parts, events, records, finished: new Set(), signing: new ConcurrencyLimiter(1) };
   const queue = createWorkQueue<string>({
     concurrency: 8,
     observer: queueMetrics(health.registry, 'signer'),
@@ -84,7 +85,9 @@ export const runSigner = async (
     observer: informerMetrics(health.registry, 'Task'),
     logger,
     signal,
-    onChange: ({ object }) => {
+    onChange: ({ type, object, old }) => {
+      const isResync = type === 'modified' && old.metadata.resourceVersion === object.metadata.resourceVersion;
+      if (isResync && signer.finished.has(object.metadata.name)) return;
       if (isUnsigned(object.spec)) queue.add(object.metadata.name);
     },
   });
@@ -95,7 +98,10 @@ export const runSigner = async (
     // These Tasks may have been deleted while no signer ran.
     for (const { name, taskUid } of await records.all()) if (taskUid !== undefined) queue.add(name);
     logger.info({ namespace: config.taskNamespace }, 'the signer runs');
-    await followPolicy(signer, (ready) => (isReady = ready), signal);
+    await Promise.all([
+      followPolicy(signer, (ready) => (isReady = ready), signal),
+      checkInTurns(signer.finished, (name) => void queue.add(name), signer.clock, signal),
+    ]);
   } finally {
     await Promise.all([tasks.stop(), queue.stop()]);
     await events.stop();

@@ -8,6 +8,7 @@ import { identityOf, refOf } from '../kube/kinds.ts';
 import { sameJson } from '../kube/same-json.ts';
 import type { Requeue } from '../kube/work-queue.ts';
 import type { AppliedTask } from './applied-task.ts';
+import { isFinished } from './finished-tasks.ts';
 import { findSigned } from './group.ts';
 import { createdAtMs } from './policy.ts';
 import { abandon, advance, idOf, type Signer } from './questions.ts';
@@ -20,6 +21,11 @@ import { PLANNING, progressOfError, statusOf, type Progress } from './status.ts'
  */
 const pauseMs = ({ phase, latest }: Progress, ageMs: number): number =>
   phase === 'Reconciling' && latest ? Math.min(15_000, 100 + ageMs / 100) : Math.min(300_000, 2_000 + ageMs / 10);
+
+/** A finished Task of this age is checked only in turns with all others. */
+const OLD_MS = 3_600_000;
+/** Node fires a longer timer at once. */
+const MAX_TIMER_MS = 2 ** 31 - 1;
 
 /** Returns the record of the Task's question, if there is one. */
 const abandonOthers = async (
@@ -76,6 +82,7 @@ const deleteSteps = async ({ group, records }: Signer, task: AppliedTask): Promi
 
 /** `task` is the unsigned Task of that name, if one exists. Throws what a retry may fix. */
 export const reconcileTask = async (signer: Signer, name: string, task: AppliedTask | undefined): Promise<Requeue> => {
+  signer.finished.delete(name);
   if (!task) {
     await abandonOthers(signer, name, undefined);
     return {};
@@ -95,8 +102,12 @@ export const reconcileTask = async (signer: Signer, name: string, task: AppliedT
   const status = await publish(signer, task, progress);
   const nowMs = signer.clock.now();
   const leftMs = expiryMs(task, status) - nowMs;
-  if (leftMs > 0)
-    return { requeueAfterMs: Math.min(leftMs, pauseMs(progress, Math.max(0, nowMs - createdAtMs(task)))) };
+  const ageMs = Math.max(0, nowMs - createdAtMs(task));
+  if (leftMs > 0 && ageMs > OLD_MS && isFinished(status)) {
+    signer.finished.add(name);
+    return leftMs === Infinity ? {} : { requeueAfterMs: Math.min(leftMs, MAX_TIMER_MS) };
+  }
+  if (leftMs > 0) return { requeueAfterMs: Math.min(leftMs, pauseMs(progress, ageMs)) };
   // A failure is not verified, so its Task may yet have a result.
   if (progress.phase === 'Ready') await deleteSteps(signer, task);
   await signer.cluster.delete(refOf(task), { uid: task.metadata.uid });

@@ -9,7 +9,7 @@ import type { Cluster } from '@scs/operator/internal/kube/client.ts';
 import type { KubeObject } from '@scs/operator/internal/kube/objects.ts';
 import { asObject, listAll } from '@scs/operator/internal/kube/wire.ts';
 
-export const diskCluster = (file: string): Cluster => {
+export const diskCluster = (file: string, onRequest = (): void => {}): Cluster => {
   const db = new DatabaseSync(file);
   db.exec(
     'PRAGMA journal_mode = OFF; PRAGMA synchronous = OFF; CREATE TABLE IF NOT EXISTS objects (kind, name, json, PRIMARY KEY (kind, name))',
@@ -22,6 +22,7 @@ export const diskCluster = (file: string): Cluster => {
 
   const parsed = <T extends KubeObject>(json: unknown): T => asObject<T>(JSON.parse(String(json)));
   const read = async <T extends KubeObject>(kind: string, name: string): Promise<T | undefined> => {
+    onRequest();
     await turn();
     const row = select.get(kind, name);
     return row && parsed<T>(row['json']);
@@ -44,8 +45,12 @@ export const diskCluster = (file: string): Cluster => {
     get: ({ kind, name }) => read(kind.kind, name),
     list: (kind, options = {}) =>
       listAll(kind, options, async (query) => {
+        onRequest();
         await turn();
-        const rows = page.all(kind.kind, query['continue'] ?? '', Number(query['limit']));
+        const rows =
+          query['fieldSelector'] === 'metadata.name=none'
+            ? []
+            : page.all(kind.kind, query['continue'] ?? '', Number(query['limit']));
         const metadata = { resourceVersion: String(version), continue: rows.at(-1)?.['name'] };
         return { items: rows.map((row) => parsed(row['json'])), metadata };
       }),
@@ -56,6 +61,7 @@ export const diskCluster = (file: string): Cluster => {
     replaceStatus: write,
     delete: () => Promise.resolve('gone'),
     async *rawWatch({ kind }, { signal }) {
+      onRequest();
       for await (const [json] of on(changes, kind, { signal })) yield { type: 'MODIFIED', object: parsed(json) };
     },
   };

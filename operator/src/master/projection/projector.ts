@@ -7,9 +7,11 @@ import type { Genesis } from '@scs/protocol/governance';
 import { isTerminal, policyOf } from '@scs/protocol/rules';
 import type { Logger } from '@scs/runtime';
 import { startInformer, type Change, type Informer } from '../../kube/informer.ts';
-import { scpKind } from '../../kube/kinds.ts';
+import { ConfigMap, scpKind } from '../../kube/kinds.ts';
+import { watchMetadata } from '../../kube/watch-metadata.ts';
 import { createWorkQueue, type QueueObserver, type Requeue, type WorkQueue } from '../../kube/work-queue.ts';
 import type { ArchiveBatches } from '../forgetting/archive-batches.ts';
+import { Backlog } from '../log/backlog.ts';
 import type { Log } from '../log/log.ts';
 import type { TaskObject, TaskObjects } from '../task-objects.ts';
 import {
@@ -23,7 +25,7 @@ import {
 import { FailoverDelay } from './failover-delay.ts';
 import { expiryOf, ResyncQueue, RESYNC_TICK_MS } from './resync-queue.ts';
 import { provedEntryDigest, sameJson, sameStatus } from './compare-status.ts';
-import { successionFile } from './results/result-files.ts';
+import { successionFile, TASK_LABEL } from './results/result-files.ts';
 import { TaskReconciler, type TaskReconcilerOptions } from './task-reconciler.ts';
 import { writeSpec, writeStatus, type ProjectedObject } from './write-object.ts';
 import { hasEndedInLostBlock } from './lost-tasks.ts';
@@ -48,6 +50,8 @@ type ProjectionKey = 'patrol' | `task/${string}` | `object/${string}/${string}`;
 const COALESCE_MS = 500;
 /** A task's intermediate steps are batched and written at this interval. */
 const STEPS_MS = 1_000;
+/** Under a backlog both intervals are this many times as long. */
+const BACKLOG_FACTOR = 4;
 const FOLLOW_MS = 4_000;
 
 export class Projector {
@@ -62,6 +66,7 @@ export class Projector {
   /** The keys that came up while this master was catching up. */
   readonly #postponed = new Set<ProjectionKey>();
   #wasReadOnly = false;
+  readonly #backlog: Backlog;
   readonly #resync = new ResyncQueue<ProjectionKey>();
 
   constructor(options: ProjectorOptions) {
@@ -70,6 +75,7 @@ export class Projector {
     this.#followMs = options.followMs ?? FOLLOW_MS;
     this.#failoverDelay = new FailoverDelay(options.clock, this.#followMs);
     const { log, genesisDigest, clock, logger, observer } = options;
+    this.#backlog = new Backlog(log, clock);
     this.#taskReconciler = new TaskReconciler({
       ...options,
       genesis: genesisDigest,
@@ -93,8 +99,9 @@ export class Projector {
   start(): void {
     const { cluster, clock, logger } = this.#options;
     for (const kind of clusterKinds) {
+      // Each own write comes back as a change, which must not start the next one at once.
       const onChange = ({ object }: Change<ProjectedObject>): void =>
-        this.#add(`object/${kind}/${object.metadata.name}`);
+        void this.#queue.addAfter(`object/${kind}/${object.metadata.name}`, this.#delay(COALESCE_MS));
       this.#informers.set(kind, startInformer({ cluster, kind: scpKind(kind), clock, logger, onChange }));
     }
     void this.#initialSync();
@@ -108,6 +115,36 @@ export class Projector {
       return; // The projector was stopped first.
     }
     for (const [kind, name] of desiredNames(this.#sources())) this.#add(`object/${kind}/${name}`);
+  }
+
+  /** Repairs each result of the namespace that changes, until the signal aborts. */
+  watchResults(namespace: string, signal: AbortSignal): Promise<void> {
+    return watchMetadata(
+      {
+        ...this.#options,
+        kind: ConfigMap,
+        selection: { namespace, labelSelector: TASK_LABEL },
+        onChange: (type, { labels, resourceVersion }) => {
+          const uid = labels?.[TASK_LABEL] ?? '';
+          if (!this.#options.log.state().map.has(`task/${uid}`)) return;
+          this.#taskReconciler.resultChanged(uid, type === 'DELETED' ? undefined : resourceVersion);
+          this.#queue.addAfter(`task/${uid}`, this.#delay(STEPS_MS));
+        },
+        onGap: () => this.#recheckResults(namespace),
+      },
+      signal,
+    );
+  }
+  #recheckResults(namespace: string): void {
+    const { tasks, clock } = this.#options;
+    for (const uid of tasks().uids()) {
+      const key = `task/${uid}` as const;
+      if (this.#taskOf(key)?.metadata.namespace !== namespace) continue;
+      this.#taskReconciler.resultChanged(uid);
+      const schedule = this.#resync.get(key);
+      if (schedule) this.#resync.set(key, { ...schedule, lookAt: clock.now() });
+      else this.#add(key);
+    }
   }
 
   taskChanged({ type, object, old }: Change<TaskObject>): void {
@@ -171,7 +208,8 @@ export class Projector {
     this.#queue.addAfter(key, this.#delay(0));
   }
   #delay(ownMs: number): number {
-    return this.#options.log.isPrimary() ? ownMs : this.#followMs * (1 + this.#random());
+    if (!this.#options.log.isPrimary()) return this.#followMs * (1 + this.#random());
+    return this.#backlog.size() > 0 ? BACKLOG_FACTOR * ownMs : ownMs;
   }
 
   #sources(): ProjectionSources {

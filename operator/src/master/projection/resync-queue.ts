@@ -1,7 +1,7 @@
 /**
- * Holds finished tasks between periodic checks of their results (N6, T7). A timer per task would
- * use too much memory, and the checks would starve running tasks. Each tick therefore releases only
- * a few.
+ * Holds finished tasks until they expire, or their results need another check (N6, T7). A timer
+ * per task would use too much memory, and the checks would starve running tasks. Each tick
+ * therefore releases only a few.
  */
 import type { TaskRecord } from '@scs/protocol/task';
 

@@ -22,14 +22,24 @@ const scenario = ({ until = 'awaiting_settlement' as 'awaiting_settlement' | 'di
     map: undefined as ResultConfigMap | undefined,
     status: undefined as TaskStatus | undefined,
     writes: 0,
+    reads: 0,
     hasTask: true,
     isReadOnly: false,
     meanwhile: (): void => undefined,
   };
-  const store = (map: ResultConfigMap): ResultConfigMap =>
-    (server.map = { ...map, metadata: { ...map.metadata, resourceVersion: String(++server.writes) } });
+  /** A watch reports each write, the master's own too. */
+  const store = (map: ResultConfigMap): ResultConfigMap => {
+    const resourceVersion = String(++server.writes);
+    reconciler.resultChanged(uid, resourceVersion);
+    return (server.map = { ...map, metadata: { ...map.metadata, resourceVersion } });
+  };
+  const remove = (): void => {
+    server.map = undefined;
+    reconciler.resultChanged(uid);
+  };
   const cluster = {
     get: async () => {
+      server.reads += 1;
       const found = server.map;
       server.meanwhile();
       return found;
@@ -65,14 +75,23 @@ const scenario = ({ until = 'awaiting_settlement' as 'awaiting_settlement' | 'di
     clock.advance(afterMs);
     return reconciler.reconcile(uid);
   };
-  return { world, cluster, server, store, events, look, cancel: () => world.block({ type: 'task.cancel', uid }) };
+  return {
+    world,
+    remove,
+    cluster,
+    server,
+    store,
+    events,
+    look,
+    cancel: () => world.block({ type: 'task.cancel', uid }),
+  };
 };
 
 test('N6: a result is written once, and again when it was altered or deleted; labels that others gave it stay', async () => {
-  const { server, store, look } = scenario();
+  const { server, store, remove, look } = scenario();
   await look();
-  await look();
-  expect(server.writes).toBe(1);
+  expect(await look(86_400_000)).toBeUndefined();
+  expect(server).toMatchObject({ reads: 1, writes: 1 });
   const { data, metadata } = server.map!;
   store({
     ...server.map!,
@@ -81,7 +100,7 @@ test('N6: a result is written once, and again when it was altered or deleted; la
   });
   await look();
   expect([server.map?.data, server.map?.metadata.labels?.['team']]).toEqual([data, 'coffee']);
-  server.map = undefined;
+  remove();
   await look();
   expect(server.map).toMatchObject({ data });
 });

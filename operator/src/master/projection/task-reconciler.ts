@@ -57,7 +57,7 @@ export interface TaskReconcilerOptions {
   readonly isReadOnly?: () => boolean;
 }
 
-/** Polling intervals for a result's ConfigMap. A watch would hold every result in memory. */
+/** The pauses before another try at a result that could not be written. */
 const RECHECK_MS = { raced: 200, fresh: 60_000, old: 600_000 } as const;
 /**
  * A task counts as old this long after its end. Clusters keep events equally long, so an older
@@ -70,11 +70,10 @@ const EXPLAIN_AFTER_MS = 5_000;
 const MAX_EXPLAIN_PAUSE_MS = 60_000;
 const TRANSIENT_STATES: ReadonlySet<string> = new Set(['resolving', 'verifying']);
 
-/** The last successful check of a result's ConfigMap: record digest, resource versions and time. */
+/** The last successful check of a result: its record's digest, and its ConfigMaps' versions. */
 interface ResultCheck {
   readonly record: string | undefined;
-  readonly version: string | undefined;
-  readonly at: number;
+  readonly version: string;
 }
 
 /** The API server refuses to create a result's ConfigMap. */
@@ -93,12 +92,19 @@ export class TaskReconciler {
   readonly #rounds: RoundStarter;
   readonly #releaseTimes: ReleaseTimes;
   readonly #resultChecks = new Map<string, ResultCheck>();
+  /** The versions of each result's ConfigMaps that were reported since its last check. */
+  readonly #resultChanges = new Map<string, readonly string[]>();
   /** Counts the history entries that have an event, because the cached object may be stale. */
   readonly #reportedCounts = new Map<string, number>();
   constructor(options: TaskReconcilerOptions) {
     this.#options = options;
     this.#rounds = new RoundStarter(options);
     this.#releaseTimes = new ReleaseTimes(options.blockAt);
+  }
+
+  /** The next reconcile reads the result, unless it knows this version. A deletion has none. */
+  resultChanged(uid: string, version = 'unknown'): void {
+    this.#resultChanges.set(uid, [...(this.#resultChanges.get(uid) ?? []), version]);
   }
 
   /** Throws ApiError for failures that a retry may fix. */
@@ -108,6 +114,7 @@ export class TaskReconciler {
     const record = log.state().get('task', uid);
     if (!object || object.metadata.deletionTimestamp !== undefined) {
       this.#resultChecks.delete(uid);
+      this.#resultChanges.delete(uid);
       this.#reportedCounts.delete(uid);
       const event = record && !this.#isOld(record) && cancellationEvent(record);
       if (event) this.#options.events.record(event);
@@ -206,16 +213,17 @@ export class TaskReconciler {
     }
   }
 
-  /** Keeps the result's ConfigMap correct. Returns the milliseconds until the next check. */
+  /** Keeps the result's ConfigMap correct. Returns the pause before another try, if one is due. */
   async #reconcileResult(object: TaskObject, record: TaskRecord): Promise<number | undefined> {
-    const { cluster, log, clock } = this.#options;
+    const { cluster, log } = this.#options;
+    const changes = this.#resultChanges.get(record.uid) ?? [];
+    this.#resultChanges.delete(record.uid);
     if (!record.sealedResult) return undefined;
-    const now = clock.now();
-    const everyMs = this.#isOld(record) ? RECHECK_MS.old : RECHECK_MS.fresh;
     const digest = log.state().map.digestOf(`task/${record.uid}`);
     const lastCheck = this.#resultChecks.get(record.uid);
-    if (lastCheck?.record === digest && lastCheck !== undefined && now < lastCheck.at + everyMs)
-      return lastCheck.at + everyMs - now;
+    const known = lastCheck?.record === digest ? lastCheck?.version.split(',') : undefined;
+    if (known && changes.every((version) => known.includes(version))) return undefined;
+    this.#resultChecks.delete(record.uid);
     const { namespace, name } = record;
     const found = await cluster.get<ResultConfigMap>({ kind: ConfigMap, namespace, name: resultName(name) });
     const pages = await readPages(cluster, record, found);
@@ -223,9 +231,9 @@ export class TaskReconciler {
     const isAsBefore = found !== undefined && lastCheck?.record === digest && lastCheck?.version === versionOf(all);
     const right = isAsBefore ? all : await this.#repairResult(object, record, found, pages);
     if (right === 'raced') return RECHECK_MS.raced;
-    if (right !== 'lacking')
-      this.#resultChecks.set(record.uid, { record: digest, version: right && versionOf(right), at: now });
-    return everyMs;
+    if (right === undefined || right === 'lacking') return this.#isOld(record) ? RECHECK_MS.old : RECHECK_MS.fresh;
+    this.#resultChecks.set(record.uid, { record: digest, version: versionOf(right) });
+    return undefined;
   }
 
   /**

@@ -47,7 +47,9 @@ export const quoteInGroup = async (
   const terms = { ...fitTerms(rows, options, address), affiliation: affiliationInGenesis(group.genesis, address) };
   const reached = await quoteContextOf(tables[0]!, group.policy, terms, kube, tables.slice(1));
   const offered = await withAbsentSites(reached, tables, group.catalogue, kube);
-  const tasks = kube && address !== undefined && !options.fresh ? await kube.tasks(kube.namespace, Infinity) : [];
+  const selection = { fieldSelector: `spec.submitter=${address},spec.class=train` };
+  const tasks =
+    kube && address !== undefined && !options.fresh ? await kube.tasks(kube.namespace, Infinity, selection) : [];
   const own = tasks.filter(({ spec }) => spec.submitter === address && spec.resultKey === resultKey);
   const quoteOf = async (asked: FitSpec): Promise<TrainingQuote> => {
     const planned = fitOfRows(rows, asked, vaultNamesOf(offered));

@@ -30,6 +30,11 @@ const POD_PROXY_TIMEOUT_MS = 5_000;
 const LIST_PAGE_SIZE = 500;
 export const MAX_TASKS = 10_000;
 
+export interface TaskSelection {
+  readonly labelSelector?: string;
+  readonly fieldSelector?: string;
+}
+
 export interface KubeAccess {
   readonly namespace: string;
   /** Reads a Task, by default from the client's namespace. Throws for an unsigned one. */
@@ -60,7 +65,9 @@ export interface KubeAccess {
   /** Returns the task's events, oldest first. */
   events(task: Task): Promise<readonly TaskEvent[]>;
   /** Lists the Tasks of namespace `of`, by default 10,000 at most. Malformed ones are skipped. */
-  tasks(of: string, most?: number): Promise<readonly Task[]>;
+  tasks(of: string, most?: number, selection?: TaskSelection): Promise<readonly Task[]>;
+  /** Sets one label of exactly this object. */
+  labelTask?(task: Task, key: string, value: string): Promise<void>;
 }
 
 /**
@@ -114,6 +121,14 @@ export const connect = (settings: Settings): KubeAccess => {
       const request = { ...tasks, namespace: of, name, body: { preconditions: { uid } } };
       await find(`task ${of}/${name}`, () => objects.deleteNamespacedCustomObject(request));
     },
+    labelTask: async ({ metadata: { name, namespace: of = namespace, uid, labels } }, key, value) => {
+      const change = labels
+        ? { op: 'add', path: `/metadata/labels/${key.replace('/', '~1')}`, value }
+        : { op: 'add', path: '/metadata/labels', value: { [key]: value } };
+      const body = [{ op: 'test', path: '/metadata/uid', value: uid }, change];
+      const request = { ...tasks, namespace: of, name, body, fieldManager: 'kubectl-symphony' };
+      await find(`task ${of}/${name}`, () => objects.patchNamespacedCustomObject(request));
+    },
     configMap: async (of, name) => {
       const found = await find(`ConfigMap ${of}/${name}`, () => core.readNamespacedConfigMap({ namespace: of, name }));
       return found && configMapFiles(found);
@@ -142,14 +157,14 @@ export const connect = (settings: Settings): KubeAccess => {
       return events.slice(-1).find(({ reason }) => reason === 'Cancelled');
     },
     events: ({ metadata }) => eventsWith(`involvedObject.uid=${metadata.uid}`, metadata.namespace),
-    tasks: async (of, most = MAX_TASKS) => {
+    tasks: async (of, most = MAX_TASKS, selection = {}) => {
       const found: Task[] = [];
       let page: string | undefined;
       do {
         const asked = page === undefined ? { limit: LIST_PAGE_SIZE } : { limit: LIST_PAGE_SIZE, _continue: page };
         const listed = tasksFrom(
           await ask(`the tasks of ${of}`, () =>
-            objects.listNamespacedCustomObject({ ...tasks, namespace: of, ...asked }),
+            objects.listNamespacedCustomObject({ ...tasks, namespace: of, ...selection, ...asked }),
           ),
         );
         found.push(...listed.tasks);

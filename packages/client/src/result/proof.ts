@@ -41,7 +41,7 @@ export const readRound = (kube: KubeAccess, parent: Task, name: string, signal: 
     if (tries > MAX_PROOF_READS)
       throw new ScsError(
         'NoResult',
-        `The result of round ${name} is gone. The masters write it again within ten minutes if they still hold it.`,
+        `The result of round ${name} is gone. The masters write it again within a minute if they still hold it.`,
       );
     const task = await kube.task(name).catch(ignoring('NotFound'));
     const exists = task !== undefined && task.spec.round?.of === parent.metadata.uid;

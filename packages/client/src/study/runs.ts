@@ -144,8 +144,8 @@ export const runsIn = (tasks: readonly Task[], study: string, least: bigint): Ru
 /** Marks the Tasks that it creates, and lists only those of the same attempt. */
 export const forAttempt = (kube: KubeAccess, study: string, note: RunNote): KubeAccess => ({
   ...kube,
-  tasks: async (namespace, most) =>
-    (await kube.tasks(namespace, most)).filter((task) => noteOn(task, study)?.attempt === note.attempt),
+  tasks: async (namespace, most, selection) =>
+    (await kube.tasks(namespace, most, selection)).filter((task) => noteOn(task, study)?.attempt === note.attempt),
   createTask: ({ metadata, ...task }, dryRun) => {
     const labels = { ...metadata.labels, [STUDY_LABEL]: study };
     const annotations = { ...metadata.annotations, [NOTE_ANNOTATION]: JSON.stringify(note) };

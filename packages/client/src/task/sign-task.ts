@@ -17,6 +17,7 @@ import {
   presentationAnnotation,
   unverifiedPresentation,
 } from './annotation.ts';
+import { ROWS_LABEL } from './rows-label.ts';
 import { keptHistograms, sealHistograms, type PlanHistograms } from './sealed-histograms.ts';
 import { withFiles } from './task-files.ts';
 import { mostVaults } from './vault-availability.ts';
@@ -156,6 +157,8 @@ export const signTask = async (input: SigningInput): Promise<Task> => {
   const name =
     input.name === undefined ? manifest.metadata.name : parseWithSchema(kubeName, input.name, '--name', CODE);
   const { labels, annotations: given } = manifest.metadata;
+  // An exported Task may have been given other SQL since it was labelled.
+  const { [ROWS_LABEL]: _rows, ...ownLabels } = labels ?? {};
   // A manifest that was signed before has annotations that belong to its earlier signature.
   const { [PRESENTATION]: earlier = '', [LAST_APPLIED]: _copy, ...own } = given ?? {};
   if (written.sql !== undefined && annotationBytes(own) > MAX_OWN_ANNOTATION_BYTES)
@@ -197,7 +200,7 @@ export const signTask = async (input: SigningInput): Promise<Task> => {
   return {
     apiVersion: API_VERSION,
     kind: 'Task',
-    metadata: { name, namespace, ...(labels && { labels }), ...(annotations && { annotations }) },
+    metadata: { name, namespace, ...(labels && { labels: ownLabels }), ...(annotations && { annotations }) },
     spec: signed,
   };
 };

@@ -1,5 +1,6 @@
 /** Tests when a proposer delays its block (ADR 0053). */
 import { expect, test } from 'vitest';
+import { fakeClock } from '@scs/runtime/testing/fake-clock.ts';
 import { BlockProposer, type BlockProposerOptions } from './block-proposer.ts';
 
 test.each([
@@ -15,7 +16,8 @@ test.each([
   ({ commands, sinceMs, dueMs, lingers }) => {
     const proposing = new BlockProposer({
       replica: {
-        onDecided: (tell: (decided: object) => void) => tell({ block: { commands: Array.from({ length: commands }) } }),
+        onDecided: (tell: (decided: object) => void) =>
+          tell({ touched: [], block: { commands: Array.from({ length: commands }) } }),
         time: () => 100_000,
         state: () => undefined,
       },
@@ -26,3 +28,23 @@ test.each([
     expect(proposing.shouldLinger([], dueMs)).toBe(lingers);
   },
 );
+
+test.each([
+  [3, 'dispatched', 0, 0],
+  [5, 'resolving', 0, 200],
+  [50, 'dispatched', 4_999, 800],
+  [50, 'dispatched', 5_000, 0],
+  [50, 'completed', 0, 0],
+])('%i tasks that are %s and moved %i ms ago keep blocks %i ms apart', (count, state, agoMs, apartMs) => {
+  const clock = fakeClock();
+  const touched = Array.from({ length: count }, (_, i) => `task/${i}`);
+  const decided = { touched, state: { head: () => ({ state }) }, block: { commands: [] } };
+  const proposing = new BlockProposer({
+    replica: { onDecided: (tell: (one: object) => void) => tell(decided), time: () => clock.now(), state: () => {} },
+    clock,
+    rules: { awaitsMore: () => false },
+    commands: { all: () => [] },
+  } as unknown as BlockProposerOptions);
+  clock.advance(agoMs);
+  expect([apartMs - 1, apartMs].map((dueMs) => proposing.shouldLinger([], dueMs))).toEqual([apartMs > 0, false]);
+});

@@ -11,6 +11,7 @@ import {
 import { AGAIN, backoffMs, monotonic, retry } from '@scs/runtime';
 import { buildBlock } from './build-block.ts';
 import { validateBlock, type ValidateBlockOptions, UNAVAILABLE, type BlockVerdict } from './validate-block.ts';
+import { Backlog } from '../backlog.ts';
 import type { Candidates } from '../log.ts';
 import type { Peer, SignResult } from '../peers.ts';
 import type { AnchoredBlock } from '../register.ts';
@@ -48,12 +49,16 @@ const MAX_UNAVAILABLE_TRIES = 4;
 
 /** After a large block, the next waits `eachMs` per command beyond `from`, up to `mostMs`. */
 const LINGER = { mostMs: 400, from: 4, eachMs: 50 } as const;
+/** Blocks are `eachMs` apart for each task of a backlog. A turn lapses only after two seconds. */
+const PACE = { mostMs: 800, eachMs: 100 } as const;
 
 export class BlockProposer {
   readonly #options: BlockProposerOptions;
+  readonly #backlog: Backlog;
   #lastCommands = 0;
   constructor(options: BlockProposerOptions) {
     this.#options = options;
+    this.#backlog = new Backlog(options.replica, options.clock);
     options.replica.onDecided(({ block }) => (this.#lastCommands = block.commands.length));
   }
 
@@ -71,10 +76,12 @@ export class BlockProposer {
    */
   shouldLinger(due: readonly Command[], dueMs: number): boolean {
     const { rules, replica, commands, clock } = this.#options;
+    // The waits count from the last block's time, so a slow chain has already used them up.
+    const sinceMs = Math.abs(clock.now() - replica.time());
+    if (Math.max(dueMs, sinceMs) < Math.min(PACE.mostMs, this.#backlog.size() * PACE.eachMs)) return true;
     if (dueMs >= LINGER.mostMs) return false;
-    // The wait counts from the last block's time, so a slow chain has already used it up.
     const crowdedMs = Math.min(LINGER.mostMs, (this.#lastCommands - LINGER.from) * LINGER.eachMs);
-    if (Math.abs(clock.now() - replica.time()) < crowdedMs) return true;
+    if (sinceMs < crowdedMs) return true;
     return rules.awaitsMore(replica.state(), [...due, ...commands.all()]);
   }
 

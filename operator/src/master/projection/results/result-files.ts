@@ -34,7 +34,7 @@ import { leafFile } from './proof.ts';
 import { resultName } from '../task-status.ts';
 import type { TaskObject } from '../../task-objects.ts';
 
-const TASK_LABEL = 'scp.symphony.foundation/task';
+export const TASK_LABEL = 'scp.symphony.foundation/task';
 /** The field manager that all masters use. */
 export const MASTER_MANAGER = 'scs-master';
 

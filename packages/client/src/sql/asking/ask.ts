@@ -39,7 +39,7 @@ import { plannedRequests, requestFor } from './tasks.ts';
 const afterQuestion = async (report: Report, question: PreparedQuestion, runner: TaskRunner): Promise<Preparation> => {
   const { id, purpose, preparation, left } = question;
   const run = (request: TaskRequest) => runner.run({ ...request, purpose });
-  const { statements } = await ask(preparation, { stored: () => runner.stored(), run }, await loadPostgres());
+  const { statements } = await ask(preparation, { stored: runner.stored.bind(runner), run }, await loadPostgres());
   const answered = await withFinding(report, id, findingOf(question, statements[0]!.result));
   return prepare(answered, left, preparation.setting, runner);
 };
@@ -62,7 +62,7 @@ export const prepare = async (
     left = { ...left, rho: left.rho - rho, maxRho: left.maxRho - rho };
     questions.push({ ...question, preparation, left });
     if (questions.length > 1 || plannedRequests(preparation).length > 0) continue;
-    const free = { stored: () => runner.stored(), run: () => Promise.reject(new Error('A quote runs no Task.')) };
+    const free = { stored: runner.stored.bind(runner), run: () => Promise.reject(new Error('A quote runs no Task.')) };
     return afterQuestion(report, questions[0]!, free);
   }
   const preparation = await prepareKeys({ report, budgetRequest: left, setting }, runner);
@@ -98,7 +98,7 @@ export const findBounds = async (
     paid.push({ ...release, purpose: request.purpose });
     return release;
   };
-  return { bounded: await withBounds(preparation, { stored: () => runner.stored(), run }), paid };
+  return { bounded: await withBounds(preparation, { stored: runner.stored.bind(runner), run }), paid };
 };
 
 /** Runs a statement's post-processing elsewhere than in this thread's PostgreSQL. */

@@ -11,12 +11,12 @@ import { API_VERSION, vaultChoiceText, type Task } from '@scs/protocol/resources
 import {
   decodeReportPlan,
   encodeSqlPlan,
-  PlanError,
   tablesOf,
   type JoinMember,
   type ResolvedJoin,
   type ResolvedSql,
 } from '@scs/protocol/sql';
+import type { Report } from '@scs/planner';
 import { sleep } from '@scs/runtime';
 import type { WaitOptions } from '../../api/options.ts';
 import { relayedError, ScsError } from '../../errors.ts';
@@ -33,6 +33,7 @@ import { readProof } from '../../result/proof.ts';
 import { longestDeadline, signTask, type CompletedSpec } from '../../task/sign-task.ts';
 import { costOf, type QuoteContext } from './quote-context.ts';
 import type { ReleasedTask, StoredTask, TaskRequest, TaskRunner } from './runner.ts';
+import { hasFailed, labelTasks, listTasks, reportPlanOf } from './stored/listed-tasks.ts';
 import { lastDaysAnnotation, laterPeriodWarning, readsSameColumns } from './stored/validity.ts';
 import { isSuppliedSince, storedWithGaps } from '../../result/unsupplied.ts';
 
@@ -85,8 +86,6 @@ const MAX_SILENT_SECONDS = 60;
 const API_SERVER_AWAY = 'the API server does not answer; trying again';
 const SIGNATURE_SECONDS = 900;
 const MAX_NAME_LENGTH = 200;
-
-const hasFailed = ({ status }: Task): boolean => status?.state === 'rejected' || status?.state === 'timed_out';
 
 export const releaseOf = (task: Task, { record, result, histograms }: OpenedProof): ReleasedTask => {
   const { metadata, spec } = task;
@@ -177,13 +176,11 @@ const joinText = (members: readonly JoinMember[] = []): string =>
 const storedTasks = async (
   connection: Connection,
   { terms, vaults, quorum, policy }: QuoteContext,
+  report: Report | undefined,
 ): Promise<StoredTask[]> => {
   const { kube, catalogue, keys } = connection;
-  // An answer that a shortened list left out would be paid for again.
-  const [{ address, resultKey }, tasks] = await Promise.all([
-    readPublicFile(keys),
-    kube.tasks(kube.namespace, Infinity),
-  ]);
+  const { address, resultKey } = await readPublicFile(keys);
+  const tasks = await listTasks(kube, address, report);
   const tables = tablesOf(catalogue);
   const wanted = vaults.map(({ vault }) => vault);
   const isUsable = (task: Task): boolean => {
@@ -218,18 +215,10 @@ const storedTasks = async (
       throw new ScsError(error.code, `${error.message} ${instead}`);
     }
   };
-  const admittedAt = ({ status }: Task): number => status?.history?.[0]?.height ?? Number.MAX_SAFE_INTEGER;
-  const newestFirst = tasks.filter(isUsable).toSorted((a, b) => admittedAt(b) - admittedAt(a));
-  return newestFirst.flatMap((task) => {
-    const { sqlPlan, privacy } = task.spec;
-    if (sqlPlan === undefined) return [];
-    try {
-      const request = { plan: decodeReportPlan(sqlPlan), epsilon: parseEpsilon(privacy.epsilon) };
-      return { ...request, isRunning: !task.status?.result, open: once(() => open(task)) };
-    } catch (error) {
-      if (error instanceof PlanError) return [];
-      throw error;
-    }
+  await labelTasks(kube, tasks, isUsable);
+  return tasks.filter(isUsable).flatMap((task) => {
+    const [plan, epsilon] = [reportPlanOf(task), parseEpsilon(task.spec.privacy.epsilon)];
+    return plan ? { plan, epsilon, isRunning: !task.status?.result, open: once(() => open(task)) } : [];
   });
 };
 
@@ -318,7 +307,7 @@ export const clusterRunner = (connection: Connection, quoteContext: QuoteContext
     return `${(name ?? 'sql').slice(0, MAX_NAME_LENGTH)}-${letters}-${step}`;
   };
   return {
-    stored: () => storedTasks(connection, quoteContext),
+    stored: (report) => storedTasks(connection, quoteContext, report),
     run: async (request) => {
       const manifest = manifestOf(request, quoteContext, nameOf(request));
       const submission = { ...request, manifest, onCreate: () => connection.onCreate?.(request) };

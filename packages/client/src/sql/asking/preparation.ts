@@ -110,7 +110,7 @@ export const prepareSums = async (question: Question, runner: Pick<TaskRunner, '
   const all = sharesOf(report.statements).map(({ aggregate, share }) =>
     evenBudget({ ...aggregate, sums: aggregate.sums.map((sum) => withLimit(sum, join)) }, share * rho, byHand),
   );
-  const history = { report, tasks: all.length > 0 ? await runner.stored() : [] };
+  const history = { report, tasks: all.length > 0 ? await runner.stored(report) : [] };
   if (target?.isRequired && pricedAmong(report, target).size === 0)
     throw new UsageError(
       'An accuracy in percent is that of counts, sums and means, with no other statistic beside them. Use --budget.',
@@ -153,7 +153,7 @@ export const prepareKeys = async (question: Question, runner: Pick<TaskRunner, '
   const { report, budgetRequest, setting } = question;
   if (searchesOf(report).length === 0) return prepareSums(question, runner);
   const { rho, maxRho, fresh, keepsBounds } = budgetRequest;
-  const tasks = await runner.stored();
+  const tasks = await runner.stored(report);
   const search = await storedKeys({ report, tasks: fresh && !keepsBounds ? [] : tasks }, rho);
   const keyed = withFoundKeys(report, search);
   const within = (request: BudgetRequest): Promise<Preparation> =>

@@ -4,6 +4,7 @@
 import type { Note } from '@scs/protocol/core';
 import type { NoiseShares } from '@scs/protocol/plan';
 import type { ReportPlan } from '@scs/protocol/sql';
+import type { Report } from '@scs/planner';
 import type { Presentation } from '@scs/planner/formats';
 import type { TaskFacts } from '../../result/facts.ts';
 import type { PlanHistograms } from '../../task/sealed-histograms.ts';
@@ -48,8 +49,11 @@ export interface StoredTask extends Pick<TaskRequest, 'plan' | 'epsilon'> {
 export interface TaskRunner {
   /** True if the report's first Tasks have run before, and `run` only fetches their results. */
   readonly isResuming?: boolean;
-  /** The submitter's earlier Tasks under the same catalogue and minimum, newest first. */
-  stored(): Promise<readonly StoredTask[]>;
+  /**
+   * The submitter's earlier Tasks under the same catalogue and minimum, newest first. It may leave
+   * out those that can't help with the report.
+   */
+  stored(report?: Report): Promise<readonly StoredTask[]>;
   /** Submits the Task, waits for it and opens its result. Throws ScsError. */
   run(request: TaskRequest): Promise<ReleasedTask>;
 }

@@ -42,7 +42,7 @@ const shapeOf = (plan: ReportPlan): string => {
 };
 
 /** The shape of each sum and histogram of the plan. */
-const shapesIn = readOnce((plan: ReportPlan): string[] =>
+export const shapesIn = readOnce((plan: ReportPlan): string[] =>
   plan.statements.flatMap((one) =>
     (one.kind === 'sums' ? one.sums : one.histograms).map(({ of }) => shapeOf(sumPlan(plan, one, of))),
   ),

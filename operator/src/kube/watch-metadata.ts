@@ -1,0 +1,58 @@
+/** Reports changes of objects by their metadata. Unlike an informer, it lists and keeps none. */
+import { errorFields, type Clock, type Logger } from '@scs/runtime';
+import type { Cluster } from './client.ts';
+import { isApiError } from './errors.ts';
+import type { ResourceKind } from './kinds.ts';
+import type { KubeObject } from './objects.ts';
+import type { ObjectSelection } from './wire.ts';
+
+export interface MetadataWatch {
+  readonly cluster: Pick<Cluster, 'list' | 'rawWatch'>;
+  readonly kind: ResourceKind;
+  readonly selection: ObjectSelection;
+  readonly onChange: (type: 'ADDED' | 'MODIFIED' | 'DELETED', metadata: KubeObject['metadata']) => void;
+  /** Called when earlier changes may have been missed, which includes the start. */
+  readonly onGap?: () => void;
+  readonly clock: Clock;
+  readonly logger: Logger;
+}
+
+const WATCH_SECONDS = 300;
+const PAUSE_MS = { ended: 1_000, failed: 10_000 } as const;
+
+/** Runs until the signal aborts. */
+export const watchMetadata = async (
+  { cluster, kind, selection, onChange, onGap, clock, logger }: MetadataWatch,
+  signal: AbortSignal,
+): Promise<void> => {
+  const { namespace } = selection;
+  let version: string | undefined;
+  while (!signal.aborted) {
+    let pauseMs: number = PAUSE_MS.ended;
+    try {
+      if (version === undefined) {
+        // A list by name is the cheapest way to learn the version from which to watch.
+        version = (await cluster.list(kind, { namespace, fieldSelector: 'metadata.name=none', signal }))
+          .resourceVersion;
+        onGap?.();
+      }
+      for await (const event of cluster.rawWatch(kind, {
+        ...selection,
+        metadataOnly: true,
+        resourceVersion: version,
+        timeoutSeconds: WATCH_SECONDS,
+        signal: AbortSignal.any([signal, AbortSignal.timeout((WATCH_SECONDS + 30) * 1000)]),
+      })) {
+        version = (event.type === 'BOOKMARK' ? event : event.object.metadata).resourceVersion ?? version;
+        if (event.type !== 'BOOKMARK') onChange(event.type, event.object.metadata);
+      }
+    } catch (error) {
+      if (isApiError(error, 'Gone')) version = undefined;
+      else if (!signal.aborted) {
+        pauseMs = PAUSE_MS.failed;
+        logger.warn({ plural: kind.plural, namespace, ...errorFields(error) }, 'watching failed; trying again');
+      }
+    }
+    await clock.sleep(pauseMs, signal);
+  }
+};
