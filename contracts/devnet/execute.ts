@@ -80,7 +80,7 @@ const checkWork = ({ execution, io }: AptosGas): VmFailure | undefined => {
 
 const unitsOf = (vmGas: bigint): bigint => (vmGas + limits.vmGasPerUnit - 1n) / limits.vmGasPerUnit;
 
-const storageFee = (writes: Overlay['writes'], read: Read): bigint => {
+export const storageFee = (writes: Overlay['writes'], read: Read): bigint => {
   let fee = 0n;
   for (const [key, value] of writes) {
     if (value === undefined || !isState(key)) continue;

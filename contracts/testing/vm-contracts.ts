@@ -5,6 +5,7 @@
 import {
   batchKey,
   committeeKey,
+  type decodeDividendRoot,
   dividendKey,
   encodeBatch,
   encodeCommittee,
@@ -21,15 +22,20 @@ import { encodeGovernanceLeaf, governanceKey } from '@scs/protocol/governance';
 import { aptosGas, watched, type AptosGas } from '../devnet/aptos-gas.ts';
 import { bcsBytes, bcsVector, u64Bytes } from '../devnet/bytes.ts';
 import type { DevnetChain } from '../devnet/chain.ts';
+import { storageFee } from '../devnet/execute.ts';
 import { overlay } from '../devnet/state/overlay.ts';
 import { parseVmError } from '../devnet/vm/vm-status.ts';
 import { certifiedLeaf, committeeKeys, genesisOfModel, masterOf, offeredClaim, offeredVote } from './certified.ts';
 import type { CertifiedBytes } from './certified.ts';
-import type { ContractOperation } from './operation.ts';
+import type { ContractOperation, VoteSpec } from './operation.ts';
 
 const GAS = 10_000_000_000n;
 /** A transaction has this much beside its arguments. */
 const ENVELOPE_BYTES = 250;
+/** `publish_root` takes a root whose leaves only its Vault knows. */
+type VmOperation =
+  | ContractOperation
+  | { kind: 'publish_root'; votes: VoteSpec; root: ReturnType<typeof decodeDividendRoot> };
 type Call = readonly [module: string, name: string, sender: number, args: readonly Uint8Array[]];
 
 const signatureList = (signatures: readonly string[]): Uint8Array =>
@@ -44,7 +50,7 @@ const certified = ({ head, masters, signatures, value, siblings }: CertifiedByte
 const role = (n: number): Uint8Array => Uint8Array.of(n);
 
 /** Returns an operation's entry function and its BCS arguments. */
-const callOf = (op: Exclude<ContractOperation, { kind: 'wait' }>, accounts: readonly string[]): Call => {
+const callOf = (op: Exclude<VmOperation, { kind: 'wait' }>, accounts: readonly string[]): Call => {
   switch (op.kind) {
     case 'deposit':
     case 'request_withdrawal':
@@ -74,13 +80,15 @@ const callOf = (op: Exclude<ContractOperation, { kind: 'wait' }>, accounts: read
       ];
     case 'publish_dividends': {
       const root = { ...dividendTree(op.number, op.shares, op.terms).root, total: op.total };
+      return callOf({ kind: 'publish_root', votes: op.votes, root }, accounts);
+    }
+    case 'publish_root':
       return [
         'dividends',
         'publish',
         0,
-        certified(certifiedLeaf(dividendKey(op.number), encodeDividendRoot(root), op.votes)),
+        certified(certifiedLeaf(dividendKey(op.root.number), encodeDividendRoot(op.root), op.votes)),
       ];
-    }
     case 'roll_over':
       return ['dividends', 'roll_over', op.who, [u64Bytes(op.number)]];
     case 'claim_dividends': {
@@ -153,9 +161,11 @@ const callOf = (op: Exclude<ContractOperation, { kind: 'wait' }>, accounts: read
 
 export interface VmContracts {
   /** Returns `module:code` on an abort, or undefined on success. Throws on any other failure. */
-  readonly step: (op: ContractOperation) => string | undefined;
+  readonly step: (op: VmOperation) => string | undefined;
   /** Returns what Aptos would count for the last step that succeeded. */
   readonly gas: () => AptosGas;
+  /** Returns that step's fee for storage, in octas. */
+  readonly storage: () => bigint;
   /** Returns a view's results as a flat list of bigints. */
   readonly view: (module: string, name: string, ...args: Uint8Array[]) => bigint[];
 }
@@ -178,8 +188,9 @@ export const vmContracts = (
   let now = startedAt;
   let height = chain.tip().height;
   let gas = (): AptosGas => ({ execution: 0, io: 0 });
+  let storage = 0n;
   const environment = () => ({ height, timeUs: Number(now) * 1_000_000, transactionHash: new Uint8Array(32) });
-  const step = (op: ContractOperation): string | undefined => {
+  const step = (op: VmOperation): string | undefined => {
     height += 1;
     if (op.kind === 'wait') {
       now += BigInt(op.seconds);
@@ -192,6 +203,7 @@ export const vmContracts = (
     if (outcome.ok) {
       const bytes = args.reduce((sum, { length }) => sum + length, ENVELOPE_BYTES);
       gas = () => aptosGas(top, { vmGas: gasUsed, bytes, events: outcome.value });
+      storage = storageFee(top.writes, state.read);
       for (const [key, value] of top.writes) state.writes.set(key, value);
       return undefined;
     }
@@ -205,5 +217,5 @@ export const vmContracts = (
     if (!outcome.ok) throw new Error(`${module}::${name}: ${outcome.error}`);
     return numbers(JSON.parse(outcome.value));
   };
-  return { step, gas: () => gas(), view };
+  return { step, gas: () => gas(), storage: () => storage, view };
 };

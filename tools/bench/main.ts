@@ -7,6 +7,7 @@ import { chain } from './chain.ts';
 import { agreement } from './agreement.ts';
 import { compute } from './compute/benchmark.ts';
 import { dividends } from './dividends.ts';
+import { payouts } from './payouts.ts';
 import { adjusted } from './fits/adjusted.ts';
 import { fits } from './fits/benchmark.ts';
 import { flchain } from './fits/flchain.ts';
@@ -68,6 +69,7 @@ const usage = `node tools/bench/main.ts [options] [benchmark ...]
   pods         one slice as one, two and eight pods: the wait, the CPU time and the bytes
   dividends    an epoch's dividends for a million producers, and their proofs, beside bare hashing
   people       uploads, erasures and visitors in a Vault of a million receipts, beside one of 10,000
+  payouts      the gas of a year's earnings, by the payout period
   delivery     a night's 100,000 rows into a Vault of 30 M records, beside an empty Vault
   living       a Vault that changes: questions with real enclaves beside bare DuckDB, revocations, memory, the volume
   size         a Vault that grows: CPU time and memory of its imports and of a question, beside bare DuckDB
@@ -164,6 +166,7 @@ const main = async (): Promise<void> => {
     dividends: () =>
       dividends(counts('--producers', values.producers ?? (values.quick ? '10000' : '1000000'), 7).at(-1)!),
     people: () => (values.quick ? people(100, 1000, 1) : people(10_000, 1_000_000, 9)),
+    payouts,
     delivery: () => delivery(counts('--records', values.records ?? (values.quick ? '100000' : '30000000'), 9).at(-1)!),
     living: () =>
       living(

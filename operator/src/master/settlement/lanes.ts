@@ -113,7 +113,7 @@ const minting = (o: LanesOptions): SettlementLane => {
 };
 
 /** Rolls expired roots of dividends over in order (K6). One that is not due waits an epoch. */
-const rollOvers = (o: LanesOptions): SettlementLane => {
+export const rollOvers = (chain: Pick<Chain, 'rollOver'>): SettlementLane => {
   let next = 0n;
   let notDueIn: number | undefined;
   return {
@@ -125,7 +125,7 @@ const rollOvers = (o: LanesOptions): SettlementLane => {
       return {
         what: `expiry-check/${number}`,
         run: async () => {
-          if (await o.chain.rollOver(number)) next = number + 1n;
+          if (await chain.rollOver(number)) next = number + 1n;
           else notDueIn = epoch;
         },
       };
@@ -158,6 +158,6 @@ export const lanesOf = (o: LanesOptions): readonly SettlementLane[] => [
   batches(o),
   ...leafKinds.map((kind) => leaves(kind, o)),
   minting(o),
-  rollOvers(o),
+  rollOvers(o.chain),
   accusations(o),
 ];

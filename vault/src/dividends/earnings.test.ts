@@ -1,0 +1,180 @@
+/** A person's earnings, from their receipts to their proofs (K4, K6, C4). */
+import { expect, onTestFinished, test } from 'vitest';
+import { economyIn } from '@scs/protocol/rules';
+import { testKey } from '@scs/protocol/testing/keys.ts';
+import { LONG_RUN } from '@scs/protocol/testing/long-run.ts';
+import { PersonEarnings } from '../rights-api/earnings-api.ts';
+import { promiseLeaves } from '../store/dividends/leaves.ts';
+import { saveRootNumber } from '../store/dividends/tables.ts';
+import { OURS } from '../testing/a-group.ts';
+import { aPayingVault, CAP, SHARE, type PayingVault } from '../testing/a-paying-vault.ts';
+import { Issuer, openRights, rightsManifest, send, signed, type Sent } from '../testing/a-rights.ts';
+import { DividendTrees } from './trees.ts';
+
+const [ANN, BEN, OTHER] = [testKey('ann'), testKey('ben'), testKey('other')];
+const DAY_MS = 86_400_000;
+
+const apiOf = async ({ folder, store, dividends }: PayingVault) => {
+  const issuer = await Issuer.make();
+  let now = Date.now() - 60_000;
+  const server = await openRights(folder, store, rightsManifest(issuer.jwks), { dividends, now: () => now });
+  onTestFinished(() => server.close());
+  now += 120_000;
+  const signing = (seed: string) => ({ seed, vaultKey: store.keys.publicKey, nonce: `nonce-${++now}`, now });
+  return {
+    as: async (sub: string, sent: Sent, newSeed?: string) => {
+      const authorization = `Bearer ${await issuer.token({ sub })}`;
+      const headers = { authorization, ...(newSeed && signed(sent, signing(newSeed), 'new-key')) };
+      return (await send(server.port, { ...sent, headers })).json;
+    },
+    byKey: async (seed: string, path: string) =>
+      (await send(server.port, { path, headers: signed({ path }, signing(seed)) })).json,
+  };
+};
+
+test('K4, K6: a person with many accounts has one share and one cap, also under version 7', async () => {
+  const vault = await aPayingVault({ protocolVersion: 7 });
+  await vault.join('ann', 'ben');
+  const accounts = [0, 1, 2].map((i) => testKey(`ann ${i}`).address);
+  for (const account of accounts) await vault.keep('ann', account);
+  await vault.keep('ben', BEN.address);
+  await vault.closeEpoch();
+  expect(await Promise.all([...accounts, BEN.address].map(vault.amountsOf))).toEqual([
+    [],
+    [],
+    [SHARE + CAP],
+    [SHARE + 2_250n],
+  ]);
+});
+
+test('K6: the enterprise earns by its folders, and never by a receipt without an account', async () => {
+  const vault = await aPayingVault();
+  const { enterprise } = vault.manifest;
+  await vault.join('ann', 'ben');
+  await vault.keep('ann');
+  await vault.add('ben', enterprise);
+  await vault.closeEpoch();
+  expect(await vault.amountsOf(enterprise)).toEqual([SHARE + 4_500n]);
+  expect(await vault.dividends.ofPerson('ann')).toEqual({ pending: 0n, lapsed: SHARE + 4_500n });
+  expect(await vault.dividends.ofPerson('ben')).toEqual({ pending: 0n, lapsed: 0n });
+});
+
+test('K6: a key is not taken for an account in silence', async () => {
+  const { join, keep, prove, store, dividends } = await aPayingVault();
+  await join('ann');
+  await store.addKey({ subject: 'ann', publicKey: ANN.publicKey, by: 'subject' });
+  for (const key of [ANN.publicKey, ANN.seed]) await expect(keep('ann', `0x${key}`)).rejects.toThrow('AccountIsKey');
+  expect((await dividends.ofPerson('ann')).account).toBeUndefined();
+  expect((await keep('ann', `0x${OTHER.publicKey}`)).warning?.code).toBe('AccountNotProved');
+  expect((await keep('ann', ANN.address)).warning).toBeUndefined();
+  await prove('ann', OTHER.address);
+  await expect(keep('ann', `0x${OTHER.seed}`)).rejects.toThrow('AccountIsKey');
+  await expect(keep('ann', ANN.address)).rejects.toThrow('AccountDiffers');
+});
+
+test('K6, C4: she proves an account after she has earned, erases, and is still paid', async () => {
+  const vault = await aPayingVault({ payoutEpochs: 2 });
+  const { as, byKey } = await apiOf(vault);
+  const earned = `${SHARE + CAP}`;
+  await vault.join('ann', 'ben');
+  await vault.keep('ann');
+  await vault.closeEpoch();
+  const terms = { nextPayoutAt: '2026-01-01T02:00:00.000Z', stake: '0', claimSeconds: 31_536_000 };
+  expect(await as('ann', { path: '/v1/earnings' })).toEqual({ pending: earned, lapsed: '0', terms });
+
+  const naming = { method: 'PUT', path: '/v1/account', body: JSON.stringify({ publicKey: ANN.publicKey }) };
+  expect(await as('ann', naming, OTHER.seed)).toMatchObject({ code: 'KeyNotProved' });
+  expect(await as('ann', naming, ANN.seed)).toMatchObject({
+    account: { address: ANN.address, proved: true },
+    pending: earned,
+    published: '0',
+  });
+  expect(await as('ann', { method: 'POST', path: '/v1/erase', body: '{"confirm":"erase"}' })).toEqual({
+    erased: true,
+    owedTo: ANN.address,
+  });
+  expect(await byKey(ANN.seed, '/v1/dividends')).toMatchObject({ pending: earned, published: '0' });
+  for (const rows of ['payout_accounts', 'accruals WHERE subject IS NOT NULL'])
+    expect(await vault.store.database.read((sql) => sql.hasRows(rows))).toBe(false);
+
+  await vault.closeEpoch();
+  expect(await byKey(ANN.seed, '/v1/dividends')).toMatchObject({
+    pending: '0',
+    proofs: { claims: [{ amount: earned }] },
+  });
+  await vault.keep('ben', ANN.address);
+  expect(await as('ben', { path: '/v1/earnings' })).toEqual({
+    account: { address: ANN.address, proved: false },
+    pending: '0',
+    lapsed: '0',
+    terms: { ...terms, nextPayoutAt: '2026-01-01T04:00:00.000Z' },
+  });
+});
+
+test('K4: the weekly limit counts a removed receipt, and no other person', async () => {
+  const { join, keep, receipts, world } = await aPayingVault({ receiptsPerWeek: 2 });
+  const stateOfNext = async (subject: string) => (await keep(subject)).reward.state;
+  await join('ann', 'ben');
+  const { document } = await keep('ann');
+  await receipts.sendDueBatches();
+  await receipts.remove('ann', document);
+  expect([await stateOfNext('ann'), await stateOfNext('ann'), await stateOfNext('ben')]).toEqual([
+    'waiting',
+    'none',
+    'waiting',
+  ]);
+  await receipts.sendDueBatches();
+  expect(
+    world.state
+      .must('parse', OURS)
+      .last.map(({ verdict }) => verdict)
+      .toSorted(),
+  ).toEqual(['Scored', 'Scored', 'Unclaimed']);
+  world.time += 7 * DAY_MS;
+  expect(await stateOfNext('ann')).toBe('waiting');
+});
+
+test('K6: the proofs of 66 epochs come in pages, until their roots have rolled over', async () => {
+  const vault = await aPayingVault();
+  const { store, world, dividends } = vault;
+  const [trees, leaves, bits] = [
+    new DividendTrees(store, () => new Uint8Array(32)),
+    [{ account: ANN.address, amount: 1n }],
+    5,
+  ];
+  const tree = await trees.build(0, bits, leaves);
+  for (let epoch = 0; epoch < 66; epoch++) {
+    await promiseLeaves(store, { epoch, root: tree.root, bits }, leaves);
+    await trees.save({ epoch, root: tree.root, bits }, tree);
+    await store.database.write((sql) => saveRootNumber(sql, epoch, BigInt(epoch + 1)));
+  }
+  await vault.prove('ann', ANN.address);
+  const { as } = await apiOf(vault);
+  const page = async (query: string) => {
+    const { proofs, next, published } = PersonEarnings.parse(await as('ann', { path: `/v1/earnings${query}` }));
+    return { numbers: proofs!.claims.map(({ number }) => Number(number)), next, published };
+  };
+  expect(await page('')).toEqual({ numbers: Array.from({ length: 64 }, (_, i) => 66 - i), next: '3', published: '66' });
+  expect(await page('?before=3')).toEqual({ numbers: [2, 1], published: '66' });
+
+  world.state = world.state.put('economy', '', { ...economyIn(world.state), rolledOver: { from: 2n, to: 4n } });
+  await dividends.runOnce();
+  expect(await page('?before=5')).toEqual({ numbers: [4, 1], published: '64' });
+  expect(await store.database.read((sql) => sql.hasRows('dividend_pages WHERE epoch IN (1, 2)'))).toBe(false);
+});
+
+if (LONG_RUN)
+  test('K6: a task that the Vault has lost holds its period back for a week', async () => {
+    const { join, keep, closeEpoch, amountsOf, world, dividends } = await aPayingVault({ payoutEpochs: 2 });
+    await join('ann');
+    await keep('ann', ANN.address);
+    await closeEpoch();
+    world.state = world.state
+      .put('pot', `1/${OURS}`, { epoch: 1, vault: OURS, amount: 1n })
+      .put('index', 'pots/1', [OURS]);
+    await closeEpoch();
+    expect(await amountsOf(ANN.address)).toEqual([]);
+    world.advance(7 * DAY_MS);
+    await dividends.runOnce();
+    expect(await amountsOf(ANN.address)).toEqual([2n * SHARE + CAP]);
+  });
