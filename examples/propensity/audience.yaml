@@ -14,7 +14,7 @@ spec:
     output:
       audience: { best: "0.1", expiresSeconds: 604800 }
   privacy:
-    epsilon: "0.3"
+    epsilon: "0.1"
     minimumResultCardinality: 10
   coordination:
     quorum: all

@@ -32,7 +32,7 @@ spec:
           - { attribute: coupon, in: [campaign] }
           - { attribute: purchase_day, from: "2017-07-01", until: "2018-01-01" }
   privacy:
-    epsilon: "1"
+    epsilon: "0.1"
     minimumResultCardinality: 20
   coordination:
     quorum: all

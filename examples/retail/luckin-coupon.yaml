@@ -16,7 +16,7 @@ spec:
     count: subjects
     audience: { expiresSeconds: 604800 }
   privacy:
-    epsilon: "0.5"
+    epsilon: "0.07"
     minimumResultCardinality: 50
   coordination:
     quorum: all

@@ -85,7 +85,8 @@ export const dividends = async (producers: number): Promise<BenchReport> => {
   const { folder, remove } = await aFolder();
   cleanup.defer(remove);
   const writes: number[] = [];
-  const onDuration = (name: string, ms: number): void => void (name === 'dividends' && writes.push(ms));
+  const onDuration = (name: string, ms: number): void =>
+    void (['accruals', 'dividends'].includes(name) && writes.push(ms));
   const store = await openStore(folder, { ...copiedIn(folder), memoryLimitBytes: 1024 ** 3, threads: 2, onDuration });
   cleanup.defer(() => store.close());
   await step(`${digits(producers)} producers, charged ${TASKS} times`, () => fill(store, producers));
@@ -111,7 +112,7 @@ export const dividends = async (producers: number): Promise<BenchReport> => {
         head: [`${producers.toLocaleString('en-US')} producers`, 'time', 'CPU time'],
         rows: [
           ['an epoch: amounts, tree, journal and root', seconds(epoch.wallMs), seconds(epoch.processorMs)],
-          [`one of its ${writes.length} journalled writes, median`, milliseconds(median(writes)), ''],
+          [`one of its ${writes.length} writes, median`, milliseconds(median(writes)), ''],
           ['the longest of them', milliseconds(Math.max(...writes)), ''],
           ['the longest pause of the event loop', milliseconds(pauses.max / 1e6), ''],
           ['a proof, median', ...ofProofs(median)],

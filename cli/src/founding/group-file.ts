@@ -29,10 +29,27 @@ const PRIVACY = {
     maxEpsilonPerTask: 0.15,
     leastMicroRhoPerTask: 10,
   },
+  consumer: {
+    ...COMMON_PRIVACY,
+    yearlyLimit: { epsilon: 5, shares: { analytics: 3000, marketing: 4000, training: 3000 } },
+    actorShareBasisPoints: 5000,
+    maxEpsilonPerTask: 0.12,
+    leastMicroRhoPerTask: 10,
+  },
 };
 const FEES = { base: 1, perVault: 0.5, perSizeBand: [0.1, 0.25, 0.5, 1], perEpsilon: 4 };
 const NO_FEES = { base: 0, perVault: 0, perSizeBand: [0, 0, 0, 0], perEpsilon: 0 };
 const SHARES = { operators: 4000, executors: 2500, verifiers: 1500, dividends: 1500, treasury: 500 };
+/** A band's price grows as its people do, so that a person in a large Vault earns about as much. */
+const CONSUMER_FEES = {
+  query: { ...FEES, perSizeBand: [1, 16, 128, 1024] },
+  shares: { operators: 2500, executors: 1500, verifiers: 750, dividends: 5000, treasury: 250 },
+};
+/** No stake is required, because a newcomer owns no SYM. Collecting once a year loses nothing. */
+const CONSUMER_ECONOMY = {
+  dividends: { payout: '91d', claim: '730d' },
+  quality: { pot: 10, cap: 0.01, receiptsPerWeek: 10 },
+};
 const WINDOWS = {
   answer: '2m',
   execution: '10m',
@@ -55,9 +72,13 @@ const GroupFile = z
     profile: z.enum(['pilot', 'hardware', 'simulation']),
     catalogue: z.string(),
     policy: z.looseObject({
-      privacy: z.union([z.enum(['study', 'production']), Fields], 'Give study, production, or your own limits'),
+      privacy: z.union(
+        [z.enum(['study', 'production', 'consumer']), Fields],
+        'Give study, production, consumer, or your own limits',
+      ),
       vaultsPerPerson: z.int().min(1).max(1000).optional(),
       fees: Fields.optional(),
+      economy: z.looseObject({ dividends: Fields.optional(), quality: Fields.optional() }).optional(),
       windows: Fields.optional(),
       settlement: Fields.optional(),
     }),
@@ -81,6 +102,11 @@ const GroupFile = z
     if (profile !== 'hardware' && enclave) refuse('enclave', 'Only profile: hardware takes this');
     if (profile === 'pilot' && enterprises.length > 0)
       refuse('enterprises', 'In a pilot each enterprise makes its own keys: leave them out here, and invite them');
+    if (profile === 'pilot' && policy.privacy === 'consumer')
+      refuse(
+        'policy',
+        'A pilot has no receipts, audiences or payouts: consumer needs the profile hardware or simulation',
+      );
     if (policy.vaultsPerPerson && typeof policy.privacy !== 'string' && 'vaultsPerPerson' in policy.privacy)
       refuse('policy', 'Give vaultsPerPerson once: here, or in privacy');
     const names = [...enterprises, ...submitters].map(({ name }) => name);
@@ -98,6 +124,16 @@ const privacyOf = ({ privacy, vaultsPerPerson }: GroupFile['policy']): object =>
   const scale = Math.sqrt(preset.vaultsPerPerson / vaultsPerPerson);
   return { ...preset, vaultsPerPerson, maxEpsilonPerTask: Math.floor(1000 * preset.maxEpsilonPerTask * scale) / 1000 };
 };
+
+/** The file's own values go before the preset's. */
+const consumerTermsOf = ({ fees, economy }: GroupFile['policy']): object => ({
+  fees: { ...CONSUMER_FEES, ...fees },
+  economy: {
+    ...economy,
+    dividends: { ...CONSUMER_ECONOMY.dividends, ...economy?.dividends },
+    quality: { ...CONSUMER_ECONOMY.quality, ...economy?.quality },
+  },
+});
 
 const repeatedIn = (names: readonly string[]): string[] => names.filter((name, i) => names.indexOf(name) !== i);
 
@@ -141,6 +177,7 @@ const configOf = (group: GroupFile, keys: (identity: string) => string): object 
       ...policy,
       privacy: privacyOf(group.policy),
       fees: { query: isPilot ? NO_FEES : FEES, shares: SHARES, ...policy.fees },
+      ...(policy.privacy === 'consumer' && consumerTermsOf(group.policy)),
       windows: { ...WINDOWS, ...policy.windows },
       settlement: { maxTasks: 100, maxDelay: '10m', maxEscrowAge: '5m', ...policy.settlement },
     },

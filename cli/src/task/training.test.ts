@@ -28,7 +28,7 @@ test('the example shows its features, its label and the subjects that it needs',
   expect(out).toMatch(
     /^feature +days_away: recency of purchase.day [^]*^label +yes with a record where purchase.coupon in \(campaign\)/m,
   );
-  expect(out).toMatch(/^quality .* if 670 subjects take part; there are at most 49,152 in 3 Vaults/m);
+  expect(out).toMatch(/^quality .* if 6,700 subjects take part; there are at most 49,152 in 3 Vaults/m);
   expect(out).not.toContain('warning');
 });
 

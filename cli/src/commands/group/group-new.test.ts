@@ -57,6 +57,32 @@ test('the example gives a pilot under the policy for a study, and all that its m
   expect(statSync(at('study/secrets.yaml')).mode & 0o077).toBe(0);
 });
 
+test('the preset consumer pays quarterly, and one brand can afford the three examples in a quarter', async () => {
+  const warned = await found({ ...MEMBERS, policy: { privacy: 'consumer', economy: { stakes: { producer: 1 } } } });
+  expect(warned.err).toMatch(/policy.parse.digestKey[^]*paid out alone/);
+  rmSync(at('study'), { recursive: true });
+  const policy = { privacy: 'consumer', parse: { digestKey: 'ab'.repeat(32) }, economy: { quality: { cap: 2 } } };
+  expect(await found({ ...MEMBERS, policy })).toMatchObject({ code: 0, err: '' });
+  const { privacy, economy } = (await loadGenesis(at('study/genesis.bin'))).policy;
+  expect(privacy.yearlyLimit?.epsilon).toBe(parseEpsilon('5'));
+  expect(economy).toMatchObject({
+    stakes: { producer: 0n },
+    dividends: { payoutMs: 91 * 86_400_000 },
+    quality: { pot: 1_000_000_000n, cap: 200_000_000n, receiptsPerWeek: 10 },
+  });
+
+  const spent = { marketing: 0, training: 0 };
+  for (const file of ['retail/luckin-coupon', 'propensity/train', 'propensity/audience']) {
+    const { spec } = parse(readFileSync(join(EXAMPLE, `../${file}.yaml`), 'utf8')) as {
+      spec: { usage: keyof typeof spent; privacy: { epsilon: string } };
+    };
+    expect(parseEpsilon(spec.privacy.epsilon)).toBeLessThanOrEqual(privacy.maxEpsilonPerTask);
+    spent[spec.usage] += (1e6 * Number(spec.privacy.epsilon) ** 2) / 2;
+    // A Vault has a third of a person's budget, and a brand half of that.
+    expect(spent[spec.usage]).toBeLessThan(Number(privacy.subjectLimitMicroRho[spec.usage]) / 6);
+  }
+});
+
 test('founders see what the overlap costs, and can give each site the whole budget', async () => {
   const rowsOf = (out: string) => out.match(/^ {2}\d.*/gm)?.map((row) => row.trim().split(/ {2,}/));
   // By the call in opendp-losses.ts, epsilon 5 is rho 0.463065. Its multiples give the others.
@@ -133,6 +159,7 @@ test.each([
   [{ name: 'My Study' }, /lowercase letters.*line 1/s],
   [{ policy: { privacy: 'studies' } }, /Give study, production/],
   [{ policy: { privacy: 'study', windows: { answer: 5 } } }, /policy.windows.answer, line 7/],
+  [{ policy: { privacy: 'consumer' } }, /consumer needs the profile/],
   [{ catalogue: 'none.yaml' }, /There is no .*none.yaml/],
   [{ chain: { network: 'testnet', urls: ['https://a.example/v1'] } }, /three nodes/],
   [{ enterprises: MEMBERS.enterprises }, /makes its own keys/],

@@ -14,6 +14,7 @@ import {
   writePrivate,
 } from '../../founding/group-folder.ts';
 import { overlapLines } from '../../founding/overlap.ts';
+import { payoutWarnings } from '../../founding/payouts.ts';
 import { buildGenesis } from '../../genesis/build.ts';
 import type { GenesisConfig } from '../../genesis/config.ts';
 import { binding } from '../../joining/access.ts';
@@ -91,6 +92,7 @@ const ensureGenesis = async (
   invocation.out(permanentChoices(group, genesis));
   for (const line of overlapLines(genesis)) invocation.out(line);
   printGenesis(genesis, invocation);
+  for (const warning of payoutWarnings(genesis.policy)) invocation.err(warning);
   if (earlier) return earlier;
   await confirm(invocation, 'Found this group?', 'Nothing was made.');
   await writePrivate(folder.at(GENESIS_FILE), encodeGenesis(genesis));
