@@ -26,7 +26,7 @@ test('three periods, and a fourth that the Vault closes by leaving, take one cla
   expect(packClaims(claims)).toHaveLength(1);
 
   await using vm = await freshContracts(world.address('roastery'), parseSym('100'), address);
-  const must: typeof vm.step = (operation) => void expect(vm.step(operation)).toBeUndefined();
+  const must = (operation: Parameters<typeof vm.step>[0]): void => expect(vm.step(operation)).toBeUndefined();
   must({ kind: 'deposit', who: 0, amount: parseSym('100') });
   for (let number = 1n; number < world.state.must('meta').nextBatch; number++)
     must({ kind: 'settle', votes, batch: decodeBatch(world.state.map.get(batchKey(number))!) });

@@ -25,7 +25,7 @@ const CASES = [
 
 export const payouts = async (): Promise<BenchReport> => {
   await using vm = await step('the contracts', () => freshContracts(PAYER, POT, PERSON));
-  const must: typeof vm.step = (operation) => void assert.equal(vm.step(operation), undefined);
+  const must = (operation: Parameters<typeof vm.step>[0]): void => assert.equal(vm.step(operation), undefined);
   must({ kind: 'deposit', who: 0, amount: POT });
   const transfers = { debits: [{ account: PAYER, amount: POT }], credits: [], dividends: POT, treasury: 0n };
   must({

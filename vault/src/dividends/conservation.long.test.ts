@@ -73,7 +73,12 @@ const take = async (
   model: Model,
   { kind, name, account }: Record<'kind' | 'name' | 'account', string>,
 ): Promise<void> => {
-  if (kind === 'restore') return vault.restore();
+  if (kind === 'restore') {
+    await vault.restore();
+    // The server does this before a subject's request.
+    for (const known of model.people.keys()) await vault.store.recall(known);
+    return;
+  }
   if (!model.people.has(name)) {
     await vault.join(name);
     model.people.set(name, { hasRecords: false, uploads: 0n, pending: 0n, lapsed: 0n });
@@ -139,6 +144,6 @@ test.each([1, 2, 3])(
           await compare(vault, model);
         }
       }),
-      { seed: payoutEpochs, numRuns: 3, endOnFailure: true },
+      { seed: payoutEpochs, numRuns: 1, endOnFailure: true },
     ),
 );

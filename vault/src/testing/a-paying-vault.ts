@@ -65,11 +65,11 @@ export const aPayingVault = async (terms: Terms = {}) => {
     world,
     manifest,
     folder: volume.importFolder,
-    async restore(): Promise<void> {
+    restore: async (): Promise<void> => {
       await volume.restore();
       Object.assign(vault, await start());
     },
-    async join(...subjects: readonly string[]): Promise<void> {
+    join: async (...subjects: readonly string[]): Promise<void> => {
       for (const subject of subjects)
         for (const usage of ['personal', 'marketing'] as const)
           await volume.store.consent({ subject, usage, state: 'granted', time: Date.now() });
@@ -86,12 +86,12 @@ export const aPayingVault = async (terms: Terms = {}) => {
         content: utf8(`picture ${++total}`),
         ...(producer && { producer }),
       }),
-    async keep(subject: string, account?: string): ReturnType<Receipts['keep']> {
+    keep: async (subject: string, account?: string): ReturnType<Receipts['keep']> => {
       const { document } = await vault.add(subject);
       return vault.receipts.keep(subject, document, { date: '2025-12-31', total, items: [], account });
     },
     /** Settles a task that charges everybody, and closes the epoch. */
-    async closeEpoch(): Promise<void> {
+    closeEpoch: async (): Promise<void> => {
       await vault.receipts.sendDueBatches();
       world.observe();
       const task = world.submit(aTask().epsilon('0.05'));
