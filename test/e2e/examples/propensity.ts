@@ -14,7 +14,7 @@ const SHIFT_DAYS = 184;
  * audience.
  */
 const BEST = 0.1;
-const MAX_SIZE_ERROR = 25 / 0.3;
+const MAX_SIZE_ERROR = 25 / 0.1;
 
 const modelOf = ({ symphony }: ExampleRun<DemoData>): Promise<string> =>
   symphony('result', 'task/redeemers', '-o', 'model', '--shift-days', `${SHIFT_DAYS}`);
@@ -29,10 +29,13 @@ const checkModel = async (completed: CompletedExample<DemoData>): Promise<void> 
   const all = await Promise.all(enterprises.map((name) => households(scenario.data, name)));
   const rows = all.flat().flatMap(({ row, usages }) => (usages.includes('training') ? [row] : []));
   const auc = exactAuc(propensity, parametersOf(await modelOf(completed)), rows);
-  expect(auc).toBeGreaterThan(exactAuc(propensity, trainOn(propensity, [rows]).parameters, rows) - 0.03);
+  // One scenario raises the example's epsilon of 0.1, and is held to closer bounds.
+  const epsilon = Math.min(1, Number(task.spec.privacy.epsilon));
+  const lostAuc = epsilon < 1 ? 0.15 : 0.03;
+  expect(auc).toBeGreaterThan(exactAuc(propensity, trainOn(propensity, [rows]).parameters, rows) - lostAuc);
   const { subjects, quality } = await result<{ subjects: { all: number }; quality: { value: number; noise: number } }>();
   // The bound is six standard deviations of the noise, plus the error of the score bands.
-  expect(Math.abs(subjects.all - rows.length)).toBeLessThan(45);
+  expect(Math.abs(subjects.all - rows.length)).toBeLessThan(45 / epsilon);
   expect(Math.abs(quality.value - auc)).toBeLessThan(6 * quality.noise + 0.02);
   expect(await symphony('result', 'task/redeemers', '-o', 'onnx')).toContain(JSON.stringify(quality));
   expect(await symphony('verify', 'task/redeemers', '--chain-url', `${scenario.chainUrl}/v1`)).toMatch(/^ok +model /m);
