@@ -1205,8 +1205,9 @@ K5:
 K6:
   says: >-
     A dividend tells nobody who was in a result: every subject whom a task charged counts at the
-    same rate, matched or not. The Vault publishes one root for each epoch, and each producer claims
-    with a proof from the Vault.
+    same rate, matched or not. The Vault publishes one root for each payout period, which is one
+    epoch by default, and each producer claims with a proof from the Vault. A person's own receipts
+    earn one share in a Vault, whatever accounts they name.
   code:
     - contracts/scs/sources/dividends.move#claim
     - protocol/src/rules/settlement/dividend-pots.ts#publishDividends

@@ -46,6 +46,7 @@ const EVERYTHING = {
   ...under('economy.stakes', { master: 5, enterprise: 5, producer: 5 }),
   ...under('economy.nodeRewards', { masters: 5000, enterprises: 5000 }),
   ...under('economy', { 'dividends.claim': '30d', creditBasisPoints: 0, 'quality.pot': 9, 'quality.cap': 3 }),
+  ...under('economy', { 'dividends.payout': '91d', 'quality.receiptsPerWeek': 10 }),
   ...under('economy.quality.weights', {
     parsability: 6000,
     completeness: 1000,
