@@ -8,6 +8,7 @@ import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { rmSync } from 'node:fs';
 import { join } from 'node:path';
+import { LONG_RUN } from '@scs/protocol/testing/long-run.ts';
 import { nodeLayer } from '../../tools/images/oci/build-image.ts';
 import { chartImageNames, imageSpec } from '../../tools/images/specs.ts';
 import { checkInterrupt, interrupt, Interrupted } from '../../tools/scripts/host/interrupt.ts';
@@ -18,7 +19,7 @@ import { stateFolder } from '../../tools/scripts/testing/cluster-folders.ts';
 import { down } from '../../tools/cluster/cluster.ts';
 import { currentNetwork, IN_OWN_NETWORK } from '../../tools/cluster/own-network.ts';
 import { ensureSystemPrograms } from '../../tools/cluster/tools/debian.ts';
-import { components, ensureComponents, ensureCoredns } from '../../tools/cluster/tools/tools.ts';
+import { components, ensureComponents, ensureCoredns, ensurePromtool } from '../../tools/cluster/tools/tools.ts';
 import { prepareData } from '../../tools/demo/data.ts';
 import { groupFolder, repository } from '../../tools/demo/folders.ts';
 import { CLUSTER, NETWORK_VARIABLE, SECOND_CLUSTER } from './names.ts';
@@ -30,6 +31,7 @@ const fetchAll = (): Promise<unknown> =>
   Promise.all([
     ensureSystemPrograms(),
     ensureComponents(components).then(ensureCoredns),
+    LONG_RUN && ensurePromtool(),
     prepareData(),
     nodeLayer(),
     ...chartImageNames.map((name) => imageSpec(name)),

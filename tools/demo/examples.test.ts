@@ -10,7 +10,9 @@ import { repository } from './folders.ts';
 const folder = join(repository, 'examples');
 const files = globSync('**', { cwd: folder, withFileTypes: true })
   .filter((entry) => entry.isFile())
-  .map(({ parentPath, name }) => relative(folder, join(parentPath, name)));
+  .map(({ parentPath, name }) => relative(folder, join(parentPath, name)))
+  // test/e2e/house-rules.long.test.ts applies this folder as a whole, and checks its Task's answer.
+  .filter((file) => !file.startsWith('gitops/'));
 const isTask = (file: string): boolean => /^\W*kind"?: *"?Task\b/m.test(readFileSync(join(folder, file), 'utf8'));
 
 test('every Task manifest has a truth, against which a scenario holds its result', () => {

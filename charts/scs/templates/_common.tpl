@@ -56,7 +56,7 @@ helm.sh/chart: {{ printf "%s-%s" .Chart.Name .Chart.Version | replace "+" "_" | 
 {{- toJson $set -}}
 {{- end -}}
 
-{{/* The same for a Job or a test. A rule that keeps three masters apart would leave it no node among three, so it gets only the rules on nodes. */}}
+{{/* The same for an auxiliary pod. A rule that keeps three masters apart would leave it no node among three, so it gets only the rules on nodes. */}}
 {{- define "scs.placement" -}}
 {{- $set := omit (include "scs.placementValues" . | fromJson) "affinity" "topologySpreadConstraints" -}}
 {{- with (.Values.affinity).nodeAffinity }}{{ $_ := set $set "affinity" (dict "nodeAffinity" .) }}{{ end -}}

@@ -133,3 +133,22 @@ helm test scs -n scs --logs
 helm test scs-enterprise -n alder --logs`);
   await cedar.run('helm test scs-enterprise -n cedar --logs');
 };
+
+/** Makes each namespace if it is missing, and denies all traffic that no chart's policy allows. */
+export const denyByDefault = async (party: Party, ...namespaces: readonly string[]): Promise<void> => {
+  const spec = { podSelector: {}, policyTypes: ['Ingress', 'Egress'] };
+  const items = namespaces.flatMap((namespace) => [
+    { apiVersion: 'v1', kind: 'Namespace', metadata: { name: namespace } },
+    { apiVersion: 'networking.k8s.io/v1', kind: 'NetworkPolicy', metadata: { name: 'default-deny', namespace }, spec },
+  ]);
+  const list = JSON.stringify({ apiVersion: 'v1', kind: 'List', items });
+  await party.run(`echo '${list}' | kubectl apply --server-side --field-manager=house -f -`);
+};
+
+export const trySignersPolicy = async (institute: Party): Promise<void> => {
+  const allowed = { 'its API server': '10.96.0.1:443', "the masters' API server": `${publicAddress}:6443` };
+  const targets = { ...allowed, 'a kubelet': `${nodeAddress}:10250` };
+  assert.deepEqual(await reachedFrom(institute.site.nodes[0].pid, targets), Object.keys(targets));
+  const signer = await podOf(institute, 'signer', 'scs-signer');
+  assert.deepEqual(await reachedFrom(processIn(signer), targets), Object.keys(allowed));
+};

@@ -10,6 +10,7 @@ import { API_VERSION } from '@scs/protocol/resources';
 import { repository, version } from '../../../tools/release/artefact.ts';
 import { followPage, handOverInvitations, usePublicAddress } from './page.ts';
 import type { Party } from './party.ts';
+import { denyByDefault, trySignersPolicy } from './policies.ts';
 import { onTwoSites } from './trial.ts';
 
 const PATIENTS = { F: 2000, M: 1000 };
@@ -95,11 +96,14 @@ export const trySigner = (release: string, folder: string): Promise<void> =>
   onTwoSites(release, folder, 'small', async ({ outside, inside }) => {
     const [operator, alder, institute] = [await outside('operator'), await outside('alder'), await inside('institute')];
     await Promise.all([operator, alder, institute].map(unpackPlugin));
+    await denyByDefault(operator, 'scs', 'alder');
     await Promise.all([found(operator), copyImages(institute, 'scs-signer')]);
     handOverInvitations({ operator, alder, institute });
     await followPage({ operator, institute }, { from: 'An analyst joins', until: 'An enterprise joins' });
     await Promise.all([admit(operator, alder).then(() => openVault(alder)), installSigner(institute)]);
+    await denyByDefault(institute, 'signer');
     await ask(institute);
+    await trySignersPolicy(institute);
     // The masters' cluster got the signed Task, and neither key nor answer.
     const atMasters = await operator.run('kubectl -n analysts get tasks,secrets -o name');
     assert.match(atMasters, /^(task\S+\/sexes-\S+\n?)+$/);

@@ -11,7 +11,7 @@ import { tryFaults } from './faults.ts';
 import { putBehindProxies, startHaproxy } from './one-port.ts';
 import { assertStudyNearTruth, followPage, type Parties } from './page.ts';
 import { Party } from './party.ts';
-import { tryDiagnosis, tryPoliciesWithProxy } from './policies.ts';
+import { denyByDefault, tryDiagnosis, tryPoliciesWithProxy } from './policies.ts';
 import { tryRecovery } from './recovery.ts';
 import { startRegistry } from './registry.ts';
 
@@ -33,7 +33,7 @@ export const onTwoSites = async (
   size: SiteSize,
   work: (sites: Sites) => Promise<void>,
 ): Promise<void> => {
-  await ensureSiteTools(size);
+  await ensureSiteTools();
   await using outside = await Site.make('foundation');
   await using inside = await Site.make('hospital');
   using internet = await connect(outside.nodes[0], inside.nodes[0]);
@@ -65,6 +65,8 @@ export const onTwoClusters = (
       cedar: await inside('cedar'),
       institute: await outside('institute'),
     };
+    await denyByDefault(parties.operator, 'scs', 'alder', 'birch');
+    await denyByDefault(parties.cedar, 'cedar');
     await work(parties, internet);
   });
 

@@ -12,15 +12,15 @@ import { components, ensureComponents, ensureKubectl, ensureKubeRouter } from '.
 import { publicAddress } from './internet.ts';
 import { Namespace } from './namespace.ts';
 
-/** A small site starts only its first node. It has no load balancers, and enforces no policies. */
+/** A small site starts only its first node, and has no load balancers. */
 export type SiteSize = 'small' | 'full';
 
 /** Installs what sites need, which they can't from within their namespaces. */
-export const ensureSiteTools = async (size: SiteSize): Promise<void> => {
+export const ensureSiteTools = async (): Promise<void> => {
   const missing = ['ipset', 'iptables'].filter((name) => findIn(pathFolders(), name) === undefined);
   await ensureSystemPrograms([...missingPackages(), ...missing]);
   await ensureComponents(components);
-  if (size === 'full') await ensureKubeRouter();
+  await ensureKubeRouter();
 };
 
 export class Site implements AsyncDisposable {
@@ -57,25 +57,29 @@ export class Site implements AsyncDisposable {
     await this.#down();
     ensurePki(stateFolder(this.name), [firstNode.address, '10.96.0.1', publicAddress]);
     await this.#cluster('up', '--name', this.name);
+    await this.#enforcePolicies(first, firstNode.name);
     if (size === 'small') return;
     await second.run(process.execPath, join(import.meta.dirname, 'second-node.ts'), this.name);
     const wait = [await ensureKubectl(), '--kubeconfig', this.kubeconfig, 'wait', '--timeout=5m'];
     for (const what of ['create', 'condition=Ready'])
       await first.run(...wait, `node/${secondNode.name}`, `--for=${what}`);
-    for (const [i, { name }] of [firstNode, secondNode].entries())
-      this.#daemon(this.nodes[i]!, `kube-router-${name}`, [
-        await ensureKubeRouter(),
-        '--run-router=false',
-        '--run-service-proxy=false',
-        '--enable-cni=false',
-        `--kubeconfig=${this.kubeconfig}`,
-        `--hostname-override=${name}`,
-        `--service-cluster-ip-range=${serviceRange}`,
-      ]);
+    await this.#enforcePolicies(second, secondNode.name);
     this.#daemon(first, 'load-balancers', [
       process.execPath,
       join(import.meta.dirname, 'load-balancers.ts'),
       this.kubeconfig,
+    ]);
+  }
+
+  async #enforcePolicies(node: Namespace, name: string): Promise<void> {
+    this.#daemon(node, `kube-router-${name}`, [
+      await ensureKubeRouter(),
+      '--run-router=false',
+      '--run-service-proxy=false',
+      '--enable-cni=false',
+      `--kubeconfig=${this.kubeconfig}`,
+      `--hostname-override=${name}`,
+      `--service-cluster-ip-range=${serviceRange}`,
     ]);
   }
 

@@ -2,6 +2,7 @@ import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { installPackages, prefixOf } from '../../scripts/host/conda.ts';
 import { buildKubeRouter, buildKwok } from './go-build.ts';
+import { ensureUnpacked } from './unpack.ts';
 import { runsOldest } from './version.ts';
 import { withLock } from '../../scripts/host/lock.ts';
 import { cacheFolder, toolsFolder } from '../../scripts/host/paths.ts';
@@ -133,3 +134,7 @@ export const ensureSeaweed = async (): Promise<string> => {
   const lock = join(import.meta.dirname, 'seaweedfs.lock');
   return join(await withLock(installLock(), () => installPackages('SeaweedFS (75 MB, once)', lock)), 'bin', 'weed');
 };
+
+/** It evaluates the charts' alerts in tests. The Prometheus of conda-forge lacks it. */
+export const ensurePromtool = async (): Promise<string> =>
+  findIn(pathFolders(), 'promtool') ?? join(await ensureUnpacked('prometheus'), 'usr/bin/promtool');
