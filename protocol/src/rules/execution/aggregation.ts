@@ -61,7 +61,8 @@ const attested = (
 ): Fault | undefined => {
   const identity = { ...enclave, genesis: ctx.genesisDigest, task: task.uid, signKey, sealKey };
   const policy = policyOf(ctx, task.policyVersion);
-  const { protocolVersion } = ctx.state.must('meta');
+  // Aggregators and clients run this rule without the masters' state, and read every format.
+  const protocolVersion = ctx.state.get('meta', '')?.protocolVersion;
   const bad = attestationFault(attestation, identity, ctx.genesis, policy, periodOf(task), undefined, protocolVersion);
   return bad && fault('AttestationInvalid', `the attestation of ${bad.subject} does not hold: ${bad.problem}`);
 };
