@@ -94,7 +94,7 @@ const startsOfSql = async (count: number) => {
   const first = await once();
   let [before, left] = [Infinity, await unlabelled()];
   while (left < before) {
-    await step(`a question beside ${digits(left)} Tasks without a label`, once);
+    await step(`a question beside ${left} Tasks without a label`, once);
     [before, left] = [left, await unlabelled()];
   }
   return { none, first, many: await typical() };
