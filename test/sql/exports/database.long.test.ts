@@ -72,7 +72,7 @@ test('a Vault reads the sources that table new writes, and import --check agrees
     '--mapping',
     mapping,
   ]);
-  expect(out, err).toContain('grade: ["0", "1", "2"]');
+  expect(out, err).toContain('grade: { values: ["0", "1", "2"], sqlType: char(3) }');
   for (const note of [
     'payroll is not read',
     'it is a view',

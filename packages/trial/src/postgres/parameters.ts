@@ -57,14 +57,16 @@ const PARAMETERS = {
 export type ParameterName = keyof typeof PARAMETERS;
 
 /** JDBC and the drivers of Go spell these otherwise. */
-const SYNONYMS = new Map<string, ParameterName>([
-  ['channelBinding', 'channel_binding'],
-  ['gssEncMode', 'gssencmode'],
-  ['ApplicationName', 'application_name'],
-  ['connectTimeout', 'connect_timeout'],
-  ['search_path', 'currentSchema'],
-  ['TimeZone', 'timezone'],
-]);
+const SYNONYMS = new Map(
+  Object.entries<ParameterName>({
+    channelBinding: 'channel_binding',
+    gssEncMode: 'gssencmode',
+    ApplicationName: 'application_name',
+    connectTimeout: 'connect_timeout',
+    search_path: 'currentSchema',
+    TimeZone: 'timezone',
+  }),
+);
 
 /** They tune sockets, pools or Kerberos, and protect nothing of one connection that reads. */
 const HARMLESS = new Set(
