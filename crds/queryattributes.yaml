@@ -223,6 +223,20 @@ spec:
                   type: string
                   maxLength: 64
                   pattern: ^[A-Za-z][A-Za-z0-9_/+-]*$
+                common:
+                  description: The values of a free text that need no search.
+                  maxItems: 250
+                  type: array
+                  items:
+                    type: string
+                    maxLength: 64
+                period:
+                  description: The period that each date stands for, such as month.
+                  type: string
+                  maxLength: 16
+                key:
+                  description: Whether each value belongs to one person.
+                  type: boolean
                 measure:
                   description: Public bounds of sums, means and quantiles (B7); for numbers.
                   type: object

@@ -411,6 +411,9 @@ export const QueryAttributeSpec = z.object({
   groupable: z.boolean().describe('Whether results may be grouped by it (S8).'),
   nullable: z.boolean().optional().describe('False if Vaults refuse a row in which it would be NULL.'),
   ...DeclaredType.shape,
+  common: z.array(z.string().max(64)).max(250).optional().describe('The values of a free text that need no search.'),
+  period: z.string().max(16).optional().describe('The period that each date stands for, such as month.'),
+  key: z.boolean().optional().describe('Whether each value belongs to one person.'),
   measure: z
     .object({
       low: z.int().describe("Least that a subject's total counts."),
