@@ -16,6 +16,13 @@ if (['sql', 'try', 'fit', 'study', 'console', 'rpc'].includes(process.argv[2] ??
   setFlagsFromString('--no-wasm-dynamic-tiering --no-wasm-tier-up');
   // Most of what a start allocates stays, so a small young generation would only copy it around.
   setFlagsFromString('--semi-space-growth-factor=16');
+  // Another V8 may not know these flags, and would complain on standard error.
+  if (process.versions.node.startsWith('24.')) {
+    // PostgreSQL's memory would start full collections, and most of its functions never run.
+    setFlagsFromString('--external-memory-accounted-in-global-limit --wasm-lazy-validation');
+    // Most code that is hot during a start is never called again.
+    setFlagsFromString('--invocation-count-for-maglev=4000 --invocation-count-for-turbofan=30000');
+  }
 }
 
 // Scripts parse standard output, so anything that libraries log goes to standard error.

@@ -59,7 +59,7 @@ export const trial = async (sizes: readonly number[], runs: number): Promise<Ben
       String(each),
       mebibytes(statSync(file).size),
       seconds(own),
-      mebibytes(Math.max(...rounds.map((round) => round[2]!.peakBytes))),
+      mebibytes(Math.max(...rounds.map((round) => round[1]!.peakBytes))),
       seconds(bare),
       times(own, bare),
     ]);

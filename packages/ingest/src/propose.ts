@@ -10,8 +10,8 @@ import { cellReader } from './cells.ts';
 import { columnFinder, foldColumnName, wordsOf } from './column-names.ts';
 import { hasFractions, readingOf, INSTANT_TYPE, type FileColumn } from './fields.ts';
 import { missingCodeNotes } from './guess/missing-codes.ts';
-import { guessSubject, type ProfiledColumn } from './guess/person-column.ts';
-import { examplesOf, isPresent } from './guess/profile.ts';
+import { guessSubject } from './guess/person-column.ts';
+import { examplesOf, isPresent, type Profile } from './guess/profile.ts';
 import {
   DATE_FORMATS,
   dateReading,
@@ -31,7 +31,11 @@ import { isAmount, isFlag, offsetPatterns, type CellFormat } from './spelling.ts
 export interface FileEvidence {
   readonly path: string;
   readonly habits: Habits;
-  readonly columns: readonly (FileColumn & ProfiledColumn & { readonly cells: readonly string[] })[];
+  readonly columns: readonly (FileColumn & {
+    readonly heading: string;
+    readonly profile: Profile;
+    readonly cells: readonly string[];
+  })[];
 }
 type SampledColumn = FileEvidence['columns'][number] & { readonly words: readonly string[] };
 export interface ProposalTarget {

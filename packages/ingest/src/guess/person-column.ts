@@ -5,11 +5,11 @@
 import { basename } from 'node:path';
 import { sqlNameOf, wordsOf } from '../column-names.ts';
 import { formatColumnNames } from '../fields.ts';
-import { examplesOf, isPresent, type Profile } from './profile.ts';
+import { examplesOf, isPresent, type Sketch } from './profile.ts';
 
-export interface ProfiledColumn {
+interface SketchedColumn {
   readonly heading: string;
-  readonly profile: Profile;
+  readonly profile: Sketch;
 }
 /** `isDoubt` says that some columns may name the person. */
 export type SubjectGuess<C> = { readonly column: C } | { readonly question: string; readonly isDoubt: boolean };
@@ -53,7 +53,7 @@ export const isPersonHeading = (heading: string): boolean =>
   PERSON_NUMBER.test(compact(heading)) || PERSON_REFERENCE.test(compact(heading));
 
 /** Addresses, hashes, links such as Patient/7, and serial numbers with one prefix, as H7001. */
-const hasReferences = (profile: Profile): boolean => {
+const hasReferences = (profile: Sketch): boolean => {
   const cells = examplesOf(profile).filter(isPresent);
   const prefixes = new Set(cells.map((cell) => /^(\p{L}+[-_]?|0(?=\d{5}))\d+$/u.exec(cell)?.[1]));
   if (prefixes.size === 1 && !prefixes.has(undefined)) return true;
@@ -61,21 +61,21 @@ const hasReferences = (profile: Profile): boolean => {
 };
 
 /** Returns the columns that seem to name who has several of the values of `subject`. */
-export const repeatedReferences = <C extends ProfiledColumn>(subject: C, columns: readonly C[]): readonly C[] => {
+export const repeatedReferences = <C extends SketchedColumn>(subject: C, columns: readonly C[]): readonly C[] => {
   const isUnique = subject.profile.distinct >= NEARLY_ALL * subject.profile.rows;
   return columns.filter(({ heading, profile }) => {
-    const { distinct, rows, values } = profile;
+    const { distinct, rows, variety } = profile;
     if (isPersonHeading(heading)) return distinct < Math.min(rows, subject.profile.distinct);
-    if (!isUnique || distinct >= NEARLY_ALL * rows || values.length <= MAX_CATEGORIES) return false;
+    if (!isUnique || distinct >= NEARLY_ALL * rows || variety <= MAX_CATEGORIES) return false;
     return !PLACE.test(compact(heading)) && (isKeyHeading(heading) || hasReferences(profile));
   });
 };
 
-const headingsOf = (columns: readonly ProfiledColumn[]): string =>
+const headingsOf = (columns: readonly SketchedColumn[]): string =>
   formatColumnNames(columns.map(({ heading }) => heading));
-const option = ({ heading }: ProfiledColumn): string => `--subject ${sqlNameOf(heading)}`;
+const option = ({ heading }: SketchedColumn): string => `--subject ${sqlNameOf(heading)}`;
 
-const adviceOn = (columns: readonly ProfiledColumn[], rows: number): string => {
+const adviceOn = (columns: readonly SketchedColumn[], rows: number): string => {
   const likely = columns.find(({ heading }) => isPersonHeading(heading) || SURVEY_RECORD.test(compact(heading)));
   if (likely) return `If ${likely.heading} does, give ${option(likely)}`;
   // An export puts the number of a row first.
@@ -94,9 +94,9 @@ export const doubtAbout = (heading: string, path: string): string | undefined =>
     : undefined;
 
 /** `path` names the file in a question. */
-export const guessSubject = <C extends ProfiledColumn>(columns: readonly C[], path: string): SubjectGuess<C> => {
+export const guessSubject = <C extends SketchedColumn>(columns: readonly C[], path: string): SubjectGuess<C> => {
   const rows = Math.max(...columns.map(({ profile }) => profile.rows));
-  const varied = columns.filter(({ profile }) => profile.values.length > Math.min(MAX_CATEGORIES, rows / 10));
+  const varied = columns.filter(({ profile }) => profile.variety > Math.min(MAX_CATEGORIES, rows / 10));
   for (const pattern of SUBJECT_HEADINGS) {
     const found = varied.filter(({ heading }) => pattern.test(compact(heading)));
     const [column, second] = found;

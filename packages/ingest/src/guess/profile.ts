@@ -24,14 +24,19 @@ export interface Shape {
   readonly rows: number;
   readonly examples: readonly string[];
 }
-export interface Profile {
-  /** The commonest values. A list that a catalogue can hold is complete. */
-  readonly values: readonly CountedValue[];
+/** It suffices to guess the person, and costs far less than ranking a column's values. */
+export interface Sketch {
   readonly shapes: readonly Shape[];
   /** The number of cells that are not missing. */
   readonly rows: number;
   /** The number of different cells, summed over the files. */
   readonly distinct: number;
+  /** The number of different cells in all files together, or at least as many as a list holds. */
+  readonly variety: number;
+}
+export interface Profile extends Sketch {
+  /** The commonest values. A list that a catalogue can hold is complete. */
+  readonly values: readonly CountedValue[];
   /** Whether two people of one file have the same cell. */
   readonly isShared: boolean;
   readonly longest: number;
@@ -43,7 +48,7 @@ export const isMarker = (cell: string): boolean =>
   MARKER.test(cell) || MARKERS.includes(cell) || DOUBTFUL_MARKERS.includes(cell);
 export const isPresent = (cell: string): boolean => cell !== '' && !isMarker(cell);
 
-export const examplesOf = ({ shapes }: Profile, file = 0): readonly string[] => [
+export const examplesOf = ({ shapes }: Sketch, file = 0): readonly string[] => [
   ...new Set(shapes.flatMap((shape) => (shape.file === file ? shape.examples : []))),
 ];
 export const rowsOf = (counted: readonly { readonly rows: number }[]): number =>

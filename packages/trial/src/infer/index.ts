@@ -68,7 +68,7 @@ export interface InferredTable {
   /** The columns that the statement does not need. */
   readonly unneeded: readonly string[];
 }
-interface Described extends Evidence, InferredColumn {
+interface Described extends TableColumn, Pick<Evidence, 'values'>, InferredColumn {
   readonly identifier?: IdentifierDefinition;
 }
 
@@ -201,8 +201,9 @@ const proposalNotes = (columns: readonly Described[]): Note[] => {
 };
 
 /** A table needs a column, so a trial gives one of names only its person again, as a key. */
-const asStandIn = (subject: Evidence): Described => ({
+const asStandIn = (subject: TableColumn): Described => ({
   ...subject,
+  values: [],
   name: STAND_IN,
   rule: { kind: 'key', from: STAND_IN },
   notes: [],
@@ -227,7 +228,6 @@ const inferTable = async (
   const { subject, columns, hasOneRowEach, habits, heaviest, rows, isWhole, notes: ofPeople } = profiles;
   const maxRows = proposedRowLimit(hasOneRowEach || withoutPeople ? [] : heaviest, minimumPeople);
   const matched = identifier === undefined ? undefined : columnCalled(columns, identifier);
-  const others = columns.filter((column) => column !== subject || column === matched);
   const listing = withoutPeople && isWhole ? { ...options, minimumPeople: 1 } : options;
   const timeZone = files.map(({ settings }) => settings.timeZone).find(Boolean);
   const typed = (column: Evidence): InferredColumn => {
@@ -235,14 +235,14 @@ const inferTable = async (
     // Both ends of a link need one stored form, so a key gains no places.
     return asDeclared(keys.includes(column.name) ? { ...column, isProposal: false } : column, inferred, timeZone);
   };
-  const described = evidenceOf(habits, files, others, listing).map((column, i): Described => ({
+  const described = evidenceOf(habits, files, columns, listing).map((column, i): Described => ({
     ...column,
-    ...(others[i] === matched ? asIdentifier(column) : typed(column)),
+    ...(columns[i] === matched ? asIdentifier(column) : typed(column)),
   }));
 
   const kept = described.filter((column) => column.rule ?? column.identifier);
   const hasBareFile = files.some((_, file) => !kept.some(({ rule, inFiles }) => rule && inFiles[file]));
-  if (hasBareFile && !options.isProposal) kept.push(...evidenceOf(habits, files, [subject], {}).map(asStandIn));
+  if (hasBareFile && !options.isProposal) kept.push(asStandIn(subject));
   const identifiers = kept.flatMap((column) => column.identifier ?? []);
   const hasMarkers = files.some(({ settings }) => settings.missing);
   const filled = kept.filter((column) => isWhole && !withoutPeople && !hasMarkers && isNeverNull(column, rows));
@@ -276,7 +276,7 @@ const inferTable = async (
       ...(hasOneRowEach && { rows: 'one-per-subject' }),
       ...(maxRows && { maxRows }),
       ...(withoutPeople && { rows: 'without-people' }),
-      ...(subject.name !== 'subject' && subject !== matched && { subject: subject.name }),
+      ...(subject.name !== 'subject' && subject.name !== matched?.name && { subject: subject.name }),
       columns: kept.flatMap((column) =>
         column.rule
           ? {

@@ -1,19 +1,14 @@
 /** Finds a table's person, and profiles the columns that are needed. */
 import { prefixedNote, type Note } from '@scs/protocol/core';
 import { ScsError } from '@scs/client/errors';
-import {
-  isPersonHeading,
-  isSubjectHeading,
-  placeholderNotes,
-  placeholdersAmong,
-  type CountedName,
-  type Habits,
-} from '@scs/ingest';
-import { keptRows, partialKeyNotes, Sample, type SourceFile, type Sql } from '@scs/ingest/staging';
+import { placeholderNotes, placeholdersAmong, type CountedName, type Habits } from '@scs/ingest';
+import { keptRows, partialKeyNotes, Sample, type Profiled, type SourceFile, type Sql } from '@scs/ingest/staging';
 import { columnCalled, layoutNotes, type TableColumn } from '../names/headings.ts';
-import { LINKED_PERSON, peopleOf, type People } from './subject.ts';
+import { LINKED_PERSON, peopleOf, settlesPerson, type People } from './subject.ts';
 
 export interface Profiles extends People {
+  /** The needed columns. The person's is among them only if it is the identifier too. */
+  readonly columns: readonly Profiled<TableColumn>[];
   /** There is one for each file. */
   readonly habits: readonly Habits[];
   /** The rows of the people who have most, in falling order. */
@@ -25,6 +20,7 @@ export interface Profiles extends People {
 }
 interface Profiling {
   readonly subject?: string | undefined;
+  readonly identifier?: string | undefined;
   readonly isProposal?: boolean;
   readonly minimumPeople: number;
   readonly isNeeded: (column: TableColumn) => boolean;
@@ -54,13 +50,11 @@ export const profilesOf = async (
   sql: Pick<Sql, 'rows'>,
   files: readonly SourceFile[],
   readable: readonly TableColumn[],
-  { subject: option, isProposal = false, minimumPeople, isNeeded }: Profiling,
+  { subject: option, identifier, isProposal = false, minimumPeople, isNeeded }: Profiling,
 ): Promise<Profiles> => {
   const named = files.map(({ settings }) => settings.subject).find(Boolean) ?? option;
   const chosen = named === undefined ? undefined : columnCalled(readable, named);
-  const isSettled =
-    !isProposal &&
-    readable.some((one) => one === chosen || (isPersonHeading(one.heading) && isSubjectHeading(one.heading)));
+  const isSettled = !isProposal && readable.some((one) => one === chosen || settlesPerson(one.heading));
   await using sample = await Sample.of(sql, files, readable, isSettled ? { maxRows: FEW_ROWS, firstWith: chosen } : {});
   const empty = files.find((_, i) => sample.rows[i] === 0);
   if (empty)
@@ -69,18 +63,14 @@ export const profilesOf = async (
       `${empty.path} has headings and no rows. Export it again, or leave it out.${layoutNotes([empty])}`,
     );
 
-  const isSampled = (column: TableColumn): boolean => {
-    const mayBePerson = column === chosen || isPersonHeading(column.heading) || isSubjectHeading(column.heading);
-    return !isSettled || mayBePerson || (sample.isWhole && isNeeded(column));
-  };
-  const found = await peopleOf(sample, files, readable.filter(isSampled), option, isProposal);
+  const found = await peopleOf(sample, files, readable, option, isProposal);
   const { subject } = found;
   const others = readable.filter((column) => column.name !== subject.name && isNeeded(column));
+  // The tally below leaves out most of the person's values.
+  const asIdentifier = await sample.profiled(identifier && columnCalled([subject], identifier) ? [subject] : []);
   const isCounted = !sample.isWhole && !isProposal;
   if (isCounted) await sample.countAllRows(subject, others, minimumPeople);
-  const columns = isCounted
-    ? [subject, ...(await sample.profiled(others))]
-    : found.columns.filter((column) => column === subject || isNeeded(column));
+  const columns = [...asIdentifier, ...(await sample.profiled(others))];
   const heaviest = found.hasOneRowEach && !isCounted ? [] : await sample.mostRowsBy(subject, minimumPeople);
   // The order of day and month may show only in a column that is not asked.
   const unneeded = readable.filter((column) => !isNeeded(column));

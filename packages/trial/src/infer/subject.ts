@@ -1,20 +1,21 @@
-/** Settles which column names the person, and profiles the others by their people. */
+/** Settles which column names the person, and has the sample count people by it. */
 import { noteOf, type Note } from '@scs/protocol/core';
 import { ScsError } from '@scs/client/errors';
 import { doubtAbout, guessSubject, isSubjectHeading, repeatedReferences, isPersonHeading } from '@scs/ingest';
-import type { Profiled, Sample, SourceFile } from '@scs/ingest/staging';
+import type { Sample, SourceFile } from '@scs/ingest/staging';
 import { columnCalled, layoutNotes, type TableColumn } from '../names/headings.ts';
 
 /** The heading of the column that is added to a table whose rows don't name their person. */
 export const LINKED_PERSON = 'the linked person';
 
 export interface People {
-  readonly subject: Profiled<TableColumn>;
-  /** The subject is among them. */
-  readonly columns: readonly Profiled<TableColumn>[];
+  readonly subject: TableColumn;
   readonly hasOneRowEach: boolean;
   readonly notes: readonly Note[];
 }
+
+/** A heading such as patient_id needs no further evidence. */
+export const settlesPerson = (heading: string): boolean => isPersonHeading(heading) && isSubjectHeading(heading);
 
 /** A file's settings come before `option`, and both before a guess. Throws ScsError. */
 export const peopleOf = async (
@@ -27,13 +28,13 @@ export const peopleOf = async (
   const paths = files.map(({ path }) => path).join(' and ');
   const named = files.map(({ settings }) => settings.subject).find(Boolean) ?? option;
   const chosen = named === undefined ? undefined : columnCalled(readable, named);
-  // A profile counts people, so a first guess goes by the few columns that could be it.
-  const likely = chosen
-    ? { column: chosen }
-    : guessSubject(await sample.profiled(readable.filter(({ heading }) => isSubjectHeading(heading))), paths);
-  const counted = 'column' in likely ? await sample.countPeopleBy(likely.column) : undefined;
-  const columns = await sample.profiled(readable);
-  const guess = chosen ? { column: columns[readable.indexOf(chosen)]! } : guessSubject(columns, paths);
+  const candidates = readable.filter(
+    (column) => column === chosen || isSubjectHeading(column.heading) || isPersonHeading(column.heading),
+  );
+  // Any other column may show that a mere `id` only numbers the rows.
+  const isSettled = chosen !== undefined || candidates.some(({ heading }) => settlesPerson(heading));
+  const columns = await sample.sketched(isSettled ? candidates : readable);
+  const guess = chosen ? { column: columns[candidates.indexOf(chosen)]! } : guessSubject(columns, paths);
   if ('question' in guess) throw new ScsError('NoSubjectColumn', guess.question + layoutNotes(files));
   const { column: subject } = guess;
   const doubt = isProposal && !chosen && doubtAbout(subject.heading, paths);
@@ -45,7 +46,8 @@ export const peopleOf = async (
       `${lacking.path} has no column ${subject.heading}. Name the person of each file, as in --mapping '${lacking.path}=subject: COLUMN'. ` +
         'If the files are different tables, put each into a folder of its own.',
     );
-  if (!counted?.people)
+  const counted = await sample.countPeopleBy(subject);
+  if (counted.people === 0)
     throw new ScsError(
       'NoSubjectColumn',
       `Column ${subject.heading} of ${paths} is empty. Name another with --subject.`,
@@ -69,5 +71,5 @@ export const peopleOf = async (
       ),
     ),
   ];
-  return { subject, columns, hasOneRowEach: counted.hasOneRowEach, notes };
+  return { subject, hasOneRowEach: counted.hasOneRowEach, notes };
 };

@@ -2,7 +2,7 @@
 import { quoteLiteral } from '@scs/protocol/core';
 import { MAX_LISTED_VALUES } from '@scs/protocol/catalogue';
 import { columnFinder } from '../../column-names.ts';
-import { examplesOf, type Profile } from '../../guess/profile.ts';
+import { examplesOf, type Profile, type Sketch } from '../../guess/profile.ts';
 import type { CountedName } from '../../guess/placeholders.ts';
 import { habitsOf, type Habits } from '../../guess/readings.ts';
 import { INSTANT_TYPE, staysVerbatim } from '../../fields.ts';
@@ -78,6 +78,7 @@ const profileOf = (values: readonly Row[] = [], shapes: readonly Row[] = []): Pr
   })),
   rows: Number(shapes[0]?.['total'] ?? 0),
   distinct: Number(shapes[0]?.['different'] ?? 0),
+  variety: values.length,
   isShared: shapes[0]?.['shared'] === true,
   longest: Number(shapes[0]?.['longest'] ?? 0),
 });
@@ -263,12 +264,41 @@ export class Sample implements AsyncDisposable {
     }));
   }
 
+  /** Counts the sampled cells. All examples are taken as one shape of the first file. */
+  async sketched<C extends SampledColumn>(columns: readonly C[]): Promise<(C & { readonly profile: Sketch })[]> {
+    const sketched = [];
+    for (const batch of this.#batchesOf(columns)) {
+      const cells = `SELECT file, rowid AS line, unnest([${[...batch.keys()].join()}]) AS place,
+        unnest([${batch.map((column) => this.#cell(column)).join()}]) AS cell FROM ${SAMPLE}`;
+      const counts = await this.#sql.rows(
+        `SELECT place, count(*) AS rows, count(DISTINCT hash(value)) AS variety,
+           ${this.#files.length > 1 ? 'count(DISTINCT hash(file, value))' : 'variety'} AS different,
+           min_by(value, hash(line), ${5 * EXAMPLES}) FILTER (file = 0) AS examples
+         FROM (SELECT *, ${normalizeNameSql('cell')} AS value FROM (${cells})) WHERE ${this.#isPresent('value')} GROUP BY place`,
+      );
+      for (const [place, column] of batch.entries()) {
+        const own = counts.find((row) => row['place'] === place) ?? {};
+        const count = (name: string): number => Number(own[name] ?? 0);
+        const rows = count('rows');
+        const shapes = [{ file: 0, rows, examples: (own['examples'] ?? []) as readonly string[] }];
+        sketched.push({
+          ...column,
+          profile: { rows, shapes, distinct: count('different'), variety: count('variety') },
+        });
+      }
+    }
+    return sketched;
+  }
+
   /** The columns of a short file share their queries, each of which takes milliseconds to plan. */
-  async profiled<C extends SampledColumn>(columns: readonly C[]): Promise<Profiled<C>[]> {
+  #batchesOf<C>(columns: readonly C[]): C[][] {
     const atOnce = Math.ceil(MAX_ROWS / this.rows.reduce((sum, rows) => sum + rows, 1));
+    return [...Map.groupBy(columns, (_, i) => Math.floor(i / atOnce)).values()];
+  }
+
+  async profiled<C extends SampledColumn>(columns: readonly C[]): Promise<Profiled<C>[]> {
     const profiled: Profiled<C>[] = [];
-    for (let first = 0; first < columns.length; first += atOnce)
-      profiled.push(...(await this.#profiled(columns.slice(first, first + atOnce))));
+    for (const batch of this.#batchesOf(columns)) profiled.push(...(await this.#profiled(batch)));
     return profiled;
   }
 
