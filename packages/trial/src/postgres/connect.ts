@@ -7,7 +7,8 @@ import { guardLogin } from './login.ts';
 import { storedPassword, typedPassword } from './password.ts';
 import { tlsOf } from './tls.ts';
 
-const CONNECT_SECONDS = 10;
+/** On a busy machine, the start of the embedded PostgreSQL can hold this thread for ten seconds. */
+const CONNECT_SECONDS = 30;
 
 const SESSION_KINDS = `SELECT CASE WHEN pg_is_in_recovery() THEN 'standby' ELSE 'primary' END AS role,
   CASE current_setting('transaction_read_only') WHEN 'on' THEN 'read-only' ELSE 'read-write' END AS access`;
