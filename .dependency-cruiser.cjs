@@ -190,7 +190,7 @@ module.exports = {
       name: 'the-client-by-its-entry-points',
       comment: '@scs/client/internal/* is for tests.',
       severity: 'error',
-      from: { path: `^(cli/src|operator/src/signer|packages/trial|${applications})/`, pathNot: tests },
+      from: { path: `^(cli/src|operator/src/(?:signer|sponsor)|packages/trial|${applications})/`, pathNot: tests },
       to: {
         path: '^packages/client/',
         pathNot: '^packages/client/src/(index\\.ts|entry-points/)',
@@ -294,7 +294,10 @@ module.exports = {
     {
       name: 'only-a-submitters-programs-import-the-client',
       severity: 'error',
-      from: { path: `^(protocol|${libraries}|${programs}|contracts)/`, pathNot: '^(cli|operator/src/signer)/' },
+      from: {
+        path: `^(protocol|${libraries}|${programs}|contracts)/`,
+        pathNot: '^(cli|operator/src/(?:signer|sponsor))/',
+      },
       to: { path: '^packages/(planner|statistics|client)/' },
     },
     {
@@ -340,16 +343,16 @@ module.exports = {
     },
     {
       name: 'two-trust-domains',
-      comment: 'Masters, agent and signer share operator/src/kube only (rule N10).',
+      comment: 'Masters, agent, signer and sponsor share operator/src/kube only (rule N10).',
       severity: 'error',
-      from: { path: '^operator/src/(master|agent|signer)/' },
-      to: { path: '^operator/src/(master|agent|signer)/', pathNot: '^operator/src/$1/' },
+      from: { path: '^operator/src/(master|agent|signer|sponsor)/' },
+      to: { path: '^operator/src/(master|agent|signer|sponsor)/', pathNot: '^operator/src/$1/' },
     },
     {
       name: 'kube-knows-nobody',
       severity: 'error',
       from: { path: '^operator/src/kube/', pathNot: tests },
-      to: { path: '^operator/src/(master|agent|signer)/' },
+      to: { path: '^operator/src/(master|agent|signer|sponsor)/' },
     },
     {
       name: 'the-journal-knows-no-store',

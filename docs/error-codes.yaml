@@ -1868,6 +1868,27 @@ topics:
       IssuerUnavailable:
         cause: The OIDC issuer gives no usable answer.
         fix: Check `spec.rights.oidc`, and the Vault's egress.
+      NoticeChanged:
+        cause: A grant names another notice than the one that the Vault shows now.
+        fix: Reload the page, or take the notice from `/v1/words` again.
+      BelowSponsorMinimum:
+        cause: The amount to collect or send is below the chart's `sponsor.minimumSym`.
+        fix: Wait for more, or [collect without the sponsor](operate/sponsor.md#without-a-sponsor).
+      SponsorQuotaUsed:
+        cause: The sponsor has paid `sponsor.transactionsPerYear` transactions for this person within 365 days.
+        fix: Raise that value, or [collect without the sponsor](operate/sponsor.md#without-a-sponsor).
+      SponsorExhausted:
+        cause: The sponsor has spent `sponsor.aptPerDay`, or its account is empty. `kubectl logs scs-sponsor-0` says which.
+        fix: Raise that value, or send APT to the account that the log names.
+      SponsorAway:
+        cause: The Vault can't reach the sponsor, or the sponsor can't reach the chain.
+        fix: Read `kubectl logs scs-sponsor-0`, and check `sponsor.chainUrl`.
+      TransactionRefused:
+        cause: A sponsored transaction does not fit the account's balance or stake, or has a wrong signature.
+        fix: Reload the page, and try again.
+      TransactionUnconfirmed:
+        cause: The fullnode has not confirmed a sponsored transaction. It may be executed until it expires.
+        fix: Look at the balance after two minutes, before you try again.
       ReaderAway:
         cause: No reader took the picture.
         fix: Read `kubectl logs reader-VAULT-0 -c enclave-sidecar`. If all readers are busy, raise `readers`.

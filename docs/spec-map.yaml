@@ -501,7 +501,7 @@ C4:
     - vault/src/store/snapshots/snapshots.test.ts
     - vault/src/store/subjects/documents.test.ts
     - vault/src/rights/server.test.ts
-    - test/integration/rights-page.long.test.ts
+    - test/integration/person/rights-page.long.test.ts
 C5:
   says: >-
     The enterprise has the last word over its data. Its Vault refuses a task that the masters have

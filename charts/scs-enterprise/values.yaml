@@ -98,6 +98,9 @@ image:
   # Image that reads receipts, by digest in production. Only a Vault with spec.receipts needs it.
   # @schema {minLength: 1}
   reader: scs-reader:0.8.0
+  # Image of the gas sponsor, which is the signer's. Only `sponsor.enabled` needs it.
+  # @schema {minLength: 1}
+  sponsor: scs-signer:0.8.0
   # The measurement of each simulated sidecar, by the end of its image's name. A release's chart has its own. While the group's policy lacks it, the enclaves of the release before go on.
   # @schema {type: object, additionalProperties: {type: string, pattern: "^[0-9a-f]{96}$"}}
   measurements: {}
@@ -181,6 +184,30 @@ doctor:
   # @schema {type: object}
   resources:
     requests: { cpu: 20m, memory: 128Mi }
+    limits: { memory: 512Mi }
+
+sponsor:
+  # Run a pod that pays the gas when people collect, send or stake SYM on a Vault's page. It needs the Secret scs-sponsor-keys, with its own account's key under `actor.key`.
+  enabled: false
+  # URL of an Aptos fullnode's REST API, ending in /v1. An API key goes under `apiKey` in that Secret.
+  # @schema {pattern: "^(https?://[^ ,]+)?$"}
+  chainUrl: ""
+  # The least SYM that it collects or sends for a person. Keep it below what a typical person earns in a year.
+  # @schema {type: [number, string], minimum: 0, pattern: "^[0-9]{1,7}([.][0-9]{1,8})?$"}
+  minimumSym: "0.00001"
+  # The most transactions that it pays for one person within 365 days.
+  # @schema {type: integer, minimum: 1, maximum: 10000}
+  transactionsPerYear: 12
+  # The most APT that it spends within 24 hours, for everybody together.
+  # @schema {type: [number, string], minimum: 0, pattern: "^[0-9]{1,7}([.][0-9]{1,8})?$"}
+  aptPerDay: "5"
+  # StorageClass of the volume that keeps the quotas. Empty: the cluster's default.
+  # @schema {maxLength: 253}
+  storageClassName: ""
+  # Compute resources of the sponsor.
+  # @schema {type: object}
+  resources:
+    requests: { cpu: 10m, memory: 128Mi }
     limits: { memory: 512Mi }
 
 alerts:

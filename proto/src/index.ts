@@ -137,6 +137,7 @@ export {
   enterpriseIdentity,
   masterIdentity,
   ownCallerCheck,
+  ownHttps,
   ownIdentity,
   serverCredentials,
   tlsKeyDigest,

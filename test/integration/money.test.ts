@@ -7,7 +7,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { Account, Ed25519PrivateKey } from '@aptos-labs/ts-sdk';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { decideMessage, encodeHead, fromHex, hex, MerkleMap, parseSym, sign, U64_MAX } from '@scs/protocol/core';
+import { fromHex, parseSym, U64_MAX } from '@scs/protocol/core';
 import {
   dividendKey,
   dividendProofsJson,
@@ -26,6 +26,7 @@ import { symphony, type CliRun } from '../../cli/src/testing/cli.ts';
 import { advanceTime, startDevnet, type TestDevnet } from '../../contracts/devnet/testing/devnet.ts';
 import { publishScs } from '../../contracts/publish.ts';
 import { contractGenesisOf } from '../../contracts/initialize.ts';
+import { certified } from './person/chain.ts';
 import { gas, hash, jsonOf, refused, some, when, type Json } from './plugin/money-output.ts';
 
 let devnet: TestDevnet;
@@ -293,19 +294,6 @@ describe('stake', () => {
   });
 });
 
-/** A leaf of the state that two masters of the genesis certified, as the contract takes it. */
-const certified = (key: string, value: Uint8Array): Uint8Array[][] | unknown[] => {
-  const state = MerkleMap.empty.set('meta', new Uint8Array(3)).set(key, value);
-  const head = {
-    genesis: genesisDigest(genesis),
-    generation: 0n,
-    height: 900n,
-    stateRoot: hex(state.root()),
-    block: '00'.repeat(32),
-  };
-  const signatures = [0, 2].map((i) => fromHex(sign(masterKey(i).seed, decideMessage(head))));
-  return [encodeHead(head), Uint8Array.of(0, 2), signatures, value, state.prove(key)?.siblings ?? []];
-};
 const publishRoot = async (number: bigint, shares: readonly Transfer[], terms?: DividendTerms) => {
   const tree = dividendTree(number, shares, terms);
   const publisher = accountOf(testKey('publisher').seed);
@@ -313,7 +301,7 @@ const publishRoot = async (number: bigint, shares: readonly Transfer[], terms?: 
     sender: publisher.accountAddress,
     data: {
       function: `${chainOf(genesis).contract}::dividends::publish`,
-      functionArguments: certified(dividendKey(number), encodeDividendRoot(tree.root)) as never,
+      functionArguments: certified(genesis, dividendKey(number), encodeDividendRoot(tree.root)) as never,
     },
   });
   const { hash: transactionHash } = await devnet.aptos.signAndSubmitTransaction({ signer: publisher, transaction });

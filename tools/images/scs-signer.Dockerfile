@@ -1,4 +1,4 @@
-# A submitter's signer. Built from the root of the repository: docker build -f tools/images/scs-signer.Dockerfile -t scs-signer .
+# A submitter's signer, and with the argument `sponsor` an enterprise's gas sponsor. Built from the root of the repository: docker build -f tools/images/scs-signer.Dockerfile -t scs-signer .
 FROM node:24.21.0-slim AS build
 WORKDIR /source
 COPY . .

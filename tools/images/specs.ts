@@ -3,17 +3,16 @@
  * Production images have no Move VM. `scs-devnet` is for development and tests only.
  */
 import { join } from 'node:path';
-import { mkdirSync, readdirSync } from 'node:fs';
+import { mkdirSync } from 'node:fs';
 import { writeFramework } from '../../contracts/devnet/framework.ts';
 import { modelFiles, readerModels } from '../../executor/scripts/fetch-models.ts';
 import { pluginWithPackages } from '../release/plugin.ts';
 import { cacheFolder } from '../scripts/host/paths.ts';
+import { buildPage } from '../../vault/build-page.ts';
+import { bundledPackages } from './components.ts';
 import type { ImageSpec } from './oci/build-image.ts';
 import { DUCKDB_LOADER, duckdbParts, moveParts, readerParts } from './oci/native-parts.ts';
 import { duckdbExtension, extensionNames, type ExtensionName } from '../../vault/scripts/fetch-extensions.ts';
-
-/** The source folder of the subjects' page (C4). */
-const RIGHTS_PAGE = 'vault/src/rights/page';
 
 type Maker = (extensions: readonly ExtensionName[]) => Promise<Omit<ImageSpec, 'name'>> | Omit<ImageSpec, 'name'>;
 
@@ -21,7 +20,7 @@ type Maker = (extensions: readonly ExtensionName[]) => Promise<Omit<ImageSpec, '
 const makers: Readonly<Record<string, Maker>> = {
   'scs-master': () => ({ entry: 'operator/src/master/main.ts', folders: ['/var/lib/scs'] }),
   'scs-agent': () => ({ entry: 'operator/src/agent/main.ts' }),
-  'scs-signer': () => ({ entry: 'operator/src/signer/main.ts' }),
+  'scs-signer': () => ({ entry: 'operator/src/signer-image.ts' }),
   'scs-enclave-sidecar': () => ({ entry: 'enclave-sidecar/src/main.ts' }),
   'scs-executor': () => ({ entry: 'executor/src/main.ts', ...duckdbParts }),
   'scs-reader': async () => {
@@ -32,23 +31,24 @@ const makers: Readonly<Record<string, Maker>> = {
       files: modelFiles.map((name) => ({ path: `/app/models/${name}`, source: join(models, name) })),
     };
   },
-  'scs-vault': async (extensions) => ({
-    entry: 'vault/src/main.ts',
-    ...duckdbParts,
-    files: [
-      ...(await Promise.all(
-        extensions.map(async (name) => ({
-          path: `/app/${name}.duckdb_extension`,
-          source: await duckdbExtension(name),
-        })),
-      )),
-      ...readdirSync(join(import.meta.dirname, '../..', RIGHTS_PAGE)).map((name) => ({
-        path: `/app/rights/${name}`,
-        source: join(RIGHTS_PAGE, name),
-      })),
-    ],
-    folders: ['/var/lib/scs'],
-  }),
+  'scs-vault': async (extensions) => {
+    const page = await buildPage();
+    return {
+      entry: 'vault/src/main.ts',
+      ...duckdbParts,
+      files: [
+        ...(await Promise.all(
+          extensions.map(async (name) => ({
+            path: `/app/${name}.duckdb_extension`,
+            source: await duckdbExtension(name),
+          })),
+        )),
+        ...page.files.map(({ name, text }) => ({ path: `/app/rights/${name}`, text })),
+      ],
+      packagesInFiles: bundledPackages(page.metafile, 'vault/page'),
+      folders: ['/var/lib/scs'],
+    };
+  },
   'scs-plugin': () => ({
     entry: 'cli/src/main.ts',
     bundle: pluginWithPackages,

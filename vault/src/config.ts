@@ -50,6 +50,7 @@ const Environment = z.object({
   SCS_RIGHTS_CLIENT: path.default('/etc/scs/rights-client'),
   SCS_RIGHTS_PAGE: path.default('/app/rights'),
   SCS_RIGHTS_LISTEN: listen.default('0.0.0.0:8443'),
+  SCS_SPONSOR: hostPort.optional(),
   /** The folder with the credentials of the sources' databases. */
   SCS_SOURCE_SECRETS: path.default('/etc/scs/sources'),
   /** DuckDB's other extensions lie beside this one. */

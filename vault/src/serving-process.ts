@@ -30,6 +30,7 @@ import { Dividends } from './dividends/dividends.ts';
 import { ReceiptFolders } from './receipts/folders.ts';
 import { Receipts, type ReceiptsOptions } from './receipts/receipts.ts';
 import { startRights } from './rights/server.ts';
+import { sponsorClient } from './rights/sponsor-client.ts';
 import { startServer, type VaultHealthStatus } from './grpc-server.ts';
 import { IMPORTING, missingRecords, SERVING, readinessOf, STOPPING, summaryOf } from './readiness.ts';
 import { Maintenance } from './maintenance.ts';
@@ -169,7 +170,7 @@ export const serve = async (given: VaultConfig, signal: AbortSignal): Promise<vo
       receipts,
       consentsRefusal: () => sources.refusal(),
       onRefusal: probes.countRightsRefusal,
-      ...rightsSettings(config),
+      ...rightsSettings(config, log),
     });
     cleanup.defer(() => rights.close());
   }
@@ -285,11 +286,12 @@ const taskServices = async (config: VaultConfig, store: VaultStore, log: Logger,
   return { context, notes, sealRules };
 };
 
-const rightsSettings = ({ environment: env }: VaultConfig) => ({
+const rightsSettings = ({ environment: env, tls }: VaultConfig, log: Logger) => ({
   ...parseHostPort(env.SCS_RIGHTS_LISTEN),
   certificate: env.SCS_RIGHTS_TLS,
   client: env.SCS_RIGHTS_CLIENT,
   page: env.SCS_RIGHTS_PAGE,
+  sponsor: env.SCS_SPONSOR === undefined ? undefined : sponsorClient(env.SCS_SPONSOR, tls, log),
 });
 
 const sourceLocations = (config: VaultConfig): SourceLocations => ({

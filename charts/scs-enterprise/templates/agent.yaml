@@ -170,6 +170,9 @@ spec:
             {{- end }}
             - { name: SCS_SUBJECT_RIGHTS, value: {{ .Values.subjectRights.enabled | quote }} }
             - { name: SCS_RIGHTS_SERVICE, value: {{ .Values.subjectRights.serviceType | quote }} }
+            {{- if (.Values.sponsor).enabled }}
+            - { name: SCS_SPONSOR, value: "scs-sponsor.{{ .Release.Namespace }}.svc:7447" }
+            {{- end }}
             - { name: SCS_DNS, value: {{ include "scs.dns" . | quote }} }
             {{- if .Values.openshift }}
             - { name: SCS_OPENSHIFT, value: "true" }

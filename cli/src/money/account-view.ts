@@ -3,7 +3,7 @@
  */
 import { formatSym } from '@scs/protocol/core';
 import { stakeRoles } from '@scs/protocol/economy';
-import { formatChainTime, parseChainInteger, type Ledger, type LedgerPoint } from '@scs/client/cluster';
+import { formatChainTime, parseChainInteger, readBond, type Bond, type Ledger } from '@scs/client/cluster';
 import { alignColumns } from '@scs/runtime';
 
 /** The output of `-o json`. Amounts are decimal strings in SYM, and times are in RFC 3339. */
@@ -30,23 +30,6 @@ export interface AccountOutput {
   /** The stakes of the roles that have a bonded, unbonding or slashed amount. */
   readonly stakes: readonly StakeOutput[];
 }
-
-/** Amounts are in base units, and times in the chain's seconds. */
-export interface Bond extends Readonly<Record<'bonded' | 'since' | 'unbonding' | 'ripensAt' | 'offences', bigint>> {
-  readonly expelled: boolean;
-}
-export const readBond = async (ledger: Ledger, role: number, address: string, point: LedgerPoint): Promise<Bond> => {
-  const fields = await ledger.view('staking::bond', [role, address], point);
-  const at = (i: number): bigint => parseChainInteger(fields[i]);
-  return {
-    bonded: at(0),
-    since: at(1),
-    unbonding: at(2),
-    ripensAt: at(3),
-    offences: at(4),
-    expelled: fields[5] === true,
-  };
-};
 
 const stakeOf = (role: string, { bonded, since, unbonding, ripensAt, offences, expelled }: Bond): StakeOutput => ({
   role,

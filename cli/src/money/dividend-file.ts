@@ -1,22 +1,9 @@
-/**
- * Reads a Vault's file of dividend proofs, finds each claim's status, and builds the calls that
- * collect the open ones (rules K5, K6).
- */
-import { MoveVector } from '@aptos-labs/ts-sdk';
+/** Reads a Vault's file of dividend proofs (rules K5, K6). */
 import * as z from 'zod';
-import { formatSym, hex } from '@scs/protocol/core';
-import {
-  dividendLeaf,
-  packClaims,
-  parseDividendProofs,
-  rootFromPath,
-  stakeRoles,
-  type DividendClaim,
-  type DividendProofs,
-} from '@scs/protocol/economy';
-import { parseChainInteger, type ContractCall, type Ledger, type LedgerPoint } from '@scs/client/cluster';
+import { formatSym } from '@scs/protocol/core';
+import { parseDividendProofs, type DividendProofs } from '@scs/protocol/economy';
+import type { AssessedClaim, ClaimState } from '@scs/client/cluster';
 import { readText, ScsError } from '@scs/client/core';
-import { readBond, type Bond } from './account-view.ts';
 import type { Options } from '../shell/command.ts';
 
 export const DIVIDENDS_OPTION = {
@@ -27,22 +14,6 @@ export const DIVIDENDS_OPTION = {
 } satisfies Options;
 const MAX_FILE_CHARS = 32 * 1024 * 1024;
 
-export type ClaimState =
-  | 'claimable'
-  | 'claimed'
-  | 'expired'
-  | 'not published'
-  | 'proof does not fit'
-  | 'above the total';
-export interface AssessedClaim {
-  readonly claim: DividendClaim;
-  readonly state: ClaimState;
-  /**
-   * The payout in base units. It is halved if the owner lacks the stake that the root requires
-   * (K5).
-   */
-  readonly pays: bigint;
-}
 /** The output of `-o json`. */
 export interface ClaimOutput {
   readonly number: string;
@@ -88,87 +59,3 @@ const parsed = (text: string, path: string): DividendProofs => {
     throw cause;
   }
 };
-
-interface Root {
-  readonly root: string;
-  readonly count: number;
-  readonly left: bigint;
-  /** Whether this owner gets a leaf's full amount (K5). */
-  readonly full: boolean;
-  readonly expired: boolean;
-}
-/** The owner's bond as a producer, and the chain's time. */
-interface Owner extends Bond {
-  readonly account: string;
-  readonly point: LedgerPoint;
-}
-
-const rootOf = async (ledger: Ledger, owner: Owner, number: bigint): Promise<Root | undefined> => {
-  const [published] = await ledger.view('dividends::is_published', [number], owner.point);
-  if (published !== true) return undefined;
-  const [[root, count, total, paid], terms] = await Promise.all([
-    ledger.view('dividends::root', [number], owner.point),
-    ledger.view('dividends::terms', [number], owner.point),
-  ]);
-  const [least, since, expiresAt] = terms.map(parseChainInteger) as [bigint, bigint, bigint];
-  return {
-    root: String(root).replace(/^0x/, ''),
-    count: Number(parseChainInteger(count)),
-    left: parseChainInteger(total) - parseChainInteger(paid),
-    full: !owner.expelled && owner.bonded >= least && (least === 0n || owner.since <= since),
-    expired: owner.point.seconds >= expiresAt,
-  };
-};
-
-const stateOf = async (
-  ledger: Ledger,
-  { account, point }: Owner,
-  claim: DividendClaim,
-  root: Root | undefined,
-): Promise<ClaimState> => {
-  if (!root) return 'not published';
-  const [claimed] = await ledger.view('dividends::is_claimed', [claim.number, BigInt(claim.index)], point);
-  if (claimed === true) return 'claimed';
-  const led = rootFromPath(claim.index, root.count, dividendLeaf({ account, amount: claim.amount }), claim.path);
-  if (led === undefined || hex(led) !== root.root) return 'proof does not fit';
-  if (claim.amount <= root.left) return 'claimable';
-  return root.expired ? 'expired' : 'above the total';
-};
-
-/** The maximum number of concurrent requests to one node. */
-const MAX_CONCURRENT_VIEWS = 8;
-const inChunks = async <T, R>(items: readonly T[], each: (item: T) => Promise<R>): Promise<R[]> => {
-  const results: R[] = [];
-  for (let from = 0; from < items.length; from += MAX_CONCURRENT_VIEWS)
-    results.push(...(await Promise.all(items.slice(from, from + MAX_CONCURRENT_VIEWS).map(each))));
-  return results;
-};
-
-/** Keeps the file's order. A leaf that is listed twice counts once. */
-export const assessClaims = async (ledger: Ledger, { account, claims }: DividendProofs): Promise<AssessedClaim[]> => {
-  const once = [...new Map(claims.map((claim) => [`${claim.number}/${claim.index}`, claim])).values()];
-  const numbers = [...new Set(once.map(({ number }) => number))];
-  const point = await ledger.check();
-  const owner = { account, point, ...(await readBond(ledger, stakeRoles.producer, account, point)) };
-  const roots = new Map(
-    await inChunks(numbers, async (number) => [number, await rootOf(ledger, owner, number)] as const),
-  );
-  return inChunks(once, async (claim) => {
-    const root = roots.get(claim.number);
-    const state = await stateOf(ledger, owner, claim, root);
-    const open = state === 'claimable' ? claim.amount : 0n;
-    return { claim, state, pays: root?.full ? open : open / 2n };
-  });
-};
-
-const callOf = (claims: readonly DividendClaim[]): ContractCall => ({
-  name: 'dividends::claim',
-  args: [
-    MoveVector.U64(claims.map(({ number }) => number)),
-    MoveVector.U64(claims.map(({ index }) => index)),
-    MoveVector.U64(claims.map(({ amount }) => amount)),
-    new MoveVector(claims.map(({ path }) => new MoveVector(path.map((sibling) => MoveVector.U8(sibling))))),
-  ],
-});
-/** Packs the claims into as few transactions as the limits allow. */
-export const dividendCalls = (claims: readonly DividendClaim[]): ContractCall[] => packClaims(claims).map(callOf);

@@ -3,9 +3,9 @@
  * K6).
  */
 import { formatSym } from '@scs/protocol/core';
-import { parseChainInteger, type Ledger } from '@scs/client/cluster';
+import { parseChainInteger, type AssessedClaim, type Ledger } from '@scs/client/cluster';
 import { alignColumns } from '@scs/runtime';
-import { toClaimOutput, type AssessedClaim, type ClaimOutput } from './dividend-file.ts';
+import { toClaimOutput, type ClaimOutput } from './dividend-file.ts';
 
 export interface RewardBalances {
   readonly claimable: bigint;

@@ -69,6 +69,7 @@ const Environment = z.object({
   SCS_VAULT_REQUEST_PERCENT: z.coerce.number().int().min(1).max(100).default(75),
   SCS_JOURNAL_CLAIMS: z.stringbool().default(true),
   SCS_RIGHTS_SERVICE: z.enum(['ClusterIP', 'NodePort', 'LoadBalancer']).default('ClusterIP'),
+  SCS_SPONSOR: z.string().optional(),
   SCS_OPENSHIFT: z.literal('true').optional(),
   SCS_PROXY: z.url({ protocol: /^http$/ }).optional(),
   /** A Secret whose key `url` has the proxy's URL with its password. */
@@ -140,6 +141,8 @@ export interface AgentConfig {
   /** The part of its memory limit that a Vault requests. */
   readonly vaultRequestPercent: number;
   readonly rightsServiceType: 'ClusterIP' | 'NodePort' | 'LoadBalancer';
+  /** The gas sponsor's host and port, if the chart runs one. */
+  readonly sponsor?: string | undefined;
   /** The DNS servers, as NetworkPolicy peers. A Vault may reach DNS only on these. */
   readonly dns: readonly object[];
   /** OpenShift gives each namespace its own user ids, and its DNS pods listen on port 5353. */
@@ -188,6 +191,7 @@ export const readConfig = (environment: Readonly<Record<string, string | undefin
     anyNode: env.SCS_ANY_NODE,
     vaultRequestPercent: env.SCS_VAULT_REQUEST_PERCENT,
     rightsServiceType: env.SCS_RIGHTS_SERVICE,
+    sponsor: env.SCS_SPONSOR,
     dns: env.SCS_DNS,
     ...(env.SCS_OPENSHIFT && { isOpenShift: true }),
     ...(env.SCS_PROXY && { proxy: { url: env.SCS_PROXY, except: env.SCS_NO_PROXY, secret: env.SCS_PROXY_SECRET } }),

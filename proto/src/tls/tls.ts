@@ -91,6 +91,24 @@ export const ownCallerCheck = (tls: TlsFiles): ((call: Call) => boolean) => {
   return (call) => call.getAuthContext().sslPeerCertificate?.fingerprint256 === own;
 };
 
+/** The same rule for HTTPS between an enterprise's pods. A server must call `isOwn` itself. */
+export const ownHttps = (tls: TlsFiles) => {
+  const identity = { cert: tls.certificatePem, key: tls.keyPem };
+  const own = fingerprintOf(tls);
+  const isOwn = (peer: { readonly fingerprint256?: string }): boolean => peer.fingerprint256 === own;
+  return {
+    isOwn,
+    server: { ...identity, requestCert: true, rejectUnauthorized: false },
+    client: {
+      ...identity,
+      ca: tls.certificatePem,
+      allowPartialTrustChain: true,
+      checkServerIdentity: (_host: string, peer: { readonly fingerprint256: string }) =>
+        isOwn(peer) ? undefined : new Error('server has another certificate than this pod'),
+    },
+  };
+};
+
 /** Names a certificate by its key, which another encoding of the certificate can't change. */
 export const tlsKeyDigest = (certificate: X509Certificate): string =>
   hash('sha256', certificate.publicKey.export({ type: 'spki', format: 'der' }));

@@ -54,3 +54,16 @@ export {
   type StakeRole,
 } from './staking.ts';
 export { packClaims } from './pack-claims.ts';
+export {
+  PreparedTransaction,
+  SentTransaction,
+  SPONSOR_PORT,
+  sponsorCalls,
+  SponsorRefusal,
+  TransactionSignature,
+  Wallet,
+  WalletAction,
+  type SponsorCall,
+  type SponsorReply,
+  type SponsorRequest,
+} from './sponsor-messages.ts';

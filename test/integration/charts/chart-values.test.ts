@@ -24,6 +24,12 @@ const scs = ['simulation=true', 'devnet.enabled=true', 'submitterNamespaces={ret
 const gateway = ['gateways[0].name=edge', 'gateways[0].namespace=gateways'];
 const base = ['submitterNamespaces={retail,media}'];
 const real = [...base, 'chain.url=https://fullnode.example/v1'];
+const sponsored = [
+  'simulation=true',
+  'subjectRights.enabled=true',
+  'sponsor.enabled=true',
+  'sponsor.chainUrl=https://node.example/v1',
+];
 
 test.each<[string, Chart, ChartOptions, string]>([
   ['no genesis', 'scs', { genesis: null, set: scs }, 'genesis is required: --set-file genesis=genesis.bin'],
@@ -41,6 +47,14 @@ test.each<[string, Chart, ChartOptions, string]>([
     'scs-enterprise',
     { genesis: hardware, set: ['runtimeClassName=kata'], kubeVersion: '1.33.0' },
     'enclaves on hardware need Kubernetes 1.34',
+  ],
+  ['a sponsor without a page', 'scs-enterprise', { set: sponsored.toSpliced(1, 1) }, 'needs subjectRights.enabled'],
+  ['a sponsor without a node', 'scs-enterprise', { set: sponsored.slice(0, 3) }, 'sponsor.chainUrl is required'],
+  [
+    'a sponsor without a chain',
+    'scs-enterprise',
+    { genesis: aChainlessGenesis(), set: sponsored },
+    'a group with a chain',
   ],
   ['JSON that is none', 'scs', { genesis: '{}', set: scs }, 'genesis is not a genesis file'],
   [
@@ -454,4 +468,23 @@ test('A4: without a chain, no pod, alert or panel needs one, and the devnet is r
   const tasks = JSON.stringify(theOne(objects, 'CustomResourceDefinition', 'tasks.scp.symphony.foundation'));
   expect(tasks.match(/"name":"(Fee|Settlement|Vaults)"/g)).toEqual(['"name":"Vaults"']);
   expect(await helm.refusal('scs', { genesis, set: [...set, 'devnet.enabled=true'] })).toContain('names no chain');
+});
+
+test('the sponsor gets its limits, and the agent its address', async () => {
+  const rendered = await helm.template('scs-enterprise', {
+    namespace: 'alder',
+    set: [...sponsored, 'sponsor.aptPerDay=2'],
+  });
+  expect(configOf(rendered).sponsor).toBe('scs-sponsor.alder.svc:7447');
+  const { env } = podsOf(rendered)
+    .flatMap(({ spec }) => spec!.containers)
+    .find(({ name }) => name === 'sponsor')!;
+  expect(Object.fromEntries(env!.map(({ name, value }) => [name, value]))).toMatchObject({
+    SCS_MINIMUM_SYM: '0.00001000',
+    SCS_APT_PER_DAY: '2.00000000',
+    SCS_TRANSACTIONS_PER_YEAR: '12',
+  });
+  expect(theOne(rendered, 'NetworkPolicy', 'scs-sponsor').spec).toMatchObject({
+    egress: [{ ports: [{ port: 443 }] }, {}],
+  });
 });

@@ -30,6 +30,8 @@ export type ImageSpec = {
   external?: readonly string[];
   /** Extra files by their path in the image; `source` is relative to the repository. */
   files?: readonly ({ path: string; source: string } | { path: string; text: string })[];
+  /** The folders of the packages whose code is in `files`, for their licences. */
+  packagesInFiles?: readonly string[];
   /** Folders that belong to the user 65532, for volumes to be mounted on. */
   folders?: readonly string[];
   /** Names that the bundler replaces by these expressions. */
@@ -190,7 +192,7 @@ export const buildImage = async (
   const [base, bundled] = await Promise.all([nodeLayer(architecture).then(storeLayer), bundling]);
   const copied = spec.packages ?? [];
   const packages = [
-    ...bundled.packages,
+    ...new Set([...bundled.packages, ...(spec.packagesInFiles ?? [])]),
     ...copied.map((item) => relative(repository, packageFolder(packageName(item)))),
   ];
   const extra = (spec.files ?? []).map((file): TarEntry => {

@@ -4,10 +4,18 @@
  */
 import { Hex32 } from '@scs/protocol/core';
 import * as z from 'zod';
+import {
+  PreparedTransaction,
+  SentTransaction,
+  TransactionSignature,
+  Wallet,
+  WalletAction,
+  type SponsorCall,
+} from '@scs/protocol/economy';
 import { usages } from '@scs/protocol/governance';
 import { consentKinds } from '@scs/protocol/resources';
 import { consentStates } from '@scs/protocol/rules';
-import { MAX_DOCUMENT_BYTES } from '../store/subjects/documents.ts';
+import { MAX_DOCUMENT_BYTES } from '../store/subjects/document-size.ts';
 import { Address, Earnings, EarningsQuery, PersonEarnings } from './earnings-api.ts';
 import { ReceiptCorrection, ExportedReceipt, Picture, PictureName, Receipt, ReceiptList } from './receipts-api.ts';
 
@@ -43,6 +51,10 @@ export const Service = z
     subjectKeys: z.boolean(),
     /** Present in a group without a chain, where nobody earns anything. */
     chainless: z.literal(true).optional(),
+    /** The address of the group's contracts, which a claim without the sponsor needs. */
+    contract: z.string().optional(),
+    /** Present if a sponsor serves /v1/wallet. */
+    sponsor: z.literal(true).optional(),
     /** Present if the Vault takes part in joins. */
     matching: z.strictObject({ identifiers: z.array(z.string()), partners: z.array(z.string()) }).optional(),
     /** Present if the Vault parses receipts. */
@@ -137,6 +149,7 @@ export const Consents = z
           .string()
           .optional()
           .describe('The ground that the enterprise stated for a grant that the subject did not give here.'),
+        notice: z.string().optional().describe('The notice that the subject saw before this grant.'),
       }),
     ),
   })
@@ -169,6 +182,9 @@ export const Words = z
       z.strictObject({ name: z.string(), type: z.string(), label: z.string(), unit: z.string().optional() }),
     ),
     limit: z.array(z.string()).describe('What a person can lose in a year, and can have lost so far.'),
+    notices: z
+      .array(z.strictObject({ usage: z.string(), text: z.string(), digest: Hex32 }))
+      .describe('The text to show before each grant.'),
     odds: z.string().describe('How well a partner can guess whether a named person is here.'),
     policy: z.array(z.strictObject({ heading: z.string(), sentences: z.array(z.string()) })),
   })
@@ -216,6 +232,7 @@ export const AuthorizationCode = z.strictObject({
   verifier: z.string().regex(/^[\w.~-]{43,128}$/),
   redirectUri: z.url({ protocol: /^https$/ }).max(512),
 });
+export const KeySession = z.strictObject({ token: z.string(), role: z.enum(['subject', 'producer']) });
 export const IdentityToken = z.strictObject({ token: z.string() });
 
 export const Erasure = z.strictObject({ confirm: z.literal('erase') });
@@ -225,7 +242,12 @@ export const Erased = z.strictObject({
     description: 'This account has earnings. Its key still gets them at /v1/dividends.',
   }),
 });
-export const ConsentChange = z.strictObject({ state: ConsentState });
+export const ConsentChange = z.strictObject({
+  state: ConsentState,
+  notice: Hex32.optional().meta({
+    description: 'The digest of the notice from /v1/words that was shown. A grant records its text.',
+  }),
+});
 export const NewKey = z.strictObject({ publicKey: PublicKey });
 
 /** The kind of caller that an operation accepts. A producer signs with their account's key. */
@@ -249,6 +271,10 @@ export interface Operation {
   readonly revokes?: true;
   /** The key in the body must also sign the request. */
   readonly addsKey?: true;
+  /** An account's key may call it too, so that an erased person still reaches her money. */
+  readonly admitsProducers?: true;
+  /** The gas sponsor answers it, by this call. */
+  readonly relays?: SponsorCall;
 }
 
 export const operations = {
@@ -266,6 +292,14 @@ export const operations = {
     audience: 'anyone',
     body: AuthorizationCode,
     reply: IdentityToken,
+  },
+  session: {
+    method: 'POST',
+    path: '/v1/session',
+    summary: 'Exchange a signature for a token that stands for its key for twelve hours',
+    audience: 'subject',
+    admitsProducers: true,
+    reply: KeySession,
   },
   held: {
     method: 'GET',
@@ -435,6 +469,36 @@ export const operations = {
     reply: Earnings,
     writes: true,
   },
+  wallet: {
+    method: 'GET',
+    path: '/v1/wallet',
+    summary: 'What I can collect, and my balance and stake on the chain',
+    audience: 'subject',
+    admitsProducers: true,
+    reply: Wallet,
+    relays: 'wallet',
+  },
+  prepareTransaction: {
+    method: 'POST',
+    path: '/v1/wallet/prepare',
+    summary: 'Build a transaction of my account, whose gas the sponsor pays',
+    audience: 'subject',
+    admitsProducers: true,
+    body: WalletAction,
+    reply: PreparedTransaction,
+    writes: true,
+    relays: 'prepare',
+  },
+  submitTransaction: {
+    method: 'POST',
+    path: '/v1/wallet/submit',
+    summary: 'Send the prepared transaction with my signature, and wait for the chain',
+    audience: 'subject',
+    admitsProducers: true,
+    body: TransactionSignature,
+    reply: SentTransaction,
+    relays: 'submit',
+  },
   audit: {
     method: 'GET',
     path: '/v1/audit',
@@ -474,4 +538,10 @@ export const components = {
   ReceiptList,
   Correction: ReceiptCorrection,
   Audit,
+  KeySession,
+  Wallet,
+  WalletAction,
+  PreparedTransaction,
+  TransactionSignature,
+  SentTransaction,
 } as const;

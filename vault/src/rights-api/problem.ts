@@ -58,6 +58,22 @@ export const problems = {
     status: 503,
     detail: 'The reader failed on this file, and it was not stored. Try a smaller picture.',
   },
+  NoticeChanged: { status: 409, detail: 'The wording of this choice has changed. Reload the page, and read it again.' },
+  BelowSponsorMinimum: {
+    status: 409,
+    detail: 'The amount is too small to be moved for free. Wait until you have more.',
+  },
+  SponsorQuotaUsed: { status: 429, detail: 'You have used all free transactions of the last twelve months.' },
+  SponsorExhausted: { status: 503, detail: 'No more free transactions are available today. Try again tomorrow.' },
+  SponsorAway: { status: 503, detail: 'Your wallet can’t be reached just now. Try again later.' },
+  TransactionRefused: {
+    status: 409,
+    detail: 'This did not work, and nothing was moved. Reload the page, and try again.',
+  },
+  TransactionUnconfirmed: {
+    status: 504,
+    detail: 'This is not confirmed yet, and may still happen. Reload the page in two minutes.',
+  },
   Busy: { status: 503, detail: 'The Vault is busy. Come again in a moment.' },
   Unavailable: { status: 503, detail: 'The Vault could not do it now; nothing was changed. Come again.' },
 } as const;

@@ -54,7 +54,7 @@ export interface ParsedRequest {
 /** The limit on records shown per domain. The export has all of them. */
 const MAX_SHOWN_RECORDS = 100;
 
-const service = ({ store, manifest, genesis }: RightsContext): z.infer<typeof Service> => {
+const service = ({ store, manifest, genesis, sponsor }: RightsContext): z.infer<typeof Service> => {
   const [{ oidc, subjectKeys }, { matching }] = [manifest.rights!, manifest];
   return {
     vault: store.vault,
@@ -62,7 +62,8 @@ const service = ({ store, manifest, genesis }: RightsContext): z.infer<typeof Se
     domains: [...store.domains],
     usages: [...usages],
     subjectKeys,
-    ...(!genesis.chain && { chainless: true }),
+    ...(sponsor && { sponsor: true }),
+    ...(genesis.chain ? { contract: genesis.chain.contract } : { chainless: true }),
     ...(matching && { matching: { identifiers: matching.identifiers, partners: matching.partners } }),
     ...(manifest.receipts && {
       receipts: { maxBytes: MAX_DOCUMENT_BYTES, pictureDays: manifest.receipts.pictureDays },
@@ -79,6 +80,14 @@ const usesAnswer = ({ uses, spendings, accesses }: SubjectUses, context: RightsC
 const consentsAnswer = async (context: RightsContext, subject: string): Promise<z.infer<typeof Consents>> => {
   const { consents, history } = await readSubjectConsents(context.store, subject);
   return { consents: consentsShape(consents, context), history: [...history] };
+};
+/** A revocation never fails for its notice. Throws RequestRefused. */
+const decisionOf = (context: RightsContext, usage: ConsentKind, body: unknown) => {
+  const { state, notice: digest } = ConsentChange.parse(body);
+  if (state === 'revoked' || digest === undefined) return { usage, state };
+  const notice = wordsAnswer(context).notices.find((shown) => shown.usage === usage);
+  if (notice?.digest !== digest) throw new RequestRefused('NoticeChanged');
+  return { usage, state, notice: notice.text };
 };
 const keysAnswer = async ({ store }: RightsContext, subject: string): Promise<z.infer<typeof Keys>> => ({
   keys: keysShape(await readSubjectKeys(store, subject)),
@@ -160,7 +169,7 @@ const forSubject = async (
     case 'consent':
       // A repeated decision is recorded again, because a file imported later may hold a conflicting
       // entry dated in between.
-      await store.consent({ subject, usage: parameter as ConsentKind, ...ConsentChange.parse(body), time: now() });
+      await store.consent({ subject, ...decisionOf(context, parameter as ConsentKind, body), time: now() });
       return consentsAnswer(context, subject);
     case 'export':
       return exportAnswer(context, subject, query as { format: 'json' | 'csv'; domain?: string });

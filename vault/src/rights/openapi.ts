@@ -83,7 +83,7 @@ export const openApi = (version: string): Json => {
           type: 'http',
           scheme: 'bearer',
           bearerFormat: 'JWT',
-          description: "A token of the Vault's OpenID Connect issuer.",
+          description: "A token of the Vault's OpenID Connect issuer, or of /v1/session.",
         },
         signature: {
           type: 'apiKey',

@@ -10,6 +10,7 @@ import { addressOf } from '@scs/protocol/core';
 import { actorKey } from '@scs/protocol/testing/keys.ts';
 import { LONG_RUN } from '@scs/protocol/testing/long-run.ts';
 import type { Logger } from '@scs/runtime';
+import { Export, KeySession, Words } from '../rights-api/api.ts';
 import { addDocument } from '../store/subjects/documents.ts';
 import type { VaultStore } from '../store/vault-store.ts';
 import { ROASTERY } from '../testing/a-group.ts';
@@ -85,6 +86,44 @@ const put = (usage: string, state: string): Sent => ({
 });
 const reserve = (task: string) =>
   store.reserve({ task, submitter: ROASTERY, nonce: task, domain: DOMAIN, usage: 'marketing', ask: 10n, limit: 100n });
+
+test('C4: a grant records the notice that was shown, and refuses another', async () => {
+  const { notices } = Words.parse((await as('ann', { path: '/v1/words' })).json);
+  const { text, digest } = notices.find(({ usage }) => usage === 'training')!;
+  const decide = async (usage: string, state: string) =>
+    (await as('ann', { ...put(usage, state), body: JSON.stringify({ state, notice: digest }) })).json;
+  expect(await decide('analytics', 'granted')).toMatchObject({ code: 'NoticeChanged' });
+  await decide('training', 'granted');
+  now++;
+  await decide('marketing', 'revoked');
+  const { history } = Export.parse((await as('ann', { path: '/v1/export' })).json).consents;
+  expect(history.slice(1).map(({ usage, state, notice }) => [usage, state, notice])).toEqual([
+    ['training', 'granted', text],
+    ['marketing', 'revoked', undefined],
+  ]);
+});
+
+test("C4: a key's session lasts twelve hours, can't renew itself, and ends with the key", async () => {
+  const open = { method: 'POST', path: '/v1/session' };
+  const opened = async () => KeySession.parse((await byKey('phone', open)).json).token;
+  const statusWith = async (session: string, sent: Sent = { path: '/v1/keys' }) =>
+    (await send(server.port, { ...sent, headers: { authorization: `Bearer ${session}` } })).status;
+  expect((await byKey('phone', open)).status).toBe(401);
+  expect((await byKey('auditor', open)).status).toBe(403);
+  await as('ann', addKey('phone'));
+  await as('bob', addKey('tablet'));
+  const { publicKey } = actorKey('phone');
+  const first = await opened();
+  expect(await statusWith(first, open)).toBe(403);
+  expect(await statusWith(first.replace(publicKey, actorKey('tablet').publicKey))).toBe(401);
+  now += 12 * 3_600_000 - 1;
+  expect(await statusWith(first)).toBe(200);
+  now++;
+  expect(await statusWith(first)).toBe(401);
+  const second = await opened();
+  expect(await statusWith(second, { method: 'DELETE', path: `/v1/keys/${publicKey}` })).toBe(200);
+  expect(await statusWith(second)).toBe(401);
+});
 
 test('C4: what is held, who used it for what and when, and what is left of the budget', async () => {
   await reserve('t1');

@@ -23,6 +23,7 @@ import { problemOf, problems, RequestRefused, type ProblemCode } from '../rights
 import { RateLimit } from './rate-limit.ts';
 import { Picture } from '../rights-api/receipts-api.ts';
 import type { RightsContext } from './shapes.ts';
+import { relayToSponsor } from './wallet.ts';
 import { redeemCode } from './authentication/sign-in.ts';
 import { digestOf } from './authentication/signed-request.ts';
 import { Authenticator, type Caller, type ReceivedRequest } from './authentication/authenticate.ts';
@@ -194,7 +195,7 @@ class RightsService {
     if (file && method === 'GET') return this.#send(response, 200, file);
     if (target.length > MAX_TARGET || !/^\/[!-~]*$/.test(target)) throw new RequestRefused('RequestInvalid');
     const route = routeOf(method, path);
-    const { large } = route.operation;
+    const { large, relays } = route.operation;
     const received: ReceivedRequest = {
       method,
       target,
@@ -213,6 +214,12 @@ class RightsService {
     // A revocation finds an account without a name by itself, and must not wait.
     if (caller?.kind === 'subject' && name !== 'consent') await this.#options.store.recall(caller.subject);
     const work = () => answer(name, this.#options, caller, asked);
+    if (name === 'session')
+      return this.#send(response, 200, jsonFile({ token: this.#gatekeeper.openSession(received), role: caller!.kind }));
+    if (relays) {
+      const relayed = await relayToSponsor(relays, this.#options, caller!, asked.body, this.#laneOf(operations.wallet));
+      return this.#send(response, 200, jsonFile(relayed));
+    }
     // A picture waits for a reader, and must hold no lane meanwhile.
     const answered = route.name === 'addReceipt' ? work : () => this.#laneOf(route.operation).run(work);
     if (route.name === 'export' || route.name === 'document') return this.#export(response, answered);
@@ -252,7 +259,7 @@ class RightsService {
 
   /** Throws RequestRefused and Busy. */
   async #admit(operation: Operation, request: ReceivedRequest, address: string): Promise<Caller | undefined> {
-    const { audience, revokes, writes } = operation;
+    const { audience, admitsProducers, revokes, writes } = operation;
     if (audience === 'anyone') return undefined;
     return this.#gatekeeper.authenticate(request, {
       audience,
@@ -265,7 +272,8 @@ class RightsService {
         const name = `${caller.kind} ${caller.kind === 'subject' ? caller.subject : caller.kind === 'auditor' ? caller.publicKey : caller.account}`;
         const rate = writes ? this.#writes : this.#reads;
         if (!rate.take(name, this.#options.now())) throw new RequestRefused('TooManyRequests');
-        if (caller.kind !== audience) throw new RequestRefused('NotPermitted');
+        const isAdmitted = caller.kind === audience || (admitsProducers && caller.kind === 'producer');
+        if (!isAdmitted) throw new RequestRefused('NotPermitted');
       },
     });
   }

@@ -10,6 +10,7 @@ import type { Receipts } from '../receipts/receipts.ts';
 import type { SubjectConsents, SubjectUse, SubjectUses } from '../store/subjects/subject-view.ts';
 import type { VaultStore } from '../store/vault-store.ts';
 import type { Consents, Keys, Uses } from '../rights-api/api.ts';
+import type { SponsorClient } from './sponsor-client.ts';
 
 export interface RightsContext extends Pick<TaskCheckContext, 'genesis' | 'manifest' | 'policies'> {
   readonly store: VaultStore;
@@ -21,6 +22,8 @@ export interface RightsContext extends Pick<TaskCheckContext, 'genesis' | 'manif
   readonly consentsRefusal?: () => Promise<Refusal | undefined>;
   /** The catalogues adopted since the genesis. */
   readonly catalogues?: Pick<Catalogues, 'overlapBoundOf' | 'attributes'>;
+  /** Present if the enterprise pays its subjects' gas. */
+  readonly sponsor?: SponsorClient | undefined;
   /** Returns Unix time in milliseconds. */
   readonly now: () => number;
 }

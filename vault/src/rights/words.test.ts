@@ -10,7 +10,12 @@ const sharing = { vaultsPerPerson: 3, colludingEnterprises: 1 };
 const wordsUnder = (privacy: Parameters<typeof aPolicyWith>[0], manifest = manifestOf({}), years = 0) => {
   const genesis = aGenesis({ policy: aPolicyWith(privacy) });
   const now = () => genesis.time + years * 365 * 86_400_000;
-  return wordsAnswer({ genesis, manifest, now, store: { storedColumns: new Map() } } as unknown as RightsContext);
+  return wordsAnswer({
+    genesis,
+    manifest,
+    now,
+    store: { vault: 'alder/shoppers', storedColumns: new Map() },
+  } as unknown as RightsContext);
 };
 
 test('C4: the page gets the odds of a guess, and a total that grows with time', () => {

@@ -4,6 +4,7 @@ import { attributeLabelOf } from '@scs/protocol/catalogue';
 import { explainLimit, explainPolicy, firstPolicy, isPilot, oddsSentence, type Policy } from '@scs/protocol/governance';
 import { sharesNoise } from '@scs/protocol/plan';
 import type { Words } from '../rights-api/api.ts';
+import { noticesOf } from './notices.ts';
 import type { RightsContext } from './shapes.ts';
 
 /** The policy lets each Vault choose, so a subject is told what this one does (rules B9, C5). */
@@ -27,13 +28,15 @@ export const wordsAnswer = ({
   const record = policies?.newest ?? firstPolicy(genesis);
   // A pilot's masters could show a lower limit than the one that the Vault enforces.
   const enforced = isPilot(genesis) ? firstPolicy(genesis) : record;
+  const odds = oddsSentence(enforced.policy);
   const sections = [...explainPolicy(record, genesis, now()), ...ownNoise(manifest, record.policy)];
   return {
     attributes: (catalogues?.attributes() ?? genesis.catalogue.canonicalAttributes)
       .filter(({ name }) => held.has(name))
       .map((attribute) => ({ name: attribute.name, type: attribute.type, ...attributeLabelOf(attribute) })),
     limit: [...explainLimit(enforced, now())],
-    odds: oddsSentence(enforced.policy),
+    notices: noticesOf(store.vault, manifest, odds),
+    odds,
     policy: sections.map(({ heading, sentences }) => ({ heading, sentences: [...sentences] })),
   };
 };

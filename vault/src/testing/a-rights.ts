@@ -24,7 +24,8 @@ const parametersOf = ({ publicKey, nonce, created, expires }: SignedBy, vaultKey
 
 export const ISSUER = 'https://id.example';
 export const AUDIENCE = 'vault-alder';
-export const PAGE = new URL('../rights/page', import.meta.url).pathname;
+/** The page without its script, which only a browser needs. */
+export const PAGE = new URL('../../page/static', import.meta.url).pathname;
 const A_DAY_AGO = new Date(Date.now() - 86_400_000);
 
 /** An OpenID Connect issuer's key, and tokens by it. */

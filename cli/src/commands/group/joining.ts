@@ -6,7 +6,15 @@ import { parseSym, signStatement, versionHas } from '@scs/protocol/core';
 import { economyOf, stakeRoles } from '@scs/protocol/economy';
 import { genesisDigest, isPilot, Registration, type Genesis } from '@scs/protocol/governance';
 import { asChip, cloudAsChip } from '@scs/protocol/attestation';
-import { certifiedPolicy, connect, findGenesis, formatChainTime, type Ledger } from '@scs/client/cluster';
+import {
+  certifiedPolicy,
+  connect,
+  findGenesis,
+  formatChainTime,
+  readBond,
+  type Bond,
+  type Ledger,
+} from '@scs/client/cluster';
 import {
   chainUrlOf,
   ignoring,
@@ -18,7 +26,6 @@ import {
   UsageError,
   type PublicFile,
 } from '@scs/client/core';
-import { readBond, type Bond } from '../../money/account-view.ts';
 import { defineCommand, lacking, type Invocation, type Options } from '../../shell/command.ts';
 import { REGISTRY_OPTIONS } from '../../founding/group-folder.ts';
 import { getProposal, openProposal, type ProposalObject } from '../../governance/objects.ts';

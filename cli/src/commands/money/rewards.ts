@@ -1,14 +1,8 @@
 /** `rewards` shows what an account has earned; `claim` collects it (rules K3, K5, K6). */
-import type { ContractCall, Ledger } from '@scs/client/cluster';
+import { assessClaims, dividendCalls, type AssessedClaim, type ContractCall, type Ledger } from '@scs/client/cluster';
 import { ScsError } from '@scs/client/core';
 import { defineCommand, type Invocation } from '../../shell/command.ts';
-import {
-  dividendCalls,
-  DIVIDENDS_OPTION,
-  assessClaims,
-  readDividendFile,
-  type AssessedClaim,
-} from '../../money/dividend-file.ts';
+import { DIVIDENDS_OPTION, readDividendFile } from '../../money/dividend-file.ts';
 import { MONEY_OPTIONS, openMoney } from '../../money/money.ts';
 import { readRewards, readRewardsOutput, rewardLines } from '../../money/reward-view.ts';
 import { transact, TRANSACTION_OPTIONS } from '../../money/transact.ts';

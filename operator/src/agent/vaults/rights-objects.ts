@@ -2,6 +2,7 @@
  * The extra parts for a Vault that serves its subjects over HTTPS (rule C4): port, certificate,
  * Service and network policy rules.
  */
+import { SPONSOR_PORT } from '@scs/protocol/economy';
 import type { Vault, VaultSpec } from '@scs/protocol/resources';
 import type { AgentConfig } from '../config.ts';
 import { tcp } from '../pod-parts.ts';
@@ -16,9 +17,14 @@ export const withAllowedRights = (vault: Vault, { subjectRights }: Pick<AgentCon
   return { ...vault, spec };
 };
 
+const TO_SPONSOR = {
+  to: [{ podSelector: { matchLabels: { 'app.kubernetes.io/name': 'scs-sponsor' } } }],
+  ports: [tcp(SPONSOR_PORT)],
+};
+
 /** Returns parts of the pod and its network policy. All are empty without `rights`. */
-export const rightsParts = ({ rights }: Pick<VaultSpec, 'rights'>) => {
-  if (!rights) return { ports: [], mounts: [], volumes: [], ingress: [], egress: [] };
+export const rightsParts = ({ rights }: Pick<VaultSpec, 'rights'>, sponsor?: string) => {
+  if (!rights) return { env: [], ports: [], mounts: [], volumes: [], ingress: [], egress: [] };
   const { jwksUrl, login } = rights.oidc ?? {};
   const secrets = Object.entries({ 'rights-tls': rights.tlsSecret, 'rights-client': login?.clientSecret }).flatMap(
     ([name, secretName]) => (secretName === undefined ? [] : [{ name, secretName }]),
@@ -26,6 +32,7 @@ export const rightsParts = ({ rights }: Pick<VaultSpec, 'rights'>) => {
   const urls = [jwksUrl, login?.clientSecret && login.tokenEndpoint];
   const ports = new Set(urls.flatMap((url) => (url ? [Number(new URL(url).port || 443)] : [])));
   return {
+    env: sponsor ? [{ name: 'SCS_SPONSOR', value: sponsor }] : [],
     ports: [{ name: 'rights', containerPort: RIGHTS_PORT }],
     mounts: secrets.map(({ name }) => ({ name, mountPath: `/etc/scs/${name}`, readOnly: true })),
     // The Secrets are optional, so that the Vault serves tasks before they exist.
@@ -34,7 +41,7 @@ export const rightsParts = ({ rights }: Pick<VaultSpec, 'rights'>) => {
       secret: { secretName, defaultMode: 0o440, optional: true },
     })),
     ingress: [{ ports: [tcp(RIGHTS_PORT)] }],
-    egress: ports.size === 0 ? [] : [{ ports: [...ports].map(tcp) }],
+    egress: [...(ports.size === 0 ? [] : [{ ports: [...ports].map(tcp) }]), ...(sponsor ? [TO_SPONSOR] : [])],
   };
 };
 

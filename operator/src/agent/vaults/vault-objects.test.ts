@@ -127,6 +127,13 @@ const rights = {
 };
 const allowed = (subjectRights: boolean, more: object) => withAllowedRights(vaultOf(more), { subjectRights });
 
+test.each([true, false])('K6: a Vault reaches the sponsor only if it serves subjects (%s)', (serves) => {
+  const [vault, sponsored] = [allowed(serves, { rights }), { ...config, sponsor: 'scs-sponsor.alder.svc:7447' }];
+  const { env } = vaultStatefulSet(vault, sponsored).spec!.template.spec!.containers[0]!;
+  expect(env!.some(({ name, value }) => name === 'SCS_SPONSOR' && value === sponsored.sponsor)).toBe(serves);
+  expect(/scs-sponsor.*7447/.test(JSON.stringify(vaultNetworkPolicy(vault, sponsored)))).toBe(serves);
+});
+
 test('C4: subjects are let in on their port alone, with the certificate that the manifest names', () => {
   const vault = allowed(true, { rights });
   const pod = vaultStatefulSet(vault, config).spec!.template.spec!;

@@ -171,6 +171,7 @@ type PodSetting =
   | 'isOpenShift'
   | 'proxy'
   | 'trustedCa'
+  | 'sponsor'
   | 'vaultRequestPercent';
 
 /**
@@ -189,7 +190,7 @@ export const vaultStatefulSet = (
   const requestMiB = Math.ceil((resources.memoryMiB * config.vaultRequestPercent) / 100);
   const places = extraVolumesOf(spec, own);
   const restoreRequest = vault.metadata.annotations?.[RESTORE_REQUEST];
-  const rights = rightsParts(spec);
+  const rights = rightsParts(spec, config.sponsor);
   const activation = activationParts(spec);
   const authorities = trustedCaParts(config);
   const name = vaultObjectName(vault.metadata.name);
@@ -232,6 +233,7 @@ export const vaultStatefulSet = (
                 // A statement takes a thread, so with Node's four, reads could stall the writer.
                 { name: 'UV_THREADPOOL_SIZE', value: '16' },
                 ...places.env,
+                ...rights.env,
                 ...activation.env,
                 ...proxyEnv(config),
                 ...authorities.env,
@@ -342,9 +344,15 @@ const cloudEgress = (spec: Partial<VaultSpec>): readonly { readonly ports: reado
  */
 export const vaultNetworkPolicy = (
   vault: Vault,
-  { masters, dns, isOpenShift, proxy }: Pick<AgentConfig, 'masters' | 'dns' | 'isOpenShift' | 'proxy'>,
+  {
+    masters,
+    dns,
+    isOpenShift,
+    proxy,
+    sponsor,
+  }: Pick<AgentConfig, 'sponsor' | 'masters' | 'dns' | 'isOpenShift' | 'proxy'>,
 ): KubeObject & { readonly spec: object } => {
-  const rights = rightsParts(vault.spec);
+  const rights = rightsParts(vault.spec, sponsor);
   const dnsPort = isOpenShift ? 5353 : 53;
   return {
     apiVersion: 'networking.k8s.io/v1',

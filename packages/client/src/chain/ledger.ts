@@ -4,6 +4,7 @@
  */
 import {
   Account,
+  AccountAddress,
   Aptos,
   APTOS_COIN,
   AptosApiError,
@@ -33,6 +34,9 @@ export type MoveArgument = SimpleEntryFunctionArgumentTypes | EntryFunctionArgum
 export interface ContractCall {
   readonly name: string;
   readonly args: readonly MoveArgument[];
+  /** The module's address, if it is not one of our contracts. */
+  readonly address?: string;
+  readonly typeArguments?: readonly string[];
 }
 export interface CallOutcome {
   readonly call: string;
@@ -56,13 +60,17 @@ export interface LedgerPoint {
 
 /** The timeout of one request. */
 const NODE_TIMEOUT_MS = 60_000;
+/** A sponsored transaction travels to a phone for its signature, and back. */
+const SIGNING_SECONDS = 120;
+/** In gas units. A claim has at most 64 leaves, of about 7,000 units each on the devnet. */
+const MAX_SPONSORED_GAS = 1_000_000;
 /**
  * Allows 50 % more than the simulation used, since the state may change, but never more than the
  * account can pay.
  */
-const gasLimit = ({ gas_used, max_gas_amount }: UserTransactionResponse): number => {
+const gasOptionsOf = ({ gas_used, max_gas_amount, gas_unit_price }: UserTransactionResponse): GasOptions => {
   const [wanted, most] = [(parseChainInteger(gas_used) * 3n) / 2n, parseChainInteger(max_gas_amount)];
-  return Number(wanted < most ? wanted : most);
+  return { maxGasAmount: Number(wanted < most ? wanted : most), gasUnitPrice: Number(gas_unit_price) };
 };
 
 /** The part of the timeout that may be spent in pauses that the node requests. */
@@ -217,20 +225,25 @@ export class Ledger {
 
   #simulated(account: Account, call: ContractCall): Promise<UserTransactionResponse> {
     const address = account.accountAddress.toStringLong();
-    const request = async () => {
-      const transaction = await this.#build(account, call);
-      const options = { estimateGasUnitPrice: true, estimateMaxGasAmount: true };
-      const [result] = await this.aptos.transaction.simulate.simple({
+    const request = async () =>
+      this.#simulateBuilt(call, address, {
         signerPublicKey: account.publicKey,
-        transaction,
-        options,
+        transaction: await this.#build(account, call),
+        options: { estimateGasUnitPrice: true, estimateMaxGasAmount: true },
       });
-      if (!result) throw new ScsError('ChainMalformed', "The chain's node answered nothing to a simulation.");
-      if (result.success) return result;
-      // A simulation's gas limit is the amount that the account can pay.
-      throw isOutOfGas(result.vm_status) ? noGasError(address) : errorOfVmStatus(call.name, result.vm_status, address);
-    };
     return this.#ask(call.name, request, address);
+  }
+
+  async #simulateBuilt(
+    call: ContractCall,
+    payer: string,
+    built: Parameters<Aptos['transaction']['simulate']['simple']>[0],
+  ): Promise<UserTransactionResponse> {
+    const [result] = await this.aptos.transaction.simulate.simple(built);
+    if (!result) throw new ScsError('ChainMalformed', "The chain's node answered nothing to a simulation.");
+    if (result.success) return result;
+    // A simulation's gas limit is the amount that the account can pay.
+    throw isOutOfGas(result.vm_status) ? noGasError(payer) : errorOfVmStatus(call.name, result.vm_status, payer);
   }
 
   /** Signs, submits and waits. It simulates first, so that a rejected call costs nothing. */
@@ -239,8 +252,7 @@ export class Ledger {
     const address = account.accountAddress.toStringLong();
     const simulated = await this.#simulated(account, call);
     const request = async () => {
-      const options = { maxGasAmount: gasLimit(simulated), gasUnitPrice: Number(simulated.gas_unit_price) };
-      const transaction = await this.#build(account, call, options);
+      const transaction = await this.#build(account, call, gasOptionsOf(simulated));
       const pending = await this.aptos.signAndSubmitTransaction({ signer: account, transaction });
       const done = await this.aptos.waitForTransaction({
         transactionHash: pending.hash,
@@ -252,6 +264,35 @@ export class Ledger {
       return this.#receipt(call, done.hash, done);
     };
     return this.#ask(call.name, request, address);
+  }
+
+  /**
+   * Builds a transaction of `sender` whose gas `feePayer` pays (AIP-39). It simulates first, and
+   * throws ScsError if the call would fail. The sender's account need not exist.
+   */
+  prepareSponsored(sender: string, feePayer: string, call: ContractCall): Promise<SimpleTransaction> {
+    const request = async () => {
+      const expireTimestamp = Number((await this.check()).seconds) + SIGNING_SECONDS;
+      const build = async (gas: GasOptions) => {
+        const options = { ...gas, expireTimestamp };
+        const built = await this.aptos.transaction.build.simple({
+          sender,
+          data: this.#payload(call),
+          options,
+          withFeePayer: true,
+        });
+        built.feePayerAddress = AccountAddress.from(feePayer);
+        return built;
+      };
+      // A node would estimate the gas limit from the sender's balance, which is empty.
+      const { gas_estimate: gasUnitPrice } = await this.aptos.getGasPriceEstimation();
+      const affordable = Number((await this.gasBalance(feePayer)) / BigInt(gasUnitPrice));
+      if (affordable === 0) throw noGasError(feePayer);
+      const transaction = await build({ gasUnitPrice, maxGasAmount: Math.min(affordable, MAX_SPONSORED_GAS) });
+      const simulated = await this.#simulateBuilt(call, feePayer, { transaction });
+      return build(gasOptionsOf(simulated));
+    };
+    return this.#ask(call.name, request, feePayer);
   }
 
   /** Calls a view function at `point`, or at the latest version. */
@@ -274,8 +315,11 @@ export class Ledger {
   }
 
   #build(account: Account, call: ContractCall, options: GasOptions = {}): Promise<SimpleTransaction> {
-    const data = { function: this.#function(call.name), functionArguments: [...call.args] };
-    return this.aptos.transaction.build.simple({ sender: account.accountAddress, data, options });
+    return this.aptos.transaction.build.simple({ sender: account.accountAddress, data: this.#payload(call), options });
+  }
+
+  #payload({ name, args, address, typeArguments = [] }: ContractCall) {
+    return { function: this.#function(name, address), functionArguments: [...args], typeArguments: [...typeArguments] };
   }
 
   #receipt({ name }: ContractCall, hash: string | undefined, done: UserTransactionResponse): CallOutcome {
@@ -289,9 +333,9 @@ export class Ledger {
     };
   }
 
-  #function(name: string): `${string}::${string}::${string}` {
+  #function(name: string, address = this.#contract): `${string}::${string}::${string}` {
     const [module, fn] = name.split('::');
-    return `${this.#contract}::${module}::${fn}`;
+    return `${address}::${module}::${fn}`;
   }
 
   async #ask<T>(what: string, call: () => Promise<T>, address?: string): Promise<T> {

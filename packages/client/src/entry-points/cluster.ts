@@ -1,6 +1,8 @@
 /** Reads the group: its cluster, genesis, masters, rules in force and chain. */
 export { describeAccountEvent, formatChainTime, type AccountEvent } from '../chain/account-events.ts';
+export { readBond, type Bond } from '../chain/bond.ts';
 export { noChainError, toChainError } from '../chain/chain-errors.ts';
+export { assessClaims, dividendCalls, type AssessedClaim, type ClaimState } from '../chain/dividend-claims.ts';
 export {
   accountOf,
   Ledger,

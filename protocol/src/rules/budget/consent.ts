@@ -14,6 +14,8 @@ export interface ConsentEntry {
   readonly state: (typeof consentStates)[number];
   /** The time of the subject's decision, in milliseconds since 1970. */
   readonly time: number;
+  /** The text that the subject saw before a grant. */
+  readonly notice?: string | undefined;
 }
 
 export interface RequestedUse {

@@ -11,6 +11,7 @@ import type { VaultStore } from '../../store/vault-store.ts';
 import type { CallerRole } from '../../rights-api/api.ts';
 import { Nonces } from './nonces.ts';
 import { RequestRefused } from '../../rights-api/problem.ts';
+import { Sessions } from './sessions.ts';
 import { signerOf, type SignedBy } from './signed-request.ts';
 import { tokenReader, type TokenReader } from './tokens.ts';
 
@@ -64,6 +65,7 @@ export class Authenticator {
   readonly #now: () => number;
   readonly #dividends: Pick<Dividends, 'hasEarnings'> | undefined;
   readonly #nonces: Nonces;
+  readonly #sessions = new Sessions();
   readonly #readToken: TokenReader | undefined;
 
   /** Throws if the manifest's key set is invalid. */
@@ -82,6 +84,8 @@ export class Authenticator {
     const { own } = signaturesOf(headers);
     if (own.signatureInput !== '' || own.signature !== '') return this.#signed(request, own, hooks);
     const token = /^Bearer ([A-Za-z0-9._~+/=-]+)$/i.exec(text(headers.authorization))?.[1];
+    const sessionKey = token && this.#sessions.publicKeyOf(token, this.#now());
+    if (sessionKey) return this.#admitHolder(sessionKey, hooks);
     const subject = token === undefined ? undefined : await this.#readToken?.(token);
     if (subject === undefined) throw new RequestRefused('Unauthenticated');
     const caller = { kind: 'subject', subject } as const;
@@ -100,16 +104,24 @@ export class Authenticator {
     this.#takeNonce(by);
   }
 
-  async #signed(
-    request: ReceivedRequest,
-    own: Signatures,
-    { audience, look, admit }: AuthenticationHooks,
-  ): Promise<Caller> {
+  /** Call `authenticate` first. Throws RequestRefused for a token, so that none renews itself. */
+  openSession(request: ReceivedRequest): string {
+    const by = this.#signerOf(request, signaturesOf(request.headers).own);
+    if (!by) throw new RequestRefused('NotPermitted', 'Only a request that a key has signed opens a session.');
+    return this.#sessions.open(by.publicKey, this.#now());
+  }
+
+  async #signed(request: ReceivedRequest, own: Signatures, hooks: AuthenticationHooks): Promise<Caller> {
     const by = this.#signerOf(request, own);
-    const caller = by && (await look(() => this.#holderOf(by.publicKey, audience)));
+    if (!by) throw new RequestRefused('Unauthenticated');
+    const caller = await this.#admitHolder(by.publicKey, hooks);
+    this.#takeNonce(by);
+    return caller;
+  }
+  async #admitHolder(publicKey: string, { audience, look, admit }: AuthenticationHooks): Promise<Caller> {
+    const caller = await look(() => this.#holderOf(publicKey, audience));
     if (!caller) throw new RequestRefused('Unauthenticated');
     admit(caller);
-    this.#takeNonce(by);
     return caller;
   }
   #signerOf({ method, target, headers, body }: ReceivedRequest, signatures: Signatures): SignedBy | undefined {

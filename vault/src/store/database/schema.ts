@@ -22,6 +22,7 @@ import { type Database, type Row, type Sql } from './database.ts';
  * - aliases: the hashes by which other spellings find an account after a restore.
  * - awaited_erasures: the erasures that came while a restore had left accounts without names.
  * - consents: the consent history, which is never overwritten. `usage` may also be `matching`.
+ * - notices: the text that a subject saw before a grant of their own.
  * - grounds: the ground that the owner stated for a grant to a whole file, and when.
  * - ledger: micro-rho per account and usage (B5). This view adds the reservations' charges to
  *   `folded`, in which earlier releases summed the reservations in `folded_reservations`.
@@ -269,6 +270,9 @@ const migrations: readonly (readonly string[])[] = [
     'CREATE TABLE attachments (id BIGINT NOT NULL, account BIGINT NOT NULL, receipt BIGINT NOT NULL)',
     'CREATE TABLE discarded_files (kind VARCHAR NOT NULL, id BIGINT NOT NULL)',
     'CREATE TABLE offers (task VARCHAR NOT NULL, text VARCHAR NOT NULL, code VARCHAR NOT NULL, expires BIGINT NOT NULL)',
+  ],
+  [
+    'CREATE TABLE notices (id BIGINT NOT NULL, usage VARCHAR NOT NULL, granted_at BIGINT NOT NULL, notice VARCHAR NOT NULL)',
   ],
 ];
 export const SCHEMA_VERSION = migrations.length;

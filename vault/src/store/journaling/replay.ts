@@ -99,6 +99,7 @@ const Entry = z.discriminatedUnion('kind', [
     usage: z.enum(consentKinds),
     granted: z.boolean(),
     time: amount,
+    notice: z.string().exactOptional(),
   }),
   z.object({
     kind: z.literal('subject-key'),
@@ -327,6 +328,7 @@ const apply = async (sql: Sql, e: Entry, sequence: bigint, records: ReplayedReco
       await replayAccounts(sql, e.accounts);
       await forgetOwnRevocation(sql, e.account, e.usage);
       if (!e.granted) await sql.append('own_revocations', [[e.account, e.usage]]);
+      if (e.notice !== undefined) await sql.append('notices', [[e.account, e.usage, e.time, e.notice]]);
       return sql.append('consents', [[e.account, e.usage, e.granted, e.time]]);
     case 'subject-key':
       await replayAccounts(sql, e.accounts);

@@ -74,6 +74,7 @@ describe('C4: an erasure', () => {
     const cells = {
       consents: "i, 'marketing', true, 5",
       grounds: "i, 'marketing', 'contract', 5",
+      notices: "i, 'marketing', 5, 'text'",
       own_revocations: "i, 'training'",
       undated_revocations: "'crm', 'a.csv', i, 'training', 1, true",
       audience_members: "'t', i, NULL, NULL",

@@ -153,6 +153,7 @@ export const eraseAccount = async (
   await eraseRecords(sql, id, recordTables);
   await sql.run('DELETE FROM consents WHERE id = $id::BIGINT', { id });
   await sql.run('DELETE FROM grounds WHERE id = $id::BIGINT', { id });
+  await sql.run('DELETE FROM notices WHERE id = $id::BIGINT', { id });
   await sql.run('DELETE FROM own_revocations WHERE id = $id::BIGINT', { id });
   await sql.run('DELETE FROM undated_revocations WHERE id = $id::BIGINT', { id });
   await sql.run('DELETE FROM audience_members WHERE id = $id::BIGINT', { id });

@@ -8,21 +8,24 @@ export interface Decision {
   readonly usage: string;
   readonly granted: boolean;
   readonly time: bigint;
+  readonly notice?: string | undefined;
   readonly wasErased: boolean;
   /** The subject's previous own decision for the usage was a revocation. */
   readonly hasRevoked: boolean;
 }
 
-export const addDecision = (buffer: AppendBuffer, { id, usage, granted, time, hasRevoked }: Decision): void => {
+export const addDecision = (buffer: AppendBuffer, { id, usage, granted, time, notice, hasRevoked }: Decision): void => {
   if (!granted && !hasRevoked) buffer.add('own_revocations', [id, usage]);
   buffer.add('consents', [id, usage, granted, time]);
+  if (notice !== undefined) buffer.add('notices', [id, usage, time, notice]);
 };
-export const journaledDecision = ({ id, usage, granted, time }: Decision, accounts = NO_ACCOUNTS): object => ({
+export const journaledDecision = ({ id, usage, granted, time, notice }: Decision, accounts = NO_ACCOUNTS): object => ({
   accounts,
   account: id,
   usage,
   granted,
   time,
+  ...(notice !== undefined && { notice }),
 });
 
 /** An import cannot override a subject's own revocation. Only the subject can grant that again. */

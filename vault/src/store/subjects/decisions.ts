@@ -17,7 +17,7 @@ import { accountsReachedBy } from './twins.ts';
  * The stored time is always after the latest consent or erasure, so that a wrong clock cannot undo
  * the decision.
  */
-const decisionOf = async (sql: Sql, id: bigint, { usage, state, time }: ConsentEntry): Promise<Decision> => {
+const decisionOf = async (sql: Sql, id: bigint, { usage, state, time, notice }: ConsentEntry): Promise<Decision> => {
   const rows = await sql.rows(
     `SELECT 'consent' AS kind, time FROM consents WHERE id = ${id} AND usage = $usage
      UNION ALL SELECT 'erasure', time FROM erasures WHERE id = ${id}
@@ -35,6 +35,7 @@ const decisionOf = async (sql: Sql, id: bigint, { usage, state, time }: ConsentE
     usage,
     granted: state === 'granted',
     time: BigInt(time) > latest ? BigInt(time) : latest + 1n,
+    notice,
     wasErased: last('erasure') !== undefined,
     hasRevoked: last('revocation') !== undefined,
   };

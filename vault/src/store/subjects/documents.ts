@@ -9,6 +9,7 @@ import { fromHex } from '@scs/protocol/core';
 import { writeDurably } from '../../durable-file.ts';
 import type { Row, Sql } from '../database/database.ts';
 import { documentIds, dropDocument } from './document-rows.ts';
+import { MAX_DOCUMENT_BYTES } from './document-size.ts';
 import { appendJournal } from '../journaling/table.ts';
 import { hasRecordKey, type RecordName } from '../imports/record-keys.ts';
 import { encryptFile, newFileId } from '../personal-files.ts';
@@ -16,7 +17,7 @@ import { openSealed } from '../snapshots/sealed-file.ts';
 import { subjectId } from './subjects.ts';
 import type { VaultStore } from '../vault-store.ts';
 
-export const MAX_DOCUMENT_BYTES = 8 * 1024 ** 2;
+export { MAX_DOCUMENT_BYTES };
 export const MAX_NAME_LENGTH = 200;
 /** The limits per subject and per Vault. Receipts have separate limits. */
 const MAX_DOCUMENTS = { ofOne: 100n, ofAll: 100_000n };

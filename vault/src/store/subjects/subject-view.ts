@@ -38,6 +38,7 @@ export interface SubjectConsents {
     readonly time: string;
     /** The ground that the enterprise stated, where the subject did not decide. */
     readonly basis?: string;
+    readonly notice?: string;
   }[];
 }
 /** A task that the subject was charged for (B4), whether or not their records matched it. */
@@ -122,13 +123,15 @@ const recordsOf = async (sql: Sql, store: VaultStore, id: bigint, limit: number)
 /** Builds a query for the latest rows of `select`, in ascending order. */
 const latestOf = (select: string, order: string): string =>
   `FROM (${select} ORDER BY ${order} DESC LIMIT ${MAX_LISTED}) ORDER BY ${order}`;
-export const HISTORY = `FROM (SELECT c.usage, granted, coalesce(stated, time) AS time, basis FROM (FROM consents WHERE id = $id::BIGINT) c
-  LEFT JOIN (FROM grounds WHERE id = $id::BIGINT) g ON g.usage = c.usage AND granted AND time = ${GROUND_TIME})`;
+export const HISTORY = `FROM (SELECT c.usage, granted, coalesce(stated, time) AS time, basis, notice FROM (FROM consents WHERE id = $id::BIGINT) c
+  LEFT JOIN (FROM grounds WHERE id = $id::BIGINT) g ON g.usage = c.usage AND granted AND time = ${GROUND_TIME}
+  LEFT JOIN (FROM notices WHERE id = $id::BIGINT) n ON n.usage = c.usage AND granted AND time = granted_at)`;
 export const consentHistoryEntryOf = (row: Row): SubjectConsents['history'][number] => ({
   usage: String(row['usage']),
   state: row['granted'] === true ? 'granted' : 'revoked',
   time: timeOf(row['time'])!,
   ...(typeof row['basis'] === 'string' && { basis: row['basis'] }),
+  ...(typeof row['notice'] === 'string' && { notice: row['notice'] }),
 });
 export const grantedOf = async (sql: Sql, id: bigint): Promise<SubjectConsents['consents']> => {
   const latest = await sql.rows(

@@ -1,0 +1,65 @@
+/** Each choice stands beside the Vault's notice, and a grant names the notice that was shown. */
+import { Actions, Button, Card, Hint } from './parts.tsx';
+import { act } from './status.tsx';
+import { consent as texts } from './texts.ts';
+import type { Visit } from './visit.ts';
+
+export const hasGranted = ({ consents }: Visit, usage: string): boolean =>
+  consents.consents.some((consent) => consent.usage === usage && consent.state === 'granted');
+const noticeOf = ({ words }: Visit, usage: string) => words.notices.find((notice) => notice.usage === usage);
+
+const decide = async (visit: Visit, usage: string, isGranted: boolean): Promise<void> => {
+  const change = isGranted ? { state: 'granted', notice: noticeOf(visit, usage)?.digest } : { state: 'revoked' };
+  await visit.session.ask('PUT', `/v1/consents/${usage}`, change);
+  await visit.reload();
+};
+
+const Choice = ({ visit, usage }: { visit: Visit; usage: string }) => {
+  const isGranted = hasGranted(visit, usage);
+  const basis = isGranted && visit.consents.history.findLast((entry) => entry.usage === usage)?.basis;
+  const notice = noticeOf(visit, usage);
+  // A Vault that has stopped matching still lets an earlier grant be revoked.
+  if (!notice && !isGranted) return null;
+  const id = `consent-${usage}`;
+  const toggle = (event: Event) => {
+    // The switch moves only once the Vault has stored the change.
+    event.preventDefault();
+    void act(() => decide(visit, usage, !isGranted).then(() => texts.changed(usage, !isGranted)));
+  };
+  return (
+    <li class="choice">
+      <label for={id}>{texts.usage(usage)}</label>
+      <input
+        id={id}
+        type="checkbox"
+        role="switch"
+        checked={isGranted}
+        aria-describedby={`${id}-notice`}
+        onClick={toggle}
+      />
+      <small id={`${id}-notice`}>
+        {notice?.text} {basis && texts.ground(basis)}
+      </small>
+    </li>
+  );
+};
+
+export const Choices = ({ visit, except }: { visit: Visit; except?: string }) => (
+  <ul class="rows">
+    {visit.consents.consents.map(({ usage }) => usage !== except && <Choice key={usage} visit={visit} usage={usage} />)}
+  </ul>
+);
+
+export const FirstConsent = ({ visit }: { visit: Visit }) => (
+  <Card title={texts.firstTitle}>
+    <p>{noticeOf(visit, 'personal')?.text}</p>
+    <h3>{visit.session.hasRewards ? texts.optionalEarns : texts.optional}</h3>
+    <Choices visit={visit} except="personal" />
+    <Actions>
+      <Button kind="primary" does={() => decide(visit, 'personal', true)}>
+        {texts.agree}
+      </Button>
+    </Actions>
+    <Hint>{texts.changeLater}</Hint>
+  </Card>
+);

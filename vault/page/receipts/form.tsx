@@ -1,0 +1,141 @@
+/** The reading of a receipt as a form, which marks each field that the reader is unsure of. */
+import { useId, useRef, useState } from 'preact/hooks';
+import type { Fields, ReceiptCorrection } from '../api.ts';
+import { centsOf, MONEY_PATTERN, moneyText } from '../format.ts';
+import { Actions, Button, Form, Hint } from '../parts.tsx';
+import type { Outcome } from '../status.tsx';
+import { form as texts } from '../texts.ts';
+
+/** As `SURE` in protocol/src/task/receipt-reading.ts. */
+const SURE = 80;
+const INPUTS = {
+  text: { maxLength: 200 },
+  name: { maxLength: 200, required: true },
+  date: { type: 'date', required: true },
+  count: { type: 'number', min: 1, required: true },
+  money: { required: true, inputMode: 'decimal', pattern: MONEY_PATTERN, title: texts.amount },
+} as const;
+
+/** A value that the person has typed has no confidence. */
+interface Entry {
+  readonly value: string;
+  readonly confidence?: number;
+}
+type Line = Readonly<Record<'name' | 'quantity' | 'price', Entry>>;
+const EMPTY: Entry = { value: '' };
+const MISSING: Entry = { value: '', confidence: 0 };
+const NEW_LINE: Line = { name: EMPTY, quantity: { value: '1' }, price: EMPTY };
+
+const draftOf = ({ merchant, date, total, city, items }: Fields) => ({
+  merchant: merchant ?? MISSING,
+  date: date ?? MISSING,
+  total: total ? { ...total, value: moneyText(total.value) } : MISSING,
+  city: city ?? EMPTY,
+  lines: items.map(({ name, quantity, cents, confidence }): Line => ({
+    name: { value: name, confidence },
+    quantity: { value: String(quantity) },
+    price: { value: moneyText(cents) },
+  })),
+});
+
+const correctionOf = ({ merchant, date, total, city, lines }: ReturnType<typeof draftOf>): ReceiptCorrection => ({
+  merchant: merchant.value.trim() || undefined,
+  city: city.value.trim() || undefined,
+  date: date.value,
+  total: centsOf(total.value),
+  items: lines.map(({ name, quantity, price }) => ({
+    name: name.value.trim(),
+    quantity: Number(quantity.value),
+    cents: centsOf(price.value),
+  })),
+});
+
+const sumText = ({ items, total }: ReceiptCorrection): string => {
+  const sum = items.reduce((all, { cents }) => all + cents, 0);
+  if (items.length === 0 || !Number.isSafeInteger(sum - total)) return '';
+  return sum === total ? texts.addsUp : texts.differs(sum, total);
+};
+
+const Field = ({
+  label,
+  kind,
+  entry,
+  set,
+}: {
+  label: string;
+  kind: keyof typeof INPUTS;
+  entry: Entry;
+  set: (entry: Entry) => void;
+}) => {
+  const id = useId();
+  const { value, confidence = SURE } = entry;
+  return (
+    <div class={confidence < SURE ? 'field doubt' : 'field'}>
+      <div class="spread">
+        <label for={id}>{label}</label>
+        <small id={`${id}-note`}>{confidence < SURE && (confidence === 0 ? texts.notFound : texts.doubtful)}</small>
+      </div>
+      <input
+        {...INPUTS[kind]}
+        id={id}
+        value={value}
+        autocomplete="off"
+        aria-describedby={`${id}-note`}
+        onInput={(event: Event) => set({ value: (event.target as HTMLInputElement).value })}
+      />
+    </div>
+  );
+};
+
+const Item = ({ line, set, remove }: { line: Line; set: (line: Line) => void; remove: () => void }) => (
+  <div class="item" role="group" aria-label={line.name.value || texts.newLine}>
+    <Field label={texts.item} kind="name" entry={line.name} set={(name) => set({ ...line, name })} />
+    <Field label={texts.quantity} kind="count" entry={line.quantity} set={(quantity) => set({ ...line, quantity })} />
+    <Field label={texts.price} kind="money" entry={line.price} set={(price) => set({ ...line, price })} />
+    <button type="button" aria-label={texts.removeLine} onClick={remove}>
+      ✕
+    </button>
+  </div>
+);
+
+export const ReceiptForm = ({
+  fields,
+  store,
+  leave,
+}: {
+  fields: Fields;
+  store: (correction: ReceiptCorrection) => Outcome;
+  leave: () => Outcome;
+}) => {
+  const [draft, setDraft] = useState(() => draftOf(fields));
+  const addButton = useRef<HTMLButtonElement>(null);
+  const setLines = (lines: Line[]) => setDraft({ ...draft, lines });
+  const remove = (index: number) => {
+    setLines(draft.lines.toSpliced(index, 1));
+    addButton.current!.focus();
+  };
+  const field = (name: 'merchant' | 'city' | 'date' | 'total', kind: keyof typeof INPUTS) => (
+    <Field label={texts[name]} kind={kind} entry={draft[name]} set={(entry) => setDraft({ ...draft, [name]: entry })} />
+  );
+  return (
+    <Form label={texts.name} does={() => store(correctionOf(draft))}>
+      <div class="pairs">
+        {field('merchant', 'text')}
+        {field('date', 'date')}
+        {field('total', 'money')}
+        {field('city', 'text')}
+      </div>
+      {draft.lines.map((line, i) => (
+        <Item line={line} set={(changed) => setLines(draft.lines.with(i, changed))} remove={() => remove(i)} />
+      ))}
+      <button ref={addButton} type="button" onClick={() => setLines([...draft.lines, NEW_LINE])}>
+        {texts.addLine}
+      </button>
+      <Hint>{sumText(correctionOf(draft))}</Hint>
+      <Actions>
+        <button class="primary">{texts.store}</button>
+        <Button does={leave}>{texts.later}</Button>
+      </Actions>
+    </Form>
+  );
+};

@@ -1,0 +1,113 @@
+/** Shows what a person has earned, and where each part of it is (rules K4 to K6). */
+import type { ComponentChildren } from 'preact';
+import { useState } from 'preact/hooks';
+import { sumOf, symText } from '../format.ts';
+import { useLoaded } from '../loading.tsx';
+import { Actions, Button, Card, Details, Facts, Hint, save, type Fact } from '../parts.tsx';
+import type { Session } from '../session/session.ts';
+import { common, rewards as texts, wallet as walletTexts } from '../texts.ts';
+import { proofsFile, readMoney, type Money } from './money.ts';
+import { WalletActions } from './wallet-actions.tsx';
+import { CreateWallet, saveKeyFile, useWalletKey } from './wallet-key.tsx';
+
+const amountsOf = ({ pending, published, lapsed, terms, wallet }: Money): Fact[] => {
+  const fact = (label: string, amount = '0') => (amount === '0' ? [] : [{ label, text: symText(amount) }]);
+  return [
+    fact(texts.pending(terms?.nextPayoutAt), pending),
+    ...(wallet
+      ? (['unpublished', 'collectable', 'withheld', 'balance', 'staked', 'lost'] as const).map((name) =>
+          fact(texts[name], wallet[name]),
+        )
+      : [fact(texts.published, published)]),
+    wallet?.unstaking ? fact(texts.unstaking(wallet.unstaking.readyAt), wallet.unstaking.amount) : [],
+    fact(texts.lapsed, lapsed),
+  ].flat();
+};
+
+interface Props {
+  readonly session: Session;
+  readonly money: Money;
+  readonly reload: () => Promise<void>;
+  readonly createWallet: ComponentChildren;
+}
+const OwnWallet = ({ session, money, reload, createWallet }: Props) => {
+  const { account, wallet, walletProblem, terms, published = '0' } = money;
+  const { withKey, dialog } = useWalletKey(session, account!.address);
+  const isSubject = session.identity?.role === 'subject';
+  const saveProofs = async () =>
+    save(await proofsFile(session, isSubject ? 'earnings' : 'dividends'), 'dividends.json');
+  return (
+    <>
+      {wallet && <WalletActions session={session} wallet={wallet} withKey={withKey} reload={reload} />}
+      {walletProblem && <Hint>{walletProblem}</Hint>}
+      {!session.service.sponsor && published !== '0' && <Hint>{texts.noSponsor}</Hint>}
+      {terms && (wallet?.collectable ?? published) !== '0' && <Hint>{texts.deadline(terms.claimSeconds)}</Hint>}
+      <Details line={common.details}>
+        <Hint>{texts.about}</Hint>
+        <Hint>
+          {terms?.receiptsPerWeek !== undefined && texts.weeklyLimit(terms.receiptsPerWeek)}{' '}
+          {wallet && texts.quota(wallet.transactionsLeft)}
+        </Hint>
+        <Hint>{walletTexts.trust(session.company)}</Hint>
+        <Hint>
+          {texts.address}
+          <code>{account!.address}</code>
+        </Hint>
+        <Actions>
+          <Button does={() => withKey(saveKeyFile)}>{walletTexts.backup}</Button>
+          <Button does={saveProofs}>{texts.proofs}</Button>
+        </Actions>
+        <Hint>
+          {texts.ownGas}
+          <code>{texts.command(session.service.contract!)}</code>
+        </Hint>
+        {isSubject && (
+          <Details line={walletTexts.replace}>
+            <Hint>{walletTexts.replaceWhy}</Hint>
+            {createWallet}
+          </Details>
+        )}
+      </Details>
+      {dialog}
+    </>
+  );
+};
+
+export const Rewards = ({ session }: { session: Session }) => {
+  const { value: money, reload, placeholder } = useLoaded(() => readMoney(session));
+  const [needsBackup, setNeedsBackup] = useState(false);
+  if (!money) return placeholder;
+  const { account, terms } = money;
+  const createWallet = (
+    <CreateWallet session={session} onCreated={(isNew) => reload().then(() => setNeedsBackup(isNew))} />
+  );
+  const backUp = () => {
+    setNeedsBackup(false);
+    return saveKeyFile(session.key!);
+  };
+  return (
+    <Card title={account?.proved === false ? texts.titleOfPending : texts.title} kind="hero rewards">
+      <p class="figure">{symText(sumOf(money.pending, money.published))}</p>
+      <Facts facts={amountsOf(money)} />
+      {terms && terms.stake !== '0' && <Hint>{texts.stakeRule(terms.stake)}</Hint>}
+      {needsBackup && (
+        <>
+          <Hint>{walletTexts.backupWhy}</Hint>
+          <Actions>
+            <Button kind="primary" does={backUp}>
+              {walletTexts.backup}
+            </Button>
+          </Actions>
+        </>
+      )}
+      {account?.proved ? (
+        <OwnWallet session={session} money={money} reload={reload} createWallet={createWallet} />
+      ) : (
+        <>
+          <Hint>{account ? walletTexts.unproved(account.address) : walletTexts.why}</Hint>
+          {createWallet}
+        </>
+      )}
+    </Card>
+  );
+};

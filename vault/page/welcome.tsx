@@ -1,0 +1,69 @@
+/** The first screen says what a person gets, and signs her in. */
+import { Actions, Button, Card, Details, FileButton, Form, Hint, Screen, textOf } from './parts.tsx';
+import { keyOfFile, keyOfText, type Key } from './session/key.ts';
+import { beginLogin } from './session/login.ts';
+import { keyOfPasskey } from './session/passkey.ts';
+import type { Session } from './session/session.ts';
+import { keys, signIn, welcome } from './texts.ts';
+
+const ByKey = ({ session }: { session: Session }) => {
+  const enter = async (key: Promise<Key>) => {
+    await session.signInWith(await key);
+    return signIn.done;
+  };
+  return (
+    <>
+      {session.hasRewards && <Hint>{signIn.walletOnly}</Hint>}
+      <Actions>
+        {session.hasRewards && <Button does={() => enter(keyOfPasskey(session.service))}>{keys.usePasskey}</Button>}
+        <FileButton onFile={(file) => enter(keyOfFile(file))}>{keys.useFile}</FileButton>
+      </Actions>
+      {session.service.subjectKeys && (
+        <Form does={(typed) => enter(keyOfText(textOf(typed, 'key')))}>
+          <label>
+            {signIn.key}
+            <input name="key" type="password" autocomplete="off" required />
+          </label>
+          <button>{signIn.useKey}</button>
+        </Form>
+      )}
+    </>
+  );
+};
+
+export const Welcome = ({ session }: { session: Session }) => {
+  const { login, subjectKeys, chainless } = session.service;
+  const { title, points } = session.hasRewards ? welcome.withRewards : welcome.withoutRewards;
+  return (
+    <Screen name="welcome">
+      <Card title={title} kind="hero welcome">
+        <ol>
+          {points.map(([head, text]) => (
+            <li>
+              <strong>{head}</strong>
+              {text}
+            </li>
+          ))}
+        </ol>
+        {login && (
+          <Actions>
+            <Button kind="primary" does={() => beginLogin(login)}>
+              {signIn.button}
+            </Button>
+          </Actions>
+        )}
+      </Card>
+      {(subjectKeys || !chainless) && (
+        <section>
+          {login ? (
+            <Details line={signIn.otherWays}>
+              <ByKey session={session} />
+            </Details>
+          ) : (
+            <ByKey session={session} />
+          )}
+        </section>
+      )}
+    </Screen>
+  );
+};

@@ -1,0 +1,55 @@
+/**
+ * Relays a person's wallet to the gas sponsor (rule K6). The Vault itself names her account and
+ * adds her proofs. The sponsor gets a pseudonym for her quota, and never her name.
+ */
+import { createHmac } from 'node:crypto';
+import {
+  dividendProofsJson,
+  economyOf,
+  TransactionSignature,
+  WalletAction,
+  type SponsorCall,
+  type SponsorRequest,
+} from '@scs/protocol/economy';
+import { RequestRefused } from '../rights-api/problem.ts';
+import type { Mutex } from '../store/database/mutex.ts';
+import { subjectId } from '../store/subjects/subjects.ts';
+import type { Caller } from './authentication/authenticate.ts';
+import type { RightsContext } from './shapes.ts';
+
+const holderOf = async ({ store, dividends }: RightsContext, caller: Caller) => {
+  if (caller.kind === 'producer') return { id: caller.account, account: caller.account };
+  if (caller.kind !== 'subject') throw new RequestRefused('NotPermitted');
+  const { account } = await dividends!.ofPerson(caller.subject);
+  if (!account?.proved) throw new RequestRefused('NotFound', 'Create a wallet first, by PUT /v1/account.');
+  // All spellings of a name have one ID, which also outlasts an erasure.
+  const id = await store.database.read((sql) => subjectId(sql, caller.subject));
+  return { id: String(id), account: account.address };
+};
+
+const ownerOf = async (context: RightsContext, caller: Caller): Promise<SponsorRequest<'wallet'>> => {
+  const { store, dividends, policies, genesis } = context;
+  const { id, account } = await holderOf(context, caller);
+  const { claims } = await dividends!.earnedBy(account);
+  return {
+    person: createHmac('sha256', store.keys.subjectKey).update(`sponsor/${id}`).digest('hex'),
+    proofs: dividendProofsJson({ account, claims }),
+    requiredStake: String(economyOf((policies?.newest ?? genesis).policy).stakes.producer),
+  };
+};
+
+/** Holds `lane` only while it reads the store, as the chain may be slow. Throws RequestRefused. */
+export const relayToSponsor = async (
+  call: SponsorCall,
+  context: RightsContext,
+  caller: Caller,
+  body: unknown,
+  lane: Mutex,
+): Promise<object> => {
+  const { sponsor, dividends } = context;
+  if (!sponsor || !dividends) throw new RequestRefused('NotFound', 'This Vault has no sponsor.');
+  const owner = await lane.run(() => ownerOf(context, caller));
+  if (call === 'wallet') return sponsor(call, owner);
+  if (call === 'prepare') return sponsor(call, { ...owner, asked: WalletAction.parse(body) });
+  return sponsor(call, { person: owner.person, ...TransactionSignature.parse(body) });
+};
