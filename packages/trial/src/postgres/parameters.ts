@@ -93,7 +93,7 @@ export const parametersOf = (pairs: readonly (readonly [string, string])[], env:
     const value = given.get(name) || env[variable];
     if (!value) continue;
     if (values && !values.includes(value)) {
-      const limit = values.length > 0 ? `can only be ${values.join(', ')} here` : 'is not supported';
+      const limit = values.length > 0 ? `can only be ${values.join(', ')} here` : "can't be heeded here";
       throw new UsageError(`${given.get(name) ? name : variable} ${limit}. ${advice}`.trim());
     }
     found.set(name, value);
