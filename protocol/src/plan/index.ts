@@ -121,11 +121,11 @@ export {
   type NoisedSum,
 } from './shared-noise.ts';
 export { spendingOf } from './spending.ts';
-export { basisColumns, denoisedPairs, stepOfMove } from './fits/weighted/basis.ts';
-export { clarityOf, fitsEverybody } from './fits/weighted/bounds.ts';
-export { factorsOfTerms, jumpsOfTerms } from './fits/weighted/design.ts';
+export { basisColumns, shrunkEigenpairs, stepInBasis } from './fits/weighted/basis.ts';
+export { hessianSignalToNoise, hasUnitWeights } from './fits/weighted/bounds.ts';
+export { factorsOfTerms, indicatorSteps } from './fits/weighted/design.ts';
 export { decodeModel, type WeightedModel } from './fits/weighted/model.ts';
 export { SPARE_EVENTS } from './fits/weighted/people.ts';
 export { meanRisks } from './fits/weighted/risks.ts';
-export { fitSizeOf, LEAST_CLARITY, weightedSums, type WeightedSums } from './fits/weighted/rounds.ts';
+export { fitSizeOf, LEAST_SIGNAL_TO_NOISE, weightedSums, type WeightedSums } from './fits/weighted/rounds.ts';
 export { meatBound, scaled, splitNewton } from './fits/weighted/sums.ts';

@@ -29,6 +29,12 @@ export const mapped = ({ value, low, high }: Estimate, change: (number: number) 
 /** No approximation here is good for a smaller p-value. */
 const LEAST_P = 1e-12;
 
+/** Beyond this, the p-value is below `LEAST_P` for up to 32 degrees of freedom. */
+const MAX_STATISTIC = 200;
+/** Up to that statistic, later terms of the series are below the precision of a double. */
+const SERIES_TERMS = 400;
+
+/** The gamma function of `halves` / 2. */
 const gamma = (halves: number): number => {
   if (halves <= 2) return halves === 1 ? Math.sqrt(Math.PI) : 1;
   return (halves / 2 - 1) * gamma(halves - 2);
@@ -36,11 +42,11 @@ const gamma = (halves: number): number => {
 
 /** The chance of a larger value, by the power series of the incomplete gamma function. */
 export const chiSquareTail = (statistic: number, degrees: number): number => {
-  if (statistic > 200) return LEAST_P;
+  if (statistic > MAX_STATISTIC) return LEAST_P;
   const x = statistic / 2;
   let term = (x ** (degrees / 2) * Math.exp(-x)) / gamma(degrees + 2);
   let below = 0;
-  for (let n = 1; n < 400; n++) {
+  for (let n = 1; n < SERIES_TERMS; n++) {
     below += term;
     term *= x / (degrees / 2 + n);
   }

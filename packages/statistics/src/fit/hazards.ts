@@ -17,6 +17,9 @@ import type { Estimate, FitStatistics } from '../estimates.ts';
 import { around, chiSquareTail, mapped, sum } from './estimates.ts';
 import { visibleTimes } from './kaplan-meier.ts';
 
+/** Noise can take a count or an eigenvalue to zero or below. */
+const LEAST_DIVISOR = 1e-9;
+
 interface Comparison {
   /** For each group, the number of times at which it is compared. */
   readonly ends: readonly number[];
@@ -35,7 +38,7 @@ const scoreOf = (groups: readonly LifeTable[], { ends, logRatios, isCox }: Compa
     const events = groups.map((group, g) => (time < ends[g]! ? group.events[time]! : 0));
     const exposures = events.map((count, g) =>
       time < ends[g]!
-        ? Math.max(atRisk[g]![time]! - (isCox ? count / 2 : 0), 1e-9) * Math.exp(logRatios[g - 1] ?? 0)
+        ? Math.max(atRisk[g]![time]! - (isCox ? count / 2 : 0), LEAST_DIVISOR) * Math.exp(logRatios[g - 1] ?? 0)
         : 0,
     );
     const observed = sum(events);
@@ -51,7 +54,7 @@ const scoreOf = (groups: readonly LifeTable[], { ends, logRatios, isCox }: Compa
   return { score, covariance };
 };
 
-const NUDGE = 0.001;
+const FINITE_DIFFERENCE = 0.001;
 
 /** Gives each cell's count, and by how much one more person in it moves the score. */
 const slopesOf = (groups: readonly LifeTable[], comparison: Comparison) => {
@@ -59,15 +62,18 @@ const slopesOf = (groups: readonly LifeTable[], comparison: Comparison) => {
   return groups.flatMap((group, g) =>
     (['events', 'censored'] as const).flatMap((kind) =>
       group[kind].map((count, time) => {
-        const nudged = groups.with(g, { ...group, [kind]: group[kind].with(time, count + NUDGE) });
-        return { count, slope: scoreOf(nudged, comparison).score.map((value, i) => (value - score[i]!) / NUDGE) };
+        const nudged = groups.with(g, { ...group, [kind]: group[kind].with(time, count + FINITE_DIFFERENCE) });
+        return {
+          count,
+          slope: scoreOf(nudged, comparison).score.map((value, i) => (value - score[i]!) / FINITE_DIFFERENCE),
+        };
       }),
     ),
   );
 };
 
 const inverseOf = (matrix: Symmetric): Symmetric =>
-  withEigenvalues(eigenpairs(matrix), (value) => 1 / Math.max(value, 1e-9));
+  withEigenvalues(eigenpairs(matrix), (value) => 1 / Math.max(value, LEAST_DIVISOR));
 
 /** The number of times at which a group is compared. */
 export const comparedTimes = (group: LifeTable, noise: number): number => visibleTimes(group, noise, 0.5);

@@ -18,7 +18,7 @@ export const visibleTimes = (table: LifeTable, noise: number, least: number, dev
   return end < 0 ? atRisk.length : end;
 };
 
-/** The nearest sequence that never rises: neighbours in the wrong order are pooled. */
+/** The nearest sequence that never rises: isotonic regression, by pooling adjacent violators. */
 const decreasing = (values: Vector, weights: Vector): number[] => {
   const pools: number[][] = [];
   const mean = (pool: Vector): number =>
@@ -30,6 +30,9 @@ const decreasing = (values: Vector, weights: Vector): number[] => {
   }
   return pools.flatMap((pool) => pool.map(() => mean(pool)));
 };
+
+/** Greenwood's formula divides by the survivors, whom noise can take to zero. */
+const LEAST_SURVIVORS = 1e-6;
 
 /** The least of many upper ends is too often below the truth, so each gets this much more room. */
 const CEILING_ROOM = 1.2;
@@ -62,7 +65,7 @@ export const kaplanMeier = (
   isLegacy = false,
 ): SurvivalCurve['points'] => {
   const atRisk = atRiskOf(table).slice(0, visibleTimes(table, noise, least, Z95));
-  const survivors = atRisk.map((count, i) => Math.max(count - table.events[i]!, 1e-6));
+  const survivors = atRisk.map((count, i) => Math.max(count - table.events[i]!, LEAST_SURVIVORS));
   const curve: number[] = [];
   const greenwood: number[] = [];
   for (const [i, count] of atRisk.entries()) {

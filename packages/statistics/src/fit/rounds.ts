@@ -23,6 +23,7 @@ export interface FitNoise extends NoisedSum {
 export const withoutNoise = (noise: FitNoise): FitNoise => ({ ...noise, microRho: 10n ** 24n });
 
 export const statisticsUnder = (design: FitDesign, noise: FitNoise, state: ModelState | undefined): ModelStatistics => {
+  // The Gaussian mechanism has the variance 1 / (2 rho), and rho is in millionths.
   const countNoise = Math.sqrt((noiseDraws(noise) * 500_000) / Number(noise.microRho));
   return statisticsOf({ ...design, threshold: noise.threshold, countNoise }, state);
 };

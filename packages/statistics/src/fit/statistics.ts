@@ -21,6 +21,9 @@ const findingsOf = (outcome: FitOutcome): FitFindings => {
   return outcome.training.kind === 'trees' ? treeFindings(outcome) : regressionFindings(outcome);
 };
 
+/** In thousandths. A training reports `LabelLeaks` from the same AUC on. */
+const LEAKING_AUC = 980;
+
 const roundProblems = ({ columns, training, state }: FitOutcome): Note[] => {
   const { name } = columns.at(-1)!;
   if (state.stop === 'labels')
@@ -39,7 +42,7 @@ const roundProblems = ({ columns, training, state }: FitOutcome): Note[] => {
       ),
     ];
   const { value = 0, noise = 0 } = state.quality ?? {};
-  return value - 2 * noise >= 980
+  return value - 2 * noise >= LEAKING_AUC
     ? [
         noteOf('label-leaked', `Some feature all but equals ${name}. Remove what is not known before it is.`, {
           columns: [name],

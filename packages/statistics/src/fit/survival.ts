@@ -20,6 +20,9 @@ import { kaplanMeier, medianOf, visibleTimes } from './kaplan-meier.ts';
 /** If one step takes more than this part of a curve, the order within it matters. */
 const COARSE_DROP = 0.3;
 
+/** Noise alone exceeds so many standard deviations once in 700 and once in 30,000 times. */
+const DEVIATIONS = { events: 3, negativeTimes: 4 };
+
 const timesOf = (time: FitColumn): number[] =>
   range(stepsOf(time) + 1).map((i) => Math.min(Number((i * Number(time.step)).toFixed(9)), Number(time.high)));
 
@@ -43,11 +46,11 @@ const timeProblems = (
     `About ${formatNumber(negative)} people have a negative ${time.name}, and are left out. Check how it is computed, or leave them out with WHERE.`,
     { columns: [time.name] },
   );
-  return [...(negative > 0.5 + 4 * noise ? [early] : []), ...(isCoarse && !isExact(time) ? [coarse] : [])];
+  return [...(negative > 0.5 + DEVIATIONS.negativeTimes * noise ? [early] : []), ...(isCoarse && !isExact(time) ? [coarse] : [])];
 };
 
 const standOut = (events: LifeTable['events'], noise: number): boolean =>
-  sum(events) > 0.5 + 3 * noise * Math.sqrt(events.length);
+  sum(events) > 0.5 + DEVIATIONS.events * noise * Math.sqrt(events.length);
 
 /** Halves the time in which two groups are compared. Undefined if a half has too few events. */
 const ratioByPeriod = (

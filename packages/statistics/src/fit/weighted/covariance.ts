@@ -3,22 +3,22 @@
  *
  * The step is H^-1 g, from the noised Hessian H and gradient g. Its error has four parts: sampling,
  * the noise of g, the noise of H, which grows with the step, and the curvature along the step.
+ *
+ * The constants are empirical. tools/bench/fits/adjusted.ts lists the models that set them, and
+ * measures the coverage on others.
  */
 import {
   basisColumns,
-  denoisedPairs,
-  eigenpairs,
-  fromTriangle,
+  shrunkEigenpairs,
   hessianError,
   inner,
-  jumpsOfTerms,
-  meatBound,
+  indicatorSteps,
   quadraticForm,
-  scaled,
   splitNewton,
-  stepOfMove,
+  stepInBasis,
   times,
   withEigenvalues,
+  type Measured,
   type PlanTraining,
   type Symmetric,
   type Vector,
@@ -27,6 +27,7 @@ import {
 } from '@scs/protocol/plan';
 import { Z95 } from '../../numbers/gaussian.ts';
 import { sum } from '../estimates.ts';
+import { samplingVariance } from './sandwich.ts';
 
 export interface LastStep {
   readonly step: Vector;
@@ -37,117 +38,122 @@ export interface LastStep {
   readonly moving: readonly boolean[];
 }
 
-const traceOf = (matrix: Symmetric): number => sum(matrix.map((row, i) => row[i]!));
-
+/** An eigenvalue within so many deviations of its noise may be zero. */
+const SINGULAR_DEVIATIONS = 3;
+/** So may one below this part of the largest, which the rounding of the rows could explain. */
+const SINGULAR_RATIO = 0.001;
+/** A number with more than this share of its noise from such directions has no interval. */
+const MAX_SINGULAR_SHARE = 0.6;
+/** Newton's method converges quadratically: a step errs by about this part of its square. */
+const QUADRATIC_ERROR = 0.25;
+/** The earlier rounds' noise leaves a gradient of up to so many times the last round's noise. */
+const USUAL_GRADIENT = 3;
+/** A step beyond that may fall short by this part of itself for each unit of its length. */
+const SHORTFALL = 1.5;
+/** A linear predictor has converged if it moves by less than this, or by so much noise. */
+const TOLERANCE = { category: 0.4, number: 1, rootMeanSquare: 0.6, deviations: 7 };
 /**
- * The variance of the gradient over samples. It is the model's own, and turns into the sandwich
- * estimator's as far as the difference between the two stands out from the noise.
+ * A category with a larger coefficient may have only one outcome, and every step then adds 1 to it.
+ * This is quasi-complete separation (Albert and Anderson 1984).
  */
-const samplingVariance = (
-  hessian: Symmetric,
-  hessianNoise: number,
-  model: WeightedModel,
-  sums: WeightedSums,
-): Symmetric => {
-  const size = hessian.length;
-  const meat = scaled(sums.meat!, meatBound(model));
-  const trace = sums.trace && scaled(sums.trace, meatBound(model));
-  const dispersion = trace ? Math.max(trace.values[0]!, trace.noise) / traceOf(hessian) : 1;
-  const pairs = eigenpairs(
-    fromTriangle(meat.values, size).map((row, i) => row.map((value, j) => value - dispersion * hessian[i]![j]!)),
-  );
-  const noise = Math.hypot(meat.noise, dispersion * hessianNoise);
-  const { length } = meat.values;
-  const ofNoise = noise ** 2 * (length + 2 * Math.sqrt(2 * length));
-  const signal = Math.max(0, 1 - ofNoise / sum(pairs.map(({ value }) => value ** 2)));
-  // Noise alone gives hardly any eigenvalue beyond this.
-  const edge = noise * Math.sqrt(2 * size);
-  const excess = withEigenvalues(pairs, (value) =>
-    value > 0 ? Math.max(signal * value, value - edge) : signal * Math.min(value + edge, 0),
-  );
-  const variance = excess.map((row, i) => row.map((value, j) => value + dispersion * hessian[i]![j]!));
-  return withEigenvalues(eigenpairs(variance), (value) => Math.max(value, 0));
+const SEPARATION = 2;
+
+const isMoving = (start: number, change: number, noiseStdDev: number, indicatorStep: number): boolean => {
+  const exceedsNoise = Math.abs(change) > TOLERANCE.deviations * noiseStdDev;
+  if (indicatorStep === 0) return exceedsNoise && Math.abs(change) > TOLERANCE.number;
+  const greatestOutwardStep = (Math.sign(start) * change + Z95 * noiseStdDev) * indicatorStep;
+  const maySeparate = Math.abs(start) * indicatorStep > SEPARATION && greatestOutwardStep > 1;
+  return maySeparate || (exceedsNoise && Math.abs(change) * indicatorStep > TOLERANCE.category);
 };
 
-/** An eigenvalue within so many deviations of its noise may be zero. */
-const HIDDEN = 3;
-/** So may one below this part of the largest, which the rounding of the rows could explain. */
-const ROUNDING = 0.001;
-/** A number with more than this share of its noise from such directions has no interval. */
-const MOST_HIDDEN = 0.6;
-/** The error of a step through a curved model is about this part of the step's square. */
-const CURVATURE = 0.25;
-/** The earlier rounds' noise leaves a step of up to so many times the last round's. */
-const USUAL_STEP = 3;
-/** A longer step is still on its way, and may lack this part of itself for each unit of score. */
-const SHORTFALL = 1.5;
-/** A score that moves by less than this, or by less than so much noise, has arrived. */
-const ARRIVED = { category: 0.4, number: 1, stride: 0.6, deviations: 7 };
+/** Raises the eigenvalues that may be zero to a floor. A Cox model's trends follow the `terms`. */
+const regularized = (measured: Measured, size: number, terms: number) => {
+  const noiseStdDev = hessianError(measured);
+  const pairs = shrunkEigenpairs(measured, size);
+  const floor = Math.max(SINGULAR_DEVIATIONS * noiseStdDev, SINGULAR_RATIO * pairs.at(-1)!.value);
+  const raised = (value: number): number => Math.max(value, floor);
+  // Nobody reads the trends of a baseline hazard, so noise may hide them.
+  const singular = pairs.map(({ value, vector }) => (value < floor ? Math.hypot(...vector.slice(0, terms)) ** 2 : 0));
+  return {
+    hessian: withEigenvalues(pairs, raised),
+    inverse: withEigenvalues(pairs, (value) => 1 / raised(value)),
+    // The interval of a ratio is wider by this much if its denominator has noise (Fieller 1954).
+    bread: withEigenvalues(pairs, (value) => 1 / Math.sqrt(raised(value) ** 2 - (Z95 * noiseStdDev) ** 2)),
+    isHidden: (direction: Vector): boolean => {
+      const variances = pairs.map(({ value, vector }) => (inner(vector, direction) / raised(value)) ** 2);
+      return inner(variances, singular) > MAX_SINGULAR_SHARE * sum(variances);
+    },
+  };
+};
 
-/** Beyond this score, a category may have no events at all. Every step then adds 1 to it. */
-const SEPARATING = 2;
+/** The error of taking only one step in a model that is not linear. */
+interface StepError {
+  /** This multiple of the Hessian adds to the gradient's variance. */
+  readonly dispersion: number;
+  /** The outer product of each adds to the step's covariance. */
+  readonly vectors: readonly Vector[];
+  /** Whether the whole model is far from its solution. */
+  readonly isFar: boolean;
+}
+const EXACT_STEP: StepError = { dispersion: 0, vectors: [], isFar: false };
 
-const isMoving = (start: number, move: number, noise: number, jump: number): boolean => {
-  const isClear = Math.abs(move) > ARRIVED.deviations * noise;
-  if (jump === 0) return isClear && Math.abs(move) > ARRIVED.number;
-  const maySeparate = Math.abs(start) * jump > SEPARATING && (Math.sign(start) * move + Z95 * noise) * jump > 1;
-  return maySeparate || (isClear && Math.abs(move) * jump > ARRIVED.category);
+const stepErrorOf = (
+  step: Vector,
+  gradient: Measured,
+  hessian: Symmetric,
+  columns: readonly Vector[],
+  indicators: Vector,
+): StepError => {
+  const changes = times(columns, step);
+  // A small category's own step can be long, although the mean step is short.
+  const categoryErrors = indicators.map((indicatorStep, i) => {
+    const error = QUADRATIC_ERROR * indicatorStep * changes[i]! ** 2;
+    return stepInBasis(
+      columns,
+      changes.map((_, j) => (j === i ? error : 0)),
+    );
+  });
+  const squaredNoise = step.length * (USUAL_GRADIENT * gradient.noise) ** 2;
+  const signalShare = Math.max(0, 1 - squaredNoise / inner(gradient.values, gradient.values));
+  const totalWeight = hessian[0]![0]!;
+  const length = Math.sqrt(quadraticForm(hessian, step) / totalWeight);
+  const shortfall = step.map((part) => signalShare * Math.min(SHORTFALL * length, 1) * part);
+  return {
+    dispersion: (QUADRATIC_ERROR * quadraticForm(hessian, step)) ** 2 / totalWeight,
+    vectors: [...categoryErrors, shortfall],
+    isFar: signalShare > 0 && length > TOLERANCE.rootMeanSquare,
+  };
 };
 
 export const lastStepOf = (training: PlanTraining, model: WeightedModel, sums: WeightedSums): LastStep => {
   const { gradient, hessian: measured } = splitNewton(sums.newton!, model);
   const size = gradient.values.length;
-  const error = hessianError(measured);
-  const pairs = denoisedPairs(measured, size);
-  const least = Math.max(HIDDEN * error, ROUNDING * pairs.at(-1)!.value);
-  const raised = (value: number): number => Math.max(value, least);
-  const hessian = withEigenvalues(pairs, raised);
-  const step = times(
-    withEigenvalues(pairs, (value) => 1 / raised(value)),
-    gradient.values,
-  );
-  // Fieller's interval for a ratio is wider by this much if its denominator has noise.
-  const inverse = withEigenvalues(pairs, (value) => 1 / Math.sqrt(raised(value) ** 2 - (Z95 * error) ** 2));
-  const isCurved = training.kind !== 'ols';
-  const ofCurvature = isCurved ? (CURVATURE * quadraticForm(hessian, step)) ** 2 / hessian[0]![0]! : 0;
-  const ofNoise = gradient.noise ** 2 + (error ** 2 * inner(step, step)) / 2;
-  const variance = samplingVariance(hessian, error, model, sums).map((row, i) =>
-    row.map(
-      (value, j) =>
-        value + Number(i === j) * ofNoise + (error ** 2 * step[i]! * step[j]!) / 2 + ofCurvature * hessian[i]![j]!,
-    ),
-  );
-  const jumps = jumpsOfTerms(training, model);
-  // Nobody reads the trends of a baseline hazard, so noise may hide them.
-  const hidden = pairs.map(({ value, vector }) =>
-    value < least ? Math.hypot(...vector.slice(0, jumps.length)) ** 2 : 0,
-  );
+  const indicators = indicatorSteps(training, model);
   const columns = basisColumns(model.basis, size);
-  const moves = times(columns, step);
-  // A small category's own step can be long, although the mean step is short.
-  const ofCategories = (isCurved ? jumps : []).map((jump, i) =>
-    stepOfMove(
-      columns,
-      moves.map((move, j) => Number(i === j) * CURVATURE * jump * move ** 2),
-    ),
-  );
-  const signal = Math.max(0, 1 - (size * (USUAL_STEP * gradient.noise) ** 2) / inner(gradient.values, gradient.values));
-  const stride = Math.sqrt(quadraticForm(hessian, step) / hessian[0]![0]!);
-  const ofShortfall = step.map((part) => Number(isCurved) * signal * Math.min(SHORTFALL * stride, 1) * part);
-  const isFar = signal > 0 && stride > ARRIVED.stride;
-  const errors = [...ofCategories, ofShortfall];
-  return {
-    step,
-    covariance: inverse.map((row, i) =>
-      times(inverse, times(variance, row)).map((value, j) => value + sum(errors.map((own) => own[i]! * own[j]!))),
-    ),
-    isHidden: (direction) => {
-      const parts = pairs.map(({ value, vector }) => (inner(vector, direction) / raised(value)) ** 2);
-      return inner(parts, hidden) > MOST_HIDDEN * sum(parts);
-    },
-    moving: columns.map((column, i) => {
-      const noise = Math.sqrt(ofNoise) * Math.hypot(...times(inverse, column));
-      return isCurved && (isFar || isMoving(model.coefficients[i]!, moves[i]!, noise, jumps[i] ?? 0));
+  const { hessian, inverse, bread, isHidden } = regularized(measured, size, indicators.length);
+  const step = times(inverse, gradient.values);
+  const isLinear = training.kind === 'ols';
+  const stepError = isLinear ? EXACT_STEP : stepErrorOf(step, gradient, hessian, columns, indicators);
+
+  // The Hessian's noise E adds E s to the gradient, with covariance var(E) (|s|^2 I + s s') / 2.
+  const hessianNoise = hessianError(measured);
+  const noiseVariance = gradient.noise ** 2 + (hessianNoise ** 2 * inner(step, step)) / 2;
+  const meat = samplingVariance(hessian, hessianNoise, model, sums).map((row, i) =>
+    row.map((sampling, j) => {
+      const isotropic = i === j ? noiseVariance : 0;
+      const alongStep = (hessianNoise ** 2 * step[i]! * step[j]!) / 2;
+      return sampling + isotropic + alongStep + stepError.dispersion * hessian[i]![j]!;
     }),
-  };
+  );
+  const covariance = bread.map((row, i) =>
+    times(bread, times(meat, row)).map((value, j) => value + sum(stepError.vectors.map((own) => own[i]! * own[j]!))),
+  );
+  const noiseAlong = (direction: Vector): number => Math.sqrt(noiseVariance) * Math.hypot(...times(bread, direction));
+  const moving = columns.map((column, i) => {
+    if (isLinear) return false;
+    return (
+      stepError.isFar || isMoving(model.coefficients[i]!, inner(column, step), noiseAlong(column), indicators[i] ?? 0)
+    );
+  });
+  return { step, covariance, isHidden, moving };
 };

@@ -1,75 +1,27 @@
 /** A weighted fit's table, in the units of its columns. */
 import { noteOf, type Note } from '@scs/protocol/core';
 import {
-  basisColumns,
-  clarityOf,
+  hessianSignalToNoise,
   decodeModel,
   eigenpairs,
   factorsOfTerms,
   fitSizeOf,
   inner,
-  LEAST_CLARITY,
+  LEAST_SIGNAL_TO_NOISE,
   times,
   weightedSums,
   type Symmetric,
-  type Vector,
-  type WeightedModel,
 } from '@scs/protocol/plan';
-import type { ModelTerm } from '@scs/planner/formats';
 import type { Coefficient, JointTest } from '../../estimates.ts';
 import { formatNumber } from '../../numbers/number-text.ts';
 import { around, chiSquareTail, countedPeople, mapped, noisedCount, sum } from '../estimates.ts';
 import type { FitFindings, FitOutcome } from '../findings.ts';
 import { lifeTableProblems } from '../survival.ts';
-import { extentOf, INTERCEPT, termName, termsOfColumn } from '../terms.ts';
-import { lastStepOf, type LastStep } from './covariance.ts';
+import { lastStepOf } from './covariance.ts';
 import { adjustedRisks } from './risks.ts';
+import { lacksInterval, termsOf, type Term } from './terms.ts';
 import { allowanceOf, weightingOf, type Allowance } from './weighting.ts';
 
-interface Term {
-  readonly name: string;
-  readonly factors: readonly ModelTerm[];
-  readonly value: number;
-  /** Its product with a step in the basis is the change of the value. */
-  readonly direction: Vector;
-  readonly isMoving: boolean;
-  readonly isHidden: boolean;
-}
-
-/** Multiplies out the products of standardized columns. */
-const termsOf = ({ columns, training }: FitOutcome, model: WeightedModel, last: LastStep): Term[] => {
-  const inputs = columns.flatMap(termsOfColumn);
-  const origins = inputs.map(extentOf).map(({ low, width }, i) => low + width * model.centres[i]!);
-  const units = inputs.map(extentOf).map(({ width }, i) => width * model.scales[i]!);
-  const offsets: Partial<Record<typeof training.kind, number>> = {
-    ols: origins.at(-1)!,
-    poisson: Math.log(origins.at(-1)! / (training.weighted!.hasTime ? origins.at(-2)! : 1)),
-  };
-  const unit = training.kind === 'ols' ? units.at(-1)! : 1;
-  const basis = basisColumns(model.basis, last.step.length);
-  const all = factorsOfTerms(training);
-  const terms = all.map((own, at): Term => {
-    const weights = all.map((other) =>
-      own.every((i) => other.includes(i))
-        ? other.reduce((product, i) => (product * (own.includes(i) ? 1 : -origins[i]!)) / units[i]!, unit)
-        : 0,
-    );
-    const direction = last.step.map((_, i) => sum(weights.map((weight, j) => weight * basis[j]![i]!)));
-    const offset = at === 0 ? (offsets[training.kind] ?? 0) : 0;
-    const factors = own.map((i) => inputs[i]!);
-    return {
-      name: factors.map(termName).join(':') || INTERCEPT,
-      factors,
-      value: offset + inner(weights, model.coefficients) + inner(direction, last.step),
-      direction,
-      isMoving: last.moving[at]!,
-      isHidden: last.isHidden(direction),
-    };
-  });
-  return terms.slice(training.kind === 'cox' ? 1 : 0);
-};
-
-const isLost = ({ isHidden, isMoving }: Term): boolean => isHidden || isMoving;
 const isCategory = ({ factors }: Term): boolean => factors.some((factor) => 'value' in factor);
 const namesOf = (terms: readonly Term[]): string => terms.map(({ name }) => name).join(', ');
 
@@ -79,13 +31,13 @@ const NOT_CONVERGED = noteOf(
 );
 
 /** Up to this share of the terms may be categories without an interval, and the others stand. */
-const FEW = 1 / 3;
+const MAX_SHARE_WITHOUT_INTERVAL = 1 / 3;
 
 const verdictOn = (terms: readonly Term[]) => {
   const slopes = terms.filter(({ factors }) => factors.length > 0);
-  const lost = slopes.filter(isLost);
+  const lost = slopes.filter(lacksInterval);
   if (lost.length === 0) return { problems: [], cautions: [], hasConverged: true };
-  if (lost.length <= FEW * slopes.length && lost.every(isCategory)) {
+  if (lost.length <= MAX_SHARE_WITHOUT_INTERVAL * slopes.length && lost.every(isCategory)) {
     const caution = noteOf(
       'term-without-interval',
       `There is no interval for ${namesOf(lost)}. Such a category has too few people or events, or repeats other columns. The model may not be fully adjusted for it. Merge it with another, with CASE.`,
@@ -160,12 +112,12 @@ const modelFileOf = (
   };
 };
 
-/** With so many times the least clarity, most intervals are bounded. */
-const ENOUGH = 2;
+/** With so many times the least signal-to-noise ratio, most intervals are bounded. */
+const SAFETY_FACTOR = 2;
 
-/** Clarity grows with the people and the root of the budget, and falls with the terms. */
-const stoppedProblem = (clarity: number, coefficients: number, terms: number): Note => {
-  const lack = (ENOUGH * LEAST_CLARITY) / clarity;
+/** The ratio grows with the people and the root of the budget, and falls with the terms. */
+const stoppedProblem = (signalToNoise: number, coefficients: number, terms: number): Note => {
+  const lack = (SAFETY_FACTOR * LEAST_SIGNAL_TO_NOISE) / signalToNoise;
   const fewer = Math.floor(terms - coefficients * (1 - 1 / lack));
   const orFewer = fewer > 0 ? `, or at most ${fewer} of its ${terms} terms` : '';
   return noteOf(
@@ -184,10 +136,10 @@ export const weightedFindings = (outcome: FitOutcome): FitFindings => {
     ...(training.kind === 'cox' && { events: noisedCount(counts.values[1]!, counts.noise) }),
   };
   if (state.stop === 'noise') {
-    const clarity = clarityOf(training, model, fitSizeOf(counts));
+    const signalToNoise = hessianSignalToNoise(training, model, fitSizeOf(counts));
     return {
       ...counted,
-      problems: [stoppedProblem(clarity, model.coefficients.length, factorsOfTerms(training).length - 1)],
+      problems: [stoppedProblem(signalToNoise, model.coefficients.length, factorsOfTerms(training).length - 1)],
     };
   }
   if (!sums.newton) return { ...counted, problems: [] };
@@ -196,7 +148,9 @@ export const weightedFindings = (outcome: FitOutcome): FitFindings => {
   const { problems, cautions, hasConverged } = verdictOn(terms);
   const covariance = terms.map((a) => {
     const row = times(last.covariance, a.direction);
-    return terms.map((b) => (hasConverged && !isLost(a) && !isLost(b) ? inner(row, b.direction) : Infinity));
+    return terms.map((b) =>
+      hasConverged && !lacksInterval(a) && !lacksInterval(b) ? inner(row, b.direction) : Infinity,
+    );
   });
   const weighted = weightingOf(outcome, model, sums);
   const allowance = allowanceOf(outcome, model, sums, weighted.weighting);

@@ -26,23 +26,23 @@ export const adjustedRisks = (
   /** The error of a times the unexposed risk plus b times the difference. */
   const deviationOf = (a: number, b: number, amongPeople: number): number => {
     const slope = riskSlope.values.map((value, i) => a * value + b * differenceSlope.values[i]!);
-    const ofRisk = Math.hypot(means.risk.noise, length * riskSlope.noise);
-    const ofCount = Math.SQRT2 * difference * means.risk.noise;
-    const ofDifference = Math.hypot(means.difference.noise, length * differenceSlope.noise, ofCount);
-    const ofSample = quadraticForm(covariance, slope) + Math.max(amongPeople, 0) / people;
-    return isLost ? Infinity : Math.hypot(Math.sqrt(ofSample), a * ofRisk, b * ofDifference);
+    const riskNoise = Math.hypot(means.risk.noise, length * riskSlope.noise);
+    const countNoise = Math.SQRT2 * difference * means.risk.noise;
+    const differenceNoise = Math.hypot(means.difference.noise, length * differenceSlope.noise, countNoise);
+    const variance = quadraticForm(covariance, slope) + Math.max(amongPeople, 0) / people;
+    return isLost ? Infinity : Math.hypot(Math.sqrt(variance), a * riskNoise, b * differenceNoise);
   };
   // Another sample has other covariates too. For risks and ratio, that part is overstated.
   const square = squaredDifference.values[0]!;
-  const ofDifference = deviationOf(0, 1, square - means.difference.values[0]! ** 2);
-  const ofRatio = deviationOf(1 / exposed - 1 / unexposed, 1 / exposed, square / exposed / unexposed);
+  const differenceError = deviationOf(0, 1, square - means.difference.values[0]! ** 2);
+  const logRatioError = deviationOf(1 / exposed - 1 / unexposed, 1 / exposed, square / exposed / unexposed);
   const hasRatio = Math.min(exposed, unexposed) > 0;
   return {
     of: termName(columns.flatMap(termsOfColumn)[at]!),
     unexposed: mapped(around(unexposed, deviationOf(1, 0, unexposed * (1 - unexposed))), within(0)),
     exposed: mapped(around(exposed, deviationOf(1, 1, exposed * (1 - exposed))), within(0)),
-    difference: mapped(around(difference, ofDifference), within(-1)),
-    ...(hasRatio && { ratio: mapped(around(Math.log(exposed / unexposed), ofRatio), Math.exp) }),
-    p: chiSquareTail((difference / ofDifference) ** 2, 1),
+    difference: mapped(around(difference, differenceError), within(-1)),
+    ...(hasRatio && { ratio: mapped(around(Math.log(exposed / unexposed), logRatioError), Math.exp) }),
+    p: chiSquareTail((difference / differenceError) ** 2, 1),
   };
 };

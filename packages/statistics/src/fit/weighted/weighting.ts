@@ -1,7 +1,12 @@
-/** Says how far a weighted fit departs from the plain one: by its weights, and by its limits. */
+/**
+ * Says how far a weighted fit departs from the plain one: by its weights, and by its limits.
+ *
+ * The constants are empirical. tools/bench/fits/adjusted.ts lists the models that set them, and
+ * measures the coverage on others.
+ */
 import { noteOf, type Note } from '@scs/protocol/core';
 import {
-  fitsEverybody,
+  hasUnitWeights,
   fitSizeOf,
   SPARE_EVENTS,
   type Measured,
@@ -26,6 +31,8 @@ const oneSided = ({ values }: Measured): number => values[1]! - values[2]!;
 
 /** A clipped residual is taken to be so many times its limit, as in a Pareto tail of index 2. */
 const TAIL_MEAN = 2;
+/** An allowance at most doubles or halves a slope. */
+const MAX_LOSS = 0.5;
 
 /**
  * If a label's spread grows with its mean, as that of costs does, clipping shrinks each slope by
@@ -35,7 +42,7 @@ const clippedLoss = (outcome: FitOutcome, model: WeightedModel, { counts, residu
   if (!residuals) return 0;
   const share = oneSided(residuals) / fitSizeOf(counts!).people;
   const mean = share > 0 ? model.centres.at(-1)! : 1 - model.centres.at(-1)!;
-  return Math.min((TAIL_MEAN * limitOf(outcome, model) * Math.abs(share)) / mean, 0.5);
+  return Math.min((TAIL_MEAN * limitOf(outcome, model) * Math.abs(share)) / mean, MAX_LOSS);
 };
 
 /** A plain fit's slope is taken to lie between these multiples of the weighted one. */
@@ -54,7 +61,7 @@ export const allowanceOf = (
   { removed, skewed }: Weighting,
 ) => {
   const most = 1 / (1 - clippedLoss(outcome, model, sums));
-  const least = Math.max(1 - FLATTENING * removed.value, 0.5);
+  const least = Math.max(1 - FLATTENING * removed.value, 1 - MAX_LOSS);
   return (factors: readonly ModelTerm[]): Allowance => ({
     least: factors.some(({ column }) => skewed.includes(column)) ? least : 1,
     most: factors.length > 0 ? most : 1,
@@ -67,6 +74,8 @@ const NOTABLE = 0.005;
 const SKEWED = 0.01;
 /** A label whose residuals are below this part of its range has only the rounding of its rows. */
 const LEAST_SPREAD = 0.000_02;
+/** Noise alone gives a sum of so many standard deviations once in 700 times. */
+const CLEAR_DEVIATIONS = 3;
 /** With more of the people clipped, the rounds have not found the size of the residuals. */
 const MOST_CLIPPED = 0.15;
 
@@ -75,12 +84,12 @@ const SKEWED_SPREAD = 0.8;
 
 /** Where noise hides how many people were clipped, the label's own shape decides. */
 const hasLongTail = (outcome: FitOutcome, model: WeightedModel, residuals: Measured, people: number): boolean => {
-  const doubt = 2 * Math.SQRT2 * residuals.noise;
-  if (Math.abs(oneSided(residuals)) > Math.max(NOTABLE * people, doubt)) return true;
+  const noiseMargin = 2 * Math.SQRT2 * residuals.noise;
+  if (Math.abs(oneSided(residuals)) > Math.max(NOTABLE * people, noiseMargin)) return true;
   const mean = model.centres.at(-1)!;
   const isRareCount = mean * outcome.training.label!.most < 1;
   const isSkewed = !isRareCount && model.scales.at(-1)! > SKEWED_SPREAD * mean;
-  return isSkewed && limitOf(outcome, model) < 1 - mean && oneSided(residuals) + doubt > NOTABLE * people;
+  return isSkewed && limitOf(outcome, model) < 1 - mean && oneSided(residuals) + noiseMargin > NOTABLE * people;
 };
 
 export const weightingOf = (outcome: FitOutcome, model: WeightedModel, sums: WeightedSums) => {
@@ -92,7 +101,7 @@ export const weightingOf = (outcome: FitOutcome, model: WeightedModel, sums: Wei
   });
   const inputs = outcome.columns.flatMap(termsOfColumn);
   const label = inputs.at(-1)!;
-  const removed = fitsEverybody(outcome.training, model)
+  const removed = hasUnitWeights(outcome.training, model)
     ? shareOf(0, 0)
     : shareOf(sums.removed!.values[0]!, sums.removed!.noise);
   const skewed = tails!.values.flatMap((count, i) =>
@@ -136,7 +145,7 @@ export const weightingOf = (outcome: FitOutcome, model: WeightedModel, sums: Wei
         { columns: [label.column] },
       ),
     );
-  if (residuals.values[0]! < 3 * residuals.noise || model.scales.at(-1)! < LEAST_SPREAD)
+  if (residuals.values[0]! < CLEAR_DEVIATIONS * residuals.noise || model.scales.at(-1)! < LEAST_SPREAD)
     problems.push(
       noteOf(
         'constant-label',

@@ -1,6 +1,7 @@
 /**
- * The basis in which a round measures. Noise is the same in all directions, so it costs least where
- * the Hessian is the same in all directions too. The basis is a lower triangle, so z begins with 1.
+ * Cholesky whitening: a round measures z = B x, where the basis B makes the Hessian a multiple of
+ * the identity. Noise is the same in all directions, so it costs least there. B is a lower
+ * triangle, so z begins with the intercept's 1.
  */
 import { range } from '../../models/fixed-point.ts';
 import { triangleSize } from '../../models/matrix.ts';
@@ -13,11 +14,11 @@ export const identityBasis = (size: number): number[] =>
 
 /** Writes z, and returns |z|^2. */
 export const whiten = (basis: Float64Array, x: Float64Array, z: Float64Array): number => {
-  let place = 0;
+  let index = 0;
   let square = 0;
   for (let i = 0; i < x.length; i++) {
     let sum = 0;
-    for (let j = 0; j <= i; j++) sum += basis[place++]! * x[j]!;
+    for (let j = 0; j <= i; j++) sum += basis[index++]! * x[j]!;
     z[i] = sum;
     square += sum * sum;
   }
@@ -32,26 +33,27 @@ export const basisColumns = (basis: Vector, size: number): Vector[] =>
   range(size).map((j) => range(size).map((i) => (i < j ? 0 : (basis[triangleSize(i) + j] ?? Number(i === j)))));
 
 /** Returns the step in the basis that changes the coefficients by `move`. */
-export const stepOfMove = (columns: readonly Vector[], move: Vector): Vector => {
+export const stepInBasis = (columns: readonly Vector[], move: Vector): Vector => {
   const step = move.map(() => 0);
   for (let i = step.length - 1; i >= 0; i--) step[i] = (move[i]! - inner(columns[i]!, step)) / columns[i]![i]!;
   return step;
 };
 
 /**
- * Noise pushes a matrix's eigenvalues apart, each pair by its variance over their distance. This
- * takes that push back, smoothed where two are close.
+ * Eigenvalue shrinkage. By second-order perturbation theory, noise pushes each pair of eigenvalues
+ * apart by its variance over their gap. This subtracts that repulsion, smoothed for small gaps.
  */
-export const denoisedPairs = (matrix: Measured, size: number): Eigenpair[] => {
+export const shrunkEigenpairs = (matrix: Measured, size: number): Eigenpair[] => {
   const pairs = eigenpairs(fromTriangle(matrix.values, size));
   const variance = hessianError(matrix) * hessianError(matrix);
   return pairs.map(({ value, vector }) => {
     const gaps = pairs.map((other) => value - other.value);
-    const push = gaps.reduce((sum, gap) => sum + (variance * gap) / (gap * gap + 2 * variance), 0);
-    return { value: value - push, vector };
+    const repulsion = gaps.reduce((sum, gap) => sum + (variance * gap) / (gap * gap + 2 * variance), 0);
+    return { value: value - repulsion, vector };
   });
 };
 
+/** Keeps the Cholesky factor of a singular matrix invertible. */
 const LEAST_PIVOT = 1e-9;
 
 /** Solves lower y = right for the rows that `lower` has. */
@@ -75,11 +77,11 @@ const cholesky = (matrix: Symmetric): Vector[] => {
  * add to each entry of x, which limits how far the basis stretches it.
  */
 export const nextBasis = (basis: Vector, hessian: Symmetric, ridges: Vector): number[] => {
-  const places = range(ridges.length);
+  const indices = range(ridges.length);
   const columns = basisColumns(basis, ridges.length);
   const moment = (i: number, j: number): number =>
     columns.reduce((sum, column, k) => sum + ridges[k]! * column[i]! * column[j]!, hessian[i]![j]! / hessian[0]![0]!);
-  const lower = cholesky(places.map((i) => places.map((j) => moment(i, j))));
+  const lower = cholesky(indices.map((i) => indices.map((j) => moment(i, j))));
   const solved = columns.map((column) => solveLower(lower, column));
-  return places.flatMap((i) => range(i + 1).map((j) => solved[j]![i]!));
+  return indices.flatMap((i) => range(i + 1).map((j) => solved[j]![i]!));
 };

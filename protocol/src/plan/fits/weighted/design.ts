@@ -1,6 +1,7 @@
 /**
- * The terms of a weighted fit. A person's x is 1, the standardized features, and the products of
- * those that interact. The time of a Cox or Poisson model follows the features in a row.
+ * The design matrix of a weighted fit. A person's row x holds 1 for the intercept, the standardized
+ * features, and the products of those that interact. The time of a Cox or Poisson model is the
+ * plan's last feature, and is no term.
  */
 import type { FeatureRow, PlanTraining } from '../../models/plan.ts';
 import { TRENDS } from '../baseline.ts';
@@ -9,7 +10,7 @@ import type { Vector } from '../symmetric.ts';
 import type { Scratch } from '../../person-guard.ts';
 
 export const featureCount = ({ features, weighted }: PlanTraining): number =>
-  features.length - Number(weighted!.hasTime);
+  weighted!.hasTime ? features.length - 1 : features.length;
 
 /** For each entry of x, the features whose product it is. */
 export const factorsOfTerms = (training: PlanTraining): readonly (readonly number[])[] => [
@@ -36,11 +37,18 @@ export interface ColumnScales {
   readonly scales: Vector;
 }
 
-/** For each entry of x that is made of indicators, its change when they turn 1, and otherwise 0. */
-export const jumpsOfTerms = (training: PlanTraining, { scales }: ColumnScales): number[] =>
-  factorsOfTerms(training).map((factors) =>
-    factors.reduce((jump, i) => (training.features[i]!.most === 1 ? jump / scales[i]! : 0), Math.sign(factors.length)),
-  );
+/**
+ * For each entry of x, by how much it changes when its indicators turn from 0 to 1. The intercept
+ * and the terms with a numeric factor get 0.
+ */
+export const indicatorSteps = (training: PlanTraining, { scales }: ColumnScales): number[] => {
+  const isIndicator = (feature: number): boolean => training.features[feature]!.most === 1;
+  return factorsOfTerms(training).map((factors) => {
+    const isIntercept = factors.length === 0;
+    if (isIntercept || !factors.every(isIndicator)) return 0;
+    return factors.reduce((step, feature) => step / scales[feature]!, 1);
+  });
+};
 
 /** Gives a row's x, in an array that the next call overwrites. */
 export const termReader = (
@@ -56,7 +64,10 @@ export const termReader = (
   return (row) => {
     x[0] = 1;
     for (let i = 0; i < count; i++) x[1 + i] = row[i]! * slopes[i]! - offsets[i]!;
-    for (let i = 0; i < products.length; i++) x[1 + count + i] = x[1 + products[i]![0]!]! * x[1 + products[i]![1]!]!;
+    for (let i = 0; i < products.length; i++) {
+      const pair = products[i]!;
+      x[1 + count + i] = x[1 + pair[0]!]! * x[1 + pair[1]!]!;
+    }
     return x;
   };
 };

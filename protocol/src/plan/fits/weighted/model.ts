@@ -64,10 +64,10 @@ const realsOf = (parameters: readonly number[]): number[] => [
 
 /** Whether `encodeModel` could have given these parameters. */
 export const isModel = (training: PlanTraining, parameters: readonly number[]): boolean => {
-  const places = layoutOf(training).flatMap(([, length, low, high]) => range(length).map(() => ({ low, high })));
+  const limits = layoutOf(training).flatMap(([, length, low, high]) => range(length).map(() => ({ low, high })));
   const isInRange = (value: number, i: number): boolean =>
-    value >= places[i]!.low && value <= places[i]!.high && (value === 0 || Math.abs(value) >= TINY);
-  return parameters.length === 1 + places.length && realsOf(parameters).every(isInRange);
+    value >= limits[i]!.low && value <= limits[i]!.high && (value === 0 || Math.abs(value) >= TINY);
+  return parameters.length === 1 + limits.length && realsOf(parameters).every(isInRange);
 };
 
 export const decodeModel = (training: PlanTraining, parameters: readonly number[]): WeightedModel => {

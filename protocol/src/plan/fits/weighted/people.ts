@@ -2,8 +2,10 @@
  * One person's weight and residual under a model.
  *
  * The weight is the largest, up to 1, with which the person's vector would keep the bound under
- * every outcome (Mallows' weights). Their real outcome has no part in it, so the weighted gradient
+ * every outcome (Mallows 1975). Their real outcome has no part in it, so the weighted gradient
  * of a correct model still has a mean of zero.
+ *
+ * A condition on a person's values is a factor of 0 or 1, so that everybody takes the same steps.
  */
 import type { FeatureRow, PlanTraining } from '../../models/plan.ts';
 import { cumulativeHazard, TRENDS, trendsAt } from '../baseline.ts';
@@ -24,56 +26,56 @@ interface Outcome {
   /** The part of the person's time that counts. */
   readonly timeKept: number;
   /** The residual before it was clipped, over its limit. */
-  readonly reach: number;
+  readonly relativeResidual: number;
   /** In a Cox model: the gradient of the trends, and the integrals of `cumulativeHazard`. */
   readonly trends?: { readonly gradient: readonly number[]; readonly integrals: Float64Array };
 }
 
-/** `square` is |z|^2. */
+/** `predictor` is the linear predictor, and `leverage` is |z|^2. */
 type Family = (
   training: PlanTraining,
   model: WeightedModel,
   isLast: boolean,
   scratch: Scratch,
-) => (row: FeatureRow, score: number, square: number) => Outcome;
+) => (row: FeatureRow, predictor: number, leverage: number) => Outcome;
 
 /** The norm of the unweighted vector of a person with this residual and curvature. */
-const normOf = (model: WeightedModel, square: number, residual: number, curvature: number): number => {
-  const ofGradient = residual / model.gradientBound;
-  const ofHessian = (curvature * square) / model.hessianBound;
-  return Math.sqrt(ofGradient * ofGradient * square + ofHessian * ofHessian);
+const normOf = (model: WeightedModel, leverage: number, residual: number, curvature: number): number => {
+  const gradientPart = residual / model.gradientBound;
+  const hessianPart = (curvature * leverage) / model.hessianBound;
+  return Math.sqrt(gradientPart * gradientPart * leverage + hessianPart * hessianPart);
 };
 
 const logistic: Family =
   ({ features }, model) =>
-  (row, score, square) => {
-    const risk = logisticCurve(score);
+  (row, predictor, leverage) => {
+    const risk = logisticCurve(predictor);
     const curvature = risk * (1 - risk);
-    const weight = 1 / Math.max(1, normOf(model, square, Math.max(risk, 1 - risk), curvature));
-    return { weight, residual: row[features.length]! - risk, curvature, timeKept: 1, reach: 0 };
+    const weight = 1 / Math.max(1, normOf(model, leverage, Math.max(risk, 1 - risk), curvature));
+    return { weight, residual: row[features.length]! - risk, curvature, timeKept: 1, relativeResidual: 0 };
   };
 
 /**
  * A clipped residual has no slope, and the standard errors must know that. Earlier steps would
  * overshoot with it, so they are those of reweighted least squares.
  */
-const slopeAt = (reach: number, isLast: boolean): number =>
-  isLast ? Number(Math.abs(reach) <= 1) : 1 / Math.max(1, Math.abs(reach));
+const huberSlope = (relativeResidual: number, isLast: boolean): number =>
+  isLast ? Number(Math.abs(relativeResidual) <= 1) : 1 / Math.max(1, Math.abs(relativeResidual));
 
 /** Residuals are in the label's scale. */
 const linear: Family = ({ features, label }, model, isLast) => {
   const low = -model.centres.at(-1)! / model.scales.at(-1)!;
   const width = 1 / model.scales.at(-1)!;
   const limit = model.residualLimit;
-  return (row, score, square) => {
-    const error = low + (width * row[features.length]!) / label!.most - score;
-    const worst = Math.min(limit, Math.max(score - low, low + width - score));
+  return (row, predictor, leverage) => {
+    const error = low + (width * row[features.length]!) / label!.most - predictor;
+    const worst = Math.min(limit, Math.max(predictor - low, low + width - predictor));
     return {
-      weight: 1 / Math.max(1, normOf(model, square, worst, 1)),
+      weight: 1 / Math.max(1, normOf(model, leverage, worst, 1)),
       residual: clamp(error, -limit, limit),
-      curvature: slopeAt(error / limit, isLast),
+      curvature: huberSlope(error / limit, isLast),
       timeKept: 1,
-      reach: error / limit,
+      relativeResidual: error / limit,
     };
   };
 };
@@ -91,22 +93,22 @@ const poisson: Family = (training, model, isLast) => {
   const event = 1 / label!.most / centres.at(-1)!;
   const usualTime = weighted!.hasTime ? centres.at(-2)! : 1;
   const limitAt = (expected: number): number => Math.max((residualLimit * (1 + expected)) / 2, SPARE_EVENTS * event);
-  return (row, score, square) => {
+  return (row, predictor, leverage) => {
     const time = weighted!.hasTime ? row[features.length - 1]! / features.at(-1)!.most : 1;
     const timeKept = exposureLimit / Math.max(time, exposureLimit);
-    const rate = exponential(score) / usualTime;
+    const rate = exponential(predictor) / usualTime;
     const most = rate * exposureLimit;
     const expected = rate * time * timeKept;
     const limit = limitAt(expected);
     const error = row[features.length]! * event * timeKept - expected;
     const worst = Math.max(most, Math.min(limitAt(most), label!.most * event));
-    const reach = hasNumericLabel(training) ? error / limit : 0;
+    const relativeResidual = hasNumericLabel(training) ? error / limit : 0;
     return {
-      weight: 1 / Math.max(1, normOf(model, square, worst, most)),
+      weight: 1 / Math.max(1, normOf(model, leverage, worst, most)),
       residual: Math.min(error, limit),
-      curvature: expected * slopeAt(Math.max(reach, 0), isLast),
+      curvature: expected * huberSlope(Math.max(relativeResidual, 0), isLast),
       timeKept,
-      reach: Math.max(reach, -1),
+      relativeResidual: Math.max(relativeResidual, -1),
     };
   };
 };
@@ -117,32 +119,39 @@ const LEAST_EXPECTED = 1;
 /**
  * Expected events have no upper limit, so a person is censored when theirs fill the bound. The
  * features alone decide that time. An event is taken to lie anywhere in its step, which treats ties
- * much as Efron does.
+ * much as Efron (1977) does.
  */
 const cox: Family = ({ features }, model, _isLast, scratch) => {
   const hazard = cumulativeHazard(model, model.coefficients.slice(-TRENDS), scratch);
   const untilEnd = hazard.until(model.rates.length, 1)[0]!;
-  return (row, score, ofFeatures) => {
-    const square = ofFeatures + TRENDS;
-    const risk = exponential(score);
-    const ofExpected = normOf(model, square, 1, 1);
-    const worst = Math.max(1, normOf(model, square, 1, 0), ofExpected * Math.min(risk * untilEnd, LEAST_EXPECTED));
-    const limit = hazard.timeOf(worst / ofExpected / risk);
+  return (row, predictor, featureLeverage) => {
+    const leverage = featureLeverage + TRENDS;
+    const risk = exponential(predictor);
+    const normPerExpected = normOf(model, leverage, 1, 1);
+    const worst = Math.max(
+      1,
+      normOf(model, leverage, 1, 0),
+      normPerExpected * Math.min(risk * untilEnd, LEAST_EXPECTED),
+    );
+    const limit = hazard.timeOf(worst / normPerExpected / risk);
     const parts = row[features.length - 1]!;
     const event = row[features.length]!;
     const time = Math.max(parts - 1, 0) / STEP_PARTS;
     const step = Math.max(Math.ceil(time) - 1, 0);
     const seen = clamp(limit - step, 0, 1);
-    const end = Math.min(limit, event * (step + seen * (1 - seen / 2)) + (1 - event) * time);
+    // An event is uniform in its step, and the part `seen` of that step precedes the censoring.
+    const meanEventTime = step + seen * (1 - seen / 2);
+    const end = Math.min(limit, event * meanEventTime + (1 - event) * time);
+    const hasValidTime = Number(parts > 0);
     const integrals = hazard.until(end, risk);
     const observed = event * seen;
     const gradient = trendsAt(model.ranks[step]!).map((trend, i) => observed * trend - integrals[1 + i]!);
     return {
-      weight: Math.sign(parts) / worst,
+      weight: hasValidTime / worst,
       residual: observed - integrals[0]!,
       curvature: integrals[0]!,
       timeKept: limit / Math.max(time, limit),
-      reach: 0,
+      relativeResidual: 0,
       trends: { gradient, integrals },
     };
   };
@@ -158,7 +167,7 @@ export interface Person {
   readonly gradient: Float64Array;
   readonly outcome: Outcome;
   /** It is 0 for a person with a NULL, and otherwise 1. */
-  readonly counts: number;
+  readonly complete: number;
 }
 
 /** The next call overwrites the person's arrays. */
@@ -176,16 +185,16 @@ export const personReader = (
   const gradient = scratch(z.length);
   return (row) => {
     const x = termsOf(row);
-    const square = whiten(basis, x, z);
-    const outcome = outcomeOf(row, inner(x, coefficients), square);
+    const leverage = whiten(basis, x, z);
+    const outcome = outcomeOf(row, inner(x, coefficients), leverage);
     const { residual, curvature, trends } = outcome;
-    const counts = completeness(training, row);
-    const weight = counts * outcome.weight;
+    const complete = completeness(training, row);
+    const weight = complete * outcome.weight;
     for (let i = 0; i < x.length; i++) gradient[i] = weight * residual * z[i]!;
     for (let i = 0; trends && i < TRENDS; i++) {
       gradient[x.length + i] = weight * trends.gradient[i]!;
       z[x.length + i] = trends.integrals[1 + i]! / (curvature || 1);
     }
-    return { x, z, gradient, outcome, counts };
+    return { x, z, gradient, outcome, complete };
   };
 };

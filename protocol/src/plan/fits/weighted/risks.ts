@@ -29,14 +29,17 @@ const predictor = (training: PlanTraining, model: WeightedModel, level: number, 
   };
 };
 
+/** Differences are divided by the greatest one, so it must not be zero. */
+const LEAST_DIFFERENCE = 0.001;
+
 /** A risk changes by at most a quarter of the change in its log-odds. */
 const greatestDifference = (training: PlanTraining, { centres, scales, coefficients }: WeightedModel): number => {
   const at = training.weighted!.risksOf!;
-  const reach = (i: number): number => (i === at ? 1 : Math.max(centres[i]!, 1 - centres[i]!)) / scales[i]!;
+  const farthest = (i: number): number => (i === at ? 1 : Math.max(centres[i]!, 1 - centres[i]!)) / scales[i]!;
   const changes = factorsOfTerms(training).map((factors) =>
-    factors.reduce((product, i) => product * reach(i), Number(factors.includes(at))),
+    factors.includes(at) ? factors.reduce((product, i) => product * farthest(i), 1) : 0,
   );
-  return clamp(inner(changes, coefficients.map(Math.abs)) / 4, 0.001, 1);
+  return clamp(inner(changes, coefficients.map(Math.abs)) / 4, LEAST_DIFFERENCE, 1);
 };
 
 /** The squares only add a little to the variance, so they leave the budget to the others. */
@@ -51,13 +54,13 @@ export const riskSegment: SegmentMaker = (training, share) =>
     return {
       norm: Math.sqrt(2 + SQUARE_WEIGHT * SQUARE_WEIGHT),
       write: (row, into) => {
-        const counts = completeness(training, row);
+        const complete = completeness(training, row);
         const { risk } = unexposed(row);
         const difference = (exposed(row).risk - risk) / unit;
-        into[0] = counts * risk;
-        into[1] = counts * (1 - risk);
-        into[2] = counts * difference;
-        into[3] = counts * SQUARE_WEIGHT * difference * difference;
+        into[0] = complete * risk;
+        into[1] = complete * (1 - risk);
+        into[2] = complete * difference;
+        into[3] = complete * SQUARE_WEIGHT * difference * difference;
       },
     };
   });
@@ -74,16 +77,16 @@ export const riskSlopeSegment: SegmentMaker = (training, share) => {
     const at = training.weighted!.risksOf!;
     const column = basisColumns(model.basis, size)[1 + at]!;
     const terms = factorsOfTerms(training).filter((factors) => factors.includes(at)).length;
-    const jump = Math.sqrt(terms * inner(column, column)) / model.scales[at]!;
+    const exposureNorm = Math.sqrt(terms * inner(column, column)) / model.scales[at]!;
     return {
-      norm: (jump + model.gradientBound / 2) / 4,
+      norm: (exposureNorm + model.gradientBound / 2) / 4,
       write: (row, into) => {
-        const counts = completeness(training, row);
+        const complete = completeness(training, row);
         const without = unexposed(row);
         const { slope, z } = exposed(row);
         for (let i = 0; i < size; i++) {
-          into[i] = counts * RISK_SLOPE_WEIGHT * without.slope * without.z[i]!;
-          into[size + i] = counts * (slope * z[i]! - without.slope * without.z[i]!);
+          into[i] = complete * RISK_SLOPE_WEIGHT * without.slope * without.z[i]!;
+          into[size + i] = complete * (slope * z[i]! - without.slope * without.z[i]!);
         }
       },
     };

@@ -25,12 +25,13 @@ import {
 } from '../estimator.ts';
 import { lifeTableSegment, lifeTablesOf } from '../survival.ts';
 import { identityBasis } from './basis.ts';
-import { clarityOf, firstLimits, nextResidualLimit, slackOf, withBounds, type FitSize } from './bounds.ts';
+import { hessianSignalToNoise, boundMultiplier, withBounds, type FitSize } from './bounds.ts';
 import { coefficientCount, hasNumericLabel, termCount, timeSteps } from './design.ts';
+import { firstLimits, nextResidualLimit } from './limits.ts';
 import { baseLogOdds, decodeModel, encodeModel, isModel, type WeightedModel } from './model.ts';
 import { riskSegment, riskSlopeSegment } from './risks.ts';
 import { centreSegment, firstScales, secondScales, spreadSegment } from './scales.ts';
-import { stepped } from './step.ts';
+import { dampedNewtonStep } from './step.ts';
 import {
   aucMeasurement,
   meatSegment,
@@ -44,8 +45,15 @@ import {
 
 /** In percent of the budget. Each step between gets more than the one before. */
 const BUDGET = { centres: 4, spreads: 3, between: 31, last: 62 };
+/** Parts of their round's budget. All shares have the evidence that tuning.ts names. */
 const COUNT_SHARE = 0.35;
 const AUC_SHARE = 0.03;
+const LIFE_TABLE_SHARE = 0.65;
+const EARLY_RESIDUAL_SHARE = 0.2;
+/** The rounds between get budget in the proportions 3 : 4 : 5 and so on. */
+const FIRST_STEP_WEIGHT = 3;
+/** The first, the second and the last. */
+const FIXED_ROUNDS = 3;
 
 const SEGMENTS = {
   counts: countSegment,
@@ -91,9 +99,9 @@ const sharesOf = (training: PlanTraining, round: number): Share[] => {
     ...others.filter(([, share]) => share > 0),
   ];
   if (round === 0) return beside('centres', [['counts', COUNT_SHARE]]);
-  if (round === 1) return beside('spreads', [['table', training.kind === 'cox' ? 0.65 : 0]]);
+  if (round === 1) return beside('spreads', [['table', training.kind === 'cox' ? LIFE_TABLE_SHARE : 0]]);
   if (isLast(training, round)) return beside('newton', lastShares(training));
-  return beside('newton', [['residuals', hasNumericLabel(training) ? 0.2 : 0]]);
+  return beside('newton', [['residuals', hasNumericLabel(training) ? EARLY_RESIDUAL_SHARE : 0]]);
 };
 
 const realSegmentsOf = (training: PlanTraining, round: number) =>
@@ -160,7 +168,7 @@ const improved = (
 ): WeightedModel => {
   const size = fitSizeOf(counts!);
   return {
-    ...stepped(training, model, newton!, slackOf(training, model, size)),
+    ...dampedNewtonStep(training, model, newton!, boundMultiplier(training, model, size)),
     ...(residuals && nextResidualLimit(training, model, size, residuals)),
   };
 };
@@ -169,23 +177,26 @@ const nextModel = (training: PlanTraining, before: ModelState | undefined, sums:
   if (!before) return centred(training, sums);
   const model = decodeModel(training, before.parameters);
   if (isLast(training, before.rounds)) return model;
-  const next = (before.rounds === 1 ? standardized : improved)(training, model, sums);
+  const next = before.rounds === 1 ? standardized(training, model, sums) : improved(training, model, sums);
   return withBounds(training, next, fitSizeOf(sums.counts!), training.rounds - before.rounds - 1);
 };
 
-/** With less clarity than this, noise would leave the intervals unbounded. */
-export const LEAST_CLARITY = 6;
+/** With a lower `hessianSignalToNoise`, noise would leave the intervals unbounded. */
+export const LEAST_SIGNAL_TO_NOISE = 6;
 
 const stopOf = (training: PlanTraining, round: number, model: WeightedModel, counts: Measured): ModelState['stop'] => {
   const [no, yes] = labelCounts(counts);
   const rarer = training.kind === 'logit' ? Math.min(no, yes) : yes;
-  if (!hasNumericLabel(training) && rarer < 2 * counts.noise + 0.5) return 'labels';
-  return round === 1 && clarityOf(training, model, fitSizeOf(counts)) < LEAST_CLARITY ? 'noise' : undefined;
+  const mayBeNobody = rarer < 2 * counts.noise + 0.5;
+  if (!hasNumericLabel(training) && mayBeNobody) return 'labels';
+  return round === 1 && hessianSignalToNoise(training, model, fitSizeOf(counts)) < LEAST_SIGNAL_TO_NOISE
+    ? 'noise'
+    : undefined;
 };
 
 export const weightedFit: Estimator = {
   shares: (rounds) => {
-    const between = range(rounds - 3).map((i) => i + 3);
+    const between = range(rounds - FIXED_ROUNDS).map((i) => i + FIRST_STEP_WEIGHT);
     const unit = between.reduce((sum, weight) => sum + weight, 0);
     return [
       BUDGET.centres * unit,

@@ -6,6 +6,7 @@ import type { PlanTraining } from '../../models/plan.ts';
 import { clamp, completeness, realSegment, type Measured, type RealSegment } from '../estimator.ts';
 import { hasNumericLabel, type ColumnScales } from './design.ts';
 import { decodeModel } from './model.ts';
+import { DEVIATION_RATIO } from './tuning.ts';
 
 /** The limit of the residuals rests on the label's figures, so they get less noise. */
 const LABEL_WEIGHT = 1.5;
@@ -17,7 +18,7 @@ const columnsOf = (training: PlanTraining) => {
     at,
     most,
     levels: features.filter((other) => other.name === name).length,
-    weight: Number(kind !== 'cox' || at < features.length - 1),
+    weight: kind === 'cox' && at === features.length - 1 ? 0 : 1,
   }));
   const weight = hasNumericLabel(training) ? LABEL_WEIGHT : 0;
   return [...inputs, { at: features.length, most: label!.most, levels: 1, weight }];
@@ -45,18 +46,24 @@ export const centreSegment = (training: PlanTraining, share: number): RealSegmen
 /** A row tells values apart down to a tenth of this. */
 const LEAST_SCALE = 0.000_01;
 
-/** The scales are the greatest deviations that the centres allow. `yes` counts the true labels. */
+/** A centre keeps one deviation of noise from the ends of its range, but no more than this. */
+const MAX_MARGIN = 0.25;
+
+/**
+ * The scales are the greatest standard deviations that the centres allow, by the inequality of
+ * Bhatia and Davis (2000). `yes` counts the true labels.
+ */
 export const firstScales = (training: PlanTraining, people: number, yes: number, sums: Measured): ColumnScales => {
   const centres = columnsOf(training).map(({ at, most, levels, weight }) => {
     if (weight === 0) return clamp(yes / people, LEAST_SCALE, 1 - LEAST_SCALE);
     const across = sums.values[2 * at]! / weight / people;
     const mean = levels > 1 ? across : (1 + across) / 2;
-    const doubt = clamp(sums.noise / weight / people / (levels > 1 ? 1 : 2), LEAST_SCALE, 0.25);
-    if (most === 1) return clamp(mean, doubt, 1 - doubt);
-    const height = Math.max(sums.values[2 * at + 1]! / weight / people, 0) + 2 * doubt;
+    const noiseStdDev = clamp(sums.noise / weight / people / (levels > 1 ? 1 : 2), LEAST_SCALE, MAX_MARGIN);
+    if (most === 1) return clamp(mean, noiseStdDev, 1 - noiseStdDev);
+    const height = Math.max(sums.values[2 * at + 1]! / weight / people, 0) + 2 * noiseStdDev;
     const onCircle = (1 + across / Math.sqrt(across * across + height * height)) / 2;
     // The circle's centre lies between the mean and the nearer end of the range.
-    const centre = onCircle < 0.5 ? clamp(mean - doubt, onCircle, 0.5) : clamp(mean + doubt, 0.5, onCircle);
+    const centre = onCircle < 0.5 ? clamp(mean - noiseStdDev, onCircle, 0.5) : clamp(mean + noiseStdDev, 0.5, onCircle);
     return clamp(centre, LEAST_SCALE, 1 - LEAST_SCALE);
   });
   return { centres, scales: centres.map((centre) => Math.sqrt(centre * (1 - centre))) };
@@ -85,9 +92,10 @@ export const spreadSegment = (training: PlanTraining, share: number): RealSegmen
   });
 };
 
-/** The standard deviation over the mean absolute one. It is 1.25 for a normal distribution. */
-export const DEVIATION_RATIO = 1.3;
+/** No number from 0 to 1 has a greater standard deviation. */
+const MAX_SCALE = 0.5;
 
+/** Corrects each number's centre, and takes its scale from its mean absolute deviation. */
 export const secondScales = (
   training: PlanTraining,
   first: ColumnScales,
@@ -102,7 +110,7 @@ export const secondScales = (
     const below = sums.values[2 * at + 1]!;
     const centre = first.centres[at]!;
     centres[at] = clamp(centre + unit * (above - below), centre / 2, (1 + centre) / 2);
-    scales[at] = clamp(DEVIATION_RATIO * unit * Math.max(above + below, 2 * sums.noise), LEAST_SCALE, 0.5);
+    scales[at] = clamp(DEVIATION_RATIO * unit * Math.max(above + below, 2 * sums.noise), LEAST_SCALE, MAX_SCALE);
   }
   return { centres, scales };
 };

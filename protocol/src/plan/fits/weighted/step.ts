@@ -1,79 +1,94 @@
 /**
- * A cautious step of Newton's method, and the next basis. They only choose where the next round
- * measures. The answer is a plain step from the last such place.
+ * A damped step of Newton's method, and the next basis. They only choose where the next round
+ * measures. The answer is a plain step from the last such model.
  */
 import type { PlanTraining } from '../../models/plan.ts';
 import { clamp, type Measured } from '../estimator.ts';
 import { hessianError } from '../numerics.ts';
 import { inner, quadraticForm, times, withEigenvalues, type Symmetric, type Vector } from '../symmetric.ts';
-import { basisColumns, denoisedPairs, nextBasis, stepOfMove } from './basis.ts';
-import { jumpsOfTerms } from './design.ts';
+import { basisColumns, shrunkEigenpairs, nextBasis, stepInBasis } from './basis.ts';
+import { indicatorSteps } from './design.ts';
 import type { WeightedModel } from './model.ts';
 import { splitNewton } from './sums.ts';
-
-/** A step moves the scores by at most this, as a root mean square. */
-const MAX_STRIDE = 2.5;
+import { DAMPING, WHITENING } from './tuning.ts';
 
 /**
- * Where a small group has 11 times the expected events, a plain step raises its score by 10, and
- * ln 11 would be right. A step that noise could explain is held to 1.
+ * Limits the change of a category's coefficient. Where a small group has 11 times the expected
+ * events, a plain step raises its linear predictor by 10, and ln 11 would be right. The square root
+ * stands in for the logarithm, which does not replay exactly.
  */
-const limitedForGroups = (move: Vector, jumps: Vector, doubts: Vector): Vector =>
-  move.map((value, i) => {
-    const jump = jumps[i];
-    if (!jump) return value;
-    const limit = clamp(Math.sqrt(Math.max(Math.abs(value) - 2 * doubts[i]!, 0) * jump), 1, MAX_STRIDE) / jump;
-    return clamp(value, -limit, limit);
-  });
-
-/** Spreading the scores changes the mean prediction, and the intercept takes that back. */
-const levelled = ({ kind }: PlanTraining, model: WeightedModel, hessian: Symmetric, step: Vector): Vector => {
-  const weight = hessian[0]![0]!;
-  const stride = Math.sqrt(quadraticForm(hessian, step) / weight);
-  const short = step.map((value) => (value * MAX_STRIDE) / Math.max(stride, MAX_STRIDE));
-  const shift = inner(hessian[0]!, short) / weight;
-  const square = quadraticForm(hessian, short) / weight - shift * shift;
-  if (kind !== 'logit') return short.with(0, short[0]! - Math.min(square / 2, 1));
-  if (model.coefficients.slice(1).some((value) => value !== 0)) return short;
-  // From the model without features, Fisher's discriminant is nearer than Newton's step.
-  const share = model.centres.at(-1)!;
-  const unexplained = Math.max(1 - square * share * (1 - share), 0.4);
-  return short.with(0, short[0]! - (0.5 - share) * square).map((value) => value / unexplained);
+const limitedForCategory = (change: number, indicatorStep: number, noiseStdDev: number): number => {
+  const beyondNoise = Math.max(Math.abs(change) - DAMPING.noiseDeviations * noiseStdDev, 0);
+  const radius = clamp(Math.sqrt(beyondNoise * indicatorStep), DAMPING.categoryRadius, DAMPING.trustRadius);
+  const limit = radius / indicatorStep;
+  return clamp(change, -limit, limit);
 };
 
-/** Stretching a rare group beyond so many times the usual |z|^2 only takes its weight away. */
-const RAREST = 3;
-/** This keeps a constant or collinear column from being stretched until its rounding shows. */
-const LEAST_RIDGE = 0.000_1;
+const withinTrustRegion = (hessian: Symmetric, step: Vector): Vector => {
+  const length = Math.sqrt(quadraticForm(hessian, step) / hessian[0]![0]!);
+  return step.map((value) => (value * DAMPING.trustRadius) / Math.max(length, DAMPING.trustRadius));
+};
 
-/** A basis that is stretched too far does less harm than a step that goes too far. */
-const BASIS_FLOOR = 0.6;
+/** Spreading the linear predictors changes the mean prediction. The intercept takes that back. */
+const withCorrectedIntercept = (
+  { kind }: PlanTraining,
+  model: WeightedModel,
+  hessian: Symmetric,
+  step: Vector,
+): Vector => {
+  const totalWeight = hessian[0]![0]!;
+  const mean = inner(hessian[0]!, step) / totalWeight;
+  const variance = quadraticForm(hessian, step) / totalWeight - mean * mean;
+  // The mean of a log-normal rate grows by exp(variance / 2).
+  if (kind !== 'logit') return step.with(0, step[0]! - Math.min(variance / 2, DAMPING.maxInterceptCorrection));
+  const isFirstStep = model.coefficients.slice(1).every((value) => value === 0);
+  if (!isFirstStep) return step;
+  // From the model without features, Fisher's linear discriminant is nearer than Newton's step.
+  const risk = model.centres.at(-1)!;
+  const unexplained = Math.max(1 - variance * risk * (1 - risk), DAMPING.leastUnexplained);
+  return step.with(0, step[0]! - (0.5 - risk) * variance).map((value) => value / unexplained);
+};
 
-/** `sums` are those of `newtonSegment`. */
-export const stepped = (training: PlanTraining, model: WeightedModel, sums: Measured, slack: number): WeightedModel => {
-  const { gradient, hessian } = splitNewton(sums, model);
+/** Averages the noise of several rounds once the model stands still (James and Stein 1961). */
+const shrinkageOf = ({ values, noise }: Measured): number => {
+  const noiseShare = ((values.length - 2) * noise * noise) / inner(values, values);
+  return clamp(1 - noiseShare, DAMPING.leastShrinkage, 1);
+};
+
+/** `sums` are those of `newtonSegment`, and `multiplier` is that of the bounds. */
+export const dampedNewtonStep = (
+  training: PlanTraining,
+  model: WeightedModel,
+  sums: Measured,
+  multiplier: number,
+): WeightedModel => {
+  const { gradient, hessian: measured } = splitNewton(sums, model);
   const size = model.coefficients.length;
-  const pairs = denoisedPairs(hessian, size);
-  const floor = hessianError(hessian) * Math.sqrt(size);
-  const raised = (value: number): number => Math.max(value, floor);
-  const matrix = withEigenvalues(pairs, raised);
-  const inverse = withEigenvalues(pairs, (value) => 1 / raised(value));
-  // The factor of James and Stein averages the noise of several rounds once the model stands still.
-  const ofNoise = ((size - 2) * gradient.noise * gradient.noise) / inner(gradient.values, gradient.values);
-  const plain = times(inverse, gradient.values).map((value) => value * clamp(1 - ofNoise, 0.5, 1));
+  const pairs = shrunkEigenpairs(measured, size);
+  const floor = hessianError(measured) * Math.sqrt(size);
+  const hessian = withEigenvalues(pairs, (value) => Math.max(value, floor));
+  const inverse = withEigenvalues(pairs, (value) => 1 / Math.max(value, floor));
   const columns = basisColumns(model.basis, size);
-  const jumps = jumpsOfTerms(training, model);
-  const doubts = columns.map((column) => times(inverse, column)).map((u) => gradient.noise * Math.sqrt(inner(u, u)));
-  const limited = stepOfMove(columns, limitedForGroups(times(columns, plain), jumps, doubts));
-  const move = times(columns, training.kind === 'ols' ? plain : levelled(training, model, matrix, limited));
-  const ridges = jumps.map((jump) => LEAST_RIDGE + (jump * jump) / (RAREST * size * slack * slack)).with(0, 0);
+  const indicators = indicatorSteps(training, model);
+
+  const damped = (step: Vector): Vector => {
+    const limited = times(columns, step).map((change, i) => {
+      if (!indicators[i]) return change;
+      const influence = times(inverse, columns[i]!);
+      return limitedForCategory(change, indicators[i], gradient.noise * Math.sqrt(inner(influence, influence)));
+    });
+    return withCorrectedIntercept(training, model, hessian, withinTrustRegion(hessian, stepInBasis(columns, limited)));
+  };
+  const shrinkage = shrinkageOf(gradient);
+  const newtonStep = times(inverse, gradient.values).map((value) => value * shrinkage);
+  const changes = times(columns, training.kind === 'ols' ? newtonStep : damped(newtonStep));
+
+  const maxLeverage = WHITENING.maxLeverage * size * multiplier * multiplier;
+  const ridges = indicators.map((step, i) => (i === 0 ? 0 : WHITENING.leastRidge + (step * step) / maxLeverage));
+  const toWhiten = withEigenvalues(pairs, (value) => Math.max(value, WHITENING.eigenvalueFloor * floor));
   return {
     ...model,
-    coefficients: model.coefficients.map((value, i) => value + move[i]!),
-    basis: nextBasis(
-      model.basis,
-      withEigenvalues(pairs, (value) => Math.max(value, BASIS_FLOOR * floor)),
-      ridges,
-    ),
+    coefficients: model.coefficients.map((value, i) => value + changes[i]!),
+    basis: nextBasis(model.basis, toWhiten, ridges),
   };
 };

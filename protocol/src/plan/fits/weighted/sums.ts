@@ -30,9 +30,9 @@ const overPeople =
 /** The Hessian and the gradient share one bound, because few people are large in both. */
 export const newtonSegment = overPeople(
   (size) => triangleSize(size) + size,
-  ({ z, gradient, outcome: { weight, curvature, trends }, counts }, model, into) => {
+  ({ z, gradient, outcome: { weight, curvature, trends }, complete }, model, into) => {
     const end = triangleSize(z.length);
-    const factor = (counts * weight) / model.hessianBound;
+    const factor = (complete * weight) / model.hessianBound;
     writeProducts(z, factor * curvature, into);
     for (let i = 0; i < z.length; i++) into[end + i] = gradient[i]! / model.gradientBound;
     if (!trends) return;
@@ -55,10 +55,10 @@ export const splitNewton = ({ values, noise }: Measured, model: WeightedModel) =
 });
 
 /** Under a bound of more than so many usual residuals, a usual square would round to zero. */
-const MEAT_REACH = 500;
+const MEAT_RESIDUALS = 500;
 
 export const meatBound = ({ gradientBound, residualSize }: WeightedModel): number => {
-  const norm = Math.min(gradientBound, MEAT_REACH * residualSize);
+  const norm = Math.min(gradientBound, MEAT_RESIDUALS * residualSize);
   return norm * norm;
 };
 
@@ -75,16 +75,16 @@ export const traceSegment = overPeople(
 
 export const removedSegment = overPeople(
   () => 1,
-  ({ outcome, counts }, _, into) => into.fill(counts * (1 - outcome.weight * outcome.timeKept)),
+  ({ outcome, complete }, _, into) => into.fill(complete * (1 - outcome.weight * outcome.timeKept)),
 );
 
 /** The sizes of the residuals within their limit, and the people above and below it. */
 export const residualSegment = overPeople(
   () => 3,
-  ({ outcome: { reach }, counts }, _, into) => {
-    into[0] = counts * Number(Math.abs(reach) <= 1) * Math.abs(reach);
-    into[1] = counts * Number(reach > 1);
-    into[2] = counts * Number(reach < -1);
+  ({ outcome: { relativeResidual }, complete }, _, into) => {
+    into[0] = complete * Number(Math.abs(relativeResidual) <= 1) * Math.abs(relativeResidual);
+    into[1] = complete * Number(relativeResidual > 1);
+    into[2] = complete * Number(relativeResidual < -1);
   },
 );
 
