@@ -46,7 +46,10 @@ const timeProblems = (
     `About ${formatNumber(negative)} people have a negative ${time.name}, and are left out. Check how it is computed, or leave them out with WHERE.`,
     { columns: [time.name] },
   );
-  return [...(negative > 0.5 + DEVIATIONS.negativeTimes * noise ? [early] : []), ...(isCoarse && !isExact(time) ? [coarse] : [])];
+  return [
+    ...(negative > 0.5 + DEVIATIONS.negativeTimes * noise ? [early] : []),
+    ...(isCoarse && !isExact(time) ? [coarse] : []),
+  ];
 };
 
 const standOut = (events: LifeTable['events'], noise: number): boolean =>

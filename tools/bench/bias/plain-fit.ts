@@ -1,0 +1,96 @@
+/** Plain maximum likelihood by coordinate ascent. It shares no code with the fits under test. */
+import type { PlainRow } from '@scs/statistics/internal/fit/testing/studies.ts';
+import type { Regression } from './fit-scenarios.ts';
+
+/** People with the same row. */
+interface Cell {
+  readonly people: number;
+  readonly x: readonly number[];
+  readonly time: number;
+  readonly y: number;
+  predictor: number;
+}
+
+/** The log-likelihood's first derivative over its negative second one, for one coefficient. */
+type NewtonStep = (cells: readonly Cell[], term: number) => number;
+
+const glm =
+  (meanOf: (predictor: number) => number, varianceOf: (mean: number) => number): NewtonStep =>
+  (cells, term) => {
+    let score = 0;
+    let information = 0;
+    for (const { people, x, y, predictor } of cells) {
+      score += people * x[term]! * (y - meanOf(predictor));
+      information += people * x[term]! ** 2 * varianceOf(meanOf(predictor));
+    }
+    return score / information;
+  };
+
+/** The partial likelihood with Efron's ties. The cells begin with the latest. */
+const cox: NewtonStep = (cells, term) => {
+  let score = 0;
+  let information = 0;
+  const atRisk = [0, 0, 0];
+  for (const tied of Map.groupBy(cells, ({ time }) => time).values()) {
+    const dying = [0, 0, 0];
+    let deaths = 0;
+    for (const { people, x, y, predictor } of tied) {
+      deaths += people * y;
+      score += people * y * x[term]!;
+      for (const power of atRisk.keys()) {
+        const moment = people * Math.exp(predictor) * x[term]! ** power;
+        atRisk[power]! += moment;
+        dying[power]! += y * moment;
+      }
+    }
+    for (let death = 0; death < deaths; death++) {
+      const moment = (power: number): number => atRisk[power]! - (dying[power]! * death) / deaths;
+      score -= moment(1) / moment(0);
+      information += moment(2) / moment(0) - (moment(1) / moment(0)) ** 2;
+    }
+  }
+  return score / information;
+};
+
+const STEPS: Readonly<Record<Regression, NewtonStep>> = {
+  linear: glm(
+    (predictor) => predictor,
+    () => 1,
+  ),
+  logistic: glm(
+    (predictor) => 1 / (1 + Math.exp(-predictor)),
+    (mean) => mean * (1 - mean),
+  ),
+  poisson: glm(Math.exp, (mean) => mean),
+  cox,
+};
+
+const MAX_SWEEPS = 500;
+const TOLERANCE = 1e-6;
+
+/** Returns the coefficients of the first `features` columns. Equal rows must be one object. */
+export const plainSlopes = (regression: Regression, rows: readonly PlainRow[], features: number): number[] => {
+  const intercept = regression === 'cox' ? [] : [1];
+  const cells = Array.from(
+    Map.groupBy(rows, (row) => row),
+    ([row, { length }]): Cell => ({
+      people: length,
+      x: [...row.slice(0, features), ...intercept],
+      time: row.at(-2)!,
+      y: row.at(-1)!,
+      predictor: 0,
+    }),
+  ).toSorted((a, b) => b.time - a.time);
+  const coefficients = cells[0]!.x.map(() => 0);
+  for (let sweep = 0, moved = Infinity; sweep < MAX_SWEEPS && moved > TOLERANCE; sweep++) {
+    moved = 0;
+    for (const term of coefficients.keys()) {
+      const full = STEPS[regression](cells, term) || 0;
+      const step = regression === 'linear' ? full : Math.max(-0.5, Math.min(0.5, full));
+      coefficients[term]! += step;
+      for (const cell of cells) cell.predictor += step * cell.x[term]!;
+      moved += Math.abs(step);
+    }
+  }
+  return coefficients.slice(0, features);
+};
