@@ -3,6 +3,7 @@ import { expect, onTestFinished, test } from 'vitest';
 import { economyIn } from '@scs/protocol/rules';
 import { testKey } from '@scs/protocol/testing/keys.ts';
 import { LONG_RUN } from '@scs/protocol/testing/long-run.ts';
+import { Export } from '../rights-api/api.ts';
 import { PersonEarnings } from '../rights-api/earnings-api.ts';
 import { promiseLeaves } from '../store/dividends/leaves.ts';
 import { saveRootNumber } from '../store/dividends/tables.ts';
@@ -89,6 +90,13 @@ test('K6, C4: she proves an account after she has earned, erases, and is still p
     pending: earned,
     published: '0',
   });
+  const exported = async (subject: string) => Export.parse(await as(subject, { path: '/v1/export' })).earnings;
+  expect(await exported('ann')).toEqual({
+    account: { address: ANN.address, proved: true },
+    pending: earned,
+    lapsed: '0',
+  });
+  expect(await exported('ben')).toEqual({ pending: '0', lapsed: '0' });
   expect(await as('ann', { method: 'POST', path: '/v1/erase', body: '{"confirm":"erase"}' })).toEqual({
     erased: true,
     owedTo: ANN.address,

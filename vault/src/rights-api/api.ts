@@ -202,6 +202,9 @@ export const Export = z
     documents: Documents,
     features: Features,
     receipts: z.array(ExportedReceipt),
+    earnings: PersonEarnings.pick({ account: true, pending: true, lapsed: true })
+      .optional()
+      .describe('The payout account and the unpaid amounts. GET /v1/earnings also has the proofs of payouts.'),
   })
   .meta({ description: 'All that is held of the subject; documents are named, and taken one by one.' });
 

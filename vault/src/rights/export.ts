@@ -39,7 +39,21 @@ const paged = <From, To>(
 };
 const { consents, uses, domains, receipts } = Export.shape;
 
-const jsonParts = (held: SubjectExport, subject: string, context: RightsContext): AsyncIterable<string> =>
+type ExportedEarnings = z.input<typeof Export>['earnings'];
+const earningsOf = async ({ dividends }: RightsContext, subject: string): Promise<ExportedEarnings> => {
+  if (!dividends) return undefined;
+  const { account, pending, lapsed } = await dividends.ofPerson(subject);
+  // As on her page, a proved account also shows what it earned as a producer of imported records.
+  const allPending = account?.proved ? (await dividends.earnedBy(account.address, { limit: 1 })).pending : pending;
+  return { ...(account && { account }), pending: `${allPending}`, lapsed: `${lapsed}` };
+};
+
+const jsonParts = (
+  held: SubjectExport,
+  subject: string,
+  context: RightsContext,
+  earnings: ExportedEarnings,
+): AsyncIterable<string> =>
   streamJson({
     vault: context.store.vault,
     exportedAt: new Date(context.now()).toISOString(),
@@ -62,6 +76,7 @@ const jsonParts = (held: SubjectExport, subject: string, context: RightsContext)
     documents: held.documents,
     features: held.features,
     receipts: paged(receipts, held.receipts),
+    ...(earnings && { earnings }),
   });
 const csvParts = async function* (
   columns: readonly string[],
@@ -81,6 +96,7 @@ export const exportAnswer = async (
   const { store } = context;
   if (domain !== undefined && !store.storedColumns.has(domain)) throw new RequestRefused('NotFound');
   if (format === 'csv' && domain === undefined) throw new RequestRefused('RequestInvalid');
+  const earnings = await earningsOf(context, subject);
   const held = await openSubjectExport(
     store,
     subject,
@@ -94,7 +110,7 @@ export const exportAnswer = async (
   const close = (): Promise<void> => held.close();
   return format === 'csv' && first
     ? new Download(`${first.domain}.csv`, 'text/csv; charset=utf-8', csvParts(first.columns, first.records), close)
-    : new Download('export.json', 'application/json', jsonParts(held, subject, context), close);
+    : new Download('export.json', 'application/json', jsonParts(held, subject, context, earnings), close);
 };
 
 /**
