@@ -1,0 +1,87 @@
+/** Scores marks of bias: unmarked intervals must hold, and sound numbers must stay unmarked. */
+import { total } from '@scs/statistics/numbers';
+import { median } from '../figures.ts';
+
+/** In a hidden scenario, the bias comes from too few people to stand out from the noise. */
+export type Group = 'tame' | 'hard' | 'hidden';
+
+/** A withheld number is marked, and its value is NaN. */
+export interface Drawn {
+  readonly value: number;
+  readonly low: number;
+  readonly high: number;
+  readonly isMarked: boolean;
+}
+
+export interface MeasuredNumber {
+  readonly truth: number;
+  readonly draws: readonly Drawn[];
+  /** In a tame scenario, the widths of its intervals without the rule and without its cost. */
+  readonly plainWidths?: readonly number[];
+}
+
+export interface Measured {
+  readonly kind: string;
+  readonly group: Group;
+  readonly numbers: readonly MeasuredNumber[];
+}
+
+/** Makes the scenario of a seed, and answers it under so many draws of noise. */
+export type Family = (seed: number, draws: number) => Promise<Measured>;
+
+const mean = (numbers: readonly number[]): number => total(numbers) / numbers.length;
+const percent = (share: number): string => (Number.isNaN(share) ? '' : `${(100 * share).toFixed(1)} %`);
+const numbersOf = (scenarios: readonly Measured[]) => scenarios.flatMap(({ numbers }) => numbers);
+
+const coverage = (numbers: readonly MeasuredNumber[], among: 'marked' | 'unmarked'): number =>
+  mean(
+    numbers.flatMap(({ truth, draws }) =>
+      draws
+        .filter(({ isMarked }) => isMarked === (among === 'marked'))
+        .map(({ low, high }) => Number(low <= truth && truth <= high)),
+    ),
+  );
+
+const markedShare = (numbers: readonly MeasuredNumber[]): number =>
+  mean(numbers.flatMap(({ draws }) => draws.map(({ isMarked }) => Number(isMarked))));
+
+/** Whether the mean error over the draws is below half their standard deviation. */
+const hasSmallBias = ({ truth, draws }: MeasuredNumber): boolean => {
+  const values = draws.map(({ value }) => value).filter(Number.isFinite);
+  const centre = mean(values);
+  const variance = total(values.map((value) => (value - centre) ** 2)) / (values.length - 1);
+  return Math.abs(centre - truth) < Math.sqrt(variance) / 2;
+};
+
+/** The geometric mean, over the numbers, of the growth of each one's median width. */
+const widthGrowth = (numbers: readonly MeasuredNumber[]): number => {
+  const logRatios = numbers.map(({ draws, plainWidths = [] }) =>
+    draws.length > 0 && plainWidths.length > 0 ? Math.log(median(draws.map(({ low, high }) => high - low)) / median(plainWidths)) : NaN,
+  );
+  return Math.exp(mean(logRatios.filter(Number.isFinite))) - 1;
+};
+
+const rowOf = (name: string, scenarios: readonly Measured[]): string[] => {
+  const numbers = numbersOf(scenarios);
+  const shares = [
+    coverage(numbers, 'unmarked'),
+    markedShare(numbers),
+    coverage(numbers, 'marked'),
+    markedShare(numbers.filter(hasSmallBias)),
+    scenarios.every(({ group }) => group === 'tame') ? widthGrowth(numbers) : NaN,
+  ];
+  return [name, String(scenarios.length), ...shares.map(percent)];
+};
+
+/** A table with its heading. Hidden scenarios count only in their own row. */
+export const scoreTable = (scenarios: readonly Measured[]): string[][] => {
+  const { tame = [], hard = [], hidden = [] } = Object.groupBy(scenarios, ({ group }) => group);
+  const visible = [...tame, ...hard];
+  return [
+    ['kind', 'scenarios', 'unmarked that hold', 'marked', 'marked that hold', 'marked at a small bias', 'wider by'],
+    rowOf('all but the hidden', visible),
+    rowOf('all tame', tame),
+    ...Array.from(Map.groupBy(visible, ({ kind }) => kind), ([kind, own]) => rowOf(kind, own)),
+    rowOf('hidden', hidden),
+  ];
+};

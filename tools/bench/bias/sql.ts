@@ -1,0 +1,90 @@
+/** Asks a scenario's breakdown with the default options, in two Vaults under the production policy. */
+import { ignoring } from '@scs/client/core';
+import { planReport } from '@scs/client/planner';
+import { loadPostgres, type Postgres } from '@scs/client/postgres';
+import { ask, quoteOf, reportQuoteContext, termsOf, type ReportAnswer, type Setting } from '@scs/client/sql';
+import { withTableFile } from '@scs/client/tables';
+import type { Plan } from '@scs/protocol/plan';
+import { total } from '@scs/statistics/numbers';
+import { LocalGroup, productionPolicy } from '@scs/trial';
+import { cellName, exactSumsOf } from './exact-sums.ts';
+import type { Drawn, Family } from './score.ts';
+import { scenarioOf, truthsOf, type Scenario } from './sql-scenarios.ts';
+
+const TABLE = 'shop.sale';
+const COLUMNS = {
+  sum: 'sum(amount)',
+  mean: 'avg(amount)',
+  share: '100.0 * sum(amount) / sum(sum(amount)) OVER ()',
+};
+
+const policy = productionPolicy();
+
+/** A share is computed 400 times for one answer, so this fake does the arithmetic for PostgreSQL. */
+const withFastQueries = (postgres: Postgres, { statistic }: Scenario): Postgres => {
+  let fields: ReturnType<Postgres['query']>['fields'] | undefined;
+  const query: Postgres['query'] = (sql, parameters = []) => {
+    fields ??= postgres.query(sql, parameters).fields;
+    const cells = JSON.parse(parameters[0]!) as { key0: string | null; value0: number | null }[];
+    const divisor = statistic === 'share' ? total(cells.map(({ value0 }) => value0 ?? 0)) / 100 : 1;
+    const textOf = (value: number | null) => (value === null || divisor <= 0 ? null : String(value / divisor));
+    return { fields, rows: cells.map(({ key0, value0 }) => [key0, textOf(value0)]) };
+  };
+  return { ...postgres, query };
+};
+
+const catalogueOf = ({ hasOneRow, cells }: Scenario) =>
+  withTableFile(
+    `table: ${TABLE}
+rows: ${hasOneRow ? 'one-per-subject' : 'many'}
+columns:
+  segment: { type: text, values: [${Array.from({ length: cells }, (_, cell) => cellName(cell)).join(', ')}] }
+  amount: { type: integer }`,
+    'shop.yaml',
+    'Usage',
+  );
+
+/** A draw that is refused as hopeless has no answer. */
+export const answersTo = async (scenario: Scenario, seed: number, draws: number, given: Partial<Setting> = {}) => {
+  const postgres = await loadPostgres();
+  const catalogue = catalogueOf(scenario);
+  const exactSums = exactSumsOf(scenario);
+  const snapshot = {
+    run: async (plan: Plan) => ({ ok: true as const, value: { cells: exactSums(plan), audience: new Uint8Array() } }),
+    unboundedSums: () => Promise.reject(new Error('The truth comes from the scenario.')),
+  };
+  const vaults = [
+    { vault: 'north/main', domain: TABLE, snapshot },
+    { vault: 'south/main', domain: TABLE },
+  ];
+  const group = new LocalGroup({ catalogue, policy, vaults });
+  const text = `SELECT segment, ${COLUMNS[scenario.statistic]} FROM sale GROUP BY 1`;
+  const report = planReport({ text, name: 'statement' }, catalogue, postgres);
+  const context = await reportQuoteContext(report, policy, termsOf({}), undefined);
+  const setting = { ...group.settingOf(report), ...given };
+  const { preparation } = await quoteOf(report, {}, { ...context, setting }, new Date());
+  const engine = withFastQueries(postgres, scenario);
+  const answers: ReportAnswer[] = [];
+  for (let draw = 0; draw < draws; draw++) {
+    const runner = group.runner({ seed: `${seed} ${draw}`, noise: 'normal' });
+    const answer = await ask(preparation, runner, engine).catch(ignoring('AccuracyUnreachable'));
+    if (answer) answers.push(answer);
+  }
+  return answers;
+};
+
+/** A suppressed cell shows no number, so it has no draw. */
+const drawsOf = (answers: readonly ReportAnswer[], cell: number): Drawn[] =>
+  answers.flatMap(({ statements }) => {
+    const { columns, rows } = statements[0]!.result;
+    const shown = rows.find(([key]) => key!.text === cellName(cell))?.[1];
+    if (!shown?.interval) return [];
+    return [{ value: Number(shown.text), ...shown.interval, isMarked: columns[1]!.noiseOnly === true }];
+  });
+
+export const sqlFamily: Family = async (seed, draws) => {
+  const scenario = scenarioOf(seed);
+  const answers = await answersTo(scenario, seed, draws);
+  const numbers = truthsOf(scenario).map((truth, cell) => ({ truth, draws: drawsOf(answers, cell) }));
+  return { kind: scenario.kind, group: scenario.group, numbers };
+};
