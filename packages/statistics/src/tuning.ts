@@ -198,7 +198,25 @@ export const TAIL = {
   misfit: 0.15,
   /** By this share of a bin's width, its people's norms may differ from the typical one. */
   misplaced: 0.12,
+  /** A bin is a gap if both its neighbours have this many times its people. */
+  gap: 3,
+  /** A bin is a clump if it lies so many deviations off the tail. */
+  clump: 3,
 };
+
+/** The ranges from which tails are drawn. They are wide guesses, which sql-coverage checks. */
+export const TAIL_PRIOR = {
+  /** The fall of the count's logarithm from the first bin to the second. */
+  firstSlope: [-0.3, 1.2],
+  /** The growth of that fall in each further bin. */
+  bend: [0.03, 1.5],
+  /** The inverse of the Pareto index. */
+  extremeValueIndex: [0.05, 0.5],
+  /** The fall of the count's logarithm at a step. */
+  step: [1, 10],
+  /** People are in units of the noise. The width, and the reach past the visible bins, are in bins. */
+  outliers: { people: [0.5, 8], width: [1, 2.5], reach: { linear: 5, square: 7 } },
+} as const;
 
 /** The part that clipping takes. Evidence: sql-coverage. */
 export const LOSS = {
@@ -218,6 +236,18 @@ export const LOSS = {
   normTolerance: 0.8,
   /** The odds that a heavy person's row is below the percentile differ by up to this factor. */
   unlikeOdds: 9,
+  /** By this share, the count of clipped people may differ from a histogram of other days. */
+  drift: 0.1,
+  /** The loss's quantiles at an interval's ends. Noise and unevenness widen the upper one too. */
+  ends: { low: 0.025, high: 0.965 },
+  /** A cautious quantile, for the least that was kept and the least that is added back. */
+  lowQuantile: 0.1,
+  /** A cell's weight in the loss is its mean over the table's, up to `most`, to this `power`. */
+  heavyCell: { most: 3, power: 3 },
+  /** Heavy people spread at most as the average person does, to this power. */
+  spreadPower: 3,
+  /** The least loss counts as none if the estimate is so many times as large. */
+  negligible: 10,
 };
 
 /** Evidence: sql-breakdowns. */

@@ -1,6 +1,6 @@
 /** Made-up people for a forecast, who have the shares and deviations that the analyst expects. */
 import { range, STEP_PARTS, stepsOf, RANGE_PARTS, type FitColumn } from '@scs/protocol/plan';
-import { evenNormals, shuffled, SIMULATIONS } from '@scs/statistics/numbers';
+import { stratifiedNormals, shuffled, SIMULATIONS } from '@scs/statistics/numbers';
 import type { FitDesign } from '@scs/planner/formats';
 import { sum, termName } from '@scs/statistics/fit';
 import type { FitOptions } from '../api/options.ts';
@@ -92,7 +92,7 @@ const featureRows = (columns: readonly FitColumn[], expected: Expectations): num
     // A bell around a skewed column's mean would be cut off, and lose its deviation.
     const margin = Math.min(2 * deviation, 0.5);
     const centre = Math.min(Math.max(mean, margin), 1 - margin);
-    return evenNormals(seed).map((draw) => [partsOf(centre + deviation * draw)]);
+    return stratifiedNormals(seed).map((draw) => [partsOf(centre + deviation * draw)]);
   });
   return range(SIMULATIONS).map((row) => parts.flatMap((part) => part[row]!));
 };

@@ -45,6 +45,7 @@ export const isMostlyNoise = ({ low, high }: Interval): boolean =>
 export const SIMULATIONS = 199;
 const RANK = 4;
 
+/** The Fisher-Yates shuffle. */
 export const shuffled = <Item>(items: readonly Item[], seed: number): Item[] => {
   const uniform = seededUniform(seed);
   const result = [...items];
@@ -57,16 +58,22 @@ export const shuffled = <Item>(items: readonly Item[], seed: number): Item[] => 
   return result;
 };
 
-/** Evenly spaced quantiles of the normal distribution, by Tukey's lambda distribution. */
+/** Tukey's lambda distribution is nearly normal with these (Joiner and Rosenblatt 1971). */
+const TUKEY = { lambda: 0.14, scale: 4.91 };
+
+/** Evenly spaced quantiles of the normal distribution. */
 const QUANTILES = Array.from({ length: SIMULATIONS }, (_, i) => {
   const p = (i + 1) / (SIMULATIONS + 1);
-  return 4.91 * (p ** 0.14 - (1 - p) ** 0.14);
+  return TUKEY.scale * (p ** TUKEY.lambda - (1 - p) ** TUKEY.lambda);
 });
 
-/** One normal draw for each simulation. Only their order is random, so intervals jitter less. */
-export const evenNormals = (seed: number): number[] => shuffled(QUANTILES, seed);
+/**
+ * One normal draw for each simulation, by Latin hypercube sampling (McKay, Beckman and Conover
+ * 1979). Only their order is random, so intervals jitter less.
+ */
+export const stratifiedNormals = (seed: number): number[] => shuffled(QUANTILES, seed);
 
-/** A draw without a value could have been anything, so it counts as beyond both ends. */
+/** The percentile interval. A draw without a value counts as beyond both ends. */
 export const intervalOfDraws = (draws: readonly number[]): Interval => {
   const sorted = Float64Array.from(draws.filter(Number.isFinite)).toSorted();
   const rank = RANK - (SIMULATIONS - sorted.length);

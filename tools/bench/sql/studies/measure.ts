@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { DuckDBConnection } from '@duckdb/node-api';
 import type { AskOptions } from '@scs/client';
-import { evenNormals } from '@scs/statistics/internal/numbers/gaussian.ts';
+import { stratifiedNormals } from '@scs/statistics/internal/numbers/gaussian.ts';
 import { total } from '@scs/statistics/internal/numbers/total.ts';
 import { loadPostgres } from '@scs/client/postgres';
 import { ask, type StatementResult } from '@scs/client/sql';
@@ -44,7 +44,7 @@ const bestFixedError = async (db: DuckDBConnection, column: string, rho: number)
     const bound = 2 ** (step / 4);
     const bias = total(amounts.map((amount) => Math.max(-bound, Math.min(amount, bound)))) - truth;
     const deviation = bound * Math.sqrt(VAULTS.length / (2 * rho));
-    return median(evenNormals(1).map((z) => Math.abs((bias + deviation * z) / truth)));
+    return median(stratifiedNormals(1).map((z) => Math.abs((bias + deviation * z) / truth)));
   });
   return Math.min(...errors);
 };

@@ -3,7 +3,8 @@ import type { Estimate } from '@scs/protocol/sql';
 import { LOSS } from '../../tuning.ts';
 import { SIMULATIONS } from '../../numbers/gaussian.ts';
 import { total } from '../../numbers/total.ts';
-import { resample, type Population, type TrueHistogram } from './tail.ts';
+import { resample } from '../../numbers/sampling.ts';
+import type { Population, TrueHistogram } from './tail.ts';
 
 export interface BoundedSum {
   readonly population: Population;
@@ -49,6 +50,7 @@ const scaleAlone = (sum: DrawnSum): Loss => {
 /**
  * Sums with a shared factor are scaled by the smallest factor of each person. Histograms don't say
  * who is who, so the heaviest person of one sum is taken to be the heaviest of the others too.
+ * This is the comonotonic coupling. Each step takes equally many people off the top of each histogram.
  */
 const scaleTogether = (sums: readonly DrawnSum[]): Loss[] => {
   const walks = sums.map((sum) => {
@@ -59,7 +61,10 @@ const scaleTogether = (sums: readonly DrawnSum[]): Loss[] => {
     let people = Infinity;
     let factor = 1;
     for (const walk of walks) {
-      while (walk.left <= 0 && walk.bin > 0) walk.left = walk.sum.histogram.counts[--walk.bin]!;
+      while (walk.left <= 0 && walk.bin > 0) {
+walk.bin--;
+walk.left = walk.sum.histogram.counts[walk.bin]!;
+}
       if (walk.left <= 0) continue;
       people = Math.min(people, walk.left);
       factor = Math.min(factor, walk.sum.bound / normIn(walk.sum, walk.bin));
@@ -91,7 +96,7 @@ export const lossesWithMinority = ({ population, bound }: BoundedSum): Loss[] =>
 
 /**
  * `SIMULATIONS` draws from the least loss to the greatest. Those that agree with the count of
- * people clipped come more often. The other sums clip about `related` people in this sum's group,
+ * people clipped come more often, by importance resampling. The other sums clip about `related` people in this sum's group,
  * and `unrelated` ones outside it.
  */
 const likelyDraws = (
@@ -108,12 +113,12 @@ const likelyDraws = (
       const most = unrelated + Math.max(people, related) + LOSS.otherPeople * Math.min(people, related);
       const nearest = Math.min(Math.max(counted, people), most);
       // The two counts may be of other days, and of somewhat other people.
-      const variance = (scaledDown?.deviation ?? 0) ** 2 + (0.1 * nearest) ** 2 + 1;
-      return { drawn, lost, surprise: (counted - nearest) / Math.sqrt(variance) };
+      const variance = (scaledDown?.deviation ?? 0) ** 2 + (LOSS.drift * nearest) ** 2 + 1;
+      return { drawn, lost, zScore: (counted - nearest) / Math.sqrt(variance) };
     })
     .toSorted((a, b) => a.lost - b.lost);
-  if (outcomes.every(({ surprise }) => surprise > LOSS.unexplained)) return undefined;
-  const logWeights = outcomes.map(({ drawn, surprise }) => drawn.histogram.logWeight - surprise ** 2 / 2);
+  if (outcomes.every(({ zScore }) => zScore > LOSS.unexplained)) return undefined;
+  const logWeights = outcomes.map(({ drawn, zScore }) => drawn.histogram.logWeight - zScore ** 2 / 2);
   return resample(outcomes, logWeights, SIMULATIONS).map(({ drawn }) => drawn);
 };
 

@@ -1,11 +1,15 @@
 /**
  * Estimates the true sum of each cell from the clipped and noised one: it adds back what clipping
  * took, and widens the interval by the doubt about that (ADR 0096).
+ *
+ * It is a ratio estimator: each cell grows by the share that the whole table lost. The interval adds
+ * three errors in quadrature, for each side apart (MOVER, Zou and Donner 2008): the noise, the doubt
+ * about that share, and the cell's departure from it.
  */
 import type { Estimate } from '@scs/protocol/sql';
 import { remembered } from '@scs/protocol/core';
 import { LOSS } from '../../tuning.ts';
-import { clamp, evenNormals, seededNormal, shuffled, SIMULATIONS, Z95, type Interval } from '../../numbers/gaussian.ts';
+import { clamp, stratifiedNormals, seededNormal, shuffled, SIMULATIONS, Z95, type Interval } from '../../numbers/gaussian.ts';
 import { total } from '../../numbers/total.ts';
 import type { Loss } from './loss.ts';
 
@@ -22,9 +26,14 @@ export interface Seeds {
   readonly group: number;
 }
 
+/** A number has a known sign if it lies so many deviations from zero. */
+const CLEAR_DEVIATIONS = 2;
+
+/** Mixes two numbers into one seed. The multipliers are arbitrary odd numbers. */
 const seedOf = (seed: number, cell: number): number => Math.imul(seed, 0x2c1b3c6d) ^ Math.imul(cell + 1, 0x297a2d39);
 export const normalsOf = (seed: number, cell: number) => seededNormal(~seedOf(seed, cell));
 
+/** The empirical quantile function, at the nearest of the ranks p (n + 1). */
 export const quantilesOf = <Item>(
   items: readonly Item[],
   read: (item: Item) => number,
@@ -37,7 +46,7 @@ export const quantilesOf = <Item>(
 export const noisedSum = ({ values, deviation }: Estimate, seed: number): TrueSum => ({
   value: (cell) => values[cell]!,
   interval: (cell) => ({ low: values[cell]! - Z95 * deviation, high: values[cell]! + Z95 * deviation }),
-  draws: (cell) => evenNormals(seedOf(seed, cell)).map((noise) => values[cell]! + deviation * noise),
+  draws: (cell) => stratifiedNormals(seedOf(seed, cell)).map((noise) => values[cell]! + deviation * noise),
 });
 
 /** Applies one formula to the values of some sums, to their intervals' ends and to their draws. */
@@ -62,9 +71,11 @@ export const amountOf = ({ values }: Estimate): number => total(values.map((valu
  * up to at least the people's norms.
  */
 export const cancellation = ({ values, deviation }: Estimate, losses: readonly Loss[]): number => {
-  const amount = total(values.map((value) => Math.abs(value ?? 0))) + 2 * deviation * Math.sqrt(values.length);
-  const kept = quantilesOf(losses, (loss) => loss.kept)(0.1);
-  return Math.min(1, Math.max(0, 2 * (1 - amount / (LOSS.normTolerance * kept))));
+  const amount = total(values.map((value) => Math.abs(value ?? 0))) + CLEAR_DEVIATIONS * deviation * Math.sqrt(values.length);
+  const kept = quantilesOf(losses, (loss) => loss.kept)(LOSS.lowQuantile);
+  const shortfall = 1 - amount / (LOSS.normTolerance * kept);
+  // Amounts count as cancelling fully once half of them is missing.
+  return clamp(2 * shortfall, { low: 0, high: 1 });
 };
 
 /**
@@ -72,7 +83,7 @@ export const cancellation = ({ values, deviation }: Estimate, losses: readonly L
  * the top. Nobody knows how far out outliers are, so they only widen the interval.
  */
 export const estimateFraction = (losses: readonly Loss[]): number =>
-  Math.max(0.1, losses.filter(({ hasOutliers }) => !hasOutliers).length / losses.length / 2);
+  Math.max(LOSS.lowQuantile, losses.filter(({ hasOutliers }) => !hasOutliers).length / losses.length / 2);
 
 /** The quantiles of the loss as a share of what was kept. */
 export const lostShares = (losses: readonly Loss[]) => quantilesOf(losses, ({ lost, kept }) => lost / kept);
@@ -85,9 +96,10 @@ const partsOfHeavyCells = ({ values }: Estimate, people: Estimate): number[] => 
   const sizes = values.map((value) => Math.abs(value ?? 0));
   const counts = people.values.map((count) => (count === null ? 0 : Math.max(0, count) + people.deviation));
   const usual = total(sizes) / total(counts);
-  const weights = sizes.map((size, cell) => size && size * Math.min(3, size / counts[cell]! / usual) ** 3);
+  const { most, power } = LOSS.heavyCell;
+  const weights = sizes.map((size, cell) => size === 0 ? 0 : size * Math.min(most, size / counts[cell]! / usual) ** power);
   const all = total(weights);
-  return weights.map((weight) => weight / all || 0);
+  return weights.map((weight) => (all > 0 ? weight / all : 0));
 };
 
 /**
@@ -103,11 +115,10 @@ export const spreadOf = (noised: Estimate, losses: readonly Loss[]): number =>
  */
 export const partOfEvenSpread = (noised: Estimate, losses: readonly Loss[]): number => {
   const spread = spreadOf(noised, losses);
-  return (
-    Math.min(Math.sqrt(noised.values.length) / spread, spread ** 3) /
-    noised.values.length /
-    (losses.at(-1)!.widerSpread ?? 1)
-  );
+  const cells = noised.values.length;
+  const timesWider = Math.min(Math.sqrt(cells) / spread, spread ** LOSS.spreadPower);
+  const alreadyAllowed = losses.at(-1)!.widerSpread ?? 1;
+  return timesWider / cells / alreadyAllowed;
 };
 
 /**
@@ -158,12 +169,11 @@ export const restoredSum = ({ noised, people, losses, isShared }: ScaledSum, see
   const squaresAt = quantilesOf(outcomes, ({ squares }) => squares);
   const unsignedAt = quantilesOf(outcomes, ({ unsigned }) => unsigned);
   const outcomeAt = (at: number) => ({ share: shareAt(at), squares: squaresAt(at), unsigned: unsignedAt(at) });
-  const least = outcomeAt(0.025);
+  const least = outcomeAt(LOSS.ends.low);
   const middle = outcomeAt(estimateFraction(losses));
-  // The noise and the unevenness widen this end too, so it need not lie as far out.
-  const most = outcomeAt(0.965);
+  const most = outcomeAt(LOSS.ends.high);
 
-  const signOf = (value: number): number => (Math.abs(value) > 2 * deviation ? Math.sign(value) : usualSign);
+  const signOf = (value: number): number => (Math.abs(value) > CLEAR_DEVIATIONS * deviation ? Math.sign(value) : usualSign);
   /** The deviation of a cell's loss around its even part. A single cell has all of the loss. */
   const unevenness = (cell: number, { share, squares }: typeof middle): number => {
     const size = Math.abs(values[cell]!);
@@ -171,33 +181,38 @@ export const restoredSum = ({ noised, people, losses, isShared }: ScaledSum, see
     // Heavy people may favour a small cell, so no cell counts as smaller than a typical one.
     const favoured = LOSS.uneven * share * Math.max(size, rootMeanSquare);
     const heavy = (Math.max(0, heavyParts[cell]! - part, evenPart - part) * share * amount) / Z95;
+    // Each clipped person falls into the cell with the chance `part`, which gives a binomial variance.
     return Math.sqrt((favoured * favoured + squares * part) * (1 - part) + heavy * heavy);
   };
   const value = (cell: number): number => values[cell]! * (1 + middle.share);
   const interval = (cell: number): Interval => {
     const noisedValue = values[cell]!;
     const size = Math.abs(noisedValue);
-    const either = Math.hypot(Z95 * deviation * (1 + middle.share), most.unsigned);
+    const bothSides = Math.hypot(Z95 * deviation * (1 + middle.share), most.unsigned);
     const more = Math.hypot(size * (most.share - middle.share), Z95 * unevenness(cell, middle));
     const less = Math.hypot(size * (middle.share - least.share), Z95 * unevenness(cell, middle));
-    const outward = Math.hypot(either, more);
+    const outward = Math.hypot(bothSides, more);
     const added = size * middle.share;
     // A cell can't have lost less than nothing. If it may have lost nothing, noise starts there.
-    const inward = least.share < middle.share / 10 ? either + added : Math.hypot(either, Math.min(less, added));
+    const mayLoseNothing = least.share < middle.share / LOSS.negligible;
+    const inward = mayLoseNothing ? bothSides + added : Math.hypot(bothSides, Math.min(less, added));
     const [below, above] = signOf(noisedValue) > 0 ? [inward, outward] : [outward, inward];
     return { low: value(cell) - below, high: value(cell) + above };
   };
   const draws = (cell: number): number[] => {
     const noisedValue = values[cell]!;
     const sign = signOf(noisedValue);
-    const noise = evenNormals(seedOf(seeds.sum, cell));
+    const noise = stratifiedNormals(seedOf(seeds.sum, cell));
     const own = normalsOf(seeds.sum, cell);
     const common = normalsOf(~seeds.group, cell);
     return outcomes.map((outcome, run) => {
       const scaled = noisedValue + deviation * noise[run]!;
-      const luck = Math.sqrt(LOSS.alike) * common() + Math.sqrt(1 - LOSS.alike) * own();
-      const lost = Math.max(0, sign * scaled * outcome.share + unevenness(cell, outcome) * luck);
-      return scaled + sign * lost + (cancelled > 0 ? outcome.unsigned * Math.tanh(2 * own()) : 0);
+      // A one-factor model correlates the sums that lose the same people.
+      const departure = Math.sqrt(LOSS.alike) * common() + Math.sqrt(1 - LOSS.alike) * own();
+      const lost = Math.max(0, sign * scaled * outcome.share + unevenness(cell, outcome) * departure);
+      // This lies between -1 and 1, and mostly near one of them.
+      const direction = cancelled > 0 ? Math.tanh(2 * own()) : 0;
+      return scaled + sign * lost + outcome.unsigned * direction;
     });
   };
   return { value, interval, draws };

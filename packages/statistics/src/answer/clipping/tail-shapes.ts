@@ -1,6 +1,6 @@
 /** The tails that a histogram of norms is taken to have, before any count is seen (ADR 0096). */
 import { once } from '@scs/protocol/core';
-import { TAIL } from '../../tuning.ts';
+import { TAIL, TAIL_PRIOR } from '../../tuning.ts';
 import { seededUniform, type Uniform } from '../../numbers/gaussian.ts';
 
 /** A tail begins this many bins before the last visible one, and has `HORIZON` bins. */
@@ -14,50 +14,52 @@ const between = (uniform: Uniform, low: number, high: number): number => low + (
 
 /** The count falls ever faster, like a lognormal, until it is a Pareto tail of index 2 to 20. */
 const someShape = (uniform: Uniform): number[] => {
-  const firstSlope = between(uniform, -0.3, 1.2);
-  const bend = Math.exp(between(uniform, Math.log(0.03), Math.log(1.5)));
-  const paretoIndex = 1 / between(uniform, 0.05, 0.5);
+  const firstSlope = between(uniform, ...TAIL_PRIOR.firstSlope);
+  const [leastBend, mostBend] = TAIL_PRIOR.bend;
+  const bend = Math.exp(between(uniform, Math.log(leastBend), Math.log(mostBend)));
+  const paretoIndex = 1 / between(uniform, ...TAIL_PRIOR.extremeValueIndex);
   const stepAfter = uniform() < TAIL.stepShare ? Math.floor(between(uniform, 0, FITTED_BINS + 1)) : Infinity;
   let logCount = 0;
   return Array.from({ length: HORIZON }, (_, bin) => {
     const count = Math.exp(logCount);
     const slope = bin > stepAfter ? Infinity : firstSlope + bend * bin;
     logCount -= Math.min(slope, paretoIndex * BIN_WIDTH);
-    if (bin === stepAfter) logCount -= between(uniform, 1, 10);
+    if (bin === stepAfter) logCount -= between(uniform, ...TAIL_PRIOR.step);
     return count;
   });
 };
 
-/** One person in all, spread around a bin. */
-export const bellAround = (centre: number, width: number, length = HORIZON): number[] =>
+/** The normal density in each bin. */
+export const normalDensities = (centre: number, width: number, length = HORIZON): number[] =>
   Array.from({ length }, (_, bin) => Math.exp(-(((bin - centre) / width) ** 2) / 2) / (width * Math.sqrt(2 * Math.PI)));
 
 /** A second kind of people beyond the visible ones, such as the sick among lab values. */
 const someOutliers = (uniform: Uniform, farthestBin: number): number[] => {
-  const people = 0.5 + 7.5 * uniform() ** 2;
+  const [fewest, most] = TAIL_PRIOR.outliers.people;
+  const people = fewest + (most - fewest) * uniform() ** 2;
   const centre = between(uniform, FITTED_BINS + 1, farthestBin);
-  const width = between(uniform, 1, 2.5);
-  return bellAround(centre, width).map((share) => people * share);
+  const width = between(uniform, ...TAIL_PRIOR.outliers.width);
+  return normalDensities(centre, width).map((share) => people * share);
 };
 
-const candidates = <Item>(count: number, seed: number, draw: (uniform: Uniform) => Item) => {
+const candidates = <Item>({ count, seed }: { count: number; seed: number }, draw: (uniform: Uniform) => Item) => {
   const uniform = seededUniform(seed);
   return once(() => Array.from({ length: count }, () => draw(uniform)));
 };
 
 /** Each has the people in every bin, up to a factor. */
-export const tailShapes = candidates(600, 0, someShape);
+export const tailShapes = candidates({ count: 600, seed: 0 }, someShape);
 
 /** Each group has further people in every bin, in units of the histogram's noise. */
 export const outlierGroups = {
-  linear: candidates(300, 4, (uniform) => someOutliers(uniform, FITTED_BINS + 5)),
-  square: candidates(300, 4, (uniform) => someOutliers(uniform, FITTED_BINS + 7)),
+  linear: candidates({ count: 300, seed: 4 }, (uniform) => someOutliers(uniform, FITTED_BINS + TAIL_PRIOR.outliers.reach.linear)),
+  square: candidates({ count: 300, seed: 4 }, (uniform) => someOutliers(uniform, FITTED_BINS + TAIL_PRIOR.outliers.reach.square)),
 };
 
-const betweenByRatio = (uniform: Uniform, low: number, high: number): number => low * (high / low) ** uniform();
+const logUniform = (uniform: Uniform, low: number, high: number): number => low * (high / low) ** uniform();
 
 /** Amounts that lie close together say nothing about a share of the people far above the mean. */
-export const minorityGroups = candidates(300, 5, (uniform) => ({
-  share: betweenByRatio(uniform, ...TAIL.minority.share),
-  timesMean: betweenByRatio(uniform, ...TAIL.minority.timesMean),
+export const minorityGroups = candidates({ count: 300, seed: 5 }, (uniform) => ({
+  share: logUniform(uniform, ...TAIL.minority.share),
+  timesMean: logUniform(uniform, ...TAIL.minority.timesMean),
 }));

@@ -6,14 +6,18 @@
  *          # # # #                often as it explains the noised counts.
  *   noise -#-#-#-#-#- - - - - -
  *        # # # # # # ? ? ? ?      norm
+ *
+ * The method is sampling importance resampling (Rubin 1988). The prior's draws are the shapes of
+ * tail-shapes.ts, and a shape's weight is its Gaussian profile likelihood.
  */
 import type { PresentedSum, WithLimit } from '@scs/planner/formats';
 import { limitUnder } from '../row-limit.ts';
 import { TAIL } from '../../tuning.ts';
 import { seededNormal, seededUniform, type Normal, type Uniform } from '../../numbers/gaussian.ts';
 import { typicalNorms, visibleBins, type NormHistogram, type Scale } from './histogram.ts';
+import { logMeanExp, poisson, resample } from '../../numbers/sampling.ts';
 import { total } from '../../numbers/total.ts';
-import { bellAround, FITTED_BINS, HORIZON, minorityGroups, outlierGroups, tailShapes } from './tail-shapes.ts';
+import { normalDensities, FITTED_BINS, HORIZON, minorityGroups, outlierGroups, tailShapes } from './tail-shapes.ts';
 
 /** A histogram as it could be without noise. */
 export interface TrueHistogram {
@@ -50,26 +54,9 @@ export interface Population {
 const SMOOTH_DRAWS = 200;
 const OUTLIER_DRAWS = 100;
 
-/** Picks `count` items in their order, each about as often as its weight says. */
-export const resample = <Item>(items: readonly Item[], logWeights: readonly number[], count: number): Item[] => {
-  const best = Math.max(...logWeights);
-  let sum = 0;
-  const cumulative = logWeights.map((one) => (sum += Math.exp(one - best)));
-  const picked: Item[] = [];
-  for (let at = 0; picked.length < count;)
-    if (cumulative[at]! < ((picked.length + 0.5) / count) * sum) at++;
-    else picked.push(items[at]!);
-  return picked;
-};
-
-const logOfMean = (logarithms: readonly number[]): number => {
-  const best = Math.max(...logarithms);
-  return best + Math.log(total(logarithms.map((one) => Math.exp(one - best))) / logarithms.length);
-};
-
 /** Whole numbers and round prices leave bins empty between full ones. No tail explains those. */
 const isGap = (counts: readonly number[], bin: number, deviation: number): boolean =>
-  Math.min(counts[bin - 1] ?? 0, counts[bin + 1] ?? 0) > 3 * Math.max(counts[bin]!, deviation);
+  Math.min(counts[bin - 1] ?? 0, counts[bin + 1] ?? 0) > TAIL.gap * Math.max(counts[bin]!, deviation);
 
 interface Tail {
   readonly shape: readonly number[];
@@ -100,30 +87,33 @@ interface Random {
   readonly normal: Normal;
 }
 
-const poisson = (mean: number, uniform: Uniform): number => {
-  const limit = Math.exp(-mean);
-  let count = 0;
-  for (let product = uniform(); product > limit; product *= uniform()) count++;
-  return count;
+/** From this mean on, a count is drawn from a normal distribution in place of Poisson's. */
+const NORMAL_FROM = 5;
+
+/**
+ * Draws a bin's true count from its normal posterior, whose prior mean is the `smooth` tail's. So a
+ * full bin, or a clear clump of people, follows its noised count. Others follow the tail.
+ */
+const drawBin = (smooth: number, seen: number, mayClump: boolean, deviation: number, random: Random): number => {
+  const noiseVariance = deviation * deviation;
+  const residual = seen - smooth;
+  const clumpVariance = mayClump ? Math.max(0, residual * residual - TAIL.clump ** 2 * noiseVariance) : 0;
+  const priorVariance = smooth + TAIL.misfit * TAIL.misfit * smooth * smooth + clumpVariance;
+  const gain = priorVariance / (priorVariance + noiseVariance);
+  const posteriorMean = Math.max(0, smooth + gain * residual);
+  if (posteriorMean < NORMAL_FROM) return poisson(posteriorMean, random.uniform);
+  return Math.max(0, posteriorMean + Math.sqrt(gain * noiseVariance) * random.normal());
 };
 
-/** A full bin, or a clear clump of people, follows its noised count. Others follow the tail. */
-const drawBin = (smooth: number, seen: number, mayClump: boolean, deviation: number, random: Random): number => {
-  const noise = deviation * deviation;
-  const clump = mayClump ? Math.max(0, (seen - smooth) * (seen - smooth) - 9 * noise) : 0;
-  const variance = smooth + TAIL.misfit * TAIL.misfit * smooth * smooth + clump;
-  const trust = variance / (variance + noise);
-  const expected = Math.max(0, smooth + trust * (seen - smooth));
-  if (expected < 5) return poisson(expected, random.uniform);
-  return Math.max(0, expected + Math.sqrt(trust * noise) * random.normal());
-};
+/** The weights divide by the noise, of which an exact histogram has none. */
+const LEAST_DEVIATION = 1e-3;
 
 const drawPopulation = (
   { values, edges, deviation: given }: NormHistogram,
   scale: Scale,
   limit: number,
 ): Population | undefined => {
-  const deviation = Math.max(given, 1e-3);
+  const deviation = Math.max(given, LEAST_DEVIATION);
   // The bin above the last edge has no typical norm, and the edges reach beyond any real amount.
   const counts = values.slice(0, edges.length).map(Number);
   const visible = visibleBins(counts, deviation);
@@ -132,6 +122,7 @@ const drawPopulation = (
   const mode = counts.indexOf(Math.max(...counts.slice(first, last + 1)), first);
   const start = Math.max(mode, last - FITTED_BINS);
   const seen = counts.slice(start, start + HORIZON);
+  // Inverse variances: the noise, Poisson's variance and the shape's misfit.
   const weights = seen.map((count, i) => {
     const people = start + i <= last ? Math.max(0, count) : 0;
     return isGap(counts, start + i, deviation) ? 0 : 1 / (deviation ** 2 + people + (TAIL.misfit * people) ** 2);
@@ -172,7 +163,7 @@ const drawPopulation = (
       fit({ shape: likely[i]!.tail.shape, outliers }, seen, weights, deviation),
     );
     const logGains = extended.map(({ logLikelihood }, i) => logLikelihood - likely[i]!.logLikelihood);
-    return drawsOf(resample(extended, logGains, OUTLIER_DRAWS), logOfMean(logGains) + Math.log(chance / OUTLIER_DRAWS));
+    return drawsOf(resample(extended, logGains, OUTLIER_DRAWS), logMeanExp(logGains) + Math.log(chance / OUTLIER_DRAWS));
   };
   const kind = scale === 'square' ? 'square' : 'linear';
   const chance = TAIL.outlierChance[kind];
@@ -183,7 +174,7 @@ const drawPopulation = (
   const minorities = (): number[][] =>
     minorityGroups().map(({ share, timesMean }) => {
       const centre = Math.log((timesMean * mean) / norms[start]!) / binWidth;
-      return bellAround(centre, 1).map((part) => (part * share * people) / deviation);
+      return normalDensities(centre, 1).map((part) => (part * share * people) / deviation);
     });
   return {
     scale,
@@ -201,6 +192,13 @@ export type SumLimits = Pick<PresentedSum, 'scale' | 'rowLimit'> &
   Partial<Pick<PresentedSum, 'maxNorm'>> &
   WithLimit & { readonly isOverPeriods?: boolean };
 
+/** The prior's median norm, where the statement gives a hint of it. */
+const usualNorm = ({ scale, rowLimit }: SumLimits, limit: number): number | undefined => {
+  if (scale === 'count') return TAIL.faint.rows;
+  const most = rowLimit ?? limit;
+  return most < Infinity ? most / 2 : undefined;
+};
+
 /**
  * Where no bin stands out, whole populations are weighed by how well they explain all bins. Those
  * near the likeliest median give the estimate. Those above it widen the interval, as outliers do.
@@ -211,17 +209,17 @@ const faintPopulation = (
   limit: number,
 ): Population => {
   const norms = typicalNorms(edges, limit).filter((_, bin) => (edges[bin - 1] ?? 0) < limit);
-  const most = rowLimit ?? (limit < Infinity ? limit : undefined);
-  const usual = scale === 'count' ? TAIL.faint.rows : most && most / 2;
-  const expected = norms.findLastIndex((norm) => norm <= (usual ?? 1));
-  const prior = usual ? TAIL.faint.prior.limited : TAIL.faint.prior.unlimited;
+  const usual = usualNorm({ scale, rowLimit }, limit);
+  const priorMean = norms.findLastIndex((norm) => norm <= (usual ?? 1));
+  const priorDeviation = usual ? TAIL.faint.prior.limited : TAIL.faint.prior.unlimited;
   const candidates = norms.flatMap((_, median) =>
     TAIL.faint.widths.flatMap((width) => {
-      const shares = bellAround(median, width, norms.length);
+      const shares = normalDensities(median, width, norms.length);
       const match = total(shares.map((share, bin) => share * values[bin]!)) / deviation;
       const squares = total(shares.map((share) => share ** 2));
       return TAIL.faint.people.map((people) => {
-        const logWeight = people * match - (people ** 2 * squares + ((median - expected) / prior) ** 2) / 2;
+        // The log posterior: a Gaussian likelihood ratio against no people, and a normal prior.
+        const logWeight = people * match - (people ** 2 * squares + ((median - priorMean) / priorDeviation) ** 2) / 2;
         return { median, shares, people, logWeight };
       });
     }),
@@ -235,10 +233,10 @@ const faintPopulation = (
   const smooth = norms
     .map((_, bin) => draws.filter(({ median }) => Math.abs(median - bin) <= TAIL.faint.near))
     .reduce((most, near) => (near.length >= most.length ? near : most));
-  const mode = smooth[smooth.length >> 1]!.median;
+  const mode = smooth[Math.floor(smooth.length / 2)]!.median;
   const withOutliers = draws.slice(draws.indexOf(smooth.at(-1)!) + 1).map((draw) => ({ ...draw, hasOutliers: true }));
-  const logPriors = norms.map((_, median) => -(((median - expected) / prior) ** 2) / 2);
-  const oddsOfNobody = Math.exp(logOfMean(logPriors) - logOfMean(logWeights));
+  const logPriors = norms.map((_, median) => -(((median - priorMean) / priorDeviation) ** 2) / 2);
+  const oddsOfNobody = Math.exp(logMeanExp(logPriors) - logMeanExp(logWeights));
   return { scale, mode, last: mode, norms, isFaint: true, oddsOfNobody, smooth, withOutliers, withMinority: [] };
 };
 

@@ -27,39 +27,58 @@ export const exactly = (value: number): NoisedValue => ({
 
 type OfSums = Exclude<Statistic, { kind: 'quantile' | 'distinct' }>;
 
-/** The sums come in the order of `PrintableMeasure.sums`. */
-const compute = (statistic: OfSums, [n = 0, y = 0, x = 0, xy = 0, xx = 0, yy = 0]: readonly number[]): number => {
-  if (statistic.kind === 'count' || statistic.kind === 'sum') return n;
-  const divisor = 'sample' in statistic && statistic.sample ? n - 1 : n;
+/** The place of the sum of squares in a statistic of one value, after the count and the sum. */
+const SQUARES = 2;
+
+/** Applies Bessel's correction to a sample. */
+const degreesOfFreedom = (statistic: OfSums, n: number): number => ('sample' in statistic && statistic.sample ? n - 1 : n);
+
+/** The sums of squares and products around the means, for a statistic of y and x. */
+const centredMoments = ([n = 0, y = 0, x = 0, xy = 0, xx = 0, yy = 0]: readonly number[]) => ({
+  sxx: xx - (x * x) / n,
+  syy: yy - (y * y) / n,
+  sxy: xy - (x * y) / n,
+});
+
+const slopeOf = (sums: readonly number[]): number => {
+  const { sxx, sxy } = centredMoments(sums);
+  return sxx > 0 ? sxy / sxx : Number.NaN;
+};
+
+/** The plug-in estimate. The sums come in the order of `PrintableMeasure.sums`. */
+const compute = (statistic: OfSums, sums: readonly number[]): number => {
+  if (statistic.kind === 'count' || statistic.kind === 'sum') return sums[0] ?? 0;
+  const [n = 0, sum = 0] = sums;
+  const divisor = degreesOfFreedom(statistic, n);
   if (!(divisor > 0)) return Number.NaN;
-  const [spreadX, spreadY, together] = [xx - (x * x) / n, yy - (y * y) / n, xy - (x * y) / n];
-  const slope = spreadX > 0 ? together / spreadX : Number.NaN;
   switch (statistic.kind) {
     case 'mean':
     case 'sampleMean':
-      return y / n;
+      return sum / n;
     case 'variance':
     case 'deviation': {
-      // The third sum is that of the squares.
-      const variance = Math.max(0, x - (y * y) / n) / divisor;
+      const variance = Math.max(0, (sums[SQUARES] ?? 0) - (sum * sum) / n) / divisor;
       return statistic.kind === 'variance' ? variance : Math.sqrt(variance);
     }
     case 'covariance':
-      return together / divisor;
-    case 'correlation':
-      return spreadX > 0 && spreadY > 0
-        ? Math.max(-1, Math.min(1, together / Math.sqrt(spreadX * spreadY)))
-        : Number.NaN;
+      return centredMoments(sums).sxy / divisor;
+    case 'correlation': {
+      const { sxx, syy, sxy } = centredMoments(sums);
+      return sxx > 0 && syy > 0 ? clamp(sxy / Math.sqrt(sxx * syy), { low: -1, high: 1 }) : Number.NaN;
+    }
     case 'slope':
-      return slope;
-    case 'intercept':
-      return (y - slope * x) / n;
+      return slopeOf(sums);
+    case 'intercept': {
+      const [, y = 0, x = 0] = sums;
+      return (y - slopeOf(sums) * x) / n;
+    }
   }
 };
 
-/** The sums with whole squares. They remain those of the distances from the middles. */
+/** Adds back the constant that centring took from each square. Values stay centred. */
 const withSquares = (ranges: readonly Interval[], sums: readonly TrueSum[]): TrueSum[] => {
   const [ofY = 0, ofX] = ranges.map((range) => centringOf(range).middleOfSquares);
+  // The sums are n, y and yy for one value, and n, y, x, xy, xx and yy for two.
   const offsets = ofX === undefined ? [0, 0, ofY] : [0, 0, 0, 0, ofX, ofY];
   return sums.map((sum, i) => (offsets[i] ? combined((read) => read(sum) + offsets[i]! * read(sums[0]!)) : sum));
 };
@@ -79,7 +98,7 @@ const missingSpread = ({ kind }: OfSums, [n = 0, sum = 0, squares = 0]: readonly
 
 /**
  * The standard error of a sample's mean. A share has no sum of squares. It counts two more people
- * of each kind, as Agresti and Coull do, so that a share without cases does not seem certain.
+ * of each kind, as Agresti and Coull (1998) do, so that a share without cases does not seem certain.
  */
 const standardError = ([n = 0, sum = 0, squares]: readonly number[]): number => {
   if (squares !== undefined) return compute({ kind: 'deviation', sample: true }, [n, sum, squares]) / Math.sqrt(n);
@@ -136,8 +155,12 @@ const distinctValue = (
   const low = Math.min(most, present.length);
   const high = histograms[0]!.noised.deviation > 0 ? most : low;
   // A sum of such counts is extreme if all are at one end, and a ratio if they are at different
-  // ends.
-  const draw = (run: number): number => [low, high][run % 4] ?? (normal() < 0 ? low : high);
+  // ends. So a quarter of the runs take each end in all cells, and the others choose at random.
+  const draw = (run: number): number => {
+if (run % 4 === 0) return low;
+if (run % 4 === 1) return high;
+return normal() < 0 ? low : high;
+};
   const draws = once(() => Array.from({ length: SIMULATIONS }, (_, run) => draw(run)));
   return { value: low, interval: () => ({ low, high }), draws };
 };
@@ -161,7 +184,7 @@ export const noisedValue = (
   const draws = once(() => {
     const ofInputs = moments.map((moment) => moment.draws(cell));
     return ofInputs[0]!.map((_, run) => {
-      const drawn = ofInputs.map((ofInput, i) => ofInput[run]! + (i === 2 ? missing : 0));
+      const drawn = ofInputs.map((ofInput, i) => ofInput[run]! + (i === SQUARES ? missing : 0));
       const chance = statistic.kind === 'sampleMean' ? standardError(drawn) * normal() : 0;
       return uncentred(statistic, ranges, compute(statistic, drawn) + chance, drawn) / divisor;
     });

@@ -40,9 +40,10 @@ const EMPTY_CELLS_SHOWN = { strict: 0.01, release5: 0.1 };
 export const levelsOf = ({ sums, release }: AggregateAnswer, isStrict = true, tables = 1): Levels => {
   const passes = release ? normalTail(release.threshold / sums[0]!.deviation) : 0;
   // If a table's only empty cell is shown, none is suppressed. So one more is assumed.
-  const empty = (sums[0]!.values.filter((count) => count === null).length + Number(isStrict)) / (1 - passes);
+  const empty = (sums[0]!.values.filter((count) => count === null).length + (isStrict ? 1 : 0)) / (1 - passes);
   const shown = isStrict ? EMPTY_CELLS_SHOWN.strict / tables : EMPTY_CELLS_SHOWN.release5;
   if (!(empty * passes > shown)) return undefined;
+  // Bonferroni's correction over the empty cells.
   // The count may let half of the empty cells through, and the other sums share the other half.
   return sums.map((_, i) => shown / 2 / empty / (i === 0 ? 1 : 2 * passes * (sums.length - 1)));
 };
@@ -85,7 +86,8 @@ export const withoutFaintCells = (answer: DerivableAnswer, levels: Levels): Deri
 
 /**
  * A number that barely got its cell shown probably had luck. So the end of its interval that is
- * nearer to zero is that of a normal distribution truncated at the cutoff. `answer` has all cells.
+ * nearer to zero is that of a normal distribution truncated at the cutoff. This is selective
+ * inference (Lee, Sun, Sun and Taylor 2016). `answer` has all cells.
  */
 export const afterSelection = (
   sum: EstimatedSum,
@@ -109,8 +111,9 @@ export const afterSelection = (
     const value = sum.value(cell);
     const { low, high } = sum.interval(cell);
     const shift = shiftAt(cell);
+    if (shift === 0) return [...sum.draws(cell)];
     const reach = (shift < 0 ? low : high) - value;
-    return sum.draws(cell).map((draw) => draw + (shift && shift * Math.max(0, (draw - value) / reach)));
+    return sum.draws(cell).map((draw) => draw + shift * Math.max(0, (draw - value) / reach));
   };
   return { ...sum, draws, interval: (cell) => widened(sum.interval(cell), [shiftAt(cell)]) };
 };

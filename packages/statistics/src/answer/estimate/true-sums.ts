@@ -40,7 +40,7 @@ const clippedGroups = ({ block, factors }: PrintableAggregate, answer: Aggregate
   const followsCount = ({ sum: { perRow }, bound }: PlainSum): boolean =>
     perRow !== undefined && bound >= 0.999 * perRow.most * plain[perRow.count]!.bound;
   const read = [...plain.keys()].filter((index) => block.measures.some((measure) => measure.sums.includes(index)));
-  return [...Map.groupBy(read, (index) => factors[index] ?? -1 - index).values()]
+  return [...Map.groupBy(read, (index) => factors[index] ?? `alone ${index}`).values()]
     .filter((members) => members.some((index) => clipsWithinLimit(plain[index]!)))
     .map((members) => {
       const leaders = members.filter((index) => !followsCount(plain[index]!));
@@ -123,7 +123,7 @@ export const trueSumsOf = (
     const weights = answer.weights?.[index];
     if (!weights) return sum;
     // The bound and the loss are those of the weighted cells, so the weights go last.
-    const values = noised.values.map((value, cell) => value && value / weightAt(weights, cell));
+    const values = noised.values.map((value, cell) => (value === null ? null : value / weightAt(weights, cell)));
     const divided = combined((read, cell) => read(sum) / weightAt(weights, cell));
     return { ...sum, ...divided, weights, noised: { ...noised, values } };
   });

@@ -1,11 +1,11 @@
 /**
  * Noise can hide a few people who hold much of a sum. So the fitted histogram is held against
  * alternatives with a far minority or a power law. One test judges them all, and an interval
- * reaches as far as the heaviest that passes.
+ * reaches as far as the heaviest that passes. So the interval inverts a likelihood-ratio test.
  */
 import { weightAt } from '@scs/planner/formats';
 import { HIDDEN_PEOPLE } from '../../tuning.ts';
-import { clamp, evenNormals, type Interval } from '../../numbers/gaussian.ts';
+import { clamp, stratifiedNormals, type Interval } from '../../numbers/gaussian.ts';
 import { typicalNorms } from '../clipping/histogram.ts';
 import { total } from '../../numbers/total.ts';
 import { populationOf } from '../clipping/tail.ts';
@@ -21,6 +21,29 @@ interface Group {
 
 /** Clipping may have taken this `share` more than the estimate adds back, from people of `norm`. */
 const NO_LOSS = { share: 0, norm: 0 };
+
+/** A minority fills three neighbouring bins in these parts. */
+const MINORITY_SHAPE = [0.25, 0.5, 0.25];
+
+/** All sums use these seeds, so that an alternative holds in the same runs for each. */
+const SEEDS = { rows: -1, spread: -2 };
+
+/** An alternative adds `people` to a count, and the noised count has `seen` more than was fitted. */
+interface Surplus {
+  readonly people: number;
+  readonly seen: number;
+  readonly noise: number;
+}
+
+/**
+ * The Neyman-Pearson test between two Gaussian means. `found` is the z-score against the fitted
+ * histogram, and `missing` is the z-score against the alternative.
+ */
+const likelihoodRatioTest = (counts: readonly Surplus[]) => {
+  const distance = Math.hypot(...counts.map(({ people, noise }) => people / noise));
+  const found = total(counts.map(({ people, seen, noise }) => (people * seen) / noise ** 2)) / distance;
+  return { found, missing: distance - found };
+};
 
 /** A minority that does not stand out lies within `timesMean`, and within `limit`. */
 const hiddenLoss = (estimated: EstimatedAggregate, index: number, timesMean: number, limit = Infinity) => {
@@ -39,15 +62,12 @@ const hiddenLoss = (estimated: EstimatedAggregate, index: number, timesMean: num
   const clipped = answer.scaledDown ?? { values: [0], deviation: Infinity };
   const moreClipped = clipped.values[0]! - total(fitted.filter((_, bin) => norms[bin]! > bound));
 
-  /** By the likelihood ratio, in deviations: how much of the groups is found and missing. */
   const tested = (groups: readonly Group[]) => {
     const counts = groups.map(({ bin, people }) => ({ people, seen: values[bin]! - fitted[bin]!, noise: deviation }));
     const above = total(groups.map(({ people, norm }) => (norm > bound ? people : 0)));
     // The count also holds those whom other sums clip, so a large surplus says nothing.
     counts.push({ people: above, seen: Math.min(moreClipped, above + clipped.deviation), noise: clipped.deviation });
-    const expected = Math.hypot(...counts.map(({ people, noise }) => people / noise));
-    const found = total(counts.map(({ people, seen, noise }) => (people * seen) / noise ** 2)) / expected;
-    return { found, missing: expected - found };
+    return likelihoodRatioTest(counts);
   };
 
   const farthest = Math.min(timesMean * mean, limit);
@@ -55,7 +75,7 @@ const hiddenLoss = (estimated: EstimatedAggregate, index: number, timesMean: num
     if (bin <= last || edge > HIDDEN_PEOPLE.standsOut.timesMean * mean) return [];
     const people = HIDDEN_PEOPLE.share * total(fitted);
     const around = (norm: number): Group[] =>
-      [0.25, 0.5, 0.25].map((part, i) => ({ bin: bin - 1 + i, people: part * people, norm }));
+      MINORITY_SHAPE.map((part, i) => ({ bin: bin - 1 + i, people: part * people, norm }));
     if (tested(around(edge)).found > HIDDEN_PEOPLE.standsOut.deviations) return [around(edge)];
     return edges[bin - 1]! < farthest ? [around(Math.min(edge, farthest))] : [];
   });
@@ -104,7 +124,8 @@ const lostWithRows = (estimated: EstimatedAggregate, index: number): Interval =>
 
 export const withHiddenPeople = (estimated: EstimatedAggregate, index: number): EstimatedSum => {
   const sum = estimated.sums[index]!;
-  const ofValues = (sum.plain?.range && sum.plain.sum.squaresOf) ?? index;
+  // Centred squares have no histogram, and lose the people that their values lose.
+  const ofValues = sum.plain?.range ? (sum.plain.sum.squaresOf ?? index) : index;
   const { plain, losses, weights } = estimated.sums[ofValues]!;
   if (!plain || !losses) return sum;
   const { scale, rowLimit } = plain.sum;
@@ -125,10 +146,14 @@ export const withHiddenPeople = (estimated: EstimatedAggregate, index: number): 
     const added = Math.abs(sum.value(cell) - sum.noised.values[cell]!);
     return plain.range ? 0 : Math.sign(sum.value(cell)) * Math.max(0, evenLoss / weightAt(weights, cell) - added);
   };
+  // Each alternative holds in a few runs, just enough to reach the end of a percentile interval.
   const isFar = (z: number): boolean => z > HIDDEN_PEOPLE.drawsAbove;
-  const hasValues = evenNormals(ofValues).map(isFar);
-  const isSpread = evenNormals(-2).map(isFar);
-  const growth = evenNormals(-1).map((z) => 1 + (isFar(Math.abs(z)) ? withRows[z < 0 ? 'low' : 'high'] : 0));
+  const hasValues = stratifiedNormals(ofValues).map(isFar);
+  const isSpread = stratifiedNormals(SEEDS.spread).map(isFar);
+  const growth = stratifiedNormals(SEEDS.rows).map((z) => {
+if (isFar(z)) return 1 + withRows.high;
+return isFar(-z) ? 1 + withRows.low : 1;
+});
   const interval = (cell: number): Interval => {
     const value = sum.value(cell);
     const { low, high } = sum.interval(cell);
@@ -138,7 +163,10 @@ export const withHiddenPeople = (estimated: EstimatedAggregate, index: number): 
     const ends = shifts.map((lost) => value + Math.sign(lost) * Math.hypot(lost, noise));
     return { low: Math.min(low, ...ends), high: Math.max(high, ...ends) };
   };
-  const shift = (cell: number, run: number) => (hasValues[run] ? byValues(cell) : isSpread[run] ? bySpread(cell) : 0);
+  const shift = (cell: number, run: number): number => {
+if (hasValues[run]) return byValues(cell);
+return isSpread[run] ? bySpread(cell) : 0;
+};
   const draws = (cell: number) => sum.draws(cell).map((draw, run) => (draw + shift(cell, run)) * growth[run]!);
   return { ...sum, mayHideOutliers: share + withRows.high > 0 || sum.mayHideOutliers === true, interval, draws };
 };

@@ -1,4 +1,4 @@
-/** Runs the post-processing of a statement again and again, over other cells or other noise. */
+/** A parametric bootstrap: runs a statement's post-processing over other cells or other noise. */
 import { PostgresError, type Postgres, type Row } from '@scs/planner/postgres';
 import { NOTABLE } from '../../tuning.ts';
 import type { PrintableBlock, PrintableColumn, PrintableStatement } from '../printable.ts';
@@ -55,7 +55,8 @@ export const wideningFor = ({ postProcessing }: PrintableStatement, cells: numbe
 /**
  * Noise pushes a maximum, or a count of cells above a limit, to one side, and the draws have noise
  * twice. If that bias grows like the noise's deviation, the draws lie 2 + sqrt(2) times as far from
- * the truth as from the answer, so the interval is stretched back by that much.
+ * the truth as from the answer, so the interval is stretched back by that much. This is
+ * simulation extrapolation (Cook and Stefanski 1994) with one step.
  */
 export const intervalAround = (value: number, draws: readonly number[], widening = 1): Interval => {
   const { low, high } = intervalOfDraws(draws);
@@ -66,8 +67,9 @@ export const intervalAround = (value: number, draws: readonly number[], widening
   const isBiased = [1, -1].some(
     (side) => offsets.filter((offset) => side * offset > 0).length > NOTABLE.biasedDraws * SIMULATIONS,
   );
-  const stretch = isBiased ? (2 + Math.SQRT2) * offsets[offsets.length >> 1]! : 0;
-  const rounded = offsets.every(Number.isInteger) ? Math.round : Number;
+  const stretch = isBiased ? (2 + Math.SQRT2) * offsets[Math.floor(offsets.length / 2)]! : 0;
+  const isWhole = offsets.every(Number.isInteger);
+  const rounded = (number: number): number => (isWhole ? Math.round(number) : number);
   const bias = rounded(stretch);
   const margin = widening > 1 ? rounded(((widening - 1) * (high - low)) / 2) : 0;
   return { low: Math.min(value, low, low - bias) - margin, high: Math.max(value, high, high - bias) + margin };
