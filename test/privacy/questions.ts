@@ -168,6 +168,7 @@ const isCoffee = call('eq', column('product_group'), text('coffee'));
 const everyKindOfReport: Readonly<Record<string, SqlPlan>> = {
   'a mean whose sum is too long': meanOf('40', '5000'),
   'a mean whose count is too long': meanOf('2', '100000000'),
+  'a sum with its loss in each cell': planOf(records, byAge, [sum(spent, '500')], { losses: [{ sum: 1, weight: 1 }] }),
   'a variance': planOf(records, byAge, [
     sum(counted, '30', together),
     sum({ fn: 'sum', value: call('toDecimal', column('spend')) }, '5000.5', together),

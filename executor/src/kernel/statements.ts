@@ -63,7 +63,7 @@ interface Merged {
 const clippedSums = (
   program: Program,
   routine: Routine,
-  { sums, scaledDown }: SumsStatement,
+  { sums, scaledDown, losses = [] }: SumsStatement,
   merged: readonly Merged[],
 ): Output => {
   const units = sums.map(({ length }) => unitsOf(length));
@@ -82,12 +82,20 @@ const clippedSums = (
       .reduce((a, b) => least(a, b)),
   );
 
-  const outputs = merged.map(({ vector, bits }, s): Output => {
-    const factor = double.multiply(factors[s]!, double.of(1 / FULL_FACTOR));
+  const scaledBy = (s: number, fixedPoint: Word): Output => {
+    const { vector, bits } = merged[s]!;
+    const factor = double.multiply(fixedPoint, double.of(1 / FULL_FACTOR));
     if (bits) return bits.add(double.multiply(multipliers[s]!, factor));
     const totals = program.region(vector.size + 1);
     vector.forEach((entry, place) => increase(routine, totals, place, double.toSigned(double.multiply(entry, factor))));
     return (memory) => [...totals.words(memory).subarray(0, -1)];
+  };
+  const outputs = factors.map((factor, s) => scaledBy(s, factor));
+  // As 0 <= lost <= kept, twice the lost less the kept is at most the kept in size.
+  const centredLosses = losses.map(({ sum }) => {
+    const kept = factors[sum]!;
+    const lost = least(double.subtract(double.of(FULL_FACTOR), kept), kept);
+    return scaledBy(sum, double.subtract(double.add(lost, lost), kept));
   });
   const clippedPeople = scaledDown.map((counted): Output => {
     const count = program.region(1);
@@ -95,7 +103,7 @@ const clippedSums = (
     increase(routine, count, 0, isClipped);
     return (memory) => [count.words(memory)[0]! * PERSON];
   });
-  return (memory) => [...outputs, ...clippedPeople].flatMap((output) => output(memory));
+  return (memory) => [...outputs, ...clippedPeople, ...centredLosses].flatMap((output) => output(memory));
 };
 
 /** A person adds 1 to one bin of each histogram, or nothing. */

@@ -96,6 +96,17 @@ describe('B7: scaling', () => {
     expect(answer.scaledDown.map(({ values }) => values)).toEqual([[0], [1]]);
   });
 
+  // The first shopper has (300, -400), of norm 500. The second has (40, 0), and loses nothing.
+  test.each([
+    { bound: '501', kept: [340, -400], lost: [0, 0] },
+    { bound: '400', kept: [280, -320], lost: [60, -80] },
+    { bound: '50', kept: [70, -40], lost: [30, -40] },
+  ])('the loss under the bound $bound is centred, and counts up to what was kept', async ({ bound, kept, lost }) => {
+    const counts = { scaledDown: [{ sums: [1], weight: 1 }], losses: [{ sum: 1, weight: 1 }] };
+    const { losses } = await answerOf(planOf([scan('category', 'spend')], byCategory, [sum(spend, bound)], counts));
+    expect(losses![0]!.values).toEqual(lost.map((loss, cell) => expect.closeTo(2 * loss - kept[cell]!, 2)));
+  });
+
   test("the sums of a mean share each person's smallest factor", async () => {
     const sums = [sum({ fn: 'count' }, '10', { sharedFactor: 0 }), sum(spend, '50', { sharedFactor: 0 })];
     const answer = await answerOf(planOf([scan('category', 'spend')], byCategory, sums));

@@ -23,7 +23,7 @@ import { clippedFit } from './fit/clip.ts';
 import { fitInGroup, quoteInGroup } from './fit/in-group.ts';
 import { askLookalike, quoteLookalike } from './fit/joined/ask.ts';
 import { planLookalike } from './fit/joined/plan.ts';
-import { groupHas } from './governance/policy.ts';
+import { groupHas, withoutFeature } from './governance/policy.ts';
 import type { FitQuote, TrainingQuote } from './fit/quote.ts';
 import { fitOfProof } from './fit/task-fit.ts';
 import { findGenesis } from './genesis/find-genesis.ts';
@@ -50,7 +50,7 @@ import {
 } from './sql/asking/cluster-runner.ts';
 import { withAbsentSites } from './sql/asking/absent-sites.ts';
 import { reportQuoteContext } from './sql/asking/join-quote-context.ts';
-import { domainObject } from './sql/asking/quote-context.ts';
+import { domainObject, withCellLosses } from './sql/asking/quote-context.ts';
 import { quoteOf, type Quote } from './sql/asking/quote.ts';
 import type { TaskRequest } from './sql/asking/runner.ts';
 import type { ReportAnswer } from './sql/asking/report-answer.ts';
@@ -217,7 +217,16 @@ export class Session {
     };
     const reached = await reportQuoteContext(report, rules.policy, terms, kube);
     const offered = await withAbsentSites(reached, report.tables, rules.catalogue, kube);
-    const quoteContext = await withOwnRules(offered, report, { kube, keys, now: settings.now() });
+    const hasCellLosses = await groupHas(
+      kube && rules.isCurrent ? settings : undefined,
+      rules.genesis,
+      'cellLosses',
+    ).catch(withoutFeature);
+    const quoteContext = await withOwnRules(withCellLosses(offered, hasCellLosses), report, {
+      kube,
+      keys,
+      now: settings.now(),
+    });
     const created: TaskRequest[] = [];
     const onCreate = (request: TaskRequest) => created.push(request);
     const runner =

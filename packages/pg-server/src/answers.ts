@@ -5,6 +5,7 @@ import {
   figuresOf,
   formatRoughly,
   isMarked,
+  mayBeBiased,
   isNumberColumn,
   percentOfEpoch,
   type Quote,
@@ -65,8 +66,10 @@ export const errorNotes = ({ columns, rows }: StatementResult, { ends, hidesNois
     const drowned = values.filter(isMarked).length;
     const hiding = hidesNoise ? ', and is NULL there' : ', which scs.hide_noise = on would make NULL';
     const noise = drowned > 0 ? ` In ${drowned} of ${rows.length} rows it may be all noise${hiding}.` : '';
+    const biased = values.filter((value) => value.mayBeBiased).length;
+    const inRows = biased > 0 ? ` It may be biased in ${biased} of ${rows.length} rows, which noise_only() marks.` : '';
     return [
-      `${name} ${error}.${noiseOnly ? ' It may be biased.' : ''}${noise} low() and high() select the ends of the interval.`,
+      `${name} ${error}.${noiseOnly ? ' It may be biased.' : inRows}${noise} low() and high() select the ends of the interval.`,
     ];
   });
 
@@ -85,7 +88,7 @@ export const rowsOf = ({ columns, rows }: StatementResult, { ends, hidesNoise }:
     row.map((value, i) => {
       const column = columns[i]!;
       const end = ends[i];
-      if (end === 'noise_only') return column.noiseOnly ? 't' : 'f';
+      if (end === 'noise_only') return mayBeBiased(column, value) ? 't' : 'f';
       if (!isNumberColumn(column)) return value.text;
       if (end === 'clipped' || end === 'clipped_low' || end === 'clipped_high')
         return cellOf(column.bounds ? (value.clipped ?? { text: null }) : value, false, CLIPPED_ENDS[end]);

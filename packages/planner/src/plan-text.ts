@@ -147,10 +147,11 @@ export const cellLines = (dimensions: readonly Dimension[]): string[] =>
 const releasedLines = (statement: Statement): string[] => {
   if (statement.kind === 'lengths')
     return statement.histograms.map(({ of, weight }) => `people by the norm of ${aggregateText(of)}, weight ${weight}`);
-  const { sums, scaledDown, clipped } = statement;
+  const { sums, scaledDown, losses = [], clipped } = statement;
   return [
     ...sums.map(({ of, length, weight }) => `${aggregateText(of)}, bound ${constantText(length)}, weight ${weight}`),
     ...scaledDown.map((one) => `people scaled down in sums (${one.sums.join(', ')}), weight ${one.weight}`),
+    ...losses.map(({ sum, weight }) => `loss by clipping in each cell of sum ${sum}, weight ${weight}`),
     ...(clipped ? [`people in #${clipped.input}, weight ${clipped.weight}`] : []),
   ];
 };

@@ -35,6 +35,7 @@ class NoisedColumn:
 class Answer(pd.DataFrame):
     """A noised column NAME has the ends of its 95 % interval in NAME_low and NAME_high.
 
+    If any of its numbers may be biased, a last column NAME_may_be_biased says which.
     A suppressed cell has no row. A frame that is derived from an answer is a plain DataFrame.
     """
 
@@ -114,6 +115,10 @@ def _clipped(cell: Any) -> Any:
     return cell.get("clipped") if isinstance(cell, dict) else cell
 
 
+def _is_biased(cell: Any) -> bool:
+    return isinstance(cell, dict) and "noiseOnly" in cell
+
+
 def _part_of(cell: Any, part: str) -> Any:
     if not isinstance(cell, dict):
         return cell
@@ -143,6 +148,13 @@ def _answer_of(statement: dict[str, Any], warnings: Sequence[str]) -> Answer:
         noised.append(NoisedColumn(name, column.get("unit"), parts))
         if faint := sum("mostlyNoise" in estimate for estimate in estimates):
             notes.append(f"{name} is mostly noise in {faint} of {len(cells)} rows: it can't be told from zero there.")
+    for name in (one.name for one in noised):
+        marks = [_is_biased(row[name]) for row in statement["rows"]]
+        if any(marks):
+            heading = f"{name}_may_be_biased"
+            while heading in series:
+                heading += "_"
+            series[heading] = pd.Series(marks, dtype=bool)
     answer = Answer(series)
     answer.notes = tuple(dict.fromkeys(notes))
     answer.suppressed_cells = tuple(tuple(keys) for keys in statement["suppressed"])

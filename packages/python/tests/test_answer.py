@@ -40,6 +40,12 @@ def test_a_noised_column_brings_its_interval_with_infinite_open_ends() -> None:
     assert frame.iloc[1].isna().all()
 
 
+def test_a_last_column_marks_the_numbers_that_may_be_biased() -> None:
+    frame = answer({"a": "noised", "b": "noised"}, (around(5, noiseOnly=True), around(5)), (around(5), None))
+    assert list(frame)[-2:] == ["b_high", "a_may_be_biased"]
+    assert frame["a_may_be_biased"].tolist() == [True, False]
+
+
 def test_an_answer_without_rows_keeps_its_columns() -> None:
     frame = answer({"sex": "text", "n": "noised"})
     assert list(frame) == ["sex", "n", "n_low", "n_high"]

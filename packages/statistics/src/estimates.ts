@@ -19,7 +19,7 @@ export interface Estimate extends Partial<TrialFacts> {
   readonly high: number;
   /** Present if the interval can't tell the number from zero. */
   readonly mostlyNoise?: true;
-  /** Present if the number may be biased. The notes say why, and SQL leaves that side open. */
+  /** Present if the number may be biased. The notes say why, and SQL widens or opens that side. */
   readonly noiseOnly?: true;
   /** Where a side is open for that reason, the interval that holds if there is no bias. */
   readonly unbiased?: { readonly low: number; readonly high: number };

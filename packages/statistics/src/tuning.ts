@@ -70,6 +70,8 @@ export const BUDGET_SPLIT = {
   /** Where most cells may be empty, the count must tell the others from them more surely. */
   largeTable: { cells: 100, suppression: 0.3 },
   clippedPeople: 0.03,
+  /** This one is relative to its own sum, and gives that up to 5 % more noise. See CELL_BIAS. */
+  cellLosses: 0.12,
   /** With squares, that count is the best sign of outliers which the histogram hides. */
   clippedPeopleWithSquares: 0.15,
   /** A sample's squares only widen an interval. */
@@ -214,7 +216,9 @@ export const TAIL_PRIOR = {
   extremeValueIndex: [0.05, 0.5],
   /** The fall of the count's logarithm at a step. */
   step: [1, 10],
-  /** People are in units of the noise. The width, and the reach past the visible bins, are in bins. */
+  /**
+   * People are in units of the noise. The width, and the reach past the visible bins, are in bins.
+   */
   outliers: { people: [0.5, 8], width: [1, 2.5], reach: { linear: 5, square: 7 } },
 } as const;
 
@@ -248,6 +252,31 @@ export const LOSS = {
   spreadPower: 3,
   /** The least loss counts as none if the estimate is so many times as large. */
   negligible: 10,
+};
+
+/** Clipping that falls on some cells. Evidence: tools/bench/bias, on seeds below 1000. */
+export const CELL_BIAS = {
+  /** The chance that noise alone makes some cell of a table seem heavy. */
+  level: 0.05,
+  /**
+   * A number is marked if its bias is above this part of the interval on that side. At that bias, a
+   * normal interval of 95 % still holds in 90 %.
+   */
+  partOfInterval: 1 / 3,
+  /** A cell loses a share that grows with its mean to this power, as under a Pareto index of 3. */
+  meanPower: 2,
+  /**
+   * People count as being in one cell each while the cells add up to less than this times the
+   * norms.
+   */
+  oneCellSpread: 1.2,
+  /** A cell's loss has no upper end if its measured loss is this share of what it kept. */
+  saturatedLoss: 0.4,
+  /**
+   * The same if its mean is so near the bound, so far above the others', and so many may be
+   * clipped.
+   */
+  saturatedMean: { ofBound: 0.7, timesOthers: 1.5, clippedShare: 0.25 },
 };
 
 /** Evidence: sql-breakdowns. */

@@ -25,6 +25,7 @@ import {
   reportQuoteContext,
   shownTable,
   termsOf,
+  withCellLosses,
   type PrintableAnswer,
   type Quote,
   type QuoteOptions,
@@ -202,7 +203,7 @@ export class Trial {
   async #quoted({ report, catalogue, vaults }: Planned, options: QuoteOptions): Promise<Quote> {
     const offers = offersOf(vaults, catalogue, this.#policy);
     const context = await reportQuoteContext(report, this.#policy, termsOf(options, undefined, report), offers);
-    const quote = await quoteOf(report, options, context, this.#now());
+    const quote = await quoteOf(report, options, withCellLosses(context), this.#now());
     return { ...quote, obstacle: quote.obstacle ?? tooFewPeople(vaults, quote) };
   }
 

@@ -74,6 +74,7 @@ const OF_ANSWERS = {
   'cells-suppressed': 'warning',
   'clipping-corrected': 'info',
   'clipping-uncorrected': 'critical',
+  'clipping-uneven': 'critical',
   'column-withheld': 'warning',
   'distinct-lower-limit': 'warning',
   'dominant-cell': 'info',

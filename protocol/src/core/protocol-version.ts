@@ -174,6 +174,8 @@ export const INTRODUCED_IN = {
   weightedFits: 7,
 
   // Version 8
+  /** A report can release what clipping took from each cell of a sum. */
+  cellLosses: 8,
   /** A policy can have a payout period, whose pots become one root for each Vault. */
   payoutPeriods: 8,
   /** A policy can limit how many of a person's receipts are rewarded in a week. */

@@ -21,6 +21,8 @@ export interface StatementAnswer {
   readonly histograms: readonly Estimate[];
   /** Set if the statement has `clipped`. */
   readonly clipped?: Estimate;
+  /** Set if the statement has `losses`. They are centred, as the plan's schema says. */
+  readonly losses?: readonly Estimate[];
 }
 
 export interface SqlOutput {
@@ -54,11 +56,13 @@ export const readAnswers = (plan: NoisedPlan, output: SqlOutput): readonly State
         .filter(({ statement, kind }) => statement === index && kind === wanted)
         .map((vector) => estimateOf(vector, output));
     const [clipped] = estimates('clipped');
+    const losses = estimates('loss');
     return {
       sums: estimates('sum'),
       scaledDown: estimates('scaledDown'),
       histograms: estimates('lengths'),
       ...(clipped && { clipped }),
+      ...(losses.length > 0 && { losses }),
     };
   });
 };

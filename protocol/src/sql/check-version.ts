@@ -1,4 +1,4 @@
-/** Refuses the functions that a version of the protocol does not have yet (rule X4). */
+/** Refuses the functions and fields that a version of the protocol does not have yet (rule X4). */
 import { INTRODUCED_IN, NEWEST_PROTOCOL, versionHas } from '../core/protocol-version.ts';
 import { NO_PLAN, type SignedPlan } from './encoding.ts';
 import { FUNCTIONS, isFunction } from './functions.ts';
@@ -15,4 +15,6 @@ export const checkFunctionVersions = (plan: SignedPlan, version = NEWEST_PROTOCO
   const checked = Math.max(version, INTRODUCED_IN.widerPlans);
   for (const [{ op }] of nodesIn(plan))
     if (isFunction(op) && !versionHas(checked, FUNCTIONS[op].since)) throw malformed(NO_PLAN);
+  const hasLosses = 'statements' in plan && plan.statements.some((statement) => 'losses' in statement);
+  if (hasLosses && !versionHas(version, 'cellLosses')) throw malformed(NO_PLAN);
 };

@@ -153,7 +153,7 @@ const checkContribution = (
   return [...filters, { ...value, ranges: [], cuts: union([value.cuts, cuts]) }];
 };
 
-const checkSums = ({ sums, scaledDown }: SumsStatement, path: PlanPath): void => {
+const checkSums = ({ sums, scaledDown, losses = [] }: SumsStatement, path: PlanPath): void => {
   const { of: first } = sums[0]!;
   if (first.fn !== 'people' || first.filter)
     throw malformed('the first sum counts the people of each cell', [...path, 'sums', 0]);
@@ -163,6 +163,13 @@ const checkSums = ({ sums, scaledDown }: SumsStatement, path: PlanPath): void =>
   for (const [i, counter] of scaledDown.entries())
     if (counter.sums.some((sum) => sum >= sums.length))
       throw malformed('there is no such sum', [...path, 'scaledDown', i]);
+  for (const [i, { sum }] of losses.entries()) {
+    const of = sums[sum]?.of;
+    if (!of || of.fn === 'histogram' || isKeyBits(of))
+      throw malformed('a loss is that of a sum with one number in each cell', [...path, 'losses', i]);
+    if (losses.findIndex((other) => other.sum === sum) < i)
+      throw malformed('a loss is listed twice', [...path, 'losses', i]);
+  }
 };
 
 /** Checks the granularity of values that apply to the same rows. `valuesPath` leads to them. */

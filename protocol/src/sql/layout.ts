@@ -1,7 +1,7 @@
 /**
  * Where each number of a report stands in a slice's output. Statements follow each other. A
- * statement of sums has its sums in order and then its counts of people clipped, and last any
- * count of those clipped. One of norms has its histograms. A sum goes cell by cell, with a
+ * statement of sums has its `sums`, `scaledDown`, `losses` and `clipped`, in that
+ * order. One of norms has its histograms. A sum goes cell by cell, with a
  * histogram's bins inside each cell. Cells are in row-major order: the last dimension changes
  * fastest. Under a record cap, the count of people above it follows the last statement.
  */
@@ -20,7 +20,7 @@ export interface ReportLayout extends Pick<SqlPlan, 'statements'> {
 export interface OutputVector {
   /** It is -1 for the count of capped people. */
   readonly statement: number;
-  readonly kind: 'sum' | 'scaledDown' | 'clipped' | 'lengths' | 'capped';
+  readonly kind: 'sum' | 'scaledDown' | 'loss' | 'clipped' | 'lengths' | 'capped';
   /** Its index in the statement's list of that kind. */
   readonly index: number;
   readonly offset: number;
@@ -83,6 +83,15 @@ const vectorsOf = (statement: Statement): Omit<OutputVector, 'statement' | 'offs
       index,
       weight,
       ...PEOPLE_COUNT,
+    })),
+    ...(statement.losses ?? []).map(({ sum, weight }, index) => ({
+      kind: 'loss' as const,
+      index,
+      size: cells,
+      // Sizes are checked before the index is.
+      length: statement.sums[sum]?.length ?? '1',
+      signed: true,
+      weight,
     })),
     ...(statement.clipped
       ? [{ kind: 'clipped' as const, index: 0, weight: statement.clipped.weight, ...PEOPLE_COUNT }]

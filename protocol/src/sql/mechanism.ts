@@ -72,7 +72,7 @@ export const suppressCells = (plan: ReportLayout, numbers: readonly bigint[], th
   const vectors = outputVectors(plan);
   return vectors.flatMap(({ kind, statement, offset, size }) => {
     const values = numbers.slice(offset, offset + size);
-    if (kind !== 'sum') return values;
+    if (kind !== 'sum' && kind !== 'loss') return values;
     const people = vectors.find((vector) => vector.statement === statement)!;
     const { shift } = unitsOf(people.length);
     const least = shift >= 0 ? threshold << BigInt(shift) : ceilDivide(threshold, 1n << BigInt(-shift));

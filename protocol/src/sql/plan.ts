@@ -237,6 +237,16 @@ export const SumsStatement = z.strictObject({
    * it how many had more events than a join's row carries, or than a product's limit.
    */
   clipped: z.strictObject({ input, weight }).exactOptional(),
+  /**
+   * Each measures what clipping took from the cells of one sum. A person's loss counts up to what
+   * they kept, and is centred: they add twice that loss, less what they kept. No such entry is
+   * larger than the kept one, so the sum's bound holds for it too. A join has none.
+   */
+  losses: z
+    .array(z.strictObject({ sum: z.int().min(0).max(MAX_SUMS), weight }))
+    .min(1)
+    .max(MAX_SUMS)
+    .exactOptional(),
 });
 export type SumsStatement = z.infer<typeof SumsStatement>;
 

@@ -74,6 +74,7 @@ test.each([
   ['one sum among the people without the other', twoSums, withSums(twoSums, { sharedFactor: 1 })],
   ['a sum of which only the norms were approved', norms(byDrug, '1'), byDrug],
   ['a count of clipped people that the plan lacks', total, changed(total, { clipped: { input: 0, weight: 1 } })],
+  ['the loss of each cell', byDrug, changed(byDrug, { losses: [{ sum: 1, weight: 1 }] })],
   ['a count of clipped people in a search', codes, withSums(search, {})],
   ['found keys without the other values', codes, withCells(found, 'B20', 'F20')],
   ['a found key without its cell', codes, withCells(found, 'B20', '(other)', null)],

@@ -2,10 +2,12 @@
 import { mkdirSync, mkdtempDisposableSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
-import { afterAll, expect, test } from 'vitest';
-import { textsOf } from '@scs/protocol/core';
+import { afterAll, describe, expect, test } from 'vitest';
+import { once, textsOf } from '@scs/protocol/core';
 import type { Estimate } from '@scs/statistics/estimates';
 import { seededNormal, seededUniform } from '@scs/statistics/internal/numbers/gaussian.ts';
+import { prepare } from '@scs/client/internal/sql/asking/ask.ts';
+import { requestFor } from '@scs/client/internal/sql/asking/tasks.ts';
 import { answerCsv } from '@scs/client/internal/sql/output/csv.ts';
 import { answerOf } from '@scs/client/internal/sql/output/json.ts';
 import { answerLines } from '@scs/client/internal/sql/output/text.ts';
@@ -146,4 +148,71 @@ test('a join orders events within a day, and warns of no cut that its tables rul
   expect(numbers).toMatchObject([{ value: 1000, truth: 1000 }]);
   expect(numbers[0]!.high).toBeLessThan(1100);
   expect(text).not.toMatch(/may be/i);
+});
+
+describe('where clipping falls on the loyal customers', () => {
+  const shop = once(async () => {
+    const uniform = seededUniform(3);
+    const file = written('sales.csv', 'tier,till,amount', 4500, () => {
+      const orders = Math.min(200, Math.floor(uniform() ** (-1 / 1.1)));
+      const tier = orders >= 10 ? 'loyal' : orders > 1 ? 'some' : 'once';
+      return times(orders, () => `${tier},${uniform() < 0.5 ? 'left' : 'right'},${Math.round(20 + 80 * uniform())}`);
+    });
+    return new Trial(ending.use(await fileRecords({ data: [file] })));
+  });
+  const holds = ({ low, high, truth }: Estimate): boolean => low <= truth! && truth! <= high;
+  const CUSTOMERS = '(SELECT subject, count(*) AS n, sum(amount) AS spend FROM sales GROUP BY 1) c';
+  const BY_TIER = 'SELECT tier, sum(amount) FROM sales GROUP BY 1 ORDER BY 1';
+
+  test('their mean marks their sum, shares and differences inherit that, and counts do not', async () => {
+    const { json, numbers, text } = await asked(
+      await shop(),
+      `SELECT n >= 10 AS loyal, count(*), sum(spend), 100 * sum(spend) / sum(sum(spend)) OVER () AS share,
+         sum(spend) - lag(sum(spend)) OVER (ORDER BY n >= 10) AS lead FROM ${CUSTOMERS} GROUP BY 1 ORDER BY 1`,
+    );
+    const marked = { noiseOnly: true };
+    expect(json.rows).toMatchObject([{ share: marked }, { sum: marked, share: marked, lead: marked }]);
+    expect(json.rows[1]!['count']).not.toHaveProperty('noiseOnly');
+    expect(numbers.filter((number) => !holds(number))).toEqual([]);
+    expect(text).toContain('so sum, share, lead can be far off where marked');
+    expect(text).not.toContain('The error is');
+  });
+
+  test('the bought loss marks their cell, and asking for it alone comes nearer', async () => {
+    const [loyal] = (await asked(await shop(), BY_TIER)).numbers;
+    expect([loyal!.noiseOnly, holds(loyal!)]).toEqual([true, true]);
+    const [alone] = (await asked(await shop(), "SELECT sum(amount) FROM sales WHERE tier = 'loyal'")).numbers;
+    expect([alone!.noiseOnly, holds(alone!)]).toEqual([undefined, true]);
+    expect(Math.abs(alone!.value - alone!.truth!)).toBeLessThan(Math.abs(loyal!.value - loyal!.truth!));
+  });
+
+  test('a top list that lacks them says so', async () => {
+    const { text } = await asked(await shop(), 'SELECT tier FROM sales GROUP BY 1 ORDER BY sum(amount) DESC LIMIT 1');
+    expect(text).toContain('A group whose people were clipped may come first');
+  });
+
+  test('cells that lose alike have no mark, and the stated error covers a rounded sum', async () => {
+    const { text } = await asked(await shop(), 'SELECT till, sum(amount) FROM sales GROUP BY 1');
+    expect(text).not.toMatch(/biased/);
+    const rounded = await asked(await shop(), `SELECT count(*), round(sum(spend)) FROM ${CUSTOMERS}`);
+    const { value, low } = rounded.numbers[1]!;
+    expect(Number(/The error is about ([\d.]+)%/.exec(rounded.text)?.[1])).toBeGreaterThan(
+      (50 * (value - low)) / value,
+    );
+  });
+
+  test.each([
+    ['people may be in several cells', BY_TIER, {}, true],
+    ['the protocol is older', BY_TIER, { hasCellLosses: false }, false],
+    ['an owner must approve', BY_TIER, { needsApproval: true }, false],
+    ['there is one cell', 'SELECT sum(amount) FROM sales', {}, false],
+    ['each person is in one cell', `SELECT n > 9, sum(spend) FROM ${CUSTOMERS} GROUP BY 1`, {}, false],
+  ])('whether losses are bought if %s', async (_, text, changes, isBought) => {
+    const { preparation } = await (await shop()).quote({ text, name: 'statement' }, { budget: 10 });
+    const { report, budgetRequest, setting } = preparation;
+    const prepared = await prepare(report, budgetRequest, { ...setting, ...changes }, { stored: async () => [] });
+    const { plan, epsilon } = requestFor(prepared)!;
+    expect('losses' in plan.statements[0]!).toBe(isBought);
+    expect(epsilon).toBe(requestFor(preparation)!.epsilon);
+  });
 });

@@ -1,11 +1,13 @@
 /**
- * A fake executor for a scenario. It adds up each person's vectors once, so that a draw with another
- * bound only clips them again. It knows the benchmark's three sums and nothing else of SQL.
+ * A fake executor for a scenario. It adds up each person's vectors once, so that a draw with
+ * another bound only clips them again. It knows the benchmark's three sums and nothing else of SQL.
  */
 import { remembered } from '@scs/protocol/core';
 import { reportLayoutOf, type Plan } from '@scs/protocol/plan';
-import { outputVectors, unitsOf, type NormsStatement, type OutputVector, type SumsStatement } from '@scs/protocol/sql';
+import { outputVectors, unitsOf, type NormsStatement, type SumsStatement } from '@scs/protocol/sql';
 import type { Scenario } from './sql-scenarios.ts';
+
+type OutputVector = ReturnType<typeof outputVectors>[number];
 
 export const cellName = (cell: number): string => `c${cell}`;
 
@@ -61,6 +63,14 @@ export const exactSumsOf = ({ people, cells }: Scenario): ((plan: Plan) => bigin
     if (!statement) return [0];
     if (statement.kind === 'lengths') return histogram(statement.histograms[index]!);
     if (kind === 'sum') return scaledTotals(statement, index, factorsIn(statement, [index]));
+    if (kind === 'loss') {
+      const { sum } = statement.losses![index]!;
+      return scaledTotals(
+        statement,
+        sum,
+        factorsIn(statement, [sum]).map((kept) => 2 * Math.min(1 - kept, kept) - kept),
+      );
+    }
     return [factorsIn(statement, statement.scaledDown[index]!.sums).filter((factor) => factor < 1).length];
   };
 

@@ -1,5 +1,6 @@
 /**
- * Measures whether a number is right or says that it is not. Only seeds below 1000 may set a constant.
+ * Measures whether a number is right or says that it is not. Only seeds below 1000 may set a
+ * constant.
  *
  *   node tools/bench/bias/main.ts [FIRST_SEED] [SCENARIOS] [DRAWS] [FAMILY]
  */
@@ -10,7 +11,8 @@ import { scoreTable, type Family, type Measured } from './score.ts';
 import { sqlFamily } from './sql.ts';
 
 const FAMILIES: Readonly<Record<string, Family>> = {
-  sql: sqlFamily,
+  sql: sqlFamily({ hasCellLosses: true }),
+  'sql-without-losses': sqlFamily({ hasCellLosses: false }),
 };
 
 // PostgreSQL runs too little here to repay its optimisation.

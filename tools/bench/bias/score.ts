@@ -56,7 +56,9 @@ const hasSmallBias = ({ truth, draws }: MeasuredNumber): boolean => {
 /** The geometric mean, over the numbers, of the growth of each one's median width. */
 const widthGrowth = (numbers: readonly MeasuredNumber[]): number => {
   const logRatios = numbers.map(({ draws, plainWidths = [] }) =>
-    draws.length > 0 && plainWidths.length > 0 ? Math.log(median(draws.map(({ low, high }) => high - low)) / median(plainWidths)) : NaN,
+    draws.length > 0 && plainWidths.length > 0
+      ? Math.log(median(draws.map(({ low, high }) => high - low)) / median(plainWidths))
+      : NaN,
   );
   return Math.exp(mean(logRatios.filter(Number.isFinite))) - 1;
 };
@@ -81,7 +83,10 @@ export const scoreTable = (scenarios: readonly Measured[]): string[][] => {
     ['kind', 'scenarios', 'unmarked that hold', 'marked', 'marked that hold', 'marked at a small bias', 'wider by'],
     rowOf('all but the hidden', visible),
     rowOf('all tame', tame),
-    ...Array.from(Map.groupBy(visible, ({ kind }) => kind), ([kind, own]) => rowOf(kind, own)),
+    ...Array.from(
+      Map.groupBy(visible, ({ kind }) => kind),
+      ([kind, own]) => rowOf(kind, own),
+    ),
     rowOf('hidden', hidden),
   ];
 };

@@ -84,7 +84,11 @@ const manyZeros: Kind = ({ random, cells }) => {
   return () => {
     const cell = random.below(cells);
     const arm = arms[cell]!;
-    return { visits: 1 + random.below(2), level: random.chance(arm.rate) ? arm.level * random.lognormal(0.9) : 0, cell };
+    return {
+      visits: 1 + random.below(2),
+      level: random.chance(arm.rate) ? arm.level * random.lognormal(0.9) : 0,
+      cell,
+    };
   };
 };
 
@@ -168,7 +172,10 @@ export const scenarioOf = (seed: number): Scenario => {
     const { visits, level, cell } = customer(person);
     const sales: Sale[] = [];
     while (sales.length < visits)
-      sales.push({ cell: cell ?? random.below(cells), amount: Math.round(TYPICAL_AMOUNT * level * random.lognormal(0.4)) });
+      sales.push({
+        cell: cell ?? random.below(cells),
+        amount: Math.round(TYPICAL_AMOUNT * level * random.lognormal(0.4)),
+      });
     return hasOneRow ? [{ cell: sales[0]!.cell, amount: amountOf(sales) }] : sales;
   });
   return { kind, group: hasDominantPeople(people) ? 'hidden' : group, cells, hasOneRow, statistic, people };

@@ -1,8 +1,18 @@
-/** Asks a scenario's breakdown with the default options, in two Vaults under the production policy. */
+/**
+ * Asks a scenario's breakdown with the default options, in two Vaults under the production policy.
+ */
 import { ignoring } from '@scs/client/core';
 import { planReport } from '@scs/client/planner';
 import { loadPostgres, type Postgres } from '@scs/client/postgres';
-import { ask, quoteOf, reportQuoteContext, termsOf, type ReportAnswer, type Setting } from '@scs/client/sql';
+import {
+  ask,
+  mayBeBiased,
+  quoteOf,
+  reportQuoteContext,
+  termsOf,
+  type ReportAnswer,
+  type Setting,
+} from '@scs/client/sql';
 import { withTableFile } from '@scs/client/tables';
 import type { Plan } from '@scs/protocol/plan';
 import { total } from '@scs/statistics/numbers';
@@ -20,7 +30,9 @@ const COLUMNS = {
 
 const policy = productionPolicy();
 
-/** A share is computed 400 times for one answer, so this fake does the arithmetic for PostgreSQL. */
+/**
+ * A share is computed 400 times for one answer, so this fake does the arithmetic for PostgreSQL.
+ */
 const withFastQueries = (postgres: Postgres, { statistic }: Scenario): Postgres => {
   let fields: ReturnType<Postgres['query']>['fields'] | undefined;
   const query: Postgres['query'] = (sql, parameters = []) => {
@@ -79,12 +91,22 @@ const drawsOf = (answers: readonly ReportAnswer[], cell: number): Drawn[] =>
     const { columns, rows } = statements[0]!.result;
     const shown = rows.find(([key]) => key!.text === cellName(cell))?.[1];
     if (!shown?.interval) return [];
-    return [{ value: Number(shown.text), ...shown.interval, isMarked: columns[1]!.noiseOnly === true }];
+    return [{ value: Number(shown.text), ...shown.interval, isMarked: mayBeBiased(columns[1]!, shown) }];
   });
 
-export const sqlFamily: Family = async (seed, draws) => {
-  const scenario = scenarioOf(seed);
-  const answers = await answersTo(scenario, seed, draws);
-  const numbers = truthsOf(scenario).map((truth, cell) => ({ truth, draws: drawsOf(answers, cell) }));
-  return { kind: scenario.kind, group: scenario.group, numbers };
-};
+export const sqlFamily =
+  ({ hasCellLosses }: { readonly hasCellLosses: boolean }): Family =>
+  async (seed, draws) => {
+    const scenario = scenarioOf(seed);
+    const answers = await answersTo(scenario, seed, draws, { hasCellLosses });
+    const isTame = scenario.group === 'tame';
+    const paysForLosses = hasCellLosses && !scenario.hasOneRow;
+    const plain = isTame && paysForLosses ? await answersTo(scenario, seed, draws) : answers;
+    const numbers = truthsOf(scenario).map((truth, cell) => ({
+      truth,
+      draws: drawsOf(answers, cell),
+      // The rule leaves an unmarked interval as it is.
+      plainWidths: drawsOf(plain, cell).flatMap(({ low, high, isMarked }) => (isMarked ? [] : high - low)),
+    }));
+    return { kind: scenario.kind, group: scenario.group, numbers };
+  };

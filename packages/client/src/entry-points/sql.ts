@@ -41,6 +41,7 @@ export {
   type PublishedOffers,
   type QuoteContext,
   type Terms,
+  withCellLosses,
 } from '../sql/asking/quote-context.ts';
 export { checkCost, checkVaults, quoteOf, type Quote } from '../sql/asking/quote.ts';
 export type { ReportAnswer } from '../sql/asking/report-answer.ts';
@@ -65,7 +66,7 @@ export {
   type ShownTable,
 } from '../sql/output/tables.ts';
 export { answerLines, tableLines } from '../sql/output/text.ts';
-export { figuresOf, isMarked, plainText, typeName } from '../sql/output/values.ts';
+export { figuresOf, isMarked, mayBeBiased, plainText, typeName } from '../sql/output/values.ts';
 export { cohortStarter } from '../sql/cohort-starter.ts';
 export { JOIN_QUESTIONS, JOIN_STARTERS, joinStarter, starterAndDoubts, type JoinStarter } from '../sql/starters.ts';
 export { answerOfProof, answerOfTask, foundBoundsOnly, presentationOfTask, withPrinted } from '../sql/task-answer.ts';

@@ -17,6 +17,7 @@ const Value = z.object({
   text: z.string().nullable(),
   interval: Interval.extend({ unbiased: Interval.optional() }).optional(),
   mostlyNoise: z.boolean().optional(),
+  mayBeBiased: z.boolean().optional(),
   isWithheld: z.boolean().optional(),
 });
 /** A stored format: later releases may only add optional fields. */

@@ -38,6 +38,7 @@ import { needsEarlierTasks, type Preparation } from '../sql/asking/preparation.t
 import { accuracyRefusal } from '../sql/asking/budget/missed-target.ts';
 import { presentationOf } from '../sql/asking/present.ts';
 import { reportQuoteContext } from '../sql/asking/join-quote-context.ts';
+import { groupHas, withoutFeature } from '../governance/policy.ts';
 import { settingUnderRules } from '../permissions/ruled-quote.ts';
 import { rhoFor } from '../sql/asking/request.ts';
 import type { TaskRunner } from '../sql/asking/runner.ts';
@@ -275,10 +276,17 @@ export const planManifest = async (
     keepsBounds: true,
     bounds: options.bounds ?? new Map<string, number>(),
   };
+  // Without a runner, nothing shows whether a Vault takes only approved statements.
+  const shown = runner ? groupHas(settings, genesis, 'cellLosses') : Promise.resolve(false);
+  const hasCellLosses = await (options.earlierTasks ? shown : shown.catch(withoutFeature));
   const preparation = await prepare(
     report,
     budgetRequest,
-    { ...(await settingUnderRules(quoteContext, keys)), keepsRanges: !runner || missingBounds !== 'find' },
+    {
+      ...(await settingUnderRules(quoteContext, keys)),
+      keepsRanges: !runner || missingBounds !== 'find',
+      hasCellLosses,
+    },
     runner ?? { stored: () => Promise.resolve([]) },
   );
   const planned =

@@ -12,6 +12,7 @@ import {
   forecastIn,
   granularityText,
   isMarked,
+  mayBeBiased,
   JOIN_QUESTIONS,
   JOIN_STARTERS,
   joinStarter,
@@ -176,7 +177,7 @@ const valueOf = (column: ResultColumn, shown: ResultValue): AnswerValue => {
       low: end(low),
       high: end(high),
       mostlyNoise: isMarked(shown),
-      noiseOnly: column.noiseOnly === true,
+      noiseOnly: mayBeBiased(column, shown),
       ...(shown.trial && { truth: shown.trial.truth }),
     };
   }

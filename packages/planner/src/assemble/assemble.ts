@@ -219,7 +219,9 @@ const planOf = (plan: ReportPlan, statement: Statement): ReportPlan => {
 const digestOf = (plan: ReportPlan, statement: Statement): string =>
   hash('sha256', encodeSqlPlan(planOf(plan, statement)));
 
-/** Equal for two statements that ask the same, whatever their bounds, budgets and weights. */
+/**
+ * Equal for two statements that ask the same, whatever their bounds, budgets, weights and losses.
+ */
 export const statementKey = (plan: ReportPlan, statement: Statement): string => {
   if (statement.kind !== 'sums') return digestOf(plan, statement);
   const sums = statement.sums.map((sum) => ({
@@ -229,7 +231,8 @@ export const statementKey = (plan: ReportPlan, statement: Statement): string => 
     weight: 1,
   }));
   const clipped = statement.clipped && { clipped: { ...statement.clipped, weight: 1 } };
-  return digestOf(plan, { ...statement, sums, scaledDown: [], ...clipped });
+  const { losses: _measured, ...asked } = statement;
+  return digestOf(plan, { ...asked, sums, scaledDown: [], ...clipped });
 };
 
 /** A plan that holds only the values, conditions and cells of one sum. */

@@ -40,6 +40,7 @@ export const sumsStatement = (
   parameters: readonly Pick<Sum, 'length' | 'weight'>[] = sums.map(() => ({ length: '1', weight: 1 })),
   scaledDown: readonly { sums: number[]; weight: number }[] = [{ sums: [0], weight: 1 }],
   clippedWeight = 1,
+  losses: readonly { sum: number; weight: number }[] = [],
 ): DraftStatement => {
   const planned = sums.map(({ of }, i) => ({
     of,
@@ -50,7 +51,13 @@ export const sumsStatement = (
     relation,
     clipped: clipped && { relation: clipped.relation, weight: clippedWeight },
     statement: withOrigin(
-      { kind: 'sums', dimensions: [...dimensions], sums: planned, scaledDown: [...scaledDown] },
+      {
+        kind: 'sums',
+        dimensions: [...dimensions],
+        sums: planned,
+        scaledDown: [...scaledDown],
+        ...(losses.length > 0 && { losses: [...losses] }),
+      },
       location,
     ),
   };

@@ -18,6 +18,8 @@ export interface AggregateAnswer {
   readonly scaledDownUnderFound?: Estimate | undefined;
   /** How many people had more events than a join's row carries. Absent if nobody can. */
   readonly clipped?: Estimate | undefined;
+  /** For each sum, its entry of the plan's `losses`, if the Task bought one. */
+  readonly centredLosses?: readonly (Estimate | undefined)[] | undefined;
   /** Whether its Task clearly left out people above the record cap. */
   readonly hasCappedPeople?: boolean;
   /** The bound of each sum. Absent where the sums were added up without bounds. */
@@ -39,6 +41,15 @@ export interface AggregateAnswer {
 /** `outgrown` means that more people were clipped than the histogram allows for. */
 export type NoEstimate = 'guessed' | 'noHistogram' | 'outgrown';
 
+/** How far the truth lies from an estimate, because clipping fell unevenly on the cells. */
+export interface Bias {
+  readonly likely: number;
+  /** The same if the table lost the most that its interval allows for. */
+  readonly most: number;
+  /** The sides on which it has no limit, each as an infinite shift. */
+  readonly openSides: readonly number[];
+}
+
 export interface EstimatedSum extends TrueSum {
   readonly noised: Estimate;
   /** A cell's noise is the deviation of `noised` over its weight. */
@@ -49,6 +60,8 @@ export interface EstimatedSum extends TrueSum {
   readonly losses?: readonly Loss[];
   /** Whether the interval is notably wider for people whom noise may hide. */
   readonly mayHideOutliers?: boolean;
+  /** Set if some cells lost clearly more than others. It takes a cell that is shown. */
+  readonly bias?: ((cell: number) => Bias) | undefined;
   /** Set if the sum may be biased. */
   readonly noEstimate?: NoEstimate;
 }

@@ -18,6 +18,7 @@ export { estimatedSums, type DerivableAnswer } from '../answer/estimate/roll-up.
 export { isAdditive } from '../answer/estimate/statistics.ts';
 export { levelsOf, withoutFaintCells } from '../answer/estimate/suppression.ts';
 export type { ShownInterval, ShownValue } from '../answer/intervals/columns.ts';
+export { hasBiasedCell } from '../answer/intervals/marks.ts';
 export { nearestPossible, NOT_NEGATIVE, plusOrMinus } from '../answer/intervals/possible.ts';
 export {
   itemAt,

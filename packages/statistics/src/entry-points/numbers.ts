@@ -1,4 +1,12 @@
 /** Intervals, the normal distribution, and numbers as text. */
-export { clamp, stratifiedNormals, isMostlyNoise, shuffled, SIMULATIONS, Z95, type Interval } from '../numbers/gaussian.ts';
+export {
+  clamp,
+  stratifiedNormals,
+  isMostlyNoise,
+  shuffled,
+  SIMULATIONS,
+  Z95,
+  type Interval,
+} from '../numbers/gaussian.ts';
 export { formatNumber, formatRoughly } from '../numbers/number-text.ts';
 export { total } from '../numbers/total.ts';

@@ -2,9 +2,18 @@
  * Normal draws for simulating intervals. They protect nobody, and are seeded so that an answer
  * always prints the same.
  */
+import { total } from './total.ts';
 
 /** The 97.5 % quantile of the normal distribution. */
 export const Z95 = 1.959964;
+
+/** The chance that a normal draw is above `z` (Abramowitz and Stegun, 26.2.17). */
+export const normalTail = (z: number): number => {
+  if (z < 0) return 1 - normalTail(-z);
+  const t = 1 / (1 + 0.2316419 * z);
+  const series = [0.31938153, -0.356563782, 1.781477937, -1.821255978, 1.330274429];
+  return (Math.exp((-z * z) / 2) / Math.sqrt(2 * Math.PI)) * total(series.map((factor, i) => factor * t ** (i + 1)));
+};
 
 export type Normal = () => number;
 

@@ -76,6 +76,9 @@ const flag = (source: Term, meaning: string, name: string | undefined, isPaired 
 const COMPARISONS: ReadonlySet<string> = new Set(['eq', 'ne', 'lt', 'le', 'gt', 'ge']);
 const UNORDERED: ReadonlySet<string> = new Set(['or', 'eq', 'ne', 'same', 'add', 'multiply']);
 const OTHER_KEYS = '(other)';
+/**
+ * `losses` is left out on purpose. It enters the digest, so an approval without it permits none.
+ */
 const STATEMENT_FIELDS = new Set(['kind', 'input', 'dimensions', 'sums', 'scaledDown', 'clipped', 'histograms']);
 
 const isEverybody = (of: Contribution): boolean => of.fn === 'people' && !of.filter;

@@ -183,6 +183,7 @@ export const resolveJoin = (
   });
   const relations = checkJoinerRelations(plan, ofSides, size);
   for (const [index, statement] of plan.statements.entries()) {
+    if ('losses' in statement) throw malformed('a join measures no losses', ['statements', index]);
     checkStatement(statement, relations[statement.input]!, ['statements', index]);
     if (statement.kind === 'sums' && statement.clipped)
       checkCuts(cutsWhere(relations[statement.clipped.input]!.conditions));

@@ -5,6 +5,7 @@ import { BOUND_SEARCH } from '@scs/statistics/tuning';
 import { UsageError } from '../../errors.ts';
 import { normsPlan, unknownSums, usableHistograms } from './bounds/search.ts';
 import { givenBounds, type Setting } from './bounds/sum-bound.ts';
+import { settingForSize } from './budget/cell-losses.ts';
 import type { Knowledge } from './budget/expected-error.ts';
 import { evenBudget, isShownDirectly, rhoOf, sharesOf, type AggregateBudget, type Basis } from './budget/split.ts';
 import { pricedAmong, pricingFor, storedForTarget, type Pricing, type Target } from './budget/target-error.ts';
@@ -99,7 +100,8 @@ const freeAnswer = async (history: History, limit: AggregateBudget, request: Bud
 };
 
 export const prepareSums = async (question: Question, runner: Pick<TaskRunner, 'stored'>): Promise<Preparation> => {
-  const { report, budgetRequest, setting } = question;
+  const { report, budgetRequest } = question;
+  const setting = settingForSize(report, question.setting);
   const { rho, within, target, fresh, keepsBounds } = budgetRequest;
   const aggregates = distinctAggregates(report.statements);
   if (within !== undefined && !aggregates.some((one) => one.sums.some((_, i) => isShownDirectly(one, i))))

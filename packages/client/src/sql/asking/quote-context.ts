@@ -168,6 +168,12 @@ export const quoteContextOf = async (
   };
 };
 
+/** A context assumes an older protocol until its caller has learned the group's. */
+export const withCellLosses = (context: QuoteContext, hasCellLosses = true): QuoteContext => ({
+  ...context,
+  setting: { ...context.setting, hasCellLosses },
+});
+
 export interface Cost {
   /** In base units of SYM. */
   readonly price: bigint;

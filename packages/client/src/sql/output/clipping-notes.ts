@@ -28,6 +28,17 @@ export const biasNotes = ({ scaling, scaledDown, columns }: StatementResult): No
   ];
 };
 
+/** One note for all numbers that are marked by themselves. */
+export const unevenNotes = ({ columns, rows }: StatementResult): Note[] => {
+  const names = columns.filter((_, i) => rows.some((row) => row[i]!.mayBeBiased)).map(({ name }) => name);
+  return noteAbout(
+    'clipping-uneven',
+    names,
+    (listed) =>
+      `May be biased: the people who add most gather in some groups, so ${listed} can be far off where marked. Go by those intervals, or ask for such a group alone with WHERE.`,
+  );
+};
+
 /** Estimates of people have one significant digit, or two from a hundred on. */
 const roughPeople = (people: number): string =>
   formatNumber(Number(Math.max(2, people).toPrecision(people < 100 ? 1 : 2)));

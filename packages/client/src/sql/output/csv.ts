@@ -6,7 +6,7 @@ import { isNumberColumn, type ResultColumn, type ResultValue } from '@scs/statis
 import { withoutFormulas } from '@scs/runtime';
 import { boundPhrase } from './bounds.ts';
 import type { PrintableAnswer, PrintableTable, PrintableTrial } from './printable-answer.ts';
-import { distinctNames, figuresOf, plainText, shownRows } from './values.ts';
+import { distinctNames, figuresOf, mayBeBiased, plainText, shownRows } from './values.ts';
 import { unsuppliedCsv } from '../../result/unsupplied.ts';
 
 /** Texts come from other people, and a spreadsheet runs one that looks like a formula. */
@@ -30,7 +30,7 @@ const FACTS = ['suppressed', 'cells_suppressed', 'people_scaled_down', 'vaults_a
 const JOIN_FACTS = ['people_clipped', 'matched_by'];
 /** A top list says for each row whether it may not belong there. */
 const UNCERTAIN = 'row_uncertain';
-/** It names the columns that may be biased, with semicolons between them. */
+/** It names the columns that may be biased in its row, with semicolons between them. */
 const NOISE_ONLY = 'noise_only';
 
 /** A trial's fields follow those that every answer has. */
@@ -86,8 +86,10 @@ const tableCsv = (table: PrintableTable, trial: PrintableTrial | undefined): str
   const facts = [hidden.length, scaledDown?.value ?? 0, fewest?.vaults, fewest?.coverage?.total ?? fewest?.vaults];
   const identifier = fewest?.join?.identifier;
   const ofJoin = identifier ? [clipped?.value ?? 0, textField(identifier)] : [];
-  const noiseOnly = distinctNames(columns).filter((_, i) => columns[i]!.noiseOnly);
-  const last = noiseOnly.length > 0 ? textField(noiseOnly.join(';')) : '';
+  const biasedIn = (values: readonly ResultValue[]): string => {
+    const names = distinctNames(columns).filter((_, i) => mayBeBiased(columns[i]!, values[i]!));
+    return names.length > 0 ? textField(names.join(';')) : '';
+  };
   const uncertain = ranking?.uncertainRows && new Set(ranking.uncertainRows.map((row) => rows[row]));
   const ofTrial = trialFields(columns, trial);
   const unsupplied = unsuppliedCsv(table.tasks.map(({ coverage }) => coverage));
@@ -99,7 +101,7 @@ const tableCsv = (table: PrintableTable, trial: PrintableTrial | undefined): str
       ...facts,
       ...ofJoin,
       ...(uncertain ? [uncertain.has(values)] : []),
-      last,
+      biasedIn(values),
       ...unsupplied.fields.map(textField),
       ...ofTrial.of(values),
       ...atEnd.of(values),

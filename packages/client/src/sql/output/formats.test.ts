@@ -2,6 +2,7 @@
 import { expect, test } from 'vitest';
 import type { ResultValue, StatementResult } from '@scs/statistics/answer';
 import { TASK, withBars } from '../../testing/made-up-answers.ts';
+import { asPrinted, printedOf } from '../printed.ts';
 import { answerCsv } from './csv.ts';
 import { answerOf } from './json.ts';
 import { taskNotes } from './notes.ts';
@@ -95,6 +96,25 @@ test('each column of the CSV has its own number', () => {
     ['cost_bound', `"${BOUND}"`],
     ['cost_typical_width', '290'],
   ]);
+});
+
+test('one number is marked as biased in each format, also after it was saved, and its neighbour is not', () => {
+  const number = { text: '23', interval: { low: 13, high: 64 } };
+  const columns = result.columns.map((column) => ({ ...column, noiseOnly: false }));
+  const rows = [
+    [{ text: 'eye' }, { ...number, mayBeBiased: true }],
+    [{ text: 'ear' }, number],
+  ];
+  const marked = asPrinted(answerWith({ columns }), printedOf(answerWith({ columns, rows })));
+  const [heads, ...lines] = answerCsv(marked)
+    .split('\n')
+    .map((line) => line.split(','));
+  expect(lines.map((fields) => fields[heads!.indexOf('noise_only')])).toEqual(['cost', '']);
+  expect(answerOf(marked, NOW).statements[0]!.rows.map((row) => row['cost'])).toEqual([
+    { value: 23, low: 13, high: 64, noiseOnly: true },
+    { value: 23, low: 13, high: 64 },
+  ]);
+  expect(answerLines(marked, NOW).join('\n')).toMatch(/eye +23 +13 to 64, may be biased\near +23 +13 to 64\n/);
 });
 
 test('the JSON has the same numbers', () => {

@@ -5,7 +5,7 @@ import type { AnsweringTask, PlainAnswer, Row, Statement } from '../../api/answe
 import { boundPhrase } from './bounds.ts';
 import { ageSeconds } from './notes.ts';
 import type { PrintableAnswer, PrintableTable, PrintableTask } from './printable-answer.ts';
-import { clippedFigures, distinctNames, figuresOf, isMarked, plainText, typeName } from './values.ts';
+import { clippedFigures, distinctNames, figuresOf, isMarked, mayBeBiased, plainText, typeName } from './values.ts';
 
 const valueJson = (column: ResultColumn, shown: ResultValue): Row[string] => {
   const { text, interval } = shown;
@@ -19,7 +19,7 @@ const valueJson = (column: ResultColumn, shown: ResultValue): Row[string] => {
       low,
       high,
       ...(isMarked(shown) && { mostlyNoise: true }),
-      ...(column.noiseOnly && { noiseOnly: true }),
+      ...(mayBeBiased(column, shown) && { noiseOnly: true }),
       ...(unbiased && { unbiased: { low: unbiased.low, high: unbiased.high } }),
       ...(clipped && { clipped: { value: clipped.value, low: clipped.low, high: clipped.high } }),
       ...shown.trial,

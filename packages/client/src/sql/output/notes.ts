@@ -14,7 +14,7 @@ import { cappedWarning } from './capped.ts';
 import type { PrintableAnswer, PrintableTask, PrintableTrial } from './printable-answer.ts';
 import { rankingNotes } from './ranking-notes.ts';
 import { samplingNotes, unsampledNote } from './sampling.ts';
-import { estimateNotes, biasNotes, peopleText } from './clipping-notes.ts';
+import { estimateNotes, biasNotes, peopleText, unevenNotes } from './clipping-notes.ts';
 import { incompleteNotes, OF_PILOT, PROVISIONAL, unconfirmedNotes } from '../../result/notes.ts';
 
 const MAX_NAMED_CELLS = 6;
@@ -171,6 +171,7 @@ const noisedTextNote = ({ columns }: StatementResult): Note[] =>
 /** The gravest note comes first. */
 export const statementNotes = (answered: AnsweredStatement): Note[] => [
   ...biasNotes(answered.result),
+  ...unevenNotes(answered.result),
   ...clippingNote(answered),
   ...limitNotes(answered.result),
   ...answered.statement.notes.map((note) => ({ ...note, text: note.text.replaceAll(/[\s\p{C}]+/gu, ' ') })),

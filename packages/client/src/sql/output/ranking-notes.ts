@@ -5,6 +5,13 @@ import { plainText } from './values.ts';
 
 const MAX_NAMED_ROWS = 6;
 
+const causeOf = (ranking: StatementResult['ranking']): string => {
+  if (ranking?.hasClippedRival) return 'A group whose people were clipped may come first. The whole table marks it.';
+  return ranking?.hasHiddenRival
+    ? 'A suppressed cell may come first. Leave rare values out with WHERE, or group more coarsely.'
+    : 'Other rows are too close to tell apart. More budget would help.';
+};
+
 const topListNote = ({ columns, rows, ranking }: StatementResult): Note[] => {
   const uncertain = ranking?.uncertainRows ?? [];
   if (uncertain.length === 0)
@@ -18,9 +25,7 @@ const topListNote = ({ columns, rows, ranking }: StatementResult): Note[] => {
   );
   const which = names.length <= MAX_NAMED_ROWS && names.every(Boolean) ? ` (${names.join('; ')})` : '';
   const subject = rows.length === 1 ? 'its row' : `${uncertain.length} of its ${rows.length} rows`;
-  const why = ranking?.hasHiddenRival
-    ? 'A suppressed cell may come first. Leave rare values out with WHERE, or group more coarsely.'
-    : 'Other rows are too close to tell apart. More budget would help.';
+  const why = causeOf(ranking);
   return [noteOf('top-list-uncertain', `The top list is uncertain: ${subject} may not belong in it${which}. ${why}`)];
 };
 

@@ -8,7 +8,16 @@ import { boundLines, CLIPPED_COLUMN, showsClipped } from './bounds.ts';
 import { chartLines } from './chart.ts';
 import { taskNotes } from './notes.ts';
 import type { PrintableAnswer, PrintableTable, PrintableTrial } from './printable-answer.ts';
-import { clippedFigures, figuresOf, isMarked, plainText, shownRows, type Figures, type ShownRow } from './values.ts';
+import {
+  clippedFigures,
+  figuresOf,
+  isMarked,
+  mayBeBiased,
+  plainText,
+  shownRows,
+  type Figures,
+  type ShownRow,
+} from './values.ts';
 
 export interface TextColumn {
   readonly cells: readonly string[];
@@ -30,11 +39,11 @@ const intervalText = ({ value, low, high, decimals }: Figures): string => {
   return isSymmetric ? `±${shown(Math.max(high - value, value - low))}` : `${shown(low)} to ${shown(high)}`;
 };
 
-const markedInterval = ({ noiseOnly }: ResultColumn, value: ResultValue): string => {
+const markedInterval = (column: ResultColumn, value: ResultValue): string => {
   const { text, interval } = value;
   if (text === null || !interval) return '';
   const otherwise = interval.unbiased ? ` (else ${intervalText(figuresOf(text, interval.unbiased))})` : '';
-  const bias = noiseOnly ? `, may be biased${otherwise}` : '';
+  const bias = mayBeBiased(column, value) ? `, may be biased${otherwise}` : '';
   return `${intervalText(figuresOf(text, interval))}${bias}${isMarked(value) ? ' *' : ''}`;
 };
 

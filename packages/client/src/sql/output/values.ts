@@ -24,6 +24,10 @@ export const typeName = (column: ResultColumn): 'boolean' | 'date' | 'number' | 
 export const isMarked = ({ interval, mostlyNoise }: ResultValue): boolean =>
   mostlyNoise ?? (interval !== undefined && isMostlyNoise(interval));
 
+/** A bias is either that of a whole column, or of this number alone. */
+export const mayBeBiased = (column: ResultColumn, value: ResultValue): boolean =>
+  column.noiseOnly === true || value.mayBeBiased === true;
+
 export interface Figures extends Interval {
   readonly value: number;
   readonly decimals: number;

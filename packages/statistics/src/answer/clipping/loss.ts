@@ -50,7 +50,8 @@ const scaleAlone = (sum: DrawnSum): Loss => {
 /**
  * Sums with a shared factor are scaled by the smallest factor of each person. Histograms don't say
  * who is who, so the heaviest person of one sum is taken to be the heaviest of the others too.
- * This is the comonotonic coupling. Each step takes equally many people off the top of each histogram.
+ * This is the comonotonic coupling. Each step takes equally many people off the top of each
+ * histogram.
  */
 const scaleTogether = (sums: readonly DrawnSum[]): Loss[] => {
   const walks = sums.map((sum) => {
@@ -62,9 +63,9 @@ const scaleTogether = (sums: readonly DrawnSum[]): Loss[] => {
     let factor = 1;
     for (const walk of walks) {
       while (walk.left <= 0 && walk.bin > 0) {
-walk.bin--;
-walk.left = walk.sum.histogram.counts[walk.bin]!;
-}
+        walk.bin--;
+        walk.left = walk.sum.histogram.counts[walk.bin]!;
+      }
       if (walk.left <= 0) continue;
       people = Math.min(people, walk.left);
       factor = Math.min(factor, walk.sum.bound / normIn(walk.sum, walk.bin));
@@ -96,8 +97,8 @@ export const lossesWithMinority = ({ population, bound }: BoundedSum): Loss[] =>
 
 /**
  * `SIMULATIONS` draws from the least loss to the greatest. Those that agree with the count of
- * people clipped come more often, by importance resampling. The other sums clip about `related` people in this sum's group,
- * and `unrelated` ones outside it.
+ * people clipped come more often, by importance resampling. The other sums clip about `related`
+ * people in this sum's group, and `unrelated` ones outside it.
  */
 const likelyDraws = (
   { population, bound }: BoundedSum,

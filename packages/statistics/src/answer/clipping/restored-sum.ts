@@ -2,14 +2,22 @@
  * Estimates the true sum of each cell from the clipped and noised one: it adds back what clipping
  * took, and widens the interval by the doubt about that (ADR 0096).
  *
- * It is a ratio estimator: each cell grows by the share that the whole table lost. The interval adds
- * three errors in quadrature, for each side apart (MOVER, Zou and Donner 2008): the noise, the doubt
- * about that share, and the cell's departure from it.
+ * It is a ratio estimator: each cell grows by the share that the whole table lost. The interval
+ * adds three errors in quadrature, for each side apart (MOVER, Zou and Donner 2008): the noise, the
+ * doubt about that share, and the cell's departure from it.
  */
 import type { Estimate } from '@scs/protocol/sql';
 import { remembered } from '@scs/protocol/core';
 import { LOSS } from '../../tuning.ts';
-import { clamp, stratifiedNormals, seededNormal, shuffled, SIMULATIONS, Z95, type Interval } from '../../numbers/gaussian.ts';
+import {
+  clamp,
+  stratifiedNormals,
+  seededNormal,
+  shuffled,
+  SIMULATIONS,
+  Z95,
+  type Interval,
+} from '../../numbers/gaussian.ts';
 import { total } from '../../numbers/total.ts';
 import type { Loss } from './loss.ts';
 
@@ -71,7 +79,8 @@ export const amountOf = ({ values }: Estimate): number => total(values.map((valu
  * up to at least the people's norms.
  */
 export const cancellation = ({ values, deviation }: Estimate, losses: readonly Loss[]): number => {
-  const amount = total(values.map((value) => Math.abs(value ?? 0))) + CLEAR_DEVIATIONS * deviation * Math.sqrt(values.length);
+  const amount =
+    total(values.map((value) => Math.abs(value ?? 0))) + CLEAR_DEVIATIONS * deviation * Math.sqrt(values.length);
   const kept = quantilesOf(losses, (loss) => loss.kept)(LOSS.lowQuantile);
   const shortfall = 1 - amount / (LOSS.normTolerance * kept);
   // Amounts count as cancelling fully once half of them is missing.
@@ -97,7 +106,9 @@ const partsOfHeavyCells = ({ values }: Estimate, people: Estimate): number[] => 
   const counts = people.values.map((count) => (count === null ? 0 : Math.max(0, count) + people.deviation));
   const usual = total(sizes) / total(counts);
   const { most, power } = LOSS.heavyCell;
-  const weights = sizes.map((size, cell) => size === 0 ? 0 : size * Math.min(most, size / counts[cell]! / usual) ** power);
+  const weights = sizes.map((size, cell) =>
+    size === 0 ? 0 : size * Math.min(most, size / counts[cell]! / usual) ** power,
+  );
   const all = total(weights);
   return weights.map((weight) => (all > 0 ? weight / all : 0));
 };
@@ -173,7 +184,8 @@ export const restoredSum = ({ noised, people, losses, isShared }: ScaledSum, see
   const middle = outcomeAt(estimateFraction(losses));
   const most = outcomeAt(LOSS.ends.high);
 
-  const signOf = (value: number): number => (Math.abs(value) > CLEAR_DEVIATIONS * deviation ? Math.sign(value) : usualSign);
+  const signOf = (value: number): number =>
+    Math.abs(value) > CLEAR_DEVIATIONS * deviation ? Math.sign(value) : usualSign;
   /** The deviation of a cell's loss around its even part. A single cell has all of the loss. */
   const unevenness = (cell: number, { share, squares }: typeof middle): number => {
     const size = Math.abs(values[cell]!);
@@ -181,7 +193,8 @@ export const restoredSum = ({ noised, people, losses, isShared }: ScaledSum, see
     // Heavy people may favour a small cell, so no cell counts as smaller than a typical one.
     const favoured = LOSS.uneven * share * Math.max(size, rootMeanSquare);
     const heavy = (Math.max(0, heavyParts[cell]! - part, evenPart - part) * share * amount) / Z95;
-    // Each clipped person falls into the cell with the chance `part`, which gives a binomial variance.
+    // Each clipped person falls into the cell with the chance `part`, which gives a binomial
+    // variance.
     return Math.sqrt((favoured * favoured + squares * part) * (1 - part) + heavy * heavy);
   };
   const value = (cell: number): number => values[cell]! * (1 + middle.share);

@@ -52,8 +52,12 @@ export const tailShapes = candidates({ count: 600, seed: 0 }, someShape);
 
 /** Each group has further people in every bin, in units of the histogram's noise. */
 export const outlierGroups = {
-  linear: candidates({ count: 300, seed: 4 }, (uniform) => someOutliers(uniform, FITTED_BINS + TAIL_PRIOR.outliers.reach.linear)),
-  square: candidates({ count: 300, seed: 4 }, (uniform) => someOutliers(uniform, FITTED_BINS + TAIL_PRIOR.outliers.reach.square)),
+  linear: candidates({ count: 300, seed: 4 }, (uniform) =>
+    someOutliers(uniform, FITTED_BINS + TAIL_PRIOR.outliers.reach.linear),
+  ),
+  square: candidates({ count: 300, seed: 4 }, (uniform) =>
+    someOutliers(uniform, FITTED_BINS + TAIL_PRIOR.outliers.reach.square),
+  ),
 };
 
 const logUniform = (uniform: Uniform, low: number, high: number): number => low * (high / low) ** uniform();

@@ -163,7 +163,10 @@ const drawPopulation = (
       fit({ shape: likely[i]!.tail.shape, outliers }, seen, weights, deviation),
     );
     const logGains = extended.map(({ logLikelihood }, i) => logLikelihood - likely[i]!.logLikelihood);
-    return drawsOf(resample(extended, logGains, OUTLIER_DRAWS), logMeanExp(logGains) + Math.log(chance / OUTLIER_DRAWS));
+    return drawsOf(
+      resample(extended, logGains, OUTLIER_DRAWS),
+      logMeanExp(logGains) + Math.log(chance / OUTLIER_DRAWS),
+    );
   };
   const kind = scale === 'square' ? 'square' : 'linear';
   const chance = TAIL.outlierChance[kind];

@@ -3,6 +3,7 @@ import type { Constant } from '@scs/protocol/sql';
 import type { Interval } from '../../numbers/gaussian.ts';
 import { BOTH_SIDES, openSides } from '../intervals/bias.ts';
 import { knownRange } from '../intervals/known-range.ts';
+import { biasOf } from '../intervals/marks.ts';
 import { keptWithin, notNegativeInTotal } from '../intervals/possible.ts';
 import type { PrintableAggregate, PrintableBlock, PrintableMeasure, PrintableStatement } from '../printable.ts';
 import type { EstimatedAggregate } from '../sums.ts';
@@ -67,7 +68,8 @@ export const cellsOf = (statement: PrintableStatement, estimated: EstimatedAggre
           : rangeOf(measure);
       const kept = keptWithin(own, range, noised[wholeOf(measure, aggregate)]?.[at]);
       if (!statement.allowsForSelection) return isAdditive(measure) ? own : kept;
-      return { ...kept, range, openSides: statement.mayBeBiased ? BOTH_SIDES : openSides(estimated, measure) };
+      const bias = statement.statesBounds ? biasOf(measure, sums, shown[at]!) : undefined;
+      return { ...kept, range, bias, openSides: statement.mayBeBiased ? BOTH_SIDES : openSides(estimated, measure) };
     });
   const byCell = new Map(shown.map((cell, at) => [cell, valuesAt(at)]));
   const cells = sums[0]!.noised.values.map((_, cell) => byCell.get(cell));

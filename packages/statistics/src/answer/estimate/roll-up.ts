@@ -7,7 +7,7 @@ import { intervalOfDraws, SIMULATIONS, Z95, type Interval } from '../../numbers/
 import type { PrintableAggregate } from '../printable.ts';
 import { total } from '../../numbers/total.ts';
 import { normalsOf } from '../clipping/restored-sum.ts';
-import type { AggregateAnswer, EstimatedSum } from '../sums.ts';
+import type { AggregateAnswer, Bias, EstimatedSum } from '../sums.ts';
 import { trueSumsOf } from './true-sums.ts';
 
 /** How the cells of an answer follow from those of a stored table. */
@@ -27,9 +27,15 @@ export interface DerivableAnswer extends AggregateAnswer {
   readonly rollUp?: RollUp | undefined;
 }
 
+const totalBias = (parts: readonly Bias[]): Bias => ({
+  likely: total(parts.map(({ likely }) => likely)),
+  most: total(parts.map(({ most }) => most)),
+  openSides: parts.flatMap(({ openSides }) => openSides),
+});
+
 /** `hidden` is the range of what one suppressed cell may add. */
 const rolledUp = (
-  { weights, ...stored }: EstimatedSum,
+  { weights, bias, ...stored }: EstimatedSum,
   { members }: RollUp,
   hidden: Interval,
   seed: number,
@@ -57,6 +63,7 @@ const rolledUp = (
       deviation: deviation * Math.sqrt(Math.max(...shown.map((cells) => cells.length))),
     },
     value,
+    bias: bias && ((cell) => totalBias(shown[cell]!.map(bias))),
     interval: (cell) => {
       const { low, high } = shownInterval(cell);
       return { low: low + suppressedIn(cell) * hidden.low, high: high + suppressedIn(cell) * hidden.high };

@@ -5,7 +5,7 @@ import type { PrintableMeasure, Statistic } from '../printable.ts';
 import { clamp, intervalOfDraws, SIMULATIONS, type Interval, type Normal } from '../../numbers/gaussian.ts';
 import { quantileEstimate, quantileInterval } from './quantile.ts';
 import { combined, lostShares, normalsOf, type TrueSum } from '../clipping/restored-sum.ts';
-import type { EstimatedSum } from '../sums.ts';
+import type { Bias, EstimatedSum } from '../sums.ts';
 
 /** A measure in a cell. NaN stands for NULL. */
 export interface NoisedValue {
@@ -17,6 +17,7 @@ export interface NoisedValue {
   readonly range?: Interval;
   /** The sides on which it may be biased, as intervals/bias.ts gives them. */
   readonly openSides?: readonly number[];
+  readonly bias?: Bias | undefined;
 }
 
 export const exactly = (value: number): NoisedValue => ({
@@ -31,7 +32,8 @@ type OfSums = Exclude<Statistic, { kind: 'quantile' | 'distinct' }>;
 const SQUARES = 2;
 
 /** Applies Bessel's correction to a sample. */
-const degreesOfFreedom = (statistic: OfSums, n: number): number => ('sample' in statistic && statistic.sample ? n - 1 : n);
+const degreesOfFreedom = (statistic: OfSums, n: number): number =>
+  'sample' in statistic && statistic.sample ? n - 1 : n;
 
 /** The sums of squares and products around the means, for a statistic of y and x. */
 const centredMoments = ([n = 0, y = 0, x = 0, xy = 0, xx = 0, yy = 0]: readonly number[]) => ({
@@ -98,7 +100,8 @@ const missingSpread = ({ kind }: OfSums, [n = 0, sum = 0, squares = 0]: readonly
 
 /**
  * The standard error of a sample's mean. A share has no sum of squares. It counts two more people
- * of each kind, as Agresti and Coull (1998) do, so that a share without cases does not seem certain.
+ * of each kind, as Agresti and Coull (1998) do, so that a share without cases does not seem
+ * certain.
  */
 const standardError = ([n = 0, sum = 0, squares]: readonly number[]): number => {
   if (squares !== undefined) return compute({ kind: 'deviation', sample: true }, [n, sum, squares]) / Math.sqrt(n);
@@ -157,10 +160,10 @@ const distinctValue = (
   // A sum of such counts is extreme if all are at one end, and a ratio if they are at different
   // ends. So a quarter of the runs take each end in all cells, and the others choose at random.
   const draw = (run: number): number => {
-if (run % 4 === 0) return low;
-if (run % 4 === 1) return high;
-return normal() < 0 ? low : high;
-};
+    if (run % 4 === 0) return low;
+    if (run % 4 === 1) return high;
+    return normal() < 0 ? low : high;
+  };
   const draws = once(() => Array.from({ length: SIMULATIONS }, (_, run) => draw(run)));
   return { value: low, interval: () => ({ low, high }), draws };
 };

@@ -4,19 +4,11 @@
  * about 50 more are shown. A cell stays if its people or one of its sums stand out among so many.
  */
 import type { Estimate } from '@scs/protocol/sql';
-import { Z95 } from '../../numbers/gaussian.ts';
+import { normalTail, Z95 } from '../../numbers/gaussian.ts';
 import { widened } from '../intervals/possible.ts';
 import type { DerivableAnswer } from './roll-up.ts';
 import { total } from '../../numbers/total.ts';
 import type { AggregateAnswer, EstimatedSum } from '../sums.ts';
-
-/** The chance that a normal draw is above `z` (Abramowitz and Stegun, 26.2.17). */
-const normalTail = (z: number): number => {
-  if (z < 0) return 1 - normalTail(-z);
-  const t = 1 / (1 + 0.2316419 * z);
-  const series = [0.31938153, -0.356563782, 1.781477937, -1.821255978, 1.330274429];
-  return (Math.exp((-z * z) / 2) / Math.sqrt(2 * Math.PI)) * total(series.map((factor, i) => factor * t ** (i + 1)));
-};
 
 /** The least z from 0 to `most` that passes the test, to a hundredth. */
 const leastZ = (passes: (z: number) => boolean, most = 10): number => {

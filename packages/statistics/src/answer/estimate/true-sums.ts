@@ -6,8 +6,9 @@
  *   its histogram is known        the loss is added back, and the interval holds the doubt too
  *   no estimate is possible       it may be biased, and the answer must say so
  */
-import { centringOf, hasPeriods, weightAt } from '@scs/planner/formats';
+import { centringOf, hasPeriods, weightAt, type CellWeights } from '@scs/planner/formats';
 import { RANGE_CHOICE } from '../../tuning.ts';
+import { cellBias, cellLoadsOf } from '../clipping/cell-bias.ts';
 import { clipsWithinLimit, plainSum } from '../clipping/plain-sum.ts';
 import type { PrintableAggregate } from '../printable.ts';
 import { lossesOf, type BoundedSum, type Loss } from '../clipping/loss.ts';
@@ -21,7 +22,7 @@ import {
   widerSpreadOf,
   withWiderSpread,
 } from '../clipping/restored-sum.ts';
-import type { AggregateAnswer, EstimatedSum, PlainSum } from '../sums.ts';
+import type { AggregateAnswer, Bias, EstimatedSum, PlainSum } from '../sums.ts';
 import { isAdditive } from './statistics.ts';
 
 /** The sums that the statement reads and that may be clipped, in groups that share a factor. */
@@ -60,6 +61,13 @@ const lossesWithRows = (ofRows: readonly Loss[], rows: PlainSum, { sum, released
   }));
 };
 
+const unweightedBias =
+  (biasAt: (cell: number) => Bias, weights: CellWeights) =>
+  (cell: number): Bias => {
+    const { likely, most, openSides } = biasAt(cell);
+    return { likely: likely / weightAt(weights, cell), most: most / weightAt(weights, cell), openSides };
+  };
+
 /**
  * `seed` differs between the aggregates of a statement, so that their draws are independent.
  * `lossSeed` gives sums that lose the same people as those of another aggregate a common seed.
@@ -92,16 +100,21 @@ export const trueSumsOf = (
       aggregate.allowsForSpread && hasTotal && hasPeriods(aggregate)
         ? widerSpreadOf(plain[leaders[0]!]!.released, byLeader[0]!)
         : 1;
-    for (const index of members) {
+    const withLosses = members.map((index) => {
       const own = plain[index]!;
       const leader = leaders.includes(index) ? index : own.sum.perRow!.count;
       const ofLeader = withWiderSpread(byLeader[leaders.indexOf(leader)]!, spread);
       const losses = leader === index ? ofLeader : lossesWithRows(ofLeader, plain[leader]!, own);
+      return { ...own, index, losses };
+    });
+    const loads = cellLoadsOf(withLosses, aggregate, answer);
+    for (const { index, losses, ...own } of withLosses) {
       const scaled = { noised: own.released, people: answer.sums[0]!, losses, isShared: members.length > 1 };
       restored[index] = {
         // A percentile reads its bins as they are, and only widens its interval by the loss.
         ...(own.sum.of.fn === 'histogram' ? clipped[index]! : restoredSum(scaled, { sum: seedOf(index), group })),
         losses,
+        bias: cellBias(own.released, losses, loads),
         mayHideOutliers: mayHideOutliers(own.sum, losses, bounded[leaders.indexOf(index)]?.population),
       };
     }
@@ -125,6 +138,7 @@ export const trueSumsOf = (
     // The bound and the loss are those of the weighted cells, so the weights go last.
     const values = noised.values.map((value, cell) => (value === null ? null : value / weightAt(weights, cell)));
     const divided = combined((read, cell) => read(sum) / weightAt(weights, cell));
-    return { ...sum, ...divided, weights, noised: { ...noised, values } };
+    const bias = sum.bias && unweightedBias(sum.bias, weights);
+    return { ...sum, ...divided, bias, weights, noised: { ...noised, values } };
   });
 };

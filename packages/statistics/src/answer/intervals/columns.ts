@@ -6,12 +6,14 @@
 import { once, remembered } from '@scs/protocol/core';
 import { OPEN_PERCENTILE } from '../../tuning.ts';
 import { cellNumber } from '../estimate/cells.ts';
-import { isMostlyNoise, UNBOUNDED, type Interval } from '../../numbers/gaussian.ts';
+import { clamp, isMostlyNoise, UNBOUNDED, type Interval } from '../../numbers/gaussian.ts';
 import type { PrintableColumn, PrintableMeasure } from '../printable.ts';
 import { rangeOf } from '../estimate/statistics.ts';
+import type { Bias } from '../sums.ts';
 import { BOTH_SIDES } from './bias.ts';
+import { isBiased, outweighs } from './marks.ts';
 import { nearestPossible, NOT_NEGATIVE, widened } from './possible.ts';
-import { correlationFactors, shiftsByBias, shiftsByRivals, shiftsBySuppression } from './probes.ts';
+import { computedBiases, correlationFactors, shiftsByBias, shiftsByRivals, shiftsBySuppression } from './probes.ts';
 import { intervalAround, simulate, wideningFor, type Evaluation } from './simulation.ts';
 
 export interface ShownInterval extends Interval {
@@ -26,6 +28,8 @@ export interface ShownValue {
   readonly interval?: ShownInterval | undefined;
   /** Set where the interval alone would mislead, as one that was cut to the possible values. */
   readonly mostlyNoise?: boolean | undefined;
+  /** Set if clipping fell so unevenly that it may be far off. Its interval is wider for that. */
+  readonly mayBeBiased?: boolean | undefined;
   /** Set for a mean or an extreme of cells, most of which are suppressed. It has no text. */
   readonly isWithheld?: boolean | undefined;
 }
@@ -39,6 +43,20 @@ const shownValue = (text: string, ends: Interval, range: Interval, openSides: re
     text: value === Number(text) ? text : String(value),
     interval,
     ...(mostlyNoise !== isMostlyNoise(interval) && { mostlyNoise }),
+  };
+};
+
+/** Marks the number, and widens its interval by the biases. Without any, it stays as it is. */
+const markedFor = (biases: readonly Bias[], shown: ShownValue, range: Interval): ShownValue => {
+  if (biases.length === 0 || !shown.interval) return shown;
+  const shifts = biases.flatMap(({ likely, most, openSides }) => [likely, most, ...openSides]);
+  const isWhole = Number.isInteger(shown.interval.low) && Number.isInteger(shown.interval.high);
+  const { low, high } = widened(shown.interval, isWhole ? shifts.map(Math.round) : shifts);
+  return {
+    text: shown.text,
+    interval: { low: clamp(low, range), high: clamp(high, range) },
+    mostlyNoise: shown.mostlyNoise ?? isMostlyNoise(shown.interval),
+    mayBeBiased: true,
   };
 };
 
@@ -70,7 +88,9 @@ export const measureValues = ({ cells }: Evaluation, { measures }: PrintableColu
     const range = spanOf(found.map((one) => one.range ?? rangeOf(measure)));
     const ends = measure.whole ? { low: Math.floor(low), high: Math.ceil(high) } : { low, high };
     const openSides = found.flatMap((one) => one.openSides ?? []);
-    return shownValue(text, widened(ends, farSides(measure, Number(text), ends)), range, openSides);
+    const shown = shownValue(text, widened(ends, farSides(measure, Number(text), ends)), range, openSides);
+    const biases = found.filter(isBiased).map(({ bias }) => bias!);
+    return markedFor(biases, shown, range);
   });
 };
 
@@ -82,6 +102,7 @@ export const computedValues = (evaluation: Evaluation) => {
   const bySuppression = once(() => shiftsBySuppression(evaluation));
   const byRivals = once(() => shiftsByRivals(evaluation));
   const byBias = once(() => shiftsByBias(evaluation));
+  const biases = once(() => computedBiases(evaluation));
   const widening = wideningFor(statement, [...cells.values()].flat().length);
   return (column: number, mayBeBiased: boolean) => {
     const { name, measures } = columns[column]!;
@@ -95,7 +116,11 @@ export const computedValues = (evaluation: Evaluation) => {
       const ofNoise = intervalAround(Number(text), draws()(row, column), widening * factors()(row, column));
       const ends = widened(ofNoise, bySuppression()(row, column).filter(Number.isFinite));
       const openSides = mayBeBiased ? byBias()(row, column) : [];
-      return shownValue(text, ends, isStrict && keepsSign ? NOT_NEGATIVE : UNBOUNDED, openSides);
+      const range = isStrict && keepsSign ? NOT_NEGATIVE : UNBOUNDED;
+      const shown = shownValue(text, ends, range, openSides);
+      const bias = biases()(row, column);
+      const isMarked = bias !== undefined && (bias.inheritsMark || outweighs(bias, Number(text), ends));
+      return isMarked ? markedFor([bias], shown, range) : shown;
     };
   };
 };

@@ -28,7 +28,9 @@ const MINORITY_SHAPE = [0.25, 0.5, 0.25];
 /** All sums use these seeds, so that an alternative holds in the same runs for each. */
 const SEEDS = { rows: -1, spread: -2 };
 
-/** An alternative adds `people` to a count, and the noised count has `seen` more than was fitted. */
+/**
+ * An alternative adds `people` to a count, and the noised count has `seen` more than was fitted.
+ */
 interface Surplus {
   readonly people: number;
   readonly seen: number;
@@ -151,9 +153,9 @@ export const withHiddenPeople = (estimated: EstimatedAggregate, index: number): 
   const hasValues = stratifiedNormals(ofValues).map(isFar);
   const isSpread = stratifiedNormals(SEEDS.spread).map(isFar);
   const growth = stratifiedNormals(SEEDS.rows).map((z) => {
-if (isFar(z)) return 1 + withRows.high;
-return isFar(-z) ? 1 + withRows.low : 1;
-});
+    if (isFar(z)) return 1 + withRows.high;
+    return isFar(-z) ? 1 + withRows.low : 1;
+  });
   const interval = (cell: number): Interval => {
     const value = sum.value(cell);
     const { low, high } = sum.interval(cell);
@@ -164,9 +166,9 @@ return isFar(-z) ? 1 + withRows.low : 1;
     return { low: Math.min(low, ...ends), high: Math.max(high, ...ends) };
   };
   const shift = (cell: number, run: number): number => {
-if (hasValues[run]) return byValues(cell);
-return isSpread[run] ? bySpread(cell) : 0;
-};
+    if (hasValues[run]) return byValues(cell);
+    return isSpread[run] ? bySpread(cell) : 0;
+  };
   const draws = (cell: number) => sum.draws(cell).map((draw, run) => (draw + shift(cell, run)) * growth[run]!);
   return { ...sum, mayHideOutliers: share + withRows.high > 0 || sum.mayHideOutliers === true, interval, draws };
 };

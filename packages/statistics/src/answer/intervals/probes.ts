@@ -2,19 +2,26 @@
  * Finds what a computed value depends on. Each probe changes some cells, runs the post-processing
  * again, and sees how far the value moves. So ratios, windows and joins need no rules of their own.
  */
-import type { Cell } from '../estimate/cells.ts';
 import { SIMULATIONS } from '../../numbers/gaussian.ts';
-import { sampleFunction, type PrintableBlock } from '../printable.ts';
+import { sampleFunction } from '../printable.ts';
 import { exactly, type NoisedValue } from '../estimate/statistics.ts';
+import type { Bias } from '../sums.ts';
 import { BOTH_SIDES } from './bias.ts';
+import { isBiased, isOpen } from './marks.ts';
 import { withRivals } from './ranking.ts';
-import { hasNamedRows, rerun, textToRerun, type CellsByBlock, type Evaluation } from './simulation.ts';
+import {
+  changed,
+  hasNamedRows,
+  rerun,
+  shifted,
+  textToRerun,
+  valuesIn,
+  type CellsByBlock,
+  type Evaluation,
+} from './simulation.ts';
 
 /** How far each probe moved a value of the shown rows. NaN if it left no value. */
 type Shifts = (row: number, column: number) => number[];
-
-const changed = (cells: CellsByBlock, valuesOf: (cell: Cell, block: PrintableBlock) => Cell['values']): CellsByBlock =>
-  new Map([...cells].map(([block, own]) => [block, own.map((cell) => ({ ...cell, values: valuesOf(cell, block) }))]));
 
 const shiftsUnder = (evaluation: Evaluation, probes: readonly CellsByBlock[]): Shifts => {
   const { sql } = textToRerun(evaluation);
@@ -52,6 +59,45 @@ export const shiftsByBias = (evaluation: Evaluation): Shifts => {
   const shifts = shiftsUnder(evaluation, probes);
   return (row, column) =>
     BOTH_SIDES.filter((side) => shifts(row, column).some((by) => Number.isNaN(by) || by * side > 0));
+};
+
+/** Counts are rounded, so a shift below this share of a value says nothing. */
+const ROUNDING = 0.005;
+
+/** The sides to which a value moves if a cell whose loss has no limit is twice as large. */
+const sidesOpenedByCells = (evaluation: Evaluation): Shifts => {
+  const { cells, shown } = evaluation;
+  const open = [...cells.values()].flat().filter(({ values }) => values?.some(isOpen));
+  if (open.length > SIMULATIONS) return () => BOTH_SIDES;
+  // A cell's sums grow together, so that their ratio stays.
+  const probes = open.map((grown) => shifted(cells, (one, cell) => (cell === grown && isOpen(one) ? one.value : 0)));
+  const shifts = shiftsUnder(evaluation, probes);
+  return (row, column) => {
+    const moves = shifts(row, column).filter((by) => Math.abs(by) > ROUNDING * Math.abs(Number(shown[row]![column])));
+    return BOTH_SIDES.filter((side) => moves.some((by) => by * side > 0));
+  };
+};
+
+/**
+ * The bias of each computed value, and whether it inherits a mark. Undefined if no cell is heavy.
+ */
+export const computedBiases = (
+  evaluation: Evaluation,
+): ((row: number, column: number) => (Bias & { readonly inheritsMark: boolean }) | undefined) => {
+  const { cells, shown } = evaluation;
+  if (!valuesIn(cells).some(({ bias }) => bias)) return () => undefined;
+  const probes = [
+    shifted(cells, ({ bias }) => bias?.likely ?? 0),
+    shifted(cells, ({ bias }) => bias?.most ?? 0),
+    shifted(cells, (one) => (isBiased(one) ? one.bias!.likely : 0)),
+  ].map((probe) => shiftsUnder(evaluation, [probe]));
+  const openSides = sidesOpenedByCells(evaluation);
+  return (row, column) => {
+    const [likely = 0, most = 0, byMarked = 0] = probes.map((shifts) => shifts(row, column).find(Number.isFinite));
+    // The biases cancel in a total, where some cells make up for what the others lack.
+    const inheritsMark = byMarked !== 0 && Math.abs(likely) > ROUNDING * Math.abs(Number(shown[row]![column]));
+    return { likely, most, openSides: openSides(row, column), inheritsMark };
+  };
 };
 
 /** A single draw may leave a rounded value as it is. */

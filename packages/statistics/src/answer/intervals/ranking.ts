@@ -5,11 +5,13 @@
  *   suppressed cells, filled with extreme numbers   a row that changes has a hidden rival
  *   without the cells that are mostly noise         a row that goes is one of them
  *   the values that the truth could be              a row that goes is in the list by chance
+ *   marked cells, moved by their bias               a row that goes is in the list by clipping
  */
 import type { Cell } from '../estimate/cells.ts';
 import { isMostlyNoise, SIMULATIONS } from '../../numbers/gaussian.ts';
 import type { PrintableBlock, PrintableColumn, PrintableStatement } from '../printable.ts';
-import { rerun, type CellsByBlock, type Evaluation } from './simulation.ts';
+import { isBiased, isOpen } from './marks.ts';
+import { rerun, shifted, valuesIn, type CellsByBlock, type Evaluation } from './simulation.ts';
 import { exactly, type NoisedValue } from '../estimate/statistics.ts';
 
 /** Rows and columns are named by their indices. */
@@ -20,6 +22,8 @@ export interface Ranking {
   readonly uncertainRows: readonly number[] | undefined;
   /** Whether a suppressed cell may belong in the top list. */
   readonly hasHiddenRival: boolean;
+  /** Set if a cell that lost much by clipping may belong in it. */
+  readonly hasClippedRival?: boolean;
 }
 
 /** A row is certain if it leaves the list in at most this many draws, which are 2 % of all. */
@@ -83,6 +87,16 @@ const leftByChance = (evaluation: Evaluation, rows: readonly number[]): number[]
   return rows.filter(isUncertain);
 };
 
+/** A number whose interval is open grows by this many times its size. */
+const OPEN_GROWTH = 100;
+
+const leftByBias = (evaluation: Evaluation, rows: readonly number[]): number[] => {
+  if (!valuesIn(evaluation.cells).some(isBiased)) return [];
+  const cells = shifted(evaluation.cells, (one) => (isOpen(one) ? OPEN_GROWTH * one.value : (one.bias?.most ?? 0)));
+  const run = rerun({ ...evaluation, cells });
+  return run ? rows.filter((row) => !run.rows[row]) : [];
+};
+
 /** Undefined if the statement neither ranks nor cuts its rows. */
 export const rankingOf = (evaluation: Evaluation): Ranking | undefined => {
   const { statement, columns, cells, clauses, shown } = evaluation;
@@ -109,9 +123,11 @@ export const rankingOf = (evaluation: Evaluation): Ranking | undefined => {
   const isCut = shown.length < [...cells.values()].flat().filter(({ values }) => values).length;
   const open = isCut ? rows.filter((row) => !isDisplaced(row)) : [];
   const byChance = new Set(leftByChance(evaluation, open));
+  const byBias = new Set(leftByBias(evaluation, rows));
   return {
     openRanks,
-    uncertainRows: rows.filter((row) => isDisplaced(row) || byChance.has(row)),
+    ...(byBias.size > 0 && { hasClippedRival: true }),
+    uncertainRows: rows.filter((row) => isDisplaced(row) || byChance.has(row) || byBias.has(row)),
     hasHiddenRival: rows.some(isDisplaced) || (isCut && besideRivals.some(({ hasMoreRows }) => hasMoreRows)),
   };
 };

@@ -3,10 +3,24 @@ import { PostgresError, type Postgres, type Row } from '@scs/planner/postgres';
 import { NOTABLE } from '../../tuning.ts';
 import type { PrintableBlock, PrintableColumn, PrintableStatement } from '../printable.ts';
 import { cellsJson, type Cell } from '../estimate/cells.ts';
+import { exactly, type NoisedValue } from '../estimate/statistics.ts';
 import { intervalOfDraws, SIMULATIONS, Z95, type Interval } from '../../numbers/gaussian.ts';
 import type { Clauses } from './clauses.ts';
 
 export type CellsByBlock = ReadonlyMap<PrintableBlock, readonly Cell[]>;
+
+export const valuesIn = (cells: CellsByBlock): NoisedValue[] =>
+  [...cells.values()].flat().flatMap(({ values = [] }) => values);
+
+export const changed = (
+  cells: CellsByBlock,
+  valuesOf: (cell: Cell, block: PrintableBlock) => Cell['values'],
+): CellsByBlock =>
+  new Map([...cells].map(([block, own]) => [block, own.map((cell) => ({ ...cell, values: valuesOf(cell, block) }))]));
+
+/** The cells, with each value moved by its shift. */
+export const shifted = (cells: CellsByBlock, shiftOf: (noised: NoisedValue, cell: Cell) => number): CellsByBlock =>
+  changed(cells, (cell) => cell.values?.map((one) => exactly(one.value + shiftOf(one, cell))));
 
 /** Names each row by its columns without noise, and by its place among rows that agree in those. */
 export const rowNames = (rows: readonly Row[], columns: readonly PrintableColumn[]): string[] => {

@@ -81,12 +81,17 @@ const printedError = ({ rows }: StatementResult, column: number, mostSkew: numbe
   return Math.hypot(...cells.map(({ halfWidth }) => halfWidth)) / Math.hypot(...cells.map(({ value }) => value));
 };
 
-/** The note for a statement that was paid for. A computed column has the error of its sums. */
+/**
+ * The note for a statement that was paid for. A computed column has the error of its sums, because
+ * a difference near zero has no relative error. No figure describes a number that is marked as
+ * biased.
+ */
 export const missedTarget = (
   preparation: Preparation,
   { aggregates, columns }: PlannedStatement,
   { answers, result }: AnsweredStatement,
 ): string | undefined => {
+  if (result.rows.flat().some(({ mayBeBiased }) => mayBeBiased)) return undefined;
   const miss = worstMiss(preparation, (budget) => {
     const index = aggregates.findIndex(({ key }) => key === budget.aggregate.key);
     const aggregate = aggregates[index];
@@ -97,7 +102,11 @@ export const missedTarget = (
     const worstPrinted = (mostSkew: number): number =>
       Math.max(0, ...shown.map((column) => printedError(result, column, mostSkew)).filter(Number.isFinite));
     const error = worstPrinted(Infinity);
-    if (error === 0) return { error: worstError(aggregate, storedErrors(aggregate, answers[index]!)) ?? 0 };
+    const direct = new Set(shown.flatMap((i) => columns[i]!.measures.map(({ measure }) => measure)));
+    const others = aggregate.block.measures.filter((measure) => error === 0 || !direct.has(measure));
+    const withOthers = { ...aggregate, block: { ...aggregate.block, measures: others } };
+    const ofSums = others.length > 0 ? (worstError(withOthers, storedErrors(aggregate, answers[index]!)) ?? 0) : 0;
+    if (ofSums >= error) return { error: ofSums };
     return { error, lasting: scaledSums(budget).length > 0 ? worstPrinted(TARGET_ERROR.mostSkew) : error };
   });
   return miss && `The error is ${miss}.`;

@@ -14,6 +14,7 @@ import {
 } from '@scs/planner';
 import { BUDGET_SPLIT } from '@scs/statistics/tuning';
 import { boundOf, cellsIn, type KnownBounds, type Setting, type SumBudget } from '../bounds/sum-bound.ts';
+import { sumsWithLosses } from './cell-losses.ts';
 
 /** From nine cells on, the bound 1 could count a person as a third or less. */
 const MANY_CELLS_NORM = 3;
@@ -33,10 +34,18 @@ export interface AggregateBudget {
   readonly scaledDown: number;
   /** The rho for counting who has more events than a join's row carries. Zero if nobody can. */
   readonly clipped: number;
+  /** The rho for measuring what clipping takes from each cell, by the index of the sum. */
+  readonly losses: readonly { readonly sum: number; readonly rho: number }[];
 }
 
 export const rhoOf = (budgets: readonly AggregateBudget[]): number =>
-  total(budgets.flatMap(({ sums, scaledDown, clipped }) => [scaledDown, clipped, ...sums.map(({ rho }) => rho)]));
+  total(
+    budgets.flatMap(({ sums, scaledDown, clipped, losses }) => [
+      scaledDown,
+      clipped,
+      ...[...sums, ...losses].map(({ rho }) => rho),
+    ]),
+  );
 
 /**
  * The indices of the sums whose bound may clip people. Centred squares clip the same people as
@@ -61,7 +70,10 @@ const scaledDownCounts = ({ aggregate: { factors }, sums, scaledDown }: Aggregat
 
 /** The least rho that one noised vector gets. */
 export const leastPart = (budget: AggregateBudget): number =>
-  Math.min(...[...budget.sums, ...scaledDownCounts(budget)].map(({ rho }) => rho), budget.clipped || Infinity);
+  Math.min(
+    ...[...budget.sums, ...budget.losses, ...scaledDownCounts(budget)].map(({ rho }) => rho),
+    budget.clipped || Infinity,
+  );
 
 export const spreadsPeople = ({ isJoined, sums }: PrivateAggregate): boolean =>
   !isJoined && sums[0]!.maxNorm >= MANY_CELLS_NORM;
@@ -88,7 +100,12 @@ const aggregateBudget = (aggregate: PrivateAggregate, wanted: readonly number[],
   const scaledDownShare = hasSquares ? BUDGET_SPLIT.clippedPeopleWithSquares : BUDGET_SPLIT.clippedPeople;
   const scaledDown = scaledSums({ sums }).length > 0 ? shown * scaledDownShare : 0;
   const clipped = aggregate.clipped ? (shown || measured(0)) * BUDGET_SPLIT.clippedPeople : 0;
-  return { aggregate, sums, scaledDown, clipped, rho: total([scaledDown, clipped, ...rhos]) };
+  const losses = sumsWithLosses(aggregate, sums, basis.setting).map((sum) => ({
+    sum,
+    rho: BUDGET_SPLIT.cellLosses * rhos[sum]!,
+  }));
+  const rho = total([scaledDown, clipped, ...rhos, ...losses.map((loss) => loss.rho)]);
+  return { aggregate, sums, scaledDown, clipped, losses, rho };
 };
 
 /** Each statement gets an equal share of the budget, and within it each aggregate. */
@@ -143,6 +160,7 @@ export const sumsPlan = (over: Over, budgets: readonly AggregateBudget[]): Repor
       sums.map(({ bound, rho }) => ({ length: boundText(bound), weight: weight(rho) })),
       scaledDownCounts(budget).map((count) => ({ sums: count.sums, weight: weight(count.rho) })),
       weight(clipped),
+      budget.losses.map(({ sum, rho }) => ({ sum, weight: weight(rho) })),
     );
   });
   return assemble(over, drafts);

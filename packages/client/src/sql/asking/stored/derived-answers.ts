@@ -11,6 +11,7 @@ import {
   type SqlPlan,
   type SumsStatement,
 } from '@scs/protocol/sql';
+import { hasBiasedCell } from '@scs/statistics/answer';
 import { Z95 } from '@scs/statistics/numbers';
 import { asDeclared, withoutWeights } from '@scs/planner/formats';
 import {
@@ -101,19 +102,20 @@ const rolledUp = (wanted: PrivateAggregate, stored: ReleasedAnswer, derivation: 
     planned: { ...planned, dimensions: [...wanted.dimensions], sums: taken(planned.sums) },
     sums: taken(stored.sums),
     weights: stored.weights && taken(stored.weights),
+    centredLosses: stored.centredLosses && taken(stored.centredLosses),
     bounds: taken(stored.bounds),
     histograms: stored.histograms && taken(stored.histograms),
     rollUp: { members: derivation.members, maxNorms, dimensions: planned.dimensions, hiddenPeople },
   };
 };
 
-/** A sum falls short also if its interval covers noise only, or it has no cell to show. */
+/** A sum falls short also if it may be biased, or it has no cell to show. */
 const isAccurate = (wanted: PrivateAggregate, answer: ReleasedAnswer, accuracy: Accuracy): boolean => {
   const estimated = estimatesIn(wanted, answer);
   const read = [...estimated.keys()].filter((index) => isMeasured(wanted, index));
   if (read.length === 0 || estimated[0]!.noised.values.every((people) => people === null)) return false;
   return read.every((index) => {
-    if (estimated[index]!.noEstimate) return false;
+    if (estimated[index]!.noEstimate || hasBiasedCell(estimated[index]!)) return false;
     const { values, halfWidths } = shownCells(wanted, estimated, index);
     if ('within' in accuracy) return Math.max(...halfWidths) <= accuracy.within;
     return Math.hypot(...halfWidths) <= accuracy.error * Math.hypot(...values);

@@ -60,7 +60,8 @@ export const answersByIndex = readOnce((release: ReleasedTask): readonly (Releas
   const answers = answersOf(release);
   return release.plan.statements.map((planned, i) => {
     if (planned.kind !== 'sums') return undefined;
-    const { sums, scaledDown, clipped } = answers[i]!;
+    const { sums, scaledDown, clipped, losses = [] } = answers[i]!;
+    const lossOfSum = new Map(planned.losses?.map(({ sum }, index) => [sum, losses[index]]));
     return {
       release,
       planned,
@@ -71,6 +72,7 @@ export const answersByIndex = readOnce((release: ReleasedTask): readonly (Releas
       scaledDown: scaledDown[0],
       scaledDownUnderFound: scaledDown[1],
       clipped,
+      centredLosses: sums.map((_, index) => lossOfSum.get(index)),
       hasCappedPeople: hasCappedPeople(release),
       bounds: planned.sums.map(({ length }) => Number(length)),
       histograms: release.histograms?.[i],

@@ -1,0 +1,61 @@
+/**
+ * An estimate adds the same share back to every cell. If some cells are heavy, they get too little,
+ * and the others too much. This sensitivity analysis deals the table's loss out again, as
+ * heavy-cells.ts says that it fell. It assumes no further people, and it moves no estimate.
+ */
+import type { Estimate } from '@scs/protocol/sql';
+import { CELL_BIAS, LOSS } from '../../tuning.ts';
+import { total } from '../../numbers/total.ts';
+import type { PrintableAggregate } from '../printable.ts';
+import type { AggregateAnswer, Bias, PlainSum } from '../sums.ts';
+import { loadsByLoss, loadsByMean, type CellLoads } from './heavy-cells.ts';
+import type { Loss } from './loss.ts';
+import { amountOf, cancellation, estimateFraction, lostShares, spreadOf } from './restored-sum.ts';
+
+/** One of the sums that share a factor, with its index in the aggregate. */
+export interface ClippedSum extends PlainSum {
+  readonly index: number;
+  readonly losses: readonly Loss[];
+}
+
+/** Sums that share a factor lose the same people, so one of them speaks for all. */
+export const cellLoadsOf = (
+  group: readonly ClippedSum[],
+  { sums, factors }: PrintableAggregate,
+  answer: AggregateAnswer,
+): CellLoads => {
+  for (const { index, released } of group) {
+    const centred = answer.centredLosses?.[index];
+    if (centred) return loadsByLoss(released, centred);
+  }
+  const own = group.findLast(({ sum }) => sum.scale !== 'square' && !['people', 'histogram'].includes(sum.of.fn));
+  const countsWholePeople = factors[0] === undefined;
+  if (!own || !countsWholePeople) return new Map();
+  const isInOneCell = sums[0]!.maxNorm <= 1 || spreadOf(own.released, own.losses) < CELL_BIAS.oneCellSpread;
+  return isInOneCell ? loadsByMean(own, answer.sums[0]!, answer.scaledDown) : new Map();
+};
+
+/** Undefined if no cell is heavy. The function takes a cell that is shown. */
+export const cellBias = (
+  kept: Estimate,
+  losses: readonly Loss[],
+  loads: CellLoads,
+): ((cell: number) => Bias) | undefined => {
+  if (loads.size === 0) return undefined;
+  const meanRate = total([...loads].map(([cell, { rate }]) => rate * Math.abs(kept.values[cell]!))) / amountOf(kept);
+  const shareAt = lostShares(losses);
+  const ofOneSign = 1 - cancellation(kept, losses);
+  const added = ofOneSign * shareAt(estimateFraction(losses));
+  const highest = ofOneSign * shareAt(LOSS.ends.high);
+  return (cell) => {
+    const value = kept.values[cell]!;
+    const { isHeavy, rate, measuredShare, isSaturated } = loads.get(cell)!;
+    const shiftIfTableLost = (share: number): number =>
+      value * (Math.max((share * rate) / meanRate, measuredShare) - added);
+    return {
+      likely: shiftIfTableLost(added),
+      most: shiftIfTableLost(isHeavy ? highest : added),
+      openSides: isSaturated ? [value < 0 ? -Infinity : Infinity] : [],
+    };
+  };
+};

@@ -1,0 +1,65 @@
+import { expect, test } from 'vitest';
+import { seededNormal } from '../../numbers/gaussian.ts';
+import { cellBias } from './cell-bias.ts';
+import { loadsByLoss, loadsByMean, type CellLoads } from './heavy-cells.ts';
+
+const verdicts = (loads: CellLoads): string[] =>
+  Array.from(loads.values(), ({ isHeavy, isSaturated }) => (isSaturated ? 'saturated' : isHeavy ? 'heavy' : 'usual'));
+
+test.each([
+  { means: [30, 30], clipped: 500, expected: [] },
+  { means: [30, 32], clipped: 500, expected: [] },
+  { means: [30, 60], clipped: 500, expected: ['usual', 'heavy'] },
+  { means: [27, 78], clipped: 500, expected: ['usual', 'saturated'] },
+  { means: [-27, -78], clipped: 500, expected: ['usual', 'saturated'] },
+  { means: [27, 78], clipped: 100, expected: ['usual', 'heavy'] },
+  { means: [65, 78], clipped: 500, expected: ['usual', 'heavy'] },
+])('means of $means under the bound 100, with $clipped clipped, are $expected', ({ means, clipped, expected }) => {
+  const released = { values: [...means.map((mean) => 1000 * mean), null], deviation: 1000 };
+  const people = { values: [1000, 1000, null], deviation: 10 };
+  expect(verdicts(loadsByMean({ released, bound: 100 }, people, { values: [clipped], deviation: 10 }))).toEqual(
+    expected,
+  );
+});
+
+test('noise alone finds a heavy cell in about one table of twenty', () => {
+  const normal = seededNormal(1);
+  const sizes = [20_000, 5000, 3000, 2000, 1000];
+  const noised = (times: number, deviation: number) => ({
+    values: sizes.map((size) => times * size + deviation * normal()),
+    deviation,
+  });
+  // Each cell loses a tenth of what it keeps.
+  const alarms = Array.from({ length: 2000 }, () => loadsByLoss(noised(1, 30), noised(-0.8, 90))).filter(
+    ({ size }) => size > 0,
+  );
+  expect(alarms.length).toBeGreaterThan(70);
+  expect(alarms.length).toBeLessThan(130);
+});
+
+// The table is estimated to have lost 400, or at most 800. A quarter of that goes to the second
+// cell.
+test.each([
+  { lost: 300, sign: 1, likely: 300, openSides: [] },
+  { lost: 600, sign: 1, likely: 500, openSides: [Infinity] },
+  { lost: 600, sign: -1, likely: 500, openSides: [-Infinity] },
+])(
+  'a cell that alone is seen to lose $lost lacks $likely, with the sign $sign',
+  ({ lost, sign, likely, openSides }) => {
+    const kept = { values: [3000 * sign, 1000 * sign], deviation: 1 };
+    const centred = { values: [-3000 * sign, (2 * lost - 1000) * sign], deviation: 1 };
+    const losses = [400, 400, 800].map((amount) => ({
+      lost: amount,
+      kept: 4000,
+      people: 9,
+      squares: 0,
+      hasOutliers: false,
+    }));
+    const biasAt = cellBias(kept, losses, loadsByLoss(kept, centred))!;
+    const near = (amount: number) => expect.closeTo(sign * amount);
+    expect([biasAt(0), biasAt(1)]).toEqual([
+      { likely: near(-300), most: near(-300), openSides: [] },
+      { likely: near(likely), most: near(700), openSides },
+    ]);
+  },
+);

@@ -1,0 +1,43 @@
+/** The loss of each cell, as a plan asks for it and an output holds it. */
+import { expect, test } from 'vitest';
+import { joinCatalogue, liftPlan } from '../testing/sql/sql-join.ts';
+import { column, planOf, scan, sqlCatalogue, sum } from '../testing/sql/sql.ts';
+import { checkFunctionVersions } from './check-version.ts';
+import { NO_PLAN } from './encoding.ts';
+import { checkPlan, readAnswers, resolveJoin, suppressCells, tablesOf } from './index.ts';
+
+const value = column('spend');
+const sums = [sum({ fn: 'sum', value }, '50'), sum({ fn: 'histogram', value, edges: ['5'] }, '1')];
+const planWith = (...indices: number[]) =>
+  planOf([scan('category', 'spend')], [{ value: column('category'), cells: ['COFFEE', 'TEA'] }], sums, {
+    losses: indices.map((index) => ({ sum: index, weight: 1 })),
+  });
+
+test('X4: version 7 refuses losses as a master of that release does', () => {
+  expect(() => checkFunctionVersions(planWith(1), 7)).toThrow(NO_PLAN);
+  expect(() => checkFunctionVersions(planWith(1), 8)).not.toThrow();
+});
+
+test.each([
+  [[2], 'one number in each cell'],
+  [[3], 'one number in each cell'],
+  [[1, 1], 'listed twice'],
+])('the losses of the sums %j are refused', (indices, problem) =>
+  expect(() => checkPlan(planWith(...indices), tablesOf(sqlCatalogue()))).toThrow(problem),
+);
+
+test('a join has no losses', () => {
+  const plan = liftPlan();
+  const statements = plan.statements.map((statement) => ({ ...statement, losses: [{ sum: 0, weight: 1 }] }));
+  expect(() => resolveJoin({ ...plan, statements }, tablesOf(joinCatalogue()), () => '')).toThrow('measures no losses');
+});
+
+test("B7, S5: a loss pays its share under its sum's bound, and is suppressed with its cell", () => {
+  const plan = planWith(1);
+  const people = [10n << 24n, 9n << 24n];
+  const numbers = suppressCells(plan, [...people, ...Array.from({ length: 8 }, () => 0n)], 10n);
+  // A quarter of rho 0.5 gives a deviation of twice the bound.
+  expect(readAnswers(plan, { epsilon: 1_000_000n, vaults: 1, numbers })[0]!.losses).toEqual([
+    { values: [0, null], deviation: 100 },
+  ]);
+});
