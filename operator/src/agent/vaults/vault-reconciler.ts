@@ -188,7 +188,7 @@ const ensureObjects = async (
     if (!isApiError(thrown, ...REFUSALS)) throw thrown;
     const advice = ['Forbidden', 'Internal'].includes(thrown.code)
       ? "Meet that rule with the chart's values, or ask the cluster's administrator"
-      : "Correct the manifest, or ask the cluster's administrator";
+      : "Correct the manifest or the chart's values, such as commonLabels, or ask the cluster's administrator";
     return {
       reason: 'ObjectRefused',
       message: `Kubernetes refuses an object of this Vault: ${thrown.message.replace(/[.]$/, '')}. ${advice}.`,
