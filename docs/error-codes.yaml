@@ -31,7 +31,9 @@ topics:
         fix: Remove a deleted namespace from `submitterNamespaces`. Any `helm upgrade` restores the RoleBinding.
       WaitingForTurn:
         cause: The group lists several submitter namespaces, and 32 Tasks of this one are running.
-        fix: Wait. For a long batch, sign with `--valid-for`, because a signature must last until the admission.
+        fix: |-
+          Wait. The Task starts in the last minute of its signature at the latest, unless 256 are running by then. So
+          sign a larger batch with a longer `--valid-for`.
       ChainAway:
         cause: |-
           On a Task: the masters have not read the escrows for longer than the policy's `settlement.maxEscrowAge`, so

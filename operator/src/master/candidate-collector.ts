@@ -26,7 +26,7 @@ export interface CandidateCollectorOptions {
    * False until the API server has rejected a forged submitter, so that submitters can be trusted.
    */
   readonly mayAdmit: (namespace: string) => boolean;
-  /** Returns how many more tasks of the namespace may run. */
+  /** Returns how many more tasks of the namespace may run. It is negative beyond the limit. */
   readonly roomIn: (namespace: string) => number;
   readonly mayBeForgotten: (object: TaskObject) => boolean;
   readonly wake: () => void;
@@ -41,6 +41,10 @@ const MAX_CANDIDATES = 200;
  * this many of each other namespace. It fills two warm pods of the default size.
  */
 export const MAX_RUNNING_TASKS = 32;
+/** A Task passes that limit this long before its signature expires, and the rules reject it. */
+const EXPIRING_MS = 60_000;
+/** The submitter chooses the expiry, so such Tasks have a limit too. */
+const MAX_RUNNING_WITH_EXPIRING = 256;
 /** Limits the waiting tasks of a namespace. The informer's resync delivers the rest. */
 const MAX_WAITING = 20_000;
 /** A full namespace has room for a moment whenever one of its tasks ends. */
@@ -57,7 +61,11 @@ interface WaitingCandidate<C extends Command = Command> {
   notBefore: number;
 }
 
-type Admission = WaitingCandidate<Extract<Command, { type: 'task.admit' }>>;
+interface Admission extends WaitingCandidate<Extract<Command, { type: 'task.admit' }>> {
+  /** A round has its training's place, and a task that owners have approved has had its turn. */
+  readonly needsRoom: boolean;
+  readonly expiresAt: number;
+}
 interface NamespaceQueue {
   /** By uid, oldest first. */
   readonly admissions: Map<string, Admission>;
@@ -116,7 +124,13 @@ export class CandidateCollector implements Candidates {
       const seen = parseTaskObject(object, this.#options.state());
       if (typeof seen === 'string') return this.#options.logger.warn({ uid }, `a Task can not be judged: ${seen}`);
       const now = this.#options.clock.now();
-      admissions.set(uid, { command: { type: 'task.admit', ...seen }, since: now, notBefore: now });
+      admissions.set(uid, {
+        command: { type: 'task.admit', ...seen },
+        since: now,
+        notBefore: now,
+        needsRoom: !seen.spec.round && !this.#options.state().map.has(`task/${uid}`),
+        expiresAt: seen.spec.authorization ? Date.parse(seen.spec.authorization.expiry) : Infinity,
+      });
       this.#options.wake();
     }
   }
@@ -173,9 +187,9 @@ export class CandidateCollector implements Candidates {
     let room = this.#options.roomIn(namespace);
     if (room <= 0) queue.fullAt = nowMs;
     for (const [uid, waiting] of queue.admissions) {
-      // A round has its training's place.
-      const needsRoom = !waiting.command.spec.round;
-      if (needsRoom && room <= 0) continue;
+      const { needsRoom, expiresAt } = waiting;
+      const extraRoom = expiresAt - nowMs <= EXPIRING_MS ? MAX_RUNNING_WITH_EXPIRING - MAX_RUNNING_TASKS : 0;
+      if (needsRoom && room + extraRoom <= 0) continue;
       if (!isToBeAdmitted(state, uid)) queue.admissions.delete(uid);
       else if (waiting.notBefore <= nowMs && !this.#waitsForEscrow(state, waiting, nowMs, isFresh)) {
         if (needsRoom) room -= 1;
@@ -247,7 +261,7 @@ export class CandidateCollector implements Candidates {
     if (this.#options.clock.now() - fullAt > REFILL_MS) return undefined;
     return {
       reason: 'WaitingForTurn',
-      message: `Namespace ${namespace} runs at most ${MAX_RUNNING_TASKS} Tasks at once. This one waits for its turn, and is rejected for free if its signature expires first.`,
+      message: `Namespace ${namespace} has reached its limit of ${MAX_RUNNING_TASKS} running Tasks. This one waits for its turn.`,
     };
   }
 }

@@ -8,6 +8,7 @@ import type { Command } from '@scs/protocol/log';
 import { SUBMITTED_BY } from '@scs/protocol/resources';
 import { aGenesis, GENESIS_TIME } from '@scs/protocol/testing/genesis.ts';
 import { actorKey, masterKey } from '@scs/protocol/testing/keys.ts';
+import { registerCommand, signedAnswer } from '@scs/protocol/testing/statements.ts';
 import { aTask } from '@scs/protocol/testing/task.ts';
 import { World } from '@scs/protocol/testing/world.ts';
 import { fakeClock } from '@scs/runtime/testing/fake-clock.ts';
@@ -122,6 +123,36 @@ describe('proposer', () => {
     expect(after(5_000)).toEqual([[0, 0], 0, 'WaitingForTurn']);
     room.other = 1;
     expect(after(11_000)).toEqual([[0, 1], 11_000, undefined]);
+  });
+
+  test.each([
+    { secondsLeft: 61, running: 32, proposed: 0 },
+    { secondsLeft: 60, running: 32, proposed: 1 },
+    { secondsLeft: 60, running: 255, proposed: 1 },
+    { secondsLeft: 60, running: 256, proposed: 0 },
+  ])('an expiring signature passes the limit: %j', ({ secondsLeft, running, proposed }) => {
+    const world = World.ready(genesis);
+    const { proposer, types } = proposerOn(world, { roastery: 32 - running });
+    const expiry = new Date(world.time + secondsLeft * 1000).toISOString();
+    proposer.changed({ type: 'added', object: objectOf(aTask().expiring(expiry).signed(genesis)) });
+    expect(types()).toHaveLength(proposed);
+  });
+
+  test('C5: a task that owners have approved does not queue again', () => {
+    const world = World.ready(genesis);
+    const vault = 'alder/shoppers';
+    const { registeredAt: _, ...offer } = world.state.must('vault', vault);
+    const rules = [{ actor: world.address('roastery'), sealed: '' }];
+    world.block(registerCommand(world, { ...offer, revision: offer.revision + 1, rules }));
+    const admission = aTask().quorum(3).signed(genesis);
+    const task = world.submit(admission);
+    world.block(signedAnswer(world, { task, vault, answer: { kind: 'waiting', until: world.time + 3_600_000 } }));
+    const approval = signedAnswer(world, { task, vault, answer: { kind: 'willing' } });
+    world.block(approval);
+    const { proposer, there, types } = proposerOn(world, { roastery: 0 });
+    there.set(task, objectOf(admission));
+    proposer.decided([approval]);
+    expect(types()).toEqual(['task.admit']);
   });
 
   test('K2: an escrow that does not cover maxFee yet is read again before the task is judged', () => {

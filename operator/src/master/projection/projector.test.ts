@@ -1,0 +1,71 @@
+/** A master that is catching up publishes nothing of its state (rules N6, N7). */
+import { setImmediate as turn } from 'node:timers/promises';
+import { expect, onTestFinished, test } from 'vitest';
+import { committeeOf } from '@scs/protocol/log';
+import { SUBMITTED_BY, type TaskStatus } from '@scs/protocol/resources';
+import { aTask } from '@scs/protocol/testing/task.ts';
+import { World } from '@scs/protocol/testing/world.ts';
+import { fakeClock } from '@scs/runtime/testing/fake-clock.ts';
+import { silent } from '@scs/runtime/testing/loggers.ts';
+import type { KubeObject } from '../../kube/objects.ts';
+import { Projector, type ProjectorOptions } from './projector.ts';
+
+/** The primary's log has the Task `running`, and lacks the Task `new`. */
+const catchingUp = () => {
+  const world = World.ready();
+  const tasks = ['running', 'new'].map((name) => aTask().named(name).signed(world.genesis));
+  world.runTo(world.submit(tasks[0]!), 'dispatched');
+  const creationTimestamp = new Date(world.time).toISOString();
+  const objects = new Map(
+    tasks.map(({ uid, namespace, name, user, spec }) => [
+      uid,
+      { metadata: { uid, namespace, name, creationTimestamp, annotations: { [SUBMITTED_BY]: user } }, spec },
+    ]),
+  );
+  const written: Record<string, string | undefined> = {};
+  const write = async (object: KubeObject & { status?: TaskStatus }) => {
+    written[`${object.kind}/${object.metadata.name}`] = object.status?.state ?? object.status?.reason;
+    return object;
+  };
+  const standing = { isCurrent: false, isReadOnly: false };
+  const clock = fakeClock(world.time + 10_000);
+  const parts: Partial<Record<keyof ProjectorOptions, unknown>> = {
+    cluster: { apply: write, applyStatus: write },
+    log: { state: () => world.state, leaf: () => undefined, isPrimary: () => true, onDecided: () => () => {} },
+    tasks: () => ({ byUid: (uid: string) => objects.get(uid), uids: () => objects.keys() }),
+    archiveBatches: { mayHaveForgotten: () => false },
+    events: { record: () => {} },
+    genesis: world.genesis,
+    genesisDigest: world.genesisDigest,
+    committee: committeeOf(world.genesis),
+    clock,
+    logger: silent,
+    isCurrent: () => standing.isCurrent,
+    isReadOnly: () => standing.isReadOnly,
+    notAdmitting: () => undefined,
+  };
+  const projector = new Projector(parts as ProjectorOptions);
+  onTestFinished(() => projector.stop());
+  projector.enqueueAll();
+  const writtenAfter = async (change: Partial<typeof standing>) => {
+    await turn();
+    Object.assign(standing, change);
+    projector.standingChanged();
+    clock.advance(1_000);
+    await turn();
+    return written;
+  };
+  return { writtenAfter };
+};
+
+test('it holds all writes, and makes them once it has caught up', async () => {
+  const { writtenAfter } = catchingUp();
+  expect(await writtenAfter({})).toStrictEqual({});
+  const written = await writtenAfter({ isCurrent: true });
+  expect(written).toMatchObject({ 'Task/running': 'dispatched', 'Task/new': 'WaitingForMasters' });
+  expect(Object.keys(written)).toContainEqual(expect.stringMatching(/^Actor/));
+});
+
+test('it still tells a new Task that the group is read-only', async () => {
+  expect(await catchingUp().writtenAfter({ isReadOnly: true })).toStrictEqual({ 'Task/new': 'MastersReadOnly' });
+});
