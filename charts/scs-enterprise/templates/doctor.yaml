@@ -52,5 +52,5 @@ spec:
       imagePullPolicy: {{ .Values.image.pullPolicy }}
       args: [doctor, --namespace, {{ .Release.Namespace | quote }}]
       securityContext: { allowPrivilegeEscalation: false, readOnlyRootFilesystem: true, capabilities: { drop: [ALL] } }
-      resources: {{ (.Values.doctor).resources | default dict | toJson }}
+      resources: {{ include "scs.resources" (list .Values.doctor "20m" "128Mi" "512Mi") }}
 {{- include "scs.apiClientPolicy" (list . "scs-doctor") }}

@@ -82,8 +82,11 @@ spec:
         - name: tls
           secret: { secretName: scs-tls, defaultMode: 288 }
   volumeClaimTemplates:
-    - metadata: { name: data }
+    - apiVersion: v1
+      kind: PersistentVolumeClaim
+      metadata: {{ include "scs.claimMetadata" (list . "scs-sponsor") }}
       spec:
+        volumeMode: Filesystem
         accessModes: [ReadWriteOnce]
         {{- with $sponsor.storageClassName }}
         storageClassName: {{ . | quote }}

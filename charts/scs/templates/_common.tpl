@@ -119,3 +119,17 @@ rules:
     verbs: [get, list, watch]
 {{- end }}
 {{- end -}}
+
+{{/* The metadata of a StatefulSet's claim in JSON. Kubernetes refuses a change, so an installed one stays. Context: a list of the root and its name. */}}
+{{- define "scs.claimMetadata" -}}
+{{- $root := first . -}}
+{{- $metadata := dict "name" "data" "labels" $root.Values.commonLabels "annotations" $root.Values.commonAnnotations -}}
+{{- with lookup "apps/v1" "StatefulSet" $root.Release.Namespace (last .) }}{{ $metadata = (first .spec.volumeClaimTemplates).metadata }}{{ end -}}
+{{- include "scs.nonEmpty" $metadata -}}
+{{- end -}}
+
+{{/* Resources in JSON. An upgrade with --reuse-values brings no new defaults, and a quota may demand these. Context: a list of the values' section, and the default CPU, memory and memory limit. */}}
+{{- define "scs.resources" -}}
+{{- $defaults := dict "requests" (dict "cpu" (index . 1) "memory" (index . 2)) "limits" (dict "memory" (index . 3)) -}}
+{{- (first . | default dict).resources | default $defaults | toJson -}}
+{{- end -}}

@@ -183,11 +183,3 @@ The genesis tells them from new ones, because Argo CD renders an upgrade like an
 {{- range $readers }}{{ if ne .kind "ServiceAccount" }}{{ $_ := set . "apiGroup" "rbac.authorization.k8s.io" }}{{ end }}{{ end -}}
 {{- uniq $readers | toJson -}}
 {{- end -}}
-
-{{/* The metadata of a StatefulSet's claim in JSON. Kubernetes refuses a change, so an installed one stays. Context: a list of the root and its name. */}}
-{{- define "scs.claimMetadata" -}}
-{{- $root := first . -}}
-{{- $metadata := dict "name" "data" "labels" $root.Values.commonLabels "annotations" $root.Values.commonAnnotations -}}
-{{- with lookup "apps/v1" "StatefulSet" $root.Release.Namespace (last .) }}{{ $metadata = (first .spec.volumeClaimTemplates).metadata }}{{ end -}}
-{{- include "scs.nonEmpty" $metadata -}}
-{{- end -}}

@@ -36,7 +36,7 @@ spec:
           readinessProbe: { httpGet: { path: /v1, port: http }, periodSeconds: 3, timeoutSeconds: 5 }
           livenessProbe: { httpGet: { path: /v1, port: http }, periodSeconds: 30, timeoutSeconds: 30, failureThreshold: 6 }
           securityContext: {{- include "scs.containerSecurity" . | nindent 12 }}
-          resources: {{ (.Values.devnet).resources | default dict | toJson }}
+          resources: {{ include "scs.resources" (list .Values.devnet "50m" "128Mi" "1Gi") }}
           volumeMounts:
             - { name: data, mountPath: /var/lib/devnet }
             - { name: tmp, mountPath: /tmp }

@@ -62,7 +62,7 @@ spec:
           ports: [{ name: health, containerPort: 8080 }]
           readinessProbe: { httpGet: { path: /readyz, port: health }, periodSeconds: 5, timeoutSeconds: 5 }
           securityContext: {{- include "scs.containerSecurity" . | nindent 12 }}
-          resources: {{ (.Values.rollout).resources | default dict | toJson }}
+          resources: {{ include "scs.resources" (list .Values.rollout "20m" "96Mi" "256Mi") }}
 {{- if .Values.networkPolicy.enabled }}
 ---
 apiVersion: networking.k8s.io/v1

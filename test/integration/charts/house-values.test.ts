@@ -47,7 +47,8 @@ beforeAll(async () => {
         'alder',
         OPTIONAL,
         'masters={a:1,b:1,c:1},owners[0].kind=User,owners[0].name=ann,vaults.resources.limits.cpu=40m',
-        ...limits('agent', 'doctor', 'slices.executor', 'slices.sidecar'),
+        'subjectRights.enabled=true,sponsor.enabled=true,sponsor.chainUrl=https://node.example/v1',
+        ...limits('agent', 'sponsor', 'doctor', 'slices.executor', 'slices.sidecar'),
       ),
     ),
     helm.template('scs-signer', options('signer', 'users={ann},group.kubeconfigSecret=group,resources.limits.cpu=2')),
@@ -142,4 +143,20 @@ test('a default deny changes nothing, because each pod has a policy for both dir
     networkPeerOf('alder', 'scs-doctor'),
   ])
     expect([80, 443, 6443].filter((port) => mayConnect(policies, client, outside, port))).toEqual([443, 6443]);
+});
+
+test.each([
+  [
+    'scs',
+    'simulation=true,devnet.enabled=true,submitterNamespaces={retail}',
+    'rollout=null,doctor=null,devnet.resources=null',
+  ],
+  ['scs-enterprise', 'simulation=true', 'doctor=null,sponsor=null'],
+] as const)('the pods of %s keep their resources after --reuse-values', async (chart, values, lacking) => {
+  const resourcesWith = async (...set: string[]) =>
+    (await helm.template(chart, { set, withTests: true })).flatMap((object) => {
+      const pod = object.kind === 'Pod' ? (object as Pod) : (object as StatefulSet).spec?.template;
+      return pod?.spec?.containers.map(({ resources }) => resources) ?? [];
+    });
+  expect(await resourcesWith(values, lacking)).toEqual(await resourcesWith(values));
 });
