@@ -57,6 +57,7 @@ export const signIn = {
   button: 'Sign in',
   otherWays: 'Use a key instead',
   walletOnly: 'Your wallet opens with its passkey or key file, even after you have erased your data.',
+  walletElsewhere: 'Any SYM in this wallet is still yours. Its key file opens it in a wallet app for Aptos.',
   key: 'Or paste your key',
   useKey: 'Use this key',
   done: 'You are signed in.',
@@ -252,7 +253,7 @@ export const held = {
     importedFrom: 'From the file',
     daysOld: 'Days old when stored',
     attributesFilled: 'Fields filled',
-    producer: 'Account that earns from it',
+    producer: 'Producer when it was stored',
   },
   documents: 'Documents',
   document: (bytes: number, time: string, record: string | null) =>

@@ -1,23 +1,42 @@
 /** The first screen says what a person gets, and signs her in. */
+import { useState } from 'preact/hooks';
 import { Actions, Button, Card, Details, FileButton, Form, Hint, Screen, textOf } from './parts.tsx';
+import { saveKeyFile } from './rewards/wallet-key.tsx';
 import { keyOfFile, keyOfText, type Key } from './session/key.ts';
 import { beginLogin } from './session/login.ts';
 import { keyOfPasskey } from './session/passkey.ts';
 import type { Session } from './session/session.ts';
-import { keys, signIn, welcome } from './texts.ts';
+import { keys, signIn, wallet, welcome } from './texts.ts';
 
 const ByKey = ({ session }: { session: Session }) => {
-  const enter = async (key: Promise<Key>) => {
+  const enter = async (key: Key | Promise<Key>) => {
     await session.signInWith(await key);
     return signIn.done;
+  };
+  // The Vault forgets a wallet with its last payout, and a passkey works only on this page.
+  const [isRefused, setRefused] = useState(false);
+  const enterByPasskey = async () => {
+    const key = await keyOfPasskey(session.service);
+    return enter(key).catch((error: unknown) => {
+      setRefused(true);
+      throw error;
+    });
   };
   return (
     <>
       {session.hasRewards && <Hint>{signIn.walletOnly}</Hint>}
       <Actions>
-        {session.hasRewards && <Button does={() => enter(keyOfPasskey(session.service))}>{keys.usePasskey}</Button>}
+        {session.hasRewards && <Button does={enterByPasskey}>{keys.usePasskey}</Button>}
         <FileButton onFile={(file) => enter(keyOfFile(file))}>{keys.useFile}</FileButton>
       </Actions>
+      {isRefused && (
+        <>
+          <Hint>{signIn.walletElsewhere}</Hint>
+          <Actions>
+            <Button does={() => keyOfPasskey(session.service).then(saveKeyFile)}>{wallet.backup}</Button>
+          </Actions>
+        </>
+      )}
       {session.service.subjectKeys && (
         <Form does={(typed) => enter(keyOfText(textOf(typed, 'key')))}>
           <label>

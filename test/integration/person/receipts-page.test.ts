@@ -12,6 +12,7 @@ import { aReadingGenesis, aReceipt } from '@scs/protocol/testing/parse.ts';
 import { silent } from '@scs/runtime/testing/loggers.ts';
 import { showOffer } from '@scs/vault/internal/activation/offers.ts';
 import { sponsorClient } from '@scs/vault/internal/rights/sponsor-client.ts';
+import { pruneLeaves } from '@scs/vault/internal/store/dividends/leaves.ts';
 import { readSubjectConsents } from '@scs/vault/internal/store/subjects/subject-view.ts';
 import { keepAudience } from '@scs/vault/testing/an-audience.ts';
 import { afterAll, expect, onTestFinished, test } from 'vitest';
@@ -147,6 +148,14 @@ test('T1, K4, K6: from a first sign-in to SYM in an account that never had APT',
   await press('Send 0.00005 SYM');
   await says('0.00005 SYM was sent.');
   expect([await chain.symOf(outside), await chain.ledger.gasBalance(account)]).toEqual([5000n, 0n]);
+
+  await store.database.write((sql) => pruneLeaves(sql, 0));
+  await press('Sign out');
+  await open('Use a key instead');
+  await press('Use my passkey');
+  await shows(/Any SYM in this wallet is still yours/);
+  await look('12-forgotten-wallet');
+  expect(await readFile(await phone.download('Save my key file'), 'utf8')).toContain(seed);
   expect(phone.errors).toEqual([]);
 });
 

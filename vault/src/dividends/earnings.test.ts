@@ -5,6 +5,8 @@ import { testKey } from '@scs/protocol/testing/keys.ts';
 import { LONG_RUN } from '@scs/protocol/testing/long-run.ts';
 import { Export } from '../rights-api/api.ts';
 import { PersonEarnings } from '../rights-api/earnings-api.ts';
+import { RequestRefused } from '../rights-api/problem.ts';
+import type { SponsorClient } from '../rights/sponsor-client.ts';
 import { promiseLeaves } from '../store/dividends/leaves.ts';
 import { saveRootNumber } from '../store/dividends/tables.ts';
 import { OURS } from '../testing/a-group.ts';
@@ -15,10 +17,10 @@ import { DividendTrees } from './trees.ts';
 const [ANN, BEN, OTHER] = [testKey('ann'), testKey('ben'), testKey('other')];
 const DAY_MS = 86_400_000;
 
-const apiOf = async ({ folder, store, dividends }: PayingVault) => {
+const apiOf = async ({ folder, store, dividends }: PayingVault, sponsor?: SponsorClient) => {
   const issuer = await Issuer.make();
   let now = Date.now() - 60_000;
-  const server = await openRights(folder, store, rightsManifest(issuer.jwks), { dividends, now: () => now });
+  const server = await openRights(folder, store, rightsManifest(issuer.jwks), { dividends, sponsor, now: () => now });
   onTestFinished(() => server.close());
   now += 120_000;
   const signing = (seed: string) => ({ seed, vaultKey: store.keys.publicKey, nonce: `nonce-${++now}`, now });
@@ -117,6 +119,30 @@ test('K6, C4: she proves an account after she has earned, erases, and is still p
     lapsed: '0',
     terms: { ...terms, nextPayoutAt: '2026-01-01T04:00:00.000Z' },
   });
+});
+
+test("K6: the accounts that a person names share her quota at the sponsor, and nobody else's", async () => {
+  const vault = await aPayingVault({ payoutEpochs: 2 });
+  const pseudonyms: string[] = [];
+  const { as, byKey } = await apiOf(vault, (_call, { person }) => {
+    pseudonyms.push(person);
+    return Promise.reject(new RequestRefused('SponsorAway'));
+  });
+  await vault.join('ann', 'ben');
+  await vault.keep('ann', OTHER.address);
+  await vault.keep('ben', BEN.address);
+  await vault.closeEpoch();
+  await byKey(OTHER.seed, '/v1/wallet');
+  await vault.prove('ann', ANN.address);
+  await byKey(ANN.seed, '/v1/wallet');
+  await as('ann', { path: '/v1/wallet' });
+  await byKey(BEN.seed, '/v1/wallet');
+
+  await vault.closeEpoch();
+  await vault.prove('ann', OTHER.address);
+  await vault.keep('ben', ANN.address);
+  await byKey(ANN.seed, '/v1/wallet');
+  expect(pseudonyms.map((one) => pseudonyms.indexOf(one))).toEqual([0, 0, 0, 3, 4]);
 });
 
 test('K4: the weekly limit counts a removed receipt, and no other person', async () => {

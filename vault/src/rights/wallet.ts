@@ -13,12 +13,17 @@ import {
 } from '@scs/protocol/economy';
 import { RequestRefused } from '../rights-api/problem.ts';
 import type { Mutex } from '../store/database/mutex.ts';
+import { subjectPaidTo } from '../store/dividends/payout-accounts.ts';
 import { subjectId } from '../store/subjects/subjects.ts';
 import type { Caller } from './authentication/authenticate.ts';
 import type { RightsContext } from './shapes.ts';
 
 const holderOf = async ({ store, dividends }: RightsContext, caller: Caller) => {
-  if (caller.kind === 'producer') return { id: caller.account, account: caller.account };
+  if (caller.kind === 'producer') {
+    // Each account that a person names can sign in, and must not bring her another quota.
+    const subject = await store.database.readOne((sql) => subjectPaidTo(sql, caller.account));
+    return { id: String(subject ?? caller.account), account: caller.account };
+  }
   if (caller.kind !== 'subject') throw new RequestRefused('NotPermitted');
   const { account } = await dividends!.ofPerson(caller.subject);
   if (!account?.proved) throw new RequestRefused('NotFound', 'Create a wallet first, by PUT /v1/account.');

@@ -17,6 +17,16 @@ export const payoutAccountOf = async (sql: Sql, subject: bigint): Promise<Payout
   return row && { address: String(row['account']), proved: row['proved'] === true };
 };
 
+/** Anybody can type an address, so that counts only until the account has had a payout. */
+export const subjectPaidTo = async (sql: Sql, account: string): Promise<bigint | undefined> => {
+  const [row] = await sql.rows(
+    `SELECT subject FROM payout_accounts WHERE account = $account
+       AND (proved OR NOT EXISTS (FROM dividend_leaves WHERE account = $account)) ORDER BY proved DESC, subject LIMIT 1`,
+    { account },
+  );
+  return row?.['subject'] as bigint | undefined;
+};
+
 export const savePayoutAccount = async (
   sql: Sql,
   { subject, address, proved }: z.infer<typeof PayoutAccountEntry>,
