@@ -342,7 +342,7 @@ topics:
           - epsilon is too small for the bounds, or to be shared among count and measures;
           - the answer would have too many numbers.
         fix: |-
-          [Queries](reference/queries.md) has the rules.
+          [Queries](older/queries.md) has the rules.
       UsageNotOffered:
         cause: No Vault offers this usage for the domain. The message lists what is offered.
         fix: Ask the Vaults' owners to offer your usage.
@@ -492,7 +492,7 @@ topics:
           into a slice's memory. No budget is spent.
         fix: |-
           Split it, compute less for each record, or sort by fewer free texts.
-          [Below protocol version 6](operate/upgrade-notes.md#from-release-5), far less fits.
+          [Below protocol version 6](older/releases.md#from-release-5), far less fits.
       JoinTooLarge:
         cause: |-
           In the Vault's size band, the rows for this join may exceed 1 GiB. On a Slice, the rows exceed the memory of
@@ -559,10 +559,10 @@ topics:
         fix: Review and approve it again, with the plugin of the Vault's release. The console sees new tables within a minute.
       CatalogueNotAccepted:
         cause: A vote has added or changed a table, and the Vault serves only the tables that its owner has accepted.
-        fix: The owner [reads and accepts the change](guides/table-changes.md#accept-the-change) with `vault accept-tables`.
+        fix: The owner [reads and accepts the change](guides/corrections.md#accept-the-change) with `vault accept-tables`.
       ColumnNotSupplied:
         cause: Some of the Vault's imports lack a column. It answers all the same, and the answers name it.
-        fix: Import all rows with that column, or [declare it](guides/table-changes.md#supply-a-column).
+        fix: Import all rows with that column, or [declare it](guides/corrections.md#supply-a-column).
 
   - topic: A Vault is missing from a result
     about: |-
@@ -1328,7 +1328,7 @@ topics:
       SnapshotTooLarge:
         cause: |-
           The Vault's records do not fit one snapshot. Only
-          [an older release](operate/upgrade-notes.md#programs-of-older-releases) reports this.
+          [an older release](older/releases.md#programs-of-older-releases) reports this.
         fix: Upgrade the Vault.
       NotAllowed:
         cause: |-
@@ -1728,7 +1728,7 @@ topics:
         fix: Nothing.
       GroupRecovered:
         cause: |-
-          The pod was made before a [recovery](operate/recovery.md#recovery-by-offline-keys), so its enclave does not
+          The pod was made before a [recovery](operate/recover-full.md#recovery-by-offline-keys), so its enclave does not
           believe today's masters. The agent makes the pod again, and the task goes on.
         fix: Nothing.
       PodFailed:
@@ -1932,7 +1932,7 @@ topics:
       InvitationUnusable:
         cause: |-
           `group invite` tried the API server as the member would. The certificate was not trusted, or the token was refused.
-        fix: See [A front end before the API server](operate/network.md#a-front-end-before-the-api-server).
+        fix: See [A front end before the API server](operate/clusters.md#a-front-end-before-the-api-server).
       InvitationExpired:
         cause: The invitation has expired, or was used or withdrawn.
         fix: Ask the operator for a new one.
@@ -2001,14 +2001,14 @@ topics:
         fix: Wait for the end of the epoch in which the replacement was decided.
       SuccessionForked:
         cause: Two different committees are proven to follow the same one, so two masters have lied.
-        fix: Stop, and [recover by offline keys](operate/recovery.md#recovery-by-offline-keys).
+        fix: Stop, and [recover by offline keys](operate/recover-full.md#recovery-by-offline-keys).
       RecoveryInvalid:
         cause: The recovery's claim, signatures or log do not fit the genesis or the chain.
-        fix: Follow the message and [the steps](operate/recovery.md#recovery-by-offline-keys).
+        fix: Follow the message and [the steps](operate/recover-full.md#recovery-by-offline-keys).
       RecoveryBehind:
         cause: A master holds a certified block above the height that a recovery claimed.
         fix: |-
-          [Cancel the recovery](operate/recovery.md#recovery-by-offline-keys), and begin again from that master's log.
+          [Cancel the recovery](operate/recover-full.md#recovery-by-offline-keys), and begin again from that master's log.
           A group without a chain can't cancel it: give that master an empty volume.
       NodesDisagree:
         cause: Two chain nodes show different generations or masters.
@@ -2320,7 +2320,7 @@ topics:
         fix: Stop, and compare both batches.
       TransactionTooLarge:
         cause: The chain's limits for one transaction are lower than those for which batches are made.
-        fix: See whether [an older protocol version made the batch](operate/upgrade-notes.md#from-release-4).
+        fix: See whether [an older protocol version made the batch](older/releases.md#from-release-4).
       ChainMisbehaves:
         cause: The node's answers make no sense.
         fix: Give the master another node.
@@ -2399,7 +2399,7 @@ topics:
         fix: |-
           - If the API server is down, bring it back. The masters then go on by themselves.
           - If the chart has a newer genesis file than the master, delete the master's pod.
-          - If the ConfigMap was deleted, [recover the group](operate/recovery.md#recovering-a-pilot-without-a-chain).
+          - If the ConfigMap was deleted, [recover the group](operate/recover-pilot.md).
       RegisterUnguarded:
         cause: |-
           The API server does not enforce the admission policy `scs-register`, so one master could fork the log. This
@@ -2413,12 +2413,12 @@ topics:
       RegisterBehind:
         cause: The register lacks a decided block, because etcd was restored or the ConfigMap was created again.
         fix: |-
-          [Recover the group](operate/recovery.md#recovering-a-pilot-without-a-chain). No decision is lost.
+          [Recover the group](operate/recover-pilot.md). No decision is lost.
       LogBehind:
         cause: The register names blocks that this master lacks, and no other master gives them to it.
         fix: |-
           Start any master that is down. If all three run on old copies of their volumes,
-          [recover the group](operate/recovery.md#recovering-a-pilot-without-a-chain).
+          [recover the group](operate/recover-pilot.md).
       OrderMissing:
         cause: The register on the chain holds no order for this group.
         fix: |-
@@ -2427,7 +2427,7 @@ topics:
           - For a new group, run `kubectl symphony group publish`, which also begins the order, or call
             `order::start` as the publisher.
           - A group that ran under a version with trusted counters begins its order with a new generation of masters.
-            Follow [Moving off trusted counters](operate/upgrade-notes.md#moving-off-trusted-counters).
+            Follow [Moving off trusted counters](older/releases.md#moving-off-trusted-counters).
       Fork:
         cause: |-
           Two blocks are certified at one height: two masters signed twice, or this master's program computes another

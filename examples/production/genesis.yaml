@@ -1,4 +1,4 @@
-# A genesis for real people. Replace the keys, members, chain and hardware by yours (docs/operate/install.md).
+# A genesis for real people. Replace the keys, members, chain and hardware by yours (docs/operate/install-full.md).
 # Paths are relative to this file.
 name: production
 protocolVersion: 8

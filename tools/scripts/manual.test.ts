@@ -55,12 +55,12 @@ test('the index lists every page', () => {
   expect(pages.filter((page) => !read('docs/README.md').includes(`(${page})`))).toEqual([]);
 });
 
-const designIndex = read('docs/adr/README.md');
+const designIndex = read('docs/design/README.md');
 
 test('the design index lists every design page', () => {
-  const pages = globSync('design/*.md', { cwd: join(root, 'docs') });
-  expect(pages).toContain('design/joins.md');
-  expect(pages.filter((page) => !designIndex.includes(`(../${page})`))).toEqual([]);
+  const pages = globSync('*.md', { cwd: join(root, 'docs/design'), exclude: ['README.md'] });
+  expect(pages).toContain('joins.md');
+  expect(pages.filter((page) => !designIndex.includes(`(${page})`))).toEqual([]);
 });
 
 test('the design index has each decision that the code cites by number', () => {

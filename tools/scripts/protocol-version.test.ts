@@ -7,7 +7,7 @@ const root = join(import.meta.dirname, '../..');
 const read = (file: string): string => readFileSync(join(root, file), 'utf8');
 const newest = /NEWEST_PROTOCOL : (\d+);/.exec(read('protocol/src/core/protocol-version.ts'))?.[1];
 const files = globSync(
-  ['README.md', 'docs/*.md', 'docs/!(adr)/*.md', 'examples/**/*.{yaml,md}', 'charts/*/{README.md,values.yaml}'],
+  ['README.md', 'docs/*.md', 'docs/*/*.md', 'examples/**/*.{yaml,md}', 'charts/*/{README.md,values.yaml}'],
   {
     cwd: root,
   },

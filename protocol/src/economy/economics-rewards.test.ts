@@ -1,5 +1,5 @@
 /**
- * The tables of docs/concepts/economics.md on what is earned beside fees, run against the rules
+ * The tables of docs/reference/amounts.md on what is earned beside fees, run against the rules
  * (K4, K5, K6, K7, N3).
  */
 import { describe, expect, test } from 'vitest';
@@ -18,7 +18,7 @@ import { digestOf, testKey } from '../testing/keys.ts';
 import { aTask } from '../testing/task.ts';
 import { World } from '../testing/world.ts';
 
-const { rowsOf } = tablesIn('concepts/economics.md');
+const { rowsOf } = tablesIn('reference/amounts.md');
 const named = (name: string): string => testKey(`economics ${name}`).address;
 
 test.each(rowsOf('Node rewards'))('K7: $minted minted: $each master to each master, $work by work', (row) => {

@@ -1,5 +1,5 @@
 /**
- * The tables of docs/concepts/economics.md, run against the rules (K1, K2, K3, K7, K10, G3, S5).
+ * The tables of docs/reference/amounts.md, run against the rules (K1, K2, K3, K7, K10, G3, S5).
  */
 import { describe, expect, test } from 'vitest';
 import { formatSym, parseEpsilon, parseSym } from '../core/amounts.ts';
@@ -17,7 +17,7 @@ import { aggregateCommand } from '../testing/statements.ts';
 import { aTask } from '../testing/task.ts';
 import { World } from '../testing/world.ts';
 
-const { rowsOf } = tablesIn('concepts/economics.md');
+const { rowsOf } = tablesIn('reference/amounts.md');
 
 const prices = new Map(rowsOf('Prices').map((row) => [row['parameter']!, row['value']!]));
 const price = (name: string): bigint => parseSym(prices.get(name) ?? '');

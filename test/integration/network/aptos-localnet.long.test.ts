@@ -107,7 +107,8 @@ test(
 
 test.each([
   ['.github/workflows/ci.yml', `APTOS_CLI: ${APTOS.cli}`],
-  ['docs/operate/install.md', `CLI ${APTOS.cli}`],
+  ['docs/operate/install-full.md', `CLI ${APTOS.cli}`],
+  ['docs/reference/group.md', `CLI ${APTOS.cli}`],
   ['docs/reference/contracts.md', APTOS.framework],
 ])('%s names %s, as the plugin does', (file, pin) => {
   expect(readFileSync(join(repository, file), 'utf8')).toContain(pin);

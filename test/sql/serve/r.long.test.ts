@@ -1,4 +1,4 @@
-/** Runs the code of docs/guides/r.md in R. R's own `lm` gives the truth. */
+/** Runs the R code of docs/guides/python.md. R's own `lm` gives the truth. */
 import { mkdtempDisposableSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -10,7 +10,7 @@ import { runR } from './clients/r.ts';
 import { PASSWORD, serveSimulated } from './served.ts';
 
 const INSTALL_MS = 900_000;
-const page = readFileSync(join(repository, 'docs/guides/r.md'), 'utf8');
+const page = readFileSync(join(repository, 'docs/guides/python.md'), 'utf8');
 const [asking = '', ...fitting] = [...page.matchAll(/^```r\n([^]*?)^```/gm)].map(([, code]) => code);
 
 /** Runs the code, and gives the value of its last expression. */

@@ -4,7 +4,7 @@ import { dirname, join, relative } from 'node:path';
 
 const HOME = 'README.md';
 const INDEX = 'docs/README.md';
-const DESIGN_INDEX = 'docs/adr/README.md';
+const DESIGN_INDEX = 'docs/design/README.md';
 /** Code is matched too, so that brackets in it are passed over. */
 const CODE_OR_LINK = /```[^]*?```|`[^`\n]*`|\[((?:[^[\]`]|`[^`]*`)*)\]\(([^)#:\s]+)(#[^)]*)?\)/g;
 const SHOWN_AS_IT_IS = /\.(md|png|svg)$/;

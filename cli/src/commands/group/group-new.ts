@@ -137,7 +137,7 @@ export const groupNew = defineCommand({
   about: `Lists the choices that can't be changed. Then it writes keys, genesis, Secrets and Helm values into one folder, and
 remembers the group. It installs nothing. A second run keeps the keys and the genesis.`,
   options: {
-    file: { short: 'f', value: 'FILE', help: "the group's file (see docs/operate/install.md)" },
+    file: { short: 'f', value: 'FILE', help: "the group's file (see docs/reference/group.md)" },
     out: { value: 'FOLDER', help: "where to write (default: the group's name)" },
     ...REGISTRY_OPTIONS,
     release: {
