@@ -2,7 +2,7 @@
 import { afterAll, expect, test } from 'vitest';
 import { textsOf } from '@scs/protocol/core';
 import { planBaseline } from '@scs/client/internal/cohort/baseline.ts';
-import type { BaselineSpec, BaselineTable, BaselineVariable, Figure } from '@scs/statistics/internal/cohort/model.ts';
+import type { BaselineSpec, BaselineTable, BaselineVariable, Estimate } from '@scs/statistics/internal/cohort/model.ts';
 import { cohortText } from '@scs/client/internal/cohort/text.ts';
 import { planReport } from '@scs/client/planner';
 import { LONG_RUN } from '@scs/protocol/testing/long-run.ts';
@@ -41,7 +41,7 @@ type Case = [
   truth: number,
   withoutNoise: number,
   withNoise: number,
-  figure: (table: BaselineTable) => Figure | null | undefined,
+  figure: (table: BaselineTable) => Estimate | null | undefined,
 ];
 
 test.each<Case>([
@@ -96,7 +96,7 @@ test("more bins narrow a median's interval, which still holds", async () => {
     planBaseline({ by: 'treated', variables: ['age', 'creatinine'], bins: 100 }, cohortOf()),
     0.5,
   );
-  const medianIn = (table: BaselineTable): Figure => row(table, 'median', 'age').groups[1]!.median;
+  const medianIn = (table: BaselineTable): Estimate => row(table, 'median', 'age').groups[1]!.median;
   const truth = quantile(ages[1], 0.5);
   const medians = Array.from({ length: 20 }, () => medianIn(fine.redrawn()));
   expect(mean(medians.map(({ low, high }) => high - low))).toBeLessThan(

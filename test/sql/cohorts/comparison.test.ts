@@ -2,7 +2,7 @@
 import { afterAll, expect, test } from 'vitest';
 import { textsOf } from '@scs/protocol/core';
 import { planComparison } from '@scs/client/internal/cohort/comparison.ts';
-import type { ComparisonSpec, Figure } from '@scs/statistics/internal/cohort/model.ts';
+import type { ComparisonSpec, Estimate } from '@scs/statistics/internal/cohort/model.ts';
 import { cohortText } from '@scs/client/internal/cohort/text.ts';
 import { seededUniform } from '@scs/statistics/internal/numbers/gaussian.ts';
 import { LONG_RUN } from '@scs/protocol/testing/long-run.ts';
@@ -80,7 +80,7 @@ const totalsOf = (people: number, draw: () => number[]): number[] => {
   for (let person = 1; person < people; person++) draw().forEach((part, i) => (totals[i]! += part));
   return totals;
 };
-const holds = ({ low, high }: Figure, truth: number): boolean => low <= truth && truth <= high;
+const holds = ({ low, high }: Estimate, truth: number): boolean => low <= truth && truth <= high;
 
 /** A noise of 1 is that of rho 0.01 in three Vaults. */
 const SCENARIOS: [measure: keyof typeof answers, first: number, second: number, people: number, noise: number][] = [

@@ -3,7 +3,7 @@ import { noteOf, textsOf, type Note } from '@scs/protocol/core';
 import { MAX_SUMS } from '@scs/protocol/sql';
 import { formatRoughly, total, Z95 } from '@scs/statistics/numbers';
 import { COARSE_BINS, isNumber, type RowColumn } from '@scs/planner';
-import { computed, countOf, pooled, type BaselineSpec, type BaselineTable, type ReadSum } from '@scs/statistics/cohort';
+import { deltaMethod, countOf, inverseVarianceMean, type BaselineSpec, type BaselineTable, type ReleasedSum } from '@scs/statistics/cohort';
 import { unitNoise } from '../sql/asking/bounds/sum-bound.ts';
 import type { AnsweredStatement } from '../sql/asking/stored/reuse.ts';
 import {
@@ -21,7 +21,7 @@ import type { CohortAnalysis } from './analysis.ts';
 import { groupWarnings, sumsIn } from './sums.ts';
 import { inEach, meanVariable, medianVariable, sharesVariable, type Variable } from './variables.ts';
 
-const MAX_GROUPS = 8;
+/** More rows for one variable would fill a printed page. */
 const MAX_LEVELS = 30;
 /** A number with more possible values is shown by its median. */
 const MAX_NUMBERED_LEVELS = 6;
@@ -68,9 +68,10 @@ const readGroup = (statements: readonly AnsweredStatement[], group: Group) => {
   const parts = statements.map((statement) => sumsIn(statement, group));
   if (!parts.every((part) => part !== null)) return null;
   const sums = parts.flatMap((part) => part.slice(1));
+  // Each statement's count and each histogram's total measure the group's size independently.
   const ofEverybody = [...parts.map((part) => part[0]!), ...sums.filter(({ edges }) => edges.length > 0)];
-  const sizes = ofEverybody.map(({ numbers }) => computed(numbers, total));
-  return { sums, sizeWithout: (own?: ReadSum) => pooled(sizes.filter((_, i) => ofEverybody[i] !== own)) };
+  const sizes = ofEverybody.map(({ numbers }) => deltaMethod(numbers, total));
+  return { sums, sizeWithout: (own?: ReleasedSum) => inverseVarianceMean(sizes.filter((_, i) => ofEverybody[i] !== own)) };
 };
 
 const METHODS: Readonly<Record<Variable['kind'], readonly [estimate: string, difference: string]>> = {
@@ -115,7 +116,7 @@ const coarseWarning = ({ kind, column: { name } }: Variable): Note =>
 export const planBaseline = (spec: BaselineSpec, cohort: Cohort): CohortAnalysis<BaselineTable> => {
   const by = spec.by === undefined ? undefined : columnNamed(cohort, spec.by, ['by']);
   if (!by && spec.reference !== undefined) throw new SpecError(['reference'], 'A reference needs groups. Add by.');
-  const named = by ? groupsOf(by, spec.reference, MAX_GROUPS) : [{ value: 'all', label: 'all' }];
+  const named = by ? groupsOf(by, spec.reference) : [{ value: 'all', label: 'all' }];
   const { variables, omissions } = variablesOf(spec, cohort);
   const all = variables.flatMap(({ aggregates }) => aggregates);
   const parts = inStatements(all);

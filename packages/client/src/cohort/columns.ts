@@ -29,7 +29,7 @@ export const levelsOf = ({ values }: RowColumn, most: number): string[] | undefi
 export const levelSql = ({ type }: RowColumn, level: string): string =>
   type === 'boolean' || isNumber(type) ? level : quoteLiteral(level);
 
-/** The square of half of it is the largest number of a plan. */
+/** A centred square reaches (width / 2)^2, and a plan's numbers end at 1e18. */
 const MAX_WIDTH = 2e9;
 
 /** Says why the column can't be added up or put into bins without an earlier Task. */
@@ -58,8 +58,11 @@ const labelOf = ({ name, type }: RowColumn, value: string): string => {
   return isNumber(type) ? `${name} ${value}` : value;
 };
 
+/** A printed table has room for so many columns. */
+const MAX_GROUPS = 8;
+
 /** The reference comes first. */
-export const groupsOf = (by: RowColumn, reference: string | undefined, most: number): Group[] => {
+export const groupsOf = (by: RowColumn, reference: string | undefined, most = MAX_GROUPS): Group[] => {
   const levels = levelsOf(by, most) ?? [];
   if (levels.length < 2)
     throw new SpecError(

@@ -6,11 +6,11 @@ import { centringOf } from '@scs/planner/formats';
 import { mapped } from '@scs/statistics/fit';
 import type { RowColumn } from '@scs/planner';
 import {
-  computed,
+  deltaMethod,
   contrastOf,
   countOf,
-  figureOf,
-  scored,
+  estimateOf,
+  scoreInterval,
   SHARES,
   valuesOf,
   type ComparedGroup,
@@ -19,7 +19,7 @@ import {
   type Formula,
   type Noised,
   type Quotient,
-  type Scored,
+  type ScoreInterval,
 } from '@scs/statistics/cohort';
 import { unitNoise } from '../sql/asking/bounds/sum-bound.ts';
 import {
@@ -33,7 +33,7 @@ import {
   type Group,
 } from './columns.ts';
 import type { CohortAnalysis, ExpectedSetting } from './analysis.ts';
-import { distancesSql, groupWarnings, plainTotal, productsSql, scatterOf, squaresSql, sumsIn } from './sums.ts';
+import { centredSumSql, groupWarnings, uncentredSum, productsSql, sumOfSquaredDeviations, squaresSql, sumsIn } from './sums.ts';
 
 const DEFAULT_PER = 1000;
 
@@ -49,14 +49,14 @@ const PEOPLE: Formula = ([people]) => people!;
 const totalAt =
   (column: RowColumn, index: number): Formula =>
   (values) =>
-    plainTotal(column, values[0]!, values[index]!);
+    uncentredSum(column, values[0]!, values[index]!);
 
 const isBinary = ({ values: { type, low, high } }: RowColumn): boolean => type !== 'decimal' && low === 0 && high === 1;
 
 const riskOf = (outcome: RowColumn): Measure => ({
   measure: 'risk',
   unit: undefined,
-  aggregates: [distancesSql(outcome)],
+  aggregates: [centredSumSql(outcome)],
   output: `the number of people with ${outcome.name}`,
   variance: 'the binomial variance',
   quotient: ([people]) => ({ denominator: PEOPLE, sampling: [0, people!.value, -people!.value], range: SHARES }),
@@ -65,13 +65,13 @@ const riskOf = (outcome: RowColumn): Measure => ({
 const meanOf = (outcome: RowColumn): Measure => ({
   measure: 'mean',
   unit: outcome.unit,
-  aggregates: [distancesSql(outcome), squaresSql(outcome)],
+  aggregates: [centredSumSql(outcome), squaresSql(outcome)],
   output: `the sum of ${outcome.name} (${rangeText(outcome)}), and the sum of its squares`,
   variance: "the group's own sample variance",
   quotient: (inputs) => {
-    const [people = 0, distances = 0, squares = 0] = valuesOf(inputs);
+    const [people = 0, centredSum = 0, squares = 0] = valuesOf(inputs);
     // Dividing by n - 3 gives the variance of Student's t distribution.
-    const variance = Math.max(0, scatterOf(outcome, people, distances, squares)) / Math.max(people - 3, 0.01);
+    const variance = Math.max(0, sumOfSquaredDeviations(outcome, people, centredSum, squares)) / Math.max(people - 3, 0.01);
     return { denominator: PEOPLE, sampling: [people * variance, 0, 0], range: outcome.values };
   },
 });
@@ -83,7 +83,7 @@ const dispersionOf = (outcome: RowColumn, time: RowColumn, inputs: readonly Nois
   // Both values of a binary outcome lie at an end of its range, so its squares need no sum.
   const [n = 0, y = 0, t = 0, tt = 0, yt = 0, yy = n * centringOf(outcome.values).middleOfSquares] = valuesOf(inputs);
   const residuals =
-    scatterOf(outcome, n, y, yy) - 2 * rate * (yt - (y * t) / n) + rate ** 2 * scatterOf(time, n, t, tt);
+    sumOfSquaredDeviations(outcome, n, y, yy) - 2 * rate * (yt - (y * t) / n) + rate ** 2 * sumOfSquaredDeviations(time, n, t, tt);
   const priorEvents = 1 + inputs[1]!.deviation;
   return (Math.max(0, residuals) + priorEvents) / (events + priorEvents);
 };
@@ -92,8 +92,8 @@ const rateOf = (outcome: RowColumn, time: RowColumn, per: number): Measure => ({
   measure: 'rate',
   unit: `per ${per.toLocaleString('en-US', { maximumSignificantDigits: 15 })} ${time.unit ?? time.name}`,
   aggregates: [
-    distancesSql(outcome),
-    distancesSql(time),
+    centredSumSql(outcome),
+    centredSumSql(time),
     squaresSql(time),
     productsSql(outcome, time),
     ...(isBinary(outcome) ? [] : [squaresSql(outcome)]),
@@ -109,8 +109,8 @@ const rateOf = (outcome: RowColumn, time: RowColumn, per: number): Measure => ({
 
 /** Whether the range is so much wider than the values that noise hides their spread. */
 const hidesSpread = (outcome: RowColumn, inputs: readonly Noised[]): boolean => {
-  const { value, deviation } = computed(inputs, ([n, distances, squares]) =>
-    scatterOf(outcome, n!, distances!, squares!),
+  const { value, deviation } = deltaMethod(inputs, ([n, centredSum, squares]) =>
+    sumOfSquaredDeviations(outcome, n!, centredSum!, squares!),
   );
   return deviation > 0 && value < Z95 * deviation;
 };
@@ -153,14 +153,14 @@ export const planComparison = (spec: ComparisonSpec, cohort: Cohort): CohortAnal
   const numerator = totalAt(outcome, 1);
 
   const estimated = (group: Group, inputs: readonly Noised[] | null) => {
-    const plain = inputs && scored({ inputs, numerator, ...chosen.quotient(inputs) });
-    const score: Scored | null = plain && ((z) => mapped(plain(z), (quotient) => per * quotient));
+    const plain = inputs && scoreInterval({ inputs, numerator, ...chosen.quotient(inputs) });
+    const score: ScoreInterval | null = plain && ((z) => mapped(plain(z), (quotient) => per * quotient));
     const shown: ComparedGroup = {
       ...group,
       people: inputs && countOf(inputs[0]!),
       estimate: score && score(Z95),
-      ...(measure !== 'mean' && { events: inputs && countOf(computed(inputs, numerator)) }),
-      ...(time && { time: inputs && figureOf(computed(inputs, totalAt(time, 2)), NOT_NEGATIVE) }),
+      ...(measure !== 'mean' && { events: inputs && countOf(deltaMethod(inputs, numerator)) }),
+      ...(time && { time: inputs && estimateOf(deltaMethod(inputs, totalAt(time, 2)), NOT_NEGATIVE) }),
     };
     return { score, shown, isNoisy: inputs !== null && measure === 'mean' && hidesSpread(outcome, inputs) };
   };

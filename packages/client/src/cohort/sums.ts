@@ -3,40 +3,40 @@ import { noteOf, quoteIdentifier, type Note } from '@scs/protocol/core';
 import { levelsOf, withoutFaintCells } from '@scs/statistics/answer';
 import { centringOf } from '@scs/planner/formats';
 import { decimalText, minusText, type RowColumn } from '@scs/planner';
-import type { CohortGroup, ReadSum } from '@scs/statistics/cohort';
+import type { CohortGroup, ReleasedSum } from '@scs/statistics/cohort';
 import type { AnsweredStatement } from '../sql/asking/stored/reuse.ts';
 import { clippingNote } from '../sql/output/notes.ts';
 import type { Group } from './columns.ts';
 
 /** A distance from the middle of the range needs half of the noise that the value would. */
-const distanceSql = ({ name, type, values }: RowColumn): string =>
+const centredSql = ({ name, type, values }: RowColumn): string =>
   minusText(`${quoteIdentifier(name)}${type === 'boolean' ? '::int' : ''}`, centringOf(values).middle);
 
 /** `least` cuts nothing here. It states the bound, which an earlier Task would otherwise seek. */
 const boundedSum = (value: string, bound: number): string => `sum(least(${value}, ${decimalText(bound)}))`;
 
-export const distancesSql = (column: RowColumn): string =>
-  boundedSum(distanceSql(column), centringOf(column.values).reach);
+export const centredSumSql = (column: RowColumn): string =>
+  boundedSum(centredSql(column), centringOf(column.values).reach);
 
 export const squaresSql = (column: RowColumn): string => {
   const { middleOfSquares } = centringOf(column.values);
-  const size = `abs(${distanceSql(column)})`;
+  const size = `abs(${centredSql(column)})`;
   return boundedSum(minusText(`${size} * ${size}`, middleOfSquares), middleOfSquares);
 };
 
 export const productsSql = (a: RowColumn, b: RowColumn): string =>
-  boundedSum(`(${distanceSql(a)}) * (${distanceSql(b)})`, centringOf(a.values).reach * centringOf(b.values).reach);
+  boundedSum(`(${centredSql(a)}) * (${centredSql(b)})`, centringOf(a.values).reach * centringOf(b.values).reach);
 
-/** The sum of the values themselves, from the people and the sum of `distancesSql`. */
-export const plainTotal = ({ values }: RowColumn, people: number, distances: number): number =>
-  distances + centringOf(values).middle * people;
+/** The sum of the values themselves, from the people and the sum of `centredSumSql`. */
+export const uncentredSum = ({ values }: RowColumn, people: number, centredSum: number): number =>
+  centredSum + centringOf(values).middle * people;
 
 /** The sum of squared distances from the mean. Noise can make it negative. */
-export const scatterOf = ({ values }: RowColumn, people: number, distances: number, squares: number): number =>
-  squares + centringOf(values).middleOfSquares * people - distances ** 2 / people;
+export const sumOfSquaredDeviations = ({ values }: RowColumn, people: number, centredSum: number, squares: number): number =>
+  squares + centringOf(values).middleOfSquares * people - centredSum ** 2 / people;
 
 /** The people and the aggregates of a statement of `groupedSql`. Null for a suppressed group. */
-export const sumsIn = ({ statement, answers }: AnsweredStatement, group: Group): ReadSum[] | null => {
+export const sumsIn = ({ statement, answers }: AnsweredStatement, group: Group): ReleasedSum[] | null => {
   const { sums } = withoutFaintCells(answers[0]!, levelsOf(answers[0]!));
   const cells = statement.aggregates[0]!.dimensions[0]?.cells.map(String) ?? [group.value];
   const cell = cells.indexOf(group.value);

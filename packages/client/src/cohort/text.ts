@@ -1,7 +1,7 @@
 /** A baseline table or a comparison for the terminal. */
 import { mapped } from '@scs/statistics/fit';
 import { formatNumber, formatRoughly } from '@scs/statistics/numbers';
-import type { BaselineTable, BaselineVariable, ByGroup, Comparison, Figure, Proportion } from '@scs/statistics/cohort';
+import type { BaselineTable, BaselineVariable, ByGroup, Comparison, Estimate, Proportion } from '@scs/statistics/cohort';
 import { countText, estimateText, pText } from '../fit/output/figures.ts';
 import { tableLines } from '../sql/output/text.ts';
 
@@ -12,7 +12,7 @@ const NONE = '-';
 const cellsOf = <Item>(groups: ByGroup<Item>, text: (item: Item) => string): string[] =>
   groups.map((item) => (item === null ? NONE : text(item)));
 
-const marginText = ({ value, low, high }: Figure, decimals?: number): string => {
+const marginText = ({ value, low, high }: Estimate, decimals?: number): string => {
   const margin = Math.max(value - low, high - value);
   const format = (number: number): string =>
     decimals === undefined ? formatRoughly(number) : formatNumber(Number(number.toFixed(decimals)) + 0, decimals);
@@ -27,7 +27,7 @@ const shareText = ({ share }: Proportion): string => {
 };
 
 /** A median's interval spans whole bins, so the median may lie at one of its ends. */
-const medianText = (median: Figure): string =>
+const medianText = (median: Estimate): string =>
   median.low < median.high ? estimateText(median) : formatRoughly(median.value);
 
 const summaryRows = (variable: BaselineVariable): Rows => {
@@ -80,7 +80,7 @@ const baselineRows = ({ groups, variables }: BaselineTable, shown: BaselineTable
 
 const comparisonRows = ({ measure, outcome, unit, groups, difference, ratio, pValue }: Comparison): Rows => {
   const scale = measure === 'risk' ? 100 : 1;
-  const text = (figure: Figure | null): string => (figure ? estimateText(mapped(figure, (one) => scale * one)) : NONE);
+  const text = (estimate: Estimate | null): string => (estimate ? estimateText(mapped(estimate, (one) => scale * one)) : NONE);
   return [
     [
       [`${measure} of ${outcome}`, measure === 'risk' ? '%' : unit].filter(Boolean).join(', '),

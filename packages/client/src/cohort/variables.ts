@@ -5,13 +5,13 @@ import { clamp, total } from '@scs/statistics/numbers';
 import { binWeights, quantileEstimate, quantileInterval } from '@scs/statistics/answer';
 import { coarseEdges, decimalText, type RowColumn } from '@scs/planner';
 import {
-  computed,
+  deltaMethod,
   countOf,
   differenceOfLevels,
   differenceOfMeans,
   differenceOfShares,
-  figureOf,
-  figureOfTwo,
+  estimateOf,
+  projectedEstimate,
   Histogram,
   rankMoments,
   SHARES,
@@ -21,19 +21,19 @@ import {
   valuesOf,
   type BaselineVariable,
   type ByGroup,
-  type Figure,
+  type Estimate,
   type Moments,
   type Noised,
   type Proportion,
-  type ReadSum,
+  type ReleasedSum,
   type VariableSummary,
 } from '@scs/statistics/cohort';
 import { isKnownSql, levelSql, rangeText } from './columns.ts';
-import { distancesSql, plainTotal, scatterOf, squaresSql } from './sums.ts';
+import { centredSumSql, uncentredSum, sumOfSquaredDeviations, squaresSql } from './sums.ts';
 
 /** A variable's aggregates in one group, and the group's size by all other sums. */
 export interface VariableSums {
-  readonly sums: readonly ReadSum[];
+  readonly sums: readonly ReleasedSum[];
   readonly size: Noised;
 }
 
@@ -49,7 +49,7 @@ export interface Variable {
 export const inEach = <Item, Result>(groups: ByGroup<Item>, read: (item: Item) => Result | null): ByGroup<Result> =>
   groups.map((item) => (item === null ? null : read(item)));
 
-const fromFirst = <Item>([first, ...others]: ByGroup<Item>, difference: (a: Item, b: Item) => Figure | null) => [
+const fromFirst = <Item>([first, ...others]: ByGroup<Item>, difference: (a: Item, b: Item) => Estimate | null) => [
   null,
   ...inEach(others, (other) => (first ? difference(first, other) : null)),
 ];
@@ -59,7 +59,7 @@ const describedBy = ({ name, unit, values }: RowColumn, missing: ByGroup<Record<
   unit,
   hasMissing: values.nullable && missing.some((one) => one && standsOut(one.people)),
   ...(values.nullable && {
-    missing: inEach(missing, ({ people, share }) => ({ people: countOf(people), share: figureOf(share, SHARES) })),
+    missing: inEach(missing, ({ people, share }) => ({ people: countOf(people), share: estimateOf(share, SHARES) })),
   }),
 });
 
@@ -105,7 +105,7 @@ const quartilesOf = ({ values: { type, points } }: RowColumn, histogram: Histogr
   const { numbers, edges } = histogram.released;
   const damped = histogram.damped();
   const listed = (number: number): number => Number(points?.findLast((point) => Number(point) <= number) ?? number);
-  const at = (fraction: number): Figure => {
+  const at = (fraction: number): Estimate => {
     const statistic = { kind: 'quantile', fraction, edges, whole: type === 'integer' } as const;
     const interval = quantileInterval({ statistic, counts: valuesOf(numbers), deviation: numbers[0]!.deviation }, 0);
     const value = quantileEstimate({ statistic, counts: damped, deviation: 0 });
@@ -114,26 +114,31 @@ const quartilesOf = ({ values: { type, points } }: RowColumn, histogram: Histogr
   return { median: at(0.5), lowerQuartile: at(0.25), upperQuartile: at(0.75) };
 };
 
-const differenceOfRanks = (first: Histogram, second: Histogram): Figure | null => {
+const differenceOfRanks = (first: Histogram, second: Histogram): Estimate | null => {
   const { length } = first.inputs;
   // Both groups get the same weights, so that damping makes no difference of its own.
-  const both = first.released.numbers.map((count, i) => computed([count, second.released.numbers[i]!], total));
+  const both = first.released.numbers.map((count, i) => deltaMethod([count, second.released.numbers[i]!], total));
   const weights = binWeights(valuesOf(both), both[0]!.deviation);
   const moment = (name: keyof Moments): Noised =>
-    computed([...first.inputs, ...second.inputs], (values) => {
+    deltaMethod([...first.inputs, ...second.inputs], (values) => {
       const a = sharesOf(first.weighted(weights, values.slice(0, length)));
       const b = sharesOf(second.weighted(weights, values.slice(length)));
       return rankMoments(a, b)[name];
     });
-  return figureOfTwo(moment('mean'), moment('variance'), standardised);
+  return projectedEstimate(moment('mean'), moment('variance'), standardised);
 };
+
+/** Tables show three digits, so a bin of a thousandth of the range is as good as one value. */
+const SHOWN_STEPS = 1000;
 
 /** Whether most people are in one bin of many values, so that their quartiles are a guess. */
 const isCoarse = ({ values: { type, points, low, high } }: RowColumn, histogram: Histogram): boolean => {
   const { edges } = histogram.released;
   const bin = sharesOf(histogram.damped()).findIndex((share) => share > 0.5);
-  const narrow = type === 'integer' ? 1 : (high - low) / 1000;
-  return bin >= 0 && edges.length <= (points?.length ?? Infinity) && edges[bin + 1]! - edges[bin]! > narrow;
+  const hasBinForEachValue = points !== undefined && edges.length > points.length;
+  if (bin < 0 || hasBinForEachValue) return false;
+  const widthOfOneValue = type === 'integer' ? 1 : (high - low) / SHOWN_STEPS;
+  return edges[bin + 1]! - edges[bin]! > widthOfOneValue;
 };
 
 /** A number below the range stands for NULL. */
@@ -160,21 +165,27 @@ export const medianVariable = (column: RowColumn, bins: number): Variable => {
   };
 };
 
-const knownPeople = ({ sums, size }: VariableSums): Noised => sums[2]?.numbers[0] ?? size;
+/** Only a column that can be NULL has a count of its own. */
+const knownPeople = ({ sums: [_centredSum, _squares, count], size }: VariableSums): Noised => count?.numbers[0] ?? size;
+
+/** Within two deviations of its noise, a variance's 95 % interval reaches zero. */
+const isMostlyNoise = ({ value, deviation }: Noised): boolean => value < 2 * deviation;
 
 const momentsOf = (column: RowColumn, group: VariableSums): Moments | null => {
   const people = knownPeople(group);
   if (!standsOut(people) || people.value < 2) return null;
   const inputs = [people, ...group.sums.slice(0, 2).flatMap(({ numbers }) => numbers)];
   return {
-    mean: computed(inputs, ([n, distances]) => plainTotal(column, n!, distances!) / n!),
-    variance: computed(inputs, ([n, distances, squares]) => scatterOf(column, n!, distances!, squares!) / (n! - 1)),
+    mean: deltaMethod(inputs, ([n, centredSum]) => uncentredSum(column, n!, centredSum!) / n!),
+    variance: deltaMethod(inputs, ([n, centredSum, squares]) => sumOfSquaredDeviations(column, n!, centredSum!, squares!) / (n! - 1)),
   };
 };
 
 export const meanVariable = (column: RowColumn): Variable => {
   const { low, high, nullable } = column.values;
-  const sums = [distancesSql(column), squaresSql(column)];
+  // Two people at opposite ends of the range have the largest sample variance.
+  const maxVariance = (high - low) ** 2 / 2;
+  const sums = [centredSumSql(column), squaresSql(column)];
   return {
     kind: 'mean',
     column,
@@ -183,18 +194,18 @@ export const meanVariable = (column: RowColumn): Variable => {
     read: (groups) => {
       const moments = inEach(groups, (group) => momentsOf(column, group));
       const missing = inEach(groups, (group) => ({
-        people: computed([group.size, knownPeople(group)], ([all, known]) => all! - known!),
-        share: computed([group.size, knownPeople(group)], ([all, known]) => 1 - known! / all!),
+        people: deltaMethod([group.size, knownPeople(group)], ([all, known]) => all! - known!),
+        share: deltaMethod([group.size, knownPeople(group)], ([all, known]) => 1 - known! / all!),
       }));
       return {
         kind: 'mean',
         ...describedBy(column, missing),
         groups: inEach(moments, ({ mean, variance }) => ({
-          mean: figureOf(mean, { low, high }),
-          deviation: mapped(figureOf(variance, { low: 0, high: (high - low) ** 2 / 2 }), Math.sqrt),
+          mean: estimateOf(mean, { low, high }),
+          deviation: mapped(estimateOf(variance, { low: 0, high: maxVariance }), Math.sqrt),
         })),
         differences: fromFirst(moments, differenceOfMeans),
-        isCoarse: moments.some((one) => one && one.variance.value < 2 * one.variance.deviation),
+        isCoarse: moments.some((one) => one && isMostlyNoise(one.variance)),
       };
     },
   };

@@ -1,6 +1,6 @@
 /** Counts the people whom each criterion excludes. Each person is in exactly one count. */
 import { noteOf, quoteIdentifier } from '@scs/protocol/core';
-import type { Figure } from '@scs/statistics/cohort';
+import type { Estimate } from '@scs/statistics/cohort';
 import { formatRoughly, Z95 } from '@scs/statistics/numbers';
 import type { CohortAnalysis } from '../cohort/analysis.ts';
 import { unitNoise } from '../sql/asking/bounds/sum-bound.ts';
@@ -19,7 +19,7 @@ const METHOD =
   'The flow chart counts a person under the first criterion that they did not meet, or for which a value was missing.';
 
 export const flowOf = (criteria: readonly Criterion[], { counts, deviation, threshold }: Counts): Flow => {
-  const sumOf = (parts: Counts['counts']): Figure | null => {
+  const sumOf = (parts: Counts['counts']): Estimate | null => {
     const shown = parts.filter((count) => count !== null);
     if (shown.length === 0) return null;
     const value = shown.reduce((sum, count) => sum + count);

@@ -1,7 +1,7 @@
 /** Prints a finished study, as text or as JSON. */
 import { textsOf, type Note } from '@scs/protocol/core';
 import { lossText } from '@scs/protocol/privacy';
-import type { Figure } from '@scs/statistics/cohort';
+import type { Estimate } from '@scs/statistics/cohort';
 import { formatNumber } from '@scs/statistics/numbers';
 import { cohortText } from '../cohort/text.ts';
 import { plainFit } from '../fit/answer.ts';
@@ -14,7 +14,7 @@ import type { Flow, Repeats, StepResult, StudyResult } from './result.ts';
 
 type PrintedStudy = Pick<StudyResult, 'title' | 'warnings' | 'steps' | 'rehearsal' | 'spent'>;
 
-const countsOf = ({ assessed, stages, included }: Flow): (Figure | null)[] => [
+const countsOf = ({ assessed, stages, included }: Flow): (Estimate | null)[] => [
   assessed,
   ...stages.map(({ excluded }) => excluded),
   included,

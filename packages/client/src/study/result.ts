@@ -2,7 +2,7 @@
 import type { Catalogue } from '@scs/protocol/catalogue';
 import type { Note } from '@scs/protocol/core';
 import type { PrivacyLoss } from '@scs/protocol/privacy';
-import type { BaselineTable, Comparison, Figure } from '@scs/statistics/cohort';
+import type { BaselineTable, Comparison, Estimate } from '@scs/statistics/cohort';
 import type { FitAnswer } from '../fit/answer.ts';
 import type { PrintableAnswer } from '../sql/output/printable-answer.ts';
 import type { StudySpec } from './schema.ts';
@@ -11,18 +11,18 @@ export interface FlowStage {
   readonly label: string;
   readonly condition: string;
   /** The people who meet all earlier criteria, but not this one. Null if they are too few. */
-  readonly excluded: Figure | null;
-  readonly remaining: Figure | null;
+  readonly excluded: Estimate | null;
+  readonly remaining: Estimate | null;
 }
 
 /** Its intervals cover the noise, and the people of suppressed counts. */
 export interface Flow {
   readonly kind: 'flow';
   /** The consenting people of the cohort's statement, before any criterion. */
-  readonly assessed: Figure | null;
+  readonly assessed: Estimate | null;
   readonly stages: readonly FlowStage[];
   /** Null if they are too few. */
-  readonly included: Figure | null;
+  readonly included: Estimate | null;
   /** A noised count below this is suppressed. */
   readonly threshold: number;
   readonly warnings: readonly Note[];

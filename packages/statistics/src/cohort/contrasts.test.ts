@@ -1,7 +1,7 @@
 /** The comments give the calls of statsmodels 0.15 that made the expected numbers. */
 import { expect, test } from 'vitest';
 import { Z95 } from '../numbers/gaussian.ts';
-import { contrastOf, scored, type Quotient } from './contrasts.ts';
+import { contrastOf, scoreInterval, type Quotient } from './contrasts.ts';
 import { SHARES } from './noised.ts';
 
 const near = (value: number, low: number, high: number) => ({
@@ -20,8 +20,8 @@ const binomial = (events: number, people: number, noise = { events: 0, people: 0
   sampling: [0, people, -people],
   range: SHARES,
 });
-const risk = (...counts: Parameters<typeof binomial>) => scored(binomial(...counts));
-const rate = (events: number, time: number) => scored({ ...binomial(events, time), sampling: [0, time, 0] });
+const risk = (...counts: Parameters<typeof binomial>) => scoreInterval(binomial(...counts));
+const rate = (events: number, time: number) => scoreInterval({ ...binomial(events, time), sampling: [0, time, 0] });
 
 test("a risk has Wilson's interval", () => {
   // proportion_confint(events, 200, method='wilson')

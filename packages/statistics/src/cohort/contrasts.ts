@@ -1,12 +1,13 @@
 /**
- * Compares two quotients of noised sums. Each gets a score interval, as Wilson's for a risk and
- * Fieller's for a ratio. The method of variance estimates recovery (MOVER) joins the two intervals.
+ * Compares two quotients of noised sums. Each gets a score interval, as in Wilson (1927) for a risk
+ * and Fieller (1954) for a ratio. The method of variance estimates recovery (MOVER) joins the two
+ * intervals: Newcombe (1998) for the difference, and Donner and Zou (2012) for the ratio.
  */
 import { chiSquareTail } from '../fit/estimates.ts';
 import { total } from '../numbers/total.ts';
 import { clamp, Z95, type Interval } from '../numbers/gaussian.ts';
-import type { Comparison, Figure } from './model.ts';
-import { effectsOn, valuesOf, type Formula, type Noised } from './noised.ts';
+import type { Comparison, Estimate } from './model.ts';
+import { noiseEffects, valuesOf, type Formula, type Noised } from './noised.ts';
 
 export interface Quotient {
   readonly inputs: readonly Noised[];
@@ -19,29 +20,32 @@ export interface Quotient {
 }
 
 /** The quotient, with the values that lie within `z` standard errors of it. */
-export type Scored = (z: number) => Figure;
+export type ScoreInterval = (z: number) => Estimate;
 
 /** Null if noise has left no positive denominator. */
-export const scored = ({ inputs, numerator, denominator, sampling: [a, b, c], range }: Quotient): Scored | null => {
+export const scoreInterval = ({ inputs, numerator, denominator, sampling: [a, b, c], range }: Quotient): ScoreInterval | null => {
   const size = denominator(valuesOf(inputs));
   if (!(size > 0)) return null;
   const value = clamp(numerator(valuesOf(inputs)) / size, range);
-  const ofExcess = effectsOn(inputs, (values) => numerator(values) - value * denominator(values));
-  const ofSize = effectsOn(inputs, denominator);
+  const residualNoise = noiseEffects(inputs, (values) => numerator(values) - value * denominator(values));
+  const sizeNoise = noiseEffects(inputs, denominator);
+  const noiseCovariance = total(residualNoise.map((effect, i) => effect * sizeNoise[i]!));
   // At the distance d from the estimate, the whole variance is constant + linear d + square d^2.
-  const constant = Math.max(0, a + b * value + c * value ** 2) + Math.hypot(...ofExcess) ** 2;
-  const linear = b + 2 * c * value - 2 * total(ofExcess.map((effect, i) => effect * ofSize[i]!));
-  const square = c + Math.hypot(...ofSize) ** 2;
+  const constant = Math.max(0, a + b * value + c * value ** 2) + Math.hypot(...residualNoise) ** 2;
+  const linear = b + 2 * c * value - 2 * noiseCovariance;
+  const square = c + Math.hypot(...sizeNoise) ** 2;
   return (z) => {
+    // The ends are the roots of (size d / z)^2 = that variance.
     const leading = (size / z) ** 2 - square;
-    if (leading <= 0) return { value, low: range.low, high: range.high };
+    const mayBeEmpty = leading <= 0;
+    if (mayBeEmpty) return { value, low: range.low, high: range.high };
     const root = Math.sqrt(linear ** 2 + 4 * leading * constant);
     const end = (sign: number): number => clamp(value + (linear + sign * root) / (2 * leading), range);
     return { value, low: end(-1), high: end(1) };
   };
 };
 
-const differenceOf = (first: Figure, second: Figure): Figure => {
+const differenceOf = (first: Estimate, second: Estimate): Estimate => {
   const value = second.value - first.value;
   return {
     value,
@@ -50,34 +54,45 @@ const differenceOf = (first: Figure, second: Figure): Figure => {
   };
 };
 
-/** The factor r at which the interval of above - r below begins at zero. */
-const leastRatio = (above: Figure, below: Figure): number => {
-  const product = above.value * below.value;
-  const ofAbove = above.low * (2 * above.value - above.low);
-  const ofBelow = below.high * (2 * below.value - below.high);
-  return ofAbove && ofAbove / (product + Math.sqrt(Math.max(0, product ** 2 - ofAbove * ofBelow)));
+/** The factor r at which MOVER's interval of numerator - r denominator begins at zero. */
+const lowerLimitOfRatio = (numerator: Estimate, denominator: Estimate): number => {
+  // It is the smaller root of square r^2 - 2 product r + constant.
+  const product = numerator.value * denominator.value;
+  const constant = numerator.low * (2 * numerator.value - numerator.low);
+  const square = denominator.high * (2 * denominator.value - denominator.high);
+  if (constant === 0) return 0;
+  return constant / (product + Math.sqrt(Math.max(0, product ** 2 - constant * square)));
 };
 
-const ratioOf = (first: Figure, second: Figure): Figure | null =>
-  first.value > 0 && first.low >= 0 && second.low >= 0
-    ? { value: second.value / first.value, low: leastRatio(second, first), high: 1 / leastRatio(first, second) }
-    : null;
+const ratioOf = (first: Estimate, second: Estimate): Estimate | null => {
+  const isDefined = first.value > 0 && first.low >= 0 && second.low >= 0;
+  if (!isDefined) return null;
+  return { value: second.value / first.value, low: lowerLimitOfRatio(second, first), high: 1 / lowerLimitOfRatio(first, second) };
+};
 
-/** The p-value is the level at which the difference's interval reaches zero. */
-const pValueOf = (first: Scored, second: Scored): number => {
+/** Its p-value is 1e-15, near the precision of a double. */
+const MAX_Z = 8;
+const Z_TOLERANCE = 1e-9;
+
+/** Finds by bisection the level at which the difference's interval reaches zero. */
+const pValueOf = (first: ScoreInterval, second: ScoreInterval): number => {
   let z = 0;
-  for (let step = 4; step > 1e-9; step /= 2) {
+  for (let step = MAX_Z / 2; step > Z_TOLERANCE; step /= 2) {
     const { low, high } = differenceOf(first(z + step), second(z + step));
-    if (low > 0 || high < 0) z += step;
+    const excludesZero = low > 0 || high < 0;
+    if (excludesZero) z += step;
   }
   return chiSquareTail(z ** 2, 1);
 };
 
 export const contrastOf = (
-  first: Scored | null,
-  second: Scored | null,
-): Pick<Comparison, 'difference' | 'ratio' | 'pValue'> => ({
-  difference: first && second && differenceOf(first(Z95), second(Z95)),
-  ratio: first && second && ratioOf(first(Z95), second(Z95)),
-  pValue: first && second && pValueOf(first, second),
-});
+  first: ScoreInterval | null,
+  second: ScoreInterval | null,
+): Pick<Comparison, 'difference' | 'ratio' | 'pValue'> => {
+  if (!first || !second) return { difference: null, ratio: null, pValue: null };
+  return {
+    difference: differenceOf(first(Z95), second(Z95)),
+    ratio: ratioOf(first(Z95), second(Z95)),
+    pValue: pValueOf(first, second),
+  };
+};

@@ -1,8 +1,11 @@
-/** Standardised differences of a second group from a first. Null where nothing varies in either. */
+/**
+ * Standardised differences of a second group from a first: Austin (2009) for means and shares, and
+ * Yang and Dalton (2012) for categories and ranks. They are null where nothing varies in either.
+ */
 import { total } from '../numbers/total.ts';
 import { clamp } from '../numbers/gaussian.ts';
-import type { Figure } from './model.ts';
-import { computed, figureOfTwo, SHARES, type Noised } from './noised.ts';
+import type { Estimate } from './model.ts';
+import { deltaMethod, projectedEstimate, SHARES, type Noised } from './noised.ts';
 
 export interface Moments<Value = Noised> {
   readonly mean: Value;
@@ -10,19 +13,19 @@ export interface Moments<Value = Noised> {
 }
 
 export const standardised = (difference: number, variance: number): number =>
-  difference && difference / Math.sqrt(Math.max(0, variance));
+  difference === 0 ? 0 : difference / Math.sqrt(Math.max(0, variance));
 
-export const differenceOfMeans = (first: Moments, second: Moments): Figure | null =>
-  figureOfTwo(
-    computed([first.mean, second.mean], ([a, b]) => b! - a!),
-    computed([first.variance, second.variance], (both) => total(both) / 2),
+export const differenceOfMeans = (first: Moments, second: Moments): Estimate | null =>
+  projectedEstimate(
+    deltaMethod([first.mean, second.mean], ([a, b]) => b! - a!),
+    deltaMethod([first.variance, second.variance], (both) => total(both) / 2),
     standardised,
   );
 
 const possibleShare = (share: Noised): Noised => ({ ...share, value: clamp(share.value, SHARES) });
 
-export const differenceOfShares = (first: Noised, second: Noised): Figure | null =>
-  figureOfTwo(possibleShare(first), possibleShare(second), (a, b) => {
+export const differenceOfShares = (first: Noised, second: Noised): Estimate | null =>
+  projectedEstimate(possibleShare(first), possibleShare(second), (a, b) => {
     const p = clamp(a, SHARES);
     const q = clamp(b, SHARES);
     return standardised(q - p, (p * (1 - p) + q * (1 - q)) / 2);
@@ -33,10 +36,11 @@ export const differenceOfShares = (first: Noised, second: Noised): Figure | null
  * differences d and the mean shares m, let x be the sum of d^2 / m. By the formula of Sherman and
  * Morrison, the squared distance is x / (1 - x / 4).
  */
-export const differenceOfLevels = (first: readonly Noised[], second: readonly Noised[]): Figure | null => {
+export const differenceOfLevels = (first: readonly Noised[], second: readonly Noised[]): Estimate | null => {
   const terms = first.map((a, level) => {
     const b = second[level]!;
     const noise = Math.hypot(a.deviation, b.deviation);
+    // A share below its own noise would blow the term up.
     const share = Math.max((a.value + b.value) / 2, noise, Number.MIN_VALUE);
     return { square: (b.value - a.value) ** 2 / share, variance: noise ** 2 / share };
   });
@@ -44,11 +48,13 @@ export const differenceOfLevels = (first: readonly Noised[], second: readonly No
   const variances = terms.map(({ variance }) => variance);
   // Noise alone adds a weighted chi-square. The estimate subtracts its mean, and the interval
   // allows for two deviations more.
-  const reach = Math.sqrt(total(variances) + 2 * Math.SQRT2 * Math.hypot(...variances));
+  const chiSquareMean = total(variances);
+  const chiSquareDeviation = Math.SQRT2 * Math.hypot(...variances);
+  const margin = Math.sqrt(chiSquareMean + 2 * chiSquareDeviation);
   const distance = (root: number): number => standardised(Math.max(0, root), 1 - root ** 2 / 4);
-  const value = distance(Math.sqrt(Math.max(0, squares - total(variances))));
+  const value = distance(Math.sqrt(Math.max(0, squares - chiSquareMean)));
   if (!Number.isFinite(value)) return null;
-  return { value, low: distance(Math.sqrt(squares) - reach), high: distance(Math.sqrt(squares) + reach) };
+  return { value, low: distance(Math.sqrt(squares) - margin), high: distance(Math.sqrt(squares) + margin) };
 };
 
 /** The difference of the groups' mean ranks, and their mean variance. Both groups weigh alike. */
@@ -58,10 +64,12 @@ export const rankMoments = (first: readonly number[], second: readonly number[])
   let squares = 0;
   for (const [bin, a] of first.entries()) {
     const share = (a + second[bin]!) / 2;
+    // The midrank as a share (the ridit of Bross 1958), centred on zero.
     const rank = below + share / 2 - 0.5;
     mean += rank * (second[bin]! - a);
     squares += rank ** 2 * share;
     below += share;
   }
-  return { mean, variance: squares - mean ** 2 / 4 };
+  const varianceBetweenGroups = mean ** 2 / 4;
+  return { mean, variance: squares - varianceBetweenGroups };
 };

@@ -1,19 +1,23 @@
-/** A variable's histogram in one group. Everybody is in one bin, so all have one total. */
+/**
+ * A variable's histogram in one group. Everybody is in one bin, so the bins must add up to the
+ * group's size, which other sums measure too. Least squares under that constraint lowers the noise
+ * (Hay, Rastogi, Miklau and Suciu 2010).
+ */
 import { total } from '../numbers/total.ts';
 import { binWeights } from '../answer/estimate/damped-bins.ts';
 import { ontoSimplex } from '../answer/intervals/possible.ts';
 import type { Proportion } from './model.ts';
 import {
-  computed,
+  deltaMethod,
   countOf,
-  figureOf,
-  pooled,
+  estimateOf,
+  inverseVarianceMean,
   SHARES,
   valuesOf,
   withValue,
   type Formula,
   type Noised,
-  type ReadSum,
+  type ReleasedSum,
 } from './noised.ts';
 
 export const sharesOf = (counts: readonly number[]): number[] => {
@@ -25,23 +29,25 @@ export class Histogram {
   /** The independent numbers: the group's size by all other sums, and then the bins. */
   readonly inputs: readonly Noised[];
   /** The bins of the people with a value, as they were released. */
-  readonly released: ReadSum;
-  /** It is 1 if the first bin holds the people without a value. */
+  readonly released: ReleasedSum;
+  /** The index of the first bin with values. The bin of missing values, if any, comes before it. */
   readonly #firstKnown: number;
   /** The weight of the other sums in the group's size. */
-  readonly #trust: number;
+  readonly #inverseVarianceWeight: number;
 
   /** A bin below `least` holds the people without a value. */
-  constructor({ numbers, edges }: ReadSum, size: Noised, least: number) {
+  constructor({ numbers, edges }: ReleasedSum, size: Noised, least: number) {
     this.inputs = [size, ...numbers];
-    this.#firstKnown = Number(edges[0]! < least);
+    const hasMissingBin = edges[0]! < least;
+    this.#firstKnown = hasMissingBin ? 1 : 0;
     this.released = { numbers: numbers.slice(this.#firstKnown), edges: edges.slice(this.#firstKnown) };
-    this.#trust = (pooled([size, computed(numbers, total)]).deviation / size.deviation) ** 2 || 0;
+    const combined = inverseVarianceMean([size, deltaMethod(numbers, total)]);
+    this.#inverseVarianceWeight = size.deviation === 0 ? 0 : (combined.deviation / size.deviation) ** 2;
   }
 
   /** Fits the bins to the group's size by least squares, which leaves them unbiased. */
   #fitted([size = 0, ...bins]: readonly number[]): number[] {
-    const shift = (this.#trust * (size - total(bins))) / bins.length;
+    const shift = (this.#inverseVarianceWeight * (size - total(bins))) / bins.length;
     return bins.map((count) => count + shift);
   }
 
@@ -50,15 +56,16 @@ export class Histogram {
     return this.#fitted(values).slice(this.#firstKnown);
   }
 
+  /** A statistic of the bins with values, and its noise. */
   ofKnown(formula: Formula): Noised {
-    return computed(this.inputs, (values) => formula(this.known(values)));
+    return deltaMethod(this.inputs, (values) => formula(this.known(values)));
   }
 
   missing(): Record<keyof Proportion, Noised> {
-    const first = (bins: readonly number[]): number => (this.#firstKnown ? bins[0]! : 0);
+    const missingBin = (bins: readonly number[]): number => (this.#firstKnown > 0 ? bins[0]! : 0);
     return {
-      people: computed(this.inputs, (values) => first(this.#fitted(values))),
-      share: computed(this.inputs, (values) => first(sharesOf(this.#fitted(values)))),
+      people: deltaMethod(this.inputs, (values) => missingBin(this.#fitted(values))),
+      share: deltaMethod(this.inputs, (values) => missingBin(sharesOf(this.#fitted(values)))),
     };
   }
 
@@ -67,20 +74,22 @@ export class Histogram {
     return this.ofKnown((bins) => sharesOf(bins)[this.released.edges.indexOf(edge)] ?? 0);
   }
 
-  /** The estimates of all bins add up to their total, and none is negative. */
+  /** Projects the bins onto the simplex, so that they keep their total and none is negative. */
   proportionAt(edge: number): Proportion {
     const bin = this.released.edges.indexOf(edge);
     const possible = ontoSimplex(this.known());
     return {
       people: withValue(countOf(this.ofKnown((bins) => bins[bin] ?? 0)), Math.round(possible[bin] ?? 0)),
-      share: withValue(figureOf(this.shareAt(edge), SHARES), sharesOf(possible)[bin] ?? 0),
+      share: withValue(estimateOf(this.shareAt(edge), SHARES), sharesOf(possible)[bin] ?? 0),
     };
   }
 
-  /** Like `known`, but each bin counts by its weight. */
+  /** Shrinks each bin by its weight from 0 to 1, and restores the total in the same proportions. */
   weighted(weights: readonly number[], values: readonly number[] = valuesOf(this.inputs)): number[] {
-    if (total(weights) < 1) return this.known(values);
-    const counts = values.slice(1 + this.#firstKnown).map((count, i) => count * weights[i]!);
+    const isAllNoise = total(weights) < 1;
+    if (isAllNoise) return this.known(values);
+    const [_size, ...bins] = values;
+    const counts = bins.slice(this.#firstKnown).map((count, i) => count * weights[i]!);
     const shift = (total(this.known(values)) - total(counts)) / total(weights);
     return counts.map((count, i) => count + shift * weights[i]!);
   }

@@ -28,7 +28,7 @@ export interface ComparisonSpec {
 }
 
 /** A number with its 95 % confidence interval. An end is infinite where nothing limits it. */
-export interface Figure {
+export interface Estimate {
   readonly value: number;
   readonly low: number;
   readonly high: number;
@@ -40,16 +40,16 @@ export interface CohortGroup {
   /** A heading, such as "treated", "not treated" or "Male". */
   readonly label: string;
   /** Null if the group is too small to be shown. All its figures are then null too. */
-  readonly people: Figure | null;
+  readonly people: Estimate | null;
 }
 
 /** One item for each group, in their order. It is null where too few people have a value. */
 export type ByGroup<Item> = readonly (Item | null)[];
 
 export interface Proportion {
-  readonly people: Figure;
+  readonly people: Estimate;
   /** From 0 to 1. */
-  readonly share: Figure;
+  readonly share: Estimate;
 }
 
 export type VariableSummary =
@@ -58,8 +58,8 @@ export type VariableSummary =
       /** Shares are of the people with a value. A boolean has only the level "true". */
       readonly levels: readonly { readonly value: string; readonly groups: ByGroup<Proportion> }[];
     }
-  | { readonly kind: 'median'; readonly groups: ByGroup<Record<'median' | 'lowerQuartile' | 'upperQuartile', Figure>> }
-  | { readonly kind: 'mean'; readonly groups: ByGroup<Record<'mean' | 'deviation', Figure>> };
+  | { readonly kind: 'median'; readonly groups: ByGroup<Record<'median' | 'lowerQuartile' | 'upperQuartile', Estimate>> }
+  | { readonly kind: 'mean'; readonly groups: ByGroup<Record<'mean' | 'deviation', Estimate>> };
 
 export type BaselineVariable = VariableSummary & {
   readonly name: string;
@@ -69,7 +69,7 @@ export type BaselineVariable = VariableSummary & {
   /** Whether the missing values stand out from the noise, so that a table should show them. */
   readonly hasMissing: boolean;
   /** Each group's standardised difference from the first, whose own item is null. */
-  readonly differences: ByGroup<Figure>;
+  readonly differences: ByGroup<Estimate>;
 };
 
 interface CohortResult {
@@ -89,11 +89,11 @@ export interface BaselineTable extends CohortResult {
 
 export interface ComparedGroup extends CohortGroup {
   /** The risk from 0 to 1, the rate or the mean. */
-  readonly estimate: Figure | null;
+  readonly estimate: Estimate | null;
   /** Absent for means. */
-  readonly events?: Figure | null;
+  readonly events?: Estimate | null;
   /** Present for rates. */
-  readonly time?: Figure | null;
+  readonly time?: Estimate | null;
 }
 
 /** The intervals of its estimates and its p-value cover both the noise and sampling error. */
@@ -109,9 +109,9 @@ export interface Comparison extends CohortResult {
   /** The reference comes first. They count the people whose outcome is known. */
   readonly groups: readonly [ComparedGroup, ComparedGroup];
   /** The second group minus the first. */
-  readonly difference: Figure | null;
+  readonly difference: Estimate | null;
   /** The second group over the first. */
-  readonly ratio: Figure | null;
+  readonly ratio: Estimate | null;
   /** Two-sided, for the hypothesis that the groups are equal. It agrees with both intervals. */
   readonly pValue: number | null;
 }

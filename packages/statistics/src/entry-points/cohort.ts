@@ -1,5 +1,5 @@
 /** The estimators of baseline tables and of comparisons. */
-export { contrastOf, scored, type Quotient, type Scored } from '../cohort/contrasts.ts';
+export { contrastOf, scoreInterval, type Quotient, type ScoreInterval } from '../cohort/contrasts.ts';
 export {
   differenceOfLevels,
   differenceOfMeans,
@@ -18,20 +18,20 @@ export type {
   ComparedGroup,
   Comparison,
   ComparisonSpec,
-  Figure,
+  Estimate,
   Proportion,
   VariableSummary,
 } from '../cohort/model.ts';
 export {
-  computed,
+  deltaMethod,
   countOf,
-  figureOf,
-  figureOfTwo,
-  pooled,
+  estimateOf,
+  projectedEstimate,
+  inverseVarianceMean,
   SHARES,
   standsOut,
   valuesOf,
   type Formula,
   type Noised,
-  type ReadSum,
+  type ReleasedSum,
 } from '../cohort/noised.ts';
