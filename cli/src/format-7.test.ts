@@ -4,7 +4,9 @@
  * only. Tests whose title begins with "correctable" may be updated by a release. All others must
  * pass as they are.
  */
-import { readFileSync } from 'node:fs';
+import { cpSync, mkdtempDisposableSync, readFileSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import type { ProofCheck } from '@scs/client';
 import { PLANNER_VERSION } from '@scs/planner/internal/version.ts';
@@ -43,6 +45,19 @@ describe("a study's folder", () => {
     const passed = checks.filter(({ skipped }) => skipped === undefined).map(({ name }) => name);
     expect(passed).toEqual(expect.arrayContaining(['manifest', 'task-record', 'plan', 'numbers', 'rounds', 'model']));
   });
+
+  test('verifies, names what is not compared, and fails for an edited estimate', async () => {
+    using folder = mkdtempDisposableSync(join(tmpdir(), 'scs-study-'));
+    cpSync(at('study'), folder.path, { recursive: true });
+    const verify = () => symphony(['verify', '-f', folder.path, '--genesis', at('genesis.bin'), '--keys', at('keys')]);
+    expect(await verify()).toMatchObject({
+      code: 0,
+      out: expect.stringMatching(/^ok +estimates[^]*NOT compared: report/m),
+    });
+    const path = join(folder.path, 'results.json');
+    writeFileSync(path, readFileSync(path, 'utf8').replace(/"value": (?=\d)/, '"value": 1'));
+    expect(await verify()).toMatchObject({ code: 1, out: expect.stringMatching(/FAIL estimates.*assessed/) });
+  }, 120_000);
 
   test('answers every step from its saved runs, with the released estimates and spending', async () => {
     const file = readStudy(readFileSync(at('study/study.yaml'), 'utf8'), 'study.yaml');

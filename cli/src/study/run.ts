@@ -1,5 +1,5 @@
 /** Prices, rehearses or runs a study's file. */
-import { formatSym, parseSym } from '@scs/protocol/core';
+import { formatSym, parseSym, type Note } from '@scs/protocol/core';
 import { isOffline } from '@scs/client/cluster';
 import { keysIfGiven, keysOf, readText, UsageError } from '@scs/client/core';
 import {
@@ -52,7 +52,12 @@ const rehearse = async (invocation: Given, request: Request, hooks: TrialHooks):
   const { Rehearsal, studyPolicy } = await import('@scs/trial');
   const policy = await (await import('../try/policy.ts')).policyOption(invocation);
   const { openFiles } = await import('../try/open.ts');
-  using records = await openFiles(invocation, textsOf(request.file).join('\n;'), hooks);
+  const fileNotes: Note[] = [];
+  const onNotes = (notes: readonly Note[]): void => {
+    fileNotes.push(...notes);
+    hooks.onNotes?.(notes);
+  };
+  using records = await openFiles(invocation, textsOf(request.file).join('\n;'), { ...hooks, onNotes });
   const rehearsal = new Rehearsal(records, policy ?? studyPolicy(), now);
   if (!policy)
     hooks.progress?.("This assumes the policy study, where your budget is a year's. --policy names another.");
@@ -65,7 +70,7 @@ const rehearse = async (invocation: Given, request: Request, hooks: TrialHooks):
     saidAt = now().getTime();
     hooks.progress?.(`Rehearsing ${step}${done > 0 ? `: run ${done} of ${runs}` : ''}.`);
   };
-  const result = await rehearsal.run(quote, { runs, signal, onProgress });
+  const result = await rehearsal.run(quote, { runs, signal, onProgress, fileNotes });
   await request.folder?.writeRehearsal(result, now());
   return { result, report: request.folder?.report };
 };

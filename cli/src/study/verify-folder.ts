@@ -1,11 +1,15 @@
 /** Checks a study's folder: the steps' proofs, and that the other files follow from them. */
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
+import * as z from 'zod';
+import { parseJsonAs } from '@scs/protocol/core';
 import { keysIfGiven, readText, ScsError, withTexts, type Settings } from '@scs/client/core';
 import { loadPostgres } from '@scs/client/postgres';
 import { catalogueOf } from '@scs/client/sql';
 import {
+  asAnswered,
   folderFor,
+  isOfRelease7,
   planCohort,
   planSteps,
   provenUnits,
@@ -13,6 +17,7 @@ import {
   resultOfRuns,
   runProblem,
   runsAnswering,
+  studyJson,
   totalChecks,
   type PlannedStudy,
   type SavedRuns,
@@ -20,6 +25,7 @@ import {
 import { failedChecks, verifyProof, type ProofCheck, type VerifiedProof } from '@scs/client/tasks';
 import { VERSION } from '../shell/version.ts';
 import { proofsIn, readRecord, resultFiles, STUDY_COPY, tasksSavedIn } from './folder.ts';
+import { estimatesProblem } from './stored-estimates.ts';
 
 const invalid = (message: string): ScsError => new ScsError('SavedResultInvalid', message);
 
@@ -77,6 +83,24 @@ const differingFiles = async (
   return differing.length === 0 ? undefined : `changed or missing: ${differing.join(', ')}`;
 };
 
+/** Release 7 worded and drew its files differently, so only their estimates can be compared. */
+const checksOfRelease7 = async (folder: string, release: string, recomputed: string): Promise<ProofCheck[]> => {
+  const stored = await readFile(join(folder, 'results.json'), 'utf8').catch(() => '');
+  return [
+    {
+      name: 'estimates',
+      basis: 'recomputation',
+      proves: 'each estimate in results.json follows from the proven results',
+      problem: estimatesProblem(parseJsonAs(z.unknown(), stored), JSON.parse(recomputed)),
+    },
+    {
+      ...FILES,
+      name: 'report',
+      skipped: `NOT compared: report.html, the CSV and SVG files, and the intervals, p-values, spending and texts in results.json. That needs release ${release} of the plugin, or running the study again, which is free`,
+    },
+  ];
+};
+
 /** A check that fails is returned. Throws ScsError if the checks can't run. */
 export const verifyFolder = async (
   settings: Settings,
@@ -100,7 +124,8 @@ export const verifyFolder = async (
   const verified = { ...byTask.get(newest)!, checks: merged(byTask) };
   // Only a text whose proofs hold is worth planning.
   if (failedChecks(verified.checks).length > 0) return verified;
-  if (release !== VERSION) {
+  const isRelease7 = release.startsWith('0.7.') && runs.every(isOfRelease7);
+  if (release !== VERSION && !isRelease7) {
     const skipped = `steps, numbers and the privacy loss are NOT checked, which needs release ${release} of the plugin`;
     return { ...verified, checks: [...verified.checks, { ...FILES, skipped }] };
   }
@@ -109,7 +134,10 @@ export const verifyFolder = async (
   if (!catalogue) throw invalid(`The catalogue of task/${newest} is not in this genesis or its proof.`);
   const path = join(folder, STUDY_COPY);
   const file = readStudy(await readText(path, 'a study'), path);
-  const study = planSteps(planCohort({ file, catalogue, postgres: await loadPostgres() }), record.sites);
+  const study = asAnswered(
+    planSteps(planCohort({ file, catalogue, postgres: await loadPostgres() }), record.sites),
+    runs,
+  );
   const ofSteps = stepChecks(study, saved);
   const withFiles = (outcome: Partial<ProofCheck>, ofTotal: readonly ProofCheck[] = []): VerifiedProof => ({
     ...verified,
@@ -128,6 +156,10 @@ export const verifyFolder = async (
     oldKeys,
     proofOf: (task) => Promise.resolve(saved.proofs.get(task)!),
   });
+  if (isRelease7) {
+    const ofFiles = await checksOfRelease7(folder, release, studyJson(result, new Date(record.time)));
+    return { ...verified, checks: [...verified.checks, ...ofSteps, ...ofFiles, ...ofTotal] };
+  }
   const files = await resultFiles(result, new Date(record.time));
   return withFiles({ problem: await differingFiles(folder, files) }, ofTotal);
 };

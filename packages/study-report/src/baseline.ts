@@ -26,7 +26,11 @@ const centreCells = (
   const decimals = Math.min(9, Math.max(0, digits - 1 - Math.floor(Math.log10(largest))));
   return groups.map((one) => {
     if (!one) return { centre: TOO_FEW, interval: EMPTY };
-    const spread = one.spread.map(({ value }) => numberText(value, decimals)).join(' to ');
+    const [first] = one.spread;
+    const hidesDeviation = variable.kind === 'mean' && first!.low === 0 && first!.high > 0;
+    const spread = hidesDeviation
+      ? `at most ${numberText(first!.high, decimals)}`
+      : one.spread.map(({ value }) => numberText(value, decimals)).join(' to ');
     const margin = variable.kind === 'mean' ? marginText(one.centre, decimals) : undefined;
     return {
       centre: { text: `${numberText(one.centre.value, decimals)} (${spread})`, margin },
@@ -146,5 +150,5 @@ export const baselineSection = (table: BaselineTable, truth: BaselineTable | und
   const methods = [...table.methods];
   if (by !== undefined && by !== 'vault')
     methods.push(`The table by ${quoted(by)} leaves out people without that value.`);
-  return { exhibits: [exhibit], findings: [], methods, csv: longCsv(baselineData, table, truth) };
+  return { exhibits: [exhibit], methods, csv: longCsv(baselineData, table, truth) };
 };

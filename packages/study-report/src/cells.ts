@@ -1,6 +1,6 @@
 /** Writes numbers for a table. Margins and intervals are rounded outward. */
 import type { Estimate } from '@scs/client';
-import { estimateText, pText } from '@scs/client/fit';
+import { estimateTexts, pText } from '@scs/client/fit';
 import { formatNumber } from '@scs/client/sql';
 import type { Cell } from './section.ts';
 
@@ -18,6 +18,7 @@ export const numberText = (value: number, decimals = 0): string =>
 /** It reaches to the farther end of the interval. */
 export const marginText = ({ value, low, high }: Estimate, decimals = 0): string => {
   const units = Math.max(value - low, high - value) * 10 ** decimals;
+  if (!Number.isFinite(units)) return '(mostly noise)';
   return `±${numberText(Math.ceil(units - 1e-9) / 10 ** decimals, decimals)}`;
 };
 
@@ -27,7 +28,8 @@ export const endsText = ({ low, high }: Estimate, decimals: number): string => {
   return ends.map((end) => numberText(end / scale, decimals)).join(' to ');
 };
 
-export const inPercent = ({ value, low, high }: Estimate): Estimate => ({
+export const inPercent = ({ value, low, high, noiseOnly }: Estimate): Estimate => ({
+  ...(noiseOnly && { noiseOnly }),
   value: 100 * value,
   low: 100 * low,
   high: 100 * high,
@@ -36,9 +38,12 @@ export const inPercent = ({ value, low, high }: Estimate): Estimate => ({
 export const marginCell = (figure: Estimate | null | undefined, decimals = 0): Cell =>
   figure ? { text: numberText(figure.value, decimals), margin: marginText(figure, decimals) } : TOO_FEW;
 
-export const intervalCell = (figure: Estimate | null | undefined, isRatio = false): Cell => ({
-  text: figure ? withMinus(estimateText(figure, isRatio)) : 'not estimable',
-});
+export const intervalCell = (estimate: Estimate | null | undefined, isRatio = false): Cell => {
+  if (!estimate) return { text: 'not estimable' };
+  const { value, interval } = estimateTexts(estimate, isRatio);
+  return { text: withMinus(`${value} (${interval}${estimate.noiseOnly ? ', may be biased' : ''})`) };
+};
 
+/** A term without an interval has no p-value. */
 export const pCell = (p: number | null | undefined): Cell =>
-  typeof p === 'number' ? { text: pText(p), isSignificant: p < 0.05 } : EMPTY;
+  typeof p === 'number' && !Number.isNaN(p) ? { text: pText(p) } : EMPTY;

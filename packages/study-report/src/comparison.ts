@@ -1,10 +1,21 @@
-/** The unadjusted comparison of two groups. */
+/** The unadjusted comparison of groups. */
 import type { Estimate } from '@scs/client';
-import type { Comparison } from '@scs/client/study';
-import { EMPTY, inPercent, intervalCell, LIST, MARGIN_NOTE, marginCell, NOISE_AND_SAMPLING, pCell } from './cells.ts';
+import { estimateTexts } from '@scs/client/fit';
+import { winsorisedNotes, type Comparison } from '@scs/client/study';
+import {
+  EMPTY,
+  inPercent,
+  intervalCell,
+  LIST,
+  MARGIN_NOTE,
+  marginCell,
+  NOISE_AND_SAMPLING,
+  pCell,
+  withMinus,
+} from './cells.ts';
 import { dataOf, longCsv, type Datum } from './csv.ts';
 import type { Names } from './names.ts';
-import { rowsBesideTruth, type Cell, type Row, type Section } from './section.ts';
+import { rowsBesideTruth, type Cell, type Findings, type Row, type Section } from './section.ts';
 
 const NAMES = {
   risk: { estimate: 'Risk, %', difference: 'Risk difference, percentage points', ratio: 'Risk ratio' },
@@ -12,16 +23,50 @@ const NAMES = {
   mean: { estimate: 'Mean', difference: 'Difference of means', ratio: 'Ratio of means' },
 };
 
-const comparisonData = ({ outcome: variable, measure, groups, difference, ratio, pValue }: Comparison): Datum[] => [
+const comparisonData = ({ outcome: variable, measure, groups, contrasts, leftOut }: Comparison): Datum[] => [
   ...groups.flatMap(({ value: group, people, events, time, estimate }) =>
     dataOf({ variable, group }, { people, events, time, [measure]: estimate }),
   ),
-  ...dataOf({ variable }, { difference, ratio, p: pValue }),
+  // Among several contrasts, `level` names the group that is compared with.
+  ...contrasts.flatMap(({ group, reference, difference, ratio, pValue }) =>
+    dataOf({ variable, ...(contrasts.length > 1 && { group, level: reference }) }, { difference, ratio, p: pValue }),
+  ),
+  ...dataOf({ variable }, { incomplete: leftOut }),
 ];
 
 const methodOf = ({ measure, outcome, by, time }: Comparison, { quoted }: Names): string => {
   const known = LIST.format([by, outcome, time ?? []].flat().map(quoted));
   return `We compared the ${measure}s of ${quoted(outcome)} by ${quoted(by)} without adjustment, among people with values of ${known}.`;
+};
+
+const SUBJECTS = { risk: 'The share with', rate: 'The rate of', mean: 'The mean of' };
+
+const findingsOf = (
+  answer: Comparison,
+  truth: Comparison | undefined,
+  { quoted, groupOf, versus }: Names,
+): Findings => {
+  const { measure, by, outcome, unit, groups, contrasts } = answer;
+  const isRisk = measure === 'risk';
+  const scaled = (estimate: Estimate | null | undefined) => (estimate && isRisk ? inPercent(estimate) : estimate);
+  const levelOf = (value: string): string => {
+    const estimate = scaled(groups.find((group) => group.value === value)?.estimate);
+    return estimate ? `${withMinus(estimateTexts(estimate).value)}${isRisk ? '\u00A0%' : ''}` : '';
+  };
+  return {
+    subject: `${SUBJECTS[measure]} ${quoted(outcome)}`,
+    measure: 'difference',
+    unit: isRisk ? 'percentage points' : unit,
+    isRatio: false,
+    items: contrasts.map(({ group, reference, difference }, i) => ({
+      label: `${groupOf(by, group)} vs ${groupOf(by, reference)}`,
+      where: versus(by, group, reference),
+      levels: `${levelOf(group)} against ${levelOf(reference)}`,
+      estimate: scaled(difference),
+      truth: scaled(truth?.contrasts[i]?.difference),
+    })),
+    notes: winsorisedNotes(answer),
+  };
 };
 
 export const comparisonSection = (answer: Comparison, truth: Comparison | undefined, columns: Names): Section => {
@@ -37,28 +82,41 @@ export const comparisonSection = (answer: Comparison, truth: Comparison | undefi
       ['events', 'Events'],
       ['time', 'Time at risk'],
     ] as const
-  ).filter(([field]) => answer.groups[0][field] !== undefined);
+  ).filter(([field]) => answer.groups[0]![field] !== undefined);
   const groupRows = ({ groups }: Comparison): Row[] =>
     groups.map((group) => ({
       label: groupOf(by, group.value),
       cells: [...counted.map(([field]) => marginCell(group[field])), cellOf(group.estimate)],
     }));
-  const contrastRows = ({ difference, ratio, pValue }: Comparison): Row[] => [
-    { label: withUnit(names.difference), cells: [cellOf(difference), pCell(pValue)] },
-    { label: names.ratio, cells: [intervalCell(ratio, true), EMPTY] },
-  ];
-  const contrasts = rowsBesideTruth(contrastRows, answer, truth);
-  const [reference, other] = answer.groups;
-  const exposure = other.value === 'true' ? labelOf(by) : `${labelOf(by)}: ${other.value} vs ${reference.value}`;
+  const blanks = counted.map(() => EMPTY);
+  const contrastRows = ({ contrasts }: Comparison): Row[] =>
+    contrasts.flatMap(({ group, reference, difference, ratio, pValue }, i): Row[] => {
+      const rows = [
+        {
+          key: `difference ${i}`,
+          label: withUnit(names.difference),
+          cells: [...blanks, cellOf(difference), pCell(pValue)],
+        },
+        { key: `ratio ${i}`, label: names.ratio, cells: [...blanks, intervalCell(ratio, true), EMPTY] },
+      ];
+      if (contrasts.length === 1) return rows;
+      const heading = { label: `${groupOf(by, group)} vs ${groupOf(by, reference)}`, cells: [] };
+      return [heading, ...rows.map((row) => ({ ...row, isIndented: true }))];
+    });
+  const leftOutRows = ({ leftOut }: Comparison): Row[] =>
+    leftOut ? [{ label: 'Left out for a missing value', cells: [marginCell(leftOut)] }] : [];
   const exhibit = {
     caption: `${labelOf(outcome)}: unadjusted ${measure}s by group (${labelOf(by)})`,
     headings: ['Group', ...counted.map(([, heading]) => heading), `${withUnit(names.estimate)} (95 % CI)`, 'p'],
     rows: [
       ...rowsBesideTruth(groupRows, answer, truth),
-      ...contrasts.map((row) => ({ ...row, cells: [...counted.map(() => EMPTY), ...row.cells] })),
+      ...rowsBesideTruth(leftOutRows, answer, truth),
+      ...rowsBesideTruth(contrastRows, answer, truth),
     ],
     notes: [
-      'The second group is compared with the first.',
+      ...(answer.groups.length === 2 ? ['The second group is compared with the first.'] : []),
+      ...(answer.leftOut === null ? ['People with a missing value, if any, were too few to count.'] : []),
+      ...winsorisedNotes(answer),
       ...(time === undefined ? [] : [`Time at risk is the sum of “${columns.withUnit(time)}”.`]),
       NOISE_AND_SAMPLING,
       MARGIN_NOTE,
@@ -66,8 +124,7 @@ export const comparisonSection = (answer: Comparison, truth: Comparison | undefi
   };
   return {
     exhibits: [exhibit],
-    outcome: labelOf(outcome),
-    findings: contrasts.map((row) => ({ ...row, label: `${row.label} (${exposure})` })),
+    findings: findingsOf(answer, truth, columns),
     methods: [methodOf(answer, columns), ...answer.methods],
     csv: longCsv(comparisonData, answer, truth),
   };

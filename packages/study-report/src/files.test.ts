@@ -18,6 +18,9 @@ const rowsOf = (files: Files, within: string): string[] =>
     [...row.children].map((cell) => cell.textContent).join('|'),
   );
 
+const textsIn = (files: Files, selector: string) =>
+  selected(files['report.html'], selector).map((part) => part.textContent);
+
 let study: StudyResult;
 let files: Files;
 let rehearsed: Files;
@@ -29,7 +32,7 @@ beforeAll(async () => {
 
 test('each step has its CSV and each figure its SVG, with the same bytes every time', () => {
   expect(Object.keys(files).join(' ')).toBe(
-    'report.html flow.csv flow.svg baseline.csv crude.csv curves.csv curves.svg adjusted.csv adjusted.svg wards.csv wards.svg',
+    'report.html flow.csv flow.svg baseline.csv crude.csv crude.svg curves.csv curves.svg adjusted.csv adjusted.svg wards.csv wards.svg',
   );
   expect(filesOf(study)).toEqual(files);
 });
@@ -43,22 +46,42 @@ test('a baseline table rounds margins up, and shows what is missing, suppressed 
     'Constructor, n (%)|||−0.12 ±0.05',
     'M|452 (45.2) ±2.1|too few|',
     'Missing, n (%)|100 (10.0) ±2.1|150 (15.0) ±2.1|',
-    'M, mean (SD)|too few|1.10 (0.30) ±unbounded|−0.12 ±0.05',
+    'M, mean (SD)|too few|1.10 (0.30) (mostly noise)|−0.12 ±0.05',
   ]);
   expect(files['report.html']).toContain('at most about 29 for “Age”.');
   expect(files['baseline.csv']).toContain('\nconstructor,M,M,people,,,,\n');
 });
 
-test('the summary has crude and adjusted estimates, with intervals rounded outward', () => {
-  expect(rowsOf(files, 'main > figure').slice(1, 8)).toEqual([
-    'crude M: Died',
-    'Risk difference, percentage points (Sex: M vs F)|−6.0 (−10.3 to −1.7)|0.006',
-    'Risk ratio (Sex: M vs F)|0.80 (0.68 to 0.94)|',
-    'curves M: Died, where M',
-    expect.stringMatching(/^Unadjusted hazard ratio until time [\d,]+ \(Sex: M vs F\)\|(0\.9|1\.0)/),
-    'adjusted M: Died, adjusted for Sex and M (see the warnings)',
-    expect.stringMatching(/^Odds ratio \(Age, years\)\|1\.0[567].*\|<0\.001$/),
+test('the report begins with a sentence and a chart for each effect, and has a warning once', () => {
+  expect(textsIn(files, 'h2')).toEqual(['Findings', 'Results', 'Methods', 'Appendix']);
+  expect(textsIn(files, 'article p')).toEqual([
+    'The share with “Died” was lower for M than for F: 24.0\u00A0% against 30.0\u00A0%, difference −6.0 (−10.3 to −1.7) percentage points.',
+    expect.stringMatching(
+      /^Inconclusive\. The hazard of “Died” may be higher or lower for M than for F .* (0\.9|1\.0)/,
+    ),
+    'Only people with M.',
+    expect.stringMatching(/higher with each further unit of “Age, years”: odds ratio 1\.0[567]/),
+    'Adjusted for “Sex” and “M”.',
   ]);
+  expect(textsIn(files, 'article svg')).toHaveLength(3);
+  expect([textsIn(files, 'li'), textsIn(files, '#finding-adjusted li')].flat()).toEqual([
+    'M did not answer.',
+    'M did not answer.',
+  ]);
+});
+
+test('a mark of bias stands beside its number in the sentence, the chart, the table and the CSV', () => {
+  const step = study.steps.find(({ name }) => name === 'adjusted');
+  assert(step?.kind === 'fit');
+  const { statistics } = step.answer;
+  const coefficients = statistics.coefficients.with(1, { ...statistics.coefficients[1]!, noiseOnly: true });
+  const written = filesOf({
+    ...study,
+    steps: [{ ...step, answer: { ...step.answer, statistics: { ...statistics, coefficients } } }],
+  });
+  for (const selector of ['article p', 'article svg', 'td'])
+    expect(textsIn(written, selector).filter((text) => text.includes('may be biased'))).toHaveLength(1);
+  expect(written['adjusted.csv']!.match(/^.*noise_only,1/gm)).toEqual(['age,,,noise_only,1']);
 });
 
 test('an interaction does not pass for the effect of the exposure', () => {
@@ -71,7 +94,7 @@ test('an interaction does not pass for the effect of the exposure', () => {
   const statistics = { ...step.answer.statistics, coefficients: [...coefficients, product] };
   const answer = { ...step.answer, fit, statistics, notes: notesOn(fit, statistics) };
   const written = filesOf({ ...study, steps: [{ ...step, answer }] });
-  expect(rowsOf(written, 'main > figure')[2]).toContain('Ratio of odds ratios (Age, years × Sex: M vs F)|');
+  expect(textsIn(written, 'article p')[0]).toContain('for M than for F (Age, years): ratio of odds ratios');
   expect(written['adjusted.svg']).toContain('interacts');
 });
 
@@ -110,10 +133,10 @@ test('curves come with their censored people, and a hazard ratio for each half o
   );
 });
 
-test('a subgroup is named in the methods, its heading and the budget', () => {
+test('a subgroup is named in the methods, and below its figure, but in no title', () => {
   expect(files['report.html']).toContain('An analysis “curves M” was limited to the people with “M”.');
-  expect(selected(files['report.html'], '#step-curves h3')[0]!.textContent).toBe('curves M, where M');
-  expect(rowsOf(files, 'main > figure')).toContain('curves M, where M|5.0|0.010000|curves');
+  expect(selected(files['report.html'], '#step-curves h3')[0]!.textContent).toBe('curves M');
+  expect(files['curves.svg']).toContain('Only people with M.');
 });
 
 test('groups of 0 and 1 name their column, and a mean height keeps a decimal', () => {
@@ -180,10 +203,11 @@ test('a fit that stopped has its warning, and no estimate', () => {
       warnings: [noteOf('fit-suppressed', 'Too few.')],
       answer: { ...step.answer, statistics },
     }));
-  const page = filesOf({ ...study, steps })['report.html'];
-  expect(selected(page, 'section > :not(h3)').map((part) => part.textContent)).toEqual(
-    steps.flatMap(() => ['Too few.', 'This step gave no estimates.']),
-  );
+  expect(textsIn(filesOf({ ...study, steps }), 'article > p, li, section > p')).toEqual([
+    'This step gave no result that can be trusted.',
+    'Too few.',
+    ...steps.map(() => 'This step gave no estimates.'),
+  ]);
 });
 
 describe('a rehearsal', () => {
@@ -200,21 +224,13 @@ describe('a rehearsal', () => {
   });
 
   test.each([
-    [0.25, 0.02, true],
-    [0.02, 0.25, true],
-    [0.01, 0.02, false],
-    [0.25, 0.5, false],
-    [0.02, null, false],
-  ])('with p %s, and %s without noise, warns of a changed conclusion: %s', (noised, exact, warns) => {
-    const steps = study.steps
-      .filter((step) => step.kind === 'comparison')
-      .map((step) => ({
-        ...step,
-        answer: { ...step.answer, pValue: noised },
-        truth: { ...step.answer, pValue: exact },
-      }));
-    const page = filesOf({ ...study, rehearsal: {}, steps })['report.html']!;
-    expect(page.includes('The conclusion changed for “Risk difference')).toBe(warns);
+    [-0.01, 'Without noise: '],
+    [0.01, 'Without noise it is inconclusive: '],
+  ])('whose interval without noise ends at %d says "%s"', (high, text) => {
+    const step = study.steps.find((one) => one.kind === 'comparison')!;
+    const contrasts = [{ ...step.answer.contrasts[0]!, difference: { value: -0.05, low: -0.1, high } }];
+    const steps = [{ ...step, truth: { ...step.answer, contrasts } }];
+    expect(filesOf({ ...study, rehearsal: {}, steps })['report.html']).toContain(text);
   });
 
   test('is marked in a CSV without rows', () => {

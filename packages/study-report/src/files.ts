@@ -4,11 +4,12 @@ import type { StepResult, StudyResult } from '@scs/client/study';
 import { baselineSection } from './baseline.ts';
 import { comparisonSection } from './comparison.ts';
 import { withWarnings } from './csv.ts';
+import { chartOf } from './findings.ts';
 import { flowSection } from './flow.ts';
 import { namesOf } from './names.ts';
 import { reportPage } from './page.ts';
 import { regressionSection } from './regression.ts';
-import { inSubgroup, REHEARSAL_MARK, type ReportedStep, type Section } from './section.ts';
+import { REHEARSAL_MARK, subgroupNotes, type ReportedStep, type Section } from './section.ts';
 import { statementSection } from './statement.ts';
 import { survivalSection } from './survival.ts';
 import { svgFile } from './svg.ts';
@@ -36,18 +37,23 @@ const sectionOf = (step: StepResult, study: StudyResult, now: Date): Section => 
 };
 
 const reported = (step: StepResult, study: StudyResult, now: Date): ReportedStep => {
-  const section = sectionOf(step, study, now);
+  const { findings, ...section } = sectionOf(step, study, now);
   return {
     ...section,
     step,
-    exhibits: section.exhibits.map((exhibit) => ({ ...exhibit, caption: inSubgroup(exhibit.caption, step) })),
+    exhibits: section.exhibits.map((exhibit) => ({ ...exhibit, notes: [...subgroupNotes(step), ...exhibit.notes] })),
+    findings: findings && { ...findings, notes: [...subgroupNotes(step), ...findings.notes] },
     warnings: distinctNotes(step.warnings, study.warnings),
   };
 };
 
-const stepFiles = ({ step, exhibits, csv, warnings: own }: ReportedStep, study: StudyResult): ReportFile[] => {
+const stepFiles = (
+  { step, exhibits, findings, csv, warnings: own }: ReportedStep,
+  study: StudyResult,
+): ReportFile[] => {
   const warnings = [...(study.rehearsal ? [`${REHEARSAL_MARK}.`] : []), ...textsOf([...study.warnings, ...own])];
-  const pictures = exhibits
+  const chart = step.kind === 'comparison' && findings && chartOf(findings);
+  const pictures = [...exhibits, ...(chart ? [chart] : [])]
     .filter((exhibit) => 'svg' in exhibit)
     .map(({ svg, caption, notes }, i) => ({
       // No step has a dot in its name, so these names can't collide.

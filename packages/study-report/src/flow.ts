@@ -69,7 +69,6 @@ export const flowSection = (flow: Flow, truth: Flow | undefined): Section => {
   ];
   return {
     exhibits: [{ caption: 'Selection of the cohort', svg: flowChart(flow, truth), notes }],
-    findings: [],
     methods: flow.methods,
     csv: longCsv(flowData, flow, truth),
   };

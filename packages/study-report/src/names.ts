@@ -11,6 +11,8 @@ export interface Names {
   readonly levelOf: (column: string, value: string) => string;
   /** A boolean or a number says nothing without its column's label. */
   readonly groupOf: (column: string, value: string) => string;
+  /** Follows "higher" in a sentence, as in "for Male than for Female". */
+  readonly versus: (column: string, value: string, reference: string) => string;
 }
 
 const ownerOf = (vault: string): string => vault.split('/')[0]!;
@@ -33,6 +35,12 @@ export const namesOf = ({ labels, units, vaults }: Pick<StudyResult, 'labels' | 
       const label = labelOf(column);
       const words = label.toLowerCase().split(/[\s(),]/);
       return unit === undefined || words.includes(unit.toLowerCase()) ? label : `${label}, ${unit}`;
+    },
+    versus: (column, value, reference) => {
+      if (value === 'true') return `with “${labelOf(column)}” than without`;
+      if (value === 'false') return `without “${labelOf(column)}” than with it`;
+      const ofNumber = Number.isFinite(Number(value)) ? `“${labelOf(column)}” ` : '';
+      return `for ${ofNumber}${levelOf(column, value)} than for ${levelOf(column, reference)}`;
     },
     groupOf: (column, value) => {
       if (value === 'true') return `${labelOf(column)}: yes`;

@@ -1,20 +1,13 @@
 /** The report as one HTML file. It has no script, and loads nothing. */
-import { textsOf } from '@scs/protocol/core';
+import { distinctNotes, textsOf, type Note } from '@scs/protocol/core';
 import { hasMarks, markConfusable, MARKS_EXPLAINED } from '@scs/client/sql';
 import type { StudyResult } from '@scs/client/study';
-import { EMPTY, marginCell } from './cells.ts';
+import { EMPTY, marginCell, NOISE_AND_SAMPLING } from './cells.ts';
+import { chartOf, sentenceOf } from './findings.ts';
 import { markup, type Content, type Markup } from './markup.ts';
 import { lossText, methodsOf } from './methods.ts';
-import { budgetTable, changedConclusions, findingsTable, repeatsTable } from './overview.ts';
-import {
-  inSubgroup,
-  REHEARSAL_MARK,
-  type Cell,
-  type Picture,
-  type ReportedStep,
-  type Row,
-  type Table,
-} from './section.ts';
+import { budgetTable, repeatsTable } from './overview.ts';
+import { REHEARSAL_MARK, type Cell, type Picture, type ReportedStep, type Row, type Table } from './section.ts';
 import { styleSheet } from './style.ts';
 import { svgElement } from './svg.ts';
 
@@ -69,16 +62,36 @@ const exhibitElement = (exhibit: Table | Picture, { rehearsal }: StudyResult, ti
 const warningList = (warnings: readonly Content[]): Content =>
   warnings.length > 0 && markup`<ul class="warnings">${warnings.map((one) => markup`<li>${one}</li>`)}</ul>\n`;
 
-const header = ({ title, purpose, vaults, steps, spent, rehearsal }: StudyResult, now: Date): Markup => {
-  const flow = steps.find((step) => step.kind === 'flow');
-  const fact = (name: string, value: Content): Markup => markup`<div><dt>${name}</dt><dd>${value}</dd></div>`;
-  return markup`<header>${rehearsal && BANNER}
+const header = ({ title, purpose, rehearsal }: StudyResult, now: Date): Markup => markup`<header>${rehearsal && BANNER}
 <p class="kicker">Study report, ${DAY.format(now)}</p>
 <h1>${title}</h1>
-${purpose.split(/\n\s*\n/).map((paragraph) => markup`<p class="purpose">${paragraph}</p>`)}
-<dl>${fact('Sites', vaults.length)}${flow && fact('People in the cohort', cellContent(marginCell(flow.answer.included)))}
-${fact(rehearsal ? 'Privacy loss if a group ran it' : 'Total privacy loss', lossText(spent.privacyLoss))}</dl></header>`;
+${purpose.split(/\n\s*\n/).map((paragraph) => markup`<p class="purpose">${paragraph}</p>`)}</header>`;
+
+const facts = ({ vaults, steps, spent, rehearsal }: StudyResult): Markup => {
+  const flow = steps.find((step) => step.kind === 'flow');
+  const fact = (name: string, value: Content): Markup => markup`<div><dt>${name}</dt><dd>${value}</dd></div>`;
+  return markup`<dl>${fact('Sites', vaults.length)}${flow && fact('People in the cohort', cellContent(marginCell(flow.answer.included)))}
+${fact(rehearsal ? 'Privacy loss if a group ran it' : 'Total privacy loss', lossText(spent.privacyLoss))}</dl>`;
 };
+
+/** Only the tables show a comparison's ratio, so the warning about it stands there. */
+const warningsOfFindings = ({ findings, warnings }: ReportedStep): readonly Note[] =>
+  findings ? warnings.filter(({ code }) => code !== 'no-ratio') : [];
+
+const findingElement = (reported: ReportedStep): Content => {
+  const { step, findings } = reported;
+  if (!findings) return undefined;
+  const isTrusted = step.kind !== 'fit' || step.answer.statistics.trusted;
+  const chart = isTrusted && chartOf(findings);
+  return markup`<article id="finding-${step.name}"><h3><a href="#step-${step.name}">${step.title}</a></h3>
+${isTrusted ? findings.items.map((item) => markup`<p>${sentenceOf(findings, item)}</p>`) : markup`<p>This step gave no result that can be trusted.</p>`}
+${warningList(textsOf(warningsOfFindings(reported)))}
+${chart && markup`<div class="wide" tabindex="0">${svgElement(chart.svg, chart.caption)}</div>`}
+${isTrusted && findings.notes.length > 0 && markup`<p class="notes">${findings.notes.join(' ')}</p>`}</article>\n`;
+};
+
+const READING = markup`<p class="notes">Brackets hold 95 % confidence intervals. ${NOISE_AND_SAMPLING} An inconclusive result does not
+show that there is no effect. A regression is shown by its first variable. Nothing is adjusted for multiple comparisons.</p>`;
 
 const results = (study: StudyResult, steps: readonly ReportedStep[]): Markup[] => {
   const kindOf = (exhibit: Table | Picture): string => ('svg' in exhibit ? 'Figure' : 'Table');
@@ -88,22 +101,20 @@ const results = (study: StudyResult, steps: readonly ReportedStep[]): Markup[] =
   );
   const numbered = (exhibit: Table | Picture): Markup =>
     exhibitElement(exhibit, study, `${kindOf(exhibit)} ${byKind.get(kindOf(exhibit))!.indexOf(exhibit) + 1}`);
-  return steps.map(
-    ({
-      step,
-      warnings,
-      lead,
-      exhibits,
-    }) => markup`<section id="step-${step.name}"><h3>${inSubgroup(step.title, step)}</h3>
-${warningList(textsOf(warnings))}${lead && markup`<p>${lead}</p>`}
-${exhibits.length > 0 ? exhibits.map(numbered) : markup`<p>This step gave no estimates.</p>`}</section>\n`,
-  );
+  return steps.map((reported) => {
+    const { step, warnings, lead, exhibits } = reported;
+    const above = warningsOfFindings(reported);
+    return markup`<section id="step-${step.name}"><h3>${step.title}</h3>
+${above.length > 0 && markup`<p class="mark"><a href="#finding-${step.name}">Its finding has a warning.</a></p>`}
+${warningList(textsOf(distinctNotes(warnings, above)))}${lead && markup`<p>${lead}</p>`}
+${exhibits.length > 0 ? exhibits.map(numbered) : markup`<p>This step gave no estimates.</p>`}</section>\n`;
+  });
 };
 
-const linkedWarnings = (reported: ReportedStep): Markup[] => {
-  const { step, warnings } = reported;
-  const link = markup`<a href="#step-${step.name}"><b>${inSubgroup(step.title, step)}:</b></a>`;
-  return [...textsOf(warnings), ...changedConclusions(reported)].map((warning) => markup`${link} ${warning}`);
+/** A warning that all steps have concerns the whole study. */
+const sharedWarnings = ([first, ...others]: readonly ReportedStep[]): Note[] => {
+  if (!first || others.length === 0) return [];
+  return first.warnings.filter((note) => others.every(({ warnings }) => distinctNotes([note], warnings).length === 0));
 };
 
 /** The file has prose too, so it is marked only if its SQL gives a reason. */
@@ -117,24 +128,24 @@ ${definitions.map(([name, sql]) => markup`<p class="notes">${name}</p><pre>${sql
 <pre>${isMarked ? file.text.replaceAll(/[^\t\r\n]+/g, markConfusable) : file.text}</pre>`;
 };
 
-export const reportPage = (study: StudyResult, steps: readonly ReportedStep[], now: Date): string => {
+export const reportPage = (study: StudyResult, reported: readonly ReportedStep[], now: Date): string => {
   const { title, rehearsal } = study;
-  const summary = [findingsTable(steps), ...(rehearsal?.repeats ? [repeatsTable(rehearsal.repeats)] : [])]
-    .filter(({ rows }) => rows.length > 0)
-    .map((table) => exhibitElement(table, study));
-  const warnings = [...textsOf(study.warnings), ...steps.flatMap(linkedWarnings)];
+  const general = [...study.warnings, ...sharedWarnings(reported)];
+  const steps = reported.map((step) => ({ ...step, warnings: distinctNotes(step.warnings, general) }));
   return markup`<!doctype html>
 <html lang="en"><head><meta charset="utf-8"><meta name="viewport" content="width=device-width, initial-scale=1">
 <meta http-equiv="content-security-policy" content="${POLICY}">
 <title>${rehearsal && `${REHEARSAL_MARK}. `}${title}</title>
 <style>${styleSheet(rehearsal && REHEARSAL_MARK)}</style></head>
 <body><main>${header(study, now)}
-${warnings.length > 0 && markup`<h2>Warnings</h2>${warningList(warnings)}`}
-${summary.length > 0 && markup`<h2>Summary</h2>${summary}`}
-<h2>Methods</h2>
-${methodsOf(study, steps).map(([heading, text]) => markup`<p><b>${heading}.</b> ${text}</p>\n`)}
+${steps.some(({ findings }) => findings) && markup`<h2>Findings</h2>${steps.map(findingElement)}${READING}`}
+${general.length > 0 && markup`<h2>Warnings on all results</h2>${warningList(textsOf(general))}`}
+${rehearsal?.repeats && exhibitElement(repeatsTable(rehearsal.repeats), study)}
 <h2>Results</h2>
 ${results(study, steps)}
+<h2>Methods</h2>
+${facts(study)}
+${methodsOf(study, steps).map(([heading, text]) => markup`<p><b>${heading}.</b> ${text}</p>\n`)}
 <h2>Appendix</h2>
 ${exhibitElement(budgetTable(study), study)}
 ${!rehearsal && VERIFYING}

@@ -6,13 +6,15 @@ import { effectsOf, RATIOS, capitalizeFirst } from '@scs/console/figures';
 import { EMPTY, inPercent, intervalCell, LIST, NOISE_AND_SAMPLING, numberText, pCell, withMinus } from './cells.ts';
 import { dataOf, longCsv, type Datum } from './csv.ts';
 import type { Names } from './names.ts';
-import { rowsBesideTruth, type Picture, type Row, type Section, type Table } from './section.ts';
+import { rowsBesideTruth, type Findings, type Picture, type Row, type Section, type Table } from './section.ts';
 import { drawn } from './svg.ts';
 
 type Fit = FitAnswer['fit'];
 interface Term {
   readonly name: string;
   readonly label: string;
+  /** Follows "higher" in a sentence. */
+  readonly where: string;
   /** An interaction has two. */
   readonly columns: readonly string[];
 }
@@ -30,12 +32,18 @@ const UNWEIGHTED =
 export const COMPLETE_CASES = 'People with a missing value in any variable of an analysis were left out of it.';
 
 /** Lists all possible names. One can't be split at its colon, since a value may have a colon. */
-const termsOf = ({ columns = [] }: Fit, { labelOf, withUnit, levelOf }: Names): Map<string, Term> => {
+const termsOf = ({ columns = [] }: Fit, { labelOf, withUnit, levelOf, versus }: Names): Map<string, Term> => {
   const simple = columns.flatMap(({ name: column, values: [reference = '', ...others] = [] }): Term[] => {
-    const whole = { name: column, label: (others.length > 0 ? labelOf : withUnit)(column), columns: [column] };
+    const whole = {
+      name: column,
+      label: (others.length > 0 ? labelOf : withUnit)(column),
+      where: `with each further unit of “${withUnit(column)}”`,
+      columns: [column],
+    };
     const levels = others.map((value) => ({
       ...whole,
       name: termName({ column, value }),
+      where: versus(column, value, reference),
       label:
         value === 'true' ? whole.label : `${whole.label}: ${levelOf(column, value)} vs ${levelOf(column, reference)}`,
     }));
@@ -45,6 +53,7 @@ const termsOf = ({ columns = [] }: Fit, { labelOf, withUnit, levelOf }: Names): 
     simple.map((b) => ({
       name: `${a.name}:${b.name}`,
       label: `${a.label} × ${b.label}`,
+      where: `${b.where} (${a.label})`,
       columns: [...a.columns, ...b.columns],
     })),
   );
@@ -54,7 +63,13 @@ const termsOf = ({ columns = [] }: Fit, { labelOf, withUnit, levelOf }: Names): 
 export const leadOf = (answer: FitAnswer, opening: string): string =>
   summaryLines(answer, opening).join(' ').replace('a NULL', 'a missing value').replaceAll(' ±', '\u00A0±');
 
-const ratioOf = (one: Coefficient): Estimate | undefined => one.hazardRatio ?? one.oddsRatio ?? one.rateRatio;
+const ratioOf = (one: Coefficient): Estimate | undefined => {
+  const ratio = one.hazardRatio ?? one.oddsRatio ?? one.rateRatio;
+  return ratio && { ...ratio, ...(one.noiseOnly && { noiseOnly: true }) };
+};
+
+/** Only a number that may be biased gets the row. */
+const markOf = (estimate: Estimate | undefined): 1 | undefined => (estimate?.noiseOnly ? 1 : undefined);
 
 const regressionData = ({
   people,
@@ -67,7 +82,10 @@ const regressionData = ({
 }: FitNumbers): Datum[] => [
   ...dataOf({}, { people, events, incomplete, auc }),
   ...coefficients.flatMap((one) =>
-    dataOf({ variable: one.term }, { coef: one, std_err: one.standardError, ratio: ratioOf(one), p: one.p }),
+    dataOf(
+      { variable: one.term },
+      { coef: one, std_err: one.standardError, ratio: ratioOf(one), p: one.p, noise_only: markOf(one) },
+    ),
   ),
   ...jointTests.flatMap(({ of, chiSquare, degreesOfFreedom, p }) =>
     dataOf({ variable: of }, { chi_square: chiSquare, df: degreesOfFreedom, joint_p: p }),
@@ -80,6 +98,7 @@ const regressionData = ({
       risk_difference: risks?.difference,
       risk_ratio: risks && (risks.ratio ?? null),
       risk_p: risks?.p,
+      risk_noise_only: markOf(risks?.difference),
     },
   ),
 ];
@@ -123,6 +142,50 @@ const forestPlots = (answer: FitAnswer, caption: string, termLabel: (term: strin
     ...textsOf(answer.notes.filter(({ code }) => code === 'interaction-meaning')),
   ];
   return [{ caption, svg: drawn({ ...view, effects }), notes }];
+};
+
+const SUBJECTS: Partial<Record<Fit['kind'], string>> = {
+  linear: 'mean',
+  logistic: 'chance',
+  poisson: 'rate',
+  cox: 'hazard',
+};
+
+/** `variables` begin with the exposure. */
+const findingsOf = (
+  { fit, statistics, withoutNoise }: FitAnswer,
+  variables: readonly string[],
+  names: Names,
+): Findings => {
+  const terms = termsOf(fit, names);
+  const fitted = statistics.coefficients.map(({ term }) => term);
+  const main = mainTerms(fit.columns ?? [], fitted).flatMap((name) => terms.get(name) ?? []);
+  const effectIn = (numbers: FitNumbers | undefined, name: string) => {
+    const coefficient = numbers?.coefficients.find(({ term }) => term === name);
+    return coefficient && (ratioOf(coefficient) ?? coefficient);
+  };
+  const isRatio = fit.kind !== 'linear';
+  const measure = RATIOS[fit.kind] ?? 'difference';
+  const interacts = main.some(({ columns }) => columns.length > 1);
+  const outcome = names.quoted(fit.label ?? fit.event ?? '');
+  const { risks } = statistics;
+  const notes = [
+    variables.length > 1 && `Adjusted for ${LIST.format(variables.slice(1).map(names.quoted))}.`,
+    risks &&
+      `The adjusted risk difference of “${terms.get(risks.of)?.label ?? risks.of}” is ${intervalCell(inPercent(risks.difference)).text} percentage points.`,
+  ];
+  return {
+    subject: interacts ? `The ${measure} for ${outcome}` : `The ${SUBJECTS[fit.kind]} of ${outcome}`,
+    measure: interacts ? `${isRatio ? 'ratio' : 'difference'} of ${measure}s` : measure,
+    isRatio,
+    items: main.map(({ name, label, where }) => ({
+      label,
+      where,
+      estimate: effectIn(statistics, name),
+      truth: effectIn(withoutNoise, name),
+    })),
+    notes: notes.flatMap((note) => note || []),
+  };
 };
 
 export const regressionSection = (answer: FitAnswer, names: Names): Section => {
@@ -170,23 +233,13 @@ export const regressionSection = (answer: FitAnswer, names: Names): Section => {
 
   const columnsOf = ({ key = '' }: Row): readonly string[] => terms.get(key)?.columns ?? [];
   const variables = [...new Set(rows.flatMap(columnsOf))];
-  const fitted = statistics.coefficients.map(({ term }) => term);
-  const effects = mainTerms(fit.columns ?? [], fitted);
-  const main = rows.filter(({ key = '' }) => effects.includes(key));
-  const contrast = `${fit.kind === 'linear' ? 'Difference' : 'Ratio'} of ${measure.toLowerCase()}s`;
-  const shown = main.some((row) => columnsOf(row).length > 1) ? contrast : measure;
   return {
     lead: leadOf(answer, 'The model was fitted'),
     exhibits: [
       ...forestPlots(answer, `${outcome}: ${measure.toLowerCase()}s`, termLabel),
       ...tables.filter((table) => table.rows.length > 0),
     ],
-    outcome,
-    adjustedFor: variables.slice(1).map(labelOf),
-    findings: [
-      ...main.map((row) => ({ ...row, label: `${shown} (${row.label})` })),
-      ...risks.slice(2).map((row) => ({ ...row, label: `${row.label} (${exposed})` })),
-    ],
+    findings: findingsOf(answer, variables, names),
     methods: methodsOf(answer, variables, names),
     csv: longCsv<FitNumbers>(regressionData, statistics, withoutNoise),
   };

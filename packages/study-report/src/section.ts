@@ -1,5 +1,6 @@
 /** The form that every kind of step takes, before it becomes HTML, SVG and CSV. */
 import type { Note } from '@scs/protocol/core';
+import type { Estimate } from '@scs/client';
 import type { StepResult } from '@scs/client/study';
 import type { Svg } from './svg.ts';
 
@@ -11,10 +12,6 @@ export interface Cell {
   readonly margin?: string | undefined;
   /** Only a rehearsal has it. */
   readonly truth?: string | undefined;
-  /** Only a p-value has it. */
-  readonly isSignificant?: boolean;
-  /** The noise of a rehearsal has moved this p-value across 0.05. */
-  readonly hasCrossed?: boolean;
 }
 
 export interface Row {
@@ -39,14 +36,34 @@ export interface Picture {
   readonly notes: readonly string[];
 }
 
+/** A main result, with the words of its sentence. */
+export interface Finding {
+  /** Names it in the chart, as in "Male vs Female". */
+  readonly label: string;
+  /** Follows "was higher", as in "for Male than for Female". */
+  readonly where: string;
+  /** The groups' own numbers, as in "24 % against 30 %". */
+  readonly levels?: string | undefined;
+  readonly estimate: Estimate | null | undefined;
+  readonly truth: Estimate | null | undefined;
+}
+
+export interface Findings {
+  /** Begins a sentence, as in "The mean of “Age”". */
+  readonly subject: string;
+  /** Such as "difference" or "odds ratio". */
+  readonly measure: string;
+  readonly unit?: string | undefined;
+  readonly isRatio: boolean;
+  readonly items: readonly Finding[];
+  readonly notes: readonly string[];
+}
+
 export interface Section {
   readonly lead?: string;
   readonly exhibits: readonly (Table | Picture)[];
-  readonly outcome?: string;
-  /** The labels of a regression's variables other than the exposure. */
-  readonly adjustedFor?: readonly string[];
-  /** Its rows of the first page's table. Each has an estimate and a p-value. */
-  readonly findings: readonly Row[];
+  /** Absent if the step only describes the cohort. */
+  readonly findings?: Findings | undefined;
   readonly methods: readonly string[];
   readonly csv: string;
 }
@@ -57,13 +74,7 @@ export interface ReportedStep extends Section {
   readonly warnings: readonly Note[];
 }
 
-export const inSubgroup = (text: string, { where }: StepResult): string => (where ? `${text}, where ${where}` : text);
-
-const besideTruth = (cell: Cell, truth: Cell | undefined): Cell => ({
-  ...cell,
-  truth: truth?.text,
-  hasCrossed: cell.isSignificant !== undefined && truth?.isSignificant === !cell.isSignificant,
-});
+export const subgroupNotes = ({ where }: StepResult): string[] => (where ? [`Only people with ${where}.`] : []);
 
 /** Makes the rows of an answer, and puts those of the truth into their cells. */
 export const rowsBesideTruth = <Answer>(
@@ -75,6 +86,6 @@ export const rowsBesideTruth = <Answer>(
   const exact = new Map((truth ? rowsOf(truth) : []).map((row) => [keyOf(row), row.cells]));
   return rowsOf(answer).map((row) => ({
     ...row,
-    cells: row.cells.map((cell, i) => besideTruth(cell, exact.get(keyOf(row))?.[i])),
+    cells: row.cells.map((cell, i) => ({ ...cell, truth: exact.get(keyOf(row))?.[i]?.text })),
   }));
 };

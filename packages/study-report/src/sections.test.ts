@@ -134,7 +134,7 @@ describe('the table', () => {
     ]);
   });
 
-  test('of a regression, and its rows of the summary', () => {
+  test('of a regression, and its finding', () => {
     const { exhibits, findings } = regressionSection(LOGISTIC, names);
     expect(tablesOf(exhibits)).toEqual([
       'Term|Odds ratio (95 % CI)|p',
@@ -146,11 +146,11 @@ describe('the table', () => {
       'Risk difference, percentage points|5.0 (2.0 to 8.0)|0.011',
       'Risk ratio|1.42 (1.10 to 1.80)|',
     ]);
-    expect(findings.map(lineOf)).toEqual([
-      'Odds ratio (Sex: M vs F)|1.49 (1.11 to 2.00)|0.007',
-      'Risk difference, percentage points (Sex: M vs F)|5.0 (2.0 to 8.0)|0.011',
-      'Risk ratio (Sex: M vs F)|1.42 (1.10 to 1.80)|',
-    ]);
+    expect(findings).toMatchObject({
+      measure: 'odds ratio',
+      items: [{ where: 'for M than for F', estimate: { value: 1.492 } }],
+      notes: [expect.stringContaining('5.0 (2.0 to 8.0) percentage points')],
+    });
   });
 
   test('of survival curves', () => {
@@ -170,10 +170,10 @@ describe('the table', () => {
   });
 
   test('of repeated rehearsals', () => {
-    const effects = [{ step: 'crude', of: 'difference', conclusion: 'lower', kept: 17 }] as const;
+    const effects = [{ step: 'crude', of: 'difference', conclusion: 'lower', kept: 17, failed: 2 }] as const;
     expect(tablesOf([repeatsTable({ runs: 20, effects, allKept: 12 })])).toEqual([
-      'Effect|Without noise|Runs that agree',
-      'crude: difference|lower|17',
+      'Effect|Without noise|Runs that agree|Runs that failed',
+      'crude: difference|lower|17|2',
       'All together||12',
     ]);
   });

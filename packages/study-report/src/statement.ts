@@ -72,7 +72,6 @@ export const statementSection = (answer: PrintableAnswer, catalogue: Catalogue, 
   const { tables } = answerView(answer, catalogue, now);
   return {
     exhibits: tables.flatMap((table) => [...chartsOf(table, general), tableOf(table, general)]),
-    findings: [],
     methods: [METHOD],
     csv: answerCsv(answer),
   };

@@ -20,12 +20,13 @@ h2, h3, table, figcaption, dl, .notes, .kicker, .warnings, .banner { font-family
 h2 { margin: 2.4em 0 0.9em; padding-bottom: 0.35em; border-bottom: 1px solid #d5d5df; color: ${ACCENT};
   font-size: 0.82rem; letter-spacing: 0.09em; text-transform: uppercase; }
 h3 { margin: 2em 0 0.4em; font-size: 1.02rem; line-height: 1.3; }
-h2 + section h3 { margin-top: 0.8em; }
+article p .truth { font-size: 0.85em; }
+h2 + section h3, h2 + article h3 { margin-top: 0.8em; }
 p { margin: 0.55em 0; orphans: 3; widows: 3; }
 a { color: inherit; text-decoration-color: #b4b0e6; text-underline-offset: 0.2em; }
 .kicker { margin: 0; color: ${QUIET_INK}; font-size: 0.78rem; }
 .purpose { font-size: 1.1rem; }
-dl { display: flex; flex-wrap: wrap; gap: 10px 44px; margin: 1.4em 0 0; padding: 14px 18px; background: ${TINT}; }
+dl { display: flex; flex-wrap: wrap; gap: 10px 44px; margin: 1.4em 0; padding: 14px 18px; background: ${TINT}; }
 dt { color: ${QUIET_INK}; font-size: 0.72rem; }
 dd { margin: 0; font-size: 0.92rem; font-weight: 600; }
 .banner { margin: 0 0 2em; padding: 10px 14px; border: 2px solid; color: ${WARNING_INK}; font-size: 0.82rem; }
@@ -69,7 +70,7 @@ pre { padding: 12px 14px; background: #f6f6f9; white-space: pre-wrap; }
   main { max-width: none; margin: 0; padding: 0; box-shadow: none; }
   a { text-decoration: none; }
   h2, h3, figcaption, h3 + p, section > p, section > .warnings, tr:has(th[colspan]) { break-after: avoid; }
-  figure:not(.long), tr, dl, li, .notes, section > p, section > .warnings, pre { break-inside: avoid; }
+  article, figure:not(.long), tr, dl, li, .notes, section > p, section > .warnings, pre { break-inside: avoid; }
   figure .notes { break-before: avoid; }
   .wide { overflow: visible; }
   svg { max-height: 200mm; }

@@ -8,7 +8,7 @@ import { EMPTY, inPercent, intervalCell, marginCell, numberText, pCell } from '.
 import { dataOf, longCsv, type Datum } from './csv.ts';
 import type { Names } from './names.ts';
 import { COMPLETE_CASES, leadOf } from './regression.ts';
-import { rowsBesideTruth, type Cell, type Row, type Section } from './section.ts';
+import { rowsBesideTruth, type Cell, type Findings, type Row, type Section } from './section.ts';
 import { drawn } from './svg.ts';
 
 const KAPLAN_MEIER =
@@ -59,7 +59,37 @@ const periodCell = (curve: SurvivalCurve, period: 'early' | 'late'): Cell => {
   return { text: `${when}: ${intervalCell(ratios[period], true).text}` };
 };
 
-export const survivalSection = (answer: FitAnswer, { labelOf, groupOf, withUnit, quoted }: Names): Section => {
+const findingsOf = (
+  { fit: { by = '', event = '' }, statistics, withoutNoise }: FitAnswer,
+  { quoted, groupOf, versus }: Names,
+): Findings | undefined => {
+  const reference = statistics.curves.find(isReference)?.group ?? '';
+  const exact = withoutNoise?.curves.find(isReference)?.group === reference ? withoutNoise.curves : [];
+  const items = statistics.curves
+    .filter((curve) => curve.hazardRatio && !isReference(curve))
+    .map((curve) => ({
+      label: `${groupOf(by, curve.group!)} vs ${groupOf(by, reference)}`,
+      where: `${versus(by, curve.group!, reference)} until time ${comparedUntil(curve)}`,
+      estimate: curve.hazardRatio,
+      truth: exact.find(({ group }) => group === curve.group)?.hazardRatio,
+    }));
+  if (items.length === 0) return undefined;
+  return {
+    subject: `The hazard of ${quoted(event)}`,
+    measure: 'unadjusted hazard ratio',
+    isRatio: true,
+    items,
+    notes: [],
+  };
+};
+
+const atRiskNote = (curves: readonly SurvivalCurve[]): string => {
+  const margin = Math.max(...curves.flatMap(({ points }) => points.map(({ atRisk }) => atRisk.high - atRisk.value)));
+  return `The numbers at risk have noise of up to ±${numberText(margin)} each, so they can add up to more than the cohort.`;
+};
+
+export const survivalSection = (answer: FitAnswer, names: Names): Section => {
+  const { labelOf, groupOf, withUnit, quoted } = names;
   const { statistics, withoutNoise } = answer;
   const { by = '', event = '', time = '', until } = answer.fit;
   const { curves } = statistics;
@@ -96,17 +126,6 @@ export const survivalSection = (answer: FitAnswer, { labelOf, groupOf, withUnit,
       ...(curves.length > 1 ? compared : []),
     ];
   };
-  const findingsOf = (from: FitNumbers): Row[] =>
-    from.curves
-      .filter((curve) => curve.hazardRatio && !isReference(curve))
-      .map((curve) => {
-        const versus = curve.group === 'true' ? '' : `: ${curve.group} vs ${from.curves.find(isReference)?.group}`;
-        return {
-          key: `${curve.group}${versus}`,
-          label: `Unadjusted hazard ratio until time ${comparedUntil(curve)} (${labelOf(by)}${versus})`,
-          cells: [ratioCell(curve), EMPTY],
-        };
-      });
   const exhibitsOf = (): Section['exhibits'] => {
     const named = curvesOf(answer).map((curve) => ({
       ...curve,
@@ -119,7 +138,7 @@ export const survivalSection = (answer: FitAnswer, { labelOf, groupOf, withUnit,
       {
         caption: `${labelOf(event)}: Kaplan-Meier curves${by && ` by group (${labelOf(by)})`}`,
         svg: drawn({ time: withUnit(time), curves: named }),
-        notes: [BANDS, ...(withoutNoise ? ['Circles show the curves without noise.'] : [])],
+        notes: [BANDS, atRiskNote(curves), ...(withoutNoise ? ['Circles show the curves without noise.'] : [])],
       },
       {
         caption: `${labelOf(event)}: events and survival`,
@@ -136,8 +155,7 @@ export const survivalSection = (answer: FitAnswer, { labelOf, groupOf, withUnit,
   return {
     lead: leadOf(answer, 'Survival was estimated'),
     exhibits: curves.length > 0 ? exhibitsOf() : [],
-    outcome: labelOf(event),
-    findings: rowsBesideTruth(findingsOf, statistics, withoutNoise),
+    findings: findingsOf(answer, names),
     methods: [
       KAPLAN_MEIER,
       ...(until

@@ -1,8 +1,8 @@
 /** Prices and runs a study on a trial's files, with the shares that a group would use. */
 import { noteOf, type Note } from '@scs/protocol/core';
 import type { Policy } from '@scs/protocol/governance';
-import type { Estimate } from '@scs/client';
-import { mainTerms, vaultNamesOf, type FitAnswer, type FitNumbers } from '@scs/client/fit';
+import { ignoring } from '@scs/client/core';
+import { vaultNamesOf, type FitNumbers } from '@scs/client/fit';
 import { loadPostgres } from '@scs/client/postgres';
 import {
   checkRunnable,
@@ -11,13 +11,14 @@ import {
   failingAt,
   ordersOf,
   planCohort,
+  planExpectations,
+  planSize,
   planSteps,
   quoteStudy,
   sitesTable,
   stepResult,
   studyResult,
-  type Conclusion,
-  type Repeats,
+  type PlannedStudy,
   type StepAnswer,
   type StepQuote,
   type StepResult,
@@ -25,6 +26,8 @@ import {
   type StudyQuote,
   type StudyResult,
 } from '@scs/client/study';
+import type { ReportAnswer } from '@scs/client/sql';
+import { effectsOfComparison, effectsOfFit, noiseWarnings, repeatsOf, type Effect } from './conclusions.ts';
 import type { FileRecords } from './local-data/file-records.ts';
 import { trialFitter } from './fit.ts';
 import { offersOf } from './offers.ts';
@@ -39,13 +42,8 @@ const NOT_PRIVATE = noteOf(
 
 export interface RehearsalOptions extends Pick<TrialOptions, 'runs' | 'seed' | 'signal'> {
   readonly onProgress?: (step: string, run: number) => void;
-}
-
-/** A step's main effect, without noise and in each run. */
-interface Effect {
-  readonly of: string;
-  readonly conclusion: Conclusion;
-  readonly drawn: readonly Conclusion[];
+  /** The notes on reading the files. Their warnings go into the result. */
+  readonly fileNotes?: readonly Note[];
 }
 
 interface Rehearsed {
@@ -54,43 +52,6 @@ interface Rehearsed {
   /** Those of its Tasks, unless the answer holds them. */
   readonly warnings?: readonly Note[];
 }
-
-const conclusionOf = (estimate: Estimate | null | undefined, neutral = 0): Conclusion => {
-  if (estimate && estimate.low > neutral) return 'higher';
-  return estimate && estimate.high < neutral ? 'lower' : 'inconclusive';
-};
-
-/** A fit that is not trusted concludes nothing. */
-const effectsOfFit = ({ fit, withoutNoise }: FitAnswer, drawn: readonly FitNumbers[]): Effect[] => {
-  const truth = withoutNoise!;
-  const effectOf = (of: string, concluded: (statistics: FitNumbers) => Conclusion): Effect => ({
-    of,
-    conclusion: concluded(truth),
-    drawn: drawn.map((one) => (one.trusted ? concluded(one) : 'inconclusive')),
-  });
-  if (truth.curves.length > 1)
-    return [effectOf('hazard ratio', ({ curves }) => conclusionOf(curves[1]?.hazardRatio, 1))];
-  const terms = truth.coefficients.map(({ term }) => term);
-  return mainTerms(fit.columns ?? [], terms).map((term) =>
-    effectOf(term, ({ coefficients }) => conclusionOf(coefficients.find((one) => one.term === term))),
-  );
-};
-
-const repeatsOf = (effects: readonly [step: string, Effect][], runs: number): Repeats => {
-  const keptBy = (some: readonly Effect[]): number =>
-    Array.from({ length: runs }).filter((_, run) => some.every(({ drawn, conclusion }) => drawn[run] === conclusion))
-      .length;
-  return {
-    runs,
-    effects: effects.map(([step, effect]) => ({
-      step,
-      of: effect.of,
-      conclusion: effect.conclusion,
-      kept: keptBy([effect]),
-    })),
-    allKept: keptBy(effects.map(([, effect]) => effect)),
-  };
-};
 
 /** The study says it once for all steps. */
 const withoutTrialWarning = <Answer extends { readonly warnings: readonly Note[] }>(answer: Answer): Answer => ({
@@ -120,7 +81,28 @@ export class Rehearsal {
     const cohort = withUnknownNames(this.#records, () => planCohort({ file, catalogue, postgres }));
     const context = await cohortContext(cohort, this.#policy, offersOf(vaults, catalogue, this.#policy));
     const quoter = { quote: this.#trial.quote.bind(this.#trial), quoteFit: this.#fitter.quoteFit };
-    return quoteStudy({ study: planSteps(cohort, vaultNamesOf(context)), context, runs: [] }, () => quoter);
+    const study = planSteps(cohort, vaultNamesOf(context));
+    return quoteStudy({ study, context, runs: [], sizes: await this.#sizes(study) }, () => quoter);
+  }
+
+  /** Undefined if a group would refuse it. The steps then give that reason, with their lines. */
+  async #exactly<Result>(
+    { file: { name, spec } }: PlannedStudy,
+    { sql, read }: { readonly sql: string; readonly read: (answer: Pick<ReportAnswer, 'statements'>) => Result },
+  ): Promise<Result | undefined> {
+    const reading = this.#trial.read({ text: sql, name }, { usage: spec.usage, vaults: spec.vaults }, read);
+    return (await reading.catch(ignoring('TooFewPeople', 'QuorumUnreachable', 'BudgetExhausted', 'SqlTooLarge')))
+      ?.truth;
+  }
+
+  async #sizes(study: PlannedStudy): Promise<Map<string, number>> {
+    const sizes = new Map<string, number>();
+    const sized = study.steps.filter(({ kind }) => kind !== 'sql' && kind !== 'flow');
+    for (const steps of Map.groupBy(sized, ({ where }) => where).values()) {
+      const people = await this.#exactly(study, planSize(steps[0]!.rows));
+      if (people) for (const { name } of steps) sizes.set(name, people);
+    }
+    return sizes;
   }
 
   /** With `runs`, only the steps that estimate an effect are repeated. */
@@ -140,7 +122,17 @@ export class Rehearsal {
     const repeats = options.runs && effects.length > 0 ? repeatsOf(effects, options.runs) : undefined;
     const spent = { ...costOfOrders(quote, ordersOf(quote)), runs: [] };
     const unasked = unaskedWarnings(this.#records, this.#records.vaults(), study.rows.tables, quote.context);
-    return studyResult(study, { steps, spent, warnings: [NOT_PRIVATE, ...unasked], rehearsal: { repeats } });
+    const ofFiles = (options.fileNotes ?? []).filter(
+      ({ code, severity }) => severity !== 'info' && code !== 'person-guessed',
+    );
+    const reading = study.file.spec.cohort.expect ? undefined : planExpectations(study);
+    const expect = reading && (await this.#exactly(study, reading));
+    return studyResult(study, {
+      steps,
+      spent,
+      warnings: [NOT_PRIVATE, ...unasked, ...ofFiles],
+      rehearsal: { repeats, expect },
+    });
   }
 
   async #answer({ step, orders }: StepQuote, options: RehearsalOptions): Promise<Rehearsed> {
@@ -161,7 +153,12 @@ export class Rehearsal {
         onProgress?.(name, drawn.length);
       };
       const answer = await this.#fitter.fit(source, { ...step.options, ...asking, runs, onRun });
-      return { answer: { kind: step.kind, answer: withoutTrialWarning(answer) }, effects: effectsOfFit(answer, drawn) };
+      const effects = effectsOfFit(answer, drawn);
+      return {
+        answer: { kind: step.kind, answer: withoutTrialWarning(answer) },
+        effects,
+        warnings: noiseWarnings(effects),
+      };
     }
     if (step.kind === 'flow') {
       const { drawn, truth, warnings } = await this.#trial.read(source, asking, step.analysis.read);
@@ -169,13 +166,11 @@ export class Rehearsal {
     }
     if (step.kind === 'comparison') {
       const { drawn, truth, warnings } = await this.#trial.read(source, { ...asking, runs }, step.analysis.read);
-      const conclusions = drawn.map(({ difference }) => conclusionOf(difference));
-      const effect = {
-        of: `${truth.measure} difference`,
-        conclusion: conclusionOf(truth.difference),
-        drawn: conclusions,
+      return {
+        answer: { kind: step.kind, answer: drawn[0]!, truth },
+        effects: effectsOfComparison(truth, drawn),
+        warnings,
       };
-      return { answer: { kind: step.kind, answer: drawn[0]!, truth }, effects: [effect], warnings };
     }
     const tables = [];
     for (const one of askings) tables.push(await this.#trial.read(source, one, step.analysis.read));

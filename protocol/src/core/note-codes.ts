@@ -218,10 +218,12 @@ const OF_FITS = {
 
 const OF_STUDIES = {
   'group-suppressed': 'warning',
+  'expectation-unmet': 'warning',
   'no-ratio': 'warning',
+  'noise-inconclusive': 'warning',
   'noisy-deviation': 'warning',
-  'noisy-outcome': 'warning',
   'noisy-time-at-risk': 'warning',
+  'people-left-out': 'warning',
   'rough-median': 'warning',
   'steps-replaced': 'warning',
   'study-overspent': 'warning',

@@ -178,6 +178,8 @@ export const INTRODUCED_IN = {
   cellLosses: 8,
   /** A policy can have a payout period, whose pots become one root for each Vault. */
   payoutPeriods: 8,
+  /** A study's comparison also counts the people whom it leaves out. */
+  leftOutCounts: 8,
   /** A policy can limit how many of a person's receipts are rewarded in a week. */
   weeklyRewards: 8,
   /** Masters roll expired roots of dividends over, and record how far that has come. */

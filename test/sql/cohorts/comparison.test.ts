@@ -1,12 +1,11 @@
 /** A comparison agrees with the textbook without noise, and its intervals hold with it. */
 import { afterAll, expect, test } from 'vitest';
-import { textsOf } from '@scs/protocol/core';
 import { planComparison } from '@scs/client/internal/cohort/comparison.ts';
-import type { ComparisonSpec, Estimate } from '@scs/statistics/internal/cohort/model.ts';
+import type { Comparison, ComparisonSpec, Estimate } from '@scs/statistics/internal/cohort/model.ts';
 import { cohortText } from '@scs/client/internal/cohort/text.ts';
 import { seededUniform } from '@scs/statistics/internal/numbers/gaussian.ts';
 import { LONG_RUN } from '@scs/protocol/testing/long-run.ts';
-import { byGroup, cohortOf, mean, openPatients, sum, variance } from './patients.ts';
+import { byGroup, cohortOf, mean, openPatients, PATIENTS, sum, variance } from './patients.ts';
 
 const { asked, close } = await openPatients();
 afterAll(close);
@@ -104,13 +103,13 @@ test.each(LONG_RUN ? SCENARIOS : SCENARIOS.slice(0, 1))(
       const [a, b] = [first, second].map((truth) => totalsOf(people, () => PEOPLE[measure](truth)));
       return answers[measure].redrawn(
         noise,
-        a!.map((total, i) => [total, b![i]!]),
+        a!.map((total, i) => [total, b![i]!, 0]),
       );
     });
     const coverages = [
       results.map(({ difference }) => holds(difference!, second - first)),
       results.flatMap(({ ratio }) => (ratio ? holds(ratio, second / first) : [])),
-      results.map(({ groups }) => holds(groups[1].estimate!, second)),
+      results.map(({ groups }) => holds(groups[1]!.estimate!, second)),
     ].map((verdicts) => mean(verdicts.map(Number)));
     expect(Math.min(...coverages)).toBeGreaterThan(0.93);
     expect(coverages[0]).toBeLessThan(0.975);
@@ -122,9 +121,49 @@ test.each(LONG_RUN ? SCENARIOS : SCENARIOS.slice(0, 1))(
   },
 );
 
-test('a mean in a wide range gets advice', () => {
-  expect(textsOf(answers.mean.noised.warnings)).toEqual([expect.stringContaining('creatinine may reach from 0 to 30')]);
-  expect(answers.mean.exact.warnings).toEqual([]);
+const codesOf = ({ warnings }: Comparison) => warnings.map(({ code }) => code);
+const widthOf = ({ low, high }: Estimate): number => high - low;
+
+test('people without an outcome are counted, and noise that hides a result is named', () => {
+  expect(answers.mean.exact.leftOut?.value).toBe(PATIENTS.filter(({ creatinine }) => creatinine === null).length);
+  expect(codesOf(answers.mean.noised)).toEqual(['people-left-out', 'noise-inconclusive']);
+  expect(codesOf(answers.mean.exact)).toEqual(['people-left-out']);
+  expect(answers.risk.noised.leftOut).toBeNull();
+});
+
+test('three arms have the noise of two, and each pair has its contrast', async () => {
+  const { exact, noised } = await asked(
+    plan({ by: 'ward', reference: 'lung' }, "SELECT * FROM patient WHERE ward <> 'eye'"),
+  );
+  const riskIn = (ward: string) => mean(PATIENTS.filter((one) => one.ward === ward).map(({ died }) => Number(died)));
+  expect(exact.contrasts.map(({ reference }) => reference === 'lung')).toEqual([true, true, false]);
+  for (const { group, reference, difference } of exact.contrasts)
+    expect(difference!.value).toBeCloseTo(riskIn(group) - riskIn(reference), 6);
+  expect(
+    Math.abs(widthOf(noised.groups[2]!.events!) - widthOf(answers.risk.noised.groups[0]!.events!)),
+  ).toBeLessThanOrEqual(1);
+});
+
+const expecting = (creatinine: string) =>
+  planComparison({ by: 'treated', outcome: 'creatinine' }, cohortOf(), { people: 3000, creatinine });
+
+test('expected values narrow the interval of a mean, which still holds the plain difference', async () => {
+  const { noised, exact, redrawn } = await asked(expecting('1.7+-1.1'));
+  expect(noised.winsorised).toEqual({ low: 0, high: 5.5 });
+  expect(widthOf(noised.difference!)).toBeLessThan(widthOf(answers.mean.noised.difference!) / 4);
+  expect(exact.difference).toEqual(answers.mean.exact.difference);
+  const verdicts = Array.from({ length: 200 }, () => Number(holds(redrawn().difference!, exact.difference!.value)));
+  expect(mean(verdicts)).toBeGreaterThan(0.93);
+});
+
+test.each(['0.5+-0.2', '10+-1', '3+-2.9'])('the wrong expectation %s clips nothing', async (expected) => {
+  const { noised } = await asked(expecting(expected), 0.05);
+  expect(noised.winsorised).toBeUndefined();
+  expect(codesOf(noised)).toContain('expectation-unmet');
+});
+
+test('an amount that is mostly zero keeps its whole range', () => {
+  expect(expecting('0.1+-1').sql).toBe(plan({ outcome: 'creatinine' }).sql);
 });
 
 test("a rate's unit has all digits of per", async () => {
@@ -145,7 +184,7 @@ test('a suppressed group leaves no contrast', async () => {
 });
 
 test.each<[Partial<ComparisonSpec>, string, string]>([
-  [{ by: 'ward' }, 'by', 'two possible values'],
+  [{ by: 'age' }, 'by', '2 to 8 possible values'],
   [{ outcome: 'ward' }, 'outcome', 'no number'],
   [{ outcome: 'cost' }, 'outcome', 'State its limits'],
   [{ outcome: 'treated' }, 'outcome', 'also the group'],

@@ -62,11 +62,19 @@ export const openPatients = async () => {
   const group = groupOf(catalogue, snapshot);
 
   /** Fails unless one Task answers, without a warning of the planner. */
-  const asked = async <Result>({ sql, read }: Pick<CohortAnalysis<Result>, 'sql' | 'read'>, rho = 0.01) => {
+  const asked = async <Result>(
+    { sql, read, sumWeights }: Pick<CohortAnalysis<Result>, 'sql' | 'read' | 'sumWeights'>,
+    rho = 0.01,
+  ) => {
     const report = planReport({ text: sql, name: 'analysis' }, catalogue, postgres);
     expect(report.statements.flatMap(({ warnings }) => warnings)).toEqual([]);
     const runner = group.runner({ seed: 1, noise: 'normal' });
-    const preparation = await prepare(report, { rho, maxRho: rho, fresh: true }, group.settingOf(report), runner);
+    const preparation = await prepare(
+      report,
+      { rho, maxRho: rho, fresh: true, sumWeights },
+      group.settingOf(report),
+      runner,
+    );
     const { statements } = await ask(preparation, runner, postgres);
     expect(runner.requests).toHaveLength(1);
     const exact = await group.exactAnswers(runner.requests[0]!);

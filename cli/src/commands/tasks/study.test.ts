@@ -52,6 +52,19 @@ test('a rehearsal has the truth, keeps to its budget, and marks each file', asyn
   expect((await symphony(['verify', '-f', folder.path])).err).toContain('has no proof');
 });
 
+test('a file takes the expectations that its rehearsal prints, and a forecast the sizes of the files', async () => {
+  const text = withSteps('crude: { kind: comparison, by: sex, outcome: smoker }').replace('  people: 5000\n', '');
+  const [printed = ''] = /^ {2}expect:\n( {4}.*\n)+/m.exec((await study(text, ...DATA)).out) ?? [];
+  const people = includedIn(FILES[0]!) + includedIn(FILES[1]!);
+  expect(printed).toContain(`people: ${Number(people.toPrecision(2))}\n`);
+  expect((await study(text, ...DATA, '--explain')).out).toContain(
+    `groups of ${Math.round(people / 2).toLocaleString('en-US')},`,
+  );
+  expect((await study(text.replace('steps:', `${printed}steps:`), ...DATA, '--explain')).out).toContain(
+    'points without noise',
+  );
+});
+
 test("a misspelt value in a subgroup is named before the run, and in the step's result", async () => {
   const step = `some: { kind: baseline, variables: [age], where: "sex IN ('F', 'male')" }`;
   const { out, err } = await study(withSteps(step), ...DATA, '-o', 'json');

@@ -16,6 +16,10 @@ export interface CohortAnalysis<Result> {
   readonly sql: string;
   /** Its need for budget, where a comparison of risks has 1. */
   readonly weight: number;
+  /** Only an effect has it: the factor on `weight` that follows from the file's expectations. */
+  readonly need?: number;
+  /** The proportions in which its sums share the budget. The default is equal parts. */
+  readonly sumWeights?: readonly number[] | undefined;
   /** Says in plain words what is released. */
   readonly outputs: readonly string[];
   /** These are known before asking. The result repeats them. */

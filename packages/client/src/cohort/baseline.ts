@@ -3,7 +3,14 @@ import { noteOf, textsOf, type Note } from '@scs/protocol/core';
 import { MAX_SUMS } from '@scs/protocol/sql';
 import { formatRoughly, total, Z95 } from '@scs/statistics/numbers';
 import { COARSE_BINS, isNumber, type RowColumn } from '@scs/planner';
-import { deltaMethod, countOf, inverseVarianceMean, type BaselineSpec, type BaselineTable, type ReleasedSum } from '@scs/statistics/cohort';
+import {
+  deltaMethod,
+  countOf,
+  inverseVarianceMean,
+  type BaselineSpec,
+  type BaselineTable,
+  type ReleasedSum,
+} from '@scs/statistics/cohort';
 import { unitNoise } from '../sql/asking/bounds/sum-bound.ts';
 import type { AnsweredStatement } from '../sql/asking/stored/reuse.ts';
 import {
@@ -71,7 +78,10 @@ const readGroup = (statements: readonly AnsweredStatement[], group: Group) => {
   // Each statement's count and each histogram's total measure the group's size independently.
   const ofEverybody = [...parts.map((part) => part[0]!), ...sums.filter(({ edges }) => edges.length > 0)];
   const sizes = ofEverybody.map(({ numbers }) => deltaMethod(numbers, total));
-  return { sums, sizeWithout: (own?: ReleasedSum) => inverseVarianceMean(sizes.filter((_, i) => ofEverybody[i] !== own)) };
+  return {
+    sums,
+    sizeWithout: (own?: ReleasedSum) => inverseVarianceMean(sizes.filter((_, i) => ofEverybody[i] !== own)),
+  };
 };
 
 const METHODS: Readonly<Record<Variable['kind'], readonly [estimate: string, difference: string]>> = {

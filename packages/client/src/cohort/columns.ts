@@ -62,12 +62,12 @@ const labelOf = ({ name, type }: RowColumn, value: string): string => {
 const MAX_GROUPS = 8;
 
 /** The reference comes first. */
-export const groupsOf = (by: RowColumn, reference: string | undefined, most = MAX_GROUPS): Group[] => {
-  const levels = levelsOf(by, most) ?? [];
+export const groupsOf = (by: RowColumn, reference: string | undefined): Group[] => {
+  const levels = levelsOf(by, MAX_GROUPS) ?? [];
   if (levels.length < 2)
     throw new SpecError(
       ['by'],
-      `${by.name} must have ${most > 2 ? `2 to ${most}` : 'two'} possible values. Select a condition or a CASE in the cohort, or keep some values with IN (...).`,
+      `${by.name} must have 2 to ${MAX_GROUPS} possible values. Select a condition or a CASE in the cohort, or keep some values with IN (...).`,
     );
   const first = reference ?? levels[0]!;
   if (!levels.includes(first))
@@ -109,3 +109,20 @@ export const groupedSql = (cohort: Cohort, { by, required = [], optional = [], a
     ...(by ? ['GROUP BY 1'] : []),
   ].join('\n');
 };
+
+/**
+ * Like `groupedSql`, but the people who lack a value form the group NULL. They are in no other
+ * group, so counting them costs no budget.
+ */
+export const groupedSqlWithLeftOut = (
+  cohort: Cohort,
+  { by, required = [], aggregates }: GroupedSums & { readonly by: RowColumn },
+): string => {
+  const isComplete = [by, ...required].map(isKnownSql).join(' AND ');
+  const group = `CASE WHEN ${isComplete} THEN ${quoteIdentifier(by.name)} END`;
+  const sums = aggregates.map((sum) => `${sum} FILTER (WHERE ${isComplete})`);
+  return `SELECT ${[group, 'count(*)', ...sums].join(',\n  ')}\nFROM ${rowsSql(cohort, [by, ...required])}\nGROUP BY 1`;
+};
+
+export const isBinary = ({ values: { type, low, high } }: RowColumn): boolean =>
+  type !== 'decimal' && low === 0 && high === 1;

@@ -1,119 +1,43 @@
-/** Compares the risks, rates or means of two groups of a cohort, by one statement. */
-import { noteOf } from '@scs/protocol/core';
-import { formatRoughly, Z95 } from '@scs/statistics/numbers';
-import { NOT_NEGATIVE } from '@scs/statistics/answer';
+/** Plans the one statement that compares the risks, rates or means of a cohort's groups. */
 import { centringOf } from '@scs/planner/formats';
-import { mapped } from '@scs/statistics/fit';
-import type { RowColumn } from '@scs/planner';
-import {
-  deltaMethod,
-  contrastOf,
-  countOf,
-  estimateOf,
-  scoreInterval,
-  SHARES,
-  valuesOf,
-  type ComparedGroup,
-  type Comparison,
-  type ComparisonSpec,
-  type Formula,
-  type Noised,
-  type Quotient,
-  type ScoreInterval,
-} from '@scs/statistics/cohort';
+import type { Comparison, ComparisonSpec } from '@scs/statistics/cohort';
+import { clamp, formatRoughly, total, Z95 } from '@scs/statistics/numbers';
 import { unitNoise } from '../sql/asking/bounds/sum-bound.ts';
+import type { CohortAnalysis, ExpectedSetting } from './analysis.ts';
 import {
   columnNamed,
   groupedSql,
+  groupedSqlWithLeftOut,
   groupsOf,
+  isBinary,
   rangedColumn,
-  rangeText,
   SpecError,
   type Cohort,
-  type Group,
 } from './columns.ts';
-import type { CohortAnalysis, ExpectedSetting } from './analysis.ts';
-import { centredSumSql, groupWarnings, uncentredSum, productsSql, sumOfSquaredDeviations, squaresSql, sumsIn } from './sums.ts';
+import {
+  expectedMoments,
+  expectedShares,
+  groupsNeed,
+  outcomeNeed,
+  weakestPair,
+  type Expectations,
+} from './expected.ts';
+import { meanOf, rateOf, riskOf } from './measures.ts';
+import { readComparison, type ComparisonDesign } from './read-comparison.ts';
+import { winsorisingOf } from './winsorising.ts';
 
 const DEFAULT_PER = 1000;
+/** A forecast assumes so many people in each group, where nothing tells their number. */
+const ASSUMED_GROUP = 1000;
+/** A comparison of risks has a count and one sum, and its weight is 1. */
+const SUMS_OF_RISK = 2;
 
-/** Its inputs are a group's people, and then its aggregates. The outcome's comes first. */
-interface Measure extends Pick<Comparison, 'measure' | 'unit'> {
-  readonly aggregates: readonly string[];
-  readonly output: string;
-  readonly variance: string;
-  readonly quotient: (inputs: readonly Noised[]) => Omit<Quotient, 'inputs' | 'numerator'>;
-}
-
-const PEOPLE: Formula = ([people]) => people!;
-const totalAt =
-  (column: RowColumn, index: number): Formula =>
-  (values) =>
-    uncentredSum(column, values[0]!, values[index]!);
-
-const isBinary = ({ values: { type, low, high } }: RowColumn): boolean => type !== 'decimal' && low === 0 && high === 1;
-
-const riskOf = (outcome: RowColumn): Measure => ({
-  measure: 'risk',
-  unit: undefined,
-  aggregates: [centredSumSql(outcome)],
-  output: `the number of people with ${outcome.name}`,
-  variance: 'the binomial variance',
-  quotient: ([people]) => ({ denominator: PEOPLE, sampling: [0, people!.value, -people!.value], range: SHARES }),
-});
-
-const meanOf = (outcome: RowColumn): Measure => ({
-  measure: 'mean',
-  unit: outcome.unit,
-  aggregates: [centredSumSql(outcome), squaresSql(outcome)],
-  output: `the sum of ${outcome.name} (${rangeText(outcome)}), and the sum of its squares`,
-  variance: "the group's own sample variance",
-  quotient: (inputs) => {
-    const [people = 0, centredSum = 0, squares = 0] = valuesOf(inputs);
-    // Dividing by n - 3 gives the variance of Student's t distribution.
-    const variance = Math.max(0, sumOfSquaredDeviations(outcome, people, centredSum, squares)) / Math.max(people - 3, 0.01);
-    return { denominator: PEOPLE, sampling: [people * variance, 0, 0], range: outcome.values };
-  },
-});
-
-/** The events' variance over Poisson's. It is near 1 as long as noise or few events hide it. */
-const dispersionOf = (outcome: RowColumn, time: RowColumn, inputs: readonly Noised[]): number => {
-  const events = Math.max(0, totalAt(outcome, 1)(valuesOf(inputs)));
-  const rate = events / totalAt(time, 2)(valuesOf(inputs));
-  // Both values of a binary outcome lie at an end of its range, so its squares need no sum.
-  const [n = 0, y = 0, t = 0, tt = 0, yt = 0, yy = n * centringOf(outcome.values).middleOfSquares] = valuesOf(inputs);
-  const residuals =
-    sumOfSquaredDeviations(outcome, n, y, yy) - 2 * rate * (yt - (y * t) / n) + rate ** 2 * sumOfSquaredDeviations(time, n, t, tt);
-  const priorEvents = 1 + inputs[1]!.deviation;
-  return (Math.max(0, residuals) + priorEvents) / (events + priorEvents);
-};
-
-const rateOf = (outcome: RowColumn, time: RowColumn, per: number): Measure => ({
-  measure: 'rate',
-  unit: `per ${per.toLocaleString('en-US', { maximumSignificantDigits: 15 })} ${time.unit ?? time.name}`,
-  aggregates: [
-    centredSumSql(outcome),
-    centredSumSql(time),
-    squaresSql(time),
-    productsSql(outcome, time),
-    ...(isBinary(outcome) ? [] : [squaresSql(outcome)]),
-  ],
-  output: `the sums of ${outcome.name} and ${time.name}, of their squares and of their product`,
-  variance: 'a Poisson variance scaled by the dispersion between people',
-  quotient: (inputs) => {
-    const denominator = totalAt(time, 2);
-    const slope = dispersionOf(outcome, time, inputs) * denominator(valuesOf(inputs));
-    return { denominator, sampling: [0, slope, 0], range: NOT_NEGATIVE };
-  },
-});
-
-/** Whether the range is so much wider than the values that noise hides their spread. */
-const hidesSpread = (outcome: RowColumn, inputs: readonly Noised[]): boolean => {
-  const { value, deviation } = deltaMethod(inputs, ([n, centredSum, squares]) =>
-    sumOfSquaredDeviations(outcome, n!, centredSum!, squares!),
-  );
-  return deviation > 0 && value < Z95 * deviation;
-};
+/**
+ * The parts of a mean's budget, beside 1 for the sum that gives its estimate. Squares only set the
+ * interval's width. Beside winsorised sums, those of the whole range are a check and a fallback.
+ * docs/design/cohorts.md has the widths and the coverage under these parts.
+ */
+const PARTS = { leastCount: 0.2, squares: 0.2, fallbackSum: 0.15, fallbackSquares: 0.03 };
 
 const checkedColumns = (spec: ComparisonSpec, cohort: Cohort) => {
   const by = columnNamed(cohort, spec.by, ['by']);
@@ -132,90 +56,120 @@ const checkedColumns = (spec: ComparisonSpec, cohort: Cohort) => {
   return { by, outcome, time };
 };
 
-/** It is the most noise, which a mean has at either end of its range. */
-const precisionOf = ({ measure, aggregates }: Measure, outcome: RowColumn, setting: ExpectedSetting): string => {
-  const { rho, draws, people = 2000 } = setting;
-  const ofTotal = Z95 * Math.SQRT2 * centringOf(outcome.values).reach * unitNoise(rho / (aggregates.length + 1), draws);
-  if (measure === 'rate') return `noise of ±${Math.ceil(ofTotal)} events in each group, beside sampling error`;
-  const noise = (Math.SQRT2 * ofTotal) / (people / 2);
-  const amount = measure === 'risk' ? `${formatRoughly(100 * noise)} points` : formatRoughly(noise);
-  return `noise of up to ±${amount} in the difference of two groups of ${formatRoughly(people / 2)}, beside sampling error`;
+const designOf = (
+  spec: ComparisonSpec,
+  cohort: Cohort,
+  expected: Expectations,
+  { mayCountLeftOut = true } = {},
+): ComparisonDesign => {
+  const { by, outcome: column, time } = checkedColumns(spec, cohort);
+  const countsLeftOut = mayCountLeftOut && [by, column, time].some((one) => one?.values.nullable);
+  const outcome = { ...column, keepsNulls: countsLeftOut };
+  const per = time ? (spec.per ?? DEFAULT_PER) : 1;
+  const untimed = isBinary(outcome) ? riskOf(outcome) : meanOf(outcome);
+  const measure = time ? rateOf(outcome, time, per) : untimed;
+  return {
+    by,
+    outcome,
+    time,
+    per,
+    groups: groupsOf(by, spec.reference),
+    measure,
+    winsorising: measure.measure === 'mean' ? winsorisingOf(outcome, expected) : undefined,
+    countsLeftOut,
+    isExpected: expectedMoments(outcome, expected) !== undefined,
+  };
+};
+
+const rangeOf = ({ winsorising, outcome }: ComparisonDesign) => (winsorising?.limited ?? outcome).values;
+
+const groupShares = ({ by, groups }: ComparisonDesign, expected: Expectations): number[] =>
+  expectedShares(
+    by,
+    groups.map(({ value }) => value),
+    expected,
+  );
+
+/**
+ * The count's noise enters a mean by the mean's distance from the middle of the range. Neyman's
+ * allocation gives it a part in that proportion. An unknown mean is taken to lie nearest to zero.
+ */
+const weightsOfMean = (design: ComparisonDesign, expected: Expectations): number[] => {
+  const { middle, reach } = centringOf(rangeOf(design));
+  const mean = clamp(expectedMoments(design.outcome, expected)?.mean ?? 0, rangeOf(design));
+  const count = Math.max(PARTS.leastCount, Math.abs(mean - middle) / reach);
+  const fallback = design.winsorising ? [PARTS.fallbackSum, PARTS.fallbackSquares] : [];
+  return [count, ...fallback, 1, PARTS.squares];
+};
+
+/** Without an expected mean, it gives the most noise, which a mean has at an end of its range. */
+const precisionOf = (
+  design: ComparisonDesign,
+  expected: Expectations,
+  weights: readonly number[],
+  setting: ExpectedSetting,
+): string => {
+  const { measure } = design.measure;
+  const { rho, draws, people = ASSUMED_GROUP * design.groups.length } = setting;
+  const moments = expectedMoments(design.outcome, expected);
+  const { middle, reach } = centringOf(rangeOf(design));
+  const offset = moments ? moments.mean - middle : reach;
+  const noiseOfTotal = Z95 * unitNoise(rho / total(weights), draws) * Math.sqrt(reach ** 2 + offset ** 2 / weights[0]!);
+  if (measure === 'rate') return `noise of ±${Math.ceil(noiseOfTotal)} events in each group, beside sampling error`;
+  const sizes = weakestPair(groupShares(design, expected).map((share) => share * people));
+  const groups = `two groups of ${[...new Set(sizes.map(formatRoughly))].join(' and ')}`;
+  const shown = (margin: number): string =>
+    measure === 'risk' ? `±${formatRoughly(100 * margin)} points` : `±${formatRoughly(margin)}`;
+  const noise = noiseOfTotal * Math.hypot(1 / sizes[0], 1 / sizes[1]);
+  if (!moments) return `noise of up to ${shown(noise)} in the difference of ${groups}, beside sampling error`;
+  const sampling = Z95 * moments.deviation * Math.sqrt(1 / sizes[0] + 1 / sizes[1]);
+  return `difference ${shown(Math.hypot(noise, sampling))} for ${groups} (${shown(sampling)} without noise)`;
+};
+
+const analysisOf = (
+  design: ComparisonDesign,
+  cohort: Cohort,
+  expected: Expectations,
+  sumWeights?: readonly number[],
+): CohortAnalysis<Comparison> => {
+  const { by, outcome, time, measure, winsorising, countsLeftOut } = design;
+  const measures = winsorising ? [measure, meanOf(winsorising.limited)] : [measure];
+  const sums = {
+    by,
+    required: time ? [outcome, time] : [outcome],
+    aggregates: measures.flatMap(({ aggregates }) => aggregates),
+  };
+  const equalWeights = [1, ...measure.aggregates.map(() => 1)];
+  return {
+    sql: countsLeftOut ? groupedSqlWithLeftOut(cohort, sums) : groupedSql(cohort, sums),
+    weight: equalWeights.length / SUMS_OF_RISK,
+    need: outcomeNeed(expectedMoments(outcome, expected), rangeOf(design)) * groupsNeed(groupShares(design, expected)),
+    sumWeights,
+    outputs: [
+      `for each value of ${by.name}: the number of people, and ${measures.map(({ output }) => output).join(', and ')}`,
+      ...(countsLeftOut ? ['the number of people who lack one of these values'] : []),
+    ],
+    precision: (setting) => precisionOf(design, expected, sumWeights ?? equalWeights, setting),
+    read: ({ statements }) => readComparison(design, statements[0]!),
+  };
 };
 
 /** Throws SpecError. */
-export const planComparison = (spec: ComparisonSpec, cohort: Cohort): CohortAnalysis<Comparison> => {
-  const { by, outcome, time } = checkedColumns(spec, cohort);
-  const named = groupsOf(by, spec.reference, 2);
-  const per = time ? (spec.per ?? DEFAULT_PER) : 1;
-  const chosen = time ? rateOf(outcome, time, per) : (isBinary(outcome) ? riskOf : meanOf)(outcome);
-  const { measure, unit, aggregates } = chosen;
-  const required = time ? [outcome, time] : [outcome];
-  const numerator = totalAt(outcome, 1);
+export const planComparison = (
+  spec: ComparisonSpec,
+  cohort: Cohort,
+  expected: Expectations = {},
+): CohortAnalysis<Comparison> => {
+  const design = designOf(spec, cohort, expected);
+  const sumWeights = design.measure.measure === 'mean' ? weightsOfMean(design, expected) : undefined;
+  return analysisOf(design, cohort, expected, sumWeights);
+};
 
-  const estimated = (group: Group, inputs: readonly Noised[] | null) => {
-    const plain = inputs && scoreInterval({ inputs, numerator, ...chosen.quotient(inputs) });
-    const score: ScoreInterval | null = plain && ((z) => mapped(plain(z), (quotient) => per * quotient));
-    const shown: ComparedGroup = {
-      ...group,
-      people: inputs && countOf(inputs[0]!),
-      estimate: score && score(Z95),
-      ...(measure !== 'mean' && { events: inputs && countOf(deltaMethod(inputs, numerator)) }),
-      ...(time && { time: inputs && estimateOf(deltaMethod(inputs, totalAt(time, 2)), NOT_NEGATIVE) }),
-    };
-    return { score, shown, isNoisy: inputs !== null && measure === 'mean' && hidesSpread(outcome, inputs) };
-  };
-  return {
-    sql: groupedSql(cohort, { by, required, aggregates }),
-    weight: (aggregates.length + 1) / 2,
-    outputs: [`for each value of ${by.name}: the number of people, and ${chosen.output}`],
-    precision: (setting) => precisionOf(chosen, outcome, setting),
-    read: ({ statements }) => {
-      const [first, second] = named.map((group) =>
-        estimated(group, sumsIn(statements[0]!, group)?.flatMap(({ numbers }) => numbers) ?? null),
-      );
-      const groups = [first!.shown, second!.shown] as const;
-      const contrast = contrastOf(first!.score, second!.score);
-      const timeless = groups.filter(({ people, estimate }) => people && !estimate);
-      return {
-        kind: 'comparison',
-        measure,
-        by: by.name,
-        outcome: outcome.name,
-        time: time?.name,
-        unit,
-        groups,
-        ...contrast,
-        warnings: [
-          ...groupWarnings(statements, groups),
-          ...(first!.isNoisy || second!.isNoisy
-            ? [
-                noteOf(
-                  'noisy-outcome',
-                  `Noise far outweighs sampling error, because ${outcome.name} may reach ${rangeText(outcome)}. Narrower limits in the cohort would lower it.`,
-                  { columns: [outcome.name] },
-                ),
-              ]
-            : []),
-          ...timeless.map(({ label }) =>
-            noteOf(
-              'noisy-time-at-risk',
-              `Noise hides the time at risk of "${label}". Narrow the limits of ${spec.time}.`,
-              { columns: spec.time ? [spec.time] : [] },
-            ),
-          ),
-          ...(contrast.difference && !contrast.ratio
-            ? [
-                noteOf('no-ratio', `There is no ratio, because a ${measure} may be zero or less.`, {
-                  columns: [outcome.name],
-                }),
-              ]
-            : []),
-        ],
-        methods: [
-          `Each ${measure} has a score interval, which adds the variance of the noise to ${chosen.variance}.`,
-          'The intervals of differences and ratios, and their two-sided p-values, follow by the method of variance estimates recovery (MOVER).',
-        ],
-      };
-    },
-  };
+/** The statement that release 7 asked. Undefined for more than two groups, which it refused. */
+export const planComparisonOfRelease7 = (
+  spec: ComparisonSpec,
+  cohort: Cohort,
+): CohortAnalysis<Comparison> | undefined => {
+  const design = designOf(spec, cohort, {}, { mayCountLeftOut: false });
+  return design.groups.length === 2 ? analysisOf(design, cohort, {}) : undefined;
 };

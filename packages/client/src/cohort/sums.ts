@@ -6,25 +6,36 @@ import { decimalText, minusText, type RowColumn } from '@scs/planner';
 import type { CohortGroup, ReleasedSum } from '@scs/statistics/cohort';
 import type { AnsweredStatement } from '../sql/asking/stored/reuse.ts';
 import { clippingNote } from '../sql/output/notes.ts';
-import type { Group } from './columns.ts';
+
+export interface Summand extends RowColumn {
+  /** Set if the column's values are to be moved into the range of `values`. */
+  readonly isWinsorised?: boolean;
+  /** Set if no WHERE removes its NULLs. The planner would then warn of a boolean's cast. */
+  readonly keepsNulls?: boolean;
+}
 
 /** A distance from the middle of the range needs half of the noise that the value would. */
-const centredSql = ({ name, type, values }: RowColumn): string =>
-  minusText(`${quoteIdentifier(name)}${type === 'boolean' ? '::int' : ''}`, centringOf(values).middle);
+const centredSql = ({ name, type, values, isWinsorised, keepsNulls }: Summand): string => {
+  const column = quoteIdentifier(name);
+  const indicator = keepsNulls ? `CASE WHEN ${column} THEN 1 ELSE 0 END` : `${column}::int`;
+  const value = type === 'boolean' ? indicator : column;
+  const limited = `least(greatest(${value}, ${decimalText(values.low)}), ${decimalText(values.high)})`;
+  return minusText(isWinsorised ? limited : value, centringOf(values).middle);
+};
 
 /** `least` cuts nothing here. It states the bound, which an earlier Task would otherwise seek. */
 const boundedSum = (value: string, bound: number): string => `sum(least(${value}, ${decimalText(bound)}))`;
 
-export const centredSumSql = (column: RowColumn): string =>
+export const centredSumSql = (column: Summand): string =>
   boundedSum(centredSql(column), centringOf(column.values).reach);
 
-export const squaresSql = (column: RowColumn): string => {
+export const squaresSql = (column: Summand): string => {
   const { middleOfSquares } = centringOf(column.values);
   const size = `abs(${centredSql(column)})`;
   return boundedSum(minusText(`${size} * ${size}`, middleOfSquares), middleOfSquares);
 };
 
-export const productsSql = (a: RowColumn, b: RowColumn): string =>
+export const productsSql = (a: Summand, b: Summand): string =>
   boundedSum(`(${centredSql(a)}) * (${centredSql(b)})`, centringOf(a.values).reach * centringOf(b.values).reach);
 
 /** The sum of the values themselves, from the people and the sum of `centredSumSql`. */
@@ -32,13 +43,22 @@ export const uncentredSum = ({ values }: RowColumn, people: number, centredSum: 
   centredSum + centringOf(values).middle * people;
 
 /** The sum of squared distances from the mean. Noise can make it negative. */
-export const sumOfSquaredDeviations = ({ values }: RowColumn, people: number, centredSum: number, squares: number): number =>
-  squares + centringOf(values).middleOfSquares * people - centredSum ** 2 / people;
+export const sumOfSquaredDeviations = (
+  { values }: RowColumn,
+  people: number,
+  centredSum: number,
+  squares: number,
+): number => squares + centringOf(values).middleOfSquares * people - centredSum ** 2 / people;
 
 /** The people and the aggregates of a statement of `groupedSql`. Null for a suppressed group. */
-export const sumsIn = ({ statement, answers }: AnsweredStatement, group: Group): ReleasedSum[] | null => {
+export const sumsIn = (
+  { statement, answers }: AnsweredStatement,
+  group: { readonly value: string | null },
+): ReleasedSum[] | null => {
   const { sums } = withoutFaintCells(answers[0]!, levelsOf(answers[0]!));
-  const cells = statement.aggregates[0]!.dimensions[0]?.cells.map(String) ?? [group.value];
+  const cells = statement.aggregates[0]!.dimensions[0]?.cells.map((key) => (key === null ? null : String(key))) ?? [
+    group.value,
+  ];
   const cell = cells.indexOf(group.value);
   if (!sums[0]!.values[cell]) return null;
   return statement.columns

@@ -28,8 +28,12 @@ test("a comparison's intervals are rounded outward", () => {
 });
 
 test('a difference of risks is in percent, and its truth stands beside it', () => {
-  const risks: Comparison = { ...RATES, measure: 'risk', difference: estimate(0.05, 0.02, 0.08) };
-  const truth = { ...risks, difference: estimate(0.06, 0.04, 0.08), ratio: null, pValue: null };
+  const contrast = { ...RATES.contrasts[0]!, difference: estimate(0.05, 0.02, 0.08) };
+  const risks: Comparison = { ...RATES, measure: 'risk', contrasts: [contrast] };
+  const truth = {
+    ...risks,
+    contrasts: [{ ...contrast, difference: estimate(0.06, 0.04, 0.08), ratio: null, pValue: null }],
+  };
   expect(withBars(cohortText(risks, truth)).slice(3)).toEqual([
     'difference|5.0 (2.0 to 8.0)|||6.0 (4.0 to 8.0)',
     'ratio|2.00 (1.70 to 2.35)|||-',

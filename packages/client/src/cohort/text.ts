@@ -1,7 +1,15 @@
 /** A baseline table or a comparison for the terminal. */
+import { decimalText } from '@scs/planner';
 import { mapped } from '@scs/statistics/fit';
 import { formatNumber, formatRoughly } from '@scs/statistics/numbers';
-import type { BaselineTable, BaselineVariable, ByGroup, Comparison, Estimate, Proportion } from '@scs/statistics/cohort';
+import type {
+  BaselineTable,
+  BaselineVariable,
+  ByGroup,
+  Comparison,
+  Estimate,
+  Proportion,
+} from '@scs/statistics/cohort';
 import { countText, estimateText, pText } from '../fit/output/figures.ts';
 import { tableLines } from '../sql/output/text.ts';
 
@@ -78,9 +86,11 @@ const baselineRows = ({ groups, variables }: BaselineTable, shown: BaselineTable
   ];
 };
 
-const comparisonRows = ({ measure, outcome, unit, groups, difference, ratio, pValue }: Comparison): Rows => {
+const comparisonRows = ({ measure, outcome, unit, groups, contrasts }: Comparison): Rows => {
+  const labelOf = (value: string): string => groups.find((group) => group.value === value)!.label;
   const scale = measure === 'risk' ? 100 : 1;
-  const text = (estimate: Estimate | null): string => (estimate ? estimateText(mapped(estimate, (one) => scale * one)) : NONE);
+  const text = (estimate: Estimate | null): string =>
+    estimate ? estimateText(mapped(estimate, (one) => scale * one)) : NONE;
   return [
     [
       [`${measure} of ${outcome}`, measure === 'risk' ? '%' : unit].filter(Boolean).join(', '),
@@ -88,11 +98,22 @@ const comparisonRows = ({ measure, outcome, unit, groups, difference, ratio, pVa
       'people',
     ],
     ...groups.map(({ label, people, estimate }) => [label, text(estimate), people ? countText(people) : NONE]),
-    ['difference', text(difference)],
-    ['ratio', ratio ? estimateText(ratio, true) : NONE],
-    ['p', pValue === null ? NONE : pText(pValue)],
+    ...contrasts.flatMap(({ group, reference, difference, ratio, pValue }) => {
+      const rows: [string, string][] = [
+        ['difference', text(difference)],
+        ['ratio', ratio ? estimateText(ratio, true) : NONE],
+        ['p', pValue === null ? NONE : pText(pValue)],
+      ];
+      if (contrasts.length === 1) return rows;
+      return [[`${labelOf(group)} vs ${labelOf(reference)}`], ...rows.map(([name, cell]) => [`  ${name}`, cell])];
+    }),
   ];
 };
+
+export const winsorisedNotes = ({ winsorised }: Comparison): string[] =>
+  winsorised
+    ? [`Values below ${decimalText(winsorised.low)} or above ${decimalText(winsorised.high)} count as those limits.`]
+    : [];
 
 const columnsOf = (rows: Rows) =>
   rows[0]!.map((_, i) => ({ cells: rows.map((row) => row[i] ?? ''), alignRight: i > 0 }));
@@ -102,7 +123,8 @@ export const cohortText = (result: BaselineTable | Comparison, exact?: BaselineT
   const rowsOf = (one: BaselineTable | Comparison): Rows =>
     one.kind === 'comparison' ? comparisonRows(one) : baselineRows(one, result.kind === 'baseline' ? result : one);
   const rows = rowsOf(result);
-  if (!exact) return tableLines(columnsOf(rows));
+  const notes = result.kind === 'comparison' ? winsorisedNotes(result) : [];
+  if (!exact) return [...tableLines(columnsOf(rows)), ...notes];
   const beside = rowsOf(exact).map((row, i) => row.with(0, i === 0 ? '| without noise' : '|'));
-  return tableLines([...columnsOf(rows), ...columnsOf(beside)]);
+  return [...tableLines([...columnsOf(rows), ...columnsOf(beside)]), ...notes];
 };

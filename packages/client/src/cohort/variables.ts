@@ -177,7 +177,10 @@ const momentsOf = (column: RowColumn, group: VariableSums): Moments | null => {
   const inputs = [people, ...group.sums.slice(0, 2).flatMap(({ numbers }) => numbers)];
   return {
     mean: deltaMethod(inputs, ([n, centredSum]) => uncentredSum(column, n!, centredSum!) / n!),
-    variance: deltaMethod(inputs, ([n, centredSum, squares]) => sumOfSquaredDeviations(column, n!, centredSum!, squares!) / (n! - 1)),
+    variance: deltaMethod(
+      inputs,
+      ([n, centredSum, squares]) => sumOfSquaredDeviations(column, n!, centredSum!, squares!) / (n! - 1),
+    ),
   };
 };
 

@@ -22,6 +22,7 @@ import { BudgetUnits, spendingOf } from './budget.ts';
 import { errorAt, percentOf, percentText, noteWithFields } from './file.ts';
 import { requireFolderFor, type KeyFolders } from './old-keys.ts';
 import { printedCohort, sitesAsked, type PlannedStep, type PlannedStudy } from './plan.ts';
+import { asAnswered } from './release-7.ts';
 import type { PaidRun, StepAnswer, StepResult, StudyResult } from './result.ts';
 import { answeringRun, microRhoOf, Run } from './runs.ts';
 import { sitesTable } from './sites.ts';
@@ -105,14 +106,26 @@ const fitInStudy = (answer: FitAnswer): FitAnswer => ({
   ...(answer.withoutNoise && { withoutNoise: advisingFields(answer.withoutNoise) }),
 });
 
+const statementInStudy = (answer: PrintableAnswer): PrintableAnswer => ({
+  ...answer,
+  warnings: answer.warnings.map(noteWithFields),
+  tables: answer.tables.map((table) => ({ ...table, notes: table.notes.map(noteWithFields) })),
+});
+
+/** A study has fields where `sql` and `fit` have flags. */
+const inStudy = (given: StepAnswer): StepAnswer => {
+  if (given.kind === 'fit') return { ...given, answer: fitInStudy(given.answer) };
+  return given.kind === 'sql' ? { ...given, answer: statementInStudy(given.answer) } : given;
+};
+
 export const stepResult = (
   { name, title, where, source, warnings: planned }: PlannedStep,
   given: StepAnswer,
   { warnings, ...paid }: Pick<StepResult, 'spent' | 'tasks' | 'warnings'>,
 ): StepResult => {
-  const answered = given.kind === 'fit' ? { ...given, answer: fitInStudy(given.answer) } : given;
+  const answered = inStudy(given);
   const own = answered.kind === 'fit' ? fitWarnings(answered.answer) : answered.answer.warnings;
-  const all = distinctNotes([...warnings, ...own, ...planned]);
+  const all = distinctNotes([...warnings.map(noteWithFields), ...own, ...planned]);
   return { name, title, where, sql: source.text, ...paid, warnings: all, ...answered };
 };
 
@@ -175,7 +188,7 @@ export const resultOfRuns = async (
   const spentOn = (some: readonly Run[]) => spendingOf(microRhoOf(some), new Set(vaultsIn(some)).size, units);
   const steps: StepResult[] = [];
   const caveats = new Set<Note>();
-  for (const step of study.steps) {
+  for (const step of asAnswered(study, runs).steps) {
     const [answer, sources] = await openStep(study, step, runs, proofs);
     const answering = runsAnswering(study, step, runs);
     const earlier = runs.filter(

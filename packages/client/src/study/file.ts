@@ -43,6 +43,8 @@ export const withFields = (message: string): string =>
   message
     .replaceAll('give more --rounds', 'raise --rounds')
     .replaceAll('Give more --rounds', 'Raise --rounds')
+    .replaceAll(', or give --bound', '')
+    .replaceAll(/--bound "[^"]*"( --bound "[^"]*")*/g, "A limit on each person's total, stated with least(),")
     .replaceAll('a larger --budget', 'a larger budget')
     .replaceAll(/(?:--|option )(until|rounds|risks|expect|formula|vaults|usage|budget|by|time)\b/g, 'the field $1')
     .replaceAll(/(?<=\.) [^.]*(--clip|set --quorum)[^.]*\./g, '')

@@ -8,6 +8,7 @@ import type { WaitOptions } from '../api/options.ts';
 import { Ledger } from '../chain/ledger.ts';
 import { ignoring, ScsError } from '../errors.ts';
 import { vaultNamesOf } from '../fit/quote.ts';
+import { groupHas } from '../governance/policy.ts';
 import { readPublicFile } from '../keys/key-folder.ts';
 import { connect, type KubeAccess } from '../kube/client.ts';
 import { withRetries } from '../kube/outage.ts';
@@ -40,6 +41,7 @@ import {
   type StepQuote,
   type StudyQuote,
 } from './quote.ts';
+import { asContinued } from './release-7.ts';
 import type { StudyResult } from './result.ts';
 import { answeringRun, cohortKeyOf, forAttempt, noteOn, runsIn, type Run, type RunNote } from './runs.ts';
 
@@ -166,13 +168,19 @@ export class GroupStudy {
   }
 
   async #standing(): Promise<Standing> {
-    const [{ catalogue, policy }, postgres] = await Promise.all([this.#session.rules(), loadPostgres()]);
+    const [{ catalogue, policy, genesis }, postgres] = await Promise.all([this.#session.rules(), loadPostgres()]);
     const cohort = planCohort({ file: this.#file, catalogue, postgres });
     const context = await cohortContext(cohort, policy, this.#kube, await this.#submitter());
     const runs = await this.#runs();
     const key = cohortKeyOf(cohort);
     const ofCohort = runs.filter((run) => run.cohort === key);
-    return { study: planSteps(cohort, sitesOf(ofCohort, vaultNamesOf(context))), context, runs };
+    const study = asContinued(planSteps(cohort, sitesOf(ofCohort, vaultNamesOf(context))), {
+      runs,
+      rules: await ownRulesIn(context.vaults, keysIfGiven(this.#settings)),
+      now: this.#settings.now(),
+      isBelowVersion8: !(await groupHas(this.#kube && this.#settings, genesis, 'leftOutCounts')),
+    });
+    return { study, context, runs };
   }
 
   /** Looks at all Vaults, since a site that is no longer among the largest can still answer. */

@@ -11,7 +11,11 @@ test("a rehearsal prints each step's counts and share, its repeats, and the whol
       warnings: [],
       steps: [{ ...step, kind: 'flow', answer: FLOW, truth: { ...FLOW, assessed: estimate(2517, 2517, 2517) } }],
       rehearsal: {
-        repeats: { runs: 20, effects: [{ step: 'crude', of: 'ratio', conclusion: 'lower', kept: 17 }], allKept: 12 },
+        repeats: {
+          runs: 20,
+          effects: [{ step: 'crude', of: 'ratio', conclusion: 'lower', kept: 17, failed: 2 }],
+          allKept: 12,
+        },
       },
       spent: { rho: 0.04, percent: 20, privacyLoss: { epsilon: '1.31', delta: 1e-6 }, runs: [] },
     },
@@ -28,8 +32,8 @@ test("a rehearsal prints each step's counts and share, its repeats, and the whol
     'included|2,000|1,980 to 2,020|2,000',
     '',
     '## Conclusions in 20 rehearsals',
-    'step|effect|without noise|the same in',
-    'crude|ratio|lower|17',
+    'step|effect|without noise|the same in|failed',
+    'crude|ratio|lower|17|2',
     'all together|12',
     '',
     expect.stringMatching(/ 20% .* epsilon 1\.31 at delta 10\^-6 for a person\.$/),

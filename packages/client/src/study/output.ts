@@ -1,10 +1,11 @@
 /** Prints a finished study, as text or as JSON. */
-import { textsOf, type Note } from '@scs/protocol/core';
+import { distinctNotes, textsOf, type Note } from '@scs/protocol/core';
 import { lossText } from '@scs/protocol/privacy';
 import type { Estimate } from '@scs/statistics/cohort';
 import { formatNumber } from '@scs/statistics/numbers';
+import type { Expectations } from '../cohort/expected.ts';
 import { cohortText } from '../cohort/text.ts';
-import { plainFit } from '../fit/answer.ts';
+import { fitWarnings, plainFit } from '../fit/answer.ts';
 import { fitLines } from '../fit/output/text.ts';
 import { inOneLine } from '../permissions/own-rules.ts';
 import { answerOf } from '../sql/output/json.ts';
@@ -38,24 +39,23 @@ const flowLines = (flow: Flow, truth: Flow | undefined): string[] => {
   ]);
 };
 
-/** The study's own last line says what all steps cost. */
-const withoutCost = <Answer extends { readonly trial?: unknown }>({ trial: _trial, ...answer }: Answer) => ({
-  ...answer,
-  tasks: [],
-});
-
 const answerText = (step: StepResult, now: Date): string => {
   const warnings = textsOf(step.warnings);
   if (step.kind === 'sql') return answerLines({ ...step.answer, tasks: [] }, now).join('\n');
-  if (step.kind === 'fit') return fitLines(withoutCost(step.answer), now).join('\n');
+  if (step.kind === 'fit') {
+    // The study's own last line says what all steps cost.
+    const further = distinctNotes(step.warnings, fitWarnings(step.answer));
+    return [...textsOf(further), ...fitLines(step.answer, now, { showsCost: false })].join('\n');
+  }
   if (step.kind === 'flow') return [...warnings, ...flowLines(step.answer, step.truth)].join('\n');
   return [...warnings, ...cohortText(step.answer, step.truth)].join('\n');
 };
 
 const stepText = (step: StepResult, now: Date): string => {
   const { title, name, where, spent } = step;
-  const subgroup = where === undefined ? '' : `, where ${where}`;
-  return `${inOneLine(`## ${title}${subgroup} (${name}, ${percentText(spent.percent)})`)}\n${answerText(step, now)}`;
+  const heading = `## ${title} (${name}, ${percentText(spent.percent)})`;
+  const subgroup = where === undefined ? [] : [`Only people with ${where}.`];
+  return [...[heading, ...subgroup].map(inOneLine), answerText(step, now)].join('\n');
 };
 
 const repeatsText = ({ runs, effects, allKept }: Repeats): string =>
@@ -66,7 +66,18 @@ const repeatsText = ({ runs, effects, allKept }: Repeats): string =>
       { cells: ['effect', ...effects.map(({ of }) => of), ''] },
       { cells: ['without noise', ...effects.map(({ conclusion }) => conclusion), ''] },
       { cells: ['the same in', ...effects.map(({ kept }) => String(kept)), String(allKept)], alignRight: true },
+      { cells: ['failed', ...effects.map(({ failed }) => String(failed)), ''], alignRight: true },
     ]),
+  ].join('\n');
+
+const yamlKey = (name: string): string => (/^\w+$/.test(name) ? name : JSON.stringify(name));
+
+const expectText = (expected: Expectations): string =>
+  [
+    '## To spend the budget where it is needed',
+    'Add these figures under cohort. They come from your files, and the owners and the report will show them.',
+    '  expect:',
+    ...Object.entries(expected).map(([name, figure]) => `    ${inOneLine(yamlKey(name))}: ${figure}`),
   ].join('\n');
 
 const spentText = ({ rehearsal, spent: { percent, privacyLoss, runs } }: PrintedStudy): string => {
@@ -84,6 +95,7 @@ export const studyText = (result: PrintedStudy, now: Date): string => {
     [`# ${inOneLine(title)}`, ...textsOf(warnings)].join('\n'),
     ...steps.map((step) => stepText(step, now)),
     ...(rehearsal?.repeats ? [repeatsText(rehearsal.repeats)] : []),
+    ...(rehearsal?.expect ? [expectText(rehearsal.expect)] : []),
     spentText(result),
   ].join('\n\n');
 };

@@ -1,6 +1,7 @@
 import { readFileSync } from 'node:fs';
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
+import { partsOf } from '@scs/protocol/rules';
 import { tablesOf } from '@scs/protocol/sql';
 import { nameQuoter } from '@scs/planner/internal/postgres/names.ts';
 import { loadPostgres } from '@scs/planner/internal/postgres/postgres.ts';
@@ -8,7 +9,8 @@ import { ScsError } from '../errors.ts';
 import { withTableFile } from '../tables/table-file.ts';
 import { readStudy } from './file.ts';
 import { planCohort, planSteps } from './plan.ts';
-import { digestsOf } from './runs.ts';
+import { asContinued } from './release-7.ts';
+import { digestsOf, type Run } from './runs.ts';
 import { studyStarter } from './starter.ts';
 
 const tables = readFileSync(new URL('../../../../examples/hospitals/tables.yaml', import.meta.url), 'utf8');
@@ -63,6 +65,9 @@ test.each([
   ['FROM women', 'FROM women WHERE age > (SELECT avg(age) FROM cohort)', /line 22, .*State a number/],
   ['FROM women', "FROM study.patient GROUP BY date_trunc('year', enrolled)", /line 22, .*State the limits/],
   ['FROM women', "FROM study.patient WHERE enrolled < date_trunc('year', current_date)", /line 22, .*State the day/],
+  ['steps:', '  expect: { died: 7 }\nsteps:', /line 12, cohort\.expect\.died: .*such as 7%/],
+  ['steps:', '  expect: { age: 500+-3 }\nsteps:', /line 12, cohort\.expect\.age: .*mean between/],
+  ['steps:', '  expect: { sex: 50% }\nsteps:', /line 12, cohort\.expect\.sex: .*COLUMN\[VALUE\]/],
   ['steps:', 'labels: { weight: Weight }\nsteps:', /line 12, labels\.weight/],
   ['steps:', 'labels: { Age: Years }\nsteps:', /line 12, labels\.Age: .*It has sex, age/],
 ])('%s as %s is refused with its line', (from, to, message) => {
@@ -120,4 +125,48 @@ test.each([
 ])('the starter for %s can be planned', async (table, names) => {
   const { steps } = planned(studyStarter(tablesOf(catalogue), table, await nameQuoter()));
   expect(steps.map(({ name }) => name)).toEqual(names);
+});
+
+test('a rare outcome raises the need of a comparison and of a fit alike', () => {
+  const text = STUDY.replace(
+    'steps:',
+    '  expect: { died: 1% }\nsteps:\n  crude: { kind: comparison, by: sex, outcome: died }',
+  );
+  // Noise has the variance p^2 + (1 - p)^2, and sampling p (1 - p). The usual p is a fifth.
+  const need = expect.closeTo(0.9802 / 0.0099 / (0.68 / 0.16), 6);
+  expect(planned(text).steps.map((step) => step.need)).toEqual([need, undefined, need, need, undefined]);
+});
+
+const compared = planned(STUDY.replace(/^steps:.*/ms, 'steps:\n  crude: { kind: comparison, by: sex, outcome: age }'));
+const FORMS = { newer: compared.steps[0]!, older: compared.steps[0]!.asInRelease7()! };
+const RUN: Run = {
+  step: 'flow',
+  attempt: '',
+  shares: [],
+  cohort: '',
+  sites: [],
+  task: 'a',
+  created: '',
+  state: 'done',
+  microRho: 1,
+  vaults: [],
+};
+const ANSWER: Run = { ...RUN, answers: { ...digestsOf(FORMS.older), usage: 'analytics', choice: '' } };
+
+test.each<{ runs: Run[]; approved: (keyof typeof FORMS)[]; asks: keyof typeof FORMS }>([
+  { runs: [{ ...RUN, format: 8 }], approved: [], asks: 'newer' },
+  { runs: [RUN], approved: [], asks: 'older' },
+  { runs: [], approved: ['older'], asks: 'older' },
+  { runs: [RUN], approved: ['older', 'newer'], asks: 'newer' },
+  { runs: [ANSWER], approved: ['newer'], asks: 'older' },
+])('after release 7, a comparison approved as $approved asks the $asks statement (%#)', ({ runs, approved, asks }) => {
+  const rules = approved.map((form) => {
+    const terms = { usage: 'analytics' as const, parameters: [], partners: [] };
+    return {
+      statements: [{ ...terms, state: 'approved' as const, parts: partsOf({ ...FORMS[form].question, ...terms }) }],
+    };
+  });
+  const { steps } = asContinued(compared, { runs, rules, now: new Date(0), isBelowVersion8: false });
+  expect(FORMS.older.source.text).not.toBe(FORMS.newer.source.text);
+  expect(steps[0]!.source.text).toBe(FORMS[asks].source.text);
 });

@@ -23,12 +23,14 @@ import { type Postgres } from '@scs/planner/postgres';
 import type { FitOptions } from '../api/options.ts';
 import { planBaseline } from '../cohort/baseline.ts';
 import { columnNamed } from '../cohort/columns.ts';
-import { planComparison } from '../cohort/comparison.ts';
+import { planComparison, planComparisonOfRelease7 } from '../cohort/comparison.ts';
+import { checkExpectations } from '../cohort/expected.ts';
 import type { CohortAnalysis } from '../cohort/analysis.ts';
 import { useOfRows, wholePlan } from '../permissions/whole-plan.ts';
 import { markConfusable } from '@scs/planner/marks';
 import { SqlPrinter } from '../review/sql-printer.ts';
 import { agreedChoice, vaultsOption } from '../sql/asking/budget-request.ts';
+import { expectationsOf, fitNeed, forForecast, rolesIn } from './expectations.ts';
 import { atField, errorAt, invalid, type Path, type StudyFile } from './file.ts';
 import { planFlow, type Criterion } from './flow.ts';
 import type { Flow } from './result.ts';
@@ -60,6 +62,10 @@ interface Asked {
   readonly question: { readonly sqlPlan: string; readonly terms?: string };
   /** Its need for budget, where a comparison of risks has 1. */
   readonly weight: number;
+  /** Only an effect has it: the factor on `weight` that follows from the file's expectations. */
+  readonly need?: number | undefined;
+  /** The outcome and the exposure of an effect. */
+  readonly mainColumns?: readonly string[];
   readonly outputs: readonly string[];
   readonly isOnCohort: boolean;
 }
@@ -86,6 +92,10 @@ export type PlannedStep = Asked &
     readonly where: string | undefined;
     /** The planner's warnings about the step's own SQL. Those about the cohort are left out. */
     readonly warnings: readonly Note[];
+    /** The people of the cohort or of its subgroup. */
+    readonly rows: PlannedRows;
+    /** A comparison as release 7 planned it. Undefined where that release had no other plan. */
+    readonly asInRelease7: () => PlannedStep | undefined;
   };
 
 export interface PlannedStudy extends PlannedCohort {
@@ -137,13 +147,22 @@ export const planCohort = (planning: Planning): PlannedCohort => {
     rows = atField(file, path, () => rowsOf(planning, filtered(sql, conditions)));
   }
   for (const column of Object.keys(labels)) atField(file, ['labels', column], () => columnNamed(rows, column, []));
+  atField(file, ['cohort'], () => checkExpectations(rows, cohort.expect));
   const choice = atField(file, ['vaults'], () => agreedChoice(rows, vaultsOption(vaults), '--vaults'));
   return { ...planning, sql, criteria, rows, choice, printer: new SqlPrinter(planning.catalogue, postgres) };
 };
 
 const analysed = <Kind extends string, Result>(cohort: PlannedCohort, kind: Kind, analysis: CohortAnalysis<Result>) => {
-  const { sql, weight, outputs } = analysis;
-  return { ...reportOf(cohort, sql), kind, analysis, weight, outputs: outputs.map(markConfusable), isOnCohort: true };
+  const { sql, weight, need, outputs } = analysis;
+  return {
+    ...reportOf(cohort, sql),
+    kind,
+    analysis,
+    weight,
+    need,
+    outputs: outputs.map(markConfusable),
+    isOnCohort: true,
+  };
 };
 
 /** An adjusted model of 17 terms needs about 14 times the budget of a crude comparison. */
@@ -188,7 +207,7 @@ const rowsOfCurves = (
 
 const planModel = (cohort: PlannedCohort, spec: FitStepSpec, path: Path, sites: readonly string[]): Asked & Method => {
   const { title: _title, budget: _budget, where, expect, ...asked } = spec;
-  const { people } = cohort.file.spec.cohort;
+  const study = cohort.file.spec;
   const isCurves = spec.kind === 'survival';
   const rows = isCurves ? rowsOfCurves(cohort, spec, path) : cohort.rows;
   const planned = atField(cohort.file, isCurves ? path : [...path, 'formula'], () =>
@@ -196,14 +215,19 @@ const planModel = (cohort: PlannedCohort, spec: FitStepSpec, path: Path, sites: 
   );
   const { source, tables, vaults, fit, plan, training } = planned;
   const terms = JSON.stringify({ fit });
+  const { outcome, exposure } = rolesIn(fit, rows);
+  // A subgroup may narrow a column, so that the cohort's figures are impossible in it.
+  const ofCohort = where === undefined ? forForecast(fit, study.cohort.expect) : {};
   return {
     kind: 'fit',
-    options: { ...asked, expect: { ...(people !== undefined && where === undefined && { people }), ...expect } },
+    options: { ...asked, expect: { ...ofCohort, ...expect } },
     source,
     tables,
     vaults,
     question: { sqlPlan: encodeSqlPlan(plan), terms },
     weight: isCurves ? WEIGHTS.curves : WEIGHTS.regression + WEIGHTS.term * training.features.length,
+    need: fitNeed(fit, rows, expectationsOf(study, spec)),
+    mainColumns: [outcome, exposure].flatMap((column) => column?.name ?? []),
     outputs: [useOfRows(terms)],
     isOnCohort: true,
   };
@@ -220,7 +244,11 @@ const planMethod = (cohort: PlannedCohort, spec: StepSpec, path: Path, sites: re
     case 'sites':
       return atField(file, path, () => analysed(cohort, spec.kind, planBaseline(spec, rows)));
     case 'comparison':
-      return atField(file, path, () => analysed(cohort, spec.kind, planComparison(spec, rows)));
+      return atField(file, path, () => {
+        checkExpectations(rows, spec.expect);
+        const analysis = planComparison(spec, rows, expectationsOf(file.spec, spec));
+        return { ...analysed(cohort, spec.kind, analysis), mainColumns: [spec.outcome, spec.by] };
+      });
     case 'sql':
       return planSql(cohort, spec.sql, [...path, 'sql']);
     default:
@@ -262,7 +290,15 @@ const planStep = (cohort: PlannedCohort, name: string, spec: StepSpec, sites: re
   const method = planMethod(subgroup ?? cohort, spec, path, sites);
   const written = method.kind === 'sql' ? method.report.statements[0] : subgroup?.rows;
   const warnings = distinctNotes(written?.warnings ?? [], cohort.rows.warnings);
-  return { ...method, name, title, spec, where: subgroup && cohort.printer.condition(subgroup.where), warnings };
+  const { rows } = subgroup ?? cohort;
+  const described = { name, title, spec, where: subgroup && cohort.printer.condition(subgroup.where), warnings, rows };
+  const asInRelease7 = (): PlannedStep | undefined => {
+    const analysis = spec.kind === 'comparison' ? planComparisonOfRelease7(spec, rows) : undefined;
+    return (
+      analysis && { ...analysed(cohort, 'comparison' as const, analysis), ...described, asInRelease7: () => undefined }
+    );
+  };
+  return { ...method, ...described, asInRelease7 };
 };
 
 /** Throws ScsError. */

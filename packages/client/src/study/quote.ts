@@ -2,13 +2,16 @@
 import { formatEpsilon, type Note } from '@scs/protocol/core';
 import type { SqlSource } from '@scs/planner';
 import type { AskOptions, FitOptions } from '../api/options.ts';
+import { statedPeople } from '../cohort/expected.ts';
 import { ScsError } from '../errors.ts';
 import { vaultNamesOf, type FitQuote } from '../fit/quote.ts';
-import { leftOutWarnings, type QuoteContext } from '../sql/asking/quote-context.ts';
+import type { BudgetRequest } from '../sql/asking/preparation.ts';
+import { leftOutWarnings, peopleOf, type QuoteContext } from '../sql/asking/quote-context.ts';
 import type { Quote } from '../sql/asking/quote.ts';
 import { epsilonFor, MILLION } from '../sql/asking/request.ts';
 import { plannedRequests } from '../sql/asking/tasks.ts';
 import { inMicroRho, inPercent, unitsOf, type BudgetUnits } from './budget.ts';
+import { cohortPeople, ownExpectations, statesExpectations, subgroupNeed } from './expectations.ts';
 import { errorAt, failingAt, noteWithFields, percentOf, percentText, withFields, type StudyFile } from './file.ts';
 import { lostSitesObstacle, type LostSites } from './lost-sites.ts';
 import { sitesAsked, type PlannedStep, type PlannedStudy } from './plan.ts';
@@ -19,12 +22,13 @@ import {
   digestOf,
   digestsOf,
   microRhoOf,
+  NOTE_FORMAT,
   shareOf,
   type Charge,
   type Run,
   type RunNote,
 } from './runs.ts';
-import { sharesOf, type Claim } from './shares.ts';
+import { sharesOf, weightsByNeed, type Claim } from './shares.ts';
 
 /** A `Session` and a trial both have these. */
 export interface Quoter {
@@ -35,14 +39,14 @@ export interface Quoter {
 /** An answer that is still to be paid for. */
 export interface Order extends Charge {
   readonly note: RunNote;
-  readonly options: AskOptions;
+  readonly options: AskOptions & Pick<BudgetRequest, 'sumWeights'>;
   readonly context: QuoteContext;
   /** In base units of SYM. */
   readonly price: bigint;
   /** The most Tasks that a Vault counts for it. Each round of a fit is one. */
   readonly tasks: number;
   readonly precision: readonly string[];
-  /** The data that a fit's forecast assumes. */
+  /** The data that its forecast assumes. */
   readonly assumes?: string | undefined;
   readonly warnings: readonly Note[];
   readonly obstacle: ScsError | undefined;
@@ -62,6 +66,8 @@ export interface Standing {
   readonly runs: readonly Run[];
   /** Set where a cluster shows the Vaults. */
   readonly lost?: LostSites;
+  /** A rehearsal has counted the people of each step, by the step's name. */
+  readonly sizes?: ReadonlyMap<string, number>;
 }
 
 export interface StudyQuote extends Standing {
@@ -81,8 +87,18 @@ const attemptOf = (study: PlannedStudy, step: PlannedStep, site: string | undefi
 const paidTowards = (attempt: string, runs: readonly Run[]): number =>
   microRhoOf(runs.filter((run) => run.attempt === attempt && run.state !== 'failed' && !run.answers));
 
-const claimOf = ({ study, context, runs }: Standing, step: PlannedStep): Claim => {
-  const { weight, spec, name } = step;
+const weightsOf = ({ file, steps }: PlannedStudy): number[] => {
+  if (!statesExpectations(file.spec)) return steps.map(({ weight }) => weight);
+  return weightsByNeed(
+    steps.map(({ weight, need, spec }) => {
+      const isProposed = need !== undefined && spec.budget === undefined;
+      return { weight, need: isProposed ? need * subgroupNeed(file.spec, spec) : undefined };
+    }),
+  );
+};
+
+const claimOf = ({ study, context, runs }: Standing, step: PlannedStep, weight: number): Claim => {
+  const { spec, name } = step;
   const answers = sitesAsked(study, step).map((site) => answeringRun(study, step, site, runs));
   if (answers.every((run) => run !== undefined)) return { weight, settled: shareOf(answers[0]!), paid: Infinity };
   const earlier = new Map(runs.findLast(({ microRho }) => microRho > 0)?.shares);
@@ -103,20 +119,36 @@ export const vaultsFor = ({ study, context }: Standing, step: PlannedStep, site:
 type Forecast = Pick<Quote, 'cost' | 'quoteContext' | 'obstacle' | 'warnings'> &
   Pick<Order, 'tasks' | 'precision' | 'assumes'>;
 
+/** The people that a step's forecast is for. `assumes` is set if their number is a guess. */
+const sizeOf = (
+  { study, sizes }: Standing,
+  { name, spec, where }: PlannedStep,
+): { people?: number; assumes?: string } => {
+  const ofCohort = cohortPeople(study.file.spec);
+  const stated = statedPeople(ownExpectations(spec)) ?? (where === undefined ? ofCohort : undefined);
+  const people = stated ?? sizes?.get(name);
+  if (people) return { people };
+  return ofCohort ? { people: ofCohort, assumes: 'its subgroup has all people of the cohort' } : {};
+};
+
 const quotedStep = async (
-  study: PlannedStudy,
+  standing: Standing,
   step: PlannedStep,
   options: AskOptions,
   quoter: Quoter,
 ): Promise<Forecast> => {
-  const { file, rows } = study;
+  const { study, context } = standing;
+  const { rows } = study;
+  const size = sizeOf(standing, step);
   if (step.kind === 'fit') {
-    const quote = await quoter.quoteFit(step.source, { ...step.options, ...options });
+    const takesPeople = size.people !== undefined && rows.columns.every(({ name }) => name !== 'people');
+    const expect = { ...(takesPeople && { people: size.people }), ...step.options.expect };
+    const quote = await quoter.quoteFit(step.source, { ...step.options, ...options, expect });
     return {
       ...quote,
       tasks: quote.planned.training.rounds,
       precision: fitPrecision(quote),
-      assumes: quote.forecast.assumes,
+      assumes: [size.assumes, quote.forecast.assumes].filter(Boolean).join('; '),
     };
   }
   const quote = await quoter.quote(step.source, options);
@@ -129,7 +161,7 @@ const quotedStep = async (
       precision: sqlPrecision(quote),
       warnings: warnings.filter(({ code }) => code !== 'budget-pace'),
     };
-  const expected = step.where === undefined ? file.spec.cohort.people : undefined;
+  const expected = size.people ?? (peopleOf(context)?.fewest || undefined);
   const people = expected && expected / sitesAsked(study, step).length;
   const precision = [step.analysis.precision({ rho: cost.rho, draws: quoteContext.setting.draws, people })];
   // The other warnings are about the sums of a statement that the analyst did not write.
@@ -137,6 +169,7 @@ const quotedStep = async (
     ...quote,
     tasks,
     precision,
+    assumes: size.assumes,
     warnings: [...rows.warnings, ...step.warnings, ...(step.analysis.warnings ?? []), ...leftOutWarnings(quoteContext)],
   };
 };
@@ -153,8 +186,9 @@ const orderFor = async (standing: Standing, step: PlannedStep, note: RunNote, qu
     usage: study.file.spec.usage,
     epsilon: formatEpsilon(epsilonFor(microRho / MILLION)),
     ...vaultsFor(standing, step, note.site),
+    ...(step.kind === 'comparison' && { sumWeights: step.analysis.sumWeights }),
   };
-  const forecast = await quotedStep(study, step, options, quoter);
+  const forecast = await quotedStep(standing, step, options, quoter);
   const { cost, quoteContext, obstacle, tasks, precision, assumes, warnings } = forecast;
   return {
     note,
@@ -212,10 +246,10 @@ export const quoteStudy = async (standing: Standing, quoterFor: (note: RunNote) 
   const { study, context, runs, lost = [] } = standing;
   const { file } = study;
   const units = unitsOf(context);
-  const claims = study.steps.map((step) => claimOf(standing, step));
+  const claims = weightsOf(study).map((weight, i) => claimOf(standing, study.steps[i]!, weight));
   const percents = sharesOf(claims, percentOf(file.spec.budget), inPercent(microRhoOf(runs), units));
   const shares = study.steps.map(({ name }, i): [string, number] => [name, percents[i]!]);
-  const common = { shares, cohort: cohortKeyOf(study), sites: [...study.sites] };
+  const common = { shares, cohort: cohortKeyOf(study), sites: [...study.sites], format: NOTE_FORMAT };
   const steps: StepQuote[] = [];
   let ofSites: ScsError | undefined;
   for (const [i, step] of study.steps.entries()) {

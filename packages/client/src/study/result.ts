@@ -3,6 +3,7 @@ import type { Catalogue } from '@scs/protocol/catalogue';
 import type { Note } from '@scs/protocol/core';
 import type { PrivacyLoss } from '@scs/protocol/privacy';
 import type { BaselineTable, Comparison, Estimate } from '@scs/statistics/cohort';
+import type { Expectations } from '../cohort/expected.ts';
 import type { FitAnswer } from '../fit/answer.ts';
 import type { PrintableAnswer } from '../sql/output/printable-answer.ts';
 import type { StudySpec } from './schema.ts';
@@ -79,8 +80,16 @@ export interface Repeats {
     readonly of: string;
     readonly conclusion: Conclusion;
     readonly kept: number;
+    /** The runs without an interval, or with a fit that is not trusted. None counts as kept. */
+    readonly failed: number;
   }[];
   readonly allKept: number;
+}
+
+interface Rehearsed {
+  readonly repeats?: Repeats | undefined;
+  /** The files' rounded figures, for a study that has no `cohort.expect`. */
+  readonly expect?: Expectations | undefined;
 }
 
 export interface StudyResult extends Pick<StudySpec, 'name' | 'title' | 'purpose' | 'usage' | 'cohort' | 'labels'> {
@@ -92,7 +101,7 @@ export interface StudyResult extends Pick<StudySpec, 'name' | 'title' | 'purpose
   /** The units of the cohort's columns, as far as they have one. */
   readonly units: ReadonlyMap<string, string | undefined>;
   /** Set if local files gave the answer, which is then not private. */
-  readonly rehearsal?: { readonly repeats?: Repeats | undefined } | undefined;
+  readonly rehearsal?: Rehearsed | undefined;
   readonly vaults: readonly string[];
   /** These concern the whole study. */
   readonly warnings: readonly Note[];

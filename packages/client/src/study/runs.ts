@@ -20,6 +20,8 @@ import type { PlannedCohort, PlannedStep, PlannedStudy } from './plan.ts';
 const STUDY_LABEL = `${GROUP}/study`;
 const NOTE_ANNOTATION = `${GROUP}/study-step`;
 
+export const NOTE_FORMAT = 8;
+
 const RunNote = z.object({
   step: z.string(),
   /** Set if the step asks each Vault alone. */
@@ -31,6 +33,8 @@ const RunNote = z.object({
   /** The cohort's tables and choice of Vaults, and the Vaults that this gave. */
   cohort: z.string(),
   sites: z.array(z.string()),
+  /** Absent in the notes of release 7. */
+  format: z.int().optional(),
 });
 export type RunNote = z.infer<typeof RunNote>;
 

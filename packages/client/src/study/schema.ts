@@ -41,12 +41,10 @@ const described = {
     .optional()
     .describe('About the most bins for a median. The default is 20. More bins suit more people.'),
 };
+const expectations = z.record(z.string(), z.union([z.string(), z.number()])).optional();
 const fitted = {
   until: z.int().min(1).optional().describe('For survival and cox: the time at which the follow-up ends.'),
-  expect: z
-    .record(z.string(), z.union([z.string(), z.number()]))
-    .optional()
-    .describe('For the forecast, such as { died: 7%, age: 61+-12 }.'),
+  expect: expectations.describe('For the forecast, such as { died: 7%, age: 61+-12 }.'),
 };
 
 const Step = z.discriminatedUnion(
@@ -62,12 +60,13 @@ const Step = z.discriminatedUnion(
     }),
     z.strictObject({ kind: z.literal('sites').describe('Describes the cohort by Vault.'), ...described, ...onCohort }),
     z.strictObject({
-      kind: z.literal('comparison').describe('Compares the risks, rates or means of two groups.'),
-      by: column.describe('A column with two values.'),
+      kind: z.literal('comparison').describe('Compares the risks, rates or means of groups.'),
+      by: column.describe('A column with 2 to 8 values.'),
       reference,
       outcome: column.describe('A boolean gives risks, and a number gives means.'),
       time: column.optional().describe("Each person's time at risk, for rates."),
       per: z.number().positive().optional().describe('A rate is per so many units of time. The default is 1000.'),
+      expect: expectations.describe('Replaces figures of cohort.expect for this step, such as { people: 900 }.'),
       ...onCohort,
     }),
     z.strictObject({
@@ -121,6 +120,9 @@ export const StudySpec = z.strictObject({
         .default({})
         .describe('The conditions that a person must meet, in order, each under its description.'),
       people: z.int().min(1).optional().describe('The expected size of the cohort, for the forecast.'),
+      expect: expectations.describe(
+        'Rough figures such as { died: 7%, age: 61+-12 }, by which the steps share the budget.',
+      ),
     })
     .describe('The people whom the study is about.'),
   labels: z.record(column, heading).default({}).describe("The report's names for the cohort's columns."),

@@ -23,3 +23,19 @@ export const sharesOf = (claims: readonly Claim[], total: number, spent: number)
   const perWeight = spent > 0 ? Math.min(ofRest, total / sum(claims.map(({ weight }) => weight))) : ofRest;
   return claims.map(({ settled, weight }) => settled ?? inHundredths(PROPOSED_PART * perWeight * weight));
 };
+
+/** One hopeless step must not take all: beside it, another effect keeps a fiftieth as much. */
+const MAX_WEIGHT_RATIO = 50;
+
+/**
+ * Redistributes the weight of the steps that have a `need`, so that noise widens their intervals
+ * about equally. Descriptive steps have no sampling error to compare with, and keep theirs.
+ */
+export const weightsByNeed = (
+  steps: readonly { readonly weight: number; readonly need?: number | undefined }[],
+): number[] => {
+  const effects = steps.flatMap(({ weight, need }) => (need === undefined ? [] : { weight, wanted: weight * need }));
+  const most = MAX_WEIGHT_RATIO * Math.min(...effects.map(({ wanted }) => wanted));
+  const scale = sum(effects.map(({ weight }) => weight)) / sum(effects.map(({ wanted }) => Math.min(wanted, most)));
+  return steps.map(({ weight, need }) => (need === undefined ? weight : scale * Math.min(weight * need, most)));
+};

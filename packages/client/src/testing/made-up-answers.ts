@@ -108,6 +108,8 @@ const PROSE = { warnings: [], methods: [] };
 const WOMEN = { value: 'F', label: 'F', people: count(1100, 21) };
 const MEN = { value: 'M', label: 'M', people: count(900, 22) };
 
+const CONTRAST = { difference: estimate(15, 11.09, 19.01), ratio: estimate(2, 1.709, 2.341), pValue: 0.0021 };
+
 export const RATES: Comparison = {
   ...PROSE,
   kind: 'comparison',
@@ -120,9 +122,8 @@ export const RATES: Comparison = {
     { ...WOMEN, events: count(300, 14), time: count(20_000, 400), estimate: estimate(15, 13, 17.5) },
     { ...MEN, events: count(450, 15), time: count(15_000, 410), estimate: estimate(30, 27, 33.5) },
   ],
-  difference: estimate(15, 11.09, 19.01),
-  ratio: estimate(2, 1.709, 2.341),
-  pValue: 0.0021,
+  ...CONTRAST,
+  contrasts: [{ ...CONTRAST, group: 'M', reference: 'F' }],
 };
 
 const VARIABLE = { unit: undefined, hasMissing: false };

@@ -6,7 +6,7 @@
 import { chiSquareTail } from '../fit/estimates.ts';
 import { total } from '../numbers/total.ts';
 import { clamp, Z95, type Interval } from '../numbers/gaussian.ts';
-import type { Comparison, Estimate } from './model.ts';
+import type { Contrast, Estimate } from './model.ts';
 import { noiseEffects, valuesOf, type Formula, type Noised } from './noised.ts';
 
 export interface Quotient {
@@ -23,7 +23,13 @@ export interface Quotient {
 export type ScoreInterval = (z: number) => Estimate;
 
 /** Null if noise has left no positive denominator. */
-export const scoreInterval = ({ inputs, numerator, denominator, sampling: [a, b, c], range }: Quotient): ScoreInterval | null => {
+export const scoreInterval = ({
+  inputs,
+  numerator,
+  denominator,
+  sampling: [a, b, c],
+  range,
+}: Quotient): ScoreInterval | null => {
   const size = denominator(valuesOf(inputs));
   if (!(size > 0)) return null;
   const value = clamp(numerator(valuesOf(inputs)) / size, range);
@@ -67,7 +73,11 @@ const lowerLimitOfRatio = (numerator: Estimate, denominator: Estimate): number =
 const ratioOf = (first: Estimate, second: Estimate): Estimate | null => {
   const isDefined = first.value > 0 && first.low >= 0 && second.low >= 0;
   if (!isDefined) return null;
-  return { value: second.value / first.value, low: lowerLimitOfRatio(second, first), high: 1 / lowerLimitOfRatio(first, second) };
+  return {
+    value: second.value / first.value,
+    low: lowerLimitOfRatio(second, first),
+    high: 1 / lowerLimitOfRatio(first, second),
+  };
 };
 
 /** Its p-value is 1e-15, near the precision of a double. */
@@ -85,10 +95,7 @@ const pValueOf = (first: ScoreInterval, second: ScoreInterval): number => {
   return chiSquareTail(z ** 2, 1);
 };
 
-export const contrastOf = (
-  first: ScoreInterval | null,
-  second: ScoreInterval | null,
-): Pick<Comparison, 'difference' | 'ratio' | 'pValue'> => {
+export const contrastOf = (first: ScoreInterval | null, second: ScoreInterval | null): Contrast => {
   if (!first || !second) return { difference: null, ratio: null, pValue: null };
   return {
     difference: differenceOf(first(Z95), second(Z95)),

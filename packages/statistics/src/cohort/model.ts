@@ -16,7 +16,7 @@ export interface BaselineSpec {
 }
 
 export interface ComparisonSpec {
-  /** A column with two values. */
+  /** A column whose values are the groups. */
   readonly by: string;
   readonly reference?: string | undefined;
   /** A boolean gives risks, and a number gives means. */
@@ -58,7 +58,10 @@ export type VariableSummary =
       /** Shares are of the people with a value. A boolean has only the level "true". */
       readonly levels: readonly { readonly value: string; readonly groups: ByGroup<Proportion> }[];
     }
-  | { readonly kind: 'median'; readonly groups: ByGroup<Record<'median' | 'lowerQuartile' | 'upperQuartile', Estimate>> }
+  | {
+      readonly kind: 'median';
+      readonly groups: ByGroup<Record<'median' | 'lowerQuartile' | 'upperQuartile', Estimate>>;
+    }
   | { readonly kind: 'mean'; readonly groups: ByGroup<Record<'mean' | 'deviation', Estimate>> };
 
 export type BaselineVariable = VariableSummary & {
@@ -96,8 +99,24 @@ export interface ComparedGroup extends CohortGroup {
   readonly time?: Estimate | null;
 }
 
-/** The intervals of its estimates and its p-value cover both the noise and sampling error. */
-export interface Comparison extends CohortResult {
+/** Its intervals and its p-value cover both the noise and sampling error. */
+export interface Contrast {
+  /** The second group minus the first. */
+  readonly difference: Estimate | null;
+  /** The second group over the first. */
+  readonly ratio: Estimate | null;
+  /** Two-sided, for the hypothesis that the groups are equal. It agrees with both intervals. */
+  readonly pValue: number | null;
+}
+
+/** Both names are values of `by`. */
+export interface GroupContrast extends Contrast {
+  readonly group: string;
+  readonly reference: string;
+}
+
+/** Its own difference, ratio and p-value repeat those of its first contrast. */
+export interface Comparison extends CohortResult, Contrast {
   readonly kind: 'comparison';
   readonly measure: 'risk' | 'rate' | 'mean';
   readonly by: string;
@@ -107,11 +126,11 @@ export interface Comparison extends CohortResult {
   /** Such as "mg/dL" for a mean, or "per 1,000 days" for a rate. */
   readonly unit: string | undefined;
   /** The reference comes first. They count the people whose outcome is known. */
-  readonly groups: readonly [ComparedGroup, ComparedGroup];
-  /** The second group minus the first. */
-  readonly difference: Estimate | null;
-  /** The second group over the first. */
-  readonly ratio: Estimate | null;
-  /** Two-sided, for the hypothesis that the groups are equal. It agrees with both intervals. */
-  readonly pValue: number | null;
+  readonly groups: readonly ComparedGroup[];
+  /** Each group against the first. Among three groups, the third against the second follows. */
+  readonly contrasts: readonly GroupContrast[];
+  /** The people who lack a value. Null if they are too few to show, and absent if not counted. */
+  readonly leftOut?: Estimate | null;
+  /** Present if the means count a value beyond these limits as the nearer limit. */
+  readonly winsorised?: { readonly low: number; readonly high: number };
 }

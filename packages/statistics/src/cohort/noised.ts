@@ -46,14 +46,18 @@ const CLEAR_DEVIATIONS = 3;
 const HALF_A_PERSON = 0.5;
 
 /** Whether a count is clearly above zero. */
-export const standsOut = ({ value, deviation }: Noised): boolean => value > CLEAR_DEVIATIONS * deviation + HALF_A_PERSON;
+export const standsOut = ({ value, deviation }: Noised): boolean =>
+  value > CLEAR_DEVIATIONS * deviation + HALF_A_PERSON;
 
 /** Wald's interval for the noise, moved into the possible range. */
 export const estimateOf = ({ value, deviation }: Noised, range = UNBOUNDED): Estimate =>
   nearestPossible(value, plusOrMinus(value, Z95 * deviation), range);
 
 /** Shows a better estimate within the interval of a plain one. */
-export const withValue = (estimate: Estimate, value: number): Estimate => ({ ...estimate, value: clamp(value, estimate) });
+export const withValue = (estimate: Estimate, value: number): Estimate => ({
+  ...estimate,
+  value: clamp(value, estimate),
+});
 
 export const countOf = (noised: Noised): Estimate => {
   const { value, low, high } = estimateOf(noised, { low: 0, high: Infinity });

@@ -19,6 +19,7 @@ export type {
   Comparison,
   ComparisonSpec,
   Estimate,
+  GroupContrast,
   Proportion,
   VariableSummary,
 } from '../cohort/model.ts';

@@ -66,6 +66,8 @@ const aBaseline = (text: string, age: number): BaselineTable => {
   };
 };
 
+const CONTRAST = { difference: near(-0.06, 0.04201), ratio: { value: 0.8, low: 0.689, high: 0.931 }, pValue: 0.0051 };
+
 const aComparison = (text: string): Comparison => ({
   kind: 'comparison',
   measure: 'risk',
@@ -76,9 +78,8 @@ const aComparison = (text: string): Comparison => ({
     { ...aGroup('F'), events: near(300, 10), estimate: near(0.3, 0.03) },
     { ...aGroup(text), events: near(240, 10), estimate: near(0.24, 0.03) },
   ],
-  difference: near(-0.06, 0.04201),
-  ratio: { value: 0.8, low: 0.689, high: 0.931 },
-  pValue: 0.0051,
+  ...CONTRAST,
+  contrasts: [{ ...CONTRAST, group: text, reference: 'F' }],
   ...PROSE,
 });
 

@@ -185,7 +185,7 @@ export const summaryLines = ({ statistics, withoutNoise }: FitAnswer, opening: s
   ];
 };
 
-export const fitLines = (answer: FitAnswer, now: Date): string[] => {
+export const fitLines = (answer: FitAnswer, now: Date, { showsCost = true } = {}): string[] => {
   const { fit, statistics, notes } = answer;
   const sections = [
     textsOf(fitWarnings(answer)),
@@ -197,7 +197,7 @@ export const fitLines = (answer: FitAnswer, now: Date): string[] => {
       ...below,
     ]),
     statistics.people ? textsOf(notes).map((note) => `- ${note}`) : [],
-    textsOf(taskNotes({ ...answer, tables: [] }, now)),
+    showsCost ? textsOf(taskNotes({ ...answer, tables: [] }, now)) : [],
   ];
   return sections.filter((lines) => lines.length > 0).flatMap((lines, i) => (i === 0 ? lines : ['', ...lines]));
 };

@@ -81,8 +81,11 @@ export const withTargetError = (
 };
 
 /** Throws ScsError where the policy allows no such Task. */
-export const budgetRequestOf = (options: AskOptions, quoteContext: QuoteContext): BudgetRequest => {
-  const { budget, epsilon, within, questions, fresh = false } = options;
+export const budgetRequestOf = (
+  options: AskOptions & Pick<BudgetRequest, 'sumWeights'>,
+  quoteContext: QuoteContext,
+): BudgetRequest => {
+  const { budget, epsilon, within, questions, sumWeights, fresh = false } = options;
   const { epochRho, leftRho, taskRho, terms } = quoteContext;
   if (epochRho === 0)
     throw new ScsError(
@@ -102,7 +105,8 @@ export const budgetRequestOf = (options: AskOptions, quoteContext: QuoteContext)
     const maxRho = given ?? pacingOf(questions, usual, quoteContext)?.cap ?? Math.min(taskRho, leftRho || usual);
     return { rho: Math.min(usual, maxRho), maxRho, within, fresh, bounds };
   }
-  if (given !== undefined && within === undefined) return { rho: given, maxRho: given, fresh, bounds };
+  if (given !== undefined && within === undefined)
+    return { rho: given, maxRho: given, fresh, bounds, ...(sumWeights && { sumWeights }) };
   const accuracy = { within, questions: given === undefined ? questions : undefined };
   return { ...withTargetError(given ?? usual, accuracy, quoteContext), fresh, bounds };
 };

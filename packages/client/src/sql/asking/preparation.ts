@@ -26,6 +26,8 @@ export interface BudgetRequest {
    */
   readonly within?: number | undefined;
   readonly maxRho: number;
+  /** Splits a fixed `rho` among a statement's sums in these proportions, and not equally. */
+  readonly sumWeights?: readonly number[] | undefined;
   /** With a target error, `rho` is only a limit. It does not go with `within`. */
   readonly target?: Target | undefined;
   /** Leaves stored answers aside, and the histograms behind their bounds too. */

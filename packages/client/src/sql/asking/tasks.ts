@@ -15,10 +15,10 @@ import type { TaskRequest } from './runner.ts';
  */
 export const finalBudgets = (preparation: Preparation): AggregateBudget[] => {
   const { budgets, pricing } = preparation;
-  const { within } = preparation.budgetRequest;
+  const { within, sumWeights } = preparation.budgetRequest;
   if (pricing) return pricedBudgets(pricing, budgets, preparation);
   return budgets.map(({ aggregate, rho }) => {
-    const even = evenBudget(aggregate, rho, preparation);
+    const even = evenBudget(aggregate, rho, preparation, sumWeights);
     return within === undefined || unknownSums(even).length > 0 ? even : budgetForAccuracy(even, within, preparation);
   });
 };

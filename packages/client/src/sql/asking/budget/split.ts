@@ -119,9 +119,14 @@ export const sharesOf = (statements: readonly PlannedStatement[]): { aggregate: 
   });
 };
 
-/** Splits `rho` equally among the sums that the statement shows. */
-export const evenBudget = (aggregate: PrivateAggregate, rho: number, basis: Basis): AggregateBudget => {
-  const each = (part: number): number[] => aggregate.sums.map(() => part);
+/** Splits `rho` among the sums that the statement shows, equally unless they have `weights`. */
+export const evenBudget = (
+  aggregate: PrivateAggregate,
+  rho: number,
+  basis: Basis,
+  weights: readonly number[] = [],
+): AggregateBudget => {
+  const each = (part: number): number[] => aggregate.sums.map((_, i) => part * (weights[i] ?? 1));
   return aggregateBudget(aggregate, each(rho / aggregateBudget(aggregate, each(1), basis).rho), basis);
 };
 

@@ -1,0 +1,80 @@
+/**
+ * The noise of a mean grows with its column's range. If a study expects far narrower values, a
+ * comparison also releases the winsorised sums (Tukey 1962), and uses them if the data agree.
+ */
+import type { RowColumn } from '@scs/planner';
+import { deltaMethod, type Moments, type Noised } from '@scs/statistics/cohort';
+import { Z95 } from '@scs/statistics/numbers';
+import { expectedMoments, isLongTailed, statedPeople, type Expectations } from './expected.ts';
+import { sumOfSquaredDeviations, uncentredSum, type Summand } from './sums.ts';
+
+/** Three deviations on each side hold all but 0.3 % of a normal distribution. */
+const LEAST_DEVIATIONS = 3;
+/**
+ * A limit at k deviations shifts a mean by at most 1 / (4k) of them (Scarf 1958). So k grows with
+ * the root of the people, as in Catoni (2012), and the bias shrinks with the standard error. With
+ * this divisor, it starts to grow at 2,300 people.
+ */
+const ROOT_PEOPLE_PER_DEVIATION = 16;
+/** The two further sums cost budget, so the limits must leave at most this part of the range. */
+const WORTHWHILE_PART = 0.6;
+/** An arm that lies nearer to a limit has over 2 % of its people beyond it, if they are normal. */
+const LEAST_ROOM_DEVIATIONS = 2;
+/** If less of the expected variance lies within the limits, the tails carry the mean. */
+const LEAST_VARIANCE_KEPT = 0.5;
+/** Noise alone parts an arm's two means so far once in 370 answers. */
+const DISAGREEING_DEVIATIONS = 3;
+/** Noise of half the standard error widens an interval by 12 %, which is worth no bias. */
+const SLIGHT_NOISE = 0.5;
+
+export interface Winsorising {
+  readonly whole: RowColumn;
+  readonly limited: Summand;
+  readonly expectedVariance: number;
+}
+
+/** Undefined without expectations, for a long tail, and where it would gain little. */
+export const winsorisingOf = (whole: RowColumn, expected: Expectations): Winsorising | undefined => {
+  const { values } = whole;
+  const moments = expectedMoments(whole, expected);
+  const people = statedPeople(expected);
+  if (!moments || !people || isLongTailed(moments, values)) return undefined;
+  const { mean, deviation } = moments;
+  const reach = deviation * Math.max(LEAST_DEVIATIONS, Math.sqrt(people) / ROOT_PEOPLE_PER_DEVIATION);
+  const secondDigit = 10 ** (Math.floor(Math.log10(reach)) - 1);
+  const step = values.type === 'integer' ? Math.max(1, secondDigit) : secondDigit;
+  const low = Math.max(values.low, step * Math.floor((mean - reach) / step));
+  const high = Math.min(values.high, step * Math.ceil((mean + reach) / step));
+  if (high - low > WORTHWHILE_PART * (values.high - values.low)) return undefined;
+  const limited = { ...whole, values: { ...values, low, high }, isWinsorised: true };
+  return { whole, limited, expectedVariance: deviation ** 2 };
+};
+
+/** An arm's sums are its people, the two of the whole range, and the two within the limits. */
+export const limitedSums = ([people, _sum, _squares, ...limited]: readonly Noised[]): Noised[] => [people!, ...limited];
+
+const momentsOf = (column: RowColumn, sums: readonly Noised[]): Moments => ({
+  mean: deltaMethod(sums, ([people, sum]) => uncentredSum(column, people!, sum!) / people!),
+  variance: deltaMethod(
+    sums,
+    ([people, sum, squares]) => sumOfSquaredDeviations(column, people!, sum!, squares!) / people!,
+  ),
+});
+
+export const isPreciseWithout = ({ whole, expectedVariance }: Winsorising, arm: readonly Noised[]): boolean =>
+  momentsOf(whole, arm).mean.deviation <= SLIGHT_NOISE * Math.sqrt(expectedVariance / arm[0]!.value);
+
+/** Whether an arm's sums show no sign that the limits cut off much. */
+export const fitsLimits = ({ whole, limited, expectedVariance }: Winsorising, arm: readonly Noised[]): boolean => {
+  const plain = momentsOf(whole, arm).mean;
+  const { mean, variance } = momentsOf(limited, limitedSums(arm));
+  const meansAgree =
+    Math.abs(plain.value - mean.value) <= DISAGREEING_DEVIATIONS * Math.hypot(plain.deviation, mean.deviation);
+  const keepsVariance = variance.value + Z95 * variance.deviation >= LEAST_VARIANCE_KEPT * expectedVariance;
+  const deviation = Math.sqrt(Math.max(expectedVariance, variance.value - Z95 * variance.deviation));
+  const room = Math.min(
+    limited.values.low > whole.values.low ? mean.value - limited.values.low : Infinity,
+    limited.values.high < whole.values.high ? limited.values.high - mean.value : Infinity,
+  );
+  return meansAgree && keepsVariance && room >= LEAST_ROOM_DEVIATIONS * deviation;
+};

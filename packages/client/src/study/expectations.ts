@@ -1,0 +1,67 @@
+/** Applies the file's expectations to its steps. */
+import type { FitSpec } from '@scs/protocol/plan';
+import { termName } from '@scs/statistics/fit';
+import { isBinary, type Cohort } from '../cohort/columns.ts';
+import {
+  expectedMoments,
+  expectedShares,
+  groupsNeed,
+  isLongTailed,
+  outcomeNeed,
+  statedMoments,
+  statedPeople,
+  type Expectations,
+} from '../cohort/expected.ts';
+import type { StepSpec, StudySpec } from './schema.ts';
+
+/** No file of release 7 has these fields, so each of those keeps its shares. */
+export const statesExpectations = ({ cohort, steps }: StudySpec): boolean =>
+  cohort.expect !== undefined ||
+  Object.values(steps).some((step) => step.kind === 'comparison' && step.expect !== undefined);
+
+export const ownExpectations = (step: StepSpec): Expectations => ('expect' in step && step.expect) || {};
+
+export const cohortPeople = ({ cohort }: StudySpec): number | undefined =>
+  cohort.people ?? statedPeople(cohort.expect ?? {});
+
+/** A step's own figures replace those of the cohort. */
+export const expectationsOf = ({ cohort: { people, expect } }: StudySpec, step: StepSpec): Expectations => ({
+  ...expect,
+  ...(people !== undefined && { people }),
+  ...ownExpectations(step),
+});
+
+/** A subgroup of half the people needs twice the budget. */
+export const subgroupNeed = (study: StudySpec, step: StepSpec): number => {
+  const all = cohortPeople(study);
+  const own = statedPeople(ownExpectations(step));
+  return all && own ? all / own : 1;
+};
+
+/** Keeps the figures that a regression's forecast takes, since it refuses any other. */
+export const forForecast = ({ kind, columns = [] }: FitSpec, expected: Expectations = {}): Expectations => {
+  const names = columns.flatMap(({ name, values, step }) => {
+    if (kind === 'survival' || step) return [];
+    if (values) return values.map((value) => termName({ column: name, value }));
+    return statedMoments(expected, name) ? [name] : [];
+  });
+  return Object.fromEntries(Object.entries(expected).filter(([name]) => names.includes(name)));
+};
+
+/** The cohort's columns that a fit has as its outcome and its exposure. */
+export const rolesIn = (fit: FitSpec, { columns }: Cohort) => {
+  const find = (name = '') =>
+    columns.find((one) => one.name === name) ?? columns.find((one) => one.name === name.toLowerCase());
+  const exposure = fit.columns?.slice(0, -1).find(({ step }) => !step);
+  return { outcome: find(fit.columns?.at(-1)?.name), exposure: find(exposure?.name), groups: exposure?.values };
+};
+
+/** A fit finds the scale of a number by itself, so only a rare event or a long tail costs more. */
+export const fitNeed = (fit: FitSpec, cohort: Cohort, expected: Expectations): number => {
+  const { outcome, exposure, groups } = rolesIn(fit, cohort);
+  const ofGroups = exposure && groups ? groupsNeed(expectedShares(exposure, groups, expected)) : 1;
+  const moments = outcome && expectedMoments(outcome, expected);
+  if (!outcome || !moments) return ofGroups;
+  const needsWholeRange = isBinary(outcome) || isLongTailed(moments, outcome.values);
+  return needsWholeRange ? ofGroups * outcomeNeed(moments, outcome.values) : ofGroups;
+};

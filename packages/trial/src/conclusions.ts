@@ -1,0 +1,79 @@
+/** Counts how often repeated rehearsals keep each conclusion that holds without noise. */
+import type { Note } from '@scs/protocol/core';
+import type { Estimate } from '@scs/client';
+import { mainTerms, type FitAnswer, type FitNumbers } from '@scs/client/fit';
+import { inconclusiveNote, type Comparison, type Conclusion, type Repeats } from '@scs/client/study';
+import { mapped } from '@scs/statistics/fit';
+
+type Found = Estimate | null | undefined;
+
+/** A step's main effect, without noise and in each run. Zero means no effect. */
+export interface Effect {
+  readonly of: string;
+  readonly truth: Found;
+  readonly drawn: readonly Found[];
+}
+
+/** Undefined if there is no interval. */
+const conclusionOf = (estimate: Found): Conclusion | undefined => {
+  if (!estimate) return undefined;
+  if (estimate.low > 0) return 'higher';
+  if (estimate.high < 0) return 'lower';
+  return Number.isFinite(estimate.high - estimate.low) ? 'inconclusive' : undefined;
+};
+
+const concluded = (truth: Found): Conclusion => conclusionOf(truth) ?? 'inconclusive';
+
+/** A fit that is not trusted has no estimate. */
+export const effectsOfFit = ({ fit, withoutNoise }: FitAnswer, drawn: readonly FitNumbers[]): Effect[] => {
+  const truth = withoutNoise!;
+  const effectOf = (of: string, find: (statistics: FitNumbers) => Found): Effect => ({
+    of,
+    truth: find(truth),
+    drawn: drawn.map((one) => (one.trusted ? find(one) : undefined)),
+  });
+  if (truth.curves.length > 1)
+    return [
+      effectOf('hazard ratio', ({ curves }) => curves[1]?.hazardRatio && mapped(curves[1].hazardRatio, Math.log)),
+    ];
+  const terms = truth.coefficients.map(({ term }) => term);
+  return mainTerms(fit.columns ?? [], terms).map((term) =>
+    effectOf(term, ({ coefficients }) => coefficients.find((one) => one.term === term)),
+  );
+};
+
+/** One for each group beside the reference. */
+export const effectsOfComparison = (
+  { measure, groups, contrasts }: Comparison,
+  drawn: readonly Comparison[],
+): Effect[] =>
+  groups.slice(1).map(({ label }, i) => ({
+    of: groups.length > 2 ? `${measure} difference, ${label}` : `${measure} difference`,
+    truth: contrasts[i]!.difference,
+    drawn: drawn.map((one) => one.contrasts[i]!.difference),
+  }));
+
+/** Judges the first run, which is the one that is shown. */
+export const noiseWarnings = (effects: readonly Effect[]): Note[] => {
+  const hidden = effects.filter(
+    ({ truth, drawn: [shown] }) => concluded(truth) !== 'inconclusive' && conclusionOf(shown) === 'inconclusive',
+  );
+  return hidden.length > 0 ? [inconclusiveNote(hidden.map(({ of }) => of))] : [];
+};
+
+export const repeatsOf = (effects: readonly (readonly [step: string, Effect])[], runs: number): Repeats => {
+  const count = (holds: (run: number) => boolean): number =>
+    Array.from({ length: runs }).filter((_, run) => holds(run)).length;
+  const isKept = (effect: Effect, run: number): boolean => conclusionOf(effect.drawn[run]) === concluded(effect.truth);
+  return {
+    runs,
+    effects: effects.map(([step, effect]) => ({
+      step,
+      of: effect.of,
+      conclusion: concluded(effect.truth),
+      kept: count((run) => isKept(effect, run)),
+      failed: count((run) => conclusionOf(effect.drawn[run]) === undefined),
+    })),
+    allKept: count((run) => effects.every(([, effect]) => isKept(effect, run))),
+  };
+};
