@@ -3,7 +3,7 @@ import { encodeSqlPlan, tableOf } from '@scs/protocol/sql';
 import { generatedPlan } from '@scs/protocol/testing/sql/sql-generator.ts';
 import { attributionPlan } from '@scs/protocol/testing/sql/sql-join.ts';
 import { column, constant, DOMAIN, planOf, project, scan, sqlCatalogue, sum } from '@scs/protocol/testing/sql/sql.ts';
-import { describePlan } from './plan-text.ts';
+import { describePlan, operatorText } from './plan-text.ts';
 
 test('a column that has the name of another is shown with its source', () => {
   const plan = planOf(
@@ -53,3 +53,60 @@ test('generated plans have a line for each relation, and no two have the same te
 test.each(['', '{}', '['.repeat(1000)])('what is no plan is called so', (text) =>
   expect(describePlan(text)).toEqual({ summary: 'report whose plan is not valid', lines: [] }),
 );
+
+// An owner approves these lines, so each field of an operator must show in them.
+test.each<[Parameters<typeof operatorText>[0], string]>([
+  [{ op: 'scan', table: 'b', columns: [] }, 'scan of b:'],
+  [
+    { op: 'aggregate', keys: ['k'], aggregates: [{ name: 'n', fn: 'max', value: column('x'), filter: column('c') }] },
+    'aggregate by (person, k) n = max(x) where c',
+  ],
+  [
+    {
+      op: 'join',
+      on: [
+        { left: 'a', right: 'b' },
+        { left: 'c', right: 'd', orNull: true },
+      ],
+      matched: 'm',
+    },
+    'left join on (person, a = b, c same as d), m = matched',
+  ],
+  [{ op: 'product', on: [] }, 'product on (person)'],
+  [
+    { op: 'product', on: [{ left: 'a', right: 'b' }], limit: 8, paired: 'p' },
+    'product on (person, a = b), limit 8, and each row alone, p = paired',
+  ],
+  [
+    { op: 'pair', kind: 'inner', on: constant('boolean', null), order: [], matched: 'm' },
+    'pair inner on NULL, m = matched',
+  ],
+  [
+    {
+      op: 'pair',
+      kind: 'first',
+      on: column('c'),
+      order: [{ column: 'd', descending: true, nullsFirst: false }],
+      matched: 'm',
+    },
+    'pair first on c, order (d descending), m = matched',
+  ],
+  [{ op: 'carried', carry: 1, side: 0 }, 'partial aggregate 1 of side 0'],
+  [
+    { op: 'carried', carry: 1, side: 0, vault: 'v', clipped: 'c' },
+    'partial aggregate 1 of side 0, v = its Vault, c = groups were left out',
+  ],
+  [
+    {
+      op: 'window',
+      partition: [column('k')],
+      order: [{ value: column('d'), descending: false, nullsFirst: true }],
+      functions: [
+        { name: 'r', fn: 'rank', frame: { start: null, end: null, peers: false } },
+        { name: 'n', fn: 'count', filter: column('c'), frame: { start: null, end: 0, peers: true } },
+        { name: 's', fn: 'sum', value: column('x'), frame: { start: -1, end: null, peers: false } },
+      ],
+    },
+    'window by (person, k) order (d nulls first) r = rank(), n = count() of peers first to 0 where c, s = sum(x) of rows -1 to last',
+  ],
+])('operator %# shows all its fields', (operator, text) => expect(operatorText(operator)).toBe(text));

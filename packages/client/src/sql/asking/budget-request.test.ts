@@ -1,0 +1,41 @@
+import { expect, test } from 'vitest';
+import type { AskOptions } from '../../api/options.ts';
+import { budgetRequestOf } from './budget-request.ts';
+import type { QuoteContext } from './quote-context.ts';
+
+const CONTEXT: object = {
+  epochRho: 100,
+  leftRho: 40,
+  taskRho: 50,
+  vaults: [],
+  terms: {},
+  policy: { privacy: { leastMicroRhoPerTask: 1_000_000n } },
+};
+const request = (options: AskOptions, more: Partial<QuoteContext>) =>
+  budgetRequestOf(options, { ...CONTEXT, ...more } as QuoteContext);
+
+test.each<[AskOptions, Partial<QuoteContext>, number, number, object?]>([
+  [{}, {}, 10, 10, { error: 0.05, isRequired: false, leastCharge: 1, pacing: undefined }],
+  [{}, { taskRho: 3 }, 3, 3, {}],
+  [{ budget: 50 }, {}, 50, 50],
+  [{ epsilon: '4' }, {}, 8, 8],
+  [{ within: 7 }, {}, 10, 40],
+  [{ within: 7 }, { leftRho: 0 }, 10, 10],
+  [{ within: 7, budget: 5 }, {}, 5, 5],
+  [{ within: 7, questions: 20 }, {}, 8, 8],
+  [{ within: '2%', budget: 20, questions: 80 }, {}, 20, 20, { error: 0.02, isRequired: true, pacing: undefined }],
+  [{ questions: 20 }, {}, 8, 8, { pacing: { questions: 20, evenShare: 2, cap: 8 } }],
+  // The first Task is charged 1 of the cap of 2, and the rest is four fifths of the budget.
+  [{ questions: 80 }, {}, 1.25, 1.25, {}],
+  [{ questions: 160 }, {}, 1, 1, {}],
+  [{ questions: 5 }, { leftRho: 0 }, 8, 8, {}],
+])('%j under %j takes %d, and at most %d', (options, more, rho, maxRho, target) =>
+  expect({ target: undefined, ...request(options, more) }).toMatchObject({ rho, maxRho, target, fresh: false }),
+);
+
+test.each([
+  [{ budget: 51 }, {}, 'EpsilonAboveMaximum'],
+  [{}, { epochRho: 0 }, 'BudgetExhausted'],
+])('%j under %j is refused as %s', (options, more, code) =>
+  expect(() => request(options, more)).toThrow(expect.objectContaining({ code })),
+);

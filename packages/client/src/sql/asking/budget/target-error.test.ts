@@ -1,0 +1,78 @@
+import { expect, test } from 'vitest';
+import type { Report } from '@scs/planner';
+import { planned } from '@scs/planner/internal/testing/few-rows.ts';
+import { Z95 } from '@scs/statistics/numbers';
+import { evenBudget } from './split.ts';
+import { pricedAmong, pricedBudgets, pricingFor, type Target } from './target-error.ts';
+
+/** With two draws of noise, a count of 100 people has this error at a rho of 1. */
+const TARGET: Target = {
+  error: Z95 / 100,
+  isRequired: false,
+  leastCharge: 0,
+  epochRho: 100,
+  taskRho: 100,
+  people: undefined,
+};
+const reportOf = (text: string) => ({ statements: [planned(`SELECT ${text}`)] as Report['statements'] }) as Report;
+const paced = (evenShare: number) => ({ pacing: { questions: 10, evenShare, cap: 8 } });
+/** Prices a count that may take a rho of 8. An earlier result has shown `cellSize` people. */
+const priced = (cellSize: number | undefined, more: Partial<Target>) => {
+  const report = reportOf('count(*) FROM person');
+  const aggregate = report.statements[0]!.aggregates[0]!;
+  const earlier = new Map(cellSize ? [[aggregate.sumKeys[0]!, { cellSize }]] : []);
+  const knowledge = {
+    earlier,
+    known: { histograms: new Map(), given: new Map() },
+    setting: { draws: 2, threshold: 1 },
+  };
+  const limits = [evenBudget(aggregate, 8, knowledge)];
+  const { pricing, likely } = pricingFor({ ...TARGET, ...more }, report, limits, knowledge);
+  return {
+    toSize: pricing.toSize.size,
+    likely: likely[0]!.rho,
+    rho: pricedBudgets(pricing, limits, knowledge)[0]!.rho,
+  };
+};
+
+test.each<[number | undefined, Partial<Target>, number, number]>([
+  [100, {}, 1, 1.25],
+  [50, {}, 4, 2],
+  [50, { isRequired: true }, 4, 5],
+  [10, { isRequired: true }, 8, 8],
+  [undefined, {}, 8, 2],
+  [100, { leastCharge: 1.5 }, 1.5, 7.5],
+  [1e9, {}, 1.5e-6, 6e-5],
+  [100, paced(6), 1, 6],
+  [100, paced(1.5), 0.5, 1.5],
+  [100, paced(0.3), 1 / 1.6 ** 2, 1 / 1.6 ** 2],
+  [100, { ...paced(0.3), isRequired: true }, 1, 1.25],
+  [undefined, paced(3), 3, 2],
+])('%s people under %j cost %d, and the first Task reckons with %d', (people, more, rho, likely) => {
+  const outcome = priced(people, more);
+  expect([outcome.rho / rho, outcome.likely / likely]).toEqual([expect.closeTo(1, 1), expect.closeTo(1, 1)]);
+});
+
+// The limit gives a twentieth of the target from 2,000 / √8 = 707.1 people on.
+test.each<[number | undefined, Partial<Target>, number]>([
+  [undefined, {}, 0],
+  [undefined, { isRequired: true }, 1],
+  [100, { isRequired: true }, 0],
+  [undefined, { people: { fewest: 707, most: 1e6 } }, 0],
+  [undefined, { people: { fewest: 708, most: 1e6 } }, 1],
+])('with %s people under %j, a first Task sizes %d sums', (people, more, count) =>
+  expect(priced(people, more).toSize).toBe(count),
+);
+
+test.each([
+  ['avg(n), sum(n) / 2', 1, 1],
+  ['sum(n) - sum(x)', 0, 1],
+  ['sum(n), stddev(n)', 0, 0],
+  ['kind', 0, 0],
+])('%s has %d priced aggregates by default, and %d on request', (list, ...counts) =>
+  expect(
+    [false, true].map(
+      (isRequired) => pricedAmong(reportOf(`${list} FROM sale GROUP BY kind`), { ...TARGET, isRequired }).size,
+    ),
+  ).toEqual(counts),
+);

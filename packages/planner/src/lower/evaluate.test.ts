@@ -1,0 +1,23 @@
+import { expect, test } from 'vitest';
+import { expectMeaning, lines, lowered, refusal } from '../testing/few-rows.ts';
+
+test.each(
+  lines(`
+  initcap(kind), kind || size, concat(size, kind), kind || kind, concat(paid, i), length(kind) / 2.0 FROM sale
+  kind ~ 'e', kind ~ 'k', kind ~ '.', kind ~ 'z', concat(kind) = '', to_number(grade, '9') FROM sale
+  to_char(day, 'YYYY-MM'), to_char(day, 'Dy'), to_char(day, 'DD'), day::text FROM sale WHERE day BETWEEN '2024-01-01' AND '2024-02-29'
+  day::text FROM sale WHERE day BETWEEN '2024-01-01' AND '2024-05-31' OR day IS NULL
+  to_char(at, 'YYYY') FROM sale WHERE at >= '2024-01-01' AND at < '2024-03-01'
+  make_timestamp(2024, 1, 1, size::int - 1, 0, 0), make_date(2024, size::int, 1) FROM sale
+  md5(code), gcd(n, 4) FROM sale WHERE code IN ('12') AND n BETWEEN 1 AND 127
+`),
+)('as in PostgreSQL: %s', (text) => expectMeaning(`SELECT i, ${text}`));
+
+test.each([
+  ['SqlUnsupported', 'gcd(n, 4) FROM sale WHERE n BETWEEN 1 AND 128'],
+  ['SqlUnsupported', "to_char(at, 'HH24') FROM sale"],
+  ['SqlUnsupported', 'to_json(kind) FROM sale'],
+  ['SqlUnsupported', 'make_interval(size::int) FROM sale'],
+  ['SqlUnsupported', 'md5(code) FROM sale'],
+  ['SqlNamesPerson', 'md5(bill) FROM sale'],
+])('%s: %s', (code, text) => expect(() => lowered(`SELECT ${text}`)).toThrow(refusal(code)));

@@ -1,0 +1,26 @@
+import { expect, test } from 'vitest';
+import { expectMeaning, lines, lowered, refusal } from '../testing/few-rows.ts';
+
+test.each(
+  lines(`
+  v.* FROM sale JOIN (VALUES ('tea', 1), ('ice', 2.5), (NULL, 3), (NULL, 4)) v(kind, r) USING (kind)
+  r FROM sale LEFT JOIN (VALUES (7, 'a'), (7, 'b'), (2.5, 'c'), (0, 'd')) v(k, r) ON n = k AND r > 'a' AND i > 1
+  r FROM sale JOIN (VALUES ('tea', 1, 1), ('tea', 2, 2), ('milk', 1, 3), ('ice', NULL, 4)) v(kind, size, r) USING (kind, size)
+  k FROM sale JOIN (VALUES (date '2024-02-29'), ('2024-01-01')) v(k) ON k = at
+  k FROM sale JOIN (VALUES (date '2024-02-29'), ('2024-01-01')) v(k) ON k = day
+  g.g FROM sale JOIN generate_series(1, 3) g ON g + 1 = i AND g < n
+  EXISTS (SELECT FROM (VALUES ('12'), ('12')) v(code) WHERE code = s.code) FROM sale s
+  (SELECT r + i FROM (VALUES (7, 2), (0, 9)) v(k, r) WHERE k = n AND r > i) FROM sale
+  (SELECT n FROM (VALUES (1), (2)) v(n) WHERE n = 2) FROM sale
+`),
+)('as in PostgreSQL: %s', (text) => expectMeaning(`SELECT i, ${text}`));
+
+test.each([
+  ['SqlUnsupported', '1 FROM sale JOIN (VALUES (1), (1)) v(n) USING (n)'],
+  ['SqlUnsupported', '1 FROM sale JOIN (VALUES (1), (2)) v(k) ON n < k'],
+  ['SqlUnsupported', '1 FROM sale JOIN (VALUES (true), (false)) v(paid) USING (paid)'],
+  ['SqlUnsupported', "1 FROM sale JOIN (VALUES (1, interval '1 day')) v(n) USING (n)"],
+  ['SqlUnsupported', 'EXISTS (SELECT FROM (VALUES (7, 1), (7, 2)) v(k, r) WHERE k = n AND r > i) FROM sale'],
+  ['SqlInvalid', '1 FROM sale JOIN (VALUES (1), (2)) v(code) USING (code)'],
+  ['SqlInvalid', '(SELECT k, k FROM (VALUES (1)) v(k) WHERE k = n) FROM sale'],
+])('%s: %s', (code, text) => expect(() => lowered(`SELECT ${text}`)).toThrow(refusal(code)));

@@ -1,0 +1,40 @@
+import { expect, test } from 'vitest';
+import { expectMeaning, lines, lowered, refusal } from '../testing/few-rows.ts';
+
+const OWN = 'FROM sale WHERE subject = o.subject';
+
+test.each(
+  lines(`
+  EXISTS (SELECT ${OWN} AND paid LIMIT 1), EXISTS (SELECT ${OWN} AND size = o.i AND o.paid)
+  EXISTS (SELECT ${OWN} AND n > o.n), EXISTS (SELECT ${OWN} AND o.x >= n), EXISTS (SELECT ${OWN} AND n <> o.n)
+  EXISTS (SELECT ${OWN} AND o.n > n), EXISTS (SELECT ${OWN} AND o.n < n), EXISTS (SELECT ${OWN} AND o.x <= n)
+  EXISTS (SELECT ${OWN} GROUP BY kind HAVING count(*) > 1), EXISTS (SELECT count(*) ${OWN} HAVING sum(n) > 5)
+  subject IN (SELECT subject FROM person), subject <> ALL (SELECT subject FROM sale WHERE paid)
+  bill IN (SELECT bill FROM invoice), (subject, i) IN (SELECT subject, size FROM sale)
+  n IN (SELECT i + 4 ${OWN}), i NOT IN (SELECT size ${OWN})
+  subject IN (SELECT subject FROM sale WHERE n = 2 UNION ALL SELECT subject FROM person WHERE age = 7)
+  (SELECT age FROM person WHERE subject = o.subject AND o.paid), (SELECT total FROM invoice WHERE bill = o.bill)
+  (SELECT count(*) + 1 ${OWN} AND kind = o.kind), (SELECT max(n) ${OWN} HAVING count(*) > 1)
+  (SELECT count(*) ${OWN} AND i < o.i), (SELECT sum(x) ${OWN} AND paid AND o.paid)
+  EXISTS (SELECT ${OWN} AND i > o.i AND n >= o.n), EXISTS (SELECT ${OWN} AND n + o.n = 0)
+  EXISTS (SELECT ${OWN} AND size = o.i AND size = o.size), (SELECT count(*) ${OWN} AND size = o.i AND size = o.size)
+  (SELECT max(total) FROM invoice WHERE subject = o.subject AND o.x + 4.5 = total AND total > o.i)
+  n IN (VALUES (7), (NULL)), n IN (SELECT 1 WHERE false), EXISTS (SELECT 1), EXISTS (SELECT WHERE false), (SELECT 2)
+`),
+)('as in PostgreSQL: %s', (text) => expectMeaning(`SELECT i, ${text} FROM sale o`));
+
+test.each([
+  ['SqlInvalid', 'n IN (SELECT 1, 2)'],
+  ['SqlInvalid', '(VALUES (1), (2))'],
+  ['SqlInvalid', `(SELECT min(n), max(n) ${OWN})`],
+  ['SqlUnsupported', `n > ALL (SELECT n ${OWN})`],
+  ['SqlUnsupported', `n > ANY (SELECT n ${OWN})`],
+  ['SqlUnsupported', `(SELECT n ${OWN})`],
+  ['SqlUnsupported', `n IN (SELECT n ${OWN} AND i < o.i)`],
+  ['SqlUnsupported', `(n, x) IN (SELECT n, x ${OWN})`],
+  ['SqlUnsupported', `EXISTS (SELECT ${OWN} AND i < o.i GROUP BY kind)`],
+  ['SqlUnsupported', `EXISTS (SELECT count(*) ${OWN} AND i < o.i)`],
+  ['SqlMixesPeople', `EXISTS (SELECT ${OWN} LIMIT 0)`],
+  ['SqlMixesPeople', 'EXISTS (SELECT FROM sale WHERE n = o.n)'],
+  ['SqlNamesPerson', `EXISTS (SELECT ${OWN} AND bill > o.bill)`],
+])('%s: %s', (code, text) => expect(() => lowered(`SELECT ${text} FROM sale o`)).toThrow(refusal(code)));
