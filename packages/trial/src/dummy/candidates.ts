@@ -83,8 +83,8 @@ const typedCandidates = (column: TableColumn, constants: readonly string[], toda
     return ['boolean', [yes, no]];
   }
   if (rule.kind === 'timestamp') {
-    // The step is prime to a day's minutes, so the times spread over all hours.
-    const times = daysFor(constants, today).map((day, i) => day * DAY_MS + ((i * 617) % 1440) * 60_000);
+    // The step is near a day's golden section, so the times spread over all hours.
+    const times = daysFor(constants, today).map((day, i) => day * DAY_MS + ((i * 551) % 1440) * 60_000);
     return ['timestamp', times.map((ms) => ({ value: new Date(ms).toISOString(), stored: `${ms}000` }))];
   }
   if (column.type === 'date') return ['date', daysFor(constants, today).map((day) => asStored(formatDay(day)))];
