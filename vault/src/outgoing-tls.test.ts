@@ -1,7 +1,10 @@
 /** A Vault sends credentials and subjects only to a server whose certificate is valid. */
+import { execFile } from 'node:child_process';
 import { writeFile } from 'node:fs/promises';
+import { setGlobalProxyFromEnv } from 'node:http';
 import { join } from 'node:path';
-import { afterAll, beforeAll, expect, test } from 'vitest';
+import { promisify } from 'node:util';
+import { afterAll, beforeAll, expect, test, vi } from 'vitest';
 import { ImportError } from '@scs/ingest';
 import {
   httpsServersTrusted,
@@ -17,6 +20,7 @@ import { S3Bucket } from '@scs/runtime/cloud';
 import { extensionsFolder } from '../scripts/fetch-extensions.ts';
 import { httpWebhook, webhookUrl } from './activation/webhook.ts';
 import { AzureBucket } from './azure/bucket.ts';
+import { signIn } from './azure/sign-in.ts';
 import { bucketFiles } from './import/readers/bucket.ts';
 import { withCopy } from './import/readers/engine.ts';
 import { currentMetadata } from './import/readers/iceberg-catalog.ts';
@@ -37,6 +41,7 @@ const SECRETS = {
   'own.ca.crt': TEST_AUTHORITY,
   'azure-account-key': btoa('key'),
   clientSecret: 'word',
+  token: 'of the service account',
 };
 const quiet = (): void => undefined;
 const unreached = (): never => expect.unreachable();
@@ -69,11 +74,21 @@ const askKms = (endpoint: string) =>
   new KmsSource({ ...access, keyId: 'key', region: REGION, endpoint, vault: 'alder/shoppers' }).wrap(
     new Uint8Array(32),
   );
-const askAzure = (endpoint: string) =>
-  new AzureBucket(
-    { account: 'alder', container: 'sales', prefix: '', endpoint: `${endpoint}/alder` },
-    { ...access, secretFolder: folder },
-  ).get('a', 1);
+const containerAt = (url: string) => ({ account: 'alder', container: 'sales', prefix: '', endpoint: `${url}/alder` });
+const askAzure = (url: string) => new AzureBucket(containerAt(url), { ...access, secretFolder: folder }).get('a', 1);
+const useWorkloadIdentity = (authority: string): void => {
+  // The user's identity stays out, and so does a region, which the SDK might ask the machine for.
+  for (const name of Object.keys(process.env)) if (/^(AZURE|MSAL)_/.test(name)) vi.stubEnv(name, undefined);
+  vi.stubEnv('AZURE_AUTHORITY_HOST', authority);
+  vi.stubEnv('AZURE_TENANT_ID', 'alder');
+  vi.stubEnv('AZURE_CLIENT_ID', 'vault');
+  vi.stubEnv('AZURE_FEDERATED_TOKEN_FILE', join(folder, 'token'));
+};
+/** No server grants a token, so the container itself is never asked. */
+const askEntra = async (url: string) => {
+  useWorkloadIdentity(url);
+  return (await signIn(containerAt(url), undefined)).container.exists();
+};
 const askCatalog = (url: string, secret = 'public') => currentMetadata(reading, { url, table: 'shop.sales', secret });
 const askWebhook = (url: string, authority: { ca?: string } = {}) => {
   const webhook = httpWebhook(webhookUrl(url), { key: new Uint8Array(32), ...authority }, Date.now);
@@ -105,26 +120,64 @@ const WITH_OWN_AGENTS: Client[] = [
   ['an Iceberg catalog', askCatalog],
   ['a webhook', askWebhook],
 ];
+const WITH_DEFAULT_AGENTS: Client[] = [
+  ["an issuer's key set", askForKeys],
+  ["an issuer's token endpoint", askForToken],
+  ['a signed URL, as enclaves fetch it,', (url) => httpRequest(url, {})],
+];
+const PARQUET: Client = ["a table's file", askEngine('read_parquet', ['httpfs'])];
 /** The Delta kernel repeats a failed handshake for seconds. */
 const DELTA: Client = ["a Delta table's log", askEngine('delta_scan', ['httpfs', 'delta'])];
 
 test.each<Client>([
   ...WITH_OWN_AGENTS,
   ['Blob Storage', askAzure],
-  ["an issuer's key set", askForKeys],
-  ["an issuer's token endpoint", askForToken],
-  ['a signed URL, as enclaves fetch it,', (url) => httpRequest(url, {})],
-  ["a table's file", askEngine('read_parquet', ['httpfs'])],
+  ['Entra ID', askEntra],
+  ...WITH_DEFAULT_AGENTS,
+  PARQUET,
   ...(LONG_RUN ? [DELTA] : []),
 ])('%s needs a valid certificate', async (_, ask) => {
   trustByDefault();
   expect(await httpsServersTrusted(ask)).toEqual(['genuine']);
 });
 
-test.each(WITH_OWN_AGENTS)('%s needs one behind a proxy too', async (_, ask) => {
+test.each([...WITH_OWN_AGENTS, ...(LONG_RUN ? [PARQUET, DELTA] : [])])(
+  '%s needs one behind a proxy too',
+  async (_, ask) => {
+    trustByDefault();
+    expect(await proxiedServersTrusted((url) => ask(url))).toEqual(['genuine']);
+  },
+);
+
+test.each(WITH_DEFAULT_AGENTS)("%s needs one behind Node's proxy too", async (_, ask) => {
   trustByDefault();
-  expect(await proxiedServersTrusted((url) => ask(url))).toEqual(['genuine']);
+  const trusted = await proxiedServersTrusted((url, proxy) => {
+    // In a pod, NODE_USE_ENV_PROXY does this as Node starts.
+    const restore = setGlobalProxyFromEnv({ HTTPS_PROXY: proxy });
+    return ask(url).finally(restore);
+  });
+  expect(trusted).toEqual(['genuine']);
 });
+
+// Microsoft's SDK reads NO_PROXY only once, so each request needs a new process. Behind a proxy
+// it can't check a certificate against an IP address, so the servers have a name.
+test.runIf(LONG_RUN).each([
+  ['Blob Storage', folder],
+  ['Entra ID', ''],
+])(
+  "%s needs one behind the SDK's proxy too",
+  async (_, secretFolder) => {
+    const trusted = await proxiedServersTrusted((url) => {
+      useWorkloadIdentity(url);
+      vi.stubEnv('NODE_EXTRA_CA_CERTS', join(folder, 'own.ca.crt'));
+      const script = `import { signIn } from './azure/sign-in.ts';
+      await (await signIn(...${JSON.stringify([containerAt(url), secretFolder])})).container.exists();`;
+      return promisify(execFile)(process.execPath, ['--input-type=module', '-e', script], { cwd: import.meta.dirname });
+    }, 'localhost');
+    expect(trusted).toEqual(['genuine']);
+  },
+  300_000,
+);
 
 test("a Secret's ca.crt names the authority, and turns no check off", async () => {
   expect(await httpsServersTrusted((url) => askCatalog(url, 'own'))).toEqual(['genuine']);

@@ -33,13 +33,17 @@ export const revocationList = (revokes: boolean): string => {
 export const OTHER_NAME = 'other.invalid';
 
 const alternativeName = (name: Uint8Array) => [extension('2.5.29.17', false, sequence(name))];
-const loopback = alternativeName(der(0x87, Uint8Array.of(127, 0, 0, 1)));
-const CERTIFICATES = {
+const certificatesFor = (loopback: ReturnType<typeof alternativeName>) => ({
   genuine: certificate(holder, issuer, loopback),
   foreign: certificate(holder, stranger, loopback),
   misnamed: certificate(holder, issuer, alternativeName(der(0x82, Buffer.from(OTHER_NAME)))),
   expired: certificate(holder, issuer, loopback, { ...FOR_YEARS, until: Date.UTC(2021, 0) }),
+});
+const CERTIFICATES = {
+  '127.0.0.1': certificatesFor(alternativeName(der(0x87, Uint8Array.of(127, 0, 0, 1)))),
+  localhost: certificatesFor(alternativeName(der(0x82, Buffer.from('localhost')))),
 };
+type Host = keyof typeof CERTIFICATES;
 const key = holder.privateKey.export({ format: 'pem', type: 'pkcs8' });
 
 /** Until the test ends, this process trusts the test authority in place of the public ones. */
@@ -73,8 +77,8 @@ const serversTrusted = async (servers: [string, Serve][], ask: (port: number) =>
   return [...trusted];
 };
 
-const tlsServers = (reply: string): [string, Serve][] =>
-  Object.entries(CERTIFICATES).map(([name, cert]) => [
+const tlsServers = (reply: string, host: Host = '127.0.0.1'): [string, Serve][] =>
+  Object.entries(CERTIFICATES[host]).map(([name, cert]) => [
     name,
     (socket, onRequest) =>
       createTlsServer({ cert, key }, (secure) => {
@@ -86,16 +90,20 @@ const tlsServers = (reply: string): [string, Serve][] =>
 const FORBIDDEN = 'HTTP/1.1 403 Forbidden\r\nconnection: close\r\ncontent-length: 0\r\n\r\n';
 
 /** Calls `ask` for each server, and names those that got a request. They all answer 403. */
-export const httpsServersTrusted = (ask: (url: string) => Promise<unknown>): Promise<string[]> => {
+export const httpsServersTrusted = (
+  ask: (url: string) => Promise<unknown>,
+  host: Host = '127.0.0.1',
+): Promise<string[]> => {
   // The machine's own proxy must not get these requests.
   for (const name of Object.keys(process.env)) if (/^(https?|all)_proxy$/i.test(name)) vi.stubEnv(name, undefined);
   onTestFinished(() => void vi.unstubAllEnvs());
-  return serversTrusted(tlsServers(FORBIDDEN), (port) => ask(`https://127.0.0.1:${port}`));
+  return serversTrusted(tlsServers(FORBIDDEN, host), (port) => ask(`https://${host}:${port}`));
 };
 
 /** As `httpsServersTrusted`, but the client must use a proxy. The chart's variables name it too. */
 export const proxiedServersTrusted = async (
   ask: (url: string, proxy: string) => Promise<unknown>,
+  host: Host = '127.0.0.1',
 ): Promise<string[]> => {
   const tunnelled = new Set<string>();
   const trusted = await httpsServersTrusted(async (url) => {
@@ -106,11 +114,11 @@ export const proxiedServersTrusted = async (
     });
     const proxy = `http://127.0.0.1:${await portOf(server)}`;
     vi.stubEnv('NODE_USE_ENV_PROXY', '1');
-    vi.stubEnv('HTTPS_PROXY', proxy);
+    vi.stubEnv('https_proxy', proxy);
     for (const name of ['NO_PROXY', 'no_proxy']) vi.stubEnv(name, undefined);
     return ask(url, proxy);
-  });
-  expect(tunnelled.size, 'servers asked through the proxy').toBe(Object.keys(CERTIFICATES).length);
+  }, host);
+  expect(tunnelled.size, 'servers asked through the proxy').toBe(Object.keys(CERTIFICATES[host]).length);
   return trusted;
 };
 

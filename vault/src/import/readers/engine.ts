@@ -11,7 +11,7 @@ import { join } from 'node:path';
 import { getCACertificates } from 'node:tls';
 import { ImportError, LOGGED, MAX_FILE_BYTES } from '@scs/ingest';
 import { quoteLiteral } from '@scs/protocol/core';
-import { sleep } from '@scs/runtime';
+import { agentProxy, sleep } from '@scs/runtime';
 import { storageFullError } from '@scs/ingest/staging';
 import type { Progress } from '../import.ts';
 import type { EngineReply } from './engine-main.ts';
@@ -73,8 +73,15 @@ const runEngine = async <T>(
   work: (engine: Engine) => Promise<T>,
 ): Promise<T> => {
   const { places, store } = reading;
-  // The engine gets none of the Vault's environment, and its output goes nowhere.
-  const env = { HOME: store.folders.incoming, TZ: 'UTC', SSL_CERT_FILE: authorities, ...environment?.(authorities) };
+  // The engine gets only the proxy of the Vault's environment, and its output goes nowhere.
+  const proxy = Object.entries(agentProxy().proxyEnv ?? {}).filter(([name]) => /^(https|no)_proxy$/i.test(name));
+  const env = {
+    HOME: store.folders.incoming,
+    TZ: 'UTC',
+    SSL_CERT_FILE: authorities,
+    ...Object.fromEntries(proxy),
+    ...environment?.(authorities),
+  };
   const child = fork(PROGRAM!, ARGUMENTS, { env, execArgv: [], stdio: ['ignore', 'ignore', 'ignore', 'ipc'] });
   const over = new AbortController();
   const gone = once(child, 'exit').catch(() => undefined);
