@@ -3,4 +3,4 @@
  * one, so every change of a plan or a presentation needs a new number (ADR 0093). Release 4's
  * planner is number 1.
  */
-export const PLANNER_VERSION: number = 5;
+export const PLANNER_VERSION: number = 6;

@@ -11,7 +11,7 @@ import { filter, type PersonRelation } from '../algebra/relation.ts';
 import { withoutPeople } from '../bind/links.ts';
 import { type Binding, type Context, type Scope } from '../bind/scope.ts';
 import { isLateral, planSource, readsPrivateRows } from '../bind/sources.ts';
-import { and, onlyIf, or, TRUE, type Value } from '../algebra/value.ts';
+import { and, isNumber, onlyIf, or, TRUE, widerType, type Value } from '../algebra/value.ts';
 import { applyConditions, joinPrivate, type JoinRequest, type JoinResult } from './subject-joins.ts';
 
 /** A side without a relation has no people. A public table of one row has constant values. */
@@ -103,7 +103,9 @@ const joinExpression = (join: JoinExpr, context: Context, where: readonly Node[]
     : joinSides(first, second, request, context);
   const merged = using.map((name) => {
     const [value, other] = [left, right].map((side) => usedColumn(name, side, request.at).value) as [Value, Value];
-    if (request.kind !== 'full') return { name, value };
+    // The merged column has the wider type, so an integer beside a decimal divides with a fraction.
+    const type = (isNumber(value.type) && widerType(value.type, other.type)) || value.type;
+    if (request.kind !== 'full') return { name, value: { ...value, type } };
     // Across Vaults neither side's identifier is NULL, so every row has one.
     const expression = context.report.matching ? TRUE : or(value.expression, other.expression);
     return { name, value: { ...value, expression } };
