@@ -1111,6 +1111,13 @@ spec:
                       type: string
                       enum:
                         - weighted
+                    revision:
+                      description: With 2, the weighted method also measures each term's bias, and spares a label that is mostly zero. kubectl
+                        symphony submit and sign fill it in.
+                      type: integer
+                      minimum: 2
+                      maximum: 2
+                      format: int64
                     formula:
                       description: The terms of a regression, such as died ~ treated * sex + age.
                       type: string

@@ -14,10 +14,10 @@ const FITS: readonly FitSpec[] = [
   { kind: 'cox', time: 'lines', event: 'young', rounds: 4 },
   { kind: 'linear', label: 'lines' },
   { kind: 'logistic', label: 'young' },
-  { kind: 'cox', method: 'weighted', time: 'lines', event: 'young', rounds: 4 },
-  { kind: 'linear', method: 'weighted', label: 'lines', rounds: 4 },
-  { kind: 'logistic', method: 'weighted', formula: 'young ~ soap * lines', risks: 'soap', rounds: 4 },
-  { kind: 'poisson', method: 'weighted', label: 'lines', rounds: 4 },
+  { kind: 'cox', method: 'weighted', revision: 2, time: 'lines', event: 'young', rounds: 4 },
+  { kind: 'linear', method: 'weighted', revision: 2, label: 'lines', rounds: 4 },
+  { kind: 'logistic', method: 'weighted', revision: 2, formula: 'young ~ soap * lines', risks: 'soap', rounds: 4 },
+  { kind: 'poisson', method: 'weighted', revision: 2, label: 'lines', rounds: 4 },
   { kind: 'trees', label: 'young', rounds: 4 },
 ];
 

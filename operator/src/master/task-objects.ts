@@ -48,6 +48,7 @@ const tooEarly = (spec: TaskSpec, state: State): string | undefined => {
     ...(spec.fit?.kind === 'cox' ? [['fit.kind cox', 'coxModels'] as const] : []),
     ...(spec.round?.repeat ? [['round.repeat', 'repeatedRounds'] as const] : []),
     ...(spec.fit && needsWeightedFits(spec.fit) ? [['fit.method', 'weightedFits'] as const] : []),
+    ...(spec.fit?.revision ? [['fit.revision', 'revisedFits'] as const] : []),
     ...FEATURE_OF_FIELD.filter(([field]) => spec[field] !== undefined),
     ...(spec.coordination.vaults ? [['coordination.vaults', 'chosenVaults'] as const] : []),
   ];

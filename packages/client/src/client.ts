@@ -78,7 +78,7 @@ const hasOneBudget = z.refine<Pick<AskOptions, 'budget' | 'epsilon'>>(
 const AskSchema = AskFields.check(hasOneBudget);
 const FitSchema = AskFields.omit({ within: true, questions: true, bounds: true })
   .extend({
-    ...FitSpec.omit({ columns: true, method: true }).shape,
+    ...FitSpec.omit({ columns: true, method: true, revision: true }).shape,
     clip: z.boolean().optional(),
     expect: z.record(z.string(), z.union([z.string(), z.number()])).optional(),
   })

@@ -304,10 +304,11 @@ export class Session {
     const rules = await this.rules();
     const kube = this.#options.offline ? undefined : this.#connect(settings);
     const hasWeightedFits = await groupHas(kube && settings, rules.genesis, 'weightedFits');
+    const hasRevisedFits = await groupHas(kube && settings, rules.genesis, 'revisedFits');
     const quote = await quoteInGroup(
       rows,
       options,
-      { ...rules, hasWeightedFits },
+      { ...rules, hasWeightedFits, hasRevisedFits },
       { kube, keys: keysIfGiven(settings), now },
     );
     if (quote.obstacle ?? quote.storedIn) return quote;

@@ -45,6 +45,10 @@ class Fit:
     json: Mapping[str, Any] = field(repr=False)
     """The fields of `fit -o json`."""
 
+    def may_be_biased(self) -> "pd.Series[bool]":
+        """For each term, whether the plain fit's coefficient may lie outside its interval."""
+        return pd.Series({one["term"]: "noiseOnly" in one for one in self.json["coefficients"]}, dtype=bool)
+
     @property
     def runs(self) -> pd.DataFrame:
         """After a trial with `runs`, each number's typical error, coverage and share of significant runs."""
@@ -70,8 +74,8 @@ class Fit:
         return pd.DataFrame([_columns("estimate", self.json["risks"].get(name)) for name in names], index=names)
 
 
-def _number(value: float | None, infinite: float = math.inf) -> float:
-    return infinite if value is None else value
+def _number(value: float | None, if_null: float = math.inf) -> float:
+    return if_null if value is None else value
 
 
 def _columns(name: str, estimate: Mapping[str, Any] | None) -> dict[str, float]:
@@ -85,7 +89,7 @@ def _columns(name: str, estimate: Mapping[str, Any] | None) -> dict[str, float]:
 
 
 def _coefficient_row(one: Mapping[str, Any]) -> dict[str, float]:
-    errors = {"std_err": _number(one["standardError"]), "p": one["p"]}
+    errors = {"std_err": _number(one["standardError"]), "p": _number(one["p"], math.nan)}
     ratios = _columns("odds_ratio", one.get("oddsRatio")) | _columns("hazard_ratio", one.get("hazardRatio"))
     return _columns("coef", one) | errors | ratios | _columns("rate_ratio", one.get("rateRatio"))
 

@@ -32,6 +32,7 @@ export interface Coefficient extends Estimate {
   /** Such as '(intercept)', 'age' or 'sex[M]'. */
   readonly term: string;
   readonly standardError: number;
+  /** It is NaN if the term has no interval, and null in JSON. */
   readonly p: number;
   readonly oddsRatio?: Estimate;
   /** In a Cox model. It is adjusted for the other terms. */
@@ -47,6 +48,8 @@ export interface JointTest {
   readonly chiSquare: number;
   readonly degreesOfFreedom: number;
   readonly p: number;
+  /** Present if one of its terms may be biased. */
+  readonly noiseOnly?: true;
 }
 
 /** The mean risk that a logistic model predicts if nobody, and if everybody, has the term `of`. */
@@ -57,7 +60,7 @@ export interface AdjustedRisks {
   readonly difference: Estimate;
   /** Absent if the noise has taken a risk to zero or below. */
   readonly ratio?: Estimate;
-  /** It tests the difference. */
+  /** It tests the difference, and is NaN if the exposure has no interval. */
   readonly p: number;
 }
 

@@ -211,6 +211,7 @@ const OF_FITS = {
   'rounds-differ': 'critical',
   'skewed-feature': 'warning',
   'stopped-for-noise': 'critical',
+  'term-biased': 'warning',
   'term-without-interval': 'warning',
   'training-finding': 'warning',
   'wide-ranges': 'info',

@@ -192,6 +192,8 @@ export const INTRODUCED_IN = {
   extendedQuotes: 8,
   /** A column may name its common values, the period of its dates, or that it is a key. */
   columnHints: 8,
+  /** A weighted fit can measure each term's bias, and spare a label that is mostly zero. */
+  revisedFits: 8,
 } as const;
 export type ProtocolFeature = keyof typeof INTRODUCED_IN;
 

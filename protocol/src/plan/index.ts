@@ -125,7 +125,13 @@ export { basisColumns, shrunkEigenpairs, stepInBasis } from './fits/weighted/bas
 export { hessianSignalToNoise, hasUnitWeights } from './fits/weighted/bounds.ts';
 export { factorsOfTerms, indicatorSteps } from './fits/weighted/design.ts';
 export { decodeModel, type WeightedModel } from './fits/weighted/model.ts';
-export { SPARE_EVENTS } from './fits/weighted/people.ts';
+export { outcomeOfRow, SPARE_EVENTS } from './fits/weighted/people.ts';
 export { meanRisks } from './fits/weighted/risks.ts';
-export { fitSizeOf, LEAST_SIGNAL_TO_NOISE, weightedSums, type WeightedSums } from './fits/weighted/rounds.ts';
+export {
+  fitSizeOf,
+  LEAST_SIGNAL_TO_NOISE,
+  sizeWithLabels,
+  weightedSums,
+  type WeightedSums,
+} from './fits/weighted/rounds.ts';
 export { meatBound, scaled, splitNewton } from './fits/weighted/sums.ts';

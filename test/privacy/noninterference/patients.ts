@@ -73,7 +73,14 @@ const fitting = (columns: string, asked: FitSpec): TaskBuilder => {
   return aTrainTask().with({ train: undefined, fit, sql, sqlPlan: encodeSqlPlan(plan) });
 };
 const weighted = (kind: FitSpec['kind'], formula: string, options: Partial<FitSpec> = {}): TaskBuilder =>
-  fitting('follow_up, died, age, sex, creatinine', { kind, method: 'weighted', formula, rounds: 4, ...options });
+  fitting('follow_up, died, age, sex, creatinine', {
+    kind,
+    method: 'weighted',
+    revision: 2,
+    formula,
+    rounds: 4,
+    ...options,
+  });
 
 export const REPORTS = {
   patients: counting('study.patient'),

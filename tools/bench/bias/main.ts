@@ -7,12 +7,14 @@
 import { setFlagsFromString } from 'node:v8';
 import { alignColumns } from '@scs/runtime';
 import { step } from '../../scripts/host/progress.ts';
+import { fitFamily } from './fits.ts';
 import { scoreTable, type Family, type Measured } from './score.ts';
 import { sqlFamily } from './sql.ts';
 
 const FAMILIES: Readonly<Record<string, Family>> = {
   sql: sqlFamily({ hasCellLosses: true }),
   'sql-without-losses': sqlFamily({ hasCellLosses: false }),
+  fits: fitFamily,
 };
 
 // PostgreSQL runs too little here to repay its optimisation.

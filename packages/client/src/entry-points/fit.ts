@@ -11,7 +11,7 @@ export { fitColumnNames, planLookalike } from '../fit/joined/plan.ts';
 export type { FittedModel, ModelTree } from '@scs/planner/formats';
 export { fitCsv } from '../fit/output/csv.ts';
 export { fitExplainLines, fitExplanationOf, forecastColumns, peopleNeededText } from '../fit/output/explain.ts';
-export { estimateText, estimateTexts, pText } from '../fit/output/figures.ts';
+export { effectText, estimateText, estimateTexts, pText } from '../fit/output/figures.ts';
 export { fitLines, fitTables, fitTitle, medianText, summaryLines } from '../fit/output/text.ts';
 export { fitQuoteOf, fitTerms, vaultNamesOf, type FitQuote, type TrainingQuote } from '../fit/quote.ts';
 export { extentOf, fitInProcess, mainTerms, termName, withoutNoise } from '@scs/statistics/fit';

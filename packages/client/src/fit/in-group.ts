@@ -4,7 +4,7 @@ import { formatSym, INTRODUCED_IN, noteOf } from '@scs/protocol/core';
 import { affiliationInGenesis } from '@scs/protocol/governance';
 import type { FitSpec } from '@scs/protocol/plan';
 import { API_VERSION } from '@scs/protocol/resources';
-import { fitOfRows, withLegacyMethod, withNewestMethod, type PlannedRows } from '@scs/planner';
+import { fitOfRows, withLegacyMethod, withNewestMethod, withoutRevision, type PlannedRows } from '@scs/planner';
 import type { FitOptions } from '../api/options.ts';
 import { UsageError } from '../errors.ts';
 import type { RulesInForce } from '../governance/in-force.ts';
@@ -22,6 +22,7 @@ import { fitOfProof, storedFit } from './task-fit.ts';
 
 interface Group extends Pick<RulesInForce, 'catalogue' | 'policy'>, Pick<Connection, 'genesis'> {
   readonly hasWeightedFits: boolean;
+  readonly hasRevisedFits: boolean;
 }
 
 /** Says why the legacy method is used although the group has the weighted one, if it is. */
@@ -32,6 +33,32 @@ const reasonForLegacy = (newest: TrainingQuote, legacy: TrainingQuote): string |
   const { maxFee } = newest.quoteContext.terms;
   const isCheapEnough = maxFee !== undefined && legacy.cost.price <= maxFee && maxFee < newest.cost.price;
   return isCheapEnough ? `the weighted one costs ${formatSym(newest.cost.price)} SYM, above your limit` : undefined;
+};
+
+const withOlderMethod = (quote: TrainingQuote, text: string): TrainingQuote => {
+  const warning = noteOf('older-method', text);
+  const planned = { ...quote.planned, warnings: [...quote.planned.warnings, warning] };
+  return { ...quote, planned, warnings: [...quote.warnings, warning] };
+};
+
+/** Takes revision 2, unless only the fit without its sums is stored or approved. */
+export const quoteOfRevision = async (
+  fit: FitSpec,
+  quoteOf: (fit: FitSpec) => Promise<TrainingQuote>,
+  mayBeStored: boolean,
+): Promise<TrainingQuote> => {
+  const revised = await quoteOf(fit);
+  const { lacksApproval } = revised.quoteContext;
+  if (fit.revision === undefined || revised.storedIn !== undefined || !(mayBeStored || lacksApproval)) return revised;
+  const earlier = await quoteOf(withoutRevision(fit));
+  const lack = "This fit does not measure each term's bias";
+  if (earlier.storedIn !== undefined)
+    return withOlderMethod(earlier, `${lack}, because it is stored. --fresh fits again.`);
+  if (!lacksApproval || earlier.quoteContext.lacksApproval) return revised;
+  return withOlderMethod(
+    earlier,
+    `${lack}, because its approval lacks those sums. Ask the owners to replace the approval.`,
+  );
 };
 
 /** Chooses the method too. Pays nothing. Throws ScsError. */
@@ -67,17 +94,18 @@ export const quoteInGroup = async (
       `Poisson models, formulas, risks and a linear model's rounds need version ${INTRODUCED_IN.weightedFits} of the protocol, which this group has not begun.`,
     );
   }
-  const newest = await quoteOf(withNewestMethod(options));
+  const weighted = withNewestMethod(options);
+  const mayBeStored = own.some(({ spec: { fit } }) => fit?.method && !fit.revision);
+  const newest = await quoteOfRevision(
+    group.hasRevisedFits ? weighted : withoutRevision(weighted),
+    quoteOf,
+    mayBeStored,
+  );
   if (!older || !newest.planned.fit.method || newest.storedIn !== undefined) return newest;
   const legacy = await quoteOf(older);
   const reason = reasonForLegacy(newest, legacy);
   if (reason === undefined) return newest;
-  const warning = noteOf(
-    'older-method',
-    `This fit has the older method, which needs narrow ranges, because ${reason}.`,
-  );
-  const planned = { ...legacy.planned, warnings: [...legacy.planned.warnings, warning] };
-  return { ...legacy, planned, warnings: [...legacy.warnings, warning] };
+  return withOlderMethod(legacy, `This fit has the older method, which needs narrow ranges, because ${reason}.`);
 };
 
 /** `onCreate` is called if a Task was created, or may have been. Throws ScsError. */

@@ -3,6 +3,7 @@ import { coverageWarning } from '@scs/protocol/task';
 import { recommendationCount } from '@scs/protocol/plan';
 import { lossText, personLossText } from '@scs/protocol/privacy';
 import { alignColumns } from '@scs/runtime';
+import { estimateTexts } from '../fit/output/figures.ts';
 import type { ModelCard } from './card.ts';
 
 export const KIND_NAMES = {
@@ -21,14 +22,13 @@ const signed = (value: number): string => `${value < 0 ? '' : '+'}${value.toFixe
 
 const qualityRows = ({ quality, features }: ModelCard): Rows => {
   if (!quality) return [['quality', 'not measured: the last of several rounds does that']];
-  const { metric, value, noise, baseline, afterRound } = quality;
-  const [name, simply] =
-    metric === 'auc' ? ['AUC', 'guessing'] : [`recall at ${recommendationCount(features.length)}`, 'popularity'];
+  const { interval, value, noise, baseline, afterRound } = quality;
+  const auc = interval && estimateTexts(interval);
+  const text = auc
+    ? `AUC ${auc.value} (95 % interval of the noise: ${auc.interval}); guessing`
+    : `recall at ${recommendationCount(features.length)} ${value.toFixed(3)}, with noise of +-${(1.96 * noise).toFixed(3)} in 95 of 100 cases; popularity`;
   return [
-    [
-      'quality',
-      `${name} ${value.toFixed(3)}, with noise of +-${(1.96 * noise).toFixed(3)} in 95 of 100 cases; ${simply} gives ${baseline}`,
-    ],
+    ['quality', `${text} gives ${baseline}`],
     ['', `of the model after round ${afterRound}, on the subjects that trained it`],
   ];
 };

@@ -38,7 +38,7 @@ test('X3: the card of a logistic regression, the same on every machine', () => {
     privacy   a loss of at most epsilon 9.85 at delta 10^-6 for a person in all 3 Vaults
               epsilon 5.23 at delta 10^-6 in each Vault
     rounds    3 of 3
-    quality   AUC 0.847, with noise of +-0.016 in 95 of 100 cases; guessing gives 0.5
+    quality   AUC 0.847 (95 % interval of the noise: 0.831 to 0.883); guessing gives 0.5
               of the model after round 2, on the subjects that trained it
 
     feature      log-odds from 0 to its bound
@@ -128,6 +128,6 @@ describe('by hand', () => {
       { chance: 0.731, subjects: 70, yes: 70 },
       { chance: 0.5, subjects: 167, yes: 130 },
     ]);
-    expect(cardLines(card).join()).toMatch(/AUC 0\.800, .* \+-0\.098 /);
+    expect(cardLines(card).join()).toMatch(/AUC 0\.80 .* 0\.70 to 0\.92/);
   });
 });

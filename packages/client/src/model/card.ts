@@ -19,6 +19,7 @@ import {
 import { privacyLoss } from '@scs/protocol/privacy';
 import type { Coverage } from '@scs/protocol/task';
 import { itemFeature } from '@scs/protocol/rules';
+import { aucOf } from '@scs/statistics/fit';
 import { weightsOf } from './weights.ts';
 
 export interface TrainingOutcome {
@@ -81,6 +82,7 @@ const qualityOf = ({ metric, value, noise, baseline, after, bands }: ModelQualit
   metric,
   value: value / 1000,
   noise: noise / 1000,
+  interval: metric === 'auc' ? aucOf({ value, noise }) : undefined,
   baseline: baseline / 1000,
   afterRound: after,
   reach: bands && reachOf(bands),

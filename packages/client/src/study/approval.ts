@@ -22,11 +22,14 @@ const obstacleIn = (quote: StudyQuote, { vault, statements }: OwnRule, now: numb
       .filter(({ context, obstacle }) => !obstacle && context.vaults.some((one) => one.vault === vault))
       .map((order) => {
         const partners = (order.context.terms.joined ?? []).map((one) => one.vault).filter((one) => one !== vault);
-        return { order, question: { ...step.question, usage, partners } };
+        const forms = [step.question, step.revisedQuestion ?? []].flat();
+        return { order, questions: forms.map((form) => ({ ...form, usage, partners })) };
       }),
   );
   const lackingAmong = (patterns: OwnRule['statements']) =>
-    asked.filter(({ question }) => standingOf(question, patterns, now).state !== 'approved').map(({ order }) => order);
+    asked
+      .filter(({ questions }) => questions.every((one) => standingOf(one, patterns, now).state !== 'approved'))
+      .map(({ order }) => order);
   const counted = lackingAmong(plain);
   if (counted.length === 0) return undefined;
   const { state, reason = '', study } = own[0] ?? {};

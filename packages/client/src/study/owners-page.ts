@@ -4,7 +4,7 @@
  */
 import { overlapOf } from '@scs/protocol/governance';
 import { bestFactGuessPercent, lossText } from '@scs/protocol/privacy';
-import type { ApprovedStudy, CataloguePin } from '@scs/protocol/rules';
+import { MAX_STUDY_STEPS, type ApprovedStudy, type CataloguePin } from '@scs/protocol/rules';
 import { decodeSignedPlan, isJoin } from '@scs/protocol/sql';
 import { inOneLine } from '../permissions/own-rules.ts';
 import { pinOf } from '../permissions/pin.ts';
@@ -90,7 +90,11 @@ export const studyToApprove = (
     name,
     microRho: String(microRho),
     page: withMarksFact(page.map(([heading, lines]) => [heading, lines.map(inOneLine)])),
-    steps: steps.map((step) => ({ name: step.name, ...step.question })),
+    // A regression stands under both revisions, so the approval holds under either protocol.
+    steps: [
+      ...steps.map((step) => ({ name: step.name, ...step.question })),
+      ...steps.flatMap((step) => (step.revisedQuestion ? { name: step.name, ...step.revisedQuestion } : [])),
+    ].slice(0, MAX_STUDY_STEPS),
     catalogue: pinOf(texts, catalogue, postgres),
   };
 };

@@ -15,6 +15,7 @@ import {
   planRows,
   preliminariesOf,
   withNewestMethod,
+  withoutRevision,
   type PlannedRows,
   type Report,
   type SqlSource,
@@ -60,6 +61,8 @@ interface Asked {
   readonly vaults: VaultChoice | undefined;
   /** The form in which a Vault compares it with its approvals. */
   readonly question: { readonly sqlPlan: string; readonly terms?: string };
+  /** A regression's question with the sums of revision 2. The group and its owners decide. */
+  readonly revisedQuestion?: Asked['question'];
   /** Its need for budget, where a comparison of risks has 1. */
   readonly weight: number;
   /** Only an effect has it: the factor on `weight` that follows from the file's expectations. */
@@ -214,7 +217,7 @@ const planModel = (cohort: PlannedCohort, spec: FitStepSpec, path: Path, sites: 
     fitOfRows(rows, withNewestMethod(asked), sites),
   );
   const { source, tables, vaults, fit, plan, training } = planned;
-  const terms = JSON.stringify({ fit });
+  const terms = JSON.stringify({ fit: withoutRevision(fit) });
   const { outcome, exposure } = rolesIn(fit, rows);
   // A subgroup may narrow a column, so that the cohort's figures are impossible in it.
   const ofCohort = where === undefined ? forForecast(fit, study.cohort.expect) : {};
@@ -225,6 +228,7 @@ const planModel = (cohort: PlannedCohort, spec: FitStepSpec, path: Path, sites: 
     tables,
     vaults,
     question: { sqlPlan: encodeSqlPlan(plan), terms },
+    ...(fit.revision && { revisedQuestion: { sqlPlan: encodeSqlPlan(plan), terms: JSON.stringify({ fit }) } }),
     weight: isCurves ? WEIGHTS.curves : WEIGHTS.regression + WEIGHTS.term * training.features.length,
     need: fitNeed(fit, rows, expectationsOf(study, spec)),
     mainColumns: [outcome, exposure].flatMap((column) => column?.name ?? []),

@@ -55,7 +55,8 @@ export type Run = z.infer<typeof Run>;
 
 export const digestOf = (...parts: readonly unknown[]): string => hash('sha256', JSON.stringify(parts)).slice(0, 32);
 
-const FitTerms = z.object({ fit: FitSpec });
+/** Either revision answers a step, so an upgrade of the group opens no step again. */
+const FitTerms = z.object({ fit: FitSpec.omit({ revision: true }) });
 
 const digestsOfFit = (sql: string, sqlPlan: string, terms: unknown) => {
   // Parsing puts the fields into one order, whichever the API server returns.

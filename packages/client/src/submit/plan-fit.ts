@@ -27,8 +27,15 @@ export const planManifestFit = async (
   const quoteWith = async (kube: Parameters<typeof quoteInGroup>[3]['kube']) => {
     const hasWeightedFits =
       fit.method !== undefined || (await groupHas(kube && settings, rules.genesis, 'weightedFits'));
+    const hasRevisedFits =
+      fit.revision !== undefined || (await groupHas(kube && settings, rules.genesis, 'revisedFits'));
     const keys = kube && keysIfGiven(settings);
-    return quoteInGroup(rows, options, { ...rules, hasWeightedFits }, { kube, keys, now: settings.now() });
+    return quoteInGroup(
+      rows,
+      options,
+      { ...rules, hasWeightedFits, hasRevisedFits },
+      { kube, keys, now: settings.now() },
+    );
   };
   const seen = isOffline(settings) ? undefined : await tryCluster(settings, quoteWith);
   return (seen ?? (await quoteWith(undefined))).planned;

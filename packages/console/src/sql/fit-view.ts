@@ -1,6 +1,7 @@
 /** Presents a fit and its forecast to the page, with the figures that the terminal prints. */
 import { textsOf } from '@scs/protocol/core';
 import {
+  effectText,
   estimateText,
   fitTables,
   fitTitle,
@@ -63,7 +64,7 @@ export const effectsOf = ({ fit: { kind }, statistics }: FitAnswer): EffectsView
     const ratio = one.hazardRatio ?? one.oddsRatio ?? one.rateRatio;
     const span = ratio ?? one;
     const isBounded = Number.isFinite(ratio ? ratio.high / ratio.low : one.high - one.low);
-    return { term: one.term, text: estimateText(span, ratio !== undefined), span: isBounded ? span : undefined };
+    return { term: one.term, text: effectText(span, ratio !== undefined), span: isBounded ? span : undefined };
   });
   return effects.some(({ span }) => span) ? { measure: RATIOS[kind] ?? 'coefficient', effects } : undefined;
 };

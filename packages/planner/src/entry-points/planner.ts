@@ -30,7 +30,7 @@ export { findTable } from '../find-table.ts';
 export { named } from '../fit/columns.ts';
 export { columnsUsed } from '../fit/formula-columns.ts';
 export { parseFormula } from '../fit/formula.ts';
-export { withLegacyMethod, withNewestMethod } from '../fit/method.ts';
+export { withLegacyMethod, withNewestMethod, withoutRevision } from '../fit/method.ts';
 export { checkDistinct, fitOfRows, fitSpecOf, modelColumns, planFit, type PlannedFit } from '../fit/plan-fit.ts';
 export {
   isOfPlainSums,

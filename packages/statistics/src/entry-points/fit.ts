@@ -11,5 +11,5 @@ export {
   type FitNoise,
   type RoundTotals,
 } from '../fit/rounds.ts';
-export type { ModelStatistics } from '../fit/statistics.ts';
+export { aucOf, type ModelStatistics } from '../fit/statistics.ts';
 export { extentOf, featureTerms, mainTerms, termName } from '../fit/terms.ts';

@@ -1,7 +1,8 @@
 /** Turns the last round of a fit into its numbers, and says whether they can be trusted. */
 import { noteOf, type Note } from '@scs/protocol/core';
-import type { ModelState } from '@scs/protocol/plan';
+import type { ModelQuality, ModelState } from '@scs/protocol/plan';
 import type { FittedModel } from '@scs/planner/formats';
+import type { Coefficient } from '../estimates.ts';
 import { coxFindings } from './legacy/cox.ts';
 import { regressionFindings } from './legacy/regression.ts';
 import { weightedFindings } from './weighted/findings.ts';
@@ -54,11 +55,15 @@ const roundProblems = ({ columns, training, state }: FitOutcome): Note[] => {
 /** Ten bands of scores hide the order within each, which costs the AUC up to about this much. */
 const BANDS_LOSS = 0.02;
 
-const aucOf = ({ value, noise }: NonNullable<ModelState['quality']>) => {
+/** Its interval covers the noise and the bands. */
+export const aucOf = ({ value, noise }: Pick<ModelQuality, 'value' | 'noise'>) => {
   const estimate = around(value / 1000, noise / 1000);
   const shares = mapped({ ...estimate, high: estimate.high + BANDS_LOSS }, (auc) => Math.min(Math.max(auc, 0), 1));
   return { ...shares, noiseOnly: true as const };
 };
+
+const withPValueIfBounded = (term: Coefficient): Coefficient =>
+  Number.isFinite(term.low) || Number.isFinite(term.high) ? term : { ...term, p: NaN };
 
 const NOTHING = { people: null, incomplete: null, coefficients: [], curves: [] };
 
@@ -77,6 +82,7 @@ export const statisticsOf = (given: Omit<FitOutcome, 'state'>, state: ModelState
   return {
     ...NOTHING,
     ...findings,
+    coefficients: (findings.coefficients ?? []).map(withPValueIfBounded),
     ...(state.quality && { auc: aucOf(state.quality) }),
     trusted: problems.length === 0,
     problems,

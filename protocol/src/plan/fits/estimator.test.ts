@@ -34,6 +34,9 @@ const WEIGHTED: FitSpec[] = [
   { ...LOGISTIC, method, risks: 'treated', columns: [age, treated, died] },
   POISSON,
   { ...COX, method },
+  { ...LINEAR, method, revision: 2 },
+  { ...POISSON, revision: 2 },
+  { ...COX, method, revision: 2 },
 ];
 
 const trainingFor = (fit: FitSpec): PlanTraining => {
@@ -56,7 +59,7 @@ const anySums = fc.array(
   { minLength: 1 },
 );
 
-describe.each([LINEAR, LOGISTIC, SURVIVAL, COX, ...WEIGHTED])('$kind, method $method', (fit) => {
+describe.each([LINEAR, LOGISTIC, SURVIVAL, COX, ...WEIGHTED])('$kind, method $method, revision $revision', (fit) => {
   const training = trainingFor(fit);
 
   test('M5: any sums give a valid model, whose padded size tells nothing of them', () => {
@@ -120,7 +123,7 @@ describe('B4: a Cox model with a negative rate, which only a patient of 97 with 
     expect(() => roundSums(training, 1, modelWith(-1)).add(patient(97, 244))).toThrow('would add zeros'));
 });
 
-test.each<FitSpec>([LINEAR, COX, { ...COX, method }, { ...LOGISTIC, method }])(
+test.each<FitSpec>([LINEAR, COX, { ...COX, method, revision: 2 }, { ...LOGISTIC, method, revision: 2 }])(
   'the largest fit of kind $kind fits into a model',
   (fit) => {
     const columns = [...range(32).map((i) => ({ ...age, name: `x${i}`, high: '60', step: '1' })), died];
@@ -139,6 +142,7 @@ test.each<[FitSpec, string]>([
   [{ ...SURVIVAL, columns: [{ ...age, step: '0' }, died] }, 'are not those'],
   [{ ...SURVIVAL, columns: [{ ...age, step: '5' }, age, died] }, 'are not those'],
   [{ ...POISSON, method: undefined }, 'needs spec.fit.method'],
+  [{ ...LINEAR, revision: 2 }, 'takes no spec.fit.revision'],
   [{ ...SURVIVAL, method }, 'takes no spec.fit.method'],
   [{ ...POISSON, columns: [age, ward, visits] }, 'are not those'],
   [{ ...POISSON, columns: [ward, age, { ...visits, high: '2.5' }] }, 'are not those'],

@@ -43,6 +43,14 @@ export const FitSpec = z.object({
     .describe(
       "Unusual people get less weight. Without it, a regression's noise goes by its ranges. kubectl symphony submit and sign fill it in.",
     ),
+  revision: z
+    .int()
+    .min(2)
+    .max(2)
+    .optional()
+    .describe(
+      "With 2, the weighted method also measures each term's bias, and spares a label that is mostly zero. kubectl symphony submit and sign fill it in.",
+    ),
   formula: z
     .string()
     .min(1)
@@ -89,7 +97,7 @@ export type FitSpec = z.infer<typeof FitSpec>;
 export const stepsOf = ({ high, step }: FitColumn): number => Math.ceil(Number(high) / Number(step) - 1e-9);
 
 /** Whether the fit has a field or a value that came with the weighted method. */
-export const needsWeightedFits = ({ kind, method, formula, risks, columns = [] }: FitSpec): boolean =>
+export const needsWeightedFits = ({ kind, method, revision, formula, risks, columns = [] }: FitSpec): boolean =>
   kind === 'poisson' ||
-  (method ?? formula ?? risks) !== undefined ||
+  (method ?? revision ?? formula ?? risks) !== undefined ||
   columns.some(({ interacts, vaults }) => (interacts ?? vaults) !== undefined);

@@ -34,6 +34,10 @@ const WeightedTerms = z.strictObject({
   products: z.array(z.array(featureIndex).length(2)).max(MAX_FEATURES),
   /** The indicator for whose two values the risks are standardised. */
   risksOf: featureIndex.exactOptional(),
+  /** Revision 2 adds the sums `lostGradient` and `magnitudes`. */
+  revision: z.literal(2).exactOptional(),
+  /** The row's value for a label of 0, if the label can be negative. */
+  labelZero: z.int().min(1).exactOptional(),
 });
 const model = { kind: ModelSpec.shape.kind, features: z.array(PlanFeature).min(1).max(MAX_ITEMS) };
 export const PlanTraining = z.strictObject({

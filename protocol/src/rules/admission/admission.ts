@@ -193,6 +193,8 @@ export const admit: Rule<'task.admit'> = (draft, task, ctx) => {
     return featureInactiveFault('spec.fit.kind cox', 'coxModels');
   if (task.spec.fit && needsWeightedFits(task.spec.fit) && !has(draft, 'weightedFits'))
     return featureInactiveFault('spec.fit.method', 'weightedFits');
+  if (task.spec.fit?.revision !== undefined && !has(draft, 'revisedFits'))
+    return featureInactiveFault('spec.fit.revision', 'revisedFits');
   if (task.spec.join && !has(draft, 'joins')) return featureInactiveFault('spec.join', 'joins');
   if (task.spec.coordination.vaults && !has(draft, 'chosenVaults'))
     return featureInactiveFault('spec.coordination.vaults', 'chosenVaults');

@@ -34,7 +34,7 @@ const UNWEIGHTED: Readonly<Record<Exclude<FitSpec['kind'], 'poisson'>, KindRules
   survival: { trains: 'survival', needs: ['time', 'event'], takes: ['by', 'until'], usualRounds: 1 },
   cox: { trains: 'cox', needs: ['time', 'event'], takes: ['until', 'rounds'], usualRounds: 6 },
 };
-const OF_WEIGHTED = ['method', 'formula', 'rounds'] as const;
+const OF_WEIGHTED = ['method', 'revision', 'formula', 'rounds'] as const;
 const WEIGHTED: Readonly<Record<FitSpec['kind'], KindRules>> = {
   ...UNWEIGHTED,
   linear: { trains: 'ols', needs: ['label'], takes: OF_WEIGHTED, usualRounds: 6 },
@@ -45,7 +45,18 @@ const WEIGHTED: Readonly<Record<FitSpec['kind'], KindRules>> = {
 const rulesOf = ({ kind, method }: FitSpec): KindRules =>
   method || kind === 'poisson' ? WEIGHTED[kind] : UNWEIGHTED[kind];
 
-const OPTIONS: readonly Option[] = ['label', 'time', 'event', 'by', 'until', 'rounds', 'formula', 'risks', 'method'];
+const OPTIONS: readonly Option[] = [
+  'label',
+  'time',
+  'event',
+  'by',
+  'until',
+  'rounds',
+  'formula',
+  'risks',
+  'method',
+  'revision',
+];
 const LEAST_ROUNDS = 4;
 
 /** Says which option is missing or out of place. `prefix` stands before an option's name. */
@@ -118,6 +129,12 @@ const weightedTerms = (
   return isBinary ? { hasTime, products, risksOf: placesOf(risks)[0]! } : undefined;
 };
 
+const revisionOf = ({ revision }: FitSpec, { low, high }: FitColumn) => {
+  if (revision === undefined) return {};
+  const labelZero = Math.round((-Number(low) * RANGE_PARTS) / (Number(high) - Number(low)));
+  return { revision: 2 as const, ...(labelZero > 0 && labelZero <= RANGE_PARTS && { labelZero }) };
+};
+
 export const fitTraining = (fit: FitSpec): Resolved<PlanTraining> => {
   const problem = fitOptionsProblem(fit, 'spec.fit.');
   if (problem) return invalid(problem);
@@ -137,6 +154,6 @@ export const fitTraining = (fit: FitSpec): Resolved<PlanTraining> => {
     label,
     known: feature('complete', 1),
     rounds,
-    ...(weighted && { weighted }),
+    ...(weighted && { weighted: { ...weighted, ...revisionOf(fit, columns.at(-1)!) } }),
   });
 };

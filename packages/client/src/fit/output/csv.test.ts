@@ -28,3 +28,16 @@ test("a lookalike's coefficient has no interval, and an infinite one is empty", 
       .slice(1),
   ).toEqual(["'=a,-0.3,,,,,true,,", "'=a,,,,,,true,,"]);
 });
+
+test('a term that may be biased says so in its own row, and one without a p-value leaves it empty', () => {
+  const [intercept, sex] = LOGISTIC.statistics.coefficients;
+  const coefficients = [
+    { ...intercept!, p: NaN },
+    { ...sex!, noiseOnly: true as const },
+  ];
+  expect(fitCsv({ ...LOGISTIC, statistics: { ...LOGISTIC.statistics, coefficients } }).split('\n')).toEqual([
+    'term,coef,std_err,p,low,high,trusted,vaults_answered,vaults_total,noise_only',
+    '(intercept),-2,0.251,,-2.5,-1.5,true,,,',
+    'sex[M],0.4,0.148,0.0061,0.11,0.69,true,,,coef',
+  ]);
+});

@@ -25,9 +25,11 @@ export const fitCsv = ({
     ),
   ];
   const unsupplied = unsuppliedCsv([task?.coverage]);
+  const hasMarks = coefficients.some(({ noiseOnly }) => noiseOnly);
+  const markOf = (row: number) => (hasMarks ? [coefficients[row]!.noiseOnly ? 'coef' : null] : []);
   return [
-    [...heads, 'trusted', 'vaults_answered', 'vaults_total', ...unsupplied.heads],
-    ...rows.map((row) => [...row, trusted, task?.vaults, task?.coverage?.total, ...unsupplied.fields]),
+    [...heads, 'trusted', 'vaults_answered', 'vaults_total', ...unsupplied.heads, ...(hasMarks ? ['noise_only'] : [])],
+    ...rows.map((row, i) => [...row, trusted, task?.vaults, task?.coverage?.total, ...unsupplied.fields, ...markOf(i)]),
   ]
     .map((row) => row.map(fieldOf).join())
     .join('\n');

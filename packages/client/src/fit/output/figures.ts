@@ -15,8 +15,11 @@ export const estimateTexts = (estimate: Estimate, isRatio = false) => {
       ? formatNumber(round(Number((number * 10 ** decimals).toPrecision(15))) / 10 ** decimals + 0, decimals)
       : 'unbounded';
   const low = shown(estimate.low, Math.floor);
-  const open = estimate.low > 0 ? `at least ${low}` : 'unbounded';
-  const interval = estimate.high < HUGE ? `${low} to ${shown(estimate.high, Math.ceil)}` : open;
+  const high = shown(estimate.high, Math.ceil);
+  const hasLow = estimate.low > (isRatio ? 0 : -HUGE);
+  const openAbove = estimate.low > 0 || (estimate.noiseOnly && hasLow) ? `at least ${low}` : 'unbounded';
+  const closedAbove = estimate.low > -HUGE ? `${low} to ${high}` : `at most ${high}`;
+  const interval = estimate.high < HUGE ? closedAbove : openAbove;
   return { value: shown(estimate.value), interval, shown };
 };
 
@@ -25,7 +28,18 @@ export const estimateText = (estimate: Estimate, isRatio = false): string => {
   return `${value} (${interval})`;
 };
 
+export const markText = ({ noiseOnly }: Pick<Estimate, 'noiseOnly'>): string => (noiseOnly ? ', may be biased' : '');
+
+/** For effects. On a count or an AUC, `noiseOnly` says that the interval omits sampling. */
+export const effectText = (estimate: Estimate, isRatio = false): string => {
+  const { value, interval } = estimateTexts(estimate, isRatio);
+  return `${value} (${interval}${markText(estimate)})`;
+};
+
 export const countText = ({ value, low, high }: Estimate): string =>
   low === high ? formatNumber(value) : `${formatNumber(value)} ±${formatNumber(Math.max(value - low, high - value))}`;
 
-export const pText = (p: number): string => (p < 0.001 ? '<0.001' : (Math.ceil(p * 1000) / 1000).toFixed(3));
+export const pText = (p: number): string => {
+  if (Number.isNaN(p)) return '';
+  return p < 0.001 ? '<0.001' : (Math.ceil(p * 1000) / 1000).toFixed(3);
+};

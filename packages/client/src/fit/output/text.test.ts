@@ -2,7 +2,7 @@
 import { expect, test } from 'vitest';
 import { estimate, LOGISTIC, SURVIVAL, withBars } from '../../testing/made-up-answers.ts';
 import type { FitAnswer } from '../answer.ts';
-import { estimateText, pText } from './figures.ts';
+import { effectText, estimateText, pText } from './figures.ts';
 import { fitLines } from './text.ts';
 
 const linesOf = (answer: FitAnswer): string[] => withBars(fitLines(answer, new Date(0)));
@@ -80,4 +80,13 @@ test.each([
   [0.00099, '<0.001'],
   [0.001, '0.001'],
   [0.0501, '0.051'],
+  [NaN, ''],
 ])('a p-value of %d reads %s', (p, text) => expect(pText(p)).toBe(text));
+
+test.each([
+  [-20, 70, /-20 to 70, may be biased/],
+  [-20, Infinity, /at least -20[.0]*, may be biased/],
+  [-Infinity, 70, /at most 70[.0]*, may be biased/],
+])('a marked effect from %d to %d says so', (low, high, text) =>
+  expect(effectText({ value: 30, low, high, noiseOnly: true })).toMatch(text),
+);

@@ -7,7 +7,7 @@ import { taskNotes } from '../../sql/output/notes.ts';
 import { tableLines, type TextColumn } from '../../sql/output/text.ts';
 import { fitWarnings, type FitAnswer } from '../answer.ts';
 import { curveChart } from './curve-chart.ts';
-import { countText, estimateText, estimateTexts, pText } from './figures.ts';
+import { countText, effectText, estimateText, estimateTexts, markText, pText } from './figures.ts';
 
 interface FitTable {
   readonly title: string;
@@ -32,10 +32,10 @@ const coefficientColumns = (coefficients: readonly Coefficient[], plain: readonl
     ...column('coef', (one) => estimateTexts(one).value),
     ...column('std err', (one) => estimateTexts(one).shown(one.standardError, Math.ceil)),
     ...column('P>|z|', ({ p }) => pText(p)),
-    ...column('95 %', (one) => estimateTexts(one).interval, false),
-    ...column('odds ratio', ({ oddsRatio }) => oddsRatio && estimateText(oddsRatio, true), false),
-    ...column('hazard ratio', ({ hazardRatio }) => hazardRatio && estimateText(hazardRatio, true), false),
-    ...column('rate ratio', ({ rateRatio }) => rateRatio && estimateText(rateRatio, true), false),
+    ...column('95 %', (one) => estimateTexts(one).interval + markText(one), false),
+    ...column('odds ratio', ({ oddsRatio }) => oddsRatio && effectText(oddsRatio, true), false),
+    ...column('hazard ratio', ({ hazardRatio }) => hazardRatio && effectText(hazardRatio, true), false),
+    ...column('rate ratio', ({ rateRatio }) => rateRatio && effectText(rateRatio, true), false),
     ...column('without noise', (_, i) => plain[i] && estimateText(plain[i].hazardRatio ?? plain[i]), false),
   ];
 };
@@ -46,7 +46,7 @@ const testTable = ({ jointTests = [] }: FitNumbers): FitTable => {
     ...column('joint test', ({ of }) => of, false),
     ...column('chi-square', ({ chiSquare }) => chiSquare.toFixed(1)),
     ...column('df', ({ degreesOfFreedom }) => String(degreesOfFreedom)),
-    ...column('p', ({ p }) => pText(p)),
+    ...column('p', (test) => pText(test.p) + markText(test)),
   ];
   return { title: 'Joint tests', columns, below: [] };
 };
@@ -60,7 +60,7 @@ const riskTables = ({ statistics: { risks }, withoutNoise }: FitAnswer): FitTabl
     ratio: 'ratio',
   };
   const textOf = (of: typeof risks, row: keyof typeof names): string =>
-    of[row] ? estimateText(of[row], row === 'ratio') : 'not estimable';
+    of[row] ? effectText(of[row], row === 'ratio') : 'not estimable';
   const column = columnsOver(['unexposed', 'exposed', 'difference', 'ratio'] as const);
   const columns = [
     ...column('adjusted risk', (row) => names[row], false),

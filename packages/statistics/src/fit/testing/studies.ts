@@ -22,10 +22,11 @@ export const duration = (high: number, step: number): FitColumn => ({
   whole: true,
 });
 
-/** `options` replace those of the newest method. */
+/** The method is the newest, unless `options` have that field. */
 export const designWith = (options: FitSpec, ...columns: FitColumn[]): FitDesign => {
   const outcome = options.kind === 'survival' || options.kind === 'cox' ? { time: 't', event: 'e' } : { label: 'y' };
-  const training = fitTraining({ ...withNewestMethod(options), ...outcome, ...options, columns });
+  const fit = 'method' in options ? options : withNewestMethod(options);
+  const training = fitTraining({ ...outcome, ...fit, columns });
   if (!training.ok) throw new Error(JSON.stringify(training.rejection));
   return { columns, training: training.value };
 };

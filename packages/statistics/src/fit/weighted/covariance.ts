@@ -32,6 +32,9 @@ import { samplingVariance } from './sandwich.ts';
 export interface LastStep {
   readonly step: Vector;
   readonly covariance: Symmetric;
+  readonly inverseHessian: Symmetric;
+  /** The standard deviation that noise alone gives the step along this direction. */
+  readonly noiseAlong: (direction: Vector) => number;
   /** Whether noise or collinearity hides the step along this direction. */
   readonly isHidden: (direction: Vector) => boolean;
   /** For each coefficient, whether it moved too far for one step to have arrived. */
@@ -155,5 +158,5 @@ export const lastStepOf = (training: PlanTraining, model: WeightedModel, sums: W
       stepError.isFar || isMoving(model.coefficients[i]!, inner(column, step), noiseAlong(column), indicators[i] ?? 0)
     );
   });
-  return { step, covariance, isHidden, moving };
+  return { step, covariance, inverseHessian: inverse, noiseAlong, isHidden, moving };
 };

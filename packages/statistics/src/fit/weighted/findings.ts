@@ -13,14 +13,16 @@ import {
   type Symmetric,
 } from '@scs/protocol/plan';
 import type { Coefficient, JointTest } from '../../estimates.ts';
+import { Z95 } from '../../numbers/gaussian.ts';
 import { formatNumber } from '../../numbers/number-text.ts';
-import { around, chiSquareTail, countedPeople, mapped, noisedCount, sum } from '../estimates.ts';
+import { around, chiSquareTail, countedPeople, noisedCount, sum } from '../estimates.ts';
 import type { FitFindings, FitOutcome } from '../findings.ts';
 import { lifeTableProblems } from '../survival.ts';
+import { biasOf, mappedWithMark, pValueOf, withBias, type Bias } from './bias.ts';
 import { lastStepOf } from './covariance.ts';
 import { adjustedRisks } from './risks.ts';
 import { lacksInterval, termsOf, type Term } from './terms.ts';
-import { allowanceOf, weightingOf, type Allowance } from './weighting.ts';
+import { allowanceOf, isMostlyClipped, weightingOf, type Allowance } from './weighting.ts';
 
 const isCategory = ({ factors }: Term): boolean => factors.some((factor) => 'value' in factor);
 const namesOf = (terms: readonly Term[]): string => terms.map(({ name }) => name).join(', ');
@@ -30,14 +32,16 @@ const NOT_CONVERGED = noteOf(
   'The coefficients still moved in the last round. A feature may separate the labels completely: remove it, or else give more --rounds.',
 );
 
-/** Up to this share of the terms may be categories without an interval, and the others stand. */
+/** Beside rare categories, this share of the terms may be categories without an interval. */
 const MAX_SHARE_WITHOUT_INTERVAL = 1 / 3;
 
 const verdictOn = (terms: readonly Term[]) => {
   const slopes = terms.filter(({ factors }) => factors.length > 0);
   const lost = slopes.filter(lacksInterval);
   if (lost.length === 0) return { problems: [], cautions: [], hasConverged: true };
-  if (lost.length <= MAX_SHARE_WITHOUT_INTERVAL * slopes.length && lost.every(isCategory)) {
+  const common = lost.filter(({ isRare }) => !isRare);
+  const areFew = lost.length < slopes.length && common.length <= MAX_SHARE_WITHOUT_INTERVAL * slopes.length;
+  if (areFew && lost.every(isCategory)) {
     const caution = noteOf(
       'term-without-interval',
       `There is no interval for ${namesOf(lost)}. Such a category has too few people or events, or repeats other columns. The model may not be fully adjusted for it. Merge it with another, with CASE.`,
@@ -51,11 +55,11 @@ const verdictOn = (terms: readonly Term[]) => {
     `The data can't tell the ${hidden.length === 1 ? 'effect' : 'effects'} of ${namesOf(hidden)} apart from noise or from the other features. Such a feature is collinear, rare or nearly constant, or it is compared with a rare value. Remove it, compare with a common value, or raise the budget.`,
     { terms: hidden.map(({ name }) => name) },
   );
-  const hasConverged = !lost.some(({ isMoving }) => isMoving);
+  const moving = lost.filter(({ isMoving }) => isMoving);
   return {
-    problems: [...(hidden.length > 0 ? [unclear] : []), ...(hasConverged ? [] : [NOT_CONVERGED])],
+    problems: [...(hidden.length > 0 ? [unclear] : []), ...(moving.length > 0 ? [NOT_CONVERGED] : [])],
     cautions: [],
-    hasConverged,
+    hasConverged: moving.every(({ isRare }) => isRare),
   };
 };
 
@@ -68,20 +72,54 @@ const RATIOS: Readonly<Record<string, keyof Coefficient>> = {
 /** The allowance moves no end across zero, so the interval still agrees with the p-value. */
 const coefficientOf = (
   { name, value, factors }: Term,
-  variance: number,
+  standardError: number,
   kind: string,
   { least, most }: Allowance,
+  bias: Bias | undefined,
 ): Coefficient => {
-  const standardError = Math.sqrt(variance);
-  const { low, high } = around(value, standardError);
-  const estimate = { value, low: Math.min(least * low, most * low), high: Math.max(least * high, most * high) };
+  const wald = withBias(around(value, standardError), standardError, bias);
+  const { low, high } = wald;
+  const estimate = { ...wald, low: Math.min(least * low, most * low), high: Math.max(least * high, most * high) };
   const ratio = factors.length > 0 ? RATIOS[kind] : undefined;
-  const p = chiSquareTail(value ** 2 / variance, 1);
-  return { term: name, ...estimate, p, standardError, ...(ratio && { [ratio]: mapped(estimate, Math.exp) }) };
+  const p = pValueOf(value, standardError, bias);
+  return { term: name, ...estimate, p, standardError, ...(ratio && { [ratio]: mappedWithMark(estimate, Math.exp) }) };
+};
+
+/** An allowance that outweighs the interval has widened it already, and needs only the mark. */
+const biasOfAllowance = (
+  { value }: Term,
+  standardError: number,
+  { least, most }: Allowance,
+  hasLongTail: boolean,
+): Bias | undefined => {
+  // Without a long tail, the outward allowance is mostly the noise of a count.
+  const share = Math.max(1 - least, hasLongTail ? most - 1 : 0);
+  return share * Math.abs(value) > Z95 * standardError ? { below: 0, above: 0 } : undefined;
+};
+
+const adviceOn = (kind: string, marked: readonly Term[]) => {
+  if (kind === 'cox' && marked.some(({ isRare }) => isRare))
+    return {
+      cause: 'people at a very high risk count only for a short time',
+      remedy: 'Compare survival curves by that column, which censor nobody early.',
+    };
+  if (kind === 'ols' && marked.some(({ isRare }) => isRare))
+    return { cause: "a small group's large values were clipped", remedy: 'Fit the logarithm of the label.' };
+  return {
+    cause: 'much depends on a few unusual people, whom the noise must hide',
+    remedy: 'Give the fit a larger --budget.',
+  };
+};
+
+const biasWarnings = ({ training }: FitOutcome, marked: readonly Term[]): Note[] => {
+  if (marked.length === 0) return [];
+  const { cause, remedy } = adviceOn(training.kind, marked);
+  const text = `${namesOf(marked)} may be biased, because ${cause}. ${remedy}`;
+  return [noteOf('term-biased', text, { terms: marked.map(({ name }) => name) })];
 };
 
 /** Wald's tests. A term without an interval is left out, and so is its degree of freedom. */
-const jointTests = (terms: readonly Term[], covariance: Symmetric): JointTest[] => {
+const jointTests = (terms: readonly Term[], covariance: Symmetric, marked: readonly Term[]): JointTest[] => {
   const groups = Map.groupBy(terms.keys(), (i) => terms[i]!.factors.map(({ column }) => column).join(':'));
   const deviation = (i: number): number => Math.sqrt(covariance[i]![i]!);
   return [...groups].flatMap(([of, members]) => {
@@ -90,7 +128,8 @@ const jointTests = (terms: readonly Term[], covariance: Symmetric): JointTest[] 
     const scores = known.map((i) => terms[i]!.value / deviation(i));
     const pairs = eigenpairs(known.map((i) => known.map((j) => covariance[i]![j]! / deviation(i) / deviation(j))));
     const chiSquare = sum(pairs.map(({ value, vector }) => inner(vector, scores) ** 2 / value));
-    return { of, chiSquare, degreesOfFreedom: known.length, p: chiSquareTail(chiSquare, known.length) };
+    const test = { of, chiSquare, degreesOfFreedom: known.length, p: chiSquareTail(chiSquare, known.length) };
+    return known.some((i) => marked.includes(terms[i]!)) ? { ...test, noiseOnly: true as const } : test;
   });
 };
 
@@ -154,17 +193,28 @@ export const weightedFindings = (outcome: FitOutcome): FitFindings => {
   });
   const weighted = weightingOf(outcome, model, sums);
   const allowance = allowanceOf(outcome, model, sums, weighted.weighting);
+  const errors = covariance.map((row, i) => Math.sqrt(row[i]!));
+  const round = { training, model, sums, last, isMostlyClipped: isMostlyClipped(outcome, model, sums) };
+  const hasLongTail = weighted.cautions.some(({ code }) => code === 'long-tailed-label');
+  const biases = terms.map(
+    (term, i) =>
+      biasOf(round, term, errors[i]!) ?? biasOfAllowance(term, errors[i]!, allowance(term.factors), hasLongTail),
+  );
+  const marked = terms.filter((_, i) => biases[i]);
+  const biasOfExposure = biases.find(
+    (bias, i) => bias && terms[i]!.features.some((feature) => feature === training.weighted!.risksOf),
+  );
   return {
     ...counted,
     coefficients: terms.map((term, i) =>
-      coefficientOf(term, covariance[i]![i]!, training.kind, allowance(term.factors)),
+      coefficientOf(term, errors[i]!, training.kind, allowance(term.factors), biases[i]),
     ),
     covariance,
-    jointTests: jointTests(terms, covariance),
+    jointTests: jointTests(terms, covariance, marked),
     weighting: weighted.weighting,
-    ...(sums.risks && hasConverged && { risks: adjustedRisks(outcome, model, sums, last) }),
+    ...(sums.risks && hasConverged && { risks: adjustedRisks(outcome, model, sums, last, biasOfExposure) }),
     ...modelFileOf(outcome, terms),
-    cautions: [...cautions, ...weighted.cautions],
+    cautions: [...biasWarnings(outcome, marked), ...cautions, ...weighted.cautions],
     problems: [
       ...(sums.table ? lifeTableProblems(columns.at(-2)!, sums.table, threshold) : []),
       ...weighted.problems,

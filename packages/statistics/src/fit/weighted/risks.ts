@@ -1,9 +1,10 @@
 /** The adjusted risk difference and ratio of a logistic fit, with the delta method's intervals. */
 import { inner, meanRisks, quadraticForm, type WeightedModel, type WeightedSums } from '@scs/protocol/plan';
 import type { AdjustedRisks } from '../../estimates.ts';
-import { around, chiSquareTail, mapped } from '../estimates.ts';
+import { around } from '../estimates.ts';
 import type { FitOutcome } from '../findings.ts';
 import { termName, termsOfColumn } from '../terms.ts';
+import { mappedWithMark, pValueOf, withBias, type Bias } from './bias.ts';
 import type { LastStep } from './covariance.ts';
 
 const within = (low: number) => (value: number) => Math.min(Math.max(value, low), 1);
@@ -13,6 +14,7 @@ export const adjustedRisks = (
   model: WeightedModel,
   sums: WeightedSums,
   { step, covariance, isHidden, moving }: LastStep,
+  biasOfExposure: Bias | undefined,
 ): AdjustedRisks => {
   const at = training.weighted!.risksOf!;
   const means = meanRisks(training, model, sums.risks!, sums.riskSlopes!);
@@ -37,12 +39,19 @@ export const adjustedRisks = (
   const differenceError = deviationOf(0, 1, square - means.difference.values[0]! ** 2);
   const logRatioError = deviationOf(1 / exposed - 1 / unexposed, 1 / exposed, square / exposed / unexposed);
   const hasRatio = Math.min(exposed, unexposed) > 0;
+  const estimateOf = (value: number, error: number, bias = biasOfExposure) =>
+    withBias(around(value, error), error, bias);
+  // A greater effect means a lower risk without the exposure.
+  const mirrored = biasOfExposure && { below: biasOfExposure.above, above: biasOfExposure.below };
   return {
     of: termName(columns.flatMap(termsOfColumn)[at]!),
-    unexposed: mapped(around(unexposed, deviationOf(1, 0, unexposed * (1 - unexposed))), within(0)),
-    exposed: mapped(around(exposed, deviationOf(1, 1, exposed * (1 - exposed))), within(0)),
-    difference: mapped(around(difference, differenceError), within(-1)),
-    ...(hasRatio && { ratio: mapped(around(Math.log(exposed / unexposed), logRatioError), Math.exp) }),
-    p: chiSquareTail((difference / differenceError) ** 2, 1),
+    unexposed: mappedWithMark(
+      estimateOf(unexposed, deviationOf(1, 0, unexposed * (1 - unexposed)), mirrored),
+      within(0),
+    ),
+    exposed: mappedWithMark(estimateOf(exposed, deviationOf(1, 1, exposed * (1 - exposed))), within(0)),
+    difference: mappedWithMark(estimateOf(difference, differenceError), within(-1)),
+    ...(hasRatio && { ratio: mappedWithMark(estimateOf(Math.log(exposed / unexposed), logRatioError), Math.exp) }),
+    p: isLost ? NaN : pValueOf(difference, differenceError, biasOfExposure),
   };
 };

@@ -9,12 +9,19 @@ import type { LastStep } from './covariance.ts';
 export interface Term {
   readonly name: string;
   readonly factors: readonly ModelTerm[];
+  /** The index of each factor among the plan's features. */
+  readonly features: readonly number[];
+  /** Whether it is about a category that few people are in, or that few are not in. */
+  readonly isRare: boolean;
   readonly value: number;
   /** Its product with a step in the basis is the change of the value. */
   readonly direction: Vector;
   readonly isMoving: boolean;
   readonly isHidden: boolean;
 }
+
+/** The coefficient of a smaller category hardly moves the others. */
+const RARE_SHARE = 0.1;
 
 /** A Cox model's intercept belongs to its baseline hazard, and is left out. */
 export const termsOf = ({ columns, training }: FitOutcome, model: WeightedModel, last: LastStep): Term[] => {
@@ -33,6 +40,8 @@ export const termsOf = ({ columns, training }: FitOutcome, model: WeightedModel,
     if (!own.every((i) => product.includes(i))) return 0;
     return product.reduce((factor, i) => (own.includes(i) ? factor : factor * -origins[i]!) / units[i]!, unit);
   };
+  const minorityShare = (i: number): number =>
+    'value' in inputs[i]! ? Math.min(model.centres[i]!, 1 - model.centres[i]!) : 1;
   const terms = all.map((own, at): Term => {
     const weights = all.map((product) => expanded(product, own));
     const direction = last.step.map((_, i) => sum(weights.map((weight, j) => weight * basis[j]![i]!)));
@@ -41,6 +50,8 @@ export const termsOf = ({ columns, training }: FitOutcome, model: WeightedModel,
     return {
       name: factors.map(termName).join(':') || INTERCEPT,
       factors,
+      features: own,
+      isRare: own.reduce((share, i) => share * minorityShare(i), 1) < RARE_SHARE,
       value: offset + inner(weights, model.coefficients) + inner(direction, last.step),
       direction,
       isMoving: last.moving[at]!,

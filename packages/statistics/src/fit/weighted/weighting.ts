@@ -8,6 +8,7 @@ import { noteOf, type Note } from '@scs/protocol/core';
 import {
   hasUnitWeights,
   fitSizeOf,
+  sizeWithLabels,
   SPARE_EVENTS,
   type Measured,
   type WeightedModel,
@@ -15,6 +16,7 @@ import {
 } from '@scs/protocol/plan';
 import type { ModelTerm } from '@scs/planner/formats';
 import type { Estimate, Weighting } from '../../estimates.ts';
+import { Z95 } from '../../numbers/gaussian.ts';
 import { formatRoughly } from '../../numbers/number-text.ts';
 import { around, mapped } from '../estimates.ts';
 import type { FitOutcome } from '../findings.ts';
@@ -26,8 +28,25 @@ const limitOf = ({ training }: FitOutcome, { residualLimit, centres, scales }: W
     ? residualLimit * scales.at(-1)!
     : Math.max(residualLimit * centres.at(-1)!, SPARE_EVENTS / training.label!.most);
 
+/** A limit for a low prediction is half the usual one. Both are rounded to 32-bit floats. */
+const WHOLE_RANGE = 1.99;
+const clipsNobody = (outcome: FitOutcome, model: WeightedModel): boolean => limitOf(outcome, model) > WHOLE_RANGE;
+
 /** The people who were clipped from above, minus those clipped from below. */
 const oneSided = ({ values }: Measured): number => values[1]! - values[2]!;
+
+/** Noise alone gives a sum of so many standard deviations once in 700 times. */
+const CLEAR_DEVIATIONS = 3;
+
+const isSparse = ({ training }: FitOutcome, sums: WeightedSums): boolean =>
+  sizeWithLabels(training, sums).nonzero !== undefined;
+
+/** A sparse label's limit is so wide that the noise of a count would pass for most of its total. */
+const mayClip = (outcome: FitOutcome, model: WeightedModel, sums: WeightedSums): boolean => {
+  const { residuals } = sums;
+  if (!residuals || clipsNobody(outcome, model)) return false;
+  return !isSparse(outcome, sums) || Math.abs(oneSided(residuals)) > CLEAR_DEVIATIONS * Math.SQRT2 * residuals.noise;
+};
 
 /** A clipped residual is taken to be so many times its limit, as in a Pareto tail of index 2. */
 const TAIL_MEAN = 2;
@@ -38,9 +57,9 @@ const MAX_LOSS = 0.5;
  * If a label's spread grows with its mean, as that of costs does, clipping shrinks each slope by
  * about the clipped residuals' share of the label's total.
  */
-const clippedLoss = (outcome: FitOutcome, model: WeightedModel, { counts, residuals }: WeightedSums): number => {
-  if (!residuals) return 0;
-  const share = oneSided(residuals) / fitSizeOf(counts!).people;
+const clippedLoss = (outcome: FitOutcome, model: WeightedModel, sums: WeightedSums): number => {
+  if (!mayClip(outcome, model, sums)) return 0;
+  const share = oneSided(sums.residuals!) / fitSizeOf(sums.counts!).people;
   const mean = share > 0 ? model.centres.at(-1)! : 1 - model.centres.at(-1)!;
   return Math.min((TAIL_MEAN * limitOf(outcome, model) * Math.abs(share)) / mean, MAX_LOSS);
 };
@@ -74,8 +93,6 @@ const NOTABLE = 0.005;
 const SKEWED = 0.01;
 /** A label whose residuals are below this part of its range has only the rounding of its rows. */
 const LEAST_SPREAD = 0.000_02;
-/** Noise alone gives a sum of so many standard deviations once in 700 times. */
-const CLEAR_DEVIATIONS = 3;
 /** With more of the people clipped, the rounds have not found the size of the residuals. */
 const MOST_CLIPPED = 0.15;
 
@@ -90,6 +107,13 @@ const hasLongTail = (outcome: FitOutcome, model: WeightedModel, residuals: Measu
   const isRareCount = mean * outcome.training.label!.most < 1;
   const isSkewed = !isRareCount && model.scales.at(-1)! > SKEWED_SPREAD * mean;
   return isSkewed && limitOf(outcome, model) < 1 - mean && oneSided(residuals) + noiseMargin > NOTABLE * people;
+};
+
+/** Whether clipping may have removed more of the label than any allowance makes up for. */
+export const isMostlyClipped = (outcome: FitOutcome, model: WeightedModel, sums: WeightedSums): boolean => {
+  const { residuals } = sums;
+  if (!residuals || Math.abs(oneSided(residuals)) < Z95 * Math.SQRT2 * residuals.noise) return false;
+  return clippedLoss(outcome, model, sums) === MAX_LOSS;
 };
 
 export const weightingOf = (outcome: FitOutcome, model: WeightedModel, sums: WeightedSums) => {
@@ -109,7 +133,9 @@ export const weightingOf = (outcome: FitOutcome, model: WeightedModel, sums: Wei
   );
   const clipping = residuals && {
     limit: limitOf(outcome, model) * extentOf(label).width,
-    clipped: shareOf(residuals.values[1]! + residuals.values[2]!, Math.SQRT2 * residuals.noise),
+    clipped: clipsNobody(outcome, model)
+      ? shareOf(0, 0)
+      : shareOf(residuals.values[1]! + residuals.values[2]!, Math.SQRT2 * residuals.noise),
   };
   const weighting: Weighting = {
     removed,
@@ -129,7 +155,7 @@ export const weightingOf = (outcome: FitOutcome, model: WeightedModel, sums: Wei
       ),
     );
   if (!residuals || !clipping) return { weighting, cautions, problems };
-  if (hasLongTail(outcome, model, residuals, people))
+  if (mayClip(outcome, model, sums) && hasLongTail(outcome, model, residuals, people))
     cautions.push(
       noteOf(
         'long-tailed-label',
@@ -145,7 +171,9 @@ export const weightingOf = (outcome: FitOutcome, model: WeightedModel, sums: Wei
         { columns: [label.column] },
       ),
     );
-  if (residuals.values[0]! < CLEAR_DEVIATIONS * residuals.noise || model.scales.at(-1)! < LEAST_SPREAD)
+  // Nearly all residuals of a sparse label are tiny beside its limit.
+  const leastResiduals = isSparse(outcome, sums) ? 0 : CLEAR_DEVIATIONS * residuals.noise;
+  if (residuals.values[0]! <= leastResiduals || model.scales.at(-1)! < LEAST_SPREAD)
     problems.push(
       noteOf(
         'constant-label',

@@ -9,16 +9,24 @@ import { whiten } from './basis.ts';
 import { coefficientCount, factorsOfTerms, hasNumericLabel, type ColumnScales } from './design.ts';
 import type { WeightedModel } from './model.ts';
 import { SPARE_EVENTS } from './people.ts';
-import { BOUNDS, HESSIAN_SHARE, RESIDUAL_LIMIT, USUAL_PERSON } from './tuning.ts';
+import type { NonzeroLabels } from './sparse-label.ts';
+import { BOUNDS, HESSIAN_SHARE, RESIDUAL_LIMIT, SPARSE_LABEL, USUAL_PERSON } from './tuning.ts';
 
 export interface FitSize {
   readonly people: number;
   /** The noise that the last round will add to a sum of vectors of norm 1. */
   readonly noise: number;
+  /** Present if the label is mostly zero. */
+  readonly nonzero?: NonzeroLabels | undefined;
 }
 
 /** The variance of all residuals together, over the square of one person's largest. */
-const effectiveSampleSize = (training: PlanTraining, { centres }: ColumnScales, { people }: FitSize): number => {
+const effectiveSampleSize = (
+  training: PlanTraining,
+  { centres }: ColumnScales,
+  { people, nonzero }: FitSize,
+): number => {
+  if (nonzero) return nonzero.count / (SPARSE_LABEL.limitRatio * SPARSE_LABEL.limitRatio);
   const mean = centres.at(-1)!;
   if (training.kind === 'cox') return people * mean;
   if (!hasNumericLabel(training)) return people * mean * (1 - mean);
@@ -126,10 +134,12 @@ export const withBounds = (
   const multiplier = Math.min(boundMultiplier(training, model, size), BOUNDS.maxMultiplier);
   const noiseToSignal = multiplier / hessianSignalToNoise(training, model, size);
   const hessianShare = hessianShareOf(coefficients, noiseToSignal, roundsLeft);
-  // After whitening, the mean of |z|^2 is the number of coefficients.
-  const usualLeverage = coefficients + 1;
+  // After whitening, the mean of |z|^2 is the number of coefficients. A sparse label's noise
+  // outweighs its sampling error, so it can't afford a margin above that.
+  const usualLeverage = size.nonzero ? coefficients : coefficients + 1;
   const greatest = greatestNorms(training, model);
-  const gradientNorm = Math.min(multiplier * residual * Math.sqrt(usualLeverage), greatest.gradient);
+  const gradientMultiplier = size.nonzero ? Math.min(multiplier, SPARSE_LABEL.maxMultiplier) : multiplier;
+  const gradientNorm = Math.min(gradientMultiplier * residual * Math.sqrt(usualLeverage), greatest.gradient);
   const hessianNorm = Math.min(multiplier * curvature * usualLeverage, greatest.hessian);
   return {
     ...model,

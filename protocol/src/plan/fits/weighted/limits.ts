@@ -7,7 +7,7 @@ import { clamp, type Measured } from '../estimator.ts';
 import { boundMultiplier, type FitSize } from './bounds.ts';
 import { hasNumericLabel, type ColumnScales } from './design.ts';
 import type { WeightedModel } from './model.ts';
-import { DEVIATION_RATIO, EXPOSURE_DEVIATIONS, RESIDUAL_LIMIT } from './tuning.ts';
+import { DEVIATION_RATIO, EXPOSURE_DEVIATIONS, RESIDUAL_LIMIT, SPARSE_LABEL } from './tuning.ts';
 
 /** As a part of the label's range. */
 const residualUnit = ({ kind }: PlanTraining, { centres, scales }: ColumnScales): number =>
@@ -33,6 +33,12 @@ export const firstLimits = (training: PlanTraining, found: ColumnScales, size: F
   const deviation = scales.at(-1)! / residualUnit(training, found);
   const longest = centres.at(-2)! + multiplier * EXPOSURE_DEVIATIONS * scales.at(-2)!;
   const exposureLimit = training.weighted!.hasTime ? Math.min(longest, 1) : 1;
+  if (size.nonzero) {
+    const limit = multiplier * SPARSE_LABEL.limitRatio * size.nonzero.rootMeanSquare;
+    const residualLimit = limit > SPARSE_LABEL.wholeRangeFrom ? widest : limit / residualUnit(training, found);
+    const least = (SPARSE_LABEL.leastResidualSize * size.nonzero.rootMeanSquare) / residualUnit(training, found);
+    return { residualSize: Math.max(deviation, least), residualLimit, exposureLimit };
+  }
   const residualLimit = Math.min(multiplier * RESIDUAL_LIMIT.leastDeviations * deviation, widest);
   return { residualSize, residualLimit, exposureLimit };
 };
@@ -42,6 +48,11 @@ export const nextResidualLimit = (training: PlanTraining, model: WeightedModel, 
   const { leastDeviations, oneSidedShare, leastFactor, mostFactor } = RESIDUAL_LIMIT;
   const [within = 0, above = 0, below = 0] = sums.values.map((sum) => Math.max(sum, 0) / size.people);
   const noiseStdDev = sums.noise / size.people;
+  if (size.nonzero) {
+    // The zeros must not narrow the limit. It doubles while it clearly clips anybody.
+    const clips = Math.max(above, below) > SPARSE_LABEL.clearDeviations * noiseStdDev;
+    return clips ? { residualLimit: Math.min(2 * model.residualLimit, widestLimit(training, model)) } : {};
+  }
   const multiplier = boundMultiplier(training, model, size);
   const deviation = DEVIATION_RATIO * Math.max(within + above + below, noiseStdDev);
   const factorForSpread = multiplier * leastDeviations * deviation;

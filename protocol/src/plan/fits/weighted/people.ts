@@ -16,12 +16,14 @@ import { inner } from '../symmetric.ts';
 import { whiten } from './basis.ts';
 import { coefficientCount, hasNumericLabel, termReader } from './design.ts';
 import type { WeightedModel } from './model.ts';
-import type { Scratch } from '../../person-guard.ts';
+import { unguardedScratch, type Scratch } from '../../person-guard.ts';
 
 /** Without the weight, the gradient is `residual` z and the Hessian is `curvature` z z'. */
 interface Outcome {
   readonly weight: number;
   readonly residual: number;
+  /** The residual of a plain fit, which neither clips nor censors early. */
+  readonly plainResidual: number;
   readonly curvature: number;
   /** The part of the person's time that counts. */
   readonly timeKept: number;
@@ -52,7 +54,8 @@ const logistic: Family =
     const risk = logisticCurve(predictor);
     const curvature = risk * (1 - risk);
     const weight = 1 / Math.max(1, normOf(model, leverage, Math.max(risk, 1 - risk), curvature));
-    return { weight, residual: row[features.length]! - risk, curvature, timeKept: 1, relativeResidual: 0 };
+    const residual = row[features.length]! - risk;
+    return { weight, residual, plainResidual: residual, curvature, timeKept: 1, relativeResidual: 0 };
   };
 
 /**
@@ -73,6 +76,7 @@ const linear: Family = ({ features, label }, model, isLast) => {
     return {
       weight: 1 / Math.max(1, normOf(model, leverage, worst, 1)),
       residual: clamp(error, -limit, limit),
+      plainResidual: error,
       curvature: huberSlope(error / limit, isLast),
       timeKept: 1,
       relativeResidual: error / limit,
@@ -106,6 +110,7 @@ const poisson: Family = (training, model, isLast) => {
     return {
       weight: 1 / Math.max(1, normOf(model, leverage, worst, most)),
       residual: Math.min(error, limit),
+      plainResidual: error / timeKept,
       curvature: expected * huberSlope(Math.max(relativeResidual, 0), isLast),
       timeKept,
       relativeResidual: Math.max(relativeResidual, -1),
@@ -143,12 +148,14 @@ const cox: Family = ({ features }, model, _isLast, scratch) => {
     const meanEventTime = step + seen * (1 - seen / 2);
     const end = Math.min(limit, event * meanEventTime + (1 - event) * time);
     const hasValidTime = Number(parts > 0);
+    const plainExpected = hazard.until(event * (step + 0.5) + (1 - event) * time, risk)[0]!;
     const integrals = hazard.until(end, risk);
     const observed = event * seen;
     const gradient = trendsAt(model.ranks[step]!).map((trend, i) => observed * trend - integrals[1 + i]!);
     return {
       weight: hasValidTime / worst,
       residual: observed - integrals[0]!,
+      plainResidual: hasValidTime * (event - plainExpected),
       curvature: integrals[0]!,
       timeKept: limit / Math.max(time, limit),
       relativeResidual: 0,
@@ -198,3 +205,7 @@ export const personReader = (
     return { x, z, gradient, outcome, complete };
   };
 };
+
+/** Says how the last round treats a made-up person. */
+export const outcomeOfRow = (training: PlanTraining, model: WeightedModel, row: FeatureRow): Outcome =>
+  personReader(training, model, true, unguardedScratch)(row).outcome;

@@ -3,7 +3,7 @@
  * ends of the ranges. docs/design/models.md has the reasons.
  *
  *   first round    counts and centres (scales.ts)
- *   second round   spreads, and a Cox model's life table
+ *   second round   spreads, and a Cox model's life table or a label's sizes (sparse-label.ts)
  *   later rounds   weighted gradient and Hessian (people.ts), for a step and a basis (step.ts)
  *   last round     the same, and the sums for standard errors and warnings
  *
@@ -25,15 +25,17 @@ import {
 } from '../estimator.ts';
 import { lifeTableSegment, lifeTablesOf } from '../survival.ts';
 import { identityBasis } from './basis.ts';
-import { hessianSignalToNoise, boundMultiplier, withBounds, type FitSize } from './bounds.ts';
+import { hessianSignalToNoise, withBounds, type FitSize } from './bounds.ts';
 import { coefficientCount, hasNumericLabel, termCount, timeSteps } from './design.ts';
 import { firstLimits, nextResidualLimit } from './limits.ts';
 import { baseLogOdds, decodeModel, encodeModel, isModel, type WeightedModel } from './model.ts';
 import { riskSegment, riskSlopeSegment } from './risks.ts';
 import { centreSegment, firstScales, secondScales, spreadSegment } from './scales.ts';
+import { magnitudeSegment, nonzeroLabelsOf, withSparseLabel } from './sparse-label.ts';
 import { dampedNewtonStep } from './step.ts';
 import {
   aucMeasurement,
+  lostGradientSegment,
   meatSegment,
   newtonSegment,
   removedSegment,
@@ -42,6 +44,7 @@ import {
   traceSegment,
   type SegmentMaker,
 } from './sums.ts';
+import { LOST_GRADIENT, SPARSE_LABEL } from './tuning.ts';
 
 /** In percent of the budget. Each step between gets more than the one before. */
 const BUDGET = { centres: 4, spreads: 3, between: 31, last: 62 };
@@ -68,6 +71,8 @@ const SEGMENTS = {
   tails: tailSegment,
   risks: riskSegment,
   riskSlopes: riskSlopeSegment,
+  magnitudes: magnitudeSegment,
+  lostGradient: lostGradientSegment,
 } satisfies Record<string, SegmentMaker>;
 type SumName = keyof typeof SEGMENTS;
 type Share = readonly [name: SumName, share: number];
@@ -79,6 +84,9 @@ const hasAuc = (training: PlanTraining, round: number): boolean => training.kind
 /** The variance of a yes-or-no outcome follows from its model, and any other must be measured. */
 const hasDispersion = ({ kind }: PlanTraining): boolean => kind === 'ols' || kind === 'poisson';
 
+const isRevised = ({ weighted }: PlanTraining): boolean => weighted!.revision !== undefined;
+const hasMagnitudes = (training: PlanTraining): boolean => isRevised(training) && hasNumericLabel(training);
+
 const lastShares = (training: PlanTraining): Share[] => {
   const hasRisks = training.weighted!.risksOf !== undefined;
   return [
@@ -89,6 +97,7 @@ const lastShares = (training: PlanTraining): Share[] => {
     ['tails', 0.02],
     ['risks', hasRisks ? 0.06 : 0],
     ['riskSlopes', hasRisks ? 0.04 : 0],
+    ['lostGradient', isRevised(training) ? LOST_GRADIENT.share : 0],
   ];
 };
 
@@ -99,7 +108,11 @@ const sharesOf = (training: PlanTraining, round: number): Share[] => {
     ...others.filter(([, share]) => share > 0),
   ];
   if (round === 0) return beside('centres', [['counts', COUNT_SHARE]]);
-  if (round === 1) return beside('spreads', [['table', training.kind === 'cox' ? LIFE_TABLE_SHARE : 0]]);
+  if (round === 1)
+    return beside('spreads', [
+      ['table', training.kind === 'cox' ? LIFE_TABLE_SHARE : 0],
+      ['magnitudes', hasMagnitudes(training) ? SPARSE_LABEL.share : 0],
+    ]);
   if (isLast(training, round)) return beside('newton', lastShares(training));
   return beside('newton', [['residuals', hasNumericLabel(training) ? EARLY_RESIDUAL_SHARE : 0]]);
 };
@@ -113,6 +126,7 @@ const realSegmentsOf = (training: PlanTraining, round: number) =>
 const rememberedAfter = (training: PlanTraining, round: number): SumName[] => [
   'counts',
   ...(training.kind === 'cox' && round > 0 ? (['table'] as const) : []),
+  ...(hasMagnitudes(training) && round > 0 ? (['magnitudes'] as const) : []),
   ...(isLast(training, round) ? sharesOf(training, round).map(([name]) => name) : []),
 ];
 
@@ -131,6 +145,11 @@ export const fitSizeOf = (counts: Measured): FitSize => ({
   people: clamp(counts.values[0]! + counts.values[1]!, 1, MAX_COUNT),
   noise: counts.noise * Math.sqrt((BUDGET.centres * COUNT_SHARE) / BUDGET.last),
 });
+
+export const sizeWithLabels = (training: PlanTraining, { counts, magnitudes }: WeightedSums): FitSize => {
+  const size = fitSizeOf(counts!);
+  return { ...size, nonzero: magnitudes && nonzeroLabelsOf(training, size.people, magnitudes) };
+};
 
 const centred = (training: PlanTraining, { counts, centres }: WeightedSums): WeightedModel => {
   const found = firstScales(training, fitSizeOf(counts!).people, labelCounts(counts!)[1], centres!);
@@ -153,9 +172,10 @@ const standardized = (
   training: PlanTraining,
   model: WeightedModel,
   { counts, spreads, table }: WeightedSums,
+  size: FitSize,
 ): WeightedModel => {
-  const size = fitSizeOf(counts!);
-  const found = secondScales(training, model, size.people, spreads!);
+  const measured = secondScales(training, model, size.people, spreads!);
+  const found = size.nonzero ? withSparseLabel(training, measured, size.people, size.nonzero) : measured;
   const events = Math.max(labelCounts(counts!)[1], 1);
   const baseline = table && baselineOf(lifeTablesOf(table, 1).groups[0]!, table.noise, events);
   return { ...model, ...found, ...firstLimits(training, found, size), ...baseline };
@@ -164,21 +184,20 @@ const standardized = (
 const improved = (
   training: PlanTraining,
   model: WeightedModel,
-  { counts, newton, residuals }: WeightedSums,
-): WeightedModel => {
-  const size = fitSizeOf(counts!);
-  return {
-    ...dampedNewtonStep(training, model, newton!, boundMultiplier(training, model, size)),
-    ...(residuals && nextResidualLimit(training, model, size, residuals)),
-  };
-};
+  { newton, residuals }: WeightedSums,
+  size: FitSize,
+): WeightedModel => ({
+  ...dampedNewtonStep(training, model, newton!, size),
+  ...(residuals && nextResidualLimit(training, model, size, residuals)),
+});
 
 const nextModel = (training: PlanTraining, before: ModelState | undefined, sums: WeightedSums): WeightedModel => {
   if (!before) return centred(training, sums);
   const model = decodeModel(training, before.parameters);
   if (isLast(training, before.rounds)) return model;
-  const next = before.rounds === 1 ? standardized(training, model, sums) : improved(training, model, sums);
-  return withBounds(training, next, fitSizeOf(sums.counts!), training.rounds - before.rounds - 1);
+  const size = sizeWithLabels(training, sums);
+  const next = before.rounds === 1 ? standardized(training, model, sums, size) : improved(training, model, sums, size);
+  return withBounds(training, next, size, training.rounds - before.rounds - 1);
 };
 
 /** With a lower `hessianSignalToNoise`, noise would leave the intervals unbounded. */

@@ -7,10 +7,11 @@ import { clamp, type Measured } from '../estimator.ts';
 import { hessianError } from '../numerics.ts';
 import { inner, quadraticForm, times, withEigenvalues, type Symmetric, type Vector } from '../symmetric.ts';
 import { basisColumns, shrunkEigenpairs, nextBasis, stepInBasis } from './basis.ts';
+import { boundMultiplier, type FitSize } from './bounds.ts';
 import { indicatorSteps } from './design.ts';
 import type { WeightedModel } from './model.ts';
 import { splitNewton } from './sums.ts';
-import { DAMPING, WHITENING } from './tuning.ts';
+import { DAMPING, SPARSE_LABEL, WHITENING } from './tuning.ts';
 
 /**
  * Limits the change of a category's coefficient. Where a small group has 11 times the expected
@@ -55,12 +56,12 @@ const shrinkageOf = ({ values, noise }: Measured): number => {
   return clamp(1 - noiseShare, DAMPING.leastShrinkage, 1);
 };
 
-/** `sums` are those of `newtonSegment`, and `multiplier` is that of the bounds. */
+/** `sums` are those of `newtonSegment`. */
 export const dampedNewtonStep = (
   training: PlanTraining,
   model: WeightedModel,
   sums: Measured,
-  multiplier: number,
+  fitSize: FitSize,
 ): WeightedModel => {
   const { gradient, hessian: measured } = splitNewton(sums, model);
   const size = model.coefficients.length;
@@ -83,7 +84,9 @@ export const dampedNewtonStep = (
   const newtonStep = times(inverse, gradient.values).map((value) => value * shrinkage);
   const changes = times(columns, training.kind === 'ols' ? newtonStep : damped(newtonStep));
 
-  const maxLeverage = WHITENING.maxLeverage * size * multiplier * multiplier;
+  const multiplier = boundMultiplier(training, model, fitSize);
+  const leverageRatio = fitSize.nonzero ? SPARSE_LABEL.maxLeverage : WHITENING.maxLeverage;
+  const maxLeverage = leverageRatio * size * multiplier * multiplier;
   const ridges = indicators.map((step, i) => (i === 0 ? 0 : WHITENING.leastRidge + (step * step) / maxLeverage));
   const toWhiten = withEigenvalues(pairs, (value) => Math.max(value, WHITENING.eigenvalueFloor * floor));
   return {

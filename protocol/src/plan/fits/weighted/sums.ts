@@ -7,9 +7,10 @@ import type { PlanTraining } from '../../models/plan.ts';
 import { TRENDS } from '../baseline.ts';
 import { completeness, realSegment, type Measured, type RealSegment } from '../estimator.ts';
 import { inner, writeProducts } from '../symmetric.ts';
-import { coefficientCount, featureCount, termReader } from './design.ts';
+import { coefficientCount, featureCount, termCount, termReader } from './design.ts';
 import { decodeModel, type WeightedModel } from './model.ts';
 import { personReader, type Person } from './people.ts';
+import { LOST_GRADIENT } from './tuning.ts';
 
 /** `share` is the segment's part of its round's budget. */
 export type SegmentMaker = (training: PlanTraining, share: number, isLast: boolean) => RealSegment;
@@ -77,6 +78,23 @@ export const removedSegment = overPeople(
   () => 1,
   ({ outcome, complete }, _, into) => into.fill(complete * (1 - outcome.weight * outcome.timeKept)),
 );
+
+/**
+ * The plain gradient minus the weighted one. The inverse Hessian turns its sum into each term's
+ * distance from the plain fit. A person's part is clipped, so the sum tends to understate that.
+ */
+export const lostGradientSegment: SegmentMaker = (training, share, isLast) =>
+  realSegment(termCount(training), share, (parameters, scratch) => {
+    const model = decodeModel(training, parameters);
+    const personOf = personReader(training, model, isLast, scratch);
+    return {
+      norm: LOST_GRADIENT.norm * model.gradientBound,
+      write: (row, into) => {
+        const { z, gradient, outcome, complete } = personOf(row);
+        for (let i = 0; i < into.length; i++) into[i] = complete * outcome.plainResidual * z[i]! - gradient[i]!;
+      },
+    };
+  });
 
 /** The sizes of the residuals within their limit, and the people above and below it. */
 export const residualSegment = overPeople(

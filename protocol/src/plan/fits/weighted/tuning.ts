@@ -76,3 +76,33 @@ export const WHITENING = {
   /** Over a step's floor. A basis that is stretched too far does less harm than a long step. */
   eigenvalueFloor: 0.6,
 };
+
+/** Evidence: tools/bench/bias, on seeds below 1000. */
+export const LOST_GRADIENT = {
+  /** Its part of the last round's budget. */
+  share: 0.08,
+  /** Its bound over the gradient's. A lower one has less noise, but understates more. */
+  norm: 0.5,
+};
+
+/** A label that is mostly zero. Evidence: the same, and Hillstrom's e-mail campaign. */
+export const SPARSE_LABEL = {
+  /** The histogram's part of the second round's budget. */
+  share: 0.4,
+  /** The least share of the people whose label is zero. */
+  leastZeros: 0.6,
+  /** Noise alone gives a count of so many standard deviations once in 700 times. */
+  clearDeviations: 3,
+  /** The limit of the residuals, over the root mean square of the labels that are not zero. */
+  limitRatio: 4,
+  /** A limit beyond this part of the range would save too little noise to risk a bias. */
+  wholeRangeFrom: 0.5,
+  /** In place of `WHITENING`'s, whose ridge makes Hillstrom's intervals a third wider. */
+  maxLeverage: 30,
+  /** Under a wider bound of the gradient, the rounding of the zeros' tiny residuals would show. */
+  maxMultiplier: 20,
+  /** A usual residual is at least this part of the nonzero labels, so the meat clips none. */
+  leastResidualSize: 1 / 6,
+  /** Counts with a lower root mean square are rare events, which `SPARE_EVENTS` allows for. */
+  leastCount: 4,
+};

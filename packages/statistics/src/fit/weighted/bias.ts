@@ -1,0 +1,168 @@
+/**
+ * Judges for each term how far the plain fit's coefficient may lie from the weighted one. Weights,
+ * clipping and early censoring can fall on one small group, which a total over everybody hides.
+ *
+ * Evidence for the constants: tools/bench/bias, on seeds below 1000.
+ */
+import {
+  hasUnitWeights,
+  inner,
+  outcomeOfRow,
+  times,
+  type PlanTraining,
+  type WeightedModel,
+  type WeightedSums,
+} from '@scs/protocol/plan';
+import type { Estimate } from '../../estimates.ts';
+import { Z95 } from '../../numbers/gaussian.ts';
+import { chiSquareTail, mapped } from '../estimates.ts';
+import type { LastStep } from './covariance.ts';
+import type { Term } from './terms.ts';
+
+interface LastRound {
+  readonly training: PlanTraining;
+  readonly model: WeightedModel;
+  readonly sums: WeightedSums;
+  readonly last: LastStep;
+  readonly isMostlyClipped: boolean;
+}
+
+/** By how many standard errors each end of an interval must move outward. */
+export interface Bias {
+  readonly below: number;
+  readonly above: number;
+}
+
+/** A bias counts from so many standard errors on. A worst case is unlikely, and needs more. */
+const NOTABLE = { measured: 0.5, censoring: 1, separation: Z95 };
+
+/** Noise alone then marks some term in about one fit of 20, however many terms that has. */
+const noiseThreshold = (terms: number): number => Math.sqrt(2 * Math.log(6 * terms));
+
+/** A Newton step towards the plain fit, to the far end of its noise. 0 if noise explains it. */
+const measuredShift = (
+  { training, model, sums: { lostGradient }, last }: LastRound,
+  term: Term,
+  standardError: number,
+): number => {
+  const isPlain = training.kind === 'logit' && hasUnitWeights(training, model);
+  if (!lostGradient || isPlain) return 0;
+  const { values, noise } = lostGradient;
+  const influence = times(last.inverseHessian, term.direction).slice(0, values.length);
+  const shift = inner(influence, values);
+  const noiseStdDev = noise * Math.hypot(...influence);
+  const least = Math.max(noiseThreshold(values.length) * noiseStdDev, NOTABLE.measured * standardError);
+  return Math.abs(shift) > least ? shift + Math.sign(shift) * Z95 * noiseStdDev : 0;
+};
+
+const rareValueOf = ({ model }: LastRound, feature: number): number => (model.centres[feature]! < 0.5 ? 1 : 0);
+
+/** A person with this value of an indicator, mean values otherwise, and the least label. */
+const typicalPerson = ({ training, model }: LastRound, feature: number, value: number) => {
+  const { features, weighted } = training;
+  const row = features.map(({ name, most }, i) => {
+    if (name === features[feature]!.name) return i === feature ? value : 0;
+    const isTime = weighted!.hasTime && i === features.length - 1;
+    return isTime ? most : most * model.centres[i]!;
+  });
+  const [label, complete] = [0, 1];
+  return outcomeOfRow(training, model, [...row, label, complete]);
+};
+
+/**
+ * A Cox model censors people early by a public rule. At worst, none of them has the event later.
+ * Their group then has the same events over a longer time at risk, and so a lower hazard.
+ */
+const censoringShift = (round: LastRound, feature: number, standardError: number): number => {
+  const fallOfLogHazard = (value: number): number => {
+    const { residual, plainResidual } = typicalPerson(round, feature, value);
+    // Without an event, a residual is minus the cumulative hazard.
+    const survivors = Math.exp(residual);
+    const unseenHazard = residual - plainResidual;
+    return Math.log1p((survivors * unseenHazard) / (1 - survivors));
+  };
+  const shift = fallOfLogHazard(0) - fallOfLogHazard(1);
+  return Math.abs(shift) > NOTABLE.censoring * standardError ? shift : 0;
+};
+
+/**
+ * Wald's interval is too short on the side where a category runs out of one outcome (Hauck and
+ * Donner 1977). If its information falls as exp(-k x), a Newton step s stands for -ln(1 - k s) / k.
+ * Returns how far that lies beyond the interval, for the longest step that the noise allows.
+ */
+const separationShift = (round: LastRound, term: Term, feature: number, standardError: number): number => {
+  const { training, last } = round;
+  const rareValue = rareValueOf(round, feature);
+  const risk = training.kind === 'logit' ? -typicalPerson(round, feature, rareValue).residual : 0;
+  const decay = rareValue === 1 ? 2 * risk - 1 : 1 - 2 * risk;
+  const side = Math.sign(decay);
+  const rate = Math.abs(decay);
+  const step = side * inner(term.direction, last.step);
+  const longest = step + Z95 * last.noiseAlong(term.direction);
+  const solution = rate * longest < 1 ? -Math.log1p(-rate * longest) / rate : Infinity;
+  const beyond = solution - (step + Z95 * standardError);
+  return beyond > NOTABLE.separation * standardError ? side * beyond : 0;
+};
+
+/** A group spends big if its mean exceeds these multiples of everybody's and of the limit. */
+const BIG_SPENDERS = { mean: 2.5, limit: 0.4 };
+
+/**
+ * An amount's spread grows with its mean, but a linear model has one limit for all residuals. It
+ * clips much of a group whose mean comes near that limit, and nothing says by how much.
+ */
+const clippingShift = (round: LastRound, feature: number): number => {
+  const { centres, scales, residualLimit } = round.model;
+  const coversRange = residualLimit * scales.at(-1)! >= 1;
+  const rareValue = rareValueOf(round, feature);
+  const groupMean = -typicalPerson(round, feature, rareValue).plainResidual;
+  const mean = centres.at(-1)! / scales.at(-1)!;
+  if (coversRange || groupMean < Math.max(BIG_SPENDERS.mean * mean, BIG_SPENDERS.limit * residualLimit)) return 0;
+  return rareValue === 1 ? Infinity : -Infinity;
+};
+
+/** A rare category's lost gradient can drown in the noise, but the model shows causes for free. */
+const shiftsOfRareCategory = (round: LastRound, term: Term, standardError: number): number[] => {
+  if (!term.isRare || term.features.length > 1) return [];
+  const feature = term.features[0]!;
+  if (round.training.kind === 'ols') return [clippingShift(round, feature)];
+  const separation = separationShift(round, term, feature, standardError);
+  return round.training.kind === 'cox' ? [separation, censoringShift(round, feature, standardError)] : [separation];
+};
+
+/** If most of the label was clipped away, its effects can be any multiple of those found. */
+const shiftsOfLostLabel = ({ value, features }: Term, standardError: number): number[] => {
+  const hasKnownSign = features.length > 0 && Math.abs(value) > Z95 * standardError;
+  return hasKnownSign ? [Math.sign(value) * Infinity] : [-Infinity, Infinity];
+};
+
+/** Returns undefined if nothing shows a bias that could outweigh the interval. */
+export const biasOf = (round: LastRound, term: Term, standardError: number): Bias | undefined => {
+  if (standardError === Infinity) return undefined;
+  const shifts = [
+    measuredShift(round, term, standardError),
+    ...shiftsOfRareCategory(round, term, standardError),
+    ...(round.isMostlyClipped ? shiftsOfLostLabel(term, standardError) : []),
+  ];
+  if (shifts.every((shift) => shift === 0)) return undefined;
+  return { below: -Math.min(0, ...shifts) / standardError, above: Math.max(0, ...shifts) / standardError };
+};
+
+/** Widens the interval, and marks the number. */
+export const withBias = (estimate: Estimate, standardError: number, bias: Bias | undefined): Estimate => {
+  if (!bias || standardError === Infinity) return estimate;
+  const { value, low, high } = estimate;
+  return { value, low: low - bias.below * standardError, high: high + bias.above * standardError, noiseOnly: true };
+};
+
+/** Wald's test of the value nearest to zero that the bias allows. */
+export const pValueOf = (value: number, standardError: number, bias: Bias | undefined): number => {
+  const towardsZero = (value > 0 ? bias?.below : bias?.above) ?? 0;
+  return chiSquareTail(Math.max(Math.abs(value) / standardError - towardsZero, 0) ** 2, 1);
+};
+
+/** Transforms an estimate, and keeps its mark. */
+export const mappedWithMark = (estimate: Estimate, change: (value: number) => number): Estimate => ({
+  ...estimate,
+  ...mapped(estimate, change),
+});
