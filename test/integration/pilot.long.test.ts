@@ -46,7 +46,7 @@ test("A4: a study's search for a bound and its survival curve run, and name the 
   const { command } = system;
   const survival = ['fit', 'survival', '--time', 'cents', '--event', 'young', '--until', '1800'];
   const [mean, curve] = await Promise.all([
-    command(['sql', 'SELECT avg(spend) FROM retail.purchase', '--usage', 'marketing', '--budget', '50%']),
+    command(['sql', 'SELECT avg(spend) FROM retail.purchase', '--usage', 'marketing', '--budget', '50%', '--notes']),
     command([...survival, HOUSEHOLDS, '--usage', 'training', '--budget', '45%']),
   ]);
   expect(mean).toContain('found the bounds in 3 of 3 Vaults');

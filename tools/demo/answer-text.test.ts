@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest';
+import { noteOf } from '@scs/protocol/core';
 import { answerText, type PrintedAnswer } from './answer-text.ts';
 
 const january = { value: 218_686, low: 176_555, high: 269_874 };
@@ -19,8 +20,12 @@ const answer: PrintedAnswer = {
         { month: '2017-03-01', sales: null },
       ],
       suppressed: [],
-      notes: ['A note.'],
+      addedBack: [{ share: 0.09 }],
     },
+  ],
+  allNotes: [
+    { ...noteOf('top-list-uncertain', 'A note.'), statement: 0 },
+    { ...noteOf('both-signs', 'A detail.'), statement: 0 },
   ],
   tasks: [
     {
@@ -47,6 +52,7 @@ month            sales     95 % interval   truth
 2017-02-01       $1.50   -$0.80 to $3.80   $4.00  missed
 2017-03-01  suppressed
 - A note.
+- Clipping: 9 % added back.
 
 1 of 2 confidence intervals hold the truth. In the long run, 95 of 100 should.
 The answer cost 5.5 SYM, and at most epsilon 5.11 for a person in all 2 Vaults (task/report).`);

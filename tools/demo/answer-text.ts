@@ -1,17 +1,21 @@
 /** Prints an answer with the truth beside each number, and cents as dollars. */
-import type { AnsweringTask } from '@scs/client/internal/api/answer.ts';
+import type { AnsweringTask, CodedNote } from '@scs/client/internal/api/answer.ts';
+import { briefNotes } from '@scs/client/internal/sql/output/brief-notes.ts';
+import { clippingSentences } from '@scs/client/internal/sql/output/closing-line.ts';
 import { tableLines, type TextColumn } from '@scs/client/internal/sql/output/text.ts';
 import { figuresOf } from '@scs/client/internal/sql/output/values.ts';
+import { textsOf, type Note } from '@scs/protocol/core';
 import { formatNumber } from '@scs/statistics/internal/numbers/number-text.ts';
 import { cellName, type ComparedNumber, type SqlAnswer } from './truth.ts';
 
-type Statement = SqlAnswer & { readonly notes: readonly string[] };
+type Statement = SqlAnswer & { readonly addedBack: readonly { readonly share: number }[] };
 type Task = Pick<AnsweringTask, 'name' | 'purpose' | 'vaults' | 'price' | 'privacyLoss' | 'provisional'>;
 /** The parts of `kubectl symphony sql -o json` that the demo shows. */
 export interface PrintedAnswer {
   readonly warnings: readonly string[];
   readonly statements: readonly Statement[];
   readonly tasks: readonly Task[];
+  readonly allNotes: readonly (Note & CodedNote)[];
 }
 
 const holds = ({ low, high, truth = 0 }: ComparedNumber): boolean =>
@@ -37,7 +41,11 @@ const cellsOf = (number: ComparedNumber, isMoney: boolean): readonly string[] =>
   ];
 };
 
-const tableOf = ({ title, columns, rows, notes }: Statement, numbers: readonly ComparedNumber[]): string => {
+const tableOf = (
+  { title, columns, rows, addedBack }: Statement,
+  notes: readonly Note[],
+  numbers: readonly ComparedNumber[],
+): string => {
   const keys = columns.filter(({ noised }) => !noised);
   const cells = rows.map((row) => cellName(keys.map(({ name }) => row[name])));
   const shown = columns.flatMap(({ name, noised, unit }): TextColumn[] => {
@@ -50,8 +58,9 @@ const tableOf = ({ title, columns, rows, notes }: Statement, numbers: readonly C
       (heading, i) => ({ cells: [heading, ...texts.map((text) => text[i] ?? '')], alignRight: true }),
     );
   });
-  const bounds = columns.flatMap(({ name, bound }) => (bound ? `${name}: ${bound}.` : []));
-  return [`-- ${title}`, ...tableLines(shown), ...[...notes, ...bounds].map((note) => `- ${note}`)].join('\n');
+  const bounded = columns.flatMap(({ name, bound }) => (bound ? name : []));
+  const below = [...textsOf(briefNotes(notes)), ...clippingSentences({ columns: bounded, addedBack, notes })];
+  return [`-- ${title}`, ...tableLines(shown), ...below.map((note) => `- ${note}`)].join('\n');
 };
 
 const PURPOSES = {
@@ -72,6 +81,7 @@ export const answerText = (answer: PrintedAnswer, compared: readonly (readonly C
     ...answer.tasks.map(costOf),
     ...(answer.tasks.some(({ provisional }) => provisional) ? ['The answer can still be challenged.'] : []),
   ];
-  const tables = answer.statements.map((statement, i) => tableOf(statement, compared[i]!));
+  const notesOn = (index: number) => answer.allNotes.filter(({ statement }) => statement === index);
+  const tables = answer.statements.map((statement, i) => tableOf(statement, notesOn(i), compared[i]!));
   return [...answer.warnings, ...tables, summary.join('\n')].join('\n\n');
 };

@@ -9,6 +9,7 @@ import { lacking, outputOption, type InvocationOf, type Options } from '../shell
 import { GENESIS_OPTIONS, KUBE_OPTIONS } from '../shell/options.ts';
 import { LOOKUP_OPTION } from '../sql/lookups.ts';
 import { askOptions, option, sourceOption, TASK_OPTIONS, TODAY_OPTION, whole } from '../sql/options.ts';
+import { NOTES_OPTION } from '../sql/notes-option.ts';
 
 export const FIT_OPTIONS = {
   formula: {
@@ -38,6 +39,7 @@ export const FIT_OPTIONS = {
     help: 'what people must have consented to: analytics (default), or training, which trees need',
   },
   output: outputOption('text, json, csv, onnx, or model: the file that an audience scores with'),
+  ...NOTES_OPTION,
   data: { value: 'PATH', help: 'fit to files on this machine, beside the fit without noise; one Vault, repeatable' },
   policy: { value: 'POLICY', help: 'with --data: production (default), study, or a file, as for try' },
   runs: {

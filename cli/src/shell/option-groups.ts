@@ -6,7 +6,7 @@ const HEADINGS: Readonly<Record<string, readonly string[]>> = {
   'A trial on this machine': ['data', 'policy', 'runs'],
   'Reading files': ['subject', 'identifier', 'mapping', 'format', 'encoding', 'sheet', 'time-zone'],
   'Vaults and price': ['vaults', 'quorum', 'max-fee'],
-  Output: ['output', 'out'],
+  Output: ['output', 'notes', 'out'],
   Chain: ['wallet-secret', 'chain-url', 'contract'],
   'Group and cluster': ['genesis', 'system-namespace', 'namespace', 'context', 'kubeconfig'],
 };

@@ -43,7 +43,7 @@ const earlier = [{ rows: [[{ text: '58', interval: { low: 4, high: Infinity } }]
 
 const opened = async (printed: typeof proof.printed) => {
   await saveResult(at('saved'), { ...proof, printed });
-  return symphony(['result', '-f', at('saved'), '--keys', at('keys')]);
+  return symphony(['result', '-f', at('saved'), '--keys', at('keys'), '--notes']);
 };
 
 test('only a file without printed numbers says that its intervals are recomputed', async () => {

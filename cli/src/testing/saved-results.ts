@@ -57,7 +57,7 @@ export const savedResults = (folder: string, now: Date): SavedResults => {
     at,
     released: (file) => readFileSync(at(`released/${file}`), 'utf8'),
     scs,
-    printed: (name, format) => scs('result', '-f', at(`${name}.saved`), '-o', format),
+    printed: (name, format) => scs('result', '-f', at(`${name}.saved`), '-o', format, '--notes'),
     openInLibrary: (name) => library.open({ file: at(`${name}.saved`) }),
   };
 };

@@ -7,6 +7,8 @@ export interface TrialHooks {
   readonly progress?: (line: string) => void;
   /** Gets the notes on the files as values, besides their lines. */
   readonly onNotes?: (notes: readonly Note[]) => void;
+  /** Prints only the warnings that could change a decision. `onNotes` still gets all. */
+  readonly isBrief?: boolean;
   /** Each `--mapping` overrides these. */
   readonly mappings?: readonly FileMapping[];
   /** Opens the files, and may reuse the records of an earlier question. */

@@ -2,7 +2,7 @@
 import { noteOf, type Note, type NoteCode } from '@scs/protocol/core';
 import type { Policy } from '@scs/protocol/governance';
 import { readText, ScsError, UsageError } from '@scs/client/core';
-import { formatNumber } from '@scs/client/sql';
+import { briefNotes, formatNumber } from '@scs/client/sql';
 import { withTableFile } from '@scs/client/tables';
 import { dummyRecords, fileRecords, optimiseKernelsEagerly, type FileRecords, type TrialRecords } from '@scs/trial';
 import { mappingsOption } from '../import/mapping.ts';
@@ -63,6 +63,21 @@ const notesFor = ({ notes, files }: FileRecords, statement: string | undefined):
   );
 };
 
+const peopleText = (records: FileRecords, isGuess: boolean): string => {
+  const subjects = [...new Set(records.files.flatMap(({ subject }) => subject ?? []))].join(' and ');
+  const vaults = records.vaults().map(({ vault, people }) => `${formatNumber(people)} in ${vault}`);
+  return `people by ${subjects}${isGuess ? ' (a guess; see --subject)' : ''}: ${vaults.join(', ')}`;
+};
+
+/** A user who has yet to write a statement needs the names of the tables. */
+const briefReadLine = (records: FileRecords, hasStatement: boolean): string => {
+  const { files, notes } = records;
+  const size = files.reduce((sum, { rows }) => sum + rows, 0);
+  const tables = hasStatement ? '' : ` in ${[...new Set(files.map(({ table }) => table))].join(', ')}`;
+  const isGuess = notes.some(({ code }) => code === 'person-guessed' || code === 'people-guessed');
+  return `Read ${formatNumber(size)} ${size === 1 ? 'row' : 'rows'}${tables}, and ${peopleText(records, isGuess)}.`;
+};
+
 const readNote = (records: FileRecords, hasStatement: boolean): Note => {
   const { files, notes } = records;
   const tables = Map.groupBy(files, ({ table }) => table);
@@ -76,18 +91,16 @@ const readNote = (records: FileRecords, hasStatement: boolean): Note => {
     const size = own.reduce((sum, { rows }) => sum + rows, 0);
     return `${formatNumber(size)} ${size === 1 ? 'row' : 'rows'}${hasStatement && tables.size === 1 && rest.length === 0 ? '' : ` in table ${table}`}`;
   });
-  const subjects = [...new Set(files.flatMap(({ subject }) => subject ?? []))].join(' and ');
-  const guess = notes.some(({ code }) => code === 'person-guessed') ? ' (a guess; see --subject)' : '';
-  const vaults = records.vaults().map(({ vault, people }) => `${formatNumber(people)} in ${vault}`);
-  const text = `Read ${sizes.join(', ')}, and people by ${subjects}${guess}: ${vaults.join(', ')}.${rest.join('')}`;
-  return noteOf(guess ? 'person-guessed' : 'files-read', text);
+  const isGuess = notes.some(({ code }) => code === 'person-guessed');
+  const text = `Read ${sizes.join(', ')}, and ${peopleText(records, isGuess)}.${rest.join('')}`;
+  return noteOf(isGuess ? 'person-guessed' : 'files-read', text);
 };
 
 /** Opens the files of `--data`. The caller closes the records. Throws ScsError. */
 export const openFiles = async (
   invocation: Invocation<'subject' | 'identifier' | 'data' | 'catalogue' | 'encoding' | 'sheet' | 'mapping'>,
   statement: string | undefined,
-  { progress, onNotes, mappings, open = fileRecords }: TrialHooks,
+  { progress, onNotes, mappings, isBrief, open = fileRecords }: TrialHooks,
 ): Promise<FileRecords> => {
   const { text, texts, err, signal } = invocation;
   const catalogue = await describedTables(invocation);
@@ -102,8 +115,9 @@ export const openFiles = async (
   const notes = notesFor(records, statement).filter(({ code }) => code !== 'person-guessed');
   const read = readNote(records, statement !== undefined);
   onNotes?.([read, ...notes]);
-  err(read.text);
-  for (const line of [...notes.map((note) => `Note: ${note.text}`), ...mappingAdvice(notes)]) err(line);
+  err(isBrief ? briefReadLine(records, statement !== undefined) : read.text);
+  const shown = isBrief ? briefNotes(notes) : notes;
+  for (const line of [...shown.map((note) => `Note: ${note.text}`), ...mappingAdvice(shown)]) err(line);
   return records;
 };
 

@@ -4,6 +4,7 @@ import { outputOption, type Options } from '../shell/command.ts';
 import { GENESIS_OPTIONS, KUBE_OPTIONS } from '../shell/options.ts';
 import { LOOKUP_OPTION } from '../sql/lookups.ts';
 import { BOUND_OPTIONS, QUESTIONS_OPTION } from '../sql/options.ts';
+import { NOTES_OPTION } from '../sql/notes-option.ts';
 
 export const TRY_OPTIONS = {
   data: {
@@ -36,6 +37,7 @@ export const TRY_OPTIONS = {
   vaults: { value: 'CHOICE', help: 'ask only these Vaults, such as north/main' },
   minimum: { value: 'N', help: "suppress cells of fewer people (default: the policy's minimum)" },
   output: outputOption('text, csv or json'),
+  ...NOTES_OPTION,
   console: { help: 'ask in your browser' },
   'no-open': { help: 'with --console: print the link and start no browser' },
   ...GENESIS_OPTIONS,

@@ -1,9 +1,10 @@
 /** Runs `try`: one report, the prompt or the console. */
+import type { Note } from '@scs/protocol/core';
 import { UsageError } from '@scs/client/core';
 import type { SqlSource } from '@scs/client/planner';
 import { loadPostgres } from '@scs/client/postgres';
 import { Trial, type TrialOptions } from '@scs/trial';
-import { FORMATS, printAnswer, type PrintableAnswer } from '@scs/client/sql';
+import { briefNotes, FORMATS, printAnswer, type PrintableAnswer } from '@scs/client/sql';
 import { lacking, quietIfInterrupted, type Invocation, type InvocationOf } from '../shell/command.ts';
 import { formatOf } from '../shell/options.ts';
 import { lookupsOption } from '../sql/lookups.ts';
@@ -13,6 +14,7 @@ import type { TRY_OPTIONS } from './options.ts';
 import { policyOption } from './policy.ts';
 import { runPrompt } from './prompt.ts';
 import type { TrialHooks } from './hooks.ts';
+import { isBrief, printerOf } from '../sql/notes-option.ts';
 
 /** Undefined where the user will type. */
 const sourceOf = async (invocation: Invocation<'file' | 'lookup', 'console'>): Promise<SqlSource | undefined> => {
@@ -29,7 +31,7 @@ const sourceOf = async (invocation: Invocation<'file' | 'lookup', 'console'>): P
 
 type Given = InvocationOf<typeof TRY_OPTIONS>;
 
-const trialOptions = (invocation: Given): TrialOptions => {
+const trialOptions = (invocation: Given, hooks: TrialHooks): TrialOptions => {
   const { err, signal } = invocation;
   return {
     ...askOptions(lacking(invocation, 'quorum', 'max-fee', 'name', 'fresh')),
@@ -37,8 +39,9 @@ const trialOptions = (invocation: Given): TrialOptions => {
     signal,
     onQuote: ({ preparation: { report }, warnings }) => {
       if (report.today) err(`current_date is ${report.today}.`);
+      const shown = hooks.isBrief ? briefNotes(warnings) : warnings;
       // A trial spends nothing, so it does not matter how long the budget would last.
-      for (const { code, text } of warnings) if (code !== 'budget-pace') err(`Warning: ${text}`);
+      for (const { code, text } of shown) if (code !== 'budget-pace') err(`Warning: ${text}`);
     },
   };
 };
@@ -60,7 +63,7 @@ export const tryReport = async (
   lookups: SqlSource['lookups'],
   hooks: TrialHooks,
 ): Promise<PrintableAnswer> => {
-  const options = trialOptions(invocation);
+  const options = trialOptions(invocation, hooks);
   const source = await sourceOption(invocation, 'try');
   using opened = await openTrial(invocation, source, hooks);
   return await opened.trial.ask({ ...source, lookups }, options);
@@ -69,13 +72,19 @@ export const tryReport = async (
 const run = async (invocation: Given): Promise<void> => {
   const { terminal } = invocation;
   const format = formatOf(invocation, FORMATS);
-  const options = trialOptions(invocation);
+  const fileNotes: Note[] = [];
+  const hooks: TrialHooks = {
+    progress: invocation.err,
+    isBrief: isBrief(invocation),
+    onNotes: (notes) => fileNotes.push(...notes),
+  };
+  const options = trialOptions(invocation, hooks);
   const source = await sourceOf(invocation);
   const lookups = await lookupsOption(invocation);
-  using opened = await openTrial(invocation, source, { progress: invocation.err });
+  using opened = await openTrial(invocation, source, hooks);
   const { trial, records } = opened;
   const answer = async (one: SqlSource) =>
-    printAnswer(invocation, format, await trial.ask({ ...one, lookups }, options));
+    printAnswer(printerOf(invocation), format, { ...(await trial.ask({ ...one, lookups }, options)), fileNotes });
   if (source) await answer(source);
   else if (invocation.flag('console') || !terminal)
     await (

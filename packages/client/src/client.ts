@@ -8,7 +8,7 @@ import type { Answer } from './api/answer.ts';
 import type { Client } from './api/client.ts';
 import type { AskOptions, ConnectOptions, FitOptions } from './api/options.ts';
 import { UsageError } from './errors.ts';
-import { plainFit } from './fit/answer.ts';
+import { allNotesOfFit, plainFit } from './fit/answer.ts';
 import { fitExplanationOf } from './fit/output/explain.ts';
 import { fitLines } from './fit/output/text.ts';
 import { readPublicFile } from './keys/key-folder.ts';
@@ -17,7 +17,7 @@ import type { Quote } from './sql/asking/quote.ts';
 import { keysIfGiven, type SettingName, type Settings } from './settings.ts';
 import { answerCsv } from './sql/output/csv.ts';
 import { explanationOf } from './sql/output/explain.ts';
-import { answerOf } from './sql/output/json.ts';
+import { allNotesOf, answerOf } from './sql/output/json.ts';
 import type { PrintableAnswer } from './sql/output/printable-answer.ts';
 import { tableJson } from './sql/output/tables.ts';
 import { answerLines } from './sql/output/text.ts';
@@ -111,7 +111,8 @@ const answerFrom = <R>(answer: PrintableAnswer): Answer<R> => {
   const plain = answerOf(answer, new Date());
   const rows = plain.statements[0]?.rows ?? [];
   const [csv, text] = [() => `${answerCsv(answer)}\n`, () => answerLines(answer, new Date()).join('\n')];
-  return { ...plain, rows, csv, text } as Answer<R>;
+  const whole: Answer = { ...plain, rows, allNotes: allNotesOf(answer, new Date()), csv, text };
+  return whole as Answer<R>;
 };
 
 const sourceOf = (sql: string): SqlSource => {
@@ -144,7 +145,11 @@ export const connect = async (options: ConnectOptions = {}): Promise<Client> => 
     open: async (task, given) => answerFrom(await session.open(task, given)),
     fit: async (sql, given) => {
       const answer = await session.fit(sourceOf(sql), { ...fitOptions(given), onQuote });
-      return { ...plainFit(answer, new Date()), text: () => fitLines(answer, new Date()).join('\n') };
+      return {
+        ...plainFit(answer, new Date()),
+        allNotes: allNotesOfFit(answer, new Date()),
+        text: () => fitLines(answer, new Date()).join('\n'),
+      };
     },
     explainFit: async (sql, given) => fitExplanationOf(await session.quoteFit(sourceOf(sql), fitOptions(given))),
     verify: async (task, given) => {

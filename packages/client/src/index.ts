@@ -1,5 +1,5 @@
 /** The library that programs import as `kubectl-symphony` (docs/guides/library.md). */
-export type { Answer, AnsweringTask, Key, PlainAnswer, PrivacyLoss, Row, Statement } from './api/answer.ts';
+export type { Answer, AnsweringTask, CodedNote, Key, PlainAnswer, PrivacyLoss, Row, Statement } from './api/answer.ts';
 export type {
   AdjustedRisks,
   Coefficient,

@@ -60,6 +60,8 @@ export interface FitView {
   readonly notes: readonly string[];
   /** The indices of the critical notes, if there are any. */
   readonly criticalNotes?: readonly number[];
+  /** Every note in full. The page shows them on request. */
+  readonly allNotes?: readonly string[];
   /** Each holds what `result -o FORMAT` prints, in base64. */
   readonly files: readonly { readonly format: 'csv' | 'json' | 'model' | 'onnx'; readonly content: string }[];
 }

@@ -112,6 +112,8 @@ export interface AnswerTable {
   readonly notes: readonly string[];
   /** The indices of the critical notes, if there are any. */
   readonly criticalNotes?: readonly number[];
+  /** Every note in full. The page shows them on request. */
+  readonly allNotes?: readonly string[];
 }
 export interface AnswerView {
   /** They are shown above the numbers and in each saved picture. */

@@ -49,7 +49,7 @@ FROM retail.purchase GROUP BY subject`);
     await expectText(card('Question'), /30%.*People needed: about.*<img src=x>\s+(±|unbounded)/s);
     await activate(button('Ask for at most'));
     const title = 'Linear regression of cents';
-    await expectText(card(title), /Std err.*<img src=x>\t-[\d.]+\t.* to .*sampling and noise/s);
+    await expectText(card(title), /Std err.*<img src=x>\t-[\d.]+\t.* to .*All notes/s);
     expect(await page.locator('main img').count()).toBe(0);
     await expectUsable('fit');
 

@@ -49,6 +49,7 @@ import {
   todayOption,
   whole,
 } from '../../sql/options.ts';
+import { NOTES_OPTION, printerOf } from '../../sql/notes-option.ts';
 
 const USAGE = 'marketing';
 const DEFAULT_DAYS = 7;
@@ -73,6 +74,7 @@ const OPTIONS = {
   ...TODAY_OPTION,
   ...TASK_OPTIONS,
   output: outputOption('text, csv or json'),
+  ...NOTES_OPTION,
   ...GENESIS_OPTIONS,
   ...KUBE_OPTIONS,
 } satisfies Options;
@@ -180,7 +182,7 @@ const run = async (invocation: Given): Promise<void> => {
   if (explains) return invocation.out(format === 'json' ? resolvedJson(resolved) : resolvedLines(resolved).join('\n'));
   for (const warning of resolved.warnings) invocation.err(warning.text);
   const name = await create(settings, spec, genesis);
-  printAnswer(invocation, format, await answerOf(settings, name));
+  printAnswer(printerOf(invocation), format, await answerOf(settings, name));
   invocation.err(
     `Each Vault keeps its part. Its operator sends it with: kubectl symphony vault activate VAULT --task ${name} --message TEXT`,
   );

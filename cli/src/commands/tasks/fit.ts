@@ -1,4 +1,5 @@
 /** `fit`: fits a model to a statement, in a group or on local files. */
+import type { Note } from '@scs/protocol/core';
 import { UsageError } from '@scs/client/errors';
 import { fitExplainLines, fitExplanationOf, type FitQuote } from '@scs/client/fit';
 import { checkFitFormat, FIT_FORMATS, printFit, type FitFormat } from '@scs/client/results';
@@ -8,6 +9,8 @@ import { lookupsOption } from '../../sql/lookups.ts';
 import { runsOption } from '../../sql/options.ts';
 import { FIT_OPTIONS, fitOptions, fitStatement, type FitInvocation } from '../../fit/options.ts';
 import { fitFiles, fitInGroup } from '../../fit/run.ts';
+import { isBrief, printerOf } from '../../sql/notes-option.ts';
+import type { TrialHooks } from '../../try/hooks.ts';
 
 const explain = ({ out }: Invocation, format: FitFormat, quote: FitQuote): void =>
   out(format === 'json' ? JSON.stringify(fitExplanationOf(quote), null, 2) : fitExplainLines(quote).join('\n'));
@@ -20,11 +23,17 @@ const run = async (invocation: FitInvocation): Promise<void> => {
   const hasFiles = invocation.texts('data').length > 0;
   if (hasFiles && runsOption(invocation) && !['text', 'json'].includes(format))
     throw new UsageError('--runs shows only in -o text and json.');
+  const fileNotes: Note[] = [];
+  const hooks: TrialHooks = {
+    progress: invocation.err,
+    isBrief: isBrief(invocation),
+    onNotes: (notes) => fileNotes.push(...notes),
+  };
   const outcome = hasFiles
-    ? await fitFiles(invocation, source, options, { progress: invocation.err })
+    ? await fitFiles(invocation, source, options, hooks)
     : await fitInGroup(invocation, source, options);
   if ('quote' in outcome) explain(invocation, format, outcome.quote);
-  else printFit(invocation, format, outcome.answer);
+  else printFit(printerOf(invocation), format, { ...outcome.answer, fileNotes });
 };
 
 export const fit = defineCommand({

@@ -53,7 +53,7 @@ const scs = (...args: string[]): Promise<CliRun> =>
 test('saved, and read again when the Task is gone: the same answer, the same proof', async () => {
   const { name, namespace } = settled.task.metadata;
   const task = [`task/${name}`, '-n', namespace!];
-  const saved = await scs('result', ...task, '--save', at('coffee.json'));
+  const saved = await scs('result', ...task, '--save', at('coffee.json'), '--notes');
   expect(saved).toMatchObject({ code: 0, err: expect.stringContaining(`Saved in ${at('coffee.json')}, sealed.`) });
   expect(saved.out).toMatch(/^under_45\s+412 /m);
   expect(saved.out).toContain(
@@ -66,7 +66,7 @@ test('saved, and read again when the Task is gone: the same answer, the same pro
   expect((await scs('result', task[0]!)).err).toContain(
     'If it is in another namespace, say so with -n NAMESPACE. (NotFound)',
   );
-  expect(await scs('result', '-f', at('coffee.json'))).toEqual({ ...saved, err: '' });
+  expect(await scs('result', '-f', at('coffee.json'), '--notes')).toEqual({ ...saved, err: '' });
   expect(await scs('verify', '-f', at('coffee.json'))).toEqual(verified);
 });
 test('M4: a result that lacks a Vault says so first, in every format', async () => {
@@ -83,7 +83,7 @@ test('M4: a result that lacks a Vault says so first, in every format', async () 
     /^Incomplete: 2 of 3 Vaults answered\. Missing: cedar\/shoppers \(delivered no usable output in time\)/;
   const text = (await opened('text')).out;
   expect(text).toMatch(warning);
-  expect(text).toContain('at most epsilon 1.5 at delta 0 for a person in all 3 Vaults.');
+  expect(text).toMatch(/answered by 2 of 3 Vaults, .*epsilon 1\.5\. .*See --notes\.$/);
   expect(Object.entries(JSON.parse((await opened('json')).out))[0]).toEqual([
     'coverage',
     { complete: false, answered: 2, total: 3, missing: [{ vault: 'cedar/shoppers', reason: 'NoOutput' }] },

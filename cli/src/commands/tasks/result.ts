@@ -9,6 +9,7 @@ import { printResult } from '@scs/client/results';
 import { defineCommand, outputOption, type Invocation } from '../../shell/command.ts';
 import { formatOf, GENESIS_OPTIONS, keysIfGiven, keysOf, KUBE_OPTIONS } from '../../shell/options.ts';
 import { proofLoader, SAVED_OPTION } from '../../task/proof-option.ts';
+import { NOTES_OPTION, printerOf } from '../../sql/notes-option.ts';
 
 /** Messages go to standard error, because standard output carries the result. */
 const save = async (invocation: Invocation, path: string, proof: TaskProof): Promise<void> => {
@@ -37,6 +38,7 @@ With --keys it is opened, and an answer to SQL keeps its printed numbers.`,
     save: { value: 'FILE', help: 'keep the result and its proof in this file' },
     ...SAVED_OPTION,
     output: outputOption('text, json or csv; for a model also onnx, or model: the file that a task scores with'),
+    ...NOTES_OPTION,
     'shift-days': { value: 'N', help: "-o model: the features' days lie so many days later" },
     item: { value: 'NAME', help: '-o model, of kind items: the item to score for' },
     ...GENESIS_OPTIONS,
@@ -56,7 +58,7 @@ With --keys it is opened, and an answer to SQL keeps its printed numbers.`,
     if (incomplete) invocation.err(incomplete);
     if (path !== undefined) await save(invocation, path, await withPrinted(proof, keys));
     if (keys === undefined) return;
-    await printResult(invocation, proof, {
+    await printResult(printerOf(invocation), proof, {
       format,
       keys,
       findGenesis: () => genesisFor(invocation),

@@ -32,6 +32,7 @@ import {
   TASK_OPTIONS,
   todayOption,
 } from '../../sql/options.ts';
+import { NOTES_OPTION, printerOf } from '../../sql/notes-option.ts';
 
 const OPTIONS = {
   file: { short: 'f', value: 'FILE', help: 'statements, separated by semicolons; - reads standard input' },
@@ -55,6 +56,7 @@ const OPTIONS = {
   minimum: { value: 'N', help: "suppress cells of fewer people (default: the policy's minimum)" },
   ...TASK_OPTIONS,
   output: outputOption('text, csv or json'),
+  ...NOTES_OPTION,
   out: {
     value: 'FILE',
     help: 'write the answer to this file, or to s3://BUCKET/KEY; {today} stands for the day of current_date',
@@ -133,9 +135,9 @@ const run = async (invocation: Given): Promise<void> => {
     onProgress,
     waitForApproval: true,
   });
-  if (!destination) return printAnswer(invocation, format, answer);
+  if (!destination) return printAnswer(printerOf(invocation), format, answer);
   let text = '';
-  printAnswer({ ...invocation, out: (line) => (text += `${printable(line)}\n`) }, format, answer);
+  printAnswer({ ...printerOf(invocation), out: (line) => (text += `${printable(line)}\n`) }, format, answer);
   await destination.write(text);
   invocation.err(`Wrote ${destination.name}.`);
 };

@@ -46,7 +46,11 @@ const table = file('patient.yaml', TABLE);
 const answerOf = async (...args: string[]) => {
   const { code, out, err } = await symphony(['try', '--budget', '90%', '-o', 'json', ...args]);
   expect(code, err).toBe(0);
-  const json = JSON.parse(out) as { trial: object; statements: { rows: Record<string, Estimate>[] }[] };
+  const json = JSON.parse(out) as {
+    trial: object;
+    allNotes: object[];
+    statements: { rows: Record<string, Estimate>[] }[];
+  };
   return { ...json, err, rows: json.statements[0]!.rows };
 };
 
@@ -69,7 +73,7 @@ describe('files', { timeout: 30_000 }, () => {
       for (const row of rows) expect(field(row, 'avg_typical_error')).toBeLessThan(field(row, 'avg_truth') / 10);
     });
 
-  test('a plain answer has four lines beside its table, and none about another column or NULL', async () => {
+  test('a plain answer has two lines beside its table, and none about another column or NULL', async () => {
     const { out, err } = await symphony([
       'try',
       ...data(north, south),
@@ -80,13 +84,13 @@ describe('files', { timeout: 30_000 }, () => {
     expect(err).toBe(
       'Read 2,000 rows, and people by id (a guess; see --subject): 1,000 in north/main, 1,000 in south/main.',
     );
-    expect(out).toMatch(/^This is a trial.*\n\nsex .*\nF .*\nM .*\n\nConfidence intervals.*\n.* in both Vaults\.$/);
+    expect(out).toMatch(/^sex .*\nF .*\nM .*\n\nTrial, not private\. A group would take [\d.]+% .* See --notes\.$/);
   });
 
   test('each number has its truth and coverage, and the input stays as it was', async () => {
     const before = readFileSync(north);
     const sql = 'SELECT sex, count(*) FROM anything GROUP BY 1 ORDER BY 2';
-    const { rows, trial } = await answerOf(...data(north, south), '--runs', '60', sql);
+    const { rows, trial, allNotes } = await answerOf(...data(north, south), '--runs', '60', sql);
     expect(rows).toMatchObject([
       { sex: 'M', count: { truth: 500 } },
       { sex: 'F', count: { truth: 1500 } },
@@ -94,6 +98,8 @@ describe('files', { timeout: 30_000 }, () => {
     expect(rows[0]!['count']!.coverage).toBeGreaterThan(0.7);
     expect(rows[0]!['count']!.typicalError).toBeGreaterThan(3);
     expect(trial).toMatchObject({ dummyData: false, runs: 60, vaults: 2 });
+    for (const code of ['person-guessed', 'local-trial', 'trial-cost'])
+      expect(allNotes).toContainEqual(expect.objectContaining({ code }));
     expect(readFileSync(north)).toEqual(before);
   });
 
@@ -156,7 +162,7 @@ describe('files', { timeout: 30_000 }, () => {
     const towns = csv('towns.csv', 'id,town,age', 2000, (i) => [i, i < 3 ? 'Ys' : i % 4 ? 'Ulm' : 'Bonn', i % 90]);
     const sql = `SELECT town, count(*) FROM t GROUP BY 1 ORDER BY 2 DESC LIMIT 1;
       SELECT percentile_cont(0.5) WITHIN GROUP (ORDER BY age), corr(age, age / 90) FROM t`;
-    const { out, err } = await symphony(['try', ...data(towns), sql]);
+    const { out, err } = await symphony(['try', ...data(towns), '--notes', sql]);
     expect(err.match(/column town/gi)).toHaveLength(1);
     expect(out).not.toContain('top list is uncertain');
     expect(out).toMatch(/try --budget 50%/);
@@ -173,7 +179,7 @@ describe('files', { timeout: 30_000 }, () => {
     const { code, out, err } = await symphony(['try', ...data(north)], { typed });
     expect(code).toBe(0);
     expect(err.match(/\(Sql\w+\)/g)).toEqual(['(SqlShowsRows)']);
-    expect(out).toMatch(/subject +key[^]+protects nothing[^]+truth\n.* 1,000\n/);
+    expect(out).toMatch(/subject +key[^]+truth\n.* 1,000\n\nTrial, not private/);
   });
 
   if (LONG_RUN)

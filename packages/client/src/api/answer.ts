@@ -79,7 +79,23 @@ export interface AnsweringTask {
   readonly profile?: 'pilot';
 }
 
-/** The fields of `kubectl symphony sql -o json`. */
+/** A note or a warning. Programs decide by its code, because its text may be reworded. */
+export interface CodedNote {
+  /** Such as 'cells-suppressed'. */
+  readonly code: string;
+  readonly severity: 'info' | 'warning' | 'critical';
+  readonly about: {
+    readonly table?: string;
+    readonly columns?: readonly string[];
+    readonly terms?: readonly string[];
+    readonly sites?: readonly string[];
+  };
+  readonly text: string;
+  /** The index of its statement, if it concerns only one. */
+  readonly statement?: number;
+}
+
+/** The fields of `kubectl symphony sql -o json`, besides `allNotes`. */
 export interface PlainAnswer<R = Row> {
   /** A reader must see these before any number, such as that a Vault is missing. */
   readonly warnings: readonly string[];
@@ -90,8 +106,9 @@ export interface PlainAnswer<R = Row> {
 export interface Answer<R = Row> extends PlainAnswer<R> {
   /** The rows of the first statement. */
   readonly rows: readonly R[];
+  readonly allNotes: readonly CodedNote[];
   /** As `-o csv` prints it. */
   csv(): string;
-  /** As the plugin prints it, with its notes. */
+  /** As the plugin prints it with `--notes`. */
   text(): string;
 }

@@ -1,6 +1,6 @@
 /** The library's result of a fit. */
 import type { FitStatistics } from '@scs/statistics/estimates';
-import type { AnsweringTask } from './answer.ts';
+import type { AnsweringTask, CodedNote } from './answer.ts';
 import type { FitOptions } from './options.ts';
 
 /** The fields of `kubectl symphony fit -o json`. */
@@ -26,6 +26,7 @@ export interface PlainFit
 }
 
 export interface Fit extends PlainFit {
+  readonly allNotes: readonly CodedNote[];
   /** As the plugin prints it. */
   text(): string;
 }

@@ -7,8 +7,11 @@ import type { FitNumbers, ModelStatistics } from '@scs/statistics/fit';
 import type { PlainFit } from '../api/fit.ts';
 import { answerOf } from '../sql/output/json.ts';
 import type { PrintableAnswer } from '../sql/output/printable-answer.ts';
+import { briefNotes } from '../sql/output/brief-notes.ts';
+import { taskNotes } from '../sql/output/notes.ts';
 
-export interface FitAnswer extends Pick<PrintableAnswer, 'warnings' | 'tasks' | 'trial'>, Pick<PlainFit, 'runs'> {
+export interface FitAnswer
+  extends Pick<PrintableAnswer, 'warnings' | 'tasks' | 'trial' | 'fileNotes'>, Pick<PlainFit, 'runs'> {
   readonly sql: string;
   readonly fit: FitSpec;
   readonly statistics: ModelStatistics;
@@ -119,6 +122,20 @@ export const fitWarnings = ({ warnings, statistics: { problems, cautions = [] } 
   ...problems.map((problem, i) => (i === 0 ? prefixedNote('Do not trust this fit. ', problem) : problem)),
   ...cautions,
 ];
+
+export const allNotesOfFit = (answer: FitAnswer, now: Date): Note[] => [
+  ...(answer.fileNotes ?? []),
+  ...fitWarnings(answer),
+  ...answer.notes,
+  ...taskNotes({ ...answer, tables: [] }, now),
+];
+
+/** As `fitWarnings`, with problems and cautions in short words. The verdict stays in front. */
+export const briefFitWarnings = (answer: FitAnswer): Note[] => {
+  const { statistics } = answer;
+  const [problems, cautions] = [briefNotes(statistics.problems), briefNotes(statistics.cautions ?? [])];
+  return fitWarnings({ ...answer, statistics: { ...statistics, problems, cautions } });
+};
 
 const plainStatistics = (statistics: ModelStatistics): FitStatistics => {
   const { problems, cautions } = statistics;

@@ -5,10 +5,9 @@ import { parseFormula } from '@scs/planner';
 import { ScsError, UsageError } from '../errors.ts';
 import { fitCsv } from '../fit/output/csv.ts';
 import { fitLines } from '../fit/output/text.ts';
-import { fitWarnings, plainFit, type FitAnswer } from '../fit/answer.ts';
+import { allNotesOfFit, fitWarnings, plainFit, type FitAnswer } from '../fit/answer.ts';
 import type { Printer } from './printer.ts';
 import { fittedOnnx } from '../model/onnx.ts';
-import { taskNotes } from '../sql/output/notes.ts';
 
 export const FIT_FORMATS = ['text', 'json', 'csv', 'model', 'onnx'] as const;
 export type FitFormat = (typeof FIT_FORMATS)[number];
@@ -28,13 +27,17 @@ export const checkFitFormat = ({ kind, formula }: FitSpec, format: FitFormat): v
 };
 
 export const fitJson = (answer: FitAnswer, now: Date): string =>
-  JSON.stringify({ trial: answer.trial, ...plainFit(answer, now) }, null, 2);
+  JSON.stringify({ trial: answer.trial, ...plainFit(answer, now), allNotes: allNotesOfFit(answer, now) }, null, 2);
 
 /** Throws ScsError. */
-export const printFit = ({ out, outBytes, err, now, onNotes }: Printer, format: FitFormat, answer: FitAnswer): void => {
+export const printFit = (
+  { out, outBytes, err, now, onNotes, isBrief = false }: Printer,
+  format: FitFormat,
+  answer: FitAnswer,
+): void => {
   checkFitFormat(answer.fit, format);
-  onNotes?.([...fitWarnings(answer), ...answer.notes, ...taskNotes({ ...answer, tables: [] }, now())]);
-  if (format === 'text') return out(fitLines(answer, now()).join('\n'));
+  onNotes?.(allNotesOfFit(answer, now()));
+  if (format === 'text') return out(fitLines(answer, now(), { isBrief }).join('\n'));
   if (format === 'json') return out(fitJson(answer, now()));
   for (const warning of textsOf(fitWarnings(answer))) err(warning);
   if (format === 'csv') return out(fitCsv(answer));

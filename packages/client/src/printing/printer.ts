@@ -7,5 +7,7 @@ export interface Printer {
   readonly err: (line: string) => void;
   /** Gets all of a result's warnings and notes as values, in every format. */
   readonly onNotes?: ((notes: readonly Note[]) => void) | undefined;
+  /** Text then has only the warnings that could change a decision, and one closing line. */
+  readonly isBrief?: boolean;
   readonly now: () => Date;
 }

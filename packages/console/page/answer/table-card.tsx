@@ -155,14 +155,28 @@ export const Numbers = (props: NumbersProps) => {
   );
 };
 
-export const Notes = ({ notes, criticalNotes = [] }: Pick<AnswerTable, 'notes' | 'criticalNotes'>) =>
-  notes.length === 0 ? null : (
-    <ul class="notes quiet" aria-label="Notes">
-      {notes.map((note, i) => (
-        <li class={criticalNotes.includes(i) ? 'grave' : ''}>{note}</li>
-      ))}
-    </ul>
-  );
+type NotesProps = Pick<AnswerTable, 'notes' | 'criticalNotes' | 'allNotes'>;
+export const Notes = ({ notes, criticalNotes = [], allNotes = [] }: NotesProps) => (
+  <>
+    {notes.length > 0 && (
+      <ul class="notes quiet" aria-label="Notes">
+        {notes.map((note, i) => (
+          <li class={criticalNotes.includes(i) ? 'grave' : ''}>{note}</li>
+        ))}
+      </ul>
+    )}
+    {allNotes.some((note) => !notes.includes(note)) && (
+      <details class="quiet">
+        <summary>All notes</summary>
+        <ul class="notes">
+          {allNotes.map((note) => (
+            <li>{note}</li>
+          ))}
+        </ul>
+      </details>
+    )}
+  </>
+);
 
 /** Among tiles, single numbers take a row of their own. */
 export const tileClassOf = ({ rows }: AnswerTable): string => (rows.length === 1 ? 'tile across' : 'tile');

@@ -1,6 +1,7 @@
 /** Presents a fit and its forecast to the page, with the figures that the terminal prints. */
-import { textsOf } from '@scs/protocol/core';
+import { distinctNotes, textsOf } from '@scs/protocol/core';
 import {
+  briefFitWarnings,
   effectText,
   estimateText,
   fitTables,
@@ -13,6 +14,7 @@ import {
   type FitQuote,
 } from '@scs/client/fit';
 import { printFit } from '@scs/client/results';
+import { briefNotes, clippingOfFit } from '@scs/client/sql';
 import type { ConsoleSettings } from '../settings.ts';
 import type { CurveView, EffectsView, FitView, TextTable } from '../api-fit.ts';
 import type { AnswerView, SqlEstimate } from '../api-sql.ts';
@@ -82,7 +84,8 @@ export const curvesOf = ({ statistics }: FitAnswer): CurveView[] =>
 export const fitAnswerView = (answer: FitAnswer, settings: Pick<ConsoleSettings, 'now'>): AnswerView => {
   const { fit, statistics, notes, tasks } = answer;
   const curves = curvesOf(answer);
-  const warnings = fitWarnings(answer);
+  const shown = statistics.people ? notes : [];
+  const warnings = briefFitWarnings(answer);
   const verdict = warnings.findIndex(({ severity }) => severity === 'critical');
   return {
     warnings: textsOf(warnings).map(withFieldNames),
@@ -93,7 +96,10 @@ export const fitAnswerView = (answer: FitAnswer, settings: Pick<ConsoleSettings,
       summary: summaryLines(answer, 'Fitted'),
       figure: curves.length > 0 ? { time: fit.time ?? '', curves } : effectsOf(answer),
       tables: fitTables(answer).map(({ title, columns, below }) => ({ title, rows: rowsOf(columns), below })),
-      ...notesView(statistics.people ? notes : []),
+      ...notesView(briefNotes(shown), clippingOfFit(shown), [
+        ...distinctNotes(fitWarnings(answer), warnings),
+        ...shown,
+      ]),
       files: filesOf(answer, settings),
     },
     ...originOf({ ...answer, tables: [] }, settings.now()),

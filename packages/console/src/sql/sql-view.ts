@@ -5,6 +5,8 @@ import type { Constant } from '@scs/protocol/sql';
 import { ScsError } from '@scs/client/core';
 import {
   boundLines,
+  briefNotesOf,
+  clippingIn,
   CLIPPED_COLUMN,
   showsClipped,
   answerCsv,
@@ -211,9 +213,17 @@ const rowsOf = ({ groupBy, result: { columns, rows, suppressed, cells } }: Print
   return isInOrder ? [...shown, ...gaps].toSorted((a, b) => cellOf(a) - cellOf(b)) : [...shown, ...gaps];
 };
 
-export const notesView = (notes: readonly Note[]): Pick<AnswerTable, 'notes' | 'criticalNotes'> => {
-  const criticalNotes = notes.flatMap(({ severity }, i) => (severity === 'critical' ? [i] : []));
-  return { notes: textsOf(notes), ...(criticalNotes.length > 0 && { criticalNotes }) };
+export const notesView = (
+  brief: readonly Note[],
+  clipping: readonly string[],
+  all: readonly Note[],
+): Pick<AnswerTable, 'notes' | 'criticalNotes' | 'allNotes'> => {
+  const criticalNotes = brief.flatMap(({ severity }, i) => (severity === 'critical' ? [i] : []));
+  return {
+    notes: [...textsOf(brief).map(withFieldNames), ...clipping],
+    allNotes: textsOf(all).map(withFieldNames),
+    ...(criticalNotes.length > 0 && { criticalNotes }),
+  };
 };
 
 /** A reader must still see that an answer is old or provisional. */
@@ -245,6 +255,12 @@ export const answerView = (answer: PrintableAnswer, catalogue: Catalogue, now: D
       const result = withClipped(table.result);
       const loose = result.columns.filter((column) => column.noised && typeName(column) !== 'number');
       const names = loose.map(({ name }) => name).join(', ');
+      const before = names
+        ? [noteOf('no-interval', `These columns follow from noised numbers and have no interval: ${names}.`)]
+        : [];
+      const bounds = boundLines(table.result).map((text) => noteOf('stated-bounds', text));
+      const after =
+        result.columns.length > table.result.columns.length ? [noteOf('stated-bounds', CLIPPED_COLUMN)] : [];
       return {
         title,
         sql,
@@ -256,15 +272,11 @@ export const answerView = (answer: PrintableAnswer, catalogue: Catalogue, now: D
           ...unitOf(column.unit),
         })),
         rows: rowsOf({ ...table, result }),
-        ...notesView([
-          ...(names
-            ? [noteOf('no-interval', `These columns follow from noised numbers and have no interval: ${names}.`)]
-            : []),
+        ...notesView([...before, ...briefNotesOf(table), ...after], clippingIn([table]), [
+          ...before,
           ...notes,
-          ...[
-            ...boundLines(table.result),
-            ...(result.columns.length > table.result.columns.length ? [CLIPPED_COLUMN] : []),
-          ].map((text) => noteOf('stated-bounds', text)),
+          ...bounds,
+          ...after,
         ]),
       };
     }),

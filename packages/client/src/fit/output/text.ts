@@ -3,9 +3,11 @@ import { textsOf } from '@scs/protocol/core';
 import type { Coefficient, Estimate, SurvivalCurve } from '@scs/statistics/estimates';
 import type { FitNumbers } from '@scs/statistics/fit';
 import { formatRoughly } from '@scs/statistics/numbers';
+import { briefNotes } from '../../sql/output/brief-notes.ts';
+import { clippingOfFit, closingLines } from '../../sql/output/closing-line.ts';
 import { taskNotes } from '../../sql/output/notes.ts';
 import { tableLines, type TextColumn } from '../../sql/output/text.ts';
-import { fitWarnings, type FitAnswer } from '../answer.ts';
+import { briefFitWarnings, fitWarnings, type FitAnswer } from '../answer.ts';
 import { curveChart } from './curve-chart.ts';
 import { countText, effectText, estimateText, estimateTexts, markText, pText } from './figures.ts';
 
@@ -185,10 +187,14 @@ export const summaryLines = ({ statistics, withoutNoise }: FitAnswer, opening: s
   ];
 };
 
-export const fitLines = (answer: FitAnswer, now: Date, { showsCost = true } = {}): string[] => {
+export const fitLines = (answer: FitAnswer, now: Date, { showsCost = true, isBrief = false } = {}): string[] => {
   const { fit, statistics, notes } = answer;
+  const withoutTables = { ...answer, tables: [] };
+  const cost = isBrief
+    ? closingLines(withoutTables, clippingOfFit(notes), now)
+    : textsOf(taskNotes(withoutTables, now));
   const sections = [
-    textsOf(fitWarnings(answer)),
+    textsOf(isBrief ? briefFitWarnings({ ...answer, warnings: briefNotes(answer.warnings) }) : fitWarnings(answer)),
     summaryLines(answer, `${fitTitle(fit, statistics.lookalike !== undefined)},`),
     statistics.curves.length > 0 ? curveChart(statistics.curves, fit.time ?? '') : [],
     ...fitTables(answer).map(({ title, columns, below }) => [
@@ -196,8 +202,8 @@ export const fitLines = (answer: FitAnswer, now: Date, { showsCost = true } = {}
       ...tableLines(columns),
       ...below,
     ]),
-    statistics.people ? textsOf(notes).map((note) => `- ${note}`) : [],
-    showsCost ? textsOf(taskNotes({ ...answer, tables: [] }, now)) : [],
+    statistics.people ? textsOf(isBrief ? briefNotes(notes) : notes).map((note) => `- ${note}`) : [],
+    showsCost ? cost : [],
   ];
   return sections.filter((lines) => lines.length > 0).flatMap((lines, i) => (i === 0 ? lines : ['', ...lines]));
 };

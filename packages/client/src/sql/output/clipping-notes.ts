@@ -43,18 +43,22 @@ export const unevenNotes = ({ columns, rows }: StatementResult): Note[] => {
 const roughPeople = (people: number): string =>
   formatNumber(Number(Math.max(2, people).toPrecision(people < 100 ? 1 : 2)));
 
+/** Such as "5", or "3 to 9". */
+export const percentRange = (sums: readonly Pick<AddedBack, 'share'>[]): string => {
+  const percents = sums.map(({ share }) => Math.max(1, Math.round(100 * share)));
+  return [...new Set([Math.min(...percents), Math.max(...percents)])].join(' to ');
+};
+
 const addedBackNote = (sums: readonly AddedBack[], isShared: boolean): Note[] => {
   const [first] = sums;
   if (!first) return [];
-  const percents = sums.map(({ share }) => Math.max(1, Math.round(100 * share)));
-  const range = [...new Set([Math.min(...percents), Math.max(...percents)])].join(' to ');
   const subject = sums.length === 1 ? `${first.sum} includes` : 'The sums include';
   const people = roughPeople(Math.max(...sums.map((sum) => sum.people)));
   const together = isShared ? ' All cells share that correction, so they err together.' : '';
   return [
     noteOf(
       'clipping-corrected',
-      `${subject} an estimated ${range} % for about ${people} people who were clipped.${together} No interval allows for a few people far above all others.`,
+      `${subject} an estimated ${percentRange(sums)} % for about ${people} people who were clipped.${together} No interval allows for a few people far above all others.`,
       { columns: sums.map(({ sum }) => sum) },
     ),
   ];

@@ -1,10 +1,11 @@
 /** One answer with every optional figure, in each format. Its numbers are rounded by hand. */
-import { expect, test } from 'vitest';
+import { describe, expect, test } from 'vitest';
+import { noteOf, type Note, type NoteCode } from '@scs/protocol/core';
 import type { ResultValue, StatementResult } from '@scs/statistics/answer';
 import { TASK, withBars } from '../../testing/made-up-answers.ts';
 import { asPrinted, printedOf } from '../printed.ts';
 import { answerCsv } from './csv.ts';
-import { answerOf } from './json.ts';
+import { answerJson, answerOf } from './json.ts';
 import { taskNotes } from './notes.ts';
 import type { PrintableAnswer, PrintableTask } from './printable-answer.ts';
 import { answerLines } from './text.ts';
@@ -186,4 +187,52 @@ test.each([
 ])('after %i seconds, a stored result is %s old', (seconds, age) => {
   const [note] = taskNotes({ warnings: [], tables: [], tasks: [{ ...task, stored: true }] }, new Date(1000 * seconds));
   expect(note?.text).toContain(` ${age} old`);
+});
+
+describe('a brief answer', () => {
+  const [table] = answerWith({ rows: [[{ text: 'eye' }, { text: '23', interval: { low: 13, high: 33 } }]] }).tables;
+  const withNotes = (notes: Note[]): PrintableAnswer => ({
+    warnings: [],
+    tasks: [task],
+    tables: [{ ...table!, sql: 'SELECT', notes }],
+  });
+  const briefLines = (given: PrintableAnswer): string[] => answerLines(given, NOW, { isBrief: true });
+
+  test.each<[NoteCode[], string[]]>([
+    [['both-signs', 'hidden-outliers'], []],
+    [
+      ['join-clipped', 'shared-key', 'preliminary-task'],
+      ['join-clipped', 'shared-key', 'preliminary-task'],
+    ],
+    [['more-budget', 'target-missed'], ['target-missed']],
+    [['more-budget'], ['For less noise, try --budget 50%.']],
+    [['cells-suppressed'], ['1 of 2 cells is suppressed (lung): too few people. Group more coarsely.']],
+    [['clipping-uneven'], ['clipping-uneven']],
+  ])('of %j shows %j, and JSON has all', (codes, shown) => {
+    const given = withNotes(codes.map((code) => noteOf(code, code)));
+    expect(briefLines(given).filter((line) => line.startsWith('- '))).toEqual(shown.map((text) => `- ${text}`));
+    expect(JSON.parse(answerJson(given, NOW))).toMatchObject({
+      statements: [{ notes: codes }],
+      allNotes: [...codes.map((code) => ({ code, statement: 0 })), { code: 'interval-meaning' }, { code: 'task-cost' }],
+    });
+  });
+
+  test.each([
+    ['clipping-uneven', 'May be biased: cost, in groups'],
+    ['cells-suppressed', 'Totals and ranks omit them.'],
+    ['bound-far-below-limit', 'Clipping may leave out outliers.'],
+  ] as const)('keeps the point of %s', (code, words) =>
+    expect(briefLines(withNotes([noteOf(code, 'Long.', { columns: ['cost'] })])).join()).toContain(words),
+  );
+
+  test('ends with the cost of the Tasks that it paid for', () => {
+    const tasks: PrintableTask[] = [
+      { ...task, stored: false, purpose: 'bounds', price: '0.75', privacyLoss: { ...privacyLoss, epsilon: '0.4' } },
+      { ...task, stored: false, task: 'costs', vaults: 2, coverage: undefined, provisional: true },
+      { ...task, stored: true, purpose: 'keys' },
+    ];
+    expect(briefLines({ ...withNotes([]), tasks }).at(-1)).toBe(
+      'task/costs was answered by 2 of 2 Vaults, 5.25 SYM in all, epsilon 0.4 + 3.55. Provisional. Clipping applies to cost. See --notes.',
+    );
+  });
 });

@@ -1,9 +1,9 @@
 /** An answer as plain objects. In JSON, the open end of an interval is null. */
 import { formatEpsilon, textsOf } from '@scs/protocol/core';
 import type { ResultColumn, ResultValue } from '@scs/statistics/answer';
-import type { AnsweringTask, PlainAnswer, Row, Statement } from '../../api/answer.ts';
+import type { AnsweringTask, CodedNote, PlainAnswer, Row, Statement } from '../../api/answer.ts';
 import { boundPhrase } from './bounds.ts';
-import { ageSeconds } from './notes.ts';
+import { ageSeconds, taskNotes } from './notes.ts';
 import type { PrintableAnswer, PrintableTable, PrintableTask } from './printable-answer.ts';
 import { clippedFigures, distinctNames, figuresOf, isMarked, mayBeBiased, plainText, typeName } from './values.ts';
 
@@ -87,5 +87,13 @@ export const answerOf = ({ warnings, tables, tasks }: PrintableAnswer, now: Date
   tasks: tasks.map((task) => taskJson(task, now)),
 });
 
+export const allNotesOf = (answer: PrintableAnswer, now: Date): CodedNote[] => [
+  ...(answer.fileNotes ?? []),
+  ...answer.warnings,
+  ...answer.tables.flatMap(({ notes }, statement) => notes.map((note) => ({ ...note, statement }))),
+  ...taskNotes(answer, now),
+];
+
 export const answerJson = (answer: PrintableAnswer, now: Date): string =>
-  answer.files?.json() ?? JSON.stringify({ trial: answer.trial, ...answerOf(answer, now) }, null, 2);
+  answer.files?.json() ??
+  JSON.stringify({ trial: answer.trial, ...answerOf(answer, now), allNotes: allNotesOf(answer, now) }, null, 2);

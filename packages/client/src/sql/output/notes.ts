@@ -25,16 +25,16 @@ export const releasesOf = (statements: readonly AnsweredStatement[]): ReleasedTa
   ).values(),
 ];
 
-export const suppressedCellsText = (
-  { suppressed, cells, hasFaintCells }: StatementResult,
-  threshold: number | string,
-): string => {
-  const why = `the noised count of people is below ${threshold}${hasFaintCells ? ', or no number stands out from the noise' : ''}`;
-  if (cells === 1) return `The answer is suppressed, because ${why}.`;
+/** Such as "1 of 3 cells is suppressed (unknown)". */
+export const suppressedCells = ({ suppressed, cells }: StatementResult): string => {
+  if (cells === 1) return 'The answer is suppressed';
   const names = suppressed.map((keys) => keys.map((key) => String(key ?? 'NULL')).join(' / ') || 'the total');
   const which = names.length <= MAX_NAMED_CELLS ? ` (${names.join('; ')})` : '';
-  return `${suppressed.length} of ${cells} cells ${suppressed.length === 1 ? 'is' : 'are'} suppressed${which}, because ${why}.`;
+  return `${suppressed.length} of ${cells} cells ${suppressed.length === 1 ? 'is' : 'are'} suppressed${which}`;
 };
+
+export const suppressedCellsText = (result: StatementResult, threshold: number | string): string =>
+  `${suppressedCells(result)}, because the noised count of people is below ${threshold}${result.hasFaintCells ? ', or no number stands out from the noise' : ''}.`;
 
 const suppressionNote = ({ statement, answers, result }: AnsweredStatement): Note[] => {
   if (result.suppressed.length === 0) return [];
@@ -48,10 +48,10 @@ const suppressionNote = ({ statement, answers, result }: AnsweredStatement): Not
         { columns: withheld.map(({ name }) => name) },
       ),
     ];
-  const isComputed = statement.columns.some(({ direct, measures }) => !direct && measures.length > 0);
-  return [
-    noteOf('cells-suppressed', isComputed && result.cells > 1 ? `${text} Totals and ranks leave them out.` : text),
-  ];
+  const computed = statement.columns.filter(({ direct, measures }) => !direct && measures.length > 0);
+  if (computed.length === 0 || result.cells === 1) return [noteOf('cells-suppressed', text)];
+  const columns = computed.map(({ name }) => name);
+  return [noteOf('cells-suppressed', `${text} Totals and ranks leave them out.`, { columns })];
 };
 
 /** Such as "the latest 16 events of retail.purchase". Undefined if rows have room for all. */
@@ -241,19 +241,25 @@ const DEEDS = {
   answer: 'was answered by',
 };
 
-const taskNote = (printable: PrintableTask, now: Date, namesFlags: boolean): Note => {
-  const { task, purpose, stored, vaults, chosen, coverage, privacyLoss, price } = printable;
-  const covered = `${vaults} of ${coverage?.total ?? vaults} Vaults${chosen ? ` (${chosen})` : ''}`;
+const coveredText = ({ vaults, chosen, coverage }: PrintableTask): string =>
+  `${vaults} of ${coverage?.total ?? vaults} Vaults${chosen ? ` (${chosen})` : ''}`;
+
+/** Such as "task/sales was answered by 3 of 3 Vaults". */
+export const deedText = (task: PrintableTask): string =>
+  `task/${task.task} ${DEEDS[task.purpose]} ${coveredText(task)}`;
+
+export const taskNote = (printable: PrintableTask, now: Date, namesFlags: boolean): Note => {
+  const { task, stored, privacyLoss, price } = printable;
   if (stored)
     return noteOf(
       'task-cost',
-      `Stored result of task/${task}, ${ageText(ageSeconds(printable, now))} old, from ${covered}. It cost nothing${namesFlags ? '; --fresh asks again' : ''}.`,
+      `Stored result of task/${task}, ${ageText(ageSeconds(printable, now))} old, from ${coveredText(printable)}. It cost nothing${namesFlags ? '; --fresh asks again' : ''}.`,
     );
   const costs = [
     ...(price === undefined ? [] : [`${price} SYM`]),
     ...(privacyLoss ? [personLossText(privacyLoss, privacyLoss.vaults)] : []),
   ];
-  return noteOf('task-cost', `task/${task} ${DEEDS[purpose]} ${[covered, ...costs].join(', ')}.`);
+  return noteOf('task-cost', `${[deedText(printable), ...costs].join(', ')}.`);
 };
 
 const trialNote = ({ budget, privacyLoss, vaults }: PrintableTrial): Note =>

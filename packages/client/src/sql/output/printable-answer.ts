@@ -59,6 +59,8 @@ export interface PrintableAnswer {
   readonly trial?: PrintableTrial;
   /** A reader must see these before any number. */
   readonly warnings: readonly Note[];
+  /** A trial's notes on its files. They were shown while it loaded, so only JSON repeats them. */
+  readonly fileNotes?: readonly Note[];
   readonly tables: readonly PrintableTable[];
   /** Those that were paid for come first. */
   readonly tasks: readonly PrintableTask[];

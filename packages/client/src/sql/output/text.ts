@@ -5,7 +5,9 @@ import type { TrialFacts } from '@scs/statistics/estimates';
 import { isNumberColumn, type ResultColumn, type ResultValue } from '@scs/statistics/answer';
 import { formatNumber, formatRoughly } from '@scs/statistics/numbers';
 import { boundLines, CLIPPED_COLUMN, showsClipped } from './bounds.ts';
+import { briefNotes, briefNotesOf } from './brief-notes.ts';
 import { chartLines } from './chart.ts';
+import { clippingIn, closingLines } from './closing-line.ts';
 import { taskNotes } from './notes.ts';
 import type { PrintableAnswer, PrintableTable, PrintableTrial } from './printable-answer.ts';
 import {
@@ -123,10 +125,17 @@ const ABOUT_ROWS = new Set<NoteCode>([
   'cells-searched',
 ]);
 
+const MOSTLY_NOISE = "* Mostly noise: the interval can't tell this number from zero.";
+
 const bulleted = (text: string): string => `- ${text}`;
 
 /** `said` holds the notes of the earlier tables, which a report does not repeat. */
-const linesOf = (table: PrintableTable, trial: PrintableTrial | undefined, said: Set<string>): string[] => {
+const linesOf = (
+  table: PrintableTable,
+  trial: PrintableTrial | undefined,
+  said: Set<string>,
+  isBrief: boolean,
+): string[] => {
   const { columns } = table.result;
   const rows = shownRows(table);
   const chart = chartLines(table);
@@ -134,14 +143,20 @@ const linesOf = (table: PrintableTable, trial: PrintableTrial | undefined, said:
   const unbounded = columns.filter((column) => column.noised && !isNumberColumn(column)).map(({ name }) => name);
   const withClipped = columns.map((_, i) => showsClipped(table.result, i));
   const isNew = (line: string): boolean => !said.has(line);
+  const shown = isBrief ? briefNotesOf(table) : table.notes;
+  // In a brief answer, the remedy for the marks stands on their line.
+  const remedies = isBrief && hasMarks ? shown.filter(({ code }) => code === 'more-budget') : [];
   const before = [
-    ...(hasMarks ? ["* Mostly noise: the interval can't tell this number from zero."] : []),
+    ...(hasMarks ? [[MOSTLY_NOISE, ...textsOf(remedies)].join(' ')] : []),
     ...(unbounded.length > 0
       ? [`- These columns follow from noised numbers and have no interval: ${unbounded.join(', ')}.`]
       : []),
   ];
-  const own = table.notes.filter(({ code, text }) => ABOUT_ROWS.has(code) || isNew(bulleted(text)));
-  const after = [...boundLines(table.result), ...(withClipped.includes(true) ? [CLIPPED_COLUMN] : [])].map(bulleted);
+  const own = shown
+    .filter((note) => !remedies.includes(note))
+    .filter(({ code, text }) => ABOUT_ROWS.has(code) || isNew(bulleted(text)));
+  const bounds = isBrief ? [] : boundLines(table.result);
+  const after = [...bounds, ...(withClipped.includes(true) ? [CLIPPED_COLUMN] : [])].map(bulleted);
   const notes = [...before.filter(isNew), ...textsOf(own).map(bulleted), ...after.filter(isNew)];
   for (const note of notes) said.add(note);
   return [
@@ -157,16 +172,16 @@ const linesOf = (table: PrintableTable, trial: PrintableTrial | undefined, said:
   ];
 };
 
-export const answerLines = (answer: PrintableAnswer, now: Date): string[] => {
+export const answerLines = (answer: PrintableAnswer, now: Date, { isBrief = false } = {}): string[] => {
   const { warnings, tables } = answer;
   const said = new Set<string>();
   const sections = [
-    textsOf(warnings),
+    textsOf(isBrief ? briefNotes(warnings) : warnings),
     ...tables.map((table) => [
       ...(tables.length > 1 ? [headingOf({ title: table.title, text: table.sql })] : []),
-      ...linesOf(table, answer.trial, said),
+      ...linesOf(table, answer.trial, said, isBrief),
     ]),
-    textsOf(taskNotes(answer, now)),
+    isBrief ? closingLines(answer, clippingIn(tables), now) : textsOf(taskNotes(answer, now)),
   ];
   return sections.filter((lines) => lines.length > 0).flatMap((lines, i) => (i === 0 ? lines : ['', ...lines]));
 };

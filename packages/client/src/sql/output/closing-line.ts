@@ -1,0 +1,75 @@
+/** The line on cost and clipping that ends a brief answer. */
+import { formatSym, parseSym, textsOf, type Note, type NoteCode } from '@scs/protocol/core';
+import { briefNotes } from './brief-notes.ts';
+import { percentRange } from './clipping-notes.ts';
+import { deedText, taskNote, taskNotes } from './notes.ts';
+import type { PrintableAnswer, PrintableTable, PrintableTask } from './printable-answer.ts';
+
+const MAX_NAMED_COLUMNS = 2;
+const ABOUT_OUTLIERS = new Set<NoteCode>(['hidden-outliers', 'bound-far-below-limit']);
+
+interface Clipping {
+  /** The columns that have a contribution bound. */
+  readonly columns: readonly string[];
+  readonly addedBack: readonly { readonly share: number }[];
+  readonly notes: readonly Note[];
+}
+
+/** One sentence, or none if nobody can be clipped. */
+export const clippingSentences = ({ columns, addedBack, notes }: Clipping): string[] => {
+  const doubt = notes.some(({ code }) => ABOUT_OUTLIERS.has(code)) ? ', may miss outliers' : '';
+  if (addedBack.length > 0) return [`Clipping: ${percentRange(addedBack)} % added back${doubt}.`];
+  if (doubt !== '') return ['Clipping may leave out outliers.'];
+  const names = [...new Set(columns)];
+  if (names.length === 0) return [];
+  return [`Clipping applies to ${names.length > MAX_NAMED_COLUMNS ? `${columns.length} columns` : names.join(', ')}.`];
+};
+
+export const clippingIn = (tables: readonly PrintableTable[]): string[] =>
+  clippingSentences({
+    columns: tables.flatMap(({ result }) => result.columns.flatMap(({ name, bounds }) => (bounds?.length ? name : []))),
+    addedBack: tables.flatMap(({ result }) => result.scaling?.addedBack ?? []),
+    notes: tables.flatMap(({ notes }) => notes),
+  });
+
+export const clippingOfFit = (notes: readonly Note[]): string[] => {
+  const clipped = notes.filter(({ code }) => code === 'residuals-clipped' || code === 'exposure-clipped');
+  return [
+    ...clippingSentences({ columns: clipped.flatMap(({ about }) => about.columns ?? []), addedBack: [], notes }),
+    ...(notes.some(({ code }) => code === 'people-weighted') ? ['Unusual people count less.'] : []),
+  ];
+};
+
+/** Prices add up. Each loss has its own delta, so the losses stay apart. */
+const paidSentences = (paid: readonly PrintableTask[]): string[] => {
+  const main = paid.findLast(({ purpose }) => purpose === 'answer') ?? paid.at(-1);
+  if (!main) return [];
+  const prices = paid.flatMap(({ price }) => (price === undefined ? [] : [parseSym(price)]));
+  const losses = paid.flatMap(({ privacyLoss }) => privacyLoss?.epsilon ?? []);
+  const inAll = prices.length > 1 ? ' in all' : '';
+  const costs = [
+    ...(prices.length > 0 ? [`${formatSym(prices.reduce((sum, price) => sum + price, 0n))} SYM${inAll}`] : []),
+    ...(losses.length > 0 ? [`epsilon ${losses.join(' + ')}`] : []),
+  ];
+  return [`${[deedText(main), ...costs].join(', ')}.`];
+};
+
+const costSentences = ({ trial, tasks }: PrintableAnswer, now: Date): string[] => {
+  if (trial)
+    return [...(trial.dummyData ? [] : ['Trial, not private.']), `A group would take ${trial.budget} of your budget.`];
+  const stored = tasks.filter((task) => task.stored && task.purpose === 'answer');
+  return [
+    ...paidSentences(tasks.filter((task) => !task.stored)),
+    ...stored.map((task) => taskNote(task, now, true).text),
+  ];
+};
+
+/** The warnings about the group, if any, and then the line itself. */
+export const closingLines = (answer: PrintableAnswer, clipping: readonly string[], now: Date): string[] => {
+  const notes = taskNotes(answer, now);
+  const provisional = notes.some(({ code }) => code === 'provisional-result') ? ['Provisional.'] : [];
+  return [
+    ...textsOf(briefNotes(notes)),
+    [...costSentences(answer, now), ...provisional, ...clipping, 'See --notes.'].join(' '),
+  ];
+};
