@@ -1,9 +1,10 @@
 /**
- * docs/start/your-own-data.md with the bundled plugin, an API server, three masters, the agent's
- * reconciler and a Vault with its enclaves. A script stands in for kubectl's way into the pod.
+ * docs/start/your-own-data.md and examples/promotion with the bundled plugin, an API server, three
+ * masters, the agent's reconciler and Vaults with their enclaves. A script stands in for kubectl's
+ * way into a pod.
  */
 import { copyFile, mkdir, readFile, writeFile } from 'node:fs/promises';
-import { join } from 'node:path';
+import { basename, join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { parse } from 'yaml';
 import { EXAMPLES } from '@scs/cli/internal/commands/lists/examples.ts';
@@ -22,7 +23,8 @@ import { aGenesis } from '@scs/protocol/testing/genesis.ts';
 import { actorKey, masterKey } from '@scs/protocol/testing/keys.ts';
 import { silent } from '@scs/runtime/testing/loggers.ts';
 import { socketPath, startAdmin, type AdminServices } from '@scs/vault/internal/admin/socket.ts';
-import { peekNextJournalHead } from '@scs/vault/internal/masters/rollback-check.ts';
+import { localAttributes } from '@scs/vault/internal/import/local-attributes.ts';
+import { peekNextJournalHead, refreshedRollbackRefusal } from '@scs/vault/internal/masters/rollback-check.ts';
 import { aFolder, openStore } from '@scs/vault/testing/a-store.ts';
 import { buildPlugin, linkDuckDb } from '../../cli/build.ts';
 import { ensureKubectl } from '../../tools/cluster/cluster.ts';
@@ -33,8 +35,7 @@ import { InProcessGroup, until } from './masters/group.ts';
 
 const ROOT = join(import.meta.dirname, '../..');
 const PATIENCE_MS = 120_000;
-const alder = actorKey('alder');
-/** Only alder runs enclaves here, so a task must not wait for another enterprise's aggregator. */
+/** Only alder always runs here, so a task must not wait for another enterprise's aggregator. */
 const actors = aGenesis().actors.map(({ enterprise, ...actor }) => ({
   ...actor,
   ...(enterprise && { enterprise: { ...enterprise, contributesCompute: actor.name === 'alder' } }),
@@ -44,7 +45,9 @@ const ending = new AsyncDisposableStack();
 let group: InProcessGroup;
 let folder: string;
 let environment: Record<string, string>;
-let reconcile: () => Promise<Vault | undefined>;
+type Reconcile = () => Promise<Vault | undefined>;
+let reconcile: Reconcile;
+const servingEnterprises = new Set<string>();
 const at = (name: string): string => join(folder, name);
 
 const writeKubectl = async (): Promise<void> => {
@@ -53,8 +56,10 @@ const writeKubectl = async (): Promise<void> => {
   const script = `#!/bin/sh
 case "$1" in
   symphony) shift; exec '${process.execPath}' '${plugin}' "$@";;
-  exec) while [ "$1" != /app/main.mjs ]; do shift; done; shift
-    SCS_DATA='${at('data')}' exec '${process.execPath}' '${join(ROOT, 'vault/src/main.ts')}' "$@";;
+  exec) while [ "$1" != /app/main.mjs ]; do
+      case "$1" in --namespace=*) namespace=\${1#*=};; vault-*) pod=$1;; esac; shift
+    done; shift
+    SCS_DATA="${folder}/$namespace-$pod/data" exec '${process.execPath}' '${join(ROOT, 'vault/src/main.ts')}' "$@";;
   *) exec '${await ensureKubectl()}' "$@";;
 esac`;
   await writeFile(at('bin/kubectl'), script, { mode: 0o755 });
@@ -79,7 +84,8 @@ beforeAll(async () => {
     it.stop(),
   );
   await Promise.all([...[0, 1, 2].map((i) => group.startMaster(i)), writeKubectl(), writeKeys()]);
-  await group.admin.apply({ apiVersion: 'v1', kind: 'Namespace', metadata: { name: 'alder' } });
+  for (const name of ['alder', 'birch'])
+    await group.admin.apply({ apiVersion: 'v1', kind: 'Namespace', metadata: { name } });
   await copyFile(group.plane.user('roastery', ['system:masters']), at('roastery.kubeconfig'));
   environment = {
     HOME: folder,
@@ -91,37 +97,46 @@ beforeAll(async () => {
 });
 afterAll(() => ending.disposeAsync());
 
-const vaultObject = () =>
-  group.admin.get<Vault & KubeObject>({ kind: scpKind('Vault'), namespace: 'alder', name: 'patients' });
+const vaultObject = (namespace = 'alder', name = 'patients') =>
+  group.admin.get<Vault & KubeObject>({ kind: scpKind('Vault'), namespace, name });
 
 /** Does what the agent and the kubelet do once the manifest is there. */
-const runVault = async (): Promise<void> => {
-  const { spec } = await until('the manifest is applied', vaultObject, PATIENCE_MS);
+const runVault = async (namespace: string, vault: string, table: string): Promise<Reconcile> => {
+  const [enterprise, pod] = [actorKey(namespace), at(`${namespace}-vault-${vault}-0`)];
+  const current = () => vaultObject(namespace, vault);
+  const { spec } = await until('the manifest is applied', current, PATIENCE_MS);
   const catalogue = await until('the table is in force', () => {
     const inForce = catalogueInForce(group.masters[0]!.log.state());
-    return inForce.domains.some(({ name }) => name === 'study.patient') ? inForce : undefined;
+    return inForce.domains.some(({ name }) => name === table) ? inForce : undefined;
   });
-  const options = { vault: 'alder/patients', catalogue, domains: ['study.patient'], enterprise: alder.address };
-  const store = ending.adopt(await openStore(folder, options), (open) => open.close());
+  const options = { vault: `${namespace}/${vault}`, catalogue, domains: [table], enterprise: enterprise.address };
+  const store = ending.adopt(await openStore(pod, options), (open) => open.close());
   const services = { store } as AdminServices;
+  let refreshJournalHead: () => Promise<unknown>;
   const serving: ServingOptions = {
     learnsCatalogues: true,
-    onContext: ({ approvals, uses }) => Object.assign(services, { approvals, uses }),
+    onlySlices: servingEnterprises.has(namespace),
+    onContext: (served) => {
+      const { approvals, uses, catalogues } = served;
+      Object.assign(services, { approvals, uses, catalogues });
+      refreshJournalHead = () => refreshedRollbackRefusal(served, PATIENCE_MS);
+    },
   };
+  servingEnterprises.add(namespace);
   ending.defer(await serveEnterprise(group, store, spec.domains, console.error, serving));
-  ending.adopt(await startAdmin(services, socketPath(at('data')), silent), (admin) => admin.close());
+  ending.adopt(await startAdmin(services, socketPath(join(pod, 'data')), silent), (admin) => admin.close());
   const { publicKey, noiseKeyCommitment } = store.keys;
   const health = { ready: true, reason: 'Serving', message: '', publicKey, noiseKeyCommitment };
   const context: VaultContext = {
     cluster: group.admin,
-    masters: ending.adopt(group.mastersFor('alder'), (masters) => masters.close()),
+    masters: ending.adopt(group.mastersFor(namespace), (masters) => masters.close()),
     founders: group.genesis.actors,
     genesisDigest: group.genesisDigest,
     trustDigest: group.genesisDigest,
     sizeBands: 4,
     now: Date.now,
     config: readConfig({
-      SCS_NAMESPACE: 'alder',
+      SCS_NAMESPACE: namespace,
       SCS_GENESIS: '/g',
       SCS_KEYS: '/k',
       SCS_TLS: '/t',
@@ -131,18 +146,20 @@ const runVault = async (): Promise<void> => {
       SCS_IMAGE_EXECUTOR: 'e',
     }),
     events: { record: () => undefined },
-    enterprise: alder,
+    enterprise,
     healthOf: async (_, { declaration }) => ({
       ...health,
       specDigest: specDigest(JSON.parse(JSON.parse(declaration).spec)),
-      journal: await peekNextJournalHead(store),
+      journal: await refreshJournalHead().then(() => peekNextJournalHead(store)),
+      localAttributes: await localAttributes(store),
     }),
   };
-  reconcile = async () => {
-    await reconcileVault(context, (await vaultObject())!, new Map(), new AbortController().signal);
-    return vaultObject();
+  const reconcileOnce = async () => {
+    await reconcileVault(context, (await current())!, new Map(), new AbortController().signal);
+    return current();
   };
-  await until('the Vault is ready', async () => (await reconcile())?.status?.state === 'Ready', PATIENCE_MS);
+  await until('the Vault is ready', async () => (await reconcileOnce())?.status?.state === 'Ready', PATIENCE_MS);
+  return reconcileOnce;
 };
 
 const plugin = async (...args: string[]): Promise<string> => {
@@ -155,7 +172,10 @@ const plugin = async (...args: string[]): Promise<string> => {
 };
 
 test('G5, C5: the commands of the page lead from a file to an answer', async () => {
-  await Promise.all([expectOwnDataPageWorks(folder, environment), runVault()]);
+  [, reconcile] = await Promise.all([
+    expectOwnDataPageWorks(folder, environment),
+    runVault('alder', 'patients', 'study.patient'),
+  ]);
   const [, shown = ''] = /^```yaml\n(.*?)^```/ms.exec(await readFile(PAGE, 'utf8')) ?? [];
   const { spec, status } = (await vaultObject())!;
   expect(spec).toMatchObject((parse(shown) as Vault).spec);
@@ -219,4 +239,36 @@ test('S1, S4: the API server keeps every kind of column, also under a name that 
   );
   await described('retail.purchase').toMatch(/^spend +bigint \(cents\)/m);
   await described('study.diagnosis').toMatch(/study.patient, study.prescription[^]*^seen +timestamp/m);
+});
+
+test('S3: a local attribute is reported, promoted by a vote, imported again and asked for', async () => {
+  for (const file of ['examples/promotion/table.yaml', 'examples/promotion/promote.yaml'])
+    await copyFile(join(ROOT, file), at(basename(file)));
+  const [open, report, vote, importAgain, ask] = await shellBlocksOf(join(ROOT, 'examples/promotion/README.md'));
+  const run = (block = '') => runBlock(block, { cwd: folder, env: environment });
+  await run(open);
+  const agents = await Promise.all(['alder', 'birch'].map((name) => runVault(name, 'orders', 'retail.sale')));
+  const untilEachReports = async (count: number): Promise<void> => {
+    for (const agent of agents) {
+      const hasReported = async (): Promise<boolean> => {
+        const status = (await agent())?.status;
+        return status?.state === 'Ready' && (status.localAttributes ?? []).length === count;
+      };
+      await until(`a Vault reports ${count} attributes`, hasReported, PATIENCE_MS);
+    }
+  };
+
+  await expect(
+    plugin('propose', 'early', '--reason', 'Unreported', '-f', at('promote.yaml'), '--keys', at('keys/master-0')),
+  ).rejects.toThrow('0 enterprises report CHANNEL');
+  const [reported] = await Promise.all([run(report), untilEachReports(1)]);
+  expect(JSON.parse(reported.split('\n').at(-1)!)).toEqual([
+    { domain: 'retail.sale', name: 'CHANNEL', type: 'string', coverage: 'most' },
+  ]);
+  await run(vote);
+  await run(importAgain);
+  const answer = await run(ask);
+  const countOf = (channel: string): number => Number(new RegExp(`^${channel} +(\\d+)`, 'm').exec(answer)?.[1]);
+  expect([countOf('shop'), countOf('web')], answer).toEqual([expect.closeTo(200, -2), expect.closeTo(400, -2)]);
+  await untilEachReports(0);
 });

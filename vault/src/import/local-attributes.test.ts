@@ -65,3 +65,11 @@ test('no value is kept anywhere', async () => {
     Array.from({ length: 3 }, () => ['domain', 'name', 'present', 'records', 'type']),
   );
 });
+test('a column is no longer reported once imports would read it into an attribute', async () => {
+  await load('report');
+  const { catalogue } = store;
+  const day = catalogue.canonicalAttributes.find(({ name }) => name === 'purchase.day')!;
+  const till = { ...day, name: `${DOMAIN}.till`, field: 'till' };
+  await store.learn({ ...catalogue, canonicalAttributes: [...catalogue.canonicalAttributes, till] }, true);
+  expect((await localAttributes(store)).map(({ name }) => name)).toEqual(['NOTE', 'STORE_ID']);
+});

@@ -4,7 +4,9 @@
  * type and one of three coverage bands. It does so only if the mapping asks for it, because even a
  * band reveals a little about the data.
  */
+import { recordAttributesOf, type Catalogue } from '@scs/protocol/catalogue';
 import { LocalAttribute as Schema, type LocalAttribute } from '@scs/protocol/log';
+import { columnFinder } from '@scs/ingest';
 import { MAX_REPORTED_ATTRIBUTES, type LocalCount } from '@scs/ingest/staging';
 import type { Sql } from '../store/database/database.ts';
 import type { VaultStore } from '../store/vault-store.ts';
@@ -20,6 +22,12 @@ const bandOf = (present: bigint, records: bigint): LocalAttribute['coverage'] =>
   return present * 10n < records * 9n ? 'some' : 'most';
 };
 
+/** An import would read the column into an attribute, without a mapping. */
+const isCanonical = (catalogue: Catalogue, local: LocalAttribute): boolean => {
+  const find = columnFinder([local]);
+  return recordAttributesOf(catalogue, local.domain).some(({ name, field = name }) => find(name) ?? find(field));
+};
+
 /**
  * Summarizes the local attributes of all imports, each with its latest type. Attributes that have
  * become canonical are omitted.
@@ -30,11 +38,10 @@ export const localAttributes = (store: VaultStore): Promise<LocalAttribute[]> =>
       `SELECT domain, name, last(type ORDER BY rowid) AS type, sum(present)::BIGINT AS present, sum(records)::BIGINT AS records
          FROM local_attributes GROUP BY domain, name ORDER BY domain, name LIMIT ${MAX_REPORTED_ATTRIBUTES}`,
     );
-    const canonical = new Set(store.catalogue.canonicalAttributes.map(({ name }) => name));
     return rows.flatMap((row) => {
       const { domain, name, type } = row;
       const coverage = bandOf(row['present'] as bigint, row['records'] as bigint);
       const found = Schema.safeParse({ domain, name, type, coverage });
-      return found.success && !canonical.has(found.data.name) ? [found.data] : [];
+      return found.success && !isCanonical(store.catalogue, found.data) ? [found.data] : [];
     });
   });
