@@ -33,7 +33,7 @@ demo: ## The main job: a report over three Vaults on a real cluster, beside the 
 	@# npm leaves a core idle, so the cluster's programs are fetched meanwhile.
 	@$(if $(CONTEXT),,node tools/demo/prefetch.mjs &) node tools/scripts/host/packages.mjs demo; code=$$?; wait; exit $$code
 	@node tools/demo/main.ts $(if $(CONTEXT),--context $(CONTEXT))
-tour: ## The scenarios after the demo: settlement, joins across Vaults, a new member, refusals
+tour: ## After the demo: a receipt, a coupon and a model, then settlement, joins, a new member, refusals
 	@$(call prepare,all,$(FOR_DEMO))
 	@node tools/demo/main.ts --tour $(if $(CONTEXT),--context $(CONTEXT))
 

@@ -9,7 +9,8 @@ import { existingGroup, type DemoGroup } from './group.ts';
 import { assertNamesFree } from './ownership.ts';
 import { REPORT_TASK } from './report.ts';
 import { fundAll, submittersOf, type DemoScenario } from './scenario.ts';
-import { CLUB, NAMESPACES, openSystem, SYSTEM } from './system.ts';
+import { PAGE_SECRET, RETAILER } from './stories/page-address.ts';
+import { NAMESPACES, openSystem, SYSTEM } from './system.ts';
 
 /** Benchmarks install other groups on the same cluster. */
 const runsGroup = async (kubectl: Kubectl, group: DemoGroup): Promise<boolean> => {
@@ -32,14 +33,14 @@ export const assertNoDemo = async (): Promise<void> => {
     throw new Error("This would replace the demo that is running. If you don't need it, run make clean-cluster first.");
 };
 
-/** A tour's votes can't be cast twice. */
+/** A tour's votes can't be cast twice. Its first change is the page's certificate. */
 const awaitsTour = async (kubectl: Kubectl, group: DemoGroup): Promise<boolean> => {
-  const [isOurGroup, report, club] = await Promise.all([
+  const [isOurGroup, report, tour] = await Promise.all([
     runsGroup(kubectl, group),
     kubectl.attempt('get', 'task', REPORT_TASK, '-n', 'roastery', '-o=jsonpath={.status.signer.secret}'),
-    kubectl.attempt('get', 'namespace', CLUB),
+    kubectl.attempt('get', 'secret', PAGE_SECRET, '-n', RETAILER),
   ]);
-  return isOurGroup && report.stdout !== '' && club.code !== 0;
+  return isOurGroup && report.stdout !== '' && tour.code !== 0;
 };
 
 /** Returns undefined unless the demo got its report's answer there, and no tour has followed. */

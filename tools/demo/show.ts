@@ -13,6 +13,7 @@ import { asRoastery, besideTruth, boundsCost, REPORT_TASK, reportManifest } from
 import { resumeDemo } from './resume.ts';
 import { demoScript, setUp, type DemoScenario } from './scenario.ts';
 import { readAnswer, untilAnswered } from './signer.ts';
+import { pageAddress } from './stories/page-address.ts';
 import { NAMESPACES, TEE_LABEL } from './system.ts';
 import { TOUR } from './tour.ts';
 import { purchaseView } from './truth.ts';
@@ -101,6 +102,10 @@ export const showDemo = async (
     if (tour) for (const { show } of TOUR) await show(scenario);
     else announceTour(context);
     await handOver(scenario, context);
+    if (tour) {
+      title("Or open Ann's page in a browser on this machine:");
+      say(await pageAddress(scenario, context === undefined));
+    }
   } finally {
     scenario.stop();
   }

@@ -11,6 +11,10 @@ import { signedNameOf } from './signer.ts';
 import { SYSTEM } from './system.ts';
 import { joinedTables } from './truth.ts';
 
+/** The stories load the Vault's and the reader's packages, which `make demo` does without. */
+const showStories = async (scenario: DemoScenario): Promise<void> =>
+  (await import('./stories/stories.ts')).showStories(scenario);
+
 const showSettlement = async (scenario: DemoScenario): Promise<void> => {
   const signed = await signedNameOf(scenario.kubectl, REPORT_TASK);
   title(`The states of the report's signed task/${signed}, until it is settled on chain`);
@@ -28,7 +32,7 @@ const showSettlement = async (scenario: DemoScenario): Promise<void> => {
 
 const showFees = async (scenario: DemoScenario): Promise<void> => {
   const { group, chainUrl, kubectl } = scenario;
-  title('The fee');
+  title("The report's fee, and the accounts after all Tasks so far");
   const signed = await signedNameOf(kubectl, REPORT_TASK);
   const fee = JSON.parse(
     await kubectl('get', 'task', '-n', 'roastery', signed, '-o', 'jsonpath={.status.fee}'),
@@ -103,6 +107,7 @@ interface TourScenario {
   readonly show: (scenario: DemoScenario) => Promise<void>;
 }
 export const TOUR: readonly TourScenario[] = [
+  { about: 'a person who uploads a receipt, gets a coupon, and is paid when a model is trained', show: showStories },
   { about: "the report's settlement on the chain, and its proof line by line", show: showSettlement },
   { about: 'who paid for the report, and who earned', show: showFees },
   { about: 'the same person in two Vaults: overlap, reach, attribution and lift', show: showCampaign },

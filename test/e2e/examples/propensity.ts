@@ -6,7 +6,7 @@ import { scorer, unguardedScratch, TrainedModel } from '@scs/protocol/plan';
 import { exactAuc, trainOn } from '@scs/protocol/testing/training.ts';
 import { enterprises, type DemoData } from '../../../tools/demo/data.ts';
 import { households, propensity } from '../../../tools/demo/households.ts';
-import { expectCounts, type CompletedExample, type Examples, type ExampleRun } from './example.ts';
+import { expectCounts, TOLERANCE, type CompletedExample, type Examples, type ExampleRun } from './example.ts';
 
 const SHIFT_DAYS = 184;
 /**
@@ -15,6 +15,8 @@ const SHIFT_DAYS = 184;
  */
 const BEST = 0.1;
 const MAX_SIZE_ERROR = 25 / 0.1;
+/** The example's minimum of 10, for each of three Vaults. */
+const SUPPRESSED_BELOW = 30;
 
 const modelOf = ({ symphony }: ExampleRun<DemoData>): Promise<string> =>
   symphony('result', 'task/redeemers', '-o', 'model', '--shift-days', `${SHIFT_DAYS}`);
@@ -56,7 +58,10 @@ const checkAudience = async ({ scenario, folder, result, activate }: CompletedEx
     expect(Math.abs(reached.size - BEST * own.length)).toBeLessThan(MAX_SIZE_ERROR);
     size += reached.size;
   }
-  expectCounts(await result(), [size]);
+  // At this budget, the noise can take the count of so small an audience below the minimum.
+  const counted = await result();
+  if (counted.cells[0]!.count === undefined) expect(size).toBeLessThan(SUPPRESSED_BELOW + TOLERANCE * counted.halfWidth95);
+  else expectCounts(counted, [size]);
 };
 
 export const propensityExamples: Examples<DemoData> = {
