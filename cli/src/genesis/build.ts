@@ -20,6 +20,7 @@ import {
   type PublicFile,
 } from '@scs/client/core';
 import { readCatalogue } from './catalogue-file.ts';
+import { adapterForVersion } from './older-tables.ts';
 import { DEFAULT_ECONOMY } from '@scs/protocol/economy';
 import { DEFAULT_AMD_PROCESSORS } from '../hardware/amd-processors.ts';
 import { readAmdRevocations } from '../hardware/amd-revocations.ts';
@@ -267,6 +268,7 @@ export const buildGenesis = async (
   measurements: readonly string[],
   more: AllowedBuilds,
   now: Date,
+  warn: (line: string) => void,
 ): Promise<Genesis> => {
   const at = (path: string) => resolve(dirname(file), path);
   const [masters, recovery, publisher, actors] = await Promise.all([
@@ -304,6 +306,7 @@ export const buildGenesis = async (
   checkSources(policy, more, enclave);
   const aboveCeiling = ceilingProblem(policy);
   if (aboveCeiling) throw invalidGenesis(`policy.${aboveCeiling}.`);
+  const tables = await readText(at(config.catalogue), 'YAML');
   const genesis = {
     protocolVersion: config.protocolVersion,
     name: config.name,
@@ -317,7 +320,12 @@ export const buildGenesis = async (
     recoveryKeys: recovery.map((r) => r.publicKey),
     policy: withSources(policy, more),
     actors,
-    catalogue: readCatalogue(await readText(at(config.catalogue), 'YAML'), config.catalogue, CODE),
+    catalogue: readCatalogue(
+      tables,
+      config.catalogue,
+      CODE,
+      await adapterForVersion(tables, config.protocolVersion, warn),
+    ),
     ...(config.chain && publisher && { chain: chainTermsOf(config.chain, publisher) }),
     enclave,
   };

@@ -67,3 +67,40 @@ test.each([
 ])('a command that lacks a table leads to table new: %#', async (args) =>
   expect((await symphony(args)).err).toContain('kubectl symphony table new NAME --from FILE'),
 );
+
+const NEWER = written(
+  'newer.yaml',
+  `table: sale
+columns:
+  coupon: { values: ["", SPRING], collation: en_US, nullable: false }
+  paid: { type: timestamp, timeZone: Asia/Tokyo }
+  month: { type: date, period: month }
+  product: { type: text, common: [tea], sqlType: citext }
+  invoice_no: { type: text, key: true }
+  name: { type: text, key: true }
+  shop: [north]`,
+);
+const OLDER = written(
+  'older.yaml',
+  `table: sale
+columns: { coupon: [SPRING], paid: timestamp, month: date, product: text, invoice_no: key, name: text, shop: [north] }`,
+);
+const genesisAt = (protocolVersion: number, catalogue = demo): string =>
+  written('versioned.bin', encodeGenesis(aGenesis({ catalogue, protocolVersion })));
+const proposed = (file: string, version: number) =>
+  symphony(['group', 'propose', 'p', '--reason', 'Why', '--dry-run', '-f', file, '--genesis', genesisAt(version)]);
+
+test("a proposal leaves out the settings that its group's version lacks, and says so", async () => {
+  const { out, err } = await proposed(NEWER, 7);
+  expect(out).toContain('kind: setTable');
+  expect(await proposed(OLDER, 7)).toMatchObject({ out, err: '' });
+  expect(err).toMatch(/left out of sale\.coupon, .*sale\.name, so/);
+  expect(await proposed(NEWER, 8)).toMatchObject({ out: expect.stringContaining('timeZone: Asia/Tokyo'), err: '' });
+});
+
+test('after such a vote, the same file still fits the table and tells its digest', async () => {
+  const voted = readCatalogue(readFileSync(OLDER, 'utf8'), OLDER, 'CatalogueInvalid');
+  expect((await symphony(['tables', '--catalogue', NEWER, '--genesis', genesisAt(7, voted)])).out).toContain('sale');
+  const shown = (file: string) => symphony(['group', 'genesis', 'show', genesisAt(7), '--catalogue', file]);
+  expect((await shown(NEWER)).err).toContain(`the semantic version is ${(await shown(OLDER)).out.trim()}.`);
+});

@@ -3,7 +3,7 @@
  * file are reported at once.
  */
 import * as z from 'zod';
-import type { ErrorCode } from '@scs/protocol/core';
+import { INTRODUCED_IN, versionHas, type ErrorCode } from '@scs/protocol/core';
 import {
   attributeStates,
   CanonicalAttribute,
@@ -14,14 +14,16 @@ import {
   fullName,
   QueryAttribute,
   ROOT_DOMAIN,
+  semanticVersion,
   tryChanges,
   type CatalogueFault,
 } from '@scs/protocol/catalogue';
 import type { Genesis } from '@scs/protocol/governance';
 import { parseYaml, readText, schemaFaults, ScsError, type ParsedYaml } from '@scs/client/core';
 import { rulesInForce, tryFindGenesis, type RulesInForce } from '@scs/client/cluster';
-import { isTableFile, parseTableFile, withTableFile } from '@scs/client/tables';
+import { isTableFile, parseTableFile, withTableFile, type TableAdapter } from '@scs/client/tables';
 import type { Invocation, Options } from '../shell/command.ts';
+import { adapterForGroup, olderTables } from './older-tables.ts';
 import { catalogueWarnings } from './warnings.ts';
 
 const ChangeFile = z.strictObject({ kind: z.literal('catalogue'), changes: z.array(CatalogueChange).min(1) });
@@ -81,8 +83,10 @@ const parseFullCatalogue = (yaml: ParsedYaml, file: string, code: ErrorCode): Ca
   return catalogue;
 };
 /** Throws a ScsError with `code` that lists all faults of the file. */
-export const readCatalogue = (text: string, file: string, code: ErrorCode): Catalogue =>
-  isTableFile(text) ? withTableFile(text, file, code) : parseFullCatalogue(parseYaml(text, file, code), file, code);
+export const readCatalogue = (text: string, file: string, code: ErrorCode, adapt?: TableAdapter): Catalogue =>
+  isTableFile(text)
+    ? withTableFile(text, file, code, undefined, adapt)
+    : parseFullCatalogue(parseYaml(text, file, code), file, code);
 
 /**
  * The rules require a new attribute to start as proposed. An attribute that is written with a later
@@ -153,7 +157,9 @@ export const catalogueOption = async (
   if (isTableFile(text)) {
     const isWhole = parseTableFile(text).changes.some(({ table }) => table.name === ROOT_DOMAIN);
     const changesGroup = !isWhole && (await tryFindGenesis(invocation)) !== undefined;
-    return withTableFile(text, file, code, changesGroup ? await base() : undefined);
+    return changesGroup
+      ? withTableFile(text, file, code, await base(), await adapterForGroup(invocation, text))
+      : withTableFile(text, file, code);
   }
   const yaml = parseYaml(text, file, code);
   if (!isCatalogueChange(yaml.value)) return parseFullCatalogue(yaml, file, code);
@@ -167,12 +173,41 @@ const withChanges = (yaml: ParsedYaml, file: string, before: Catalogue): Catalog
   return tryChanges(before, changes).catalogue;
 };
 
-/** Returns what a vote on the file makes of `before`. It asks no cluster. Throws ScsError. */
-export const changedCatalogue = async (file: string, before: Catalogue): Promise<Catalogue> => {
-  const text = await readText(file, 'a table file');
-  return isTableFile(text)
-    ? withTableFile(text, file, 'CatalogueInvalid', before)
-    : withChanges(parseYaml(text, file, 'CatalogueInvalid'), file, before);
+const afterVotes = async (genesis: Genesis, files: readonly string[], adapt?: TableAdapter): Promise<Catalogue> => {
+  let { catalogue } = genesis;
+  for (const file of files) {
+    const text = await readText(file, 'a table file');
+    catalogue = isTableFile(text)
+      ? withTableFile(text, file, 'CatalogueInvalid', catalogue, adapt)
+      : withChanges(parseYaml(text, file, 'CatalogueInvalid'), file, catalogue);
+  }
+  return catalogue;
+};
+
+/**
+ * Returns what votes on the files of `--catalogue` make of the genesis. It asks no cluster, so only
+ * the caller can know that the group `isOlder` than the files' settings. Throws ScsError.
+ */
+export const votedCatalogue = async (
+  { texts, err }: Invocation<'catalogue'>,
+  genesis: Genesis,
+  isOlder = false,
+): Promise<Catalogue> => {
+  const files = texts('catalogue');
+  if (versionHas(genesis.protocolVersion, 'declaredTypes')) return afterVotes(genesis, files);
+  const adapt = await olderTables();
+  if (isOlder) return afterVotes(genesis, files, adapt);
+  const [written, older] = await Promise.allSettled([afterVotes(genesis, files), afterVotes(genesis, files, adapt)]);
+  // The masters can have accepted only a valid outcome.
+  if (written.status === 'rejected') {
+    if (older.status === 'rejected') throw written.reason;
+    return older.value;
+  }
+  if (older.status === 'fulfilled' && semanticVersion(older.value) !== semanticVersion(written.value))
+    err(
+      `Warning: these files have settings of protocol version ${INTRODUCED_IN.declaredTypes}. If the votes came before it, they left those out, and the semantic version is ${semanticVersion(older.value)}.`,
+    );
+  return written.value;
 };
 
 /**

@@ -68,3 +68,4 @@ export { Address, Hex32 } from './schemas.ts';
 export { encodePadded, paddedCount, paddedDurationMs, paddedFileSize, stripPadding, WIDEST_SUM } from './size-class.ts';
 export { signStatement, verifyStatement, type StatementKind } from './statements.ts';
 export type { ErrorCode } from './gen/error-code.ts';
+export { someOf } from './lists.ts';

@@ -6,7 +6,7 @@ import { loadGenesis } from '@scs/client/cluster';
 import { defineCommand } from '../../shell/command.ts';
 import { buildGenesis, readGenesisConfig } from '../../genesis/build.ts';
 import { ALLOW_OPTION, parseAllowOption } from '../../source/allowed.ts';
-import { changedCatalogue } from '../../genesis/catalogue-file.ts';
+import { votedCatalogue } from '../../genesis/catalogue-file.ts';
 import { printGenesis } from '../../genesis/print.ts';
 
 export const genesisBuild = defineCommand({
@@ -29,6 +29,7 @@ bytes. Its digest is in every certificate. Both charts take the file.`,
       invocation.texts('measurement'),
       parseAllowOption(invocation.texts('allow')),
       invocation.now(),
+      invocation.err,
     );
     await writeOutput(out, encodeGenesis(genesis));
     printGenesis(genesis, invocation);
@@ -49,10 +50,7 @@ export const genesisShow = defineCommand({
     const file = invocation.positionals[0] ?? genesisFileOf(invocation);
     if (!file) throw new ScsError('GenesisMissing', 'Which genesis? Give its FILE or set SCS_GENESIS.');
     const genesis = await loadGenesis(file);
-    const changes = invocation.texts('catalogue');
-    if (changes.length === 0) return printGenesis(genesis, invocation);
-    let { catalogue } = genesis;
-    for (const change of changes) catalogue = await changedCatalogue(change, catalogue);
-    invocation.out(semanticVersion(catalogue));
+    if (invocation.texts('catalogue').length === 0) return printGenesis(genesis, invocation);
+    invocation.out(semanticVersion(await votedCatalogue(invocation, genesis)));
   },
 });

@@ -78,7 +78,14 @@ const ensureGenesis = async (
   const allowed = await allowedBuilds(invocation, group);
   const earlier = await folder.genesis();
   await ensureAllKeys(folder, group, invocation.now());
-  const genesis = await buildGenesis(config, file, [], allowed, earlier ? new Date(earlier.time) : invocation.now());
+  const genesis = await buildGenesis(
+    config,
+    file,
+    [],
+    allowed,
+    earlier ? new Date(earlier.time) : invocation.now(),
+    invocation.err,
+  );
   if (earlier && genesisDigest(earlier) !== genesisDigest(genesis))
     throw new ScsError(
       'WrongGenesis',

@@ -1,6 +1,6 @@
 /** Finds the tables and the policy by which a manifest is written, without asking its Vault. */
-import { besideVault, connect, findGenesis, rulesInForce, type RulesInForce } from '@scs/client/cluster';
-import { changedCatalogue } from '../../genesis/catalogue-file.ts';
+import { besideVault, connect, findGenesis, groupHas, rulesInForce, type RulesInForce } from '@scs/client/cluster';
+import { votedCatalogue } from '../../genesis/catalogue-file.ts';
 import type { Invocation, Options } from '../../shell/command.ts';
 import type { GroupRules } from './plan-entry.ts';
 
@@ -16,9 +16,8 @@ export const votedRules = async (given: Invocation<'catalogue'>): Promise<GroupR
   const invocation = besideVault(given);
   const { genesis } = await findGenesis(invocation, () => connect(invocation));
   const rules = { genesis, ...(await rulesInForce(invocation, genesis)) };
-  const files = invocation.texts('catalogue');
-  if (files.length === 0) return rules;
-  let { catalogue } = genesis;
-  for (const file of files) catalogue = await changedCatalogue(file, catalogue);
+  if (invocation.texts('catalogue').length === 0) return rules;
+  const isOlder = rules.isCurrent && !(await groupHas(invocation, genesis, 'declaredTypes'));
+  const catalogue = await votedCatalogue(invocation, genesis, isOlder);
   return { ...rules, catalogue, isCurrent: true };
 };

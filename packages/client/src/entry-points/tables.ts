@@ -1,3 +1,3 @@
 /** Reads and writes the files that describe tables. */
 export { tableFileText } from '../tables/print.ts';
-export { isTableFile, parseTableFile, withTableFile } from '../tables/table-file.ts';
+export { isTableFile, parseTableFile, withTableFile, type TableAdapter } from '../tables/table-file.ts';

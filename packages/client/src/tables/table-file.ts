@@ -146,7 +146,10 @@ export const isTableFile = (text: string): boolean =>
     (item) => item.kind === 'map' && (item.entries.has('table') || item.entries.has('columns')),
   );
 
-export const parseTableFile = (text: string): TableFile => {
+/** Changes a table before its outcome is checked. */
+export type TableAdapter = (table: TableDefinition) => TableDefinition;
+
+export const parseTableFile = (text: string, adapt: TableAdapter = (table) => table): TableFile => {
   const { documents, faults: notYaml } = readDocuments(text);
   const findings = new Findings();
   findings.faults.push(...notYaml.map(({ message, line }) => ({ message, line })));
@@ -154,7 +157,7 @@ export const parseTableFile = (text: string): TableFile => {
   const tables = notYaml.length > 0 ? [] : documents.flatMap((document) => readTable(document, findings) ?? []);
   const changes = tables
     .toSorted((a, b) => depthOf(a) - depthOf(b))
-    .map((table) => ({ kind: 'setTable', table }) as const);
+    .map((table) => ({ kind: 'setTable', table: adapt(table) }) as const);
   const outcomeFaults = (base: Catalogue): Fault[] =>
     tryChanges(base, changes).faults.map(({ message, place }) => {
       if (!place) return { message };
@@ -174,8 +177,14 @@ export const parseTableFile = (text: string): TableFile => {
 const EMPTY: Catalogue = { domains: [], canonicalAttributes: [], queryAttributes: [] };
 
 /** Returns the catalogue with the file's tables. Throws a ScsError that lists all faults. */
-export const withTableFile = (text: string, file: string, code: ErrorCode, base = EMPTY): Catalogue => {
-  const { changes, faultsOn } = parseTableFile(text);
+export const withTableFile = (
+  text: string,
+  file: string,
+  code: ErrorCode,
+  base = EMPTY,
+  adapt?: TableAdapter,
+): Catalogue => {
+  const { changes, faultsOn } = parseTableFile(text, adapt);
   const faults = faultsOn(base);
   if (faults.length > 0) throw new ScsError(code, `${file} is not valid:\n${faults.join('\n')}`);
   return tryChanges(base, changes).catalogue;
