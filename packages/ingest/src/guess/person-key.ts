@@ -56,8 +56,8 @@ export const referringKey = (
 
 /** The entry of `mapping.computed` that names customer 17 of shop 2 as `2/17`. */
 export const wholeKeyColumn = ({ scope, person }: PersonKey): { column: string; sql: string } => {
-  // Dollar quotes survive the single quotes of a shell.
-  const escaped = scope.map((part) => `replace(${quoteIdentifier(part)}, $$/$$, $$%2F$$)`);
+  // Dollar quotes survive the single quotes of a shell. PostgreSQL needs the cast.
+  const escaped = scope.map((part) => `replace(${quoteIdentifier(part)}::text, $$/$$, $$%2F$$)`);
   return { column: person, sql: [...escaped, quoteIdentifier(person)].join(' || $$/$$ || ') };
 };
 

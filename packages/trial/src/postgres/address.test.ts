@@ -1,5 +1,6 @@
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
+import { written } from '../testing/exports.ts';
 import { addressOf, isDatabaseUrl } from './address.ts';
 import { passwordIn } from './password.ts';
 
@@ -62,7 +63,6 @@ test('the oldest variable demands TLS too', () => {
 });
 
 test.each([
-  ['service', 'PGSERVICE', 'shop'],
   ['hostaddr', 'PGHOSTADDR', '127.0.0.1'],
   ['gssencmode', 'PGGSSENCMODE', 'require'],
   ['requirepeer', 'PGREQUIREPEER', 'postgres'],
@@ -75,4 +75,20 @@ test.each([
 ])('%s and %s are refused with the value %s', (name, variable, value) => {
   expect(() => addressOf(`postgres://db/x?${name}=${value}`, {})).toThrow(new RegExp(`^${name} `));
   expect(() => addressOf('postgres://db/x', { [variable]: value })).toThrow(new RegExp(`^${variable} `));
+});
+
+test('beside a host, PGSERVICE gives its protection and no address', () => {
+  using files = written({
+    'services.conf':
+      '[plain]\n#sslmode=require\n[shop]\r\nport=1\n sslmode=verify-full\r\nsslmode=allow\n[gss]\ngssencmode=require\n[far]\nldap://x',
+  });
+  const env = { PGSERVICEFILE: files.data[0], PGSYSCONFDIR: '/nonexistent', PGSSLMODE: 'disable' };
+  const under = (service: string, url = 'postgres://db/x') => addressOf(url, { ...env, PGSERVICE: service });
+  expect(under('shop')).toMatchObject({ host: 'db', port: 5432, sslMode: 'verify-full' });
+  expect(under('shop', 'postgres://db/x?sslmode=require').sslMode).toBe('require');
+  expect([under('plain').sslMode, under('unknown').sslMode]).toEqual(['disable', 'disable']);
+  expect(() => under('gss')).toThrow(/^gssencmode /);
+  expect(() => under('far')).toThrow('LDAP');
+  expect(() => under('shop', 'postgres:///x')).toThrow(/^PGSERVICE /);
+  expect(() => under('', 'postgres://db/x?service=shop')).toThrow(/^service /);
 });

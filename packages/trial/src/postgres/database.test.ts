@@ -94,6 +94,16 @@ test.each([
   expect(await tried(query, `SELECT ${rest}`)).toMatchObject(agreed(...values)),
 );
 
+test('the database checks a composite key, and tells if a statement counts only its part', async () => {
+  using shops = await fileRecords({ data: [urlOf('schema=shops')] });
+  const asked = (rest: string) => answerOf(shops, `SELECT ${rest}`);
+  expect(await asked('count(DISTINCT subject) FROM orders')).toMatchObject(agreed(897));
+  expect(await asked('count(*) FROM orders JOIN customers USING (shop_id, customer_id)')).toMatchObject(agreed(1794));
+  const partial = await asked('count(DISTINCT customer_id) FROM customers');
+  expect(partial).toMatchObject({ values: [300], first: 'differs-from-database' });
+  expect(partial.said).toContain('The likely column is customer_id');
+});
+
 test('guests are no alarm', async () => {
   await admin.query(
     'CREATE TABLE baskets AS SELECT CASE WHEN total < 80 THEN customer_id END AS customer_id, total FROM orders',

@@ -1,5 +1,6 @@
 /** The parameters of libpq and of other drivers. Each is heeded, harmless or refused. */
 import { UsageError } from '@scs/client/errors';
+import { serviceProtection } from './service.ts';
 
 interface Parameter {
   /** It gives the default. */
@@ -22,7 +23,7 @@ const PARAMETERS = {
   user: { variable: 'PGUSER' },
   password: { variable: 'PGPASSWORD' },
   passfile: { variable: 'PGPASSFILE' },
-  service: { variable: 'PGSERVICE', values: [], advice: "Write the service's settings into the URL instead." },
+  service: { values: [], advice: "Write the service's settings into the URL instead." },
   require_auth: { variable: 'PGREQUIREAUTH' },
   channel_binding: { variable: 'PGCHANNELBINDING', values: ['disable', 'prefer', 'require'] },
   sslmode: { variable: 'PGSSLMODE', values: SSL_MODES },
@@ -84,6 +85,9 @@ export const parametersOf = (pairs: readonly (readonly [string, string])[], env:
     const names = known.filter(([, { values }]) => values?.length !== 0).map(([name]) => name);
     throw new UsageError(`The database's URL has an unknown parameter. Leave out all but ${names.join(', ')}.`);
   }
+  if (env['PGSERVICE'] && !given.get('host'))
+    throw new UsageError("PGSERVICE does not choose the server here. Write that into the database's URL.");
+  for (const [name, value] of serviceProtection(env)) if (!given.get(name)) given.set(name, value);
   // The older ways to demand TLS come before PGSSLMODE, as all of the URL does.
   const demandsTls = ['ssl', 'requiressl'].some((name) => /^(true|1|require)$/.test(given.get(name) ?? ''));
   if (demandsTls && !/^(require|verify)/.test(given.get('sslmode') ?? env['PGSSLMODE'] ?? ''))

@@ -33,3 +33,9 @@ CREATE TABLE names."Customer" (id int PRIMARY KEY, "loyaltyTier" text);
 INSERT INTO names."Customer" SELECT i, chr(97 + i % 2) FROM generate_series(1, 3000) i;
 CREATE TABLE names."Gift Card" (id int PRIMARY KEY, holder int REFERENCES names."Customer", "Face Value" int);
 INSERT INTO names."Gift Card" SELECT i, CASE WHEN i <= 3000 THEN i END, i % 30 FROM generate_series(1, 3300) i;
+
+CREATE SCHEMA shops;
+CREATE TABLE shops.customers (shop_id int, customer_id int, PRIMARY KEY (shop_id, customer_id));
+INSERT INTO shops.customers SELECT s, i FROM generate_series(1, 3) s, generate_series(1, 300) i;
+CREATE TABLE shops.orders (shop_id int, customer_id int, FOREIGN KEY (shop_id, customer_id) REFERENCES shops.customers);
+INSERT INTO shops.orders SELECT shop_id, nullif(customer_id, 1) FROM shops.customers, generate_series(1, 2);
