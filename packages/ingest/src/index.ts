@@ -61,6 +61,7 @@ export {
   guessSubject,
   isKeyHeading,
   isPersonHeading,
+  mayNamePeople,
   isSubjectHeading,
   repeatedReferences,
 } from './guess/person-column.ts';

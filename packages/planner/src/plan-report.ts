@@ -165,6 +165,32 @@ const withAdviceOnVaults = (error: unknown, table: Table | undefined): unknown =
   return new Refusal(error.code, message, error.location);
 };
 
+const hasKeyInSingleRow = ({ onePerSubject, columns }: Table): boolean =>
+  onePerSubject === true && columns.some(({ type }) => type === 'key');
+
+const withPairedRows = (table: Table): Table => {
+  const { onePerSubject: _, ...paired } = table;
+  return hasKeyInSingleRow(table) ? { ...paired, maxRows: 1 } : table;
+};
+
+/**
+ * A join looks a person's single row up through an aggregate, after which its keys can't be counted
+ * or joined on. Pairing the rows keeps them. Undefined if the statement is refused that way too.
+ */
+const planWithPairedRows = (parsed: ParsedStatement, base: Base) => {
+  if (!base.tables.some(hasKeyInSingleRow)) return undefined;
+  const tables = base.tables.map(withPairedRows);
+  const report: Context['report'] = {};
+  try {
+    const statement = planIn({ ...parsed, select: structuredClone(parsed.select) }, { ...base, tables }, report);
+    const declared = ({ name }: Table): Table => base.tables.find((table) => table.name === name)!;
+    return { statement, reads: (report.reads ?? []).map((read) => ({ ...read, table: declared(read.table) })) };
+  } catch (error) {
+    if (error instanceof Refusal) return undefined;
+    throw error;
+  }
+};
+
 /**
  * A statement is a join only if it can't be planned without an identifier, whose name could also be
  * an alias.
@@ -179,8 +205,10 @@ const planStatement = (
     return { ...report, statement };
   } catch (error) {
     const identifier = error instanceof Refusal ? identifierIn(parsed.select, base.tables) : undefined;
-    if (!identifier) throw withAdviceOnVaults(error, report.table);
-    return planJoin(parsed, base, identifier);
+    if (identifier) return planJoin(parsed, base, identifier);
+    const paired = error instanceof Refusal && error.detail?.kind === 'joinedKey' && planWithPairedRows(parsed, base);
+    if (!paired) throw withAdviceOnVaults(error, report.table);
+    return paired;
   }
 };
 

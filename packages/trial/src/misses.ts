@@ -47,6 +47,13 @@ const isMiss = ({ interval, trial }: ResultValue): boolean => {
   return truth < low || truth > high || coverage < POOR_COVERAGE;
 };
 
+/** Clipping that lowers a number is not why its interval lies too high. */
+export const explainsMiss = (
+  { low, high }: { readonly low: number; readonly high: number },
+  truth: number,
+  clipped: number,
+): boolean => (clipped < truth ? low <= truth : high >= truth);
+
 /** The least edge of an exact histogram under which its people lose next to nothing. */
 const sufficientBound = (edges: readonly number[], people: readonly (number | null)[]): number => {
   const keptUnder = (bound: number): number =>
@@ -91,6 +98,7 @@ export const missNotes = async (asked: Asked, index: number, compared: Statement
       .map(([row, other]) => ({ row, truth: row[i]!.trial!.truth!, clipped: Number(other[i]!.text ?? NaN) }))
       .map((one) => ({ ...one, share: Math.abs(one.clipped / one.truth - 1) }))
       .filter(({ share }) => Number.isFinite(share) && share >= NOTABLE_LOSS)
+      .filter(({ row, truth, clipped }) => explainsMiss(row[i]!.interval!, truth, clipped))
       .toSorted((a, b) => b.share - a.share);
     if (!worst) continue;
     const { row, truth, clipped, share } = worst;

@@ -1,8 +1,10 @@
 /** Each case takes the advice out of what `try` printed, gives it back, and checks the answer. */
 import { join } from 'node:path';
 import { afterAll, expect, test } from 'vitest';
+import { symphony } from '@scs/cli/testing/cli.ts';
 import { aFolder } from '@scs/vault/testing/a-store.ts';
 import { csv, put, tried } from './tried.ts';
+import { workbook } from './workbook.ts';
 
 const { folder, remove } = await aFolder();
 afterAll(remove);
@@ -139,4 +141,65 @@ test.each(Object.entries(CASES))('the advice on %s works', async (_, one) => {
   const after = await tried(data, one.askAgain ?? one.ask, ...flags);
   expect(after.truths, `${flags.join(' ')}\n${after.said}`).toEqual([one.truth]);
   expect(after.said).not.toContain('Even without noise');
+});
+
+const advised = (said: string, pattern: RegExp): string => {
+  expect(said).toMatch(pattern);
+  return pattern.exec(said)![1]!;
+};
+const aShop = (name: string, tables: Readonly<Record<string, string>>): string => {
+  for (const [table, content] of Object.entries({ customers: column('age', () => 30), ...tables }))
+    put(join(folder, name, `${table}.csv`), content);
+  return join(folder, name);
+};
+const described = (shop: string, ...flags: string[]) => symphony(['table', 'new', '--from', shop, ...flags]);
+
+test('the advised sheet is read', async () => {
+  const data = [put(join(folder, 'book.xlsx'), workbook({ Old: column('x', () => 1), New: column('x', () => 2) }))];
+  const sheet = advised((await tried(data, count())).said, /not read: (.+); mapping\.sheet/);
+  expect((await tried(data, count('x = 2'), '--mapping', `sheet: ${sheet}`)).truths).toEqual([600]);
+});
+
+test('the advised mapping repairs floated keys under a table file, as in a Vault', async () => {
+  const shop = aShop('floated', { orders: file('customer_id,x', (i) => `${i}.0,1`) });
+  const { out, err } = await described(shop);
+  const tables = put(join(folder, 'floated.yaml'), out);
+  const mapping = put(join(folder, 'mapping.yaml'), advised(err, /match only with the mapping (.*\])/));
+  const flags = ['--catalogue', tables, '--mapping', `${join(shop, 'orders.csv')}=${mapping}`];
+  const { truths, said } = await tried(
+    [shop],
+    'SELECT count(*) FROM orders JOIN customers USING (customer_id)',
+    ...flags,
+  );
+  expect(truths, said).toEqual([600]);
+});
+
+test('the advised mapping keeps a table that has only its person', async () => {
+  const shop = aShop('bare', { winners: file('customer_id', String) });
+  const { out, err } = await described(shop);
+  expect(out).not.toContain('table: winners');
+  const mapping = `${join(shop, 'winners.csv')}=${advised(err, /give its file the mapping (.*\])/)}`;
+  expect((await described(shop, '--mapping', mapping)).out).toContain('table: winners');
+});
+
+test('the advised --without-people keeps those tables', async () => {
+  const shop = aShop('things', {
+    orders: file('customer_id,product_id,store_id', (i) => `${i},${1 + (i % 20)},${1 + (i % 7)}`),
+    products: csv('product_id,colour', (i) => `${i},red`, 20),
+    stores: csv('store_id,size', (i) => `${i},small`, 7),
+  });
+  const flags = advised((await described(shop)).err, /add (--without-people \S+)\./).split(' ');
+  expect((await described(shop, ...flags)).out.match(/rows: without-people/g)).toHaveLength(2);
+});
+
+test('the advised --bound keeps the rows that a lower one clips', async () => {
+  const rows = csv('customer_id,x', (i) => `${i <= 2000 ? i : 1 + (i % 3)},1`, 2900);
+  const data = [put(join(folder, 'heavy.csv'), rows)];
+  const { said } = await tried(data, count(), '--bound', 'count(*)=1');
+  const bound = advised(said, /--bound \\?"(.+?=\d+)/);
+  // Three people have 301 rows each.
+  expect(Number(bound.split('=')[1])).toBeGreaterThanOrEqual(301);
+  const after = await tried(data, count(), '--bound', bound);
+  expect(after.truths, after.said).toEqual([2900]);
+  expect(after.said).not.toContain('Clipping moved');
 });

@@ -43,6 +43,18 @@ test('the advice on soft deletes works for a timestamp, and a day is refused wit
   expect(said).toMatch(/tested for being empty.*ColumnTypeInvalid/);
 });
 
+test('the advice on a text that holds times works', async () => {
+  await admin.query(`CREATE VIEW visits AS SELECT i AS customer_id,
+    to_char(timestamp '2025-01-01' + i * interval '1 hour', 'DD.MM.YYYY HH24:MI') AS seen FROM generate_series(1, 900) i;
+    GRANT SELECT ON visits TO reader`);
+  const inJanuary = (time: string, ...flags: string[]) =>
+    tried([`${SHOPS}?tables=visits`], `SELECT count(*) FROM visits WHERE ${time} < '2025-02-01'`, ...flags);
+  const { said } = await inJanuary("to_timestamp(seen, 'DD.MM.YYYY HH24:MI')");
+  const advice = /attributes: \[.*?\]/.exec(said)![0].replaceAll('COLUMN', 'seen');
+  const after = await inJanuary('seen', '--mapping', advice);
+  expect(after.truths, after.said).toEqual([31 * 24 - 1]);
+});
+
 test('a new Vault keeps the people apart, and one that has merged them warns and keeps its key', async () => {
   const { out, err } = await symphony(['table', 'new', '--from', SHOPS]);
   const sources = Source.array().parse(parse(/spec\.sources:\n((?: .*\n)+)/.exec(err)![1]!));

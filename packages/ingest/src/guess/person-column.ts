@@ -29,6 +29,9 @@ const SUBJECT_HEADINGS = [/^subject$/, PERSON_NUMBER, new RegExp(`^(${PERSON})$`
 const PERSON_REFERENCE = new RegExp(
   `(${PERSON}|patienten|beneficiary|loyalty|^(pat|pt|subj|bene|mbr|usr))(${NUMBER}|email|hash)$`,
 );
+/** Such an id joins the ids that one person got with each order or in each system. */
+const LASTING = 'unique|master|global|unified|golden|canonical';
+const LASTING_NUMBER = new RegExp(`^(${PERSON})(${LASTING})(${NUMBER})$`);
 /** REDCap and Qualtrics number their participants so. Other systems number rows so. */
 const SURVEY_RECORD = /^(record|response|study)id$/;
 const PLACE = /site|store|shop|branch|hospital|clinic|ward|school|class|region|country|city|department|concept|type/;
@@ -52,6 +55,10 @@ export const isSubjectHeading = (heading: string): boolean =>
 export const isPersonHeading = (heading: string): boolean =>
   PERSON_NUMBER.test(compact(heading)) || PERSON_REFERENCE.test(compact(heading));
 
+/** It also holds for customer_unique_id, which is never guessed to be the person. */
+export const mayNamePeople = (heading: string): boolean =>
+  isPersonHeading(heading) || LASTING_NUMBER.test(compact(heading));
+
 /** Addresses, hashes, links such as Patient/7, and serial numbers with one prefix, as H7001. */
 const hasReferences = (profile: Sketch): boolean => {
   const cells = examplesOf(profile).filter(isPresent);
@@ -65,7 +72,7 @@ export const repeatedReferences = <C extends SketchedColumn>(subject: C, columns
   const isUnique = subject.profile.distinct >= NEARLY_ALL * subject.profile.rows;
   return columns.filter(({ heading, profile }) => {
     const { distinct, rows, variety } = profile;
-    if (isPersonHeading(heading)) return distinct < Math.min(rows, subject.profile.distinct);
+    if (mayNamePeople(heading)) return distinct < Math.min(rows, subject.profile.distinct);
     if (!isUnique || distinct >= NEARLY_ALL * rows || variety <= MAX_CATEGORIES) return false;
     return !PLACE.test(compact(heading)) && (isKeyHeading(heading) || hasReferences(profile));
   });

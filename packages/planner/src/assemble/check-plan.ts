@@ -98,7 +98,9 @@ const hintFor = ({ detail }: PlanError, plan: SignedPlan, tables: readonly Table
 const asRefusal = (error: unknown, plan: SignedPlan, tables: readonly Table[]): unknown => {
   if (!(error instanceof PlanError)) return error;
   const message = sentencesOf(error, tables) + hintFor(error, plan, tables);
-  return new Refusal(REFUSAL_CODES[error.code], message, originAt(plan, error.path));
+  const mayBeJoinedKey = error.code === 'KeyMisused' || error.detail?.kind === 'groupedByCondition';
+  const detail = mayBeJoinedKey ? ({ kind: 'joinedKey' } as const) : undefined;
+  return new Refusal(REFUSAL_CODES[error.code], message, originAt(plan, error.path), detail);
 };
 
 /** Throws PlanError unless the masters can decode the result. */

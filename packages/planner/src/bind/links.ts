@@ -55,13 +55,18 @@ export const withoutPeople = (from: readonly Node[] | undefined, context: Contex
 
 const SHOWN_LINKS = 4;
 
+const joinClause = (columns: readonly string[], key: readonly string[]): string =>
+  columns.join() === key.join()
+    ? `USING (${key.join(', ')})`
+    : `ON ${columns.map((own, i) => `${own} = ${key[i]}`).join(' AND ')}`;
+
 export const notAlongLink = (target: Table, { tables }: Context, at: object): Refusal => {
   const { name, links } = target;
   const ways = tables.flatMap((from) =>
     waysFrom(from, from === target ? [] : [target])
       .map((steps) => steps[0]!)
       .filter(({ table }) => table === name)
-      .map(({ columns, key }) => `${from.name} ON ${columns.map((own, i) => `${own} = ${key[i]}`).join(' AND ')}`),
+      .map(({ columns, key }) => `${from.name} ${joinClause(columns, key)}`),
   );
   const unlinked = links
     ? `No table links to it. A bridge table needs maxMatches on its link, which is at most ${MAX_MATCHES}. With more matches, name the wanted keys in a lookup.`

@@ -22,10 +22,14 @@ import { Refusal } from '../refusal.ts';
 export const isOpenValue = ({ type, expression, isVault }: Value, scope: Scope): boolean =>
   type === 'text' && !isVault && !valuesOf(expression, scope.relation.facts).points;
 
+const DATE_READERS = ['to_date()', 'to_timestamp()'];
+
 export const notForFreeText = (name: string, at: object): Refusal =>
   new Refusal(
     'SqlUnsupported',
-    `${name} can't be computed on free text in this form. It takes comparisons, IN, LIKE, ILIKE, starts_with, lower, upper, trim, length, left, right, substring, split_part and replace, each with constants. The last two seek 1 to ${MAX_SOUGHT_CHARACTERS} characters, and can't lengthen a text. Or name the values with WHERE ... IN (...).`,
+    DATE_READERS.includes(name)
+      ? `${name} can't be computed on free text. Import the column as a time, by a mapping such as attributes: [{ attribute: COLUMN, column: COLUMN, dateFormat: "%d.%m.%Y %H:%M" }], and leave out ${name}.`
+      : `${name} can't be computed on free text in this form. It takes comparisons, IN, LIKE, ILIKE, starts_with, lower, upper, trim, length, left, right, substring, split_part and replace, each with constants. The last two seek 1 to ${MAX_SOUGHT_CHARACTERS} characters, and can't lengthen a text. Or name the values with WHERE ... IN (...).`,
     at,
   );
 

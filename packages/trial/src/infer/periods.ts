@@ -5,17 +5,16 @@ import type { Evidence } from './inferred-column.ts';
 
 type Period = ColumnDefinition['period'];
 
-/** Three days begin a month by chance once in 28,000 columns, and five a week once in 17,000. */
-const MIN_DAYS = { month: 3, week: 5 };
+/** So many days begin such a period by chance once in 133,000, 28,000 and 17,000 columns. */
+const MIN_DAYS = { year: 2, month: 3, week: 5 };
 const MONDAY = 1;
 
 /** The longest period that each of these days begins. They are written as YYYY-MM-DD. */
 export const periodOfDays = (days: ReadonlySet<string>): Period => {
   const dates = Array.from(days, (day) => new Date(day));
-  if (days.size >= MIN_DAYS.month && dates.every((date) => date.getUTCDate() === 1)) {
-    if (dates.every((date) => date.getUTCMonth() === 0)) return 'year';
+  if (days.size >= MIN_DAYS.year && days.values().every((day) => day.endsWith('-01-01'))) return 'year';
+  if (days.size >= MIN_DAYS.month && dates.every((date) => date.getUTCDate() === 1))
     return dates.every((date) => date.getUTCMonth() % 3 === 0) ? 'quarter' : 'month';
-  }
   return days.size >= MIN_DAYS.week && dates.every((date) => date.getUTCDay() === MONDAY) ? 'week' : undefined;
 };
 

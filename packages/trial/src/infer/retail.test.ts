@@ -145,3 +145,16 @@ test.each([';', '|'])('lists with %s in a cell are no columns', async (separator
   const [table] = await inferFromFiles('contacts', own.data);
   expect(table!.definition.columns.map(({ name }) => name)).toEqual(['interests']);
 });
+
+test.each(['customers', 'orders'])(
+  'a new customer_id for each order is warned of, when %s are asked',
+  async (table) => {
+    const files = {
+      'shop/customers.csv': csv('customer_id,customer_unique_id,state', 600, (i) => [`c${i}`, `u${i % 580}`, 'north']),
+      'shop/orders.csv': csv('order_id,customer_id,total', 600, (i) => [i, `c${i}`, 5]),
+    };
+    const people = `SELECT count(DISTINCT subject) FROM ${table}`;
+    const subject = /protected only with --subject (\w+)/.exec((await tried(files, people)).said)?.[1];
+    expect(await tried(files, people, { subject })).toEqual({ value: 580, said: '' });
+  },
+);

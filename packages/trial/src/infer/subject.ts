@@ -1,7 +1,14 @@
 /** Settles which column names the person, and has the sample count people by it. */
 import { noteOf, type Note } from '@scs/protocol/core';
 import { ScsError } from '@scs/client/errors';
-import { doubtAbout, guessSubject, isSubjectHeading, repeatedReferences, isPersonHeading } from '@scs/ingest';
+import {
+  doubtAbout,
+  guessSubject,
+  isSubjectHeading,
+  repeatedReferences,
+  isPersonHeading,
+  mayNamePeople,
+} from '@scs/ingest';
 import type { Sample, SourceFile } from '@scs/ingest/staging';
 import { columnCalled, layoutNotes, type TableColumn } from '../names/headings.ts';
 
@@ -17,6 +24,13 @@ export interface People {
 /** A heading such as patient_id needs no further evidence. */
 export const settlesPerson = (heading: string): boolean => isPersonHeading(heading) && isSubjectHeading(heading);
 
+export const rivalNote = ({ name, heading }: TableColumn, subject: TableColumn): Note =>
+  noteOf(
+    'other-people',
+    `Column ${heading} seems to name people who have several values of ${subject.heading}; they are protected only with --subject ${name}.`,
+    { columns: [heading] },
+  );
+
 /** A file's settings come before `option`, and both before a guess. Throws ScsError. */
 export const peopleOf = async (
   sample: Sample,
@@ -29,7 +43,7 @@ export const peopleOf = async (
   const named = files.map(({ settings }) => settings.subject).find(Boolean) ?? option;
   const chosen = named === undefined ? undefined : columnCalled(readable, named);
   const candidates = readable.filter(
-    (column) => column === chosen || isSubjectHeading(column.heading) || isPersonHeading(column.heading),
+    (column) => column === chosen || isSubjectHeading(column.heading) || mayNamePeople(column.heading),
   );
   // Any other column may show that a mere `id` only numbers the rows.
   const isSettled = chosen !== undefined || candidates.some(({ heading }) => settlesPerson(heading));
@@ -52,7 +66,7 @@ export const peopleOf = async (
       'NoSubjectColumn',
       `Column ${subject.heading} of ${paths} is empty. Name another with --subject.`,
     );
-  const rivals = repeatedReferences(subject, columns).filter(({ heading }) => isPersonHeading(heading));
+  const rivals = repeatedReferences(subject, columns).filter(({ heading }) => mayNamePeople(heading));
   const notes = [
     ...(chosen
       ? []
@@ -63,13 +77,7 @@ export const peopleOf = async (
             { columns: [subject.heading] },
           ),
         ]),
-    ...rivals.map(({ heading }) =>
-      noteOf(
-        'other-people',
-        `Column ${heading} seems to name people who have several values of ${subject.heading}; they are protected only if it is the --subject.`,
-        { columns: [heading] },
-      ),
-    ),
+    ...rivals.map((rival) => rivalNote(rival, subject)),
   ];
   return { subject, hasOneRowEach: counted.hasOneRowEach, notes };
 };

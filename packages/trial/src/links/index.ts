@@ -26,7 +26,7 @@ import { repairFloatedKeys } from './floated-keys.ts';
 import { areOtherKinds } from '../names/link-kinds.ts';
 import { inferredMatchRates } from './match-rates.ts';
 import { thingOf, type NamedColumn } from '../names/link-names.ts';
-import { likelyPerson, personColumns } from './person.ts';
+import { likelyPerson, personColumns, rivalNotes } from './person.ts';
 import { findSchema, joinSql, PERSON, type FoundTable } from './schema.ts';
 
 export interface DatabaseOptions extends InferenceOptions {
@@ -278,6 +278,10 @@ export const inferDatabase = async (
       ...noteOn((options.subject ?? isNamed) ? [] : subjects, (names) =>
         noteOf('people-guessed', `The person is taken to be named by ${names}; --subject chooses another.`),
       ),
+      ...(await rivalNotes(
+        scratch,
+        linked.filter((table) => !used.includes(table)),
+      )),
       ...repairs,
       ...ofRates,
       ...found

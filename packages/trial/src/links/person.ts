@@ -1,11 +1,23 @@
 /** Finds the column that names the person, in each table of a folder that has one. */
 import { basename } from 'node:path';
+import type { Note } from '@scs/protocol/core';
 import { ScsError } from '@scs/client/errors';
-import { columnFinder, doubtAbout, formatColumnNames, isPersonHeading, isSubjectHeading, sqlNameOf } from '@scs/ingest';
+import {
+  columnFinder,
+  doubtAbout,
+  formatColumnNames,
+  isPersonHeading,
+  isSubjectHeading,
+  mayNamePeople,
+  sqlNameOf,
+} from '@scs/ingest';
 import type { DataFile } from '../import/layout.ts';
 import type { Mentions } from '../names/mentions.ts';
 import { columnCalled } from '../names/headings.ts';
-import type { Candidate, CopiedTable } from './candidates.ts';
+import type { Scratch } from '../files/scratch.ts';
+import { rivalNote } from '../infer/subject.ts';
+import { repeatsOf, type Candidate, type CopiedTable } from './candidates.ts';
+import type { FoundTable } from './schema.ts';
 import { declaredLikeness } from './declared.ts';
 import { areOtherKinds, isThing } from '../names/link-kinds.ts';
 import { likeness, LIKENESS, thingOf } from '../names/link-names.ts';
@@ -131,4 +143,27 @@ export const personColumns = (
     if (places[0]) found.set(...places[0]);
   }
   return found;
+};
+
+/**
+ * A table that the statement does not need may still show that one person has several ids. Another
+ * kind of people, such as a customer's employee_id, is no such sign.
+ */
+export const rivalNotes = async (scratch: Scratch, unasked: readonly FoundTable[]): Promise<Note[]> => {
+  const notes: Note[] = [];
+  for (const table of unasked) {
+    const { subject, columns, count } = table;
+    if (!subject) continue;
+    const rivals = columns.filter(
+      (one) =>
+        one !== subject &&
+        one.filled === count &&
+        mayNamePeople(one.heading) &&
+        one.stem.includes(thingAt([table, subject])),
+    );
+    for (const rival of rivals)
+      if ((await repeatsOf(scratch, table, [rival])) > (await repeatsOf(scratch, table, [subject])))
+        notes.push(rivalNote(rival, subject));
+  }
+  return notes;
 };
