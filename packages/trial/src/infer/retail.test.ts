@@ -158,3 +158,9 @@ test.each(['customers', 'orders'])(
     expect(await tried(files, people, { subject })).toEqual({ value: 580, said: '' });
   },
 );
+
+test('an empty answer says that plain SQL has rows of rare values', async () => {
+  const { rows, codes } = await ask('SELECT product, count(*) FROM lines GROUP BY 1 HAVING count(*) = 1');
+  expect(rows).toEqual([]);
+  expect(codes).toContain('differs-without-noise');
+});

@@ -74,7 +74,9 @@ const independentTruth = async (planned: PlannedStatement, own: OwnResults, sour
   const [first = [], all = first] = results;
   const limited = shapedLike(own[0], first);
   const unlimited = shapedLike(own[1], all);
-  const difference = differenceOf(own[1], unlimited, !groupsRareValues(planned), answer && { ...answer, engine });
+  // An empty result has no row (other) that could stand for the missing ones.
+  const findsAll = !groupsRareValues(planned) || own[1].rows.length === 0;
+  const difference = differenceOf(own[1], unlimited, findsAll, answer && { ...answer, engine });
   if (difference) {
     const known = [...(await pool.causes()), ...causesIn(planned)];
     const causes = ((await answer?.causes(known)) ?? known).join(' ');

@@ -20,7 +20,7 @@ const linesOf = (file: string): string[] => {
   }
 };
 
-/** The first file with the service counts, and in it the first of two settings. Throws UsageError. */
+/** The first file with the service counts, and a setting's first line. Throws UsageError. */
 export const serviceProtection = (env: NodeJS.ProcessEnv): ReadonlyMap<string, string> => {
   const { PGSERVICE: service, PGSERVICEFILE: own, PGSYSCONFDIR: system } = env;
   const files = [
