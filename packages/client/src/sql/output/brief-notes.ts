@@ -90,6 +90,7 @@ const RULES: Partial<Record<NoteCode, Rule>> = {
   'effect-hidden': naming(
     (terms) => `Noise or other features hide the effect of ${terms}. Remove a rare or redundant feature.`,
   ),
+  'long-tailed-label': { unless: ['term-biased'] },
   'skewed-feature': naming(
     (terms) => `Far values of ${terms} count less, so slopes can differ from a plain fit's. Use bands, with CASE.`,
   ),
