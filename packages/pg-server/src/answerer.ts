@@ -46,6 +46,14 @@ const REMEMBERED_ANSWERS = 1000;
 
 const shortText = ({ report }: Question): string => report.source.text.replaceAll(/\s+/g, ' ').slice(0, 200);
 
+type ReleasedAnswer = Parameters<PostProcessor>[1][number];
+
+/** Leaves out the Task's other tables. Each field of the answer itself can change its numbers. */
+export const forEngineThread = ({ release: { task, threshold, plan }, ...answer }: ReleasedAnswer) => ({
+  ...answer,
+  release: { task, threshold, plan },
+});
+
 /** Its methods throw SqlStateError, or the signal's reason. */
 export class Answerer {
   readonly #session: AskingSession;
@@ -132,16 +140,7 @@ export class Answerer {
   #postProcessor(signal: AbortSignal): PostProcessor {
     return async (statement, answers) => {
       const key = JSON.stringify([statement.text, answers.map(({ release }) => [release.task, release.createdAt])]);
-      const cells = answers.map(({ sums, scaledDown, clipped, bounds, histograms, rollUp, planned, release }) => ({
-        sums,
-        scaledDown,
-        clipped,
-        bounds,
-        histograms,
-        rollUp,
-        planned,
-        release: { task: release.task, threshold: release.threshold, plan: release.plan },
-      }));
+      const cells = answers.map(forEngineThread);
       const result = this.#results.get(key) ?? (await this.#engines.call(signal, 'result', statement, cells));
       this.#results.set(key, result);
       return result;
