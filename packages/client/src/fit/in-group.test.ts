@@ -6,18 +6,21 @@ import type { TrainingQuote } from './quote.ts';
 test.each([
   { approved: [1, 2], stored: [], asked: 2 },
   { approved: [1], stored: [], asked: 1 },
+  { approved: [1], stored: [], asked: 1, ownersOfNeither: 1 },
   { approved: [], stored: [], asked: 2 },
   { approved: [1, 2], stored: [1], asked: 1 },
   { approved: [1, 2], stored: [1, 2], asked: 2 },
 ])(
   'with the revisions $approved approved and $stored stored, a fit has revision $asked',
-  async ({ approved, stored, asked }) => {
+  async ({ approved, stored, asked, ownersOfNeither = 0 }) => {
     const quoteOf = async (fit: FitSpec) => {
       const isAmong = (revisions: readonly number[]): boolean => revisions.includes(fit.revision ?? 1);
+      const missing = ownersOfNeither + (isAmong(approved) ? 0 : 2);
+      const ruleWarnings = Array.from({ length: missing }, () => ({ code: 'approval-lacking' }));
       return {
         planned: { fit, warnings: [] },
         warnings: [],
-        quoteContext: { lacksApproval: !isAmong(approved) },
+        quoteContext: { lacksApproval: missing > 0, ruleWarnings },
         storedIn: isAmong(stored) ? 'earlier' : undefined,
       } as unknown as TrainingQuote;
     };

@@ -41,7 +41,10 @@ const withOlderMethod = (quote: TrainingQuote, text: string): TrainingQuote => {
   return { ...quote, planned, warnings: [...quote.warnings, warning] };
 };
 
-/** Takes revision 2, unless only the fit without its sums is stored or approved. */
+const missingApprovals = ({ quoteContext: { ruleWarnings = [] } }: TrainingQuote): number =>
+  ruleWarnings.filter(({ code }) => code === 'approval-lacking').length;
+
+/** Takes revision 2, unless the fit without its sums is stored, or approved by more owners. */
 export const quoteOfRevision = async (
   fit: FitSpec,
   quoteOf: (fit: FitSpec) => Promise<TrainingQuote>,
@@ -54,7 +57,7 @@ export const quoteOfRevision = async (
   const lack = "This fit does not measure each term's bias";
   if (earlier.storedIn !== undefined)
     return withOlderMethod(earlier, `${lack}, because it is stored. --fresh fits again.`);
-  if (!lacksApproval || earlier.quoteContext.lacksApproval) return revised;
+  if (missingApprovals(earlier) >= missingApprovals(revised)) return revised;
   return withOlderMethod(
     earlier,
     `${lack}, because its approval lacks those sums. Ask the owners to replace the approval.`,

@@ -101,13 +101,15 @@ export const plannedForApproval = (
   );
 };
 
-const fitText = ({ kind, label, time, event, by, formula, risks }: FitSpec): string => {
+const fitText = ({ kind, label, time, event, by, formula, risks, revision }: FitSpec): string => {
+  const added = revision === undefined ? '' : ", including each term's bias and a numeric label's histogram";
   const withRisks = risks === undefined ? '' : `, the risks with and without ${risks}`;
-  if (formula !== undefined) return `the ${kind} regression ${formula}${withRisks}, and each round's noised sums`;
-  if (kind === 'cox') return `a Cox model of ${time} until ${event}, and each round's noised sums`;
+  if (formula !== undefined)
+    return `the ${kind} regression ${formula}${withRisks}, and each round's noised sums${added}`;
+  if (kind === 'cox') return `a Cox model of ${time} until ${event}, and each round's noised sums${added}`;
   if (kind === 'survival')
     return `survival curves of ${time} until ${event}${by === undefined ? '' : ` by ${by}`}, and their noised counts`;
-  return `${kind === 'trees' ? 'boosted trees' : `a ${kind} regression`} of ${label}${withRisks}, and each round's noised sums`;
+  return `${kind === 'trees' ? 'boosted trees' : `a ${kind} regression`} of ${label}${withRisks}, and each round's noised sums${added}`;
 };
 
 /** Says what a Task does with the rows of its statement. `terms` are those of its request. */

@@ -232,7 +232,7 @@ const planModel = (cohort: PlannedCohort, spec: FitStepSpec, path: Path, sites: 
     weight: isCurves ? WEIGHTS.curves : WEIGHTS.regression + WEIGHTS.term * training.features.length,
     need: fitNeed(fit, rows, expectationsOf(study, spec)),
     mainColumns: [outcome, exposure].flatMap((column) => column?.name ?? []),
-    outputs: [useOfRows(terms)],
+    outputs: [useOfRows(JSON.stringify({ fit }))],
     isOnCohort: true,
   };
 };
