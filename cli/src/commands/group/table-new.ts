@@ -142,7 +142,8 @@ export const tableNew = defineCommand({
 kubectl symphony table new [PREFIX] --from FOLDER [--subject TABLE.COLUMN] > tables.yaml`,
   about: `Prints the description of a table, with the types, lists and ranges that its file suggests. It needs no cluster.
 Every member of the group can read a description once you propose it, so read it first. It lists no value of fewer
-than --min-people people, and no names, addresses or free text. Its ranges are rounded outward.`,
+than --min-people people, and no names, addresses or free text. Its ranges are rounded outward.
+A database's enum lists all its labels.`,
   options: OPTIONS,
   footer: '  kubectl symphony table new study.patient --from north.csv --subject id > patient.yaml',
   arguments: 1,
