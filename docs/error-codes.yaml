@@ -1060,7 +1060,7 @@ topics:
           Name it for each file, by `--mapping 'FILE=subject: COLUMN'`.
       NoRecords:
         cause: The file has no rows, or only columns that are left out, such as names.
-        fix: Give another file, or see [how a table is inferred](guides/try.md#how-a-table-is-inferred).
+        fix: Give another file, or see [how a table is inferred](reference/folders.md#how-a-table-is-inferred).
       TooFewPeople:
         cause: No cell of a trial's files could reach the minimum.
         fix: |-

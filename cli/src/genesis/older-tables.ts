@@ -52,7 +52,7 @@ export const adapterForVersion = async (
   const columns = versionHas(version, 'declaredTypes') ? [] : newerColumnsIn(text);
   if (columns.length === 0) return undefined;
   warn(
-    `Warning: below protocol version ${INTRODUCED_IN.declaredTypes}, a column has no ${NEW_SETTINGS.join(', ')} or listed "". They are left out of ${someOf(columns, MAX_NAMED_COLUMNS)}, so answers may differ from a trial's (docs/guides/databases.md#older-groups).`,
+    `Warning: below protocol version ${INTRODUCED_IN.declaredTypes}, a column has no ${NEW_SETTINGS.join(', ')} or listed "". They are left out of ${someOf(columns, MAX_NAMED_COLUMNS)}, so answers may differ from a trial's (docs/operate/upgrade-notes.md#table-files-below-version-8).`,
   );
   return olderTables();
 };

@@ -1,4 +1,4 @@
-/** A cohort's baseline table, as one report. docs/design/cohorts.md explains the estimators. */
+/** A cohort's baseline table, as one report. docs/design/studies.md explains the estimators. */
 import { noteOf, textsOf, type Note } from '@scs/protocol/core';
 import { MAX_SUMS } from '@scs/protocol/sql';
 import { formatRoughly, total, Z95 } from '@scs/statistics/numbers';
