@@ -57,7 +57,13 @@ const FROZEN: Readonly<Record<string, readonly string[]>> = {
 
 /** These printers fit advice to their reader. A missed phrase changes only words. */
 const REWORDED: Readonly<Record<string, readonly string[]>> = {
-  'file.ts': ['give more --rounds', 'Give more --rounds', 'a larger --budget', 'or ask for a partial answer'],
+  'file.ts': [
+    'give more --rounds',
+    'Give more --rounds',
+    'a larger --budget',
+    'or give --bound',
+    'or ask for a partial answer',
+  ],
   'plan-report.ts': ['on its'],
   'sql-view.ts': ['larger --budget'],
 };

@@ -222,8 +222,14 @@ const readers: readonly Reader[] = [
     refusals: [ArchiveError],
   },
 ];
-/** Fields that are only measured or logged. */
-const UNREAD = ['PutBlobReply.digest', 'SignReply.signature', 'SignReply.code', 'SignReply.message'];
+/** Fields that are only measured, compared or logged. */
+const UNREAD = [
+  'LastReply.condition',
+  'PutBlobReply.digest',
+  'SignReply.signature',
+  'SignReply.code',
+  'SignReply.message',
+];
 /** `forgetting/forgetting.test.ts` bends these, because it takes a group that has forgotten. */
 const BENT_ELSEWHERE = ['FoldReply.part'];
 

@@ -99,6 +99,7 @@ test('each alert links to its heading, and alerts and dashboards ask for figures
   const told =
     read('vault/src/health.ts') +
     read('operator/src/agent/vaults/vault-metrics.ts') +
+    read('operator/src/master/task-metrics.ts') +
     read('operator/src/master/metrics.ts');
   const asked = [...rules, ...panels].flatMap(({ expr }) => expr.match(/scs_\w+/g) ?? []);
   expect(asked.filter((name) => !told.includes(`'${name.replace(/_bucket$/, '')}'`))).toEqual([]);

@@ -26,8 +26,10 @@ import { realClock } from '@scs/runtime';
 const EXAMPLES = join(import.meta.dirname, '../../../examples');
 const isTask = (file: string): boolean => /^kind: Task$/m.test(readFileSync(join(EXAMPLES, file), 'utf8'));
 const WITH_FILES = ['compute/own-program.yaml', 'propensity/audience.yaml'];
+/** It needs a pilot, in which `house-rules.long.test.ts` has the signer answer it. */
+const OF_A_PILOT = 'gitops/resources/task.yaml';
 const WITHOUT_FILES = globSync('**/*.yaml', { cwd: EXAMPLES }).filter(
-  (file) => isTask(file) && !WITH_FILES.includes(file),
+  (file) => isTask(file) && !WITH_FILES.includes(file) && file !== OF_A_PILOT,
 );
 
 const vaults = enterprises.map((name) => `${name}/shoppers`);

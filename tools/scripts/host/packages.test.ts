@@ -30,6 +30,14 @@ const importsOf = async (entryPoints: string[]): Promise<string[]> => {
     format: 'esm',
     plugins: [
       {
+        // Only `make tour` loads the stories, and it installs all packages.
+        name: 'tour',
+        setup: (bundler) =>
+          bundler.onResolve({ filter: /\/stories\.ts$/ }, ({ kind }) =>
+            kind === 'dynamic-import' ? { external: true } : undefined,
+          ),
+      },
+      {
         name: 'imports',
         setup: (bundler) =>
           bundler.onResolve({ filter: /^[^./]/ }, ({ path, kind }) => {

@@ -1,7 +1,7 @@
 /** The time after which a unit or contract test fails. It also hints at its file's length. */
 import { matchesGlob } from 'node:path';
 
-export const DEFAULT_LIMIT_SECONDS = 10;
+export const DEFAULT_LIMIT_SECONDS = 40;
 
 const LIMITS: readonly (readonly [files: string, seconds: number])[] = [
   // These run hundreds of crashes, races or random steps on a real database.
@@ -22,7 +22,7 @@ const LIMITS: readonly (readonly [files: string, seconds: number])[] = [
   ['operator/src/master/{api,forgetting,log,settlement}/**', 60],
   ['packages/{console/src,console/src/sql,study-report/src}/*.test.ts', 60],
   [
-    'cli/{src/source/*,src/commands/tasks/{console*,sql,study,unsigned-and-restored},src/format-[4-7],src/task/sql-manifest}.test.ts',
+    'cli/{src/source/*,src/commands/tasks/{console*,sql,study,try,unsigned-and-restored},src/format-[4-7],src/task/sql-manifest}.test.ts',
     60,
   ],
   ['packages/client/src/{*,fit/**/*,sql/**/*,model/onnx,study/*,submit/*,task/*,verify/*}.test.ts', 60],

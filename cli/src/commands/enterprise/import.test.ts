@@ -17,7 +17,7 @@ const put = async (name: string, content: string | Buffer): Promise<string> => {
 const check = (path: string, more = ['--domain', 'retail.purchase']) =>
   symphony(['import', '--check', path, '--catalogue', CATALOGUE, ...more]);
 
-test('the proposal is an entry of spec.sources', { timeout: 30_000 }, async () => {
+test('the proposal is an entry of spec.sources', async () => {
   const text =
     'Kasse 3\nBeleg;Pos;Kunde;Datum;Ware;Preis;Notiz\n1;1;Jürgen ;01.03.2024;TEAS;1.012,50;x\n1;2;Jürgen;01.03.2024;NULL;4,99;\n';
   const path = await put('a.csv', Buffer.from(text, 'latin1'));

@@ -24,11 +24,11 @@ test('it prints the description, and says what becomes public and what does not'
     'rows: one-per-subject',
     'subject: nr',
     'columns:',
-    '  diagnosis: text',
+    '  diagnosis: { type: text, common: [flu] }',
     '  weight_kg: { type: decimal, places: 1, range: [20, 80] }',
   ]);
   expect(err).toContain('Column Full name is left out: it seems to hold names.');
-  expect(err).toContain('so do these:\n  weight_kg: from 20 to 80\nAt least 10 people have each');
+  expect(err).toContain('so do these:\n  diagnosis: flu\n  weight_kg: from 20 to 80\nAt least 10 people have each');
   expect(err).toContain('{"attribute":"weight_kg","column":"Weight (kg)","decimal":"comma"}');
   expect(out + err).not.toMatch(/gout|Xena/);
 });

@@ -60,7 +60,7 @@ test('the policy is that of the example for production', () => {
   expect(productionPolicy().privacy).toEqual(privacyOf(policy.privacy));
 });
 
-describe('files', { timeout: 30_000 }, () => {
+describe('files', () => {
   if (LONG_RUN)
     test("the README's trial answers within a tenth of the truth on the default budget", async () => {
       const readme = readFileSync(join(root, 'README.md'), 'utf8');
@@ -235,7 +235,7 @@ describe('files', { timeout: 30_000 }, () => {
     });
 });
 
-describe('dummy data', { timeout: 30_000 }, () => {
+describe('dummy data', () => {
   const RARE = `SELECT count(*) FROM patient WHERE code LIKE 'E11%' AND age = 17 AND NOT died
     AND (sex = 'F' OR age > 99) AND seen BETWEEN '1999-03-01' AND '1999-03-07'`;
 

@@ -83,7 +83,7 @@ test.for<[string, number[], RegExp]>([
   ['sample_median(binned(p, 1, 2)) FROM (SELECT max(price) AS p FROM sale GROUP BY subject) s', [1.25], /has no bins/],
   ['count(1 / units) FROM sale', [1080], /division by zero.* DuckDB's\.$/],
   ['count(ln(units)) FROM sale', [1080], /not independent.*logarithm of zero/],
-])('the truth of SELECT %s', { timeout: 30_000 }, async ([text, truths, note]) => {
+])('the truth of SELECT %s', async ([text, truths, note]) => {
   const { tables } = await trial.ask({ text: `SELECT ${text}`, name: 'test' }, { budget: 90, noise: false });
   const { result, notes } = tables[0]!;
   expect(
