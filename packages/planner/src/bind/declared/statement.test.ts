@@ -63,6 +63,24 @@ test.each([
   expect(answerTo(postgres.deparse({ SelectStmt: select }))).toEqual(answerTo(text));
 });
 
+test.each([
+  ['SELECT login FROM # ORDER BY login LIMIT 1', ['ann']],
+  ['SELECT DISTINCT ON (units) * FROM # ORDER BY units, login DESC', ['Cy']],
+  ['SELECT DISTINCT ON (login) * FROM # ORDER BY login, rate', ['ann', 'bob', 'Cy']],
+])('a citext chooses rows without its case: %s', (statement, logins) => {
+  const text = statement.replace('#', '(SELECT login, units, rate FROM sale_line) s');
+  const { select } = withDeclaredMeaning(
+    as('SelectStmt', postgres.parse(text)[0]!.stmt)!,
+    tablesOf(catalogue),
+    postgres,
+  );
+  const stored = "VALUES ('ann', 1, 1), ('bob', 1, 2), ('Bob', 1, 3), ('Cy', 1, 4)";
+  const { rows } = postgres.query(
+    `WITH sale_line(login, units, rate) AS (${stored}) ${postgres.deparse({ SelectStmt: select })}`,
+  );
+  expect(rows.flatMap((row) => row[0])).toEqual(logins);
+});
+
 const warningsOf = (rest: string): string[] =>
   planReport({ text: `SELECT count(*) FROM ${rest}`, name: 'It' }, catalogue, postgres).statements[0]!.warnings.map(
     ({ code }) => code,

@@ -198,10 +198,10 @@ const selectList = (select: SelectStmt, own: readonly Column[], level: Level, is
   targetsOf(select).map((target) => {
     const reference = as('ColumnRef', target.val);
     if (reference && as('A_Star', reference.fields!.at(-1))) {
-      const outputs = visibleTo(reference, own).map((one) => ({
-        ...one,
-        node: typed(columnNode(...[one.table ?? [], one.name].flat()), one.type, level),
-      }));
+      const outputs = visibleTo(reference, own).map((one) => {
+        const node = typed(columnNode(...[one.table ?? [], one.name].flat()), one.type, level);
+        return { ...one, node: one.type?.sqlType === 'citext' ? withRules(node, one.type, level) : node };
+      });
       return { node: { ResTarget: target }, outputs };
     }
     const node = expression(target.val!, level);
@@ -222,6 +222,14 @@ const outputFor = (node: Node, outputs: readonly Output[]): Output | undefined =
     : outputs.find(({ name }) => name === namesOf(as('ColumnRef', node)?.fields).join('.'));
 };
 
+/** The select list may keep a citext's spelling, so a key that names it needs its own lower(). */
+const caselessKey = (node: Node, { select, outputs }: Rewritten): Node | undefined => {
+  const isPlainDistinct = select.distinctClause?.some((key) => Object.keys(key).length === 0);
+  if (select.larg || select.groupClause || isPlainDistinct) return undefined;
+  const named = outputFor(node, outputs)?.node;
+  return named && asSpelled(named) !== named ? named : undefined;
+};
+
 const withOrder = ({ select, outputs }: Rewritten, level: Level): SelectStmt => {
   const { sortClause, distinctClause, limitCount, limitOffset, limitOption: _option, ...unordered } = select;
   if (!sortClause) return select;
@@ -236,7 +244,8 @@ const withOrder = ({ select, outputs }: Rewritten, level: Level): SelectStmt => 
       isRanked || choosesRows
         ? withRules({ SortBy: { ...given, node } }, undefined, level)
         : { SortBy: { ...given, node } };
-    return { isRanked, node: output && !isRanked ? item : sorted };
+    const keepsName = output && !isRanked && !caselessKey(given.node!, { select, outputs });
+    return { isRanked, node: keepsName ? item : sorted };
   });
   if (!items.some(({ isRanked }) => isRanked) || !(select.larg || distinctOn === 0))
     return { ...select, sortClause: items.map(({ node }) => node) };
@@ -285,6 +294,8 @@ const query = (given: SelectStmt, outer: Level, isOutermost = false): Rewritten 
   const aliases = outputs.filter(({ name }) => !own.some((one) => one.name === name));
   const keys = (nodes: Node[], names: readonly Output[]): Node[] =>
     rewrite(nodes, (node) => ('GroupingSet' in node || outputFor(node, names) ? undefined : expression(node, level)));
+  const distinctKeys =
+    distinctClause && keys(distinctClause, outputs).map((key) => caselessKey(key, { select: given, outputs }) ?? key);
   const select = {
     ...given,
     ...definitions,
@@ -292,7 +303,7 @@ const query = (given: SelectStmt, outer: Level, isOutermost = false): Rewritten 
     ...(fromClause && { fromClause }),
     ...(targetList && { targetList: targets.map(({ node }) => node) }),
     ...(groupClause && { groupClause: keys(groupClause, aliases) }),
-    ...(distinctClause && { distinctClause: keys(distinctClause, outputs) }),
+    ...(distinctKeys && { distinctClause: distinctKeys }),
   };
   return { select: withOrder({ select, outputs }, level), outputs };
 };
