@@ -147,8 +147,12 @@ export const waitForResult = async (created: Task, waiting: Waiting): Promise<Ta
       shown = '';
       onProgress?.({ task: name, state, why: API_SERVER_AWAY, seconds: (now().getTime() - start) / 1000 });
     };
-    const limitMs = mayTakeDays ? Infinity : undefined;
-    task = await throughOutage(() => kube.task(name), { signal, now, onOutage, limitMs }).catch((cause: unknown) => {
+    // A dashboard must hear of an outage at once. A study's `kube` repeats its requests itself.
+    const look = (): Promise<Task> => kube.task(name);
+    const looked: Promise<Task> = mayTakeDays
+      ? throughOutage(look, { signal, now, onOutage, limitMs: Infinity })
+      : look();
+    task = await looked.catch((cause: unknown) => {
       throw signal.aborted ? interrupted() : cause;
     });
   }

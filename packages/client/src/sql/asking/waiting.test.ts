@@ -4,10 +4,12 @@ import type { Task } from '@scs/protocol/resources';
 import { ConnectionFailure, ScsError } from '../../errors.ts';
 import { ServerFailure } from '../../kube-errors.ts';
 import type { KubeAccess } from '../../kube/client.ts';
+import { throughOutage } from '../../kube/outage.ts';
 import { waitForResult } from './cluster-runner.ts';
 
 const taskWith = (status: object) => ({ metadata: { name: 'fit' }, status }) as Task;
 const RUNNING = taskWith({ state: 'dispatched' });
+const HELD = taskWith({ state: 'dispatched', reason: 'WaitingForReturn' });
 const DONE = taskWith({ state: 'completed', result: {} });
 const RESET = new ConnectionFailure('It was reset.');
 const FORBIDDEN = new ScsError('Forbidden', 'Not allowed.');
@@ -40,25 +42,34 @@ const waited = async (first: Task, answers: (Task | Error | 'interrupt')[], roun
 test.each<[string, Parameters<typeof waited>[1], object]>([
   ['a restart', [RESET, FORBIDDEN, new ScsError('NotInstalled', ''), new ScsError('Refused', ''), DONE], DONE],
   ["a server's error", [new ServerFailure('Refused', ''), DONE], DONE],
-  ['two outages of under ten minutes', [...resets(19), RUNNING, ...resets(19), DONE], DONE],
-  ['ten minutes', [...resets(20), DONE], { code: 'ClusterUnreachable', message: 'It was reset.' }],
+  ['a long outage', [...resets(50), DONE], DONE],
   ['a lost right', [FORBIDDEN, DONE], { code: 'Forbidden' }],
   ['a deletion', [RESET, new ScsError('NotFound', ''), DONE], { code: 'NotFound' }],
   ['an interruption', ['interrupt', DONE], { code: 'Interrupted', message: expect.stringContaining('fit goes on') }],
   ['a failed Task', [taskWith({ state: 'timed_out', reason: 'Late', result: {} })], { code: 'Late' }],
-])('the outcome after %s', async (_, answers, expected) => {
-  expect((await waited(RUNNING, answers)).outcome).toMatchObject(expected);
+])('the outcome of a Task that may wait for days, after %s', async (_, answers, expected) => {
+  expect((await waited(HELD, answers)).outcome).toMatchObject(expected);
 });
 
-test('a Task that may wait for days outlasts any outage', async () => {
-  const held = taskWith({ state: 'dispatched', reason: 'WaitingForReturn' });
-  expect((await waited(held, [...resets(50), DONE])).outcome).toBe(DONE);
+test('any other wait ends at the first failure', async () => {
+  expect((await waited(RUNNING, [RESET, DONE])).outcome).toBe(RESET);
+});
+
+test('a request is repeated for ten minutes by default', async () => {
+  let minutes = 0;
+  const request = (): Promise<never> => {
+    minutes += 5;
+    return Promise.reject(RESET);
+  };
+  const options = { signal: new AbortController().signal, now: () => new Date(60_000 * minutes), onOutage: () => {} };
+  await expect(throughOutage(request, options)).rejects.toMatchObject({ code: 'ClusterUnreachable' });
+  expect(minutes).toBe(10);
 });
 
 test('an outage is reported at once and each minute, and then the state again', async () => {
-  const { said } = await waited(RUNNING, [...resets(3), RUNNING, DONE]);
+  const { said } = await waited(HELD, [...resets(3), RUNNING, DONE]);
   const away = 'the API server does not answer; trying again';
-  expect(said).toEqual(['0 dispatched', `30 ${away}`, `90 ${away}`, '120 dispatched']);
+  expect(said.slice(1)).toEqual([`30 ${away}`, `90 ${away}`, '120 dispatched']);
 });
 
 test.each([
