@@ -14,7 +14,7 @@ const read = (...path) => fs.readFileSync(join(clone, ...path), 'utf8');
 const readJson = (...path) => JSON.parse(read(...path));
 
 const NODE_WORKSPACE = 'tools/scripts/node';
-export const DEMO_WORKSPACES = ['cli', 'contracts', 'operator', NODE_WORKSPACE];
+export const DEMO_WORKSPACES = ['cli', 'contracts', 'operator', 'vault', NODE_WORKSPACE];
 
 /** Neither the plugin's build nor the demo loads these. */
 const UNUSED = [

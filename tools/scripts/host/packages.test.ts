@@ -55,6 +55,10 @@ test('the demo gets every package that it imports, and no runtime for receipts o
   const installed = manifests.flatMap(({ name, dependencies }) => [name, ...Object.keys(dependencies)]);
   const imported = await importsOf(['./tools/demo/main.ts', './tools/demo/clean.ts', './tools/cluster/cluster.ts']);
   expect(imported).toContain('@duckdb/node-api');
+  // It also bundles the programs of its images.
+  expect(installed).toEqual(
+    expect.arrayContaining(['@scs/operator', '@scs/vault', '@scs/enclave-sidecar', '@scs/executor']),
+  );
   expect(imported.filter((name) => !installed.includes(name))).toEqual([]);
   expect(installed.filter((name) => /onnx|sharp|pdfium|heif|vitest|oxlint|playwright|\/buf$/.test(name))).toEqual([]);
 });
