@@ -121,7 +121,8 @@ export class AdmissionGuard {
 
   /** A repair must show even if no Task asks for a pod. */
   async #recheck(vault: string | undefined, isServed: boolean, signal: AbortSignal): Promise<void> {
-    const [refused, now] = [this.#refused.get(vault), this.#context.now()];
+    const refused = this.#refused.get(vault);
+    const now = this.#context.now();
     if (!refused || now - refused.triedAt < RECHECK_MS) return;
     // A quota that kept a pool from growing is no trouble once the burst is over.
     const isUnneeded = isServed && refused.object.kind === 'Pod' && now - refused.wantedAt > WANTED_FOR_MS;

@@ -95,7 +95,8 @@ const throttling = ({ containers, resources }: PodSpec): Diagnosis | undefined =
 
 /** Kata's policy names all containers and images of a confidential guest, so it tolerates less. */
 export const harmfulChange = (wanted: Pod, found: Pod, isGuest: boolean): Diagnosis | undefined => {
-  const [own, now] = [wanted.spec!, found.spec!];
+  const own = wanted.spec!;
+  const now = found.spec!;
   const fields = [
     ...changedFields(wanted.metadata, found.metadata, ['labels', 'annotations', 'ownerReferences']),
     ...changedFields(own, now, KEPT_IN_POD, UNSET_IN_POD),

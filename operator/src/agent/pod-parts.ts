@@ -23,7 +23,8 @@ type Resources = NonNullable<Container['resources']>;
 
 /** Adds the chart's values. The agent's own CPU request shrinks to fit their limit. */
 export const withResources = (own: Resources, given: Resources = {}): Resources => {
-  const [request, limit] = [own.requests?.['cpu'] ?? '0', given.limits?.['cpu']];
+  const request = own.requests?.['cpu'] ?? '0';
+  const limit = given.limits?.['cpu'];
   const fitted = limit !== undefined && coresOf(limit) < coresOf(request) && { cpu: limit };
   return { requests: { ...own.requests, ...fitted, ...given.requests }, limits: { ...own.limits, ...given.limits } };
 };

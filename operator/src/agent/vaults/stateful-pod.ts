@@ -8,7 +8,8 @@ import type { Diagnosis } from '../pod-diagnosis.ts';
 /** Returns the last pod and its claims, as the StatefulSet's controller makes them. */
 const objectsOf = (set: StatefulSet): { readonly pod: Pod; readonly claims: readonly PersistentVolumeClaim[] } => {
   const { template, replicas = 1, selector, volumeClaimTemplates = [] } = set.spec!;
-  const [name, namespace] = [`${set.metadata.name}-${replicas - 1}`, set.metadata.namespace!];
+  const name = `${set.metadata.name}-${replicas - 1}`;
+  const namespace = set.metadata.namespace!;
   const claims = volumeClaimTemplates.map(({ metadata = {}, spec = {} }) => ({
     apiVersion: 'v1',
     kind: 'PersistentVolumeClaim',

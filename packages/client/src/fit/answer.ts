@@ -133,7 +133,8 @@ export const allNotesOfFit = (answer: FitAnswer, now: Date): Note[] => [
 /** As `fitWarnings`, with problems and cautions in short words. The verdict stays in front. */
 export const briefFitWarnings = (answer: FitAnswer): Note[] => {
   const { statistics } = answer;
-  const [problems, cautions] = [briefNotes(statistics.problems), briefNotes(statistics.cautions ?? [])];
+  const problems = briefNotes(statistics.problems);
+  const cautions = briefNotes(statistics.cautions ?? []);
   return fitWarnings({ ...answer, statistics: { ...statistics, problems, cautions } });
 };
 
