@@ -1269,7 +1269,7 @@ spec:
                             maxLength: 128
                             pattern: ^[a-z0-9][-a-z0-9]*[/][a-z0-9][-a-z0-9.]*$
                         labels:
-                          description: Only Vaults with these labels, such as region=north. Of labels with the same key, one is enough.
+                          description: Only Vaults with these labels, such as region=north. If labels share a key, one is enough.
                           minItems: 1
                           maxItems: 64
                           type: array
@@ -1449,7 +1449,7 @@ spec:
                   maximum: 9007199254740991
                   format: int64
                 signer:
-                  description: What the signer made of an unsigned Task.
+                  description: The progress of the signer with an unsigned Task.
                   type: object
                   properties:
                     task:

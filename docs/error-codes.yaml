@@ -647,7 +647,7 @@ topics:
         fix: Raise the cap, or ask with less budget. Stored answers stay free.
       AnswerNotWritten:
         cause: The answer could not be written to its file.
-        fix: Fix the path and ask again. That is free, because the answer is stored.
+        fix: Fix the path and ask again. The stored answer is free.
       NoModel:
         cause: |-
           The Task's class has no model, or the fit gave none, for example because too few people matched.
@@ -1192,7 +1192,7 @@ topics:
         fix: |-
           The message and the log say why. `StoreLocked` means that another process holds the file, such as the pod
           before, which is still ending. `StoreFailed` means that the volume and its key `vault-NAME-data-key` don't fit
-          each other. That key is made only once, so restore the Secret.
+          each other. The key is made only once, so restore the Secret.
       Serving:
         cause: The Vault serves. Its registration follows.
         fix: Nothing.
@@ -1384,7 +1384,7 @@ topics:
           `podLabels` or `podAnnotations`. If the message names a pod, delete it afterwards.
       CpuLimitTooLow:
         cause: |-
-          A LimitRange or a policy gives the executor less than two cores. That would
+          A LimitRange or a policy gives the executor less than two cores. Throttling would
           [break the timing padding](operate/house-rules.md#quotas-and-cpu-limits), so the agent starts no slice.
         fix: Set the chart value `slices.executor.resources.limits.cpu=2`. The CPU request can stay small.
       ImageUnavailable:
@@ -1468,7 +1468,7 @@ topics:
       RuleInvalid:
         cause: A rule in `spec.rules` names a table or a column that the group lacks.
         fix: |-
-          Correct the name, and apply the manifest again. From protocol version 6 on, a new Vault gets no pod, key or
+          Correct the name, and apply the manifest again. A new Vault gets no pod, key or
           volume until then. A running Vault keeps serving, and reports the name in its condition `ManifestApplied`.
       DomainFull:
         cause: The domain has no free place. Its overlap bound says how many Vaults may serve it (B1).
@@ -1550,7 +1550,8 @@ topics:
       VaultVolumeFilling:
         cause: Less than 15 % of a volume in the enterprise's namespace is free. The alert names its claim.
         fix: |-
-          Enlarge that PersistentVolumeClaim before the next import. For backups, you can lower `spec.backup.keep` instead.
+          [Enlarge it](operate/vault-operations.md#sizing) before the next import.
+          For backups, you can lower `spec.backup.keep` instead.
           Never delete files of the journal.
       BackupRefused:
         cause: The store of the backups refuses the credentials.

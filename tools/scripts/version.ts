@@ -15,7 +15,7 @@ const PLACES: readonly (readonly [files: string, pattern: RegExp])[] = [
   ['package-lock.json', /("name": "symphony-core-system",\s+"version": ")[^"]+/g],
   ['charts/*/Chart.yaml', /^((?:version|appVersion): ).+/gm],
   ['charts/*/{values.yaml,README.md}', IN_NAMES],
-  ['docs/{guides/*,operate/install*,operate/releases}.md', IN_NAMES],
+  ['docs/{guides/*,operate/install*,operate/releases,operate/sponsor}.md', IN_NAMES],
   ['README.md', IN_NAMES],
   ['examples/sql/weekly-report.yaml', IN_NAMES],
   ['operator/src/agent/config.ts', IN_NAMES],

@@ -1,5 +1,6 @@
 /**
- * The SEV-SNP attestation report has 1,184 little-endian bytes (firmware ABI 1.55, table 22).
+ * The SEV-SNP attestation report has 1,184 little-endian bytes. Its sources are in
+ * docs/design/attestation.md#sources-of-layouts-and-minimums.
  * Parsing is strict: reserved bytes must be zero, so each report has exactly one encoding (A5).
  */
 import { concat, hex, fromHex } from '../core/encoding/bytes.ts';

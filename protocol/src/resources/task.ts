@@ -198,7 +198,7 @@ export const TaskStatus = z.object({
       secret: z.string().max(253).optional().describe('Secret beside this Task that holds the answer.'),
     })
     .optional()
-    .describe('What the signer made of an unsigned Task.'),
+    .describe('The progress of the signer with an unsigned Task.'),
   envelopeDigest: DigestHex.optional().describe('Digest of the certified envelope (E2).'),
   epoch: z.int().min(0).optional().describe('Epoch of admission.'),
   policyVersion: z.int().min(0).optional().describe('Policy version that it is judged under (G1).'),

@@ -23,7 +23,7 @@ export const VaultChoice = z.object({
     .min(1)
     .max(64)
     .optional()
-    .describe('Only Vaults with these labels, such as region=north. Of labels with the same key, one is enough.'),
+    .describe('Only Vaults with these labels, such as region=north. If labels share a key, one is enough.'),
   largest: z
     .int()
     .min(1)

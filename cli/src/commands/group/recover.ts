@@ -121,7 +121,7 @@ Adds its signature to the file.`,
 
 export const recoverOpen = defineCommand({
   usage: 'kubectl symphony masters recover open -f recovery.json --keys FOLDER',
-  about: 'Whoever holds a certificate of a higher height may end it meanwhile. The account only pays gas.',
+  about: 'Anybody with a certificate of a higher height may end it meanwhile. The account only pays gas.',
   options: {
     ...FILE_OPTION,
     ...TRANSACTION_OPTIONS,

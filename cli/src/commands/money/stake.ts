@@ -49,7 +49,7 @@ const masterCall = async (
 
 export const stake = defineCommand({
   usage: 'kubectl symphony account stake AMOUNT [--role ROLE]',
-  about: "How much each role needs is policy's to say. What is bonded can be slashed for proven misbehaviour.",
+  about: 'The policy says how much each role needs. A stake can be slashed for proven misbehaviour.',
   options: {
     ...ROLE_OPTION,
     'master-keys': { value: 'FOLDER', help: "for role master: the master's key folder, whose durable key agrees" },

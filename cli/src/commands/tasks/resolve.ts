@@ -36,7 +36,7 @@ export const resolve = defineCommand({
   about: `Resolves the query here, by the rules, catalogue and policy that the masters use: the plan with its digest, the predicates as
 Vaults will run them, the privacy loss, the expected error and the price; or the reason for which it would be rejected.
 Nothing is sent. The escrow is not judged, and the Vaults' offers only where the cluster shows them.
-With --budget the cluster's public odometers say how many more such tasks they allow. What you have used of your share
+With --budget the cluster's public odometers say how many more such tasks they allow. The spent part of your share
 counts if --keys or spec.submitter says who you are.
 
 The price is exact where the cluster shows the Vaults' size bands, and a range otherwise. Catalogue and policy are those in force.

@@ -76,7 +76,7 @@ export const status = defineCommand({
   usage: 'kubectl symphony status [task/NAME] [--watch]',
   about: `Without a name, lists the signed tasks of the namespace, with the rounds of a training beneath it. With a name, shows
 what the masters say of the task: its state, what it waits for or why it ended, its steps in their order, events, fee,
-and where the result is. Of a task in SQL it shows the plan, which is what runs. It is a view; "verify" checks the proof.`,
+and where the result is. For a task in SQL it shows the plan, which is what runs. It is a view; "verify" checks the proof.`,
   options: {
     watch: { short: 'w', help: 'print each change; of one task until it ends, with exit code 1 unless it completed' },
     output: outputOption('text, json or yaml'),
