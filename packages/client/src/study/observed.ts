@@ -19,7 +19,7 @@ export const planSize = ({ source, subject }: PlannedRows): Reading<number> => {
 const inTwoDigits = (number: number): number => Number(number.toPrecision(2));
 const secondDigitOf = (number: number): number => 10 ** (Math.floor(Math.log10(number)) - 1);
 
-const figuresOf = (variable: BaselineVariable, { columns }: PlannedRows): [name: string, figure: string][] => {
+export const figuresOf = (variable: BaselineVariable, { columns }: PlannedRows): [name: string, figure: string][] => {
   const { name } = variable;
   if (variable.kind === 'shares') {
     const shares = variable.levels.map(({ value, groups }) => ({ value, share: groups[0]?.share.value ?? 0 }));

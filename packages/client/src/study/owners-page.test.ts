@@ -8,6 +8,7 @@ import { cohortContext } from './budget.ts';
 import { readStudy } from './file.ts';
 import { studyToApprove } from './owners-page.ts';
 import { planCohort, planSteps } from './plan.ts';
+import { aStudy, COUNT } from './testing/a-study.ts';
 
 const TABLE = `table: study.patient
 rows: one-per-subject
@@ -70,4 +71,26 @@ test("a study's approval has both revisions of a regression, and the first alone
   const patterns = questions.map((one) => ({ ...one, state: 'approved' as const, parts: partsOf(one) }));
   expect(questions.map((one) => standingOf(one, patterns, 0).state)).toEqual(['approved', 'approved']);
   expect(questions.map((one) => standingOf(one, patterns.slice(0, 1), 0).state)).toEqual(['approved', 'new']);
+});
+
+test('the page has its parts in order, and says when a step reads no column or names each Vault', async () => {
+  const single = aPolicyWith({ subjectLimitMicroRho, vaultsPerPerson: 1 });
+  const context = await cohortContext(cohort, single, undefined);
+  const pageOf = (step: object) =>
+    Object.fromEntries(studyToApprove(aStudy({ step }), context, { allows: [], limits: [] }).page);
+  expect(Object.keys(page).join()).toBe(
+    'title,purpose,cohort,criteria,columns,outputs,privacy loss,safeguards,limits,also allows,file,marks',
+  );
+  expect(page).toMatchObject({
+    purpose: [expect.stringContaining('Who dies?')],
+    file: [`SHA-256 ${cohort.file.digest}`],
+  });
+  expect([pageOf(COUNT)['columns'], pageOf(COUNT)['privacy loss']!.length, page['safeguards']!.length]).toEqual([
+    ['study.patient: no column'],
+    3,
+    3,
+  ]);
+  expect(pageOf({ kind: 'sites', variables: ['sex'] })['outputs']![0]).toMatch(
+    /^step, for each Vault by name: the number of people; /,
+  );
 });

@@ -8,10 +8,11 @@ import { loadPostgres } from '@scs/planner/internal/postgres/postgres.ts';
 import { ScsError } from '../errors.ts';
 import { withTableFile } from '../tables/table-file.ts';
 import { readStudy } from './file.ts';
-import { planCohort, planSteps } from './plan.ts';
+import { planCohort, planSteps, sitesAsked } from './plan.ts';
 import { asContinued } from './release-7.ts';
 import { digestsOf, type Run } from './runs.ts';
 import { studyStarter } from './starter.ts';
+import { aStudy, COUNT, CRUDE, MODEL, SITES } from './testing/a-study.ts';
 
 const tables = readFileSync(new URL('../../../../examples/hospitals/tables.yaml', import.meta.url), 'utf8');
 const catalogue = withTableFile(tables, 'tables.yaml', 'CatalogueInvalid');
@@ -170,3 +171,61 @@ test.each<{ runs: Run[]; approved: (keyof typeof FORMS)[]; asks: keyof typeof FO
   expect(FORMS.older.source.text).not.toBe(FORMS.newer.source.text);
   expect(steps[0]!.source.text).toBe(FORMS[asks].source.text);
 });
+
+test.each<[object, object]>([
+  [{ kind: 'flow' }, { weight: 0.5, isOnCohort: true }],
+  [{ kind: 'baseline' }, { title: 'Baseline characteristics' }],
+  [{ kind: 'sites', title: 'Own' }, { title: 'Own' }],
+  [CRUDE, { title: 'Unadjusted comparison', mainColumns: ['died', 'sex'] }],
+  [
+    MODEL,
+    {
+      title: 'Logistic regression',
+      weight: 4.6,
+      isOnCohort: true,
+      mainColumns: ['died', 'sex'],
+      options: { expect: { died: '7%' } },
+      outputs: [expect.stringContaining('died')],
+    },
+  ],
+  [
+    { ...MODEL, where: 'age>5' },
+    {
+      where: 'age > 5',
+      source: { text: expect.stringContaining('(age > 1) AND (age>5)') },
+    },
+  ],
+  [
+    { kind: 'linear', formula: 'Age ~ ward' },
+    { title: 'Linear regression', weight: 5.2, mainColumns: ['age', 'ward'] },
+  ],
+  [{ kind: 'poisson', formula: 'age ~ sex' }, { title: 'Poisson regression' }],
+  [
+    { kind: 'survival', time: 'age', event: 'died', by: 'sex' },
+    { title: 'Survival curves', weight: 2, mainColumns: ['died', 'sex'] },
+  ],
+  [{ kind: 'survival', time: 'age', event: 'died' }, { mainColumns: ['died'] }],
+  [COUNT, { title: 'step', weight: 2, isOnCohort: false, outputs: [expect.stringContaining('count(*)')] }],
+  [
+    { kind: 'sql', sql: 'SELECT count(*) FROM cohort GROUP BY ROLLUP (sex)' },
+    { weight: 4, isOnCohort: true },
+  ],
+])('the step %j is planned with its title, weight and roles', (step, expected) => {
+  expect(aStudy({ step }, { criteria: { Older: 'age > 1' }, expect: { died: '7%' } }).steps).toMatchObject([expected]);
+});
+
+test('a step by site asks each one that is known', () => {
+  const study = aStudy({ sites: { kind: 'sites' } });
+  expect([SITES, []].map((sites) => sitesAsked({ ...study, sites }, study.steps[0]!))).toEqual([SITES, [undefined]]);
+});
+
+test("a subgroup's forecast takes none of the cohort's figures", () => {
+  const { steps } = aStudy({ step: { ...MODEL, where: 'age > 5' } }, { expect: { died: '7%' } });
+  expect(steps[0]).toHaveProperty('options.expect', {});
+});
+
+test.each([
+  [{ kind: 'sql', sql: 'SELECT 1' }, /steps\.step\.sql: /],
+  [{ ...CRUDE, expect: { died: 7 } }, /steps\.step\.expect\.died: /],
+  [{ kind: 'survival', time: 'sex', event: 'died' }, /steps\.step: /],
+])('the step %j is refused at %s', (step, place) => expect(() => aStudy({ step })).toThrow(place));

@@ -35,3 +35,24 @@ test.each<[Quota, RegExp]>([
   const obstacles = quotaObstacles({ vault: 'alder', quotas: [quota] }, demand);
   expect(obstacles.map(({ message }) => message).join()).toMatch(expected);
 });
+
+test.each<[object, string, boolean]>([
+  [{}, 'released', true],
+  [{}, 'asked', false],
+  [{}, 'absent', false],
+  [{ class: 'train' }, 'released', false],
+  [{ class: 'train', round: { number: 1 } }, 'released', true],
+  [{ usage: 'training' }, 'released', false],
+])('C5: a Task with %j that is %s at the Vault counts: %s', (change, state, counts) => {
+  const task = asked('alder', state);
+  const tasks = [
+    { ...task, spec: { ...task.spec, ...change } },
+    { ...task, status: {} },
+  ];
+  expect(
+    quotaObstacles(
+      { vault: 'alder', quotas: [{ tasksPerDay: 8, usage: 'analytics' }] },
+      { usage: 'analytics', orders, earlier: tasks, least: 0n, now },
+    ),
+  ).toMatchObject(counts ? [{ code: 'QuotaExceeded' }] : []);
+});

@@ -1,7 +1,11 @@
 import { expect, test } from 'vitest';
-import { API_VERSION, type Task, type TaskStatus } from '@scs/protocol/resources';
+import { API_VERSION, GROUP, type Task, type TaskStatus } from '@scs/protocol/resources';
 import { aTask } from '@scs/protocol/testing/task.ts';
-import { chargeOf, microRhoOf } from './runs.ts';
+import { answeringRun, chargeOf, forAttempt, microRhoOf, ownChargeOf, Run, runsIn, stateOf } from './runs.ts';
+import type { KubeAccess } from '../kube/client.ts';
+import type { PlannedStep } from './plan.ts';
+import { aRun, aStudy, COUNT, CRUDE } from './testing/a-study.ts';
+import { recordedProof, recordedRun } from './testing/recorded-study.ts';
 
 const taskWith = (status: TaskStatus): Task => ({
   apiVersion: API_VERSION,
@@ -50,4 +54,65 @@ test('a Vault pays for the Tasks of all, and for its own', () => {
     { site: 'b', microRho: 2 },
   ];
   expect([microRhoOf([]), microRhoOf([{ microRho: 10 }, ...ofSites])]).toEqual([0, 13]);
+});
+
+test.each([
+  [{}, 'running'],
+  [{ result: {} }, 'done'],
+  [{ result: { invalid: true } }, 'failed'],
+  [{ state: 'timed_out' }, 'failed'],
+  [{ result: {}, training: { stoppedBy: 'Budget' } }, 'failed'],
+  [{ result: {}, training: { stoppedBy: 'Deadline' } }, 'failed'],
+  [{ result: {}, training: { stoppedBy: 'Rounds' } }, 'done'],
+])('a Task with %j is %s', (status, state) => expect(stateOf(taskWith(status as TaskStatus))).toBe(state));
+
+const study = aStudy({ crude: { ...CRUDE, budget: '2%' }, count: COUNT });
+
+test.each<[Partial<Run>, object, boolean, boolean]>([
+  [{}, {}, true, true],
+  [{ state: 'failed' }, {}, false, false],
+  [{ isLost: true }, {}, false, false],
+  [{ shares: [['crude', 1.98]] }, {}, true, true],
+  [{ shares: [['crude', 1.97]] }, {}, false, true],
+  [{ sites: ['alder/main'] }, {}, false, true],
+  [{}, { usage: 'training' }, false, false],
+  [{}, { text: '' }, true, true],
+  [{}, { plan: '' }, true, true],
+  [{}, { text: '', plan: '' }, false, false],
+  [{}, { choice: 'other' }, false, false],
+])('a run with %j and %j answers a step on the cohort: %s, and another: %s', (change, terms, ...expected) => {
+  const isAnswered = (step: PlannedStep) =>
+    answeringRun(study, step, undefined, [aRun(step, { ...change, answers: { ...aRun(step).answers!, ...terms } })]) !==
+    undefined;
+  expect(study.steps.map(isAnswered)).toEqual(expected);
+});
+
+test('the recorded Tasks give the runs that release 7 saved, and no round is a run', async () => {
+  const { task, training } = await recordedProof(recordedRun('adjusted').task);
+  const note = {
+    labels: { [`${GROUP}/study`]: 'a' },
+    annotations: { [`${GROUP}/study-step`]: JSON.stringify(recordedRun('adjusted')) },
+  };
+  const tasks = [training!.parent, task].map((one) => ({ ...one, metadata: { ...one.metadata, ...note } }));
+  expect([runsIn(tasks, 'a', 0n), runsIn(tasks, 'b', 0n)]).toEqual([[recordedRun('adjusted')], []]);
+  // The last round takes 62 % of 23,151.
+  expect([
+    ownChargeOf(task, 0n),
+    ownChargeOf(task, 20_000n),
+    ownChargeOf({ ...task, status: { state: 'rejected' } }, 1n),
+  ]).toEqual([expect.closeTo(14_354, -1), 20_000, 0]);
+});
+
+test('an attempt marks the Tasks that it creates, and sees no others', async () => {
+  const created: unknown[] = [taskWith({})];
+  const kube = {
+    tasks: async () => created,
+    createTask: async (task: unknown) => created.push(task),
+  } as unknown as KubeAccess;
+  const [own, other] = ['own', 'other'].map((attempt) =>
+    forAttempt(kube, 'deaths', aRun(study.steps[0]!, { attempt })),
+  );
+  await other!.createTask(taskWith({}), false);
+  await own!.createTask(taskWith({}), false);
+  expect(await own!.tasks('default', 9)).toEqual([created[2]]);
 });

@@ -1,8 +1,9 @@
 /** The comments give the calls of statsmodels 0.15 that made the expected numbers. */
 import { expect, test } from 'vitest';
-import { Z95 } from '../numbers/gaussian.ts';
+import { UNBOUNDED, Z95 } from '../numbers/gaussian.ts';
 import { contrastOf, scoreInterval, type Quotient } from './contrasts.ts';
 import { SHARES } from './noised.ts';
+import { about } from '../testing/about.ts';
 
 const near = (value: number, low: number, high: number) => ({
   value: expect.closeTo(value, 6),
@@ -63,4 +64,27 @@ test('the difference and the ratio of rates have the intervals of MOVER', () => 
 test('a ratio needs events in its reference only', () => {
   expect(contrastOf(risk(0, 200), risk(30, 200)).ratio).toBeNull();
   expect(contrastOf(risk(30, 200), risk(0, 200)).ratio).toMatchObject({ value: 0, low: 0 });
+});
+
+test("a mean has Fieller's interval", () => {
+  const { low, high } = scoreInterval({
+    ...binomial(500, 100, { events: 30, people: 5 }),
+    sampling: [400, 0, 0],
+    range: UNBOUNDED,
+  })!(2);
+  expect([low, high].map((mean) => (500 - 100 * mean) / Math.hypot(20, 30, 5 * mean))).toEqual(about([2, -2], 6));
+});
+
+test.each([
+  [0, 0, 1],
+  [-1, 0, undefined],
+  [0, -1, undefined],
+])('equal means that may be as low as %i and %i have the ratio %s', (first, second, ratio) => {
+  const meanFrom = (low: number) => () => ({ value: 2, low, high: 5 });
+  expect(contrastOf(meanFrom(first), meanFrom(second)).ratio?.value).toBe(ratio);
+});
+
+test('a group without an estimate has no contrast', () => {
+  const none = { difference: null, ratio: null, pValue: null };
+  expect([contrastOf(null, risk(1, 9)), contrastOf(risk(1, 9), null)]).toEqual([none, none]);
 });

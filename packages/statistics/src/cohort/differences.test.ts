@@ -1,6 +1,7 @@
 import { expect, test } from 'vitest';
 import { Z95 } from '../numbers/gaussian.ts';
-import { differenceOfMeans, differenceOfShares, rankMoments } from './differences.ts';
+import { differenceOfLevels, differenceOfMeans, differenceOfShares, rankMoments } from './differences.ts';
+import { about } from '../testing/about.ts';
 
 const noised = (value: number, deviation = 0) => ({ value, deviation });
 
@@ -24,4 +25,24 @@ test('the ranks of two bins lie half apart, and so have a quarter of the binomia
     mean: expect.closeTo(0.4 / 2, 9),
     variance: expect.closeTo((0.16 + 0.24) / 2 / 4, 9),
   });
+});
+
+test('two levels differ as one share does', () => {
+  const expected = 0.4 / Math.sqrt((0.16 + 0.24) / 2);
+  expect([
+    differenceOfShares(noised(0.2), noised(0.6))!.value,
+    differenceOfLevels([noised(0.2), noised(0.8), noised(0)], [noised(0.6), noised(0.4), noised(0)])!.value,
+  ]).toEqual(about([expected, expected], 9));
+  expect(differenceOfLevels([noised(0), noised(1)], [noised(1), noised(0)])).toBeNull();
+});
+
+test('the distance of levels is less the mean of its noise', () => {
+  // The squares add up to 0.16. Noise adds a chi-square with the mean and the deviation 0.01.
+  const distance = (root: number) => root / Math.sqrt(1 - root ** 2 / 4);
+  expect(differenceOfLevels([noised(0.4, 0.03), noised(0.6, 0.03)], [noised(0.6, 0.04), noised(0.4, 0.04)])).toEqual(
+    about(
+      { value: distance(Math.sqrt(0.15)), low: distance(0.4 - Math.sqrt(0.03)), high: distance(0.4 + Math.sqrt(0.03)) },
+      9,
+    ),
+  );
 });

@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest';
 import { Histogram } from './histogram.ts';
+import { about } from '../testing/about.ts';
 
 // The bins add up to 1,000 with a noise of 20. The size is as precise, so both meet at 1,020.
 const numbers = [97, 301, 607, -5].map((value) => ({ value, deviation: 10 }));
@@ -17,4 +18,28 @@ test('a share is of the people with a value', () => {
     people: { value: 306, low: 288, high: 324 },
     share: { value: expect.closeTo(1 / 3, 6) },
   });
+});
+
+test.each([
+  [
+    [1, 0.5, 0],
+    [510, 408, 0],
+  ],
+  [
+    [1, 0, 0],
+    [918, 0, 0],
+  ],
+  [
+    [0.5, 0.4, 0],
+    [306, 612, 0],
+  ],
+])('the weights %j give the bins %j, which keep their total', (weights, bins) =>
+  expect(histogram.weighted(weights)).toEqual(about(bins)),
+);
+
+test('without a bin for them, no values are missing, and an unknown value has no people', () => {
+  const complete = new Histogram({ numbers, edges: [0, 1, 2, 3, 4] }, { value: 1040, deviation: 0 }, 0);
+  expect([complete.missing().people.value, complete.known()[0], complete.proportionAt(9).share.high]).toEqual([
+    0, 97, 0,
+  ]);
 });

@@ -3,7 +3,7 @@ import { expect, test } from 'vitest';
 import { estimate, LOGISTIC, SURVIVAL, withBars } from '../../testing/made-up-answers.ts';
 import type { FitAnswer } from '../answer.ts';
 import { effectText, estimateText, pText } from './figures.ts';
-import { fitLines } from './text.ts';
+import { fitLines, fitTables } from './text.ts';
 
 const linesOf = (answer: FitAnswer): string[] => withBars(fitLines(answer, new Date(0)));
 
@@ -90,3 +90,61 @@ test.each([
 ])('a marked effect from %d to %d says so', (low, high, text) =>
   expect(effectText({ value: 30, low, high, noiseOnly: true })).toMatch(text),
 );
+
+/** Each heading has a > if its column is aligned to the right. */
+const layoutOf = (answer: FitAnswer) =>
+  fitTables(answer).map(
+    ({ title, columns }) =>
+      `${title}: ${columns.map(({ cells, alignRight }) => cells[0] + (alignRight ? '>' : '')).join()}`,
+  );
+
+test('single numbers are aligned to the right, and names and intervals to the left', () => {
+  const curves = 'sex,people>,events>,median,survival at 30,hazard ratio';
+  expect([LOGISTIC, SURVIVAL].flatMap((answer) => layoutOf({ ...answer, withoutNoise: answer.statistics }))).toEqual([
+    'Coefficients: ,coef>,std err>,P>|z|>,95 %,odds ratio,without noise',
+    'Joint tests: joint test,chi-square>,df>,p>',
+    'Adjusted risks: adjusted risk,estimate (95 %),p>,without noise',
+    `Estimates, with 95 % intervals: ${curves}`,
+    `Without noise: ${curves}`,
+  ]);
+});
+
+test.each([
+  ['oddsRatio', 'odds ratio'],
+  ['hazardRatio', 'hazard ratio'],
+  ['rateRatio', 'rate ratio'],
+])('a wide %s keeps the digits of its lower end, also where only the truth has it', (ratio, heading) => {
+  const statistics = { ...SURVIVAL.statistics, curves: [], events: estimate(9, 9, 9) };
+  const coefficients = [{ ...LOGISTIC.statistics.coefficients[0]!, [ratio]: estimate(5, 0.123, 200) }];
+  const answer = { ...LOGISTIC, statistics, withoutNoise: { ...statistics, coefficients } };
+  expect(fitTables(answer)[0]!.columns.at(-1)).toEqual({
+    cells: [heading, '5.00 (0.12 to 200.00)'],
+    alignRight: false,
+  });
+  expect(linesOf(answer).slice(0, -2)).toEqual([
+    expect.stringContaining('people, 9 with the event.'),
+    '',
+    'Without noise:',
+  ]);
+});
+
+test.each([
+  [undefined, 20],
+  [50, 30],
+])('with --until %s, curves that share the times up to 30 are compared at %i', (until, shown) => {
+  const curves = SURVIVAL.statistics.curves.map((curve, i) => ({
+    ...curve,
+    points: [0, 10, 20, 30, 40, 50].slice(0, 4 + 2 * i).map((time) => ({ ...curve.points[0]!, time })),
+  }));
+  const answer = { ...SURVIVAL, fit: { ...SURVIVAL.fit, until }, statistics: { ...SURVIVAL.statistics, curves } };
+  expect(linesOf(answer).join('\n')).toMatch(new RegExp(`^Survival until died[^]*days[^]*survival at ${shown}\\|`));
+});
+
+test.each([
+  [0, true, true, /unbounded/],
+  [0, false, true, /at least 0/],
+  [0, false, false, /unbounded/],
+  [-Infinity, false, true, /\(unbounded/],
+])('an interval that is open above %d (a ratio: %s, marked: %s) reads %s', (low, isRatio, isMarked, text) => {
+  expect(estimateText({ ...estimate(5, low, 1e12), ...(isMarked && { noiseOnly: true }) }, isRatio)).toMatch(text);
+});

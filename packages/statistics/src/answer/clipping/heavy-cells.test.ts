@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest';
 import { seededNormal } from '../../numbers/gaussian.ts';
+import { noised } from '../testing/made-up.ts';
 import { cellBias } from './cell-bias.ts';
 import { loadsByLoss, loadsByMean, type CellLoads } from './heavy-cells.ts';
 
@@ -25,12 +26,12 @@ test.each([
 test('noise alone finds a heavy cell in about one table of twenty', () => {
   const normal = seededNormal(1);
   const sizes = [20_000, 5000, 3000, 2000, 1000];
-  const noised = (times: number, deviation: number) => ({
+  const drawn = (times: number, deviation: number) => ({
     values: sizes.map((size) => times * size + deviation * normal()),
     deviation,
   });
   // Each cell loses a tenth of what it keeps.
-  const alarms = Array.from({ length: 2000 }, () => loadsByLoss(noised(1, 30), noised(-0.8, 90))).filter(
+  const alarms = Array.from({ length: 2000 }, () => loadsByLoss(drawn(1, 30), drawn(-0.8, 90))).filter(
     ({ size }) => size > 0,
   );
   expect(alarms.length).toBeGreaterThan(70);
@@ -63,3 +64,34 @@ test.each([
     ]);
   },
 );
+
+// Among two cells of any size, z is the difference of their ratios over its standard error.
+test.each([
+  [1.95, []],
+  [1.97, ['usual', 'heavy']],
+])('ratios %d standard errors apart are %j', (z, expected) => {
+  const numerators = (noise: number) => {
+    const gap = z * noise * Math.hypot(1 / 3000, 1 / 1000);
+    return [3000 * (0.3 - gap / 4), 1000 * (0.3 + (3 * gap) / 4)];
+  };
+  const sizes = noised([3000, 1000], 10);
+  const released = noised(
+    numerators(5).map((amount) => 100 * amount),
+    400,
+  );
+  const centred = noised(
+    numerators(2.5).map((lost, cell) => 2 * lost - sizes.values[cell]!),
+    3,
+  );
+  expect(verdicts(loadsByMean({ released, bound: 100 }, sizes, undefined))).toEqual(expected);
+  expect(verdicts(loadsByLoss(sizes, centred))).toEqual(expected);
+});
+
+test.each([
+  [230, 'heavy'],
+  [231, 'saturated'],
+])('with %i ±20 clipped people, a cell of 1000 near its bound is %s', (clipped, verdict) => {
+  expect(
+    verdicts(loadsByMean({ released: noised([200, 800], 1), bound: 1 }, noised([1000, 1000]), noised([clipped], 10))),
+  ).toEqual(['usual', verdict]);
+});

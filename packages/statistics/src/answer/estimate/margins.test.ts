@@ -49,3 +49,29 @@ test.each(['abc,ab,a,', 'abc,ab,ac,bc,a,b,c,', 'a,b', 'ba,ca', 'ab,ba', ',a,b,c'
     }
   },
 );
+
+test('rounding hands remainders along the shared dimension, and skips suppressed cells', () => {
+  const [brand, ward] = [
+    { name: 'brand', size: 3 },
+    { name: 'ward', size: 2 },
+  ];
+  const coarse = { dimensions: [ward], values: [1.2, 9.4] };
+  const fine = { dimensions: [brand, ward], values: [0.4, 0.2, 0.4, null, 0.4, 0.2] };
+  const both = [coarse, fine];
+  expect(equationsOf(both)).toEqual([
+    [
+      { table: 0, cells: [0] },
+      { table: 1, cells: [0, 2, 4] },
+    ],
+  ]);
+  expect(
+    roundedTogether(
+      both,
+      equationsOf(both),
+      both.map(({ values }) => values.map((value) => value ?? 5)),
+    ),
+  ).toEqual([
+    [1, 10],
+    [0, 0, 1, 0, 0, 1],
+  ]);
+});

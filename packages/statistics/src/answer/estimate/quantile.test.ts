@@ -1,6 +1,7 @@
 import { expect, test } from 'vitest';
 import { seededNormal } from '../../numbers/gaussian.ts';
 import { quantileEstimate, quantileInterval } from './quantile.ts';
+import { about } from '../../testing/about.ts';
 
 const edges = Array.from({ length: 101 }, (_, i) => i);
 const bell = (people: number, middle: number, spread: number): number[] =>
@@ -54,4 +55,43 @@ test.each([
     low,
     high,
   });
+});
+
+test.each([
+  [0.5, 0, 50, 51],
+  [0.5, 0.25, 40, 61],
+  [0.1, 0.1, 6, 11],
+  [0.1, 1, 0, 19],
+])('the fraction %d of even bins, of which %d is lost, lies from %i to %i', (fraction, lostShare, low, high) => {
+  // The last bin puts each whole percentile a little above its edge.
+  const counts = edges.slice(1).map((edge) => (edge === 100 ? 1100 : 1000));
+  expect(quantileInterval({ statistic: { ...MEDIAN, edges, fraction }, counts, deviation: 0 }, lostShare)).toEqual({
+    low,
+    high,
+  });
+});
+
+test.each([
+  [[0, 1, 0, 0], 10, 20],
+  [[0, 0, 0, 9], 30, 40],
+  [[9, 0, 0, 0], 0, 10],
+  [[0, 5, 5, 0], 10, 30],
+  [[0, 6, 4, 0], 10, 20],
+])('the median of the exact bins %j lies from %i to %i', (counts, low, high) => {
+  expect(quantileInterval({ statistic: MEDIAN, counts, deviation: 0 }, 0)).toEqual({ low, high });
+});
+
+test.each<[Record<number, number>, number]>([
+  [{}, NaN],
+  [{ 50: 20 }, 50.5],
+  [{ 41: 35, 50: 100 }, 50.5],
+  [{ 41: 36, 50: 100 }, 50.32],
+  [{ 42: 20, 50: 100 }, 50.4],
+  [{ 50: 100, 58: 20 }, 50.6],
+  [{ 50: 100, 59: 20 }, 50.5],
+  [{ 1: 50, 5: 50 }, 2],
+  [{ 0: 60, 1: -20, 2: 20, 3: -20, 4: 60 }, 2.5],
+])('under a noise of 10, the undamped median of %o is %d', (people, median) => {
+  const counts = edges.slice(1).map((_, bin) => people[bin] ?? 0);
+  expect(quantileEstimate({ statistic: { ...MEDIAN, edges }, counts, deviation: 10 })).toEqual(about(median));
 });

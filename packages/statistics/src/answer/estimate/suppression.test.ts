@@ -1,7 +1,9 @@
 import { expect, test } from 'vitest';
 import { Z95 } from '../../numbers/gaussian.ts';
 import type { DerivableAnswer } from './roll-up.ts';
-import { hiddenPeople, levelsOf, withoutFaintCells } from './suppression.ts';
+import { afterSelection, hiddenPeople, levelsOf, withoutFaintCells } from './suppression.ts';
+import { about } from '../../testing/about.ts';
+import { anAnswer, anEstimatedSum, aRelease, noised } from '../testing/made-up.ts';
 
 const answerUnder = (threshold: number): DerivableAnswer => ({
   sums: [
@@ -38,4 +40,66 @@ test('at those levels, a cell needs 2.99 deviations of people, or 2.62 of its su
 
 test('hidden cells hold at most their counts or the minimum, and the noise of their total', () => {
   expect(hiddenPeople(answer, shown)).toBeCloseTo((20 + 20 + 59 + 30 + Z95 * 40) / 4);
+});
+
+// The end e solves norm.sf(z - e) = 0.025 norm.sf(10 - e), in deviations.
+test.each([
+  [100, 0],
+  [110, 70.7],
+  [120, 96.3],
+  [140, 120.4],
+])('a count of %i ±20 that had to reach 100 may be as low as %d', (count, low) => {
+  const people = noised([count], 10);
+  const { interval, draws } = afterSelection(
+    anEstimatedSum(people),
+    0,
+    anAnswer([people], { release: aRelease(100) }),
+    undefined,
+  );
+  expect(interval(0)).toEqual(about({ low, high: count + 19.6 }, 0));
+  const sorted = draws(0).toSorted((a, b) => a - b);
+  expect([sorted[4], sorted[99], sorted[194]]).toEqual(about([low, count, count + 19.6], 0));
+});
+
+test.each([
+  [20, 0],
+  [200, -104],
+])('beside %i people, a sum of -300 that barely stands out may be up to %i', (people, high) => {
+  const sums = [noised([people], 20), noised([-300], 100)];
+  const selected = afterSelection(
+    anEstimatedSum(sums[1]!),
+    1,
+    anAnswer(sums, { release: aRelease(20) }),
+    [0.0014, 0.0014],
+  );
+  expect(selected.interval(0)).toEqual(about({ low: -496, high }, 1));
+});
+
+test("a percentile's bins stand out together, and are hidden together", () => {
+  const binned = anAnswer([noised([1, 1], 10), noised([14, 14, 14, 14, 16, 16, 16, 16], 10)]);
+  expect(withoutFaintCells(binned, [0.0014, 0.0014]).sums[1]!.values).toEqual([null, null, null, null, 16, 16, 16, 16]);
+  expect(withoutFaintCells(binned, [0.0014, 0.01])).toBe(binned);
+});
+
+test('a faint cell stays in a total that has a clear one', () => {
+  const rollUp = {
+    members: [
+      [0, 1],
+      [2, 3],
+    ],
+    maxNorms: [1],
+    hiddenPeople: 0,
+  };
+  expect(withoutFaintCells(anAnswer([noised([90, 9, null, 9], 10)], { rollUp }), [0.01]).sums[0]!.values).toEqual([
+    90,
+    9,
+    null,
+    null,
+  ]);
+});
+
+test('tables share the level, and release 5 keeps its laxer one', () => {
+  expect([levelsOf(answer, true, 2)![0], levelsOf(answer, false)![0]]).toEqual(
+    about([(0.0025 * 0.841345) / 3, (0.05 * 0.841345) / 2], 6),
+  );
 });

@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest';
 import { discriminantOf, meansOf, type Moments } from './discriminant.ts';
+import { about } from '../../testing/about.ts';
 
 const exact = (value: number) => ({ value, deviation: 0 });
 
@@ -42,4 +43,18 @@ test('collinear terms are hidden', () => {
 test('a mean has the noise of its sum and of its count', () => {
   const group = { people: { value: 100, deviation: 8 }, sums: [{ value: 50, deviation: 3 }] };
   expect(meansOf(group)).toEqual([{ value: 0.5, deviation: Math.hypot(3, 4) / 100 }]);
+});
+
+// The means are 0.8 and 0.6, so their noise gives the variance 0.04 a noise of sqrt(2) d / 2000.
+// The squared distance is 1, and chance gives 0.002 + 50 (d / 1000)^2.
+test.each([
+  [28, 5, true, []],
+  [29, 5, true, [0]],
+  [62, 4.562, true, [0]],
+  [63, 4.4896, false, [0]],
+])('a noise of %i in the sums gives the coefficient %d', (deviation, coefficient, isClear, hiddenTerms) => {
+  const group = (value: number) => ({ people: exact(1000), sums: [{ value, deviation }] });
+  expect(discriminantOf({ yes: group(800), no: group(600), products: [[exact(1080)]] })).toMatchObject(
+    about({ coefficients: [coefficient], isClear, hiddenTerms }),
+  );
 });

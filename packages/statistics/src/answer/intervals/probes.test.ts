@@ -1,0 +1,83 @@
+import { expect, test } from 'vitest';
+import { allCells, anEvaluation, eachCell, type CellRow } from '../testing/an-evaluation.ts';
+import { aBias, aMeasure, aValue } from '../testing/made-up.ts';
+import { computedBiases, correlationFactors, shiftsByBias, shiftsBySuppression } from './probes.ts';
+
+test.each([
+  [undefined, true, [0, 20]],
+  [undefined, false, []],
+  [[aValue(5)], true, []],
+])('a total with the cell %j (allowing for selection: %s) may lack %j', (b, allowsForSelection, shifts) => {
+  expect(
+    shiftsBySuppression(anEvaluation({ a: [aValue(100)], b }, allCells, { statement: { allowsForSelection } }))(0, 1),
+  ).toEqual(shifts);
+});
+
+test.each<[string, (row: CellRow) => number | null, number[]]>([
+  ['rises', ({ value0 }) => value0, [Infinity]],
+  ['falls', ({ value0 }) => -value0, [-Infinity]],
+  ['vanishes', ({ value0 }) => (value0 > 0 ? null : 1), [-Infinity, Infinity]],
+])('a number that %s with a biased cell is open on that side, and its neighbour is not', (_, formula, sides) => {
+  const sidesAt = shiftsByBias(
+    anEvaluation({ a: [aValue(0, 0, { openSides: [Infinity] })], b: [aValue(0)], c: undefined }, eachCell(formula)),
+  );
+  expect([sidesAt(0, 1), sidesAt(1, 1)]).toEqual([sides, []]);
+});
+
+test('a computed number inherits the mark of its cell, but the biases cancel in a total', () => {
+  const cells = {
+    a: [aValue(100, 3, { bias: aBias(10, 30, [Infinity]) })],
+    b: [aValue(100, 90, { bias: aBias(-9) })],
+    c: [aValue(1000)],
+  };
+  const biasAt = computedBiases(
+    anEvaluation(
+      cells,
+      eachCell(({ value0 }) => -2 * value0),
+    ),
+  );
+  expect([0, 1, 2].map((row) => biasAt(row, 1))).toEqual([
+    { ...aBias(-20, -60, [-Infinity]), inheritsMark: true },
+    { ...aBias(18), inheritsMark: false },
+    { ...aBias(0), inheritsMark: false },
+  ]);
+  expect(computedBiases(anEvaluation(cells, allCells))(0, 1)).toEqual({
+    ...aBias(1, 21, [Infinity]),
+    inheritsMark: false,
+  });
+  expect(computedBiases(anEvaluation({ ...cells, c: [aValue(19_800)] }, allCells))(0, 1)!.openSides).toEqual([]);
+  expect(computedBiases(anEvaluation({ c: cells.c }, allCells))(0, 1)).toBeUndefined();
+});
+
+test.each([
+  ['sampleMean', 1, 1, Math.SQRT2],
+  ['sampleMean', 1, 0, 1],
+  ['sampleMean', 0, 0, 1],
+  ['mean', 1, 1, 1],
+] as const)("a %s times %i plus a sample's mean times %i is widened by %d", (kind, first, second, factor) => {
+  const evaluation = anEvaluation(
+    { a: [aValue(5, 1), aValue(7, 1)], b: undefined },
+    eachCell(({ value0, value1 }) => first * value0 + second * value1),
+    { measures: [aMeasure(kind, [0]), aMeasure('sampleMean', [0])] },
+  );
+  expect(correlationFactors(evaluation)(0, 1)).toBe(factor);
+});
+
+test.each([
+  [199, [Infinity]],
+  [200, [-Infinity, Infinity]],
+])('with %i open cells, a total is probed or else left open: %j', (length, sides) => {
+  const cells = Array.from({ length }, (_, key) => [
+    key,
+    [aValue(9, 0, { openSides: [Infinity], bias: aBias(0, 0, [Infinity]) })],
+  ]);
+  const evaluation = anEvaluation(Object.fromEntries(cells), allCells);
+  expect([shiftsByBias(evaluation)(0, 1), computedBiases(evaluation)(0, 1)!.openSides]).toEqual([sides, sides]);
+});
+
+test('a probe that adds a row says nothing about rows that only their order tells apart', () => {
+  const cells = { a: undefined, b: [aValue(100)], c: [aValue(50)] };
+  const shiftsWith = (key?: string) =>
+    shiftsBySuppression(anEvaluation(cells, (rows) => rows.map(({ key0, value0 }) => [key ?? key0, value0])))(0, 1);
+  expect([shiftsWith(), shiftsWith('same')]).toEqual([[0, 0], []]);
+});
