@@ -24,7 +24,7 @@ import { Catalogues } from '@scs/vault/internal/masters/catalogues.ts';
 import { peekNextJournalHead, refreshedRollbackRefusal } from '@scs/vault/internal/masters/rollback-check.ts';
 import { tablesReport } from '@scs/vault/internal/tasks/supply.ts';
 import { DOMAIN, parquetOf } from '@scs/vault/testing/a-store.ts';
-import { keyManagerIn } from '@scs/vault/testing/released-stores.ts';
+import { keyManagerIn } from '@scs/vault/testing/releases/released-stores.ts';
 import { startSystem, type ConsoleSystem } from './console/system.ts';
 import { until } from './masters/group.ts';
 

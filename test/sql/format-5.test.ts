@@ -4,8 +4,14 @@ import { semanticVersion } from '@scs/protocol/catalogue';
 import type { AdmitCommand } from '@scs/protocol/testing/task.ts';
 import { withTableFile } from '@scs/client/tables';
 import { aFolder } from '@scs/vault/testing/a-store.ts';
-import { recorded, recordedText, releasedStore, releasedWorld, WRITTEN_AT } from '@scs/vault/testing/format-5.ts';
-import { openVolume } from '@scs/vault/testing/released-stores.ts';
+import {
+  recorded,
+  recordedText,
+  releasedStore,
+  releasedWorld,
+  WRITTEN_AT,
+} from '@scs/vault/testing/releases/format-5.ts';
+import { openVolume } from '@scs/vault/testing/releases/released-stores.ts';
 import { StoredSums, type Sums } from './stored-sums.ts';
 
 vi.useFakeTimers({ toFake: ['Date'], now: WRITTEN_AT });

@@ -7,8 +7,14 @@ import { patternsOf, questionOf, standingOf, type StatementRequest } from '@scs/
 import { tablesOf } from '@scs/protocol/sql';
 import type { AdmitCommand } from '@scs/protocol/testing/task.ts';
 import { aFolder } from '@scs/vault/testing/a-store.ts';
-import { recorded, recordedText, releasedStore, releasedWorld, WRITTEN_AT } from '@scs/vault/testing/format-7.ts';
-import { openVolume } from '@scs/vault/testing/released-stores.ts';
+import {
+  recorded,
+  recordedText,
+  releasedStore,
+  releasedWorld,
+  WRITTEN_AT,
+} from '@scs/vault/testing/releases/format-7.ts';
+import { openVolume } from '@scs/vault/testing/releases/released-stores.ts';
 import { StoredSums, type Sums } from './stored-sums.ts';
 
 const postgres = await loadPostgres();

@@ -12,7 +12,7 @@ import { runPlan, type PlanInputs, type PlanResult } from '@scs/executor/interna
 import { joinTermsOf } from '@scs/vault/internal/store/budget/reservations.ts';
 import { encodeReadSet } from '@scs/vault/internal/store/snapshots/read-set.ts';
 import type { VaultStore } from '@scs/vault/internal/store/vault-store.ts';
-import { admitted } from '@scs/vault/testing/released-vault.ts';
+import { admitted } from '@scs/vault/testing/releases/released-vault.ts';
 import { plainSegment } from '@scs/vault/testing/store-contents.ts';
 
 export interface Sums {

@@ -1,6 +1,6 @@
 /** The types of the Vault's replies. Only types are imported, so no schema reaches the browser. */
 import type { z } from 'zod';
-import type { OperationName, operations } from '../src/rights-api/api.ts';
+import type { OperationName, operations } from '../src/rights-api/operations.ts';
 
 export type { Wallet, WalletAction } from '@scs/protocol/economy';
 export type { Fields, Receipt, ReceiptCorrection } from '../src/rights-api/receipts-api.ts';

@@ -6,7 +6,7 @@ import { withTableFile } from '@scs/client/tables';
 import { partsOf, questionOf, standingOf, type StatementRequest } from '@scs/protocol/rules';
 import type { AdmitCommand } from '@scs/protocol/testing/task.ts';
 import { OURS } from '@scs/vault/testing/a-group.ts';
-import { recorded, recordedText, WRITTEN_AT } from '@scs/vault/testing/format-5.ts';
+import { recorded, recordedText, WRITTEN_AT } from '@scs/vault/testing/releases/format-5.ts';
 
 const postgres = await loadPostgres();
 const first = withTableFile(recordedText('tables.yaml'), 'tables.yaml', 'CatalogueInvalid');

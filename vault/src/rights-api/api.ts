@@ -10,17 +10,17 @@ import {
   TransactionSignature,
   Wallet,
   WalletAction,
-  type SponsorCall,
 } from '@scs/protocol/economy';
 import { usages } from '@scs/protocol/governance';
 import { consentKinds } from '@scs/protocol/resources';
 import { consentStates } from '@scs/protocol/rules';
-import { MAX_DOCUMENT_BYTES } from '../store/subjects/document-size.ts';
-import { Address, Earnings, EarningsQuery, PersonEarnings } from './earnings-api.ts';
-import { ReceiptCorrection, ExportedReceipt, Picture, PictureName, Receipt, ReceiptList } from './receipts-api.ts';
+import { Address, Earnings, PersonEarnings } from './earnings-api.ts';
+import { ReceiptCorrection, ExportedReceipt, Receipt, ReceiptList } from './receipts-api.ts';
 
 const Usage = z.enum(usages);
-const ConsentKind = z.enum(consentKinds).meta({ description: 'A usage, or matching, which a join needs beside it.' });
+export const ConsentKind = z
+  .enum(consentKinds)
+  .meta({ description: 'A usage, or matching, which a join needs beside it.' });
 const Join = z.strictObject({ identifier: z.string(), partners: z.array(z.string()) }).meta({
   description: 'The task compared this identifier with those in these Vaults. The Vault is not told who matched.',
 });
@@ -29,7 +29,7 @@ const Amount = z
   .string()
   .regex(/^\d{1,30}$/)
   .meta({ description: 'Privacy loss in micro-rho (zCDP), a whole number as text.' });
-const PublicKey = Hex32.meta({ description: 'Ed25519 public key, hex.' });
+export const PublicKey = Hex32.meta({ description: 'Ed25519 public key, hex.' });
 
 /** RFC 9457. `code` is stable; `detail` says what to change. */
 export const Problem = z
@@ -78,7 +78,7 @@ const DomainHoldings = z.strictObject({
   columns: z.array(z.string()),
   records: z.array(z.record(z.string(), z.string().nullable())),
 });
-const DocumentId = Hex32.meta({ description: 'Names a document; hex.' });
+export const DocumentId = Hex32.meta({ description: 'Names a document; hex.' });
 const Documents = z.array(
   z.strictObject({
     document: DocumentId,
@@ -252,271 +252,6 @@ export const ConsentChange = z.strictObject({
   }),
 });
 export const NewKey = z.strictObject({ publicKey: PublicKey });
-
-/** The kind of caller that an operation accepts. A producer signs with their account's key. */
-export type CallerRole = 'anyone' | 'subject' | 'auditor' | 'producer';
-export interface Operation {
-  readonly method: 'GET' | 'PUT' | 'POST' | 'DELETE';
-  /** The path may have one `{parameter}`, as its last segment. */
-  readonly path: string;
-  readonly summary: string;
-  readonly audience: CallerRole;
-  readonly parameter?: z.ZodType;
-  /** Without it, the operation takes no query. */
-  readonly query?: z.ZodObject;
-  readonly body?: z.ZodType;
-  /** The size limit of a large body, in bytes. Such a body is read only after authentication. */
-  readonly large?: number;
-  readonly reply: z.ZodType;
-  /** The operation changes state, so a stricter rate limit applies. */
-  readonly writes?: true;
-  /** The operation may revoke consent, so it has its own queue to the store. */
-  readonly revokes?: true;
-  /** The key in the body must also sign the request. */
-  readonly addsKey?: true;
-  /** An account's key may call it too, so that an erased person still reaches her money. */
-  readonly admitsProducers?: true;
-  /** The gas sponsor answers it, by this call. */
-  readonly relays?: SponsorCall;
-}
-
-export const operations = {
-  service: {
-    method: 'GET',
-    path: '/v1/service',
-    summary: 'Which Vault this is and how to sign in',
-    audience: 'anyone',
-    reply: Service,
-  },
-  signIn: {
-    method: 'POST',
-    path: '/v1/sign-in',
-    summary: "Exchange the issuer's code for an identity token, where the client has a secret",
-    audience: 'anyone',
-    body: AuthorizationCode,
-    reply: IdentityToken,
-  },
-  session: {
-    method: 'POST',
-    path: '/v1/session',
-    summary: 'Exchange a signature for a token that stands for its key for twelve hours',
-    audience: 'subject',
-    admitsProducers: true,
-    reply: KeySession,
-  },
-  held: {
-    method: 'GET',
-    path: '/v1/held',
-    summary: 'What is held on me',
-    audience: 'subject',
-    reply: Holdings,
-  },
-  words: {
-    method: 'GET',
-    path: '/v1/words',
-    summary: 'Columns and policy in plain words',
-    audience: 'subject',
-    reply: Words,
-  },
-  uses: {
-    method: 'GET',
-    path: '/v1/uses',
-    summary: 'Who used it, for what and when, and what is left of my budgets',
-    audience: 'subject',
-    reply: Uses,
-  },
-  offers: {
-    method: 'GET',
-    path: '/v1/offers',
-    summary: 'The offers for me, while I consent to marketing',
-    audience: 'subject',
-    reply: Offers,
-  },
-  consents: {
-    method: 'GET',
-    path: '/v1/consents',
-    summary: 'What I agreed to',
-    audience: 'subject',
-    reply: Consents,
-  },
-  consent: {
-    method: 'PUT',
-    path: '/v1/consents/{usage}',
-    summary: 'Grant or revoke one usage, or being matched with other Vaults',
-    audience: 'subject',
-    parameter: ConsentKind,
-    body: ConsentChange,
-    reply: Consents,
-    writes: true,
-    revokes: true,
-  },
-  export: {
-    method: 'GET',
-    path: '/v1/export',
-    summary: 'All of it as JSON, or the records of one domain as CSV',
-    audience: 'subject',
-    query: z.strictObject({
-      format: z.enum(['json', 'csv']).default('json'),
-      domain: z.string().min(1).max(100).optional(),
-    }),
-    reply: Export,
-    writes: true,
-  },
-  document: {
-    method: 'GET',
-    path: '/v1/documents/{document}',
-    summary: 'One of my documents, as the file it is',
-    audience: 'subject',
-    parameter: DocumentId,
-    reply: File,
-    writes: true,
-  },
-  receipts: {
-    method: 'GET',
-    path: '/v1/receipts',
-    summary: 'My receipts, and what they earned',
-    audience: 'subject',
-    reply: ReceiptList,
-  },
-  addReceipt: {
-    method: 'POST',
-    path: '/v1/receipts',
-    summary: 'Read a picture or PDF of a receipt, and keep it as a document',
-    audience: 'subject',
-    query: PictureName,
-    body: Picture,
-    large: MAX_DOCUMENT_BYTES,
-    reply: Receipt,
-    writes: true,
-  },
-  keepReceipt: {
-    method: 'PUT',
-    path: '/v1/receipts/{document}',
-    summary: 'Confirm or correct what was read, and store it as my records',
-    audience: 'subject',
-    parameter: DocumentId,
-    body: ReceiptCorrection,
-    large: 256 * 1024,
-    reply: Receipt,
-    writes: true,
-  },
-  removeReceipt: {
-    method: 'DELETE',
-    path: '/v1/receipts/{document}',
-    summary: 'Remove a receipt with its picture and its records',
-    audience: 'subject',
-    parameter: DocumentId,
-    reply: ReceiptList,
-    writes: true,
-  },
-  erase: {
-    method: 'POST',
-    path: '/v1/erase',
-    summary: 'Erase my records, documents, consents and keys; what was charged stays under a keyed hash',
-    audience: 'subject',
-    body: Erasure,
-    reply: Erased,
-    writes: true,
-    revokes: true,
-  },
-  keys: {
-    method: 'GET',
-    path: '/v1/keys',
-    summary: 'Keys that may sign for me',
-    audience: 'subject',
-    reply: Keys,
-  },
-  addKey: {
-    method: 'POST',
-    path: '/v1/keys',
-    summary: 'Let a key sign for me; the key signs this request, too',
-    audience: 'subject',
-    body: NewKey,
-    reply: Keys,
-    writes: true,
-    addsKey: true,
-  },
-  removeKey: {
-    method: 'DELETE',
-    path: '/v1/keys/{publicKey}',
-    summary: 'No longer let a key sign for me',
-    audience: 'subject',
-    parameter: PublicKey,
-    reply: Keys,
-    writes: true,
-  },
-  setAccount: {
-    method: 'PUT',
-    path: '/v1/account',
-    summary: "Pay me to this key's account; the key signs this request, too",
-    audience: 'subject',
-    body: NewKey,
-    reply: PersonEarnings,
-    writes: true,
-    addsKey: true,
-  },
-  earnings: {
-    method: 'GET',
-    path: '/v1/earnings',
-    summary: 'My account, what waits for the next payout, and the proofs to claim the rest',
-    audience: 'subject',
-    query: EarningsQuery,
-    reply: PersonEarnings,
-  },
-  dividends: {
-    method: 'GET',
-    path: '/v1/dividends',
-    summary: 'What my records earned, with the proofs to claim it on the chain',
-    audience: 'producer',
-    query: EarningsQuery,
-    reply: Earnings,
-    writes: true,
-  },
-  wallet: {
-    method: 'GET',
-    path: '/v1/wallet',
-    summary: 'What I can collect, and my balance and stake on the chain',
-    audience: 'subject',
-    admitsProducers: true,
-    reply: Wallet,
-    relays: 'wallet',
-  },
-  prepareTransaction: {
-    method: 'POST',
-    path: '/v1/wallet/prepare',
-    summary: 'Build a transaction of my account, whose gas the sponsor pays',
-    audience: 'subject',
-    admitsProducers: true,
-    body: WalletAction,
-    reply: PreparedTransaction,
-    writes: true,
-    relays: 'prepare',
-  },
-  submitTransaction: {
-    method: 'POST',
-    path: '/v1/wallet/submit',
-    summary: 'Send the prepared transaction with my signature, and wait for the chain',
-    audience: 'subject',
-    admitsProducers: true,
-    body: TransactionSignature,
-    reply: SentTransaction,
-    relays: 'submit',
-  },
-  audit: {
-    method: 'GET',
-    path: '/v1/audit',
-    summary: 'Limits, odometers and tasks of this Vault, newest first, without subjects',
-    audience: 'auditor',
-    query: z.strictObject({
-      before: z
-        .string()
-        .regex(/^\d{1,18}$/)
-        .optional(),
-    }),
-    reply: Audit,
-  },
-} as const satisfies Record<string, Operation>;
-export type OperationName = keyof typeof operations;
 
 /** The schemas by their names in the OpenAPI document. */
 export const components = {

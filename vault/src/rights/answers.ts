@@ -24,10 +24,10 @@ import {
   type Consents,
   type Keys,
   type Offers,
-  type OperationName,
   type Service,
   type Uses,
 } from '../rights-api/api.ts';
+import { type OperationName } from '../rights-api/operations.ts';
 import { accountEarnings, accountOwed, personEarnings, setAccount } from './earnings.ts';
 import { documentFile, exportAnswer } from './export.ts';
 import { RequestRefused } from '../rights-api/problem.ts';

@@ -1,6 +1,6 @@
 import { Validator } from '@seriousme/openapi-schema-validator';
 import { expect, test } from 'vitest';
-import { operations } from '../rights-api/api.ts';
+import { operations } from '../rights-api/operations.ts';
 import { openApi } from './openapi.ts';
 import { problemOf, problems, type ProblemCode } from '../rights-api/problem.ts';
 

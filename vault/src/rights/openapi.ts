@@ -1,6 +1,7 @@
 /** Generates the OpenAPI 3.1 document of the subject rights service from its schemas. */
 import * as z from 'zod';
-import { components, File, operations, type CallerRole, type Operation } from '../rights-api/api.ts';
+import { components, File } from '../rights-api/api.ts';
+import { operations, type CallerRole, type Operation } from '../rights-api/operations.ts';
 import { Picture } from '../rights-api/receipts-api.ts';
 
 type Json = Readonly<Record<string, unknown>>;

@@ -8,15 +8,14 @@
  * the snapshot. Otherwise the reservation is spent (`commit`). `tasks/task-steps.ts` explains
  * each step.
  */
-import { rm, stat } from 'node:fs/promises';
-import { join } from 'node:path';
+import { rm } from 'node:fs/promises';
 import type { Catalogue } from '@scs/protocol/catalogue';
 import type { Usage } from '@scs/protocol/governance';
 import type { Plan } from '@scs/protocol/plan';
 import { currentAddress, type RightsSpec } from '@scs/protocol/resources';
 import type { CertifiedValues, ConsentEntry, VaultUse } from '@scs/protocol/rules';
 import { RECEIPT_DOMAIN, type SubjectSet } from '@scs/protocol/task';
-import { storageFullError, type RecordColumn } from '@scs/ingest/staging';
+import type { RecordColumn } from '@scs/ingest/staging';
 import { JournalError, type AttachmentFiles, type JournalCopy } from '../journal/copy.ts';
 import { attach, NAME_ONLY, type AttachmentPlaces } from './attachments/attach.ts';
 import { ColumnsMissing } from './attachments/copied-receipt.ts';
@@ -32,7 +31,7 @@ import type { WriterCache } from './writer-cache.ts';
 import { eraseSubject } from './subjects/consents.ts';
 import type { Decision } from './subjects/decision-rows.ts';
 import { Decisions } from './subjects/decisions.ts';
-import { Database, StoreError, storeFolder, type Sql } from './database/database.ts';
+import { Database, StoreError, type Sql } from './database/database.ts';
 import { removeOrphanedDocuments } from './subjects/document-rows.ts';
 import { keptColumns } from './snapshots/features.ts';
 import { leftoverDeletions, pruneExpired } from './retention.ts';
@@ -53,8 +52,7 @@ import {
   type StoredOutput,
 } from './budget/reservations.ts';
 import { RevocationHolds } from './subjects/revocations.ts';
-import { diskSpaceOf, isDiskFull, type DiskSpace } from './database/disk-space.ts';
-import { FIRST_FILE, nextFile, removeIncoming, removeOtherFiles, removeUploads } from './database/files.ts';
+import { removeIncoming, removeUploads } from './database/files.ts';
 import { Mutex } from './database/mutex.ts';
 import {
   addDomain,
@@ -73,6 +71,7 @@ import { snapshotById, type DataSnapshot, type StoredSegment } from './snapshots
 import { RANGE_LIMITS } from './snapshots/segment-writer.ts';
 import { Snapshots } from './snapshots/snapshots.ts';
 import { prepareFolders, type StoreFolders, type StoreOptions } from './store-options.ts';
+import { StoreVolume } from './store-volume.ts';
 import { addKey, removeKey, type KeyChange, type KeyChangeOutcome } from './subjects/subject-keys.ts';
 import { isUnnamed, recallName, subjectId } from './subjects/subjects.ts';
 import { AcceptedKeys, recordKeyChanges } from './accepted-keys.ts';
@@ -127,13 +126,11 @@ export class VaultStore {
   readonly #copy: JournalCopy | undefined;
   readonly #writer: Writer;
   readonly #decisions: Decisions;
-  /** Allows one copy of the whole database at a time. */
-  readonly #copying = new Mutex(4);
+  readonly #volume: StoreVolume;
   /** Reservations that need the whole ledger go one by one, because each outdates it. */
   readonly #readingLedger = new Mutex();
   readonly #schema: RecordSchema;
   readonly #now = (): number => (this.#options.now ?? Date.now)();
-  #file: string;
   /** A restore had left accounts without their names when the store opened. */
   #hasUnnamed = false;
 
@@ -144,7 +141,6 @@ export class VaultStore {
     this.domains = options.domains;
     this.disclosed = options.disclosed ?? [];
     this.#schema = new RecordSchema(options, database, (work) => this.write('learn', work));
-    this.#file = options.file ?? FIRST_FILE;
     this.database = database;
     this.keys = keys;
     this.folders = folders;
@@ -157,10 +153,11 @@ export class VaultStore {
       folders,
       limits: options.rangeLimits ?? RANGE_LIMITS,
       columnsOf: (domain) => this.columnsOf(domain).map(({ name }) => name),
-      ensureRoom: (bytes) => this.#ensureFreeSpace(bytes),
+      ensureRoom: (bytes) => this.#volume.ensureFreeSpace(bytes),
       now: this.#now,
       onStep: options.onStep,
     });
+    this.#volume = new StoreVolume(options, database, this.#writer, this.#snapshots);
   }
 
   /**
@@ -195,7 +192,7 @@ export class VaultStore {
     await useNaming(store, options.subjects);
     await journalMissingAliases(store);
     await store.finishErasures();
-    await removeOtherFiles(options.folder, store.#file);
+    await store.#volume.removeOtherFiles();
     await removeIncoming(folders.incoming);
     await database.read((sql) => removeOrphanedDocuments(sql, folders.documents));
     await store.deleteDiscardedFiles();
@@ -317,7 +314,7 @@ export class VaultStore {
   }
 
   async reserve(request: ReserveRequest): Promise<ReserveOutcome> {
-    await this.#ensureFreeSpace();
+    await this.#volume.ensureFreeSpace();
     return this.#runStep('reserve', (step) => reserveTask(step, request));
   }
 
@@ -481,41 +478,11 @@ export class VaultStore {
     return this.database.write((sql) => recordSignInChanges(sql, rights, this.#now()));
   }
 
-  /**
-   * Re-encrypts the database under `dataKey` into the file's next generation. Writers wait
-   * meanwhile, but readers do not. `taken` makes the new file the one that the next start opens, so
-   * a complete file is opened after a crash at any point.
-   */
   rekey(dataKey: string, taken: (file: string) => Promise<void>): Promise<void> {
-    return this.#copying.run(async () => {
-      const { folder } = this.#options;
-      const next = nextFile(this.#file);
-      await this.#ensureFreeSpace(await this.#fileBytes());
-      try {
-        await this.#writer.betweenImports(() => this.database.rekey(join(folder, next), dataKey, () => taken(next)));
-        this.#file = next;
-      } finally {
-        await removeOtherFiles(folder, this.#file);
-      }
-    });
+    return this.#volume.rekey(dataKey, taken);
   }
-  /**
-   * Copies all committed data to a file encrypted under `dataKey`, passes it to `use`, and then
-   * deletes it. Other work continues meanwhile, and the segments of the copy stay on the volume.
-   */
   withCopy<T>(dataKey: string, mark: (sql: Sql) => Promise<void>, use: (path: string) => Promise<T>): Promise<T> {
-    return this.#copying.run(async () => {
-      const path = join(storeFolder(this.#options.folder), 'backup.db');
-      await this.#ensureFreeSpace(await this.#fileBytes());
-      try {
-        return await this.#snapshots.files.keeping(async () => {
-          await this.database.copyTo(path, dataKey, mark);
-          return use(path);
-        });
-      } finally {
-        await removeOtherFiles(this.#options.folder, this.#file);
-      }
-    });
+    return this.#volume.withCopy(dataKey, mark, use);
   }
 
   /**
@@ -523,7 +490,7 @@ export class VaultStore {
    * database.
    */
   async write<T>(step: string, work: (sql: Sql) => Promise<T>, bytes = 0): Promise<T> {
-    if (step.startsWith('import')) await this.#ensureFreeSpace(bytes);
+    if (step.startsWith('import')) await this.#volume.ensureFreeSpace(bytes);
     if (REVOKING_STEPS.has(step) && this.holds.isHeld) await this.holds.pass();
     return LONG_STEPS.has(step) ? this.#writer.runAside(step, work) : this.#writer.runAlone(step, work);
   }
@@ -532,18 +499,8 @@ export class VaultStore {
     return this.#writer.runBatched('look', ({ cache }) => Promise.resolve(work(cache)));
   }
 
-  async hasFreeSpace(): Promise<boolean> {
-    return !isDiskFull(await this.#diskSpace());
-  }
-  #diskSpace(): Promise<DiskSpace> {
-    return this.#options.room?.() ?? diskSpaceOf(this.#options.folder);
-  }
-  /** Throws StoreError StorageFull if the volume has no room for new work that writes `bytes`. */
-  async #ensureFreeSpace(bytes = 0): Promise<void> {
-    if (isDiskFull(await this.#diskSpace(), bytes)) throw storageFullError();
-  }
-  async #fileBytes(): Promise<number> {
-    return (await stat(join(this.#options.folder, this.#file))).size;
+  hasFreeSpace(): Promise<boolean> {
+    return this.#volume.hasFreeSpace();
   }
 
   async #runStep<T>(name: string, work: (step: TaskStepContext) => Promise<T>): Promise<T> {

@@ -8,22 +8,16 @@
  * 5. `voting` collects the votes.
  * 6. `replica` stores the decided block.
  */
-import {
-  partAt,
-  type CertificateVote,
-  type Committee,
-  type Head,
-  type MerkleMap,
-  type MerklePart,
-} from '@scs/protocol/core';
+import type { CertificateVote, Committee, Head, MerklePart } from '@scs/protocol/core';
 import type { Genesis } from '@scs/protocol/governance';
-import { committeeOf, isAnchored, signAnchor, type Command } from '@scs/protocol/log';
+import { committeeOf, type Command } from '@scs/protocol/log';
 import { backoffMs, errorFields, monotonic, WOKEN, type Clock, type Logger } from '@scs/runtime';
 import { catchUp } from './sync/catch-up.ts';
 import { type MasterCondition, conditionForSyncState, conditionOf, generationEndCondition } from './condition.ts';
 import { DiskError, type Disk, type StoredBlock } from './storage/disk.ts';
 import type { Candidates, CommandOutcome, Log, Witness } from './log.ts';
 import { CatchUpScheduler } from './sync/catch-up-scheduler.ts';
+import { ServedSnapshots } from './sync/served-snapshots.ts';
 import { PeerMonitor } from './peer-monitor.ts';
 import type { VoteReply, PeerTip, Peer, PeerHandlers, BlockProposal, SignResult } from './peers.ts';
 import { type SyncState, syncStateOf } from './sync/sync-state.ts';
@@ -34,6 +28,7 @@ import { ReplicaError, type ReplicaOptions } from './replica.ts';
 import { ReplicaLog } from './replica-log.ts';
 import type { Rules } from './rules-port.ts';
 import { BlockSigner } from './blocks/block-signer.ts';
+import { signBeginning } from './blocks/sign-beginning.ts';
 import { nextStanding, STARTING } from './standing.ts';
 import { afterBlock, primaryAt, proposerOrderAt, recentBlocksAt, type RecentBlocks } from './turns.ts';
 import { voteFor } from './voting.ts';
@@ -89,8 +84,7 @@ export class AnchoredLog extends ReplicaLog implements Log, PeerHandlers {
   readonly #signing: BlockSigner;
   readonly #proposing: BlockProposer;
   readonly #stopping = new AbortController();
-  /** The snapshot that each peer last requested. */
-  readonly #snapshots = new Map<number, { readonly height: bigint; readonly map: MerkleMap; usedAt: number }>();
+  readonly #snapshots: ServedSnapshots;
   readonly #following: CatchUpScheduler;
   #recentBlocks: RecentBlocks;
   /** When work was first and last pending on top of the last block, on the monotonic clock. */
@@ -119,6 +113,7 @@ export class AnchoredLog extends ReplicaLog implements Log, PeerHandlers {
     this.#options = options;
     this.#committee = committee;
     this.#lastStepAt = clock.now();
+    this.#snapshots = new ServedSnapshots(clock);
     this.#commands = new WaitingCommands(index, () => monotonic(clock));
     const shared = {
       ...options,
@@ -227,7 +222,8 @@ export class AnchoredLog extends ReplicaLog implements Log, PeerHandlers {
 
   /** Runs one step. Returns true if the next one can follow at once. */
   async #step(): Promise<boolean> {
-    const ended = generationEndCondition(this.state(), this.#committee.generation, this.#options.index); // An ended generation still answers requests, but signs nothing (P5).
+    // An ended generation still answers requests, but signs nothing (P5).
+    const ended = generationEndCondition(this.state(), this.#committee.generation, this.#options.index);
     if (ended) this.#halted = ended;
     this.#trackPrimary();
     this.#logCondition();
@@ -321,20 +317,10 @@ export class AnchoredLog extends ReplicaLog implements Log, PeerHandlers {
 
   /** Begins this generation's order at the block in its genesis file. This needs two signatures. */
   async #begin(): Promise<void> {
-    const { peers, seed, index } = this.#options;
     const statement = this.#signing.beginning();
     if (!statement || this.#watch.expects(statement.height)) return;
-    const own = signAnchor(seed, index, 'begin', statement);
-    const proposal: BlockProposal = { statement, signature: own.signature, bytes: new Uint8Array() };
-    for (const peer of peers) {
-      const answer = await peer.sign(proposal).catch(() => undefined); // If the peer is unreachable, the next step asks again.
-      if (!answer?.ok) continue;
-      const signatures = [own, { master: peer.index, signature: answer.signature }].toSorted(
-        (a, b) => a.master - b.master,
-      );
-      if (isAnchored(this.#committee.keys, 'begin', statement, signatures))
-        return this.#submit({ ...statement, signatures }, 0);
-    }
+    const signed = await signBeginning(this.#options, this.#committee, statement);
+    if (signed) this.#submit(signed, 0);
   }
 
   #onRegisterRead(): void {
@@ -347,9 +333,7 @@ export class AnchoredLog extends ReplicaLog implements Log, PeerHandlers {
     this.#refusals = 0;
     this.#transientCondition = undefined;
     this.#votes.prune();
-    // A snapshot holds every value in memory that later blocks forget.
-    for (const [peer, { usedAt }] of this.#snapshots)
-      if (monotonic(this.#options.clock) - usedAt > SNAPSHOT_IDLE_MS) this.#snapshots.delete(peer);
+    this.#snapshots.dropIdle();
     this.#watch.ask(this.height());
     const called = this.#commands.withCallers().slice(0, MAX_REVALIDATED);
     this.#rejectInvalid(called.map(({ command }) => command));
@@ -458,15 +442,11 @@ export class AnchoredLog extends ReplicaLog implements Log, PeerHandlers {
   }
   snapshot(from: number): StoredBlock | undefined {
     const last = this.#options.disk.block(this.height());
-    if (last)
-      this.#snapshots.set(from, { height: last.height, map: this.state().map, usedAt: monotonic(this.#options.clock) });
+    if (last) this.#snapshots.keep(from, last.height, this.state().map);
     return last;
   }
   part(from: number, height: bigint, prefix: string): MerklePart | undefined {
-    const snapshot = this.#snapshots.get(from);
-    if (snapshot?.height !== height) return undefined;
-    snapshot.usedAt = monotonic(this.#options.clock);
-    return partAt(snapshot.map, prefix, PART_BYTES);
+    return this.#snapshots.part(from, height, prefix);
   }
 
   // Health and metrics.
@@ -522,8 +502,3 @@ export class AnchoredLog extends ReplicaLog implements Log, PeerHandlers {
     return proposerOrderAt(this.#recentBlocks, this.height() + 1n)[0]!;
   }
 }
-
-/** The maximum size of one part of a state snapshot. */
-const PART_BYTES = 256 * 1024;
-/** A snapshot is dropped once its peer has asked for no part for this long. */
-const SNAPSHOT_IDLE_MS = 30_000;

@@ -8,7 +8,7 @@ import type { RightsSpec } from '@scs/protocol/resources';
 import type { Dividends } from '../../dividends/dividends.ts';
 import { subjectOfKey } from '../../store/subjects/subject-keys.ts';
 import type { VaultStore } from '../../store/vault-store.ts';
-import type { CallerRole } from '../../rights-api/api.ts';
+import type { CallerRole } from '../../rights-api/operations.ts';
 import { Nonces } from './nonces.ts';
 import { RequestRefused } from '../../rights-api/problem.ts';
 import { Sessions } from './sessions.ts';

@@ -12,9 +12,9 @@ import {
   releasedWorld,
   shownToProducers,
   WRITTEN_AT,
-} from '../../testing/format-7-receipts.ts';
-import { openBackup, openVolume } from '../../testing/released-stores.ts';
-import { vaultOf, type ReleasedVault } from '../../testing/released-vault.ts';
+} from '../../testing/releases/format-7-receipts.ts';
+import { openBackup, openVolume } from '../../testing/releases/released-stores.ts';
+import { vaultOf, type ReleasedVault } from '../../testing/releases/released-vault.ts';
 import { shownBy } from '../../testing/store-contents.ts';
 
 beforeAll(() => void vi.useFakeTimers({ toFake: ['Date'], now: WRITTEN_AT }));

@@ -15,7 +15,7 @@ import { FolderCopy } from '../../journal/folder-copy.ts';
 import { KeyManager } from '../../keys/key-file.ts';
 import { SecretSource } from '../../keys/secret-source.ts';
 import { aFolder, bought, copiedIn, DOMAIN, fill, granted, openStore, VAULT } from '../../testing/a-store.ts';
-import { loadDump } from '../../testing/load-dump.ts';
+import { loadDump } from '../../testing/releases/load-dump.ts';
 import { chargesOf, plainSegment, snapshotRows } from '../../testing/store-contents.ts';
 import { CONSENTING } from '../subjects/consents.ts';
 import { featuresOf } from '../snapshots/features.ts';

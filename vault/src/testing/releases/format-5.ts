@@ -9,7 +9,7 @@ import { World } from '@scs/protocol/testing/world.ts';
 import type { ReleasedStore } from './released-stores.ts';
 import { storeIn } from './released-vault.ts';
 
-export const FORMAT_5 = join(import.meta.dirname, 'release-a8b99ffa');
+export const FORMAT_5 = join(import.meta.dirname, '../release-a8b99ffa');
 /** Rules, requests and some history end after a time, so tests set the calendar to this one. */
 export const WRITTEN_AT = Date.parse('2026-10-01T12:00:00Z');
 

@@ -8,16 +8,16 @@ import type { AdmitCommand } from '@scs/protocol/testing/task.ts';
 import type { World } from '@scs/protocol/testing/world.ts';
 import { PolicyCache } from '@scs/proto';
 import { silent as log } from '@scs/runtime/testing/loggers.ts';
-import { Approvals } from '../permissions/approvals.ts';
-import { readAuditView } from '../store/budget/audit-view.ts';
-import type { VaultStore } from '../store/vault-store.ts';
-import { Catalogues } from '../masters/catalogues.ts';
-import type { TaskFollowerOptions } from '../tasks/follower.ts';
-import { heldTaskRefusal, ownResolution, taskRefusal } from '../permissions/task-checks.ts';
-import { UseLog } from '../uses/use-log.ts';
-import { mastersOf, OURS } from './a-group.ts';
+import { Approvals } from '../../permissions/approvals.ts';
+import { readAuditView } from '../../store/budget/audit-view.ts';
+import type { VaultStore } from '../../store/vault-store.ts';
+import { Catalogues } from '../../masters/catalogues.ts';
+import type { TaskFollowerOptions } from '../../tasks/follower.ts';
+import { heldTaskRefusal, ownResolution, taskRefusal } from '../../permissions/task-checks.ts';
+import { UseLog } from '../../uses/use-log.ts';
+import { mastersOf, OURS } from '../a-group.ts';
 import type { ReleasedStore } from './released-stores.ts';
-import { asJson } from './store-contents.ts';
+import { asJson } from '../store-contents.ts';
 
 export const storeIn = (
   path: string,

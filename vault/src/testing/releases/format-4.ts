@@ -2,10 +2,10 @@
 import { join } from 'node:path';
 import type { Catalogue } from '@scs/protocol/catalogue';
 import type { SubjectNaming } from '@scs/protocol/resources';
-import { CATALOGUE, DOMAIN, VAULT } from './a-store.ts';
+import { CATALOGUE, DOMAIN, VAULT } from '../a-store.ts';
 import type { ReleasedStore } from './released-stores.ts';
 
-export const FORMAT_4 = join(import.meta.dirname, 'release-7f3db1ca');
+export const FORMAT_4 = join(import.meta.dirname, '../release-7f3db1ca');
 
 const attribute = { domain: DOMAIN, state: 'active', directlyQueryable: false, description: '' } as const;
 const catalogue: Catalogue = {

@@ -1,4 +1,4 @@
-/** For tests: the Vault in `release-60317ccb`, whose README says what it holds, and its pilot. */
+/** For tests: the Vault in `release-c2e230c1/study`, whose README says what it holds. */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { VaultSpec } from '@scs/protocol/resources';
@@ -7,12 +7,12 @@ import type { ReleasedStore } from './released-stores.ts';
 import { storeIn } from './released-vault.ts';
 import { worldAfter } from './released-world.ts';
 
-const FORMAT_6 = join(import.meta.dirname, 'release-60317ccb');
-const LOG = join(import.meta.dirname, '../../../protocol/src/testing/sixth-pilot-log.gz');
+const FORMAT_7 = join(import.meta.dirname, '../release-c2e230c1/study');
+const LOG = join(import.meta.dirname, '../../../../protocol/src/testing/seventh-pilot-log.gz');
 /** Tasks, requests and budgets end after a time, so tests set the calendar to this one. */
-export const WRITTEN_AT = Date.parse('2026-12-30T09:42:00Z');
+export const WRITTEN_AT = Date.parse('2026-12-30T09:10:00Z');
 
-export const recordedText = (file: string): string => readFileSync(join(FORMAT_6, file), 'utf8');
+export const recordedText = (file: string): string => readFileSync(join(FORMAT_7, file), 'utf8');
 export const recorded = <T>(file: string): T => JSON.parse(recordedText(file)) as T;
 
 export const manifest = (): VaultSpec => VaultSpec.parse(recorded('manifest.json'));
@@ -20,4 +20,4 @@ export const manifest = (): VaultSpec => VaultSpec.parse(recorded('manifest.json
 /** Returns the masters as they stood when the Vault stopped. */
 export const releasedWorld = (): World => worldAfter(LOG, WRITTEN_AT);
 
-export const releasedStore = (world: World): ReleasedStore => storeIn(FORMAT_6, world, manifest());
+export const releasedStore = (world: World): ReleasedStore => storeIn(FORMAT_7, world, manifest());

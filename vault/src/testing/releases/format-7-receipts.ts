@@ -4,15 +4,15 @@ import { join } from 'node:path';
 import { VaultSpec } from '@scs/protocol/resources';
 import { testKey } from '@scs/protocol/testing/keys.ts';
 import type { World } from '@scs/protocol/testing/world.ts';
-import { Dividends } from '../dividends/dividends.ts';
-import { Receipts } from '../receipts/receipts.ts';
-import { readSubjectRecords } from '../store/subjects/subject-view.ts';
+import { Dividends } from '../../dividends/dividends.ts';
+import { Receipts } from '../../receipts/receipts.ts';
+import { readSubjectRecords } from '../../store/subjects/subject-view.ts';
 import type { ReleasedStore } from './released-stores.ts';
 import { storeIn, type ReleasedVault } from './released-vault.ts';
 import { worldAfter } from './released-world.ts';
-import { asJson } from './store-contents.ts';
+import { asJson } from '../store-contents.ts';
 
-const FOLDER = join(import.meta.dirname, 'release-c2e230c1/receipts');
+const FOLDER = join(import.meta.dirname, '../release-c2e230c1/receipts');
 export const WRITTEN_AT = Date.parse('2026-01-01T02:01:00Z');
 /** `testKey` gives each account's key from its name. */
 const ACCOUNTS = ['ann-phone', 'ann-laptop', 'ben', 'cem', 'dora'];

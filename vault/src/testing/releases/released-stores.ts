@@ -3,13 +3,13 @@ import { hash } from 'node:crypto';
 import { existsSync } from 'node:fs';
 import { cp, mkdir, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { restoreBackup } from '../backup/backup.ts';
-import { FolderBackupStorage } from '../backup/storage.ts';
-import { KeyManager } from '../keys/key-file.ts';
-import { SecretSource } from '../keys/secret-source.ts';
-import type { StoreOptions } from '../store/store-options.ts';
-import type { VaultStore } from '../store/vault-store.ts';
-import { copiedIn, openStore } from './a-store.ts';
+import { restoreBackup } from '../../backup/backup.ts';
+import { FolderBackupStorage } from '../../backup/storage.ts';
+import { KeyManager } from '../../keys/key-file.ts';
+import { SecretSource } from '../../keys/secret-source.ts';
+import type { StoreOptions } from '../../store/store-options.ts';
+import type { VaultStore } from '../../store/vault-store.ts';
+import { copiedIn, openStore } from '../a-store.ts';
 import { loadDump } from './load-dump.ts';
 
 export interface ReleasedStore {

@@ -2,7 +2,7 @@
 import { readFile } from 'node:fs/promises';
 import { zstdDecompressSync } from 'node:zlib';
 import { DuckDBInstance } from '@duckdb/node-api';
-import { httpfsExtension } from '../../scripts/fetch-extensions.ts';
+import { httpfsExtension } from '../../../scripts/fetch-extensions.ts';
 
 /** Runs the dump into a new file, which is encrypted as a Vault's is. */
 export const loadDump = async (dump: string | URL, file: string, key: string): Promise<void> => {
