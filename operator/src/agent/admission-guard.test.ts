@@ -3,24 +3,13 @@ import type { WriteOptions } from '../kube/client.ts';
 import { ApiError } from '../kube/errors.ts';
 import type { KubeObject, Pod } from '../kube/objects.ts';
 import { AdmissionGuard, whyNotAdmitted } from './admission-guard.ts';
-import { readConfig } from './config.ts';
+import { aConfig } from './testing/a-config.ts';
 import { anyTermination, isReady } from './pod-diagnosis.ts';
 import type { Container, PodSpec } from './pod-parts.ts';
 import { hasOtherImages } from './slices/slice-objects.ts';
 import { warmPod } from './slices/warm-objects.ts';
 
-const config = readConfig({
-  SCS_NAMESPACE: 'alder',
-  SCS_GENESIS: '/g',
-  SCS_KEYS: '/k',
-  SCS_TLS: '/t',
-  SCS_MASTERS: 'a:1,b:1,c:1',
-  SCS_IMAGE_VAULT: 'v',
-  SCS_IMAGE_SIDECAR: 's',
-  SCS_IMAGE_EXECUTOR: 'e@sha256:1',
-  SCS_RUNTIME_CLASS: 'kata',
-  SCS_SLICE_MEMORY: '1024Mi',
-});
+const config = aConfig({ SCS_IMAGE_EXECUTOR: 'e@sha256:1', SCS_RUNTIME_CLASS: 'kata', SCS_SLICE_MEMORY: '1024Mi' });
 const owner = { apiVersion: 'apps/v1', kind: 'Deployment', name: 'scs-agent', uid: 'deployment' };
 const podOf = (vault?: string): Pod =>
   warmPod({ vault, config, enterprise: '0x1', simulated: true, trustDigest: '', owner, mark: '1' });

@@ -1,20 +1,11 @@
 import { expect, test } from 'vitest';
 import { silent as log } from '@scs/runtime/testing/loggers.ts';
 import type { Pod } from '../../kube/objects.ts';
-import { readConfig } from '../config.ts';
+import { aConfig } from '../testing/a-config.ts';
 import { crashReporter } from './crash-reports.ts';
 import { slicePodSpec } from './slice-objects.ts';
 
-const config = readConfig({
-  SCS_NAMESPACE: 'alder',
-  SCS_GENESIS: '/g',
-  SCS_KEYS: '/k',
-  SCS_TLS: '/t',
-  SCS_MASTERS: 'a:1,b:1,c:1',
-  SCS_IMAGE_VAULT: 'v',
-  SCS_IMAGE_SIDECAR: 's',
-  SCS_IMAGE_EXECUTOR: 'e',
-});
+const config = aConfig();
 const spec = slicePodSpec(
   { namespace: 'alder', role: 'slice', vault: 'shoppers', task: undefined },
   { config, enterprise: '0x1', simulated: true },

@@ -4,7 +4,7 @@ import { JOIN, runningReview, type TaskRecord } from '@scs/protocol/task';
 import { challenge } from '@scs/protocol/testing/challenges.ts';
 import { aJoin, joiningWorld } from '@scs/protocol/testing/joins.ts';
 import type { Pod } from '../../kube/objects.ts';
-import { readConfig } from '../config.ts';
+import { aConfig } from '../testing/a-config.ts';
 import { reconcileTask, SliceReconciler, type SliceContext } from './slice-reconciler.ts';
 
 const BUCKETS = 'https://rows.example';
@@ -18,17 +18,7 @@ const challenged = world.task(uid);
 /** Returns the pods that the enterprise's agent creates for the task. Warm pods are at hand. */
 const podsFor = async (record: TaskRecord, enterprise: string, subjects: number): Promise<Pod[]> => {
   const [slices, pods]: [Slice[], Pod[]] = [[], []];
-  const config = readConfig({
-    SCS_NAMESPACE: world.state.must('actor', enterprise).name,
-    SCS_GENESIS: '/g',
-    SCS_KEYS: '/k',
-    SCS_TLS: '/t',
-    SCS_MASTERS: 'a:1,b:1,c:1',
-    SCS_IMAGE_VAULT: 'v',
-    SCS_IMAGE_SIDECAR: 's',
-    SCS_IMAGE_EXECUTOR: 'e',
-    SCS_JOIN_BUCKETS: BUCKETS,
-  });
+  const config = aConfig({ SCS_NAMESPACE: world.state.must('actor', enterprise).name, SCS_JOIN_BUCKETS: BUCKETS });
   const context: SliceContext = {
     cluster: {
       get: async () => undefined,

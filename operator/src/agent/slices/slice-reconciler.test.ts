@@ -3,20 +3,11 @@ import { World } from '@scs/protocol/testing/world.ts';
 import { aTask } from '@scs/protocol/testing/task.ts';
 import type { Slice } from '@scs/protocol/resources';
 import type { Pod } from '../../kube/objects.ts';
-import { readConfig } from '../config.ts';
+import { aConfig } from '../testing/a-config.ts';
 import { podName, sliceObject, slicePod } from './slice-objects.ts';
 import { SliceReconciler, type SliceContext } from './slice-reconciler.ts';
 
-const config = readConfig({
-  SCS_NAMESPACE: 'alder',
-  SCS_GENESIS: '/g',
-  SCS_KEYS: '/k',
-  SCS_TLS: '/t',
-  SCS_MASTERS: 'a:1,b:1,c:1',
-  SCS_IMAGE_VAULT: 'v',
-  SCS_IMAGE_SIDECAR: 's',
-  SCS_IMAGE_EXECUTOR: 'e',
-});
+const config = aConfig();
 const owner = { apiVersion: 'apps/v1', kind: 'Deployment', name: 'scs-agent', uid: 'deployment' };
 
 /** A dispatched task's slice whose first pod was made; what is watched does not show that pod. */

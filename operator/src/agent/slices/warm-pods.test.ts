@@ -3,22 +3,12 @@ import type { Slice, Vault } from '@scs/protocol/resources';
 import { silent } from '@scs/runtime/testing/loggers.ts';
 import type { Pod } from '../../kube/objects.ts';
 import { NotAdmitted } from '../admission-guard.ts';
-import { readConfig } from '../config.ts';
+import { aConfig } from '../testing/a-config.ts';
 import type { TaskLoad } from './warm-places.ts';
 import { WarmPods } from './warm-pods.ts';
 import type { WorkerPort } from './warm-workers.ts';
 
-const config = readConfig({
-  SCS_NAMESPACE: 'alder',
-  SCS_GENESIS: '/g',
-  SCS_KEYS: '/k',
-  SCS_TLS: '/t',
-  SCS_MASTERS: 'a:1,b:1,c:1',
-  SCS_IMAGE_VAULT: 'v',
-  SCS_IMAGE_SIDECAR: 's',
-  SCS_IMAGE_EXECUTOR: 'e',
-  SCS_WARM_LEAST: '1',
-});
+const config = aConfig({ SCS_WARM_LEAST: '1' });
 const sliceOf = (taskUid: string, vault = 'shoppers'): Slice => ({
   apiVersion: 'scp.symphony.foundation/v1alpha1',
   kind: 'Slice',

@@ -7,7 +7,7 @@ import { WorldMasters } from '@scs/proto/testing/world-masters.ts';
 import { ApiError } from '../../kube/errors.ts';
 import type { ObjectRef } from '../../kube/kinds.ts';
 import type { KubeObject } from '../../kube/objects.ts';
-import { readConfig } from '../config.ts';
+import { aConfig } from '../testing/a-config.ts';
 import { reconcileVault, type VaultContext } from './vault-reconciler.ts';
 
 const vault: Vault = {
@@ -32,17 +32,7 @@ const contextOf = (cluster: Partial<VaultContext['cluster']>, more: Partial<Vaul
     ...cluster,
   },
   masters: { getLeaf: async () => undefined, submit: async () => ({ ok: true, height: 1n }) },
-  config: readConfig({
-    SCS_NAMESPACE: 'alder',
-    SCS_GENESIS: '/g',
-    SCS_KEYS: '/k',
-    SCS_TLS: '/t',
-    SCS_MASTERS: 'a:1,b:1,c:1',
-    SCS_IMAGE_VAULT: 'v',
-    SCS_IMAGE_SIDECAR: 's',
-    SCS_IMAGE_EXECUTOR: 'e',
-    SCS_SUBJECT_RIGHTS: 'true',
-  }),
+  config: aConfig({ SCS_SUBJECT_RIGHTS: 'true' }),
   events: { record: () => undefined },
   enterprise: { address: vault.spec.enterprise, seed: '1'.repeat(64) },
   founders: [],

@@ -1,5 +1,5 @@
 /** Repeats requests while the API server is away, for work that has begun to spend budget. */
-import { sleep } from '@scs/runtime';
+import { AGAIN, retry } from '@scs/runtime';
 import { ScsError, withoutKubeconfigAdvice } from '../errors.ts';
 import { ServerFailure } from '../kube-errors.ts';
 import type { Settings } from '../settings.ts';
@@ -7,7 +7,7 @@ import type { Settings } from '../settings.ts';
 /** A single API server restarts within a few minutes. */
 const MAX_OUTAGE_MS = 600_000;
 const REMINDER_MS = 60_000;
-const retryMs = (failures: number): number => Math.min(2_000, 10 * 2 ** failures);
+const retryMs = (attempts: number): number => Math.min(2_000, 10 * 2 ** (attempts - 1));
 
 /** An API server that is starting does not know its roles and custom resources yet. */
 const WHILE_STARTING: ReadonlySet<string> = new Set(['Forbidden', 'NotInstalled', 'Refused']);
@@ -23,24 +23,24 @@ export const throughOutage = async <T>(request: () => Promise<T>, options: Outag
   const { signal, now, onOutage, limitMs = MAX_OUTAGE_MS } = options;
   const start = now().getTime();
   let remindAtMs = 0;
-  for (let failures = 0; !signal.aborted; failures++) {
+  return retry<T>({ delayMs: retryMs, signal }, async (attempt) => {
+    if (signal.aborted) throw new ScsError('Interrupted', 'Interrupted.');
     try {
       return await request();
     } catch (error) {
       if (!(error instanceof ScsError)) throw error;
       const waitedMs = now().getTime() - start;
       const isAway = error.code === 'ClusterUnreachable' || error instanceof ServerFailure;
-      const mayBeStarting = failures > 0 && waitedMs < MAX_OUTAGE_MS && WHILE_STARTING.has(error.code);
+      const mayBeStarting = attempt > 1 && waitedMs < MAX_OUTAGE_MS && WHILE_STARTING.has(error.code);
       if (!isAway && !mayBeStarting) throw error;
       if (waitedMs >= limitMs) throw new ScsError('ClusterUnreachable', withoutKubeconfigAdvice(error));
       if (waitedMs >= remindAtMs) {
         onOutage();
         remindAtMs = waitedMs + REMINDER_MS;
       }
-      await sleep(retryMs(failures), signal);
+      return AGAIN;
     }
-  }
-  throw new ScsError('Interrupted', 'Interrupted.');
+  });
 };
 
 /** Nothing is repeated before the cluster's first answer, so a wrong kubeconfig fails at once. */

@@ -1,10 +1,10 @@
 /** The screen on which owners show an offer to an audience, or withdraw it. */
 import { useState } from 'preact/hooks';
-import type { ApiProblem, ApiReply } from '../../src/api.ts';
 import type { AudienceCard } from '../../src/owner/api.ts';
 import { Card, FactList, Heading, LoadedView } from '../parts.tsx';
 import { callApi, useApi } from '../server.ts';
 import { ProblemNotice } from '../trouble.tsx';
+import { useSend } from './use-send.ts';
 
 const dayOf = (time: string): string => time.slice(0, 10);
 const inUtc = (time: string): string => `${dayOf(time)} ${time.slice(11, 16)} UTC`;
@@ -16,16 +16,7 @@ interface AudienceProps {
 
 const Audience = ({ audience: { task, name, submitter, expires, offer }, onChanged }: AudienceProps) => {
   const [draft, setDraft] = useState({ text: '', code: '', until: '' });
-  const [isSent, setSent] = useState(false);
-  const [problem, setProblem] = useState<ApiProblem>();
-  const send = async (call: () => Promise<ApiReply<null>>) => {
-    if (isSent) return;
-    setSent(true);
-    const reply = await call();
-    if ('value' in reply) return onChanged();
-    setProblem(reply.problem);
-    setSent(false);
-  };
+  const { send, isSent, problem } = useSend(onChanged);
   const show = (event: Event) => {
     event.preventDefault();
     void send(() => callApi('owner/offer', { task, ...draft, until: draft.until || undefined }));

@@ -1,6 +1,5 @@
 /** The screen on which owners approve and decline statements (ADR 0119). */
 import { useState } from 'preact/hooks';
-import type { ApiProblem, ApiReply } from '../../src/api.ts';
 import type { RequestCard } from '../../src/owner/api.ts';
 import { formatMoment } from '../format.ts';
 import { Card, FactList, Heading, LoadedView } from '../parts.tsx';
@@ -8,6 +7,7 @@ import { callApi, type Loaded } from '../server.ts';
 import { ProblemNotice } from '../trouble.tsx';
 import { Badge } from './badge.tsx';
 import { StudyReview } from './study-review.tsx';
+import { useSend } from './use-send.ts';
 
 interface Deciding {
   readonly request: RequestCard;
@@ -29,16 +29,7 @@ const Statement = ({ request: { statement, problem, plan, facts, isStudy } }: Pi
 const Decision = ({ request: { number, state, parameters }, onDecided }: Deciding) => {
   const [open, setOpen] = useState<readonly string[]>([]);
   const [reason, setReason] = useState<string>();
-  const [isSent, setSent] = useState(false);
-  const [problem, setProblem] = useState<ApiProblem>();
-  const send = async (call: () => Promise<ApiReply<null>>) => {
-    if (isSent) return;
-    setSent(true);
-    const reply = await call();
-    if ('value' in reply) return onDecided();
-    setProblem(reply.problem);
-    setSent(false);
-  };
+  const { send, isSent, problem } = useSend(onDecided);
   const approve = () => void send(() => callApi('owner/approve', { number, parameters: open }));
   const decline = (event: Event) => {
     event.preventDefault();

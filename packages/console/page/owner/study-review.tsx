@@ -1,22 +1,15 @@
 /** The card in which an owner opens a study's file, reads or prints its page, and approves it. */
 import { useEffect, useState } from 'preact/hooks';
-import type { ApiProblem, ApiReply } from '../../src/api.ts';
+import type { ApiReply } from '../../src/api.ts';
 import type { StudyPage } from '../../src/owner/api.ts';
 import { Card, FactList } from '../parts.tsx';
 import { callApi, useApi } from '../server.ts';
 import { ProblemNotice } from '../trouble.tsx';
+import { useSend } from './use-send.ts';
 
 const Page = ({ page, onApproved }: { readonly page: StudyPage; readonly onApproved: () => void }) => {
-  const [isSent, setSent] = useState(false);
-  const [problem, setProblem] = useState<ApiProblem>();
-  const approve = async () => {
-    if (isSent) return;
-    setSent(true);
-    const reply = await callApi('owner/approve-study', { review: page.review });
-    if ('value' in reply) return onApproved();
-    setProblem(reply.problem);
-    setSent(false);
-  };
+  const { send, isSent, problem } = useSend(onApproved);
+  const approve = () => send(() => callApi('owner/approve-study', { review: page.review }));
   return (
     <div class="study-page">
       <Card title={page.heading}>
