@@ -18,49 +18,54 @@ export interface PrintedAnswer {
   readonly allNotes: readonly (Note & CodedNote)[];
 }
 
-const holds = ({ low, high, truth = 0 }: ComparedNumber): boolean =>
+const holdsTruth = ({ low, high, truth = 0 }: ComparedNumber): boolean =>
   (low ?? -Infinity) <= truth && truth <= (high ?? Infinity);
 
 /** Returns the texts of the answer, its interval, the truth, and the mark of a miss. */
-const cellsOf = (number: ComparedNumber, isMoney: boolean): readonly string[] => {
+const numberTexts = (number: ComparedNumber, isMoney: boolean): readonly string[] => {
   const scale = isMoney ? 100 : 1;
   const { value, low, high, decimals } = figuresOf(String(number.value / scale), {
     low: (number.low ?? -Infinity) / scale,
     high: (number.high ?? Infinity) / scale,
   });
-  const shown = (figure: number | undefined): string => {
+  const format = (figure: number | undefined): string => {
     if (figure === undefined || !Number.isFinite(figure)) return 'none';
     if (!isMoney) return formatNumber(figure, decimals);
     return `${figure < 0 ? '-' : ''}$${formatNumber(Math.abs(figure), decimals > 0 ? 2 : 0)}`;
   };
   return [
-    shown(value),
-    `${shown(low)} to ${shown(high)}${number.noiseOnly ? ' unless biased' : ''}`,
-    shown(number.truth === undefined ? undefined : number.truth / scale),
-    holds(number) ? '' : 'missed',
+    format(value),
+    `${format(low)} to ${format(high)}${number.noiseOnly ? ' unless biased' : ''}`,
+    format(number.truth === undefined ? undefined : number.truth / scale),
+    holdsTruth(number) ? '' : 'missed',
   ];
 };
 
-const tableOf = (
-  { title, columns, rows, addedBack }: Statement,
-  notes: readonly Note[],
-  numbers: readonly ComparedNumber[],
-): string => {
+/** A key takes one column of the table, and a noised number takes four. */
+const textColumnsOf = ({ columns, rows }: Statement, numbers: readonly ComparedNumber[]): TextColumn[] => {
   const keys = columns.filter(({ noised }) => !noised);
-  const cells = rows.map((row) => cellName(keys.map(({ name }) => row[name])));
-  const shown = columns.flatMap(({ name, noised, unit }): TextColumn[] => {
+  const rowNames = rows.map((row) => cellName(keys.map(({ name }) => row[name])));
+  return columns.flatMap(({ name, noised, unit }): TextColumn[] => {
     if (!noised) return [{ cells: [name, ...rows.map((row) => cellName([row[name]]))] }];
-    const texts = cells.map((cell) => {
-      const number = numbers.find((one) => one.cell === cell && one.column === name);
-      return number ? cellsOf(number, unit === 'cents') : ['suppressed'];
+    const isMoney = unit === 'cents';
+    const headings = [isMoney ? name.replace('cents', 'dollars') : name, '95 % interval', 'truth', ''];
+    const textsByRow = rowNames.map((rowName) => {
+      const number = numbers.find(({ cell, column }) => cell === rowName && column === name);
+      return number ? numberTexts(number, isMoney) : ['suppressed'];
     });
-    return [unit === 'cents' ? name.replace('cents', 'dollars') : name, '95 % interval', 'truth', ''].map(
-      (heading, i) => ({ cells: [heading, ...texts.map((text) => text[i] ?? '')], alignRight: true }),
-    );
+    return headings.map((heading, i) => ({
+      cells: [heading, ...textsByRow.map((texts) => texts[i] ?? '')],
+      alignRight: true,
+    }));
   });
+};
+
+const tableOf = (statement: Statement, notes: readonly Note[], numbers: readonly ComparedNumber[]): string => {
+  const { title, columns, addedBack } = statement;
+  const lines = tableLines(textColumnsOf(statement, numbers));
   const bounded = columns.flatMap(({ name, bound }) => (bound ? name : []));
-  const below = [...textsOf(briefNotes(notes)), ...clippingSentences({ columns: bounded, addedBack, notes })];
-  return [`-- ${title}`, ...tableLines(shown), ...below.map((note) => `- ${note}`)].join('\n');
+  const footnotes = [...textsOf(briefNotes(notes)), ...clippingSentences({ columns: bounded, addedBack, notes })];
+  return [`-- ${title}`, ...lines, ...footnotes.map((note) => `- ${note}`)].join('\n');
 };
 
 const PURPOSES = {
@@ -77,7 +82,7 @@ const costOf = ({ name, purpose, vaults, price, privacyLoss }: Task): string =>
 export const answerText = (answer: PrintedAnswer, compared: readonly (readonly ComparedNumber[])[]): string => {
   const all = compared.flat();
   const summary = [
-    `${all.filter(holds).length} of ${all.length} confidence intervals hold the truth. In the long run, 95 of 100 should.`,
+    `${all.filter(holdsTruth).length} of ${all.length} confidence intervals hold the truth. In the long run, 95 of 100 should.`,
     ...answer.tasks.map(costOf),
     ...(answer.tasks.some(({ provisional }) => provisional) ? ['The answer can still be challenged.'] : []),
   ];

@@ -10,7 +10,9 @@ from matplotlib.axes import Axes
 from matplotlib.dates import AutoDateLocator, ConciseDateFormatter
 
 TIME = re.compile(r"\d{4}-\d\d-\d\d([ T][\d:.]+)?")
-TRUTH: dict[str, Any] = {"color": "black", "marker": "x", "linestyle": "none", "zorder": 3}
+TRUTH_STYLE: dict[str, Any] = {"color": "black", "marker": "x", "linestyle": "none", "zorder": 3}
+# Months differ in length, so neighbours may lie a little more than one period apart.
+GAP_PERIODS = 1.5
 
 
 def time_key(frame: pd.DataFrame, keys: Sequence[str]) -> str | None:
@@ -18,25 +20,29 @@ def time_key(frame: pd.DataFrame, keys: Sequence[str]) -> str | None:
 
 
 def _labels(frame: pd.DataFrame, keys: Sequence[str]) -> list[str]:
-    """Matplotlib would take the text between two dollar signs for a formula."""
+    """Joins each row's keys, and escapes the dollar signs that Matplotlib takes for a formula."""
     rows = zip(*(frame[key] for key in keys), strict=True) if keys else [()] * len(frame)
     return [" / ".join("NULL" if pd.isna(cell) else str(cell) for cell in row).replace("$", r"\$") for row in rows]
 
 
 def _series(axes: Axes, numbers: pd.DataFrame, suppressed: Sequence[Sequence[object]]) -> None:
-    """A period without a row is a gap, because a suppressed cell is not zero."""
+    """Draws a line for each label. A missing period is a gap, as a suppressed cell is not zero."""
     numbers = numbers.dropna(subset="time").sort_values("time")
     hidden = [pd.Timestamp(key) for keys in suppressed for key in keys if isinstance(key, str) and TIME.fullmatch(key)]
-    step = pd.Series(sorted({*numbers["time"], *hidden}), dtype="datetime64[us]").diff().min()
+    all_times = pd.Series(sorted({*numbers["time"], *hidden}), dtype="datetime64[us]")
+    period = all_times.diff().min()
     for i, (label, line) in enumerate(numbers.groupby("label", sort=False)):
         color = f"C{i}"
-        for j, (_, run) in enumerate(line.groupby((line["time"].diff() > 1.5 * step).cumsum())):
+        follows_gap = line["time"].diff() > GAP_PERIODS * period
+        # Points with the same number of gaps before them form one unbroken run.
+        runs = line.groupby(follows_gap.cumsum())
+        for j, (_, run) in enumerate(runs):
             axes.plot(run["time"], run["value"], color=color, marker=".", label=str(label) if j == 0 else None)
             axes.fill_between(run["time"], run["low"], run["high"], color=color, alpha=0.25, linewidth=0)
             if len(run) == 1:
                 axes.vlines(run["time"], run["low"], run["high"], color=color, alpha=0.25, linewidth=6)
     if "truth" in numbers:
-        axes.plot(numbers["time"], numbers["truth"], label="truth", markersize=4, **TRUTH)
+        axes.plot(numbers["time"], numbers["truth"], label="truth", markersize=4, **TRUTH_STYLE)
     locator = AutoDateLocator()  # type: ignore[no-untyped-call]
     axes.xaxis.set_major_locator(locator)
     axes.xaxis.set_major_formatter(ConciseDateFormatter(locator))  # type: ignore[no-untyped-call]
@@ -47,7 +53,7 @@ def _bars(axes: Axes, numbers: pd.DataFrame) -> None:
     axes.barh(places, numbers["value"], height=0.6, alpha=0.5)
     axes.hlines(places, numbers["low"], numbers["high"], color="navy", linewidth=2)
     if "truth" in numbers:
-        axes.plot(numbers["truth"], places, label="truth", **TRUTH)
+        axes.plot(numbers["truth"], places, label="truth", **TRUTH_STYLE)
     axes.set_yticks(places, list(numbers["label"]))
     axes.invert_yaxis()
 
@@ -61,10 +67,11 @@ def draw(
     parts: Mapping[str, str],
     suppressed: Sequence[Sequence[object]],
 ) -> None:
+    """Draws the column `name`. `parts` names the columns with its "low", "high" and "truth"."""
     time = time_key(frame, keys)
     columns = {"value": name, **{part: parts[part] for part in ("low", "high", "truth") if part in parts}}
     numbers = pd.DataFrame({part: frame[column] for part, column in columns.items()})
-    # An open end runs out of the picture.
+    # The axis spans zero and all finite numbers. An unbounded interval is cut at its edge.
     finite = np.append(numbers.to_numpy()[np.isfinite(numbers.to_numpy())], 0)
     margin = 0.05 * (np.ptp(finite) or 1)
     least = finite.min() - (margin if (numbers["low"] < 0).any() else 0)

@@ -1,7 +1,7 @@
 /** Writes numbers for a table. Margins and intervals are rounded outward. */
 import type { Estimate } from '@scs/client';
 import { estimateTexts, pText } from '@scs/client/fit';
-import { formatNumber } from '@scs/client/sql';
+import { formatRounded, roundDown, roundUp } from '@scs/client/sql';
 import type { Cell } from './section.ts';
 
 export const LIST = new Intl.ListFormat('en-GB');
@@ -13,18 +13,18 @@ export const MARGIN_NOTE = '± is the 95 % margin of the noise alone.';
 export const withMinus = (text: string): string => text.replaceAll('-', '−');
 
 export const numberText = (value: number, decimals = 0): string =>
-  Number.isFinite(value) ? withMinus(formatNumber(Number(value.toFixed(decimals)) + 0, decimals)) : 'unbounded';
+  Number.isFinite(value) ? withMinus(formatRounded(value, decimals)) : 'unbounded';
 
 /** It reaches to the farther end of the interval. */
 export const marginText = ({ value, low, high }: Estimate, decimals = 0): string => {
   const units = Math.max(value - low, high - value) * 10 ** decimals;
   if (!Number.isFinite(units)) return '(mostly noise)';
-  return `±${numberText(Math.ceil(units - 1e-9) / 10 ** decimals, decimals)}`;
+  return `±${numberText(roundUp(units) / 10 ** decimals, decimals)}`;
 };
 
 export const endsText = ({ low, high }: Estimate, decimals: number): string => {
   const scale = 10 ** decimals;
-  const ends = [Math.floor(low * scale + 1e-9), Math.ceil(high * scale - 1e-9)];
+  const ends = [roundDown(low * scale), roundUp(high * scale)];
   return ends.map((end) => numberText(end / scale, decimals)).join(' to ');
 };
 

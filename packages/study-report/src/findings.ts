@@ -12,21 +12,31 @@ const directionOf = ({ low, high }: Estimate, isRatio: boolean): 'higher' | 'low
   return high < neutral ? 'lower' : undefined;
 };
 
-/** An interval that includes "no difference" must never read as proof of it. */
+/** A rehearsal's result without noise. It names its direction only if the estimate has another. */
+const truthSentence = (truth: Estimate, estimate: Estimate, isRatio: boolean): Markup => {
+  const direction = directionOf(truth, isRatio);
+  const verdict = direction === directionOf(estimate, isRatio) ? '' : ` it is ${direction ?? 'inconclusive'}`;
+  return markup`<span class="truth">Without noise${verdict}: ${intervalCell(truth, isRatio).text}.</span>`;
+};
+
+/**
+ * States a finding's direction and effect size. An interval that includes "no difference" is called
+ * inconclusive, so that it never reads as proof of no difference.
+ */
 export const sentenceOf = (
   { subject, measure, unit, isRatio }: Findings,
   { label, where, levels, estimate, truth }: Finding,
 ): Markup => {
   if (!estimate) return markup`There is no estimate for ${label}.`;
   const direction = directionOf(estimate, isRatio);
-  const size = markup`${measure} ${intervalCell(estimate, isRatio).text}${unit && ` ${unit}`}`;
+  const verb = estimate.noiseOnly ? 'appears' : 'was';
+  const levelsPrefix = levels ? `${levels}, ` : '';
+  const unitSuffix = unit ? ` ${unit}` : '';
+  const effect = markup`${measure} ${intervalCell(estimate, isRatio).text}${unitSuffix}`;
   const sentence = direction
-    ? markup`${subject} ${estimate.noiseOnly ? 'appears' : 'was'} <b>${direction} ${where}</b>: ${levels && `${levels}, `}${size}.`
-    : markup`<b>Inconclusive.</b> ${subject} may be higher or lower ${where}: ${size}.`;
-  if (!truth) return sentence;
-  const exact = directionOf(truth, isRatio);
-  const change = exact !== direction && ` it is ${exact ?? 'inconclusive'}`;
-  return markup`${sentence} <span class="truth">Without noise${change}: ${intervalCell(truth, isRatio).text}.</span>`;
+    ? markup`${subject} ${verb} <b>${direction} ${where}</b>: ${levelsPrefix}${effect}.`
+    : markup`<b>Inconclusive.</b> ${subject} may be higher or lower ${where}: ${effect}.`;
+  return truth ? markup`${sentence} ${truthSentence(truth, estimate, isRatio)}` : sentence;
 };
 
 /** A forest plot. Undefined if no interval has two ends. */

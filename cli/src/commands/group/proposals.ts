@@ -26,7 +26,7 @@ const nameOf = ({ positionals: [word] }: Invocation): string => {
   if (!word) throw new UsageError("Give the proposal's name.");
   return word.replace(/^proposals?\//, '');
 };
-const checked = (proposal: Proposal | string): Proposal => {
+const validProposal = (proposal: Proposal | string): Proposal => {
   if (typeof proposal === 'string') throw new ScsError('ProposalInvalid', `That is no proposal: ${proposal}.`);
   return proposal;
 };
@@ -42,8 +42,8 @@ export const voter = async (
     (await findGenesis(invocation, () => connect(invocation))).genesis,
   );
   const [key, masters] = [publicKeyOf(seed), genesis.masters.map(({ publicKey }) => publicKey)];
-  const stranger = voterProblem({ genesis }, key);
-  if (stranger) throw new ScsError('WrongKey', `The vote would not count: ${stranger}.`);
+  const problem = voterProblem({ genesis }, key);
+  if (problem) throw new ScsError('WrongKey', `The vote would not count: ${problem}.`);
   return async (proposal, approve) => {
     const terms = { key, approve, expiry: invocation.now().getTime() + VOTE_VALIDITY_MS };
     const signature = signStatement(seed, 'proposal.vote', genesisDigest(genesis), { proposal, ...terms });
@@ -54,6 +54,18 @@ export const voter = async (
       'the object changed meanwhile; read it again';
     throw new ScsError('VoteRefused', `The masters do not count the vote: ${why}.`);
   };
+};
+
+/** The masters report only a change's first fault, so this adds those that `checkFile` finds. */
+const withFaultsOfFile = async (error: unknown, checkFile: (() => Promise<unknown>) | undefined): Promise<unknown> => {
+  if (!(error instanceof ScsError) || error.code !== 'ProposalRefused') return error;
+  try {
+    await checkFile?.();
+  } catch (faults) {
+    if (faults instanceof ScsError && faults.code === 'ProposalInvalid')
+      return new ScsError(error.code, `${error.message}\n${faults.message}`);
+  }
+  return error;
 };
 
 export const propose = defineCommand({
@@ -74,22 +86,16 @@ have voted yes, it applies at the end of the epoch. For example:
   run: async (invocation) => {
     const [name, reason] = [nameOf(invocation), invocation.required('reason')];
     const { change, checkFile } = await changeOf(invocation);
-    const proposal = checked(readProposal({ name, reason, change }));
+    const proposal = validProposal(readProposal({ name, reason, change }));
     if (invocation.flag('dry-run')) {
       await checkFile?.();
       return invocation.out(stringify(manifestOf(proposal)).trimEnd());
     }
-    const cast = invocation.text('keys') === undefined ? undefined : await voter(invocation);
-    // The masters validate the change, but report only its first fault.
-    const opened = await openProposal(invocation, proposal).catch(async (cause: unknown) => {
-      if (cause instanceof ScsError && cause.code === 'ProposalRefused')
-        await checkFile?.().catch((found: unknown) => {
-          if (found instanceof ScsError && found.code === 'ProposalInvalid')
-            throw new ScsError(cause.code, `${cause.message}\n${found.message}`);
-        });
-      throw cause;
+    const castVote = invocation.text('keys') === undefined ? undefined : await voter(invocation);
+    const opened = await openProposal(invocation, proposal).catch(async (error: unknown) => {
+      throw await withFaultsOfFile(error, checkFile);
     });
-    show(invocation, cast ? await cast(proposal, true) : opened);
+    show(invocation, castVote ? await castVote(proposal, true) : opened);
   },
 });
 
@@ -108,9 +114,9 @@ ends, a yes can become a no. A no stands.`,
     const [name, verdict, digest] = [nameOf(invocation), invocation.positionals[1], invocation.text('digest')];
     if (verdict !== 'yes' && verdict !== 'no')
       throw new UsageError(`Say yes or no: kubectl symphony group vote ${name} yes.`);
-    const cast = await voter(invocation);
+    const castVote = await voter(invocation);
     const found = await getProposal(invocation, name);
-    const proposal = checked(proposalIn(found));
+    const proposal = validProposal(proposalIn(found));
     if (digest !== undefined && digest !== proposalDigest(proposal))
       throw new ScsError(
         'ProposalChanged',
@@ -118,7 +124,7 @@ ends, a yes can become a no. A no stands.`,
       );
     if (found.status?.state === 'refused')
       throw new ScsError('ProposalRefused', `The masters refuse proposal ${name}: ${found.status.message}.`);
-    show(invocation, await cast(proposal, verdict === 'yes'));
+    show(invocation, await castVote(proposal, verdict === 'yes'));
   },
 });
 

@@ -1,7 +1,7 @@
 /** A baseline table or a comparison for the terminal. */
 import { decimalText } from '@scs/planner';
 import { mapped } from '@scs/statistics/fit';
-import { formatNumber, formatRoughly } from '@scs/statistics/numbers';
+import { formatRoughly, formatRounded, roundUp } from '@scs/statistics/numbers';
 import type {
   BaselineTable,
   BaselineVariable,
@@ -20,13 +20,14 @@ const NONE = '-';
 const cellsOf = <Item>(groups: ByGroup<Item>, text: (item: Item) => string): string[] =>
   groups.map((item) => (item === null ? NONE : text(item)));
 
+/** Writes "12.3 ±0.4". The margin reaches to the farther end of the interval. */
 const marginText = ({ value, low, high }: Estimate, decimals?: number): string => {
   const margin = Math.max(value - low, high - value);
   const format = (number: number): string =>
-    decimals === undefined ? formatRoughly(number) : formatNumber(Number(number.toFixed(decimals)) + 0, decimals);
+    decimals === undefined ? formatRoughly(number) : formatRounded(number, decimals);
   if (margin === Infinity) return `${format(value)} (unbounded)`;
-  const outward = decimals === undefined ? margin : Math.ceil(margin * 10 ** decimals - 1e-9) / 10 ** decimals;
-  return outward > 0 ? `${format(value)} ±${format(outward)}` : format(value);
+  const roundedMargin = decimals === undefined ? margin : roundUp(margin * 10 ** decimals) / 10 ** decimals;
+  return roundedMargin > 0 ? `${format(value)} ±${format(roundedMargin)}` : format(value);
 };
 
 const shareText = ({ share }: Proportion): string => {
@@ -42,8 +43,8 @@ const summaryRows = (variable: BaselineVariable): Rows => {
   const { name } = variable;
   switch (variable.kind) {
     case 'shares':
-      return variable.levels.map(({ value, groups }, _, { length }) => [
-        length === 1 && value === 'true' ? `${name}, %` : `${name} ${value}, %`,
+      return variable.levels.map(({ value, groups }) => [
+        variable.levels.length === 1 && value === 'true' ? `${name}, %` : `${name} ${value}, %`,
         ...cellsOf(groups, shareText),
       ]);
     case 'mean':
@@ -64,9 +65,9 @@ const summaryRows = (variable: BaselineVariable): Rows => {
   }
 };
 
-/** `shown` decides the rows and columns, so that a table without noise gets the same. */
-const baselineRows = ({ groups, variables }: BaselineTable, shown: BaselineTable): Rows => {
-  const compared = shown.variables.some(({ differences }) => differences.some(Boolean)) ? groups.slice(1) : [];
+/** `layout` decides the rows and columns, so that the exact table lines up with the noised one. */
+const baselineRows = ({ groups, variables }: BaselineTable, layout: BaselineTable): Rows => {
+  const compared = layout.variables.some(({ differences }) => differences.some(Boolean)) ? groups.slice(1) : [];
   const sizes = groups.map(({ people }) => people);
   return [
     [
@@ -78,7 +79,7 @@ const baselineRows = ({ groups, variables }: BaselineTable, shown: BaselineTable
     ...variables.flatMap((variable, i) => {
       const [first = [], ...others] = summaryRows(variable);
       const differences = cellsOf(variable.differences.slice(1), (one) => marginText(one, 2));
-      const missing = shown.variables[i]!.hasMissing
+      const missing = layout.variables[i]!.hasMissing
         ? [['  missing, %', ...cellsOf(variable.missing ?? [], shareText)]]
         : [];
       return [[...first, ...differences], ...others, ...missing];
@@ -125,6 +126,6 @@ export const cohortText = (result: BaselineTable | Comparison, exact?: BaselineT
   const rows = rowsOf(result);
   const notes = result.kind === 'comparison' ? winsorisedNotes(result) : [];
   if (!exact) return [...tableLines(columnsOf(rows)), ...notes];
-  const beside = rowsOf(exact).map((row, i) => row.with(0, i === 0 ? '| without noise' : '|'));
-  return [...tableLines([...columnsOf(rows), ...columnsOf(beside)]), ...notes];
+  const exactRows = rowsOf(exact).map((row, i) => row.with(0, i === 0 ? '| without noise' : '|'));
+  return [...tableLines([...columnsOf(rows), ...columnsOf(exactRows)]), ...notes];
 };

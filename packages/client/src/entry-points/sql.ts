@@ -12,7 +12,7 @@ export {
   type ResultValue,
   type StatementResult,
 } from '@scs/statistics/answer';
-export { formatNumber, formatRoughly, Z95 } from '@scs/statistics/numbers';
+export { formatNumber, formatRoughly, Z95, formatRounded, roundDown, roundUp } from '@scs/statistics/numbers';
 export { ask, findBounds, prepare, type PostProcessor } from '../sql/asking/ask.ts';
 export { epsilonFor, rhoFor } from '../sql/asking/request.ts';
 export { faintSums, plannedRequests, requestFor } from '../sql/asking/tasks.ts';

@@ -7,36 +7,36 @@ import { aboutLacking } from './notes.ts';
 type Lacking = Pick<Coverage, 'unsupplied'> | undefined;
 
 /** An outage or a restore leaves a Vault out for one of these reasons. */
-const MAY_PASS: ReadonlySet<string> = new Set(['Refused', 'NoAnswer', 'NoOutput']);
+const TEMPORARY_REASONS: ReadonlySet<string> = new Set(['Refused', 'NoAnswer', 'NoOutput']);
 
 const isWholeTable = (column: string): boolean => column.endsWith('.*');
 
-/** An offer says nothing exact about a whole table, so such an answer stays in use. */
+/**
+ * Returns whether a Vault now supplies a column that the answer lacked. A gap of a whole table,
+ * then or now, never counts, because an offer does not say exactly which columns it covers.
+ */
 export const isSuppliedSince = (coverage: Lacking, vaults: readonly AskedVault[]): boolean =>
   (coverage?.unsupplied ?? []).some(({ vault, columns }) => {
-    const now = vaults.find((one) => one.vault === vault)?.unsupplied ?? [];
-    return !now.some(isWholeTable) && columns.some((column) => !isWholeTable(column) && !now.includes(column));
+    const lackingNow = vaults.find((one) => one.vault === vault)?.unsupplied ?? [];
+    return (
+      !lackingNow.some(isWholeTable) && columns.some((column) => !isWholeTable(column) && !lackingNow.includes(column))
+    );
   });
 
-/** No offer says at once that a gap has closed, so each reuse says how to ask again. */
-export const storedWithGaps = (task: string, coverage: Coverage | undefined): Note[] => [
-  ...(coverage?.missing.some(({ reason }) => MAY_PASS.has(reason))
-    ? [
-        noteOf(
-          'outdated-result',
-          `task/${task} was answered without those Vaults. If they have come back since, --fresh asks again.`,
-        ),
-      ]
-    : []),
-  ...(coverage?.unsupplied
-    ? [
-        noteOf(
-          'outdated-result',
-          `task/${task} was answered without those columns. If they have been imported since, --fresh asks again.`,
-        ),
-      ]
-    : []),
-];
+/**
+ * Returns the notes for a reused answer that lacked Vaults or columns. The offers don't show at
+ * once that a gap has closed, so each reuse says how to ask again.
+ */
+export const storedWithGaps = (task: string, coverage: Coverage | undefined): Note[] => {
+  const texts: string[] = [];
+  if (coverage?.missing.some(({ reason }) => TEMPORARY_REASONS.has(reason)))
+    texts.push(`task/${task} was answered without those Vaults. If they have come back since, --fresh asks again.`);
+  if (coverage?.unsupplied)
+    texts.push(
+      `task/${task} was answered without those columns. If they have been imported since, --fresh asks again.`,
+    );
+  return texts.map((text) => noteOf('outdated-result', text));
+};
 
 /** Warns before anything is paid. `readsIn` gives the question's columns in a Vault. */
 export const supplyWarnings = (

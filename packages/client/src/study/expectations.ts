@@ -14,7 +14,10 @@ import {
 } from '../cohort/expected.ts';
 import type { StepSpec, StudySpec } from './schema.ts';
 
-/** No file of release 7 has these fields, so each of those keeps its shares. */
+/**
+ * Returns whether the cohort or a comparison has `expect`. No file of release 7 has these fields,
+ * so each of those keeps its shares.
+ */
 export const statesExpectations = ({ cohort, steps }: StudySpec): boolean =>
   cohort.expect !== undefined ||
   Object.values(steps).some((step) => step.kind === 'comparison' && step.expect !== undefined);
@@ -56,7 +59,10 @@ export const rolesIn = (fit: FitSpec, { columns }: Cohort) => {
   return { outcome: find(fit.columns?.at(-1)?.name), exposure: find(exposure?.name), groups: exposure?.values };
 };
 
-/** A fit finds the scale of a number by itself, so only a rare event or a long tail costs more. */
+/**
+ * Returns the factor by which a fit's groups and outcome change its need for budget. A fit finds
+ * the scale of a number by itself, so only a rare event or a long tail costs more.
+ */
 export const fitNeed = (fit: FitSpec, cohort: Cohort, expected: Expectations): number => {
   const { outcome, exposure, groups } = rolesIn(fit, cohort);
   const ofGroups = exposure && groups ? groupsNeed(expectedShares(exposure, groups, expected)) : 1;

@@ -10,7 +10,10 @@ const AWAITED: Readonly<Record<string, readonly string[]>> = {
   dispatched: ['reserved', 'ready'],
 };
 
-/** A fit's own Task lists no Vaults, so this reads the Task of its running round. */
+/**
+ * Says which Vaults a Task waits for, if any. A fit's own Task lists no Vaults, so this reads the
+ * Task of its running round.
+ */
 export const awaitedSites = async (task: Task, kube: Pick<KubeAccess, 'task'>): Promise<string | undefined> => {
   const round = task.status?.training?.rounds?.find(({ outcome }) => outcome === 'running');
   const working = round ? await kube.task(round.task).catch(ignoring()) : task;

@@ -95,6 +95,62 @@ const deletionNotes = (unread: readonly TableColumn[], expected: readonly Expect
         .map(({ name }) => importNote('deletions-unmapped', { column: name })`column ${name} ${deletionNote(name)}`)
     : [];
 
+/** The file's column for each expected field, in the order of those fields. */
+type MatchedColumns = readonly (TableColumn | undefined)[];
+type CheckedRows = Awaited<ReturnType<typeof check>>;
+interface ColumnUse {
+  readonly matched: MatchedColumns;
+  readonly unread: readonly TableColumn[];
+  readonly hasAttributes: boolean;
+}
+
+/** Returns the notes on how the file's columns fit the expected fields. Throws ImportError. */
+const mappingNotes = async (
+  sql: Sql,
+  table: FileTable,
+  rules: StagingRules,
+  { matched, unread, hasAttributes }: ColumnUse,
+): Promise<ImportNote[]> => {
+  const { expected, others } = rules;
+  return [
+    ...table.notes,
+    ...absentNotes(expected, matched),
+    ...columnNotes(expected, matched),
+    ...unread.flatMap(({ name, expression }) =>
+      expression && hasAttributes
+        ? importNote('computed-unread', { column: name })`computed column ${name} ${FILLS_NOTHING}`
+        : [],
+    ),
+    ...deletionNotes(unread, expected),
+    ...(hasAttributes ? await changeLogNotes(sql, table, changeRulesOf(expected)) : []),
+    ...(others === 'note' ? unreadNotes(unread, rules) : []),
+  ];
+};
+
+/** Returns the columns to report (S3). They include the local attributes that this Vault keeps. */
+const nonCanonicalColumns = (table: FileTable, expected: readonly ExpectedField[], matched: MatchedColumns) => {
+  const canonical = matched.filter((_, i) => expected[i]!.optional !== 'local');
+  return table.columns.filter((column) => !column.isInner && !column.problem && !canonical.includes(column));
+};
+
+const stagedViewSql = ({ hidden, isWhole }: CheckedRows, producer: string | undefined): string => {
+  const producerColumn = producer === undefined ? '' : `, ${quoteLiteral(producer)} AS producer`;
+  return `CREATE OR REPLACE TEMP VIEW staged AS SELECT * EXCLUDE (${hidden.join(', ')}) ${producerColumn}
+    FROM checked ${isWhole ? '' : 'WHERE wrong IS NULL'}`;
+};
+
+const lossesOf = ({ rejected, faults }: CheckedRows): RejectedRows[] =>
+  rejected.map((row) => {
+    const { field, reason, says } = faults[Number(row['wrong'])]!;
+    return {
+      column: field.from,
+      reason,
+      rows: String(row['rows']),
+      firstRow: String(row['first']),
+      expected: says ?? describeExpected(field),
+    };
+  });
+
 /**
  * Creates the temporary view `staged` of the rows that map, and counts the others. Throws
  * ImportError if the columns do not match.
@@ -102,76 +158,49 @@ const deletionNotes = (unread: readonly TableColumn[], expected: readonly Expect
 export const stage = (sql: Sql, table: FileTable, rules: StagingRules): Promise<StagedFile> =>
   withFormatErrors(table, async () => {
     const { expected, others } = rules;
-    const found = matchColumns(expected, table.columns, table.shape);
-    const present = expected.flatMap((field, i) => (found[i] ? inputOf(field, found[i]) : []));
-    const all = await withMarksOfFile(sql, table, present);
-    const producer = all.some(({ field }) => field.name === 'producer') ? undefined : rules.producer;
-    const inputs = all.filter(({ field }) => !field.filter);
+    const matched = matchColumns(expected, table.columns, table.shape);
+    const present = expected.flatMap((field, i) => (matched[i] ? inputOf(field, matched[i]) : []));
+    const inputsAndFilters = await withMarksOfFile(sql, table, present);
+    const producer = inputsAndFilters.some(({ field }) => field.name === 'producer') ? undefined : rules.producer;
+    const inputs = inputsAndFilters.filter(({ field }) => !field.filter);
     const fields = inputs.map(({ field }) => field);
-    const unread = unreadColumns(table.columns, found).filter(({ isInput }) => !isInput);
+    const unread = unreadColumns(table.columns, matched).filter(({ isInput }) => !isInput);
     const attributes = fields.flatMap(({ of }) => of ?? []);
-    const isKept = isKeptSql(all.filter(({ field }) => field.filter));
+    const hasAttributes = attributes.length > 0;
+
+    const isKept = isKeptSql(inputsAndFilters.filter(({ field }) => field.filter));
     const identifiers = inputs.flatMap((input) =>
       input.field.identifier ? [{ ...input, cell: tidyCell(input) }] : [],
     );
     const digests = await digestReaders(sql, table.source, identifiers);
-    const failures = expected.flatMap((field, i) => (found[i]?.failed ? { field, failed: found[i].failed } : []));
+    const failures = expected.flatMap((field, i) => (matched[i]?.failed ? { field, failed: matched[i].failed } : []));
     const currencies = currencyColumns(fields, rules.skipsFindings ? unread : table.columns);
-    const pass = { expected, inputs, isKept, currencies, digests, failures };
-    const notes = [
-      ...table.notes,
-      ...absentNotes(expected, found),
-      ...columnNotes(expected, found),
-      ...unread.flatMap(({ name, expression }) =>
-        expression && attributes.length > 0
-          ? importNote('computed-unread', { column: name })`computed column ${name} ${FILLS_NOTHING}`
-          : [],
-      ),
-      ...deletionNotes(unread, expected),
-      ...(attributes.length > 0 ? await changeLogNotes(sql, table, changeRulesOf(expected)) : []),
-      ...(others === 'note' ? unreadNotes(unread, rules) : []),
-    ];
-    // A local attribute that this Vault keeps is still not canonical, so it is reported too (S3).
-    const notCanonical = table.columns.filter(
-      (column) =>
-        !column.isInner &&
-        !column.problem &&
-        !expected.some(({ optional }, i) => optional !== 'local' && found[i] === column),
-    );
+    const notes = await mappingNotes(sql, table, rules, { matched, unread, hasAttributes });
 
-    const checked = await check(sql, table, pass);
-    const { tidied, faults, right, bad } = checked;
-    await sql.run(
-      `CREATE OR REPLACE TEMP VIEW staged AS SELECT * EXCLUDE (${checked.hidden.join(', ')}) ${producer === undefined ? '' : `, ${quoteLiteral(producer)} AS producer`}
-         FROM checked ${checked.isWhole ? '' : 'WHERE wrong IS NULL'}`,
-    );
+    const checked = await check(sql, table, { expected, inputs, isKept, currencies, digests, failures });
+    await sql.run(stagedViewSql(checked, producer));
     await assertNoSharedIdentifier(sql, fields);
-    const person = found[expected.findIndex(({ name }) => name === 'subject')];
-    if (person && attributes.length > 0 && !rules.skipsFindings)
-      notes.push(...(await partialKeyNotes(sql, table, person)), ...(await stagedPlaceholderNotes(sql, person.name)));
+    const subjectColumn = matched[expected.findIndex(({ name }) => name === 'subject')];
+    if (subjectColumn && hasAttributes && !rules.skipsFindings)
+      notes.push(
+        ...(await partialKeyNotes(sql, table, subjectColumn)),
+        ...(await stagedPlaceholderNotes(sql, subjectColumn.name)),
+      );
     return {
-      rows: (right?.['rows'] as bigint | undefined) ?? 0n,
-      subjects: Math.max(1, Number(right?.['subjects'] ?? 1)),
+      rows: (checked.valid?.['rows'] as bigint | undefined) ?? 0n,
+      subjects: Math.max(1, Number(checked.valid?.['subjects'] ?? 1)),
       fields,
-      tidied,
+      tidied: checked.tidied,
       computed: expected.flatMap(({ name }, i) =>
-        found[i]?.expression ? { field: name, sql: found[i].expression } : [],
+        matched[i]?.expression ? { field: name, sql: matched[i].expression } : [],
       ),
-      losses: bad.map((row): RejectedRows => {
-        const { field, reason, says } = faults[Number(row['wrong'])]!;
-        return {
-          column: field.from,
-          reason,
-          rows: String(row['rows']),
-          firstRow: String(row['first']),
-          expected: says ?? describeExpected(field),
-        };
-      }),
+      losses: lossesOf(checked),
       reread: [...digests].flatMap(([name, { former }]) => (former ? [name] : [])),
       unread: unread.map(({ name }) => name),
       notes: [...notes, ...checked.notes],
       findings: rules.skipsFindings ? [] : await findingsOf(sql, attributes, checked.tooPrecise),
       producer,
-      local: others === 'report' ? await countLocal(sql, table.source, notCanonical) : [],
+      local:
+        others === 'report' ? await countLocal(sql, table.source, nonCanonicalColumns(table, expected, matched)) : [],
     };
   });

@@ -8,5 +8,6 @@ export {
   Z95,
   type Interval,
 } from '../numbers/gaussian.ts';
-export { formatNumber, formatRoughly } from '../numbers/number-text.ts';
+export { formatNumber, formatRoughly, formatRounded } from '../numbers/number-text.ts';
+export { roundDown, roundUp } from '../numbers/rounding.ts';
 export { total } from '../numbers/total.ts';

@@ -1,4 +1,4 @@
-/** Gives each file of a trial those computed columns of its mappings that it has the cells for. */
+/** Adds the computed columns of a mapping to the files of a trial, and checks them. */
 import { columnFinder, ImportError, importNote, type MappingPreset } from '@scs/ingest';
 import {
   inputsOfComputed,
@@ -11,31 +11,39 @@ import {
   type Sql,
 } from '@scs/ingest/staging';
 
-/** Returns the table with them, and their entries. Throws ImportError. */
+/**
+ * Adds each computed column whose inputs the file has, and skips the others. Returns the extended
+ * table, and the entries of `settings.computed` that were used. Throws ImportError.
+ */
 export const withOwnComputed = async (sql: Sql, table: FileTable, settings: MappingPreset) => {
-  const find = columnFinder(table.columns);
+  const findColumn = columnFinder(table.columns);
   const computed = [];
   const notes = [...table.notes];
-  for (const one of settings.computed ?? []) {
-    const lacking = (await inputsOfComputed(sql, [one])).find((name) => !find(name));
-    if (lacking === undefined) computed.push(one);
-    else if (find(one.column))
+  for (const entry of settings.computed ?? []) {
+    const missingInput = (await inputsOfComputed(sql, [entry])).find((name) => !findColumn(name));
+    if (missingInput === undefined) computed.push(entry);
+    else if (findColumn(entry.column))
       notes.push(
         importNote('not-computed', {
-          column: one.column,
-        })`column ${one.column} is not computed, since the file lacks ${lacking}`,
+          column: entry.column,
+        })`column ${entry.column} is not computed, since the file lacks ${missingInput}`,
       );
   }
   return { table: await withComputed(sql, { ...table, notes }, { ...settings, computed }), computed };
 };
 
-/** Inference would leave out a column that fails in every row as empty. Throws ImportError. */
+/**
+ * Throws ImportError if a computed column fails in some row and has a value in none. Inference
+ * would otherwise take it for an empty column, and leave it out.
+ */
 export const assertComputes = async (sql: Sql, { table, settings }: SourceFile): Promise<void> => {
   for (const { name, sql: value, failed } of table.columns.filter((column) => column.failed)) {
     const isFilter = settings.where?.some(({ column }) => columnFinder([{ name }])(column));
+    // A column that decides which rows are kept is checked in all rows.
     const { source } = isFilter ? table : keptRows(table, settings);
-    const has = (test: string) => withFormatErrors(table, () => sql.hasRows(`${source} WHERE ${test}`));
-    if (!(await has(`${value} IS NOT NULL`)) && (await has(failed!)))
+    const hasRowWhere = (condition: string) =>
+      withFormatErrors(table, () => sql.hasRows(`${source} WHERE ${condition}`));
+    if (!(await hasRowWhere(`${value} IS NOT NULL`)) && (await hasRowWhere(failed!)))
       throw new ImportError('ValueInvalid', `column ${name} gets a value in no row: expected ${NOT_COMPUTED}`);
   }
 };

@@ -77,7 +77,10 @@ const HARMLESS = new Set(
    tcpKeepAlive socketTimeout loginTimeout prepareThreshold reWriteBatchedInserts`.split(/\s+/),
 );
 
-/** An unknown name or value may be a part of a password, so none is quoted. Throws UsageError. */
+/**
+ * Reads and checks the parameters of a connection. An unknown name or value may be a part of a
+ * password, so none is quoted. Throws UsageError.
+ */
 export const parametersOf = (pairs: readonly (readonly [string, string])[], env: NodeJS.ProcessEnv) => {
   const given = new Map(pairs.map(([name, value]) => [SYNONYMS.get(name) ?? name, value]));
   const known: readonly [string, Parameter][] = Object.entries(PARAMETERS);

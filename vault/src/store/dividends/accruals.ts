@@ -32,7 +32,10 @@ export const saveAccruals = async (
   if (period !== undefined) await sql.append('accrued_epochs', [[epoch, period, false]]);
 };
 
-/** An epoch without a `period` is paid out at once, so only its leaves go into the journal. */
+/**
+ * Stores the amounts that an epoch owes, in parts. An epoch without a `period` is paid out at once,
+ * so only its leaves go into the journal.
+ */
 export const accrue = async (
   store: StepWriter,
   epoch: number,

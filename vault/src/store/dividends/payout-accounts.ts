@@ -17,7 +17,10 @@ export const payoutAccountOf = async (sql: Sql, subject: bigint): Promise<Payout
   return row && { address: String(row['account']), proved: row['proved'] === true };
 };
 
-/** Anybody can type an address, so that counts only until the account has had a payout. */
+/**
+ * Finds the subject whose payout account this is. Anybody can type an address, so an unproved one
+ * counts only until the account has had a payout.
+ */
 export const subjectPaidTo = async (sql: Sql, account: string): Promise<bigint | undefined> => {
   const [row] = await sql.rows(
     `SELECT subject FROM payout_accounts WHERE account = $account

@@ -2,7 +2,7 @@
 import { textsOf } from '@scs/protocol/core';
 import type { Coefficient, Estimate, SurvivalCurve } from '@scs/statistics/estimates';
 import type { FitNumbers } from '@scs/statistics/fit';
-import { formatRoughly } from '@scs/statistics/numbers';
+import { formatRoughly, roundDown } from '@scs/statistics/numbers';
 import { briefNotes } from '../../sql/output/brief-notes.ts';
 import { clippingOfFit, closingLines } from '../../sql/output/closing-line.ts';
 import { taskNotes } from '../../sql/output/notes.ts';
@@ -122,8 +122,7 @@ const curveTable = (title: string, { curves, logRank }: FitNumbers, by: string, 
 const lastCommonTime = (curves: readonly SurvivalCurve[]): number =>
   Math.min(...curves.map(({ points }) => points.length)) - 1;
 
-const percentText = (share: number | undefined) =>
-  share === undefined ? undefined : `${Math.floor(100 * share + 1e-9)} %`;
+const percentText = (share: number | undefined) => (share === undefined ? undefined : `${roundDown(100 * share)} %`);
 
 const runsTable = ({ runs = [], trial }: FitAnswer): FitTable => {
   const column = columnsOver(runs);

@@ -3,7 +3,7 @@ import { textsOf, type NoteCode } from '@scs/protocol/core';
 import { alignColumns } from '@scs/runtime';
 import type { TrialFacts } from '@scs/statistics/estimates';
 import { isNumberColumn, type ResultColumn, type ResultValue } from '@scs/statistics/answer';
-import { formatNumber, formatRoughly } from '@scs/statistics/numbers';
+import { formatNumber, formatRoughly, roundDown } from '@scs/statistics/numbers';
 import { boundLines, CLIPPED_COLUMN, showsClipped } from './bounds.ts';
 import { briefNotes, briefNotesOf } from './brief-notes.ts';
 import { chartLines } from './chart.ts';
@@ -72,7 +72,7 @@ const trialColumns = (values: readonly ResultValue[], { runs }: PrintableTrial):
   return [
     truths,
     column('typical error', ({ typicalError }) => (typicalError === undefined ? '' : formatRoughly(typicalError))),
-    column('coverage', ({ coverage }) => (coverage === undefined ? '' : `${Math.floor(100 * coverage + 1e-9)} %`)),
+    column('coverage', ({ coverage }) => (coverage === undefined ? '' : `${roundDown(100 * coverage)} %`)),
     column('typical width', ({ typicalWidth }) => (typicalWidth === undefined ? '' : formatRoughly(typicalWidth))),
   ];
 };

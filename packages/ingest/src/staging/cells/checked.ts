@@ -174,7 +174,7 @@ export const check = async (sql: Sql, table: FileTable, pass: Pass) => {
        ${remarks.map(({ count }, i) => `, ${count(`"remark/${i}"`)} AS remark${i}`).join('')} FROM checked GROUP BY wrong ORDER BY first`,
   );
   if (counts.reduce((sum, row) => sum + (row['rows'] as bigint), 0n) < (table.rows ?? 0n)) throw damaged(table.format);
-  const [right, filtered] = [null, FILTERED].map((code) => counts.find((row) => row['wrong'] === code));
+  const [valid, filtered] = [null, FILTERED].map((code) => counts.find((row) => row['wrong'] === code));
   const flagsIn = (rows: typeof counts, { field }: FieldInput): FlagCounts =>
     rows.flatMap((row) => (row[`flags/${field.name}`] ?? []) as FlagCounts);
   const clean = texts.filter((input) => flagsIn(counts, input).length === 0);
@@ -185,10 +185,12 @@ export const check = async (sql: Sql, table: FileTable, pass: Pass) => {
   return {
     tidied,
     faults,
-    right,
-    bad: counts.filter((row) => row !== right && row !== filtered),
-    isWhole: counts.every((row) => row === right),
-    tooPrecise: precise.map(({ name }) => name).filter((name) => right?.[`precise/${name}`]),
+    /** The counts of the rows that pass every check. */
+    valid,
+    /** The counts of the rejected rows, for each fault. */
+    rejected: counts.filter((row) => row !== valid && row !== filtered),
+    isWhole: counts.every((row) => row === valid),
+    tooPrecise: precise.map(({ name }) => name).filter((name) => valid?.[`precise/${name}`]),
     hidden: [
       'wrong',
       ...flags,
@@ -199,7 +201,7 @@ export const check = async (sql: Sql, table: FileTable, pass: Pass) => {
     notes: [
       ...distinctNotes(texts.flatMap((input) => cellNotes(input.field, flagsIn(kept, input)))),
       ...(filtered ? [filteredNote(filtered['rows'] as bigint)] : []),
-      ...remarks.flatMap(({ note }, i) => (right?.[`remark${i}`] ? [note(right[`remark${i}`] as bigint)] : [])),
+      ...remarks.flatMap(({ note }, i) => (valid?.[`remark${i}`] ? [note(valid[`remark${i}`] as bigint)] : [])),
       ...(counts.length === 0 ? [importNote('no-rows')`the file has no rows`] : []),
     ],
   };

@@ -42,7 +42,10 @@ export const partialKeyNotes = async (
   return [];
 };
 
-/** An import's report outlives an erasure, so it names only the usual placeholders. */
+/**
+ * Warns of subjects with many rows whose names are placeholders. An import's report outlives an
+ * erasure, so it names only the usual placeholders.
+ */
 export const stagedPlaceholderNotes = async (sql: Sql, column: string): Promise<ImportNote[]> => {
   const isUsual = `regexp_matches(subject, ${quoteLiteral(PLACEHOLDER_NAME)}, 'i')`;
   if (!(await sql.hasRows(`(SELECT 1 FROM staged WHERE ${isUsual} OFFSET ${MIN_PLACEHOLDER_ROWS - 1})`))) return [];

@@ -3,7 +3,7 @@
  * whose limit can't buy a useful answer, or the accuracy that it must have.
  */
 import { populationOf, type StatementResult } from '@scs/statistics/answer';
-import { total, Z95 } from '@scs/statistics/numbers';
+import { roundUp, total, Z95 } from '@scs/statistics/numbers';
 import { sizedAs, type PlannedStatement } from '@scs/planner';
 import { ALL_NOISE, BOUND_SEARCH, PACING, TARGET_ERROR } from '@scs/statistics/tuning';
 import { ScsError } from '../../../errors.ts';
@@ -25,7 +25,7 @@ import { isEarlierBlurred, type Pricing } from './target-error.ts';
 
 const roundedUp = (number: number): number => {
   const unit = 10 ** (Math.floor(Math.log10(number)) - 1);
-  return Number((Math.ceil(number / unit - 1e-9) * unit).toPrecision(2));
+  return Number((roundUp(number / unit) * unit).toPrecision(2));
 };
 
 const percent = (share: number): string => `${roundedUp(100 * share)}%`;
