@@ -20,7 +20,8 @@ const LENGTH = 1_000;
 
 const accounts = Array.from({ length: 6 }, (_, i) => testKey(`differential account ${i}`).address).toSorted();
 const allocation = 10_000_000n;
-const [delay, window] = [3_600n, 600n];
+const delay = 3_600n;
+const window = 600n;
 const reserves = [0n, 5_000n, 50_000_000n] as const;
 
 let devnet: TestDevnet;

@@ -125,7 +125,8 @@ test('X1: the same transactions at the same times give the same state root', asy
     chain.close();
     return roots;
   };
-  const [one, two] = [await run(), await run()];
+  const one = await run();
+  const two = await run();
   expect(one).toEqual(two);
   expect(new Set(one).size).toBe(4);
 });

@@ -118,7 +118,8 @@ describe('one transaction', () => {
       });
     };
     const beside = maxTransactionBytes - (await signed(40_000)).length + 40_000;
-    const [fits, above] = [await signed(beside), await signed(beside + 1)];
+    const fits = await signed(beside);
+    const above = await signed(beside + 1);
     expect([fits.length, above.length]).toEqual([maxTransactionBytes, maxTransactionBytes + 1]);
     expect(devnet.chain.submit(fits)).toMatchObject({ type: 'pending_transaction' });
     expect(() => devnet.chain.submit(above)).toThrow('EXCEEDED_MAX_TRANSACTION_SIZE');
@@ -150,7 +151,8 @@ describe('the unmodified SDK', () => {
   });
 
   test('simulates for a fee payer, and for two who sign', async () => {
-    const [alice, bob] = [await fundedAccount(devnet.aptos), await fundedAccount(devnet.aptos)];
+    const alice = await fundedAccount(devnet.aptos);
+    const bob = await fundedAccount(devnet.aptos);
     const data: InputGenerateTransactionPayloadData = { function: jar('mint_for_both'), functionArguments: [3] };
     const sender = alice.accountAddress;
     const transaction = await devnet.aptos.transaction.build.multiAgent({
@@ -180,7 +182,8 @@ describe('the unmodified SDK', () => {
   });
 
   test('two sign, and one of them for the other is refused', async () => {
-    const [alice, bob] = [await fundedAccount(devnet.aptos), await fundedAccount(devnet.aptos)];
+    const alice = await fundedAccount(devnet.aptos);
+    const bob = await fundedAccount(devnet.aptos);
     const transaction = await devnet.aptos.transaction.build.multiAgent({
       sender: alice.accountAddress,
       secondarySignerAddresses: [bob.accountAddress],

@@ -26,7 +26,8 @@ const aTransaction = (sender: Ed25519Account, sequence: number, expirationSecs =
   const tx = readTransaction(body);
   return { tx, signers: authenticate(tx) };
 };
-const [alice, bob] = [Ed25519Account.generate(), Ed25519Account.generate()];
+const alice = Ed25519Account.generate();
+const bob = Ed25519Account.generate();
 const zero = (): bigint => 0n;
 const sequences = (pending: readonly PendingTransaction[]): bigint[] => pending.map((p) => p.tx.sequenceNumber);
 

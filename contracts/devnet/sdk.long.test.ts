@@ -206,7 +206,8 @@ describe('the unmodified SDK against the devnet', () => {
   });
 
   test('coins move by the SDK’s transfer and by 0x1::aptos_account', async () => {
-    const [alice, bob] = [await fundedAccount(devnet.aptos), Account.generate()];
+    const alice = await fundedAccount(devnet.aptos);
+    const bob = Account.generate();
     const transaction = await devnet.aptos.transferCoinTransaction({
       sender: alice.accountAddress,
       recipient: bob.accountAddress,
@@ -293,7 +294,8 @@ describe('publishing', () => {
   });
 
   test('nobody publishes under another address', async () => {
-    const [owner, eve] = [await fundedAccount(devnet.aptos), await fundedAccount(devnet.aptos)];
+    const owner = await fundedAccount(devnet.aptos);
+    const eve = await fundedAccount(devnet.aptos);
     const compiled = await buildPackage(sample, { namedAddresses: { sample: owner.accountAddress.toString() } });
     const transaction = await devnet.aptos.publishPackageTransaction({
       account: eve.accountAddress,

@@ -83,16 +83,15 @@ describe('signatures are verified', () => {
   });
 
   test("another's key does not open an account", async () => {
-    const [alice, eve] = [await fundedAccount(devnet.aptos), await fundedAccount(devnet.aptos)];
+    const alice = await fundedAccount(devnet.aptos);
+    const eve = await fundedAccount(devnet.aptos);
     expect(await post(signedBy(eve, await mint(alice)))).toEqual(invalid('INVALID_AUTH_KEY', 2));
   });
 
   test('keys of each kind that the SDK makes', async () => {
-    const [one, two, three] = [
-      Account.generate(),
-      Account.generate({ scheme: SigningSchemeInput.Secp256k1Ecdsa }),
-      Account.generate(),
-    ];
+    const one = Account.generate();
+    const two = Account.generate({ scheme: SigningSchemeInput.Secp256k1Ecdsa });
+    const three = Account.generate();
     const keys = [Ed25519PrivateKey.generate(), Ed25519PrivateKey.generate(), Ed25519PrivateKey.generate()];
     const accounts: Account[] = [
       Account.generate({ scheme: SigningSchemeInput.Ed25519, legacy: false }),

@@ -35,7 +35,8 @@ const variantNames = ['script', 'module bundle', 'entry function', 'multisig', '
  */
 export const readFunctionCall = (reader: BcsReader): { call: FunctionCall; typeArguments: readonly MoveType[] } => {
   const address = reader.bytes(32);
-  const [module, name] = [reader.string(), reader.string()];
+  const module = reader.string();
+  const name = reader.string();
   if (!isIdentifier(module) || !isIdentifier(name)) throw invalidInput('The function has a name that is no identifier');
   const typeArguments = reader.vector(() => readTypeTag(reader));
   const args = reader.vector(() => reader.lengthPrefixed());
@@ -70,7 +71,9 @@ export const readTransaction = (body: Uint8Array): SignedTransaction => {
     const sender = reader.bytes(32);
     const sequenceNumber = reader.unsigned(8);
     const { call, typeArguments } = readPayload(reader);
-    const [maxGasAmount, gasUnitPrice, expirationSecs] = [reader.unsigned(8), reader.unsigned(8), reader.unsigned(8)];
+    const maxGasAmount = reader.unsigned(8);
+    const gasUnitPrice = reader.unsigned(8);
+    const expirationSecs = reader.unsigned(8);
     const chainId = reader.u8();
     const rawBytes = body.subarray(0, body.length - reader.remaining);
     const authenticator = readAuthenticator(body.subarray(rawBytes.length));

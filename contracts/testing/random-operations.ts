@@ -65,7 +65,8 @@ const transfers = (d: Dice, s: ModelState, count: number, most: bigint): Transfe
 const soundBatch = (d: Dice, s: ModelState) => {
   const tasks = Array.from({ length: 1 + d.below(4) }, (_, i): SettledTask => {
     const credits = transfers(d, s, d.below(4), 4_000n);
-    const [dividends, treasury] = [BigInt(d.below(2_000)), BigInt(d.below(2_000))];
+    const dividends = BigInt(d.below(2_000));
+    const treasury = BigInt(d.below(2_000));
     const charge = credits.reduce((sum, t) => sum + t.amount, dividends + treasury);
     const digest = digestOf(`task ${s.nextBatch} ${i}`);
     const refund = BigInt(d.below(100));

@@ -128,7 +128,8 @@ describe('a query, enclave by enclave', () => {
       await (
         await group.aggregator()
       ).ended;
-      const [record, result] = [group.world.task(group.uid), await resultOf(group)];
+      const record = group.world.task(group.uid);
+      const result = await resultOf(group);
       expect(record.state).toBe('awaiting_settlement');
       expect(verifyResultOpening(result, record.plan!, releasedSum(record)!)).toBe(true);
       for (const [i, { values, deviation }] of readAnswers(sql, result)[0]!.sums.entries()) {

@@ -80,8 +80,11 @@ export const outcomeOf = async (
   summed: readonly bigint[],
   payloads: readonly Omit<SlicePayload, 'output'>[],
 ): Promise<AggregateOutcome | undefined> => {
-  const [training, vector, vaults] = [trainingOf(plan.compute), vectorOf(plan), payloads.length];
-  const [sums, noiseShares] = [roundedSums(plan, summed), noiseSharesOf(plan, survivors)];
+  const training = trainingOf(plan.compute);
+  const vector = vectorOf(plan);
+  const vaults = payloads.length;
+  const sums = roundedSums(plan, summed);
+  const noiseShares = noiseSharesOf(plan, survivors);
   const resultOf = (numbers: readonly bigint[]): TaskResult => ({
     ...combine(envelope, plan, numbers, vaults),
     ...(noiseShares && { noiseShares }),

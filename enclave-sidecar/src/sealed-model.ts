@@ -24,7 +24,8 @@ import { EnclaveFault } from './fault.ts';
 export type ModelKeys = ReadonlyMap<string, string>;
 
 const CIPHER = 'aes-256-gcm';
-const [NONCE_BYTES, TAG_BYTES] = [12, 16];
+const NONCE_BYTES = 12;
+const TAG_BYTES = 16;
 const NOTHING = new Uint8Array();
 
 const encrypt = (key: Uint8Array, plain: Uint8Array, aad: Uint8Array): string => {

@@ -29,7 +29,8 @@ const PROBES = 3;
 /** Lasting load counts up to this factor. Beyond it, a plan that is too slow overruns. */
 const MAX_LOAD = 1.5;
 /** A measure beyond these limits is more likely a fluke than the machine's speed. */
-const [FASTEST, SLOWEST] = [0.5, 4];
+const FASTEST = 0.5;
+const SLOWEST = 4;
 
 const cpuMs = (): number => {
   const { user, system } = process.cpuUsage();

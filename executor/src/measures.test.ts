@@ -86,7 +86,8 @@ const naive = (p: Plan, rows: readonly Row[], eligible: readonly string[]): bigi
           const bin = measure.grid.findLastIndex((value) => BigInt(value) <= total);
           numbers[offset + cell * width + Math.max(0, bin)]! += 1n;
         } else {
-          const [low, high] = [BigInt(measure.low), BigInt(measure.high)];
+          const low = BigInt(measure.low);
+          const high = BigInt(measure.high);
           numbers[offset + cell]! += total < low ? low : total > high ? high : total;
         }
       }
@@ -164,7 +165,8 @@ test('X3: one subject, added or removed, moves each part by no more than its bou
     row(s, '4', '7'),
   ]);
   const p = plan({ group: byAge, measures: [sum(-100, 50), quantile([0, 10, 500])], cellsPerSubject: 2 });
-  const [all, without] = [await run(p, rows, ['a', 'b', 'c', 'd']), await run(p, rows, ['a', 'b', 'c'])];
+  const all = await run(p, rows, ['a', 'b', 'c', 'd']);
+  const without = await run(p, rows, ['a', 'b', 'c']);
   const moved = outputParts(p).map(({ offset, length }) =>
     all.slice(offset, offset + length).reduce((sumOf, value, i) => {
       const by = value - without[offset + i]!;

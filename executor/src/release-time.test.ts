@@ -47,12 +47,14 @@ const written = async (name: string, records: number, { first = '1', spread = 1 
     `SELECT i AS subject FROM range(1, ${Math.ceil(records / 10)}) t(i)`,
   ),
 });
-const [plain, withAnn] = [await written('plain', 500), await written('ann', 900, { first: `${SECRET}`, spread: 9 })];
+const plain = await written('plain', 500);
+const withAnn = await written('ann', 900, { first: `${SECRET}`, spread: 9 });
 
 type Circumstances = Partial<typeof LIMITS & { busyMs: number; slowness: number }>;
 /** When the outcome leaves on a machine whose clock says that the work took `busyMs`. */
 const released = async (plan: Plan, files: PlanInputs, { busyMs = 0, slowness = 1, ...limits }: Circumstances = {}) => {
-  const [readings, waits] = [[0, busyMs], new Array<number>()];
+  const readings = [0, busyMs];
+  const waits = new Array<number>();
   const timer: Timer = (ms, fire) => {
     if (waits.push(ms) > 1) fire();
     return () => undefined;
@@ -133,7 +135,8 @@ test("B4: a module is held for its size band's time besides", async () => {
   const inputs = [{ kind: 'number', column: 'purchase.cents', low: 0, high: 9 }] as const;
   const plan = aComputePlan({ program: aProgram(module, [...inputs], limits), output: { ...KEEPING, names: ['a'] } });
   const heldFor = (bandSubjects: number) => released(plan, { ...plain, module, bandSubjects });
-  const [small, large] = [await heldFor(100), await heldFor(100_000)];
+  const small = await heldFor(100);
+  const large = await heldFor(100_000);
   expect(large.code).toBe('done');
   expect(large.atMs - small.atMs).toBe(programMs(limits, 100_000) - programMs(limits, 100));
 });

@@ -14,8 +14,10 @@ import { textsNs } from './scan/text-cost.ts';
 
 /** Opening the files and finding the eligible subjects, in a process that has not done so yet. */
 const OPENING_MS = 30;
-/** The time of one value of a hashed attribute, and the step to which their number is padded. */
-const [HASH_MS, HASH_STEP] = [0.012, 2_048];
+/** The time of one value of a hashed attribute. */
+const HASH_MS = 0.012;
+/** The number of those values is padded to a multiple of this. */
+const HASH_STEP = 2_048;
 
 /** A module's limits allow for slow machines already. */
 const moduleMs = ({ compute }: Plan, { shareSubjects, bandSubjects = 0 }: PlanInputs): number =>
@@ -30,7 +32,8 @@ const LAST_CLASS = 3 / 4;
  */
 export const releaseMs = (publicMs: number, busyMs: number, windowMs: number): number => {
   if (busyMs <= publicMs) return publicMs;
-  const [doubledMs, lastMs] = [publicMs * 2 ** Math.ceil(Math.log2(busyMs / publicMs)), LAST_CLASS * windowMs];
+  const doubledMs = publicMs * 2 ** Math.ceil(Math.log2(busyMs / publicMs));
+  const lastMs = LAST_CLASS * windowMs;
   return busyMs <= lastMs ? Math.min(doubledMs, lastMs) : doubledMs;
 };
 

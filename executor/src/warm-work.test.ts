@@ -10,13 +10,15 @@ import { workInWarmPod } from './warm-work.ts';
  * answer for `away`. After a name that ends in `+`, it asks the executor to run again.
  */
 const served = async (offers: readonly string[], alwaysFresh: boolean): Promise<string[]> => {
-  const [waiting, done] = [[...offers], [] as string[]];
+  const waiting = [...offers];
+  const done = [] as string[];
   const reply = async ({ round = 0 }) => {
     done.push(offers[round]!);
     return create(FinishReplySchema, offers[round]!.endsWith('+') ? { code: 'RunAgain' } : { released: true });
   };
   const getWork = async () => {
-    const [round, task] = [offers.length - waiting.length, waiting.shift()!.replace('+', '')];
+    const round = offers.length - waiting.length;
+    const task = waiting.shift()!.replace('+', '');
     if (task === 'away') throw Object.assign(new Error('no work'), { code: status.UNAVAILABLE });
     return create(WorkSchema, { task, round, module: new Uint8Array(task.startsWith('module') ? 8 : 0) });
   };

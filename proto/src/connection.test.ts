@@ -13,7 +13,9 @@ afterAll(() => {
 });
 
 const aMaster = async () => {
-  const [identity, seed, from] = [masterIdentity(0), 'ab'.repeat(32), new Date(Date.UTC(2026, 0, 1))];
+  const identity = masterIdentity(0);
+  const seed = 'ab'.repeat(32);
+  const from = new Date(Date.UTC(2026, 0, 1));
   const authority = await createAuthority(seed, identity, from, 10);
   const tls = await issueCertificate(authority, seed, identity, from, 10);
   const known = new Map([[identity, authority.certificatePem]]);

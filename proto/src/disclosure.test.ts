@@ -54,7 +54,8 @@ test.each([
 });
 
 test('M5: a disclosure opens one result to one master, and a false one blames nobody', async () => {
-  const [one, other] = [await disclosed(resultOf(honest)), await disclosed(resultOf(honest))];
+  const one = await disclosed(resultOf(honest));
+  const other = await disclosed(resultOf(honest));
   expect(await checkDisclosed(task, other.blob, one.disclosure, one.seed)).toBe('DisclosureUnfit');
   expect(await checkDisclosed(task, one.blob, one.disclosure, testKey('a stranger').seed)).toBe('DisclosureUnfit');
   for (const rubbish of [

@@ -37,7 +37,8 @@ export const honorRetryAfter = ({ patienceMs = 0, onWait, signal, clock = realCl
   let quietUntil = -Infinity;
   let guessMs = 0;
   const isRefusal = (answer: Answer): boolean => {
-    const [asked, now] = [retryAfterMsOf(answer, clock.now()), monotonic(clock)];
+    const asked = retryAfterMsOf(answer, clock.now());
+    const now = monotonic(clock);
     if (answer.status !== 429 && (answer.status !== 503 || Number.isNaN(asked))) {
       guessMs = 0;
       return false;

@@ -6,8 +6,17 @@
 import { utf8 } from '@scs/protocol/core';
 
 type Field = readonly [number: number, type: number, bytes: readonly number[]];
-const [I32, I64, BINARY, LIST, STRUCT] = [5, 6, 8, 9, 12];
-const [INT64, REQUIRED, DATA_PAGE, PLAIN, RLE, UNCOMPRESSED] = [2, 0, 0, 0, 3, 0];
+const I32 = 5;
+const I64 = 6;
+const BINARY = 8;
+const LIST = 9;
+const STRUCT = 12;
+const INT64 = 2;
+const REQUIRED = 0;
+const DATA_PAGE = 0;
+const PLAIN = 0;
+const RLE = 3;
+const UNCOMPRESSED = 0;
 const MAGIC = utf8('PAR1');
 
 const varint = (value: number): number[] =>

@@ -33,7 +33,8 @@ export const rulesPage = (map: Readonly<Record<string, Entry>>): string =>
 
 /** `page` with the rules between its markers. Throws when it has none. */
 const withRules = (page: string, rules: string): string => {
-  const [begin, end] = [page.indexOf(BEGIN), page.indexOf(END)];
+  const begin = page.indexOf(BEGIN);
+  const end = page.indexOf(END);
   if (begin < 0 || end < begin) throw new Error(`docs/reference/protocol.md lacks the lines ${BEGIN} and ${END}`);
   return `${page.slice(0, begin)}${BEGIN}\n\n${rules}\n\n${page.slice(end)}`;
 };

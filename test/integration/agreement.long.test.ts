@@ -106,7 +106,8 @@ test('N7: the master that does the effects goes in the middle of a task, and com
 });
 
 test('two masters go and come back: what was begun ends', async () => {
-  const [a, b] = [1, 2];
+  const a = 1;
+  const b = 2;
   await whileDispatched('two', () => Promise.all([group.stopMaster(a), group.stopMaster(b)]));
   await group.startMaster(a);
   await group.startMaster(b);

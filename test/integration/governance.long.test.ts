@@ -28,7 +28,8 @@ import { forgettingScenarios } from './masters/forgetting-scenarios.ts';
 import { InProcessGroup, until } from './masters/group.ts';
 import { serveEnterprise } from '../group/enterprise.ts';
 
-const [NEXT_IMAGE, COMMIT] = ['ab'.repeat(48), 'c'.repeat(40)];
+const NEXT_IMAGE = 'ab'.repeat(48);
+const COMMIT = 'c'.repeat(40);
 
 let group: InProcessGroup;
 let folder: string;
@@ -78,7 +79,8 @@ beforeAll(async () => {
   stops.push(made.remove, () => group.stop());
   const masters = await Promise.all([0, 1, 2].map((i) => group.startMaster(i)));
   kubeconfig = group.plane.user('roastery', ['system:masters']);
-  const [{ seed, publicKey, address }, result] = [actorKey('roastery'), await generateSealKey()];
+  const { seed, publicKey, address } = actorKey('roastery');
+  const result = await generateSealKey();
   await writeKeyFolder(at('keys'), {
     public: { kind: 'submitter', name: 'roastery', publicKey, address, resultKey: result.publicKey },
     secrets: { 'actor.key': seed, 'result.key': result.privateKey },

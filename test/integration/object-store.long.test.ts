@@ -109,7 +109,8 @@ describe.each([
   });
 
   test('an object in parts is read across their border, and not after it has changed', async () => {
-    const [bucket, content] = [under('parts/'), randomBytes(PART_BYTES + 9)];
+    const bucket = under('parts/');
+    const content = randomBytes(PART_BYTES + 9);
     await bucket.put('large', [content]);
     const { etag } = await bucket.stat('large');
     expect(Buffer.from(await bucket.range('large', PART_BYTES - 9, PART_BYTES + 8, etag))).toEqual(
@@ -140,7 +141,8 @@ describe.each([
         : await readFile(await parquetOf(store, select));
     const name = `March + April ${packed}.${format}`;
     await server.upload(`in/${name}`, packed ? gzipSync(content) : Buffer.from(content), packed ? 'gzip' : undefined);
-    const [said, before] = [[] as string[], await readdir(store.folders.incoming)];
+    const said = [] as string[];
+    const before = await readdir(store.folders.incoming);
     await importSources(
       store,
       [{ domain: DOMAIN, format, path: name, ...server.place }],
@@ -177,7 +179,8 @@ describe.each([
       ask,
       limit: 100n,
     });
-    const [place, people] = [new BucketBackupStorage(under('v/'), 'backup/'), ['ann', 'bob']];
+    const place = new BucketBackupStorage(under('v/'), 'backup/');
+    const people = ['ann', 'bob'];
 
     const lost = await start('a');
     await fill(lost, people.map(bought), people.map(granted));
@@ -199,7 +202,9 @@ describe.each([
   });
 
   test('J3: large rows of a join go sealed through the bucket, which the joiner must be permitted to read', async () => {
-    const [plan, birch, bucket] = [liftPlan(128), vaultNames[1]!, under('rows/')];
+    const plan = liftPlan(128);
+    const birch = vaultNames[1]!;
+    const bucket = under('rows/');
     const subjects = joins.liftSubjects.with(1, joins.bought(400, 8000));
     await using group = await joins.startJoin(plan);
     const [, lacking] = await Promise.all(subjects.map((own, member) => joins.startSide(group, plan, member, own)));

@@ -102,7 +102,8 @@ const vaultObject = (namespace = 'alder', name = 'patients') =>
 
 /** Does what the agent and the kubelet do once the manifest is there. */
 const runVault = async (namespace: string, vault: string, table: string): Promise<Reconcile> => {
-  const [enterprise, pod] = [actorKey(namespace), at(`${namespace}-vault-${vault}-0`)];
+  const enterprise = actorKey(namespace);
+  const pod = at(`${namespace}-vault-${vault}-0`);
   const current = () => vaultObject(namespace, vault);
   const { spec } = await until('the manifest is applied', current, PATIENCE_MS);
   const catalogue = await until('the table is in force', () => {

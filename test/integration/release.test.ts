@@ -100,7 +100,8 @@ if (LONG_RUN)
     expect(read('kit/contracts/set-up.mjs').match(/@initia|libcompiler|koffi/)).toBeNull();
     const devnet = await startDevnet();
     onTestFinished(() => devnet.stop());
-    const [chainUrl, publisherKey] = [`${devnet.url}/v1`, testKey('publisher').seed];
+    const chainUrl = `${devnet.url}/v1`;
+    const publisherKey = testKey('publisher').seed;
     mkdirSync(join(out, 'publisher'));
     writeFileSync(join(out, 'publisher/account.key'), publisherKey);
     await there(

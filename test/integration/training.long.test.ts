@@ -98,7 +98,8 @@ beforeAll(async () => {
   stops.push(made.remove, () => group.stop());
   await Promise.all([0, 1, 2].map((i) => group.startMaster(i)));
   kubeconfig = group.plane.user('roastery', ['system:masters']);
-  const [{ seed, publicKey, address }, result] = [actorKey('roastery'), await generateSealKey()];
+  const { seed, publicKey, address } = actorKey('roastery');
+  const result = await generateSealKey();
   await writeKeyFolder(at('keys'), {
     public: { kind: 'submitter', name: 'roastery', publicKey, address, resultKey: result.publicKey },
     secrets: { 'actor.key': seed, 'result.key': result.privateKey },

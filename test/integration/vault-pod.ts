@@ -60,7 +60,8 @@ export const startVault = async (group: InProcessGroup, pod: string, extensions:
   };
   const child = spawn(process.execPath, [program], { env, stdio: ['ignore', 'pipe', 'inherit'] });
   onTestFinished(() => void child.kill('SIGKILL'));
-  const [log, ended] = [text(child.stdout), once(child, 'exit')];
+  const log = text(child.stdout);
+  const ended = once(child, 'exit');
   return {
     program,
     listen: listen!,
@@ -77,7 +78,8 @@ export const startVault = async (group: InProcessGroup, pod: string, extensions:
 /** `listen` gives the Vault's address once it runs. */
 export const agentOf = (group: InProcessGroup, listen: () => string | undefined): VaultContext => {
   const { admin: cluster, genesis, genesisDigest } = group;
-  const [alder, masters] = [actorKey('alder'), group.mastersFor('alder')];
+  const alder = actorKey('alder');
+  const masters = group.mastersFor('alder');
   onTestFinished(() => masters.close());
   const healthOf = vaultHealth(
     { genesis, address: alder.address, tls: group.tlsOf('alder') },

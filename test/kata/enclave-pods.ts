@@ -22,7 +22,8 @@ const config = {
   }),
   guest: guestAnnotations(Buffer.from('initdata')),
 };
-const [enterprise, task] = [`0x${'a1'.repeat(32)}`, '0b5e7c1a-93f4-4d28-a6b0-7f1c2e9d8a34'];
+const enterprise = `0x${'a1'.repeat(32)}`;
+const task = '0b5e7c1a-93f4-4d28-a6b0-7f1c2e9d8a34';
 const slice = { namespace: 'alder', role: 'slice', vault: 'shoppers', task, subjects: 2 ** 20 } as const;
 const aggregator = { namespace: 'alder', role: 'aggregator', vault: undefined, task } as const;
 const podOf = (part: Parameters<typeof slicePodSpec>[0]) =>

@@ -49,7 +49,8 @@ const MISMATCH = {
 test("a study is approved only as planned with the Vault's tables", async () => {
   const { approvals, exactCount } = await aHospital(PEOPLE, MANIFEST);
   const cohort = { sql: `SELECT subject, count(*) > 1 AS several ${ROWS} GROUP BY 1` };
-  const [own, other] = [await aStudy(cohort), await aStudy(cohort, ONE_DRUG)];
+  const own = await aStudy(cohort);
+  const other = await aStudy(cohort, ONE_DRUG);
   await approvals.decide(own.decision);
   await expect(approvals.decide(other.decision)).rejects.toMatchObject(MISMATCH);
   expect([await exactCount(own.size), await exactCount(other.size)]).toEqual([235, 'ApprovalPending']);
@@ -57,7 +58,8 @@ test("a study is approved only as planned with the Vault's tables", async () => 
 
 test("a text is added, approved and renewed only as planned with the Vault's tables", async () => {
   const { approvals, exactCount } = await aHospital(PEOPLE, MANIFEST);
-  const [own, other] = [await plannedText(COUNT), await plannedText(COUNT, ONE_DRUG)];
+  const own = await plannedText(COUNT);
+  const other = await plannedText(COUNT, ONE_DRUG);
   await approvals.decide(adding(own));
   expect(await exactCount(other)).toBe('ApprovalPending');
   const before = approvals.requests;

@@ -30,7 +30,8 @@ const LAPLACE_BELOW = 0.755;
  * difference. `noise` has the samples of all numbers of one part.
  */
 const lossOfPart = (noise: readonly number[], difference: readonly number[]): LossEstimate => {
-  const [absolute, square] = [meanAbsolute(noise), dot(noise, noise) / noise.length];
+  const absolute = meanAbsolute(noise);
+  const square = dot(noise, noise) / noise.length;
   const isLaplace = absolute / Math.sqrt(square) < LAPLACE_BELOW;
   const rho = isLaplace
     ? (sum(difference.map(Math.abs)) * Math.asinh(1 / absolute)) ** 2 / 2
@@ -139,7 +140,8 @@ const leakOf = (meters: readonly LossMeter[], chargedRho: number): string | unde
     const flaw = readings.find((reading) => typeof reading === 'string');
     if (flaw !== undefined) return flaw;
     const { rho, variance } = combined(readings.filter((reading) => typeof reading !== 'string'));
-    const [ratio, deviation] = [rho / chargedRho, Math.sqrt(variance) / chargedRho];
+    const ratio = rho / chargedRho;
+    const deviation = Math.sqrt(variance) / chargedRho;
     if (ratio + 3 * deviation < TOLERANCE) return undefined;
     if ((ratio - 4.5 * deviation > 1 && batch >= MIN_BATCHES_OF_A_LEAK) || batch === MAX_BATCHES)
       return `rho is ${rho.toPrecision(3)}, and ${chargedRho} was charged`;

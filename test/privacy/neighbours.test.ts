@@ -147,7 +147,8 @@ if (LONG_RUN)
   ])('a Vault where %s is found out', async (fault, kind, event, told) => {
     const pair: Neighbours = { kind, sides: [coffees('COFFEE'), coffees(kind === 'no records' ? undefined : 'TEAS')] };
     const keeps = fault.includes('audience');
-    const [questions, control] = [[whoBuysCoffee(event, keeps)], `${kind}, ${event}, ${keeps}`];
+    const questions = [whoBuysCoffee(event, keeps)];
+    const control = `${kind}, ${event}, ${keeps}`;
     if (!controls.has(control)) controls.set(control, (await audit(pair, questions)).leak);
     expect(controls.get(control)).toBeUndefined();
     expect((await audit(pair, questions, faults[fault])).leak ?? '').toContain(told);

@@ -56,7 +56,8 @@ export const audit = async (
   cleanup.defer(() => one.close());
   const other = await WholeTasks.open(sides[1], shared);
   cleanup.defer(() => other.close());
-  const [losses, seeds] = [new Map<string, number>(), new Set<string>()];
+  const losses = new Map<string, number>();
+  const seeds = new Set<string>();
   const lossOf = (first: AuditAnswer, second: AuditAnswer): number | string => {
     const problem = seedProblem(seeds, first) ?? seedProblem(seeds, second);
     if (problem !== undefined || !first.release || !second.release) return problem ?? 0;

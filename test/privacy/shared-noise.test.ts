@@ -19,7 +19,8 @@ import { copyOf, titled, type AuditQuestion } from './questions.ts';
 describe('B9: shared noise, whoever asks', () => {
   /** The first two shops have two Vaults each. One Vault may drop out. */
   const vaults = vaultsOfShops([2, 2, 1, 1, 1, 1]);
-  const [QUORUM, MOST_VAULTS] = [7, 2];
+  const QUORUM = 7;
+  const MOST_VAULTS = 2;
   const questions = titled(
     'two cells of three, with a sum and a mean',
     'a quantile',

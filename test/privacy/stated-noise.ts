@@ -64,10 +64,12 @@ const mechanismsOf = (plan: Plan): readonly Mechanism[] => {
 
 /** The offsets are counted here, so no two runs can have the same key. */
 export const runsOf = (plan: Plan, vault: string): readonly NoisedRun[] => {
-  const [parts, shares] = [outputParts(plan), sharedRuns(plan)];
+  const parts = outputParts(plan);
+  const shares = sharedRuns(plan);
   let end = 0;
   return mechanismsOf(plan).map((mechanism, i) => {
-    const [{ length }, shared] = [parts[i]!, shares[i]];
+    const { length } = parts[i]!;
+    const shared = shares[i];
     const run = { ...mechanism, offset: end, length, shift: 0n };
     end += length;
     if (!shared) return run;

@@ -10,7 +10,8 @@ import { checkModel } from '@scs/operator/internal/master/log/testing/model.ts';
 const { values } = parseArgs({
   options: { seeds: { type: 'string', default: '1000' }, start: { type: 'string', default: '1' } },
 });
-const [seeds, start] = [Number(values.seeds), Number(values.start)];
+const seeds = Number(values.seeds);
+const start = Number(values.start);
 if (!Number.isSafeInteger(seeds) || !Number.isSafeInteger(start) || seeds < 0)
   throw new Error('--seeds and --start take whole numbers');
 

@@ -138,7 +138,8 @@ describe('Tasks and budget', () => {
     const [before] = forecast(await prepared(vaults, BY_BRAND));
     const { statements } = await asked(vaults, BY_BRAND);
     const [after] = forecast(await prepared(vaults, BY_BRAND));
-    const [unknown, known] = [before!.columns[0]!.sums[0]!, after!.columns[0]!.sums[0]!];
+    const unknown = before!.columns[0]!.sums[0]!;
+    const known = after!.columns[0]!.sums[0]!;
     expect(unknown.halfWidth).toBeUndefined();
     const { low, high } = statements[0]!.result.rows[0]![1]!.interval!;
     expect(known.halfWidth! / ((high - low) / 2)).toSatisfy((ratio: number) => ratio > 0.6 && ratio < 1.4);
@@ -153,8 +154,10 @@ describe('Tasks and budget', () => {
   });
 
   test('a bound that noise hides is guessed, and the answer says so first, also when it is stored', async () => {
-    const [vaults, text] = [newVaults(), 'SELECT sum(spend) FROM purchase WHERE spend > 1000000'];
-    const [paid, stored] = [await asked(vaults, text), await asked(vaults, text)];
+    const vaults = newVaults();
+    const text = 'SELECT sum(spend) FROM purchase WHERE spend > 1000000';
+    const paid = await asked(vaults, text);
+    const stored = await asked(vaults, text);
     expect(stored.paid).toEqual([]);
     for (const answer of [paid, stored]) expect(answerLines(answer, NOW)[0]).toContain('find a bound for sum(spend)');
     const byHand = await asked(vaults, text, { bounds: new Map([['sum(spend)', 10_000]]) });
@@ -214,7 +217,8 @@ if (LONG_RUN)
       expect(rows).toHaveLength(10 * truth.length);
       for (const column of [2, 3, 4, 5]) {
         const held = rows.filter((row, i) => {
-          const [{ low, high }, value] = [row[column]!.interval!, Number(truth[i % truth.length]![column])];
+          const { low, high } = row[column]!.interval!;
+          const value = Number(truth[i % truth.length]![column]);
           return low <= value && value <= high;
         });
         expect(held.length / rows.length, `column ${column}`).toBeGreaterThanOrEqual(0.94);

@@ -60,13 +60,15 @@ const rowConditions = ({ pick, int }: Random): (() => string)[] => {
 
 export const conditionOf = (random: Random, leaves: Vocabulary['conditions'], depth = 2): string => {
   if (depth === 0 || random.chance(0.55)) return random.pick(leaves)();
-  const [a, b] = [conditionOf(random, leaves, depth - 1), conditionOf(random, leaves, depth - 1)];
+  const a = conditionOf(random, leaves, depth - 1);
+  const b = conditionOf(random, leaves, depth - 1);
   return random.pick([`(${a} AND ${b})`, `(${a} OR ${b})`, `NOT (${a})`, `(${a}) IS NOT TRUE`]);
 };
 
 export const numberOf = (random: Random, words: Vocabulary, depth = 2): string => {
   if (depth === 0 || random.chance(0.5)) return random.pick(words.numbers);
-  const [a, b] = [numberOf(random, words, depth - 1), numberOf(random, words, depth - 1)];
+  const a = numberOf(random, words, depth - 1);
+  const b = numberOf(random, words, depth - 1);
   return random.pick([
     `(${a} + ${b})`,
     `(${a} - ${b} * 2)`,

@@ -18,7 +18,8 @@ import { expectSameResult } from './same-result.ts';
 import { groupOf, referenceOf, snapshotOf, somePurchases, type Reference } from './purchases.ts';
 
 const STATEMENTS = Number(process.env['SCS_TEST_STATEMENTS'] ?? soak({ short: 120, long: 200 }));
-const [weekly, daily] = [aSqlCatalogue(), aSqlCatalogue({ minimumDays: 1 })];
+const weekly = aSqlCatalogue();
+const daily = aSqlCatalogue({ minimumDays: 1 });
 let snapshot: TestSnapshot;
 let reference: Reference;
 beforeAll(async () => {

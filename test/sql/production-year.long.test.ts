@@ -13,8 +13,9 @@ import { compared } from './coverage.ts';
 import { groupOf, snapshotOf, somePurchases } from './purchases.ts';
 import { multiplied, Submitter } from './spending.ts';
 
-/** Each of these people counts so many times. */
-const [PEOPLE, TIMES] = [500, 200];
+const PEOPLE = 500;
+/** Each person counts so many times. */
+const TIMES = 200;
 /** Each quarter has a budget of its own. */
 const MONTHS = 12;
 const SIZE_BAND = 2;
@@ -34,7 +35,8 @@ const questionsOn = (month: number): readonly string[] => [
 const A_QUARTER = 3 * questionsOn(0).length;
 
 test("B1, B4: one submitter's share pays for five questions on each month, by --questions", async () => {
-  const [catalogue, postgres] = [aSqlCatalogue(), await loadPostgres()];
+  const catalogue = aSqlCatalogue();
+  const postgres = await loadPostgres();
   using snapshot = await snapshotOf(catalogue, somePurchases(PEOPLE));
   const group = groupOf(catalogue, multiplied(snapshot, TIMES), privacy.minimumResultCardinality);
   const submitter = new Submitter({ ...aPolicy(), privacy }, SIZE_BAND);

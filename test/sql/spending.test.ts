@@ -237,7 +237,9 @@ test('K1: an expensive report is quoted at its higher price, and one beyond the 
     const report = reportOf(sums.map((sum) => `SELECT ${sum} AS part FROM retail.purchase;`).join('\n'));
     return submitter.quote(report, { budget: 10, bounds: { part: 1 } }, groups.many.runner({ seed: 1 }));
   };
-  const [ordinary, expensive, tooExpensive] = [await quote(1), await quote(6), await quote(50)];
+  const ordinary = await quote(1);
+  const expensive = await quote(6);
+  const tooExpensive = await quote(50);
   expect([ordinary.obstacle, expensive.obstacle]).toEqual([undefined, undefined]);
   expect(expensive.cost().price).toBeGreaterThan(ordinary.cost().price);
   expect(tooExpensive.obstacle?.message).toMatch(

@@ -36,7 +36,8 @@ export const ownQuestion = async (
   isEmbedded = true,
 ): Promise<string> => {
   const { group, as } = scenario;
-  const [kubectl, kubeconfig] = [await ensureKubectl(), join(group.folder, 'roastery.kubeconfig')];
+  const kubectl = await ensureKubectl();
+  const kubeconfig = join(group.folder, 'roastery.kubeconfig');
   copyFileSync(as.roastery, kubeconfig);
   copyFileSync(as.stranger, join(group.folder, 'stranger.kubeconfig'));
   // A tour keeps the reader's edits.

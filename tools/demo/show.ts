@@ -45,7 +45,8 @@ const install = async (context: string | undefined, records: Promise<unknown>): 
 };
 
 const askReport = async (scenario: DemoScenario): Promise<void> => {
-  const [kubectl, manifest] = [await kubectlOf(scenario.as.roastery), reportManifest()];
+  const kubectl = await kubectlOf(scenario.as.roastery);
+  const manifest = reportManifest();
   title('kubectl apply -f -: two questions in one Task');
   say(manifest);
   const { status } = await step('the signer finds the bounds, asks, and verifies the result', async () => {

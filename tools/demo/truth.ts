@@ -94,7 +94,8 @@ export const compareOnTables = (creation: string, answers: readonly SqlAnswer[])
         rows.flatMap((row) => {
           const cell = cellName(columns.filter(({ noised }) => !noised).map(({ name }) => row[name]));
           return columns.flatMap(({ name: column }, i) => {
-            const [number, exact] = [row[column], truth.get(cell)?.[i]];
+            const number = row[column];
+            const exact = truth.get(cell)?.[i];
             if (typeof number !== 'object' || number === null) return [];
             // An open interval would hold any truth.
             return [

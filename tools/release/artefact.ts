@@ -37,7 +37,8 @@ export const folderEntries = (folder: string, at: string): TarEntry[] =>
     .filter((name) => !/^\.|^build$|\.log$/.test(name))
     .filter((name) => !name.endsWith('.ts') || folder.startsWith('examples/'))
     .flatMap((name) => {
-      const [file, path] = [join(repository, folder, name), `${at}/${name}`];
+      const file = join(repository, folder, name);
+      const path = `${at}/${name}`;
       return statSync(file).isDirectory() ? folderEntries(join(folder, name), path) : [{ path, mode: 0o644, file }];
     });
 

@@ -59,7 +59,8 @@ export const signAdHoc = (unsigned: Buffer, identifier: string): Buffer => {
   if (commands.some((at) => unsigned.readUInt32LE(at) === LC_CODE_SIGNATURE))
     throw new Error('The program is signed already.');
   const end = HEADER + unsigned.readUInt32LE(20);
-  const [text, linkEdit] = [segment('__TEXT'), segment('__LINKEDIT')];
+  const text = segment('__TEXT');
+  const linkEdit = segment('__LINKEDIT');
   const firstSection = unsigned.readUInt32LE(text + 120);
   if (end + 16 > firstSection) throw new Error('The program has no room for another load command.');
 

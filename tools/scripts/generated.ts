@@ -30,7 +30,8 @@ const filesOf = (folder: string): string[] =>
 /** Names of the files that only one of two folders has, or that differ. */
 const differing = (wanted: string, present: string): string[] =>
   [...new Set([...filesOf(wanted), ...filesOf(present)])].filter((name) => {
-    const [a, b] = [join(wanted, name), join(present, name)];
+    const a = join(wanted, name);
+    const b = join(present, name);
     return !existsSync(a) || !existsSync(b) || !readFileSync(a).equals(readFileSync(b));
   });
 

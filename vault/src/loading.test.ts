@@ -79,7 +79,8 @@ const aLoader = (current: () => readonly Source[], log = silent): SourceLoader =
 const load = async (
   between: () => Promise<void> | void = () => undefined,
 ): Promise<readonly (string | undefined)[]> => {
-  const [loader, said] = [aLoader(() => sources), [] as string[]];
+  const loader = aLoader(() => sources);
+  const said = [] as string[];
   for (await loader.readDue(); loader.problem; await loader.readDue()) {
     said.push(`${loader.problem.reason}: ${loader.problem.message}`);
     await between();
@@ -160,7 +161,8 @@ test('the log has no counts and no rows of revocations', async () => {
 
 test('the owner sees counts and the rows that were left out, and the log sees neither', async () => {
   await writeFile(join(folder, 'a.csv'), 'subject,purchase.day,op\nann,2017-03-01,D\nbob,never,U\n');
-  const [log, said] = [memoryLogger(), [] as string[]];
+  const log = memoryLogger();
+  const said = [] as string[];
   const skipping: Source = { ...sources[0]!, mapping: { ...mapping, unmatched: 'skip' } };
   await aLoader(() => [skipping], log).readAll((line) => void said.push(line));
   expect(said.join('\n')).toMatch(/1 updates and 1 deletions.*left out: 1 rows, first row 2.*done: 1 rows/s);

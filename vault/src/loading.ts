@@ -141,7 +141,8 @@ export class SourceLoader {
     return (this.#states?.some(isUnread) ?? true) ? IMPORTING : undefined;
   }
   get report(): SourcesReport | undefined {
-    const [states, now] = [this.#states, this.#options.now()];
+    const states = this.#states;
+    const now = this.#options.now();
     const digest = digestOf(states?.map(({ source }) => source) ?? []);
     return states && { digest, sources: states.map((state) => statusOf(state, now)) };
   }
@@ -159,7 +160,8 @@ export class SourceLoader {
   #readThose(isWanted: (state: SourceState) => boolean, request?: ReadRequest): Promise<void> {
     return this.#turns.run(async () => {
       const { store, signal } = this.#options;
-      const [before, states] = [this.#states, await this.#following.run(() => this.#follow())];
+      const before = this.#states;
+      const states = await this.#following.run(() => this.#follow());
       await this.#saveDeadlines(states);
       const { confirm } = request ?? {};
       if (confirm !== undefined && !states.some(({ source }) => sourceNameOf(source) === confirm))
@@ -180,7 +182,8 @@ export class SourceLoader {
     const { store, sources, now } = this.#options;
     const states: SourceState[] = [];
     for (const source of sources()) {
-      const [given, digest] = [sourceNameOf(source), digestOf(source)];
+      const given = sourceNameOf(source);
+      const digest = digestOf(source);
       const twins = states.filter((state) => sourceNameOf(state.source) === given).length;
       const name = twins === 0 ? given : `${given} (${twins + 1})`;
       const known = this.#states?.find((state) => state.name === name && state.digest === digest);
@@ -201,7 +204,8 @@ export class SourceLoader {
     const { store, catalogues, places, log, now, signal } = this.#options;
     const { source, digest } = state;
     const isConfirmed = request?.confirm === sourceNameOf(source);
-    const [began, delivered] = [now(), [] as Delivered[]];
+    const began = now();
+    const delivered = [] as Delivered[];
     const progress: Progress = (line, { logged } = {}) => {
       signal.throwIfAborted();
       request?.say(line);

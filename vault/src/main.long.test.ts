@@ -111,7 +111,8 @@ test('serves its enterprise only, takes records and consents, tells a subject, a
   await expect.poll(() => fetched('/readyz'), { timeout: 150_000 }).toBe(200);
   expect(await fetched('/livez')).toBe(200);
   expect(await fetched('/metrics')).toBe(200);
-  const [own, foreign] = [clientOf('alder'), clientOf('birch')];
+  const own = clientOf('alder');
+  const foreign = clientOf('birch');
   const health = await own.health({});
   expect(health).toMatchObject({
     ready: true,

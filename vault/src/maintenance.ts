@@ -206,7 +206,8 @@ export class Maintenance {
       this.#failures.delete(what);
     } catch (error) {
       const times = (before?.times ?? 0) + 1;
-      const [code, why] = [errorCode(error), safeMessageOf(error)];
+      const code = errorCode(error);
+      const why = safeMessageOf(error);
       const warning = what === 'keys' && error instanceof KeyError ? ` ${KEY_WARNING}` : '';
       this.#failures.set(what, {
         health: { reason: REASONS[what], message: `${code}: ${why}. It is tried again.${warning}` },

@@ -33,7 +33,8 @@ export const openVault = async (config: VaultConfig, log: Logger, callbacks: Sto
   const { environment: env, manifest } = config;
   const at = { folder: env.SCS_DATA, vault: env.SCS_VAULT };
   const keeperOf = (folder: string): KeyManager => new KeyManager(folder, keyRingOf(config));
-  const [keyManager, place] = [keeperOf(at.folder), backupStorageOf(config)];
+  const keyManager = keeperOf(at.folder);
+  const place = backupStorageOf(config);
   const lastRestore = await restoreOnRequest({
     ...at,
     requestFolder: dirname(env.SCS_VAULT_SPEC),

@@ -83,7 +83,8 @@ const disclosureFor = async (
   genesis: Genesis,
   disclose: boolean,
 ) => {
-  const [keys, holder] = [keysOf(invocation), resultHolderOf(task, round)];
+  const keys = keysOf(invocation);
+  const holder = resultHolderOf(task, round);
   if (target === 'slice' || !holder || (await readPublicFile(keys)).resultKey !== task.spec.resultKey) return undefined;
   const proof = await (holder === task.metadata.name
     ? readProof(kube, holder, invocation.signal)
@@ -102,7 +103,8 @@ const disclosureFor = async (
 export const signChallenge = async (invocation: Invocation, name: string, objection: Objection): Promise<Challenge> => {
   const asked = parseChallengeRequest(objection);
   const keys = keysOf(invocation);
-  const [seed, { address }] = [await readSeed(keys, 'actor.key'), await readPublicFile(keys)];
+  const seed = await readSeed(keys, 'actor.key');
+  const { address } = await readPublicFile(keys);
   const kube = connect(invocation);
   const genesis = await withCurrentMasters(invocation, (await findGenesis(invocation, () => kube)).genesis);
   const task = await waitForResult(invocation, kube, name, asked.round);

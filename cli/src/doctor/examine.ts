@@ -22,8 +22,10 @@ export const examine = async (
   invocation: Invocation,
   namespace: string,
 ): Promise<readonly HealthStatus[] | undefined> => {
-  const [config, kube] = [kubeConfig(invocation), connect(invocation)];
-  const [core, ask] = [config.makeApiClient(CoreV1Api), apiCaller(invocation.signal, config)];
+  const config = kubeConfig(invocation);
+  const kube = connect(invocation);
+  const core = config.makeApiClient(CoreV1Api);
+  const ask = apiCaller(invocation.signal, config);
   const ours = { namespace, labelSelector: 'app.kubernetes.io/part-of=symphony' };
   const [accounts, pods, claims, events] = await Promise.all([
     ask(`the service accounts of ${namespace}`, () => core.listNamespacedServiceAccount(ours)),

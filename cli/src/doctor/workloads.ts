@@ -32,7 +32,8 @@ export const troubleOf = (pod: V1Pod, all: Pick<Workloads, 'events'>): string | 
 const podFindings = (all: Workloads): readonly HealthStatus[] =>
   all.pods.flatMap((pod): HealthStatus[] => {
     if (isReady(pod) || pod.status?.phase === 'Succeeded' || pod.metadata?.deletionTimestamp) return [];
-    const [name, trouble] = [`pod/${pod.metadata?.name}`, troubleOf(pod, all)];
+    const name = `pod/${pod.metadata?.name}`;
+    const trouble = troubleOf(pod, all);
     if (programOf(pod) === 'scs-rollout' && pod.status?.containerStatuses?.every(({ state }) => state?.running))
       return [{ name, mood: 'waiting', message: 'It waits until all masters are up to date and ready.' }];
     // Slices come and go with their tasks, which report what became of them.

@@ -130,7 +130,8 @@ export interface ParsedCatalogueChanges {
 }
 export const readChanges = (yaml: ParsedYaml): ParsedCatalogueChanges => {
   const entries = entriesOf(yaml, 'changes', CatalogueChange);
-  const [changes, malformed] = [wellFormed(entries).flatMap(expandTransitions), schemaFaults(ChangeFile, yaml)];
+  const changes = wellFormed(entries).flatMap(expandTransitions);
+  const malformed = schemaFaults(ChangeFile, yaml);
   return {
     changes,
     isWellFormed: malformed.length === 0,

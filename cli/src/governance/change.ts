@@ -136,9 +136,11 @@ const fromFile = async (invocation: Invocation<'file', 'close-epoch'>): Promise<
 
 /** Throws UsageError and ScsError. */
 export const changeOf = async (invocation: InvocationOf<typeof CHANGE_OPTIONS>): Promise<ProposedChange> => {
-  const [usage, version] = [invocation.text('replenish'), invocation.text('protocol')];
+  const usage = invocation.text('replenish');
+  const version = invocation.text('protocol');
   const filed = invocation.text('file') !== undefined && (await fromFile(invocation));
-  const [policy, closeEpoch] = [policyChange(invocation), invocation.flag('close-epoch')];
+  const policy = policyChange(invocation);
+  const closeEpoch = invocation.flag('close-epoch');
   const changes = [
     policy && {
       ...policy,

@@ -44,7 +44,9 @@ const timeOf = ({ text, now }: Invocation<'at'>): number => {
 /** Prints all checks, and then throws ScsError if any failed. */
 export const checkMachine = async (path: string, invocation: Invocation<'collateral' | 'at'>): Promise<void> => {
   const { text, out } = invocation;
-  const [time, folder, genesisFile] = [timeOf(invocation), text('collateral') ?? dirname(path), text('genesis')];
+  const time = timeOf(invocation);
+  const folder = text('collateral') ?? dirname(path);
+  const genesisFile = text('genesis');
   const evidence = await readEvidence(path);
   const files = await filesIn(folder).catch((cause: unknown) =>
     Promise.reject(fileReadError(cause, folder, 'a folder of collateral')),

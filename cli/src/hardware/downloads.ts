@@ -59,7 +59,8 @@ const fromIntel = ({ fmspc, authority }: TdxPlatform): readonly string[] => {
 
 export const downloadsFor = (attestation: Attestation): readonly string[] => {
   const raw = fromHex(attestation.report);
-  const [report, quote] = [parseSnpReport(raw), parseTdxQuote(raw)];
+  const report = parseSnpReport(raw);
+  const quote = parseTdxQuote(raw);
   if (report) return productsOf(report).flatMap((product) => fromAmd(report, product));
   const platform = quote && platformOf(quote);
   return platform ? fromIntel(platform) : [];

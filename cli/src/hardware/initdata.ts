@@ -68,7 +68,8 @@ export const writeInitdata = async (
   images: readonly string[],
   { required, text, err }: Invocation<'policy' | 'registry-ca' | 'registry-proxy'>,
 ): Promise<void> => {
-  const [path, authority] = [required('policy'), text('registry-ca')];
+  const path = required('policy');
+  const authority = text('registry-ca');
   const policy = await readText(path, 'a policy in Rego');
   const authorities =
     authority === undefined ? [] : pemsIn((await readText(authority, 'certificates in PEM')).replaceAll('\r', ''));

@@ -82,7 +82,8 @@ export const statusOf = async (
   invocation: Invocation,
   spec: RegistrationSpec,
 ): Promise<RegistrationStatus | undefined> => {
-  const [name, object] = [registrationName(spec), z.object({ status: RegistrationStatus.optional() })];
+  const name = registrationName(spec);
+  const object = z.object({ status: RegistrationStatus.optional() });
   const asked = requestClusterObject(invocation, `registration ${name}`, object, (api) =>
     api.getClusterCustomObject({ ...KIND, name }),
   );

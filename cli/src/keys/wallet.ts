@@ -53,7 +53,8 @@ export const openWallet = async (invocation: Invocation<'wallet-secret'>): Promi
   if (folder && secret) throw new UsageError('--keys and --wallet-secret name two wallets. Give one.');
   if (folder) return fromFolder(folder);
   if (secret) return fromSecret(secret, connect(invocation));
-  const [key, keys] = [invocation.variable('SCS_WALLET_KEY'), invocation.variable('SCS_KEYS')];
+  const key = invocation.variable('SCS_WALLET_KEY');
+  const keys = invocation.variable('SCS_KEYS');
   if (key && keys)
     throw new ScsError('WalletAmbiguous', '$SCS_WALLET_KEY and $SCS_KEYS name two wallets. Unset one, or give --keys.');
   if (key) return fromSeed(seedOf(key, '$SCS_WALLET_KEY'));

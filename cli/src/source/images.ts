@@ -33,7 +33,8 @@ const invalid = (file: string, why: string): ScsError =>
   new ScsError('ImageInvalid', `${file} is not an image as make images writes it: ${why}.`);
 
 const smallFiles = async (tar: Readable, file: string): Promise<ReadonlyMap<string, Buffer>> => {
-  const [files, entries] = [new Map<string, Buffer>(), extract()];
+  const files = new Map<string, Buffer>();
+  const entries = extract();
   tar.on('error', (cause) => entries.destroy(cause)).pipe(entries);
   try {
     for await (const entry of entries)

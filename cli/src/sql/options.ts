@@ -51,7 +51,8 @@ export const MANIFEST_ACCURACY_OPTIONS = {
 
 /** The statement, or the statements of `-f`. Throws ScsError. */
 export const sourceOption = async (invocation: Invocation<'file'>, command: string): Promise<SqlSource> => {
-  const [file, text] = [invocation.text('file'), invocation.positionals[0]];
+  const file = invocation.text('file');
+  const text = invocation.positionals[0];
   if ((file === undefined) === (text === undefined))
     throw new UsageError(`Give one statement in quotes, or -f FILE. See kubectl symphony ${command} --help.`);
   if (text !== undefined) return { text, name: 'The statement' };

@@ -84,7 +84,8 @@ describe('kubectl symphony resolve --catalogue', () => {
   const folder = mkdtempSync(join(tmpdir(), 'scs-catalogue-'));
   afterAll(() => rmSync(folder, { recursive: true }));
   const resolve = async (change: (text: string) => string = (text) => text) => {
-    const [genesis, catalogue] = [join(folder, 'genesis.bin'), join(folder, 'catalogue.yaml')];
+    const genesis = join(folder, 'genesis.bin');
+    const catalogue = join(folder, 'catalogue.yaml');
     writeFileSync(genesis, encodeGenesis(aGenesis()));
     writeFileSync(catalogue, change(read('retail/catalogue.yaml')));
     return symphony([

@@ -30,7 +30,8 @@ export const symphony = async (
   args: readonly string[],
   { environment = {}, now = NOW, signal, input = '', ask, typed, onOut }: RunOptions = {},
 ): Promise<CliRun> => {
-  const [out, err]: [string[], string[]] = [[], []];
+  const out: string[] = [];
+  const err: string[] = [];
   const code = await run(args, {
     out: (line) => {
       out.push(line);

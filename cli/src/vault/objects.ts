@@ -64,10 +64,13 @@ export const vaultObjects = (invocation: Invocation, name: string): VaultObjects
   const config = ownKubeConfig(invocation);
   const namespace =
     invocation.text('namespace') ?? config.getContextObject(config.getCurrentContext())?.namespace ?? 'default';
-  const [objects, core] = [config.makeApiClient(CustomObjectsApi), config.makeApiClient(CoreV1Api)];
+  const objects = config.makeApiClient(CustomObjectsApi);
+  const core = config.makeApiClient(CoreV1Api);
   const ask = apiCaller(invocation.signal, config);
   const vault = { group: GROUP, version: VERSION, plural: 'vaults', namespace, name };
-  const [what, pod, claim] = [`Vault ${namespace}/${name}`, `vault-${name}-0`, `data-vault-${name}-0`];
+  const what = `Vault ${namespace}/${name}`;
+  const pod = `vault-${name}-0`;
+  const claim = `data-vault-${name}-0`;
   const patch = async (body: object): Promise<void> => {
     await ask(what, () => objects.patchNamespacedCustomObject({ ...vault, body }, merge));
   };

@@ -41,7 +41,8 @@ export const typeTagBytes = (type: MoveType): Uint8Array => {
 
 export const readStructTag = (reader: BcsReader, depth = 0): StructType => {
   const address = addressText(reader.bytes(32));
-  const [module, name] = [reader.string(), reader.string()];
+  const module = reader.string();
+  const name = reader.string();
   if (!isIdentifier(module) || !isIdentifier(name))
     throw new MoveTypeError('A type tag names something that is no identifier');
   const args = reader.vector(() => readTypeTag(reader, depth + 1));

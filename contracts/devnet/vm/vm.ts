@@ -179,7 +179,9 @@ const bindFunctions = (lib: ReturnType<typeof openLibrary>['lib']) => {
   const db = pointers(['state', 'read', 'write', 'remove', 'scan']);
   const api = pointers(['state', ...hostFunctions]);
   const gas = koffi.inout(koffi.pointer('uint64_t'));
-  const [slice, vector, error] = [ByteSliceViewType, UnmanagedVectorType, ErrorOutType];
+  const slice = ByteSliceViewType;
+  const vector = UnmanagedVectorType;
+  const error = ErrorOutType;
   const allocate: (config: ByteSliceView) => unknown = lib.func('allocate_vm', 'void*', [slice]);
   const release: (vm: unknown) => void = lib.func('release_vm', 'void', ['void*']);
   const newVector: NewVector = lib.func('new_unmanaged_vector', vector, ['bool', 'const uint8_t*', 'size_t']);
@@ -244,7 +246,9 @@ export const openVm = (): Vm => {
     },
     execute: (access, env, senders, fn, gas) =>
       metered(gas, (left) => {
-        const [e, s, f] = [environmentBytes(env), bcsVector(senders), callBytes(fn)];
+        const e = environmentBytes(env);
+        const s = bcsVector(senders);
+        const f = callBytes(fn);
         return call(
           access,
           (error) => native.execute(vm, left, db, api, lend(e), lend(s), lend(f), error),
@@ -253,7 +257,8 @@ export const openVm = (): Vm => {
       }),
     view: (access, env, fn, gas) =>
       metered(gas, (left) => {
-        const [e, f] = [environmentBytes(env), callBytes(fn)];
+        const e = environmentBytes(env);
+        const f = callBytes(fn);
         return call(
           access,
           (error) => native.view(vm, left, db, api, lend(e), lend(f), error),

@@ -25,7 +25,8 @@ export const certificateTable = (table: Uint8Array): Partial<Record<'vcek' | 'vl
   const found = new Map<string, Uint8Array>();
   for (let i = 0; i < MAX_ENTRIES && (i + 1) * ENTRY_BYTES <= table.length; i++) {
     const at = i * ENTRY_BYTES;
-    const [offset, length] = [view.getUint32(at + 16, true), view.getUint32(at + 20, true)];
+    const offset = view.getUint32(at + 16, true);
+    const length = view.getUint32(at + 20, true);
     if (length === 0) break;
     if (offset + length <= table.length)
       found.set(hexOf(table.subarray(at, at + 16)), table.subarray(offset, offset + length));

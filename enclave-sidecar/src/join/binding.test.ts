@@ -16,7 +16,8 @@ import { rowsOf } from '../testing/join-rows.ts';
 
 const [alder, birch] = vaultNames as [string, string];
 const plan = liftPlan(2);
-const [members, fewer] = [liftSubjects[0]!, liftSubjects[0]!.slice(0, -1)];
+const members = liftSubjects[0]!;
+const fewer = liftSubjects[0]!.slice(0, -1);
 const [allRows, fewerRows] = [members, fewer].map((some) => rowsOf(resolvedJoin(plan), BRAND, some));
 const REFUSED = 'nothing is joined';
 

@@ -218,14 +218,16 @@ test.each([
 
 test.each([0, 1022])('J5: a side whose row %i is above the next is refused', async (row) => {
   const alter = (range: Uint8Array): Uint8Array => {
-    const [at, bytes] = [row * joinRowBytes(2), joinRowBytes(2)];
+    const at = row * joinRowBytes(2);
+    const bytes = joinRowBytes(2);
     return range.fill(0xff, at, at + 16).fill(0, at + bytes, at + bytes + 16);
   };
   await expect(withBrokenSlice({ alter })).rejects.toMatchObject({ side: 0 });
 });
 
 test('a sealed part opens only with its key and in its place', () => {
-  const [size, key] = [{ sizeClass: 1024, ranges: 1, fields: 300 }, randomBytes(32)];
+  const size = { sizeClass: 1024, ranges: 1, fields: 300 };
+  const key = randomBytes(32);
   const parts = [...sealedParts([new Uint8Array(joinSideBytes(size))], key, size)];
   expect(parts.map(({ length }) => length)).toEqual([0, 1].map((part) => sealedPartBytes(size, part)));
   expect(partCount(size)).toBe(2);

@@ -50,7 +50,8 @@ export function* sealedParts(
   size: JoinSideSize,
 ): Generator<Uint8Array, void> {
   const plain = new Uint8Array(Math.min(partBytes(size), joinSideBytes(size)));
-  let [part, filled] = [0, 0];
+  let part = 0;
+  let filled = 0;
   for (const range of ranges)
     for (let from = 0; from < range.length;) {
       const piece = range.subarray(from, from + plain.length - filled);
@@ -73,7 +74,8 @@ export const partReader = (size: JoinSideSize, read: ReadPart): ((into: Uint8Arr
     reading?.catch(() => undefined);
     return reading;
   };
-  let [part, next] = [0, ahead(0)];
+  let part = 0;
+  let next = ahead(0);
   let rest: Uint8Array = new Uint8Array();
   return async (into) => {
     for (let filled = 0; filled < into.length;) {

@@ -141,7 +141,8 @@ export const produce = async (vault: VaultLink, attestation: Attestation): Promi
   const exactResult = async (opened: OpenedSnapshot): Promise<ExactResult | undefined> => {
     const consent = opened.input.consent.commitment;
     if (count?.counter.opened.snapshot !== opened.snapshot) {
-      const [began, counter] = [monotonic(session.clock), new RangeCounter(vault, opened, folder)];
+      const began = monotonic(session.clock);
+      const counter = new RangeCounter(vault, opened, folder);
       const tally = await countSnapshot(counter, attestation);
       count = { counter, tally, consent, holdsFrom: began + paddedDurationMs(monotonic(session.clock) - began) };
       // A helper that opened later has a shorter list than this one.
@@ -152,7 +153,10 @@ export const produce = async (vault: VaultLink, attestation: Attestation): Promi
     return count.tally.result(opened.eligible);
   };
 
-  for (let [overtaken, failures, refusals] = [0, 0, 0]; ;) {
+  let overtaken = 0;
+  let failures = 0;
+  let refusals = 0;
+  for (;;) {
     const hold =
       count !== undefined && overtaken >= RELEASES_BEFORE_HOLD && monotonic(session.clock) >= count.holdsFrom;
     const opened = await vault.open(count?.counter.opened.snapshot, hold);
@@ -163,7 +167,8 @@ export const produce = async (vault: VaultLink, attestation: Attestation): Promi
     });
     if (!exact) continue;
     const computed = compute(vault, opened.input, exact, attestation);
-    const [{ input }, { rows }] = [opened, exact];
+    const { input } = opened;
+    const { rows } = exact;
     if (input.released && rows) return { ...recomputed(computed, input.released), rows, input };
     const { code, message } = await askRelease(vault, computed);
     session.log.info({ verdict: code || 'released', vault: expected.vault }, 'release asked');

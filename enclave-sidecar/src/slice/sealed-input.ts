@@ -59,7 +59,9 @@ export const receiveInput = async (
 ): Promise<{ readonly input: SliceInput; readonly file: Uint8Array }> => {
   let context: OpenContext | undefined;
   let input: SliceInput | undefined;
-  let [padded, filled, length] = [new Uint8Array(), 0, 0];
+  let padded = new Uint8Array();
+  let filled = 0;
+  let length = 0;
   for await (const chunk of chunks) {
     context ??= await openContext(privateKey, 'slice-input', chunk.enc);
     const plain = await context.open(chunk.ciphertext, envelopeAad(envelope));

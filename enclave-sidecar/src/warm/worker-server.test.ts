@@ -18,11 +18,9 @@ const [ours, other] = ['a', 'b'].map((letter) => enterpriseIdentity(`0x${letter.
 
 /** A warm pod of `ours`, and calls to it by either enterprise. */
 const setUp = async () => {
-  const [now, authorities, tls] = [
-    new Date(),
-    new Map<string, string>(),
-    new Map<string, Awaited<ReturnType<typeof issueCertificate>>>(),
-  ];
+  const now = new Date();
+  const authorities = new Map<string, string>();
+  const tls = new Map<string, Awaited<ReturnType<typeof issueCertificate>>>();
   for (const identity of [ours, other]) {
     const seed = randomBytes(32).toString('hex');
     const authority = await createAuthority(seed, identity, now, 1);

@@ -49,11 +49,9 @@ const features = [
   aFeature('sum', 1000, { column: 'cents' }),
   aFeature('recency', 99, { column: 'day', until: '1970-01-31', where: on('coffee') }),
 ];
-const [ONE, FOUR, FIVE] = [
-  [3, 2, 600, 20],
-  [1, 1, 0, 99],
-  [2, 1, 1000, 2],
-];
+const ONE = [3, 2, 600, 20];
+const FOUR = [1, 1, 0, 99];
+const FIVE = [2, 1, 1000, 2];
 const zeros = (length: number): number[] => Array.from({ length }, () => 0);
 const keeping = (width: number): PlanOutput => ({
   kind: 'features',

@@ -35,7 +35,8 @@ const perSubjectCollector = (
   width: number,
   found: (parts: Uint8Array, rows: Int32Array) => PlanResult,
 ): RowCollector => {
-  const [parts, rows] = [new Uint8Array(subjects), new Int32Array(subjects * width)];
+  const parts = new Uint8Array(subjects);
+  const rows = new Int32Array(subjects * width);
   let next = 0;
   return {
     take: (part, row) => {

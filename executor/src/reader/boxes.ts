@@ -5,14 +5,19 @@
 import type { Models } from './models.ts';
 import { resampleBox, sumOf, type Box, type Picture } from './picture.ts';
 
-/**
- * Sizes in the network's pixels. The first pass is coarse, and text that is less than SMALL high
- * gets a second, finer pass.
- */
-const [FIRST_AREA, MAX_AREA, NARROWEST, SMALL, CLEAR] = [450_000, 6_000_000, 416, 13, 20];
+/** Sizes are in the network's pixels. The first pass is coarse, and aims at this area. */
+const FIRST_AREA = 450_000;
+const MAX_AREA = 6_000_000;
+const NARROWEST = 416;
+/** Lower text gets a second, finer pass, which enlarges it to CLEAR_HEIGHT. */
+const SMALL_HEIGHT = 13;
+const CLEAR_HEIGHT = 20;
 /** A long page is processed in overlapping tiles, which bounds the memory. */
-const [TILE, OVERLAP] = [1152, 32];
-const [WITHIN_TEXT, LIKELY_TEXT, FEWEST_POINTS] = [0.3, 0.55, 12];
+const TILE = 1152;
+const OVERLAP = 32;
+const WITHIN_TEXT = 0.3;
+const LIKELY_TEXT = 0.55;
+const FEWEST_POINTS = 12;
 
 const textMap = async (models: Models, picture: Picture): Promise<Float32Array> => {
   const map = new Float32Array(picture.grey.length);
@@ -23,7 +28,8 @@ const textMap = async (models: Models, picture: Picture): Promise<Float32Array> 
     });
   for (const down of spans(picture.height))
     for (const across of spans(picture.width)) {
-      const [width, height] = [across.size, down.size];
+      const width = across.size;
+      const height = down.size;
       const tile = await models.detection(
         resampleBox(
           picture,
@@ -67,17 +73,22 @@ const coresOf = (map: Float32Array, width: number): readonly (readonly number[])
 };
 
 const rangeOf = (values: readonly number[]): readonly [middle: number, size: number] => {
-  const [least, most] = [values.reduce((a, b) => Math.min(a, b)), values.reduce((a, b) => Math.max(a, b))];
+  const least = values.reduce((a, b) => Math.min(a, b));
+  const most = values.reduce((a, b) => Math.max(a, b));
   return [(least + most) / 2, most - least + 1];
 };
 
 const boxesOf = (map: Float32Array, width: number): readonly Box[] => {
-  const [xOf, yOf] = [(point: number) => (point % width) + 0.5, (point: number) => Math.floor(point / width) + 0.5];
+  const xOf = (point: number) => (point % width) + 0.5;
+  const yOf = (point: number) => Math.floor(point / width) + 0.5;
   // A core's second moments give the cosine and sine of twice its angle, scaled by its length.
   const cores = coresOf(map, width).map((points) => {
-    const [x, y] = [sumOf(points, xOf) / points.length, sumOf(points, yOf) / points.length];
-    const [xx, yy] = [sumOf(points, (p) => (xOf(p) - x) ** 2), sumOf(points, (p) => (yOf(p) - y) ** 2)];
-    const [cos, sin] = [xx - yy, 2 * sumOf(points, (p) => (xOf(p) - x) * (yOf(p) - y))];
+    const x = sumOf(points, xOf) / points.length;
+    const y = sumOf(points, yOf) / points.length;
+    const xx = sumOf(points, (p) => (xOf(p) - x) ** 2);
+    const yy = sumOf(points, (p) => (yOf(p) - y) ** 2);
+    const cos = xx - yy;
+    const sin = 2 * sumOf(points, (p) => (xOf(p) - x) * (yOf(p) - y));
     return {
       points,
       twice: Math.atan2(sin, cos),
@@ -94,7 +105,8 @@ const boxesOf = (map: Float32Array, width: number): readonly Box[] => {
     // A long line keeps its own angle, because paper bends.
     const off = Math.atan(Math.tan(twice / 2 - page));
     const angle = long && Math.abs(off) < 0.3 ? page + off : page;
-    const [cos, sin] = [Math.cos(angle), Math.sin(angle)];
+    const cos = Math.cos(angle);
+    const sin = Math.sin(angle);
     const [u, along] = rangeOf(points.map((p) => xOf(p) * cos + yOf(p) * sin));
     const [v, across] = rangeOf(points.map((p) => yOf(p) * cos - xOf(p) * sin));
     const rim = (1.6 * along * across) / (along + across);
@@ -108,7 +120,8 @@ const detectBoxes = async (models: Models, page: Picture, part: Box, wanted: num
     Math.sqrt(MAX_AREA / (part.width * part.height)),
     MAX_AREA / 256 / Math.max(part.width, part.height),
   );
-  const [width, height] = [Math.ceil((part.width * scale) / 32) * 32, Math.ceil((part.height * scale) / 32) * 32];
+  const width = Math.ceil((part.width * scale) / 32) * 32;
+  const height = Math.ceil((part.height * scale) / 32) * 32;
   const map = await textMap(
     models,
     resampleBox(page, { ...part, width: width / scale, height: height / scale }, width, height),
@@ -128,7 +141,7 @@ export const findBoxes = async (models: Models, page: Picture): Promise<readonly
   const scale = Math.min(3, Math.max(Math.sqrt(FIRST_AREA / (width * height)), NARROWEST / Math.min(width, height)));
   const boxes = await detectBoxes(models, page, { x: width / 2, y: height / 2, width, height, angle: 0 }, scale);
   const usual = boxes.map((box) => box.height).toSorted((a, b) => a - b)[boxes.length >> 1];
-  if (usual === undefined || usual * scale >= SMALL) return boxes;
+  if (usual === undefined || usual * scale >= SMALL_HEIGHT) return boxes;
   const extent = (axis: 'x' | 'y', share: (angle: number) => number, side: number) =>
     rangeOf(
       boxes.flatMap((box) => {
@@ -136,6 +149,7 @@ export const findBoxes = async (models: Models, page: Picture): Promise<readonly
         return [Math.max(0, box[axis] - reach), Math.min(side, box[axis] + reach)];
       }),
     );
-  const [[x, across], [y, down]] = [extent('x', Math.cos, width), extent('y', Math.sin, height)];
-  return detectBoxes(models, page, { x, y, width: across, height: down, angle: 0 }, CLEAR / usual);
+  const [x, across] = extent('x', Math.cos, width);
+  const [y, down] = extent('y', Math.sin, height);
+  return detectBoxes(models, page, { x, y, width: across, height: down, angle: 0 }, CLEAR_HEIGHT / usual);
 };

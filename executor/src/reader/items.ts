@@ -55,11 +55,16 @@ export const itemsOf = (entries: readonly ReceiptEntry[]): Items => {
   const sums = entries
     .filter(({ role }) => role === 'subtotal' || role === 'total' || role === 'due')
     .flatMap(({ amounts }) => amounts);
-  let [above, announced, takenOff] = ['', 1, 0];
-  let [namedFromAbove, isNameLeft] = [0, false];
+  let above = '';
+  let announced = 1;
+  let takenOff = 0;
+  let namedFromAbove = 0;
+  let isNameLeft = false;
   for (const [i, entry] of entries.entries()) {
     const { label, role, amounts, confidence } = entry;
-    const [last, name, quantity] = [items.at(-1), nameOf(label), quantityOf(entry)];
+    const last = items.at(-1);
+    const name = nameOf(label);
+    const quantity = quantityOf(entry);
     const isOfOnePiece = amounts.length === 1 && hasWord(name) && ONLY_UNIT_PRICE.test(entry.text);
     const cents = isOfOnePiece ? undefined : amounts.at(-1);
     if (cents === undefined) {

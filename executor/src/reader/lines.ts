@@ -12,7 +12,8 @@ export interface TextLine extends Box {
 }
 
 /** The height and maximum width of a line as input to the networks, in pixels. */
-const [HIGH, WIDEST] = [48, 3200];
+const LINE_HEIGHT = 48;
+const MAX_LINE_WIDTH = 3200;
 /**
  * Limits the total length of a file's lines, each measured in its own height. This bounds the work.
  * A typical receipt has 300.
@@ -22,7 +23,10 @@ const lengthOf = (box: Box): number => Math.max(1, box.width / box.height);
 
 /** Takes the most likely character of each step and drops repeats (greedy CTC decoding). */
 const decodeCtc = (scores: Float32Array, alphabet: readonly string[]): Pick<TextLine, 'text' | 'confidence'> => {
-  let [text, sum, count, last] = ['', 0, 0, 0];
+  let text = '';
+  let sum = 0;
+  let count = 0;
+  let last = 0;
   for (let start = 0; start < scores.length; start += alphabet.length) {
     let best = 0;
     for (let i = 1; i < alphabet.length && scores[start + best]! <= 0.5; i++)
@@ -40,8 +44,8 @@ const recognise = async (models: Models, page: Picture, boxes: readonly Box[]): 
     const strip = resampleBox(
       page,
       box,
-      Math.min(WIDEST, Math.max(16, Math.round((HIGH * box.width) / box.height))),
-      HIGH,
+      Math.min(MAX_LINE_WIDTH, Math.max(16, Math.round((LINE_HEIGHT * box.width) / box.height))),
+      LINE_HEIGHT,
     );
     lines.push({ ...box, ...decodeCtc(await models.recognition(strip), models.alphabet) });
   }
@@ -58,7 +62,7 @@ const isUpright = async (models: Models, page: Picture, boxes: readonly Box[]): 
     .map((box) => ({ ...box, width: Math.min(box.width, 5 * box.height) }));
   let upright = 0;
   for (const box of voters)
-    upright += (await models.direction(resampleBox(page, box, 4 * HIGH, HIGH)))[0]! / voters.length;
+    upright += (await models.direction(resampleBox(page, box, 4 * LINE_HEIGHT, LINE_HEIGHT)))[0]! / voters.length;
   if (Math.abs(upright - 0.5) > 0.25) return upright > 0.5;
   const clarity = async (some: readonly Box[]) =>
     sumOf(await recognise(models, page, some), (line) => line.text.length * line.confidence ** 4);

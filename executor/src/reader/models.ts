@@ -39,7 +39,8 @@ export interface Models {
 /** Reads the metadata `character` near the end of the file, a length-prefixed protobuf string. */
 const alphabetOf = (model: Buffer): readonly string[] => {
   const key = '\n\tcharacter\x12';
-  let [at, length] = [model.lastIndexOf(key) + key.length, 0];
+  let at = model.lastIndexOf(key) + key.length;
+  let length = 0;
   for (let shift = 0, more = true; more; shift += 7) {
     length |= (model[at]! & 127) << shift;
     more = model[at++]! > 127;
@@ -63,7 +64,9 @@ export const loadModels = async (folder: string): Promise<Models> => {
       throw new Error(`${join(folder, name)} is not the model with the SHA-256 ${sha256}`);
     return bytes;
   };
-  const [detection, direction, recognition] = [weights('detection'), weights('direction'), weights('recognition')];
+  const detection = weights('detection');
+  const direction = weights('direction');
+  const recognition = weights('recognition');
   // ONNX Runtime sends telemetry unless this variable is set when it loads. It does not see a
   // worker thread's variables.
   if (!isMainThread) throw new Error('the reader runs in the main thread of its process');

@@ -35,7 +35,8 @@ export const greyAt = ({ width, height, grey }: Picture, atX: number, atY: numbe
  */
 export const resampleBox = (picture: Picture, box: Box, width: number, height: number): Picture => {
   const samples = Math.min(4, Math.max(1, Math.round(box.height / height)));
-  const [cos, sin] = [Math.cos(box.angle), Math.sin(box.angle)];
+  const cos = Math.cos(box.angle);
+  const sin = Math.sin(box.angle);
   const sums = new Float32Array(width * height);
   for (let row = 0; row < height * samples; row++) {
     const v = ((row + 0.5) / samples / height - 0.5) * box.height;

@@ -39,7 +39,9 @@ export const readingOf = (format: ReadReceipt['format'], pages: readonly (readon
   const entries = aboveTaxTable(entriesOf(rows));
   const { items, takenOff, mayBeShifted } = itemsOf(entries);
   const ofItems = sumOf(items, ({ cents }) => cents);
-  const [total, currency, merchant] = [totalOf(entries, ofItems), currencyOf(text), merchantOf(entries)];
+  const total = totalOf(entries, ofItems);
+  const currency = currencyOf(text);
+  const merchant = merchantOf(entries);
   const when = dateOf(rows, currency);
   // A menu has prices and a letter has a date, but only a receipt also has a till's short rows.
   const ofTill = entries.filter(

@@ -19,7 +19,8 @@ const deskewLines = (lines: readonly TextLine[]): readonly TextLine[] => {
     sumOf(lines, (l) => Math.sin(l.angle) * l.width),
     sumOf(lines, (l) => Math.cos(l.angle) * l.width),
   );
-  const [cos, sin] = [Math.cos(page), Math.sin(page)];
+  const cos = Math.cos(page);
+  const sin = Math.sin(page);
   const upright = lines.map((l) => ({
     ...l,
     x: l.x * cos + l.y * sin,
@@ -51,7 +52,8 @@ export const rowsOf = (page: readonly TextLine[]): readonly TextRow[] => {
     lines.filter((b, j) => j > i && areSideBySide(a, b)).map((b) => [a, b] as const),
   );
   for (const [a, b] of pairs.toSorted((p, q) => verticalDistance(...p) - verticalDistance(...q))) {
-    const [one, other] = [rowOf.get(a)!, rowOf.get(b)!];
+    const one = rowOf.get(a)!;
+    const other = rowOf.get(b)!;
     if (one === other || !one.every((mine) => other.every((theirs) => areSideBySide(mine, theirs)))) continue;
     one.push(...other);
     for (const line of other) rowOf.set(line, one);

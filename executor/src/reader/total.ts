@@ -26,7 +26,8 @@ export const totalOf = (all: readonly ReceiptEntry[], ofItems: number): ReadFiel
   const named = valuesOf(entries, 'total', 'due');
   const paid = valuesOf(entries, 'paid');
   const change = valuesOf(entries, 'change');
-  const [subtotals, added] = [valuesOf(entries, 'subtotal'), sumOf(valuesOf(entries, 'tax', 'fee'), (value) => value)];
+  const subtotals = valuesOf(entries, 'subtotal');
+  const added = sumOf(valuesOf(entries, 'tax', 'fee'), (value) => value);
   const printed = [...new Set(entries.map(lastOf))].filter((value) => value > 0);
   const largest = Math.max(...printed);
   const rounded = (exact: number, to: number): boolean => {

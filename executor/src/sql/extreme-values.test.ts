@@ -49,7 +49,8 @@ const sharesOfBounds = async (plan: SqlPlan): Promise<number[]> => {
 };
 
 const LARGEST = '1000000000000000000';
-const [spend, day] = [column('spend'), column('day')];
+const spend = column('spend');
+const day = column('day');
 const sums = [
   sum({ fn: 'count' }),
   sum({ fn: 'sum', value: spend }, '0.000001'),

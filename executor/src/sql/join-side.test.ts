@@ -87,7 +87,8 @@ test('H3: the rows are the same in little memory, and a snapshot without identif
          DATE '2017-01-01' + CAST(i % 7 AS INTEGER) AS "purchase.day" FROM range(90000) t(i)`,
     );
   using snapshot = await openSnapshot(joinCatalogue(), records('CAST(md5(CAST(i AS VARCHAR)) AS UUID)'));
-  const [whole, ranged] = [LIMITS, { ...LIMITS, memoryBytes: 2 ** 24 }];
+  const whole = LIMITS;
+  const ranged = { ...LIMITS, memoryBytes: 2 ** 24 };
   const plan = liftPlan(2);
   expect((await bytesOf(plan, DOMAIN, snapshot, ranged)).equals(await bytesOf(plan, DOMAIN, snapshot, whole))).toBe(
     true,

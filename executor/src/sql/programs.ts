@@ -86,7 +86,8 @@ const inputOf = (input: PlanInput, lowering: Lowering): Expression => {
     const value = lowering.number(input.column);
     return call('case', call('isNull', value), integer(MISSING), clamped(value, input.low, input.high));
   }
-  const [day, step] = [call('subtract', lowering.day(input.column), date('1970-01-01')), integer(input.step)];
+  const day = call('subtract', lowering.day(input.column), date('1970-01-01'));
+  const step = integer(input.step);
   const intoStep = call(
     'modulo',
     call('add', call('modulo', call('subtract', day, integer(input.origin)), step), step),

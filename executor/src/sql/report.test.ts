@@ -143,7 +143,8 @@ describe('B7: scaling', () => {
     using others = await snapshotOfRows(catalogue, records.filter((record) => record.subject !== subject).toReversed());
     for (let seed = 0; seed < PLANS / 2; seed++) {
       const plan = resolvedPlan(catalogue, generatedPlan(seed, table));
-      const [whole, rest] = [await outputOf(plan, snapshot), await outputOf(plan, others)];
+      const whole = await outputOf(plan, snapshot);
+      const rest = await outputOf(plan, others);
       for (const { offset, size, length } of outputVectors(plan)) {
         const squares = whole
           .slice(offset, offset + size)

@@ -35,10 +35,8 @@ test('X3, C1: a report counts the eligible alone, and gives the same in any orde
   const records =
     'SELECT i % 6000 AS subject, (hash(i) % 1000)::BIGINT AS "purchase.cents", i % 7 AS "purchase.basket" FROM range(120000) t(i)';
   const eligible = await written('eligible', 'SELECT i AS subject FROM range(1000, 5000) t(i)');
-  const [ordered, shuffled] = [
-    await written('ordered', records),
-    await written('shuffled', `${records} ORDER BY hash(i + 1)`),
-  ];
+  const ordered = await written('ordered', records);
+  const shuffled = await written('shuffled', `${records} ORDER BY hash(i + 1)`);
   const whole = await runPlan(
     plan,
     { snapshot: ordered, eligible },

@@ -75,7 +75,8 @@ export const aMadeUpReceipt = (
     return { name: pick(GOODS), quantity, cents: quantity * (100 + upTo(1200)) * coin };
   });
   const printed = items.flatMap(({ name, quantity, cents }): readonly PrintedRow[] => {
-    const [each, all] = [money(cents / quantity), money(cents)];
+    const each = money(cents / quantity);
+    const all = money(cents);
     const ways: readonly (readonly PrintedRow[])[] = [
       [[`${quantity} ${name}`, all]],
       [[name], [`  ${quantity} x ${each}`, all]],
@@ -92,16 +93,15 @@ export const aMadeUpReceipt = (
   const tax = Math.round((net * rate) / (taxed === 'added' ? 100 : 100 + rate) / coin) * coin;
   const total = taxed === 'added' ? net + tax : net;
   const cash = Math.ceil(total / (1000 * coin)) * 1000 * coin;
-  const [merchant, day] = [pick(SHOPS), new Date(Date.UTC(2026, 0, upTo(300)))];
+  const merchant = pick(SHOPS);
+  const day = new Date(Date.UTC(2026, 0, upTo(300)));
   const dateStyle = pick(['short', 'short', 'medium', 'long'] as const);
   const when: PrintedRow = [
     day.toLocaleDateString(locale, { dateStyle, timeZone: 'UTC' }),
     `${9 + upTo(12)}:${9 + upTo(50)}`,
   ];
-  const [taxRow, totalRow] = [
-    [taxWord, money(tax)],
-    [totalWord, money(total)],
-  ] as const;
+  const taxRow = [taxWord, money(tax)] as const;
+  const totalRow = [totalWord, money(total)] as const;
   const early = random() < 0.6;
   const rows: readonly PrintedRow[] = [
     [merchant],

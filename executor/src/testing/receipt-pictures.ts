@@ -14,7 +14,8 @@ const FONTS = [
   ['Courier-Bold', 6, 6],
   ['Times-Roman', 5, 2.5],
 ] as const;
-const [WIDTH, ROW] = [250, 13];
+const WIDTH = 250;
+const ROW = 13;
 const heightOf = (rows: readonly PrintedRow[]): number => (rows.length + 3) * ROW;
 
 /**
@@ -57,16 +58,17 @@ export const pdfOf = (pages: readonly (readonly PrintedRow[])[], seed = 0): Buff
 const photographed = (paper: Picture, seed: number): Picture => {
   const random = randomOf(`photo ${seed}`);
   const within = (most: number): number => (2 * random() - 1) * most;
-  const [angle, lean, tilt, bend, shade, ink] = [
-    within(0.2),
-    within(0.15),
-    within(0.25),
-    within(8),
-    within(0.5),
-    0.3 + within(0.25),
-  ];
-  const [width, height] = [Math.round(paper.width * 1.6), Math.round(paper.height * 1.4)];
-  const [cos, sin, grain] = [Math.cos(angle), Math.sin(angle), Array.from({ length: 4099 }, () => within(14))];
+  const angle = within(0.2);
+  const lean = within(0.15);
+  const tilt = within(0.25);
+  const bend = within(8);
+  const shade = within(0.5);
+  const ink = 0.3 + within(0.25);
+  const width = Math.round(paper.width * 1.6);
+  const height = Math.round(paper.height * 1.4);
+  const cos = Math.cos(angle);
+  const sin = Math.sin(angle);
+  const grain = Array.from({ length: 4099 }, () => within(14));
   const grey = new Uint8Array(width * height).map((_, i) => {
     const u = (i % width) - width / 2;
     const v = Math.floor(i / width) - height / 2;

@@ -11,8 +11,10 @@ import { World } from '@scs/protocol/testing/world.ts';
 import { checkAgentKey, readAgentKey } from './agent-key.ts';
 import { deregisterDeletedVaults } from './vaults/deleted-vaults.ts';
 
-const [first, second] = [testKey('agent 1'), testKey('agent 2')];
-const [alder, roastery] = [actorKey('alder'), actorKey('roastery')];
+const first = testKey('agent 1');
+const second = testKey('agent 2');
+const alder = actorKey('alder');
+const roastery = actorKey('roastery');
 const { signal } = new AbortController();
 
 /** Writes the key files as alder's agent pod finds them. */
@@ -22,7 +24,8 @@ const read = (files: Readonly<Record<string, string>>, namespace = 'alder') => {
   for (const [name, text] of Object.entries(files)) writeFileSync(join(keysFolder, name), `${text}\n`);
   return readAgentKey(aGenesis(), { keysFolder, namespace });
 };
-const [own, enterprises] = [{ 'agent.key': first.seed }, { 'actor.key': alder.seed }];
+const own = { 'agent.key': first.seed };
+const enterprises = { 'actor.key': alder.seed };
 
 test.each`
   holds                           | files                         | signer   | spends

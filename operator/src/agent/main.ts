@@ -323,7 +323,8 @@ const createReconcilers = (
   };
 
   const reconcile = async (key: string, stop: AbortSignal): Promise<Requeue | void> => {
-    const [kind, name] = [key.slice(0, key.indexOf(':')), key.slice(key.indexOf(':') + 1)];
+    const kind = key.slice(0, key.indexOf(':'));
+    const name = key.slice(key.indexOf(':') + 1);
     if (kind === 'vault') {
       const vault = vaults.get(config.namespace, name);
       if (!vault || vault.metadata.deletionTimestamp) queue.add(DELETED_VAULTS_KEY);

@@ -63,7 +63,8 @@ test.each([
 });
 
 test.each([3, 5])('X4: on hardware the images of release %i run with the earlier initdata, not without it', (was) => {
-  const [before, now] = [Buffer.from('before'), Buffer.from('now')];
+  const before = Buffer.from('before');
+  const now = Buffer.from('now');
   const hostData = hash('sha256', before, 'hex');
   const newest = { identity: hash('sha256', now, 'hex'), config: { ...config, guest: guestAnnotations(now) } };
   const sets = [was, 5].map((release, i) =>

@@ -52,7 +52,8 @@ export const earlierReleases = (
     .toSorted((a, b) => Number(b.metadata.annotations?.[REVISION]) - Number(a.metadata.annotations?.[REVISION]))
     .flatMap(({ spec }) => {
       const env = new Map(spec?.template?.spec?.containers[0]?.env?.map(({ name, value }) => [name, value]));
-      const [sidecar, executor] = [env.get('SCS_IMAGE_SIDECAR'), env.get('SCS_IMAGE_EXECUTOR')];
+      const sidecar = env.get('SCS_IMAGE_SIDECAR');
+      const executor = env.get('SCS_IMAGE_EXECUTOR');
       const hostData = spec?.template?.metadata?.annotations?.[INITDATA_DIGEST];
       if (!sidecar || !executor) return [];
       // On hardware the initdata can change alone, as it does with Kata's rules.

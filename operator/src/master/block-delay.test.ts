@@ -12,7 +12,8 @@ const answers = (world: World, uid: string) =>
 
 test('answers wait until the last one of some task is among them', () => {
   const world = World.ready();
-  const [one, other] = [answers(world, asked(world, 'one')), answers(world, asked(world, 'other'))];
+  const one = answers(world, asked(world, 'one'));
+  const other = answers(world, asked(world, 'other'));
   expect(awaitsMore(world.state, [...one.slice(1), ...other.slice(1)])).toBe(true);
   expect(awaitsMore(world.state, [...one, ...other.slice(1)])).toBe(false);
 });

@@ -18,7 +18,8 @@ import type { Log } from './log/log.ts';
 /** Returns the link for the generation's last block, once that block is certified. */
 const ownLink = (log: Pick<Log, 'state' | 'leaf'>, generation: bigint): ReplacementLink | undefined => {
   const handover = log.state().get('succession', String(generation));
-  const [leaf, committee] = [log.leaf(handoverKey(generation)), log.leaf(committeeKey(generation))];
+  const leaf = log.leaf(handoverKey(generation));
+  const committee = log.leaf(committeeKey(generation));
   if (!handover || !leaf || !committee || leaf.certificate.head.height !== handover.last) return undefined;
   const { head, votes } = leaf.certificate;
   return {

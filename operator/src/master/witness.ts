@@ -112,7 +112,8 @@ const checkEscrows = async (
   const own = await options.chain.observe(accounts, { ledgerVersion, timestampMs: BigInt(time) });
   const claimed = new Map(escrows.map((reading) => [reading.account, reading]));
   for (const account of new Set([...(partial ? [] : accounts), ...claimed.keys()])) {
-    const [mine, said] = [own.escrows[account], claimed.get(account) ?? before.get('escrow', account)];
+    const mine = own.escrows[account];
+    const said = claimed.get(account) ?? before.get('escrow', account);
     if (mine?.balance !== said?.balance || mine?.withdrawing !== said?.withdrawing)
       return chainReadsOtherwise(
         `the escrow of ${account} reads otherwise at version ${ledgerVersion}${claimed.has(account) ? '' : ', and is left out'}`,
@@ -182,7 +183,8 @@ const checkTick = async (
   for (const command of options.pending()) {
     const uid = evidenceFor(command);
     if (uid === undefined) continue;
-    const [was, is] = [before.get('task', uid), after.get('task', uid)];
+    const was = before.get('task', uid);
+    const is = after.get('task', uid);
     if (!was || !is || !hasExpired(command, was, is)) continue;
     atTick ??= stateAt(options, block, tick, before);
     if (

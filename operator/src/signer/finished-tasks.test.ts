@@ -18,7 +18,8 @@ test.each([
   [3, '0,1,2,0'],
   [5_000, '0,1,2,3'],
 ])('of %i finished Tasks, a minute checks "%s"', async (count, names) => {
-  const [clock, stop] = [fakeClock(), new AbortController()];
+  const clock = fakeClock();
+  const stop = new AbortController();
   const finished = new Set(Array.from({ length: count }, (_, i) => String(i)));
   const checked: string[] = [];
   const check = (name: string): void => {

@@ -27,7 +27,8 @@ const decimal = (places: number, example: string) => {
   const error = `Give a text with at most ${places} decimals, such as '${example}'`;
   return z.string({ error }).regex(new RegExp(`^\\d{1,10}(\\.\\d{1,${places}})?$`), { error });
 };
-const [text, amount] = [z.string().min(1), decimal(8, '12.5')];
+const text = z.string().min(1);
+const amount = decimal(8, '12.5');
 const callback = z.custom((value) => typeof value === 'function', 'Give a function');
 
 const ConnectSchema = z
@@ -110,7 +111,8 @@ const settingsOf = ({ systemNamespace, chainUrl, onWarning, ...options }: Connec
 const answerFrom = <R>(answer: PrintableAnswer): Answer<R> => {
   const plain = answerOf(answer, new Date());
   const rows = plain.statements[0]?.rows ?? [];
-  const [csv, text] = [() => `${answerCsv(answer)}\n`, () => answerLines(answer, new Date()).join('\n')];
+  const csv = () => `${answerCsv(answer)}\n`;
+  const text = () => answerLines(answer, new Date()).join('\n');
   const whole: Answer = { ...plain, rows, allNotes: allNotesOf(answer, new Date()), csv, text };
   return whole as Answer<R>;
 };

@@ -209,7 +209,8 @@ export class Session {
     if (!report.table)
       throw new ScsError('SqlUnknownName', 'The statement reads no table. kubectl symphony tables lists them.');
     const settings = this.#settingsIn(options);
-    const [keys, kube] = [keysIfGiven(settings), this.#options.offline ? undefined : this.#connect(settings)];
+    const keys = keysIfGiven(settings);
+    const kube = this.#options.offline ? undefined : this.#connect(settings);
     const submitter = keys === undefined ? undefined : (await readPublicFile(keys)).address;
     const terms = {
       ...termsOf(options, submitter, report),
@@ -356,7 +357,8 @@ export class Session {
   /** Waits for a Task whose result is a table, and opens that. */
   async open(task: TaskReference, scope: Scope = {}): Promise<PrintableAnswer> {
     const settings = this.#settingsIn(scope);
-    const [keys, kube] = [keysOf(settings), connect(settings)];
+    const keys = keysOf(settings);
+    const kube = connect(settings);
     if (typeof task === 'string')
       await waitForResult(await kube.task(taskName(task)), { ...settings, kube, onProgress: scope.onProgress });
     const proof = await this.#proof(task, settings);

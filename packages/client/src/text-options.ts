@@ -38,7 +38,8 @@ export const option = <Name extends string, T>(
   takes: string,
   parse: (text: string, problem: string) => T,
 ): T | undefined => {
-  const [text, problem] = [given.text(name), `--${name} takes ${takes}.`];
+  const text = given.text(name);
+  const problem = `--${name} takes ${takes}.`;
   try {
     return text === undefined ? undefined : parse(text, problem);
   } catch (error) {

@@ -120,7 +120,8 @@ export const useTasks = (): TaskListState => {
   const [tasks, setTasks] = useState<TaskListState>({ rows: [], listed: false });
   useEffect(() => {
     const known = new Map<string, TaskRow>();
-    let [since, rows] = [0, tasks.rows];
+    let since = 0;
+    let rows = tasks.rows;
     return startPolling(async (signal) => {
       const reply = await callApi('tasks', { since }, signal);
       if ('problem' in reply) {

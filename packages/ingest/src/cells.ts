@@ -47,11 +47,14 @@ const numberReader = (field: CellReading, type: string): CellParser => {
   if (type === 'BOOLEAN') return (text) => String(Number(text === 'true') * 10 ** scale);
   const float = floatReader(field);
   if (isFloat(type)) return float;
-  const [printed, shortened] = [fullMatchRegex(floatPattern(field)), fullMatchRegex(SHORTENED)];
+  const printed = fullMatchRegex(floatPattern(field));
+  const shortened = fullMatchRegex(SHORTENED);
   const reading = type === 'VARCHAR' ? field : ({ ...field, decimal: 'point' } as const);
   const shape = fullMatchRegex(isAmount(reading) ? amountPattern(reading) : INTEGER_PATTERN);
-  const [ambiguous, negative] = [fullMatchRegex(ambiguousPattern(field)), new RegExp(NEGATIVE)];
-  const [others, sign] = [new RegExp(beyondDigits(reading), 'g'), new RegExp(CURRENCY_SIGN)];
+  const ambiguous = fullMatchRegex(ambiguousPattern(field));
+  const negative = new RegExp(NEGATIVE);
+  const others = new RegExp(beyondDigits(reading), 'g');
+  const sign = new RegExp(CURRENCY_SIGN);
   return (text) => {
     if (type === 'VARCHAR' && printed.test(text))
       return shortened.test(text) ? undefined : float(text.replace(',', '.'));

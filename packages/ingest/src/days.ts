@@ -47,7 +47,8 @@ export const dayReader = (format: string, latestYear = 2068): ((text: string) =>
       throw new ImportError('MappingInvalid', `only a Vault can check ${all} of dateFormat ${format}`);
     return directive;
   });
-  const [pattern, offset] = [new RegExp(`^${source}$`, 'i'), new RegExp(OFFSET_AT_END)];
+  const pattern = new RegExp(`^${source}$`, 'i');
+  const offset = new RegExp(OFFSET_AT_END);
   return (text) => {
     const found = pattern.exec(bare === format ? text : text.replace(offset, ''))?.groups;
     if (!found) return undefined;

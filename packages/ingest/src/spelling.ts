@@ -18,7 +18,8 @@ export const SPACES = ' \t\r\n\u00a0\u2007\u2009\u200b\u200e\u200f\u202f\u3000\u
 export const FORMULA = '^="([^"]*)"$';
 const formula = new RegExp(FORMULA);
 const trimmed = (text: string): string => {
-  let [from, to] = [0, text.length];
+  let from = 0;
+  let to = text.length;
   while (from < to && SPACES.includes(text[from]!)) from++;
   while (from < to && SPACES.includes(text[to - 1]!)) to--;
   return text.slice(from, to);
@@ -55,7 +56,8 @@ export const beyondDigits = (reading: CellFormat): string => `Rs\\.|[^0-9${decim
  * and `₹1,23,456.00` in Indian grouping.
  */
 export const amountPattern = (reading: CellFormat): string => {
-  const [mark, space] = [decimalMark(reading), ' \u00a0\u202f'];
+  const mark = decimalMark(reading);
+  const space = ' \u00a0\u202f';
   const currency = `([${space}]*(${CURRENCY_SIGN})[${space}]*)?`;
   const indian = mark === '.' ? '|[1-9][0-9]?(,[0-9]{2})+,[0-9]{3}' : '';
   const whole = `([0-9]{1,40}|[1-9][0-9]{0,2}([${mark === '.' ? ',' : '.'}'’${space}][0-9]{3})+${indian})`;

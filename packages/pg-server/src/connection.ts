@@ -153,7 +153,8 @@ export class Connection {
       case 'C':
         return this.#describeOrClose(type, reader);
       case 'E': {
-        const [name, count] = [reader.string(), reader.int32()];
+        const name = reader.string();
+        const count = reader.int32();
         reader.end();
         const portal = this.#backend.portal(name);
         await located(portal.statement, this.#backend.run(portal, signal));
@@ -195,7 +196,9 @@ export class Connection {
   }
 
   async #parse(reader: BodyReader, signal: AbortSignal): Promise<void> {
-    const [name, text, types] = [reader.string(), reader.string(), reader.list(() => reader.int32())];
+    const name = reader.string();
+    const text = reader.string();
+    const types = reader.list(() => reader.int32());
     reader.end();
     const { prepared } = this.#backend;
     if (name === '') prepared.delete(name);
@@ -215,9 +218,12 @@ export class Connection {
   }
 
   #bind(reader: BodyReader): void {
-    const [name, source] = [reader.string(), reader.string()];
+    const name = reader.string();
+    const source = reader.string();
     const readFormats = (): Formats => reader.list(() => reader.int16());
-    const [formats, values, results] = [readFormats(), reader.list(() => reader.value()), readFormats()];
+    const formats = readFormats();
+    const values = reader.list(() => reader.value());
+    const results = readFormats();
     reader.end();
     const { statement, parameters: types, fields } = this.#prepared(source);
     if (values.length !== types.length)
@@ -229,7 +235,8 @@ export class Connection {
   }
 
   #describeOrClose(type: 'D' | 'C', reader: BodyReader): void {
-    const [kind, name] = [reader.letter(), reader.string()];
+    const kind = reader.letter();
+    const name = reader.string();
     reader.end();
     if (kind !== 'S' && kind !== 'P') throw sqlError('protocolViolation', 'The message names no statement or portal.');
     if (type === 'C') {

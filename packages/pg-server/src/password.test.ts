@@ -18,7 +18,9 @@ test('a new file is private and keeps its password, until others may use it', as
   });
 });
 
-const [ME, OTHER, ROOT] = [1000, 1001, 0];
+const ME = 1000;
+const OTHER = 1001;
+const ROOT = 0;
 test.each([
   [ME, '600', undefined],
   [ME, '400', undefined],

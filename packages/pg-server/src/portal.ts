@@ -16,7 +16,8 @@ export interface Portal {
 /** Takes up to `count` rows from the portal's rest. A count of 0 takes all. */
 export const takeRows = (portal: Portal, count: number): { data: Uint8Array; rows: number; isDone: boolean } => {
   const { data } = portal.rest!;
-  let [rows, taken] = [0, 0];
+  let rows = 0;
+  let taken = 0;
   for (const { type, end } of messagesIn(data)) {
     if (type === 'D' && rows === count && count > 0) break;
     rows += Number(type === 'D');

@@ -41,7 +41,8 @@ export interface RunningServer extends AsyncDisposable {
 /** Throws ScsError if the port can't be had. */
 export const startServer = async (options: ServerOptions): Promise<RunningServer> => {
   const { engines, answerer, log } = options;
-  const [limits, verifier] = [{ ...LIMITS, ...options.limits }, verifierOf(options.password)];
+  const limits = { ...LIMITS, ...options.limits };
+  const verifier = verifierOf(options.password);
   const clients = new Map<number, { connection: Connection; channel: Channel; secret: Buffer }>();
   const open = new Map<Channel, { socket: Socket; served: Promise<void> }>();
   /** The oldest makes room for a newcomer, so that silent sockets can't keep a client out. */
@@ -82,7 +83,8 @@ export const startServer = async (options: ServerOptions): Promise<RunningServer
     const given = [...startup.settings].map(([name, value]) => [name, checkedSetting(name, value)] as const);
     const settings = { ...options.settings, ...Object.fromEntries(given) };
     answerer.checkSettings(settings);
-    const [connection, secret] = [new Connection(++lastPid, channel, settings, around), randomBytes(4)];
+    const connection = new Connection(++lastPid, channel, settings, around);
+    const secret = randomBytes(4);
     clients.set(connection.pid, { connection, channel, secret });
     try {
       await connection.serve(secret);

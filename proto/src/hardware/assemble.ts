@@ -89,7 +89,8 @@ const tdxCollateral = ({ root, authority, fmspc }: TdxPlatform, files: Files): s
     isTcbSigner(one, root) ? validityOf(one).until : undefined,
   );
   if (!signer) return [];
-  const [texts, lists] = [files.map(textOf), files.map(revocationListIn)];
+  const texts = files.map(textOf);
+  const lists = files.map(revocationListIn);
   const tcb = longestValid(texts, (text) => {
     const info = readTcbInfo(text, signer);
     return info?.fmspc === fmspc ? info.nextUpdate : undefined;

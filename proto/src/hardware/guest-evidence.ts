@@ -98,7 +98,10 @@ const OnAzure = z.object({
   td_quote: encoded.optional(),
 });
 /** Offsets in the paravisor's report (Azure, "Confidential VM Guest Attestation Design Detail"). */
-const [REPORT, REPORT_END, CLAIMS_LENGTH, CLAIMS] = [32, 1216, 1232, 1236];
+const REPORT = 32;
+const REPORT_END = 1216;
+const CLAIMS_LENGTH = 1232;
+const CLAIMS = 1236;
 const ofAzure = ({
   tpm_quote: quote,
   hcl_report: report,

@@ -20,7 +20,9 @@ import {
 import { listen } from '@scs/runtime';
 
 const aParty = (name: string) => ({ name, serial: 1, ...generateKeyPairSync('ec', { namedCurve: 'P-256' }) });
-const [issuer, stranger, holder] = [aParty('test authority'), aParty('another authority'), aParty('server')];
+const issuer = aParty('test authority');
+const stranger = aParty('another authority');
+const holder = aParty('server');
 
 /** It issued every certificate but the foreign one. */
 export const TEST_AUTHORITY = certificate(issuer, issuer, [AUTHORITY]);

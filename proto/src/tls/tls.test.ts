@@ -61,7 +61,8 @@ test('N10: an enterprise can not vouch for another, or for a master', async () =
 
 test("N10: a client checks the server's identity and its authority, each by itself", async () => {
   const { tls } = parts.get(acme)!;
-  const [zero, one] = [masterIdentity(0), masterIdentity(1)];
+  const zero = masterIdentity(0);
+  const one = masterIdentity(1);
   const swapped = new Map([
     [zero, authorities.get(one)!],
     [one, authorities.get(zero)!],

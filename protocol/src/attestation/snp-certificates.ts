@@ -31,7 +31,11 @@ const ECDSA_P384 = 1;
 const TCB = '1.3.6.1.4.1.3704.1.3';
 const HARDWARE_ID = '1.3.6.1.4.1.3704.1.4';
 const PROVIDER = '1.3.6.1.4.1.3704.1.5';
-const [BOOT_LOADER, TEE, SNP, MICROCODE, FMC] = [`${TCB}.1`, `${TCB}.2`, `${TCB}.3`, `${TCB}.8`, `${TCB}.9`];
+const BOOT_LOADER = `${TCB}.1`;
+const TEE = `${TCB}.2`;
+const SNP = `${TCB}.3`;
+const MICROCODE = `${TCB}.8`;
+const FMC = `${TCB}.9`;
 /**
  * The length of a chip's ID, and each extension's byte in TCB_VERSION. Genoa uses Milan's layout.
  */

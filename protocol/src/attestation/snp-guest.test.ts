@@ -16,7 +16,8 @@ const cloud = testChip('', milan.tcb, { cloud: 'CN=cloud.example' });
 const roots = [milan.root, turin.root, cloud.root];
 const chips = [milan.chipId, turin.chipId, 'c3'.repeat(8), cloudAsChip('CN=cloud.example')];
 const group = onHardware(roots, chips);
-const [TURIN, VLEK] = [{ version: 3, cpuid: '1a0201' }, { keyFlags: 1 << 2 }];
+const TURIN = { version: 3, cpuid: '1a0201' };
+const VLEK = { keyFlags: 1 << 2 };
 
 const by = (chip: TestChip, fields: Partial<SnpReport> = {}) => attestSnp(chip, A_SLICE, MEASUREMENT, fields);
 const problem = (attestation: Attestation, genesis = group, period = AN_HOUR) =>

@@ -50,7 +50,8 @@ const readCollateral = (
   if (tcb?.fmspc !== fmspc || tcb.pceId !== pceId) return `collateral lacks Intel's signed TCB info for FMSPC ${fmspc}`;
   const qe = readQeIdentity(qeText, signer);
   if (!qe) return "collateral lacks Intel's signed QE identity";
-  const [rootList, pckList] = [listOf(ofRoot, root), listOf(ofAuthority, authority)];
+  const rootList = listOf(ofRoot, root);
+  const pckList = listOf(ofAuthority, authority);
   if (!rootList) return "collateral lacks the root's signed revocation list";
   return pckList
     ? { signer, tcb, qe, rootList, pckList }
@@ -82,10 +83,8 @@ const current: Check = ({ tcb, qe, rootList, pckList, pck, authority, signer, ro
  * which one to present.
  */
 const recentlyEvaluated: Check = ({ tcb, qe, policy }) => {
-  const [shown, least] = [
-    Math.min(tcb.tcbEvaluationDataNumber, qe.tcbEvaluationDataNumber),
-    policy?.minimumEvaluation ?? 0,
-  ];
+  const shown = Math.min(tcb.tcbEvaluationDataNumber, qe.tcbEvaluationDataNumber);
+  const least = policy?.minimumEvaluation ?? 0;
   return shown >= least ? undefined : `TCB evaluation ${shown} is below the policy's ${least}`;
 };
 

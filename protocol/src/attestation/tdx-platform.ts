@@ -27,7 +27,9 @@ export const platformOf = ({ chain }: TdxQuote): TdxPlatform | undefined => {
   if (!pck || !authority || !root) return undefined;
   const fields = derByName(certificateExtensions(pck.raw)?.get(SGX));
   const octets = (name: number, length: number) => derOctets(fields.get(`${SGX}.${name}`) ?? new Uint8Array(), length);
-  const [ppid, pceId, fmspc] = [octets(1, 16), octets(3, 2), octets(4, 6)];
+  const ppid = octets(1, 16);
+  const pceId = octets(3, 2);
+  const fmspc = octets(4, 6);
   const tcb = derByName(fields.get(`${SGX}.2`));
   const versions = Array.from({ length: 17 }, (_, i) =>
     derSmallInteger(tcb.get(`${SGX}.2.${i + 1}`) ?? new Uint8Array()),

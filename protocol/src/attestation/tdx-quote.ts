@@ -26,7 +26,8 @@ const KEY_AND_TEE = '020081000000';
 const INTELS_QE = '939a7233f79c4ca9940a0db3957f0607';
 /** The body's size by its type: 2 is TDX 1.0, 3 is TDX 1.5, and 4 extends 3. */
 const BODY_BYTES: Readonly<Record<number, number>> = { 2: 584, 3: 648, 4: 885 };
-const [QE_REPORT, PCK_CHAIN] = [6, 5];
+const QE_REPORT = 6;
+const PCK_CHAIN = 5;
 
 export const littleEndian = (bytes: Uint8Array): number => bytes.reduceRight((n, byte) => n * 256 + byte, 0);
 const toLittleEndian = (value: number, length: number): Uint8Array =>
@@ -47,9 +48,12 @@ export const parseTdxQuote = (raw: Uint8Array): TdxQuote | undefined => {
   if (size === undefined || (version === 5 && number(4) !== size)) return undefined;
   const signed = raw.subarray(0, (at += size));
   const end = endOfPart();
-  const [signature, attestationKey] = [take(64), take(64)];
+  const signature = take(64);
+  const attestationKey = take(64);
   if (end > raw.length || number(2) !== QE_REPORT || endOfPart() !== end) return undefined;
-  const [qeReport, qeSignature, qeData] = [take(384), take(64), take(number(2))];
+  const qeReport = take(384);
+  const qeSignature = take(64);
+  const qeData = take(number(2));
   if (number(2) !== PCK_CHAIN || endOfPart() !== end) return undefined;
   // Some versions of Intel's library end the text with a NUL byte.
   const text = Buffer.from(raw.subarray(at, raw[end - 1] === 0 ? end - 1 : end)).toString('latin1');

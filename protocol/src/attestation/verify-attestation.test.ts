@@ -119,7 +119,8 @@ describe('simulated enclaves', () => {
   });
 
   test('A5: one that held vouches for no other report, collateral, genesis or policy', () => {
-    const [good, policy] = [attest(chip, identity, measurement), policyWith()];
+    const good = attest(chip, identity, measurement);
+    const policy = policyWith();
     expect([problem(good, simulated, policy), problem({ ...good }, simulated, policy)]).toEqual([undefined, undefined]);
     expect(problem({ ...good, report: flipByte(good.report, 700) }, simulated, policy)).toMatch(/signature/);
     expect(problem({ ...good, collateral: [...good.collateral, '00'] }, simulated, policy)).toMatch(/collateral/);

@@ -46,7 +46,8 @@ describe('X1: a state in parts', () => {
   test('from any state to any other, in parts of any size', () => {
     fc.assert(
       fc.property(names, names, fc.integer({ min: 1, max: 2_000 }), (mine, theirs, most) => {
-        const [have, wanted] = [mapOf(mine, 'mine'), mapOf(theirs)];
+        const have = mapOf(mine, 'mine');
+        const wanted = mapOf(theirs);
         const { map } = fetched(have, wanted, most);
         expect(hex(map.root())).toBe(hex(wanted.root()));
         expect(new Map(map.entries())).toEqual(new Map(wanted.entries()));

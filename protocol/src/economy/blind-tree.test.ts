@@ -46,11 +46,9 @@ test('no path holds another leaf, and no two claims share a lowest sibling', () 
   expect(lowest.some((node) => leaves.has(node))).toBe(false);
 });
 test('count and length of paths are the same with one subject and with many; another secret gives another root', () => {
-  const [one, many, other] = [
-    blindTree(secret, 9, shares(1)),
-    blindTree(secret, 9, shares(200)),
-    blindTree(fromHex(digestOf('other')), 9, shares(1)),
-  ] as const;
+  const one = blindTree(secret, 9, shares(1));
+  const many = blindTree(secret, 9, shares(200));
+  const other = blindTree(fromHex(digestOf('other')), 9, shares(1));
   expect([one.count, one.claim(1n, 0).path.length]).toEqual([many.count, many.claim(1n, 199).path.length]);
   expect(one.root).not.toBe(other.root);
   expect(blindTree(secret, 9, shares(200)).root).toBe(many.root);

@@ -67,7 +67,8 @@ const rowsOf = (blind: Blind, bits: number, level: number, first: number, page: 
   for (let i = 0; i < page.length; i += NODE_BYTES) lowest[page[i]!] = page.subarray(i + 1, i + NODE_BYTES);
   const rows: Row[] = [lowest];
   for (let up = 0; up < Math.min(PAGE_HEIGHT, bits - level); up++) {
-    const [row, above] = [rows[up]!, [] as (Uint8Array | undefined)[]];
+    const row = rows[up]!;
+    const above = [] as (Uint8Array | undefined)[];
     const nodeAt = (i: number): Uint8Array => row[i] ?? blind(level + up, (first >>> up) + i);
     for (let i = 0; i < row.length; i += 2) above.push((row[i] ?? row[i + 1]) && sha3(NODE, nodeAt(i), nodeAt(i + 1)));
     rows.push(above);
@@ -104,7 +105,8 @@ function* drawPlaces(
 ): Generator<undefined, Uint32Array> {
   const half = 2 ** (bits - 1);
   if (count > half) throw new RangeError(`${count} shares do not fit in ${half} places`);
-  const [owners, places] = [new Uint32Array(half), new DataView(new ArrayBuffer(4 * count))];
+  const owners = new Uint32Array(half);
+  const places = new DataView(new ArrayBuffer(4 * count));
   const hash = keyedHash(PLACE, secret);
   for (let draw = 0, placed = 0; placed < count; draw++) {
     const drawn = leadingUint32(hash(0, draw)) % half;
@@ -128,7 +130,8 @@ function* placedLeaves(owners: Uint32Array, shares: readonly Transfer[]): Genera
 /** Cuts a level's nodes, in ascending order, into pages. Yields each with its first position. */
 function* paged(nodes: Iterable<PlacedNode>): Generator<readonly [first: number, page: Uint8Array]> {
   const page = new Uint8Array(PAGE_WIDTH * NODE_BYTES);
-  let [first, length] = [0, 0];
+  let first = 0;
+  let length = 0;
   for (const [at, hash] of nodes) {
     if (at >= first + PAGE_WIDTH) {
       if (length > 0) yield [first, page.slice(0, length)];
@@ -158,7 +161,8 @@ export function* buildBlindTree(
   shares: readonly Transfer[],
 ): Generator<undefined, BlindTree> {
   if (shares.some(({ amount }) => amount <= 0n)) throw new RangeError('dividends are above zero');
-  const [pages, blind] = [new Map<number, Uint8Array>(), blindOf(secret)];
+  const pages = new Map<number, Uint8Array>();
+  const blind = blindOf(secret);
   let nodes: Iterable<PlacedNode> = placedLeaves(yield* drawPlaces(secret, bits, shares.length, pages), shares);
   for (const level of pageLevels(bits)) {
     const above: PlacedNode[] = [];

@@ -8,7 +8,8 @@ import { digestOf, testKey } from '../testing/keys.ts';
 
 const account = (i: number): string => testKey(`producer ${i}`).address;
 const seed = (of: string): Uint8Array => fromHex(digestOf(of));
-const [ME, OTHER] = [account(1), account(2)];
+const ME = account(1);
+const OTHER = account(2);
 const pot = { amount: 10n ** 10n, total: 10n ** 10n };
 const SUBJECTS = 1_024n;
 /** Returns the earnings for one subject, if this many others were charged in the epoch. */
@@ -43,7 +44,8 @@ test('near the bound noise decides, so that no rate proves how many there are', 
   const epochs = Array.from({ length: 400 }, (_, i) => `epoch ${i}`);
   const halved = (others: bigint): number =>
     epochs.filter((epoch) => mine(others, epoch) < pot.total / SUBJECTS).length;
-  const [one, two] = [halved(895n), halved(896n)];
+  const one = halved(895n);
+  const two = halved(896n);
   for (const count of [one, two]) expect(count > 100 && count < 300).toBe(true);
   expect(halved(700n)).toBe(0);
 });

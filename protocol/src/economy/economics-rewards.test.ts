@@ -85,7 +85,8 @@ describe('K4, K5: quality rewards', () => {
 });
 
 test.each(rowsOf('Credits'))('N3: a charge of $charge with $credits held takes $taken', (row) => {
-  const [charge, held] = [parseSym(row['charge']!), parseSym(row['credits held']!)];
+  const charge = parseSym(row['charge']!);
+  const held = parseSym(row['credits held']!);
   const used = held < charge ? held : charge;
   const operators = list(row['Vaults of']!).map(named);
   const earned = earnedCredits(

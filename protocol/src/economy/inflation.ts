@@ -18,7 +18,8 @@ export const INFLATION = [800n, 500n, 300n, 150n, 0n] as const;
  */
 export const mintedBy = (genesisSupply: bigint, elapsedSeconds: bigint): bigint => {
   if (genesisSupply < 0n || elapsedSeconds < 0n) throw new RangeError('supply and time are not negative');
-  let [supply, left] = [genesisSupply, elapsedSeconds];
+  let supply = genesisSupply;
+  let left = elapsedSeconds;
   for (const rate of INFLATION) {
     const whole = (supply * rate) / 10_000n;
     if (left < YEAR_SECONDS) return supply - genesisSupply + (whole * left) / YEAR_SECONDS;

@@ -124,7 +124,8 @@ const uses = (record: PolicyRecord, now: number | undefined): readonly string[] 
   const { policy } = record;
   const { version, privacy, fees } = policy;
   const limits = privacy.subjectLimitMicroRho;
-  const [open, closed] = [usages.filter((usage) => limits[usage] > 0n), usages.filter((usage) => limits[usage] === 0n)];
+  const open = usages.filter((usage) => limits[usage] > 0n);
+  const closed = usages.filter((usage) => limits[usage] === 0n);
   return [
     'Three operators, called masters, set these rules. A change needs the votes of two.',
     "A person's data is used only for purposes to which that person has consented.",

@@ -133,7 +133,8 @@ const imagesOf = ({ enclave: { measurements, hostData = [], sources } }: Policy)
 
 export const policyDifference = (before: Policy, after: Policy): readonly string[] => [
   ...parameters().flatMap((parameter) => {
-    const [was, is] = [printedValue(before, parameter), printedValue(after, parameter)];
+    const was = printedValue(before, parameter);
+    const is = printedValue(after, parameter);
     return was === is ? [] : [`${parameter.name}: ${was} -> ${is}${isAmount(parameter) && is !== NONE ? ' SYM' : ''}`];
   }),
   ...imagesOf(after).flatMap((image) => (imagesOf(before).includes(image) ? [] : [`allows ${image}`])),

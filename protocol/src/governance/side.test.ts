@@ -76,7 +76,8 @@ test.each([
   [5, ['birch', 'cedar']],
 ])("M2, J2: under version %i, a task of alder's submitter ends at %j", (version, names) => {
   const changes = affiliated(aGenesis(), 'alder', version);
-  const [sums, joins] = [World.ready(aGenesis(changes)), joiningWorld(changes)];
+  const sums = World.ready(aGenesis(changes));
+  const joins = joiningWorld(changes);
   const sum = sums.runTo(sums.submit(aTask()), 'dispatched');
   const join = joins.runTo(joins.submit(aJoin()), 'dispatched');
   const addresses = names.map((name) => actorKey(name).address).toSorted();

@@ -105,7 +105,8 @@ export const provenPieces = (
   const roster = take(ROSTER, (piece) => listDigest(piece) === outline.roster) as Roster | undefined;
   if (!roster) return undefined;
   if (reading.set && outline.members && !take(SET, (piece) => listDigest(piece) === outline.members)) return undefined;
-  const [root, reads] = [fromHex(outline.parts), readsVault(reading)];
+  const root = fromHex(outline.parts);
+  const reads = readsVault(reading);
   const hasPiecesOf = ({ vault }: Roster['vaults'][number]): boolean => {
     const isInTree = (piece: LeafPiece): boolean => verifyEntryPath(root, piece.name, piece.value, piece);
     const part = take(partPiece(vault), isInTree) as StoredPart | undefined;

@@ -61,9 +61,11 @@ test('X2: a master that restarts before every block has the same records and roo
   world.settle();
   expect(world.task(uid)).toMatchObject({ state: 'completed', reviews: { length: 8, 0: { step: vault(7) } } });
 
-  let [running, restarting] = [initialState(world.genesis), initialState(world.genesis)];
+  let running = initialState(world.genesis);
+  let restarting = initialState(world.genesis);
   for (const block of world.blocks) {
-    const [one, other] = [applyBlock(running, block, world), applyBlock(restarted(restarting), block, world)];
+    const one = applyBlock(running, block, world);
+    const other = applyBlock(restarted(restarting), block, world);
     if (!one.ok || !other.ok) throw new Error(`block ${block.height} is refused`);
     [running, restarting] = [one.state, other.state];
     expect(JSON.stringify(running.get('task', uid)?.spec)).toBe(JSON.stringify(restarting.get('task', uid)?.spec));
@@ -79,7 +81,8 @@ describe('a reader of a wide task', () => {
   world.ready(uid);
   const earlier = piecesToSend(world.state, uid, { vaults: ['*'], attestations: true });
   world.release(uid);
-  const [whole, { state }] = [world.task(uid), world];
+  const whole = world.task(uid);
+  const { state } = world;
   const leaf = { value: hex(state.map.get(`task/${uid}`)!) };
   const own: TaskReading = { vaults: [vault(3)], attestations: true, set: true };
   const read = (reading: TaskReading) =>

@@ -178,9 +178,11 @@ const writeParts = (writes: Writes, task: TaskRecord, before: JoinedTask | undef
   const changed = [...differing(task.reviews, was?.reviews), ...differing(was?.reviews, task.reviews)];
   const reviewed = new Set(changed.map(({ step }) => step));
   const parts = [...task.parts];
-  let [tree, states] = [before?.tree ?? MerkleMap.empty, before?.outline.states ?? ''];
+  let tree = before?.tree ?? MerkleMap.empty;
+  let states = before?.outline.states ?? '';
   for (let i = 0; i < parts.length; i++) {
-    const [next, old] = [parts[i]!, was?.parts[i]];
+    const next = parts[i]!;
+    const old = was?.parts[i];
     if (next === old && (reviewed.size === 0 || !reviewed.has(next.vault))) continue;
     const { bytes, part } = writePart(writes, task, next, old);
     parts[i] = part;
@@ -201,7 +203,9 @@ export interface SplitTask {
  */
 export const splitTask = (task: TaskRecord, before?: JoinedTask): SplitTask => {
   const { parts: _, leftOut, survivors, maskSet, reviews, ...fields } = task;
-  const [writes, was, drawn] = [new Map() as Writes, before?.record, before?.outline];
+  const writes = new Map() as Writes;
+  const was = before?.record;
+  const drawn = before?.outline;
   const { parts, tree, states } = writeParts(writes, task, before);
   const { members, ...set } = maskSet ?? {};
   const ofNoVault = placedReviews(task, isOfNoVault);

@@ -54,7 +54,8 @@ const wholeVariances = (plan: Plan): readonly (Run & { readonly variance: Varian
 /** Returns the runs of an output in order, or none if the plan shares no noise. */
 export const sharedRuns = (plan: Plan): readonly SharedRun[] => {
   if (!plan.sharedNoise) return [];
-  const [overlap, honest] = [BigInt(plan.overlapBound), BigInt(plan.sharedNoise.honest)];
+  const overlap = BigInt(plan.overlapBound);
+  const honest = BigInt(plan.sharedNoise.honest);
   return wholeVariances(plan).map(({ offset, length, variance: { numerator, denominator } }) => {
     const varianceAt = (shift: bigint, part: bigint): bigint =>
       ceilDivide((numerator * part) << (2n * shift), denominator * honest);

@@ -35,7 +35,8 @@ export const sharesNoise = (
  * the submitter's side and of the `colluding` enterprises that have most.
  */
 export const honestVaults = (asked: Asked<{ readonly enterprise: string }>, colluding: number): number => {
-  const [{ vaults, quorum }, side] = [asked, sideOf(asked.submitter, asked)];
+  const { vaults, quorum } = asked;
+  const side = sideOf(asked.submitter, asked);
   const others = vaults.filter(({ enterprise }) => !side.includes(enterprise));
   const counts = [...Map.groupBy(others, ({ enterprise }) => enterprise).values()].map(({ length }) => length);
   const suspect = counts.toSorted((a, b) => b - a).slice(0, colluding);

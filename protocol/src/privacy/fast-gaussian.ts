@@ -18,7 +18,8 @@ export const fastCandidates = memoizeByName((name) => {
   const [numerator, denominator] = name.split('/').map(BigInt);
   const variance = { numerator: numerator!, denominator: denominator! };
   const { scale, factor, offset, divisor } = rejectionParameters(variance);
-  const [digits, acceptance] = [headsOf(digitThresholds(scale)), headsOf(acceptanceThresholds(divisor))];
+  const digits = headsOf(digitThresholds(scale));
+  const acceptance = headsOf(acceptanceThresholds(divisor));
   const draws = 2 * digits.length + acceptance.length;
   let tied = 0;
 

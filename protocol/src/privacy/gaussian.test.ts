@@ -77,10 +77,12 @@ describe('B7: the distribution', () => {
       const mass = massOf(variance);
       const edge = Math.ceil(9 * Math.sqrt(Number(variance.numerator) / Number(variance.denominator)));
       for (let y = 0; y < edge; y++) {
-        const [here, next] = [mass(y), mass(y + 1)];
+        const here = mass(y);
+        const next = mass(y + 1);
         // mass(y+1) / mass(y) = exp(-(2y+1) / (2 s))
         const shrink = expOfMinus(BigInt(2 * y + 1) * variance.denominator, 2n * variance.numerator).low;
-        const [scaled, expected] = [next << 512n, here * shrink];
+        const scaled = next << 512n;
+        const expected = here * shrink;
         const apart = scaled > expected ? scaled - expected : expected - scaled;
         expect(apart << 60n < expected, `at ${y}`).toBe(true);
       }

@@ -52,7 +52,8 @@ describe('B7: the distribution', () => {
     let inside = 0;
     let insideMass = 0;
     for (let x = -edge; x <= edge; x++) {
-      const [got, expected] = [seen.get(x) ?? 0, mass(x) * draws];
+      const got = seen.get(x) ?? 0;
+      const expected = mass(x) * draws;
       statistic += (got - expected) ** 2 / expected;
       inside += got;
       insideMass += mass(x);
@@ -75,7 +76,8 @@ describe('B7: the distribution', () => {
     const mean = values.reduce((a, b) => a + b, 0) / draws;
     expect(Math.abs(mean)).toBeLessThan(4 * Math.sqrt(variance / draws));
     expect(values.reduce((a, b) => a + b * b, 0) / draws / variance).toBeCloseTo(1, 1);
-    const [positive, negative] = [values.filter((x) => x > 0).length, values.filter((x) => x < 0).length];
+    const positive = values.filter((x) => x > 0).length;
+    const negative = values.filter((x) => x < 0).length;
     expect(Math.abs(positive - negative)).toBeLessThan(4 * Math.sqrt(positive + negative));
   });
 
@@ -113,7 +115,8 @@ describe('B7: privacy, from the thresholds themselves', () => {
         const masses = geometricMass(queryScale(1, epsilon));
         const shrink = expMinus(epsilon, 1_000_000n);
         for (const d of offsets) {
-          const [here, next] = [differenceMass(masses, d), differenceMass(masses, d + 1)];
+          const here = differenceMass(masses, d);
+          const next = differenceMass(masses, d + 1);
           expect(next < here, `mass rises at ${d}`).toBe(true);
           expect(next * (1n << 512n) * ((1n << 60n) + 1n) >= here * shrink * (1n << 60n), `ratio at ${d}`).toBe(true);
         }

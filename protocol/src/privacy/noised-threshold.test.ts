@@ -74,7 +74,8 @@ test("B7: whether the submitter's own household is selected hardly depends on An
 test('B7: threshold and count together cost no more than the task is charged', () => {
   fc.assert(
     fc.property(fc.bigInt(1n, 10_000_000n), (epsilon) => {
-      const [count, threshold] = [countEpsilon(planAt(epsilon)), thresholdEpsilon(planAt(epsilon))];
+      const count = countEpsilon(planAt(epsilon));
+      const threshold = thresholdEpsilon(planAt(epsilon));
       expect(count).toBeGreaterThan(0n);
       expect(count ** 2n + threshold ** 2n).toBeLessThanOrEqual(2_000_000n * rhoOfEpsilon(epsilon));
     }),

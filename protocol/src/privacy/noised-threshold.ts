@@ -78,7 +78,8 @@ const drawThreshold = (seed: Uint8Array, ascending: BigInt64Array, wanted: numbe
     return position < 0n ? 0n : position;
   };
   // Only the thresholds near the wanted number weigh more than the least, so only they are summed.
-  const [reach, least] = [weights.length - 1, weights.at(-1)!];
+  const reach = weights.length - 1;
+  const least = weights.at(-1)!;
   const extra = [0n];
   for (let miss = -reach; miss <= reach; miss++)
     extra.push(extra.at(-1)! + (edge(wanted + miss) - edge(wanted + miss + 1)) * (weights[Math.abs(miss)]! - least));

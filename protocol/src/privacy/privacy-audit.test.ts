@@ -82,7 +82,8 @@ test('B7: a clipped sum loses no more than its epsilon', () => {
 if (LONG_RUN)
   test('B7: a Gaussian loses no more than its rho converts to; with a quarter of its scale the audit catches it', () => {
     const delta = { numerator: 1n, denominator: 1000n };
-    const [rho, bound] = [125_000n, 4n];
+    const rho = 125_000n;
+    const bound = 4n;
     const gaussian =
       (microRho: bigint): Mechanism =>
       (seed, input) =>

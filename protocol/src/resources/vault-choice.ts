@@ -78,7 +78,9 @@ export const parseVaultChoice = (text: string): VaultChoice | undefined => {
     .map((term) => term.trim().replace(/ ?= ?/, '='))
     .filter((term) => term !== '');
   if (/^(all)?$/i.test(terms.join())) return undefined;
-  const [names, labels, counts]: [Set<string>, Set<string>, number[]] = [new Set(), new Set(), []];
+  const names = new Set<string>();
+  const labels = new Set<string>();
+  const counts: number[] = [];
   for (const term of terms) {
     const count = /^largest\s+(\d+)$/i.exec(term)?.[1];
     if (count !== undefined) counts.push(Number(count));

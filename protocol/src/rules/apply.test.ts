@@ -84,7 +84,8 @@ describe('what the masters propose by themselves', () => {
   });
   test('work that something else has done is not proposed', () => {
     const world = World.ready();
-    const [first, second] = [aTask().signed(world.genesis), aTask().signed(world.genesis)];
+    const first = aTask().signed(world.genesis);
+    const second = aTask().signed(world.genesis);
     world.block(first, second);
     world.block({ type: 'task.resolve', uid: second.uid });
     expect(nextCommands(world.state, world.time, world.genesis)).toEqual([{ type: 'task.resolve', uid: first.uid }]);

@@ -200,7 +200,8 @@ describe('enclave.ready', () => {
   });
   test('a restarted pod replaces the one before; the one before never comes back; the same again is AlreadyDecided', () => {
     const { world, uid } = dispatched();
-    const [first, second] = [command(world, uid, 0), command(world, uid, 1)];
+    const first = command(world, uid, 0);
+    const second = command(world, uid, 1);
     world.block(first, second);
     expect(world.faultOf(second)).toBe('AlreadyDecided');
     expect(world.faultOf(first)).toBe('EnclaveReplaced');

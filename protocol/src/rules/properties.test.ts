@@ -111,7 +111,9 @@ const said = (
 /** The next thing that an honest Vault, sidecar or aggregator would say. */
 const honest = (world: World, task: TaskRecord): Command | undefined => {
   const part = (state: VaultPart['state']) => task.parts.find((p) => p.state === state)?.vault;
-  const [asked, reserved, ready] = [part('asked'), part('reserved'), part('ready')];
+  const asked = part('asked');
+  const reserved = part('reserved');
+  const ready = part('ready');
   if (task.state === 'resolving' && asked) return answerCommand(world, task, asked, world.sequence(asked));
   if (task.state !== 'dispatched') return undefined;
   if (reserved && !task.survivors) return sliceReadyCommand(world, task, reserved);

@@ -141,7 +141,8 @@ const taskDue = (draft: Draft, uid: string, ctx: RuleContext): void => {
   else passDeadline(draft, task, task.state, ctx);
 };
 const entryDue = (draft: Draft, entry: string, ctx: RuleContext): void => {
-  const [kind, name] = [entry.slice(0, entry.indexOf('/')), entry.slice(entry.indexOf('/') + 1)];
+  const kind = entry.slice(0, entry.indexOf('/'));
+  const name = entry.slice(entry.indexOf('/') + 1);
   if (kind === 'nonce') draft.drop('nonce', name);
   else if (kind === 'module') moduleDue(draft, name, ctx.time);
   else taskDue(draft, name, ctx);

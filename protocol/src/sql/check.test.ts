@@ -61,7 +61,8 @@ const recency = call('subtract', date('2018-01-01'), column('last'));
 const since = (first: string) => call('subtract', day, date(first));
 const isZero = (value: Expression) => call('eq', value, integer(0));
 const weeksSince = (first: string) => call('divide', since(first), integer(7));
-const [fromSunday, beforeMonday] = [call('ge', day, date('2017-01-08')), call('lt', day, date('2017-01-09'))];
+const fromSunday = call('ge', day, date('2017-01-08'));
+const beforeMonday = call('lt', day, date('2017-01-09'));
 const countOf = (name: string, condition: Expression): Aggregate => ({ name, fn: 'count', filter: condition });
 const isPositive = (name: string) => call('gt', column(name), integer(0));
 const coffee = call('eq', column('category'), text('COFFEE'));
@@ -385,7 +386,8 @@ test('a damaged plan is refused with a reason, or it is a plan', () => {
   for (let run = 0; run < 1000; run++) {
     const plan = structuredClone(anyPlan(chance, table));
     const parts = partsOf(plan);
-    const [[holder, key], [other, otherKey]] = [chance.pick(parts), chance.pick(parts)];
+    const [holder, key] = chance.pick(parts);
+    const [other, otherKey] = chance.pick(parts);
     const alike = parts.filter(([, name]) => name === key).map(([of]) => Reflect.get(of, key));
     Reflect.set(
       holder,

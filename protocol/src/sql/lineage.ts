@@ -173,7 +173,8 @@ export const periodTraces = (value: Traced, part: DatePart): readonly Trace[] =>
 const daysAt = ({ sign, offset, hasTime }: Linear, number: number): readonly [reaches: number, passes: number] => {
   const day = Math.max(MIN_DAY, Math.min(MAX_DAY, sign * (number - offset)));
   if (hasTime) return [day, day + INSTANT];
-  const [before, after] = [Math.ceil(day), Math.floor(day) + 1];
+  const before = Math.ceil(day);
+  const after = Math.floor(day) + 1;
   return sign > 0 ? [before, after] : [after, before];
 };
 
@@ -255,7 +256,8 @@ const gapsOf = (op: FunctionName, a: Linear, b: Linear, path: PlanPath): readonl
 /** The days that remain where a comparison is true, if it bounds them. */
 export const comparisonRange = (name: FunctionName, a: Traced, b: Traced, path: PlanPath): readonly Cut[] => {
   const { op, value, other } = normalized(name, a, b);
-  const [trace, number] = [linearOf(value), other.constant?.number];
+  const trace = linearOf(value);
+  const number = other.constant?.number;
   const otherTrace = linearOf(other);
   if (trace && otherTrace) return gapsOf(op, trace, otherTrace, path);
   // A day without a limit may equal a fixed one, and may be compared with a day that has a limit.

@@ -45,7 +45,9 @@ export const maxPrivacyLoss = (of: readonly BudgetStep[], protocolVersion: numbe
   );
   for (const name of submitters) world.fund(name, '100000');
   world.observe();
-  let [lost, most, since] = [0n, 0n, 0];
+  let lost = 0n;
+  let most = 0n;
+  let since = 0;
   for (const next of of) {
     if (next.what === 'epoch') {
       world.advance(policy.epoch.lengthMs);

@@ -46,7 +46,8 @@ export const exactAuc = (
 ): number => {
   const scoreOf = scorer({ kind, features, parameters }, unguardedScratch);
   const scores = (label: number) => rows.filter((row) => row[features.length] === label).map(scoreOf);
-  const [no, yes] = [scores(0), scores(1)];
+  const no = scores(0);
+  const yes = scores(1);
   let right = 0;
   for (const a of yes) for (const b of no) right += 1 + Math.sign(a - b);
   return right / (2 * no.length * yes.length);

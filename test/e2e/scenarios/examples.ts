@@ -92,7 +92,8 @@ export const computeAndTrain = scenario(
 export const appliedExamples = scenario('an applied example gets an answer near the truth, in a Secret', () => {
   for (const file of ['sql/fit.yaml', 'propensity/train.yaml', 'compute/lapsed-regulars.yaml'])
     test(file, { concurrent: true }, async () => {
-      const [kubectl, name] = [await kubectlOf(system.as.roastery), nameOf(file)];
+      const kubectl = await kubectlOf(system.as.roastery);
+      const name = nameOf(file);
       await kubectl('apply', '-f', join(repository, 'examples', file));
       await untilAnswered(system, name);
       const task = await followTo(system, await signedNameOf(kubectl, name), 'completed', PATIENCE_MS);

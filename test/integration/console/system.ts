@@ -88,7 +88,8 @@ export const aWideTask = (): TaskBuilder =>
 const writeKeys = async (group: InProcessGroup, at: (name: string) => string): Promise<void> => {
   const result = await generateSealKey();
   await submitterFolder(at('roastery'), 'roastery', { publicKey: result.publicKey, seed: result.privateKey });
-  const [{ publicKey, address }, { certificatePem, keyPem }] = [actorKey('alder'), group.tlsOf('alder')];
+  const { publicKey, address } = actorKey('alder');
+  const { certificatePem, keyPem } = group.tlsOf('alder');
   await writeKeyFolder(at('alder'), {
     public: { kind: 'enterprise', name: 'alder', publicKey, address },
     secrets: { 'tls.key': keyPem },

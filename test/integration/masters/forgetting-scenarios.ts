@@ -33,7 +33,9 @@ interface Stage {
   readonly enact: (name: string, ...change: string[]) => Promise<void>;
 }
 
-const [BUCKET, region, namespace] = ['masters', 'us-east-1', 'roastery'];
+const BUCKET = 'masters';
+const region = 'us-east-1';
+const namespace = 'roastery';
 
 export const forgettingScenarios = ({ group, store, tasks: [name, other], plugin, keys, enact }: Stage): void => {
   describe('T9: forgetting', () => {

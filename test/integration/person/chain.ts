@@ -31,7 +31,9 @@ export const certified = (genesis: Genesis, key: string, value: Uint8Array) => {
 
 /** Each call gives another certificate of the same enterprise. */
 export const enterpriseTls = async (): Promise<TlsFiles> => {
-  const [{ seed }, identity, since] = [actorKey('alder'), 'scs://enterprise/test', new Date(Date.now() - 60_000)];
+  const { seed } = actorKey('alder');
+  const identity = 'scs://enterprise/test';
+  const since = new Date(Date.now() - 60_000);
   return issueCertificate(await createAuthority(seed, identity, since, 1), seed, identity, since, 1);
 };
 

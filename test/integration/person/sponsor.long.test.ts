@@ -21,7 +21,8 @@ import { bundleProgram } from '../../../tools/images/oci/build-image.ts';
 import { imageSpec } from '../../../tools/images/specs.ts';
 import { aChain, enterpriseTls, SPONSOR } from './chain.ts';
 
-const [ANN, BEN] = [testKey('ann'), testKey('ben')];
+const ANN = testKey('ann');
+const BEN = testKey('ben');
 
 test('K5, K6: it pays for collecting, staking and sending, within quotas that outlast a kill', async () => {
   const genesis = aGenesis();

@@ -116,7 +116,8 @@ const aVault = async (subjects?: SubjectNaming) => {
     (await context.store.database.read((sql) => sql.rows(select))).map((row) => Object.values(row)[0]);
   /** Copies the Vault's file, and gives what restores it. */
   const backUp = async () => {
-    const [copy, volume] = [join(folder, 'data', 'store', 'copy.db'), join(folder, 'restored')];
+    const copy = join(folder, 'data', 'store', 'copy.db');
+    const volume = join(folder, 'restored');
     await context.store.database.copyTo(copy, 'ab'.repeat(32));
     await mkdir(join(volume, 'data'), { recursive: true });
     await rename(copy, join(volume, 'data', 'vault.db'));
@@ -249,7 +250,8 @@ test("C4: the example's deliveries change whom a task selects, and so does takin
     const features = [{ name: 'coffees', kind: 'count', where: coffee, most: 1 } as const];
     return (await run({ features, rule: [{ feature: 'coffees', atLeast: 1 }], output: { audience } })).members;
   };
-  const [ann, pat] = ['ann@example.org', 'pat.lee@example.org'];
+  const ann = 'ann@example.org';
+  const pat = 'pat.lee@example.org';
   expect(
     await coffeeDrinkersAfter([
       'deliveries/tills/2026-03-02.csv',

@@ -58,7 +58,8 @@ test('T1, A3, K4: one enclave reads many pictures, outlives its reader, and the 
   const serving = () => vi.waitFor(() => expect(receipts.desk.hasReader, logs).toBe(true), 90_000);
   const add = (subject: string, content: Uint8Array) =>
     receipts.add({ subject, name: 'scan', content, producer: ENTERPRISE });
-  const [first, slice] = [start(reader), start(sidecar)];
+  const first = start(reader);
+  const slice = start(sidecar);
   await serving();
 
   const { state, fields } = await add('ann', await pictureOf(ROWS));

@@ -257,7 +257,9 @@ test('T1: features go from the executor to the Vault, and only their count goes 
 
 /** Alder's warm pod in its two containers, and the agent's calls to it. */
 const warmPod = async (group: TestGroup, settings: Record<string, string>) => {
-  const [vault, folder, scratch] = [group.vaults.get(alder)!, temporary(tmpdir()), temporary('/dev/shm')];
+  const vault = group.vaults.get(alder)!;
+  const folder = temporary(tmpdir());
+  const scratch = temporary('/dev/shm');
   vault.files = await realFiles();
   const { SCS_TASK: _, ...files } = group.writeEnclaveFiles(folder, 'alder', alder);
   const environment = { ...files, ...settings, SCS_SCRATCH: scratch, SCS_SOCKET: join(scratch, 'enclave.sock') };

@@ -230,7 +230,8 @@ test('M1: when the leading pod dies, its helper seals its sums again, and only t
 
 test('A2: a helper of another program counts nothing, and one that is not allowed gets no keys', async () => {
   const uid = await dispatched();
-  const [other, checked] = [await pod(uid, 'helper', { measurement: OTHER_RELEASE }), Promise.withResolvers<void>()];
+  const other = await pod(uid, 'helper', { measurement: OTHER_RELEASE });
+  const checked = Promise.withResolvers<void>();
   await pod(uid, 'slice', { beforeRun: () => checked.promise });
   await other.says('is of another program');
   const { sealKey, signKey, attestation } = (
@@ -306,7 +307,8 @@ test('X4, H3: a sidecar of release 3 gets the segments as one file, and a review
   expect(Object.keys(input).toSorted().join()).toBe(
     'consent,eligibleBytes,envelope,kind,noiseSeed,plan,snapshot,vault,vaultSealKey',
   );
-  const [bytes, { nonce, commitment, bytes: length }] = [Buffer.concat(chunks), input.snapshot];
+  const bytes = Buffer.concat(chunks);
+  const { nonce, commitment, bytes: length } = input.snapshot;
   expect(wholeFileCommitment(nonce, sha3(bytes.subarray(0, length)))).toBe(commitment);
   const files = { snapshot: join(memory, 'whole.parquet'), eligible: join(memory, 'eligible.parquet') };
   await writeFile(files.snapshot, bytes.subarray(0, length));

@@ -62,7 +62,8 @@ export const fileScenarios = (system: () => Sources): void => {
     ],
   ])('%s: %s', async (name, says, more) => {
     const { volume, store } = system();
-    const [path, entry] = [join(volume, name), join(volume, 'source.yaml')];
+    const path = join(volume, name);
+    const entry = join(volume, 'source.yaml');
     const mapping = { subject: 'customer', producer: PRODUCER, ...amount(), ...more };
     await writeFile(entry, JSON.stringify({ domain: DOMAIN, mapping }));
     const plugin = await symphony(['import', '--check', path, '--source', entry, '--catalogue', CATALOGUE_FILE]);
@@ -88,7 +89,8 @@ export const fileScenarios = (system: () => Sources): void => {
         rows.push(...some);
       return rows;
     };
-    const [whole, roll] = [await readFile(join(system().volume, 'sales.xlsx')), xorshift32(7)];
+    const whole = await readFile(join(system().volume, 'sales.xlsx'));
+    const roll = xorshift32(7);
     const expected = await rowsOf(whole);
     expect(expected).toHaveLength(2);
     for (let i = 0; i < 100; i++) {

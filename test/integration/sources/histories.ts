@@ -73,7 +73,8 @@ export const historyScenarios = (system: () => Sources): void => {
     [3, 'copy'],
   ])('history %i of an Iceberg table in %s', async (seed, place) => {
     const { folder, volume, s3, write } = system();
-    const [path, isCopy] = [`iceberg${seed}`, place === 'copy'];
+    const path = `iceberg${seed}`;
+    const isCopy = place === 'copy';
     const url = isCopy ? `file://${folder}/data/${path}` : `${place}://${s3.bucket}/${path}`;
     for (const step of aHistory(
       ['append', 'append', 'overwrite', 'delete', 'add file', 'add file', 'partition', 'expire', 'back'],
@@ -89,7 +90,8 @@ export const historyScenarios = (system: () => Sources): void => {
 
   test('a file that its log adds twice counts once, and a table that was read in parts is compared once', async () => {
     const { volume, write, follow: followAt } = system();
-    const [path, source] = [join(volume, 'twice'), { format: 'delta', path: 'twice/' }];
+    const path = join(volume, 'twice');
+    const source = { format: 'delta', path: 'twice/' };
     await write('delta_step', path, {}, 'append', ['ann:tea:']);
     await followAt(source, 0);
     await write('restate', path, true);

@@ -17,7 +17,9 @@ import { agentOf, startVault, writeVolume } from '../vault-pod.ts';
 import { PASSWORD, type Sources } from './system.ts';
 
 const ROOT = join(import.meta.dirname, '../../..');
-const [namespace, name, alder] = ['alder', 'vault-orders', actorKey('alder')];
+const namespace = 'alder';
+const name = 'vault-orders';
+const alder = actorKey('alder');
 const LONG = { timeout: 240_000, interval: 500 };
 
 export const runningVaultScenario = (system: () => Sources): void =>

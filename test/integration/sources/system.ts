@@ -49,7 +49,8 @@ const sourceOf = (given: Given): Source => {
 
 export const startSources = async (cleanup: AsyncDisposableStack) => {
   const { folder } = cleanup.adopt(await aFolder(), ({ remove }) => remove());
-  const [volume, secrets] = [join(folder, 'import'), join(folder, 'secrets')];
+  const volume = join(folder, 'import');
+  const secrets = join(folder, 'secrets');
   for (const made of [volume, secrets]) await mkdir(made);
   const [seaweed, postgres, extensions] = await Promise.all([
     startSeaweed().then((server) => cleanup.adopt(server, () => server.stop())),

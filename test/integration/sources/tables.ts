@@ -55,7 +55,8 @@ export const tableScenarios = (system: () => Sources): void => {
 
   test("Iceberg's delete files hide their rows, and appends go on after them", async () => {
     const { volume, write, read, held } = system();
-    const [url, source] = [join(volume, 'merged'), { format: 'iceberg', path: 'merged/' }];
+    const url = join(volume, 'merged');
+    const source = { format: 'iceberg', path: 'merged/' };
     await write('iceberg', url, 'append', ['ann:tea', 'bob:tea', 'cem:tea']);
     await read(source);
     await write('delete_file', url, 1);

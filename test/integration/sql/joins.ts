@@ -34,7 +34,8 @@ import { serveEnterprise } from '../../group/enterprise.ts';
 import { lookalikeScenarios } from './lookalikes.ts';
 import { servePlugin } from './served-plugin.ts';
 
-const [BRAND, CLUB] = ['brand.contact', 'alder/club'];
+const BRAND = 'brand.contact';
+const CLUB = 'alder/club';
 /** The other scenarios leave most of this usage's budget. */
 const USAGE = 'training';
 const example = (file: string): string => join(import.meta.dirname, '../../../examples/campaign-lift', file);
@@ -217,7 +218,8 @@ export const joinScenarios = (systemOf: () => ConsoleSystem, ending: AsyncDispos
       await using closing = new AsyncDisposableStack();
       const client = await connectTo(closing, closing.use(server).url);
       const text = readFileSync(example('reach.sql'), 'utf8');
-      const [rows, truths] = [await client.rows(text), (await pooled.runAndReadAll(text)).getRowsJS()];
+      const rows = await client.rows(text);
+      const truths = (await pooled.runAndReadAll(text)).getRowsJS();
       // A cell has 450 people or more, and 100 is over seven deviations of the noise.
       for (const [contacts, customers] of truths) {
         const [, shown] = rows.find(([cell]) => Number(cell) === Number(contacts))!;

@@ -50,7 +50,8 @@ export const libraryScenarios = (system: () => ConsoleSystem): void => {
     const scs = await connect({ ...place, cap: { budget: 15 } });
     const buyers = (group: string) =>
       `SELECT count(DISTINCT subject) AS n FROM purchase WHERE product_group = '${group}'`;
-    const [options, before] = [{ usage: 'marketing', budget: 10 } as const, (await tasks()).length];
+    const options = { usage: 'marketing', budget: 10 } as const;
+    const before = (await tasks()).length;
     const { price } = await scs.explain(buyers('tea'), options);
     expect(await scs.stored(buyers('tea'), options)).toBeUndefined();
 

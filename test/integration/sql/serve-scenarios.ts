@@ -41,7 +41,8 @@ export const serveScenarios = (running: () => ConsoleSystem): void =>
     test("psql's report meets the cap in its middle, and a restart pays only for the rest", async () => {
       const report = `\\t on\n${buyersOf('coffee')};\n${buyersOf('tea')};\nSELECT spent_sym FROM scs.spending;`;
       const numbersIn = (text: string): number[] => text.trim().split(/\s+/).map(Number);
-      const [before, first] = [await taskCount(), await serve('--cap', '6')];
+      const before = await taskCount();
+      const first = await serve('--cap', '6');
       const capped = await psql(first.url, report);
       const [coffee, spent] = numbersIn(capped.stdout);
       expectBuyers(coffee, BUYERS.coffee);
@@ -60,7 +61,8 @@ export const serveScenarios = (running: () => ConsoleSystem): void =>
     });
 
     test('a cancelled question, and then a cluster that is away, lose no Task; four clients share it', async () => {
-      const [before, client] = [await taskCount(), await connectTo(ending, server.url)];
+      const before = await taskCount();
+      const client = await connectTo(ending, server.url);
       const { processID, secretKey } = client as unknown as { processID: number; secretKey: number };
       const whenWaiting = (act: () => unknown): void => {
         client.removeAllListeners('notice').on('notice', ({ message }) => void (message!.startsWith('task/') && act()));

@@ -62,7 +62,8 @@ export const exactLoss = ({ plan, vaults, difference, steps, chargedRho }: Obser
   if (odd !== undefined) return `${odd} adds other noise than its plan states`;
   const ofVaults = vaults.map((vault) => runsOf(plan, vault));
   const ofThreshold = hasThreshold(plan) ? ((steps * Number(thresholdEpsilon(plan))) / 1e6) ** 2 / 2 : 0;
-  let [lost, most] = [ofThreshold, ofThreshold];
+  let lost = ofThreshold;
+  let most = ofThreshold;
   for (const [i, run] of ofVaults[0]!.entries()) {
     const changes = difference.slice(run.offset, run.offset + run.length);
     const size = changes.reduce((sum, change) => sum + sizeOf(run, change), 0n);

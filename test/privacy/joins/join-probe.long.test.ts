@@ -71,7 +71,8 @@ const shown = (numbers: readonly (bigint | null)[]): bigint[] =>
   numbers.map((number) => number ?? expect.unreachable('a cell of a hundred people is suppressed'));
 
 test("J5, B7: a result has every Vault's whole noise, and a probe learns nearly all that is charged", async () => {
-  const [customer, stranger] = [await probed(4, [0, 1]), await probed(4, [1])];
+  const customer = await probed(4, [0, 1]);
+  const stranger = await probed(4, [1]);
   for (const { numbers, noised } of [customer, stranger]) expect(numbers).toEqual(noised);
   const { plan } = customer;
   const difference = differenceOf(shown(customer.numbers), shown(stranger.numbers));
@@ -93,7 +94,8 @@ test('J5, S5: among cells of the same size, the noised count alone decides which
 });
 
 test('J5, B7: over twenty joins, the noise that a probe is left with gives the same loss', async () => {
-  const [addresses, noise] = [80, [] as number[]];
+  const addresses = 80;
+  const noise = [] as number[];
   let chargedRho = 0;
   for (const seed of upTo(20)) {
     const { plan, numbers, truth, noises } = await probed(addresses, upTo(addresses / 2), { invented: 120, seed });

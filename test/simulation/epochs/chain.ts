@@ -35,7 +35,8 @@ export class ModelChain {
       escrowDelaySeconds: delay,
       escrowWindowSeconds: window,
     } = chainOf(world.genesis);
-    const [accounts, startedAt] = [holders.map(({ address }) => address), secondsOf(world.time)];
+    const accounts = holders.map(({ address }) => address);
+    const startedAt = secondsOf(world.time);
     this.model = initialModel({ accounts, allocation: holders[0]!.allocation, reserve, delay, window, startedAt });
     this.#world = world;
   }
@@ -63,7 +64,8 @@ export class ModelChain {
 
   /** Sends all decisions to the chain, and has the masters decide the new chain reading. */
   follow(): void {
-    const [{ state, genesis, time }, { model }] = [this.#world, this];
+    const { state, genesis, time } = this.#world;
+    const { model } = this;
     const ledgerVersion = ++this.#version;
     const settled = this.#settle(ledgerVersion);
     for (const bytes of this.#waiting('slash')) this.#slash(bytes);

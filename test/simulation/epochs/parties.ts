@@ -101,11 +101,9 @@ export class Parties {
   #enterprise(name: string): void {
     const { world, chain } = this;
     const address = world.address(name);
-    const [state, who, { bonded }] = [
-      world.state.get('actor', address)?.state,
-      chain.who(address),
-      chain.bondOf(address),
-    ];
+    const state = world.state.get('actor', address)?.state;
+    const who = chain.who(address);
+    const { bonded } = chain.bondOf(address);
     chain.try({ kind: 'withdraw_stake', who, role });
     if (state === 'suspended' || this.#chance(0.08)) {
       // Some only take their money, and say nothing.
@@ -125,16 +123,15 @@ export class Parties {
     const { world } = this;
     const known = world.state.get('vault', vault);
     if (known && known.removedAt === undefined) return;
-    const [actors, journal] = [
-      SUBMITTERS.map((name) => world.address(name)),
-      { sequence: world.sequence(vault), head: '0'.repeat(64) },
-    ];
+    const actors = SUBMITTERS.map((name) => world.address(name));
+    const journal = { sequence: world.sequence(vault), head: '0'.repeat(64) };
     world.propose(registerCommand(world, anOffer(vault, { actors, journal, revision: (known?.revision ?? 0) + 1 })));
   }
 
   #submitter(name: string): void {
     const { world, chain } = this;
-    const [escrow, who] = [world.state.get('escrow', world.address(name)), chain.who(world.address(name))];
+    const escrow = world.state.get('escrow', world.address(name));
+    const who = chain.who(world.address(name));
     if (!escrow) return void world.block(aRegistration(world, name));
     chain.try({ kind: 'withdraw', who });
     if (escrow.balance - escrow.withdrawing < parseSym('40'))

@@ -222,7 +222,8 @@ export class Site {
 
   /** Exports the consents to the import volume, and returns once the Vault has read its sources. */
   readConsents(text: string): Promise<AdminOutcome> {
-    const [path, anHourAgo] = [this.at('import/consents.csv'), new Date(Date.now() - HOUR_MS)];
+    const path = this.at('import/consents.csv');
+    const anHourAgo = new Date(Date.now() - HOUR_MS);
     writeFileSync(path, text);
     utimesSync(path, anHourAgo, anHourAgo);
     return this.command('sources');

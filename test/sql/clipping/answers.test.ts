@@ -100,7 +100,8 @@ test('the table adds the clipped value where hidden people widen the estimate, a
 });
 
 test('the correction allows for heavy people who are in more periods, and says that cells share it', async () => {
-  const [normal, uniform] = [seededNormal(1), seededUniform(2)];
+  const normal = seededNormal(1);
+  const uniform = seededUniform(2);
   const data = [
     written('months.csv', 'seen', 1500, () =>
       times(

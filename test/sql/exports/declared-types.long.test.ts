@@ -32,7 +32,8 @@ const TOLERANCE = 1e-4;
 const { folder, remove } = await aFolder();
 const server = await startPostgres();
 afterAll(() => server.stop().then(remove));
-const [admin, postgres] = [await server.connect(), await loadPostgres()];
+const admin = await server.connect();
+const postgres = await loadPostgres();
 await admin.query(`${SHARED_TYPES}; CREATE ROLE reader LOGIN PASSWORD 'secret' IN ROLE pg_read_all_data`);
 for (const [entry, value] of Object.entries({ username: 'reader', password: 'secret', 'ca.crt': server.certificate }))
   put(join(folder, `postgres-reader.${entry}`), value);

@@ -7,7 +7,8 @@ const SIGNATURES = { file: 0x04034b50, listing: 0x02014b50, end: 0x06054b50 };
 
 /** An archive without compression. Names and contents are ASCII. */
 const zip = (parts: readonly (readonly [name: string, content: string])[]): Buffer => {
-  let [files, listing] = [Buffer.alloc(0), Buffer.alloc(0)];
+  let files = Buffer.alloc(0);
+  let listing = Buffer.alloc(0);
   for (const [name, content] of parts) {
     const header = [
       shorts(20, 0, 0, 0, 0),

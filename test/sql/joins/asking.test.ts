@@ -129,7 +129,8 @@ if (LONG_RUN)
     };
     for (const noise of [0.1, 4, 20]) {
       const covered = Array.from({ length: 300 }, () => {
-        const [sent, control] = [armOf(23, noise), armOf(20, noise)];
+        const sent = armOf(23, noise);
+        const control = armOf(20, noise);
         const draws = sent.draws().map((draw, run) => draw - control.draws()[run]!);
         const { low, high } = intervalAround(sent.value - control.value, draws);
         return low <= 3 && high >= 3;

@@ -141,11 +141,9 @@ export const generatedJoin = (seed: number): string => {
   const { int, pick, chance } = random;
   let offer = offerOf(random);
   if (chance(0.35)) {
-    const [key, a, b] = [
-      chance(0.5) ? pick(offer.keys) : 'true',
-      aggregateOf(random, offer, true),
-      aggregateOf(random, offer, true),
-    ];
+    const key = chance(0.5) ? pick(offer.keys) : 'true';
+    const a = aggregateOf(random, offer, true);
+    const b = aggregateOf(random, offer, true);
     offer = {
       from: `(SELECT ${offer.people[0]} AS email, ${key} AS k, ${a} AS a, ${b} AS b FROM ${offer.from}${where(random, offer.conditions)} GROUP BY 1, 2) h`,
       conditions: ['a > 1', 'a <= b', 'b IS NULL', 'k IS NOT NULL'],

@@ -16,7 +16,8 @@ import { generatedJoin } from './generate.ts';
 import { groupOf, MEMBERS, pooled, someRows, vaultsOf } from './people.ts';
 
 const STATEMENTS = Number(process.env['SCS_TEST_STATEMENTS'] ?? soak({ short: 12, long: 30 }));
-const [weekly, daily] = [joinCatalogue(7), joinCatalogue()];
+const weekly = joinCatalogue(7);
+const daily = joinCatalogue();
 const ending = new AsyncDisposableStack();
 let vaults: LocalVault[];
 let truthOf: Awaited<ReturnType<typeof pooled>>;

@@ -32,7 +32,8 @@ export const someRows = (people: number, seed = 1): Row[] => {
       Array.from({ length: chance(0.15) ? 2 : 1 }, (_unused, twin) => {
         const subject = `${vault} ${person} ${twin}`;
         const who = { vault, subject, email: maybe(`p${person}@example.org`) };
-        const [age, arm] = [pick(Object.keys(AGES)), pick(ARMS)];
+        const age = pick(Object.keys(AGES));
+        const arm = pick(ARMS);
         return Array.from({ length: int(1, MOST_ROWS / 2) }, (): Row => {
           if (domain === BRAND)
             return { ...who, campaign: maybe(pick(CAMPAIGNS)), arm: maybe(arm), contact_day: day() };

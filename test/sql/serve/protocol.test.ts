@@ -32,14 +32,16 @@ const bind = (values: readonly string[] = [], portal = '', statement = ''): Buff
     int16(0),
   );
 const execute = (rows = 0, portal = ''): Buffer => frame('E', string(portal), int32(rows));
-const [SYNC, GOODBYE] = [frame('S'), frame('X')];
+const SYNC = frame('S');
+const GOODBYE = frame('X');
 const stateOf = async (pid: number): Promise<unknown> =>
   (await bystander.rows('SELECT state FROM pg_stat_activity WHERE pid = $1', pid))[0]?.[0];
 
 describe('signing in', () => {
   test('the example of RFC 7677', () => {
     const verifier = verifierOf('pencil', Buffer.from('W22ZaJ0SNY7soEsUEjb6gQ==', 'base64'));
-    const [client, server] = ['rOprNGfwEbeRWgbNEkqO', '%hvYDpWUa2RaTCAfuxFIlj)hNlF$k0'];
+    const client = 'rOprNGfwEbeRWgbNEkqO';
+    const server = '%hvYDpWUa2RaTCAfuxFIlj)hNlF$k0';
     const { finish } = beginExchange(verifier, `n,,n=user,r=${client}`, server);
     const proof = 'p=dHzbZapWIk4jUhN+Ute9ytag9zjfMHgsqmmiz7AndVQ=';
     expect(finish(`c=biws,r=${client}${server},${proof}`)).toBe('v=6rriTRBi23WpRR/wtup+mMhUZUn/dB5nLTJRsjl95G4=');

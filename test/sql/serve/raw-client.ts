@@ -70,7 +70,8 @@ export class RawClient implements Disposable {
     const [nonce, salt] = challenge.split(',').map((part) => part.slice(2)) as [string, string];
     if (!saltedPasswords.has(salt))
       saltedPasswords.set(salt, pbkdf2Sync(PASSWORD, Buffer.from(salt, 'base64'), 4096, 32, 'sha256'));
-    const [key, final] = [hmac(saltedPasswords.get(salt)!, 'Client Key'), `c=biws,r=${nonce}`];
+    const key = hmac(saltedPasswords.get(salt)!, 'Client Key');
+    const final = `c=biws,r=${nonce}`;
     const proof = hmac(hash('sha256', key, 'buffer'), `${first},${challenge},${final}`).map(
       (byte, i) => byte ^ key[i]!,
     );

@@ -363,7 +363,8 @@ describe("a dashboard's series", () => {
   test("the terminal repeats a stored answer's warnings and notes too, once", async () => {
     const sql = (period: string): string => series(period, `WHERE purchase_day BETWEEN '2017-01-02' AND '2017-01-29'`);
     const rows = await client.rows(sql('week'));
-    const [paid, lines] = [newTasks(), served.logged.length];
+    const paid = newTasks();
+    const lines = served.logged.length;
     expect([await client.rows(sql('day')), await client.rows(sql('day'))]).toEqual([rows, rows]);
     const logged = served.logged.slice(lines);
     expect([newTasks(), logged.filter((line) => !line.startsWith('Note: '))]).toEqual([

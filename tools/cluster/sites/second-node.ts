@@ -9,7 +9,8 @@ import { ensurePki } from '../pki/pki.ts';
 import { components, ensureComponents, ensureCoredns } from '../tools/tools.ts';
 
 const name = process.argv[2]!;
-const [cluster, folder] = [stateFolder(name), stateFolder(`${name}-2`)];
+const cluster = stateFolder(name);
+const folder = stateFolder(`${name}-2`);
 const pki = ensurePki(cluster, []);
 const paths = await prepareNode(secondNode, folder, pki.folder);
 await startContainerd(paths, await ensureCoredns());

@@ -35,7 +35,8 @@ export class Site implements AsyncDisposable {
   }
 
   static async make(name: string): Promise<Site> {
-    const [first, second] = [await Namespace.make(), await Namespace.make()];
+    const first = await Namespace.make();
+    const second = await Namespace.make();
     await first.ip(
       `link add nodes type veth peer name nodes netns ${second.pid}`,
       `address add ${firstNode.address}/32 dev nodes`,

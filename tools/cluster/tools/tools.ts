@@ -125,7 +125,8 @@ export const ensureHelm = async (): Promise<string> => {
 export const isRecentHelm = (text: string): boolean => {
   const match = /v(\d+)\.(\d+)\./.exec(text);
   if (match === null) return false;
-  const [major, minor] = [Number(match[1]), Number(match[2])];
+  const major = Number(match[1]);
+  const minor = Number(match[2]);
   return major > 3 || (major === 3 && minor >= 17);
 };
 

@@ -41,7 +41,8 @@ const withPython = async (lock: string, folder: string, packages: string): Promi
 export const installPackages = async (title: string, lock: string): Promise<string> => {
   const folder = prefixOf(lock);
   if (existsSync(folder)) return folder;
-  const [partial, packages] = [`${folder}.partial`, `${folder}.packages`];
+  const partial = `${folder}.partial`;
+  const packages = `${folder}.packages`;
   const remove = (): Promise<unknown> =>
     Promise.all([partial, packages].map((path) => rm(path, { recursive: true, force: true })));
   await step(`fetching ${title} from conda-forge into ${folder}`, async () => {

@@ -38,7 +38,8 @@ const boundOf = (value: unknown): string | undefined =>
   typeof value === 'number' && Math.abs(value) !== Number.MAX_SAFE_INTEGER ? value.toLocaleString('en-US') : undefined;
 
 const range = (label: string, minimum: unknown, maximum: unknown): string[] => {
-  const [low, high] = [boundOf(minimum), boundOf(maximum)];
+  const low = boundOf(minimum);
+  const high = boundOf(maximum);
   if (low === undefined) return high === undefined ? [] : [`${label}: at most ${high}`];
   if (high === undefined) return [`${label}: at least ${low}`];
   return [`${label}: ${low === high ? low : `${low} to ${high}`}`];

@@ -12,7 +12,8 @@ const draw = async (file: Blob, maxPixels: number): Promise<HTMLCanvasElement | 
   const bitmap = await createImageBitmap(file).catch(() => undefined);
   if (!bitmap) return undefined;
   const scale = Math.min(1, Math.sqrt(maxPixels / (bitmap.width * bitmap.height)));
-  const [width, height] = [Math.ceil(bitmap.width * scale), Math.ceil(bitmap.height * scale)];
+  const width = Math.ceil(bitmap.width * scale);
+  const height = Math.ceil(bitmap.height * scale);
   const canvas = Object.assign(document.createElement('canvas'), { width, height });
   const pen = Object.assign(canvas.getContext('2d')!, { fillStyle: 'white', imageSmoothingQuality: 'high' });
   pen.fillRect(0, 0, width, height);

@@ -14,7 +14,8 @@ const here = () => `${location.origin}/`;
 
 /** Leaves the page for the issuer's. */
 export const beginLogin = async ({ clientId, authorizationEndpoint, scopes = [] }: Login): Promise<void> => {
-  const [verifier, state] = [random(), random()];
+  const verifier = random();
+  const state = random();
   sessionStorage.setItem(STORED, JSON.stringify({ verifier, state }));
   const challenge = encode(await sha256Of(verifier));
   const url = new URL(authorizationEndpoint);

@@ -67,7 +67,8 @@ export class Session {
   }
 
   async signInWith(key: Key): Promise<void> {
-    const [method, path] = ['POST', '/v1/session'];
+    const method = 'POST';
+    const path = '/v1/session';
     const headers = await signedHeaders(key, 'sig', { method, path }, this.#vault());
     const response = await request(path, { method, headers }).catch((error: unknown) => {
       throw codeOf(error) === 'Unauthenticated' ? new Error(signIn.unknownKey) : error;

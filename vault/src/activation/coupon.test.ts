@@ -98,10 +98,8 @@ test.each([
 
 test('A3: an audience other than the one the evidence commits to is refused', async () => {
   const { uid, enclave, input } = await opened();
-  const [one, other] = [
-    await enclave.compute(uid, input, [3n, 0n, 0n], audience(input, '05')),
-    await enclave.compute(uid, input, [3n, 0n, 0n], audience(input, '02')),
-  ];
+  const one = await enclave.compute(uid, input, [3n, 0n, 0n], audience(input, '05'));
+  const other = await enclave.compute(uid, input, [3n, 0n, 0n], audience(input, '02'));
   const mixed = { ...one, sealedOutput: other.sealedOutput, enc: other.enc };
   expect(await storeAndRelease(mixed, context)).toMatchObject({ ok: false, refusal: { code: 'EvidenceInvalid' } });
 });

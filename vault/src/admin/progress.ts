@@ -14,7 +14,8 @@ export const withProgressReports = async <T>(
   work: (say: Progress) => Promise<T>,
 ): Promise<T> => {
   const startedAt = performance.now();
-  let [at, doing] = [0, steps[0]];
+  let at = 0;
+  let doing = steps[0];
   const report = (): void =>
     say(`step ${at + 1} of ${steps.length}, after ${Math.round((performance.now() - startedAt) / 1000)} s: ${doing}`);
   const timer = setInterval(report, EVERY_MS);

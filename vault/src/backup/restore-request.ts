@@ -47,7 +47,8 @@ export const restoreOnRequest = async (context: RestoreContext): Promise<Restore
   const { folder, requestFolder, log } = context;
   const staging = join(folder, STAGING);
   await rm(staging, { recursive: true, force: true });
-  const [asked, last] = [await readRecord(requestFolder), await readRecord(folder)];
+  const asked = await readRecord(requestFolder);
+  const last = await readRecord(folder);
   if (!asked || asked.request === last?.request) return last;
   log.info({ backup: asked.backup }, 'restoring');
   const works = await hasWorkingVault(context);

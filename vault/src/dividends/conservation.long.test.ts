@@ -135,7 +135,8 @@ test.each([1, 2, 3])(
   (payoutEpochs) =>
     fc.assert(
       fc.asyncProperty(history, async (epochs) => {
-        const [vault, model] = [await aPayingVault(payoutEpochs > 1 ? { payoutEpochs } : {}), new Model()];
+        const vault = await aPayingVault(payoutEpochs > 1 ? { payoutEpochs } : {});
+        const model = new Model();
         for (const [epoch, steps] of epochs.entries()) {
           for (const one of steps) await take(vault, model, one);
           await vault.closeEpoch();

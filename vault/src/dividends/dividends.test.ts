@@ -36,7 +36,8 @@ import { saveTaskShare } from '../store/dividends/tables.ts';
 import { allContributions } from '../testing/contributions.ts';
 
 const genesis = aGenesis();
-const [ANNA, BERT] = [`0x${'a1'.repeat(32)}`, `0x${'b2'.repeat(32)}`];
+const ANNA = `0x${'a1'.repeat(32)}`;
+const BERT = `0x${'b2'.repeat(32)}`;
 const LENGTH = aPolicy().epoch.lengthMs;
 const cleanups: (() => Promise<void>)[] = [];
 afterEach(async () => {
@@ -155,7 +156,8 @@ describe('K6: a Vault publishes its dividends', () => {
     await dividends.runOnce();
     const root = decodeDividendRoot(world.state.map.get(dividendKey(1n))!);
     expect(root).toMatchObject({ total: 26_250_000n, count: 2n ** 21n });
-    const [anna, bert] = [await dividends.earnedBy(ANNA), await dividends.earnedBy(BERT)];
+    const anna = await dividends.earnedBy(ANNA);
+    const bert = await dividends.earnedBy(BERT);
     const rate = 26_250_000n / 2n ** 14n; // size band 1
     expect([anna.claims[0]!.amount / 2n, bert.claims[0]!.amount]).toEqual([rate, rate]);
     for (const { account, claims, receipts } of [anna, bert]) {
@@ -342,7 +344,8 @@ if (LONG_RUN)
         public: { figures, pot, told: Object.keys(statement), length: path.length, even: index % 2, claim },
       };
     };
-    const [one, two] = [await figuresOf({ s1: ANNA }), await figuresOf({ s1: ANNA, s2: BERT })];
+    const one = await figuresOf({ s1: ANNA });
+    const two = await figuresOf({ s1: ANNA, s2: BERT });
     expect(one.public).toEqual(two.public);
     expect(one.root).not.toBe(two.root);
   });

@@ -12,7 +12,8 @@ import type { VaultStore } from '../store/vault-store.ts';
 import { allContributions } from '../testing/contributions.ts';
 import { saveTaskShare } from '../store/dividends/tables.ts';
 
-const [FIRST, SECOND] = [`0x${'a1'.repeat(32)}`, `0x${'b2'.repeat(32)}`];
+const FIRST = `0x${'a1'.repeat(32)}`;
+const SECOND = `0x${'b2'.repeat(32)}`;
 let store: VaultStore;
 let remove: () => Promise<void>;
 beforeEach(async () => {

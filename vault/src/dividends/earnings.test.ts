@@ -14,7 +14,9 @@ import { aPayingVault, CAP, SHARE, type PayingVault } from '../testing/a-paying-
 import { Issuer, openRights, rightsManifest, send, signed, type Sent } from '../testing/a-rights.ts';
 import { DividendTrees } from './trees.ts';
 
-const [ANN, BEN, OTHER] = [testKey('ann'), testKey('ben'), testKey('other')];
+const ANN = testKey('ann');
+const BEN = testKey('ben');
+const OTHER = testKey('other');
 const DAY_MS = 86_400_000;
 
 const apiOf = async ({ folder, store, dividends }: PayingVault, sponsor?: SponsorClient) => {
@@ -171,11 +173,9 @@ test('K4: the weekly limit counts a removed receipt, and no other person', async
 test('K6: the proofs of 66 epochs come in pages, until their roots have rolled over', async () => {
   const vault = await aPayingVault();
   const { store, world, dividends } = vault;
-  const [trees, leaves, bits] = [
-    new DividendTrees(store, () => new Uint8Array(32)),
-    [{ account: ANN.address, amount: 1n }],
-    5,
-  ];
+  const trees = new DividendTrees(store, () => new Uint8Array(32));
+  const leaves = [{ account: ANN.address, amount: 1n }];
+  const bits = 5;
   const tree = await trees.build(0, bits, leaves);
   for (let epoch = 0; epoch < 66; epoch++) {
     await promiseLeaves(store, { epoch, root: tree.root, bits }, leaves);

@@ -24,7 +24,8 @@ export const readPayoutTerms = async (
   if (!leaf) return undefined;
   const { epochStart, policyVersion } = decodeRecord('meta', leaf.value);
   const policy = await policyAt(masters, genesis, policyVersion);
-  const [economy, { lengthMs }] = [economyOf(policy), policy.epoch];
+  const economy = economyOf(policy);
+  const { lengthMs } = policy.epoch;
   const end = payoutPeriodEnd(economy, genesis.time, epochStart);
   const epochs = end === undefined ? 1 : Math.ceil((end - epochStart) / lengthMs);
   return {

@@ -76,7 +76,8 @@ const byScript = (name: Name, cells: readonly string[], how?: How) => {
     .flatMap((read) => (typeof read === 'object' && read !== null ? [] : [read?.replaceAll('-', '') ?? null]));
 };
 
-const [JANE, NUMBER] = ['janesaoirse@gmail.com', '+6512345678'];
+const JANE = 'janesaoirse@gmail.com';
+const NUMBER = '+6512345678';
 test.each<[Name, How, Record<string, string | null>]>([
   [
     'email',
@@ -118,7 +119,8 @@ test.each<[Name, How, Record<string, string | null>]>([
   ['card', {}, { '="0045"': '0045', aB7: 'aB7', 'a+b': 'a+b', '0': null, UNKNOWN: null }],
   ['card', { hashed: 'exact' }, { [sha256('aB7')]: 'aB7' }],
 ])('%s %j: %j', async (name, how, normalForms) => {
-  const [cells, digests] = [Object.keys(normalForms), Object.values(normalForms).map(digestOf)];
+  const cells = Object.keys(normalForms);
+  const digests = Object.values(normalForms).map(digestOf);
   expect((await load(name, cells, how)).digests).toEqual(digests);
   expect(byScript(name, cells, how)).toEqual(digests);
 });

@@ -81,7 +81,8 @@ const lateness = (state: SourceState, now: number): string | undefined => {
 export const timeText = (time: number): string => `${new Date(time).toISOString().slice(0, 19)}Z`;
 export const statusOf = (state: SourceState, now: number): SourceStatus => {
   const { name, history, isReading, failure } = state;
-  const [late, next] = [lateness(state, now), nextReadAt(state)];
+  const late = lateness(state, now);
+  const next = nextReadAt(state);
   const differs = history.compared?.digest === state.digest ? history.compared.differs : undefined;
   const { consentsDueAt = Infinity } = state;
   const isAtRisk = consentsDueAt <= (failure ? now : now - SLOW_READ_MS);

@@ -67,7 +67,8 @@ export class BucketCopy implements JournalCopy, SpareKeyFile {
     if (entries.length === 0) return;
     const now = await this.head();
     if (now.sequence !== after.sequence || now.head !== after.head) throw moved(now, after);
-    const [first, last] = [entries[0]!.sequence, entries.at(-1)!];
+    const first = entries[0]!.sequence;
+    const last = entries.at(-1)!;
     // Clear the cached tail, so that the next call lists the bucket if this write fails.
     this.#tail = undefined;
     await this.#withJournalErrors(async () => {

@@ -30,7 +30,10 @@ export const packSubjectIds = (numbers: Uint32Array): string => {
 
 const decodeDeltas = (bytes: Uint8Array): Uint32Array => {
   const numbers = new Uint32Array(bytes.length);
-  let [count, number, step, factor] = [0, 0, 0, 1];
+  let count = 0;
+  let number = 0;
+  let step = 0;
+  let factor = 1;
   for (const byte of bytes) {
     step += (byte & 127) * factor;
     factor *= 128;

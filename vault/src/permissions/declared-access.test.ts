@@ -35,7 +35,8 @@ const aVault = async () => {
   const { context } = vault;
   const { manifest } = context;
   const putBack = await vault.backUp();
-  let [time, tasks] = [0, 0];
+  let time = 0;
+  let tasks = 0;
   let approvals: Approvals;
   let access: DeclaredAccess;
   const restart = async (): Promise<void> => {

@@ -15,7 +15,8 @@ const STRICT = { actors: [], rules: [{ actor: ROASTERY, statements: 'approved', 
 const OTHER_TABLES = { domains: [{ name: 'retail.purchase', usages: ['analytics'], classes: ['query'] }] };
 
 const aStartedVault = (options: Partial<LiveManifestOptions> = {}) => {
-  const [manifest, clock] = [manifestOf(), { now: 0 }];
+  const manifest = manifestOf();
+  const clock = { now: 0 };
   const live = new LiveManifest({
     manifest,
     vault: OURS,

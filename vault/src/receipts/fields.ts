@@ -67,7 +67,8 @@ const paidLines = ({ items, total }: Fields): readonly Line[] => {
   if (!isTrusted || paid > listed * (1 + MAX_SURCHARGE)) return [{ cents: total?.value }];
   // Rounding the running sum loses no cent.
   const paidUpTo = (part: number): number => (part === listed ? paid : Math.round(paid * (part / listed)));
-  let [part, spread] = [0, 0];
+  let part = 0;
+  let spread = 0;
   return items.map((item) => {
     part += item.cents;
     const cents = paidUpTo(part) - spread;

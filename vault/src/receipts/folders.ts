@@ -48,7 +48,8 @@ const OUTCOMES = {
 const filesOf = async ({ path, s3 }: Folder, locations: SourceLocations): Promise<readonly File[]> => {
   const files: File[] = [];
   if (s3) {
-    const [bucket, prefix] = [locations.bucket(s3), path.replace(/\/?$/, '/')];
+    const bucket = locations.bucket(s3);
+    const prefix = path.replace(/\/?$/, '/');
     for await (const { name, bytes } of bucket.list(prefix)) {
       const read = async () =>
         bytes === 0 ? new Uint8Array() : bucket.range(name, 0, bytes - 1, (await bucket.stat(name)).etag);
@@ -165,7 +166,8 @@ export class ReceiptFolders {
     const { store, receipts, enterprise } = this.#options;
     const left = (why: string) => ({ outcome: 'left', why }) as const;
     const [subject = '', ...rest] = file.name.split('/');
-    const [key, name] = [this.#keyOf(folder, file), rest.at(-1)?.slice(-MAX_NAME_LENGTH)];
+    const key = this.#keyOf(folder, file);
+    const name = rest.at(-1)?.slice(-MAX_NAME_LENGTH);
     if (name === undefined) return left('It belongs to nobody. Put it into a folder that is named after its subject.');
     if (file.bytes > MAX_DOCUMENT_BYTES) return left(`It has more than ${MAX_DOCUMENT_BYTES / 1024 ** 2} MiB.`);
     if (this.#unreadable.has(key)) return left(this.#unreadable.get(key)!);

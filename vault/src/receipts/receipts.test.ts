@@ -21,7 +21,8 @@ import { openRights, send, signed, type Sent } from '../testing/a-rights.ts';
 import { access, Moto, REGION } from '../testing/cloud/moto.ts';
 import { ReceiptFolders } from './folders.ts';
 
-const [ANN, BEN] = [testKey('ann'), testKey('ben')];
+const ANN = testKey('ann');
+const BEN = testKey('ben');
 const CAT: ReceiptReading = { kind: 'no_receipt', format: 'png', pages: 1, text: '', message: 'It shows no receipt.' };
 const TORN: ReceiptReading = { kind: 'unreadable', cause: 'damaged', message: 'The file ends early.' };
 const CORRECTION = {
@@ -317,7 +318,8 @@ if (LONG_RUN)
         'ann/.DS_Store': TORN,
       };
       for (const [name, reading] of Object.entries(files)) {
-        const [path, content] = [join(folder, 'in', name), utf8(JSON.stringify(reading))];
+        const path = join(folder, 'in', name);
+        const content = utf8(JSON.stringify(reading));
         if (s3) await new S3Bucket(s3, access).putNew(`in/${name}`, content);
         else await mkdir(dirname(path), { recursive: true }).then(() => writeFile(path, content));
       }

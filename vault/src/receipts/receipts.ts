@@ -219,7 +219,9 @@ export class Receipts {
 
   /** A refusal is returned rather than thrown, so that the task is still stored and counted. */
   async #store(sql: Sql, upload: Upload, document: string, parsed: VerifiedParse): Promise<Receipt | RequestRefused> {
-    const [{ store, now }, { reading, nonce }, { producer }] = [this.#options, parsed, upload];
+    const { store, now } = this.#options;
+    const { reading, nonce } = parsed;
+    const { producer } = upload;
     // The person may have revoked, or sent the file again, while it was parsed.
     const subject = await requirePersonalConsent(sql, upload.subject);
     const origin = { subject, time: now(), byPerson: producer === undefined };

@@ -55,7 +55,8 @@ export interface ParsedRequest {
 const MAX_SHOWN_RECORDS = 100;
 
 const service = ({ store, manifest, genesis, sponsor }: RightsContext): z.infer<typeof Service> => {
-  const [{ oidc, subjectKeys }, { matching }] = [manifest.rights!, manifest];
+  const { oidc, subjectKeys } = manifest.rights!;
+  const { matching } = manifest;
   return {
     vault: store.vault,
     publicKey: store.keys.publicKey,

@@ -4,7 +4,8 @@ import { aFolder, openStore } from '../testing/a-store.ts';
 
 test('C4: 32 visitors from one address can wait with seven requests each, and all are served', async () => {
   const { folder, remove } = await aFolder();
-  const [store, issuer] = [await openStore(folder), await Issuer.make()];
+  const store = await openStore(folder);
+  const issuer = await Issuer.make();
   const server = await openRights(folder, store, rightsManifest(issuer.jwks));
   onTestFinished(async () => {
     await server.close();

@@ -2,7 +2,8 @@
 import { expect, onTestFinished, test } from 'vitest';
 import { aFolder, openStore } from '../testing/a-store.ts';
 
-const [own, other] = ['aa'.repeat(32), 'bb'.repeat(32)];
+const own = 'aa'.repeat(32);
+const other = 'bb'.repeat(32);
 
 test('B5: a Vault answers to the group of its first start, and says which another genesis file is', async () => {
   const { folder, remove } = await aFolder();

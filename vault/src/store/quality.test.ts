@@ -34,7 +34,8 @@ const bring = async (name: string, rows: readonly string[]): Promise<void> => {
 const recordsOf = async (subject: string) => (await readSubjectRecords(store, subject, 10))[0]!.records;
 
 test('C4: each record says which import brought it, when, and how complete and fresh it was', async () => {
-  const [tenDays, today] = [daysAgo(10), daysAgo(0)];
+  const tenDays = daysAgo(10);
+  const today = daysAgo(0);
   await bring('a.csv', [`ann,${tenDays},coffee,25-34,${PRODUCER}`, `bob,${today},tea,25-34,${PRODUCER}`]);
   await bring('', [`ann,${today},,,${OTHER}`]);
   const [whole, poor] = (await recordsOf('ann')).toSorted((a, b) => Number(b['daysOld']) - Number(a['daysOld']));

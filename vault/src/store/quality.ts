@@ -74,7 +74,8 @@ export const qualityByImport = async (
          QUALIFY row_number() OVER (PARTITION BY import ORDER BY records DESC, address) <= ${MAX_LISTED} ORDER BY records DESC, address`,
     );
     for (const row of rows) {
-      const [number, days] = [row['import'] as bigint, row['days'] as number | null];
+      const number = row['import'] as bigint;
+      const days = row['days'] as number | null;
       const of = found.get(number) ?? found.set(number, []).get(number)!;
       of.push({
         producer: String(row['address']),

@@ -109,7 +109,8 @@ test('B2, B3: who reads beside a step is told what is committed, as the database
   ];
   await store.inspectCache(() => undefined);
   for (const step of life) {
-    const [before, during] = [await onDisk(), new Array<Promise<unknown>>()];
+    const before = await onDisk();
+    const during = new Array<Promise<unknown>>();
     beside = () => void during.push(told());
     await step();
     expect(await Promise.all(during)).toEqual([before]);

@@ -41,7 +41,8 @@ const aJoiningGroup = (store: VaultStore, protocolVersion: number) => {
     ...(enterprise && { enterprise: { ...enterprise, chips: [chipOf(actor.name).chipId] } }),
   }));
   const world = joiningWorld({ actors, protocolVersion }, [BIRCH, CEDAR]);
-  const [{ publicKey, noiseKeyCommitment }, matching] = [store.keys, matchingOf({ hosts: HOSTS })];
+  const { publicKey, noiseKeyCommitment } = store.keys;
+  const matching = matchingOf({ hosts: HOSTS });
   offer(world, ALDER, { publicKey, noiseKeyCommitment, matching });
   const { genesis, genesisDigest } = world;
   const context = { store, masters: mastersOf(world), genesis, genesisDigest, manifest: manifestFor(matching) };

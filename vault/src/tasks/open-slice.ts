@@ -109,7 +109,8 @@ const admitReviewer = async (
   if (isPilot(context.genesis)) return NOT_IN_PILOT;
   const denied = await reviewerRefusal(record, sealKey, context, store.vault, helper);
   if (denied) return denied;
-  const [reservation, stored] = [await store.reservation(record.uid), await store.output(record.uid)];
+  const reservation = await store.reservation(record.uid);
+  const stored = await store.output(record.uid);
   if (!reservation || !stored || reservation.snapshot === 0n) return INPUTS_GONE;
   const mismatch = await envelopeRefusal(record, reservation, context);
   if (mismatch) return mismatch;
@@ -249,11 +250,14 @@ const sealSnapshot = async (
   context: ReleaseContext,
   { held, helper, readsRanges = true }: OpenOptions,
 ): Promise<AsyncGenerator<SealedPart, void>> => {
-  const [{ store }, { measurements }] = [context, context.manifest];
+  const { store } = context;
+  const { measurements } = context.manifest;
   const snapshot = await store.snapshotOf(reservation);
   const { commitment } = snapshot;
   const consent = consentCommitment(reservation.consentNonce, hex(reservation.receipt));
-  const [envelope, vault, receipt] = [record.envelope!, store.vault, hex(reservation.receipt)];
+  const envelope = record.envelope!;
+  const vault = store.vault;
+  const receipt = hex(reservation.receipt);
   const released = stored && SignedSliceEvidence.parse(decodeCanonical(stored.evidence));
   const wasMerged = released !== undefined && released.evidence.snapshotCommitment !== commitment;
   const countable = {

@@ -105,7 +105,8 @@ const reservationRefusal = async (record: TaskRecord, context: ReleaseContext): 
 };
 
 const toKeep = (kept: KeptAudience, plan: Plan, name: string): Pick<OutputToStore, 'audience' | 'features'> => {
-  const [bitmap, features] = [fromHex(kept.bitmap), featuresToKeep(plan)];
+  const bitmap = fromHex(kept.bitmap);
+  const features = featuresToKeep(plan);
   if (features) return { features: { ...features, bitmap, values: Buffer.from(kept.features ?? '', 'base64') } };
   return plan.audience ? { audience: { ...plan.audience, bitmap, name } } : {};
 };

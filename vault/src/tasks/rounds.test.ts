@@ -79,7 +79,8 @@ test('I2, B6: a round is served once, and a slice that starts again gets the sam
     );
   }
   const uid = group.submit(roundCommand(group, group.submit(aTrainTask())));
-  const [asked, follower] = [group.task(uid), new TaskFollower({ ...context, log: silent })];
+  const asked = group.task(uid);
+  const follower = new TaskFollower({ ...context, log: silent });
   await follower.reconcile(asked);
   await follower.reconcile({ ...asked, uid: 'ab' });
   expect(masters.submitted.at(-1)).toMatchObject({ statement: { task: 'ab', answer: { code: 'NonceReused' } } });

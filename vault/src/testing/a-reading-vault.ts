@@ -75,7 +75,8 @@ export const aCannedReader = async (
   read: (picture: Uint8Array) => ReceiptReading,
   onEnd: OnEnd = onTestFinished,
 ) => {
-  const [keys, stop] = [await generateSealKey(), new AbortController()];
+  const keys = await generateSealKey();
+  const stop = new AbortController();
   const { enclave, sign } = aReader(genesisDigest, OURS, { sealKey: keys.publicKey });
   const reader = { answers: (answer: ParseAnswer): ParseAnswer | Promise<ParseAnswer> => answer };
   await receipts.desk.next(encodeCanonical(enclave), AbortSignal.abort());
@@ -84,10 +85,8 @@ export const aCannedReader = async (
       const sealed = await receipts.desk.next(encodeCanonical(enclave), stop.signal);
       if (sealed.job === '') continue;
       const context = await openContext(keys.privateKey, 'parse-order', sealed.enc);
-      const [order, picture] = [
-        ParseOrder.parse(decodeCanonical(await context.open(sealed.order))),
-        await context.open(sealed.picture),
-      ];
+      const order = ParseOrder.parse(decodeCanonical(await context.open(sealed.order)));
+      const picture = await context.open(sealed.picture);
       const answer = await reader.answers(parseAnswer(order, picture, read(picture), sign));
       receipts.desk.submitAnswer(
         sealed.job,

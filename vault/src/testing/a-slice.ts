@@ -64,7 +64,8 @@ export const executorFiles = async (
   let sealed = await buffer(Readable.from(read));
   const segments: OpenedSegment[] = [];
   for (const [i, segment] of ranges[0]!.segments.entries()) {
-    const [path, length] = [join(folder, `segment-${i}.parquet`), segment.bytes + SEGMENT_TAG_BYTES];
+    const path = join(folder, `segment-${i}.parquet`);
+    const length = segment.bytes + SEGMENT_TAG_BYTES;
     await writeFile(path, openSegment(Readable.from([sealed.subarray(0, length)]), segment));
     segments.push({ path, removes: segment.removes });
     sealed = sealed.subarray(length);

@@ -9,7 +9,9 @@ import { aFolder, copiedIn, openStore } from './a-store.ts';
 export const aRestorableStore = async (given: Partial<StoreOptions> = {}) => {
   const { folder, remove } = await aFolder();
   onTestFinished(remove);
-  const [volume, emptyVolume, importFolder] = [join(folder, 'data'), join(folder, 'empty'), join(folder, 'import')];
+  const volume = join(folder, 'data');
+  const emptyVolume = join(folder, 'empty');
+  const importFolder = join(folder, 'import');
   await mkdir(importFolder);
   let options = { ...copiedIn(folder, given.vault), importFolder, ...given };
   await (await openStore(folder, options)).close();

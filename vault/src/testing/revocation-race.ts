@@ -31,7 +31,8 @@ const reserved = async (store: VaultStore, task: string): Promise<OutputToStore>
   const answer = await store.reserve(asked);
   if (!answer.ok) throw new Error(answer.code);
   const { snapshot, consent } = commitmentsOf(answer.reservation, await store.snapshot(answer.reservation.snapshot));
-  const [output, evidence] = [Uint8Array.of(1), Uint8Array.of(2)];
+  const output = Uint8Array.of(1);
+  const evidence = Uint8Array.of(2);
   return { task, envelope: 'e', snapshotCommitment: snapshot, consentCommitment: consent, output, evidence };
 };
 /** Returns the tasks whose output the journal records before the revocation. */

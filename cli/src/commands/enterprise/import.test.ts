@@ -83,7 +83,8 @@ test('what the rows leave open is asked, and a file that would be refused ends w
 });
 
 test.each(['snappy', 'zstd', 'gzip'])('Parquet, packed by %s', async (codec) => {
-  const [path, database] = [join(folder, 'a.parquet'), await DuckDBInstance.create()];
+  const path = join(folder, 'a.parquet');
+  const database = await DuckDBInstance.create();
   const select = "SELECT 45 AS household_id, TIMESTAMP '2024-03-01 23:00:00' AS sold, 4.99 AS price, [1] AS tags";
   await (await database.connect()).run(`COPY (${select}) TO '${path}' (COMPRESSION ${codec})`);
   database.closeSync();

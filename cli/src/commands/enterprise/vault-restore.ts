@@ -28,7 +28,8 @@ const follow = async (
   name: string,
   request: string,
 ): Promise<string[]> => {
-  let [shown, silent] = ['', 0];
+  let shown = '';
+  let silent = 0;
   for (;;) {
     const [{ status }, pod] = await Promise.all([objects.vault(), objects.pod()]);
     const outcome = status?.lastRestore?.request === request ? status.lastRestore : undefined;

@@ -34,7 +34,8 @@ const machine = (evidence: string | Uint8Array, collateral: readonly (string | U
 
 const POLICY = 'package agent_policy\ndefault ExecProcessRequest := false\n';
 const IMAGE = `registry.example/scs-executor@sha256:${'ab'.repeat(32)}`;
-const [INITDATA, GENESIS] = [join(folder, 'initdata.toml'), join(folder, 'hardware.bin')];
+const INITDATA = join(folder, 'initdata.toml');
+const GENESIS = join(folder, 'hardware.bin');
 const initdata = (policy = POLICY, image = IMAGE) =>
   symphony(['attest', 'initdata', '--policy', file('policy.rego', policy), '--image', image, '--out', INITDATA]);
 const check = (...args: string[]) => symphony(['attest', 'check', ...args]);

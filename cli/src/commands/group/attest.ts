@@ -27,7 +27,8 @@ for slices, aggregators, joiners and readers, and prints the command to run. It 
   },
   arguments: 1,
   run: async ({ positionals: [release], required, texts, out }) => {
-    const [folder, ociVersion] = [required('out'), required('oci-version')];
+    const folder = required('out');
+    const ociVersion = required('oci-version');
     if ((release === undefined) === (texts('image').length === 0))
       throw new UsageError("Give a release's FOLDER, such as dist, or each image by --image.");
     if (!/^\d+\.\d+\.\d+(-[\w.+-]+)?$/.test(ociVersion)) throw new UsageError('--oci-version is written as 1.3.0.');
@@ -73,7 +74,8 @@ chart (hardware.initdata) take the same file.`,
   },
   run: async (invocation) => {
     const { required, texts, out } = invocation;
-    const [file, images] = [required('out'), texts('image')];
+    const file = required('out');
+    const images = texts('image');
     if (images.length === 0) throw new UsageError('--image is required, once for each image that runs in an enclave.');
     const { hostDataOf, writeInitdata } = await import('../../hardware/initdata.ts');
     await writeInitdata(file, images, invocation);

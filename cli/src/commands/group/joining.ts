@@ -119,7 +119,8 @@ const ownUserNames = async (invocation: Invocation, { protocolVersion }: Genesis
 
 const registerKey = async (invocation: Invocation<'name' | 'user' | 'affiliation', 'new-key'>): Promise<void> => {
   const signer = renamed(await signerOf(invocation, 'submitter', 'producer'), invocation);
-  const [given, affiliation] = [invocation.texts('user'), invocation.text('affiliation')];
+  const given = invocation.texts('user');
+  const affiliation = invocation.text('affiliation');
   const kubernetesUsers =
     given.length > 0 || signer.kind === 'producer' ? given : await ownUserNames(invocation, signer.genesis);
   if (invocation.flag('new-key')) {

@@ -41,7 +41,8 @@ export const voter = async (
     invocation,
     (await findGenesis(invocation, () => connect(invocation))).genesis,
   );
-  const [key, masters] = [publicKeyOf(seed), genesis.masters.map(({ publicKey }) => publicKey)];
+  const key = publicKeyOf(seed);
+  const masters = genesis.masters.map(({ publicKey }) => publicKey);
   const problem = voterProblem({ genesis }, key);
   if (problem) throw new ScsError('WrongKey', `The vote would not count: ${problem}.`);
   return async (proposal, approve) => {
@@ -84,7 +85,8 @@ have voted yes, it applies at the end of the epoch. For example:
   },
   arguments: 1,
   run: async (invocation) => {
-    const [name, reason] = [nameOf(invocation), invocation.required('reason')];
+    const name = nameOf(invocation);
+    const reason = invocation.required('reason');
     const { change, checkFile } = await changeOf(invocation);
     const proposal = validProposal(readProposal({ name, reason, change }));
     if (invocation.flag('dry-run')) {
@@ -111,7 +113,9 @@ ends, a yes can become a no. A no stands.`,
   },
   arguments: 2,
   run: async (invocation) => {
-    const [name, verdict, digest] = [nameOf(invocation), invocation.positionals[1], invocation.text('digest')];
+    const name = nameOf(invocation);
+    const verdict = invocation.positionals[1];
+    const digest = invocation.text('digest');
     if (verdict !== 'yes' && verdict !== 'no')
       throw new UsageError(`Say yes or no: kubectl symphony group vote ${name} yes.`);
     const castVote = await voter(invocation);

@@ -39,7 +39,8 @@ beforeAll(async () => {
   ending.defer(() => rmSync(folder, { recursive: true }));
   const kubeconfig = join(folder, 'kubeconfig');
   writeFileSync(kubeconfig, ending.use(await testApiServer(answer)).kubeconfig);
-  const [stop, printed] = [new AbortController(), Promise.withResolvers<string>()];
+  const stop = new AbortController();
+  const printed = Promise.withResolvers<string>();
   const ran = symphony(['console', '--no-open', '--kubeconfig', kubeconfig], {
     environment: { SCS_GENESIS: fixture('genesis.bin'), SCS_KEYS: fixture('keys'), XDG_DATA_HOME: folder },
     signal: stop.signal,

@@ -78,7 +78,8 @@ beforeAll(async () => {
   writeFileSync(at('genesis'), encodeGenesis(genesis));
   writeFileSync(at('browser'), `#!/bin/sh\nprintf %s "$*" > ${at('arguments')}`, { mode: 0o755 });
   await submitterFolder(at('keys'), 'roastery', { publicKey: digestOf('public'), seed: digestOf('seed') });
-  const [stop, printed] = [new AbortController(), Promise.withResolvers<string>()];
+  const stop = new AbortController();
+  const printed = Promise.withResolvers<string>();
   const environment = {
     SCS_GENESIS: at('genesis'),
     SCS_KEYS: at('keys'),

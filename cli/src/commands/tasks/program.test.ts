@@ -84,7 +84,8 @@ test('a module that a slice would refuse is refused', async () => {
 });
 
 test("a new project's task resolves in the demo's catalogue, where coffee is 0 and a step is a week", async () => {
-  const [folder, genesis] = [join(root, 'demo'), join(root, 'genesis.bin')];
+  const folder = join(root, 'demo');
+  const genesis = join(root, 'genesis.bin');
   await symphony(['program', 'new', folder, '--language', 'assemblyscript']);
   writeFileSync(join(folder, 'program.wasm'), FIRST);
   writeFileSync(genesis, encodeGenesis(aGenesis()));

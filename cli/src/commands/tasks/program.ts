@@ -66,7 +66,8 @@ conditions and the catalogue's rounding are not applied.`,
     output: outputOption('text or json'),
   },
   run: async (invocation) => {
-    const [format, records] = [formatOf(invocation, ['text', 'json']), invocation.required('records')];
+    const format = formatOf(invocation, ['text', 'json']);
+    const records = invocation.required('records');
     const { file, yaml } = await readManifestFile(invocation);
     const spec = completeSpec(readManifest(yaml, file), PLACEHOLDER_SUBMITTER, file);
     if (!spec.compute?.program || spec.module === undefined)

@@ -202,7 +202,8 @@ test('signing a manifest again keeps the histograms behind its bounds, also afte
     symphony(['sign', '-f', '-', '--genesis', at('genesis.bin'), '--keys', at('keys'), ...args], {
       input: JSON.stringify({ ...signed, spec: { ...signed.spec, ...change } }),
     });
-  const [own, other] = [await readSeed(at('keys'), 'result.key'), await generateSealKey()];
+  const own = await readSeed(at('keys'), 'result.key');
+  const other = await generateSealKey();
   const keptAfter = async (change: object, key: string) => openHistograms(parse((await again(change)).out), key);
   expect(await keptAfter({}, own)).toEqual(histograms);
   expect(await keptAfter({ maxFee: '30', resultKey: other.publicKey }, other.privateKey)).toEqual(histograms);

@@ -106,8 +106,10 @@ const explain = async (invocation: Given, source: SqlSource, format: string): Pr
 };
 
 const run = async (invocation: Given): Promise<void> => {
-  const [format, options] = [formatOf(invocation, FORMATS), askOptions(invocation)];
-  const [explains, checks] = [invocation.flag('explain'), invocation.flag('check')];
+  const format = formatOf(invocation, FORMATS);
+  const options = askOptions(invocation);
+  const explains = invocation.flag('explain');
+  const checks = invocation.flag('check');
   if (explains && checks) throw new UsageError('Give --explain or --check, not both.');
   if (format === 'csv' && (explains || checks)) throw new UsageError('--explain and --check take -o text or json.');
   if (invocation.text('out') !== undefined && (explains || checks))

@@ -38,7 +38,8 @@ together with it, and each Vault with its size band and the period that it cover
   options: OPTIONS,
   arguments: 1,
   run: async (invocation) => {
-    const [format, name] = [formatOf(invocation, ['text', 'json']), invocation.positionals[0]];
+    const format = formatOf(invocation, ['text', 'json']);
+    const name = invocation.positionals[0];
     if (name === undefined) throw new UsageError('Which table? kubectl symphony tables lists them.');
     if (/^tasks?(\/|$)/.test(name))
       throw new UsageError('describe shows a table. For a task, use kubectl symphony status task/NAME.');

@@ -55,7 +55,8 @@ In a study's folder it checks every step, and computes the report again. Exit co
             : async (builds) =>
                 (await import('../../source/rebuild.ts')).rebuildProblem(builds, repository, invocation),
         );
-    const [from, to] = [generationOf(found.genesis), generationOf(genesis)];
+    const from = generationOf(found.genesis);
+    const to = generationOf(genesis);
     const source =
       to > from ? `${found.source}, followed from generation ${from} to generation ${to} of the masters` : found.source;
     const shown = {

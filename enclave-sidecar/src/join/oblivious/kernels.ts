@@ -36,8 +36,15 @@ const MEMBER_BYTE = 8;
 export const STEP_WORDS = 5;
 
 /** The parameters of a function, and its first locals. */
-const [A, B, C, D, E] = [0, 1, 2, 3, 4];
-const [X, Y, Z, W] = [PARAMETERS, PARAMETERS + 1, PARAMETERS + 2, PARAMETERS + 3];
+const A = 0;
+const B = 1;
+const C = 2;
+const D = 3;
+const E = 4;
+const X = PARAMETERS;
+const Y = PARAMETERS + 1;
+const Z = PARAMETERS + 2;
+const W = PARAMETERS + 3;
 const ZERO = i32.of(0);
 
 const advance = (local: number, bytes: Code): Code => set(local, i32.add(get(local), bytes));
@@ -142,7 +149,8 @@ const MERGE = KERNELS.length;
 /** These take whole runs of rows. */
 const movers = (stride: number) => {
   const bytesOf = (rows: Code): Code => i32.mul(rows, i32.of(stride));
-  const [high, low] = [(row: number) => i64.load(get(row)), (row: number) => i64.load(get(row), 8)];
+  const high = (row: number) => i64.load(get(row));
+  const low = (row: number) => i64.load(get(row), 8);
   const isAbove = (a: number, b: number): Code =>
     i32.or(i64.below(high(b), high(a)), i32.and(i64.eq(high(a), high(b)), i64.below(low(b), low(a))));
   /** Writes both rows, whether the mask in X swaps them or not. */

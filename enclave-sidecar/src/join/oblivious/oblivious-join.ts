@@ -53,7 +53,8 @@ export class ObliviousJoin implements Disposable {
       end = address + bytes;
       return address;
     };
-    const [steps, numbers] = [take(program.steps.byteLength), take(8 * program.outputs)];
+    const steps = take(program.steps.byteLength);
+    const numbers = take(8 * program.outputs);
     this.#disorder = take(8);
     const inboxes = capacities.map((rows, side) => ({ at: take(rows * this.#rowBytes[side]!), end }));
     // The last batch runs on into rows of zeros, which add nothing.
@@ -85,7 +86,8 @@ export class ObliviousJoin implements Disposable {
 
   /** Adds the people of the range that is in the inboxes. Throws RowsUnsorted. */
   addRange(): void {
-    const [kernels, starts] = [this.#kernels, this.#starts];
+    const kernels = this.#kernels;
+    const starts = this.#starts;
     for (const [side, { byteOffset, length }] of this.inboxes.entries()) {
       kernels.spread(starts[side]!, byteOffset, byteOffset + length, this.#rowBytes[side]!, side);
       kernels.findDisorder(starts[side]!, starts[side + 1]! - this.#stride, this.#disorder);

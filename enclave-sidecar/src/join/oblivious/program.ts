@@ -100,7 +100,8 @@ const tallySums = ({ sums, scaledDown }: SumsStatement, { steps, vectors, offset
   const full = steps.constant(FULL_FACTOR);
   const scaled = sums.map(({ length }, s) => {
     const units = unitsOf(length);
-    const [bound, unit] = [Number(units.bound), steps.constant(2 ** units.shift)];
+    const bound = Number(units.bound);
+    const unit = steps.constant(2 ** units.shift);
     const entries = vectors[s]!.map((entry) => (entry.constant === 0 ? entry : steps.value('scale', entry, unit)));
     const squares = steps.squaredLength(entries);
     const longer = steps.value('max', steps.value('root', squares), steps.constant(bound));

@@ -27,7 +27,8 @@ export const countSnapshot = async (counter: RangeCounter, own: Attestation): Pr
   const { snapshot } = opened;
   if (expected.plan.join) requireRoom(sliceBytes(expected.plan, expected.vault, opened.eligible.size));
   const tally = new Tally(expected.plan, expected.vault, snapshot.ranges);
-  let [slowestMs, countedHere] = [0, 0];
+  let slowestMs = 0;
+  let countedHere = 0;
   const count = async (claim: Parameters<RangeCounter['ranges']>[0]): Promise<void> => {
     let since = monotonic(session.clock);
     for await (const sum of counter.ranges(claim)) {

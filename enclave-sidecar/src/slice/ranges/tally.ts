@@ -63,7 +63,9 @@ export class Tally {
   /** Ignores a range that it has already. Throws EnclaveFault if the sum does not fit. */
   add(sum: RangeSum): void {
     if (this.#added.has(sum.range)) return;
-    const [bounds, first, last] = [this.#ranges[sum.range], sum.subjects[0], sum.subjects.at(-1)];
+    const bounds = this.#ranges[sum.range];
+    const first = sum.subjects[0];
+    const last = sum.subjects.at(-1);
     if (!bounds || (first ?? bounds.from) < bounds.from || (last ?? 0) >= bounds.below)
       throw unfit('has subjects outside of its range');
     const keeps = keepsInVault(this.#plan);
@@ -91,7 +93,8 @@ export class Tally {
       grown.set(this.#counted);
       this.#counted = grown;
     }
-    const [bits, before] = [this.#counted, Number(sign < 0n)];
+    const bits = this.#counted;
+    const before = Number(sign < 0n);
     for (let i = 0; i < subjects.length; i++) {
       const id = subjects[i]!;
       if (((bits[id >>> 3]! >> (id & 7)) & 1) !== before) throw unfit('would count a subject other than once');
@@ -111,8 +114,10 @@ export class Tally {
 
   /** Joins the ranges' rows, without those of the subjects who were subtracted. */
   #rows(eligible: SubjectSet): Pick<ExactResult, 'audience' | 'features'> {
-    const [count, width] = [keepsInVault(this.#plan) ? eligible.size : 0, rowBytes(this.#plan)];
-    const [audience, features] = [new Uint8Array(Math.ceil(count / 8)), new Uint8Array(count * width)];
+    const count = keepsInVault(this.#plan) ? eligible.size : 0;
+    const width = rowBytes(this.#plan);
+    const audience = new Uint8Array(Math.ceil(count / 8));
+    const features = new Uint8Array(count * width);
     let place = 0;
     for (const range of this.#ranges.keys()) {
       const sum = this.#added.get(range);

@@ -74,10 +74,13 @@ const dayOf = (year: number, month: number, day = 1): bigint =>
   BigInt(new Date(0).setUTCFullYear(year, month, day) / DAY_MS);
 const calendar = (day: bigint) => {
   const date = dateOf(day);
-  const [year, month, isodow] = [date.getUTCFullYear(), date.getUTCMonth(), date.getUTCDay() || 7];
+  const year = date.getUTCFullYear();
+  const month = date.getUTCMonth();
+  const isodow = date.getUTCDay() || 7;
   const thursday = day + BigInt(4 - isodow);
   const isoyear = dateOf(thursday).getUTCFullYear();
-  const [week, doy] = [(thursday - dayOf(isoyear, 0)) / 7n + 1n, day - dayOf(year, 0) + 1n];
+  const week = (thursday - dayOf(isoyear, 0)) / 7n + 1n;
+  const doy = day - dayOf(year, 0) + 1n;
   return {
     parts: {
       year,
@@ -116,7 +119,8 @@ const strictCall = (op: FunctionName, type: ColumnType, args: readonly Cell[]): 
     ge: [0, 1],
   };
   if (comparisons[op]) return truth(comparisons[op].includes(Math.sign(order(x!, y!))));
-  const [a, b] = [BigInt(x!.value!), BigInt(y!.value!)];
+  const a = BigInt(x!.value!);
+  const b = BigInt(y!.value!);
   if (op === 'toDecimal') return converted(x!, type);
   if ((op === 'divide' || op === 'modulo') && b === 0n) return { type, value: null };
   if (['round', 'floor', 'ceil', 'trunc'].includes(op) && x!.type === 'integer') return x!;
@@ -310,7 +314,8 @@ const relationOf = (
     return { rows: own.map(rowOf).map(only), blank: blankOf(only(rowOf({}))) };
   }
   if (relation.op === 'join') {
-    const [left, right] = [earlier[relation.left]!, earlier[relation.right]!];
+    const left = earlier[relation.left]!;
+    const right = earlier[relation.right]!;
     const joined = (row: Row): Row[] => {
       const partners = partnersOf(row, relation, right);
       return (partners.length > 0 ? partners : [right.blank]).map((other) => ({

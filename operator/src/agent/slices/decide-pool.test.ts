@@ -9,7 +9,8 @@ const pod = (name: string, changes: Partial<WarmPodState> = {}): WarmPodState =>
   over: false,
   ...changes,
 });
-const [busy, idle] = [pod('busy', { task: 'u1' }), pod('idle')];
+const busy = pod('busy', { task: 'u1' });
+const idle = pod('idle');
 
 test.each`
   what                                    | pods                                               | input                         | create | remove

@@ -17,7 +17,8 @@ const challenged = world.task(uid);
 
 /** Returns the pods that the enterprise's agent creates for the task. Warm pods are at hand. */
 const podsFor = async (record: TaskRecord, enterprise: string, subjects: number): Promise<Pod[]> => {
-  const [slices, pods]: [Slice[], Pod[]] = [[], []];
+  const slices: Slice[] = [];
+  const pods: Pod[] = [];
   const config = aConfig({ SCS_NAMESPACE: world.state.must('actor', enterprise).name, SCS_JOIN_BUCKETS: BUCKETS });
   const context: SliceContext = {
     cluster: {

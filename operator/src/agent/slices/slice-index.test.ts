@@ -6,7 +6,9 @@ const aSlice = (name: string, taskUid: string) => ({ metadata: { name }, spec: {
 
 test('a task has the Slices that name it, as they come, change and go', () => {
   const index = new SliceIndex();
-  const [one, other, moved] = [aSlice('one', 'a'), aSlice('other', 'a'), aSlice('other', 'b')];
+  const one = aSlice('one', 'a');
+  const other = aSlice('other', 'a');
+  const moved = aSlice('other', 'b');
   for (const object of [one, other]) index.update({ type: 'added', object });
   index.update({ type: 'modified', object: one, old: one });
   expect(index.of('a')).toEqual(new Set(['one', 'other']));

@@ -47,7 +47,8 @@ export class SliceStatusWriter {
     const uid = slice.metadata.uid!;
     if (sameJson(slice.status, status)) return this.forget(uid);
     const ordinary = NORMAL_REASONS.has(status.reason ?? '');
-    const [word, now] = [statusKey(status), this.#context.now()];
+    const word = statusKey(status);
+    const now = this.#context.now();
     const known = this.#waiting.get(uid);
     const since = known?.word === word ? known.since : now;
     this.#waiting.set(uid, { word, since });

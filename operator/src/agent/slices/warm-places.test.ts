@@ -23,7 +23,9 @@ test('B4: the load follows from the size band, and ends with the release', () =>
   const world = World.ready();
   const uid = world.submit(aTask());
   world.answer(uid);
-  const [record, vault, { policy }] = [world.task(uid), 'alder/shoppers', world.genesis];
+  const record = world.task(uid);
+  const vault = 'alder/shoppers';
+  const { policy } = world.genesis;
   const large = { ...record, parts: record.parts.map((part) => ({ ...part, sizeBand: 3 })) };
   expect([loadOf(record, vault, policy), loadOf(large, vault, policy)]).toEqual(['short', 'long']);
   expect(loadOf(large, undefined, policy)).toBe('none');

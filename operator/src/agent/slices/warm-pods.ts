@@ -228,7 +228,8 @@ export class WarmPods {
   }
   #resize(vault: string | undefined): void {
     const { now, patienceMs, executionMs, config } = this.#context;
-    const [demand, line] = [this.#demandOf(vault), this.#unserved(vault)];
+    const demand = this.#demandOf(vault);
+    const line = this.#unserved(vault);
     if (demand.tasks.size >= demand.size) demand.neededAt = now();
     if (now() - demand.neededAt > SCALE_DOWN_AFTER_MS) demand.size = demand.tasks.size;
     const [first] = line;

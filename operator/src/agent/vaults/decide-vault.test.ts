@@ -370,7 +370,8 @@ const startedFor = (digest: string) => ({
   pod: { metadata: { name: 'vault-shoppers-0', annotations: { [RESTART_DIGEST]: digest } } },
 });
 const byRelease7 = ({ spec }: Vault) => startedFor(hash('sha256', JSON.stringify(VaultSpec.parse(spec))));
-const [ENFORCING, RELEASE_7] = [{ specDigest: specDigest(permitting.spec) }, { specDigest: undefined }];
+const ENFORCING = { specDigest: specDigest(permitting.spec) };
+const RELEASE_7 = { specDigest: undefined };
 const OLD_SOURCES = { ...ENFORCING, sources: { digest: '0'.repeat(64), sources: [] } };
 
 test.each<[string, Partial<VaultHealth>, Partial<VaultInput>, string]>([

@@ -134,7 +134,8 @@ export const decideVault = (given: VaultInput, now: number): VaultDecision => {
   const ready: NewCondition = { type: 'Ready', status: state === 'Ready' ? 'True' : 'False', reason, message };
   const copied = journalCopied(input);
   const backups = { vault, health, ready, hasJournalCopy: copied.status === 'True' };
-  const [backupTime, lastRestore] = [lastBackupTime(backups), health ? health.lastRestore : vault.status?.lastRestore];
+  const backupTime = lastBackupTime(backups);
+  const lastRestore = health ? health.lastRestore : vault.status?.lastRestore;
   const sources = health?.sources?.sources ?? vault.status?.sources ?? [];
   const said = [
     ready,

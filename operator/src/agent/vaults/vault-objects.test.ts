@@ -128,7 +128,8 @@ const rights = {
 const allowed = (subjectRights: boolean, more: object) => withAllowedRights(vaultOf(more), { subjectRights });
 
 test.each([true, false])('K6: a Vault reaches the sponsor only if it serves subjects (%s)', (serves) => {
-  const [vault, sponsored] = [allowed(serves, { rights }), { ...config, sponsor: 'scs-sponsor.alder.svc:7447' }];
+  const vault = allowed(serves, { rights });
+  const sponsored = { ...config, sponsor: 'scs-sponsor.alder.svc:7447' };
   const { env } = vaultStatefulSet(vault, sponsored).spec!.template.spec!.containers[0]!;
   expect(env!.some(({ name, value }) => name === 'SCS_SPONSOR' && value === sponsored.sponsor)).toBe(serves);
   expect(/scs-sponsor.*7447/.test(JSON.stringify(vaultNetworkPolicy(vault, sponsored)))).toBe(serves);

@@ -73,7 +73,8 @@ export const vaultConfigMap = (vault: Vault, agentKey: string): ConfigMap => ({
   data: { 'spec.json': vaultSpecJson(vault), [AGENT_KEY_FILE]: agentKey, ...restoreFile(vault) },
 });
 const restoreFile = ({ metadata: { annotations } }: Vault): Record<string, string> => {
-  const [request, backup] = [annotations?.[RESTORE_REQUEST], annotations?.[RESTORE_BACKUP]];
+  const request = annotations?.[RESTORE_REQUEST];
+  const backup = annotations?.[RESTORE_BACKUP];
   return request === undefined || backup === undefined ? {} : { 'restore.json': JSON.stringify({ request, backup }) };
 };
 

@@ -70,7 +70,8 @@ test.each([
     [],
   ],
 ])('C4: a Service for subjects, its rights %s', async (_, asked, found, deleted) => {
-  const [applied, gone]: [string[], string[]] = [[], []];
+  const applied: string[] = [];
+  const gone: string[] = [];
   const context = contextOf({
     get: async <T>({ kind }: ObjectRef) => (kind.kind === 'Service' ? (found as T | undefined) : undefined),
     apply: async (object) => (applied.push(object.metadata?.name ?? ''), object),
@@ -164,7 +165,8 @@ test.each([
 );
 
 test("B8: a quota that refuses the journal's default claim does not stop the Vault, and the status says what it lacks", async () => {
-  const [applied, statuses]: [string[], Vault['status'][]] = [[], []];
+  const applied: string[] = [];
+  const statuses: Vault['status'][] = [];
   const context = contextOf({
     create: async (object) => {
       if (object.kind === 'PersistentVolumeClaim') throw new ApiError('Forbidden', 403, 'exceeded quota');
@@ -348,7 +350,8 @@ const reconcileRunning = async (written: Vault, more: Partial<VaultContext>, dat
   return { applied, status: JSON.stringify(statuses) };
 };
 
-const [OWN_KEY, OTHER_KEY] = ['ab'.repeat(32), 'cd'.repeat(32)];
+const OWN_KEY = 'ab'.repeat(32);
+const OTHER_KEY = 'cd'.repeat(32);
 test.each([
   ['has its key', { key: btoa(`${OWN_KEY}\n`) }, true],
   ['is being rotated', { key: btoa(OTHER_KEY), previous: btoa(OWN_KEY) }, true],

@@ -199,7 +199,8 @@ export class Blobs {
 
   /** Stores a fetched blob only within the usual limits, so that a peer cannot fill the disk. */
   #keepFetched(task: string, name: string, bytes: Uint8Array): void {
-    const [record, parsed] = [this.#tasks.record(task), parseName(name)];
+    const record = this.#tasks.record(task);
+    const parsed = parseName(name);
     if (!record || !parsed) return;
     const decided = parsed.kind === 'result' && parsed.digest === record.sealedResult;
     const open =

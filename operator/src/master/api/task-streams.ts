@@ -117,7 +117,8 @@ export class TaskStreams {
   #concerned(uid: string, touched: readonly string[]): readonly string[] | undefined {
     const record = this.#tasks.record(uid);
     if (!record?.wide) return undefined;
-    const [before, stage] = [this.#stages.get(uid), stageOf(record)];
+    const before = this.#stages.get(uid);
+    const stage = stageOf(record);
     if (isTerminal(record.state)) this.#stages.delete(uid);
     else this.#stages.set(uid, stage);
     const prefix = pieceKey(uid, partPiece(''));

@@ -14,7 +14,8 @@ export const challengeStatus = (
   const { state, time, ...last } = history.at(-1)!;
   const { reason, message } =
     history.find((step) => step.state === 'confirmed' || step.state === 'not_confirmed') ?? last;
-  const [isClosed, proof] = [hasClosed(state), leaf && shortProofOf(leaf)];
+  const isClosed = hasClosed(state);
+  const proof = leaf && shortProofOf(leaf);
   const lastTransitionTime = rfc3339(isClosed ? time : history[0]!.time);
   return {
     state,

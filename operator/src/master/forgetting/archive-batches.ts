@@ -39,7 +39,8 @@ export type CertifiedView = Pick<Log, 'state' | 'leaf'>;
 
 /** Returns the log as it is now. Later blocks, which may forget entries, don't change the view. */
 export const viewNow = (log: Pick<Log, 'state' | 'certificate'>): CertifiedView => {
-  const [state, certificate] = [log.state(), log.certificate()];
+  const state = log.state();
+  const certificate = log.certificate();
   return { state: () => state, leaf: (key) => leafIn(state, certificate, key) };
 };
 

@@ -40,7 +40,8 @@ export class CheckQueue {
   take(now: number): TaskCheck | undefined {
     const row = this.#file.get('SELECT uid FROM checks WHERE at <= ? ORDER BY at, rowid LIMIT 1', now);
     if (!row) return undefined;
-    const [uid, again] = [textOf(row, 'uid'), Math.ceil(now) + RETRY_MS];
+    const uid = textOf(row, 'uid');
+    const again = Math.ceil(now) + RETRY_MS;
     const write = (sql: string): void => this.#file.transaction(false, () => this.#file.run(sql, again, uid));
     write('UPDATE checks SET at = ? WHERE uid = ?');
     return { uid, done: () => write('DELETE FROM checks WHERE at = ? AND uid = ?') };

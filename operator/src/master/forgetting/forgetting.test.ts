@@ -34,9 +34,11 @@ import { ArchiveBatches, viewNow } from './archive-batches.ts';
 import { loneMaster, type LoneMaster } from './testing/lone-master.ts';
 import { memoryCluster } from './testing/memory-cluster.ts';
 
-const [HOUR, DAY] = [3_600_000, 86_400_000];
+const HOUR = 3_600_000;
+const DAY = 86_400_000;
 const world = World.ready(aGenesis({ policy: { ...aPolicy(), epoch: { lengthMs: DAY, retentionMs: HOUR } } }));
-const [genesis, committee] = [world.genesisDigest, committeeOf(world.genesis)];
+const genesis = world.genesisDigest;
+const committee = committeeOf(world.genesis);
 // Two tasks of one settlement, in two epochs, so that each is in an archive batch of its own.
 const kept = world.runTo(world.submit(aTask().named('kept')), 'dispatched').uid;
 closeEpoch(world);
@@ -96,7 +98,8 @@ const start = (site: Site, { step = (): void => {}, now = world.time + HOUR } = 
   const { disk, file } = openMasterFile({ file: join(site.folder, 'log.db'), genesis, master: 0 });
   const storeOf = (part: string): BucketStore =>
     new BucketStore(stepping(folderStore(join(site.folder, part)), step), bucketIn(site.bucket, `${part}/`, step));
-  const [store, results] = [storeOf('folds'), storeOf('results')];
+  const store = storeOf('folds');
+  const results = storeOf('results');
   const archiveBatches = new (class extends ArchiveBatches {
     override keep(...command: Parameters<ArchiveBatches['keep']>): void {
       super.keep(...command);
@@ -104,7 +107,8 @@ const start = (site: Site, { step = (): void => {}, now = world.time + HOUR } = 
     }
   })({ file, store, genesis, committee });
   const archive = new Archive({ file, disk, store: storeOf('archive'), genesis, committee });
-  const [cluster, clock] = [memoryCluster(site.objects, step), fakeClock(now)];
+  const cluster = memoryCluster(site.objects, step);
+  const clock = fakeClock(now);
   const master = loneMaster({
     world,
     disk,

@@ -87,7 +87,8 @@ export class ForgottenTasks {
   /** Returns the time of the next check, if one is needed. */
   async #check(uid: string): Promise<number | undefined> {
     const { archiveBatches, results, disk, namespaces, genesis, clock } = this.#options;
-    const [log, item] = [viewNow(this.#options.log), `task/${uid}`];
+    const log = viewNow(this.#options.log);
+    const item = `task/${uid}`;
     const isForgotten = !log.state().map.has(item);
     // Another master may have applied the archive batch a moment earlier.
     if (has(log.state(), 'forgetting') && isForgettable(item, { genesis, state: log.state(), time: clock.now() }))

@@ -62,7 +62,8 @@ export class PeerMonitor {
   /** Warns if this master's clock is off in the same direction from every reachable peer's (T5). */
   clockWarning(): MasterCondition | undefined {
     const leads = [...this.#leadsMs.values()];
-    const [ahead, behind] = [Math.min(...leads), -Math.max(...leads)];
+    const ahead = Math.min(...leads);
+    const behind = -Math.max(...leads);
     if (leads.length === 0 || Math.max(ahead, behind) <= this.#options.clockBoundMs()) return undefined;
     const off = ahead > 0 ? `${ahead} ms ahead of` : `${behind} ms behind`;
     return conditionOf('ClockWrong', `The clock of this master is at least ${off} those of the masters that it hears.`);

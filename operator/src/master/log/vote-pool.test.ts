@@ -65,7 +65,8 @@ test('a second vote of its own for another block is refused, also after a restar
 });
 test('two votes of another master are kept as proof; what it did not sign is no vote', () => {
   const { disk, offences, votes } = open();
-  const [one, other] = [headWith('one'), headWith('other')];
+  const one = headWith('one');
+  const other = headWith('other');
   votes.add(one, { ...voteOf(1, other), master: 1 });
   votes.add(one, voteOf(1, one));
   expect(offences).toEqual([]);

@@ -259,7 +259,8 @@ const catalogueNames = (state: State): ObjectNames => [
 /** Returns the objects that show a state record. Objects from the genesis never change. */
 export const objectsOfKey = (key: string, { state }: Pick<ProjectionSources, 'state'>): ObjectNames => {
   const slash = key.indexOf('/');
-  const [kind, name] = [key.slice(0, slash), key.slice(slash + 1)];
+  const kind = key.slice(0, slash);
+  const name = key.slice(slash + 1);
   // A Vault's changes to its own attributes take effect when an epoch begins (S3). So does a new
   // version of the protocol, which the active policy shows (X4).
   if (kind === 'epoch')

@@ -400,7 +400,7 @@ describe('G7: cluster-scoped objects', () => {
     const world = World.ready();
     const name = 'age-group';
     const of = () => desiredObject(sourcesOf(world), 'QueryAttribute', name)!;
-    const [before] = [of()];
+    const before = of();
     world.block(
       aCatalogueChange(world, [
         { kind: 'move', layer: 'query', name: 'age_group', to: 'deprecated', successor: 'product_group' },

@@ -105,7 +105,8 @@ const vaultsOf = ({ parts, survivors, chainless }: TaskRecord): NonNullable<Task
 
 export const taskStatus = (record: TaskRecord, leaf: CertifiedLeaf | undefined): TaskStatus => {
   const why = failureReason(record) ?? waitingForOwners(record) ?? waitingForReturn(record) ?? stopReason(record);
-  const [result, training] = [resultOf(record), trainingStatus(record)];
+  const result = resultOf(record);
+  const training = trainingStatus(record);
   const settlement = settlementOf(record);
   const aggregator = record.aggregators?.[record.aggregator ?? 0];
   const proof = leaf && shortProofOf(leaf);

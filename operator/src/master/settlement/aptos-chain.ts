@@ -184,7 +184,8 @@ export class AptosChain implements Chain {
   }
 
   async #checkGenesis(): Promise<void> {
-    const [contract, expected] = [this.#contract, this.#genesis];
+    const contract = this.#contract;
+    const expected = this.#genesis;
     // Check the module first, because nodes differ in how a view of a missing module fails.
     await this.#node.checkModule(contract, 'committee');
     const [initialized] = await this.#view('committee::is_initialized', []);

@@ -63,7 +63,8 @@ export class AptosNode {
   constructor({ url, chainId, apiKey, requestTimeoutMs = 10_000, clock }: AptosNodeConfig) {
     this.#chainId = chainId;
     const clientConfig = apiKey === undefined ? {} : { API_KEY: apiKey };
-    const [transport, limited] = [aptosTransport(requestTimeoutMs), honorRetryAfter(clock && { clock })];
+    const transport = aptosTransport(requestTimeoutMs);
+    const limited = honorRetryAfter(clock && { clock });
     const client: Client = { provider: (request) => limited(() => transport.provider(request)) };
     this.sdk = new Aptos(
       // Given a URL, the constructor prints a note into the master's log.

@@ -156,7 +156,8 @@ describe('the way of a leaf', () => {
     const { world, chain } = await busyWorld();
     await processOn(world, chain, { primary: false }).turns(4);
     chain.advance(BigInt(EPOCH));
-    const [clock, over] = [fakeClock(world.time), new AbortController()];
+    const clock = fakeClock(world.time);
+    const over = new AbortController();
     const reader = readerOn(world, chain, clock, false);
     const turn = async (): Promise<void> => {
       for (const _ of ['soonest', 'rest']) {

@@ -33,7 +33,8 @@ export const equivocationIn = (
 ): Equivocation | undefined => {
   const sides = unlessMalformed(() => decodeCanonicalAs((value) => Proof.parse(value), proof));
   if (!sides) return undefined; // An old or invalid format stays on disk for operators.
-  const [first, second] = [voteIn(sides.first, master), voteIn(sides.second, master)];
+  const first = voteIn(sides.first, master);
+  const second = voteIn(sides.second, master);
   if (!first || !second) return undefined;
   const found: Equivocation = { master, votes: [first, second] };
   const then = committeeIn(committee, first.head.generation); // A vote still counts against its author after a recovery.

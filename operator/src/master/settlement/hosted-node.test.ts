@@ -7,7 +7,8 @@ import { batchOf, certifiedBatch, contractGenesis } from './testing/chain-contra
 
 test('P4: a master sends its key with each request, and none at all until Retry-After has passed', async () => {
   const contracts = { contract: `0x${'0c'.repeat(32)}`, genesis: contractGenesis };
-  const [node, batch] = [new AptosFullnode(contracts), batchOf(1n, [[`0x${'1'.repeat(64)}`, 5n]])];
+  const node = new AptosFullnode(contracts);
+  const batch = batchOf(1n, [[`0x${'1'.repeat(64)}`, 5n]]);
   onTestFinished(() => node.stop());
   node.roots = [batch.tasksRoot];
   node.refusals = [rateLimitedReply('20')];

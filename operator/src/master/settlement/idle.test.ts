@@ -14,7 +14,8 @@ import { SimulatedNode, SimulatedOrderChain } from '../log/testing/simulated-reg
 import { idleGroup } from './testing/idle-group.ts';
 import { simulatedChain } from './testing/simulated-chain.ts';
 
-const [MINUTE, HOUR] = [60_000, 3_600_000];
+const MINUTE = 60_000;
+const HOUR = 3_600_000;
 
 const anIdleGroup = async () => {
   const world = new World();

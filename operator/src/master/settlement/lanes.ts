@@ -118,7 +118,8 @@ export const rollOvers = (chain: Pick<Chain, 'rollOver'>): SettlementLane => {
   let notDueIn: number | undefined;
   return {
     next: (state) => {
-      const [{ epoch }, { rolledOver, landed }] = [state.must('meta'), economyIn(state)];
+      const { epoch } = state.must('meta');
+      const { rolledOver, landed } = economyIn(state);
       if (!rolledOver || notDueIn === epoch) return undefined;
       const number = next > rolledOver.to ? next : rolledOver.to;
       if (number > landed.dividends) return undefined;

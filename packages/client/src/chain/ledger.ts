@@ -69,7 +69,8 @@ const MAX_SPONSORED_GAS = 1_000_000;
  * account can pay.
  */
 const gasOptionsOf = ({ gas_used, max_gas_amount, gas_unit_price }: UserTransactionResponse): GasOptions => {
-  const [wanted, most] = [(parseChainInteger(gas_used) * 3n) / 2n, parseChainInteger(max_gas_amount)];
+  const wanted = (parseChainInteger(gas_used) * 3n) / 2n;
+  const most = parseChainInteger(max_gas_amount);
   return { maxGasAmount: Number(wanted < most ? wanted : most), gasUnitPrice: Number(gas_unit_price) };
 };
 

@@ -104,7 +104,8 @@ const readRules = async (
     certifiedPolicy(brief, genesis).catch(asProblem(settings)),
     readCatalogue(brief, genesis).catch(asProblem(settings)),
   ]);
-  const [noPolicy, noCatalogue] = [record instanceof ScsError, catalogue instanceof ScsError];
+  const noPolicy = record instanceof ScsError;
+  const noCatalogue = catalogue instanceof ScsError;
   const problem = [record, catalogue].find((found) => found instanceof ScsError);
   if (problem && !NO_GROUP.has(problem.code)) {
     const why = problem.code === 'Interrupted' ? 'The API server did not answer in time.' : problem.message;

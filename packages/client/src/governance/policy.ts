@@ -24,7 +24,8 @@ export const checkCertified = async (
   proofs: readonly Parameters<typeof leafOf>[0][],
   what: string,
 ): Promise<void> => {
-  const [digest, leaves] = [genesisDigest(genesis), proofs.map(leafOf)];
+  const digest = genesisDigest(genesis);
+  const leaves = proofs.map(leafOf);
   const committee = committeeOf(await withMastersOf(settings, genesis, latestGeneration(genesis, leaves)));
   if (leaves.some((leaf) => leafFault(leaf, digest, committee))) throw uncertified(what);
 };

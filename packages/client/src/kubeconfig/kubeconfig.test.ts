@@ -29,7 +29,10 @@ const put = (name: string, content: object | string): string => {
 
 const party = { name: 'cluster.invalid', serial: 1, ...generateKeyPairSync('ec', { namedCurve: 'P-256' }) };
 const cert = certificate(party, party, [AUTHORITY]);
-let [seen, status, port, proxyPort] = [undefined as IncomingMessage | undefined, 200, 0, 0];
+let seen = undefined as IncomingMessage | undefined;
+let status = 200;
+let port = 0;
+let proxyPort = 0;
 const server = createServer(
   { cert, key: party.privateKey.export({ format: 'pem', type: 'pkcs8' }) },
   (request, response) => {

@@ -40,13 +40,15 @@ const confirmedRecovery = async (
   offered: Uint8Array,
 ): Promise<Genesis | undefined> => {
   const { first, links } = successionOf(known);
-  const [url, next] = [chainUrlOf(settings), unlessMalformed(() => decodeSuccession(offered))?.[links.length]];
+  const url = chainUrlOf(settings);
+  const next = unlessMalformed(() => decodeSuccession(offered))?.[links.length];
   const recovered =
     url && next && !isReplacement(next) && unlessMalformed(() => applySuccession(first, [...links, next]));
   if (!recovered) return undefined;
   const ledger = new Ledger(url, known, settings);
   await ledger.check();
-  const [chain, { generation, keys }] = [await recoveryStatus(ledger), committeeOf(recovered)];
+  const chain = await recoveryStatus(ledger);
+  const { generation, keys } = committeeOf(recovered);
   return chain.generation === generation && chain.keys.join() === keys.join() ? recovered : undefined;
 };
 

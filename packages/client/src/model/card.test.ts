@@ -86,7 +86,8 @@ test.each([
 });
 
 test('a model for scoring has its days shifted, or its one item', () => {
-  const [logistic, items] = [trained('logistic'), trained('items', itemRows(300))];
+  const logistic = trained('logistic');
+  const items = trained('items', itemRows(300));
   expect(toScoringModel(logistic, undefined, '184').features[0]!.where).toEqual([
     { attribute: 'day', from: '2017-07-04', until: '2018-01-01' },
   ]);

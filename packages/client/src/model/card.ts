@@ -70,7 +70,8 @@ const reachOf = ({ edges, no, yes }: NonNullable<ModelQuality['bands']>) =>
   edges
     .map((edge, i) => {
       const above = (counts: readonly number[]) => counts.slice(i + 1).reduce((a, b) => a + b, 0);
-      const [without, having] = [Math.max(above(no), 0), Math.max(above(yes), 0)];
+      const without = Math.max(above(no), 0);
+      const having = Math.max(above(yes), 0);
       return {
         chance: Number((1 / (1 + Math.exp(-edge / ONE))).toPrecision(3)),
         subjects: without + having,
@@ -98,7 +99,8 @@ const privacyOf = ({
   const charged = [...range(state.rounds), ...spentInVain.map((number) => number - 1)];
   const microRho = total(charged.map((round) => roundRho(training, round, rhoOfEpsilon(epsilon))));
   const lossIn = (vaults: number) => privacyLoss({ microRho, vaults, overlapBound });
-  const [inOne, vaults] = [lossIn(1), coverage?.total ?? overlapBound];
+  const inOne = lossIn(1);
+  const vaults = coverage?.total ?? overlapBound;
   return {
     loss: { ...lossIn(vaults), vaults },
     epsilon: formatEpsilon(epsilon),

@@ -110,7 +110,8 @@ export const vectorHalfWidth = (vector: Pick<PlanVector, 'bound' | 'microRho'>, 
  */
 export const rankHalfWidth = ({ rank, grid }: QuantileMeasure, of: NoiseParameters): number => {
   const below = rank.numerator / rank.denominator;
-  const [smaller, larger] = [Math.min(below, 1 - below), Math.max(below, 1 - below)];
+  const smaller = Math.min(below, 1 - below);
+  const larger = Math.max(below, 1 - below);
   return gaussianHalfWidth(histogramVariance(of), noiseDraws(of) * (larger ** 2 * (grid.length - 1) + smaller ** 2));
 };
 

@@ -80,9 +80,12 @@ const displaySum = (sum: bigint, measure: AdditiveMeasure, result: TaskResult): 
  * the clipping bounds of a subject's total.
  */
 const displayMean = (sum: bigint, count: bigint, measure: AdditiveMeasure, result: TaskResult): MeasureDisplay => {
-  const [width, people] = [BigInt(sumHalfWidth(measure, result)), BigInt(countHalfWidth(result))];
-  const [low, high] = [sum - width, sum + width];
-  const [fewest, most] = [count > people ? count - people : 1n, count + people];
+  const width = BigInt(sumHalfWidth(measure, result));
+  const people = BigInt(countHalfWidth(result));
+  const low = sum - width;
+  const high = sum + width;
+  const fewest = count > people ? count - people : 1n;
+  const most = count + people;
   const noisy = [
     Number(formatRatio(low, low < 0n ? fewest : most)),
     Number(formatRatio(high, high < 0n ? most : fewest)),
@@ -116,7 +119,8 @@ const displayQuantile = (
     );
     return { value: String(value), note: `no interval: noise may have moved the rank to between ${from} and ${to}` };
   }
-  const [from, below] = [range[0] > 0 ? grid[range[0]] : undefined, grid[range[1] + 1]];
+  const from = range[0] > 0 ? grid[range[0]] : undefined;
+  const below = grid[range[1] + 1];
   return {
     value: String(value),
     ...(from !== undefined && { from: String(from) }),

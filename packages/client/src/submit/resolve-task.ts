@@ -284,7 +284,8 @@ const quotesOf = (
   plan: Plan,
   sizeBands: readonly number[] | undefined,
 ): PriceQuote[] => {
-  const [{ quorum }, { policy }] = [spec.coordination, genesis];
+  const { quorum } = spec.coordination;
+  const { policy } = genesis;
   const bands = policy.fees.query.perSizeBand.length;
   const price = (of: readonly number[]): bigint =>
     priceOf(
@@ -368,7 +369,8 @@ const shareText = ({ share: { microRho, basisPoints }, plan }: ResolvedTask): st
 
 /** Twice the Vaults lose twice the rho, or four times where the noise is shared (B1, B9). */
 const beyondLines = ({ plan, policy, expected: { vaults, noiseShares, mayShareNoise } }: ResolvedTask): string[] => {
-  const [most, more] = [plan.overlapBound, Math.min(vaults, 2 * plan.overlapBound)];
+  const most = plan.overlapBound;
+  const more = Math.min(vaults, 2 * plan.overlapBound);
   if (more <= most) return [];
   const { pureEpsilon, microRho } = spendingOf(plan, more);
   const spending =

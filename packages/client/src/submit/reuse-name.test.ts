@@ -26,7 +26,8 @@ test.each([
   [{ state }, true],
   [{ state: 'timed_out', fee: { charged: '0' }, training: { rounds: [{}] } }, false],
 ])('%j gives way (dry run: %s)', async (status, dryRun) => {
-  const [created, replaced] = [aTask(), aTask(status)];
+  const created = aTask();
+  const replaced = aTask(status);
   const { kube, tasks } = clusterWith(replaced);
   expect(await createOrReplace(kube, created, dryRun)).toEqual({ created, replaced });
   expect([...tasks]).toEqual([dryRun ? replaced : created]);

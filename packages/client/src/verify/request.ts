@@ -106,7 +106,8 @@ export const historyCheck = ({ task, record, bundle }: VerifyContext): ProofChec
       const { history: entries, state, rejection } = record();
       if (rejection?.code === 'ChallengeConfirmed') return explain(rejection);
       const expiry = instantMs(task.spec.authorization?.expiry ?? '');
-      const [admitted, last] = [entries[0]!, entries.at(-1)!];
+      const admitted = entries[0]!;
+      const last = entries.at(-1)!;
       const broken = entries.find((entry, i) => {
         const before = entries[i - 1];
         return (

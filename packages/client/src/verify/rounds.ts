@@ -62,7 +62,8 @@ const roundsCheck = (parent: Task, rounds: readonly VerifyContext[]): ProofCheck
 const resultOf = (round: VerifyContext | undefined): TaskResult | undefined =>
   round?.opening.kind === 'opened' ? round.opening.result : undefined;
 const stepProblem = (round: VerifyContext, number: number, before: VerifyContext | undefined): string | undefined => {
-  const [result, compute] = [resultOf(round), round.record().plan?.compute];
+  const result = resultOf(round);
+  const compute = round.record().plan?.compute;
   const training = trainingOf(compute);
   if (!result || !training || compute?.output.kind !== 'vector') return `round ${number} has no result of a training`;
   // With too few subjects, neither sums nor a model are shown (S5).

@@ -137,7 +137,8 @@ const generationsOf = ({ genesis, committee }: VerifyContext): readonly Genesis[
  */
 const withInstallments = ({ bundle, record, digest, committee }: VerifyContext, last: Batch): Batch =>
   (bundle.installments ?? []).reduce((all, leaf, i) => {
-    const [number, batch] = [last.number - BigInt(i + 1), decodeBatch(fromHex(leaf.value))];
+    const number = last.number - BigInt(i + 1);
+    const batch = decodeBatch(fromHex(leaf.value));
     const isOfTask = leaf.key === batchKey(number) && batch.tasksRoot === installmentRoot(settlementLeafOf(record()));
     const problem = leafFault(leaf, digest, committee)?.code ?? batchFault(batch)?.code;
     if (!isOfTask || problem) throw new Error(`batch ${number}: ${problem ?? 'it is no installment of this task'}`);

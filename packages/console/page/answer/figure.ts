@@ -192,7 +192,8 @@ const readingOf = (kind: ChartKind, measure: AnswerColumn, points: readonly Poin
 
 export const figureOf = (table: AnswerTable, index: number, kind: ChartKind): Figure => {
   const [allKeys, allGroups] = dimensionsOf(table);
-  const [measure, write] = [table.columns[index]!, numberWriter(table, index)];
+  const measure = table.columns[index]!;
+  const write = numberWriter(table, index);
   const shortly = (number: NoisedNumber): string =>
     drawnValue({ number }) === undefined ? 'unbounded' : `${write.value(number)}${number.mostlyNoise ? ' *' : ''}`;
   const all = table.rows.map(({ values: { [index]: value }, suppressed = false }, row): Point => {
@@ -212,8 +213,10 @@ export const figureOf = (table: AnswerTable, index: number, kind: ChartKind): Fi
   const asRows = isRanking ? { ...allKeys, labels: all.map(({ key }) => key) } : allKeys;
   const ordered = allKeys.scale === 'names' && !hasOwnOrder(table.sql) ? bySize(allKeys, all) : asRows;
   const most = kind === 'Line' ? Infinity : kind === 'Bars' || allKeys.scale === 'names' ? MAX_BARS : 2 * MAX_BINS;
-  const [key, group] = [largest(ordered, all, most), allGroups && largest(allGroups, all, MAX_BARS)];
-  const [keys, groups] = [new Set(key.labels), new Set(group?.labels ?? [''])];
+  const key = largest(ordered, all, most);
+  const group = allGroups && largest(allGroups, all, MAX_BARS);
+  const keys = new Set(key.labels);
+  const groups = new Set(group?.labels ?? ['']);
   const points = all.filter(
     (point) => keys.has(point.key) && groups.has(point.group) && (kind !== 'Line' || point.place !== undefined),
   );
@@ -230,7 +233,8 @@ export const drawnValue = ({ number }: Pick<Point, 'number'>): number | undefine
 /** The range of the value axis. It holds zero and every end of an interval. */
 export const extentOf = (points: readonly Point[]): readonly [number, number] => {
   const ends = points.flatMap((point) => [drawnValue(point) ?? 0, point.number?.low ?? 0, point.number?.high ?? 0]);
-  const [least, most] = [Math.min(0, ...ends), Math.max(0, ...ends)];
+  const least = Math.min(0, ...ends);
+  const most = Math.max(0, ...ends);
   return [least, least === most ? 1 : most];
 };
 

@@ -36,7 +36,8 @@ const LINE: Plot.SymbolImplementation = {
 };
 /** Plot's own legend needs inline styles, which the page's policy forbids and a PNG would lack. */
 export const legend = (title: string, swatches: readonly Swatch[], width: number, marginLeft: number) => {
-  let [x, y] = [widthOf([title]) + 24, 0];
+  let x = widthOf([title]) + 24;
+  let y = 0;
   const placed = swatches.map((swatch) => {
     const label = cut(swatch.label, width - 40);
     if (x + widthOf([label]) + 20 > width) [x, y] = [0, y + 20];

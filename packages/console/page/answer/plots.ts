@@ -67,7 +67,8 @@ const bars = (figure: Figure, width: number): Plot.PlotOptions => {
 
 const histogram = (figure: Figure, width: number): Plot.PlotOptions => {
   const { points } = figure;
-  const [top, axis] = [groupLegend(figure, width, 56), bandAxis(figure.key, width - 64)];
+  const top = groupLegend(figure, width, 56);
+  const axis = bandAxis(figure.key, width - 64);
   const x = ({ key }: Point): string => key;
   const fits = widthOf(points.map(({ number, text }) => (number ? text : ''))) + 6 < (width - 64) / points.length;
   const label = ({ number, suppressed, text }: Point): string =>
@@ -99,7 +100,9 @@ const histogram = (figure: Figure, width: number): Plot.PlotOptions => {
 
 const line = (figure: Figure, width: number): Plot.PlotOptions => {
   const { points, key } = figure;
-  const [top, colour, runs] = [groupLegend(figure, width, 56), colourOf(figure), runsOf(points)];
+  const top = groupLegend(figure, width, 56);
+  const colour = colourOf(figure);
+  const runs = runsOf(points);
   const x = ({ place }: Point): number => place!;
   const isSparse = key.labels.length <= MAX_DOTS;
   const joined = runs.filter(({ length }) => length > 1).flatMap((run, z) => run.map((point) => ({ ...point, z })));
@@ -179,10 +182,12 @@ const heatMap = (figure: Figure, width: number): Plot.PlotOptions => {
   const { points, measure } = figure;
   // Time runs across. Otherwise the longer dimension runs down, where labels have room.
   const [across, down] = figure.key.scale === 'time' ? (['key', 'group'] as const) : (['group', 'key'] as const);
-  const [columns, rows] = [figure[across]!, figure[down]!];
+  const columns = figure[across]!;
+  const rows = figure[down]!;
   const isClear = ({ number }: Point): boolean => number !== undefined && !number.mostlyNoise;
   const values = points.filter(isClear).map((point) => drawnValue(point)!);
-  const [least, most] = [Math.min(0, ...values), Math.max(0, ...values)];
+  const least = Math.min(0, ...values);
+  const most = Math.max(0, ...values);
   const paint = (value: number) => ({
     fill: COLOURS[value < 0 ? 1 : 0],
     fillOpacity: 0.08 + (0.82 * Math.abs(value)) / (Math.max(most, -least) || 1),
@@ -192,7 +197,8 @@ const heatMap = (figure: Figure, width: number): Plot.PlotOptions => {
   const labelOf = (label: string): string => cut(label, width / 3);
   const marginLeft = widthOf(rows.labels.map(labelOf)) + 36;
   const swatches = steps.map((step) => ({ label: shortText(step, measure), ...paint(step) }));
-  const [top, axis] = [legend(headingOf(measure), swatches, width, marginLeft), bandAxis(columns, width - marginLeft)];
+  const top = legend(headingOf(measure), swatches, width, marginLeft);
+  const axis = bandAxis(columns, width - marginLeft);
   const fits =
     widthOf(points.filter(isClear).map(({ text }) => text)) + 6 < (width - marginLeft) / columns.labels.length;
   const label = (point: Point): string =>

@@ -26,7 +26,8 @@ export const Chart = ({ figure, label }: { readonly figure: Drawing; readonly la
   const frame = useRef<HTMLDivElement>(null);
   useLayoutEffect(() => {
     const element = frame.current!;
-    let [width, isShown] = [0, true];
+    let width = 0;
+    let isShown = true;
     const fit = async () => {
       const loaded = await charts;
       if (!isShown || element.clientWidth === width || element.clientWidth === 0) return;
@@ -118,11 +119,13 @@ const Rows = ({ table, title, isWhole }: NumbersProps) => {
 };
 
 const SingleRow = ({ table }: { readonly table: AnswerTable }) => {
-  const [writers, { values, suppressed }] = [useWriters(table), table.rows[0]!];
+  const writers = useWriters(table);
+  const { values, suppressed } = table.rows[0]!;
   return (
     <div class="numbers">
       {table.columns.map((column, i) => {
-        const [value = null, write] = [values[i], writers[i]!];
+        const value = values[i] ?? null;
+        const write = writers[i]!;
         if (!isNoised(value))
           return (
             <BigNumber

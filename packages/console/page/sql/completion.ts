@@ -54,7 +54,8 @@ export const suggestionsAt = (
   if (touched !== undefined && (!touched.startsWith("'") || CLOSED_LITERAL.test(touched))) return undefined;
   const near = text.slice(Math.max(0, cursor - REACH), cursor);
   const word = touched ?? /\w*$/.exec(near)![0];
-  const [from, before] = [cursor - word.length, near.slice(0, near.length - word.length)];
+  const from = cursor - word.length;
+  const before = near.slice(0, near.length - word.length);
   const columns = columnsIn(text, tables);
 
   const compared = COMPARED.exec(before)?.[1]?.toLowerCase();

@@ -17,7 +17,8 @@ import { TableBrowser } from './table-browser.tsx';
 
 /** The editor keeps its own text, and always calls the newest options. */
 const useEditor = (options: EditorOptions) => {
-  const [host, newest] = [useRef<HTMLDivElement>(null), useRef(options)];
+  const host = useRef<HTMLDivElement>(null);
+  const newest = useRef(options);
   const [editor, setEditor] = useState<SqlEditor>();
   newest.current = options;
   useLayoutEffect(() => {

@@ -12,7 +12,8 @@ const AUDIENCE = 'SQL counts these people, but the Vaults keep no audience of th
 const sourceLines = (domain: string, where: Conditions, quoted: Quoter): string[] => [
   `FROM ${quoted(domain)}`,
   ...where.map(({ attribute, in: buckets, from = '', until = '' }, i) => {
-    const [column, values] = [quoted(attribute), buckets?.map(quoteLiteral)];
+    const column = quoted(attribute);
+    const values = buckets?.map(quoteLiteral);
     const list = values && (values.length === 1 ? `= ${values[0]}` : `IN (${values.join(', ')})`);
     const condition = list ?? `>= ${quoteLiteral(from)} AND ${column} < ${quoteLiteral(until)}`;
     return `${i === 0 ? 'WHERE' : '  AND'} ${column} ${condition}`;

@@ -36,7 +36,8 @@ export const savedQuestions = async (folder: string): Promise<SavedQuestions> =>
     if (isErrno(cause, 'ENOENT')) return [];
     throw fileReadError(cause, folder, 'a folder of questions');
   });
-  const [questions, unreadable]: [SavedQuestion[], string[]] = [[], []];
+  const questions: SavedQuestion[] = [];
+  const unreadable: string[] = [];
   for (const file of files
     .filter((one) => one.endsWith(ENDING) && !one.startsWith('.'))
     .toSorted((a, b) => a.localeCompare(b)))
@@ -63,7 +64,8 @@ const changing = async (folder: string, change: () => Promise<void>): Promise<Sa
 export const saveQuestion = (folder: string, input: unknown): Promise<SavedQuestions> =>
   changing(folder, async () => {
     const { name, sql, replace } = request(Saving, input);
-    const [path, text] = [pathOf(folder, name), `${sql.trimEnd()}\n`];
+    const path = pathOf(folder, name);
+    const text = `${sql.trimEnd()}\n`;
     await mkdir(folder, { recursive: true, mode: 0o700 });
     // A full disk must not cost the earlier text, so a replacement is written beside it first.
     const first = replace ? join(folder, `.${randomUUID()}`) : path;

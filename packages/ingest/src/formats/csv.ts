@@ -62,7 +62,8 @@ interface Split {
  * quote within an unquoted cell is text: `5" nail`.
  */
 const splitter = (delimiter: string): ((text: string, at: number) => Split | undefined) => {
-  const [d, pad] = [escapeForRegex(delimiter), delimiter === ' ' ? '' : ' *'];
+  const d = escapeForRegex(delimiter);
+  const pad = delimiter === ' ' ? '' : ' *';
   const cell = new RegExp(
     `(?:${pad}"([^"]*(?:""[^"]*)*)"${pad}|(?!${pad}")([^${d}\\r\\n]*))(${d}|\\r?\\n|\\r(?!$))`,
     'y',
@@ -78,7 +79,8 @@ const splitter = (delimiter: string): ((text: string, at: number) => Split | und
   };
 };
 const firstRows = (text: string, at: number, delimiter: string, max: number): readonly string[][] => {
-  const [split, rows] = [splitter(delimiter), [] as string[][]];
+  const split = splitter(delimiter);
+  const rows = [] as string[][];
   for (let next = split(text, at); next && rows.length < max; next = split(text, next.end))
     if (isRecord(next.cells)) rows.push(next.cells);
   return rows;
@@ -124,7 +126,9 @@ export const csvLayout = async (
   options: Mapping['csv'] = {},
 ): Promise<CsvLayout> => {
   const head = await readFileHead(path, options.encoding);
-  const [text, { encoding }, { columns }] = [`${head.text}\n`, head, options];
+  const text = `${head.text}\n`;
+  const { encoding } = head;
+  const { columns } = options;
   const known = new Set(wanted.map(foldColumnName));
   const scoreOf = ({ cells, end }: Split, delimiter: string): number => {
     if (columns) return Number(cells.length === columns.length);
@@ -186,7 +190,8 @@ export const csvLayout = async (
  * skipped. Throws ImportError at a broken quote.
  */
 export const parseCsv = function* (content: string): Generator<Omit<CsvRow, 'row'>, void> {
-  const [text, split] = [`${content}\n`, splitter(',')];
+  const text = `${content}\n`;
+  const split = splitter(',');
   for (let at = 0, line = 1; at < text.length;) {
     const next = split(text, at);
     if (!next) throw new ImportError('FormatInvalid', `line ${line}: ${OPEN_QUOTE}`);
@@ -206,7 +211,10 @@ export const csvRows = async function* (
   onRaggedRow?: (fault: ImportError) => void,
 ): AsyncGenerator<readonly CsvRow[], void> {
   const split = splitter(delimiter);
-  let [text, at, row, line] = ['', lead.length, 1, linesIn(lead) + 1];
+  let text = '';
+  let at = lead.length;
+  let row = 1;
+  let line = linesIn(lead) + 1;
   const fault = (why: string): ImportError => unreadableFileError('csv', why, describeRowPosition({ row, line }));
   let counted = 0;
   const checkFooter = (cells: readonly string[]): void => {

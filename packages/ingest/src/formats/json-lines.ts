@@ -36,7 +36,8 @@ const objectIn = (line: string): Readonly<Record<string, unknown>> | undefined =
 /** Throws ImportError. */
 export const jsonLines = async (path: string, wanted: readonly string[], given?: string): Promise<FileRows> => {
   const { encoding } = await readFileHead(path, given, 'jsonl');
-  const [names, places] = [[] as string[], new Map<string, number>()];
+  const names = [] as string[];
+  const places = new Map<string, number>();
   const inner = new Set<string>();
   const needed = new Set(wanted.map(foldColumnName));
   const flatten = (object: Readonly<Record<string, unknown>>, cells: TypedCell[], prefix = '', depth = 0) => {
@@ -56,7 +57,8 @@ export const jsonLines = async (path: string, wanted: readonly string[], given?:
     return cells;
   };
   const read = async function* (): AsyncGenerator<readonly TypedRow[], void> {
-    let [rest, line] = ['', 0];
+    let rest = '';
+    let line = 0;
     const fault = (why: string) => unreadableFileError('jsonl', why, `, line ${line}`);
     const rowsOf = (lines: readonly string[]): readonly TypedRow[] =>
       lines.flatMap((text) => {

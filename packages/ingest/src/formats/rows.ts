@@ -52,7 +52,8 @@ export const typedRows = async (
   names: readonly string[],
   read: () => AsyncGenerator<readonly TypedRow[], void>,
 ): Promise<Pick<FileRows, 'columns' | 'batches'>> => {
-  const [types, problems] = [[] as (string | undefined)[], [] as (string | undefined)[]];
+  const types = [] as (string | undefined)[];
+  const problems = [] as (string | undefined)[];
   for await (const rows of read())
     for (const { cells } of rows)
       for (const [i, cell] of cells.entries()) {

@@ -51,8 +51,10 @@ export const openWorkbook = async (path: string): Promise<WorkbookParts> => {
     if (entry.isEncrypted()) throw unreadableFileError('xlsx', 'it is encrypted; save it without a password');
     if (entry.uncompressedSize > maxBytes)
       throw new ImportError('FileTooLarge', `${name} has more than ${maxBytes} bytes; save the sheet as CSV`);
-    const [parser, decoder] = [new SaxesParser(), new TextDecoder()];
-    let [checksum, sinceTag] = [0, 0];
+    const parser = new SaxesParser();
+    const decoder = new TextDecoder();
+    let checksum = 0;
+    let sinceTag = 0;
     parser.on('opentag', ({ name: element, attributes }) => {
       sinceTag = 0;
       open?.(

@@ -54,7 +54,8 @@ class CellText {
 }
 
 const readWorkbook = async (parts: WorkbookParts): Promise<Workbook> => {
-  const [targets, kinds] = [new Map<string | undefined, string>(), new Map<string | undefined, string>()];
+  const targets = new Map<string | undefined, string>();
+  const kinds = new Map<string | undefined, string>();
   await parts.read('xl/_rels/workbook.xml.rels', {
     open: (name, attribute) => {
       if (name !== 'Relationship') return;
@@ -64,7 +65,9 @@ const readWorkbook = async (parts: WorkbookParts): Promise<Workbook> => {
       if (kind === 'worksheet') targets.set(attribute('Id'), part);
     },
   });
-  const [sheets, texts, styles] = [[] as Sheet[], [] as string[], [] as Style[]];
+  const sheets = [] as Sheet[];
+  const texts = [] as string[];
+  const styles = [] as Style[];
   let epoch = 25_569;
   await parts.read('xl/workbook.xml', {
     open: (name, attribute) => {
@@ -122,8 +125,11 @@ const sheetRows = async function* (
   { part }: Sheet,
   onMerged?: () => void,
 ): AsyncGenerator<readonly TypedRow[], void> {
-  const [rows, text] = [[] as TypedRow[], new CellText()];
-  let [cells, line, column] = [[] as TypedCell[], 0, -1];
+  const rows = [] as TypedRow[];
+  const text = new CellText();
+  let cells = [] as TypedCell[];
+  let line = 0;
+  let column = -1;
   let cell = { type: 'n', style: undefined as Style, isFormula: false };
   const parts = await openWorkbook(path);
   try {

@@ -37,7 +37,10 @@ const expectGuessAgrees = async (how: How, type: string, cells: readonly string[
   );
 };
 
-const [DAY, SHAPE, RANGE, TEXT] = ['2024-03-01', 'TypeInvalid', 'OutOfRange', 'VARCHAR'];
+const DAY = '2024-03-01';
+const SHAPE = 'TypeInvalid';
+const RANGE = 'OutOfRange';
+const TEXT = 'VARCHAR';
 const CENTS: How = { kind: 'integer', scale: 2 };
 const ROUNDED: How = { ...CENTS, round: true };
 const date = (dateFormat?: string): How => ({ kind: 'date', dateFormat, timeZone: 'America/New_York' });

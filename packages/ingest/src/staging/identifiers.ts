@@ -93,7 +93,8 @@ export const digestReaders = async (
     `CREATE OR REPLACE TEMP TABLE ${DIGESTS} (field VARCHAR, written VARCHAR, digest UUID, says VARCHAR, former VARCHAR)`,
   );
   for (const { field, cell, type } of inputs) {
-    const [{ name }, reading] = [field, { ...field, identifier: field.identifier! }];
+    const { name } = field;
+    const reading = { ...field, identifier: field.identifier! };
     const [isNormal, hex] = plainlyNormal(reading);
     await sql.run(
       `CREATE OR REPLACE TEMP TABLE spelled AS SELECT written, ${isNormal} AS is_normal

@@ -79,7 +79,8 @@ type Ask = (select: string) => Promise<readonly Row[]>;
 const columnsIn = async (ask: Ask, source: string, parent?: TableColumn): Promise<readonly TableColumn[]> => {
   const columns: TableColumn[] = [];
   for (const row of await ask(`DESCRIBE SELECT ${parent ? `unnest(${parent.sql})` : '*'} FROM ${source}`)) {
-    const [name, type] = [String(row['column_name']), String(row['column_type'])];
+    const name = String(row['column_name']);
+    const type = String(row['column_type']);
     const column = parent
       ? { name: `${parent.name}.${name}`, type, sql: `${parent.sql}[${quoteLiteral(name)}]`, isInner: true }
       : { name, type, sql: quoteIdentifier(name) };
@@ -93,7 +94,8 @@ const withBytesRead = async (ask: Ask, source: string, column: TableColumn): Pro
     `SELECT count(try(decode(${sql}))) = count(${sql}) AS utf8, min(octet_length(${sql})) AS least, max(octet_length(${sql})) AS most,
        bool_or(regexp_matches(try(decode(${sql})), '${CONTROL_CHARACTER}')) AS controls FROM ${source}`,
   );
-  const [least, most] = [Number(row!['least']), Number(row!['most'])];
+  const least = Number(row!['least']);
+  const most = Number(row!['most']);
   const values = { isUtf8: row!['utf8'] === true, hasControls: row!['controls'] === true, least, most };
   const { isHex, ...reading } = bytesReading(name, values);
   return { ...column, ...reading, sql: isHex ? `lower(hex(${sql}))` : `try(decode(${sql}))` };
@@ -101,7 +103,8 @@ const withBytesRead = async (ask: Ask, source: string, column: TableColumn): Pro
 
 /** Without `wanted` names, all columns will be read. Throws ImportError. */
 const parquetTable = async (store: TableHost, path: string, wanted?: readonly string[]): Promise<FileTable> => {
-  const [format, facts] = ['parquet', await inspectParquet(path)] as const;
+  const format = 'parquet';
+  const facts = await inspectParquet(path);
   const source = `read_parquet(${fileSql(path)}, hive_partitioning = false)`;
   const ask: Ask = (select) => store.database.read((sql) => withFormatErrors({ format }, () => sql.rows(select)));
   const columns: TableColumn[] = [];

@@ -153,7 +153,8 @@ export const personColumns = ({ withoutPeople, subject }: Table): string[] =>
 export const qualifiedName = (table: Table): string => Object.values(placeOf(table)).map(quoteIdentifier).join('.');
 
 const creation = (table: Table): string => {
-  const [name, schema] = [qualifiedName(table), quoteIdentifier(placeOf(table).schema)];
+  const name = qualifiedName(table);
+  const schema = quoteIdentifier(placeOf(table).schema);
   const all = [
     ...personColumns(table).map((person) => ({
       name: person,

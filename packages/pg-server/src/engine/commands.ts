@@ -75,7 +75,8 @@ const commandOf = (node: Node, postgres: Postgres): Command => {
   const command = queryCommand(node);
   if (command.kind !== 'query' || !('DeclareCursorStmt' in node)) return command;
   const { portalname, query, options = 0 } = node.DeclareCursorStmt;
-  const [isHeld, isBinary] = [(options & CURSOR.hold) > 0, (options & CURSOR.binary) > 0];
+  const isHeld = (options & CURSOR.hold) > 0;
+  const isBinary = (options & CURSOR.binary) > 0;
   return { kind: 'declare', name: portalname!, query: postgres.deparse(query!), isHeld, isBinary };
 };
 
@@ -83,7 +84,8 @@ const commandOf = (node: Node, postgres: Postgres): Command => {
 export const splitStatements = (text: string, postgres: Postgres): Statement[] => {
   try {
     const bytes = Buffer.from(text);
-    let [counted, offset] = [0, 0];
+    let counted = 0;
+    let offset = 0;
     return (text.trim() === '' ? [] : postgres.parse(text)).map(({ stmt, stmt_location: start = 0, stmt_len }) => {
       offset += Array.from(bytes.toString('utf8', counted, start)).length;
       counted = start;

@@ -42,7 +42,8 @@ const configuredNames = (node: Node): string[] =>
   findAll('FuncCall', node)
     .filter((call) => functionName(call) === 'set_config')
     .map(({ args = [] }) => {
-      const [name, isLocal] = [as('A_Const', args[0])?.sval?.sval?.toLowerCase(), as('A_Const', args[2])?.boolval];
+      const name = as('A_Const', args[0])?.sval?.sval?.toLowerCase();
+      const isLocal = as('A_Const', args[2])?.boolval;
       if (name !== undefined && !isWithheld(name) && isLocal && !isLocal.boolval) return name;
       throw sqlError('featureNotSupported', 'This call of set_config() would have no effect. Use SET or SET LOCAL.');
     });
@@ -104,7 +105,8 @@ export class Engine {
   /** Answers what is free, and plans what is not. */
   run(given: Query): Outcome {
     const plain = this.#withoutChoices(given.sql);
-    const [node, query] = [plain.node!, { ...given, sql: plain.sql }];
+    const node = plain.node!;
+    const query = { ...given, sql: plain.sql };
     const shown = as('VariableShowStmt', node)?.name?.toLowerCase() ?? '';
     const withheld = isWithheld(shown) ? query.settings[shown] : undefined;
     const sql = withheld === undefined ? query.sql : `SELECT ${quoteLiteral(withheld)}`;
@@ -129,8 +131,10 @@ export class Engine {
   }
 
   #runOnTable(node: Node, table: Table, query: Query, choices: TableChoices): Outcome {
-    const [database, postgres] = [this.#database, this.#postgres];
-    const [copy, explain] = [as('CopyStmt', node), as('ExplainStmt', node)];
+    const database = this.#database;
+    const postgres = this.#postgres;
+    const copy = as('CopyStmt', node);
+    const explain = as('ExplainStmt', node);
     const given = as('SelectStmt', copy?.query ?? explain?.query ?? node)!;
     const described = copy ? postgres.deparse({ SelectStmt: given }) : query.sql;
     const fields = database.describe(described, query.parameters.types).fields ?? [];

@@ -29,7 +29,9 @@ const misplaced = (): Error =>
 const takeFromLayer = (inner: readonly Column[], layer: SelectStmt): Column[] => {
   const used: unknown[] = [layer.whereClause, layer.groupClause, layer.havingClause, layer.windowClause];
   const columns = targetsOf(layer).flatMap((target): Column[] => {
-    const [name, end, fields] = [outputName(target), endOf(target.val), as('ColumnRef', target.val)?.fields];
+    const name = outputName(target);
+    const end = endOf(target.val);
+    const fields = as('ColumnRef', target.val)?.fields;
     if (fields && lastName(fields) === '*') return inner.length > 0 ? [...inner] : [{ name, end: undefined }];
     if (fields) return [{ name, end: inner.find((column) => column.name === lastName(fields))?.end }];
     if (end) Object.assign(target, { name, val: as('FuncCall', target.val)!.args![0] });

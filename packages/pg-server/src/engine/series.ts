@@ -25,7 +25,8 @@ import {
 
 const SHORTEST_DAYS: Readonly<Record<string, number>> = { day: 1, week: 7, month: 28, quarter: 90, year: 365 };
 /** A range that reaches one of these days counts as open. */
-const [EARLIEST, LATEST] = [parseDay('1970-01-01')!, parseDay('2069-12-31')!];
+const EARLIEST = parseDay('1970-01-01')!;
+const LATEST = parseDay('2069-12-31')!;
 const LONGEST_PERIOD = 366;
 
 interface Series {
@@ -78,9 +79,11 @@ const textsOf = (nodes: readonly Node[], { column, postgres }: Series): string[]
 
 /** The first and the last day of the period that holds `day`. */
 const periodAround = (day: number, keys: readonly Node[], series: Series): [first: number, last: number] => {
-  const [from, row] = [day - LONGEST_PERIOD, `ROW(${textsOf(keys, series).join()})`];
+  const from = day - LONGEST_PERIOD;
+  const row = `ROW(${textsOf(keys, series).join()})`;
   const cells = overDays(series, row, from, day + LONGEST_PERIOD, 'ORDER BY "day number"').map(([cell]) => cell);
-  let [first, last] = [LONGEST_PERIOD, LONGEST_PERIOD];
+  let first = LONGEST_PERIOD;
+  let last = LONGEST_PERIOD;
   while (cells[first - 1] === cells[LONGEST_PERIOD]) first--;
   while (cells[last + 1] === cells[LONGEST_PERIOD]) last++;
   return [from + first, from + last];
@@ -98,7 +101,8 @@ const bound = (series: Series, stated: Period | undefined): Notice[] => {
   const where = `WHERE ${['true', ...textsOf(conditions, series)].join(' AND ')}`;
   const ends = overDays(series, 'min("day number"), max("day number")', EARLIEST, LATEST, where)[0]!;
   const [from, to] = ends.map(Number) as [number, number];
-  const [isOpenBefore, isOpenAfter] = [from === EARLIEST, to === LATEST];
+  const isOpenBefore = from === EARLIEST;
+  const isOpenAfter = to === LATEST;
   if (ends[0] === null || ((isOpenBefore || isOpenAfter) && !stated)) return [];
   const opening = periodAround(isOpenBefore ? parseDay(stated!.first)! : from, keys, series);
   const closing = periodAround(isOpenAfter ? parseDay(stated!.last)! : to, keys, series);

@@ -109,7 +109,9 @@ export const rowDescription = (fields: readonly Field[], formats: Formats): Buff
 export const readFields = (body: Buffer): Field[] => {
   const reader = new BodyReader(body);
   return reader.list(() => {
-    const [name, table, column] = [reader.string(), reader.int32(), reader.int16()];
+    const name = reader.string();
+    const table = reader.int32();
+    const column = reader.int16();
     const field = { name, table, column, type: reader.int32(), size: reader.int16(), modifier: reader.int32() };
     reader.int16();
     return field;

@@ -45,7 +45,8 @@ const tidy = (x: number): number => (Math.abs(x) < 1e15 ? Number(x.toFixed(9)) +
  */
 const image = (type: ColumnType, a: ValueSet, b: ValueSet, apply: (x: number, y: number) => number): ValueSet => {
   const nullable = a.nullable || b.nullable;
-  const [xs, ys] = [pointsOf(a, MAX_COMBINATIONS), pointsOf(b, MAX_COMBINATIONS)];
+  const xs = pointsOf(a, MAX_COMBINATIONS);
+  const ys = pointsOf(b, MAX_COMBINATIONS);
   if (xs && ys && xs.length * ys.length <= MAX_COMBINATIONS) {
     const results = xs.flatMap((x) => ys.map((y) => tidy(apply(Number(x), Number(y)))));
     return listOf(type, results.filter(Number.isFinite), nullable || !results.every(Number.isFinite));
@@ -75,7 +76,8 @@ const extreme = (sets: readonly ValueSet[], pick: (x: number, y: number) => numb
 const isWideDivisor = ({ low, high }: ValueSet): boolean => low > 0 && high > 1e5 * low && high < 1e15;
 
 const ofCall = (op: Exclude<FunctionName, 'case'>, sets: readonly ValueSet[]): ValueSet => {
-  const [a, b] = [sets[0]!, sets[1] ?? ZERO];
+  const a = sets[0]!;
+  const b = sets[1] ?? ZERO;
   const type = numberType(a, b);
   if (isRealFunction(op)) return realValues(op, a, b);
   switch (op) {
@@ -284,7 +286,8 @@ const narrowed = (facts: Facts, condition: Expression, outcome: boolean, orNull:
     });
   if (!('args' in condition)) return restrict(facts, condition, (set) => keeping(set, (point) => point === outcome));
   const { op, args } = condition;
-  const [left, right] = [args[0]!, args[1]!];
+  const left = args[0]!;
+  const right = args[1]!;
   if (op === 'not') return narrowed(facts, left, !outcome, orNull);
   if (op === 'isNull') {
     const set = valuesOf(left, facts);

@@ -109,7 +109,8 @@ export const intersection = (a: ValueSet, b: ValueSet): ValueSet => {
 export const union = (a: ValueSet, b: ValueSet): ValueSet => {
   const type = b.type === 'decimal' ? b.type : a.type;
   const nullable = a.nullable || b.nullable;
-  const [first, second] = [pointsOf(a), pointsOf(b)];
+  const first = pointsOf(a);
+  const second = pointsOf(b);
   if (first && second) return listOf(type, [...first, ...second], nullable);
   const period = second?.length === 0 || a.period === b.period ? a.period : undefined;
   return { type, nullable, low: Math.min(a.low, b.low), high: Math.max(a.high, b.high), ...(period && { period }) };
@@ -123,7 +124,8 @@ export const dayOf = (year: number, month: number, day = 1): number =>
 
 export const addMonths = (day: number, months: number): number => {
   const date = dateOf(day);
-  const [year, month] = [date.getUTCFullYear(), date.getUTCMonth() + months];
+  const year = date.getUTCFullYear();
+  const month = date.getUTCMonth() + months;
   return Math.min(dayOf(year, month, date.getUTCDate()), dayOf(year, month + 1, 0));
 };
 

@@ -191,7 +191,8 @@ export const resolveColumn = (reference: ColumnRef, bindings: readonly Binding[]
   if (binding?.ungrouped) throw ungroupedColumn(binding.name, reference);
   if (binding) return binding;
   const names = namesOf(reference.fields);
-  const [table, name] = [names.at(-2), names.at(-1)!];
+  const table = names.at(-2);
+  const name = names.at(-1)!;
   const known = [...new Set(visible(bindings, table).map((candidate) => candidate.name))];
   if (known.length === 0)
     throw new Refusal('SqlUnknownName', `FROM has no table ${table}. Add it, or use its alias.`, reference);

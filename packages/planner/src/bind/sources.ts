@@ -211,7 +211,8 @@ const aliased = (query: Query, alias: Alias | undefined, name?: string): Source 
  */
 export const planSource = (node: Node, context: Context): Source | undefined => {
   if (withoutPeople([node], context)) return undefined;
-  const [range, subquery] = [as('RangeVar', node), as('RangeSubselect', node)];
+  const range = as('RangeVar', node);
+  const subquery = as('RangeSubselect', node);
   if (!plannedSources.has(node) && range) {
     const named = range.schemaname ? undefined : context.named.get(range.relname!);
     plannedSources.set(node, aliased(named?.plan() ?? tableQuery(range, context), range.alias, range.relname));

@@ -179,7 +179,8 @@ const lookup = ({ selector: value, cases }: Variable, results: readonly Value[])
   const type = isFractional ? 'decimal' : planType(results[0]!.type);
   if (type !== 'boolean' || cases.some((from, i) => (from === null) !== (to[i] === null)))
     return { op: 'lookup', value, from: cases, to, type };
-  const [matching, others] = [cases.filter((_, i) => to[i] === true), cases.filter((_, i) => to[i] === false)];
+  const matching = cases.filter((_, i) => to[i] === true);
+  const others = cases.filter((_, i) => to[i] === false);
   return matching.length <= others.length || others.length === 0
     ? { op: 'in', value, list: matching }
     : not({ op: 'in', value, list: others });

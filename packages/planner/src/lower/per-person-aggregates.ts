@@ -50,7 +50,8 @@ export interface AggregateInput {
 
 /** The parts of `(a, b)`, `a || '-' || b` or `concat(a, b)`, without constants. */
 const tupleParts = (node: Node): Node[] => {
-  const [operation, functionCall] = [binaryOperation(node), as('FuncCall', node)];
+  const operation = binaryOperation(node);
+  const functionCall = as('FuncCall', node);
   if (operation?.operator === '||') return [operation.left, operation.right].flatMap(tupleParts);
   if (functionCall && functionName(functionCall) === 'concat') return (functionCall.args ?? []).flatMap(tupleParts);
   if ('TypeCast' in node && /^(text|varchar)$/.test(lastName(node.TypeCast.typeName?.names)))

@@ -73,7 +73,8 @@ const MAX_KEYS = 8;
  * `multiplies`, the item is a table whose other columns may be kept too.
  */
 const reduced = (select: SelectStmt, item: Node, context: Context, multiplies = false): SelectStmt => {
-  const [source, joins] = [planSource(item, context), joinsIn(select.fromClause!)];
+  const source = planSource(item, context);
+  const joins = joinsIn(select.fromClause!);
   if (source?.query.kind !== 'private' || source.table === undefined || hasOneRowPerSubject(source.query.relation))
     return select;
   const others = fromItems(select.fromClause).flatMap((other) => (other === item ? [] : [planSource(other, context)]));

@@ -67,7 +67,8 @@ export const intervalArithmetic = (op: FunctionName, left: Value, right: Value):
   const staysWhole = adds || (op === 'multiply' && isWhole(right.type));
   if (staysWhole && !isTimed(left) && !isTimed(right))
     return { expression: call(op, left.expression, right.expression), type: 'interval' };
-  const [a, b] = [timed(left).expression, timed(right).expression];
+  const a = timed(left).expression;
+  const b = timed(right).expression;
   return { expression: staysWhole ? call(op, a, b) : call('round', call(op, call('toDecimal', a), b)), type: DURATION };
 };
 

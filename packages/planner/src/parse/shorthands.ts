@@ -20,7 +20,8 @@ const operation = (operator: string, lexpr: Node, rexpr: Node, location = -1): N
 
 /** `(a, b) = (1, 2)` and `(a, b) IN ((1, 2), (3, 4))`, and their negations. */
 const rowComparison = ({ kind, name, lexpr, rexpr, location }: A_Expr): Node | undefined => {
-  const [operator, left] = [lastName(name), as('RowExpr', lexpr)?.args];
+  const operator = lastName(name);
+  const left = as('RowExpr', lexpr)?.args;
   if (!left || (kind !== 'AEXPR_OP' && kind !== 'AEXPR_IN') || (operator !== '=' && operator !== '<>'))
     return undefined;
   const rows = (as('List', rexpr)?.items ?? [rexpr]).map((row) => as('RowExpr', row)?.args ?? []);

@@ -31,11 +31,13 @@ const DAYS_FROM_TODAY: Readonly<Record<string, number>> = { yesterday: -1, now: 
 
 /** Tables hold whole days, so a time such as now() is the start of the day. */
 const clockIn = (node: object): { name: string; type: string; location: number; isCall: boolean } | undefined => {
-  const [value, call] = [as('SQLValueFunction', node), as('FuncCall', node)];
+  const value = as('SQLValueFunction', node);
+  const call = as('FuncCall', node);
   if (call && CLOCK_FUNCTIONS.test(functionName(call)) && !call.args && !call.over)
     return { name: functionName(call), type: 'TIMESTAMPTZ', location: call.location ?? 0, isCall: true };
   const [, word = '', precision] = /^SVFOP_(\w+?)(_N)?$/.exec(value?.op ?? '') ?? [];
-  const [name, type] = [word.toLowerCase(), CLOCK_TYPES[word.toLowerCase()]];
+  const name = word.toLowerCase();
+  const type = CLOCK_TYPES[word.toLowerCase()];
   return type === undefined ? undefined : { name, type, location: value!.location ?? 0, isCall: Boolean(precision) };
 };
 

@@ -5,7 +5,8 @@ import { once } from 'node:events';
 import { createServer } from 'node:net';
 
 /** This range is below Kubernetes' node ports and the kernel's ephemeral ports. */
-const [FROM, UNTIL] = [20_000, 30_000];
+const FROM = 20_000;
+const UNTIL = 30_000;
 
 /** Holds the UDP port of the same number as a lock, so that other tests do not choose it. */
 const reserve = async (port: number): Promise<boolean> => {

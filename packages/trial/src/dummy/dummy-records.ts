@@ -54,7 +54,8 @@ const writeTable = async (scratch: Scratch, catalogue: Catalogue, table: Table, 
       return [person, ...cells].join(',');
     }),
   );
-  const [csv, parquet] = [scratch.newPath('csv'), scratch.newPath('parquet')];
+  const csv = scratch.newPath('csv');
+  const parquet = scratch.newPath('parquet');
   await writeFile(csv, lines.join('\n'));
   const types = attributes.map((attribute) => `, ${quoteLiteral(attribute.name)}: '${sqlType(attribute)}'`);
   const identifiers = (table.identifiers ?? []).map(

@@ -39,7 +39,8 @@ const MAX_DUCKDB_DIGITS = 38;
 
 /** Undefined for a numeric without a precision, or with a scale outside of it. */
 const digitsOf = ({ modifier }: ColumnType) => {
-  const [precision, scale] = [modifier >> 16, modifier & 0xffff];
+  const precision = modifier >> 16;
+  const scale = modifier & 0xffff;
   return scale <= precision ? { precision, scale } : undefined;
 };
 

@@ -24,18 +24,23 @@ export const aucOf = (scorer: Scorer): QualityMeasurement => ({
     length: 2 * BANDS,
     bound,
     writer: (parameters, scratch) => {
-      const [scoreOf, edges] = [scorer(training.features, parameters, scratch), edgesOf(parameters[0]!)];
+      const scoreOf = scorer(training.features, parameters, scratch);
+      const edges = edgesOf(parameters[0]!);
       return (row, into) => {
-        const [score, label] = [scoreOf(row), labelOf(training, row)];
+        const score = scoreOf(row);
+        const label = labelOf(training, row);
         if (label !== undefined) into[label * BANDS + edges.findLastIndex((edge) => edge <= score) + 1] = bound;
       };
     },
   }),
   quality: ({ sums, deviation }, bound, { parameters, rounds }) => {
     const unit = BigInt(bound);
-    const [no, yes] = [sums.slice(0, BANDS), sums.slice(BANDS)];
-    const [allNo, allYes] = [atLeast(total(no), unit), atLeast(total(yes), unit)];
-    const [noBelow, yesBelow] = [sharesBelow(no, allNo), sharesBelow(yes, allYes)];
+    const no = sums.slice(0, BANDS);
+    const yes = sums.slice(BANDS);
+    const allNo = atLeast(total(no), unit);
+    const allYes = atLeast(total(yes), unit);
+    const noBelow = sharesBelow(no, allNo);
+    const yesBelow = sharesBelow(yes, allYes);
     const auc = dot(yes, noBelow) / allYes;
     // The delta method estimates how much one standard deviation in each count changes the AUC.
     const moves = range(BANDS).flatMap((i) => [

@@ -38,14 +38,13 @@ const recall: QualityMeasurement = {
     length: 3,
     bound,
     writer: (parameters) => {
-      const [all, weights, popular] = [
-        range(size),
-        itemWeights(size, parameters),
-        parameters.slice(triangleSize(size)),
-      ];
+      const all = range(size);
+      const weights = itemWeights(size, parameters);
+      const popular = parameters.slice(triangleSize(size));
       const unit = Math.floor((bound * 4) / 7);
       return (row, into) => {
-        const [has, lacks] = [all.filter((i) => row[i]! > 0), all.filter((i) => row[i] === 0)];
+        const has = all.filter((i) => row[i]! > 0);
+        const lacks = all.filter((i) => row[i] === 0);
         if (has.length < 2) return;
         const scores = weights.map((towards) => weighted(towards, row));
         const found = (beats: (other: number, hidden: number) => boolean): number => {

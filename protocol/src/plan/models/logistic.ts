@@ -58,14 +58,16 @@ const scorer: Scorer = (features, parameters, scratch) => {
 const typicalSquaredNorm = ({ features }: PlanTraining): number => ONE / 4 + (features.length * ONE) / 8;
 
 const products = (training: PlanTraining): VectorSegment => {
-  const [size, square] = [1 + training.features.length, typicalSquaredNorm(training)];
+  const size = 1 + training.features.length;
+  const square = typicalSquaredNorm(training);
   return {
     length: triangleSize(size) + size,
     bound: ceilSqrt(square * (square + ONE)),
     writer: (_, scratch) => {
       const input = inputOf(training.features, scratch);
       return (row, into) => {
-        const [x, label] = [input(row), labelOf(training, row)];
+        const x = input(row);
+        const label = labelOf(training, row);
         if (label === undefined) return;
         let place = 0;
         for (let i = 0; i < size; i++)
@@ -82,7 +84,8 @@ const gradient = (training: PlanTraining): VectorSegment => ({
   writer: (parameters, scratch) => {
     const input = inputOf(training.features, scratch);
     return (row, into) => {
-      const [x, label] = [input(row), labelOf(training, row)];
+      const x = input(row);
+      const label = labelOf(training, row);
       if (label === undefined) return;
       const off = label * ONE - sigmoid(scoreOf(x, parameters));
       for (let i = 0; i < x.length; i++) into[i] = Math.round((off * x[i]!) / ONE);
@@ -134,7 +137,8 @@ export const logistic: Learner = {
   part: (training, round) => (round === 0 ? products(training) : gradient(training)),
   start: ({ features }, { sums, deviation }, { yes = 0, no = 0 }) => {
     const size = 1 + features.length;
-    const [half, signed] = [sums.slice(0, triangleSize(size)), sums.slice(triangleSize(size))];
+    const half = sums.slice(0, triangleSize(size));
+    const signed = sums.slice(triangleSize(size));
     const matrix = fromUpperTriangle(half, size);
     // The noise's eigenvalues reach deviation * sqrt(2 size). With a smaller ridge, some runs fail
     // badly.

@@ -13,6 +13,7 @@ export const unitsOf = (most: number): number => Math.min(most, 255);
 export const scaleOf = ({ most, scale }: Pick<PlanFeature, 'most' | 'scale'>): ((value: number) => number) => {
   if (scale === 'linear') return (value) => Math.round((value * ONE) / most);
   const units = unitsOf(most);
-  const [zero, whole] = [log2(most), log2(1 + units)];
+  const zero = log2(most);
+  const whole = log2(1 + units);
   return (value) => Math.round(((log2(most + units * value) - zero) * ONE) / whole);
 };

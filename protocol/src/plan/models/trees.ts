@@ -56,7 +56,8 @@ const scorer: Scorer = (_, parameters) => {
 const thresholdsOf = (feature: PlanFeature): number[] => {
   const scale = scaleOf(feature);
   return range(BINS - 1).map((cut) => {
-    let [below, reaches] = [0, feature.most];
+    let below = 0;
+    let reaches = feature.most;
     while (reaches - below > 1) {
       const middle = (below + reaches) >> 1;
       if (scale(middle) * BINS >= (cut + 1) * ONE) reaches = middle;
@@ -84,9 +85,11 @@ const leafSums = (training: PlanTraining): VectorSegment => ({
   length: BATCH * LEAVES * 2,
   bound: ceilSqrt(BATCH * ONE * ONE),
   writer: (parameters, scratch) => {
-    const [scoreOf, batch] = [scorer(training.features, parameters, scratch), treesOf(parameters).slice(-BATCH)];
+    const scoreOf = scorer(training.features, parameters, scratch);
+    const batch = treesOf(parameters).slice(-BATCH);
     return (row, into) => {
-      const [chance, label] = [sigmoid(scoreOf(row)), labelOf(training, row)];
+      const chance = sigmoid(scoreOf(row));
+      const label = labelOf(training, row);
       if (label === undefined) return;
       for (const [t, tree] of batch.entries()) {
         const place = 2 * (t * LEAVES + leafOf(tree, row));

@@ -21,7 +21,8 @@ test('B7: a row is clipped as whole numbers of any size would be, and never pass
 });
 
 test('X3: the total of many rows is exact', () => {
-  const [rows, value] = [2 ** 17 + 99, 2 ** 30 - 1];
+  const rows = 2 ** 17 + 99;
+  const value = 2 ** 30 - 1;
   const sum = new ClippedSum(2, value);
   const output = { values: Int32Array.of(value), places: Int32Array.of(1) };
   for (let i = 0; i < rows; i++) sum.add(output);

@@ -55,7 +55,8 @@ const rewriteInstruction = (
   locals: number,
   { fuel, stack, pages, mostPages }: Meters,
 ): number[] => {
-  const [keep, kept] = [op(Op.localTee, locals + 1), op(Op.localGet, locals + 1)];
+  const keep = op(Op.localTee, locals + 1);
+  const kept = op(Op.localGet, locals + 1);
   switch (code) {
     case Op.call:
     case Op.callIndirect:

@@ -82,7 +82,8 @@ const nameOf = (reader: WasmReader): string => printable(String.fromCodePoint(..
 const signatureOf = (reader: WasmReader): FunctionSignature => {
   if (reader.byte() !== FUNCTION_TYPE) refuse('The module has garbage-collected types. A program has integers only.');
   const types = (): number[] => reader.list(() => integerType(reader.byte(), 'The signature of a function'));
-  const [parameters, results] = [types(), types()];
+  const parameters = types();
+  const results = types();
   if (results.length > 1) refuse('A function returns several values. Build the module without multi-value.');
   return { parameters, results };
 };
@@ -103,7 +104,8 @@ const checkTable = (reader: WasmReader, index: number): void => {
 const globalOf = (reader: WasmReader, index: number): Global => {
   if (index >= MAX_GLOBALS) refuse(`The module has more than ${MAX_GLOBALS} globals.`);
   const place = `Global ${index}`;
-  const [type, mutable] = [integerType(reader.byte(), place), reader.byte() === 1];
+  const type = integerType(reader.byte(), place);
+  const mutable = reader.byte() === 1;
   const { code, bytes } = readInstruction(reader, place);
   if ((code !== Op.i32Const && code !== Op.i64Const) || reader.byte() !== Op.end)
     refuse(`${place} does not begin as a constant.`);

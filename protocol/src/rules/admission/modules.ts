@@ -25,7 +25,8 @@ export const withoutModule = ({ module: _code, ...spec }: TaskSpec): TaskSpec =>
 
 /** Explains why the code does not match the signed program, or returns undefined. */
 export const codeProblem = (spec: TaskSpec): string | undefined => {
-  const [program, code] = [programOf(spec), spec.module];
+  const program = programOf(spec);
+  const code = spec.module;
   if (!program) return code === undefined ? undefined : 'spec.module is the code of a program, and the task names none';
   if (code === undefined)
     return "spec.module lacks the program's code; kubectl symphony submit fills it in from the program's file";
@@ -40,7 +41,8 @@ export const codeProblem = (spec: TaskSpec): string | undefined => {
  * Keeps the module of an accepted task, if it has one, at least until the task's final deadline.
  */
 export const keepModule = (draft: Draft, spec: TaskSpec, until: number): void => {
-  const [program, code] = [programOf(spec), spec.module];
+  const program = programOf(spec);
+  const code = spec.module;
   if (!program || code === undefined || (draft.get('module', program.digest)?.until ?? 0) >= until) return;
   draft.put('module', program.digest, { code, until });
   addDue(draft, until, `module/${program.digest}`);

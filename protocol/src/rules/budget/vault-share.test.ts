@@ -16,7 +16,8 @@ import { joinedIndex } from '../common/domain-index.ts';
 import { odometerOf } from './odometer.ts';
 import { budgetShareOfVault, largestShare } from './vault-share.ts';
 
-const [SHOPS, RECEIPTS] = ['retail.purchase', 'retail.receipt'] as const;
+const SHOPS = 'retail.purchase';
+const RECEIPTS = 'retail.receipt';
 const LIMIT = aPolicy().privacy.subjectLimitMicroRho.marketing;
 const catalogue: Catalogue = {
   ...aCatalogue(),

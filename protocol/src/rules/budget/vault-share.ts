@@ -25,7 +25,8 @@ import { has } from '../common/versions.ts';
  */
 export const largestShare = (limit: bigint, serving: readonly bigint[], gone = 0n): bigint => {
   const descending = serving.toSorted((a, b) => (a > b ? -1 : 1));
-  let [left, sharing] = [limit - gone, descending.length];
+  let left = limit - gone;
+  let sharing = descending.length;
   for (const taken of descending) {
     if (taken * BigInt(sharing) <= left) break;
     if (sharing === 1) return 0n;
@@ -66,7 +67,8 @@ const limitOf = (state: ReadableState, usage: Usage, { privacy }: Policy): bigin
 
 /** Computes the share over all domains. */
 const partOverAll = (state: ReadableState, usage: Usage, policy: Policy): bigint => {
-  const [lost, limit] = [lossesOf(state, usage), limitOf(state, usage, policy)];
+  const lost = lossesOf(state, usage);
+  const limit = limitOf(state, usage, policy);
   const { vaultsPerPerson } = policy.privacy;
   if (vaultsPerPerson !== undefined) {
     const descending = largestFirst(lost);
@@ -75,7 +77,8 @@ const partOverAll = (state: ReadableState, usage: Usage, policy: Policy): bigint
       Array.from({ length: vaultsPerPerson }, (_, i) => descending[i] ?? 0n),
     );
   }
-  const [serving, gone]: [bigint[], bigint[]] = [[], []];
+  const serving: bigint[] = [];
+  const gone: bigint[] = [];
   for (const [vault, taken] of lost) (serves(state, vault, usage, policy) ? serving : gone).push(taken);
   return largestShare(limit, serving, sumOf(gone));
 };

@@ -58,7 +58,8 @@ describe('H5: a Vault that does not answer a challenge', () => {
     ['withholds with a second one', [ALDER, BIRCH], 'InputsWithheld'],
     ['stays silent with all others', vaultNames, undefined],
   ] as const)('%s: the submitter saves its share, and all others get what they would have', (_, offenders, finding) => {
-    const [honest, world] = [aWorld(), aWorld()];
+    const honest = aWorld();
+    const world = aWorld();
     for (const name of ['one', 'two', 'three']) {
       verified(honest, name);
       const uid = verified(world, name);

@@ -180,7 +180,8 @@ const refuse = (
   refusal: ChallengeRefusal,
   ctx: RuleContext,
 ): Fault | undefined => {
-  const [index, epoch] = [`refused/${spec.challenger}`, String(draft.must('meta').epoch)];
+  const index = `refused/${spec.challenger}`;
+  const epoch = String(draft.must('meta').epoch);
   const [countedIn, counted] = draft.get('index', index) ?? [];
   const count = countedIn === epoch ? Number(counted) : 0;
   if (count >= MAX_REFUSALS)

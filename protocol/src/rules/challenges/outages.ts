@@ -39,7 +39,8 @@ export const recordRunningPod = (draft: Draft, role: Role, enterprise: string): 
 
 const silentEnterprises = (state: ReadableState, { parts }: TaskRecord): ReadonlySet<string> => {
   const asked = new Map(parts.map((part) => [part.vault, part.state]));
-  const [silent, heard] = [new Set<string>(), new Set<string>()];
+  const silent = new Set<string>();
+  const heard = new Set<string>();
   for (const name of domainNames(state).flatMap((domain) => state.get('index', offeringIndex(domain)) ?? [])) {
     const vault = state.must('vault', name);
     const isSilent = isVaultAbsent(vault) || asked.get(name) === 'absent';

@@ -125,9 +125,11 @@ const aggregatorReady = (draft: Draft, task: DispatchedTask, command: Ready, ctx
 const reviewerReady = (draft: Draft, task: TaskRecord, command: Ready, ctx: RuleContext): Fault | undefined => {
   const { statement } = command;
   const { subject, signKey, sealKey, attestation } = statement;
-  const [part, review] = [task.parts.find(({ vault }) => vault === subject), reviewAt(task, subject)];
+  const part = task.parts.find(({ vault }) => vault === subject);
+  const review = reviewAt(task, subject);
   if (!review || (!part && !review.host)) return fault('TooLate', `no review of ${subject} runs`);
-  const [current, former] = [review.enclave && { ...statement, ...review.enclave }, review.formerEnclaves ?? []];
+  const current = review.enclave && { ...statement, ...review.enclave };
+  const former = review.formerEnclaves ?? [];
   const ran = part ?? { formerEnclaves: task.formerAggregatorEnclaves, enclave: task.aggregatorEnclave };
   const used = [...withRetiredEnclave(ran.formerEnclaves ?? [], ran.enclave), ...former];
   // The enterprise may have moved to a newer release, which only the policy in force lists.

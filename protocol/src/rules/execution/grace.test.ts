@@ -10,7 +10,8 @@ import { contributorsOf } from '../settlement/fee-split.ts';
 const [alder, birch, slow] = vaultNames as [string, string, string];
 /** Returns the seconds that pass until the task stops waiting for its Vaults. */
 const waited = (world: World, uid: string): number => {
-  const [from, { state }] = [world.time, world.task(uid)];
+  const from = world.time;
+  const { state } = world.task(uid);
   while (world.task(uid).state === state && !world.task(uid).survivors) world.advance(1000);
   return (world.time - from) / 1000;
 };

@@ -21,7 +21,9 @@ const stages: Readonly<Record<'resolving' | 'dispatched', { isDone: PartTest; is
 export const withGrace = <T extends TaskRecord>(task: T, stage: keyof typeof stages, ctx: RuleContext): T => {
   if (!has(ctx.state, 'graceBeyondQuorum')) return task;
   const { isDone, isAwaited } = stages[stage];
-  let [done, largestDone, largestAwaited] = [0, 0, -1];
+  let done = 0;
+  let largestDone = 0;
+  let largestAwaited = -1;
   for (const part of task.parts) {
     if (isAwaited(part)) largestAwaited = Math.max(largestAwaited, part.sizeBand);
     if (!isDone(part)) continue;

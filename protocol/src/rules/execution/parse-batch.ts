@@ -43,7 +43,8 @@ const markWithin = (enterprise: string, mark: string): string =>
  * one.
  */
 const isFirstSight = (draft: Draft, mark: string, today: number): boolean => {
-  const [name, rest] = [`marks/${mark.slice(0, 4)}`, mark.slice(4)];
+  const name = `marks/${mark.slice(0, 4)}`;
+  const rest = mark.slice(4);
   const known = (draft.get('index', name) ?? []).filter(
     (entry) => today - Number(entry.slice(rest.length)) <= REMEMBERED_DAYS,
   );
@@ -99,7 +100,9 @@ export const takeParseBatch: Rule<'parse.batch'> = (draft, command, ctx) => {
   const stranger = senderFault(draft, command, ctx);
   if (stranger) return stranger;
   const { vault, number, tasks } = command.statement;
-  const [before, { epoch }, policy] = [draft.get('parse', vault), draft.must('meta'), policyInForce(ctx)];
+  const before = draft.get('parse', vault);
+  const { epoch } = draft.must('meta');
+  const policy = policyInForce(ctx);
   const next = (before?.batches ?? 0) + 1;
   if (number !== next)
     return fault(number < next ? 'AlreadyDecided' : 'Conflicts', `batch ${next} of ${vault} is next, not ${number}`);
@@ -109,7 +112,8 @@ export const takeParseBatch: Rule<'parse.batch'> = (draft, command, ctx) => {
   const forged = evidenceFault(command.statement, ctx);
   if (forged) return forged;
 
-  const [{ quality }, today] = [economyOf(policy), dayOf(ctx.time)];
+  const { quality } = economyOf(policy);
+  const today = dayOf(ctx.time);
   const demand = isInDemand(draft, vault, epoch) ? MAX_SCORE : 0;
   const isPerEnterprise = has(draft, 'duplicatesPerEnterprise');
   const { enterprise } = draft.must('vault', vault);

@@ -76,7 +76,9 @@ describe('a training that goes well', () => {
     ]);
     expect(new Set(rounds().map(({ evidence }) => evidence)).size).toBe(3);
     expect(sum(rounds().map(({ charge }) => charge))).toBe(parent().quote);
-    const [base, epsilon, aggregator] = [parseSym('1'), parseSym('2'), parseSym('0.5')];
+    const base = parseSym('1');
+    const epsilon = parseSym('2');
+    const aggregator = parseSym('0.5');
     expect(parent().quote).toBe(base + epsilon + 3n * (3n * A_SLICE + aggregator));
     expect(world.state.must('odometer', `${alder}/training/retail.purchase`).spent).toBe(rhoOfEpsilon(500_000n));
   });

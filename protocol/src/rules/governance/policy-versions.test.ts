@@ -116,7 +116,9 @@ test('G1: these tests change every parameter but the size bands and the yearly l
 test.each(['resolving', 'dispatched', 'verifying', 'awaiting_settlement'] as const)(
   'G1: a task that is %s when every parameter changes ends as if none had',
   (state) => {
-    const [world, unchanged, task] = [aWorld(), aWorld(), aTask()];
+    const world = aWorld();
+    const unchanged = aWorld();
+    const task = aTask();
     const uid = world.submit(task);
     if (state !== 'resolving') world.runTo(uid, state);
     enact(world, { kind: 'policy', set: EVERYTHING });
@@ -164,10 +166,8 @@ test('G1: a policy says in words what it allows, by which programs, since when, 
 });
 
 test('A2: on hardware a commit stands beside host data, and goes when that goes', () => {
-  const [first, next] = [
-    { hostData: 'aa'.repeat(32), source: 'a'.repeat(40) },
-    { hostData: 'bb'.repeat(32), source: 'b'.repeat(40) },
-  ];
+  const first = { hostData: 'aa'.repeat(32), source: 'a'.repeat(40) };
+  const next = { hostData: 'bb'.repeat(32), source: 'b'.repeat(40) };
   const world = World.ready(onHardware([TDX_ROOT], [PPID], { sources: { [first.hostData]: first.source } }));
   const name = enact(world, { kind: 'policy', allowHostData: [next] });
   expect(world.state.must('proposal', name).difference).toContain(

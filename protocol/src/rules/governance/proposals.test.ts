@@ -48,7 +48,8 @@ describe('G5: votes', () => {
 
   test('a vote counts once, for its own text, in time, and does not undo a later no', () => {
     const world = aWorld();
-    const [yes, late] = [aVote(world, cheaper, 0), aVote(world, cheaper, 1)];
+    const yes = aVote(world, cheaper, 0);
+    const late = aVote(world, cheaper, 1);
     const other = { ...cheaper, reason: 'Another.' };
     expect(refusal(world, { ...yes, statement: { ...yes.statement, proposal: other } })).toContain('did not sign');
     expect(refusal(world, aVote(world, cheaper, 7))).toContain("that key is no master's");
@@ -171,7 +172,8 @@ describe('G5: refusals', () => {
 });
 
 describe('G5: one boundary', () => {
-  const [wider, slower] = [setting({ 'windows.challenge': '1m' }), setting({ 'windows.clockBound': '1s' })];
+  const wider = setting({ 'windows.challenge': '1m' });
+  const slower = setting({ 'windows.clockBound': '1s' });
   test('proposals apply in the order of their acceptance, and make one policy version', () => {
     const world = aWorld();
     world.block(aVote(world, cheaper, 0));

@@ -59,7 +59,8 @@ type Outcome = readonly string[] | string;
 /** Writes nothing unless it succeeds. */
 const enact = (draft: Draft, record: ProposalRecord, ctx: Context): Outcome => {
   const { change } = record.proposal;
-  const [kind, copy] = [kindOf(change), new Draft(draft.state)];
+  const kind = kindOf(change);
+  const copy = new Draft(draft.state);
   const problem = kind.enact(copy, change, { ...ctx, state: copy }, record);
   if (problem !== undefined) return problem;
   const difference = kind.difference(draft, change, { ...ctx, state: draft });

@@ -148,7 +148,9 @@ describe('J1: all Vaults must deliver', () => {
 
 test('J2: a partner can withdraw until all Vaults have released', () => {
   const world = joiningWorld();
-  const [far, near, other] = [released(world), dispatched(world), dispatched(world, aJoin([ALDER, BIRCH]))];
+  const far = released(world);
+  const near = dispatched(world);
+  const other = dispatched(world, aJoin([ALDER, BIRCH]));
   offer(world, BIRCH, { matching: matchingOf({ partners: [ALDER] }) });
   expect(reasonOf(world, near)).toMatch(/^VaultRefused.*birch\/shoppers \(PartnerNotPermitted/);
   expect(world.task(near).charge).toBe(0n);

@@ -11,7 +11,8 @@ import { revokedTlsKeys } from './agents.ts';
 
 const [alder] = vaultNames as [string];
 const enterprise = actorKey('alder');
-const [first, second] = [testKey('agent 1'), testKey('agent 2')];
+const first = testKey('agent 1');
+const second = testKey('agent 2');
 /** The Vault of alder is registered, and then removed, by the agent who has that key. */
 const registering = (world: World, seed: string): Command => {
   const offer = anOffer(alder);

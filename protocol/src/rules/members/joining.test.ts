@@ -242,7 +242,8 @@ describe('an enterprise', () => {
 
   test('N3: is sent away neither by its agent nor by an old statement', () => {
     const world = founded();
-    const [agent, departure] = [testKey('agent'), aDeparture(world, 'cedar')];
+    const agent = testKey('agent');
+    const departure = aDeparture(world, 'cedar');
     world.block(appointCommand(world, 'cedar', agent.publicKey, 1));
     expect(world.faultOf(aDeparture(world, 'cedar', agent.seed))).toBe('SignatureInvalid');
     left(world, 'cedar');

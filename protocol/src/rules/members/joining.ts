@@ -182,7 +182,8 @@ export const admitEnterprise = (
   if (actor.state !== 'applied') return `${actor.name} is ${actor.state}, and only an applicant can be admitted`;
   if (actor.signed?.number !== application)
     return `the application of ${actor.name} has number ${actor.signed?.number}, not ${application}`;
-  const [bonded, needed] = [bondedBy(draft, 'enterprise', enterprise), economyOf(policyInForce(ctx)).stakes.enterprise];
+  const bonded = bondedBy(draft, 'enterprise', enterprise);
+  const needed = economyOf(policyInForce(ctx)).stakes.enterprise;
   if (bonded < needed)
     return `${actor.name} has bonded ${formatSym(bonded)} of ${formatSym(needed)} SYM: it adds the rest with kubectl symphony stake`;
   draft.put('actor', enterprise, { ...actor, state: 'active' });

@@ -203,10 +203,8 @@ describe('N5: a module', () => {
     expect(refusalOf({ ...signed, spec: { ...signed.spec, module } })).toContain(sentence);
   });
   test('can not be replaced together with its digest', () => {
-    const [signed, other] = [
-      computing(own).signed(genesis),
-      computing({ ...own, program: { ...program, code: utf8('abd') } }),
-    ];
+    const signed = computing(own).signed(genesis);
+    const other = computing({ ...own, program: { ...program, code: utf8('abd') } });
     expect(refusalOf({ ...signed, spec: { ...other.spec(), authorization: signed.spec.authorization } })).toContain(
       'signature does not fit',
     );

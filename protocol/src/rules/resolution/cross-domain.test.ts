@@ -20,7 +20,8 @@ import { World } from '../../testing/world.ts';
 import { odometerOf } from '../budget/odometer.ts';
 import { resolveQuery } from '../spec-query/query-plan.ts';
 
-const [HOME, OTHER] = ['retail.purchase', 'bank.account'];
+const HOME = 'retail.purchase';
+const OTHER = 'bank.account';
 const income: QueryAttribute = {
   name: 'income_group',
   domain: HOME,

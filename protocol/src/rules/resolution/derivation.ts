@@ -92,7 +92,8 @@ const inBands = (
   return resolved(
     starts.map((start) => {
       const past = wanted.findIndex((is, i) => i > start && !is);
-      const [atLeast, below] = [bounds[start - 1], past < 0 ? undefined : bounds[past - 1]];
+      const atLeast = bounds[start - 1];
+      const below = past < 0 ? undefined : bounds[past - 1];
       return {
         op: 'range',
         column: rule.from,
@@ -117,7 +118,8 @@ const inHashGroups = (
 
 const inDays = (name: string, column: string, finest: number, { from, until }: Predicate): Resolved<Alternatives> => {
   if (from === undefined || until === undefined) return invalid(name, 'it is a date; give "from" and "until"');
-  const [first, end] = [dayNumber(from), dayNumber(until)];
+  const first = dayNumber(from);
+  const end = dayNumber(until);
   if (first === undefined || end === undefined)
     return invalid(name, `${first === undefined ? from : until} is no day of the calendar`);
   if (first >= end) return invalid(name, '"from" must be before "until"');

@@ -112,7 +112,8 @@ const resolveLabelled = ({ kind, features, label, items }: ModelSpec, resolver: 
     resolver,
   );
   if (!labels.ok) return labels;
-  const [target, known] = [labels.value.value[0]!, labels.value.value[1]];
+  const target = labels.value.value[0]!;
+  const known = labels.value.value[1];
   if (known && text(known.where) === text(target.where))
     return invalid('label.known equals label.where, so every label would be yes');
   const telling = inputs.value.value.find(({ where }) => leaksLabel(where, target.where));

@@ -168,7 +168,8 @@ export const cutRejection = (used: readonly Derived[], group: Derived | undefine
 };
 
 const byText = (a: unknown, b: unknown): number => {
-  const [first, second] = [hex(encodeCanonical(a)), hex(encodeCanonical(b))];
+  const first = hex(encodeCanonical(a));
+  const second = hex(encodeCanonical(b));
   if (first === second) return 0;
   return first < second ? -1 : 1;
 };

@@ -75,7 +75,8 @@ test("A5: in a wide task each release brings its slice's evidence, and the aggre
   const world = aWorldOfEnterprises(9);
   const { uid, parts } = world.runTo(world.submit(aWideTask()), 'dispatched');
   world.ready(uid);
-  const [first, second] = [parts[0]!.vault, parts[1]!.vault];
+  const first = parts[0]!.vault;
+  const second = parts[1]!.vault;
   const { evidence: _, ...bare } = releaseCommand(world, world.task(uid), first, 9n);
   expect(world.faultOf(bare)).toBe('EvidenceInvalid');
   expect(world.faultOf({ ...bare, evidence: sliceEvidence(world, world.task(uid), second) })).toBe('EvidenceInvalid');
@@ -91,7 +92,8 @@ test('X4: the release of a narrow task takes no evidence, which an earlier relea
   const world = World.ready();
   const { uid } = world.runTo(world.submit(aTask()), 'dispatched');
   world.ready(uid);
-  const [task, vault] = [world.task(uid), 'alder/shoppers'];
+  const task = world.task(uid);
+  const vault = 'alder/shoppers';
   const release = { ...releaseCommand(world, task, vault, 9n), evidence: sliceEvidence(world, task, vault) };
   expect(world.faultOf(release)).toBe('EvidenceInvalid');
 });

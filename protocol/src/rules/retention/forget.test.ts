@@ -8,7 +8,8 @@ import { World } from '../../testing/world.ts';
 import { entriesOfItem, itemOf } from './finished.ts';
 import { archiveBatchRoot, forgottenIn, nextArchiveBatch } from './forget.ts';
 
-const [HOUR, DAY] = [3_600_000, 86_400_000];
+const HOUR = 3_600_000;
+const DAY = 86_400_000;
 const RETENTION = 2 * HOUR;
 const policy = { ...aPolicy(), epoch: { lengthMs: DAY, retentionMs: RETENTION } };
 const forgetting = (...items: string[]): Command => ({ type: 'records.forget', items });
@@ -78,7 +79,8 @@ describe('T9: an item is forgotten', () => {
     const world = aWorldForTraining(aGenesis({ policy }));
     const uid = world.submit(aTrainTask());
     const first = world.runTo(world.submit(roundCommand(world, uid)), 'awaiting_settlement');
-    const [parent, round] = [`task/${uid}`, `task/${first.uid}`];
+    const parent = `task/${uid}`;
+    const round = `task/${first.uid}`;
     world.block({ type: 'task.cancel', uid });
     closeEpoch(world);
     world.advance(2 * RETENTION);

@@ -54,7 +54,8 @@ export const sharesOfEnterprises = (
 
 /** Splits the submitter's payment. A forfeited share changes nobody else's amount. */
 export const feeSplitOf = (task: TaskRecord, shares: FeeShares, genesis: Genesis): FeeSplit => {
-  const [contributors, forfeited] = [contributorsOf(task, genesis), forfeitedShares(task)];
+  const contributors = contributorsOf(task, genesis);
+  const forfeited = forfeitedShares(task);
   // Without output there is no pot for dividends, so the treasury gets their share.
   if (contributors.operators.length === 0 && forfeited.length === 0)
     return splitFee(

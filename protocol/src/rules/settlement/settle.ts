@@ -118,7 +118,8 @@ const takeTasks = (draft: Draft, number: bigint, epoch: number, maxTasks: number
   );
   const isTooWide = count === 0 && has(draft, 'settlementInInstallments');
   const entries = all.slice(0, isTooWide ? 1 : count);
-  const [place, tasks] = [{ number, epoch: BigInt(epoch) }, entries.map(({ settled }) => settled)];
+  const place = { number, epoch: BigInt(epoch) };
+  const tasks = entries.map(({ settled }) => settled);
   const batches = isTooWide
     ? buildInstallments({ ...place, task: tasks[0]!, mostTransfers: most })
     : [buildBatch({ ...place, tasks })];

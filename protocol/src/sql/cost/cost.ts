@@ -60,7 +60,9 @@ const fetching = (frame: Frame, fetched: Fetched): number => {
   const of = (expressions: readonly Expression[] = []): readonly Costed[] =>
     expressions.map((expression) => costed(expression, frame.columns));
   const input = { ...frame, conditions: [...frame.conditions, ...of(fetched.filters).map(masked)] };
-  const [cells, counts, sums] = [of(fetched.cells), of(fetched.counts), of(fetched.sums)];
+  const cells = of(fetched.cells);
+  const counts = of(fetched.counts);
+  const sums = of(fetched.sums);
   const distinct = of(fetched.distinct);
   const keys = [...cells, ...distinct];
   const entries = [...counts, ...sums].map(masked);

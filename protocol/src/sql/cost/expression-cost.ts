@@ -41,7 +41,8 @@ const asAttribute = (value: Costed, attribute: string, values: number): Costed =
 });
 
 /** To prepare a step has a fixed cost, and takes as long as to compute it for so many rows. */
-const [PREPARING, PREPARING_ROWS] = [60_000, 12_000];
+const PREPARING = 60_000;
+const PREPARING_ROWS = 12_000;
 
 /** The cost of computing these values for so many rows. A step that several share counts once. */
 export const computing = (rows: number, values: readonly Costed[]): number => {
@@ -68,8 +69,9 @@ const HALVING = 130;
 const searching = (keys: number): number => HALVING * (2 + keys.toString(2).length);
 /** A longer list of IN is searched. */
 const MAX_COMPARED_NUMBERS = 128;
+const PERIOD = 25;
 /** The calendar is slower for a computed date, which may lie in any century. */
-const [PERIOD, COMPUTED_PERIOD] = [25, 180];
+const COMPUTED_PERIOD = 180;
 
 const isCondition = (op: FunctionName): boolean => isOfKind(op, 'logic') || isOfKind(op, 'comparison');
 

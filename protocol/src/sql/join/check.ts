@@ -47,7 +47,8 @@ const checkPartialAggregates = (
 ): void => {
   let fields = 0;
   for (const [i, { input, limit }] of carries.entries()) {
-    const [relation, at] = [relations[input]!, [...path, 'relations', input]];
+    const relation = relations[input]!;
+    const at = [...path, 'relations', input];
     if (relation.op !== 'aggregate') throw malformed('a carry reads an aggregate', [...path, 'carries', i]);
     const { columns } = checked[input]!;
     const key = [...columns.values()].find(({ type }) => type === 'key');

@@ -93,7 +93,8 @@ test('the calendar agrees with Date on leap days, on the ends of years and at it
   const years = [...Array.from({ length: 402 }, (_, i) => 1799 + i), 1, 2, 4, 9999];
   for (const number of years.flatMap((y) => [dayOf(y, 0), dayOf(y, 2, 0), dayOf(y, 2), dayOf(y, 11, 31)])) {
     const at = new Date(number * 86_400_000);
-    const [year, month] = [at.getUTCFullYear(), at.getUTCMonth()];
+    const year = at.getUTCFullYear();
+    const month = at.getUTCMonth();
     const isoyear = new Date((number + 4 - (at.getUTCDay() || 7)) * 86_400_000).getUTCFullYear();
     const values = evaluateCircuit({ gates }, [[number]]);
     expect(outputs.map((gate) => values[indexOf(gate)])).toEqual([

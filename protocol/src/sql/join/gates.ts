@@ -81,7 +81,8 @@ export class Gates {
 
   /** The operand that the result equals, where that is known. */
   #operandThatWins(op: Operation, a: number, b: number): number | undefined {
-    const [x, y] = [this.range(a), this.range(b)];
+    const x = this.range(a);
+    const y = this.range(b);
     if (op === 'min') return a === b || x.high <= y.low ? a : y.high <= x.low ? b : undefined;
     if (op === 'max') return a === b || x.low >= y.high ? a : y.low >= x.high ? b : undefined;
     if (op === 'less' || op === 'equal') return a === b ? (op === 'less' ? this.zero : this.one) : undefined;
@@ -109,7 +110,8 @@ export class Gates {
     this.spend(1);
     if (a === this.one || b === c) return b;
     if (a === this.zero) return c;
-    const [x, y] = [this.range(b), this.range(c)];
+    const x = this.range(b);
+    const y = this.range(c);
     if (c === this.zero && x.low >= 0 && x.high <= 1) return this.and(a, b);
     return this.#shared(`select ${a} ${b} ${c}`, { op: 'select', a, b, c, ...spanning(x.low, x.high, y.low, y.high) });
   }

@@ -21,7 +21,8 @@ const mapped = (columns: Columns, change: (wires: Wires, name: string) => Wires)
 /** Whether `a` comes strictly before `b`. */
 const precedes = (g: Gates, order: Pair['order'], a: Columns, b: Columns): number =>
   order.reduceRight((ifSame, { column, descending, nullsFirst }) => {
-    const [x, y] = [a.get(column)!, b.get(column)!];
+    const x = a.get(column)!;
+    const y = b.get(column)!;
     const byNumber = descending ? g.apply('less', y.number, x.number) : g.apply('less', x.number, y.number);
     const ifDifferent = g.select(g.and(x.known, y.known), byNumber, nullsFirst ? y.known : x.known);
     return g.select(areSame(g, x, y), ifSame, ifDifferent);

@@ -17,7 +17,8 @@ export type HeldMasked = Omit<Masked, 'own'> & {
 
 /** A thousand members send a million keys and shares, which take a third of the memory as bytes. */
 export const packedKeys = (keys: readonly string[]): Indexed<string> => {
-  const [bytes, { length }] = [fromHex(keys.join('')), keys];
+  const bytes = fromHex(keys.join(''));
+  const { length } = keys;
   return { length, at: (i) => (i < length ? hex(bytes.subarray(32 * i, 32 * i + 32)) : undefined) };
 };
 const packedShares = (locked: Indexed<string>, digests: Indexed<string>): Indexed<OwnMask['shares'][number]> => ({
@@ -26,7 +27,8 @@ const packedShares = (locked: Indexed<string>, digests: Indexed<string>): Indexe
 });
 export const withPackedShares = ({ own, ...masked }: Masked): HeldMasked => {
   if (!own) return masked;
-  const [locked, digests] = [own.shares.map((share) => share.locked), own.shares.map((share) => share.digest)];
+  const locked = own.shares.map((share) => share.locked);
+  const digests = own.shares.map((share) => share.digest);
   return { ...masked, own: { ...own, shares: packedShares(packedKeys(locked), packedKeys(digests)) } };
 };
 
@@ -113,7 +115,8 @@ export const unmask = (
 ): MaskedSumResult | undefined => {
   const majority = majorityOf(addends.length);
   if (keys.size < majority) return undefined;
-  const [restore, secrets] = [secretRestorer(), [] as bigint[]];
+  const restore = secretRestorer();
+  const secrets = [] as bigint[];
   for (const [dealer, addend] of addends.entries()) {
     const shares = [...keys].flatMap(([holder, given]) => {
       const share = unlockedShare(addend, holder, given.at(dealer));

@@ -42,7 +42,8 @@ const atHidden = ({ shown }: OpeningClaim, values: readonly bigint[]): bigint[] 
 export const proveOpening = (claim: OpeningClaim, { numbers, blinding }: BlindedVector): SumOpening => {
   const hidden = numbers.filter((_, place) => claim.shown[place] === null);
   const seed = seedOf(blinding, hidden, claim);
-  const [nonce, nonces] = [drawScalar('nonce', seed), drawScalars('nonces', seed, hidden.length)];
+  const nonce = drawScalar('nonce', seed);
+  const nonces = drawScalars('nonces', seed, hidden.length);
   const announcement = commitTo({ numbers: atHidden(claim, nonces), blinding: nonce });
   const challenge = challengeOf(claim, announcement);
   return {

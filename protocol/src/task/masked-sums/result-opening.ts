@@ -33,7 +33,9 @@ const roundedOffIn = (plan: Plan, result: TaskResult, sums: readonly bigint[]): 
 
 /** Returns the numbers shown in the outputs' units, or undefined if they are not rounded right. */
 const claimedNumbers = (plan: Plan, result: TaskResult): OpeningClaim['shown'] | undefined => {
-  const [shown, shifts, { roundedOff = '' }] = [shownNumbers(plan, result), shiftsOf(plan), result];
+  const shown = shownNumbers(plan, result);
+  const shifts = shiftsOf(plan);
+  const { roundedOff = '' } = result;
   if (!shifts) return shown;
   if (roundedOff.length !== DIGITS * shifts.length) return undefined;
   const dropped = shifts.map((_, i) => BigInt(`0x${roundedOff.slice(DIGITS * i, DIGITS * (i + 1))}`));

@@ -17,7 +17,8 @@ export const dealShares = (
 /** Interpolates at zero: returns each holder's weight in Lagrange's formula. */
 const weightsOf = (holders: readonly number[]): readonly bigint[] =>
   holders.map((holder) => {
-    let [above, below] = [1n, 1n];
+    let above = 1n;
+    let below = 1n;
     for (const other of holders) {
       if (other === holder) continue;
       above *= BigInt(other + 1);

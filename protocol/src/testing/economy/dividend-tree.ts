@@ -12,7 +12,8 @@ const NODE = Uint8Array.of(1);
 const parentLevel = (nodes: readonly Uint8Array[]): Uint8Array[] => {
   const parents: Uint8Array[] = [];
   for (let i = 0; i < nodes.length; i += 2) {
-    const [left, right] = [nodes[i]!, nodes[i + 1]];
+    const left = nodes[i]!;
+    const right = nodes[i + 1];
     parents.push(right ? sha3(NODE, left, right) : left);
   }
   return parents;

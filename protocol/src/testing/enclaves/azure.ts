@@ -25,7 +25,8 @@ export const attestOnAzure = (
   const values: Record<number, string> = { 8: hash('sha256', fromHex(hostData.padStart(128, '0'))), ...changed };
   const pcrs = Array.from({ length: 24 }, (_, i) => values[i] ?? hash('sha256', `PCR ${i}`)).join('');
   const sized = (digits: string): string => (digits.length / 2).toString(16).padStart(4, '0') + digits;
-  const [signer, clockAndFirmware] = [`000b${'5e'.repeat(32)}`, '01'.repeat(25)];
+  const signer = `000b${'5e'.repeat(32)}`;
+  const clockAndFirmware = '01'.repeat(25);
   const selected = `00000001${selection}${sized(hash('sha256', fromHex(pcrs)))}`;
   const quote = `ff5443478018${sized(signer)}${sized(nonce)}${clockAndFirmware}${selected}`;
   return {

@@ -43,7 +43,8 @@ export const testChip = (
   { bits = 2048, cloud, root = 'ARK-Test' }: { bits?: number; cloud?: string; root?: string } = {},
 ): TestChip => {
   const rsa = (name: string): Party => ({ name, serial: 1, ...generateKeyPairSync('rsa', { modulusLength: bits }) });
-  const [ark, ask] = [rsa(root), rsa('SEV-Test')];
+  const ark = rsa(root);
+  const ask = rsa('SEV-Test');
   const vcek = { name: 'SEV-VCEK', serial: 1, ...generateKeyPairSync('ec', { namedCurve: 'secp384r1' }) };
   const ids = [
     ...tcbExtensions(tcb, id.length === 16),

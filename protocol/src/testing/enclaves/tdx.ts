@@ -38,7 +38,8 @@ const signature = ({ privateKey }: Party, message: Uint8Array) =>
 
 export const TDX_ROOT = certificate(intel.root, intel.root, [AUTHORITY]);
 export const PPID = 'b7'.repeat(16);
-const [MRTD, RTMRS] = ['11'.repeat(48), '22'.repeat(3 * 48)];
+const MRTD = '11'.repeat(48);
+const RTMRS = '22'.repeat(3 * 48);
 export const TDX_MEASUREMENT = hash('sha384', fromHex(MRTD + RTMRS), 'hex');
 
 const SGX = '1.2.840.113741.1.13.1';

@@ -40,7 +40,8 @@ export interface Party {
 const isRsa = ({ publicKey }: Party): boolean => publicKey.asymmetricKeyType === 'rsa';
 const algorithmOf = (issuer: Party) => (isRsa(issuer) ? pss : sequence(oid('1.2.840.10045.4.3.2')));
 const signed = (issuer: Party, ...fields: readonly Uint8Array[]): Uint8Array => {
-  const [body, key] = [sequence(...fields), issuer.privateKey];
+  const body = sequence(...fields);
+  const key = issuer.privateKey;
   const signature = isRsa(issuer)
     ? sign('sha384', body, { key, padding: constants.RSA_PKCS1_PSS_PADDING, saltLength: 48 })
     : sign('sha256', body, key);

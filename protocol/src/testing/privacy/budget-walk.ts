@@ -69,7 +69,8 @@ class Walk {
   }
   readonly #moves: readonly (() => void)[] = [
     () => {
-      const [task, ask] = [this.#task(), BigInt(1 + this.#roll(45))];
+      const task = this.#task();
+      const ask = BigInt(1 + this.#roll(45));
       const candidates = PEOPLE.filter((subject) => this.#present.has(subject));
       this.#do((ledger) => reserve(ledger, task, ask, candidates, LIMIT));
       if (this.#asks.has(task)) return;
@@ -79,7 +80,8 @@ class Walk {
           this.#charges.push({ subject, task, amount: ask, state: 'reserved' });
     },
     () => {
-      const [task, used] = [this.#task(), BigInt(this.#roll(46))];
+      const task = this.#task();
+      const used = BigInt(this.#roll(46));
       this.#do(kept((ledger) => commitReservation(ledger, task, used)));
       if (used > (this.#asks.get(task) ?? -1n)) return;
       for (const charge of this.#reserved(task)) [charge.amount, charge.state] = [used, 'spent'];

@@ -12,10 +12,14 @@ export const chiSquareOf = (
   mass: (x: number) => number,
 ): { readonly statistic: number; readonly freedom: number } => {
   const seen = Map.groupBy(values, (x) => x);
-  let [edge, statistic, inside, insideMass] = [0, 0, 0, 0];
+  let edge = 0;
+  let statistic = 0;
+  let inside = 0;
+  let insideMass = 0;
   while (mass(edge + 1) * values.length >= 8) edge++;
   for (let x = -edge; x <= edge; x++) {
-    const [got, expected] = [seen.get(x)?.length ?? 0, mass(x) * values.length];
+    const got = seen.get(x)?.length ?? 0;
+    const expected = mass(x) * values.length;
     statistic += (got - expected) ** 2 / expected;
     inside += got;
     insideMass += mass(x);
@@ -46,7 +50,8 @@ const binomialAtMost = (k: number, n: number, p: number): number => {
   return Math.min(1, sum);
 };
 const bisect = (holds: (p: number) => boolean): number => {
-  let [low, high] = [0, 1];
+  let low = 0;
+  let high = 1;
   for (let i = 0; i < 30; i++) {
     const middle = (low + high) / 2;
     if (holds(middle)) low = middle;

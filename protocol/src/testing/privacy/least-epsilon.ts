@@ -22,7 +22,8 @@ export const epsilonLowerBound = (runs: readonly [Outputs, Outputs], delta = 0):
   const bound = (p: 0 | 1, q: 0 | 1): number => {
     // The point estimate minus three deviations selects the event. The result is its exact bound.
     const score = (event: (v: number) => boolean): number => {
-      const [a, b] = [count(p, 0, event) + 1, count(q, 0, event) + 1];
+      const a = count(p, 0, event) + 1;
+      const b = count(q, 0, event) + 1;
       const beyond = a - delta * trials;
       return beyond > 0 ? Math.log(beyond / b) - 3 * Math.sqrt(a / beyond ** 2 + 1 / b) : -Infinity;
     };

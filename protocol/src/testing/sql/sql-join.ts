@@ -199,7 +199,8 @@ export const rowFields = (layout: readonly RowField[], carries: readonly (readon
 const valueOf = (gate: Gate, values: readonly number[], rows: readonly (readonly number[])[]): number => {
   if (gate.op === 'constant') return gate.low;
   if (gate.op === 'input') return rows[gate.member]?.[gate.field] ?? 0;
-  const [a, b] = [values[gate.a]!, values[gate.b]!];
+  const a = values[gate.a]!;
+  const b = values[gate.b]!;
   switch (gate.op) {
     case 'select':
       return a ? b : values[gate.c]!;

@@ -105,8 +105,10 @@ export const lyingEnclaves = scenario('challenges', () => {
 
   test('H3, H4, H5: a slice that lies by one and a Vault that withholds its inputs pay the challenger; an honest slice costs the bond', async () => {
     const [liar, withholder] = enterprises.filter((name) => name !== aggregator) as [Enterprise, Enterprise];
-    const [before, stranger] = [await bonded(), await account('submitter-stranger')];
-    const [lied, withheld] = [`lie-by-${liar}`, `withheld-by-${withholder}`];
+    const before = await bonded();
+    const stranger = await account('submitter-stranger');
+    const lied = `lie-by-${liar}`;
+    const withheld = `withheld-by-${withholder}`;
     const ofSlice = (task: string, name: Enterprise) => challenge('stranger', task, '--vault', `${name}/shoppers`);
     await askCoffees(lied);
     const [founded, unfounded] = await Promise.all([ofSlice(lied, liar), ofSlice(lied, withholder)]);

@@ -144,7 +144,8 @@ if (LONG_RUN)
 
 test('C4: a grant from a time to come is counted, and holds when its row comes again', async () => {
   await forget();
-  const [head, row] = ['who;said;when;from', 'ann;yes;2026-01-05T10:00:00Z;2026-06-02T00:00:00Z'];
+  const head = 'who;said;when;from';
+  const row = 'ann;yes;2026-01-05T10:00:00Z;2026-06-02T00:00:00Z';
   const mapping = given({ validFrom: ['from'] });
   expect((await load([head, row], mapping)).notes).toContainEqual(
     expect.stringMatching(/^1 rows grant from a time to come/),
@@ -191,7 +192,8 @@ test('C4: "no end" has its usual spellings', async () => {
 });
 
 test.each(['1772000000', '0'])('C4: the time %s under unix-millis is refused', async (time) => {
-  const [lines, mapping] = [['who;said;when', `ann;no;${time}`], given({ timeFormat: 'unix-millis' })];
+  const lines = ['who;said;when', `ann;no;${time}`];
+  const mapping = given({ timeFormat: 'unix-millis' });
   await expect(load(lines, mapping)).rejects.toThrow(/row 1: .* before February 1970.* unix-millis/);
 });
 

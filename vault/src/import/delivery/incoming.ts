@@ -45,7 +45,8 @@ export const storedColumns = (staged: StagedFile): readonly string[] => [
  * parameters `$domain` and `$subjectKey`.
  */
 export const incomingSql = ({ id, staged, mapping }: RecordStep, part: string): string => {
-  const [keyed, hasLines] = [isKeyed(staged), keyPartsOf(staged).length > 0];
+  const keyed = isKeyed(staged);
+  const hasLines = keyPartsOf(staged).length > 0;
   const keys = [
     'hash',
     `${shortHashSql(hasLines ? keyHashSql('key') : 'hash')} AS "import/key"`,

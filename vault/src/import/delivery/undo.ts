@@ -48,7 +48,8 @@ const undo = async (
     );
   if (report['taken_back'] !== null)
     return [sentence`done: import ${String(id)} was taken back before, nothing changed`];
-  const [domain, digest] = [String(report['domain']), (report['digest'] as string | null) ?? ''];
+  const domain = String(report['domain']);
+  const digest = (report['digest'] as string | null) ?? '';
   const reading = listed ? '' : ((report['reading'] as string | null) ?? '');
   const earlier = await sql.rows(
     'FROM import_reports WHERE id < $id::BIGINT AND domain = $domain AND digest = $digest AND taken_back IS NULL AND again IS NOT TRUE',

@@ -43,7 +43,8 @@ export const dropFormerRepeats = async (
     `SELECT number, deleted FROM ${changed} AND (deleted OR ${rule === 'refuse' || rule === 'replace'}) ORDER BY number LIMIT 1`,
   );
   if (row) {
-    const [key, number] = [columnOf(staged, 'key'), row['number'] as bigint];
+    const key = columnOf(staged, 'key');
+    const number = row['number'] as bigint;
     const isCorrection = rule === 'replace' || row['deleted'] === true;
     throw new RowError(
       'KeyChanged',

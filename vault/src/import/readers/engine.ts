@@ -52,9 +52,12 @@ const scratchOf = (path: string): string => `${path}.d`;
 
 /** Rejects if the copy outgrows its limits or stands still. Returns once `signal` aborts. */
 const watch = async ({ store }: Reading, path: string, say: Progress, signal: AbortSignal): Promise<void> => {
-  let [size, grewAt, saidAt] = [0, Date.now(), Date.now()];
+  let size = 0;
+  let grewAt = Date.now();
+  let saidAt = Date.now();
   for (await sleep(WATCH_MS, signal); !signal.aborted; await sleep(WATCH_MS, signal)) {
-    const [now, found] = [Date.now(), (await stat(path).catch(() => undefined))?.size ?? 0];
+    const now = Date.now();
+    const found = (await stat(path).catch(() => undefined))?.size ?? 0;
     if (found !== size) [size, grewAt] = [found, now];
     if (size > MAX_FILE_BYTES)
       throw new ImportError('FileTooLarge', `its copy has more than ${MAX_FILE_BYTES} bytes; divide it among sources`);

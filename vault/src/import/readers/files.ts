@@ -45,7 +45,8 @@ export const readFiles =
     const { path = '', schedule, takenBack = [] } = source;
     const files = fileStoreOf(reading);
     const listing = await named(path, async (say) => {
-      const [below, folder] = [await files.list(path), folderOf(source)];
+      const below = await files.list(path);
+      const folder = folderOf(source);
       if (!below) return { names: [path], isFolder: false };
       // Before its first read, an empty folder more likely has a wrong path.
       if (source.consents && reading.wasRead && !below.some(mayBeData)) {

@@ -93,7 +93,8 @@ const copyRows = async (reading: Reading, engine: Engine, table: OpenTable, befo
   const select = `SELECT ${await columnsSql(reading, engine, scan)} FROM ${scan}`;
   const added = before && (await table.addedSince(before));
   if (added) {
-    const [known, rows] = [before.totals, added.reduce((sum, file) => sum + file.rows, 0)];
+    const known = before.totals;
+    const rows = added.reduce((sum, file) => sum + file.rows, 0);
     const among = ['NULL', ...added.map((file) => quoteLiteral(file.url))].join(', ');
     // The totals don't add up if a commit did more than it seemed to. The copy falls short if the
     // engine spells a name otherwise than the log does.

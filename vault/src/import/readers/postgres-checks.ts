@@ -33,7 +33,8 @@ const totalsSql = (values: readonly string[]): string =>
   [
     'count(*)::float8 AS "rows"',
     ...values.flatMap((value, i) => {
-      const [number, finite] = [`(${value})::float8`, `FILTER (WHERE abs((${value})::float8) < 1e100)`];
+      const number = `(${value})::float8`;
+      const finite = `FILTER (WHERE abs((${value})::float8) < 1e100)`;
       return [`sum(${number}) ${finite} AS sum${i}`, `sum(abs(${number})) ${finite} AS size${i}`];
     }),
   ].join(', ');
@@ -76,7 +77,9 @@ interface Floors {
 export const tallyBelow = async (engine: Engine, from: string, cursor: string, { before, next }: Floors) => {
   const below = (floor: string | undefined): string =>
     floor === undefined ? 'false' : `${cursor} < ${quoteLiteral(floor)}`;
-  const [wasBelow, isBelow, highest] = [below(before?.floor), below(next), before?.tally.highest];
+  const wasBelow = below(before?.floor);
+  const isBelow = below(next);
+  const highest = before?.tally.highest;
   const isHigher = typeof highest === 'string' ? `${cursor} > ${quoteLiteral(highest)}` : 'true';
   const found = await remoteRow(
     engine,

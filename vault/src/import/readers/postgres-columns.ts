@@ -69,7 +69,8 @@ export const copiedColumns = async (
   const numerics = types.map((type, i) => (type === 'numeric' ? `c${i}` : 'true'));
   const inEngine = await engineTypes(engine, from, numerics);
   return names.flatMap((name, i) => {
-    const [type, use] = [types[i]!, uses[i]];
+    const type = types[i]!;
+    const use = uses[i];
     const namesakes = [...names.keys()].filter((other) => names[other]!.toLowerCase() === name.toLowerCase());
     const mapped = namesakes.filter((other) => uses[other] === 'mapped');
     if (mapped.length > 1)

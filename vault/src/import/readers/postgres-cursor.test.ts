@@ -8,7 +8,9 @@ const step = fc.record({ what: fc.constantFrom('insert', 'commit', 'read', 'read
 test('no row stays behind the floor, however commits fall between the steps of reads', () =>
   fc.assert(
     fc.property(fc.array(step, { maxLength: 80, size: 'max' }), (steps) => {
-      const [open, committed, copied] = [new Map<number, number[]>(), [] as number[], new Set<number>()];
+      const open = new Map<number, number[]>();
+      const committed = [] as number[];
+      const copied = new Set<number>();
       let position: CursorPosition = {};
       const reader = (function* () {
         for (;;) {

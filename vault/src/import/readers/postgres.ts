@@ -144,7 +144,8 @@ const beginAtCursor = async (
   stored: Position,
 ): Promise<Extent> => {
   const { signal, isComparing, source } = reading;
-  const [{ from }, lookBack] = [query, source.postgres?.lookBack ?? DEFAULT_LOOK_BACK];
+  const { from } = query;
+  const lookBack = source.postgres?.lookBack ?? DEFAULT_LOOK_BACK;
   const { name, type, hasTimes } = await cursorColumn(engine, query, cursor);
   const since = ({ floor }: Position): string => (floor === undefined ? 'true' : `${name} >= ${quoteLiteral(floor)}`);
   const highest = async (position: Position): Promise<string | undefined> => {

@@ -73,7 +73,8 @@ const walk = async (seed: number, steps: number): Promise<void> => {
   };
   const moves: readonly (() => Promise<void>)[] = [
     async () => {
-      const [name, ask] = [task(), BigInt(5 + roll(40))];
+      const name = task();
+      const ask = BigInt(5 + roll(40));
       const taken = await host.call('reserve', name, ask);
       if (asks.has(name) || !taken) return;
       asks.set(name, { ask, erased: new Set() });

@@ -32,7 +32,8 @@ export const cohortDomainOf = ({ domain, join }: Pick<Reservation, 'domain' | 'j
 
 export const addStep = (out: AppendBuffer, at: CohortStep, change: MemberChange = NO_CHANGE): void => {
   out.add('cohort_steps', [at.cohort, at.step, at.usage, at.domain]);
-  const [joined, gone] = [wordsOfIds(change.joined), wordsOfIds(change.gone)];
+  const joined = wordsOfIds(change.joined);
+  const gone = wordsOfIds(change.gone);
   for (const word of new Set([...joined.keys(), ...gone.keys()]))
     out.add('cohort_changes', [at.cohort, at.step, ...[word, joined.get(word) ?? 0, gone.get(word) ?? 0].map(BigInt)]);
 };
@@ -57,9 +58,11 @@ export interface NextChange extends MemberChange {
  */
 export const nextChange = (members: SubjectSet, wanted: SubjectSet, mostWords: number): NextChange | undefined => {
   if (Buffer.compare(members.bytes, wanted.bytes) === 0) return undefined;
-  const [joined, gone] = [new Array<number>(), new Array<number>()];
+  const joined = new Array<number>();
+  const gone = new Array<number>();
   const words = Math.max(wordCount(members), wordCount(wanted));
-  let [word, changed] = [0, 0];
+  let word = 0;
+  let changed = 0;
   for (; word < words; word++) {
     const target = wordOf(wanted, word);
     let differing = wordOf(members, word) ^ target;

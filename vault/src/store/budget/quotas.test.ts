@@ -7,7 +7,8 @@ import { aFilledStore } from '../../testing/store-for-test.ts';
 import { quotaProblem, quotasFor, type QuotaUse } from './quotas.ts';
 import type { VaultStore } from '../vault-store.ts';
 
-const [ROASTERY, BAKERY] = [`0x${'1'.repeat(64)}`, `0x${'2'.repeat(64)}`];
+const ROASTERY = `0x${'1'.repeat(64)}`;
+const BAKERY = `0x${'2'.repeat(64)}`;
 const HOUR = 3_600_000;
 let store: VaultStore;
 const openStore = async (): Promise<void> => {

@@ -17,7 +17,8 @@ test('arms of a UNION ALL that share a join keep their rows', async () => {
 });
 
 test('B8: a Vault that was killed while it had spilled to disk opens, and frees that space', async () => {
-  const [killed, restarted] = [await aFolder(), await aFolder()];
+  const killed = await aFolder();
+  const restarted = await aFolder();
   for (const { remove } of [killed, restarted]) onTestFinished(remove);
   const spilled = async (folder: string) =>
     (await readdir(join(folder, 'data/spill'), { recursive: true })).filter((name) => name.endsWith('.tmp'));

@@ -155,7 +155,8 @@ export class Database {
         memory_limit: `${Math.floor(options.memoryLimitBytes / 1_048_576)}MiB`,
       }),
     });
-    const [writer, aside] = [await instance.connect(), await instance.connect()];
+    const writer = await instance.connect();
+    const aside = await instance.connect();
     try {
       await writer.run(`LOAD ${quoteLiteral(options.httpfs)}`);
       loadedExtensions.add(options.httpfs);

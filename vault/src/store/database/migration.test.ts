@@ -134,10 +134,8 @@ if (LONG_RUN)
       await writeOld(release);
       const row = /"snapshots" VALUES \(65, .*from_hex\('(\w+)'\), '(\w+)', '(\w+)', (\d+)\)/;
       const [, key = '', nonce, commitment, bytes] = row.exec(await readFile(fixture(`store-${release}.sql`), 'utf8'))!;
-      const [plain, cipher] = [
-        randomBytes(Number(bytes)),
-        createCipheriv('aes-256-gcm', Buffer.from(key, 'hex'), new Uint8Array(12)),
-      ];
+      const plain = randomBytes(Number(bytes));
+      const cipher = createCipheriv('aes-256-gcm', Buffer.from(key, 'hex'), new Uint8Array(12));
       await mkdir(join(folder, 'data', 'snapshots'));
       await writeFile(join(folder, 'data', 'snapshots', '65.sealed'), [
         cipher.update(plain),
@@ -146,7 +144,8 @@ if (LONG_RUN)
       ]);
       const store = await openStore(folder, { key: KEY });
       await store.compact();
-      const [released, running] = [(await store.reservation('t1'))!, (await store.refresh('t2'))!];
+      const released = (await store.reservation('t1'))!;
+      const running = (await store.refresh('t2'))!;
       expect([released.snapshot, running.snapshot]).toEqual([65n, 65n]);
       expect([(await store.eligible(released)).size, (await store.eligible(running)).size]).toEqual([3, 1]);
       const snapshot = await store.snapshot(65n);

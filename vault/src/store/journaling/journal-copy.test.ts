@@ -78,7 +78,8 @@ const stateOf = (store: VaultStore) =>
   }));
 const people = ['ann', 'bob', 'cem'];
 /** Long enough not to occur in sealed bytes by chance. */
-const [SUBJECT, TASK] = ['a-subject-by-name', 'a-task-by-name'];
+const SUBJECT = 'a-subject-by-name';
+const TASK = 'a-task-by-name';
 const copied = (store: VaultStore, to: string): Promise<void> =>
   stop(store).then(() => cp(join(folder, 'a'), join(folder, to), { recursive: true }));
 /** Charges, consents and an erasure that a backup made before them lacks. */

@@ -59,7 +59,8 @@ export const appendMissingEntries = async (sql: Sql, copy: JournalCopy, remote: 
   let head = remote;
   for (;;) {
     const entries = await journalAfter(sql, head.sequence);
-    const [first, last] = [entries[0], entries.at(-1)];
+    const first = entries[0];
+    const last = entries.at(-1);
     if (!first || !last) return;
     if (nextHead(head.head, first.nonce, first.entry) !== first.head)
       throw new JournalError(
@@ -121,7 +122,8 @@ export const syncAtStartup = async (
   { lost, rebuildAt }: CopyLoss,
   records: ReplayedRecords,
 ): Promise<void> => {
-  const [local, remote] = [await journalHead(sql), await copy.head()];
+  const local = await journalHead(sql);
+  const remote = await copy.head();
   const adopted = await isMarked(sql, ADOPTED);
   const restored = await isMarked(sql, RESTORED);
   const expected = restored || (adopted && rebuildAt !== Number(local.sequence));

@@ -33,7 +33,8 @@ export const isCheapToPurge = ({ segments }: StoredRange, limits: RangeLimits): 
 /** Returns the index from which the range's segments should be merged by size, if any. */
 export const mergeStart = ({ segments }: StoredRange, limits: RangeLimits): number | undefined => {
   if (segments.length === 1) return undefined;
-  const [rows, bytes] = [rowsOf(segments), segments.reduce((sum, segment) => sum + segment.bytes, 0)];
+  const rows = rowsOf(segments);
+  const bytes = segments.reduce((sum, segment) => sum + segment.bytes, 0);
   if (rows >= 2 * segments[0]!.rows || rows > 1.5 * limits.rows || bytes > 1.5 * limits.bytes) return 0;
   if (segments.length <= MAX_SEGMENTS) return undefined;
   // A segment is merged once the later ones are half as large, so each row is rewritten only a

@@ -44,7 +44,8 @@ export const addFeatureValues = (
   charged: Uint32Array,
   { bitmap, values }: Pick<FeaturesToKeep, 'bitmap' | 'values'>,
 ): Promise<void> => {
-  const [bigEndian, width] = [Buffer.from(values).swap32(), values.length / charged.length];
+  const bigEndian = Buffer.from(values).swap32();
+  const width = values.length / charged.length;
   return sql.append(
     'feature_values',
     Array.from(charged, (id, i) => [

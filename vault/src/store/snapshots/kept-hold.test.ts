@@ -43,7 +43,8 @@ test('B4: all programs give one time, on a clock that counts the bytes written',
         if (path) await clock.sleep(Number((await real.rows(bytes))[0]!['n']));
         return result;
       };
-      const [folders, beforeSealing] = [store.folders, () => Promise.resolve()];
+      const folders = store.folders;
+      const beforeSealing = () => Promise.resolve();
       const context = { folders, limits: RANGE_LIMITS, kept, time: 0, clock, beforeSealing, onStep: undefined };
       const basis = { columns: ['purchase.day'], versions: [], sequence: 0n };
       return cutReadSet({ ...context, sql: { ...real, rows } }, encodeReadSet({ domain: DOMAIN }, kept), basis);

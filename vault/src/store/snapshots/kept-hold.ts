@@ -28,7 +28,8 @@ export const withMadeUpValuesSql = (rows: string, kept: readonly KeptColumn[]): 
 
 /** Runs `work`, and returns when its time is over. An overrun waits for the next doubling. */
 export const held = async <T>(clock: HoldClock, madeUpMs: number, work: () => Promise<T>): Promise<T> => {
-  const [began, allowedMs] = [clock.now(), MARGIN * Math.max(1, madeUpMs)];
+  const began = clock.now();
+  const allowedMs = MARGIN * Math.max(1, madeUpMs);
   const result = await work();
   const busyMs = clock.now() - began;
   await clock.sleep(allowedMs * 2 ** Math.max(0, Math.ceil(Math.log2(busyMs / allowedMs))) - busyMs);

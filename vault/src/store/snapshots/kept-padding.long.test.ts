@@ -35,7 +35,8 @@ test.each([
   await importConsents(store, await file(consents), Date.now(), () => undefined);
   const sizes = new Set<number>();
   for (const [i, [tookPart, numbers]] of PROGRAMS.entries()) {
-    const [keeper, task] = [`k${i}`, `t${i}`];
+    const keeper = `k${i}`;
+    const task = `t${i}`;
     await store.write('keep', (sql) =>
       sql.run(`INSERT INTO feature_values SELECT '${keeper}', id, ${tookPart}, ${numbers} FROM subjects`),
     );

@@ -177,16 +177,21 @@ export const writeRanges = async (
   const ranges: StoredRange[] = [];
   let left = groups.reduce((sum, { rows }) => sum + rows, 0);
   let mostRows = context.limits.rows;
-  for (let [first, from] = [0, bounds.from]; from < bounds.below;) {
+  let first = 0;
+  let from = bounds.from;
+  while (from < bounds.below) {
     const share = left / Math.ceil(left / mostRows);
-    let [next, rows] = [first + 1, groups[first]?.rows ?? 0];
+    let next = first + 1;
+    let rows = groups[first]?.rows ?? 0;
     for (; next < groups.length && rows < share; next++) rows += groups[next]!.rows;
     const below = groups[next]?.from ?? bounds.below;
     const isSmallest = next === first + 1;
     const segment = await writeSegment(context, source({ from, below }), isSmallest ? Infinity : context.limits.bytes);
     if (segment) {
       ranges.push({ from, below, segments: [segment] });
-      [first, from, left] = [next, below, left - rows];
+      first = next;
+      from = below;
+      left -= rows;
     } else mostRows = Math.min(mostRows, rows) / 2;
   }
   return ranges;

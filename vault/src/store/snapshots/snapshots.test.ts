@@ -175,7 +175,8 @@ test('A2: wide records make narrower ranges', async () => {
 test('C4: erased records leave the segments within a day, and those of a task when it ends', async () => {
   await open();
   await enrol(60);
-  const [early, erased] = [await reserve(), await idOf('s7')];
+  const early = await reserve();
+  const erased = await idOf('s7');
   await store.erase('s7');
   await store.compact();
   const late = await reserve();
@@ -278,7 +279,8 @@ if (LONG_RUN)
         await store.erase(`s${op.person}`);
         await store.consent({ subject: `s${op.person}`, usage: 'marketing', state: 'granted', time: now });
       } else if (op.kind === 'ask') {
-        const [reservation, rows] = [await reserve(op.readSet), await expectedRows(op.readSet)];
+        const reservation = await reserve(op.readSet);
+        const rows = await expectedRows(op.readSet);
         const subjects = [...new Set(rows.map((row) => Number(row['subject'])))].toSorted((a, b) => a - b);
         expect([...(await store.eligible(reservation)).ids()]).toEqual(subjects);
         running.push([reservation, lines(rows)]);

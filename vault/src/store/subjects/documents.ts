@@ -69,7 +69,8 @@ export const sealDocument = async (
   const document = documentHash(store, content);
   const known = await rowOf(sql, subject, document);
   if (known) return known['id'] as bigint;
-  const [id, key] = [newFileId(), randomBytes(32)];
+  const id = newFileId();
+  const key = randomBytes(32);
   await writeDurably(join(store.folders.documents, `${id}.sealed`), encryptFile(content, key));
   await sql.append('documents', [
     [

@@ -8,7 +8,8 @@ import { readSubjectConsents, readSubjectUses } from './subject-view.ts';
 
 const made = await aFolder();
 const open = () => openStore(made.folder, copiedIn(made.folder));
-const [volume, older] = [join(made.folder, 'data'), join(made.folder, 'older')];
+const volume = join(made.folder, 'data');
+const older = join(made.folder, 'older');
 await (await open()).close();
 await cp(volume, older, { recursive: true });
 let store = await open();

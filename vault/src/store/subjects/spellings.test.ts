@@ -63,7 +63,8 @@ if (LONG_RUN)
   });
 
 test('B5: an account that lost its name before, by erasure or restore, is found by the spelling of that time', async () => {
-  const [bob, cem] = [await storedAs('bob '), await storedAs('cem ')];
+  const bob = await storedAs('bob ');
+  const cem = await storedAs('cem ');
   for (const id of [bob, cem]) await store.write('erase', (sql) => eraseAccount(sql, id, []));
   await load('who,what\nbob ,tea\nbob,jam\n');
   await store.consent({ subject: 'cem ', usage: 'marketing', state: 'granted', time: 1 });

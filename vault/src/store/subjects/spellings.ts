@@ -75,7 +75,8 @@ export const respell = async (
     );
     const names = page
       .map((written) => {
-        const [name = null, former = null] = [read(written, naming), formerSubject(written, naming)];
+        const name = read(written, naming) ?? null;
+        const former = formerSubject(written, naming) ?? null;
         return [written, normalizeName(written), name, former === name ? null : former];
       })
       .filter(([written, , name]) => name !== written);
@@ -108,7 +109,8 @@ export interface Namesakes {
 /** Finds all accounts that a name may mean, in one pass over the subjects. */
 export const namesakesOf = async (sql: Sql, written: string): Promise<Namesakes> => {
   const naming = (await savedNaming(sql)) ?? { ...CODES, formerAccounts: 0 };
-  const [tidy, name] = [normalizeName(written), normalFormOf(written, naming)];
+  const tidy = normalizeName(written);
+  const name = normalFormOf(written, naming);
   const former = (naming.formerAccounts ? formerSubject(written, naming) : undefined) ?? name;
   const underFormerName = `UNION ALL SELECT id, subject, $name, false, 2 FROM subjects
     WHERE name_code = ${nameCodeSql('$former')} AND subject = $former AND id <= ${naming.formerAccounts}`;

@@ -21,7 +21,8 @@ test('a range is removed to the bit', () =>
 test("B5: a cohort's changes lead to the wanted members, and name nobody twice", () =>
   fc.assert(
     fc.property(ids, ids, fc.integer({ min: 1, max: 8 }), (before, after, words) => {
-      const [joined, gone] = [new Array<number>(), new Array<number>()];
+      const joined = new Array<number>();
+      const gone = new Array<number>();
       let members = SubjectSet.of(before);
       for (let change; (change = nextChange(members, SubjectSet.of(after), words)); members = change.members) {
         joined.push(...change.joined);

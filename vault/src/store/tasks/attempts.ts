@@ -116,7 +116,8 @@ export const joinCohort = async (
   asked: Asked,
   eligible: SubjectSet,
 ): Promise<{ readonly id: bigint; readonly cohort: bigint }> => {
-  const [{ usage }, domain] = [asked, cohortDomainOf(asked)];
+  const { usage } = asked;
+  const domain = cohortDomainOf(asked);
   const known = cache.sets.cohort(usage, domain);
   const cohort = known?.at.cohort ?? (await cache.nextNumber(sql));
   const change = nextChange(known?.members ?? NOBODY, eligible, wordsPerStep);

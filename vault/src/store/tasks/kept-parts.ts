@@ -25,7 +25,8 @@ export const storeKeptParts = (
   const ids = charged.ids();
   const width = (values?.length ?? 0) / ids.length;
   const parts = Array.from({ length: Math.ceil(ids.length / SUBJECTS_PER_PART) }, (_, part) => {
-    const [first, end] = [part * SUBJECTS_PER_PART, Math.min((part + 1) * SUBJECTS_PER_PART, ids.length)];
+    const first = part * SUBJECTS_PER_PART;
+    const end = Math.min((part + 1) * SUBJECTS_PER_PART, ids.length);
     const bounds = [BigInt(ids[first]!), BigInt(ids[end - 1]! + 1)];
     return [
       task,
@@ -47,8 +48,10 @@ export const listKeptPart = async (
 ): Promise<boolean> => {
   const [part, next] = await sql.rows('FROM kept_parts WHERE task = $task ORDER BY "from" LIMIT 2', { task });
   if (!part) return false;
-  const [from, below] = [Number(part['from']), Number(part['below'])];
-  const [ids, bitmap] = [charged().ids(from, below), part['bitmap'] as Uint8Array];
+  const from = Number(part['from']);
+  const below = Number(part['below']);
+  const ids = charged().ids(from, below);
+  const bitmap = part['bitmap'] as Uint8Array;
   const values = part['numbers'] instanceof Uint8Array ? Buffer.from(part['numbers']) : undefined;
   await (values ? addFeatureValues(sql, task, ids, { bitmap, values }) : addMembers(sql, task, ids, bitmap));
   await sql.run(

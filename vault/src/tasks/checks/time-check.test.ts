@@ -18,7 +18,8 @@ const PEOPLE = ['ann', 'bob', 'cem'];
 test('B4: a report that the window is too short for reserves nothing, and is told what works', async () => {
   const { store } = await aFilledStore(PEOPLE.map(bought), PEOPLE.map(granted), OURS);
   const { masters, context } = aGroup(store, { ...genesisFor(4), catalogue: aCatalogueOfNumbers() });
-  const [{ world }, { policy }] = [masters, context.genesis];
+  const { world } = masters;
+  const { policy } = context.genesis;
   const answered = async (name: string, executionMs: number) => {
     const task = aTask().named(name);
     const uid = world.submit(task.sql(planOf([scan()])));

@@ -102,7 +102,8 @@ export const sealedWholeFile = async (
   store: VaultStore,
   request: { readonly task: string; readonly snapshot: string },
 ): Promise<AsyncIterable<Uint8Array> | undefined> => {
-  const [reservation, stored] = [await store.reservation(request.task), await store.output(request.task)];
+  const reservation = await store.reservation(request.task);
+  const stored = await store.output(request.task);
   if (!reservation || !stored || reservation.snapshot === 0n) return undefined;
   const named = SignedSliceEvidence.parse(decodeCanonical(stored.evidence)).evidence.snapshotCommitment;
   const snapshot = await store.snapshotOf(reservation);

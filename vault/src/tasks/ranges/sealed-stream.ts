@@ -17,7 +17,8 @@ type Bytes = AsyncIterable<Uint8Array> | Iterable<Uint8Array>;
 export const paddedChunks = async function* (parts: Bytes, length: number): AsyncGenerator<Uint8Array, void> {
   let left = paddedFileSize(length);
   const nextChunk = (): Uint8Array => new Uint8Array(Math.min(left, SLICE_CHUNK_BYTES));
-  let [chunk, filled] = [nextChunk(), 0];
+  let chunk = nextChunk();
+  let filled = 0;
   for await (const bytes of parts)
     for (let at = 0; at < bytes.length;) {
       if (left === 0) throw new RangeError('a file is longer than its entry says');

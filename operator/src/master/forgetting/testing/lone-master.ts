@@ -45,7 +45,9 @@ export class LoneLog extends ReplicaLog implements Log {
     this.replica.decide(encodeBlock(block), certified(this.#world, block, evaluation.evaluated.head.stateRoot));
   }
   decideNext(...commands: Command[]): void {
-    const [height, parent, time] = [this.height() + 1n, this.replica.parent(), this.#clock.now()];
+    const height = this.height() + 1n;
+    const parent = this.replica.parent();
+    const time = this.#clock.now();
     this.decide({ height, parent, time, generation: 0n, proposer: 0, commands });
   }
   async propose(command: Command): Promise<CommandOutcome> {

@@ -18,7 +18,8 @@ import { openMasterFile } from './sqlite-disk.ts';
 const VAULT = 'alder/shoppers';
 const world = World.ready();
 const admission = aTask().signed(world.genesis);
-const [uid, second] = [world.submit(admission), world.submit(aTask())];
+const uid = world.submit(admission);
+const second = world.submit(aTask());
 for (const task of [uid, second]) world.runTo(task, 'awaiting_settlement');
 world.settle();
 const refused = world.submit(aTask().maxFee('5000'));
@@ -36,7 +37,8 @@ const FINISHED = [
 ].toSorted();
 
 const { genesis, genesisDigest } = world;
-const [rules, committee] = [rulesOf(genesis, genesisDigest), committeeOf(genesis)];
+const rules = rulesOf(genesis, genesisDigest);
+const committee = committeeOf(genesis);
 const blocks = logOf(world).map(({ block, certificate }) => ({
   height: block.height,
   bytes: encodeBlock(block),

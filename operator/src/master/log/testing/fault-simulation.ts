@@ -28,7 +28,8 @@ const faultsOf = (group: SimulatedMasters, seed: number, frail: number | undefin
     () => void (chain.away = random() < 0.3),
     () => void (chain.slowMs = 60 + random() * 3_000),
     () => {
-      const [silent, waits] = [any(), any()];
+      const silent = any();
+      const waits = any();
       group.isSilent = (master, caller) => master === silent && caller === waits;
     },
     () => void group.log(any())?.propose(toyCommand(`lie ${seed} ${random()}`)),

@@ -62,7 +62,8 @@ const settlementFile = (record: TaskRecord, state: State, found: readonly Uint8A
   const batch = record.batch === undefined ? undefined : state.get('settlement', String(record.batch));
   const bytes = batch && state.map.get(batchKey(batch.number));
   if (!batch || !bytes) return undefined;
-  const [index, count] = [batch.tasks.indexOf(record.uid), batch.tasks.length];
+  const index = batch.tasks.indexOf(record.uid);
+  const count = batch.tasks.length;
   // Reuse a valid path, because building one reads every record of the batch, often from disk.
   const root = rootFromPath(index, count, encodeSettlementLeaf(settlementLeafOf(record)), found);
   const path = root && hex(root) === decodeBatch(bytes).tasksRoot ? found : listPath(index, leavesOf(batch, state));
@@ -211,7 +212,8 @@ const isLeaf = (text: string, wanted: string, genesis: string, committee: Commit
 
 /** Compares result files. An older leaf is accepted if it verifies and has the same value. */
 export const sameFiles = (found: ResultFiles, wanted: ResultFiles, genesis: string, committee: Committee): boolean => {
-  const [have, want] = [found.data ?? {}, wanted.data ?? {}];
+  const have = found.data ?? {};
+  const want = wanted.data ?? {};
   if (Object.keys(have).toSorted().join() !== Object.keys(want).toSorted().join()) return false;
   if (Object.keys(found.binaryData ?? {}).join() !== 'result.sealed') return false;
   if (found.binaryData?.['result.sealed'] !== wanted.binaryData?.['result.sealed']) return false;

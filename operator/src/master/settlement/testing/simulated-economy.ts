@@ -28,7 +28,10 @@ const refuse = (reason: string): ChainError =>
 
 /** `setup` says who certifies leaves. `commit` creates a new ledger version. */
 export const simulatedEconomy = (setup: { genesis: string; committee: Committee }, commit: () => void) => {
-  let [due, minted, pot, dividends] = [0n, 0n, 0n, 0n];
+  let due = 0n;
+  let minted = 0n;
+  let pot = 0n;
+  let dividends = 0n;
   const bonded = new Map<string, bigint>();
   const landed = new Set<string>();
   const roots = new Map<bigint, { readonly total: bigint; readonly expiresAt: bigint }>();

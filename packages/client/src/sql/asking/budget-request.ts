@@ -29,7 +29,8 @@ export const agreedChoice = (
   given: VaultChoice | undefined,
   where: string,
 ): VaultChoice | undefined => {
-  const [inText, beside] = [vaultChoiceText(vaults), vaultChoiceText(given)];
+  const inText = vaultChoiceText(vaults);
+  const beside = vaultChoiceText(given);
   if (inText === '' || beside === '' || inText === beside) return vaults ?? given;
   throw new UsageError(`The statement chooses the Vaults '${inText}', and ${where} chooses '${beside}'. Keep one.`);
 };

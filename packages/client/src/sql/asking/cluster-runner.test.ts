@@ -25,7 +25,9 @@ import { termsOf } from './budget-request.ts';
 const folder = mkdtempSync(join(tmpdir(), 'scs-runner-'));
 afterAll(() => rmSync(folder, { recursive: true }));
 
-const [catalogue, policy, plan] = [sqlCatalogue(), aPolicy(), planOf([scan('spend')])];
+const catalogue = sqlCatalogue();
+const policy = aPolicy();
+const plan = planOf([scan('spend')]);
 const resolved = withSources(plan, tablesOf(catalogue)[0]!, () => '');
 const SERVING = ['alder/shoppers', 'birch/shoppers', 'cedar/shoppers'];
 const presentation = { statements: [], histogramLabels: [] };
@@ -35,7 +37,8 @@ const unexpected = () => Promise.reject(new Error('The runner has no use for thi
 
 /** A cluster with one answered Task, which has no ConfigMap. It creates no other. */
 const aRunner = async (quorum?: number, current = catalogue, period?: { first: string; last: string }) => {
-  const [keys, { publicKey, privateKey }] = [join(mkdtempSync(join(folder, 'k')), 'keys'), await generateSealKey()];
+  const keys = join(mkdtempSync(join(folder, 'k')), 'keys');
+  const { publicKey, privateKey } = await generateSealKey();
   await submitterFolder(keys, 'roastery', { publicKey, seed: privateKey });
   const result = { configMap: 'earlier-result', digest: '00'.repeat(32), provisional: false };
   const task: Task = {
@@ -62,7 +65,8 @@ const aRunner = async (quorum?: number, current = catalogue, period?: { first: s
     events: unexpected,
   };
   const quoteContext = await quoteContextOf(tablesOf(catalogue)[0]!, policy, termsOf({ quorum }), kube);
-  const [opened, { signal }] = [new OpenedResults(), new AbortController()];
+  const opened = new OpenedResults();
+  const { signal } = new AbortController();
   const onCreate = vi.fn<(request: TaskRequest) => void>();
   const connection = {
     kube,

@@ -124,7 +124,8 @@ export const waitForResult = async (created: Task, waiting: Waiting): Promise<Ta
   const start = now().getTime();
   const interrupted = () =>
     new ScsError('Interrupted', `Stopped waiting. task/${name} goes on, and asking again fetches its result.`);
-  let [task, shown] = [created, ''];
+  let task = created;
+  let shown = '';
   let shownAtSeconds = 0;
   while (!task.status?.result || hasFailed(task)) {
     const { state = 'waiting for the masters', reason, message } = task.status ?? {};
@@ -221,7 +222,8 @@ const storedTasks = async (
   };
   await labelTasks(kube, tasks, isUsable);
   return tasks.filter(isUsable).flatMap((task) => {
-    const [plan, epsilon] = [reportPlanOf(task), parseEpsilon(task.spec.privacy.epsilon)];
+    const plan = reportPlanOf(task);
+    const epsilon = parseEpsilon(task.spec.privacy.epsilon);
     return plan ? { plan, epsilon, isRunning: !task.status?.result, open: once(() => open(task)) } : [];
   });
 };

@@ -67,7 +67,8 @@ export const chartLines = (table: PrintableTable): string[] => {
       )
     : lines.map(({ name, series }) => [name, bars(series, range, 1, width)[0]!] as const);
   const margin = Math.max(...drawn.map(([label]) => label.length));
-  const [first, last] = [periods[0]!, periods.at(-1)!];
+  const first = periods[0]!;
+  const last = periods.at(-1)!;
   return [
     `${columns[measure]!.name} by ${columns[day]!.name}${isSingle ? '' : `, each line from ${bottom} to ${top}`}`,
     ...drawn.map(([label, line]) => `${label.padStart(margin)} │${line}`.trimEnd()),

@@ -40,15 +40,18 @@ export const localOffsets = (timeZone: string, now: number): readonly UtcOffsetR
   const first = offsetAt(-STEP);
   const found: UtcOffsetRange[] = [{ from: -Infinity, least: first, most: first }];
   for (let at = -STEP; at < now + STEP; at += STEP) {
-    const [before, after] = [offsetAt(at), offsetAt(at + STEP)];
+    const before = offsetAt(at);
+    const after = offsetAt(at + STEP);
     if (before === after) continue;
-    let [low, high] = [at, at + STEP];
+    let low = at;
+    let high = at + STEP;
     while (high - low > 1) {
       const middle = Math.floor((low + high) / 2);
       if (offsetAt(middle) === before) low = middle;
       else high = middle;
     }
-    const [least, most] = [Math.min(before, after), Math.max(before, after)];
+    const least = Math.min(before, after);
+    const most = Math.max(before, after);
     // Local times between these two points occur twice or not at all.
     found.push({ from: high + least, least, most }, { from: high + most, least: after, most: after });
   }

@@ -56,7 +56,9 @@ const Commit = z.object({ added: z.array(z.string()).default([]), removed: z.arr
  * those that it replaced. Returns the parts that Databricks itself would not read.
  */
 const uncommittedParts = async (names: readonly string[], readText: (name: string) => Promise<string>) => {
-  const [all, added, removed] = [new Set(names), new Set<string>(), new Set<string>()];
+  const all = new Set(names);
+  const added = new Set<string>();
+  const removed = new Set<string>();
   for (const name of names.filter((one) => /^_committed_[^.]+$/.test(basename(one)))) {
     const commit = parseLog(name, await readText(name), Commit);
     for (const part of commit.added) added.add(join(dirname(name), part));

@@ -75,7 +75,8 @@ class Merging {
     const type = value && valuesOf(value, this.#input.facts).type;
     if (fn === 'countDistinct' && type !== 'key') {
       // The rows that pass the filter may be merged with others, so the filter is a term.
-      const [counted, passes] = [this.key(value!), this.anyRow(filter)];
+      const counted = this.key(value!);
+      const passes = this.anyRow(filter);
       return (parts) => ({ fn, value: counted(parts), ...filterField(passes(parts)) });
     }
     const part = this.term({ fn, value, filter, type: fn.startsWith('count') ? 'integer' : (type as ValueType) });
@@ -169,7 +170,9 @@ const contributionOf = (
     return (parts) => ({ fn: 'people', ...filterField(passes(parts)) });
   }
   if (of.fn === 'histogram') {
-    const [value, passes, rows] = [merging.key(of.value), merging.key(filter), merging.term(ROWS)];
+    const value = merging.key(of.value);
+    const passes = merging.key(filter);
+    const rows = merging.term(ROWS);
     return (parts) => {
       if (isOne(rows(parts))) return { ...of, value: value(parts), ...filterField(passes(parts)) };
       const message =
@@ -196,7 +199,8 @@ const clippedPeople = (
 ): RelationTree => {
   let tree = ANYBODY;
   const flags = [...new Set([...splitter.clipping.keys(), ...required, ...overflows])].map((partial) => {
-    const [own, matched] = [clippingOf(splitter, partial), splitter.name()];
+    const own = clippingOf(splitter, partial);
+    const matched = splitter.name();
     tree = { operator: { op: 'pair', kind: 'first', on: TRUE, order: [], matched }, inputs: [tree, own.tree] };
     return { partial, isClipped: own.isClipped, isThere: column(matched) };
   });
@@ -214,7 +218,8 @@ const MAX_SPLITS = 2000;
 
 /** `relation` has the grouping's rows, as if they lay in one place. Throws Refusal. */
 export const splitFederatedJoin = (grouping: Grouping, relation: PersonRelation): Grouping => {
-  let [names, splits] = [0, 0];
+  let names = 0;
+  let splits = 0;
   const splitter: Splitter = {
     name: () => `_${names++}`,
     clipping: new Map(),

@@ -40,7 +40,8 @@ const intervalAt = ({ statistic, counts, deviation }: NoisedBins, p: number, z: 
     return Math.sign(excess) * Number(Math.abs(excess) >= margin);
   });
   const first = verdicts.findIndex((verdict) => verdict >= 0);
-  const [from, to] = [first < 0 ? verdicts.length : first, verdicts.findLastIndex((verdict) => verdict <= 0) + 1];
+  const from = first < 0 ? verdicts.length : first;
+  const to = verdicts.findLastIndex((verdict) => verdict <= 0) + 1;
   return { low: binRange(statistic, Math.min(from, to)).low, high: binRange(statistic, Math.max(from, to)).high };
 };
 

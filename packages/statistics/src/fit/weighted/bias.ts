@@ -65,7 +65,8 @@ const typicalPerson = ({ training, model }: LastRound, feature: number, value: n
     const isTime = weighted!.hasTime && i === features.length - 1;
     return isTime ? most : most * model.centres[i]!;
   });
-  const [label, complete] = [0, 1];
+  const label = 0;
+  const complete = 1;
   return outcomeOfRow(training, model, [...row, label, complete]);
 };
 

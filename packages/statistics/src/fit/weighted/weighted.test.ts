@@ -109,7 +109,8 @@ describe('with noise', { timeout: 300_000 }, () => {
       ) / people.length;
     const runs = range(soak({ short: 15, long: 300 }));
     const fits = await Promise.all(runs.map((run) => fitRows(design, mortality.sample(3000, run), HALF_YEAR, run)));
-    const [women, men] = [riskIf(0), riskIf(1)];
+    const women = riskIf(0);
+    const men = riskIf(1);
     const held = fits.filter(
       ({ risks }) => risks?.ratio && holds(risks.difference, men - women) && holds(risks.ratio, men / women),
     );

@@ -11,7 +11,9 @@ const signed = (hex: string, people: number): number[] =>
     (bit) => (bit === '1' ? people : -people) / Math.sqrt(4 * hex.length),
   );
 /** The first two share a bucket in both sketches. */
-const [A, B, C] = [0x12_3456_789a, 0x12_3456_789a + 143 * 0xdead_beef, 0x12_3456_789b + 143 * 0x7654_3210];
+const A = 0x12_3456_789a;
+const B = 0x12_3456_789a + 143 * 0xdead_beef;
+const C = 0x12_3456_789b + 143 * 0x7654_3210;
 const sketches = (people: [number, number][], deviation: number) =>
   [11, 13].map((buckets) => {
     const values = Array<number>(40 * buckets).fill(0);
