@@ -4,8 +4,10 @@ import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { encodeGenesis } from '@scs/protocol/governance';
 import { aGenesis } from '@scs/protocol/testing/genesis.ts';
+import { ScsError } from './errors.ts';
 import { Session } from './session.ts';
 import type { Settings } from './settings.ts';
+import { aFolder, settingsWith } from './testing/surroundings.ts';
 
 test('a failed request for the policy does not bring back that of the genesis', async () => {
   using folder = mkdtempDisposableSync(join(tmpdir(), 'scs-session-'));
@@ -25,3 +27,43 @@ test('a failed request for the policy does not bring back that of the genesis', 
   const session = new Session(settings, { offline: true, rules });
   for (const version of [2, 2, 3]) expect((await session.rules(0)).policy.version).toBe(version);
 });
+
+/** Each reading of the rules gives the next outcome: an error, or whether they are current. */
+const readings = (...outcomes: (boolean | Error)[]) => {
+  const genesis = aGenesis();
+  const settings = settingsWith({ genesis: join(aFolder({ genesis: encodeGenesis(genesis) }), 'genesis') });
+  let [time, version] = [0, 0];
+  const rules = async ({ err }: Settings) => {
+    const isCurrent = outcomes[version++]!;
+    err(`reading ${version}`);
+    if (isCurrent instanceof Error) throw isCurrent;
+    return { ...genesis, policy: { ...genesis.policy, version }, isCurrent };
+  };
+  const session = new Session({ ...settings, now: () => new Date(1e6 + time) }, { offline: true, rules });
+  const versionAt = (ms: number) => {
+    time = ms;
+    return session.rules().then(
+      ({ policy }) => policy.version,
+      () => 'fails',
+    );
+  };
+  return { versionAt, said: settings.said };
+};
+const AWAY = new ScsError('ClusterUnreachable', '');
+
+test.each([
+  [[true, true], 60_000, [1, 1], 1],
+  [[true, true], 60_001, [1, 2], 1],
+  [[true, false], 60_001, [1, 1], 1],
+  [[true, AWAY], 60_001, [1, 1], 1],
+  [[true, new TypeError('bug')], 60_001, [1, 'fails'], 1],
+  [[false, true], 0, [1, 2], 2],
+  [[AWAY, true], 0, ['fails', 2], 2],
+])(
+  'current rules are kept for a minute, and silently through an outage (%#)',
+  async (outcomes, later, versions, warnings) => {
+    const { versionAt, said } = readings(...outcomes);
+    expect([await versionAt(0), await versionAt(later)]).toEqual(versions);
+    expect(said).toHaveLength(warnings);
+  },
+);

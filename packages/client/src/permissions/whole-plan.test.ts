@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
-import type { StatementRequest } from '@scs/protocol/rules';
 import { catalogue, postgres } from '@scs/planner/internal/testing/few-rows.ts';
+import type { StatementRequest } from '@scs/protocol/rules';
 import { plannedForApproval, reviewRequest, useOfRows } from './whole-plan.ts';
 
 const COUNT = 'SELECT count(*) FROM sale';
@@ -44,3 +44,12 @@ test.each([
 ])('the figures of the audience %j', (audience, figures) =>
   expect(useOfRows(JSON.stringify({ audience }))).toMatch(figures),
 );
+
+test.each([
+  [{ kind: 'linear', label: 'y' }, /^a linear regression of y, and .* sums$/],
+  [{ kind: 'trees', label: 'y' }, /^boosted trees of y/],
+  [{ kind: 'logistic', formula: 'y ~ x', risks: 'x' }, /y ~ x, the risks with and without x, /],
+  [{ kind: 'cox', time: 't', event: 'e' }, /^a Cox model of t until e/],
+  [{ kind: 'survival', time: 't', event: 'e' }, /curves of t until e, /],
+  [{ kind: 'survival', time: 't', event: 'e', by: 'g' }, /until e by g, /],
+])('an owner reads what the fit %j releases', (fit, text) => expect(useOfRows(JSON.stringify({ fit }))).toMatch(text));

@@ -1,10 +1,11 @@
 import { expect, test } from 'vitest';
+import { planReport } from '@scs/planner/internal/plan-report.ts';
+import { loadPostgres } from '@scs/planner/internal/postgres/postgres.ts';
 import { tablesOf, type Table } from '@scs/protocol/sql';
 import { BRAND, joinCatalogue } from '@scs/protocol/testing/sql/sql-join.ts';
 import { DOMAIN } from '@scs/protocol/testing/sql/sql.ts';
-import { planReport } from '@scs/planner/internal/plan-report.ts';
-import { loadPostgres } from '@scs/planner/internal/postgres/postgres.ts';
 import { withTableFile } from '../tables/table-file.ts';
+import { failureOf } from '../testing/stubs.ts';
 import { JOIN_STARTERS, joinStarter, starterAndDoubts, type OfferedTable } from './starters.ts';
 
 const catalogue = joinCatalogue();
@@ -60,4 +61,67 @@ columns: { email: { identifier: email, joins: [purchase] }, campaign: [spring], 
     expect(asked).toEqual(doubts);
     expect(planReport({ text, name: kind }, own, postgres).join?.sides).toHaveLength(2);
   }
+});
+
+const starterOn = (kind: (typeof JOIN_STARTERS)[number], columns: string, vaults: OfferedTable['vaults']) => {
+  const own = withTableFile(
+    `table: contact
+columns: { email: { identifier: email, joins: [sale] }, size: integer, way: [post], campaign: { values: [may, june], otherwise: other }, arm: [controls, holdout], sent: date }
+---
+table: sale
+columns: { email: { identifier: email }, ${columns} }`,
+    'tables.yaml',
+    'Usage',
+  );
+  return joinStarter(
+    kind,
+    own,
+    tablesOf(own).map((table) => ({ table, vaults })),
+  );
+};
+const PARTNERS = [{ vault: 'a/a', partners: [] }, { vault: 'b/b' }, { vault: 'c/c', partners: [] }];
+
+test.each([
+  [
+    'overlap',
+    'paid: integer',
+    PARTNERS.slice(0, 2),
+    [/^-- [^\n]*\nSELECT count\(DISTINCT email\) AS people\nFROM sale\n.*contact\);$/],
+  ],
+  [
+    'overlap',
+    'paid: integer, a_stage: [a], age: [b]',
+    PARTNERS,
+    [/SELECT vault, /, /sale\(vaults => 'a\/a, c\/c'\)/, /ORDER BY 1;\n\n.*\nSELECT age, /],
+  ],
+  ['reach', 'paid: integer', undefined, [/one product\./, /count\(\*\) AS n FROM sale/]],
+  [
+    'reach',
+    'paid: integer, bill: key, day: date',
+    undefined,
+    [/purchase is bill/, /one period/, /count\(DISTINCT bill\)/],
+  ],
+  [
+    'attribution',
+    'paid: integer, day: date',
+    undefined,
+    [/p.day - c.sent BETWEEN 0 AND 13/, /c.arm <> 'holdout'/, /The campaign is campaign.\n-- The arm is arm/],
+  ],
+  [
+    'lift',
+    'paid: integer, day: timestamp',
+    undefined,
+    [/campaign = 'june'/, /p.day::date - contacted /, /lift_in_spend/],
+  ],
+  ['lift', 'n: integer, day: date', undefined, [/lift_in_amount/]],
+] as const)('%s on sales with %s', (kind, columns, vaults, parts) => {
+  for (const part of parts) expect(starterOn(kind, columns, vaults)).toMatch(part);
+});
+
+test('a refusal says what is missing', async () => {
+  expect(await failureOf(() => starterOn('lift', 'paid: integer', undefined))).toMatch(
+    /^UnknownAttribute.*a day in the table of purchases/,
+  );
+  expect(await failureOf(() => joinStarter('reach', catalogue, []))).toMatch(/^UnknownAttribute: No table has/);
+  expect(() => joinStarter('reach', catalogue, known, { domain: 'x' })).toThrow('x has no identifier');
 });

@@ -2,10 +2,13 @@
 import { describe, expect, test } from 'vitest';
 import { encodeCanonical, hex } from '@scs/protocol/core';
 import { API_VERSION, type Task, type TaskStatus } from '@scs/protocol/resources';
+import { coverageFrom } from '@scs/protocol/task';
 import { aTask } from '@scs/protocol/testing/task.ts';
 import { World } from '@scs/protocol/testing/world.ts';
 import type { TaskEvent } from '../kube/objects.ts';
-import { summaryLines, taskSummary } from './task-summary.ts';
+import { withBars } from '../testing/made-up-answers.ts';
+import { containing, stub } from '../testing/stubs.ts';
+import { coverageNote, summaryLines, taskSummary, unsignedLines } from './task-summary.ts';
 
 const aStatus = (status?: TaskStatus): Task => ({
   apiVersion: API_VERSION,
@@ -14,6 +17,7 @@ const aStatus = (status?: TaskStatus): Task => ({
   spec: aTask().spec(),
   ...(status && { status }),
 });
+
 const condition = (type: string, status: 'True' | 'False', message: string) => ({
   type,
   status,
@@ -21,6 +25,7 @@ const condition = (type: string, status: 'True' | 'False', message: string) => (
   message,
   lastTransitionTime: '2026-01-01T00:00:00Z',
 });
+
 const proofOf = (record: unknown): NonNullable<TaskStatus['proof']> => ({
   key: 'task/1',
   value: hex(encodeCanonical(record)),
@@ -28,6 +33,7 @@ const proofOf = (record: unknown): NonNullable<TaskStatus['proof']> => ({
   head: { genesis: 'ab'.repeat(32), generation: '0', height: '1', stateRoot: 'ab'.repeat(32), block: 'ab'.repeat(32) },
   votes: [],
 });
+
 const lines = (task: Task, events?: readonly TaskEvent[]) => summaryLines(taskSummary(task, events));
 
 test('not seen by the masters yet', () => {
@@ -140,6 +146,7 @@ test("for scripts: conditions in the order of a task's life", () => {
     'Completed',
   ]);
 });
+
 test('T7: when the masters delete the Task, and its result with it', () => {
   const task = aStatus({
     state: 'completed',
@@ -165,3 +172,87 @@ describe('without a readable record', () => {
     expect(summary.deadline).toBeUndefined();
   });
 });
+
+const START = '2026-01-01T00:00:00Z';
+const numbered = (length: number, fields: (i: number) => object) => Array.from({ length }, (_, i) => fields(i));
+const sites = (length: number) =>
+  numbered(length, (i) => ({
+    vault: `v${i}`,
+    state: i ? 'ready' : 'refused',
+    ...(i === 0 && { reason: 'Late', message: 'Slow.' }),
+  }));
+
+test.each([
+  [{ vaults: sites(21) }, /\nVaults\|1 refused, 20 ready;.*\nVault\|v0\|refused \(Late: Slow\.\)$/],
+  [{ vaults: sites(20) }, /new\nVault\|v0[^]*v19\|ready$/],
+  [
+    { vaults: [{ vault: 'v', state: 'released', releasedAt: '2026-01-01T00:00:02.5Z' }], history: [{ time: START }] },
+    /released after 2.5 s\n/,
+  ],
+  [
+    {
+      training: {
+        round: '2/3',
+        rounds: [
+          { task: 'a', outcome: 'verified', charged: '4' },
+          { task: 'b', outcome: 'running' },
+        ],
+        interrupted: [{ task: 'c', spentBudget: true }, { task: 'd' }],
+      },
+    },
+    /round\|2 of 3\nrounds\|a\|verified, charged 4 SYM\nb\|running\noutages\|c\|interrupted, its budget.*\nd\|interrupted, no budget/,
+  ],
+  [
+    { result: { configMap: 'm', invalid: true }, settlement: { batch: 3 }, plan: ['p'] },
+    /m, invalid.*\nsettlement\|batch 3\nplan\|p$/,
+  ],
+  [{ result: { configMap: 'm', provisional: true } }, /m, provisional\n/],
+  [
+    { events: numbered(11, (time) => ({ time, type: time === 2 ? 'Warning' : 'Normal', reason: 'R', message: 'm' })) },
+    /events\|1\|R: m\n2\|Warning: R: m\n/,
+  ],
+])('long lists, rounds and events are summed up (%#)', (fields, text) =>
+  expect(
+    withBars(
+      summaryLines(stub({ task: 'a/b', state: 'new', vaults: [], conditions: [], history: [], ...fields })),
+    ).join('\n'),
+  ).toMatch(text),
+);
+
+test.each([
+  [[], undefined],
+  [['a'], containing('2 of 3 Vaults answered, without a.')],
+  [['a', 'b', 'c'], containing('without a and 2 more.')],
+])('the row of a result without %j', (names, note) =>
+  expect(
+    coverageNote(
+      coverageFrom(
+        2,
+        names.map((vault) => ({ vault, reason: 'NoAnswer' })),
+      ),
+    ),
+  ).toEqual(note),
+);
+
+test('an unsigned Task leads to its answer', () =>
+  expect(
+    withBars(
+      unsignedLines(
+        stub({
+          task: 'a/b',
+          state: 'answered',
+          reason: 'Done',
+          message: 'm',
+          fee: { charged: '2' },
+          signer: { secret: 's', task: 't' },
+        }),
+      ),
+    ),
+  ).toEqual([
+    'task|a/b, unsigned',
+    'state|answered (Done)',
+    'why|m',
+    'fee (SYM)|charged 2',
+    'answer|Secret s',
+    'signed task|kubectl symphony status task/t -n a',
+  ]));

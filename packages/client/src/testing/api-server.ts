@@ -21,17 +21,18 @@ const refused = (code: number, reason: string, message: string): FakeApiResponse
 type Reply = FakeApiResponse | 'hang up' | undefined;
 
 export interface TestApiServer extends AsyncDisposable {
+  readonly url: string;
   /** The kubeconfig as YAML. */
   readonly kubeconfig: string;
 }
 /** `answer` gets each request's path without the query, and its body if it has one. */
 export const testApiServer = async (
-  answer: (path: string, body: unknown) => Reply | Promise<Reply>,
+  answer: (path: string, body: unknown, request: IncomingMessage) => Reply | Promise<Reply>,
 ): Promise<TestApiServer> => {
   const reply = async (request: IncomingMessage, response: ServerResponse): Promise<void> => {
     const path = decodeURIComponent((request.url ?? '').split('?')[0]!);
     const sent = await text(request);
-    const given = await answer(path, sent === '' ? undefined : JSON.parse(sent));
+    const given = await answer(path, sent === '' ? undefined : JSON.parse(sent), request);
     if (given === 'hang up') return void request.socket.destroy();
     const { status = 200, body } = given ?? {
       status: 404,
@@ -43,15 +44,17 @@ export const testApiServer = async (
   const server = createServer((request, response) => void reply(request, response));
   await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
   const { port } = server.address() as AddressInfo;
+  const url = `http://127.0.0.1:${port}`;
   const kubeconfig = JSON.stringify({
     apiVersion: 'v1',
     kind: 'Config',
-    clusters: [{ name: 'test', cluster: { server: `http://127.0.0.1:${port}`, 'insecure-skip-tls-verify': true } }],
+    clusters: [{ name: 'test', cluster: { server: url, 'insecure-skip-tls-verify': true } }],
     users: [{ name: 'roastery', user: {} }],
     contexts: [{ name: 'test', context: { cluster: 'test', user: 'roastery', namespace: 'retail' } }],
     'current-context': 'test',
   });
   return {
+    url,
     kubeconfig,
     [Symbol.asyncDispose]: async () => {
       server.closeAllConnections();

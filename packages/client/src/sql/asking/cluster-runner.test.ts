@@ -4,23 +4,24 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { ApiException } from '@kubernetes/client-node';
 import { afterAll, expect, test, vi } from 'vitest';
-import { noteOf } from '@scs/protocol/core';
 import { generateSealKey } from '@scs/proto';
+import { noteOf } from '@scs/protocol/core';
 import { API_VERSION, type Task } from '@scs/protocol/resources';
 import { tablesOf, withSources } from '@scs/protocol/sql';
+import { coverageFrom } from '@scs/protocol/task';
 import { aGenesis, aPolicy } from '@scs/protocol/testing/genesis.ts';
 import { actorKey } from '@scs/protocol/testing/keys.ts';
 import { planOf, scan, sqlCatalogue } from '@scs/protocol/testing/sql/sql.ts';
 import { aTask } from '@scs/protocol/testing/task.ts';
-import { coverageFrom } from '@scs/protocol/task';
 import { ScsError } from '../../errors.ts';
 import { toCliError } from '../../kube-errors.ts';
 import { MAX_TASKS, type KubeAccess } from '../../kube/client.ts';
 import { submitterFolder } from '../../testing/settled-task.ts';
+import { failureOf } from '../../testing/stubs.ts';
+import { termsOf } from './budget-request.ts';
 import { clusterRunner, OpenedResults, waitForResult } from './cluster-runner.ts';
 import { quoteContextOf } from './quote-context.ts';
 import type { ReleasedTask, TaskRequest } from './runner.ts';
-import { termsOf } from './budget-request.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'scs-runner-'));
 afterAll(() => rmSync(folder, { recursive: true }));
@@ -248,4 +249,48 @@ test('a Task that stays in one state is reported again each minute', async () =>
     onProgress: ({ seconds }) => void said.push(seconds),
   });
   expect(said).toEqual([0, 60, 120]);
+});
+
+test.each<[object, object, number]>([
+  [{}, {}, 1],
+  [{ resultKey: 'ab' }, {}, 0],
+  [{ usage: 'marketing' }, {}, 0],
+  [{ coordination: { vaults: { largest: 2 } } }, {}, 0],
+  [{ join: { vaults: [{ vault: 'a/a', domain: 'd' }] } }, {}, 0],
+  [{ privacy: { epsilon: '1', minimumResultCardinality: 11 } }, {}, 0],
+  [{ sqlPlan: undefined }, {}, 0],
+  [{}, { suppression: { minimumResultCardinality: 5 } }, 0],
+  [{}, { state: 'rejected' }, 0],
+  [{}, { result: { invalid: true } }, 0],
+])('a Task with %j and the status %j gives %i stored answers', async (spec, status, length) => {
+  const { runner, task } = await aRunner();
+  Object.assign(task.spec, spec);
+  Object.assign(task.status!, status);
+  expect((await runner.stored()).map(({ isRunning }) => isRunning)).toEqual(Array.from({ length }, () => false));
+});
+
+test.each([
+  ['Interrupted', true],
+  ['ClusterUnreachable', true],
+  ['Forbidden', true],
+  ['Refused', true],
+  ['NotFound', false],
+] as const)('a stored result that fails as %s stops the question: %s', async (code, stops) => {
+  const { runner, kube } = await aRunner();
+  vi.spyOn(kube, 'task').mockRejectedValue(new ScsError(code, 'No.'));
+  expect(await failureOf((await runner.stored())[0]!.open)).toBe(stops ? `${code}: No.` : 'none');
+});
+
+test('the Tasks of a question share their letters, unless a step comes twice', async () => {
+  const { runner, kube } = await aRunner(2);
+  const createTask = vi.spyOn(kube, 'createTask');
+  for (const purpose of ['subquery', 'bounds', 'bounds', 'answer'] as const)
+    await failureOf(() => runner.run({ ...request, purpose }));
+  expect(createTask.mock.calls.map(([{ metadata }]) => metadata.name).join(' ')).toMatch(
+    /^sql-(\w{8})-first sql-\1-bounds sql-(?!\1)\w{8}-bounds sql-\1$/,
+  );
+  expect(createTask.mock.lastCall).toMatchObject([
+    { spec: { privacy: { epsilon: '0.1', minimumResultCardinality: 10 }, coordination: { quorum: 2 } } },
+    false,
+  ]);
 });

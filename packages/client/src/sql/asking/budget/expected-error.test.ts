@@ -1,0 +1,73 @@
+import { expect, test } from 'vitest';
+import { Z95 } from '@scs/statistics/numbers';
+import { reportOn } from '../../../testing/small-reports.ts';
+import { stub } from '../../../testing/stubs.ts';
+import {
+  bestCaseFactor,
+  expectedErrors,
+  expectedSizes,
+  leastError,
+  rhoForError,
+  shownCells,
+  visiblePart,
+  worstError,
+} from './expected-error.ts';
+
+const aggregateOf = (text: string) => reportOn(`SELECT ${text}`).statements[0]!.aggregates[0]!;
+const SIXTEEN = aggregateOf('count(*) FROM person WHERE age < 16 GROUP BY age');
+const setting = { draws: 2, threshold: 1 };
+const holding = (people: number, weights?: object) => ({ edges: [1], values: [people, 0], deviation: 1, weights });
+const knowing = (earlier: object, own?: object, { sumKeys } = SIXTEEN) =>
+  stub({
+    setting,
+    earlier: new Map(sumKeys.map((key) => [key, earlier])),
+    known: { given: new Map(), histograms: new Map(own && [[sumKeys[0], own]]) },
+  });
+
+test.each([
+  [[0, 100, 50, 1, 900], 150, 400],
+  [[1, 1, 0, 0, 900], 0, 0],
+])('the bins %j show %i people, who add %i', (values, people, amount) =>
+  expect(visiblePart({ values, edges: [1, 2, 8, 32], deviation: 2 })).toEqual({ people, amount }),
+);
+
+test.each([
+  [{}, undefined, undefined],
+  [{}, holding(800), 100],
+  [{ histogram: holding(400) }, undefined, 50],
+  [{ cellSize: 30 }, holding(800), 30],
+  [{ cellSize: 30, histogram: holding(400) }, undefined, 30],
+  [{ cellSize: 30, histogram: holding(400) }, holding(800), 60],
+  [{ cellSize: 30, histogram: holding(400, {}) }, holding(800), 30],
+  [{ cellSize: 30, histogram: holding(400) }, holding(800, {}), 30],
+])('the size of one of 16 cells (%#)', (earlier, own, size) =>
+  expect(expectedSizes(SIXTEEN, knowing(earlier, own))).toEqual([size]),
+);
+
+test('the error falls with the root of rho', () => {
+  const knowledge = knowing({ cellSize: 50 });
+  expect(expectedErrors(SIXTEEN, 4, knowledge)[0]).toBeCloseTo(Z95 / 100, 6);
+  expect(leastError(SIXTEEN, 4, 200, setting)).toBeCloseTo(Z95 / 100, 6);
+  expect([9, 3].map((most) => rhoForError(SIXTEEN, Z95 / 100, most, knowledge))).toEqual([expect.closeTo(4, 1), 3]);
+  expect([knowledge, knowing({})].map((one) => bestCaseFactor(SIXTEEN, one))).toEqual([1, 1.4]);
+});
+
+test.each([
+  [undefined, [3, 4, 1], 5],
+  [[], [3, 4, 1], 4],
+  [undefined, [3, 4, 6], 6],
+  [undefined, [3, 4], undefined],
+])('the worst error of a mean and a sum (%#)', (ranges, errors, worst) =>
+  expect(worstError(stub({ block: { measures: [{ sums: [0, 1], ranges }, { sums: [2] }] } }), errors)).toBe(worst),
+);
+
+test("a centred sum gets its middle back, and a part of its count's error", () => {
+  const sum = (value: number, half: number) =>
+    stub({
+      noised: { values: [value, null] },
+      value: () => value,
+      interval: () => ({ low: value - half, high: value + half }),
+    });
+  const mean = aggregateOf('avg(age) FROM person WHERE age >= 0');
+  expect(shownCells(mean, [sum(100, 3), sum(-1000, 40)], 1)).toEqual({ values: [4000], halfWidths: [50] });
+});
