@@ -14,8 +14,9 @@ import { tryDashboard } from './dashboard.ts';
 import { tryPartners } from './install/partners.ts';
 import { trySigner } from './install/signer.ts';
 import { onTwoClusters, tryInstall } from './install/trial.ts';
-import { tryUpgrade } from './upgrade/group.ts';
-import { tryPilotUpgrade } from './upgrade/pilot.ts';
+import { groupUpgrade } from './upgrade/group.ts';
+import { pilotUpgrade } from './upgrade/pilot.ts';
+import { tryUpgrade } from './upgrade/releases.ts';
 
 const sumsIn = (release: string): string => readFileSync(join(release, 'SHA256SUMS'), 'utf8');
 
@@ -80,13 +81,13 @@ const trials = [
   { name: 'signer', title: 'a signer answers in a second cluster', work: trySigner },
   {
     name: 'upgrade',
-    title: 'a running group of release 6 is upgraded',
-    work: (_: string, folder: string) => tryUpgrade(folder),
+    title: 'a running group of release 7 is upgraded',
+    work: (_: string, folder: string) => tryUpgrade(groupUpgrade, folder),
   },
   {
     name: 'pilot-upgrade',
-    title: 'a running pilot of release 6 is upgraded',
-    work: (_: string, folder: string) => tryPilotUpgrade(folder),
+    title: 'a running pilot of release 7 is upgraded',
+    work: (_: string, folder: string) => tryUpgrade(pilotUpgrade, folder),
   },
 ];
 

@@ -1,49 +1,64 @@
 /**
- * Upgrades a running group of release 6 as docs/operate/upgrading.md says: one command for each
- * chart, and two votes. A submitter asks all the while, and every answer must be
- * near the truth.
+ * Upgrades a running group of release 7 as docs/operate/upgrading.md says: one command for each
+ * chart, and one vote. A submitter asks all the while, and every answer must be near the truth.
  */
 import assert from 'node:assert/strict';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { setTimeout as sleep } from 'node:timers/promises';
-import { buildPlugin } from '../../../cli/build.ts';
-import { say, step } from '../../../tools/scripts/host/progress.ts';
-import { run } from '../../../tools/scripts/host/run.ts';
-import { clusterTimeOf } from '../../../tools/bench/cluster-time.ts';
-import { seconds, times } from '../../../tools/bench/figures.ts';
-import { ensureKubectl } from '../../../tools/cluster/cluster.ts';
-import { enterprises, withDuckDb, type DemoData } from '../../../tools/demo/data.ts';
-import { SYSTEM, until } from '../../../tools/demo/system.ts';
+import { say } from '../../../tools/scripts/host/progress.ts';
+import { userKubeconfig } from '../../../tools/cluster/cluster.ts';
+import { enterprises, prepareData, withDuckDb, type DemoData } from '../../../tools/demo/data.ts';
+import { addShopper, collectDividends, saveOldProofs } from './dividends.ts';
 import {
-  fromRelease6,
-  helmUpgrade,
-  images,
-  imagesOf,
-  loadThisRelease,
-  MINUTES,
-  refOf,
-  untilPodsAreNew,
-  upgradeEnterprises,
-} from './releases.ts';
+  as,
+  completedTasks,
+  enact,
+  eventually,
+  GROUP,
+  inGroup,
+  operate,
+  podsOf,
+  untilUpgraded,
+  upgradeEnterprise,
+  upgradeMasters,
+  upgradeMastersChart,
+  upgradePlugin,
+} from './operator.ts';
+import { whileAsking, type Releases, type Step, type UpgradeTrial } from './releases.ts';
+import { BURST, msPerTask } from './task-cost.ts';
 
-interface Running {
-  readonly kubeconfig: string;
-  readonly submitter: string;
-  readonly group: string;
-  readonly truth: readonly { readonly label: string; readonly count: number }[];
-}
-/** This runs in the checkout of release 6, with that release's own demo. */
-const SET_UP = `
-  const { demoScript, setUp } = await import('./test/demo/scenario.ts');
-  console.info = () => {};
-  const { kubeconfig, as, group, data, chainUrl } = await setUp('upgrade', undefined, demoScript);
-  await group.symphony('fund', '1000', '--keys', group.keys('submitter-roastery'), '--chain-url', chainUrl + '/v1');
-  console.log(JSON.stringify({ kubeconfig, submitter: as.roastery, group: group.folder, data }));
+/**
+ * The demo, with the windows that `group new` gives by default. Only votes close its epochs, no pod
+ * starts during a burst, and the Vaults serve their producers.
+ */
+const setUp = `
+  import { parse } from 'yaml';
+  import { demoScript, setUp } from './test/demo/scenario.ts';
+  import { vaultSecrets } from './test/e2e/installation/coupons.ts';
+  const file = parse(demoScript.files.group);
+  Object.assign(file.policy.windows, { answer: '2m', execution: '10m', verification: '2m' });
+  file.policy.epoch.length = '2h';
+  const { group, chainUrl } = await setUp('${GROUP}', undefined, {
+    ...demoScript,
+    files: { ...demoScript.files, group: JSON.stringify(file) },
+    unusedImages: ['scs-reader'],
+    enterpriseValues: ['--set', 'subjectRights.enabled=true,slices.warm.most=1'],
+    manifest: (group, name) => {
+      const vault = parse(demoScript.manifest(group, name));
+      vault.spec.rights = { tlsSecret: 'rights-tls', subjectKeys: true };
+      return [...vaultSecrets(name, 'unused'), vault].map((object) => JSON.stringify(object)).join('\\n---\\n');
+    },
+  });
+  await group.symphony('fund', '5000', '--keys', group.keys('submitter-roastery'), '--chain-url', chainUrl + '/v1');
   process.exit();`;
 
+interface Cell {
+  readonly label: string;
+  readonly count: number;
+}
+
 /** The exact answer to examples/campaign/task.yaml. */
-const trueAnswer = ({ records, consents }: DemoData): Promise<Running['truth']> =>
+const trueAnswer = ({ records, consents }: DemoData): Promise<readonly Cell[]> =>
   withDuckDb(async (db) => {
     const union = (files: DemoData['records']): string =>
       enterprises.map((name) => `FROM '${files[name]}'`).join(' UNION ALL ');
@@ -60,144 +75,103 @@ const trueAnswer = ({ records, consents }: DemoData): Promise<Running['truth']> 
 
 /** Six standard deviations of three Vaults' noise at epsilon 0.1. */
 const MAX_ERROR = 150;
-/** Asks one question after the other until it is stopped. Each needs all three Vaults. */
-class Submitter implements AsyncDisposable {
-  plugin: string;
-  answered = 0;
-  /** Rejects when a question fails. */
-  readonly asking: Promise<void>;
-  readonly #stop = new AbortController();
-  constructor(running: Running, file: string) {
-    this.plugin = join(running.group, 'bin/kubectl-symphony');
-    this.asking = this.#ask(running, file);
-    this.asking.catch(() => undefined);
-  }
-  async #ask({ submitter, group, truth }: Running, file: string): Promise<void> {
-    const env = { ...process.env, KUBECONFIG: submitter, SCS_GENESIS: join(group, 'genesis.bin') };
-    const keys = ['--keys', join(group, 'keys/submitter-roastery'), '-n', 'roastery'];
-    const symphony = (...args: string[]) => run(this.plugin, [...args, ...keys], { env, timeoutMs: 10 * MINUTES });
-    for (; !this.#stop.signal.aborted; this.answered++) {
-      const name = `during-${this.answered}`;
-      await symphony('submit', '-f', file, '--name', name, '--wait');
-      const { cells } = JSON.parse(await symphony('result', `task/${name}`, '-o', 'json')) as {
-        cells: Running['truth'];
-      };
-      for (const { label, count } of truth) {
-        const found = cells.find((cell) => cell.label === label)?.count ?? NaN;
-        assert.ok(Math.abs(found - count) < MAX_ERROR, `${name}: ${label} is ${found}, not ${count}`);
-      }
-    }
-  }
-  /** Resolves when a question that began after this call has its answer. */
-  async another(): Promise<void> {
-    const wanted = this.answered + 2;
-    while (this.answered < wanted) await Promise.race([sleep(500), this.asking]);
-  }
-  [Symbol.asyncDispose](): Promise<void> {
-    this.#stop.abort();
-    return this.asking;
-  }
-}
 
-const TASKS_AT_ONCE = 10;
-/** Returns the cluster's CPU time for each of several Tasks, from creation to settlement. */
-const clusterMsPerTask = async ({ submitter, group }: Running, plugin: string, file: string): Promise<number> => {
-  const env = { ...process.env, KUBECONFIG: submitter, SCS_GENESIS: join(group, 'genesis.bin') };
-  const sign = ['sign', '-f', file, '--keys', join(group, 'keys/submitter-roastery')];
-  const signed: string[] = [];
-  while (signed.length < TASKS_AT_ONCE)
-    signed.push(await run(plugin, [...sign, `--name=timed-${Date.now()}`], { env }));
-  const tasks = `${file}.signed`;
-  writeFileSync(tasks, signed.join('\n---\n'));
-  const kubectl = await ensureKubectl();
-  const completed = ['--for=jsonpath={.status.state}=completed', '--timeout=5m'];
-  const { time } = await clusterTimeOf(async () => {
-    await run(kubectl, ['create', '-f', tasks], { env });
-    await run(kubectl, ['wait', '-f', tasks, ...completed], { env, timeoutMs: 10 * MINUTES });
-  });
-  return [...time.values()].reduce((sum, ms) => sum + ms, 0) / TASKS_AT_ONCE;
-};
-
-const upgrade = async (running: Running, folder: string): Promise<void> => {
-  const env = { ...process.env, KUBECONFIG: running.kubeconfig, SCS_GENESIS: join(running.group, 'genesis.bin') };
-  const kubectlPath = await ensureKubectl();
-  const call = (program: string, ...args: string[]) => run(program, args, { env, timeoutMs: 15 * MINUTES });
-  const kubectl = (...args: string[]) => call(kubectlPath, ...args);
-
-  const measurement = await step('the images of this release', loadThisRelease);
-  const plugin = await buildPlugin(join(folder, 'bin/kubectl-symphony'), process.execPath);
-  const asMaster = (master: number, ...args: string[]) =>
-    call(plugin, ...args, '--keys', join(running.group, `keys/master-${master}`));
-  const question = readFileSync(join(folder, 'old/examples/campaign/task.yaml'), 'utf8');
-  const file = join(folder, 'task.yaml');
-  writeFileSync(file, question.replace('epsilon: "0.5"', 'epsilon: "0.1"').replace('quorum: all', 'quorum: 3'));
-  const cheap = join(folder, 'cheap.yaml');
-  writeFileSync(cheap, readFileSync(file, 'utf8').replace('epsilon: "0.1"', 'epsilon: "0.02"'));
-  const timed = (asking: string) => async (): Promise<number> => {
-    // The first round starts pods and compiles code.
-    await clusterMsPerTask(running, asking, cheap);
-    return clusterMsPerTask(running, asking, cheap);
-  };
-  const formerMs = await step('the cost of a Task in release 6', timed(join(running.group, 'bin/kubectl-symphony')));
-  await using submitter = new Submitter(running, file);
-  await step('a question under release 6', () => submitter.another());
-
-  await step('a master that does not come back stops the upgrade', async () => {
-    await helmUpgrade('scs', SYSTEM, ...images('master'), '--set=masters.resources.requests.cpu=1000');
-    await until('the rollout to wait', 10 * MINUTES, async () => {
-      const log = await kubectl('logs', '-n', SYSTEM, '-l', 'app.kubernetes.io/name=scs-rollout').catch(() => '');
-      return log.includes('no other is restarted') || undefined;
-    });
-    assert.equal((await imagesOf('scs-master')).filter((image) => image === refOf('master')).length, 1);
-    await submitter.another();
-  });
-  await step('helm upgrade scs', async () => {
-    const waiting = ['--wait', '--wait-for-jobs', '--timeout=15m'];
-    await helmUpgrade('scs', SYSTEM, ...images('master'), '--set=masters.resources.requests.cpu=100m', ...waiting);
-    assert.deepEqual(await imagesOf('scs-master'), Array(3).fill(refOf('master')));
-    await submitter.another();
-  });
-  await step('helm upgrade scs-enterprise, three times', async () => {
-    await upgradeEnterprises(enterprises, measurement);
-    submitter.plugin = plugin;
-    await submitter.another();
-    assert.ok((await imagesOf('scs-slice')).every((image) => !image.endsWith(':next')));
-  });
-  await step('one vote, which holds from the end of the epoch', async () => {
-    await asMaster(0, 'propose', 'upgrade', '--reason=The next release', `--allow=${measurement}`);
-    await asMaster(1, 'vote', 'upgrade', 'yes');
-    // The demo's epoch would take up to ten minutes to end.
-    await asMaster(0, 'propose', 'now', '--reason=No need to wait', '--close-epoch');
-    await asMaster(1, 'vote', 'now', 'yes');
-    await kubectl('wait', 'proposal/upgrade', '--for=jsonpath={.status.state}=enacted', '--timeout=10m');
-    await submitter.another();
-    await Promise.race([untilPodsAreNew('scs-slice'), submitter.asking]);
-  });
-  const askInSql = async (): Promise<void> => {
-    const sql = 'SELECT age_group, count(DISTINCT subject) FROM retail.purchase GROUP BY 1';
-    const keys = ['--keys', join(running.group, 'keys/submitter-roastery'), '-n', 'roastery'];
-    const asked = ['sql', sql, '--usage=marketing', '--epsilon=0.1', '--kubeconfig', running.submitter, ...keys];
-    assert.match(await call(plugin, ...asked), /under_45 +\d/);
-  };
-  await step('a question in SQL, under version 6', askInSql);
-  await step('the vote for version 7', async () => {
-    await asMaster(0, 'propose', 'seventh', '--reason=The next version', '--protocol=7');
-    await asMaster(1, 'vote', 'seventh', 'yes');
-    await asMaster(0, 'propose', 'again', '--reason=No need to wait', '--close-epoch');
-    await asMaster(1, 'vote', 'again', 'yes');
-    await kubectl('wait', 'proposal/seventh', '--for=jsonpath={.status.state}=enacted', '--timeout=10m');
-    await submitter.another();
-  });
-  await step('a question in SQL, under version 7', askInSql);
-  await submitter[Symbol.asyncDispose]();
-  say(`${submitter.answered} questions were answered meanwhile, and none failed.`);
-  const ms = await step('the cost of a Task in this release', timed(plugin));
-  say(`A Task takes ${seconds(ms)} of the cluster's CPU time, ${times(ms, formerMs)} that of release 6.`);
-};
-
-type Printed = Omit<Running, 'truth'> & { readonly data: DemoData };
-
-export const tryUpgrade = (folder: string): Promise<void> =>
-  fromRelease6<Printed>(join(folder, 'old'), SET_UP, async ({ data, ...running }) =>
-    upgrade({ ...running, truth: await trueAnswer(data) }, folder),
+const asSubmitter = (script: string): Promise<string> =>
+  as(
+    'roastery',
+    `export KUBECONFIG='${userKubeconfig('roastery')}' SCS_GENESIS=genesis.bin SCS_KEYS=keys/submitter-roastery
+    ${script}`,
   );
+
+/** Each question needs all three Vaults. */
+const writeQuestions = (checkout: string): void => {
+  const example = readFileSync(join(checkout, 'examples/campaign/task.yaml'), 'utf8');
+  const question = example.replace('quorum: all', 'quorum: 3');
+  writeFileSync(inGroup('task.yaml'), question.replace('epsilon: "0.5"', 'epsilon: "0.1"'));
+  writeFileSync(inGroup('cheap.yaml'), question.replace('epsilon: "0.5"', 'epsilon: "0.02"'));
+};
+
+const checkAnswer = async (name: string): Promise<void> => {
+  const printed = await asSubmitter(`kubectl symphony result task/${name} -n roastery -o json`);
+  const { cells } = JSON.parse(printed) as { cells: readonly Cell[] };
+  for (const { label, count } of await prepareData().then(trueAnswer)) {
+    const found = cells.find((cell) => cell.label === label)?.count ?? NaN;
+    assert.ok(Math.abs(found - count) < MAX_ERROR, `${name}: ${label} is ${found}, not ${count}`);
+  }
+};
+const ask = async (name = `during-${Date.now()}`): Promise<void> => {
+  await asSubmitter(`kubectl symphony submit -f task.yaml --name ${name} --wait`);
+  await checkAnswer(name);
+};
+
+/** Under version 8 a breakdown also asks what clipping took, which older enclaves can't tell. */
+const askInSql = async (): Promise<void> => {
+  const sql = 'SELECT age_group, count(*) FROM retail.purchase GROUP BY 1';
+  const flags = '-n roastery --usage marketing --epsilon 0.3 --fresh';
+  assert.match(await asSubmitter(`kubectl symphony sql "${sql}" ${flags}`), /under_45 +\d/);
+};
+
+const burst = async (): Promise<number> => {
+  await asSubmitter(`for i in $(seq ${BURST}); do
+      kubectl symphony sign -f cheap.yaml --name timed-${Date.now()}-$i; echo ---
+    done > burst.yaml`);
+  return msPerTask(() =>
+    asSubmitter(`kubectl create -f burst.yaml
+      kubectl wait -f burst.yaml --for=jsonpath='{.status.state}'=completed --timeout=10m`),
+  );
+};
+
+const failOneMaster = async (): Promise<void> => {
+  await upgradeMastersChart('--set masters.resources.requests.cpu=1000');
+  await eventually('the rollout to wait', async () => {
+    const log = await operate('kubectl -n scs logs -l app.kubernetes.io/name=scs-rollout || true');
+    return log.includes('no other is restarted');
+  });
+  assert.deepEqual(await podsOf('scs-master'), { old: 2, upgraded: 1 });
+};
+
+const steps = ({ checkout, plugin, measurement }: Releases): readonly Step[] => {
+  const costs: number[] = [];
+  const measuring: readonly Step[] = [
+    ['a burst that warms the programs up', burst],
+    ['the cost of a Task', async () => costs.push(await burst())],
+  ];
+  const begin = async (): Promise<void> => {
+    writeQuestions(checkout);
+    await operate('kubectl symphony group use .');
+    await addShopper();
+    await ask('first');
+  };
+  const upgradeEnterprises = async (): Promise<void> => {
+    for (const name of enterprises) await upgradeEnterprise(name, 'shoppers', measurement);
+    assert.deepEqual(await podsOf('scs-vault'), { old: 0, upgraded: 3 });
+    assert.equal((await podsOf('scs-slice')).upgraded, 0);
+  };
+  const activate = async (): Promise<void> => {
+    await enact('upgrade', `--allow ${measurement} --protocol 8`);
+    await untilUpgraded('scs-slice');
+  };
+  const conclude = async (): Promise<void> => {
+    await checkAnswer('first');
+    await asSubmitter('kubectl symphony verify first -n roastery');
+    const asked = (await completedTasks()).filter(({ metadata }) => metadata.name.startsWith('during-'));
+    say(`${asked.length} questions were answered meanwhile, and none failed.`);
+    say(`A Task takes ${(costs[1]! / costs[0]!).toFixed(2)} times the CPU time of release 7.`);
+  };
+  return [
+    ['a question under release 7', begin],
+    ['release 7 publishes dividends', saveOldProofs],
+    ...measuring,
+    ['a master that does not come back stops the upgrade', () => whileAsking(ask, failOneMaster)],
+    ['helm upgrade scs', () => whileAsking(ask, () => upgradeMasters('--set masters.resources.requests.cpu=100m'))],
+    ['helm upgrade scs-enterprise, three times', () => whileAsking(ask, upgradeEnterprises)],
+    ['the new plugin asks the old enclaves', () => upgradePlugin(plugin).then(askInSql)],
+    ['the vote for the new enclaves and version 8', () => whileAsking(ask, activate)],
+    ['a question in SQL, under version 8', askInSql],
+    ...measuring,
+    ['the producer collects all dividends', collectDividends],
+    ['the first answer is whole', conclude],
+  ];
+};
+
+export const groupUpgrade: UpgradeTrial = { setUp, steps };

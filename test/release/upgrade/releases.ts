@@ -1,40 +1,52 @@
-/** The two releases of an upgrade: release 6 from Git's history, and this checkout. */
-import { hash } from 'node:crypto';
+/** The two releases of an upgrade: release 7 from Git's history, and this checkout. */
+import { rmSync } from 'node:fs';
 import { join } from 'node:path';
-import { buildImage, bundleProgram } from '../../../tools/images/oci/build-image.ts';
-import { imageSpec } from '../../../tools/images/specs.ts';
+import { buildPlugin } from '../../../cli/build.ts';
 import { repository } from '../../../tools/release/artefact.ts';
 import { say, step } from '../../../tools/scripts/host/progress.ts';
 import { run } from '../../../tools/scripts/host/run.ts';
-import { down, ensureHelm, kubeconfigPath, loadImages } from '../../../tools/cluster/cluster.ts';
-import { kubectlOf } from '../../../tools/cluster/kubectl.ts';
+import { down, kubeconfigPath, loadImages } from '../../../tools/cluster/cluster.ts';
+import { buildImages } from '../../../tools/demo/cluster-under-test.ts';
+import { groupFolder } from '../../../tools/demo/folders.ts';
 import { assertNoDemo } from '../../../tools/demo/resume.ts';
-import { diagnose, until } from '../../../tools/demo/system.ts';
+import { diagnose } from '../../../tools/demo/system.ts';
+import { GROUP, MINUTES, nextRef } from './operator.ts';
 
-const RELEASE_6 = '60317ccb';
-export const MINUTES = 60_000;
-const IMAGES = { master: 'master', agent: 'agent', vault: 'vault', sidecar: 'enclave-sidecar', executor: 'executor' };
-type Part = keyof typeof IMAGES;
-export const refOf = (part: Part): string => `scs.local/scs-${IMAGES[part]}:next`;
-export const images = (...parts: readonly Part[]): string[] =>
-  parts.map((part) => `--set=image.${part}=${refOf(part)}`);
+const RELEASE_7 = 'c2e230c1';
 
-/** `setUp` is a module that runs in the checkout. `work` gets the JSON of its last line. */
-export const fromRelease6 = async <Printed>(
-  checkout: string,
-  setUp: string,
-  work: (printed: Printed) => Promise<void>,
-): Promise<void> => {
+export interface Releases {
+  /** The checkout of release 7. */
+  readonly checkout: string;
+  /** The file of this release's plugin. */
+  readonly plugin: string;
+  /** The measurement of this release's sidecar. */
+  readonly measurement: string;
+}
+export type Step = readonly [title: string, work: () => Promise<unknown>];
+export interface UpgradeTrial {
+  /** A module that runs in the checkout of release 7, and installs a group with its tools. */
+  readonly setUp: string;
+  readonly steps: (releases: Releases) => readonly Step[];
+}
+
+export const tryUpgrade = async ({ setUp, steps }: UpgradeTrial, folder: string): Promise<void> => {
   await assertNoDemo();
+  // The members of an earlier run would remember its group.
+  rmSync(groupFolder(GROUP), { recursive: true });
+  const checkout = join(folder, 'old');
+  const there = { cwd: checkout, timeoutMs: 30 * MINUTES };
+  await step('a checkout of release 7', async () => {
+    await run('git', ['clone', '--quiet', repository, checkout]);
+    await run('git', ['checkout', '--quiet', RELEASE_7], there);
+    await run('make', ['node_modules'], there);
+  });
+  const [{ images, measurement }, plugin] = await step('the images and the plugin of this release', () =>
+    Promise.all([buildImages(['scs-reader']), buildPlugin(join(folder, 'kubectl-symphony'), process.execPath)]),
+  );
   try {
-    const printed = await step('a group of release 6', async () => {
-      const there = { cwd: checkout, timeoutMs: 30 * MINUTES };
-      await run('git', ['clone', '--quiet', repository, checkout]);
-      await run('git', ['checkout', '--quiet', RELEASE_6], there);
-      await run('make', ['node_modules'], there);
-      return run(process.execPath, ['--input-type=module', '-e', setUp], there);
-    });
-    await work(JSON.parse(printed.trim().split('\n').at(-1)!) as Printed);
+    await step('a group of release 7', () => run(process.execPath, ['--input-type=module', '-e', setUp], there));
+    await step('the new images', () => loadImages(images.map((image) => ({ ...image, ref: nextRef(image.ref) }))));
+    for (const [title, work] of steps({ checkout, plugin, measurement })) await step(title, work);
   } catch (error) {
     say(await diagnose(kubeconfigPath()));
     throw error;
@@ -43,35 +55,12 @@ export const fromRelease6 = async <Printed>(
   }
 };
 
-/** Returns the sidecar's measurement. */
-export const loadThisRelease = async (): Promise<string> => {
-  const parts = Object.keys(IMAGES) as Part[];
-  const build = async (part: Part) => buildImage({ ...(await imageSpec(`scs-${IMAGES[part]}`)), ref: refOf(part) });
-  await loadImages(await Promise.all(parts.map(build)));
-  return hash('sha384', await bundleProgram(await imageSpec('scs-enclave-sidecar')), 'hex');
-};
-
-export const helmUpgrade = async (chart: string, namespace: string, ...more: string[]): Promise<void> => {
-  const args = ['upgrade', chart, join(repository, 'charts', chart), '-n', namespace, '--reset-then-reuse-values'];
-  await run(await ensureHelm(), [...args, '--kubeconfig', kubeconfigPath(), ...more], { timeoutMs: 15 * MINUTES });
-};
-
-export const imagesOf = async (name: string): Promise<string[]> => {
-  const kubectl = await kubectlOf(kubeconfigPath());
-  const shown = 'jsonpath={.items[*].spec.containers[*].image}';
-  const listed = await kubectl('get', 'pods', '-A', '-l', `app.kubernetes.io/name=${name}`, '-o', shown);
-  return listed.split(' ').filter(Boolean);
-};
-
-export const untilPodsAreNew = (name: string): Promise<true> =>
-  until(`new pods of ${name}`, 10 * MINUTES, async () => {
-    const found = await imagesOf(name);
-    return (found.length > 0 && found.every((image) => image.endsWith(':next'))) || undefined;
-  });
-
-export const upgradeEnterprises = async (names: readonly string[], measurement: string): Promise<void> => {
-  const known = `--set-json=image.measurements={"sidecar:next":"${measurement}"}`;
-  for (const name of names)
-    await helmUpgrade('scs-enterprise', name, ...images('agent', 'vault', 'sidecar', 'executor'), known, '--wait');
-  await untilPodsAreNew('scs-vault');
+/** Asks one question after the other during `work`, and one more after it. None may fail. */
+export const whileAsking = async (ask: () => Promise<void>, work: () => Promise<unknown>): Promise<void> => {
+  const ended = new AbortController();
+  const keepAsking = async (): Promise<void> => {
+    while (!ended.signal.aborted) await ask();
+  };
+  await Promise.all([work().finally(() => ended.abort()), keepAsking()]);
+  await ask();
 };
