@@ -41,7 +41,7 @@ const withService = async <T>(namespace: string, name: string, port: number, wor
   return work(Number(address.split(':')[1])).finally(() => ended.abort());
 };
 
-/** Returns false until the Vault knows the account, which is from its first dividend on. */
+/** Returns false before the account's first dividend, and while the Vault limits its requests. */
 const fetchProofs = async (file: string): Promise<boolean> => {
   const path = '/v1/dividends';
   const seed = readFileSync(inGroup(`${KEYS}/actor.key`), 'utf8').trim();
@@ -49,7 +49,7 @@ const fetchProofs = async (file: string): Promise<boolean> => {
   const { status, text, json } = await withService('alder', 'vault-shoppers-rights', 443, (port) =>
     send(port, { path, headers: signed({ path }, { seed, vaultKey, nonce: randomUUID(), now: Date.now() }) }),
   );
-  if (status === 401) return false;
+  if (status === 401 || status === 429) return false;
   assert.equal(status, 200, text);
   writeFileSync(inGroup(file), JSON.stringify((json as { proofs: object }).proofs));
   return true;
