@@ -7,7 +7,7 @@ import { waysFrom, type Expression, type Table } from '@scs/protocol/sql';
 import { as, findOwn, fromItems } from '../postgres/syntax-tree.ts';
 import { withLinked } from '../algebra/linked-columns.ts';
 import { anyOf, ofColumn } from '../algebra/value-set.ts';
-import { and, booleanValue, column, isNotNull, onlyIf, TRUE, type Value } from '../algebra/value.ts';
+import { and, booleanValue, call, column, isNotNull, not, onlyIf, or, TRUE, type Value } from '../algebra/value.ts';
 import { notAlongLink, selectOf, tableOfValue, withoutPeople } from '../bind/links.ts';
 import { findBinding, selectList, translate, type Binding, type Context, type Scope } from '../bind/scope.ts';
 import { columnsOf, renamed } from '../bind/sources.ts';
@@ -140,7 +140,7 @@ export const selectedRows = (
   context: Context,
   naming: Naming = (columns) => columns,
 ): LinkedTable => {
-  // Rows that show their key are distinct already.
+  // Duplicates matter only in FROM, where `distinctRows` drops them.
   const { distinctClause, ...rest } = select;
   const picksRows = select.limitCount || select.limitOffset || distinctClause?.some((on) => Object.keys(on).length > 0);
   if (picksRows || !isPlainSelect(rest, context) || findOwn('FuncCall', select.targetList).some(({ over }) => over))
@@ -164,6 +164,34 @@ export const selectedRows = (
   return { bindings, refusal: from.refusal, follow };
 };
 
+const showsKey = ({ fromClause }: SelectStmt, values: readonly Value[], context: Context): boolean => {
+  const [item, second] = fromItems(fromClause);
+  const key = second || selectOf(item!, context) ? undefined : withoutPeople(fromClause, context)?.key;
+  return key?.every((name) => values.some(({ source }) => source?.name === name)) ?? false;
+};
+
+/** Among a bridge table's matches with equal values, only the first counts. */
+const distinctRows = (table: LinkedTable, select: SelectStmt, context: Context): LinkedTable => {
+  const follow: LinkedTable['follow'] = (scope, keys, choose) => {
+    const all = forEachMatch((chooseOwn) => table.follow(scope, keys, chooseOwn), select);
+    if (all.length === 0) return undefined;
+    const place = choose(all.length);
+    const own = all[place]!;
+    if (place === 0 || showsKey(select, own.values, context)) return own;
+    // All matches agree in the columns that they are joined on.
+    const open = [...table.bindings.keys()].filter(
+      (i) => !own.used.some(({ binding }) => binding === table.bindings[i]),
+    );
+    const repeats = all
+      .slice(0, place)
+      .map(({ matched, values }) =>
+        and(matched, ...open.map((i) => call('same', values[i]!.expression, own.values[i]!.expression))),
+      );
+    return { ...own, matched: and(own.matched, not(call('same', or(...repeats), TRUE))) };
+  };
+  return { ...table, follow };
+};
+
 /** The item must read only tables without people. */
 export const linkedTable = (item: Node, context: Context): LinkedTable => {
   if ('JoinExpr' in item) return joinedTables([item], undefined, context);
@@ -172,7 +200,10 @@ export const linkedTable = (item: Node, context: Context): LinkedTable => {
   const inner = selectOf(item, context);
   const naming: Naming = (columns) =>
     renamed(renamed(columns, inner?.names), alias?.colnames).map((one) => ({ ...one, table: name }));
-  if (inner) return selectedRows(inner.select, inner.context, naming);
+  if (inner) {
+    const rows = selectedRows(inner.select, inner.context, naming);
+    return inner.select.distinctClause ? distinctRows(rows, inner.select, inner.context) : rows;
+  }
   const table = withoutPeople([item], context)!;
   return {
     bindings: naming(columnsOf(table)),

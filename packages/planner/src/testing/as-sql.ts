@@ -15,7 +15,7 @@ import {
   type WindowFunction,
 } from '@scs/protocol/sql';
 import { valuesOf, type Facts } from '../algebra/facts.ts';
-import type { PersonRelation, RelationTree } from '../algebra/relation.ts';
+import { VAULT, type PersonRelation, type RelationTree } from '../algebra/relation.ts';
 import { anyOf } from '../algebra/value-set.ts';
 import { column, keyOf } from '../algebra/value.ts';
 
@@ -155,14 +155,20 @@ const boundSql = (offset: number | null, side: string): string => {
 };
 
 /** `stored` gives the query of a table's rows, and without a name that of all people. */
-export const relationSql = (relation: RelationTree, stored: (table?: string) => string): string => {
+export const relationSql = (
+  relation: RelationTree,
+  stored: (table?: string, columns?: readonly string[]) => string,
+): string => {
   const { operator, partial } = relation;
   const facts = inputTypes(relation);
   const [left, right] = relation.inputs.map((input) => `(${relationSql(input, stored)})`);
   const sql = (expression: Expression): string => expressionSql(expression, facts);
   const withSubject = (items: readonly string[]): string => ['subject', ...items].join();
   if (operator.op === 'anybody') return stored();
-  if (operator.op === 'scan') return stored(operator.table);
+  if (operator.op === 'scan') {
+    const rows = stored(operator.table, operator.columns);
+    return operator.columns.includes(VAULT) ? `SELECT *, 'a/main' AS ${VAULT} FROM (${rows})` : rows;
+  }
   if (operator.op === 'filter') return `SELECT * FROM ${left} WHERE ${sql(operator.where)}`;
   if (operator.op === 'project')
     return `SELECT ${withSubject(operator.columns.map(({ name, value }) => `${sql(value)} AS ${quoteIdentifier(name)}`))} FROM ${left}`;
