@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest';
-import { planned, postgres, refusal } from '../testing/few-rows.ts';
+import { expectRefusal, planned, postgres, refusal } from '../testing/few-rows.ts';
+import { afterFindings, bins } from '../testing/findings.ts';
 
 const CELLS = [
   { key0: 'tea', grouped0: 0, grouped1: 1, value0: 1, shown0: 30 },
@@ -49,3 +50,33 @@ test.each([
   ['SqlNamesPerson', 'bill FROM sale GROUP BY kind'],
   ['SqlTooManyCells', '1 FROM sale GROUP BY i, size, kind, grade, paid'],
 ])('%s: %s', (code, text) => expect(() => planned(`SELECT ${text}`)).toThrow(refusal(code)));
+
+// A join across Vaults searches no values, so each key needs its limits.
+test.each([
+  [
+    'GROUP BY ^x',
+    'SqlCellsUnknown',
+    'has fractions. Make it whole and bound it, as in CASE WHEN x IS NOT NULL THEN least(greatest(floor(x), 0), 10) END.',
+  ],
+  ['WHERE x BETWEEN 0 AND 1 GROUP BY ^x', 'SqlCellsUnknown', 'has fractions'],
+  ['WHERE n > 0 GROUP BY ^n', 'SqlCellsUnknown', 'as in least(x, 10).'],
+  ['WHERE n < 0 GROUP BY ^n', 'SqlCellsUnknown', 'as in greatest(x, 0).'],
+  ['GROUP BY ^n', 'SqlCellsUnknown', 'THEN least(greatest(x, 0), 10) END, or'],
+  ['WHERE n BETWEEN 1 AND 99999 GROUP BY ^n', 'SqlTooManyCells', 'possible values'],
+  ['GROUP BY ^vault', 'SqlCellsUnknown', 'FROM sale(vaults'],
+  ['GROUP BY ^at', 'SqlCellsUnknown', 'Timestamps are too many'],
+  ['WHERE n BETWEEN 1 AND 257 GROUP BY ^n, i, size', 'SqlTooManyCells', '257 x 8 x 4 = 8224 cells'],
+])('a join with %s gives %s', (rest, code, reason) =>
+  expectRefusal(`SELECT count(DISTINCT email) FROM sale ${rest}`, code, reason),
+);
+
+// A Task has 8192 numbers, and a cell takes two. Each other key counts with a cell for NULL.
+test.each([
+  ['n', 2000],
+  ['n, i', 453],
+  ['n, code', 339],
+  ['ROLLUP (n, i)', 370],
+  ['n, day', 62],
+])('GROUP BY %s has room for %i found values', (keys, room) =>
+  expect(() => afterFindings(`SELECT count(*) FROM sale GROUP BY ${keys}`, bins([30]))).toThrow(`the ${room} values`),
+);
