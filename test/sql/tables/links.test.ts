@@ -158,6 +158,8 @@ test.each([
   'SELECT kind, count(*) FROM (SELECT DISTINCT l_order, l_item FROM line) t JOIN item ON i_id = l_item GROUP BY 1',
   'SELECT sum(b) FROM (SELECT * FROM item, line WHERE i_id = l_item) t (a, b)',
   // A bridge table.
+  'SELECT count(*) FROM line JOIN (SELECT DISTINCT s_item FROM sold_in) s ON s_item = l_item',
+  'SELECT shelf, count(*) FROM line JOIN (SELECT DISTINCT s_item, shelf FROM sold_in) s ON s_item = l_item GROUP BY 1',
   'SELECT shelf, count(*), count(DISTINCT l_order), sum(units) FROM line JOIN sold_in ON s_item = l_item GROUP BY 1',
   `SELECT name, kind, count(*) FROM land, sold_in, item, line
      WHERE home = s_land AND s_item = i_id AND i_id = l_item AND note <> 'n12' GROUP BY 1, 2`,

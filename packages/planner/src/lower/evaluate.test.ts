@@ -10,6 +10,9 @@ test.each(
   to_char(at, 'YYYY') FROM sale WHERE at >= '2024-01-01' AND at < '2024-03-01'
   make_timestamp(2024, 1, 1, size::int - 1, 0, 0), make_date(2024, size::int, 1) FROM sale
   md5(code), gcd(n, 4) FROM sale WHERE code IN ('12') AND n BETWEEN 1 AND 127
+  to_char(day, 'Q'), to_char(day, 'MM'), to_char(day, 'IW') FROM sale WHERE day IN ('2023-01-04', '2023-12-31', '2024-01-01', '2024-02-29')
+  concat(day, size), array_position(ARRAY['ice', kind], 'tea'), concat(size, size::numeric) FROM sale WHERE day IN ('2024-01-31', '2024-02-01')
+  sind(size * 90), gcd(size, 2), initcap(kind) IS NULL, sign(size - 2.5) FROM sale
 `),
 )('as in PostgreSQL: %s', (text) => expectMeaning(`SELECT i, ${text}`));
 
@@ -21,3 +24,15 @@ test.each([
   ['SqlUnsupported', 'md5(code) FROM sale'],
   ['SqlNamesPerson', 'md5(bill) FROM sale'],
 ])('%s: %s', (code, text) => expect(() => lowered(`SELECT ${text}`)).toThrow(refusal(code)));
+
+test.each([
+  ['gcd(n, 4) FROM sale', "gcd() can't"],
+  ['n & 4 FROM sale', "& can't"],
+  ['generate_series(1, size) FROM sale', "generate_series() can't"],
+  [
+    'gcd(n, total) FROM sale JOIN invoice USING (bill) WHERE n BETWEEN 1 AND 127 AND total BETWEEN 1 AND 127',
+    "gcd() can't",
+  ],
+])('the refusal of %s names the operation', (text, advice) =>
+  expect(() => lowered(`SELECT ${text}`)).toThrow(refusal('SqlUnsupported', advice)),
+);

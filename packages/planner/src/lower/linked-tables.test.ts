@@ -11,9 +11,9 @@ test.each(
   * FROM stay LEFT JOIN ward x(k) ON beds = nights AND w = k
   * FROM stay LEFT JOIN ward x(k) ON w = k AND beds > 2 LEFT JOIN land USING (l)
   s, region FROM stay LEFT JOIN (land JOIN ward ON ward.l = land.l AND beds > 2) ON ward.w = stay.w
-  * FROM stay LEFT JOIN (SELECT DISTINCT w, name, coalesce(beds, 0) b, 1 one FROM ward WHERE l < 9) x USING (w)
+  s, x.* FROM stay LEFT JOIN (SELECT DISTINCT w, name, coalesce(beds, 0) b, 1 one FROM ward WHERE l < 9) x USING (w)
   * FROM stay JOIN (SELECT w, beds + 4 nights FROM ward) x USING (w, nights)
-  * FROM (WITH x(k, r) AS (SELECT w, region FROM ward, land WHERE ward.l = land.l) SELECT s, x.r FROM stay JOIN x ON k = w) q
+  q.* FROM (WITH x(k, r) AS (SELECT w, region FROM ward, land WHERE ward.l = land.l) SELECT s, x.r FROM stay JOIN x ON k = w) q
   k, c, name FROM (SELECT w k, count(*) c FROM stay WHERE s > 1 GROUP BY subject, w) g JOIN ward ON w = k
   a.s, b.s, name FROM stay a LEFT JOIN stay b ON a.subject = b.subject AND a.s < b.s LEFT JOIN ward ON ward.w = b.w
   s, EXISTS (SELECT FROM ward WHERE w = stay.w AND beds >= nights), (SELECT beds + s FROM ward WHERE w = stay.w) FROM stay

@@ -12,6 +12,10 @@ test.each(
   EXISTS (SELECT FROM (VALUES ('12'), ('12')) v(code) WHERE code = s.code) FROM sale s
   (SELECT r + i FROM (VALUES (7, 2), (0, 9)) v(k, r) WHERE k = n AND r > i) FROM sale
   (SELECT n FROM (VALUES (1), (2)) v(n) WHERE n = 2) FROM sale
+  generate_series.* FROM sale JOIN generate_series(1, 3) ON generate_series = size
+  r FROM sale JOIN (VALUES (2.5, true), (2, false)) v(x, r) USING (x)
+  r FROM sale LEFT JOIN (VALUES (1, 1, 'a'), (2, 2, 'b'), (3, 2, 'c'), (3, 1, 'd'), (NULL, 3, 'e'), (5, NULL, 'f')) v(i, size, r) USING (i, size)
+  NOT EXISTS (SELECT FROM (VALUES (7, NULL), (0, 9)) v(k, r) WHERE k = n AND r > i) FROM sale
 `),
 )('as in PostgreSQL: %s', (text) => expectMeaning(`SELECT i, ${text}`));
 
@@ -21,6 +25,8 @@ test.each([
   ['SqlUnsupported', '1 FROM sale JOIN (VALUES (true), (false)) v(paid) USING (paid)'],
   ['SqlUnsupported', "1 FROM sale JOIN (VALUES (1, interval '1 day')) v(n) USING (n)"],
   ['SqlUnsupported', 'EXISTS (SELECT FROM (VALUES (7, 1), (7, 2)) v(k, r) WHERE k = n AND r > i) FROM sale'],
+  ['SqlTooLarge', '1 FROM sale JOIN generate_series(1, 9000) g ON g = n'],
+  ['SqlUnknownName', '1 FROM sale JOIN (VALUES (1), (2)) v(k) USING (n)'],
   ['SqlInvalid', '1 FROM sale JOIN (VALUES (1), (2)) v(code) USING (code)'],
   ['SqlInvalid', '(SELECT k, k FROM (VALUES (1)) v(k) WHERE k = n) FROM sale'],
 ])('%s: %s', (code, text) => expect(() => lowered(`SELECT ${text}`)).toThrow(refusal(code)));

@@ -5,7 +5,7 @@ import { translate } from '../bind/scope.ts';
 import type { Block } from '../model.ts';
 import { parseStatements } from '../parse/parse.ts';
 import { contextOf } from '../plan-report.ts';
-import { expressionSql, relationSql } from '../testing/as-sql.ts';
+import { expressionSql, relationSql, typesOf } from '../testing/as-sql.ts';
 import { catalogue, postgres, ROWS, stored } from '../testing/few-rows.ts';
 import { foundLabels, labelledKey } from './key-labels.ts';
 
@@ -14,7 +14,7 @@ const cellsOf = (sql: string) => postgres.query(`${ROWS} ${sql}`).rows;
 const answerTo = ({ groupings }: Block) => ({
   rows: groupings.map(({ relation, dimensions }) =>
     cellsOf(
-      `SELECT DISTINCT ${expressionSql(dimensions[0]!.value, relation.facts)} FROM (${relationSql(relation, stored)})`,
+      `SELECT DISTINCT ${expressionSql(dimensions[0]!.value, typesOf(relation))} FROM (${relationSql(relation, stored)})`,
     )
       .flat()
       .filter((bin) => dimensions[0]!.cells.includes(bin)),

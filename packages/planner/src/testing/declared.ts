@@ -9,7 +9,7 @@ import { postgres } from './few-rows.ts';
 export const declaredRow = (columns: string, row: string) => {
   const tables = tablesOf(withTableFile(`table: t\ncolumns: { ${columns} }`, 't.yaml', 'CatalogueInvalid'));
   return (list: string) => {
-    const { select, warnings = [] } = withDeclaredMeaning(
+    const { select, warnings } = withDeclaredMeaning(
       as('SelectStmt', postgres.parse(`SELECT ${list} FROM t`)[0]!.stmt)!,
       tables,
       postgres,

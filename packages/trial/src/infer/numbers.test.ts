@@ -53,3 +53,11 @@ test.each<[Counts | Counts[], object]>([
 ])('%j has the rule %j', (counts, rule) =>
   expect(asNumber(evidenceOf('x', counts))?.rule).toEqual({ from: 'x', ...rule }),
 );
+
+test.each([
+  ['icd icd10 dx dx12 diag diagnosis12 proc procedure12 item', 'values read-as-codes'],
+  ['dxa diagram process subitem', 'listedNumbers'],
+])('under the headings %s, the cells 4 and 4.0 give %s', (headings, outcome) => {
+  for (const heading of headings.split(' '))
+    expect(outcomeOf(asNumber(evidenceOf(heading, each(['4', '4.0'])))), heading).toBe(outcome);
+});

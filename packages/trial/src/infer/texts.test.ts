@@ -72,3 +72,13 @@ test.each([
     ),
   ).toBe(outcome),
 );
+
+test.each<[Counts, RegExp]>([
+  [{ 5: 90, '<0.5': 10, '65+': 10 }, /"<0.5" is no number; .* limit.*to: "0.5".*to: "65".*keepOthers: true/],
+  [{ 5: 90, aa: 10, bb: 10, cc: 10, dd: 10 }, /"aa" is no number; correct .*missing: \[ ?aa, bb, cc ?\]/],
+  [{ 5: 90, '<5': 10, 'a<5': 10 }, /correct such cells/],
+  [{ 5: 90, '<5a': 10 }, /correct such cells/],
+  [{ '2024-01-17': 90, ['x'.repeat(41)]: 10 }, /"x{40}" is no date; .*\[ ?x{40} ?\]/],
+])('the advice on the stray cells of %j', (counts, advice) =>
+  expect(asText(evidenceOf('x', counts)).notes[0]?.text).toMatch(advice),
+);

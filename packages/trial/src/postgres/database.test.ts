@@ -1,12 +1,16 @@
 /** A trial on a real PostgreSQL. The right values follow from how shop.sql makes its rows. */
 import { readFileSync } from 'node:fs';
-import { afterAll, expect, onTestFinished, test, vi } from 'vitest';
+import { afterAll, describe, expect, onTestFinished, test, vi } from 'vitest';
 import { tableFileText } from '@scs/client/tables';
 import { startPostgres } from '../../../../tools/cluster/postgres.ts';
 import { fileRecords, inferFromFolders, sourceAdvice, Trial, type FileOptions, type FileRecords } from '../index.ts';
 import { written } from '../testing/exports.ts';
+import { catalogueOf } from '../testing/tables.ts';
+import { Scratch } from '../files/scratch.ts';
+import { checkDatabase } from '../import/check-database.ts';
 import { addressOf } from './address.ts';
 import { connect } from './connect.ts';
+import { openDatabase } from './database.ts';
 import { Snapshot } from './snapshot.ts';
 
 const server = await startPostgres();
@@ -193,4 +197,192 @@ test.each([
     return JSON.stringify(rows);
   };
   expect(await version().catch(String)).toContain(outcome);
+});
+
+await admin.query("CREATE ROLE founder SUPERUSER LOGIN PASSWORD 'secret'");
+await admin.query('CREATE DATABASE city_clinic');
+const clinicUrl = (query: string, role = 'reader'): string =>
+  `postgresql://${role}:secret@127.0.0.1:${server.port}/city_clinic?${query}`;
+const founder = await connect(addressOf(clinicUrl('', 'founder'), {}), signal);
+await founder.query(readFileSync(new URL('../testing/clinic.sql', import.meta.url), 'utf8'));
+await founder.end();
+const scratch = await Scratch.open();
+afterAll(() => scratch[Symbol.dispose]());
+const clinic = (query: string, role?: string, wanted = '') =>
+  openDatabase(scratch, clinicUrl(query, role), { isWanted: (name) => name === wanted });
+
+describe('the tables of clinic.sql', () => {
+  test.each([
+    ['schema=public', '', 'badge chart patient visit', ['adult']],
+    ['schema=public', 'adult', 'adult badge chart patient visit', []],
+    ['schema=public', 'late_visit', 'badge chart late_visit patient visit', ['adult']],
+    ['tables=visit', 'only_visit', 'visit only_visit', []],
+    ['tables=visit,late_visit,adult', '', 'adult late_visit visit', []],
+    ['tables=patient', '', 'old_patient patient', []],
+    ['tables=patient&currentSchema=old', '', 'patient public_patient', []],
+    ['tables=old.patient', '', 'patient', []],
+    ['schema=shown', '', 'child', []],
+    ['schema=odd', '', 'c_csv', ['odd_a_b', 'odd_a_b']],
+  ])('%s, with %j wanted, reads %s', async (query, wanted, names, unread) => {
+    using site = await clinic(query, 'reader', wanted);
+    expect(site.tables.map(({ name }) => name).join(' ')).toBe(names);
+    expect(site.unread.map(({ path }) => path)).toEqual(unread.map((name) => `city-clinic/${name}`));
+  });
+
+  test.each([
+    ['schema=absent', 'TableUnclear', /schema=absent, .* has odd, public, shown, old\.$/],
+    ['schema=old&tables=visit', 'TableUnclear', /tables=visit, .* has patient\.$/],
+    ['schema=old', 'NoRecords', /city-clinic\/patient.*lacks SELECT/],
+    ['timezone=Nowhere', 'QueryFailed', /^Database city_clinic .*says: .*Nowhere/],
+  ])('%s gives %s', (query, code, message) =>
+    expect(clinic(query, 'nurse')).rejects.toMatchObject({ code, message: expect.stringMatching(message) }),
+  );
+
+  test('all that a role may not see is named', async () => {
+    using site = await clinic('tables=badge,chart,visit', 'nurse');
+    expect(site.tables.map(({ database }) => database.source.query)).toEqual([
+      'SELECT * FROM public.badge',
+      'SELECT patient_id FROM public.chart',
+    ]);
+    expect(site.tables.flatMap(({ database }) => database.foreignKeys)).toEqual([]);
+    expect(site.unread).toEqual([
+      { path: 'Part of city-clinic/badge', reason: expect.stringContaining('row security') },
+      { path: 'Part of city-clinic/chart', reason: expect.stringContaining('SELECT on secret') },
+      { path: 'city-clinic/visit', reason: expect.stringContaining('USAGE') },
+    ]);
+  });
+
+  test('keys are followed to their origin, and the commonest comes first', async () => {
+    using site = await clinic('schema=public');
+    expect(
+      site.tables.map(({ database: { primaryKey, referredKeys, origins } }) => [
+        primaryKey,
+        referredKeys,
+        Object.fromEntries(origins),
+      ]),
+    ).toEqual([
+      [[], [], { card: 'patient.card' }],
+      [['patient_id'], [['patient_id']], { patient_id: 'patient.id' }],
+      [['id'], [['id'], ['card']], { id: 'patient.id', card: 'patient.card' }],
+      [['id'], [], { chart: 'patient.id', payer: 'patient.id', earlier: 'visit.id' }],
+    ]);
+  });
+
+  test.each([
+    ['sslmode=prefer&timezone=Asia/Tokyo', 'verify-full', 'Asia/Tokyo'],
+    ['sslmode=require&timezone=Etc/UTC', 'require', 'UTC'],
+    ['sslmode=disable&timezone=ABC3', 'disable', 'UTC'],
+    ['sslmode=disable&timezone=+03:00', 'disable', 'UTC'],
+  ])('a second site with %s has sslMode %s, and the zone %s', async (query, sslMode, timeZone) => {
+    using site = await openDatabase(scratch, clinicUrl(`schema=old&${query}`), {
+      isWanted: () => false,
+      taken: ['city-clinic'],
+    });
+    const { source, session } = site.tables[0]!.database;
+    expect(site).toMatchObject({ owner: 'city-clinic-2', isAlone: false });
+    expect(source).toEqual({
+      host: '127.0.0.1',
+      port: server.port,
+      database: 'city_clinic',
+      secret: 'city-clinic-2-reader',
+      sslMode,
+      query: 'SELECT * FROM old.patient',
+    });
+    expect(session.timeZone).toBe(timeZone);
+    expect(session.relations.filter(({ relname }) => relname === 'patient')).toMatchObject([
+      { schema: 'old', name: 'patient' },
+      { schema: 'public', name: '' },
+    ]);
+  });
+});
+
+describe('a copy', async () => {
+  const site = await clinic('schema=old&timezone=Asia/Tokyo');
+  afterAll(() => site[Symbol.dispose]());
+  const { copy } = site.tables[0]!.database;
+
+  test.each([
+    ['true', 'BOOLEAN', 'true'],
+    ['1::int2', 'SMALLINT', '1'],
+    ['1::int4', 'INTEGER', '1'],
+    ['1::int8', 'BIGINT', '1'],
+    ["'NaN'::float4", 'FLOAT', 'nan'],
+    ['0.1::float8', 'DOUBLE', '0.1'],
+    ['1.5::numeric(38,2)', 'DECIMAL(38,2)', '1.50'],
+    ['1.5::numeric(39,2)', 'DOUBLE', '1.5'],
+    ["'NaN'::numeric", 'DOUBLE', null],
+    [`'"a"'::json`, 'VARCHAR', 'a'],
+    [`'"a"'::jsonb`, 'VARCHAR', 'a'],
+    ["'ab'::bytea", 'BLOB', 'ab'],
+    ['ARRAY[1]', 'VARCHAR[]', null],
+    ["interval '1 day'", 'INTERVAL', null],
+    ["time '10:00'", 'TIME', null],
+    ["date '0044-03-15 BC'", 'DATE', '-infinity'],
+    ["timestamp '2024-03-15 10:00'", 'TIMESTAMP', '2024-03-15 10:00:00'],
+  ])('of %s has the type %s and the value %s', async (cell, type, value) => {
+    const { path, columns, settings } = await copy(`SELECT ${cell} AS x; `);
+    expect(await scratch.sql.rows(`SELECT typeof(x) AS type, x::VARCHAR AS value FROM '${path}'`)).toEqual([
+      { type, value },
+    ]);
+    expect(columns.get('x')).toEqual({ declared: expect.objectContaining({ hasNonFinite: cell.includes('NaN') }) });
+    expect(settings).toEqual({ verbatim: true });
+  });
+
+  test('has all batches of rows, and the zone of their instants', async () => {
+    const { path, settings } = await copy('SELECT i, to_timestamp(i) AS x FROM generate_series(1, 5001) i -- all');
+    expect(await scratch.sql.countRows(`'${path}' WHERE epoch(x) = i`)).toBe(5001n);
+    expect(settings).toEqual({ verbatim: true, timeZone: 'Asia/Tokyo' });
+  });
+
+  test.each([
+    ['SELECT 1 AS x, 2 AS "X"', 'ColumnTwice'],
+    ['SELECT absent', 'QueryFailed'],
+  ])('of %s gives %s', (query, code) => expect(copy(query)).rejects.toMatchObject({ code }));
+});
+
+describe('table check', () => {
+  const catalogue = catalogueOf(
+    ...['eu.care.adult', 'old.patient', 'guest'].map((name) => `table: ${name}\ncolumns: { age: integer }`),
+  );
+  const checked = async (choice: string, domains: string[], query?: string) => {
+    const lines: string[] = [];
+    const say = (line: string) => void lines.push(line);
+    const file = { path: clinicUrl(choice), encoding: undefined, say, progress: say, signal };
+    const checks = domains.map((domain) => ({ domain, mapping: undefined }));
+    const refusal = await checkDatabase(file, catalogue, checks, query).catch((cause: unknown) => cause);
+    return { refusal, said: lines.join('\n'), notes: lines.filter((line) => /^(Checking|Note:) /.test(line)) };
+  };
+
+  test.each([
+    ['schema=public', 'eu.care.adult', undefined, 'city-clinic/adult'],
+    ['tables=adult', 'guest', undefined, 'city-clinic/adult'],
+    ['tables=badge,chart', 'guest', 'TABLE adult', 'the query of guest'],
+  ])('with %s, %s and the query %s checks %s', async (choice, domain, query, name) => {
+    const { refusal, said, notes } = await checked(choice, [domain], query);
+    expect({ refusal, notes }).toEqual({ refusal: undefined, notes: [`Checking ${name}.`] });
+    for (const part of [query ?? 'SELECT * FROM public.adult', 'verbatim: true', 'secret generic city-clinic-reader'])
+      expect(said).toContain(part);
+  });
+
+  test.each([
+    ['tables=adult,badge', ['guest'], 'for guest. It has adult, badge.'],
+    ['schema=odd', ['guest'], 'odd_a_b'],
+    ['tables=adult', ['guest', 'old.patient'], 'for guest, old.patient.'],
+  ])('with %s, no table is taken for %j', async (choice, domains, message) =>
+    expect((await checked(choice, domains)).refusal).toMatchObject({
+      code: 'TableUnclear',
+      message: expect.stringContaining(message),
+    }),
+  );
+
+  test('goes on after a refusal, and names what it has not checked', async () => {
+    const { refusal, notes } = await checked('schema=public,old,shown', ['old.patient', 'eu.care.adult', 'guest']);
+    expect(refusal).toMatchObject({ message: expect.stringMatching(/^city-clinic\/old_patient: /) });
+    expect(notes).toEqual([
+      'Checking city-clinic/old_patient.',
+      'Checking city-clinic/adult.',
+      expect.stringContaining('city-clinic/child'),
+      expect.stringContaining('no table for guest.'),
+    ]);
+  });
 });

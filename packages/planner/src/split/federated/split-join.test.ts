@@ -36,6 +36,18 @@ test.each(
   sum(t * 0.5), sum(round(-t)), sum(t + wave), count(*) FILTER (WHERE t > 0.3) FROM contact JOIN (SELECT email, sum(x) t FROM sale GROUP BY 1) s USING (email)
   sum(CASE WHEN t >= 3.5 THEN 1 ELSE t END), sum(round(t)), sum(t * 10) FROM contact JOIN (SELECT email, max(x) t FROM sale GROUP BY 1) s USING (email)
   sum(t) FROM contact JOIN (SELECT email, max(n) t FROM sale GROUP BY email, bill) s USING (email)
+  count(*) FILTER (WHERE t = 3.5), count(*) FILTER (WHERE t <> 3.5), count(*) FILTER (WHERE t < wave), count(*) FILTER (WHERE t <= 0.25), count(t) FROM contact JOIN (SELECT email, max(x) t, count(x) k FROM sale GROUP BY 1) s USING (email)
+  sum(t * 100), sum(t * 1000), sum(t * 105), sum(t * 210), sum(t * t), sum(round(t * 100)), sum(k) FROM contact JOIN (SELECT email, max(x) t, count(x) k FROM sale GROUP BY 1) s USING (email) WHERE t + 0.125 > wave
+  sum(CASE WHEN wave = 1 THEN t WHEN wave = 2 THEN 0.5 ELSE 7 END), sum(t * 0.0001) FROM contact JOIN (SELECT email, max(x) t, count(x) k FROM sale GROUP BY 1) s USING (email)
+  count(*) FROM contact c LEFT JOIN (SELECT email, size, sum(x) t FROM sale GROUP BY 1, 2) s ON c.email = s.email AND t > wave
+  sum(m), sum(k) FROM (SELECT min(x) m, count(x) k FROM contact JOIN sale USING (email) GROUP BY email) p WHERE m < 0.5
+  count(DISTINCT bill), sum(i) FROM (SELECT DISTINCT email FROM contact) c LEFT JOIN sale USING (email)
+  sum(CASE WHEN wave = size THEN 1 WHEN wave < size THEN 10 ELSE 100 END), count(nullif(wave, size)) FROM contact LEFT JOIN sale USING (email)
+  sum(i) FROM sale s, LATERAL (SELECT wave FROM contact WHERE email = s.email ORDER BY wave LIMIT 1) c WHERE wave > 1
+  sum(i), count(one) FROM sale s LEFT JOIN LATERAL (SELECT 1 one FROM contact WHERE email = s.email AND wave = size LIMIT 1) c ON true
+  count(*) FROM contact JOIN sale USING (email) WHERE extract(month FROM day) = wave
+  count(*) FROM contact JOIN sale USING (email) WHERE day + wave::int > date_trunc('month', day)::date + 30
+  sum(r) FROM contact JOIN (SELECT a.email, count(*) r FROM sale a JOIN sale b USING (bill) GROUP BY 1) s USING (email)
 `),
 )('slices and joiner together answer as PostgreSQL: %s', (text) => {
   const {
