@@ -35,7 +35,7 @@ const reasonForLegacy = (newest: TrainingQuote, legacy: TrainingQuote): string |
   return isCheapEnough ? `the weighted one costs ${formatSym(newest.cost.price)} SYM, above your limit` : undefined;
 };
 
-const withOlderMethod = (quote: TrainingQuote, text: string): TrainingQuote => {
+const withMethodWarning = (quote: TrainingQuote, text: string): TrainingQuote => {
   const warning = noteOf('older-method', text);
   const planned = { ...quote.planned, warnings: [...quote.planned.warnings, warning] };
   return { ...quote, planned, warnings: [...quote.warnings, warning] };
@@ -53,18 +53,38 @@ export const quoteOfRevision = async (
   const revised = await quoteOf(fit);
   const { lacksApproval } = revised.quoteContext;
   if (fit.revision === undefined || revised.storedIn !== undefined || !(mayBeStored || lacksApproval)) return revised;
-  const earlier = await quoteOf(withoutRevision(fit));
-  const lack = "This fit does not measure each term's bias";
-  if (earlier.storedIn !== undefined)
-    return withOlderMethod(earlier, `${lack}, because it is stored. --fresh fits again.`);
-  if (missingApprovals(earlier) >= missingApprovals(revised)) return revised;
-  return withOlderMethod(
-    earlier,
-    `${lack}, because its approval lacks those sums. Ask the owners to replace the approval.`,
+  const unrevised = await quoteOf(withoutRevision(fit));
+  const drawback = "This fit does not measure each term's bias";
+  if (unrevised.storedIn !== undefined)
+    return withMethodWarning(unrevised, `${drawback}, because it is stored. --fresh fits again.`);
+  if (missingApprovals(unrevised) >= missingApprovals(revised)) return revised;
+  return withMethodWarning(
+    unrevised,
+    `${drawback}, because its approval lacks those sums. Ask the owners to replace the approval.`,
   );
 };
 
-/** Chooses the method too. Pays nothing. Throws ScsError. */
+/** Keeps the newest quote, unless there is a reason for the legacy method. */
+const newestOrLegacy = async (
+  newest: TrainingQuote,
+  quoteLegacy: () => Promise<TrainingQuote>,
+): Promise<TrainingQuote> => {
+  if (!newest.planned.fit.method || newest.storedIn !== undefined) return newest;
+  const legacy = await quoteLegacy();
+  const reason = reasonForLegacy(newest, legacy);
+  if (reason === undefined) return newest;
+  return withMethodWarning(legacy, `This fit has the older method, which needs narrow ranges, because ${reason}.`);
+};
+
+/**
+ * Quotes a fit, and chooses its method. The methods are, from the newest:
+ * 1. weighted in revision 2, whose further sums measure each term's bias;
+ * 2. weighted without a revision;
+ * 3. legacy, which not every fit can use.
+ *
+ * It takes the newest that the group has, unless `quoteOfRevision` or `reasonForLegacy` prefers an
+ * older one. Pays nothing. Throws ScsError.
+ */
 export const quoteInGroup = async (
   rows: PlannedRows,
   options: FitOptions,
@@ -90,9 +110,9 @@ export const quoteInGroup = async (
     return storedIn === undefined ? quote : { ...quote, storedIn, obstacle: undefined, warnings: planned.warnings };
   };
 
-  const older = withLegacyMethod(options);
+  const legacyFit = withLegacyMethod(options);
   if (!group.hasWeightedFits) {
-    if (older) return quoteOf(older);
+    if (legacyFit) return quoteOf(legacyFit);
     throw new UsageError(
       `Poisson models, formulas, risks and a linear model's rounds need version ${INTRODUCED_IN.weightedFits} of the protocol, which this group has not begun.`,
     );
@@ -104,11 +124,7 @@ export const quoteInGroup = async (
     quoteOf,
     mayBeStored,
   );
-  if (!older || !newest.planned.fit.method || newest.storedIn !== undefined) return newest;
-  const legacy = await quoteOf(older);
-  const reason = reasonForLegacy(newest, legacy);
-  if (reason === undefined) return newest;
-  return withOlderMethod(legacy, `This fit has the older method, which needs narrow ranges, because ${reason}.`);
+  return legacyFit ? newestOrLegacy(newest, () => quoteOf(legacyFit)) : newest;
 };
 
 /** `onCreate` is called if a Task was created, or may have been. Throws ScsError. */
