@@ -38,7 +38,8 @@ export const startSuperset = async (ending: AsyncDisposableStack): Promise<strin
   assert.match(version, /^Python 3\.1[12]\./, `Superset's packages need Python 3.11 or 3.12, and this is ${version}.`);
   const lock = readFileSync(join(import.meta.dirname, 'superset.lock'), 'utf8');
   const packages = await installPythonPackages('--no-deps', ...lock.split('\n').filter((line) => /^\w/.test(line)));
-  const [home, port] = [ending.use(mkdtempDisposableSync(join(tmpdir(), 'scs-superset-'))).path, await freePort()];
+  const home = ending.use(mkdtempDisposableSync(join(tmpdir(), 'scs-superset-'))).path;
+  const port = await freePort();
   const env = {
     PATH: process.env['PATH'],
     HOME: home,

@@ -55,7 +55,8 @@ const reading = (): ClusterTime => {
   const daemons = new Map(recordedProcesses(folder).map(({ pid, name }) => [pid, name]));
   const time = new Map<Program, number>();
   for (const pid of readdirSync('/proc').map(Number).filter(Number.isInteger)) {
-    const [program, stat] = [programOf(pid, folder, daemons), fileOf(pid, 'stat')];
+    const program = programOf(pid, folder, daemons);
+    const stat = fileOf(pid, 'stat');
     if (!program || stat === '') continue;
     const { ownMs, childrenMs } = statOf(stat);
     time.set(program, (time.get(program) ?? 0) + ownMs + childrenMs);
@@ -65,7 +66,8 @@ const reading = (): ClusterTime => {
 
 /** Returns the elapsed milliseconds of `work`, and the cluster's CPU time meanwhile. */
 export const clusterTimeOf = async (work: () => Promise<unknown>): Promise<{ ms: number; time: ClusterTime }> => {
-  const [before, start] = [reading(), Date.now()];
+  const before = reading();
+  const start = Date.now();
   await work();
   const ms = Date.now() - start;
   return { ms, time: new Map([...reading()].map(([program, after]) => [program, after - (before.get(program) ?? 0)])) };

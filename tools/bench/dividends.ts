@@ -93,7 +93,8 @@ export const dividends = async (producers: number): Promise<BenchReport> => {
   const { masters, pot } = mastersWithPot(store.vault);
   const group = { masters, genesis: aGenesis(), genesisDigest: '00'.repeat(32) };
   const vault = new Dividends({ ...group, store, manifest: { sizeBand: 3 }, log: silent });
-  const [journalBefore, pauses] = [bytesIn(join(folder, 'copy')), monitorEventLoopDelay()];
+  const journalBefore = bytesIn(join(folder, 'copy'));
+  const pauses = monitorEventLoopDelay();
   pauses.enable();
   const epoch = await step('the epoch', () => measureTiming(() => vault.runOnce()));
   pauses.disable();

@@ -92,7 +92,8 @@ const startsOfSql = async (count: number) => {
   const none = await typical();
   await step(`${digits(count)} copies`, () => addHistory(system, count));
   const first = await once();
-  let [before, left] = [Infinity, await unlabelled()];
+  let before = Infinity;
+  let left = await unlabelled();
   while (left < before) {
     await step(`a question beside ${left} Tasks without a label`, once);
     [before, left] = [left, await unlabelled()];

@@ -201,7 +201,8 @@ export const latency = async (quick: boolean, attach: boolean): Promise<BenchRep
     const opened = tasks.map(({ openedMs }) => openedMs);
     const kubectl = await kubectlOf(stage.kubeconfig);
     for (let i = 0; i < JOBS; i++) await kubectl('delete', 'job', '-n', 'default', `bench-${mark}-${i}`);
-    const [task, job] = [median(tasks.map(({ ms }) => ms)), median(jobs)];
+    const task = median(tasks.map(({ ms }) => ms));
+    const job = median(jobs);
     const spread = (values: readonly number[]): string =>
       `${digits(Math.min(...values) / 1000)} to ${seconds(Math.max(...values))}`;
     return {

@@ -10,7 +10,8 @@ import { step } from '../scripts/host/progress.ts';
 import { digits } from './figures.ts';
 import type { BenchReport } from './report.ts';
 
-const [PAYER, PERSON] = [testKey('payer').address, testKey('person').address];
+const PAYER = testKey('payer').address;
+const PERSON = testKey('person').address;
 const POT = 10n ** 9n;
 const votes = { generation: 0, height: 1, masters: [0, 1] };
 /** A unit of gas has a million internal units, and costs 100 octas at the lowest price. */
@@ -34,7 +35,9 @@ export const payouts = async (): Promise<BenchReport> => {
     batch: { number: 1n, epoch: 1n, tasksRoot: digestOf('tasks'), taskCount: 1n, ...transfers },
   });
 
-  const [count, index, amount] = [leavesUnderRoot(DEFAULT_ECONOMY), 777_776, 100n];
+  const count = leavesUnderRoot(DEFAULT_ECONOMY);
+  const index = 777_776;
+  const amount = 100n;
   const path = Array.from({ length: Math.log2(Number(count)) }, (_, level) => fromHex(digestOf(`sibling ${level}`)));
   const root = hex(rootFromPath(index, Number(count), dividendLeaf({ account: PERSON, amount }), path)!);
   let number = 0n;

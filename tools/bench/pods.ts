@@ -27,7 +27,8 @@ interface Run {
 /** The Vault opens no slice until all processes wait, and stores no output, so the task stays. */
 const runWith = async (vault: ServingVault, task: string, count: number): Promise<Run> => {
   const { store } = vault.context;
-  const [refresh, start] = [store.refresh.bind(store), Promise.withResolvers<void>()];
+  const refresh = store.refresh.bind(store);
+  const start = Promise.withResolvers<void>();
   let waiting = 0;
   store.refresh = (...given) => (waiting++, start.promise.then(() => refresh(...given)));
   const offered = Promise.withResolvers<Uint8Array>();

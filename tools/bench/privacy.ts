@@ -134,7 +134,8 @@ export const privacy = async (quick: boolean): Promise<BenchReport> => {
   const count = quick ? 10_000 : 100_000;
   const baseline = await theirs(count);
   const rows = mechanisms.map((mechanism, i) => {
-    const [own, other] = [ours(mechanism, count), baseline[i]!];
+    const own = ours(mechanism, count);
+    const other = baseline[i]!;
     return [
       `${mechanism.kind}, scale ${mechanism.scale}`,
       perSecond(count, own.ms),

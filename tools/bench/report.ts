@@ -31,8 +31,10 @@ export const plain = (report: BenchReport): string =>
   [`\n${report.name}`, ...report.work, ...report.tables.map((table) => `\n${plainTable(table)}`)].join('\n');
 
 const spanOf = (page: string, name: string): readonly [number, number] => {
-  const [begin, end] = [`<!-- figures: ${name} -->\n`, `<!-- end: ${name} -->`];
-  const [from, to] = [page.indexOf(begin), page.indexOf(end)];
+  const begin = `<!-- figures: ${name} -->\n`;
+  const end = `<!-- end: ${name} -->`;
+  const from = page.indexOf(begin);
+  const to = page.indexOf(end);
   if (from < 0 || to < from) throw new Error(`The page of benchmarks lacks the lines ${begin.trim()} and ${end}`);
   return [from + begin.length, to];
 };

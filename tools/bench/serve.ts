@@ -46,7 +46,8 @@ export const serve = async (quick: boolean): Promise<BenchReport> => {
   const server = ending.use(await servePlugin(system, '--cap', '100', '--budget', TERMS.budget));
   const clients = await Promise.all(Array.from({ length: CONNECTIONS }, () => connectTo(ending, server.url)));
   for (const one of clients) await one.query(`SET scs.bound = '${TERMS.bound}'`);
-  const [client, other] = [clients[0]!, clients[1]!];
+  const client = clients[0]!;
+  const other = clients[1]!;
   // The first Task of a system is slower than all others.
   await client.query(`${BUYERS}; SET scs.fresh = on`);
   const fresh: { served: number[]; bare: number[] } = { served: [], bare: [] };

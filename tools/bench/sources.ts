@@ -69,7 +69,8 @@ export const sources = async (rows: number): Promise<BenchReport> => {
       return [what, milliseconds(ms), milliseconds(copyMs), milliseconds(bareMs), times(ms, bareMs)];
     };
   };
-  const [whole, followed] = [await aVault('whole'), await aVault('followed', 'changed')];
+  const whole = await aVault('whole');
+  const followed = await aVault('followed', 'changed');
   const all = await bare(QUERY);
   const measured = [await whole('all rows, without a key', all), await followed('all rows, with cursor and key', all)];
   await admin.query(salesSql(rows, rows / 10));

@@ -11,7 +11,8 @@ import { aFolder, settingsWith } from './testing/surroundings.ts';
 
 test('a failed request for the policy does not bring back that of the genesis', async () => {
   using folder = mkdtempDisposableSync(join(tmpdir(), 'scs-session-'));
-  const [file, genesis] = [join(folder.path, 'genesis.bin'), aGenesis()];
+  const file = join(folder.path, 'genesis.bin');
+  const genesis = aGenesis();
   writeFileSync(file, encodeGenesis(genesis));
   let time = 0;
   const settings: Settings = {
@@ -32,7 +33,8 @@ test('a failed request for the policy does not bring back that of the genesis', 
 const readings = (...outcomes: (boolean | Error)[]) => {
   const genesis = aGenesis();
   const settings = settingsWith({ genesis: join(aFolder({ genesis: encodeGenesis(genesis) }), 'genesis') });
-  let [time, version] = [0, 0];
+  let time = 0;
+  let version = 0;
   const rules = async ({ err }: Settings) => {
     const isCurrent = outcomes[version++]!;
     err(`reading ${version}`);

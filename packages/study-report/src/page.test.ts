@@ -123,11 +123,9 @@ test.each([
 });
 
 test('each warning stands once: with its finding, above all results, or with its table', () => {
-  const [all, some, ratio] = [
-    noteOf('incomplete-result', 'All.'),
-    noteOf('cells-suppressed', 'Some.'),
-    noteOf('no-ratio', 'Ratio.'),
-  ];
+  const all = noteOf('incomplete-result', 'All.');
+  const some = noteOf('cells-suppressed', 'Some.');
+  const ratio = noteOf('no-ratio', 'Ratio.');
   const findings = {
     subject: 'It',
     measure: 'm',

@@ -28,7 +28,8 @@ export class Party implements Disposable {
   }
 
   static async at(site: Site, release: string, home: string): Promise<Party> {
-    const [bin, copy] = [join(home, 'tools'), join(home, 'release')];
+    const bin = join(home, 'tools');
+    const copy = join(home, 'release');
     mkdirSync(bin, { recursive: true });
     await run('cp', ['--recursive', '--symbolic-link', release, copy]);
     symlinkSync(await ensureKubectl(), join(bin, 'kubectl'));

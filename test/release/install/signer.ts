@@ -94,7 +94,9 @@ kubectl -n questions get secret sexes-result -o jsonpath='{.data.result\\.csv}' 
 
 export const trySigner = (release: string, folder: string): Promise<void> =>
   onTwoSites(release, folder, 'small', async ({ outside, inside }) => {
-    const [operator, alder, institute] = [await outside('operator'), await outside('alder'), await inside('institute')];
+    const operator = await outside('operator');
+    const alder = await outside('alder');
+    const institute = await inside('institute');
     await Promise.all([operator, alder, institute].map(unpackPlugin));
     await denyByDefault(operator, 'scs', 'alder');
     await Promise.all([found(operator), copyImages(institute, 'scs-signer')]);

@@ -87,7 +87,8 @@ const sandboxed = (numbers: Int32Array): number => {
 };
 
 const underWasmtime = async (folder: string, numbers: Int32Array): Promise<Measured> => {
-  const [module, records] = [join(folder, 'rule.wasm'), join(folder, 'records')];
+  const module = join(folder, 'rule.wasm');
+  const records = join(folder, 'records');
   await Promise.all([writeFile(module, MODULE), writeFile(records, numbers)]);
   const command = [
     `PYTHONPATH=${await installPythonPackages(WASMTIME)}`,

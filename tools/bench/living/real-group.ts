@@ -84,7 +84,8 @@ export const startRealGroup = async (store: VaultStore, folder: string): Promise
     await Promise.race([vault.released(task), pod.failed]);
     const wallMs = performance.now() - begun;
     const vaultMs = processorMs() - watchingMs - vaultIdleMs;
-    const [sidecar, executor] = [usages[0]!, usages[1]!];
+    const sidecar = usages[0]!;
+    const executor = usages[1]!;
     const enclaveMs = sidecar.processor + executor.processor - idleMs;
     const executorMs = executor.processor - executorIdleMs;
     return {

@@ -69,13 +69,12 @@ export class Shop {
 
   /** Imports files until the Vault has so many records. Returns the time of the imports alone. */
   async fill(records: number): Promise<{ readonly ofRecords: Timing; readonly ofConsents: Timing }> {
-    let [ofRecords, ofConsents] = [NOTHING, NOTHING];
+    let ofRecords = NOTHING;
+    let ofConsents = NOTHING;
     while (this.#records < records) {
       const count = Math.min(MAX_RECORDS_PER_FILE, records - this.#records);
-      const [first, households] = [
-        (this.#records / RECORDS_PER_HOUSEHOLD) % MAX_HOUSEHOLDS,
-        count / RECORDS_PER_HOUSEHOLD,
-      ];
+      const first = (this.#records / RECORDS_PER_HOUSEHOLD) % MAX_HOUSEHOLDS;
+      const households = count / RECORDS_PER_HOUSEHOLD;
       ofRecords = plus(ofRecords, await this.#importRecords(count, `${first} + i * 7919 % ${households}`));
       if (this.households < MAX_HOUSEHOLDS) {
         ofConsents = plus(ofConsents, await this.grant('marketing', first, households));

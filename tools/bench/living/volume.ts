@@ -10,7 +10,8 @@ import { commitmentsOf } from '@scs/vault/internal/store/tasks/commitments.ts';
 import { DOMAIN } from '@scs/vault/testing/a-store.ts';
 import { ATTRIBUTES, bytesBelow, COLUMNS, Shop } from './shop.ts';
 
-const [records, tasks] = [Number(process.argv[2]), Number(process.argv[3])];
+const records = Number(process.argv[2]);
+const tasks = Number(process.argv[3]);
 const DAY_MS = 86_400_000;
 const SALES_PER_TASK = 100;
 const TASKS_PER_ERASURE = 50;

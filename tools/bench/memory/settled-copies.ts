@@ -43,10 +43,8 @@ export const copyingRules: Rules = {
     for (const [i, uid] of tasks.entries()) {
       draft.put('task', uid, { ...original, uid, name: uid, history, batch: height });
       draft.putRaw(envelopeKey(uid), Uint8Array.from(world.state.map.get(envelopeKey(original.uid))!));
-      const [nonce, expiry] = [
-        `${original.spec.submitter}/${uid}`,
-        original.finalDeadline + (Number(height) * BATCH + i) * SLOT_MS,
-      ];
+      const nonce = `${original.spec.submitter}/${uid}`;
+      const expiry = original.finalDeadline + (Number(height) * BATCH + i) * SLOT_MS;
       draft.put('nonce', nonce, { expiry });
       addDue(draft, expiry, `nonce/${nonce}`);
     }

@@ -45,7 +45,8 @@ export interface YearsSample {
 const [folder = '', retained = '', ...counts] = process.argv.slice(2);
 const BATCH = 100;
 /** Each batch takes this long, and has an epoch of its own every so many. */
-const [BATCH_MS, BATCHES_PER_EPOCH] = [3_600_000, 10];
+const BATCH_MS = 3_600_000;
+const BATCHES_PER_EPOCH = 10;
 const retentionMs = Math.ceil(Number(retained) / BATCH) * BATCH_MS;
 const world = World.ready(aGenesis({ policy: { ...aPolicy(), epoch: { ...aPolicy().epoch, retentionMs } } }));
 const first = world.runTo(world.submit(aTask().named('first')), 'completed');

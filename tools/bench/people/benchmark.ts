@@ -71,7 +71,9 @@ const startVault = async (people: number, cleanup: AsyncDisposableStack) => {
 type Vault = Awaited<ReturnType<typeof startVault>>;
 
 const oneRound = async ({ visit, steps }: Vault) => {
-  const [person, leaver, revoker] = [await visit(), await visit(), await visit()];
+  const person = await visit();
+  const leaver = await visit();
+  const revoker = await visit();
   const cpuMs = async (work: () => Promise<unknown>) => (await measureTiming(work)).processorMs;
   const acts: Record<(typeof ACTS)[number], number> = {
     'a first load of the page': await cpuMs(person.load),
@@ -95,7 +97,8 @@ const failedVisits = async ({ visit }: Vault): Promise<string> => {
 
 export const people = async (few: number, many: number, runs: number): Promise<BenchReport> => {
   await using cleanup = new AsyncDisposableStack();
-  const [small, large] = [await startVault(few, cleanup), await startVault(many, cleanup)];
+  const small = await startVault(few, cleanup);
+  const large = await startVault(many, cleanup);
   const rounds: { readonly small: Round; readonly large: Round }[] = [];
   await step(`${runs} rounds of requests`, async () => {
     for (let i = 0; i < runs; i++) rounds.push({ small: await oneRound(small), large: await oneRound(large) });

@@ -13,7 +13,8 @@ const YEAR_MS = 365 * 86_400_000;
 export const nameOf = (person: number): string => `person-${person}`;
 
 const statementsFor = (people: number, range: string, task: Record<string, unknown>): readonly string[] => {
-  const [account, name] = [`i + ${FIRST_ACCOUNT}`, "'person-' || i"];
+  const account = `i + ${FIRST_ACCOUNT}`;
+  const name = "'person-' || i";
   // Receipts come in no order of people, so a search for one person can skip nothing.
   const owner = `i * 104729 % ${people} + ${FIRST_ACCOUNT}`;
   const ageMs = `((${people} - i) * ${Math.floor(YEAR_MS / people)})`;

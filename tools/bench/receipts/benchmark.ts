@@ -67,7 +67,8 @@ const figuresOf = (set: readonly LabelledReceipt[], seen: readonly OcrOutput[]):
     truths: (of: LabelledReceipt) => readonly (string | number)[],
   ) =>
     set.flatMap((labelled, i) => {
-      const [found, labels] = [readings[i]?.[name], truths(labelled).map(String).map(letters).filter(Boolean)];
+      const found = readings[i]?.[name];
+      const labels = truths(labelled).map(String).map(letters).filter(Boolean);
       return labels.length === 0
         ? []
         : [
@@ -77,7 +78,8 @@ const figuresOf = (set: readonly LabelledReceipt[], seen: readonly OcrOutput[]):
             },
           ];
     });
-  const [dates, totals] = [marks('date', (of) => of.dates), marks('total', (of) => of.totals)];
+  const dates = marks('date', (of) => of.dates);
+  const totals = marks('total', (of) => of.totals);
   const share = (some: typeof dates): string => percent(some.filter(({ right }) => right).length, some.length);
   const sure = [...dates, ...totals].filter((mark) => mark.sure);
   const priced = set.flatMap(({ prices }, i) =>

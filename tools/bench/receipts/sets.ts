@@ -25,7 +25,8 @@ export const syntheticReceipts = async (count: number, photo: boolean): Promise<
   const all: LabelledReceipt[] = [];
   for (let i = 0; i < count; i++) {
     const seed = 1000 + (photo ? count : 0) + i;
-    const [{ bytes, truth }, file] = [await aReceiptPicture(seed, photo), join(folder, `${seed}.jpg`)];
+    const { bytes, truth } = await aReceiptPicture(seed, photo);
+    const file = join(folder, `${seed}.jpg`);
     writeFileSync(file, bytes);
     all.push({
       file,

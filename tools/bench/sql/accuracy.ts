@@ -34,7 +34,8 @@ interface Question {
   readonly where: string;
 }
 
-const [WEEK, MONTH] = ["date_trunc('week', purchase_day)", "date_trunc('month', purchase_day)"];
+const WEEK = "date_trunc('week', purchase_day)";
+const MONTH = "date_trunc('month', purchase_day)";
 const YEAR = "purchase_day BETWEEN '2017-01-02' AND '2017-12-31'";
 const COFFEE = `category = 'COFFEE' AND ${YEAR}`;
 const QUESTIONS: readonly Question[] = [

@@ -41,7 +41,8 @@ export const sqlReport = async (quick: boolean, attach: boolean): Promise<BenchR
           await timed(twenty, `twenty-${mark}-${run}`),
         ]),
       );
-    const [one, all] = [median(samples.map(([ms]) => ms)), median(samples.map(([, ms]) => ms))];
+    const one = median(samples.map(([ms]) => ms));
+    const all = median(samples.map(([, ms]) => ms));
     return {
       name: 'sql-report',
       work: [

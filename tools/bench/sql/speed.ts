@@ -136,7 +136,8 @@ const measure = async (
   data: Purchases,
   ranges: readonly PlanInputs[],
 ): Promise<Timing> => {
-  const [{ sql }, grouping] = [recipes()[question - 1]!, GROUPINGS[question - 1]!];
+  const { sql } = recipes()[question - 1]!;
+  const grouping = GROUPINGS[question - 1]!;
   const samples: Omit<Timing, 'label'>[] = [];
   for (let run = 0; run < runs; run++)
     samples.push({

@@ -73,10 +73,8 @@ export const makeBenchGroup = async (folder: string, shape: GroupShape = {}): Pr
   const { genesis, identities: tls } = await certify({ ...bare, actors });
   const genesisFile = join(folder, 'genesis.bin');
   writeFileSync(genesisFile, encodeGenesis(genesis));
-  const [masterKeys, enterpriseKeys] = [
-    (i: number) => join(folder, `master-${i}`),
-    (name: string) => join(folder, `enterprise-${name}`),
-  ];
+  const masterKeys = (i: number) => join(folder, `master-${i}`);
+  const enterpriseKeys = (name: string) => join(folder, `enterprise-${name}`);
   for (const i of [0, 1, 2])
     writeKeys(masterKeys(i), tls.get(masterIdentity(i))!, {
       'durable.key': masterKey(i).seed,

@@ -161,7 +161,8 @@ const followPods = (base: BenchCluster, enterprise: BenchEnterprise, signal: Abo
     labelSelector: 'app.kubernetes.io/name=scs-slice',
     signal,
     onChange: ({ type, object: { metadata, status } }) => {
-      const [uid, role] = [metadata.labels?.[TASK_LABEL], metadata.labels?.[ROLE_LABEL]];
+      const uid = metadata.labels?.[TASK_LABEL];
+      const role = metadata.labels?.[ROLE_LABEL];
       if (type === 'deleted' || status?.phase !== 'Running' || uid === undefined) return;
       if (role === 'slice' || role === 'aggregator') enterprise.podRuns(uid, role);
     },

@@ -73,7 +73,8 @@ const neighbours = {
 };
 const times: number[][][] = [];
 for (const hostile of hostileStatements(statements)) {
-  const [plan, ofData] = [planOfHostile(hostile), [new Array<number>(), new Array<number>()]];
+  const plan = planOfHostile(hostile);
+  const ofData = [new Array<number>(), new Array<number>()];
   for (let run = 0; run < runs; run++) {
     const first = randomInt(2);
     for (const data of [first, 1 - first]) ofData[data]!.push(await msOf(plan, neighbours[hostile.pair][data]!));

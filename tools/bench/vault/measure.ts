@@ -14,7 +14,8 @@ export const minus = (a: Timing, b: Timing): Timing => ({
   processorMs: a.processorMs - b.processorMs,
 });
 export const measureTiming = async (work: () => Promise<unknown>): Promise<Timing> => {
-  const [wall, processor] = [performance.now(), processorMs()];
+  const wall = performance.now();
+  const processor = processorMs();
   await work();
   return { wallMs: performance.now() - wall, processorMs: processorMs() - processor };
 };

@@ -39,7 +39,8 @@ const fileOf = async (select: string) => {
   await writer.run(`COPY (${select}) TO '${path}' (FORMAT parquet)`);
   return { path, format: 'parquet' } as const;
 };
-let [next, stores] = [0, 0];
+let next = 0;
+let stores = 0;
 const nextSales = (count: number): string => salesSql(`range(${next}, ${(next += count)})`);
 const open = (): Promise<VaultStore> =>
   openStore(join(folder, `vault-${++stores}`), {

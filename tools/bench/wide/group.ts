@@ -52,7 +52,8 @@ const runOne = async (system: BenchSystem, name: string, label: string, quorum: 
   const expiry = new Date(Date.now() + 3_600_000).toISOString();
   const asked = aTask().named(name).epsilon(EPSILON).maxFee('2000').quorum(quorum).expiring(expiry).with({ resultKey });
   const { namespace, spec } = asked.signed(system.group.genesis);
-  const [before, applied] = [usageByName(system.processes()), Date.now()];
+  const before = usageByName(system.processes());
+  const applied = Date.now();
   await system.asSubmitter.create({
     apiVersion: API_VERSION,
     kind: 'Task',

@@ -69,9 +69,11 @@ test.each<[string, string, (files: ProofFiles) => ProofFiles]>([
 });
 
 test('N6: a page is left alone while it is right, and written again when it is damaged or deleted', async () => {
-  const [evidence, parts] = [`${uid}-evidence-0-result`, `${uid}-parts-0-result`];
+  const evidence = `${uid}-evidence-0-result`;
+  const parts = `${uid}-parts-0-result`;
   const contents = () => [evidence, parts].map((name) => published.configMaps.get(name)?.binaryData);
-  const [before, writes] = [contents(), published.writes];
+  const before = contents();
+  const writes = published.writes;
   await published.reconcile();
   expect(published.writes).toBe(writes);
   published.store({ ...published.configMaps.get(evidence)!, binaryData: { 'evidence.json.0.br': 'AAAA' } });

@@ -87,7 +87,8 @@ export class PublishedTask {
       task: async () => taskFrom(this.task),
       configMap: async (_, name) => this.configMaps.get(name) && configMapFiles(this.configMaps.get(name)!),
     };
-    const [saved, genesis] = [join(folder, `${this.task.metadata.uid}.json`), join(folder, 'genesis.bin')];
+    const saved = join(folder, `${this.task.metadata.uid}.json`);
+    const genesis = join(folder, 'genesis.bin');
     const { task, files } = await readProof(kube as KubeAccess, this.task.metadata.name, new AbortController().signal);
     await saveResult(saved, { task, files });
     writeFileSync(genesis, encodeGenesis(this.#world.genesis));

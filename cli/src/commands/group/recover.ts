@@ -76,7 +76,8 @@ furthest.`,
     ...CHAIN_OPTIONS,
   },
   run: async (invocation) => {
-    const [log, out] = [invocation.required('log'), invocation.required('out')];
+    const log = invocation.required('log');
+    const out = invocation.required('out');
     const { genesis } = await findGenesis(invocation, () => connect(invocation));
     const status = genesis.chain ? await statusAt((await openChain(invocation)).ledger) : statusWithoutChain(genesis);
     const last = await lastLine(log);

@@ -110,7 +110,8 @@ test('a rate counts events in the time of its group', () =>
 
 test('the variance of sampling follows from the squares', () => {
   // Four people have 0, 0, 2 and 4 events in 1, 3, 4 and 4 days. The squared residuals make 6.5.
-  const [events, days] = [aNumber('n', 0, 4), aNumber('t', 0, 4)];
+  const events = aNumber('n', 0, 4);
+  const days = aNumber('t', 0, 4);
   expect(rateOf(events, days, 1).quotient(noised([4, -2, 4, 2, 4, 4], 1)).sampling).toEqual([0, (8.5 / 8) * 12, 0]);
   // With 0, 0, 1 and 1 events, they make 0.5.
   expect(rateOf(aBoolean('n'), days, 1).quotient(noised([4, 0, 4, 2, 2])).sampling[1]).toBeCloseTo(6);

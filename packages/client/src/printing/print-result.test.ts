@@ -71,7 +71,8 @@ test.each([
   ['csv', true],
 ] as const)('in %s, notes go to standard error: %s', async (format, goes) => {
   const { proof, keys } = await recordedProof(4, 'query-count');
-  const [ofTable, ofFit] = [aPrinter(), aPrinter()];
+  const ofTable = aPrinter();
+  const ofFit = aPrinter();
   const warning = noteOf('incomplete-result', 'A site is missing.');
   await printResult(ofTable, proof, { format, keys, findGenesis: async () => undefined });
   printFit(ofFit, format, { ...LOGISTIC, warnings: [warning] });

@@ -48,7 +48,8 @@ test.each([
 
 test('points that rise are pooled by their precision, and in a legacy curve evenly', () => {
   const table = { events: [200, -100, 400], censored: [0, 0, 500] };
-  const [first, second] = [0.00016 + 2e-6, 0.00009 + 2e-6];
+  const first = 0.00016 + 2e-6;
+  const second = 0.00009 + 2e-6;
   const pooled = (0.8 * second + 0.9 * first) / (first + second);
   expect(
     [false, true].map((isLegacy) => kaplanMeier(table, [1, 2, 3], 0, 1, isLegacy).map(({ value }) => value)),

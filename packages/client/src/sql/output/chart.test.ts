@@ -4,11 +4,9 @@ import { chartLines } from './chart.ts';
 import { shownRows } from './values.ts';
 
 const dayAt = (i: number) => new Date(Date.UTC(2024, 0, 1 + i)).toISOString().slice(0, 10);
-const [DAY, SALES, SHOP] = [
-  { name: 'day', type: 1114, key: 0 },
-  { name: 'sales', type: 20, noised: true },
-  { name: 'shop', type: 25, key: 1 },
-];
+const DAY = { name: 'day', type: 1114, key: 0 };
+const SALES = { name: 'sales', type: 20, noised: true };
+const SHOP = { name: 'shop', type: 25, key: 1 };
 
 /** Each list has one shop's days. Null is a suppressed cell. */
 const series = (...shops: (number | null)[][]) => {

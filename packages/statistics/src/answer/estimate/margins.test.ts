@@ -51,10 +51,8 @@ test.each(['abc,ab,a,', 'abc,ab,ac,bc,a,b,c,', 'a,b', 'ba,ca', 'ab,ba', ',a,b,c'
 );
 
 test('rounding hands remainders along the shared dimension, and skips suppressed cells', () => {
-  const [brand, ward] = [
-    { name: 'brand', size: 3 },
-    { name: 'ward', size: 2 },
-  ];
+  const brand = { name: 'brand', size: 3 };
+  const ward = { name: 'ward', size: 2 };
   const coarse = { dimensions: [ward], values: [1.2, 9.4] };
   const fine = { dimensions: [brand, ward], values: [0.4, 0.2, 0.4, null, 0.4, 0.2] };
   const both = [coarse, fine];
