@@ -15,6 +15,8 @@ test.each(
   generate_series.* FROM sale JOIN generate_series(1, 3) ON generate_series = size
   r FROM sale JOIN (VALUES (2.5, true), (2, false)) v(x, r) USING (x)
   r FROM sale LEFT JOIN (VALUES (1, 1, 'a'), (2, 2, 'b'), (3, 2, 'c'), (3, 1, 'd'), (NULL, 3, 'e'), (5, NULL, 'f')) v(i, size, r) USING (i, size)
+  k FROM sale JOIN (VALUES (timestamp '2021-03-01 12:00'), ('2024-01-01')) v(k) ON k = day
+  r FROM sale JOIN (VALUES (1, timestamp '2024-01-01'), (2, '2021-03-01 12:00'), (3, NULL)) v(size, r) USING (size)
   NOT EXISTS (SELECT FROM (VALUES (7, NULL), (0, 9)) v(k, r) WHERE k = n AND r > i) FROM sale
 `),
 )('as in PostgreSQL: %s', (text) => expectMeaning(`SELECT i, ${text}`));

@@ -182,7 +182,9 @@ const checkUnique = (keys: readonly (readonly Value[])[], at: object): void => {
   }
 };
 
-const columnFor = (key: Key, values: readonly Value[], at: object): Value => {
+const columnFor = (key: Key, given: readonly Value[], at: object): Value => {
+  // A midnight is read as a day, and one column needs one type.
+  const values = given.some(({ type }) => type === INSTANT) ? given.map(timed) : given;
   const type = values[0]?.type;
   if (!type) return literal(null, 'unknown', at);
   if (type === 'interval')
