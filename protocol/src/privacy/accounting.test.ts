@@ -7,7 +7,7 @@ import { readFileSync } from 'node:fs';
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { rhoOfEpsilon, type MicroEpsilon } from '../core/amounts.ts';
-import { epsilonOfRho, largestRhoWithin, orders } from './accounting.ts';
+import { epsilonOfRho, largestRhoWithin, orders, constantAt, roughConstantAt } from './accounting.ts';
 import { ceilDivide, lnOf } from './interval-arithmetic.ts';
 import { gaussianVariance, type Variance } from './gaussian.ts';
 
@@ -103,8 +103,12 @@ test('B5, B7: the variance bought with an amount of rho costs that amount', () =
 });
 
 test('X4: the constant of every order is the one that logarithms of 512 bits give', () => {
-  const constants = orders().map(({ constant }) => constant);
+  const constants = Array.from(orders(), constantAt);
   expect(hash('sha256', constants.join())).toBe('0a2380f992e5f6128bd1fd37d29fcb4eafcc25dfe667b03589d572f05e36a213');
+});
+
+test('X4: no rough constant exceeds the exact one, so a skipped order is never the best', () => {
+  expect([...orders()].filter((g) => roughConstantAt(g) > constantAt(g))).toEqual([]);
 });
 
 // mpmath computed these from the formula, over the same orders.

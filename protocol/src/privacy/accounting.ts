@@ -4,7 +4,7 @@
  * limits with it, so its results must never change (rule X4).
  */
 import type { MicroEpsilon } from '../core/amounts.ts';
-import { ceilDivide, lnOf, PRECISION } from './interval-arithmetic.ts';
+import { bitLength, ceilDivide, lnOf, PRECISION } from './interval-arithmetic.ts';
 
 const MILLION = 1_000_000n;
 
@@ -23,31 +23,42 @@ const CACHED_FRACTION_BITS = 128n;
 const SERIES_BITS = 160n;
 const roundUpToCached = (value: bigint): bigint => ceilDivide(value, 1n << (PRECISION - CACHED_FRACTION_BITS));
 
-interface Order {
-  readonly g: bigint;
-  /** An upper bound on -(a-1) ln(a/(a-1)) - ln(a) at order a, scaled by 2^128. */
-  readonly constant: bigint;
+/** Yields each order's g. Exported for its test. */
+export function* orders(): Generator<bigint> {
+  for (let g = 1n; g <= MAX_STEP; g += 1n + g / 128n) yield g;
 }
-let known: readonly Order[] | undefined;
-/** Exported for its test. */
-export const orders = (): readonly Order[] => {
-  if (known) return known;
-  const list: Order[] = [];
-  for (let g = 1n; g <= MAX_STEP; g += 1n + g / 128n) {
+
+const constants = new Map<bigint, bigint>();
+/** An upper bound on -(a-1) ln(a/(a-1)) - ln(a) at order a, times 2^128. Exported for its test. */
+export const constantAt = (g: bigint): bigint => {
+  if (!constants.has(g)) {
     const share = (g * lnOf(STEPS + g, g, SERIES_BITS).low) / STEPS;
-    list.push({ g, constant: roundUpToCached(-share - lnOf(STEPS + g, STEPS, SERIES_BITS).low) });
+    constants.set(g, roundUpToCached(-share - lnOf(STEPS + g, STEPS, SERIES_BITS).low));
   }
-  return (known = list);
+  return constants.get(g)!;
 };
 
-/** Returns what each order adds to its multiple of rho, in millionths. */
-const offsetsAt = ({ numerator, denominator }: Delta): readonly { readonly g: bigint; readonly offset: bigint }[] => {
+/** Never above `constantAt`, since (a-1) ln(a/(a-1)) < 1 and ln(2) < 0.7. Exported for its test. */
+export const roughConstantAt = (g: bigint): bigint =>
+  -((10n + 7n * BigInt(bitLength(1n + g / STEPS))) << CACHED_FRACTION_BITS) / 10n;
+
+/**
+ * Returns the least `cost` over all orders. An offset is what the order adds to its multiple of
+ * rho, in millionths, and a larger one must not lower the cost. Logarithms are slow, so an order is
+ * skipped if it loses even with its rough constant.
+ */
+const leastOverOrders = ({ numerator, denominator }: Delta, cost: (g: bigint, offset: bigint) => bigint): bigint => {
   if (numerator <= 0n || numerator >= denominator) throw new RangeError('delta must lie between 0 and 1');
   const logarithm = roundUpToCached(lnOf(denominator, numerator).high);
-  return orders().map(({ g, constant }) => ({
-    g,
-    offset: ceilDivide((logarithm + constant) * STEPS * MILLION, g << CACHED_FRACTION_BITS),
-  }));
+  const costWith = (g: bigint, constant: bigint): bigint =>
+    cost(g, ceilDivide((logarithm + constant) * STEPS * MILLION, g << CACHED_FRACTION_BITS));
+  const bounds = Array.from(orders(), (g) => ({ g, atLeast: costWith(g, roughConstantAt(g)) }));
+  const likeliest = bounds.reduce((a, b) => (b.atLeast < a.atLeast ? b : a)).g;
+  const toBeat = costWith(likeliest, constantAt(likeliest));
+  return bounds
+    .filter(({ atLeast }) => atLeast < toBeat)
+    .map(({ g }) => costWith(g, constantAt(g)))
+    .reduce((a, b) => (b < a ? b : a), toBeat);
 };
 
 /**
@@ -60,13 +71,12 @@ const offsetsAt = ({ numerator, denominator }: Delta): readonly { readonly g: bi
  * orders. Throws RangeError unless delta is between 0 and 1.
  */
 export const epsilonOfRho = (microRho: bigint, delta: Delta): MicroEpsilon => {
-  const epsilons = offsetsAt(delta).map(({ g, offset }) => ceilDivide((STEPS + g) * microRho, STEPS) + offset);
-  const least = epsilons.reduce((a, b) => (b < a ? b : a));
+  const least = leastOverOrders(delta, (g, offset) => ceilDivide((STEPS + g) * microRho, STEPS) + offset);
   return (microRho > 0n && least > 0n ? least : 0n) as MicroEpsilon;
 };
 
 /** Returns the largest micro-rho whose `epsilonOfRho` is at most `microEpsilon`. */
-export const largestRhoWithin = (microEpsilon: bigint, delta: Delta): bigint =>
-  offsetsAt(delta)
-    .map(({ g, offset }) => ((microEpsilon - offset) * STEPS) / (STEPS + g))
-    .reduce((a, b) => (b > a ? b : a), 0n);
+export const largestRhoWithin = (microEpsilon: bigint, delta: Delta): bigint => {
+  const largest = -leastOverOrders(delta, (g, offset) => ((offset - microEpsilon) * STEPS) / (STEPS + g));
+  return largest > 0n ? largest : 0n;
+};

@@ -81,6 +81,8 @@ const PRODUCT_FORMATS = [
 ];
 /** The common ways to write a date that is not in ISO's form, most likely first. */
 export const DATE_FORMATS = [...TIMES.flatMap((time) => DAYS.map((day) => day + time)), ...PRODUCT_FORMATS];
+/** Each of those has two numbers, or a long one. This spares most texts the trial of them all. */
+const MAY_BE_DATE = /\d\D+\d|\d{5}/;
 const CLOCK = /\d+:[\d:.]+|(?<=[ -])\d\d?\.\d\d\.[\d.]+/;
 export const MAX_PLACES = 6;
 const ambiguous = fullMatchRegex(AMBIGUOUS);
@@ -210,6 +212,7 @@ export const dateReading = (column: WrittenColumn): DateReading | undefined => {
   // ISO's form would take PM for a time zone.
   const isIso = cells.every(cellReader({ kind: 'date' })) && !cells.some((cell) => / [AP]M$/i.test(cell));
   if (given === undefined && isIso) return { ...marked, hasTime };
+  if (given === undefined && !cells.every((cell) => MAY_BE_DATE.test(cell))) return undefined;
   const parse = (dateFormat: string): CellParser => cellReader({ kind: 'date', dateFormat });
   const readable = given === undefined ? DATE_FORMATS.filter((format) => cells.every(parse(format))) : [given];
   const fitting = Array.from(Map.groupBy(readable, dayFormatOf).values(), ([simplest]) => simplest!);
