@@ -33,6 +33,7 @@ export {
   Measure,
   Predicate,
   Query,
+  PARENT_LABEL,
   SUBMITTED_BY,
   TaskSpec,
   taskStates,

@@ -22,6 +22,8 @@ export { Predicate };
  * name and any later change (N5).
  */
 export const SUBMITTED_BY = `${GROUP}/submitted-by`;
+/** The masters label each round with the name of its training. */
+export const PARENT_LABEL = `${GROUP}/parent`;
 
 export const Measure = z.object({
   kind: z

@@ -2,7 +2,7 @@
 import { formatSym } from '@scs/protocol/core';
 import {
   API_VERSION,
-  GROUP,
+  PARENT_LABEL,
   SUBMITTED_BY,
   type StopRule,
   type TaskState,
@@ -17,7 +17,7 @@ import type { TaskObject } from '../task-objects.ts';
 export const roundObject = (parent: TaskRecord, { namespace, name, spec }: RoundTask, user: string): TaskObject => {
   const type = { apiVersion: API_VERSION, kind: 'Task' };
   const ownerReferences = [{ ...type, name: parent.name, uid: parent.uid, controller: true }];
-  const labels = { [`${GROUP}/parent`]: parent.name };
+  const labels = { [PARENT_LABEL]: parent.name };
   return {
     ...type,
     metadata: { namespace, name, labels, annotations: { [SUBMITTED_BY]: user }, ownerReferences },

@@ -3,7 +3,8 @@ import { randomBytes } from 'node:crypto';
 import { formatSym, INTRODUCED_IN, noteOf } from '@scs/protocol/core';
 import { affiliationInGenesis } from '@scs/protocol/governance';
 import type { FitSpec } from '@scs/protocol/plan';
-import { API_VERSION } from '@scs/protocol/resources';
+import { API_VERSION, type Task } from '@scs/protocol/resources';
+import { encodeSqlPlan, type RowsPlan } from '@scs/protocol/sql';
 import { fitOfRows, withLegacyMethod, withNewestMethod, withoutRevision, type PlannedRows } from '@scs/planner';
 import type { FitOptions } from '../api/options.ts';
 import { UsageError } from '../errors.ts';
@@ -17,6 +18,7 @@ import { runTask, waitForResult, type Connection } from '../sql/asking/cluster-r
 import { withAbsentSites } from '../sql/asking/absent-sites.ts';
 import { quoteContextOf } from '../sql/asking/quote-context.ts';
 import type { FitAnswer } from './answer.ts';
+import { listFits } from './listed-fits.ts';
 import { fitQuoteOf, fitTerms, vaultNamesOf, type TrainingQuote } from './quote.ts';
 import { fitOfProof, storedFit } from './task-fit.ts';
 
@@ -97,16 +99,19 @@ export const quoteInGroup = async (
   const terms = { ...fitTerms(rows, options, address), affiliation: affiliationInGenesis(group.genesis, address) };
   const reached = await quoteContextOf(tables[0]!, group.policy, terms, kube, tables.slice(1));
   const offered = await withAbsentSites(reached, tables, group.catalogue, kube);
-  const selection = { fieldSelector: `spec.submitter=${address},spec.class=train` };
-  const tasks =
-    kube && address !== undefined && !options.fresh ? await kube.tasks(kube.namespace, Infinity, selection) : [];
-  const own = tasks.filter(({ spec }) => spec.submitter === address && spec.resultKey === resultKey);
+  const byPlan = new Map<string, readonly Task[]>();
+  const earlierFits = async (plan: RowsPlan): Promise<readonly Task[]> => {
+    if (!kube || address === undefined || options.fresh) return [];
+    const sqlPlan = encodeSqlPlan(plan);
+    if (!byPlan.has(sqlPlan)) byPlan.set(sqlPlan, await listFits(kube, address, sqlPlan));
+    return byPlan.get(sqlPlan)!.filter(({ spec }) => spec.resultKey === resultKey);
+  };
   const quoteOf = async (asked: FitSpec): Promise<TrainingQuote> => {
     const planned = fitOfRows(rows, asked, vaultNamesOf(offered));
     const { plan, fit } = planned;
     const context = await withRulesOn(offered, { tables, plan: () => plan, terms: JSON.stringify({ fit }) }, asker);
     const quote = await fitQuoteOf(planned, options, context, group.catalogue);
-    const storedIn = storedFit(own, quote, group.catalogue)?.metadata.name;
+    const storedIn = storedFit(await earlierFits(plan), quote, group.catalogue)?.metadata.name;
     return storedIn === undefined ? quote : { ...quote, storedIn, obstacle: undefined, warnings: planned.warnings };
   };
 
@@ -118,7 +123,8 @@ export const quoteInGroup = async (
     );
   }
   const weighted = withNewestMethod(options);
-  const mayBeStored = own.some(({ spec: { fit } }) => fit?.method && !fit.revision);
+  const unrevised = fitOfRows(rows, withoutRevision(weighted), vaultNamesOf(offered));
+  const mayBeStored = (await earlierFits(unrevised.plan)).some(({ spec: { fit } }) => fit?.method && !fit.revision);
   const newest = await quoteOfRevision(
     group.hasRevisedFits ? weighted : withoutRevision(weighted),
     quoteOf,

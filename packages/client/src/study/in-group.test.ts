@@ -3,6 +3,7 @@ import { loadPostgres } from '@scs/planner/postgres';
 import { sealRuleNote } from '@scs/proto';
 import type { Task } from '@scs/protocol/resources';
 import { actorKey } from '@scs/protocol/testing/keys.ts';
+import { readPublicFile } from '../keys/key-folder.ts';
 import { aSlot, PlayedGroup, studyOf } from '../testing/played-group.ts';
 import { studyExplanation } from './explain.ts';
 import { readStudy } from './file.ts';
@@ -130,6 +131,28 @@ describe('paying', () => {
 });
 
 describe('earlier runs', () => {
+  test('a study reads its own rounds, and other Tasks only if they may lock fees or use a quota', async () => {
+    const { group, run, explain } = await aGroup();
+    await run(studyOf('curves'));
+    const fit = group.created[0]!;
+    const add = (name: string, status: NonNullable<Task['status']>, labels = {}) =>
+      group.tasks.set(name, { ...fit, metadata: { name, labels }, status });
+    add('finished', { state: 'completed' });
+    add('running', { state: 'resolving' });
+    add('round', { state: 'completed' }, { 'scp.symphony.foundation/parent': fit.metadata.name });
+    const listedOthers = async (): Promise<string[]> => {
+      await explain(studyOf('curves', 'flow'));
+      return ['round', 'running', 'finished'].filter((name) => group.listed.has(name));
+    };
+    expect(await listedOthers()).toEqual(['round']);
+    group.chargeFees();
+    expect(await listedOthers()).toEqual(['round', 'running']);
+    const { address, publicKey } = await readPublicFile(group.keys);
+    const sealed = await sealRuleNote(publicKey, BIRCH, { rule: {}, statements: [], quotas: [{ tasksPerDay: 9 }] });
+    group.changeSlot(BIRCH, { rules: [{ actor: address, sealed: sealed! }] });
+    expect(await listedOthers()).toEqual(['round', 'running', 'finished']);
+  });
+
   test.each([
     ['finishes', undefined, ['flow']],
     ['fails', REFUSED, ['flow', 'flow']],

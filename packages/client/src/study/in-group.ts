@@ -19,6 +19,7 @@ import { Session } from '../session.ts';
 import { chainUrlOf, keysIfGiven, keysOf, withTexts, type Settings } from '../settings.ts';
 import { waitForResult } from '../sql/asking/cluster-runner.ts';
 import { lockedBy } from '../task/locked-fees.ts';
+import { tasksInAny } from '../task/rows-label.ts';
 import { openRun, openStep, resultOfRuns, runsAnswering, type Proofs, type StudyRecord } from './answers.ts';
 import { approvalObstacles } from './approval.ts';
 import { cohortContext, unitsOf } from './budget.ts';
@@ -28,7 +29,7 @@ import { lostAmong, lostSitesObstacle, sitesOf, type LostSites } from './lost-si
 import { formerAddresses, requireFolderFor, type KeyFolders } from './old-keys.ts';
 import { planCohort, planSteps, sitesAsked, type PlannedStep, type PlannedStudy } from './plan.ts';
 import { provenUnits } from './proven.ts';
-import { quotaObstacles } from './quotas.ts';
+import { hasDailyQuota, quotaObstacles } from './quotas.ts';
 import {
   checkRunnable,
   ordersOf,
@@ -43,7 +44,7 @@ import {
 } from './quote.ts';
 import { asContinued } from './release-7.ts';
 import type { StudyResult } from './result.ts';
-import { answeringRun, cohortKeyOf, forAttempt, noteOn, runsIn, type Run, type RunNote } from './runs.ts';
+import { answeringRun, cohortKeyOf, forAttempt, noteOn, runsIn, tasksOfStudy, type Run, type RunNote } from './runs.ts';
 
 /** An earlier result's runs and proofs. They stand in for Tasks that were deleted since. */
 export interface SavedRuns {
@@ -145,11 +146,13 @@ export class GroupStudy {
     return keys === undefined ? undefined : (await readPublicFile(keys)).address;
   }
 
-  /** Includes those of the submitter's earlier keys, if the study has any. */
-  async #ownTasks(): Promise<Task[]> {
+  /** Lists the study's Tasks by default. Includes those of earlier keys, if the study has any. */
+  async #ownTasks(scope: 'study' | 'namespace' = 'study'): Promise<Task[]> {
     const submitter = await this.#submitter();
     if (submitter === undefined || !this.#kube) return [];
-    const tasks = await this.#kube.tasks(this.#kube.namespace, Infinity);
+    const tasks = await (scope === 'study'
+      ? tasksOfStudy(this.#kube, this.#file.spec.name)
+      : this.#kube.tasks(this.#kube.namespace, Infinity));
     const given = await Promise.all((this.#options.oldKeys ?? []).map(readPublicFile));
     const own = [submitter, ...given.map(({ address }) => address)];
     if (tasks.some((task) => !own.includes(task.spec.submitter) && noteOn(task, this.#file.spec.name)))
@@ -197,12 +200,14 @@ export class GroupStudy {
     });
   }
 
-  async #ownersObstacles(quote: StudyQuote, earlier: readonly Task[]): Promise<ScsError[]> {
+  async #ownersObstacles(quote: StudyQuote): Promise<ScsError[]> {
     const orders = ordersOf(quote);
     const vaults = new Map(orders.flatMap(({ context }) => context.vaults.map((one) => [one.vault, one])));
     const rules = await ownRulesIn([...vaults.values()], keysIfGiven(this.#settings));
     const now = this.#settings.now();
     const least = quote.context.policy.privacy.leastMicroRhoPerTask ?? 0n;
+    // No selector finds the Tasks of the last 24 hours.
+    const earlier = rules.some(hasDailyQuota) ? await this.#ownTasks('namespace') : [];
     const ofQuotas = rules.flatMap((rule) => {
       const asking = orders.filter(({ context }) => context.vaults.some(({ vault }) => vault === rule.vault));
       return quotaObstacles(rule, { usage: this.#file.spec.usage, orders: asking, earlier, least, now });
@@ -210,11 +215,13 @@ export class GroupStudy {
     return [...approvalObstacles(quote, rules, now), ...ofQuotas];
   }
 
-  async #checkEscrow(price: bigint, earlier: readonly Task[]): Promise<EscrowCheck> {
+  async #checkEscrow(price: bigint): Promise<EscrowCheck> {
     const [{ genesis }, submitter] = await Promise.all([this.#session.rules(), this.#submitter()]);
     if (price === 0n || !genesis.chain || submitter === undefined || !this.#kube) return {};
     const url = chainUrlOf(this.#settings);
-    const locked = parseSym(lockedBy(earlier, submitter, this.#kube.namespace).amount);
+    const fieldSelector = `spec.submitter=${submitter},status.state!=completed`;
+    const unsettled = await tasksInAny(this.#kube, [{ fieldSelector }]);
+    const locked = parseSym(lockedBy(unsettled, submitter, this.#kube.namespace).amount);
     return checkEscrow(url ? new Ledger(url, genesis, this.#settings) : undefined, { submitter, price, locked });
   }
 
@@ -240,10 +247,9 @@ export class GroupStudy {
     const lost = await this.#lostSites(standing);
     const quote = await quoteStudy({ ...standing, lost }, (note) => this.#sessionFor(note));
     const { maxFee } = this.#options;
-    const earlier = await this.#ownTasks();
-    const { obstacles: ofEscrow = [], warnings = [] } = await this.#checkEscrow(priceOf(quote), earlier);
-    const obstacles = [...quote.obstacles, ...(await this.#ownersObstacles(quote, earlier)), ...ofEscrow];
-    obstacles.push(...(await this.#reportObstacles(standing, earlier)));
+    const { obstacles: ofEscrow = [], warnings = [] } = await this.#checkEscrow(priceOf(quote));
+    const obstacles = [...quote.obstacles, ...(await this.#ownersObstacles(quote)), ...ofEscrow];
+    obstacles.push(...(await this.#reportObstacles(standing, await this.#ownTasks())));
     const unserved = this.#kube && ordersOf(quote).find(({ context }) => !context.availability);
     if (unserved) {
       const refusal = new ScsError('QuorumUnreachable', 'No Vault serves its tables. See kubectl symphony tables.');

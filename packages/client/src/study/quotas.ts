@@ -53,6 +53,9 @@ const problemsOf = (quota: Omit<Quota, 'actor'>, vault: string, { orders, earlie
   });
 };
 
+export const hasDailyQuota = ({ quotas = [] }: Pick<OwnRule, 'quotas'>): boolean =>
+  quotas.some(({ tasksPerDay, microRhoPerDay }) => tasksPerDay !== undefined || microRhoPerDay !== undefined);
+
 export const quotaObstacles = ({ vault, quotas = [] }: Pick<OwnRule, 'vault' | 'quotas'>, demand: Demand): ScsError[] =>
   quotas
     .filter(({ usage = demand.usage }) => usage === demand.usage && demand.orders.length > 0)

@@ -6,7 +6,7 @@ import { hash } from 'node:crypto';
 import * as z from 'zod';
 import { parseEpsilon, parseJsonAs, rhoOfEpsilon } from '@scs/protocol/core';
 import { FitSpec, roundRho, total } from '@scs/protocol/plan';
-import { GROUP, vaultChoiceText, type Task, type TaskSpec } from '@scs/protocol/resources';
+import { GROUP, PARENT_LABEL, vaultChoiceText, type Task, type TaskSpec } from '@scs/protocol/resources';
 import { fitTraining, partsOf } from '@scs/protocol/rules';
 import { decodeReportPlan } from '@scs/protocol/sql';
 import { distinctAggregates } from '@scs/planner';
@@ -14,6 +14,7 @@ import type { KubeAccess } from '../kube/client.ts';
 import { vaultsOption } from '../sql/asking/budget-request.ts';
 import { aggregateKeys } from '../sql/asking/stored/reuse.ts';
 import { foundBoundsOnly } from '../sql/task-answer.ts';
+import { tasksInAny, type TaskAccess } from '../task/rows-label.ts';
 import { percentOf } from './file.ts';
 import type { PlannedCohort, PlannedStep, PlannedStudy } from './plan.ts';
 
@@ -129,6 +130,19 @@ export const noteOn = ({ metadata, spec }: Task, study: string): RunNote | undef
   return parseJsonAs(RunNote, metadata.annotations?.[NOTE_ANNOTATION] ?? '');
 };
 
+/** The names travel in a URL, and proxies commonly allow 8 KiB. */
+const PARENTS_PER_LIST = 100;
+
+/** Lists the Tasks of all studies of this name, with the rounds of their fits. */
+export const tasksOfStudy = async (kube: TaskAccess, study: string): Promise<Task[]> => {
+  const steps = await tasksInAny(kube, [{ labelSelector: `${STUDY_LABEL}=${study}` }]);
+  const parents = steps.filter(({ spec }) => spec.fit).map(({ metadata }) => metadata.name);
+  const selections = [];
+  while (parents.length > 0)
+    selections.push({ labelSelector: `${PARENT_LABEL} in (${parents.splice(0, PARENTS_PER_LIST).join()})` });
+  return [...steps, ...(await tasksInAny(kube, selections)).filter(({ spec }) => spec.round)];
+};
+
 /** `tasks` are those of one submitter. */
 export const runsIn = (tasks: readonly Task[], study: string, least: bigint): Run[] =>
   tasks.flatMap((task) => {
@@ -149,8 +163,11 @@ export const runsIn = (tasks: readonly Task[], study: string, least: bigint): Ru
 /** Marks the Tasks that it creates, and lists only those of the same attempt. */
 export const forAttempt = (kube: KubeAccess, study: string, note: RunNote): KubeAccess => ({
   ...kube,
-  tasks: async (namespace, most, selection) =>
-    (await kube.tasks(namespace, most, selection)).filter((task) => noteOn(task, study)?.attempt === note.attempt),
+  tasks: async (namespace, most, selection) => {
+    const labelSelector = [`${STUDY_LABEL}=${study}`, selection?.labelSelector].filter(Boolean).join();
+    const tasks = await kube.tasks(namespace, most, { ...selection, labelSelector });
+    return tasks.filter((task) => noteOn(task, study)?.attempt === note.attempt);
+  },
   createTask: ({ metadata, ...task }, dryRun) => {
     const labels = { ...metadata.labels, [STUDY_LABEL]: study };
     const annotations = { ...metadata.annotations, [NOTE_ANNOTATION]: JSON.stringify(note) };

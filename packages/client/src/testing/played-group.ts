@@ -12,12 +12,14 @@ import type { Task } from '@scs/protocol/resources';
 import { blobDigest, envelopeAad } from '@scs/protocol/task';
 import { aGenesis } from '@scs/protocol/testing/genesis.ts';
 import { readSeed } from '../keys/key-folder.ts';
+import type { TaskSelection } from '../kube/client.ts';
 import type { PublicOdometer, PublishedSlot } from '../kube/objects.ts';
 import { readSavedResult, type SavedResult } from '../result/saved-result.ts';
 import type { Settings } from '../settings.ts';
 import { StudyRecord } from '../study/answers.ts';
 import { noteOn } from '../study/runs.ts';
 import { notFound, testApiServer, type FakeApiResponse } from './api-server.ts';
+import { selected } from './selectors.ts';
 import { submitterFolder } from './settled-task.ts';
 
 const recorded = (file: string): string => join(import.meta.dirname, '../../../../cli/src/testing/format-7', file);
@@ -53,6 +55,8 @@ export class PlayedGroup {
   readonly configMaps = new Map<string, object>();
   /** Every Task that was created, as it was sent. */
   readonly created: Task[] = [];
+  /** The names of the Tasks that any list has returned. */
+  readonly listed = new Set<string>();
   readonly said: string[] = [];
   #genesis = recorded('genesis.bin');
   slots = RECORD.sites.map(aSlot);
@@ -66,8 +70,9 @@ export class PlayedGroup {
   /** The group ends with the test. */
   static async start(): Promise<PlayedGroup> {
     const group = new PlayedGroup();
-    const server = await testApiServer(async (path, body) => {
-      const answer = await group.#answer(path, body);
+    const server = await testApiServer(async (path, body, { url = '' }) => {
+      const query = Object.fromEntries(new URLSearchParams(url.split('?')[1]));
+      const answer = await group.#answer(path, body, query);
       return group.resets(path) ? 'hang up' : answer;
     });
     writeFileSync(join(group.folder, 'kubeconfig'), server.kubeconfig);
@@ -115,13 +120,19 @@ export class PlayedGroup {
     this.slots = this.slots.map((slot) => (slot.vault === vault ? { ...slot, ...change } : slot));
   }
 
-  async #answer(path: string, body: unknown): Promise<FakeApiResponse> {
+  async #answer(path: string, body: unknown, query: TaskSelection): Promise<FakeApiResponse> {
     const [kind, name = ''] = path.split('/').slice(-2);
     if (kind === 'tasks') return found(this.tasks, name);
     if (kind === 'configmaps') return found(this.configMaps, name);
     if (kind === 'domains') return { body: { status: { places: this.slots, odometers: this.odometers } } };
-    if (name === 'tasks') return body ? this.#create(body as Task) : { body: { items: [...this.tasks.values()] } };
+    if (name === 'tasks') return body ? this.#create(body as Task) : this.#list(query);
     return { body: { items: name === 'actors' ? this.actors : [] } };
+  }
+
+  #list(selection: TaskSelection): FakeApiResponse {
+    const items = selected(this.tasks.values(), selection);
+    for (const { metadata } of items) this.listed.add(metadata.name);
+    return { body: { items } };
   }
 
   async #create(task: Task): Promise<FakeApiResponse> {

@@ -7,7 +7,7 @@ import { loadPostgres } from '@scs/planner/internal/postgres/postgres.ts';
 import { aSqlCatalogue } from '@scs/planner/internal/testing/catalogue.ts';
 import { ScsError } from '../../../errors.ts';
 import type { TaskSelection } from '../../../kube/client.ts';
-import { ROWS_LABEL } from '../../../task/rows-label.ts';
+import { selected } from '../../../testing/selectors.ts';
 import { labelTasks, listTasks } from './listed-tasks.ts';
 
 const [postgres, catalogue] = [await loadPostgres(), aSqlCatalogue()];
@@ -32,16 +32,12 @@ const aNamespace = (years: number) => {
   });
   const kube = {
     namespace: 'roastery',
-    tasks: async (_of: string, _most?: number, { labelSelector = '' }: TaskSelection = {}) =>
-      tasks.filter(({ metadata }) => {
-        const label = metadata.labels?.[ROWS_LABEL];
-        return labelSelector === '' || labelSelector.includes(label ?? '!');
-      }),
+    tasks: async (_of: string, _most?: number, selection?: TaskSelection) => selected(tasks, selection),
     labelTask: async ({ metadata }: Task, key: string, value: string) =>
       void Object.assign(metadata, { labels: { [key]: value } }),
   };
   const ask = async (where: string): Promise<string[]> => {
-    const listed = await listTasks(kube, 'me', reportOn(where));
+    const listed = await listTasks(kube, tasks[0]!.spec.submitter, reportOn(where));
     await labelTasks(kube, listed, () => true);
     return listed.map(({ metadata }) => metadata.name);
   };

@@ -1,23 +1,19 @@
-/**
- * Lists the earlier Tasks that may help with a question. A Task without a label is always listed,
- * whichever release made it, until a question labels it (docs/design/clients.md).
- */
+/** Lists and labels the earlier Tasks that may help with a question. */
 import type { Task } from '@scs/protocol/resources';
 import { decodeReportPlan, PlanError, type ReportPlan } from '@scs/protocol/sql';
 import type { Report } from '@scs/planner';
-import { ScsError } from '../../../errors.ts';
-import type { KubeAccess } from '../../../kube/client.ts';
-import { ROWS_LABEL } from '../../../task/rows-label.ts';
+import {
+  LABELLED_AT_ONCE,
+  OF_NO_USE,
+  ROWS_LABEL,
+  rowsSelectors,
+  setRowsLabels,
+  tasksInAny,
+  type TaskAccess,
+} from '../../../task/rows-label.ts';
 import { shapesIn } from './earlier-results.ts';
 import { readOnce } from './reuse.ts';
 import { labelOf, labelsFor } from './row-labels.ts';
-
-type TaskAccess = Pick<KubeAccess, 'namespace' | 'tasks' | 'labelTask'>;
-
-/** A few needless Tasks cost less than their labels, and many labels would hold up the question. */
-const LABELLED_AT_ONCE = { least: 20, most: 100, parallel: 10 } as const;
-/** No question looks for this label. */
-const OF_NO_USE = 'none';
 
 export const hasFailed = ({ status }: Task): boolean => status?.state === 'rejected' || status?.state === 'timed_out';
 const admittedAt = ({ status }: Task): number => status?.history?.[0]?.height ?? Number.MAX_SAFE_INTEGER;
@@ -36,15 +32,8 @@ export const reportPlanOf: (task: Task) => ReportPlan | undefined = readOnce(({ 
 export const listTasks = async (kube: TaskAccess, submitter: string, report?: Report): Promise<Task[]> => {
   const fieldSelector = `spec.submitter=${submitter},spec.class=query`;
   const values = report && labelsFor(report);
-  // In this order, a Task that another process labels meanwhile is in at least one of the lists.
-  const selectors = values ? [`!${ROWS_LABEL}`, `${ROWS_LABEL} in (${values.join()})`] : [''];
-  const byName = new Map<string, Task>();
-  for (const labelSelector of selectors) {
-    // An answer that a shortened list left out would be paid for again.
-    const tasks = await kube.tasks(kube.namespace, Infinity, { fieldSelector, labelSelector });
-    for (const task of tasks) byName.set(task.metadata.name, task);
-  }
-  return [...byName.values()].toSorted((a, b) => admittedAt(b) - admittedAt(a));
+  const selections = (values ? rowsSelectors(values) : ['']).map((labelSelector) => ({ fieldSelector, labelSelector }));
+  return (await tasksInAny(kube, selections)).toSorted((a, b) => admittedAt(b) - admittedAt(a));
 };
 
 /** Only a question's newest result tells anything about other periods. */
@@ -74,16 +63,5 @@ export const labelTasks = async (
   newestFirst: readonly Task[],
   isUsable: (task: Task) => boolean,
 ): Promise<void> => {
-  const { least, most, parallel } = LABELLED_AT_ONCE;
-  const due = newestFirst.length < least ? [] : dueLabels(newestFirst, isUsable).take(most).toArray();
-  if (due.length < least) return;
-  try {
-    while (due.length > 0)
-      await Promise.all(
-        due.splice(0, parallel).map(async ([task, value]) => kube.labelTask?.(task, ROWS_LABEL, value)),
-      );
-  } catch (error) {
-    // Labels only save time, and the user may lack the right to set them.
-    if (!(error instanceof ScsError) || error.code === 'Interrupted') throw error;
-  }
+  if (newestFirst.length >= LABELLED_AT_ONCE.least) await setRowsLabels(kube, dueLabels(newestFirst, isUsable));
 };
