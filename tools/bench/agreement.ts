@@ -173,9 +173,8 @@ export const withGroup = async (work: (group: Group) => Promise<BenchReport>): P
   }
 };
 
-export const agreement = (quick: boolean): Promise<BenchReport> =>
+export const agreement = (single: number, many: number): Promise<BenchReport> =>
   withGroup(async ({ devnet, genesis, start }) => {
-    const [single, many] = quick ? [5, 100] : [100, 2_000];
     const bare = await bareAnchors(devnet, genesis, single);
     const gas = await lastGas(devnet);
     const { logs, decide } = await start();

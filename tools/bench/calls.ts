@@ -25,9 +25,8 @@ const callsOf = async (work: () => Promise<unknown>): Promise<number> => {
   return count;
 };
 
-export const calls = (quick: boolean): Promise<BenchReport> =>
+export const calls = (blocks: number, idleMs: number): Promise<BenchReport> =>
   withGroup(async ({ devnet, genesis, start }) => {
-    const [blocks, idleMs] = quick ? [3, 4_000] : [20, 20_000];
     // The difference of two runs leaves out the publication of their register.
     const bare =
       (await callsOf(() => bareAnchors(devnet, genesis, blocks + 1))) -

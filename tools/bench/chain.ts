@@ -123,18 +123,18 @@ const publish = async (
   return { contract, signer, startedAt: BigInt(Math.ceil(devnet.chain.nowUs() / 1_000_000)), accounts: claimers };
 };
 
-const shapes = (quick: boolean): Shape[] => [
+const shapes = (tasks: number): Shape[] => [
   { tasks: 1, escrows: 1 },
   { tasks: 100, escrows: 1 },
-  { tasks: quick ? 1_000 : 10_000, escrows: 1 },
-  { tasks: quick ? 1_000 : 10_000, escrows: 16 },
-  { tasks: quick ? 1_000 : 10_000, escrows: MOST },
+  { tasks, escrows: 1 },
+  { tasks, escrows: 16 },
+  { tasks, escrows: MOST },
 ];
 const settlementTable = async (
   devnet: TestDevnet,
   contract: string,
   signer: Account,
-  quick: boolean,
+  tasks: number,
 ): Promise<BenchTable> => {
   const { aptos } = devnet;
   const [token] = await aptos.view<[{ inner: string }]>({
@@ -152,7 +152,7 @@ const settlementTable = async (
   const bare = await transfer();
   const rows: string[][] = [['bare transfer of SYM', '1', '-', ...costs(bare, 1, bare)]];
   let number = 2n;
-  for (const shape of shapes(quick)) {
+  for (const shape of shapes(tasks)) {
     const cost = await settle(aptos, signer, contract, number, shape);
     rows.push(['batch', shape.tasks.toLocaleString('en-US'), String(shape.escrows), ...costs(cost, shape.tasks, bare)]);
     number += 1n;
@@ -261,13 +261,22 @@ const claimRows = (vm: VmContracts, next: bigint, claims: number, leaves: number
     ],
   ];
 };
-export const chain = async (quick: boolean): Promise<BenchReport> => {
+interface Size {
+  /** The Tasks of the largest batch. */
+  readonly tasks: number;
+  /** The leaves of each tree that is only built. */
+  readonly trees: readonly number[];
+  readonly claims: number;
+  readonly leaves: number;
+  readonly roots: number;
+}
+
+export const chain = async ({ tasks, trees, claims, leaves, roots }: Size): Promise<BenchReport> => {
   const devnet = await startDevnet();
   try {
     const { contract, signer, accounts, startedAt } = await publish(devnet);
-    const settlement = await settlementTable(devnet, contract, signer, quick);
-    const next = BigInt(2 + shapes(quick).length);
-    const [claims, leaves] = quick ? [100, 1_000] : [2_000, 100_000];
+    const settlement = await settlementTable(devnet, contract, signer, tasks);
+    const next = BigInt(2 + shapes(tasks).length);
     const vm = vmContracts(devnet.chain, contract, accounts, startedAt);
     return {
       name: 'chain',
@@ -278,11 +287,11 @@ export const chain = async (quick: boolean): Promise<BenchReport> => {
         settlement,
         {
           head: ['claims', 'tree', 'all proofs', 'together', 'bare hashes', 'times', 'siblings a proof'],
-          rows: (quick ? [10_000] : [100_000, 1_000_000]).map(treeRow),
+          rows: trees.map(treeRow),
         },
         {
           head: ['call', 'a second', 'time beside a donation'],
-          rows: claimRows(vm, next, claims, leaves, quick ? 3 : 9),
+          rows: claimRows(vm, next, claims, leaves, roots),
         },
       ],
     };

@@ -22,5 +22,7 @@ export const seconds = (ms: number): string => `${digits(ms / 1000)} s`;
 export const milliseconds = (ms: number): string => `${Math.round(ms).toLocaleString('en-US')} ms`;
 export const perSecond = (count: number, ms: number): string => `${digits((count * 1000) / ms)} /s`;
 export const mebibytes = (bytes: number): string => `${Math.round(bytes / 1024 / 1024)} MiB`;
+/** Stands for the figure of a peer that a run does not install. */
+export const LEFT_OUT = 'left out';
 /** How many times as much as the baseline. */
 export const times = (value: number, baseline: number): string => `${digits(value / baseline, 2)} x`;

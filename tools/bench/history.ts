@@ -3,13 +3,15 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setImmediate as turn } from 'node:timers/promises';
-import { ROWS_LABEL } from '@scs/client/internal/task/rows-label.ts';
-import { scpKind } from '@scs/operator/internal/kube/kinds.ts';
+import { labelOf } from '@scs/client/internal/sql/asking/stored/row-labels.ts';
+import { LABELLED_AT_ONCE, ROWS_LABEL } from '@scs/client/internal/task/rows-label.ts';
 import type { TaskObject } from '@scs/operator/internal/master/task-objects.ts';
+import { decodeReportPlan } from '@scs/protocol/sql';
 import { ConcurrencyLimiter } from '@scs/runtime';
 import { fakeClock } from '@scs/runtime/testing/fake-clock.ts';
 import { startSystem, type ConsoleSystem } from '../../test/integration/console/system.ts';
 import { until } from '../../test/integration/masters/group.ts';
+import { ensureComponents } from '../cluster/tools/tools.ts';
 import { step } from '../scripts/host/progress.ts';
 import { run } from '../scripts/host/run.ts';
 import { digits, median, milliseconds } from './figures.ts';
@@ -22,7 +24,6 @@ const DAY_MS = 86_400_000;
 const QUESTION = `SELECT age_group, count(DISTINCT subject) FROM retail.purchase
   WHERE purchase_day BETWEEN '2017-02-01' AND '2017-03-31' GROUP BY 1`;
 const TERMS = ['--budget', '2%', '--bound', 'count(DISTINCT subject)=1'];
-const RUNS = 3;
 
 /** Returns the requests of an idle hour without finished Tasks, and with them. */
 const idleRequests = async (count: number): Promise<readonly [none: number, many: number]> => {
@@ -47,16 +48,21 @@ const idleRequests = async (count: number): Promise<readonly [none: number, many
   return [none, await idleHour()];
 };
 
-/** Adds the same report for each earlier day, without labels, as an older release left them. */
+/** As many as one question labels, together with the first Task. */
+const UNLABELLED = LABELLED_AT_ONCE.most - 1;
+
+/** Adds the same report for each earlier day. The older ones have the labels that questions set. */
 const addHistory = async (system: ConsoleSystem, count: number): Promise<void> => {
   const { metadata, spec, status, ...type } = (await system.tasks())[0]!;
   const user = system.group.clusterAs(system.kubeconfig, 'kubectl-symphony');
   const copy = async (daysAgo: number): Promise<void> => {
     const earlier = (day: string): string => new Date(Date.parse(day) - daysAgo * DAY_MS).toISOString().slice(0, 10);
+    const sqlPlan = spec!.sqlPlan!.replaceAll(/\d{4}-\d\d-\d\d/g, earlier);
+    const labels = daysAgo > UNLABELLED ? { [ROWS_LABEL]: labelOf(decodeReportPlan(sqlPlan), 'ownPeriod') } : {};
     const created = await user.create<TaskObject>({
       ...type,
-      metadata: { name: `report-${daysAgo}`, namespace: 'roastery', annotations: metadata.annotations! },
-      spec: { ...spec!, sqlPlan: spec!.sqlPlan!.replaceAll(/\d{4}-\d\d-\d\d/g, earlier) },
+      metadata: { name: `report-${daysAgo}`, namespace: 'roastery', labels, annotations: metadata.annotations! },
+      spec: { ...spec!, sqlPlan },
     });
     await user.replaceStatus({ ...created, status });
   };
@@ -64,7 +70,7 @@ const addHistory = async (system: ConsoleSystem, count: number): Promise<void> =
   await Promise.all(Array.from({ length: count }, (_, i) => lane.run(() => copy(i + 1))));
 };
 
-const startsOfSql = async (count: number) => {
+const startsOfSql = async (count: number, runs: number) => {
   await using ending = new AsyncDisposableStack();
   const system = await startSystem(ending);
   const shown = (): Promise<string> => system.command(['describe', 'purchase']);
@@ -83,27 +89,23 @@ const startsOfSql = async (count: number) => {
   };
   const typical = async (): Promise<number> => {
     const times: number[] = [];
-    while (times.length < RUNS) times.push(await once());
+    while (times.length < runs) times.push(await once());
     return median(times);
   };
-  const unlabelled = async (): Promise<number> =>
-    (await system.group.admin.list(scpKind('Task'), { labelSelector: `!${ROWS_LABEL}` })).items.length;
 
+  await step('a first question, which is not counted', once);
   const none = await typical();
   await step(`${digits(count)} copies`, () => addHistory(system, count));
   const first = await once();
-  let before = Infinity;
-  let left = await unlabelled();
-  while (left < before) {
-    await step(`a question beside ${left} Tasks without a label`, once);
-    [before, left] = [left, await unlabelled()];
-  }
   return { none, first, many: await typical() };
 };
 
-export const history = async (count: number): Promise<BenchReport> => {
+export const history = async (count: number, runs: number): Promise<BenchReport> => {
   const requests = await step('two idle hours of a master', () => idleRequests(count));
-  const starts = await startsOfSql(count);
+  const starts = await startsOfSql(count, runs);
+  const [etcd] = /[\d.]+/.exec(
+    await run((await ensureComponents(['etcd', 'kube-apiserver'])).path('etcd'), ['--version']),
+  )!;
   const row = (name: string, shown: (value: number) => string, none: number, many: number): string[] => [
     name,
     shown(none),
@@ -114,15 +116,20 @@ export const history = async (count: number): Promise<BenchReport> => {
     name: 'history',
     work: [
       "The requests are those of a master's cache of Tasks and its projection, on a fake API server and clock. They leave out the probes and the register, which don't depend on Tasks.",
-      'The command sql prints a stored answer from a real API server. The finished Tasks are the same report for earlier days.',
+      `The command sql prints a stored answer from a real API server, as the median of ${runs} waits. The finished Tasks are the same report for earlier days, and all but ${UNLABELLED} are created with their labels. KUBEBUILDER_ASSETS may name a folder with a newer etcd and control plane.`,
     ],
     tables: [
       {
         head: ['work', 'no other Task', `${digits(count)} finished Tasks`, 'ratio'],
         rows: [
           row('API requests in an idle hour', digits, ...requests),
-          row('sql', milliseconds, starts.none, starts.many),
-          row('sql, before any Task has a label', milliseconds, starts.none, starts.first),
+          row(`sql, with etcd ${etcd}`, milliseconds, starts.none, starts.many),
+          row(
+            `the same while it labels ${Math.min(count, UNLABELLED) + 1} Tasks`,
+            milliseconds,
+            starts.none,
+            starts.first,
+          ),
         ],
       },
     ],

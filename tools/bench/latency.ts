@@ -175,8 +175,7 @@ const stateRows = (runs: readonly Measured[]): string[][] =>
     return [state, milliseconds(median(values)), milliseconds(Math.min(...values)), milliseconds(Math.max(...values))];
   });
 
-export const latency = async (quick: boolean, attach: boolean): Promise<BenchReport> => {
-  const [runs, bursts] = quick ? [2, [4]] : [9, [10, 50]];
+export const latency = async (runs: number, bursts: readonly number[], attach: boolean): Promise<BenchReport> => {
   const image = await buildNodeImage();
   const stage = await stageOf(attach);
   const mark = Date.now().toString(36);
@@ -236,6 +235,41 @@ export const latency = async (quick: boolean, attach: boolean): Promise<BenchRep
           ['an idle second', idle.time, idle.ms / 1000],
         ]),
       ],
+    };
+  } finally {
+    stage.stop();
+  }
+};
+
+/** `OTHER_TASK_MS` is the whole cluster's figure for another release on the same machine. */
+export const burst = async (count: number, runs: number, attach: boolean): Promise<BenchReport> => {
+  const stage = await stageOf(attach);
+  try {
+    await using tasks = await watched<TaskObject>(stage.submitter, scpKind('Task'), 'roastery');
+    const measure = async (length: number): Promise<ClusterTime> => {
+      const mark = Date.now().toString(36);
+      const names = Array.from({ length }, (_, i) => `burst-${mark}-${i}`);
+      return (await atOnce(tasks, stage, names)).time;
+    };
+    await fund(stage, count * runs + 1);
+    await step('a first task, which is not counted', () => measure(1));
+    const all = new Map(PROGRAMS.map((program) => [program, 0]));
+    for (let run = 1; run <= runs; run++)
+      for (const [program, ms] of await step(`burst ${run} of ${runs}`, () => measure(count)))
+        all.set(program, all.get(program)! + ms);
+    const { head, rows } = timeTable([[`each of ${count} tasks at once`, all, count * runs]]);
+    const ownMs = all.values().reduce((sum, ms) => sum + ms) / (count * runs);
+    const otherMs = Number(process.env['OTHER_TASK_MS']);
+    const compared = [
+      ['the other release', milliseconds(otherMs)],
+      ['ratio', digits(ownMs / otherMs, 2)],
+    ];
+    return {
+      name: 'burst',
+      work: [
+        `The embedded cluster with the demo's system and data runs the campaign's query. CPU time is that of the cluster's processes until the last task is settled, without the plugin, as the mean of ${count * runs} tasks.`,
+      ],
+      tables: [{ head, rows: otherMs > 0 ? [...rows, ...compared] : rows }],
     };
   } finally {
     stage.stop();

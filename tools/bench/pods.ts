@@ -14,8 +14,6 @@ import { processorMs } from './machine.ts';
 import { usageOf } from './processes.ts';
 import type { BenchReport } from './report.ts';
 
-const PODS = [1, 2, 8] as const;
-
 interface Run {
   readonly wallMs: number;
   readonly podsMs: number;
@@ -60,7 +58,7 @@ const runWith = async (vault: ServingVault, task: string, count: number): Promis
   };
 };
 
-export const pods = async (records: number, repeats: number): Promise<BenchReport> => {
+export const pods = async (records: number, repeats: number, counts: readonly number[]): Promise<BenchReport> => {
   await using cleanup = new AsyncDisposableStack();
   const folder = await mkdtemp(join(tmpdir(), 'scs-pods-bench-'));
   cleanup.defer(() => rm(folder, { recursive: true, force: true }));
@@ -69,13 +67,13 @@ export const pods = async (records: number, repeats: number): Promise<BenchRepor
   await shop.fill(records);
   await shop.store.compact();
   const vault = cleanup.use(await aServingVault(shop.store, allowing(genesisFor(4))));
-  const runs = new Map<number, Run[]>(PODS.map((count) => [count, []]));
+  const runs = new Map<number, Run[]>(counts.map((count) => [count, []]));
   let ranges = 0;
   // A Vault lets a task read its records only a few times, so each repeat has its own task.
   for (let repeat = 0; repeat < repeats; repeat++) {
     const task = await vault.dispatch(vault.world.submit(aTask().epsilon('0.1').named(`query-${repeat}`)));
     ranges = (await shop.store.snapshot((await shop.store.reservation(task))!.snapshot)).ranges.length;
-    for (const count of PODS) runs.get(count)!.push(await runWith(vault, task, count));
+    for (const count of counts) runs.get(count)!.push(await runWith(vault, task, count));
     if (new Set([...runs.values()].map((own) => own[repeat]!.output)).size !== 1) throw new Error('the outputs differ');
   }
 
@@ -93,7 +91,7 @@ export const pods = async (records: number, repeats: number): Promise<BenchRepor
     tables: [
       {
         head: ['pods', 'wait', 'beside one', 'CPU time', 'beside one', "of it, the Vault's", 'largest process'],
-        rows: PODS.map((count) => [
+        rows: counts.map((count) => [
           String(count),
           ...beside(count, ({ wallMs }) => wallMs),
           ...beside(count, ({ podsMs, vaultMs }) => podsMs + vaultMs),

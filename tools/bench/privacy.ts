@@ -15,7 +15,7 @@ import { raceRevocations } from '@scs/vault/testing/revocation-race.ts';
 import { step } from '../scripts/host/progress.ts';
 import { run } from '../scripts/host/run.ts';
 import { leakAmong } from '../../test/privacy/neighbours.ts';
-import { digits, perSecond, times } from './figures.ts';
+import { LEFT_OUT, digits, perSecond, times } from './figures.ts';
 import { processorMs } from './machine.ts';
 import { installPythonPackages } from './python.ts';
 import type { BenchReport } from './report.ts';
@@ -130,33 +130,40 @@ const neighbours = async (pairs: number): Promise<readonly string[]> => {
   ];
 };
 
-export const privacy = async (quick: boolean): Promise<BenchReport> => {
-  const count = quick ? 10_000 : 100_000;
-  const baseline = await theirs(count);
+interface Size {
+  readonly draws: number;
+  readonly steps: number;
+  readonly revocations: number;
+  readonly pairs: number;
+  readonly hasPeers: boolean;
+}
+
+export const privacy = async ({ draws, steps, revocations, pairs, hasPeers }: Size): Promise<BenchReport> => {
+  const baseline = hasPeers ? await theirs(draws) : [];
   const rows = mechanisms.map((mechanism, i) => {
-    const own = ours(mechanism, count);
-    const other = baseline[i]!;
+    const own = ours(mechanism, draws);
+    const other = baseline[i];
     return [
       `${mechanism.kind}, scale ${mechanism.scale}`,
-      perSecond(count, own.ms),
-      perSecond(count, other.ms),
-      times(own.ms, other.ms),
+      perSecond(draws, own.ms),
+      other ? perSecond(draws, other.ms) : LEFT_OUT,
+      other ? times(own.ms, other.ms) : '',
       fit(own, mechanism),
-      fit(other, mechanism),
+      other ? fit(other, mechanism) : '',
     ];
   });
   return {
     name: 'privacy',
     work: [
-      `${count.toLocaleString('en')} draws a row, ours keyed and of fixed work in vectors of ${VECTOR}, OpenDP's (${PACKAGE}, from Python) from the system's randomness in one vector; CPU time. ` +
+      `${draws.toLocaleString('en')} draws a row, ours keyed and of fixed work in vectors of ${VECTOR}, OpenDP's (${PACKAGE}, from Python) from the system's randomness in one vector; CPU time. ` +
         "Fit: Pearson's chi-square against the exact distribution, over the value that 1 in 10,000 true samples exceeds; below 1 it fits.",
       'Steps and races are of a second of CPU time, too; races are in a Vault’s store on disk.',
     ],
     tables: [
       { head: ['sampler', 'ours', 'OpenDP', 'times', 'fit, ours', 'fit, OpenDP'], rows },
-      { head: ['budget (B5)', 'steps', 'outcome'], rows: [million(quick ? 100_000 : 1_000_000)] },
-      { head: ['revocation (C2)', 'races', 'outcome'], rows: [await races(quick ? 100 : 10_000)] },
-      { head: ['what leaves (B4)', 'pairs', 'outcome'], rows: [await neighbours(quick ? 2 : 40)] },
+      { head: ['budget (B5)', 'steps', 'outcome'], rows: [million(steps)] },
+      { head: ['revocation (C2)', 'races', 'outcome'], rows: [await races(revocations)] },
+      { head: ['what leaves (B4)', 'pairs', 'outcome'], rows: [await neighbours(pairs)] },
     ],
   };
 };

@@ -24,8 +24,7 @@ const repeated = async (count: number, work: () => Promise<unknown>): Promise<nu
   return times;
 };
 
-export const serve = async (quick: boolean): Promise<BenchReport> => {
-  const [few, many] = quick ? [1, 5] : [3, 50];
+export const serve = async (few: number, many: number): Promise<BenchReport> => {
   await using ending = new AsyncDisposableStack();
   const system = await startSystem(ending);
   const shown = async (): Promise<string> => system.command(['describe', 'purchase']);

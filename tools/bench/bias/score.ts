@@ -1,6 +1,7 @@
 /** Scores marks of bias: unmarked intervals must hold, and sound numbers must stay unmarked. */
 import { total } from '@scs/statistics/numbers';
 import { median } from '../figures.ts';
+import type { BenchTable } from '../report.ts';
 
 /** In a hidden scenario, the bias comes from too few people to stand out from the noise. */
 export type Group = 'tame' | 'hard' | 'hidden';
@@ -75,18 +76,28 @@ const rowOf = (name: string, scenarios: readonly Measured[]): string[] => {
   return [name, String(scenarios.length), ...shares.map(percent)];
 };
 
-/** A table with its heading. Hidden scenarios count only in their own row. */
-export const scoreTable = (scenarios: readonly Measured[]): string[][] => {
+/** Hidden scenarios count only in their own row. */
+export const scoreTable = (title: string, scenarios: readonly Measured[]): BenchTable => {
   const { tame = [], hard = [], hidden = [] } = Object.groupBy(scenarios, ({ group }) => group);
   const visible = [...tame, ...hard];
-  return [
-    ['kind', 'scenarios', 'unmarked that hold', 'marked', 'marked that hold', 'marked at a small bias', 'wider by'],
-    rowOf('all but the hidden', visible),
-    rowOf('all tame', tame),
-    ...Array.from(
-      Map.groupBy(visible, ({ kind }) => kind),
-      ([kind, own]) => rowOf(kind, own),
-    ),
-    rowOf('hidden', hidden),
-  ];
+  return {
+    head: [
+      title,
+      'scenarios',
+      'unmarked that hold',
+      'marked',
+      'marked that hold',
+      'marked at a small bias',
+      'wider by',
+    ],
+    rows: [
+      rowOf('all but the hidden', visible),
+      rowOf('all tame', tame),
+      ...Array.from(
+        Map.groupBy(visible, ({ kind }) => kind),
+        ([kind, own]) => rowOf(kind, own),
+      ),
+      rowOf('hidden', hidden),
+    ],
+  };
 };

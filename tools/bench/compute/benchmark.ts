@@ -115,8 +115,7 @@ const noise = async (length: number) => {
   ]);
 };
 
-export const compute = async (quick: boolean): Promise<BenchReport> => {
-  const subjects = quick ? 50_000 : 1_000_000;
+export const compute = async (subjects: number, draws: number, hasPeers: boolean): Promise<BenchReport> => {
   using folder = temporaryFolder();
   const records = `SELECT i // ${RECORDS} AS subject, (hash(3 * i) % 365)::INTEGER AS day, (hash(3 * i + 1) % 20)::INTEGER AS product,
     (hash(3 * i + 2) % 5000)::INTEGER AS cents FROM range(${subjects * RECORDS}) t(i)`;
@@ -135,23 +134,26 @@ export const compute = async (quick: boolean): Promise<BenchReport> => {
     ['executor, module', await measured(() => executed(aProgram(MODULE, inputs, DECLARED), files))],
     ['bare DuckDB, which only counts', sql],
   ] as const;
-  const alone = [
-    ['our sandbox', await measured(() => sandboxed(numbers))],
-    [`${WASMTIME.replace('==', ' ')}, looping within WebAssembly`, await underWasmtime(folder.path, numbers)],
-  ] as const;
+  const alone: [string, Measured][] = [['our sandbox', await measured(() => sandboxed(numbers))]];
+  if (hasPeers)
+    alone.push([
+      `${WASMTIME.replace('==', ' ')}, looping within WebAssembly`,
+      await underWasmtime(folder.path, numbers),
+    ]);
   for (const [name, { selected }] of [...whole, ...alone])
     if (selected !== sql.selected) throw new Error(`${name} selects ${selected} subjects, and SQL ${sql.selected}`);
   return {
     name: 'compute',
     work: [
       `${subjects.toLocaleString('en')} generated subjects with ${RECORDS} records each, in the order of subjects; one thread, 512 MiB, one run. ` +
-        `All five ways select ${sql.selected.toLocaleString('en')} subjects. Both engines count fuel, and set 64 KiB back for each subject.`,
+        `All ways select ${sql.selected.toLocaleString('en')} subjects. Both engines count fuel, and set 64 KiB back for each subject.`,
       `A slice then waits: at ${DECLARED.fuel.toLocaleString('en')} fuel it holds this module to ${seconds(programMs(DECLARED, subjects))}, which the tables leave out.`,
+      ...(hasPeers ? [] : ['This run leaves out wasmtime.']),
     ],
     tables: [
       table('from Parquet to the audience', whole),
       table('the module alone, records in memory', alone),
-      await noise(quick ? 1_000 : 45_150),
+      await noise(draws),
     ],
   };
 };

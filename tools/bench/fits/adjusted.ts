@@ -101,9 +101,11 @@ const correctRow = async (kind: Parameters<typeof confounded>[0], runs: number):
   ];
 };
 
-export const adjusted = async (runs: number): Promise<BenchReport> => {
+/** `cases` is the most models of each table. */
+export const adjusted = async (runs: number, cases: number): Promise<BenchReport> => {
   const tables = [];
-  for (const [title, studies] of Object.entries({ 'held out': HELD_OUT, 'tuned on': TUNED })) {
+  for (const [title, all] of Object.entries({ 'held out': HELD_OUT, 'tuned on': TUNED })) {
+    const studies = all.slice(0, cases);
     const files: AdjustedStudy[] = [];
     for (const [set, , kind, select] of studies) files.push({ file: await publicDataSet(set), kind, select });
     const loaded = await step('statsmodels and lifelines fit the data sets', () => loadStudies(files));

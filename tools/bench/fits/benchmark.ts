@@ -10,7 +10,6 @@ import { peerFits, PEERS, type PeerFit } from './peers.ts';
 import { populations, type Population } from './populations.ts';
 
 const RHO = 0.1;
-const SIZES = [2000, 50_000];
 
 /** Curves are compared at each fifth of their length. */
 const timesOf = ({
@@ -96,8 +95,16 @@ const agreementRows = async (population: Population, peer: PeerFit): Promise<str
   ];
 };
 
-export const fits = async (runs: number): Promise<BenchReport> => {
-  const all = await populations();
+interface Size {
+  readonly runs: number;
+  /** The sizes of the samples. */
+  readonly people: readonly number[];
+  /** The size of each generated population. */
+  readonly generated: number;
+}
+
+export const fits = async ({ runs, people: sizes, generated }: Size): Promise<BenchReport> => {
+  const all = await populations(generated);
   const peers = await step('statsmodels and lifelines fit the populations', () =>
     peerFits(all.map((one) => ({ kind: one.design.training.kind, rows: one.rows, times: timesOf(one) }))),
   );
@@ -105,7 +112,7 @@ export const fits = async (runs: number): Promise<BenchReport> => {
   const agreement: string[][] = [];
   for (const [i, population] of all.entries()) {
     agreement.push(...(await agreementRows(population, peers[i]!)));
-    for (const people of SIZES) {
+    for (const people of sizes) {
       const isSlow = people > 10_000 && population.design.training.kind !== 'survival';
       const measure = () => sampledRows(population, peers[i]!, people, isSlow ? runs / 4 : runs);
       sampled.push(...(await step(`${population.name}, ${people} people`, measure)));

@@ -135,14 +135,14 @@ const cohortRows = async (records: FileRecords, runs: number) => {
   return { rows, budget: trial!.budget };
 };
 
-export const flchain = async (runs: number): Promise<BenchReport> => {
+export const flchain = async (runs: number, otherStudies: number): Promise<BenchReport> => {
   const file = await publicDataSet('survival/flchain');
   using records = await inThreeVaults(file);
   const cohort = await step("flchain: the cohort's table", () => cohortRows(records, runs));
   const curves = await step('flchain: survival curves', () => curveRows(file, records, runs));
   const hazards = await hazardRows('flchain', file, records, HAZARDS, runs);
   const others: string[][] = [];
-  for (const [name, columns] of OTHER_STUDIES) {
+  for (const [name, columns] of OTHER_STUDIES.slice(0, otherStudies)) {
     const path = await publicDataSet(name);
     using own = await inThreeVaults(path);
     others.push(...(await hazardRows(name.split('/')[1]!, path, own, columns, Math.ceil(runs / 5))).rows);

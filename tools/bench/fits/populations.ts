@@ -20,8 +20,6 @@ export interface Population {
   readonly rows: readonly PlainRow[];
 }
 
-const GENERATED_PEOPLE = 50_000;
-
 /** flchain: 7,874 people of Olmsted County (Dispenzieri and others 2012). */
 const flchain = async (): Promise<Population[]> => {
   const packages = await installPythonPackages('--no-deps', 'scikit-survival==0.28.0');
@@ -60,12 +58,12 @@ const flchain = async (): Promise<Population[]> => {
   ];
 };
 
-export const populations = async (): Promise<Population[]> => [
+export const populations = async (generatedPeople: number): Promise<Population[]> => [
   ...Object.entries({ linear: bloodPressure, logistic: mortality, survival: followUp }).map(
     ([kind, { design, sample }]) => ({
       name: `${kind}, generated`,
       design,
-      rows: sample(GENERATED_PEOPLE, 1),
+      rows: sample(generatedPeople, 1),
     }),
   ),
   ...(await flchain()),

@@ -7,13 +7,14 @@ import { outputVectors, unitsOf } from '@scs/protocol/sql';
 import { ARMS, EMAIL, liftPlan } from '@scs/protocol/testing/sql/sql-join.ts';
 import { temporaryFolder } from '@scs/executor/testing/parquet.ts';
 import { run } from '../../scripts/host/run.ts';
-import { mebibytes, seconds, times } from '../figures.ts';
+import { LEFT_OUT, mebibytes, seconds, times } from '../figures.ts';
 import { processorMs } from '../machine.ts';
 import { installPythonPackages } from '../python.ts';
 import type { BenchReport } from '../report.ts';
 import type { Step, StepReport } from './step.ts';
 
 const PSI = 'openmined-psi==2.0.6';
+const PSI_PEOPLE = 20_000;
 const SHARED = 0.3;
 /** A Vault ends a range at 16 MiB, which holds about so many of these records. */
 const PER_RANGE = 500_000;
@@ -101,9 +102,8 @@ const psiMs = async (people: number): Promise<number> => {
   return Number(await run('env', [`PYTHONPATH=${await installPythonPackages(PSI)}`, 'python3', ...script]));
 };
 
-export const joins = async (sizes: readonly number[], quick: boolean): Promise<BenchReport> => {
-  const psiPeople = quick ? 500 : 20_000;
-  const psi = await psiMs(psiPeople);
+export const joins = async (sizes: readonly number[], hasPeers: boolean): Promise<BenchReport> => {
+  const psi = hasPeers ? await psiMs(PSI_PEOPLE) : undefined;
   const [timeRows, memoryRows]: [string[][], string[][]] = [[], []];
   for (const people of sizes) {
     using folder = temporaryFolder();
@@ -114,13 +114,17 @@ export const joins = async (sizes: readonly number[], quick: boolean): Promise<B
     const clear = await inTheClear(database, folder.path);
     database.closeSync();
     instance.closeSync();
-    for (const days of people <= MOST_WITH_WIDE_ROWS && !quick ? [1, WIDE_DAYS] : [1]) {
+    for (const days of people <= MOST_WITH_WIDE_ROWS ? [1, WIDE_DAYS] : [1]) {
       const name = days === 1 ? `${count(people)} people` : `${count(people)}, with room for ${days} days`;
       process.stderr.write(`joining ${name}\n`);
       const { ms, peaks, numbers } = await ours({ folder: folder.path, people, perRange: PER_RANGE, days });
       assert.deepEqual(numbers, clear.numbers);
       const all = ms.reduce((a, b) => a + b);
-      const beside = [seconds(clear.ms), times(all, clear.ms), seconds((psi * people) / psiPeople)];
+      const beside = [
+        seconds(clear.ms),
+        times(all, clear.ms),
+        psi === undefined ? LEFT_OUT : seconds((psi * people) / PSI_PEOPLE),
+      ];
       timeRows.push([name, ...[...ms, all].map(seconds), ...beside]);
       memoryRows.push([name, ...peaks.map(mebibytes)]);
     }
@@ -129,7 +133,9 @@ export const joins = async (sizes: readonly number[], quick: boolean): Promise<B
     name: 'joins',
     work: [
       `A lift study counts people, buyers and spend by arm. Two Vaults have one record for each person, and ${100 * SHARED} % of the people are in both. Executors, sidecars and the joiner are processes of their own with the product's code: they read Parquet, make rows, commit to them, sort, pad and seal them, and open and join them. Files stand in for gRPC and the bucket, and no segment is decrypted. Times are CPU time without the start of Node. The answer has no noise, and equals that of DuckDB, which joins the same files in the clear on one thread.`,
-      `OpenMined PSI (${PSI}) needs no enclave, and only counts the matches. It took ${seconds(psi)} for ${count(psiPeople)} people a side; its column is that time scaled in proportion, and was not measured.`,
+      psi === undefined
+        ? 'This run leaves out OpenMined PSI.'
+        : `OpenMined PSI (${PSI}) needs no enclave, and only counts the matches. It took ${seconds(psi)} for ${count(PSI_PEOPLE)} people a side; its column is that time scaled in proportion, and was not measured.`,
     ],
     tables: [
       {

@@ -28,8 +28,7 @@ const row = (name: string, { used, resident, disk }: Pick<MemorySample, 'used' |
   ...[used, resident, disk].map(mebibytes),
 ];
 
-export const memory = async (quick: boolean): Promise<BenchReport> => {
-  const [warming, more] = quick ? [100, 200] : [1_000, 10_000];
+export const memory = async (warming: number, more: number): Promise<BenchReport> => {
   const folder = mkdtempSync(join(tmpdir(), 'scs-bench-'));
   try {
     const [empty, warm, full] = await step(`${digits(warming + more)} finished tasks`, () =>

@@ -95,19 +95,19 @@ const figuresOf = (set: readonly LabelledReceipt[], seen: readonly OcrOutput[]):
   ];
 };
 
-export const receipts = async (quick: boolean): Promise<BenchReport> => {
+export const receipts = async (most: number): Promise<BenchReport> => {
   const [tesseract] = (await run('tesseract', ['--version']).catch(() => '')).match(/\d[\d.]+/) ?? [];
   const { SROIE, WILDRECEIPT, MADE_UP = 30 } = process.env;
   const sets = {
-    'made-up scans': await syntheticReceipts(quick ? 2 : Number(MADE_UP), false),
-    'made-up photos': await syntheticReceipts(quick ? 2 : Number(MADE_UP), true),
+    'made-up scans': await syntheticReceipts(Math.min(most, Number(MADE_UP)), false),
+    'made-up photos': await syntheticReceipts(Math.min(most, Number(MADE_UP)), true),
     ...(SROIE && { 'SROIE scans': sroie(SROIE) }),
     ...(WILDRECEIPT && { 'WildReceipt photos': wildReceipt(WILDRECEIPT) }),
   };
   const rows: string[][] = [];
   for (const [name, all] of Object.entries(sets))
     for (const engine of tesseract ? ['reader', 'tesseract'] : ['reader']) {
-      const set = all.slice(0, quick ? 2 : 400);
+      const set = all.slice(0, most);
       const seen = await step(`${engine}: ${set.length} ${name}`, () => seenBy(engine, set));
       rows.push([engine === 'reader' ? `${set.length} ${name}` : 'the same by Tesseract', ...figuresOf(set, seen)]);
     }

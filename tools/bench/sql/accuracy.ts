@@ -14,7 +14,7 @@ import { step } from '../../scripts/host/progress.ts';
 import { run } from '../../scripts/host/run.ts';
 import { withDuckDb } from '../../demo/data.ts';
 import { groupOf } from '../../../test/sql/purchases.ts';
-import { digits, median, quantile } from '../figures.ts';
+import { LEFT_OUT, digits, median, quantile } from '../figures.ts';
 import { installPythonPackages } from '../python.ts';
 import type { BenchReport, BenchTable } from '../report.ts';
 import { createPurchaseView, purchases } from './data.ts';
@@ -22,6 +22,8 @@ import { createPurchaseView, purchases } from './data.ts';
 const PACKAGES = ['smartnoise-sql==1.0.10', 'pipeline-dp==0.3.1'];
 /** In the order of the output of peers.py. */
 const PEERS = ['SmartNoise SQL', 'PipelineDP, sums', 'PipelineDP, vector'];
+/** The peers are slow, so each runs until it has given this many cells. */
+const PEER_CELLS = 1000;
 const RHO = 0.125;
 /** A minimum of one person is multiplied by the number of Vaults that may hold a person (B1). */
 const SETTING = { draws: 3, threshold: 3 };
@@ -88,9 +90,7 @@ interface Scenario {
   readonly catalogue: Catalogue;
   readonly group: LocalGroup;
   readonly runs: number;
-  /** The peers are slow, so each runs until it has given this many cells. */
-  readonly peerCells: number;
-  readonly pythonPath: string;
+  readonly hasPeers: boolean;
 }
 
 /** Every run starts without earlier Tasks, so it pays for its own bounds. */
@@ -123,11 +123,7 @@ const askScs = async (
 
 const PeerOutput = z.array(z.object({ bounds: z.array(z.number()), tables: z.array(z.array(z.number())) }));
 
-const askPeers = async (
-  question: Question,
-  truth: Cells,
-  { db, peerCells, pythonPath }: Scenario,
-): Promise<Outcome[]> => {
+const askPeers = async (question: Question, truth: Cells, { db }: Scenario): Promise<Outcome[]> => {
   const keys = [...truth.keys()];
   const indexes = new Map(keys.map((key, index) => [key, index]));
   const totals = await db.runAndReadAll(statementOf(question, `subject, ${question.keys}`));
@@ -137,9 +133,9 @@ const askPeers = async (
     vaults: SETTING.draws,
     epsilon: Number(LOSS.epsilon),
     delta: LOSS.delta,
-    runs: Math.ceil(peerCells / keys.length),
+    runs: Math.ceil(PEER_CELLS / keys.length),
   });
-  const env = { ...process.env, PYTHONPATH: pythonPath, OPENBLAS_NUM_THREADS: '1' };
+  const env = { ...process.env, PYTHONPATH: await installPythonPackages(...PACKAGES), OPENBLAS_NUM_THREADS: '1' };
   const output = await run('python3', [join(import.meta.dirname, 'peers.py')], { env, input, timeoutMs: 1_800_000 });
   return PeerOutput.parse(JSON.parse(output)).map(({ bounds: [first, second], tables }) => ({
     error: errorOf(
@@ -152,18 +148,19 @@ const askPeers = async (
 
 const percent = (value: number): string => `${value.toFixed(1)} %`;
 
-const measure = async (scenario: Scenario): Promise<BenchTable[]> => {
+const measure = async (questions: readonly Question[], scenario: Scenario): Promise<BenchTable[]> => {
   const errors: string[][] = [];
   const bounds: string[][] = [];
-  for (const question of QUESTIONS) {
+  for (const question of questions) {
     const { label } = question;
     const text = statementOf(question);
     const truth = cellsOf((await scenario.db.runAndReadAll(text)).getRows());
     const scs = await step(`SCS: ${label}`, () => askScs(text, truth, scenario));
-    const peers = await step(`Peers: ${label}`, () => askPeers(question, truth, scenario));
+    const peers = scenario.hasPeers ? await step(`Peers: ${label}`, () => askPeers(question, truth, scenario)) : [];
+    const absent = PEERS.slice(peers.length).map(() => LEFT_OUT);
     const figures = [scs.error, scs.tail, ...peers.map(({ error }) => error)];
-    errors.push([label, String(truth.size), ...figures.map(percent)]);
-    bounds.push([label, ...[scs, ...peers].map((outcome) => outcome.bounds)]);
+    errors.push([label, String(truth.size), ...figures.map(percent), ...absent]);
+    bounds.push([label, ...[scs, ...peers].map((outcome) => outcome.bounds), ...absent]);
   }
   return [
     { head: ['error', 'cells', 'SCS', 'SCS, 95th percentile of runs', ...PEERS], rows: errors },
@@ -174,15 +171,20 @@ const measure = async (scenario: Scenario): Promise<BenchTable[]> => {
   ];
 };
 
-export const sqlAccuracy = async (quick: boolean): Promise<BenchReport> => {
-  const [runs, peerCells] = quick ? [3, 12] : [200, 1_000];
-  const pythonPath = await installPythonPackages(...PACKAGES);
+interface Size {
+  readonly runs: number;
+  readonly hasPeers: boolean;
+  /** The most questions that are asked. */
+  readonly cases: number;
+}
+
+export const sqlAccuracy = async ({ runs, hasPeers, cases }: Size): Promise<BenchReport> => {
   const data = await purchases();
   using snapshot = await LocalSnapshot.open(data.snapshot);
   const group = groupOf(data.catalogue, snapshot, 1);
   const tables = await withDuckDb(async (db) => {
     await createPurchaseView(db, data);
-    return measure({ db, catalogue: data.catalogue, group, runs, peerCells, pythonPath });
+    return measure(QUESTIONS.slice(0, cases), { db, catalogue: data.catalogue, group, runs, hasPeers });
   });
   return {
     name: 'sql-accuracy',
@@ -190,7 +192,7 @@ export const sqlAccuracy = async (quick: boolean): Promise<BenchReport> => {
       `All ${data.households.toLocaleString('en')} households of The Complete Journey, each in one of ${SETTING.draws} Vaults. ` +
         `Each table costs rho ${RHO} in each Vault, which is ${lossText(LOSS)}. The minimum is one person, and a suppressed cell counts as zero. ` +
         `The error is the root mean square over cells and runs, bias included, as a share of the mean true cell.`,
-      `SCS runs ${runs} times. Each peer runs until it has given ${peerCells.toLocaleString('en')} cells ` +
+      `SCS runs ${runs} times. Each peer runs until it has given ${PEER_CELLS.toLocaleString('en')} cells ` +
         `(${PACKAGES.map((name) => name.replace('==', ' ')).join(', ')}).`,
     ],
     tables,

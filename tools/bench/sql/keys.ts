@@ -46,9 +46,9 @@ const measure = async (population: Population, runs: number): Promise<string[]> 
   return [TITLES[population.spelling], population.people.toLocaleString('en-US'), ...figures.map(String)];
 };
 
-export const sqlKeys = async (runs: number): Promise<BenchReport> => {
+export const sqlKeys = async (sizes: readonly number[], runs: number): Promise<BenchReport> => {
   const rows: string[][] = [];
-  for (const people of [100_000, 20_000])
+  for (const people of sizes)
     for (const spelling of ['codes', 'names'] as const)
       rows.push(await step(`Asking for ${spelling}`, () => measure({ people, codes: CODES, spelling }, runs)));
   return {

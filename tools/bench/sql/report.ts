@@ -15,8 +15,7 @@ const FURTHER_STATEMENTS = ['brand', 'department', 'age_band', 'household_size']
   (column) => `SELECT ${column}, sum(quantity) FROM retail.purchase GROUP BY 1;`,
 );
 
-export const sqlReport = async (quick: boolean, attach: boolean): Promise<BenchReport> => {
-  const runs = quick ? 1 : 5;
+export const sqlReport = async (runs: number, attach: boolean): Promise<BenchReport> => {
   const twenty = [...recipes().map(({ sql }) => sql), ...FURTHER_STATEMENTS];
   const { group, submitter, stop } = await stageOf(attach);
   const mark = Date.now().toString(36);

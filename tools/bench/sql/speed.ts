@@ -30,8 +30,9 @@ import { GROUPINGS, groupingSql } from './groupings.ts';
 export interface SpeedOptions {
   readonly records: number;
   readonly runs: number;
-  /** The numbers of the recipes, from 1. Without them, all are measured. */
-  readonly questions: readonly number[] | undefined;
+  /** The numbers of the recipes, from 1. */
+  readonly questions: readonly number[];
+  readonly hasPeers: boolean;
 }
 
 interface Timing {
@@ -172,9 +173,9 @@ const besideSmartNoise = async ({ label, executor }: Timing, data: Purchases, ru
   };
 };
 
-export const sqlSpeed = async ({ records, runs, questions }: SpeedOptions): Promise<BenchReport> => {
+export const sqlSpeed = async ({ records, runs, questions, hasPeers }: SpeedOptions): Promise<BenchReport> => {
   if (recipes().length !== GROUPINGS.length) throw new Error('Each recipe needs a baseline in groupings.ts.');
-  if (questions?.some((question) => question > GROUPINGS.length))
+  if (questions.some((question) => question > GROUPINGS.length))
     throw new Error(`--questions takes numbers from 1 to ${GROUPINGS.length}`);
   const data = await purchases(records);
   using folder = temporaryFolder();
@@ -183,11 +184,11 @@ export const sqlSpeed = async ({ records, runs, questions }: SpeedOptions): Prom
   compileAsASliceDoes();
   const timings: Timing[] = [];
   const peers: BenchTable[] = [];
-  for (const question of questions ?? GROUPINGS.map((_, i) => i + 1)) {
+  for (const question of questions) {
     const timing = await measure(question, plans[question - 1]!, runs, data, ranges);
     say(`    ${timing.label}: ${milliseconds(timing.executor)}, ${times(timing.executor, timing.grouped)}`);
     timings.push(timing);
-    if (question === 1) peers.push(await besideSmartNoise(timing, data, runs));
+    if (hasPeers && question === 1) peers.push(await besideSmartNoise(timing, data, runs));
   }
   const total = (way: Exclude<keyof Timing, 'label'>): number => timings.reduce((sum, timing) => sum + timing[way], 0);
   const all = { label: 'all together', executor: total('executor'), grouped: total('grouped'), plain: total('plain') };
@@ -199,6 +200,7 @@ export const sqlSpeed = async ({ records, runs, questions }: SpeedOptions): Prom
         `sorted by household. The executor reads them in ${ranges.length} ranges, and the baselines as one Parquet file. CPU time on one thread, ${runs === 1 ? 'one run' : `the median of ${runs} runs`}. ` +
         `The executor has ${mebibytes(SLICE.memoryBytes)}, and the baselines have no limit.`,
       `${within} of ${timings.length} questions take at most ${MAX_RATIO} times the grouping.`,
+      ...(hasPeers ? [] : ['This run leaves out SmartNoise SQL.']),
     ],
     tables: [
       {

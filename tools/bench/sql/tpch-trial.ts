@@ -49,7 +49,7 @@ const checkedRows = (json: string, expected: Rows): number => {
   return pairs.length;
 };
 
-export const tpchTrial = async (scale: number, runs: number): Promise<BenchReport> => {
+export const tpchTrial = async (scale: number, runs: number, queries: readonly number[]): Promise<BenchReport> => {
   using stack = new DisposableStack();
   const { path } = stack.use(mkdtempDisposableSync(join(tmpdir(), 'scs-bench-')));
   const duckdb = await stack.adopt(await DuckDBInstance.create(), (instance) => instance.closeSync()).connect();
@@ -67,7 +67,7 @@ export const tpchTrial = async (scale: number, runs: number): Promise<BenchRepor
     return { ms: msOf(JSON.parse(readFileSync(env.USAGE, 'utf8')) as NodeJS.CpuUsage), json: stdout };
   };
   const rows = [];
-  for (const [number, query] of await rowsOf(duckdb, 'FROM tpch_queries() WHERE query_nr IN (5, 9)')) {
+  for (const [number, query] of await rowsOf(duckdb, `FROM tpch_queries() WHERE query_nr IN (${queries.join()})`)) {
     progress(`Trying Q${number}`);
     const plain = [];
     while (plain.length < 3) plain.push(await bare(data, query!));

@@ -12,8 +12,6 @@ import { digits, median, seconds } from '../figures.ts';
 import { installPythonPackages } from '../python.ts';
 import type { BenchReport } from '../report.ts';
 
-/** The other six read no customer, or list single customers or orders. */
-const ANSWERABLE = [1, 4, 5, 6, 7, 8, 9, 12, 13, 14, 15, 17, 19, 20, 21, 22];
 export const VAULTS = ['north', 'south', 'west'];
 const TOLERANCE = 1e-6;
 
@@ -89,7 +87,7 @@ const measure = async (records: TrialRecords, text: string, truth: Rows): Promis
   });
 };
 
-export const tpch = async (scale: number, queries: readonly number[] = ANSWERABLE): Promise<BenchReport> => {
+export const tpch = async (scale: number, queries: readonly number[]): Promise<BenchReport> => {
   using stack = new DisposableStack();
   const { path } = stack.use(mkdtempDisposableSync(join(tmpdir(), 'scs-bench-')));
   const duckdb = await stack.adopt(await DuckDBInstance.create(), (instance) => instance.closeSync()).connect();

@@ -47,8 +47,7 @@ const changeVaults = async (kubeconfig: string, round: number): Promise<void> =>
   }
 };
 
-export const sqlWait = async (quick: boolean, attach: boolean): Promise<BenchReport> => {
-  const runs = quick ? 1 : 5;
+export const sqlWait = async (runs: number, attach: boolean): Promise<BenchReport> => {
   const { group, kubeconfig, submitter, stop } = await stageOf(attach);
   const who = ['-n', 'roastery', '--keys', group.keys('submitter-roastery'), '--kubeconfig', submitter];
   const ask = async (name: string): Promise<void> => {

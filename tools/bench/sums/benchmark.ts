@@ -22,7 +22,7 @@ import {
 } from '@scs/protocol/task';
 import { generateKeys } from '../../../enclave-sidecar/src/keys.ts';
 import { run } from '../../scripts/host/run.ts';
-import { median, milliseconds, times } from '../figures.ts';
+import { LEFT_OUT, median, milliseconds, times } from '../figures.ts';
 import { processorMs } from '../machine.ts';
 import { installPythonPackages } from '../python.ts';
 import type { BenchReport } from '../report.ts';
@@ -77,23 +77,23 @@ const flower = async (length: number, runs: number): Promise<number> => {
   return median(z.array(z.number()).parse(JSON.parse(text)));
 };
 
-export const sums = async (quick: boolean): Promise<BenchReport> => {
+export const sums = async (lengths: readonly number[], repeats: number, hasPeers: boolean): Promise<BenchReport> => {
   const rows: string[][] = [];
   // Generators are kept, so each length adds to those of the one before.
   let generators = 0;
-  for (const length of quick ? [1000] : [3, 1000, 100_000]) {
+  for (const length of lengths) {
     const name = length.toLocaleString('en-US');
     process.stderr.write(`adding ${SLICES} outputs of ${name} numbers\n`);
-    const runs = length > 1000 ? 1 : 5;
-    const theirs = await flower(length, runs);
+    const runs = length > 1000 ? 1 : repeats;
+    const theirs = hasPeers ? await flower(length, runs) : undefined;
     generators += timed(() => commitTo(zeros(length)))[1];
     const rounds = [];
     while (rounds.length < runs) rounds.push(await ours(length));
     const { slice, aggregator, check, all } = rounds.toSorted((a, b) => a.all - b.all)[runs >> 1]!;
     rows.push([
       name,
-      ...[slice, aggregator, check, all, theirs].map(milliseconds),
-      times(all, theirs),
+      ...[slice, aggregator, check, all].map(milliseconds),
+      ...(theirs === undefined ? [LEFT_OUT, ''] : [milliseconds(theirs), times(all, theirs)]),
       milliseconds(generators),
     ]);
   }

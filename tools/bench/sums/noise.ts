@@ -107,10 +107,9 @@ const widestInterval = (most: number, submitter: string | undefined): string[] =
   return [`±${widest.toFixed(1)}`, String(widths.indexOf(widest) + 1)];
 };
 
-export const noise = async (quick: boolean): Promise<BenchReport> => {
-  const counts = quick ? [3, 30] : [3, 30, 1000];
+export const noise = async (counts: readonly number[]): Promise<BenchReport> => {
   const most = counts.at(-1)!;
-  const samplesOf = ({ samples }: Design, count: number): number => (quick ? CELLS : count < 1000 ? 2000 : samples);
+  const samplesOf = ({ samples }: Design, count: number): number => (count < 1000 ? 2000 : samples);
   const shown = (error: number): string =>
     `±${error.toLocaleString('en', { maximumFractionDigits: error < 100 ? 1 : 0 })}`;
   return {

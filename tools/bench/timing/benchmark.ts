@@ -13,6 +13,7 @@ const EXECUTORS: readonly (Pick<Observation, 'isHeld' | 'channel'> & { readonly 
   { label: 'not held', isHeld: false },
   { label: 'not held, with a planted slow path', isHeld: false, channel: 'slowPath' },
 ];
+const RECORDS = 20_000;
 /** Chance alone gives so many deviations in one of 1,000 statements. */
 const TELLING_DEVIATIONS = 3.3;
 
@@ -30,30 +31,40 @@ const observe = async (observation: Observation): Promise<Observed> => {
   return JSON.parse(stdout) as Observed;
 };
 
+interface Size {
+  readonly statements: number;
+  readonly runs: number;
+  /** The records that the recipes read. */
+  readonly purchases: number;
+  readonly recipeRuns: number;
+  /** A small or busy run tells nothing by the clock, and so must not fail by it. */
+  readonly hasVerdict: boolean;
+}
+
 /** Throws if the executor tells the data apart, or if a channel that was planted is not found. */
-export const timing = async (quick: boolean): Promise<BenchReport> => {
-  const size = quick ? { statements: 9, records: 20_000, runs: 12 } : { statements: 14, records: 20_000, runs: 12 };
+export const timing = async ({ purchases, recipeRuns, hasVerdict, ...size }: Size): Promise<BenchReport> => {
   const deviation = deviationOf(size.runs);
   const rows: string[][] = [];
   for (const { label, ...executor } of EXECUTORS) {
     const statements = executor.channel ? KNOWN_STATEMENTS : size.statements;
-    const { times, overruns } = await observe({ ...size, ...executor, statements });
+    const { times, overruns } = await observe({ ...size, ...executor, records: RECORDS, statements });
     const shares = times.map(rightShare);
     const told = shares.filter((share) => Math.abs(share - 0.5) > TELLING_DEVIATIONS * deviation).length;
     const mean = shares.reduce((sum, share) => sum + share, 0) / shares.length;
     say(`    ${label}: ${shares.map(percent).join(', ')}`);
     const isBeyondChance = Math.abs(mean - 0.5) > (TELLING_DEVIATIONS * deviation) / Math.sqrt(shares.length);
-    if (executor.isHeld && (told > 0 || isBeyondChance))
+    if (hasVerdict && executor.isHeld && (told > 0 || isBeyondChance))
       throw new Error(`The clock tells neighbouring data apart, with ${overruns} overruns.`);
-    if (executor.channel && told === 0) throw new Error(`The channel was not found: ${label}. Is the machine busy?`);
+    if (hasVerdict && executor.channel && told === 0)
+      throw new Error(`The channel was not found: ${label}. Is the machine busy?`);
     const late = executor.isHeld ? `${overruns} of ${2 * size.runs * size.statements}` : '';
     rows.push([label, `${told} of ${statements}`, percent(mean), percent(Math.max(...shares)), late]);
   }
-  const waits = await recipeWaits(quick ? 490_000 : 2_000_000, quick ? 1 : 3);
+  const waits = await recipeWaits(purchases, recipeRuns);
   return {
     name: 'timing',
     work: [
-      `${size.statements} hostile statements, each ${size.runs} times on two data sets of ${size.records.toLocaleString('en')} records, with a real clock. ` +
+      `${size.statements} hostile statements, each ${size.runs} times on two data sets of ${RECORDS.toLocaleString('en')} records, with a real clock. ` +
         `They differ in one person, who either ${PAIRS.outlier}, or ${PAIRS.heavy}. ` +
         'An observer guesses that the longer of two runs had the large purchases. Chance is right in 50 %.',
       waits.work,

@@ -162,8 +162,15 @@ const measure = async (files: PlanInputs, values: Case) => {
   return { workMs: processorMs() - began, paddingMs: hold.publicMs, slowness };
 };
 
+interface Size {
+  readonly records: number;
+  readonly runs: number;
+  /** A small or busy run tells nothing by the clock, and so must not fail by it. */
+  readonly hasVerdict: boolean;
+}
+
 /** Throws if a scan takes longer than its padding. */
-export const decoding = async (records: number, runs: number): Promise<BenchReport> => {
+export const decoding = async ({ records, runs, hasVerdict }: Size): Promise<BenchReport> => {
   setFlagsFromString(EXECUTOR_V8_FLAGS);
   using folder = temporaryFolder();
   const rows: string[][] = [];
@@ -181,7 +188,7 @@ export const decoding = async (records: number, runs: number): Promise<BenchRepo
     say(`    ${rows.at(-1)!.join(' | ')}`);
     if (workMs > paddingMs) overruns.push(label);
   }
-  if (overruns.length > 0)
+  if (hasVerdict && overruns.length > 0)
     throw new Error(`The scan overran its padding: ${overruns.join('; ')}. Is the machine busy?`);
   return {
     name: 'decoding',

@@ -90,11 +90,10 @@ const theirs = async (splits: readonly Split[]): Promise<Learned[]> => {
 
 const mean = (values: readonly number[]): number => values.reduce((a, b) => a + b) / values.length;
 
-/** `quick` leaves out the peers, whose packages take gigabytes. */
-export const training = async (quick: boolean): Promise<BenchReport> => {
+export const training = async (runs: number, hasPeers: boolean): Promise<BenchReport> => {
   const data = await step('the demo’s records', prepareData);
   const all = await Promise.all(enterprises.map(async (name) => (await households(data, name)).map(({ row }) => row)));
-  const splits = range(quick ? 2 : 10).map((shift): Split => {
+  const splits = range(runs).map((shift): Split => {
     const part = (unseen: boolean) => all.map((rows) => rows.filter((_, i) => (i + shift) % 10 < 3 === unseen));
     return { vaults: part(false), unseen: part(true).flat() };
   });
@@ -104,7 +103,7 @@ export const training = async (quick: boolean): Promise<BenchReport> => {
     ours('logistic, three Vaults', propensity, splits),
     ours('logistic, three Vaults, one round', { ...propensity, rounds: 1 }, splits),
     ours('trees, three Vaults', { ...propensity, kind: 'trees', rounds: 6 }, splits),
-    ...(quick ? [] : await theirs(splits)),
+    ...(hasPeers ? await theirs(splits) : []),
   ];
   const alone = propensity.features.map((_, only) => [
     0,
@@ -119,6 +118,7 @@ export const training = async (quick: boolean): Promise<BenchReport> => {
     work: [
       `The model of examples/propensity on all ${digits(all.flat().length, 4)} households of The Complete Journey. Each of ${splits.length} splits trains on 70 % and takes the AUC of the other 30 %; the table has the mean and, in brackets, the worst. The best single feature gives ${best.toFixed(3)}.`,
       `The peers (${PEERS.join(', ')}) get the same scaled rows and the same epsilon at delta 10^-6. Time is CPU time of all parties for sums, noise and step, without SQL, pods or settlement; Flower's includes its gRPC. Bytes are the numbers that one party sends in its largest round.`,
+      ...(hasPeers ? [] : ['This run leaves out the peers, whose packages take 6 GB.']),
     ],
     tables: [
       {

@@ -51,8 +51,8 @@ const growth = (records: number, { pairs, importPeakBytes, peakBytes }: Large): 
   }),
 });
 
-export const vault = async (quick: boolean, sizes: readonly number[]): Promise<BenchReport> => {
-  const small = await child<Small>('small.ts', quick ? 20 : 300);
+export const vault = async (smallTasks: number, sizes: readonly number[]): Promise<BenchReport> => {
+  const small = await child<Small>('small.ts', smallTasks);
   const tables: BenchTable[] = [];
   for (const size of sizes) tables.push(growth(size, await child<Large>('large.ts', size)));
   const { reservations, queries, fsyncMs, tasks } = small;

@@ -103,13 +103,13 @@ const spared = async (): Promise<Readonly<Record<string, number>>> => {
     ask: 1n,
     limit: 1_000_000n,
   });
-  const statements = await withoutWriterCache(store, 't');
+  const statements = await withoutWriterCache(store, 't', Math.min(tasks, 50));
   await store.close();
   return statements;
 };
 
 /** Queries before those that count: a Vault runs for long. */
-const WARM_UP = 20;
+const WARM_UP = Math.min(tasks, 20);
 interface Queries {
   readonly whole: readonly Timing[];
   readonly steps: Readonly<Record<string, Timing>>;

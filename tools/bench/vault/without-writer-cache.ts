@@ -14,7 +14,6 @@ import type { VaultStore } from '@scs/vault/internal/store/vault-store.ts';
 import { bestOf } from './measure.ts';
 
 const ENDED = 100_000;
-const RUNS = 50;
 
 /**
  * Milliseconds of CPU time for each statement, at best. `task` is reserved in the store,
@@ -23,12 +22,13 @@ const RUNS = 50;
 export const withoutWriterCache = async (
   store: VaultStore,
   task: string,
+  runs: number,
 ): Promise<Readonly<Record<string, number>>> => {
   const reservation = (await store.reservation(task))!;
   const { id, submitter, usage, domain } = reservation;
   const entry = entryAfter(await store.journal(), 'reserve', { task });
   const ms = (work: (sql: Sql) => Promise<unknown>): Promise<number> =>
-    store.database.write(async (sql) => (await bestOf(RUNS, () => work(sql))).processorMs);
+    store.database.write(async (sql) => (await bestOf(runs, () => work(sql))).processorMs);
 
   await store.cleanUp();
   const budget = await ms((sql) =>

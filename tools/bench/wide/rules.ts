@@ -129,11 +129,11 @@ const masksRow = (count: number): string[] => {
   return [digits(count, 1), seconds(slice), kibibytes(encodeCanonical(masked).length), seconds(processorMs() - began)];
 };
 
-export const wideRules = async (quick: boolean): Promise<BenchReport> => {
-  const most = quick ? 30 : 1000;
+export const wideRules = async (fewer: readonly number[], most: number, hasChips: boolean): Promise<BenchReport> => {
   const cases: readonly (readonly [number, Kind])[] = [
-    ...(quick ? [10] : [10, 30, 100, 300]).map((count) => [count, 'simulated'] as const),
-    ...(['simulated', 'sev-snp', 'tdx'] as const).map((kind) => [most, kind] as const),
+    ...fewer.map((count) => [count, 'simulated'] as const),
+    [most, 'simulated'],
+    ...(hasChips ? (['sev-snp', 'tdx'] as const) : []).map((kind) => [most, kind] as const),
   ];
   const folder = mkdtempSync(join(tmpdir(), 'scs-bench-'));
   try {
@@ -156,7 +156,7 @@ export const wideRules = async (quick: boolean): Promise<BenchReport> => {
         },
         {
           head: ['members of an open set', "a slice's masks", 'its message', "the aggregator's unmasking"],
-          rows: [masksRow(most / 10), masksRow(most)],
+          rows: [masksRow(Math.max(3, most / 10)), masksRow(most)],
         },
       ],
     };

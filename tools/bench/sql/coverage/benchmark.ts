@@ -89,7 +89,14 @@ const worstRow = (set: string, rows: readonly Row[]): string[] => {
 
 const detailRow = ({ name, coverage, error, width }: Row): string[] => [name, ...[coverage, error, width].map(rough)];
 
-export const sqlCoverage = async (categories: number, draws: number): Promise<BenchReport> => {
+interface Size {
+  readonly categories: number;
+  readonly runs: number;
+  /** The most tables of each set. */
+  readonly cases: number;
+}
+
+export const sqlCoverage = async ({ categories, runs: draws, cases }: Size): Promise<BenchReport> => {
   await using folder = await mkdtempDisposable(join(tmpdir(), 'scs-coverage-'));
   const { report, ofCategories, departments, joined, music, health } = await step('Preparing the tables', () =>
     withDuckDb(async (db) => ({
@@ -103,7 +110,7 @@ export const sqlCoverage = async (categories: number, draws: number): Promise<Be
   const measureAll = async (tables: readonly MeasuredTable[], given: Partial<Effort> = {}) => {
     const effort: Effort = { draws, noise: 'normal', ...given };
     const rows: Row[] = [];
-    for (const table of tables) rows.push(...(await step(table.name, () => measure(table, effort))));
+    for (const table of tables.slice(0, cases)) rows.push(...(await step(table.name, () => measure(table, effort))));
     return rows;
   };
   const ofDemo = await measureAll([report], { noise: true });

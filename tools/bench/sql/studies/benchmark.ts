@@ -10,9 +10,9 @@ import { measure, type Score, type Setup } from './measure.ts';
 const COLUMNS = ['production', 'study'];
 const USEFUL = 0.1;
 
-const measureAll = async (setup: Setup): Promise<Score[]> => {
+const measureAll = async (sets: readonly DataSet[], setup: Setup): Promise<Score[]> => {
   const scores: Score[] = [];
-  for (const set of [...HELD_OUT, ...TUNING, ...MADE_UP]) {
+  for (const set of sets) {
     const own = MADE_UP.includes(set) ? { runs: 2 * setup.runs } : { totals: ['a', 'b'] };
     scores.push(...(await step(set.name, () => measure(set, { ...setup, ...own }))));
   }
@@ -52,10 +52,15 @@ const overBest: Figure = (scores) => digits(median(scores.map(({ error, bestErro
 const credits = (sets: readonly PublicDataSet[]): string =>
   sets.map(({ name, credit }) => `${name} (${credit})`).join(', ');
 
-export const sqlStudies = async (runs: number): Promise<BenchReport> => {
+/** `cases` is the most data sets of each kind. */
+export const sqlStudies = async (runs: number, cases: number): Promise<BenchReport> => {
+  const heldOut = HELD_OUT.slice(0, cases);
+  const tuning = TUNING.slice(0, cases);
+  const madeUp = MADE_UP.slice(0, cases);
+  const measured = [...heldOut, ...tuning, ...madeUp];
   const columns = [
-    await measureAll({ policy: productionPolicy(), runs }),
-    await measureAll({ policy: studyPolicy(), runs }),
+    await measureAll(measured, { policy: productionPolicy(), runs }),
+    await measureAll(measured, { policy: studyPolicy(), runs }),
   ];
   const row = (
     label: string,
@@ -93,13 +98,13 @@ export const sqlStudies = async (runs: number): Promise<BenchReport> => {
     work: [
       `Each table lies in two Vaults, with the ranges that \`try\` infers. Each question is asked ${runs} times with the defaults, and a made-up one twice as often. None takes more than a tenth, so nine share one budget. DuckDB gives the truth, and a number that is not shown counts as a miss. An empty cell that noise lifts into view counts as shown, so that share can pass 100 %.`,
       'The best fixed bound knows the data, and pays for no search.',
-      `The data come from Rdatasets. Held out: ${credits(HELD_OUT)}. For tuning: ${credits(TUNING)}.`,
+      `The data come from Rdatasets. Held out: ${credits(heldOut)}. For tuning: ${credits(tuning)}.`,
     ],
     tables: [
-      summary('held out', HELD_OUT),
-      summary('for tuning', TUNING),
-      byQuestion('held out', HELD_OUT),
-      byQuestion('made up', MADE_UP),
+      summary('held out', heldOut),
+      summary('for tuning', tuning),
+      byQuestion('held out', heldOut),
+      byQuestion('made up', madeUp),
     ],
   };
 };

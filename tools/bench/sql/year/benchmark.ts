@@ -132,7 +132,7 @@ const rowOf = ({ name, outcomes }: Way): string[] => {
   ];
 };
 
-export const sqlYear = (quarters: number): Promise<BenchReport> =>
+export const sqlYear = (weeks: number): Promise<BenchReport> =>
   withDuckDb(async (db) => {
     const { catalogue, batches } = await step('Preparing the table', () => yearOfQuestions(db));
     const ways = Object.entries(WAYS).map(([name, options]): Way => ({
@@ -142,6 +142,7 @@ export const sqlYear = (quarters: number): Promise<BenchReport> =>
       outcomes: [],
       toCome: 0,
     }));
+    const quarters = Math.ceil(weeks / WEEKS_A_QUARTER);
     for (let quarter = 0; quarter < quarters; quarter++) {
       const due = batches.filter(({ week }) => Math.floor(week / WEEKS_A_QUARTER) === quarter);
       for (const way of ways) {
@@ -149,7 +150,7 @@ export const sqlYear = (quarters: number): Promise<BenchReport> =>
         way.toCome = due.flatMap(({ questions }) => questions).length;
       }
       await step(`Quarter ${quarter + 1}`, async () => {
-        for (const batch of due) await askBatch(db, catalogue, batch, ways);
+        for (const batch of due.filter(({ week }) => week < weeks)) await askBatch(db, catalogue, batch, ways);
       });
     }
     return {

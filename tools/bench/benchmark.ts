@@ -1,0 +1,60 @@
+/** An entry in the table of benchmarks, and the options that change its size. */
+import type { BenchReport } from './report.ts';
+
+type Size = Readonly<Record<string, number | readonly number[] | boolean>>;
+
+export interface Benchmark<S extends Size = Size> {
+  readonly name: string;
+  readonly summary: string;
+  /** Times are recorded only on an idle machine. A cluster has nodes, and needs one too. */
+  readonly needs: 'nothing' | 'idle machine' | 'cluster';
+  readonly full: S;
+  /** The size of `--quick` and of the long tests. */
+  readonly quick: S;
+  run(size: S, attach: boolean): Promise<BenchReport>;
+}
+
+/** Lets the compiler check that both sizes fit `run`. */
+export const benchmark = <S extends Size>(entry: Benchmark<S>): Benchmark => entry;
+
+const NUMBERS = { type: 'string' } as const;
+/** Each replaces the field of that name in a size. */
+export const SIZE_OPTIONS = {
+  tasks: NUMBERS,
+  records: NUMBERS,
+  people: NUMBERS,
+  producers: NUMBERS,
+  questions: NUMBERS,
+  scale: NUMBERS,
+  runs: NUMBERS,
+  seed: NUMBERS,
+  scenarios: NUMBERS,
+};
+
+const numbersOf = (option: string, text: string): number[] => {
+  const numbers = text.split(',').map(Number);
+  const [isValid, example] = option === 'scale' ? [Number.isFinite, '0.1'] : [Number.isSafeInteger, '100,1000'];
+  if (numbers.every((number) => number > 0 && isValid(number))) return numbers;
+  throw new Error(`--${option} takes numbers such as ${example}`);
+};
+
+/** A field of one number takes the last of a list. */
+export const resized = (size: Size, options: Readonly<Partial<Record<string, string>>>): Size =>
+  Object.fromEntries(
+    Object.entries(size).map(([field, usual]) => {
+      const text = options[field];
+      if (text === undefined) return [field, usual];
+      const numbers = numbersOf(field, text);
+      return [field, Array.isArray(usual) ? numbers : numbers.at(-1)!];
+    }),
+  );
+
+const NAME_WIDTH = 18;
+
+export const usageOf = ({ name, summary, needs, full }: Benchmark): string => {
+  const options = Object.entries(full)
+    .filter(([field]) => field in SIZE_OPTIONS)
+    .map(([field, value]) => `--${field} ${String(value)}`);
+  const details = [...options, ...(needs === 'cluster' ? ['(starts a cluster)'] : [])].join(' ');
+  return `${`  ${name}`.padEnd(NAME_WIDTH)}${summary}\n${' '.repeat(NAME_WIDTH)}${details}`.trimEnd();
+};
