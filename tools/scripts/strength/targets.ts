@@ -72,7 +72,15 @@ export const NAMED_TARGETS: Readonly<Record<string, Target>> = {
   // A fault here gives an analyst a wrong answer.
   analysis: {
     sources: ANALYSIS_PACKAGES,
-    tests: [...ANALYSIS_PACKAGES, 'test/sql/', 'cli/src/commands/tasks/', 'cli/src/task/', 'cli/src/masters/'],
+    tests: [
+      ...ANALYSIS_PACKAGES,
+      'test/sql/',
+      'cli/src/commands/tasks/',
+      'cli/src/task/',
+      'cli/src/masters/',
+      'cli/src/study/',
+      'cli/src/format-',
+    ],
   },
 };
 
