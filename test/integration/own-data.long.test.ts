@@ -11,7 +11,7 @@ import { EXAMPLES } from '@scs/cli/internal/commands/lists/examples.ts';
 import { symphony } from '@scs/cli/testing/cli.ts';
 import { withTableFile } from '@scs/client/tables';
 import { submitterFolder } from '@scs/client/testing/settled-task.ts';
-import { readConfig } from '@scs/operator/internal/agent/config.ts';
+import { aConfig } from '@scs/operator/internal/agent/testing/a-config.ts';
 import { reconcileVault, type VaultContext } from '@scs/operator/internal/agent/vaults/vault-reconciler.ts';
 import { scpKind } from '@scs/operator/internal/kube/kinds.ts';
 import type { KubeObject } from '@scs/operator/internal/kube/objects.ts';
@@ -136,16 +136,7 @@ const runVault = async (namespace: string, vault: string, table: string): Promis
     trustDigest: group.genesisDigest,
     sizeBands: 4,
     now: Date.now,
-    config: readConfig({
-      SCS_NAMESPACE: namespace,
-      SCS_GENESIS: '/g',
-      SCS_KEYS: '/k',
-      SCS_TLS: '/t',
-      SCS_MASTERS: 'a:1,b:1,c:1',
-      SCS_IMAGE_VAULT: 'v',
-      SCS_IMAGE_SIDECAR: 's',
-      SCS_IMAGE_EXECUTOR: 'e',
-    }),
+    config: aConfig({ SCS_NAMESPACE: namespace }),
     events: { record: () => undefined },
     enterprise,
     healthOf: async (_, { declaration }) => ({

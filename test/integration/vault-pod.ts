@@ -7,7 +7,7 @@ import { text } from 'node:stream/consumers';
 import { expect, onTestFinished } from 'vitest';
 import { actorKey } from '@scs/protocol/testing/keys.ts';
 import { encodeGenesis } from '@scs/protocol/governance';
-import { readConfig } from '@scs/operator/internal/agent/config.ts';
+import { aConfig } from '@scs/operator/internal/agent/testing/a-config.ts';
 import { vaultHealth } from '@scs/operator/internal/agent/vaults/vault-health.ts';
 import type { VaultContext } from '@scs/operator/internal/agent/vaults/vault-reconciler.ts';
 import { run } from '../../tools/scripts/host/run.ts';
@@ -93,16 +93,7 @@ export const agentOf = (group: InProcessGroup, listen: () => string | undefined)
     trustDigest: genesisDigest,
     sizeBands: 4,
     now: Date.now,
-    config: readConfig({
-      SCS_NAMESPACE: 'alder',
-      SCS_GENESIS: '/g',
-      SCS_KEYS: '/k',
-      SCS_TLS: '/t',
-      SCS_MASTERS: 'a:1,b:1,c:1',
-      SCS_IMAGE_VAULT: 'v',
-      SCS_IMAGE_SIDECAR: 's',
-      SCS_IMAGE_EXECUTOR: 'e',
-    }),
+    config: aConfig(),
     events: { record: () => undefined },
     enterprise: alder,
     healthOf: async (_, declared, signal) => {

@@ -15,7 +15,8 @@ const AFTER = 40;
 const difference = (one: readonly string[], other: readonly string[]): string | undefined => {
   const at = Array.from({ length: Math.max(one.length, other.length) }, (_, i) => i).find((i) => one[i] !== other[i]);
   if (at === undefined) return undefined;
-  const [here = 'nothing', there = 'nothing'] = [one[at], other[at]];
+  const here = one[at] ?? 'nothing';
+  const there = other[at] ?? 'nothing';
   const from = Array.from(here).findIndex((digit, i) => digit !== there[i]);
   const shown = (line: string): string => line.slice(Math.max(0, from - BEFORE), Math.max(0, from) + AFTER);
   return `${here.split(':')[0]}: ${shown(here)}\n  beside ${shown(there)}`;

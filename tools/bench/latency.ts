@@ -185,7 +185,8 @@ export const latency = async (runs: number, bursts: readonly number[], attach: b
     await loadImages([image]);
     await fund(stage, Math.max(...bursts) + 2 * runs);
     await step('a first task, which is not counted', () => oneTask(submitter, stage, `bench-${mark}-first`));
-    const [asked, jobs]: [{ readonly settled: Promise<Measured> }[], number[]] = [[], []];
+    const asked: { readonly settled: Promise<Measured> }[] = [];
+    const jobs: number[] = [];
     for (let i = 0; i < runs; i++)
       asked.push(await step(`task ${i + 1} of ${runs}`, () => oneTask(submitter, stage, `bench-${mark}-${i}`)));
     for (let i = 0; i < JOBS; i++)

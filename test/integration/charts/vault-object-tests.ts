@@ -1,6 +1,6 @@
 import { VaultSpec, type Vault } from '@scs/protocol/resources';
 import { markVaultsUnknown } from '@scs/operator/internal/agent/vaults/agent-stopped.ts';
-import { readConfig } from '@scs/operator/internal/agent/config.ts';
+import { aConfig } from '@scs/operator/internal/agent/testing/a-config.ts';
 import { vaultDataKey } from '@scs/operator/internal/agent/vaults/vault-objects.ts';
 import { reconcileVault, type VaultContext } from '@scs/operator/internal/agent/vaults/vault-reconciler.ts';
 import type { Cluster } from '@scs/operator/internal/kube/client.ts';
@@ -39,16 +39,7 @@ const enterprise = `0x${'a'.repeat(64)}`;
 const contextOf = (): VaultContext => ({
   cluster,
   masters: { getLeaf: async () => undefined, submit: async () => ({ ok: true, height: 1n }) },
-  config: readConfig({
-    SCS_NAMESPACE: namespace,
-    SCS_GENESIS: '/g',
-    SCS_KEYS: '/k',
-    SCS_TLS: '/t',
-    SCS_MASTERS: 'a:1,b:1,c:1',
-    SCS_IMAGE_VAULT: 'v',
-    SCS_IMAGE_SIDECAR: 's',
-    SCS_IMAGE_EXECUTOR: 'e',
-  }),
+  config: aConfig({ SCS_NAMESPACE: namespace }),
   events: { record: () => undefined },
   enterprise: { address: enterprise, seed: '1'.repeat(64) },
   founders: [],

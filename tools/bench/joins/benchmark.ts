@@ -104,7 +104,8 @@ const psiMs = async (people: number): Promise<number> => {
 
 export const joins = async (sizes: readonly number[], hasPeers: boolean): Promise<BenchReport> => {
   const psi = hasPeers ? await psiMs(PSI_PEOPLE) : undefined;
-  const [timeRows, memoryRows]: [string[][], string[][]] = [[], []];
+  const timeRows: string[][] = [];
+  const memoryRows: string[][] = [];
   for (const people of sizes) {
     using folder = temporaryFolder();
     await bundleStep(folder.path);

@@ -33,14 +33,12 @@ const reserve = async (quotas: readonly Quota[], more: object = {}): Promise<str
 };
 
 test('C5: the quota that names an actor is theirs alone; others have the one that names nobody', () => {
-  const [own, all, training]: Quota[] = [
-    { actor: ROASTERY, openTasks: 1 },
-    { openTasks: 2 },
-    { openTasks: 0, usage: 'training' },
-  ];
-  expect(quotasFor([own!, all!, training!], ROASTERY, 'marketing')).toEqual([own]);
-  expect(quotasFor([own!, all!, training!], BAKERY, 'marketing')).toEqual([all]);
-  expect(quotasFor([own!, all!, training!], BAKERY, 'training')).toEqual([all, training]);
+  const own: Quota = { actor: ROASTERY, openTasks: 1 };
+  const all: Quota = { openTasks: 2 };
+  const training: Quota = { openTasks: 0, usage: 'training' };
+  expect(quotasFor([own, all, training], ROASTERY, 'marketing')).toEqual([own]);
+  expect(quotasFor([own, all, training], BAKERY, 'marketing')).toEqual([all]);
+  expect(quotasFor([own, all, training], BAKERY, 'training')).toEqual([all, training]);
 });
 
 test('C5: open tasks: what ended makes room', async () => {
