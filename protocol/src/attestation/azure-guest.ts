@@ -24,8 +24,9 @@ const IMAGE_PCRS = [2, 3, 4, 9, 11, 12, 13];
 const INITDATA_PCR = 8;
 
 /**
- * TPMS_ATTEST (TPM 2.0, part 2, 10.12). Only the TPM itself can make the attestation key sign these
- * first bytes. The quote must select all 24 PCRs of SHA-256, or their values could be shifted.
+ * Captures the nonce's length, the nonce and the digest of the PCRs from the hex of a TPMS_ATTEST
+ * (TPM 2.0, part 2, 10.12). Only the TPM itself can make the attestation key sign these first
+ * bytes. The quote must select all 24 PCRs of SHA-256, or their values could be shifted.
  */
 const QUOTE =
   /^ff5443478018(?:0022)[0-9a-f]{68}00([0-9a-f]{2})([0-9a-f]*)[0-9a-f]{50}00000001000b03ffffff0020([0-9a-f]{64})$/;

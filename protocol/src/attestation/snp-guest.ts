@@ -43,7 +43,10 @@ const bitsProblem = (field: string, shown: bigint, demanded: bigint): string | u
   return lacking === 0n ? undefined : `${field} lacks the bits 0x${lacking.toString(16)} of the policy's amdProcessors`;
 };
 
-/** A guest that was launched before a mitigation may already have been attacked. */
+/**
+ * Checks the report against its processor's entry in the policy. The mitigations at launch count
+ * too, because a guest that was launched before one may already have been attacked.
+ */
 const processorProblem = (report: SnpReport, listed: readonly AmdProcessor[] | undefined): string | undefined => {
   if (!listed) return undefined;
   const cpuid = cpuidOf(report);
@@ -61,6 +64,7 @@ const processorProblem = (report: SnpReport, listed: readonly AmdProcessor[] | u
 /** Bits 5 and 6 of PLATFORM_INFO show fixes. The others show settings, such as SMT. */
 const PLATFORM_FIXES = 0x60n;
 
+/** The strictest entry of `amdProcessors` that this report meets. */
 const processorOf = (report: SnpReport): string | undefined => {
   const cpuid = cpuidOf(report);
   if (cpuid === undefined) return undefined;
@@ -92,15 +96,16 @@ const simulatedProblem = (
     return `signature algorithm ${report.signatureAlgorithm} is not the simulated one`;
   if (!verifySignature(root, chipStatement(report.chipId, chipKey), certificate))
     return "the chip's certificate is not signed by the simulated root of genesis";
-  const rest = report.signature.slice(128);
+  const padding = report.signature.slice(128);
   if (
-    !/^0*$/.test(rest) ||
+    !/^0*$/.test(padding) ||
     !verifySignature(chipKey, raw.subarray(0, SNP_SIGNED_BYTES), report.signature.slice(0, 128))
   )
     return "the report's signature does not fit the chip's key";
   return undefined;
 };
 
+/** The chip's ID, or undefined if it is zero or the flag for a masked chip key is set. */
 const chipOf = ({ chipId, keyFlags }: SnpReport): string | undefined =>
   /^0*$/.test(chipId) || (keyFlags & 2) !== 0 ? undefined : chipId;
 

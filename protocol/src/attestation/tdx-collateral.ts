@@ -116,20 +116,21 @@ const quotingEnclave: Check = ({ quote, qe, policy }) => {
 /** A module with a major version above 0 has its own TCB levels. Version 0 uses the platform's. */
 const tdxModule: Check = ({ quote, tcb, policy }) => {
   const [svn = 0, major = 0] = bodyField(quote, 'teeTcbSvn');
-  const own = tcb.tdxModuleIdentities.find(({ id }) => id === `tdx_${hex(Uint8Array.of(major))}`);
-  const named = major === 0 ? tcb.tdxModule : own;
+  const versioned = tcb.tdxModuleIdentities.find(({ id }) => id === `tdx_${hex(Uint8Array.of(major))}`);
+  const identity = major === 0 ? tcb.tdxModule : versioned;
   if (
-    named?.mrsigner !== hex(bodyField(quote, 'mrSignerSeam')) ||
-    !matchesMasked(bodyField(quote, 'seamAttributes'), named.attributesMask, named.attributes)
+    identity?.mrsigner !== hex(bodyField(quote, 'mrSignerSeam')) ||
+    !matchesMasked(bodyField(quote, 'seamAttributes'), identity.attributesMask, identity.attributes)
   )
     return "the TDX module is not one of Intel's TCB info";
-  const level = own?.tcbLevels.find((one) => svn >= one.tcb.isvsvn);
+  const level = versioned?.tcbLevels.find((one) => svn >= one.tcb.isvsvn);
   return major === 0 ? undefined : statusProblem('the TDX module', level, policy);
 };
 
-/** Intel lists the highest level first. */
+/** Rates the platform by the first TCB level that it meets. Intel lists the highest level first. */
 const firmware: Check = ({ quote, tcb: { tcbLevels }, versions, policy }) => {
   const tee = bodyField(quote, 'teeTcbSvn');
+  // From major version 1 on, the first two components are the module's, which `tdxModule` rates.
   const ofModule = tee[1] === 0 ? 0 : 2;
   const level = tcbLevels.find(
     ({ tcb }) =>

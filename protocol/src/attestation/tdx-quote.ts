@@ -117,6 +117,10 @@ const QE = {
 
 const field = (bytes: Uint8Array, [offset, length]: readonly [number, number]): Uint8Array =>
   bytes.subarray(offset, offset + length);
+
+/**
+ * Reads a field of the body, which follows a header of 48 bytes and in version 5 its type and size.
+ */
 export const bodyField = ({ signed }: TdxQuote, name: keyof typeof BODY): Uint8Array =>
   field(signed.subarray(signed[0] === 4 ? 48 : 54), BODY[name]);
 export const isExtended = (quote: TdxQuote): boolean => bodyField(quote, 'vmId').length > 0;

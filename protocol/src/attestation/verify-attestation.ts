@@ -156,7 +156,7 @@ const verifiedAttestations = new RecentCache<readonly unknown[]>(1024);
 /** Runs every check against the expected report_data. */
 export const claimFault = (about: Omit<Claim, 'guest'>, subject: string): AttestationFault | undefined => {
   const { attestation, identity, member, period, genesis, policy, extendedQuotes = false } = about;
-  const given = [
+  const inputs = [
     genesis,
     policy,
     JSON.stringify(identity?.signedChips),
@@ -170,7 +170,7 @@ export const claimFault = (about: Omit<Claim, 'guest'>, subject: string): Attest
     ...attestation.collateral,
   ];
   const known = verifiedAttestations.get(about.expected);
-  if (known?.length === given.length && known.every((value, i) => value === given[i])) return undefined;
+  if (known?.length === inputs.length && known.every((value, i) => value === inputs[i])) return undefined;
   const fault = (problem: string): AttestationFault => ({ code: 'AttestationInvalid', subject, problem });
   const wrongKind = enclaveKindProblem(attestation, genesis);
   if (wrongKind) return fault(wrongKind);
@@ -181,6 +181,6 @@ export const claimFault = (about: Omit<Claim, 'guest'>, subject: string): Attest
     const problem = check(claim);
     if (problem) return fault(problem);
   }
-  verifiedAttestations.keep(about.expected, given);
+  verifiedAttestations.keep(about.expected, inputs);
   return undefined;
 };

@@ -90,6 +90,8 @@ const UTC_TIME = 0x17;
 const ECDSA_WITH_SHA256 = fromHex('300a06082a8648ce3d040302');
 const sequenceItems = (node: DerNode | undefined): readonly DerNode[] =>
   (node?.tag === SEQUENCE && derNodes(node.value)) || [];
+
+/** Reads YYMMDDhhmmssZ or YYYYMMDDhhmmssZ as milliseconds since 1970. */
 const timeOf = ({ tag, value }: DerNode): number =>
   Date.parse(
     `${tag === UTC_TIME ? '20' : ''}${Buffer.from(value).toString()}`.replace(

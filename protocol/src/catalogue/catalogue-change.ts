@@ -72,51 +72,54 @@ export type CatalogueChangeResult =
 
 const moveIn = <A extends CanonicalAttribute | QueryAttribute>(
   layer: readonly A[],
-  { name: of, to, successor }: Move,
+  { name: attributeName, to, successor }: Move,
 ): readonly A[] | string => {
-  const found = layer.find((a) => fullName(a) === of);
-  if (!found) return `there is no attribute ${of} to move`;
-  if (nextState(found.state) !== to)
-    return `attribute ${of} is ${found.state}: ${nextState(found.state) ?? 'nothing'} comes next, not ${to}`;
-  const names = successor ?? found.successor;
-  return layer.map((a) => (a === found ? { ...a, state: to, ...(names !== undefined && { successor: names }) } : a));
+  const attribute = layer.find((a) => fullName(a) === attributeName);
+  if (!attribute) return `there is no attribute ${attributeName} to move`;
+  if (nextState(attribute.state) !== to)
+    return `attribute ${attributeName} is ${attribute.state}: ${nextState(attribute.state) ?? 'nothing'} comes next, not ${to}`;
+  const newSuccessor = successor ?? attribute.successor;
+  return layer.map((a) =>
+    a === attribute ? { ...a, state: to, ...(newSuccessor !== undefined && { successor: newSuccessor }) } : a,
+  );
 };
 
 type Raise = Extract<CatalogueChange, { kind: 'raiseBound' }>;
 const withBound = (catalogue: Catalogue, { domain, overlapBound }: Raise): Catalogue | string => {
-  const found = catalogue.domains.find(({ name: of }) => of === domain);
-  if (!found) return `there is no domain ${domain} whose bound could rise`;
-  if (overlapBound <= found.overlapBound) return `the bound of ${domain} is ${found.overlapBound}, and can only rise`;
-  return { ...catalogue, domains: catalogue.domains.map((d) => (d === found ? { ...d, overlapBound } : d)) };
+  const raised = catalogue.domains.find(({ name: domainName }) => domainName === domain);
+  if (!raised) return `there is no domain ${domain} whose bound could rise`;
+  if (overlapBound <= raised.overlapBound) return `the bound of ${domain} is ${raised.overlapBound}, and can only rise`;
+  return { ...catalogue, domains: catalogue.domains.map((d) => (d === raised ? { ...d, overlapBound } : d)) };
 };
 
 type Crossing = Extract<CatalogueChange, { kind: 'approveCrossDomain' | 'withdrawCrossDomain' }>;
 /** Approves or withdraws a cross-domain derivation (S4). `catalogueFaults` checks the rest. */
 const withCrossing = (catalogue: Catalogue, change: Crossing): Catalogue | string => {
-  const found = catalogue.queryAttributes.find((a) => fullName(a) === change.name);
-  if (!found) return `there is no query attribute ${change.name} to approve`;
+  const attribute = catalogue.queryAttributes.find((a) => fullName(a) === change.name);
+  if (!attribute) return `there is no query attribute ${change.name} to approve`;
   const approved = change.kind === 'approveCrossDomain';
-  const before = found.crossDomain;
+  const before = attribute.crossDomain;
   if ((before?.approved ?? false) === approved)
     return `attribute ${change.name} is ${approved ? 'approved already' : 'not approved, so nothing can be withdrawn'}`;
   const crossDomain = { from: approved ? change.from : before!.from, approved, why: change.why };
-  const queryAttributes = catalogue.queryAttributes.map((a) => (a === found ? { ...a, crossDomain } : a));
+  const queryAttributes = catalogue.queryAttributes.map((a) => (a === attribute ? { ...a, crossDomain } : a));
   return { ...catalogue, queryAttributes };
 };
 
 type Joining = Extract<CatalogueChange, { kind: 'approveJoin' | 'withdrawJoin' }>;
-const withJoin = (catalogue: Catalogue, { kind, name: of, domains, why }: Joining): Catalogue | string => {
-  const found = catalogue.canonicalAttributes.find((a) => a.name === of && a.type === 'identifier');
-  if (!found) return `there is no identifier ${of}`;
-  const { joins: before = [], ...attribute } = found;
+const withJoin = (catalogue: Catalogue, { kind, name: identifierName, domains, why }: Joining): Catalogue | string => {
+  const identifier = catalogue.canonicalAttributes.find((a) => a.name === identifierName && a.type === 'identifier');
+  if (!identifier) return `there is no identifier ${identifierName}`;
+  const { joins: before = [], ...attribute } = identifier;
   const others = before.filter((approval) => !isApprovalOf(approval, domains));
   const approves = kind === 'approveJoin';
+  // `others` is shorter exactly if the pair is approved already.
   if (approves === others.length < before.length)
-    return `joins of ${domains.join(' and ')} by ${of} are ${approves ? 'approved already' : 'not approved'}`;
+    return `joins of ${domains.join(' and ')} by ${identifierName} are ${approves ? 'approved already' : 'not approved'}`;
   const joins = approves ? [...others, { domains, why }] : others;
   const changed = CanonicalAttribute.safeParse({ ...attribute, ...(joins.length > 0 && { joins }) }).data;
-  if (!changed) return `identifier ${of} has all the approvals that it can hold`;
-  const canonicalAttributes = catalogue.canonicalAttributes.map((a) => (a === found ? changed : a));
+  if (!changed) return `identifier ${identifierName} has all the approvals that it can hold`;
+  const canonicalAttributes = catalogue.canonicalAttributes.map((a) => (a === identifier ? changed : a));
   return { ...catalogue, canonicalAttributes };
 };
 

@@ -33,6 +33,7 @@ export interface CatalogueFault {
   readonly place?: readonly [table: string, part: string];
 }
 
+/** The names that occur more than once. */
 const repeated = (names: readonly string[]): readonly string[] => {
   const seen = new Set<string>();
   return [...new Set(names.filter((name) => seen.size === seen.add(name).size))];

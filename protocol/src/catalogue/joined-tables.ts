@@ -19,6 +19,7 @@ export const connectedTables = (catalogue: Domains): readonly (readonly string[]
     const tables = new Set(
       lineages.filter(({ lineage }) => lineage.some((one) => listed.has(one))).map((one) => one.name),
     );
+    // Merge these tables with every earlier set that shares one of them.
     const { met = [], apart = [] } = Object.groupBy(sets, (set) =>
       set.some((one) => tables.has(one)) ? 'met' : 'apart',
     );

@@ -18,7 +18,9 @@ type Problems = Generator<string, undefined>;
 
 const SHARED_KEY = 'the type key is for things of one person; write integer, text or a list';
 
-/** A link compares stored values, so it would show what a coarser column hides. */
+/**
+ * Whether the column is coarser than its stored values. A link compares those, and would show them.
+ */
 const hidesValues = ({ derivation: { kind }, granularity, groupable, crossDomain }: QueryAttribute): boolean =>
   ['bucket', 'boolean', 'threshold', 'hash'].includes(kind) ||
   (!groupable && ['values', 'listedNumbers', 'nullableBoolean', 'text'].includes(kind)) ||
@@ -43,18 +45,19 @@ const formOfColumn = (catalogue: Catalogue, table: string, name: string): string
   return field && formText(field);
 };
 
+/** Compares each column of a link with the column of the target's key that it meets. */
 const pairProblems = function* (catalogue: Catalogue, domain: Domain, { columns }: Link, target: Domain): Problems {
   for (const [i, name] of columns.entries()) {
     const key = keyOf(target)[i] ?? '';
-    const own = formOfColumn(catalogue, domain.name, name);
-    const other = formOfColumn(catalogue, target.name, key);
-    if (own && other && own !== other)
+    const ownForm = formOfColumn(catalogue, domain.name, name);
+    const targetForm = formOfColumn(catalogue, target.name, key);
+    if (ownForm && targetForm && ownForm !== targetForm)
       yield key === SUBJECT
         ? `${name} names the person; write subject: ${name}, and leave it out of columns`
-        : `${name} holds ${own}, and ${key} of ${target.name} holds ${other}; give both one type`;
+        : `${name} holds ${ownForm}, and ${key} of ${target.name} holds ${targetForm}; give both one type`;
     const column = servedColumn(catalogue, domain.name, name);
-    const kinds = [column, servedColumn(catalogue, target.name, key)].map((one) => one?.derivation.kind === 'key');
-    if (own === other && kinds[0] !== kinds[1] && !isWithoutPeople(target))
+    const areKeys = [column, servedColumn(catalogue, target.name, key)].map((one) => one?.derivation.kind === 'key');
+    if (ownForm === targetForm && areKeys[0] !== areKeys[1] && !isWithoutPeople(target))
       yield `give the type key to both ${name} and ${key} of ${target.name}`;
     if (column && hidesValues(column))
       yield `a link shows the exact values of ${name}; write it without groups, bands, finest or groupable`;

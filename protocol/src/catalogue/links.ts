@@ -2,7 +2,7 @@
 import { isServed, lineageOf, type Catalogue, type Domain, type Link, type QueryAttribute } from './catalogue.ts';
 import { queryAttributeOf } from './lookup.ts';
 
-/** Keys and links name the person's column so, whatever its own name. */
+/** The name of the person's column in keys and links, whatever the table calls it. */
 export const SUBJECT = 'subject';
 
 export const isWithoutPeople = (domain: Pick<Domain, 'rows'> | undefined): boolean => domain?.rows === 'without-people';
@@ -54,7 +54,10 @@ export interface StoredTable {
 export const storedFields = (catalogue: Catalogue, table: string, columns: readonly string[]): readonly string[] =>
   columns.map((name) => servedColumn(catalogue, table, name)?.derivation.from ?? name);
 
-/** Each table comes after the one through which it finds its person. */
+/**
+ * Describes each table's key and links by their stored fields. Each table comes after the one
+ * through which it finds its person.
+ */
 export const storedTables = (catalogue: Catalogue): readonly StoredTable[] =>
   catalogue.domains
     .toSorted((a, b) => ownerChainOf(catalogue, a).length - ownerChainOf(catalogue, b).length)

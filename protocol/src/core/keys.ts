@@ -33,10 +33,10 @@ const verified = new RecentCache<true>(8192);
 /** Also returns false for a malformed key or signature, so untrusted input never throws. */
 export const verifySignature = (publicKey: string, message: Uint8Array, signature: string): boolean => {
   if (!isPublicKey(publicKey) || !isSignature(signature)) return false;
-  const all = hash('sha256', `${publicKey}${signature}${hash('sha256', message)}`, 'binary');
+  const cacheKey = hash('sha256', `${publicKey}${signature}${hash('sha256', message)}`, 'binary');
   return (
-    verified.get(all) ??
-    (verifyBytes(null, message, keyObjectOf(publicKey), fromHex(signature)) && verified.keep(all, true))
+    verified.get(cacheKey) ??
+    (verifyBytes(null, message, keyObjectOf(publicKey), fromHex(signature)) && verified.keep(cacheKey, true))
   );
 };
 

@@ -49,6 +49,8 @@ const leadingUint32 = (hash: string): number =>
 /** Returns the levels at which pages begin. */
 const pageLevels = (bits: number): number[] =>
   Array.from({ length: Math.ceil(bits / PAGE_HEIGHT) }, (_, i) => i * PAGE_HEIGHT);
+
+/** The number of the page with this node. Numbers below 2^32 are left for the pages of places. */
 const nodePage = (level: number, at: number): number => (level + 1) * 2 ** 32 + Math.floor(at / PAGE_WIDTH);
 /** Returns the number of the page that has the position of the share with this index. */
 export const placePage = (index: number): number => Math.floor(index / PLACES_PER_PAGE);

@@ -53,8 +53,8 @@ export const noisedExcess = ({ subjects, seed }: VaultPopulation): bigint => {
 const noiseFor = (account: string, brought: bigint, seed: Uint8Array): bigint => {
   if (brought < 2n) return 0n;
   const numerator = 2n ** BigInt(brought.toString(2).length - 1);
-  const own = taggedHash('SCS::dividend-noise', concat(seed, fromHex(account.slice(2))));
-  return discreteLaplace(own, 0, { numerator, denominator: 64n });
+  const accountSeed = taggedHash('SCS::dividend-noise', concat(seed, fromHex(account.slice(2))));
+  return discreteLaplace(accountSeed, 0, { numerator, denominator: 64n });
 };
 
 /**
@@ -86,8 +86,8 @@ export const dividendRate = (
   population: VaultPopulation,
 ): ((points: bigint) => bigint) => {
   const claimed = allPoints + noisedExcess(population) * pot.amount;
-  let whole = pot.amount * population.subjects;
-  if (whole === 0n) return () => 0n;
-  while (claimed > whole) whole *= 2n;
-  return (points) => (points * pot.total) / whole;
+  let divisor = pot.amount * population.subjects;
+  if (divisor === 0n) return () => 0n;
+  while (claimed > divisor) divisor *= 2n;
+  return (points) => (points * pot.total) / divisor;
 };

@@ -78,17 +78,17 @@ export const distribute = (amount: bigint, parts: readonly { account: string; we
     amount: (amount * weight) / weights,
     remainder: (amount * weight) % weights,
   }));
-  const left = Number(amount - total(shares));
-  const lucky = new Set(
+  const unitsLeft = Number(amount - total(shares));
+  const roundedUp = new Set(
     shares
       .toSorted((a, b) =>
         a.remainder === b.remainder ? byText(a.account, b.account) : a.remainder > b.remainder ? -1 : 1,
       )
-      .slice(0, left)
+      .slice(0, unitsLeft)
       .map(({ account }) => account),
   );
   return mergeTransfers(
-    shares.map((s) => ({ account: s.account, amount: lucky.has(s.account) ? s.amount + 1n : s.amount })),
+    shares.map((s) => ({ account: s.account, amount: roundedUp.has(s.account) ? s.amount + 1n : s.amount })),
   );
 };
 

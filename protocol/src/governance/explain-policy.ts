@@ -13,9 +13,12 @@ export interface PolicySection {
   readonly sentences: readonly string[];
 }
 
+/** Returns "a, b and c". */
 const listed = (words: readonly string[]): string => words.join(', ').replace(/, ([^,]*)$/, ' and $1');
 const moment = (ms: number): string => `${new Date(ms).toISOString().slice(0, 16).replace('T', ' ')} UTC`;
 const SPANS = Object.entries({ day: 86_400_000, hour: 3_600_000, minute: 60_000, second: 1000, millisecond: 1 });
+
+/** Writes a duration in the largest unit that divides it, such as "day" or "36 hours". */
 const span = (ms: number): string => {
   const [unit, length] = SPANS.find(([, of]) => ms % of === 0)!;
   return ms === length ? unit : `${ms / length} ${unit}s`;
@@ -24,7 +27,10 @@ const span = (ms: number): string => {
 const yearlyInOneVault = (policy: Policy): bigint =>
   ceilDivide(yearlyMicroRho(policy), BigInt(policy.privacy.vaultsPerPerson ?? 1));
 
-/** The worst case, which a partner's join attains. It needs nothing but an address. */
+/**
+ * Says how well a person's membership can be guessed. This is the worst case, which a partner's
+ * join attains with nothing but an address.
+ */
 export const oddsSentence = (policy: Policy): string => {
   const percent = bestGuessPercent(yearlyInOneVault(policy));
   const guess = 'Whoever asks can try to guess whether a named person is in one particular Vault.';
@@ -40,10 +46,10 @@ const factOddsSentence = (policy: Policy): string => {
   const inAll = bestFactGuessPercent(yearlyMicroRho(policy));
   const guess = 'They can also try to guess a fact about a person whom they know to be there, such as a diagnosis.';
   if (inOne === 100) return `${guess} The answers of one year can make that guess all but certain.`;
-  const one = `${guess} If one Vault records the fact, they are right in at most ${inOne} of 100 cases.`;
-  if (vaultsPerPerson === 1) return one;
-  const all = inAll < 100 ? `they are right in at most ${inAll}` : 'the guess can be all but certain';
-  return `${one} If ${vaultsPerPerson} Vaults record it, ${all}.`;
+  const aboutOne = `${guess} If one Vault records the fact, they are right in at most ${inOne} of 100 cases.`;
+  if (vaultsPerPerson === 1) return aboutOne;
+  const aboutAll = inAll < 100 ? `they are right in at most ${inAll}` : 'the guess can be all but certain';
+  return `${aboutOne} If ${vaultsPerPerson} Vaults record it, ${aboutAll}.`;
 };
 
 const totalSentences = (record: PolicyRecord, now: number): readonly string[] => {
@@ -81,11 +87,11 @@ export const explainLimit = (record: PolicyRecord, now?: number): readonly strin
   ];
 };
 
-const budgets = (policy: Policy, open: readonly Usage[]): string[] => {
-  if (open.length === 0) return [];
+const budgets = (policy: Policy, budgetedUsages: readonly Usage[]): string[] => {
+  if (budgetedUsages.length === 0) return [];
   const { subjectLimitMicroRho: limits, maxEpsilonPerTask } = policy.privacy;
   return [
-    `Each person has a budget for each purpose. Over all companies and all tasks, it allows at most ${listed(open.map((usage) => `${lossUnder(policy, limits[usage])} for ${usage}`))}.`,
+    `Each person has a budget for each purpose. Over all companies and all tasks, it allows at most ${listed(budgetedUsages.map((usage) => `${lossUnder(policy, limits[usage])} for ${usage}`))}.`,
     `One task may cost at most ${lossUnder(policy, rhoOfEpsilon(maxEpsilonPerTask))} at each company that holds the person's data. These losses add up, and stay within the budget.`,
   ];
 };
@@ -101,9 +107,9 @@ const returnSentence = ({ privacy, epoch }: Policy): string => {
 };
 
 const companies = (count: number): string => `${count} other ${count === 1 ? 'company' : 'companies'}`;
-const assumptions = (policy: Policy, open: readonly Usage[]): string[] => {
+const assumptions = (policy: Policy, budgetedUsages: readonly Usage[]): string[] => {
   const { vaultsPerPerson: most, colludingEnterprises: colluding } = policy.privacy;
-  if (most === undefined || open.length === 0) return [];
+  if (most === undefined || budgetedUsages.length === 0) return [];
   const loss = (times: bigint): string => lossUnder(policy, times * yearlyMicroRho(policy));
   const promise = `Companies keep their data in Vaults. These limits hold in full for a person whose data is in up to ${most} of them, and nobody checks how many hold a person.`;
   if (colluding === undefined)
@@ -124,7 +130,7 @@ const uses = (record: PolicyRecord, now: number | undefined): readonly string[] 
   const { policy } = record;
   const { version, privacy, fees } = policy;
   const limits = privacy.subjectLimitMicroRho;
-  const open = usages.filter((usage) => limits[usage] > 0n);
+  const budgetedUsages = usages.filter((usage) => limits[usage] > 0n);
   const closed = usages.filter((usage) => limits[usage] === 0n);
   return [
     'Three operators, called masters, set these rules. A change needs the votes of two.',
@@ -133,8 +139,8 @@ const uses = (record: PolicyRecord, now: number | undefined): readonly string[] 
     'A task may also pick people for a message. The company that holds their data sends it, and whoever asked gets no names.',
     `A group that counts fewer than ${privacy.minimumResultCardinality} people, noise included, is left out of a result.`,
     ...explainLimit(record, now),
-    ...budgets(policy, open),
-    ...assumptions(policy, open),
+    ...budgets(policy, budgetedUsages),
+    ...assumptions(policy, budgetedUsages),
     ...(version > 1 && privacy.vaultsPerPerson !== undefined ? [EARLIER_PROMISE] : []),
     ...(closed.length > 0
       ? [`There is no budget for ${listed(closed)} use, so no total or model can be asked for it.`]
@@ -150,16 +156,16 @@ const uses = (record: PolicyRecord, now: number | undefined): readonly string[] 
 /** A pilot promises only what each Vault enforces alone, and that follows from the first policy. */
 const usesInPilot = (record: PolicyRecord, first: PolicyRecord, now: number | undefined): readonly string[] => {
   const { policy } = record;
-  const open = usages.filter((usage) => policy.privacy.subjectLimitMicroRho[usage] > 0n);
+  const budgetedUsages = usages.filter((usage) => policy.privacy.subjectLimitMicroRho[usage] > 0n);
   return [
     "The group's operator sets these rules, by the votes of two of its three servers, called masters.",
     "A person's data is used only for purposes to which that person has consented.",
     'Whoever asks gets totals or a trained model, with random noise in them, and never the records.',
     `A group that counts fewer than ${policy.privacy.minimumResultCardinality} people, noise included, is left out of a result. Other members and the operator could still see its totals, with their noise.`,
     ...explainLimit(first, now),
-    ...assumptions(first.policy, open),
+    ...assumptions(first.policy, budgetedUsages),
     'The following limits also rely on the masters.',
-    ...budgets(policy, open),
+    ...budgets(policy, budgetedUsages),
     returnSentence(policy),
   ];
 };

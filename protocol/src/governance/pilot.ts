@@ -24,7 +24,7 @@ export const answerSecrecy = (genesis: Profiled & { readonly enclave: { readonly
     : "The answer is encrypted for you, and enclaves hide it from the aggregator's host.";
 };
 
-/** False for every policy of a pilot. Commands then print no prices. */
+/** Whether any fee or stake is above 0. In a pilot none is, and commands then print no prices. */
 export const needsCoins = (policy: Policy): boolean => {
   const { query, compute } = policy.fees;
   const amounts = [...Object.values(query).flat(), compute?.perUnit ?? 0n, ...Object.values(economyOf(policy).stakes)];

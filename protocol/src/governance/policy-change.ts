@@ -35,6 +35,7 @@ const issueText = (issue: z.core.$ZodIssue): string => {
   return issue.code === 'custom' ? `${name}: ${issue.message}` : `${name} can't have that value`;
 };
 
+/** Returns the new list, or a sentence that says why the change is refused. */
 const updateAllowList = (
   what: string,
   before: readonly string[],
@@ -89,6 +90,9 @@ export const withSources = (
   return { ...policy, enclave: { ...enclave, ...(sources.length > 0 && { sources: Object.fromEntries(sources) }) } };
 };
 
+/**
+ * Derives the budgets from the yearly limit, if there is one. Refuses a change that also sets them.
+ */
 const withPeriodLimits = (policy: Policy, { set = {} }: ChangeOf<'policy'>): Policy | string => {
   const { replenishEpochs: _, ...privacy } = policy.privacy;
   if (!privacy.yearlyLimit) return policy;
@@ -121,7 +125,10 @@ export const changedPolicy = (policy: Policy, change: ChangeOf<'policy'>): Polic
   return error ? issueText(error.issues[0]!) : withPeriodLimits(withSources(data, change), change);
 };
 
-/** Host data without a commit appears only in the parameter `enclave.hostData`. */
+/**
+ * Describes each allowed image. Host data without a commit appears only in the parameter
+ * `enclave.hostData`.
+ */
 const imagesOf = ({ enclave: { measurements, hostData = [], sources } }: Policy): readonly string[] => [
   ...measurements.map(
     (m) => `measurement ${m}, ${sources?.[m] ? `built from commit ${sources[m]}` : 'whose source is not named'}`,

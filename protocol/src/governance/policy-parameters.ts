@@ -22,6 +22,7 @@ export interface PolicyParameter {
 /** Stands for a parameter that a policy leaves out. */
 export const NONE = 'none';
 
+/** Returns the text, or throws RangeError unless it matches. */
 const matching = (text: string, pattern: RegExp): string => {
   if (!pattern.test(text)) throw new RangeError(text);
   return text;

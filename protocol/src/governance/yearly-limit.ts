@@ -9,7 +9,11 @@ type Privacy = Policy['privacy'];
 type YearlyLimit = NonNullable<Privacy['yearlyLimit']>;
 
 const YEAR_MS = 365 * 86_400_000;
-/** At delta 10^-6. It is compared in rho, so a larger delta does not loosen it. */
+
+/**
+ * The highest yearly limit, at delta 10^-6. It is compared in rho, so a larger delta does not
+ * loosen it.
+ */
 const CEILING_EPSILON = 10n;
 
 /** Spent budget comes back with each period: a quarter, or under a schedule the year. */
@@ -63,17 +67,20 @@ export const totalMicroRho = ({ policy, epoch, time, granted }: PolicyRecord, no
   const { yearlyLimit, replenishEpochs } = policy.privacy;
   const until = Math.max(time, now);
   const epochs = (epoch % (replenishEpochs ?? 1)) + (until - time) / policy.epoch.lengthMs;
-  const since = yearlyLimit
+  const periodsSince = yearlyLimit
     ? periodOf(yearlyLimit, until) - periodOf(yearlyLimit, time)
     : Math.floor(epochs / (replenishEpochs ?? Infinity));
-  return (granted?.microRho ?? periodMicroRho(policy)) + BigInt(since) * periodMicroRho(policy);
+  return (granted?.microRho ?? periodMicroRho(policy)) + BigInt(periodsSince) * periodMicroRho(policy);
 };
 
 /** Returns a text such as "epsilon 5 at delta 10^-6". */
 export const lossUnder = ({ privacy }: Policy, microRho: bigint): string =>
   lossText(privacyLoss({ microRho, vaults: 1 }, privacy.deltaExponent));
 
-/** Returns undefined for a demo, and for a policy without a yearly limit, which only warns. */
+/**
+ * Refuses a yearly limit above the ceiling. Returns undefined for a demo, and for a policy without
+ * a yearly limit, which only warns.
+ */
 export const ceilingProblem = (policy: Policy): string | undefined => {
   if (!policy.privacy.yearlyLimit || policy.privacy.demo) return undefined;
   const microRho = yearlyMicroRho(policy);

@@ -324,6 +324,7 @@ export class State {
     const names = this.head(uid)?.wide ? pieceNames((name) => this.map.get(pieceKey(uid, name))) : [];
     return names.map((name) => pieceKey(uid, name)).filter((key) => this.map.has(key));
   }
+  /** Returns a wide task joined from its pieces, cached. Undefined for any other task. */
   #joined(uid: string, bytes: Uint8Array): JoinedTask | undefined {
     const known = joinedTasks.get(bytes);
     if (known) return known;
@@ -373,7 +374,8 @@ export class State {
 
 /** Wide tasks, by the bytes of their heads. A head changes with each of its pieces. */
 const joinedTasks = new WeakMap<Uint8Array, JoinedTask>();
-/** A cache of evicted heads would keep their megabytes of parts too, so only the last few stay. */
+
+/** Joined tasks whose heads were evicted, by digest. Each can take megabytes, so only two stay. */
 const evictedTasks = new RecentCache<JoinedTask>(2);
 
 /** Caches decoded records by their bytes, which are immutable and shared between state versions. */

@@ -134,7 +134,7 @@ const mastersOf = (
     keys,
     seats,
   }: { readonly generation: bigint; readonly keys: readonly string[]; readonly seats: readonly Seat[] },
-  at: number,
+  linkIndex: number,
   group: string,
 ): Genesis['masters'] =>
   keys.map((publicKey, master) => {
@@ -143,10 +143,10 @@ const mastersOf = (
     const seat = seats.find(
       ({ terms }) => terms.master === master && terms.publicKey === publicKey && terms.generation === generation,
     );
-    if (!seat) return fail(at, `master ${master} has a new key and no seat`);
+    if (!seat) return fail(linkIndex, `master ${master} has a new key and no seat`);
     const { tlsAuthority, rewardAddress } = seat.terms;
     if (!verifyStatement(publicKey, 'master.seat', group, seat.terms, seat.signature))
-      return fail(at, `the seat of master ${master} is not signed by its key`);
+      return fail(linkIndex, `the seat of master ${master} is not signed by its key`);
     return { publicKey, tlsAuthority, rewardAddress };
   });
 
@@ -163,14 +163,14 @@ interface Appointed {
 const verifyRecoveryLink = (
   { claim, signatures, seats }: RecoveryLink,
   genesis: Genesis,
-  at: number,
+  linkIndex: number,
   group: string,
 ): Appointed => {
-  if (claim.genesis !== group) fail(at, 'it is of another genesis');
+  if (claim.genesis !== group) fail(linkIndex, 'it is of another genesis');
   const signers = signatures.filter((s) =>
     verifySignature(genesis.recoveryKeys[s.key] ?? '', recoveryMessage(claim), s.signature),
   );
-  if (new Set(signers.map(({ key }) => key)).size < 2) fail(at, 'two of the three recovery keys must sign');
+  if (new Set(signers.map(({ key }) => key)).size < 2) fail(linkIndex, 'two of the three recovery keys must sign');
   const { generation, keys, height, stateRoot } = claim;
   return { generation, keys, seats, base: { height, stateRoot } };
 };
@@ -186,18 +186,18 @@ export const committeeLeaf = ({
 const verifyReplacementLink = (
   link: ReplacementLink,
   before: Generation<Genesis>,
-  at: number,
+  linkIndex: number,
   group: string,
 ): Appointed => {
   const { handover, certificate } = link;
   const { head } = certificate;
   const { generation, master, publicKey } = handover.seat.terms;
   const bad = certificateFault(certificate, group, { generation: before.number, keys: keysOf(before) });
-  if (bad) fail(at, `the masters before did not certify it: ${bad.code}`);
-  if (head.height !== handover.last) fail(at, 'it is certified at another height than it names');
+  if (bad) fail(linkIndex, `the masters before did not certify it: ${bad.code}`);
+  if (head.height !== handover.last) fail(linkIndex, 'it is certified at another height than it names');
   const { keys } = handover;
   if (keysOf(before).with(master, publicKey).join() !== keys.join())
-    fail(at, 'another seat than the one it names has a new key');
+    fail(linkIndex, 'another seat than the one it names has a new key');
   const committee = committeeLeaf(link);
   const entries = [
     { key: handoverKey(generation), value: encodeCanonical(handover), siblings: link.path },
@@ -205,7 +205,7 @@ const verifyReplacementLink = (
   ];
   for (const { key, value, siblings } of entries)
     if (!verifyEntryPath(fromHex(head.stateRoot), key, value, { siblings: siblings.map(fromHex) }))
-      fail(at, `${key} is not in that state`);
+      fail(linkIndex, `${key} is not in that state`);
   return { generation, keys, seats: [handover.seat], base: { height: head.height, stateRoot: head.stateRoot } };
 };
 
@@ -223,43 +223,47 @@ export const successionOf = (genesis: Genesis): { readonly first: Genesis; reado
  */
 export const applySuccession = (genesis: Genesis, links: Succession): Genesis => {
   const group = genesisDigest(genesis);
-  let all: readonly Generation<Genesis>[] = [{ genesis, number: FIRST_GENERATION }];
-  for (const [at, link] of links.entries()) {
-    const before = all.at(-1) ?? fail(at, 'there is none before');
+  let history: readonly Generation<Genesis>[] = [{ genesis, number: FIRST_GENERATION }];
+  for (const [linkIndex, link] of links.entries()) {
+    const before = history.at(-1) ?? fail(linkIndex, 'there is none before');
     if (appointedBy(link) !== before.number + 1n)
-      fail(at, `it appoints generation ${appointedBy(link)} after ${before.number}`);
+      fail(linkIndex, `it appoints generation ${appointedBy(link)} after ${before.number}`);
     const next = isReplacement(link)
-      ? verifyReplacementLink(link, before, at, group)
-      : verifyRecoveryLink(link, genesis, at, group);
+      ? verifyReplacementLink(link, before, linkIndex, group)
+      : verifyRecoveryLink(link, genesis, linkIndex, group);
     const mayGoBack = !genesis.chain && !isReplacement(link);
-    if (!mayGoBack && next.base.height < (before.base?.height ?? 0n)) fail(at, 'it begins below the one before');
-    if (new Set(next.keys).size !== MASTERS) fail(at, 'two masters have one key');
-    const now = derivedGenesis(genesis, mastersOf(before, next, at, group));
-    all = [...all, { genesis: now, number: next.generation, base: next.base }];
-    generations.set(now, all);
-    successions.set(now, { first: genesis, links: links.slice(0, at + 1) });
+    if (!mayGoBack && next.base.height < (before.base?.height ?? 0n)) fail(linkIndex, 'it begins below the one before');
+    if (new Set(next.keys).size !== MASTERS) fail(linkIndex, 'two masters have one key');
+    const newest = derivedGenesis(genesis, mastersOf(before, next, linkIndex, group));
+    history = [...history, { genesis: newest, number: next.generation, base: next.base }];
+    generations.set(newest, history);
+    successions.set(newest, { first: genesis, links: links.slice(0, linkIndex + 1) });
   }
-  return all.at(-1)?.genesis ?? genesis;
+  return history.at(-1)?.genesis ?? genesis;
 };
 
 const keysOf = ({ genesis }: Generation<Masters>): readonly string[] =>
   genesis.masters.map(({ publicKey }) => publicKey);
-/** A recovery from an old backup also gives up blocks of generations before the last one. */
+
+/**
+ * The last height that still counts for the generation before these. A recovery from an old backup
+ * also gives up blocks of generations before the last one.
+ */
 const lowestBase = (later: readonly Generation<Masters>[]): bigint =>
   later.map(({ base }) => base?.height ?? 0n).reduce((lowest, height) => (height < lowest ? height : lowest));
 /** Returns the current committee, and the former ones with their last heights. */
 export const committeeOf = (genesis: Masters): Committee => {
-  const all = generationsOf(genesis);
-  const former = all
+  const history = generationsOf(genesis);
+  const former = history
     .slice(0, -1)
-    .map((g, i) => ({ generation: g.number, keys: keysOf(g), last: lowestBase(all.slice(i + 1)) }));
-  const now = all.at(-1);
-  if (!now) throw new RangeError('a group has a generation');
+    .map((g, i) => ({ generation: g.number, keys: keysOf(g), last: lowestBase(history.slice(i + 1)) }));
+  const newest = history.at(-1);
+  if (!newest) throw new RangeError('a group has a generation');
   return {
-    generation: now.number,
-    keys: keysOf(now),
+    generation: newest.number,
+    keys: keysOf(newest),
     ...(former.length > 0 ? { former } : {}),
-    ...(now.base ? { base: now.base } : {}),
+    ...(newest.base ? { base: newest.base } : {}),
   };
 };
 /** Returns the genesis with a generation's masters, or the current ones if it is unknown. */

@@ -74,7 +74,10 @@ export const piecesToSend = (
   });
 };
 
-/** The lists are large and change rarely, so a reader keeps them between reads. */
+/**
+ * Whether the piece is the roster or the mask set. Both are large and change rarely, so a reader
+ * keeps them between reads.
+ */
 export const isList = ({ name }: LeafPiece): boolean => name === ROSTER || name === SET;
 const listDigests = new WeakMap<Uint8Array, string>();
 export const listDigest = ({ value }: LeafPiece): string => {
@@ -97,6 +100,7 @@ export const provenPieces = (
   const { outline } = head;
   const byName = Map.groupBy(offered, ({ name }) => name);
   const proven: LeafPiece[] = [];
+  // Adds the first offered piece of this name that fits to `proven`, and returns its value.
   const take = (name: string, fits: (piece: LeafPiece) => boolean): unknown => {
     const piece = byName.get(name)?.find(fits);
     if (piece) proven.push(piece);

@@ -132,6 +132,7 @@ const asStored = <T>(value: T, before?: T): T =>
 const listAsStored = <T>(list: readonly T[], before: readonly T[] = []): readonly T[] =>
   list === before ? list : list.map((item, i) => asStored(item, before[i]));
 
+/** Writes the roster or the set, and returns its digest. */
 const writeList = (writes: Writes, name: string, value: unknown): string => {
   const bytes = encodeCanonical(value);
   writes.set(name, bytes);
@@ -174,15 +175,15 @@ const differing = <T>(list: readonly T[] = [], other: readonly T[] = []): readon
 
 /** Writes the parts that differ from those before, or whose reviews do. */
 const writeParts = (writes: Writes, task: TaskRecord, before: JoinedTask | undefined) => {
-  const was = before?.record;
-  const changed = [...differing(task.reviews, was?.reviews), ...differing(was?.reviews, task.reviews)];
+  const previous = before?.record;
+  const changed = [...differing(task.reviews, previous?.reviews), ...differing(previous?.reviews, task.reviews)];
   const reviewed = new Set(changed.map(({ step }) => step));
   const parts = [...task.parts];
   let tree = before?.tree ?? MerkleMap.empty;
   let states = before?.outline.states ?? '';
   for (let i = 0; i < parts.length; i++) {
     const next = parts[i]!;
-    const old = was?.parts[i];
+    const old = previous?.parts[i];
     if (next === old && (reviewed.size === 0 || !reviewed.has(next.vault))) continue;
     const { bytes, part } = writePart(writes, task, next, old);
     parts[i] = part;
@@ -204,29 +205,32 @@ export interface SplitTask {
 export const splitTask = (task: TaskRecord, before?: JoinedTask): SplitTask => {
   const { parts: _, leftOut, survivors, maskSet, reviews, ...fields } = task;
   const writes = new Map() as Writes;
-  const was = before?.record;
-  const drawn = before?.outline;
+  const previous = before?.record;
+  const previousOutline = before?.outline;
   const { parts, tree, states } = writeParts(writes, task, before);
   const { members, ...set } = maskSet ?? {};
   const ofNoVault = placedReviews(task, isOfNoVault);
   const outline = {
-    roster: drawn?.roster ?? writeList(writes, ROSTER, rosterOf(task)),
+    roster: previousOutline?.roster ?? writeList(writes, ROSTER, rosterOf(task)),
     parts: hex(tree.root()),
     states,
-    ...(survivors && { survivors: survivors === was?.survivors ? drawn?.survivors : survivorDigits(task) }),
+    ...(survivors && {
+      survivors: survivors === previous?.survivors ? previousOutline?.survivors : survivorDigits(task),
+    }),
     ...(members && {
       set,
-      members: members === was?.maskSet?.members ? drawn?.members : writeList(writes, SET, members),
+      members: members === previous?.maskSet?.members ? previousOutline?.members : writeList(writes, SET, members),
     }),
     ...(ofNoVault.length > 0 && { reviews: ofNoVault }),
   } as Outline;
-  const others = Object.entries({ ...fields, leftOut, survivors, maskSet }).flatMap(([name, value]) =>
-    value === undefined ? [] : [[name, asStored(value, was?.[name as keyof TaskRecord])]],
+  // The record as a later read would join it, which `State` caches.
+  const storedFields = Object.entries({ ...fields, leftOut, survivors, maskSet }).flatMap(([name, value]) =>
+    value === undefined ? [] : [[name, asStored(value, previous?.[name as keyof TaskRecord])]],
   );
   const record = {
-    ...(Object.fromEntries(others) as Omit<TaskRecord, 'parts'>),
+    ...(Object.fromEntries(storedFields) as Omit<TaskRecord, 'parts'>),
     parts,
-    ...(reviews && { reviews: listAsStored(reviews, was?.reviews) }),
+    ...(reviews && { reviews: listAsStored(reviews, previous?.reviews) }),
   };
   return { head: encodeCanonical({ ...fields, outline }), writes, joined: { record, outline, tree } };
 };

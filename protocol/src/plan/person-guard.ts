@@ -22,7 +22,7 @@ export type OnFailure = (failure: string) => void;
 const NONE = new Int32Array();
 const zeros = (failure: string): Zeros => ({ values: NONE, places: NONE, failure });
 
-/** NaN fails the comparison too. */
+/** Whether no value is NaN or has a magnitude above 2^31. */
 const areInRange = (values: Computed['values']): boolean => {
   let inRange = 0;
   for (let i = 0; i < values.length; i++) inRange += Number(Math.abs(values[i]!) <= 2 ** 31);
@@ -46,8 +46,8 @@ export class PersonGuard {
   };
 
   /**
-   * Never throws. `compute` must have no access to the totals, so that a person who fails halfway
-   * leaves nothing in them.
+   * Computes a person's vector, or zeros if that fails. Never throws. `compute` must have no access
+   * to the totals, so that a person who fails halfway leaves nothing in them.
    */
   vectorOrZeros<Person, Vector extends Computed>(compute: (person: Person) => Vector, person: Person): Vector | Zeros {
     // Most arrays are short, and for those a loop is faster than a call of `fill`.

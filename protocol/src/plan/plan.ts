@@ -119,7 +119,7 @@ export const Plan = z.strictObject({
 export type Plan = z.infer<typeof Plan>;
 export type PlanMeasure = z.infer<typeof PlanMeasure>;
 
-/** Another number would need another version of the protocol. */
+/** The value of `Plan.recordCap`. Another number would need another version of the protocol. */
 export const RECORD_CAP = 100_000;
 export const withRecordCap = (plan: Plan): Plan => ({ ...plan, recordCap: RECORD_CAP });
 
@@ -137,7 +137,10 @@ export const tablesRead = (plan: Reading): readonly [string, ...string[]] => [
   ...(partOf(plan)?.tables ?? []),
 ];
 
-/** A slice of a join gets the plan with its own side's domain. */
+/**
+ * Returns the sources of the columns that the plan's SQL scans. A slice of a join gets the plan
+ * with its own side's domain.
+ */
 export const sourcesRead = (plan: Reading): ResolvedSql['sources'] => partOf(plan)?.sources ?? [];
 
 export const linkedSources = (plan: Reading): readonly LinkPath[] =>
@@ -150,8 +153,8 @@ export const tablesLinked = (plan: Reading): readonly string[] => [
 
 /** Returns the tables that the plan reads in a Vault, with people and without. */
 export const tablesUsed = (plan: Plan, vault: string): string[] => {
-  const own = planOfVault(plan, vault);
-  return [...tablesRead(own), ...tablesLinked(own)];
+  const vaultPlan = planOfVault(plan, vault);
+  return [...tablesRead(vaultPlan), ...tablesLinked(vaultPlan)];
 };
 
 /**

@@ -35,6 +35,7 @@ export interface SharedRun extends Run {
   readonly share: bigint;
 }
 
+/** The runs of an output, each with the variance that a Vault adds if it shares no noise. */
 const wholeVariances = (plan: Plan): readonly (Run & { readonly variance: Variance })[] => {
   const report = reportLayoutOf(plan);
   if (report)

@@ -24,7 +24,10 @@ interface Asked<V> {
 }
 type Shareable = Pick<Plan, 'overlapBound' | 'audience' | 'compute' | 'join'>;
 
-/** A Vault has the last word on how many colluders its noise must withstand (rule C5). */
+/**
+ * Whether the Vault agrees to share noise under this policy. A Vault has the last word on how many
+ * colluders its noise must withstand (rule C5).
+ */
 export const sharesNoise = (
   { sharedNoise }: { readonly sharedNoise?: { readonly minimumColluding: number } | undefined },
   { privacy }: Policy,
@@ -40,7 +43,7 @@ export const honestVaults = (asked: Asked<{ readonly enterprise: string }>, coll
   const others = vaults.filter(({ enterprise }) => !side.includes(enterprise));
   const counts = [...Map.groupBy(others, ({ enterprise }) => enterprise).values()].map(({ length }) => length);
   const suspect = counts.toSorted((a, b) => b - a).slice(0, colluding);
-  return suspect.reduce((left, count) => left - count, quorum - (vaults.length - others.length));
+  return suspect.reduce((honest, count) => honest - count, quorum - (vaults.length - others.length));
 };
 
 /**
@@ -63,8 +66,8 @@ export const sharedNoiseOf = (
 };
 
 export const withSharedNoise = (plan: Plan, sharedNoise: Plan['sharedNoise']): Plan => {
-  const { sharedNoise: _, ...own } = plan;
-  return sharedNoise ? { ...own, sharedNoise } : own;
+  const { sharedNoise: _, ...unshared } = plan;
+  return sharedNoise ? { ...unshared, sharedNoise } : unshared;
 };
 
 /** Tells how much noise a sum holds, if some of its Vaults added only a share. */
@@ -76,7 +79,7 @@ export const NoiseShares = z.strictObject({
 });
 export type NoiseShares = z.infer<typeof NoiseShares>;
 
-/** `vaults` are those in the sum. */
+/** Describes the shared noise in the sum over these Vaults. Undefined if the plan shares none. */
 export const noiseSharesOf = (
   { sharedNoise, overlapBound }: Pick<Plan, 'sharedNoise' | 'overlapBound'>,
   vaults: readonly string[],

@@ -10,6 +10,7 @@ import { acceptanceThresholds, candidateFrom, candidatesFor, rejectionParameters
 const HEAD_BYTES = 4;
 const CANDIDATES_PER_BATCH = 64;
 
+/** The first 32 bits of each threshold. */
 const headsOf = (thresholds: readonly bigint[]): Uint32Array =>
   Uint32Array.from(thresholds, (of) => Number(of >> BigInt(DRAW_BITS - 32)));
 
@@ -21,6 +22,7 @@ export const fastCandidates = memoizeByName((name) => {
   const digits = headsOf(digitThresholds(scale));
   const acceptance = headsOf(acceptanceThresholds(divisor));
   const draws = 2 * digits.length + acceptance.length;
+  // `below` sets this to 1 when a draw's head equals a threshold's, and so decides nothing.
   let tied = 0;
 
   /** Returns a bit for each of up to 48 thresholds, set where the draw is below it. */
@@ -35,6 +37,7 @@ export const fastCandidates = memoizeByName((name) => {
     tied |= equal;
     return bits;
   };
+  // A double holds 48 bits exactly, so the thresholds are compared in groups of that size.
   const words = Array.from({ length: Math.ceil(acceptance.length / 48) }, (_, i) =>
     acceptance.subarray(48 * i, 48 * (i + 1)),
   );

@@ -44,6 +44,7 @@ export const tieBreakersOf = (seed: Uint8Array, subjects: number): Int32Array =>
  * thresholds would lie beyond the scores that occur, and would outweigh the good ones.
  */
 const positionOf = (score: number, tieBreaker: number): bigint => {
+  // `sign` is 0 or -1, so `^ sign` mirrors a negative score without a branch.
   const sign = score >> 31;
   const magnitude = (score ^ sign) + 1;
   const stretch = 31 - Math.clz32(magnitude);
@@ -68,7 +69,10 @@ const weightsOf = memoizeByName((name): readonly bigint[] => {
   return weights;
 });
 
-/** `ascending` has the subjects' positions, which are negative for those who take no part. */
+/**
+ * Draws a threshold that selects about `wanted` subjects. `ascending` has the subjects' positions,
+ * which are negative for those who take no part.
+ */
 const drawThreshold = (seed: Uint8Array, ascending: BigInt64Array, wanted: number, microEpsilon: bigint): bigint => {
   const subjects = ascending.length;
   const weights = weightsOf(`${microEpsilon}/${subjects}`);

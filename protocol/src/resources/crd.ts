@@ -29,7 +29,8 @@ function asIntOrString(schema: Schema): Schema {
 }
 
 /**
- * Throws a TypeError where zod gave something that the API server would refuse or silently prune.
+ * Makes the schema structural, in place. Throws a TypeError where zod gave something that the API
+ * server would refuse or silently prune.
  */
 function structural(schema: Schema, path: string): Schema {
   if (schema.anyOf?.map(({ type }) => type).join() === 'integer,string') return asIntOrString(schema);

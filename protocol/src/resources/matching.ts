@@ -69,7 +69,10 @@ export interface MatchingRefusal {
 
 const namespaceOf = (vault: string): string => vault.slice(0, vault.indexOf('/'));
 
-/** A Vault's own enterprise has its rows anyway, so `neutralHost` does not exclude it. */
+/**
+ * The namespaces that `vault` lets host a join of `vaults`. A Vault's own enterprise has its rows
+ * anyway, so `neutralHost` does not exclude it.
+ */
 export const permittedHosts = (matching: Matching | undefined, vault: string, vaults: readonly string[]): string[] => {
   const parties = matching?.neutralHost ? vaults.map(namespaceOf) : [];
   return matching?.hosts.filter((host) => host === namespaceOf(vault) || !parties.includes(host)) ?? [];

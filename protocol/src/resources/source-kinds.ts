@@ -20,6 +20,7 @@ export interface SourceKindFacts {
   readonly secret: (source: Source) => string | undefined;
 }
 
+/** The port in a URL, or else the default of its scheme. */
 const portOf = (url: string): number =>
   Number(/^[^/]*\/\/[^/]*:(\d+)/.exec(url)?.[1] ?? (url.startsWith('https:') ? 443 : 80));
 

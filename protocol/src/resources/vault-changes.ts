@@ -34,7 +34,10 @@ export const wrappingKeyIdOf = (key: string): string => sha256Hex(utf8(`SCS::wra
 export const SpecDeclaration = z.object({ vault: z.string(), uid: z.string(), generation: z.int(), spec: z.string() });
 export type SpecDeclaration = z.infer<typeof SpecDeclaration>;
 
-/** Sources have a digest of their own, and the sizes of volumes concern the agent alone. */
+/**
+ * A field as the JSON that is compared and hashed. It leaves out sources, which have a digest of
+ * their own, and the sizes of volumes, which concern the agent alone.
+ */
 const textOf = (spec: VaultSpec, field: keyof VaultSpec): string | undefined => {
   if (field === 'sources' || field === 'storage') return undefined;
   if (field === 'journal' || field === 'backup')

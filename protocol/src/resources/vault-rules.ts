@@ -71,13 +71,13 @@ interface Permitting {
   readonly rules?: readonly SubmitterRule[] | undefined;
 }
 
-/** A rule permits its actor. So whoever loses their rule is shut out, and not set free. */
+/** The listed actors and those with a rule. So removing a rule takes the permission away too. */
 export const permittedActors = ({ actors, rules }: Permitting): string[] =>
   rules ? [...new Set([...actors, ...rules.map(({ actor }) => actor)])] : [...actors];
 
 type RuledTables = NonNullable<SubmitterRule['tables']>;
 
-/** An absent field limits nothing. */
+/** Combines two limits with `ofBoth`. An absent one limits nothing. */
 const stricter = <T>(a: T | undefined, b: T | undefined, ofBoth: (a: T, b: T) => T): T | undefined =>
   a === undefined || b === undefined ? (a ?? b) : ofBoth(a, b);
 const common = <T>(a: T[], b: T[]): T[] => a.filter((one) => b.includes(one));
@@ -97,8 +97,8 @@ const bothRules = (a: SubmitterRule, b: SubmitterRule): Required<SubmitterRule> 
 });
 
 /**
- * A submitter can have rules under its name, its address and a former key. It must keep them all,
- * so the result may list no table or no usage.
+ * Combines a submitter's rules into one. A submitter can have rules under its name, its address and
+ * a former key. It must keep them all, so the result may list no table or no usage.
  */
 export const ruleFor = ({ rules = [] }: Pick<Permitting, 'rules'>, submitter: string): SubmitterRule | undefined => {
   const [first, ...others] = rules.filter(({ actor }) => actor === submitter);

@@ -90,7 +90,7 @@ const rules: { readonly [T in CommandType]: Rule<T> } = {
   'records.forget': forget,
 };
 
-const write = (draft: Draft, command: Command, ctx: RuleContext): Fault | undefined =>
+const runRule = (draft: Draft, command: Command, ctx: RuleContext): Fault | undefined =>
   versionFault(draft, ctx) ??
   chainlessFault(command, ctx) ??
   (rules[command.type] as Rule<CommandType>)(draft, command, ctx);
@@ -98,15 +98,15 @@ const write = (draft: Draft, command: Command, ctx: RuleContext): Fault | undefi
 /** Removes finished work from the front of the queue, a few items per command to bound the cost. */
 const trimNext = (draft: Draft): void => {
   const items = firstItems(draft, NEXT_BLOCK_QUEUE, 8);
-  const open = items.findIndex((item) => isOpen(draft, item));
-  const done = open === -1 ? items.length : open;
+  const firstOpen = items.findIndex((item) => isOpen(draft, item));
+  const done = firstOpen === -1 ? items.length : firstOpen;
   if (done > 0) dequeue(draft, NEXT_BLOCK_QUEUE, done);
 };
 
 export const apply = (state: State, command: Command, ctx: Omit<RuleContext, 'state'>): Applied => {
   const draft = new Draft(state);
-  const found = write(draft, command, { ...ctx, state: draft });
-  if (found) return { ok: false, fault: found };
+  const refusal = runRule(draft, command, { ...ctx, state: draft });
+  if (refusal) return { ok: false, fault: refusal };
   trimNext(draft);
   return { ok: true, state: draft.state, touched: draft.touched };
 };
@@ -131,8 +131,8 @@ export type GroupContext = Pick<RuleContext, 'genesis' | 'genesisDigest' | 'newe
  * command has a fault, it returns that fault and the command's index.
  */
 export const applyBlock = (state: State, block: Block, ctx: GroupContext): Applied & { readonly command?: number } => {
-  const found = versionFault(state, ctx) ?? generationFault(state, block) ?? blockFault(state, block);
-  if (found) return { ok: false, fault: found };
+  const refusal = versionFault(state, ctx) ?? generationFault(state, block) ?? blockFault(state, block);
+  if (refusal) return { ok: false, fault: refusal };
   const touched = new Set<string>();
   let next = state;
   const group = { ...ctx, genesis: genesisAt(ctx.genesis, block.generation) };

@@ -18,8 +18,8 @@ const withActor = (state: State, { agentKey, ...actor }: Actor): State => {
     : known.put('escrow', account, { account, balance: 0n, withdrawing: 0n, locked: 0n, ledgerVersion: 0n });
 };
 
-export const initialState = (today: Genesis): State => {
-  const genesis = genesisAt(today, FIRST_GENERATION);
+export const initialState = (current: Genesis): State => {
+  const genesis = genesisAt(current, FIRST_GENERATION);
   const digest = genesisDigest(genesis);
   const keys = genesis.masters.map(({ publicKey }) => publicKey);
   const aggregators = genesis.actors.filter((a) => a.enterprise?.contributesCompute).map(({ address }) => address);

@@ -64,7 +64,7 @@ type OnDeadline<Task = TaskRecord> = (draft: Draft, task: Task, ctx: RuleContext
 
 const timeOut = (draft: Draft, task: TaskRecord, waitingFor: string, ctx: RuleContext): void =>
   endTask(draft, task, 'timed_out', { code: 'DeadlineExceeded', waitingFor }, ctx);
-const missing = (task: TaskRecord, done: (part: TaskRecord['parts'][number]) => boolean): string =>
+const vaultsNotDone = (task: TaskRecord, done: (part: TaskRecord['parts'][number]) => boolean): string =>
   listedFor(
     task,
     task.parts.filter((part) => !done(part)).map(({ vault }) => vault),
@@ -77,11 +77,11 @@ const onResolutionDeadline: OnDeadline = (draft, task, ctx) =>
 const onAnswerDeadline: OnDeadline<ResolvedTask> = (draft, task, ctx) => {
   recordAbsentVaults(draft, task, ctx);
   if (ctx.time < task.finalDeadline) return proceedToDispatch(draft, task, ctx);
-  return timeOut(draft, task, `answers of ${missing(task, ({ state }) => state !== 'asked')}`, ctx);
+  return timeOut(draft, task, `answers of ${vaultsNotDone(task, ({ state }) => state !== 'asked')}`, ctx);
 };
 
 const timeOutWithoutPods = (draft: Draft, task: DispatchedTask, ctx: RuleContext): void =>
-  timeOut(draft, task, `pods for the slices of ${missing(task, ({ state }) => state !== 'reserved')}`, ctx);
+  timeOut(draft, task, `pods for the slices of ${vaultsNotDone(task, ({ state }) => state !== 'reserved')}`, ctx);
 const keepWaiting = (draft: Draft, task: DispatchedTask, ctx: RuleContext): void => {
   const deadline = nextPodDeadline(task, ctx);
   if (deadline === undefined) timeOutWithoutPods(draft, task, ctx);
@@ -96,7 +96,7 @@ const onReleaseDeadline = (draft: Draft, task: DispatchedTask, ctx: RuleContext)
   const { quorum } = task.spec.coordination;
   if (possible >= quorum) return saveTask(draft, fixSurvivors(draft, passTurnIfDown(task, ctx), ctx));
   if (waitsForPods(task, ctx)) return keepWaiting(draft, task, ctx);
-  const why = `no output by the deadline from ${missing(task, isReleased)}`;
+  const why = `no output by the deadline from ${vaultsNotDone(task, isReleased)}`;
   return endTask(draft, task, 'rejected', { code: 'QuorumUnreachable', quorum, possible, why }, ctx);
 };
 const onExecutionDeadline: OnDeadline<DispatchedTask> = (draft, task, ctx) => {
@@ -106,10 +106,11 @@ const onExecutionDeadline: OnDeadline<DispatchedTask> = (draft, task, ctx) => {
     return timeOut(draft, task, `the joiner at ${aggregatorOf(task)}, or a slice's rows for it`, ctx);
   if (task.survivors) return timeOut(draft, task, `the aggregator ${aggregatorOf(task)}`, ctx);
   if (waitsForPods(task, ctx)) return timeOutWithoutPods(draft, task, ctx);
-  return timeOut(draft, task, `output of ${missing(task, isReleased)}`, ctx);
+  return timeOut(draft, task, `output of ${vaultsNotDone(task, isReleased)}`, ctx);
 };
 
-const verified: OnDeadline = (draft, task, ctx) => {
+/** Counts a verified task and its work in the epoch, and moves it on towards settlement. */
+const onVerified: OnDeadline = (draft, task, ctx) => {
   const { epoch } = draft.must('meta');
   const record = draft.must('epoch', String(epoch));
   draft.put('epoch', String(epoch), { ...record, tasks: record.tasks + 1 });
@@ -125,14 +126,17 @@ const onDeadline: { readonly [S in TaskState]?: OnDeadline<TaskIn<S>> } = {
   accepted: onResolutionDeadline,
   resolving: onAnswerDeadline,
   dispatched: onExecutionDeadline,
-  verifying: verified,
+  verifying: onVerified,
   awaiting_settlement: readyToSettle,
   challenged: passReviewDeadlines,
 };
 const passDeadline = <S extends TaskState>(draft: Draft, task: TaskIn<S>, state: S, ctx: RuleContext): void =>
   onDeadline[state]?.(draft, task, ctx);
 
-/** Entries outlast their deadline, so the task may have a later one, have none, or be forgotten. */
+/**
+ * Handles a task's entry in the due index. Entries can be stale: the task may have a later
+ * deadline, have none, or be forgotten.
+ */
 const taskDue = (draft: Draft, uid: string, ctx: RuleContext): void => {
   const task = draft.get('task', uid);
   if (!task || task.deadline > ctx.time || task.readyAt !== undefined) return;
@@ -163,11 +167,12 @@ const processVerified = (draft: Draft, ctx: RuleContext): boolean => {
   dequeue(draft, VERIFIED, items.length);
   for (const [uid] of items) {
     const task = draft.get('task', uid!);
-    if (task?.state === 'verifying') verified(draft, task, ctx);
+    if (task?.state === 'verifying') onVerified(draft, task, ctx);
   }
   return true;
 };
 
+/** Closes the epoch if it is due, and enacts all that waits for its end. Returns whether it did. */
 const closeEpoch = (draft: Draft, ctx: RuleContext): boolean => {
   if (ctx.time < epochEnd(ctx)) return false;
   const closedBy = closesEarly(ctx);

@@ -64,6 +64,8 @@ export const emptySize = (tables: readonly Pick<Table, 'columns'>[], version: nu
 /** Cuts and traces can multiply with each operator, so the work of following them has a limit. */
 const MAX_STEPS = 200_000;
 const MAX_TRACES = 32;
+
+/** Adds the work of following this value to the plan's total. Throws above the limits. */
 export const countSteps = ({ size }: Pick<Scope, 'size'>, { cuts, traces, reads }: Checked, path: PlanPath): void => {
   size.steps += traces.length + reads.size / 8;
   for (const { kind, origin } of cuts)
@@ -115,7 +117,10 @@ export const checkConstant = (type: ColumnType, value: Constant, path: PlanPath)
   return { value, number: numberOf(type, number) };
 };
 
-/** A misspelt value would silently match nobody, and the budget would be spent. */
+/**
+ * Refuses a constant that is not among the column's listed values. A misspelt value would silently
+ * match nobody, and the budget would be spent.
+ */
 const checkKnownValues = (
   { isAttribute, shows: [column] }: Checked,
   values: readonly Constant[],
@@ -163,12 +168,15 @@ const checkIn = (value: Checked, list: readonly Constant[], path: PlanPath): Che
 
 type Lookup = Extract<Expression, { op: 'lookup' }>;
 
-/** Days in a row that have the same result are not told apart, as in a calendar of campaigns. */
+/**
+ * Checks a lookup whose keys are numbers or times. Consecutive days with the same result are not
+ * told apart, as in a calendar of campaigns, so only the ends of each run are cuts.
+ */
 const checkNumberLookup = (value: Checked, { from, to, type, keys }: Lookup, path: PlanPath): Checked => {
   if (value.type !== keys) throw malformed(`a lookup of ${keys} does not take ${value.type}`, path);
   const numbers = from.flatMap((key) => checkConstant(value.type, key, path).number ?? []);
-  const exact = new Set(from.flatMap((key) => (key === null ? [] : [constantNumber(keys, key)])));
-  if (from.length !== to.length || exact.size !== from.length)
+  const distinctKeys = new Set(from.flatMap((key) => (key === null ? [] : [constantNumber(keys, key)])));
+  if (from.length !== to.length || distinctKeys.size !== from.length)
     throw malformed('lookup needs one result for each key', path);
   for (const result of to) checkConstant(type, result, path);
   const results = new Map(numbers.map((number, i) => [number, to[i]]));
@@ -180,7 +188,7 @@ const checkNumberLookup = (value: Checked, { from, to, type, keys }: Lookup, pat
   return derived(type, [value], cutsOf(value, { below: endsOfRuns(-1), above: endsOfRuns(1), classOf: String }, path));
 };
 
-const checkLookup = (value: Checked, { from, to, type }: Lookup, path: PlanPath): Checked => {
+const checkTextLookup = (value: Checked, { from, to, type }: Lookup, path: PlanPath): Checked => {
   if (value.type !== 'text') throw malformed(`lookup does not take ${value.type}`, path);
   if (from.length !== to.length || new Set(from).size !== from.length)
     throw malformed('lookup needs one result for each text', path);
@@ -205,7 +213,8 @@ const checkNode = (expression: Expression, scope: Scope, path: PlanPath): Checke
   const value = checkExpression(expression.value, scope, [...path, 'value']);
   refuseKeys([value], path);
   if (expression.op === 'in') return checkIn(value, expression.list, path);
-  if (expression.op === 'lookup') return (expression.keys ? checkNumberLookup : checkLookup)(value, expression, path);
+  if (expression.op === 'lookup')
+    return (expression.keys ? checkNumberLookup : checkTextLookup)(value, expression, path);
   if (value.type !== 'date') throw malformed(`${expression.op} does not take ${value.type}`, path);
   const [type, part] =
     expression.op === 'dateTrunc' ? (['date', expression.period] as const) : (['integer', expression.part] as const);

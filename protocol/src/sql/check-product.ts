@@ -29,20 +29,23 @@ export const checkProduct = (
     const problem = 'this key comes out of another join; join on the key of the table that has the single rows';
     throw new PlanError('WorkDependsOnData', problem, path);
   }
-  const isOn = (key: Checked): boolean => pairs.some(([a]) => a === key);
-  const isLeftSingle = left.uniqueBy?.every(isOn) || (pairsValues && left.numberedBy?.every(isOn));
-  if (limit === undefined && !isLeftSingle)
+  const isJoinedOn = (key: Checked): boolean => pairs.some(([a]) => a === key);
+  const isLeftUnique = left.uniqueBy?.every(isJoinedOn) || (pairsValues && left.numberedBy?.every(isJoinedOn));
+  if (limit === undefined && !isLeftUnique)
     throw new PlanError('WorkDependsOnData', 'this product has no bound; give it a limit', path);
   checkWidth(left, right, path);
   // Rows with one key may all be of one day, so their cuts meet as they do in a join.
   const copy = originCopier({});
   const isTied = pairs.flat().some(tiesRows);
-  const brought = (cuts: readonly Cut[]): readonly Cut[] => [...cuts.map(copy), ...(isTied ? withoutRanges(cuts) : [])];
+  const cutsFromRight = (cuts: readonly Cut[]): readonly Cut[] => [
+    ...cuts.map(copy),
+    ...(isTied ? withoutRanges(cuts) : []),
+  ];
   const equalities = pairs.map(([a, b], i) => checkJoinKey(a, b, left, [...path, 'on', i]));
-  const found: Checked = {
+  const match: Checked = {
     ...derived('boolean', [...equalities, ...right.conditions]),
     perSubject: false,
-    cuts: new Set([...brought(cutsWhere(right.conditions)), ...(pairsValues ? cutsWhere(equalities) : [])]),
+    cuts: new Set([...cutsFromRight(cutsWhere(right.conditions)), ...(pairsValues ? cutsWhere(equalities) : [])]),
   };
   // No row is left where a condition of the right side fails, so its attributes stay attributes.
   const joined = [...right.columns].map(([name, value]): readonly [string, Checked] => {
@@ -51,17 +54,17 @@ export const checkProduct = (
       ...varying,
       perSubject: value.perSubject && paired === undefined,
       traces: isTied ? value.traces : value.traces.map(copy),
-      cuts: new Set(brought([...value.cuts])),
+      cuts: new Set(cutsFromRight([...value.cuts])),
       ranges: [],
     };
     countSteps(left, column, path);
     return [name, column];
   });
-  countSteps(left, found, path);
+  countSteps(left, match, path);
   return {
     size: left.size,
     scanned: [left, right].flatMap(({ uniqueBy, scanned }) => uniqueBy ?? scanned ?? []),
-    columns: named([...left.columns, ...joined, ...(paired === undefined ? [] : [[paired, found] as const])], path),
-    conditions: [...left.conditions, found],
+    columns: named([...left.columns, ...joined, ...(paired === undefined ? [] : [[paired, match] as const])], path),
+    conditions: [...left.conditions, match],
   };
 };

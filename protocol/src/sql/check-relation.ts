@@ -35,6 +35,7 @@ export interface CheckedRelation extends Scope {
 export const MAX_JOINED_COLUMNS = 256;
 type RelationOf<Op extends Relation['op']> = Extract<Relation, { op: Op }>;
 
+/** Returns the columns by name. Throws if two have the same name. */
 export const named = (
   columns: readonly (readonly [string, Checked])[],
   path: PlanPath,
@@ -49,7 +50,10 @@ const scannedOrigins = new WeakMap<TableColumn, Origin>();
 
 const scannedTables = new WeakMap<TableColumn, string>();
 
-/** Beside timestamps every date is traced, so that comparing the two is known to fix no day. */
+/**
+ * Returns the traces of a scanned column. If the tables have timestamps, every date is traced too,
+ * so that comparing a date with a timestamp is known to fix no day.
+ */
 const tracesOf = (column: TableColumn, { hasTimestamps }: Scope['size']): readonly Trace[] => {
   const origin = scannedOrigins.get(column) ?? { column, aggregated: false };
   scannedOrigins.set(column, origin);
@@ -66,7 +70,7 @@ export const checkScan = (
   size: Scope['size'],
   path: PlanPath,
 ): CheckedRelation => {
-  const found = columns.map((name, i): readonly [string, Checked] => {
+  const scannedColumns = columns.map((name, i): readonly [string, Checked] => {
     const column = table.columns.find((candidate) => candidate.name === name);
     if (!column)
       throw new PlanError('UnknownColumn', `${table.name} has no column ${name}`, [...path, 'columns', i], {
@@ -78,7 +82,12 @@ export const checkScan = (
     const attribute = { isAttribute: true, perSubject: false, reads: itself, shows: itself };
     return [name, { ...derived(column.type, []), ...attribute, traces: tracesOf(column, size) }];
   });
-  return { columns: named(found, path), size, conditions: [], scanned: found.map(([, value]) => value) };
+  return {
+    columns: named(scannedColumns, path),
+    size,
+    conditions: [],
+    scanned: scannedColumns.map(([, value]) => value),
+  };
 };
 
 export const checkGroupKey = (
@@ -113,8 +122,8 @@ export const cutsWhere = (conditions: readonly Checked[]): readonly Cut[] => [
 ];
 
 /**
- * Rows that agree in such a key may all be of one day, or of one value. Conditions on any of them
- * then cut the attribute together, as those on a single record do.
+ * Whether rows that agree in this key may all be of one day, or of one value. Conditions on any of
+ * those rows then cut the attribute together, as conditions on a single record do.
  */
 export const tiesRows = ({ type, isAttribute, traces }: Checked): boolean =>
   type === 'key' || (isAttribute && traces.length > 0);
@@ -182,7 +191,10 @@ export const checkUnary = (relation: Unary, input: CheckedRelation, path: PlanPa
 const isSameAttribute = (a: Checked, b: Checked): boolean =>
   a.isAttribute && b.isAttribute && [...a.shows].some((column) => b.shows.has(column));
 
-/** Two tables may name one thing differently, as in visit.id = result.visit. */
+/**
+ * Whether the two keys are the same column, or columns of different tables. Two tables may name one
+ * thing differently, as in visit.id = result.visit.
+ */
 const areKeysOfOneThing = ({ reads: [a] }: Checked, { reads: [b] }: Checked): boolean =>
   a === b || (a !== undefined && b !== undefined && scannedTables.get(a) !== scannedTables.get(b));
 
@@ -197,6 +209,7 @@ export const checkJoinKey = (left: Checked, right: Checked, { size }: Scope, pat
   return derived('boolean', [left, right]);
 };
 
+/** Returns the left and the right column of each equality in `on`. */
 export const pairsOn = (on: RelationOf<'product'>['on'], a: Scope, b: Scope, path: PlanPath): [Checked, Checked][] =>
   on.map(({ left, right }, i) => [columnIn(a, left, [...path, 'on', i]), columnIn(b, right, [...path, 'on', i])]);
 
@@ -225,19 +238,22 @@ export const checkJoin = (
   const copy = originCopier({});
   const equalities = pairs.map(([a, b], i) => checkJoinKey(a, b, left, [...path, 'on', i]));
   const isTied = pairs.some(([, key]) => tiesRows(key));
-  const brought = (cuts: readonly Cut[]): readonly Cut[] => [...cuts.map(copy), ...(isTied ? withoutRanges(cuts) : [])];
+  const cutsFromRight = (cuts: readonly Cut[]): readonly Cut[] => [
+    ...cuts.map(copy),
+    ...(isTied ? withoutRanges(cuts) : []),
+  ];
   const isSameRecord = pairs.some(([a, b]) => tiesRows(b) && (b.type === 'key' || isSameAttribute(a, b)));
-  const found: Checked = {
+  const match: Checked = {
     ...derived('boolean', [...equalities, ...right.conditions]),
     perSubject: pairs.every(([key]) => key.perSubject),
-    cuts: union([cutsWhere(equalities), brought(cutsWhere(right.conditions))]),
+    cuts: union([cutsWhere(equalities), cutsFromRight(cutsWhere(right.conditions))]),
   };
   // A column of the right side is NULL where its conditions fail, so it is no attribute any more.
   const joined = [...right.columns].map(([name, value]): readonly [string, Checked] => {
-    const cuts = union([found.cuts, brought([...value.cuts])]);
+    const cuts = union([match.cuts, cutsFromRight([...value.cuts])]);
     const column = {
-      ...derived(value.type, [value, found]),
-      perSubject: found.perSubject,
+      ...derived(value.type, [value, match]),
+      perSubject: match.perSubject,
       shows: value.shows,
       traces: isSameRecord ? value.traces : value.traces.map(copy),
       cuts,
@@ -245,6 +261,6 @@ export const checkJoin = (
     countSteps(left, column, path);
     return [name, column];
   });
-  countSteps(left, found, path);
-  return { ...left, columns: named([...left.columns, ...joined, [matched, found]], path) };
+  countSteps(left, match, path);
+  return { ...left, columns: named([...left.columns, ...joined, [matched, match]], path) };
 };

@@ -21,7 +21,7 @@ interface Text extends Traced {
   readonly shows: ReadonlySet<TableColumn>;
 }
 
-const isOpen = ({ shows }: Text): boolean => [...shows].some(isFreeText);
+const showsFreeText = ({ shows }: Text): boolean => [...shows].some(isFreeText);
 
 export const checkGroupable = (value: Text, path: PlanPath): void => {
   const hidden = [...value.shows].find(({ groupable }) => !groupable);
@@ -38,7 +38,8 @@ const isCount = (number: number | undefined, least: number): boolean =>
   number !== undefined && number >= least && number <= MAX_TEXT_CHARACTERS + 1;
 
 /**
- * `value` is that of the sum. The joiner has no free text, and a norm of bits tells nothing new.
+ * Checks a sum that searches for common texts (key-search.ts). `value` is the text that it reads.
+ * The joiner has no free text, and a norm of bits tells nothing new, so both are refused.
  */
 export const checkKeyBits = (
   of: KeyBits,
@@ -52,14 +53,14 @@ export const checkKeyBits = (
   };
   if (inJoiner || statement.kind !== 'sums' || statement.dimensions.length > 0)
     refuse('is a sum of one cell, and no part of a join');
-  if (value.type !== 'text' || !isOpen(value) || value.traces.length > 0) refuse('takes open text alone');
+  if (value.type !== 'text' || !showsFreeText(value) || value.traces.length > 0) refuse('takes open text alone');
   if (of.fn === 'spelling' && of.fingerprints.some((one, i) => one <= (of.fingerprints[i - 1] ?? -1)))
     refuse('takes fingerprints in ascending order');
   if (bitCount(of) === 0) refuse('has one byte at least');
   checkGroupable(value, path);
 };
 
-const takes = (op: TextFunction, parameters: readonly Traced[]): boolean => {
+const acceptsConstants = (op: TextFunction, parameters: readonly Traced[]): boolean => {
   const [first, second] = parameters.map(({ constant }) => constant);
   if (op === 'like') return typeof first?.value === 'string' && isPattern(first.value);
   if (op === 'splitPart') return canSeek(first?.value) && isCount(second?.number, 1);
@@ -67,7 +68,10 @@ const takes = (op: TextFunction, parameters: readonly Traced[]): boolean => {
   return parameters.every(({ constant }, i) => isCount(constant?.number, op === 'substring' && i === 0 ? 1 : 0));
 };
 
-/** `result` is the value as any function of these arguments gives it. The types fit already. */
+/**
+ * Checks a call of a text function whose types already fit. `result` is the value that any function
+ * of these arguments would give, and is refined here.
+ */
 export const checkTextCall = <Checked extends Text>(
   op: TextFunction,
   [text, ...parameters]: readonly Checked[],
@@ -75,8 +79,8 @@ export const checkTextCall = <Checked extends Text>(
   path: PlanPath,
 ): Checked => {
   // A listed text may have a granularity, and only `in` and `lookup` tell how they cut it.
-  if (!text || !isOpen(text) || text.traces.length > 0) throw malformed(`${op} takes open text alone`, path);
-  if (!takes(op, parameters)) throw malformed(`${op} does not take these constants`, path);
+  if (!text || !showsFreeText(text) || text.traces.length > 0) throw malformed(`${op} takes open text alone`, path);
+  if (!acceptsConstants(op, parameters)) throw malformed(`${op} does not take these constants`, path);
   // A part of an attribute is an attribute too, as a period of a date is.
   return result.type === 'text' ? { ...result, shows: text.shows, isAttribute: text.isAttribute } : result;
 };

@@ -45,24 +45,27 @@ const checkArguments = ({ fn, value, filter, frame }: WindowFunction, path: Plan
   if ((frame.start ?? -Infinity) > (frame.end ?? Infinity)) throw malformed('a frame ends before it starts', path);
 };
 
-/** `sorting` stands for all that decides which rows the window has, and their order. */
-const checkFunction = (of: WindowFunction, input: CheckedRelation, sorting: Checked, path: PlanPath): Checked => {
-  checkArguments(of, path);
-  const value = of.value && checkExpression(of.value, input, [...path, 'value']);
-  const filter = of.filter && checkCondition(of.filter, input, [...path, 'filter']);
-  const all = derived('integer', [sorting, value ?? sorting, filter ?? sorting]);
+/**
+ * Checks one function of the window, and returns its column. `sorting` stands for all that decides
+ * which rows the window has, and their order.
+ */
+const checkFunction = (call: WindowFunction, input: CheckedRelation, sorting: Checked, path: PlanPath): Checked => {
+  checkArguments(call, path);
+  const value = call.value && checkExpression(call.value, input, [...path, 'value']);
+  const filter = call.filter && checkCondition(call.filter, input, [...path, 'filter']);
+  const combined = derived('integer', [sorting, value ?? sorting, filter ?? sorting]);
   // No later range of days can hide these cuts, because they apply to the rows outside of it too.
-  const count = { ...all, perSubject: false, cuts: new Set([...all.cuts].map(toOtherRows())) };
-  if (!value || of.fn === 'count') return count;
+  const count = { ...combined, perSubject: false, cuts: new Set([...combined.cuts].map(toOtherRows())) };
+  if (!value || call.fn === 'count') return count;
   refuseKeys([value], [...path, 'value']);
-  if (of.fn === 'sum' && !isNumber(value.type)) throw malformed(`sum does not take ${value.type}`, path);
-  const moved = toOtherRows();
-  const ranges = input.conditions.flatMap((condition) => condition.ranges).map(moved);
+  if (call.fn === 'sum' && !isNumber(value.type)) throw malformed(`sum does not take ${value.type}`, path);
+  const moveToOtherRows = toOtherRows();
+  const ranges = input.conditions.flatMap((condition) => condition.ranges).map(moveToOtherRows);
   return {
     ...count,
     type: value.type,
-    shows: of.fn === 'sum' ? count.shows : value.shows,
-    traces: (of.fn === 'sum' ? obscured([value]) : value.traces).map(moved),
+    shows: call.fn === 'sum' ? count.shows : value.shows,
+    traces: (call.fn === 'sum' ? obscured([value]) : value.traces).map(moveToOtherRows),
     cuts: union([count.cuts, value.traces.length > 0 ? ranges : []]),
   };
 };
@@ -78,19 +81,22 @@ export const checkWindow = (
     ...partition.map((value, i) => checkSortKey(value, input, [...path, 'partition', i])),
     ...order.map(({ value }, i) => checkSortKey(value, input, [...path, 'order', i, 'value'])),
   ];
-  const ties = input.uniqueBy ?? input.scanned ?? [];
+  const tieBreakers = input.uniqueBy ?? input.scanned ?? [];
   const sorting = derived(
     'integer',
-    [...keys, ...ties, ...input.conditions],
-    [...cutsWhere(input.conditions), ...ties.flatMap((tie) => comparisonCuts('lt', tie, tie, path))],
+    [...keys, ...tieBreakers, ...input.conditions],
+    [...cutsWhere(input.conditions), ...tieBreakers.flatMap((tie) => comparisonCuts('lt', tie, tie, path))],
   );
-  const results = functions.map((of, i) => {
-    const result = checkFunction(of, input, sorting, [...path, 'functions', i]);
+  const results = functions.map((call, i) => {
+    const result = checkFunction(call, input, sorting, [...path, 'functions', i]);
     countSteps(input, result, path);
-    return [of.name, result] as const;
+    return [call.name, result] as const;
   });
-  const [, number] = results[functions.findIndex(({ fn }) => fn === 'rowNumber')] ?? [];
-  const parts = partition.map((value) => (value.op === 'column' ? input.columns.get(value.name) : undefined));
-  const numberedBy = number && parts.every((part) => part !== undefined) ? [...parts, number] : undefined;
+  const [, rowNumber] = results[functions.findIndex(({ fn }) => fn === 'rowNumber')] ?? [];
+  const partitionColumns = partition.map((value) =>
+    value.op === 'column' ? input.columns.get(value.name) : undefined,
+  );
+  const numberedBy =
+    rowNumber && partitionColumns.every((part) => part !== undefined) ? [...partitionColumns, rowNumber] : undefined;
   return { ...input, numberedBy, columns: named([...input.columns, ...results], path) };
 };

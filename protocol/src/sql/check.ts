@@ -46,7 +46,11 @@ import type { RowsPlan } from './rows-plan.ts';
 export const MAX_GROUPINGS = 192;
 const MIN_BOUND = DECIMAL_ONE / 1_000_000n;
 
-/** `readers` are the statements or carries that read the relations. `path` leads to their owner. */
+/**
+ * Checks that each relation reads only earlier ones and is used, and that depth and work keep their
+ * limits. `readers` are the statements or carries that read the relations. `path` leads to the plan
+ * or side that has them.
+ */
 export const checkGraph = (
   relations: readonly (Relation | JoinerRelation)[],
   readers: readonly { readonly input: number }[],
@@ -60,16 +64,17 @@ export const checkGraph = (
     const at = [...path, 'relations', index];
     if (inputs.some((input) => input >= index)) throw malformed('a relation reads only earlier ones', at);
     depths.push(Math.max(0, ...inputs.map((input) => depths[input]! + 1)));
-    const own = Number(['aggregate', 'join', 'window', 'product'].includes(relation.op));
-    work.push(inputs.reduce((sum, input) => sum + work[input]!, own));
+    const ownWork = Number(['aggregate', 'join', 'window', 'product'].includes(relation.op));
+    work.push(inputs.reduce((sum, input) => sum + work[input]!, ownWork));
     if (depths[index]! > MAX_RELATION_DEPTH)
       throw tooLarge(`the statement has more than ${MAX_RELATION_DEPTH} steps in a row`, at);
   }
-  const stray = readers.findIndex(({ input }) => input >= relations.length);
-  if (stray >= 0) throw malformed('there is no such relation', [...path, 'statements', stray, 'input']);
-  const read = new Set(readers.map(({ input }) => input));
-  for (const index of read) for (const input of inputsOf(relations[index]!)) read.add(input);
-  const unused = relations.findIndex((_, index) => !read.has(index));
+  const danglingReader = readers.findIndex(({ input }) => input >= relations.length);
+  if (danglingReader >= 0)
+    throw malformed('there is no such relation', [...path, 'statements', danglingReader, 'input']);
+  const used = new Set(readers.map(({ input }) => input));
+  for (const index of used) for (const input of inputsOf(relations[index]!)) used.add(input);
+  const unused = relations.findIndex((_, index) => !used.has(index));
   if (unused >= 0) throw malformed('no statement reads this relation', [...path, 'relations', unused]);
   const groupings = readers.reduce((sum, { input }) => sum + 1 + work[input]!, 0);
   if (groupings > MAX_GROUPINGS)
@@ -99,7 +104,7 @@ export const checkRelations = (
   return checked;
 };
 
-/** A dimension acts as a condition that tells its cells apart. */
+/** Checks a dimension, and returns it as a condition that tells its cells apart. */
 const checkDimension = ({ value: expression, cells }: Dimension, input: CheckedRelation, path: PlanPath): Checked => {
   const value = checkExpression(expression, input, [...path, 'value']);
   refuseKeys([value], path);
@@ -121,8 +126,8 @@ const checkEdges = (edges: readonly string[], path: PlanPath): readonly bigint[]
 };
 
 /**
- * Bins of a record's day are cells. Those of a subject's first or last day give a percentile of its
- * recency.
+ * Returns the cuts that a histogram's edges make. Bins of a record's day cut it as cells do. Bins
+ * of a subject's first or last day give a percentile of recency, and make no cut.
  */
 const binCuts = (value: Checked, edges: readonly string[], path: PlanPath): readonly Cut[] => {
   const below = checkEdges(edges, [...path, 'edges']).map((edge) => Number(edge) / Number(DECIMAL_ONE));
@@ -196,6 +201,7 @@ export const checkStatement = (statement: Statement, input: CheckedRelation, pat
       throw malformed('lengths are above zero', [...path, list, i, 'edges']);
 };
 
+/** Throws if a statement, or the whole report, has more numbers than a task may output. */
 export const checkSize = (plan: Pick<SqlPlan, 'statements'>): void => {
   for (const [index, statement] of plan.statements.entries()) {
     const cells = cellCount(statement);
@@ -229,7 +235,9 @@ export const checkPlan = (plan: SqlPlan, tables: KnownTables, version = NEWEST_P
   }
 };
 
-/** The same for a plan of rows. A model combines the columns, so their cuts count together. */
+/**
+ * As `checkPlan`, for a plan of rows. A model combines the columns, so their cuts count together.
+ */
 export const checkRowsPlan = (plan: RowsPlan, tables: KnownTables, version = NEWEST_PROTOCOL): void => {
   checkGraph(plan.relations, [plan.rows], []);
   const input = checkRelations(plan, tables, emptySize([tables].flat(), version), [])[plan.rows.input]!;

@@ -40,13 +40,16 @@ export const parseDay = (text: string): number | undefined => {
   return day !== undefined && day >= MIN_DAY ? day : undefined;
 };
 
-/** A month has 32 places here, so that the days of a month never add up to another. */
+/** Returns 32 * month + day of the month, so that a difference of days is less than one month. */
 const placeInCalendar = (day: number): number => {
   const date = new Date(day * DAY_MS);
   return (date.getUTCFullYear() * 12 + date.getUTCMonth()) * 32 + date.getUTCDate();
 };
 
-/** The whole months of PostgreSQL's age(later, earlier). They are negative if `later` is not. */
+/**
+ * The whole months of PostgreSQL's age(later, earlier), which can be negative. `+ 0` turns -0 into
+ * 0.
+ */
 export const monthsBetween = (later: number, earlier: number): number =>
   Math.trunc((placeInCalendar(later) - placeInCalendar(earlier)) / 32) + 0;
 
@@ -60,6 +63,7 @@ export const parseTimestamp = (text: string): bigint | undefined => {
   return BigInt(day) * DAY_MICROS + BigInt(ofDay) * 1_000_000n + BigInt(fraction.padEnd(6, '0'));
 };
 
+/** Writes the text that `parseTimestamp` reads, without trailing zeros in the fraction. */
 export const formatTimestamp = (micros: bigint): string => {
   const fraction = (micros - MIN_TIMESTAMP) % 1_000_000n;
   const seconds = new Date(Number((micros - fraction) / 1000n)).toISOString().slice(0, 19).replace('T', ' ');
@@ -79,7 +83,10 @@ export const constantNumber = (type: ValueType, value: string | boolean): bigint
   return day === undefined ? undefined : BigInt(day);
 };
 
-/** Surrogates stand for code points above all others, though their own numbers are lower. */
+/**
+ * Ranks a UTF-16 code unit in the order of code points. Surrogates stand for code points above all
+ * others, though their own numbers are lower.
+ */
 const rank = (unit: number): number => (unit >= 0xd800 && unit < 0xe000 ? unit + 0x10000 : unit);
 
 /** Orders texts by their UTF-8 bytes, as PostgreSQL's collation "C" does. */

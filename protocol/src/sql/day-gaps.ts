@@ -8,11 +8,12 @@ import { INSTANT, remainingDays, tooFine, type Cut, type Origin } from './granul
 /** Bounds are handed on through so many comparisons in a row, which limits the checker's work. */
 const MAX_CHAIN = 4;
 
+/** Throws if the bounds that comparisons hand on leave a range that is too short. */
 export const checkGaps = (cuts: readonly Cut[]): void => {
   const gaps = cuts.filter((cut) => cut.kind === 'gap');
   if (gaps.length === 0) return;
   const ofOrigins = Map.groupBy(cuts, ({ origin }) => origin);
-  const bounds = new Map(Array.from(ofOrigins, ([origin, own]) => [origin, remainingDays(own)]));
+  const bounds = new Map(Array.from(ofOrigins, ([origin, cutsOfOrigin]) => [origin, remainingDays(cutsOfOrigin)]));
   const boundsOf = (origin: Origin) => bounds.get(origin) ?? { from: -Infinity, until: Infinity };
   for (let round = 0; round < MAX_CHAIN; round++)
     for (const { origin, earlier, days } of gaps) {

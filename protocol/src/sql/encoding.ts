@@ -36,7 +36,10 @@ export const encodeSqlPlan = (plan: SignedPlan): string => fromUtf8(encodeCanoni
 
 export const NO_PLAN = 'it is not a plan in canonical JSON; let kubectl symphony submit or sign write it';
 
-/** A message enters the masters' state, so it never quotes a library, whose words could change. */
+/**
+ * Checks the text's size and depth, and then parses it. A message enters the masters' state, so it
+ * never quotes a library, whose words could change.
+ */
 const decodeAs = <Plan>(parse: (value: unknown) => Plan, text: string): Plan => {
   const bytes = utf8(text);
   if (bytes.length > MAX_PLAN_BYTES)
@@ -59,8 +62,8 @@ const parseReport = (value: unknown): ReportPlan =>
 export const decodeSignedPlan = (text: string): SignedPlan =>
   decodeAs((value) => (Object.hasOwn(Object(value), 'rows') ? RowsPlan.parse(value) : parseReport(value)), text);
 
-/** The same, but it refuses a plan of rows. */
+/** As `decodeSignedPlan`, but refuses a plan of rows. */
 export const decodeReportPlan = (text: string): ReportPlan => decodeAs(parseReport, text);
 
-/** The same, but it refuses a join too. */
+/** As `decodeSignedPlan`, but refuses a plan of rows and a join. */
 export const decodeSqlPlan = (text: string): SqlPlan => decodeAs((value) => SqlPlan.parse(value), text);

@@ -3,12 +3,15 @@
 /** A plan sees so many characters of a text, which bounds the cost of each step. */
 export const MAX_TEXT_CHARACTERS = 128;
 
-/** It is longer than any text of a plan and sorts after all. It stands for those without a name. */
+/** Stands for every text that the plan does not name. It is longer than any, and sorts last. */
 export const UNNAMED_TEXT = '\u{10FFFF}'.repeat(MAX_TEXT_CHARACTERS + 1);
 
 export const MAX_SOUGHT_CHARACTERS = 16;
 
-/** The limits keep a search cheap, and let no text grow beyond what a plan sees. */
+/**
+ * Whether `replace` or `splitPart` may search for this text. The limits keep a search cheap, and
+ * let no text grow beyond what a plan sees.
+ */
 export const canSeek = (sought: unknown, replacement: unknown = ''): boolean => {
   if (typeof sought !== 'string' || typeof replacement !== 'string') return false;
   const { length } = Array.from(sought);
@@ -20,7 +23,10 @@ export const isFreeText = ({ type, values }: { readonly type: string; readonly v
 
 export type PatternPart = '%' | '_' | { readonly character: string };
 
-/** Undefined if the pattern ends with a backslash that escapes nothing. */
+/**
+ * Splits a LIKE pattern into wildcards and literal characters. Undefined if the pattern ends with a
+ * backslash that escapes nothing.
+ */
 export const patternParts = (pattern: string): readonly PatternPart[] | undefined => {
   const tokens = pattern.match(/\\.|./gsu) ?? [];
   if (tokens.at(-1) === '\\') return undefined;
@@ -30,6 +36,7 @@ export const patternParts = (pattern: string): readonly PatternPart[] | undefine
 /** Each `_` behind a `%` doubles the states that a matcher needs. */
 export const MAX_FLOATING_PLACES = 3;
 
+/** Counts the `_` wildcards that come after a `%`. */
 export const floatingPlaces = (parts: readonly PatternPart[]): number =>
   parts.filter((part, i) => part === '_' && parts.lastIndexOf('%', i) >= 0).length;
 

@@ -147,7 +147,10 @@ export const isOfKind = <Kind extends FunctionKind>(op: string, kind: Kind): op 
 export const isRealFunction = (op: string): op is RealFunction => isOfKind(op, 'real');
 export const isTextFunction = (op: string): op is TextFunction => isOfKind(op, 'text');
 
-/** Such a function of an attribute is an attribute too, so a slice can group by it. */
+/**
+ * Whether the function returns free text. Applied to an attribute it gives an attribute, so a slice
+ * can group by the result.
+ */
 export const givesFreeText = (op: string): boolean => isTextFunction(op) && FUNCTIONS[op].result === 'text';
 
 /** Undefined if the function does not take such arguments. */

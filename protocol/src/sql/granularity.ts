@@ -64,9 +64,10 @@ const SHORTEST_DAYS: Readonly<Record<Period, number>> = { week: 7, month: 28, qu
 const MONTHS: Readonly<Record<Exclude<Period, 'week'>, number>> = { month: 1, quarter: 3, year: 12 };
 const DAY_MS = 86_400_000;
 
-/** The same for anniversaries. The piece around the fixed day is two periods long. */
+/** As `periodAround`, for anniversaries. The piece around the fixed day is two periods long. */
 const anniversariesAround = (day: number, { every, since }: Anniversaries): readonly number[] => {
   const ageOn = (other: number): number => Math.trunc(monthsBetween(other, since) / MONTHS[every]);
+  // A binary search for the farthest day with the same age. Two years are within its 1023 days.
   const reach = (direction: number): number => {
     let last = day;
     for (let step = 512; step >= 1; step /= 2)
@@ -84,6 +85,7 @@ const periodAround = (day: number, period: Stride): readonly number[] => {
     return [nearest > 0 ? nearest : nearest - period + 1, nearest < 0 ? nearest + 1 : nearest + period];
   }
   if (period === 'week') {
+    // Day 0 is a Thursday, 3 days after a Monday.
     const monday = day - ((((day + 3) % 7) + 7) % 7);
     return [monday, monday + 7];
   }
@@ -114,14 +116,15 @@ export const tooFine = (
 
 /** The days that any of the cuts' origins can have. */
 export const remainingDays = (cuts: readonly Cut[]): { readonly from: number; readonly until: number } => {
-  const ofOrigins = Array.from(Map.groupBy(cuts, ({ origin }) => origin).values(), (own) =>
-    own.filter((cut) => cut.kind === 'range'),
+  const ofOrigins = Array.from(Map.groupBy(cuts, ({ origin }) => origin).values(), (cutsOfOrigin) =>
+    cutsOfOrigin.filter((cut) => cut.kind === 'range'),
   );
   const firsts = ofOrigins.map((ranges) => ranges.reduce((latest, { from }) => Math.max(latest, from), -Infinity));
   const ends = ofOrigins.map((ranges) => ranges.reduce((earliest, { until }) => Math.min(earliest, until), Infinity));
   return { from: Math.min(...firsts), until: Math.max(...ends) };
 };
 
+/** Throws if the cuts leave a range of days that is shorter than the column allows. */
 const checkDays = (column: TableColumn, cuts: readonly Cut[]): void => {
   const { from, until } = remainingDays(cuts);
   const checkPiece = (first: number, end: number, path: PlanPath, advice: string): void => {
@@ -157,6 +160,7 @@ const checkDays = (column: TableColumn, cuts: readonly Cut[]): void => {
   }
 };
 
+/** Throws if the cuts leave a set of values that is smaller than the column allows. */
 const checkTexts = ({ name, values = [], minimumValues }: TableColumn, cuts: readonly Cut[]): void => {
   let pieces: readonly (readonly string[])[] = [values];
   for (const cut of cuts) {
@@ -169,14 +173,16 @@ const checkTexts = ({ name, values = [], minimumValues }: TableColumn, cuts: rea
   }
 };
 
-export const checkCuts = (all: readonly Cut[]): void => {
-  const cuts = all.filter(({ kind }) => kind !== 'gap');
+/** Throws if the cuts of any one origin are together finer than the catalogue allows. */
+export const checkCuts = (cutsAndGaps: readonly Cut[]): void => {
+  const cuts = cutsAndGaps.filter(({ kind }) => kind !== 'gap');
   for (const [{ column }, ofOrigin] of Map.groupBy(cuts, ({ origin }) => origin.rowsOf ?? origin))
     (isTime(column.type) ? checkDays : checkTexts)(column, ofOrigin);
 };
 
 /**
- * Two attributes that group one source in different ways could meet in a piece finer than either.
+ * Refuses two attributes that group one source in different ways, because they could meet in a
+ * piece finer than either.
  */
 export const checkSources = (columns: Iterable<TableColumn>, path: PlanPath): void => {
   // The tables of a join can have the same attribute.

@@ -21,8 +21,9 @@ export const searchesKeys = (statement: Statement): boolean =>
   statement.kind === 'sums' && statement.sums.some(({ of }) => isKeyBits(of));
 
 /**
- * Four bytes of a digest, and one with the length. The digest masks the length, so that texts of
- * one length agree in no bit. MD5 only guards against noise here, and privacy does not rest on it.
+ * A text's fingerprint: four bytes of a digest, and one with the length. The digest masks the
+ * length, so that texts of one length agree in no bit. MD5 only guards against noise here, and
+ * privacy does not rest on it.
  */
 export const fingerprintOf = (bytes: Uint8Array): number => {
   const digest = md5Prefix(bytes);
@@ -32,7 +33,7 @@ export const fingerprintOf = (bytes: Uint8Array): number => {
 export const lengthInFingerprint = (fingerprint: number): number =>
   (fingerprint % 256) ^ (Math.floor(fingerprint / 256) % 256);
 
-/** The bytes of each run. */
+/** The length of each run, in bytes. */
 export const runsOf = (of: KeyBits): readonly number[] =>
   of.fn === 'sketch'
     ? Array.from({ length: of.buckets }, () => FINGERPRINT_BYTES)

@@ -41,7 +41,7 @@ export const binCount = (of: Contribution): number => {
   return of.fn === 'histogram' ? of.edges.length + 1 : 1;
 };
 
-/** Only the form greatest(x, 0) shows that a sum has no negative entry. */
+/** Whether an entry may be negative. For a sum, only the form greatest(x, 0) rules that out. */
 export const isSigned = (of: Contribution): boolean =>
   isKeyBits(of) ||
   (of.fn === 'sum' &&

@@ -45,21 +45,25 @@ const linearOf = ({ traces }: Traced): Linear | undefined =>
   traces.length === 1 && traces[0]!.form === 'linear' ? traces[0] : undefined;
 const isNullConstant = ({ constant }: Traced): boolean => constant?.value === null;
 
-/** Each trace once, so that their number stays small however values are combined. */
+/**
+ * Drops repeated traces, and turns more than four of one origin into one opaque trace. So their
+ * number stays small however values are combined.
+ */
 const distinct = (traces: readonly Trace[]): readonly Trace[] =>
   [...Map.groupBy(traces, ({ origin }) => origin).values()].flatMap((ofOrigin) => {
     const different = [...new Map(ofOrigin.map((trace) => [JSON.stringify({ ...trace, origin: 0 }), trace])).values()];
     return different.length > 4 ? [{ origin: ofOrigin[0]!.origin, form: 'opaque' as const }] : different;
   });
 
-const disowned = (trace: Trace): Trace => (trace.form === 'opaque' ? { origin: trace.origin, form: 'opaque' } : trace);
+const withoutIsOwn = (trace: Trace): Trace =>
+  trace.form === 'opaque' ? { origin: trace.origin, form: 'opaque' } : trace;
 
 /** The traces of any function of these values. */
 export const obscured = (args: readonly Traced[]): readonly Trace[] =>
   distinct(
     args.flatMap(({ traces }) =>
       traces.map((trace): Trace =>
-        trace.form === 'linear' ? { origin: trace.origin, form: 'opaque' } : disowned(trace),
+        trace.form === 'linear' ? { origin: trace.origin, form: 'opaque' } : withoutIsOwn(trace),
       ),
     ),
   );
@@ -67,26 +71,35 @@ export const obscured = (args: readonly Traced[]): readonly Trace[] =>
 /** A day that is moved further could saturate, and would then be a fixed day in disguise. */
 const MAX_OFFSET_DAYS = 100_000;
 
+/** Returns the trace of sign * value + by. */
 const moved = (trace: Linear, sign: number, by: number): readonly Trace[] => {
   const offset = sign * trace.offset + by;
   if (Math.abs(offset) > MAX_OFFSET_DAYS) return [{ origin: trace.origin, form: 'opaque' }];
   return [{ ...trace, sign: sign * trace.sign, offset }];
 };
+
+/** Whether both values are days of the subject whose difference fixes no day of the calendar. */
 const areOwnDays = (a: Linear | undefined, b: Linear | undefined): boolean => {
   if (!a || !b || a.sign !== b.sign || a.orFixed || b.orFixed) return false;
   // A timestamp and its own date differ by the time of day.
   return a.origin !== b.origin || a.hasTime === b.hasTime;
 };
 
-/** Release 4 refuses every comparison of a limited date that is moved by months. */
+/**
+ * The traces of `addMonths`. Release 4 refuses every comparison of a limited date that is moved by
+ * months.
+ */
 const monthTraces = (args: readonly Traced[]): readonly Trace[] => {
   const day = linearOf(args[0]!);
   const isNear = Math.abs(args[1]?.constant?.number ?? Infinity) <= MAX_OFFSET_DAYS / 31;
-  const isOwn = day && isNear && !day.orFixed && (day.origin.column.type === 'timestamp' || isFree(day));
+  const isOwn = day && isNear && !day.orFixed && (day.origin.column.type === 'timestamp' || hasNoLimit(day));
   return isOwn ? [{ origin: day.origin, form: 'opaque', isOwn }] : obscured(args);
 };
 
-/** A day and the same day moved by months would tell the length of its month. */
+/**
+ * Whether these are two different days of the subject, at least one of them moved by months. A day
+ * and the same day moved by months would tell the length of its month.
+ */
 const areOwnMonths = (a: Traced, b: Traced): boolean => {
   const traces = [a, b].flatMap((value) => (value.traces.length === 1 ? value.traces : []));
   const isOwn = (trace: Trace): boolean =>
@@ -114,8 +127,9 @@ export const timestampTraces = (op: FunctionName, type: ValueType, args: readonl
 };
 
 /**
- * An age on a fixed day cuts the days at its anniversaries. An age between two of a subject's own
- * days fixes no day. Between a day and the same day moved, it would tell the day of the month.
+ * The traces of `monthsBetween` and `yearsBetween`. An age on a fixed day cuts the days at its
+ * anniversaries. An age between two of a subject's own days fixes no day. Between a day and the
+ * same day moved, it would tell the day of the month.
  */
 const ageTraces = (every: 'month' | 'year', args: readonly Traced[]): readonly Trace[] => {
   const [first, second] = args.map(linearOf);
@@ -149,7 +163,7 @@ export const arithmeticTraces = (op: FunctionName, type: ValueType, args: readon
 /** The traces of a function whose result is one of `args`. */
 export const selectionTraces = (args: readonly Traced[]): readonly Trace[] => {
   const orFixed = args.some((arg) => arg.traces.length === 0 && !isNullConstant(arg));
-  const traces = distinct(args.flatMap((arg) => arg.traces.map(disowned)));
+  const traces = distinct(args.flatMap((arg) => arg.traces.map(withoutIsOwn)));
   return traces.map((trace) => (trace.form === 'linear' && orFixed ? { ...trace, orFixed } : trace));
 };
 
@@ -187,14 +201,15 @@ export interface Test {
   readonly classOf: (text: string) => unknown;
 }
 
-/** Nothing is too fine for a column without a limit. Its trace only tells it from a fixed day. */
-const isFree = ({ origin: { column } }: Trace): boolean => column.minimumDays <= Number(column.type === 'date');
+/** Whether the column allows any granularity. Its trace then only tells it from a fixed day. */
+const hasNoLimit = ({ origin: { column } }: Trace): boolean => column.minimumDays <= Number(column.type === 'date');
 
+/** Returns the cuts that a test of this value makes. Throws if it could tell single days apart. */
 export const cutsOf = ({ traces }: Traced, { below, above, classOf }: Test, path: PlanPath): readonly Cut[] =>
   traces.flatMap((trace): readonly Cut[] => {
     const { origin } = trace;
     if (trace.form === 'text') return [{ origin, path, kind: 'texts', classOf }];
-    if (isFree(trace)) return [];
+    if (hasNoLimit(trace)) return [];
     if (trace.form === 'period') return [{ origin, path, kind: 'period', period: trace.period, shift: trace.shift }];
     if (trace.form === 'opaque')
       throw tooFine(
@@ -210,7 +225,10 @@ export const cutsOf = ({ traces }: Traced, { below, above, classOf }: Test, path
     return days.map((day) => ({ origin, path, kind: 'day', day }));
   });
 
-/** The test that tells each of these constants from every other value. */
+/**
+ * The test that tells these constants from every other value. With `together`, it does not tell the
+ * listed texts from each other.
+ */
 export const equalityTest = (constants: readonly NonNullable<Traced['constant']>[], together: boolean): Test => {
   const numbers = constants.flatMap(({ number }) => number ?? []);
   const texts = new Set(constants.map(({ value }) => value));
@@ -261,7 +279,7 @@ export const comparisonRange = (name: FunctionName, a: Traced, b: Traced, path: 
   const otherTrace = linearOf(other);
   if (trace && otherTrace) return gapsOf(op, trace, otherTrace, path);
   // A day without a limit may equal a fixed one, and may be compared with a day that has a limit.
-  if (op === 'eq' && trace && isFree(trace))
+  if (op === 'eq' && trace && hasNoLimit(trace))
     return (['ge', 'le'] as const).flatMap((bound) => comparisonRange(bound, value, other, path));
   if (!trace || trace.orFixed || number === undefined || !MIRRORED[op]) return [];
   const day = daysAt(trace, number)[op === 'lt' || op === 'ge' ? 0 : 1];

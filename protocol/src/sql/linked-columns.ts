@@ -27,19 +27,20 @@ export const linkedName = (path: readonly Step[], column = ''): string => [...pa
  */
 export const waysFrom = ({ name, key, links = [] }: Table, tables: readonly Table[]): (readonly Step[])[] => {
   const ends = [...(key ? [{ columns: key, table: name }] : []), ...links];
-  const into = (bridge: string, { columns: far, table, maxMatches = 0 }: TableLink): Step[][] =>
+  const waysInto = (bridge: string, { columns: bridgeColumns, table, maxMatches = 0 }: TableLink): Step[][] =>
     ends
       .filter((end) => end.table === table && maxMatches > 0)
       .map(({ columns }) =>
-        Array.from({ length: maxMatches }, (_, i) => ({ columns, table: bridge, key: far, place: i + 1 })),
+        Array.from({ length: maxMatches }, (_, i) => ({ columns, table: bridge, key: bridgeColumns, place: i + 1 })),
       );
-  const bridges = tables.flatMap((bridge) => (bridge.links ?? []).flatMap((link) => into(bridge.name, link)));
+  const bridges = tables.flatMap((bridge) => (bridge.links ?? []).flatMap((link) => waysInto(bridge.name, link)));
   return [...links.map((link) => [link]), ...bridges];
 };
 
 const stepNamed = (name: string, from: Table, tables: readonly Table[]): Step | undefined => {
-  const bridge = tables.filter((table) => table.name === /=([^(]*)/.exec(name)?.[1]);
-  return waysFrom(from, bridge)
+  // A bridge table's name stands between "=" and "(".
+  const namedBridge = tables.filter((table) => table.name === /=([^(]*)/.exec(name)?.[1]);
+  return waysFrom(from, namedBridge)
     .flat()
     .find((step) => stepName(step) === name);
 };
@@ -51,6 +52,7 @@ export const linkedField = (path: LinkPath): string => `linked.p${digest('link',
 
 type LinkedColumn = TableColumn & Required<Pick<TableColumn, 'linked' | 'reads'>>;
 
+/** The column of a name that ends with ">". It tells whether the links find a row. */
 const HAS_MATCH: TableColumn = {
   name: '',
   type: 'boolean',
@@ -72,29 +74,39 @@ const HAS_MATCH: TableColumn = {
 const fieldsIn = ({ columns }: Table, names: readonly string[]): string[] =>
   names.flatMap((name) => columns.find((column) => column.name === name)?.attribute.derivation.from ?? []);
 
-/** Undefined unless each step of the name is a declared link to a table without people. */
+/**
+ * Resolves a linked name, starting at the table `home`. Undefined unless each step of the name is a
+ * declared link to a table without people.
+ */
 export const linkedColumn = (tables: readonly Table[], home: string, name: string): LinkedColumn | undefined => {
   const path = name.split(STEP);
-  const last = path.pop();
-  let at = tables.find((table) => table.name === home);
-  if (!at || path.length === 0 || path.length > MAX_LINK_STEPS) return undefined;
+  const columnName = path.pop();
+  let current = tables.find((table) => table.name === home);
+  if (!current || path.length === 0 || path.length > MAX_LINK_STEPS) return undefined;
   const steps: LinkPath['steps'] = [];
   const reads: LinkedColumn['reads'][number][] = [];
-  const read = (table: Table, names: readonly string[]): string[] => {
+  const recordRead = (table: Table, names: readonly string[]): string[] => {
     reads.push(...names.map((column) => ({ table: table.name, column })));
     return fieldsIn(table, names);
   };
   for (const step of path) {
-    const link: Step | undefined = stepNamed(step, at, tables);
+    const link: Step | undefined = stepNamed(step, current, tables);
     const next: Table | undefined = tables.find((table) => table.name === link?.table);
     if (!link || !next?.withoutPeople) return undefined;
-    const nth = link.place && { place: link.place, order: read(next, next.key ?? []) };
-    steps.push({ table: next.name, fields: read(at, link.columns), key: read(next, link.key), ...(nth && { nth }) });
-    at = next;
+    const nth = link.place && { place: link.place, order: recordRead(next, next.key ?? []) };
+    steps.push({
+      table: next.name,
+      fields: recordRead(current, link.columns),
+      key: recordRead(next, link.key),
+      ...(nth && { nth }),
+    });
+    current = next;
   }
-  const column = last ? at.columns.find((one) => one.name === last && !one.attribute.crossDomain) : HAS_MATCH;
+  const column = columnName
+    ? current.columns.find((one) => one.name === columnName && !one.attribute.crossDomain)
+    : HAS_MATCH;
   if (!column) return undefined;
-  const [field] = last ? read(at, [last]) : [];
+  const [field] = columnName ? recordRead(current, [columnName]) : [];
   const linked = { steps, ...(field && { field }) };
   const derivation = { ...column.attribute.derivation, from: linkedField(linked) };
   const attribute = { ...column.attribute, name, domain: home, qualified: true, derivation } as const;

@@ -25,10 +25,11 @@ export interface Units {
   readonly bound: bigint;
 }
 
+/** Chooses the units of a vector whose L2 bound is the decimal `length`. */
 export const unitsOf = (length: string): Units => {
-  const fine = (parseDecimal(length)! << 64n) / DECIMAL_ONE;
-  const dropped = fine.toString(2).length - 1 - BOUND_BITS;
-  return { shift: 64 - dropped, bound: fine >> BigInt(dropped) };
+  const fixedPoint = (parseDecimal(length)! << 64n) / DECIMAL_ONE;
+  const droppedBits = fixedPoint.toString(2).length - 1 - BOUND_BITS;
+  return { shift: 64 - droppedBits, bound: fixedPoint >> BigInt(droppedBits) };
 };
 
 export interface NoisedVector extends OutputVector, Units {
@@ -59,7 +60,7 @@ export const noisedVectors = (plan: NoisedPlan, microRho: bigint): readonly Nois
   });
 };
 
-/** The same seed gives the same noise (rule B6). */
+/** Adds one Vault's noise to its exact output. The same seed gives the same noise (rule B6). */
 export const addSqlNoise = (seed: Uint8Array, exact: readonly bigint[], plan: NoisedPlan, microRho: bigint): bigint[] =>
   noisedVectors(plan, microRho).flatMap(({ offset, size, variance }) =>
     fastGaussian(seed, offset, size, { numerator: variance, denominator: 1n }).map(

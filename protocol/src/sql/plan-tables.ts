@@ -30,7 +30,10 @@ export const scannedColumns = ({ domain, relations }: Scanning, table = domain):
   return [...new Set(names)].toSorted();
 };
 
-/** A snapshot has one column for each source, with a record's own value or with a fetched one. */
+/**
+ * Refuses a plan that reads one source both in its own table and across domains. A snapshot has one
+ * column for each source, with a record's own value or with a fetched one.
+ */
 const checkFetchedColumns = (part: Scanning, known: KnownTables, path: PlanPath): void => {
   const read = tablesIn(part).flatMap((table) => {
     const names = scannedColumns(part, table);

@@ -53,7 +53,9 @@ export const sourcesOf = (
     }),
   );
 
-/** The plan must have passed its checks with these tables. */
+/**
+ * Adds the source of each scanned column. The plan must have passed its checks with these tables.
+ */
 export const withSources = <Plan extends Scanning>(
   plan: Plan,
   known: KnownTables,

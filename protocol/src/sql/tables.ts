@@ -94,7 +94,10 @@ export interface Table {
 
 type Shape = Pick<TableColumn, 'type' | 'values' | 'nullable' | 'places' | 'range'>;
 
-/** Undefined for buckets that overlap, because a column has one value in each row. */
+/**
+ * The type and values of an attribute's column. Undefined for buckets that overlap, because a
+ * column has one value in each row.
+ */
 const shapeOf = ({ derivation }: QueryAttribute): Shape | undefined => {
   if (derivation.kind === 'boolean') return { type: 'boolean', nullable: false };
   if (derivation.kind === 'nullableBoolean') return { type: 'boolean', nullable: true };

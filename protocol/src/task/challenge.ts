@@ -77,7 +77,11 @@ export const runningReview = (
   { reviews }: { readonly reviews?: readonly Review[] },
   step: string,
 ): Review | undefined => reviews?.find((review) => review.step === step && isRunning(review));
-/** `subject` is that of a reviewing enclave: a Vault, or the enterprise that replays a join. */
+
+/**
+ * The running review whose enclave has this subject: a Vault, or the enterprise that replays a
+ * join.
+ */
 export const reviewAt = ({ reviews }: { readonly reviews?: readonly Review[] }, subject: string): Review | undefined =>
   reviews?.find((review) => (review.host ?? review.step) === subject && isRunning(review));
 

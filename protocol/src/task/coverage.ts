@@ -64,7 +64,10 @@ interface Covered {
   readonly training?: { readonly vaults: readonly string[] };
 }
 
-/** Records from before version 4 of the protocol name only the Vaults that were asked. */
+/**
+ * Lists the Vaults that are not in the sum, with their reasons. Records from before version 4 of
+ * the protocol name only the Vaults that were asked.
+ */
 export const missingVaults = ({ parts, survivors = [], leftOut = [] }: Covered): MissingVault[] => {
   const summed = new Set(survivors);
   return [

@@ -46,12 +46,15 @@ export interface JoinSideSize {
  */
 export const rangeCapacity = ({ sizeClass, ranges }: Omit<JoinSideSize, 'fields'>): number => {
   const mean = Math.ceil(sizeClass / ranges);
+  // The excess t solves t^2 = 84 (mean + t / 3). It is 14 plus this root, rounded up.
   return Math.min(sizeClass, mean + 15 + Number(integerSqrt(BigInt(196 + 84 * mean))));
 };
 
 export const joinSideBytes = (size: JoinSideSize): number =>
   size.ranges * rangeCapacity(size) * joinRowBytes(size.fields);
 
-/** Larger sides need their Vault's bucket. */
+/**
+ * Whether a side is small enough for the masters to relay. A larger one needs its Vault's bucket.
+ */
 export const passesThroughMasters = (size: JoinSideSize): boolean =>
   joinSideBytes(size) <= MAX_JOIN_CHUNKS * MASTERS_PART_BYTES;

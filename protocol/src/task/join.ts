@@ -46,7 +46,10 @@ const reviewerOf = (task: TaskRecord, review: Review | undefined): JoinEnclave |
   return { ...review.enclave, task: task.uid, role: 'review', subject, period: { from: time, until: time } };
 };
 
-/** A slice takes part once all have released, and a reviewer once its replay has matched. */
+/**
+ * Returns the enclave of a Vault or of the joiner, if it takes part yet. A slice takes part once
+ * all have released, and a reviewer once its replay has matched.
+ */
 const enclaveAt = (task: TaskRecord, step: string): JoinEnclave | undefined => {
   if (task.state === 'challenged') {
     const review = runningReview(task, step);

@@ -70,14 +70,15 @@ export const qualityClaim = (
   // East of Greenwich, a receipt may carry tomorrow's UTC date.
   if (freshness === undefined || age < -1) return undefined;
   const fields = [merchant, date, total, ...items];
-  const confidence = fields.reduce((sum, field) => sum + field.confidence, 0);
-  const lines = items.reduce((sum, { cents }) => sum + cents, 0);
-  const addsUp = items.length > 0 && (lines === total.value || lines + (tax?.value ?? 0) === total.value);
+  const confidenceSum = fields.reduce((sum, field) => sum + field.confidence, 0);
+  const itemsTotal = items.reduce((sum, { cents }) => sum + cents, 0);
+  const addsUp = items.length > 0 && (itemsTotal === total.value || itemsTotal + (tax?.value ?? 0) === total.value);
   return {
     mark,
     key: sha256Hex(fromHex(digestKey)),
     day,
-    parsability: 1_000 * Math.floor((confidence + 5 * fields.length) / (10 * fields.length)),
+    // The mean confidence, rounded to the nearest 10 %, on a scale of 10,000.
+    parsability: 1_000 * Math.floor((confidenceSum + 5 * fields.length) / (10 * fields.length)),
     completeness: 2_500 * (1 + [time !== undefined, items.length > 0, addsUp].filter(Boolean).length),
     freshness,
   };

@@ -89,7 +89,9 @@ export const widestModel = ({ parameters, memory }: ModelState): object => [
   ' '.repeat(MAX_MODEL_METADATA_BYTES),
 ];
 
-/** With two digits, a list by name has the rounds in order beneath their parent. */
+/**
+ * Returns a name such as `model-round-02`. With two digits, a list by name has the rounds in order.
+ */
 export const roundName = (parent: string, number: number, repeat?: number): string => {
   const name = `${parent}-round-${String(number).padStart(2, '0')}`;
   return repeat === undefined ? name : `${name}-${String(repeat).padStart(6, '0')}`;

@@ -44,7 +44,10 @@ export const MAX_SUBJECTS_READ = 4096;
 const modelKey = Hex32.exactOptional();
 const fileBytes = z.int().min(0).max(MAX_FILE_BYTES);
 
-/** An enclave needs this to count. The file that follows is the `SubjectSet` of the eligible. */
+/**
+ * The fields that an enclave needs to compute sums. The file that follows is the `SubjectSet` of
+ * the eligible subjects.
+ */
 const countable = {
   envelope: Hex32,
   vault: vaultName,

@@ -51,6 +51,7 @@ export class SubjectSet {
     const ids = new Uint32Array(countBits(bytes));
     let count = 0;
     for (let at = 0; at < bytes.length; at++)
+      // `bits & -bits` is the lowest set bit, and `bits &= bits - 1` clears it.
       for (let bits = bytes[at]!; bits !== 0; bits &= bits - 1) {
         const id = (first + at) * 8 + 31 - Math.clz32(bits & -bits);
         if (id >= from && id < below) ids[count++] = id;

@@ -33,6 +33,7 @@ import { setIdentifiers } from './identifiers.ts';
 /** The cluster shows no larger definition, and clients read the catalogue from there. */
 const MAX_COLUMN_BYTES = 32 * 1024;
 
+/** Adds this domain and its ancestors, as far as they are missing. */
 const addFamily = (edit: TableEdit, name: string | undefined, root: string): void => {
   if (name === undefined || edit.domains.has(name)) return;
   const parent = defaultParent(name, root);
@@ -72,7 +73,9 @@ const setDomain = (edit: TableEdit, definition: TableDefinition): void => {
   });
 };
 
-/** A column must not lose its records because the file lacks a `from`. */
+/**
+ * Refuses a column that would move to another field, and lose its records, for lack of a `from`.
+ */
 const checkField = (edit: TableEdit, { name, derivation }: ColumnDefinition, old: QueryAttribute | undefined): void => {
   const present = old && isServed(old) ? edit.canonical.get(old.derivation.from) : undefined;
   if (!present || !isServed(present) || derivation.from !== name || findField(edit, name) === present) return;
@@ -124,7 +127,9 @@ const setColumn = (edit: TableEdit, column: ColumnDefinition, old: QueryAttribut
   edit.query.set(fullName(attribute), attribute);
 };
 
-/** No vote gives stored rows to other people, discloses them, or lets a link meet two of them. */
+/**
+ * Refuses a change that gives stored rows to other people, discloses them, or lets a link meet two.
+ */
 const checkStoredRows = (edit: TableEdit, base: Catalogue, now: TableDefinition): void => {
   const { table } = edit;
   const old = domainNamed(base, table);
@@ -160,7 +165,10 @@ const checkStoredRows = (edit: TableEdit, base: Catalogue, now: TableDefinition)
   }
 };
 
-/** Questions would silently miss a stored row that is NULL, and only imports check rows. */
+/**
+ * Refuses `nullable: false` where stored rows may be NULL. Questions would silently miss a stored
+ * row that is NULL, and only imports check rows.
+ */
 const checkNotNull = (edit: TableEdit, isNew: boolean, before: ReadonlyMap<string, QueryAttribute>): void => {
   const hasReceipts = `${RECEIPT_DOMAIN}.`.startsWith(`${edit.table}.`);
   for (const column of edit.query.values()) {
@@ -171,7 +179,10 @@ const checkNotNull = (edit: TableEdit, isNew: boolean, before: ReadonlyMap<strin
   }
 };
 
-/** Vaults have stored each time on one clock, and no vote moves it to another. */
+/**
+ * Checks that sqlType, collation and timeZone fit the column. A field keeps its time zone, because
+ * Vaults have stored its times on that clock.
+ */
 const checkDeclaredType = (edit: TableEdit, base: Catalogue, column: ColumnDefinition): void => {
   const { name, derivation, sqlType, collation, timeZone } = column;
   const { type } = formOf(derivation);
@@ -205,7 +216,7 @@ const checkSize = (edit: TableEdit): void => {
     );
 };
 
-/** The catalogue is fit for nothing but finding more faults, unless there are none. */
+/** Applies a table's definition. If there are faults, the catalogue only serves to find more. */
 export const withTable = (
   base: Catalogue,
   definition: TableDefinition,
@@ -220,6 +231,7 @@ export const withTable = (
   for (const column of columns) checkField(edit, column, before.get(column.name));
   setFields(edit, definition);
   setIdentifiers(edit, definition);
+  // Retire all columns. `setColumn` then brings back those that the file still has.
   for (const old of before.values()) if (isServed(old)) edit.query.set(fullName(old), { ...old, state: 'retired' });
   for (const column of columns) setColumn(edit, column, before.get(column.name));
   for (const column of columns) checkDeclaredType(edit, base, column);

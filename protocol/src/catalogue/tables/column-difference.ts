@@ -17,6 +17,7 @@ const finestOf = ({ granularity: { minimumDays, minimumBuckets } }: QueryAttribu
   return minimumBuckets === undefined ? 'no limit' : `${minimumBuckets} values`;
 };
 
+/** The values that `rule` lists and `other` does not. */
 const valuesBeyond = (rule: DerivationRule | undefined, other: DerivationRule | undefined): readonly string[] => {
   const known = new Set(valuesOf(other));
   return valuesOf(rule).filter((value) => !known.has(value));
@@ -39,7 +40,10 @@ export const staysFilled = ({ derivation: now }: QueryAttribute, old: QueryAttri
 export const publishesRange = (column: QueryAttribute, old: QueryAttribute | undefined): boolean =>
   ![undefined, rangeOf(old?.derivation)].includes(rangeOf(column.derivation));
 
-/** Each statement continues a sentence that begins with the column's name. */
+/**
+ * Describes what has changed in a column. Each statement continues a sentence that begins with the
+ * column's name.
+ */
 export const changesOfColumn = (column: QueryAttribute, before: QueryAttribute): string[] => {
   const { derivation: now } = column;
   const { derivation: old } = before;

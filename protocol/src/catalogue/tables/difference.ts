@@ -6,12 +6,15 @@ import { connectedTables } from '../joined-tables.ts';
 import { homesOf } from '../lookup.ts';
 import { changesOfColumn, publishesRange, publishesValues } from './column-difference.ts';
 
-/** Each statement continues a sentence that begins with the table's name. */
+/**
+ * Describes a table's settings. Each statement continues a sentence that begins with the table's
+ * name.
+ */
 const statementsOn = (catalogue: Catalogue, table: string, saysInherited: boolean): readonly string[] => {
   const domain = catalogue.domains.find(({ name }) => name === table);
   if (!domain) return [];
   const served = catalogue.canonicalAttributes.filter(isServed);
-  const own = new Set(served.filter((field) => homesOf(field).includes(table)).map(({ name }) => name));
+  const ownFields = new Set(served.filter((field) => homesOf(field).includes(table)).map(({ name }) => name));
   return [
     ...(domain.rows === 'one-per-subject' ? ['has one row for each subject'] : []),
     ...(domain.rows === 'without-people' ? ['has no people, so a Vault that offers it discloses its columns'] : []),
@@ -30,7 +33,7 @@ const statementsOn = (catalogue: Catalogue, table: string, saysInherited: boolea
     ...(domain.joins ?? []).map((other) => `joins ${other}`),
     ...identifiersOf(catalogue, table).map(
       ({ column, kind }) =>
-        `${saysInherited && !own.has(column) ? 'inherits' : 'has'} the identifier ${column} (${kind})`,
+        `${saysInherited && !ownFields.has(column) ? 'inherits' : 'has'} the identifier ${column} (${kind})`,
     ),
     ...served.flatMap(({ name, joins = [] }) =>
       joins
@@ -87,13 +90,15 @@ export const tableDifference = (
 ): string[] => {
   const old = before.domains.find(({ name }) => name === table);
   const { parent, overlapBound } = after.domains.find(({ name }) => name === table)!;
-  const held = new Set(statementsOn(before, table, saysInherited));
-  const holds = new Set(statementsOn(after, table, saysInherited));
+  const statedBefore = new Set(statementsOn(before, table, saysInherited));
+  const statedAfter = new Set(statementsOn(after, table, saysInherited));
   const lines = [
     ...(old ? [] : [`adds the table ${table}${parent ? ` below ${parent}` : ''}`]),
     ...(old?.overlapBound === overlapBound ? [] : [`${table} has places for ${overlapBound} Vaults`]),
-    ...[...holds].filter((statement) => !held.has(statement)).map((statement) => `${table} ${statement}`),
-    ...[...held].filter((statement) => !holds.has(statement)).map((statement) => `${table} no longer ${statement}`),
+    ...[...statedAfter].filter((statement) => !statedBefore.has(statement)).map((statement) => `${table} ${statement}`),
+    ...[...statedBefore]
+      .filter((statement) => !statedAfter.has(statement))
+      .map((statement) => `${table} no longer ${statement}`),
     ...attributeLines(before, after, table),
   ];
   return lines.length > 0 ? lines : [`${table} stays as it is, but for descriptions`];
@@ -102,7 +107,10 @@ export const tableDifference = (
 /** A status cuts a line after 1,000 characters, and a table's name has up to 100. */
 const TABLES_IN_A_LINE = 8;
 
-/** One `joins` can connect tables that it does not name, so voters read each whole set. */
+/**
+ * Describes the sets of tables that a change connects or separates. One `joins` can connect tables
+ * that it does not name, so voters read each whole set.
+ */
 export const connectionDifference = (before: Catalogue, after: Catalogue): string[] => {
   const lines = (sentence: string, of: Catalogue, unless: Catalogue): string[] => {
     const others = connectedTables(unless);

@@ -25,6 +25,7 @@ export const findField = (edit: TableEdit, name: string): CanonicalAttribute | u
   )[0];
 };
 
+/** Adds a canonical attribute, and returns its name. A fault is reported at the file's `part`. */
 const addField = (edit: TableEdit, part: string, definition: FieldDefinition): string => {
   const field = shortName(edit, definition.name);
   const isShort = !field.includes('.');
@@ -46,6 +47,7 @@ const addField = (edit: TableEdit, part: string, definition: FieldDefinition): s
   return name;
 };
 
+/** Supersedes a field by a new one of another type, or refuses that. */
 const replaceField = (edit: TableEdit, part: string, old: CanonicalAttribute, definition: FieldDefinition): void => {
   const { field, ...former } = old;
   if (field === undefined || old.domain !== edit.table || old.identifier) {
@@ -67,6 +69,7 @@ const replaceField = (edit: TableEdit, part: string, old: CanonicalAttribute, de
   edit.canonical.set(old.name, { ...former, state: 'superseded', successor });
 };
 
+/** Adds, replaces or updates a field. `isDeclared` is false if only a column implies it. */
 const setField = (edit: TableEdit, part: string, definition: FieldDefinition, isDeclared: boolean): void => {
   const old = findField(edit, definition.name);
   if (!old) return void addField(edit, part, definition);
@@ -79,7 +82,10 @@ const setField = (edit: TableEdit, part: string, definition: FieldDefinition, is
   edit.canonical.set(old.name, { ...old, directlyQueryable, description });
 };
 
-/** A field that the file leaves out stays stored, but no task can name it directly. */
+/**
+ * Sets the fields that the file declares, and then those that its columns imply. A field that the
+ * file leaves out stays stored, but no task can name it directly.
+ */
 export const setFields = (edit: TableEdit, { columns, fields = [] }: TableDefinition): void => {
   for (const old of edit.canonical.values())
     if (old.domain === edit.table && old.directlyQueryable)

@@ -40,7 +40,10 @@ const attributeFor = (edit: TableEdit, { name, form, description }: IdentifierDe
   return full;
 };
 
-/** An approval belongs to the file of the table that it names first. */
+/**
+ * Updates an identifier's tables and approvals from one table's file. `defined` is undefined if the
+ * file lacks the identifier. An approval belongs to the file of the table that it names first.
+ */
 const withTable = (
   attribute: CanonicalAttribute,
   table: string,

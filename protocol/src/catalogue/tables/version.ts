@@ -26,17 +26,17 @@ export const changeNeedsTables = (change: CatalogueChange): boolean => {
 const isLinked = ({ rows, subject, key, links }: Pick<Domain, 'rows' | 'subject' | 'key' | 'links'>): boolean =>
   rows === 'without-people' || (subject ?? key ?? links) !== undefined;
 type Named = Partial<Pick<CanonicalAttribute, 'name' | 'field' | 'successor'> & Pick<QueryAttribute, 'derivation'>>;
-const hasOtherScript = ({ name, field, successor, derivation }: Named): boolean =>
+const hasNonAsciiName = ({ name, field, successor, derivation }: Named): boolean =>
   /[^ -~]/.test([name, field, successor, derivation?.from].join());
 
 export const needsLinks = ({ domains, canonicalAttributes, queryAttributes }: Catalogue): boolean =>
-  domains.some(isLinked) || [...canonicalAttributes, ...queryAttributes].some(hasOtherScript);
+  domains.some(isLinked) || [...canonicalAttributes, ...queryAttributes].some(hasNonAsciiName);
 
 export const changeNeedsLinks = (change: CatalogueChange): boolean => {
   if (change.kind === 'addDomain') return isLinked(change.domain);
-  if (change.kind !== 'setTable') return 'attribute' in change && hasOtherScript(change.attribute);
+  if (change.kind !== 'setTable') return 'attribute' in change && hasNonAsciiName(change.attribute);
   const { columns, fields = [], identifiers = [] } = change.table;
-  return isLinked(change.table) || [...columns, ...fields, ...identifiers].some(hasOtherScript);
+  return isLinked(change.table) || [...columns, ...fields, ...identifiers].some(hasNonAsciiName);
 };
 
 export const needsNotNull = (columns: readonly Pick<QueryAttribute, 'nullable'>[]): boolean =>

@@ -12,14 +12,15 @@ const MAX_NODES = 4096;
 
 const readNode = (bytes: Uint8Array, offset: number): { node: DerNode; end: number } | undefined => {
   const tag = bytes[offset];
+  // The length's first byte is the length itself below 0x80, and else counts the bytes that follow.
   const first = bytes[offset + 1];
   if (tag === undefined || first === undefined || (tag & 0x1f) === 0x1f) return undefined;
-  const size = first < 0x80 ? 0 : first & 0x7f;
-  if (first === 0x80 || size > 3) return undefined;
-  let length = size === 0 ? first : 0;
-  for (let i = 0; i < size; i++) length = length * 256 + (bytes[offset + 2 + i] ?? 0);
-  if (size > 0 && length < (size === 1 ? 0x80 : 256 ** (size - 1))) return undefined;
-  const start = offset + 2 + size;
+  const lengthBytes = first < 0x80 ? 0 : first & 0x7f;
+  if (first === 0x80 || lengthBytes > 3) return undefined;
+  let length = lengthBytes === 0 ? first : 0;
+  for (let i = 0; i < lengthBytes; i++) length = length * 256 + (bytes[offset + 2 + i] ?? 0);
+  if (lengthBytes > 0 && length < (lengthBytes === 1 ? 0x80 : 256 ** (lengthBytes - 1))) return undefined;
+  const start = offset + 2 + lengthBytes;
   const end = start + length;
   return end > bytes.length
     ? undefined
@@ -74,15 +75,15 @@ export const certificateExtensions = (certificate: Uint8Array): ReadonlyMap<stri
     return undefined;
   const wrapper = derNodes(body.value)?.find(({ tag }) => tag === EXTENSIONS);
   const list = wrapper && singleNode(wrapper.value);
-  const found = new Map<string, Uint8Array>();
+  const extensions = new Map<string, Uint8Array>();
   for (const extension of (list && derNodes(list.value)) ?? []) {
     const fields = derNodes(extension.value);
     const name = fields?.[0];
     const value = fields?.at(-1);
-    if (!name || !value || name === value || found.has(oid(name.value))) return undefined;
-    found.set(oid(name.value), value.value);
+    if (!name || !value || name === value || extensions.has(oid(name.value))) return undefined;
+    extensions.set(oid(name.value), value.value);
   }
-  return found;
+  return extensions;
 };
 
 /** Reads a sequence of (object identifier, value) pairs, skipping malformed ones. */

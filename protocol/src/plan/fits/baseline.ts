@@ -21,31 +21,35 @@ export interface Baseline {
 
 export const TRENDS = 2;
 
-/** Both trends lie between -1 and 1. */
+/** The first two Legendre polynomials of a rank. Both lie between -1 and 1. */
 export const trendsAt = (rank: number): [linear: number, quadratic: number] => {
   const linear = 2 * rank - 1;
   return [linear, 1.5 * linear * linear - 0.5];
 };
 
 /** A rate is pooled over so many steps that their events are this many times their noise. */
-const CLEAR = 4;
+const LEAST_SIGNAL_TO_NOISE = 4;
 const LEAST_RATE = 1e-7;
 
 const sum = (values: Vector): number => values.reduce((a, b) => a + b, 0);
 
-/** `total` is the number of events. Those at time 0 belong to the first step. */
+/**
+ * Estimates the baseline from a noised life table. `total` is the number of events. Events at time
+ * 0 belong to the first step.
+ */
 export const baselineOf = (table: LifeTable, noise: number, total: number): Baseline => {
   const events = table.events.slice(1).with(0, table.events[0]! + table.events[1]!);
   const exposures = atRiskOf(table)
     .slice(1)
     .map((count, i) => count - table.events[i + 1]! / 2);
-  const faintness = (CLEAR * noise * events.length) / total;
-  const reach = Math.floor((faintness * faintness) / 2);
+  const noiseRatio = (LEAST_SIGNAL_TO_NOISE * noise * events.length) / total;
+  const poolingRadius = Math.floor((noiseRatio * noiseRatio) / 2);
   const rates = events.map((_, step) => {
-    const near = (counts: Vector): Vector => counts.slice(Math.max(step - reach, 0), step + reach + 1);
-    const { length } = near(events);
-    const observed = Math.max(sum(near(events)), (noise * Math.sqrt(length)) / 2);
-    const exposure = Math.max(sum(near(exposures)), length * noise * Math.sqrt(2 * (events.length - step)));
+    const pooled = (counts: Vector): Vector =>
+      counts.slice(Math.max(step - poolingRadius, 0), step + poolingRadius + 1);
+    const { length } = pooled(events);
+    const observed = Math.max(sum(pooled(events)), (noise * Math.sqrt(length)) / 2);
+    const exposure = Math.max(sum(pooled(exposures)), length * noise * Math.sqrt(2 * (events.length - step)));
     return clamp(observed / exposure, LEAST_RATE, 2);
   });
   // The total has far less noise than the sum of the steps.
@@ -65,15 +69,17 @@ export const cumulativeHazard = ({ rates, ranks }: Baseline, coefficients: Vecto
     const rate = rates[step]! * exponential(inner(coefficients, [a, b]));
     return [1, a, b, a * a, a * b, b * b].map((factor) => rate * factor);
   });
-  const before = slopes.map((own, step) => own.map((_, i) => sum(slopes.slice(0, step).map((slope) => slope[i]!))));
-  const hazards = Float64Array.from(before, ([hazard]) => hazard!);
+  const integralsBefore = slopes.map((stepSlopes, step) =>
+    stepSlopes.map((_, i) => sum(slopes.slice(0, step).map((slope) => slope[i]!))),
+  );
+  const hazards = Float64Array.from(integralsBefore, ([hazard]) => hazard!);
   const integrals = scratch(slopes[0]!.length);
   return {
     /** The next call overwrites the array. */
     until: (time: number, risk: number): Float64Array => {
       const step = Math.min(Math.floor(time), rates.length - 1);
       for (let i = 0; i < integrals.length; i++)
-        integrals[i] = risk * (before[step]![i]! + (time - step) * slopes[step]![i]!);
+        integrals[i] = risk * (integralsBefore[step]![i]! + (time - step) * slopes[step]![i]!);
       return integrals;
     },
     timeOf: (hazard: number): number => {

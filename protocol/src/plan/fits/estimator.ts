@@ -37,7 +37,10 @@ interface Contribution {
 const ROUND_BOUND = 1 << 24;
 export const boundOfShare = (share: number): number => Math.floor(ROUND_BOUND * Math.sqrt(share));
 
-/** `share` is the segment's part of its round's budget. */
+/**
+ * Makes a segment for vectors of real numbers. Each person's vector is clipped and scaled to
+ * integers, and `read` scales the total back. `share` is the segment's part of its round's budget.
+ */
 export const realSegment = (
   length: number,
   share: number,

@@ -1,7 +1,10 @@
 /** Functions that every regression needs, and that give the same bits on every build (rule X3). */
 import { clamp, type Measured } from './estimator.ts';
 
-/** It uses a series, because `Math.exp` may differ between builds. */
+/**
+ * Returns e^x for x clamped to -30..30: a series for x / 1024, squared ten times. `Math.exp` may
+ * differ between builds.
+ */
 export const exponential = (exponent: number): number => {
   const t = clamp(exponent, -30, 30) / 1024;
   let power = 1 + t * (1 + (t / 2) * (1 + (t / 3) * (1 + (t / 4) * (1 + t / 5))));

@@ -93,7 +93,10 @@ export const FitSpec = z.object({
 });
 export type FitSpec = z.infer<typeof FitSpec>;
 
-/** The last step may be shorter than the others. Not a number if the column is no time. */
+/**
+ * The number of time steps, of which the last may be shorter. NaN if the column is no time. The
+ * 1e-9 keeps a rounding error from adding a step.
+ */
 export const stepsOf = ({ high, step }: FitColumn): number => Math.ceil(Number(high) / Number(step) - 1e-9);
 
 /** Whether the fit has a field or a value that came with the weighted method. */

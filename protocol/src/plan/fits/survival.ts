@@ -35,15 +35,20 @@ export interface LifeTables {
   readonly noise: number;
 }
 
+/** For each time, the people whose event or censoring comes then or later. */
 export const atRiskOf = ({ events, censored }: LifeTable): number[] => {
   const atRisk = events.map((count, i) => count + censored[i]!);
   for (let i = atRisk.length - 2; i >= 0; i--) atRisk[i]! += atRisk[i + 1]!;
   return atRisk;
 };
 
-/** A feature that follows the time is the index of a group. */
+/** The number of curves. A feature that follows the time is the index of a group. */
 const groupsOf = ({ features }: PlanTraining, timeAt: number): number => 1 + (features[timeAt + 1]?.most ?? 0);
 
+/**
+ * Counts, group after group, the events at each time and then the censored people at each time. The
+ * last two entries count negative times and rows with a NULL. `timeAt` is the time's index.
+ */
 export const lifeTableSegment = (training: PlanTraining, timeAt: number, share: number): RealSegment => {
   const times = (training.features[timeAt]!.most - 1) / STEP_PARTS + 1;
   const cells = 2 * times * groupsOf(training, timeAt);
@@ -51,20 +56,23 @@ export const lifeTableSegment = (training: PlanTraining, timeAt: number, share: 
   return realSegment(cells + 2, share, () => ({
     norm: 1,
     write: (row, into) => {
-      const first = labelAt > timeAt + 1 ? 2 * times * row[timeAt + 1]! : 0;
+      const groupStart = labelAt > timeAt + 1 ? 2 * times * row[timeAt + 1]! : 0;
       const steps = (row[timeAt]! - 1) / STEP_PARTS;
       if (!completeness(training, row)) into[cells + 1] = 1;
       else if (steps < 0) into[cells] = 1;
-      else if (row[labelAt]) into[first + Math.ceil(steps)] = 1;
+      else if (row[labelAt]) into[groupStart + Math.ceil(steps)] = 1;
       else {
-        into[first + times + Math.ceil(steps)] = steps % 1;
-        into[first + times + Math.floor(steps)] = 1 - (steps % 1);
+        into[groupStart + times + Math.ceil(steps)] = steps % 1;
+        into[groupStart + times + Math.floor(steps)] = 1 - (steps % 1);
       }
     },
   }));
 };
 
-/** The sum of all cells would be too noisy to decide on suppression (rule S5). */
+/**
+ * The budget share of a separate count of people. The sum of all cells would be too noisy to decide
+ * on suppression (rule S5).
+ */
 const PEOPLE_SHARE = 0.03;
 
 const segments = (training: PlanTraining): RealSegment[] => {
@@ -75,6 +83,7 @@ const segments = (training: PlanTraining): RealSegment[] => {
   return [lifeTableSegment(training, 0, 1 - PEOPLE_SHARE), people];
 };
 
+/** Reads the sums of `lifeTableSegment`. */
 export const lifeTablesOf = ({ values, noise }: Measured, groups: number): LifeTables => {
   const times = (values.length - 2) / (2 * groups);
   const run = (index: number): Vector => values.slice(index * times, (index + 1) * times);

@@ -46,10 +46,10 @@ const rotateColumns = (rows: number[][], p: number, q: number, cosine: number, s
 
 /** Returns the eigenvalues in ascending order, with their unit vectors. */
 export const eigenpairs = (matrix: Symmetric): Eigenpair[] => {
-  const places = range(matrix.length);
+  const indices = range(matrix.length);
   const rows = matrix.map((row) => [...row]);
-  const basis = places.map((i) => places.map((j) => Number(i === j)));
-  const annul = (p: number, q: number): void => {
+  const basis = indices.map((i) => indices.map((j) => Number(i === j)));
+  const rotateToZero = (p: number, q: number): void => {
     const upper = rows[p]!;
     const lower = rows[q]!;
     if (upper[q] === 0) return;
@@ -62,8 +62,8 @@ export const eigenpairs = (matrix: Symmetric): Eigenpair[] => {
     rows[p] = upper.map((value, k) => cosine * value - sine * lower[k]!);
     rows[q] = upper.map((value, k) => sine * value + cosine * lower[k]!);
   };
-  for (let sweep = 0; sweep < SWEEPS; sweep++) for (const q of places) for (let p = 0; p < q; p++) annul(p, q);
-  return places
+  for (let sweep = 0; sweep < SWEEPS; sweep++) for (const q of indices) for (let p = 0; p < q; p++) rotateToZero(p, q);
+  return indices
     .map((i) => ({ value: rows[i]![i]!, vector: basis.map((row) => row[i]!) }))
     .toSorted((a, b) => a.value - b.value);
 };

@@ -23,15 +23,15 @@ const MANTISSA = 2 ** 25;
 /** Returns log2 of a positive integer in 65536ths. Each squaring of the mantissa yields one bit. */
 export const log2 = (n: number): number => {
   const high = Math.floor(n / 2 ** 32);
-  let found = high > 0 ? 63 - Math.clz32(high) : 31 - Math.clz32(n);
-  let mantissa = found > 25 ? Math.floor(n / (1 << (found - 25))) : n << (25 - found);
+  let logarithm = high > 0 ? 63 - Math.clz32(high) : 31 - Math.clz32(n);
+  let mantissa = logarithm > 25 ? Math.floor(n / (1 << (logarithm - 25))) : n << (25 - logarithm);
   for (let bit = 0; bit < 16; bit++) {
     const square = Math.floor((mantissa * mantissa) / MANTISSA);
     const carry = square >> 26;
     mantissa = square >> carry;
-    found = 2 * found + carry;
+    logarithm = 2 * logarithm + carry;
   }
-  return found;
+  return logarithm;
 };
 
 /** Returns ln(yes / no) for positive integers. */

@@ -16,17 +16,21 @@ const MAX_INT32 = 2 ** 31 - 1;
 /** weights[j][i] is how strongly having item i predicts item j, in 4096ths. */
 export const itemWeights = (size: number, parameters: readonly number[]): number[][] =>
   range(size).map((j) => {
-    const own = atLeast(BigInt(parameters[triangleIndex(size, j, j)]!), 1n);
+    const diagonal = atLeast(BigInt(parameters[triangleIndex(size, j, j)]!), 1n);
     return range(size).map((i) =>
       i === j
         ? 0
-        : clampToNumber((-BigInt(parameters[triangleIndex(size, i, j)]!) * BIG_ONE) / own, -MAX_WEIGHT, MAX_WEIGHT),
+        : clampToNumber(
+            (-BigInt(parameters[triangleIndex(size, i, j)]!) * BIG_ONE) / diagonal,
+            -MAX_WEIGHT,
+            MAX_WEIGHT,
+          ),
     );
   });
 /** Returns the number of recommendations among which recall is measured. */
 export const recommendationCount = (size: number): number => Math.ceil(size / 10);
 
-const weighted = (weights: readonly number[], row: FeatureRow): number =>
+const scoreOf = (weights: readonly number[], row: FeatureRow): number =>
   weights.reduce((sum, weight, i) => sum + (row[i]! > 0 ? weight : 0), 0);
 
 /**
@@ -38,36 +42,41 @@ const recall: QualityMeasurement = {
     length: 3,
     bound,
     writer: (parameters) => {
-      const all = range(size);
+      const allItems = range(size);
       const weights = itemWeights(size, parameters);
       const popular = parameters.slice(triangleSize(size));
+      // 4/7 is just below 1/sqrt(3), so three entries of this size keep the bound.
       const unit = Math.floor((bound * 4) / 7);
       return (row, into) => {
-        const has = all.filter((i) => row[i]! > 0);
-        const lacks = all.filter((i) => row[i] === 0);
+        const has = allItems.filter((i) => row[i]! > 0);
+        const lacks = allItems.filter((i) => row[i] === 0);
         if (has.length < 2) return;
-        const scores = weights.map((towards) => weighted(towards, row));
-        const found = (beats: (other: number, hidden: number) => boolean): number => {
+        const scores = weights.map((towards) => scoreOf(towards, row));
+        const shareRecovered = (beats: (other: number, hidden: number) => boolean): number => {
           const hits = has.filter(
             (hidden) => lacks.filter((other) => beats(other, hidden)).length < recommendationCount(size),
           );
           return Math.round((hits.length * unit) / has.length);
         };
         into[0] = unit;
-        into[1] = found((other, hidden) => scores[other]! - weights[other]![hidden]! >= scores[hidden]!);
-        into[2] = found((other, hidden) => popular[other]! >= popular[hidden]!);
+        into[1] = shareRecovered((other, hidden) => scores[other]! - weights[other]![hidden]! >= scores[hidden]!);
+        into[2] = shareRecovered((other, hidden) => popular[other]! >= popular[hidden]!);
       };
     },
   }),
-  quality: ({ sums: [subjects, found, popular], deviation }, _, { rounds }) => {
-    const all = atLeast(subjects!, 1n);
-    const value = clampToNumber((found! * 1000n) / all, 0, 1000);
-    const noise = clampToNumber((deviation * integerSqrt(BigInt(1_000_000 + value * value)) + all - 1n) / all, 0, 1000);
+  quality: ({ sums: [subjects, recovered, popular], deviation }, _, { rounds }) => {
+    const people = atLeast(subjects!, 1n);
+    const value = clampToNumber((recovered! * 1000n) / people, 0, 1000);
+    const noise = clampToNumber(
+      (deviation * integerSqrt(BigInt(1_000_000 + value * value)) + people - 1n) / people,
+      0,
+      1000,
+    );
     return {
       metric: 'recall',
       value,
       noise,
-      baseline: clampToNumber((popular! * 1000n) / all, 0, 1000),
+      baseline: clampToNumber((popular! * 1000n) / people, 0, 1000),
       after: rounds,
     };
   },
@@ -79,9 +88,9 @@ export const items: Learner = {
     length: triangleSize(size),
     bound: ONE,
     writer: () => {
-      const all = range(size);
+      const allItems = range(size);
       return (row, into) => {
-        const has = all.filter((i) => row[i]! > 0);
+        const has = allItems.filter((i) => row[i]! > 0);
         for (const i of has)
           for (const j of has)
             into[triangleIndex(size, i, j)] = Math.floor((i === j ? ONE : ROOT_TWO - 1) / has.length);
@@ -105,7 +114,7 @@ export const items: Learner = {
   },
   accepts: ({ features: { length: size } }, _, parameters) => parameters.length === triangleSize(size) + size,
   measure: recall,
-  scorer: (_, parameters) => (row) => weighted(parameters, row),
+  scorer: (_, parameters) => (row) => scoreOf(parameters, row),
   problem: (features, parameters) => {
     if (parameters.length !== features)
       return `${features} items need ${features} parameters, not ${parameters.length}`;

@@ -57,6 +57,7 @@ const scorer: Scorer = (features, parameters, scratch) => {
  */
 const typicalSquaredNorm = ({ features }: PlanTraining): number => ONE / 4 + (features.length * ONE) / 8;
 
+/** The sums of round 0: the triangle of x x', and then x with the label's sign. */
 const products = (training: PlanTraining): VectorSegment => {
   const size = 1 + training.features.length;
   const square = typicalSquaredNorm(training);
@@ -87,29 +88,30 @@ const gradient = (training: PlanTraining): VectorSegment => ({
       const x = input(row);
       const label = labelOf(training, row);
       if (label === undefined) return;
-      const off = label * ONE - sigmoid(scoreOf(x, parameters));
-      for (let i = 0; i < x.length; i++) into[i] = Math.round((off * x[i]!) / ONE);
+      const residual = label * ONE - sigmoid(scoreOf(x, parameters));
+      for (let i = 0; i < x.length; i++) into[i] = Math.round((residual * x[i]!) / ONE);
     };
   },
 });
 
 const solveRidge = (matrix: Matrix, ridge: bigint, sums: readonly bigint[]): bigint[] =>
   ridgeInverse(matrix, ridge).map((row) => (dot(row, sums) * BIG_ONE) >> INVERSE_BITS);
-const weight = (value: bigint): number => clampToNumber(value, -MAX_WEIGHT, MAX_WEIGHT);
+const clampWeight = (value: bigint): number => clampToNumber(value, -MAX_WEIGHT, MAX_WEIGHT);
 
 /** Derives findings from each feature's variance and its correlation with the label. */
 const findingsOf = (matrix: Matrix, signed: readonly bigint[], deviation: bigint): ModelFinding[] => {
-  const first = matrix[0]!;
-  const quarter = atLeast(first[0]!, 1n);
-  const ofLabel = 4n * quarter - signed[0]! ** 2n / quarter;
+  const firstRow = matrix[0]!;
+  const quarterCount = atLeast(firstRow[0]!, 1n);
+  const labelSpread = 4n * quarterCount - signed[0]! ** 2n / quarterCount;
   return range(signed.length - 1).flatMap((feature): ModelFinding[] => {
     const i = 1 + feature;
-    const spread = matrix[i]![i]! - first[i]! ** 2n / quarter;
+    const spread = matrix[i]![i]! - firstRow[i]! ** 2n / quarterCount;
     // The variance combines three noised sums, two of them through the feature's mean.
-    const noise = deviation + (deviation * first[i]! ** 2n) / quarter ** 2n;
-    if (spread <= 2n * noise + quarter / 256n) return [{ code: 'FeatureConstant', feature }];
-    const together = signed[i]! - (first[i]! * signed[0]!) / quarter;
-    return ofLabel > 50n * deviation && 5n * together ** 2n > 4n * (spread + 2n * noise) * ofLabel
+    const noise = deviation + (deviation * firstRow[i]! ** 2n) / quarterCount ** 2n;
+    if (spread <= 2n * noise + quarterCount / 256n) return [{ code: 'FeatureConstant', feature }];
+    const covariance = signed[i]! - (firstRow[i]! * signed[0]!) / quarterCount;
+    // The label leaks if it clearly varies, and the squared correlation is above 4/5.
+    return labelSpread > 50n * deviation && 5n * covariance ** 2n > 4n * (spread + 2n * noise) * labelSpread
       ? [{ code: 'LabelLeaks', feature }]
       : [];
   });
@@ -120,13 +122,13 @@ const findingsOf = (matrix: Matrix, signed: readonly bigint[], deviation: bigint
  * the means of the two labels give the midpoint.
  */
 const discriminant = (matrix: Matrix, signed: readonly bigint[], ridge: bigint): bigint[] => {
-  const first = matrix[0]!;
+  const firstRow = matrix[0]!;
   const fitted = solveRidge(matrix, ridge, signed);
-  const all = atLeast(4n * first[0]!, BIG_ONE);
-  const residual = atLeast(all - dot(fitted, signed) / BIG_ONE, all / 64n);
-  const slopes = fitted.map((value, i) => (i === 0 ? 0n : (2n * value * all) / residual));
+  const count = atLeast(4n * firstRow[0]!, BIG_ONE);
+  const residual = atLeast(count - dot(fitted, signed) / BIG_ONE, count / 64n);
+  const slopes = fitted.map((value, i) => (i === 0 ? 0n : (2n * value * count) / residual));
   const meanScore = (sign: bigint): bigint => {
-    const doubled = first.map((value, i) => 2n * value + sign * signed[i]!);
+    const doubled = firstRow.map((value, i) => 2n * value + sign * signed[i]!);
     return dot(slopes, doubled) / atLeast(2n * doubled[0]!, BIG_ONE);
   };
   return slopes.with(0, -meanScore(1n) - meanScore(-1n));
@@ -137,21 +139,21 @@ export const logistic: Learner = {
   part: (training, round) => (round === 0 ? products(training) : gradient(training)),
   start: ({ features }, { sums, deviation }, { yes = 0, no = 0 }) => {
     const size = 1 + features.length;
-    const half = sums.slice(0, triangleSize(size));
+    const triangle = sums.slice(0, triangleSize(size));
     const signed = sums.slice(triangleSize(size));
-    const matrix = fromUpperTriangle(half, size);
+    const matrix = fromUpperTriangle(triangle, size);
     // The noise's eigenvalues reach deviation * sqrt(2 size). With a smaller ridge, some runs fail
     // badly.
     const ridge = BIG_ONE + integerSqrt(4n * deviation * deviation * BigInt(size));
     return {
-      parameters: [logOdds(Math.max(yes, 1), Math.max(no, 1)), ...discriminant(matrix, signed, ridge).map(weight)],
-      memory: [ridge, ...half],
+      parameters: [logOdds(Math.max(yes, 1), Math.max(no, 1)), ...discriminant(matrix, signed, ridge).map(clampWeight)],
+      memory: [ridge, ...triangle],
       findings: findingsOf(matrix, signed, deviation),
     };
   },
-  improve: (_, { sums }, { parameters, memory: [ridge, ...half] }) => {
-    const direction = solveRidge(fromUpperTriangle(half, sums.length), ridge!, sums);
-    return parameters.map((value, i) => (i === 0 ? value : weight(BigInt(value) + 4n * direction[i - 1]!)));
+  improve: (_, { sums }, { parameters, memory: [ridge, ...triangle] }) => {
+    const direction = solveRidge(fromUpperTriangle(triangle, sums.length), ridge!, sums);
+    return parameters.map((value, i) => (i === 0 ? value : clampWeight(BigInt(value) + 4n * direction[i - 1]!)));
   },
   accepts: ({ features }, _, parameters) => logistic.problem(features.length, parameters) === undefined,
   measure: aucOf(scorer),

@@ -13,9 +13,9 @@ export const triangleSize = (size: number): number => (size * (size + 1)) / 2;
 export const triangleIndex = (size: number, i: number, j: number): number =>
   i <= j ? i * size - triangleSize(i) + j : j * size - triangleSize(j) + i;
 
-export const fromUpperTriangle = (half: readonly bigint[], size: number): Matrix =>
+export const fromUpperTriangle = (triangle: readonly bigint[], size: number): Matrix =>
   range(size).map((i) =>
-    range(size).map((j) => (half[triangleIndex(size, i, j)]! * BIG_ONE) / (i === j ? BIG_ONE : BigInt(ROOT_TWO))),
+    range(size).map((j) => (triangle[triangleIndex(size, i, j)]! * BIG_ONE) / (i === j ? BIG_ONE : BigInt(ROOT_TWO))),
   );
 
 /**
@@ -24,16 +24,16 @@ export const fromUpperTriangle = (half: readonly bigint[], size: number): Matrix
  */
 const tryInvert = (matrix: Matrix, ridge: bigint): Matrix | undefined => {
   const rows = matrix.map((row, i) => row.map((value, j) => (i === j ? value + ridge : value) << INVERSE_BITS));
-  for (const [k, own] of rows.entries()) {
-    const pivot = own[k]!;
+  for (const [k, pivotRow] of rows.entries()) {
+    const pivot = pivotRow[k]!;
     if (2n * pivot < ridge << INVERSE_BITS) return undefined;
-    own[k] = 1n << INVERSE_BITS;
-    for (let j = 0; j < own.length; j++) own[j] = (own[j]! << INVERSE_BITS) / pivot;
+    pivotRow[k] = 1n << INVERSE_BITS;
+    for (let j = 0; j < pivotRow.length; j++) pivotRow[j] = (pivotRow[j]! << INVERSE_BITS) / pivot;
     for (const row of rows) {
-      if (row === own) continue;
+      if (row === pivotRow) continue;
       const factor = row[k]!;
       row[k] = 0n;
-      for (let j = 0; j < row.length; j++) row[j]! -= (factor * own[j]!) >> INVERSE_BITS;
+      for (let j = 0; j < row.length; j++) row[j]! -= (factor * pivotRow[j]!) >> INVERSE_BITS;
     }
   }
   return rows;

@@ -63,10 +63,10 @@ const SHARES = { logistic: [11n, 4n, 5n], items: [19n, 0n, 1n], trees: [4n, 12n,
 const sharesOf = (training: PlanTraining): readonly bigint[] => {
   if (!hasLearner(training)) return estimatorOf(training).shares(training.rounds).map(BigInt);
   const [first, between, last] = SHARES[training.kind];
-  const inner = BigInt(Math.max(training.rounds - 2, 1));
+  const middleRounds = BigInt(Math.max(training.rounds - 2, 1));
   return range(training.rounds).map((r) => {
-    if (r === 0) return first * inner;
-    return onlyMeasures(training, r) ? last * inner : between;
+    if (r === 0) return first * middleRounds;
+    return onlyMeasures(training, r) ? last * middleRounds : between;
   });
 };
 /** Returns a round's share of the task's budget, rounded down. */
@@ -75,7 +75,10 @@ export const roundRho = (training: PlanTraining, round: number, microRho: bigint
   return (microRho * shares[round]!) / total(shares);
 };
 
-/** Scaling by bound / ceil(norm) and truncating towards zero never exceeds the bound. */
+/**
+ * Clips the vector to the bound, and adds it to the sums. Scaling by bound / ceil(norm) and
+ * truncating towards zero never exceeds the bound.
+ */
 const addClipped = (sums: Float64Array, vector: Float64Array, bound: number): void => {
   let square = 0;
   for (let i = 0; i < vector.length; i++) square += vector[i]! * vector[i]!;
@@ -106,21 +109,21 @@ export const roundSums = (
   onFailure = throwFailure,
 ): { add: (row: FeatureRow) => void; total: () => bigint[] } => {
   const guard = new PersonGuard();
-  const own = { values: guard.scratch(roundOf(training, round).length) };
+  const personVector = { values: guard.scratch(roundOf(training, round).length) };
   let end = 0;
   const parts = segmentsOf(training, round).map(({ length, bound, writer }) => {
     end += length;
-    const vector = own.values.subarray(end - length, end);
+    const vector = personVector.values.subarray(end - length, end);
     return { bound, write: writer(parameters, guard.scratch), vector, sums: new Float64Array(length) };
   });
-  const vectorOf = (row: FeatureRow): typeof own => {
+  const vectorOf = (row: FeatureRow): typeof personVector => {
     for (const { write, vector } of parts) write(row, vector);
-    return own;
+    return personVector;
   };
   return {
     add: (row) => {
-      const found = guard.vectorOrZeros(vectorOf, row);
-      if ('failure' in found) return onFailure(found.failure);
+      const outcome = guard.vectorOrZeros(vectorOf, row);
+      if ('failure' in outcome) return onFailure(outcome.failure);
       for (const { bound, vector, sums } of parts) addClipped(sums, vector, bound);
     },
     total: () => parts.flatMap(({ sums }) => Array.from(sums, (sum) => BigInt(sum))),
@@ -137,7 +140,12 @@ const MAX_SUM = 2 ** 50;
 /** An estimator's unit is 4096 times finer. */
 const MAX_FINE_SUM = MAX_SUM * ONE;
 
-const started = (training: LearnerTraining, learning: NoisedSums, counted: NoisedSums, bound: number): ModelState => {
+const stateAfterFirstRound = (
+  training: LearnerTraining,
+  learning: NoisedSums,
+  counted: NoisedSums,
+  bound: number,
+): ModelState => {
   const count = (sum: bigint): number => Math.max(Math.round(Number(sum) / bound), 0);
   const [no = 0, yes = 0, missing = 0] = counted.sums.map(count);
   const subjects = training.label ? { all: no + yes + (training.known ? missing : 0), no, yes } : { all: missing };
@@ -156,13 +164,15 @@ const withMeasuredQuality = (
   bound: number,
 ): ModelState => {
   const quality = learners[training.kind].measure.quality(noised, bound, state);
-  const surely = quality.value - quality.noise;
-  const leaks = quality.metric === 'auc' && surely >= 980 && !state.findings.some(({ code }) => code === 'LabelLeaks');
+  const lowerEstimate = quality.value - quality.noise;
+  // An AUC of 0.98 or more suggests that a feature gives the label away.
+  const leaks =
+    quality.metric === 'auc' && lowerEstimate >= 980 && !state.findings.some(({ code }) => code === 'LabelLeaks');
   return {
     ...state,
     quality,
     findings: leaks ? [...state.findings, { code: 'LabelLeaks' }] : state.findings,
-    ...(training.targetAuc !== undefined && surely >= training.targetAuc && { stop: 'metric' }),
+    ...(training.targetAuc !== undefined && lowerEstimate >= training.targetAuc && { stop: 'metric' }),
   };
 };
 
@@ -182,15 +192,18 @@ export const trainingStep = (
   const { numerator, denominator } = varianceOfSum(gaussianVariance(BigInt(bound), aggregate.microRho), aggregate);
   const deviation = integerSqrt(numerator / denominator);
   if (!hasLearner(training)) {
-    const rest = aggregate.sums.map((sum) => BigInt(clampToNumber(sum, -MAX_FINE_SUM, MAX_FINE_SUM)));
-    const totals = segmentsOf(training, round).map((segment) => ({ sums: rest.splice(0, segment.length), deviation }));
+    const unreadSums = aggregate.sums.map((sum) => BigInt(clampToNumber(sum, -MAX_FINE_SUM, MAX_FINE_SUM)));
+    const totals = segmentsOf(training, round).map((segment) => ({
+      sums: unreadSums.splice(0, segment.length),
+      deviation,
+    }));
     return estimatorOf(training).step(training, before, totals);
   }
   const sums = aggregate.sums.map((sum) => BigInt(clampToNumber(sum, -MAX_SUM, MAX_SUM)));
   const [first, second] = segmentsOf(training, round);
   const head = { sums: sums.slice(0, first!.length), deviation };
   const tail = { sums: sums.slice(first!.length), deviation };
-  if (!before) return started(training, head, tail, second!.bound);
+  if (!before) return stateAfterFirstRound(training, head, tail, second!.bound);
   const rounds = round + 1;
   if (onlyMeasures(training, round)) return { ...withMeasuredQuality(training, before, head, first!.bound), rounds };
   const state = second ? withMeasuredQuality(training, before, tail, second.bound) : before;

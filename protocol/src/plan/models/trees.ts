@@ -17,7 +17,7 @@ import { scaleOf } from './scale.ts';
 
 const DEPTH = 3;
 const LEAVES = 8;
-const TREE = 2 * DEPTH + LEAVES;
+const TREE_PARAMETERS = 2 * DEPTH + LEAVES;
 const BATCH = 8;
 const BINS = 8;
 const MAX_LEAF = 64 * ONE;
@@ -28,11 +28,11 @@ export interface Tree {
   readonly leaves: readonly number[];
 }
 export const treesOf = (parameters: readonly number[]): Tree[] =>
-  range((parameters.length - 1) / TREE).map((t) => {
-    const own = parameters.slice(1 + t * TREE, 1 + (t + 1) * TREE);
+  range((parameters.length - 1) / TREE_PARAMETERS).map((t) => {
+    const ofTree = parameters.slice(1 + t * TREE_PARAMETERS, 1 + (t + 1) * TREE_PARAMETERS);
     return {
-      splits: range(DEPTH).map((i) => ({ feature: own[2 * i]!, threshold: own[2 * i + 1]! })),
-      leaves: own.slice(2 * DEPTH),
+      splits: range(DEPTH).map((i) => ({ feature: ofTree[2 * i]!, threshold: ofTree[2 * i + 1]! })),
+      leaves: ofTree.slice(2 * DEPTH),
     };
   });
 const numbersOf = ({ splits, leaves }: Tree): number[] => [
@@ -46,8 +46,8 @@ const leafOf = ({ splits }: Tree, row: FeatureRow): number => {
   return leaf;
 };
 const scorer: Scorer = (_, parameters) => {
-  const all = treesOf(parameters);
-  return (row) => all.reduce((sum, tree) => sum + tree.leaves[leafOf(tree, row)]!, parameters[0]!);
+  const ensemble = treesOf(parameters);
+  return (row) => ensemble.reduce((sum, tree) => sum + tree.leaves[leafOf(tree, row)]!, parameters[0]!);
 };
 
 /**
@@ -71,16 +71,19 @@ const histograms = (training: PlanTraining): VectorSegment => ({
   length: training.features.length * 2 * BINS,
   bound: ceilSqrt(training.features.length * ONE * ONE),
   writer: () => {
-    const all = training.features.map(thresholdsOf);
+    const featureThresholds = training.features.map(thresholdsOf);
     return (row, into) => {
       const label = labelOf(training, row);
       if (label === undefined) return;
-      for (const [i, thresholds] of all.entries())
+      for (const [i, thresholds] of featureThresholds.entries())
         into[(2 * i + label) * BINS + thresholds.findLastIndex((t) => t <= row[i]!) + 1] = ONE;
     };
   },
 });
-/** The gradient and twice the curvature have a norm of at most 1 together. */
+
+/**
+ * Sums the gradient and twice the curvature in each leaf. Together they have a norm of at most 1.
+ */
 const leafSums = (training: PlanTraining): VectorSegment => ({
   length: BATCH * LEAVES * 2,
   bound: ceilSqrt(BATCH * ONE * ONE),
@@ -94,6 +97,7 @@ const leafSums = (training: PlanTraining): VectorSegment => ({
       for (const [t, tree] of batch.entries()) {
         const place = 2 * (t * LEAVES + leafOf(tree, row));
         into[place] = label * ONE - chance;
+        // Shifting by 11 bits divides by ONE and doubles.
         into[place + 1] = (chance * (ONE - chance)) >> 11;
       }
     };
@@ -107,12 +111,12 @@ const leafSums = (training: PlanTraining): VectorSegment => ({
 const cutsOf = (counts: readonly bigint[], deviation: bigint): { smaller: bigint; weight: bigint }[] => {
   const yes = counts.slice(BINS);
   const both = yes.map((count, i) => count + counts[i]!);
-  const all = atLeast(total(both), BIG_ONE);
+  const people = atLeast(total(both), BIG_ONE);
   return range(BINS - 1).map((cut) => {
     const left = total(both.slice(0, cut + 1));
-    const smaller = atLeast(2n * left < all ? left : all - left, 0n);
-    const surplus = total(yes.slice(0, cut + 1)) - (left * total(yes)) / all;
-    const gain = surplus ** 2n / ((smaller * (all - smaller)) / all + 16n * deviation + BIG_ONE);
+    const smaller = atLeast(2n * left < people ? left : people - left, 0n);
+    const surplus = total(yes.slice(0, cut + 1)) - (left * total(yes)) / people;
+    const gain = surplus ** 2n / ((smaller * (people - smaller)) / people + 16n * deviation + BIG_ONE);
     return { smaller, weight: 1n + gain + smaller / 256n };
   });
 };
@@ -127,8 +131,8 @@ const drawTrees = ({ features, rounds }: PlanTraining, weights: readonly bigint[
   let state = BigInt(round);
   const split = (): Tree['splits'][number] => {
     state = BigInt.asUintN(64, state * 6_364_136_223_846_793_005n + 1_442_695_040_888_963_407n);
-    let left = (state * total(weights)) >> 64n;
-    const place = weights.findIndex((weight) => (left -= weight) < 0n);
+    let remaining = (state * total(weights)) >> 64n;
+    const place = weights.findIndex((weight) => (remaining -= weight) < 0n);
     return { feature: Math.floor(place / (BINS - 1)), threshold: thresholds[place]! };
   };
   return range(BATCH).map(() => ({ splits: range(DEPTH).map(split), leaves: range(LEAVES).fill(0) }));
@@ -144,13 +148,15 @@ export const trees: Learner = {
     return {
       parameters: [logOdds(Math.max(yes, 1), Math.max(no, 1)), ...drawTrees(training, memory, 1).flatMap(numbersOf)],
       memory,
-      findings: cuts.flatMap((own, feature) =>
-        own.every(({ smaller }) => smaller <= 2n * noise) ? [{ code: 'FeatureConstant' as const, feature }] : [],
+      findings: cuts.flatMap((featureCuts, feature) =>
+        featureCuts.every(({ smaller }) => smaller <= 2n * noise)
+          ? [{ code: 'FeatureConstant' as const, feature }]
+          : [],
       ),
     };
   },
   improve: (training, { sums, deviation }, { parameters, memory, rounds }) => {
-    const all = treesOf(parameters);
+    const ensemble = treesOf(parameters);
     // Each leaf takes a Newton step, damped by the noise. All trees of a batch fit the same
     // residual, so they are averaged.
     const leaf = (place: number): number => {
@@ -161,26 +167,28 @@ export const trees: Learner = {
         (3 * ONE) / BATCH,
       );
     };
-    const fitted = all
+    const fitted = ensemble
       .slice(-BATCH)
       .map(({ splits }, t) => ({ splits, leaves: range(LEAVES).map((i) => leaf(t * LEAVES + i)) }));
     return [
       parameters[0]!,
-      ...[...all.slice(0, -BATCH), ...fitted, ...drawTrees(training, memory, rounds + 1)].flatMap(numbersOf),
+      ...[...ensemble.slice(0, -BATCH), ...fitted, ...drawTrees(training, memory, rounds + 1)].flatMap(numbersOf),
     ];
   },
   accepts: ({ features, rounds }, round, parameters) =>
-    parameters.length === 1 + TREE * BATCH * Math.min(round, rounds - 2) &&
+    parameters.length === 1 + TREE_PARAMETERS * BATCH * Math.min(round, rounds - 2) &&
     trees.problem(features.length, parameters) === undefined,
   measure: aucOf(scorer),
   scorer,
   problem: (features, parameters) => {
-    if (parameters.length % TREE !== 1)
-      return `trees need one parameter and ${TREE} for each tree, not ${parameters.length}`;
-    const all = treesOf(parameters);
-    const stray = all.findIndex(({ splits }) => splits.some(({ feature }) => feature < 0 || feature >= features));
+    if (parameters.length % TREE_PARAMETERS !== 1)
+      return `trees need one parameter and ${TREE_PARAMETERS} for each tree, not ${parameters.length}`;
+    const ensemble = treesOf(parameters);
+    const stray = ensemble.findIndex(({ splits }) => splits.some(({ feature }) => feature < 0 || feature >= features));
     if (stray >= 0) return `tree ${stray} splits on a feature that is not among the ${features} given`;
-    const large = [parameters[0]!, ...all.flatMap(({ leaves }) => leaves)].find((value) => Math.abs(value) > MAX_LEAF);
+    const large = [parameters[0]!, ...ensemble.flatMap(({ leaves }) => leaves)].find(
+      (value) => Math.abs(value) > MAX_LEAF,
+    );
     return large === undefined ? undefined : `a leaf is ${large}, beyond the bound ${MAX_LEAF}`;
   },
 };

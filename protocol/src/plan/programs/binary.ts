@@ -46,8 +46,11 @@ export class WasmReader {
   }
 }
 
+/** Encodes a number as unsigned LEB128. */
 export const unsigned = (value: number): number[] =>
   value < 0x80 ? [value] : [(value & 0x7f) | 0x80, ...unsigned(value >>> 7)];
+
+/** Encodes a number as signed LEB128. */
 export const signed = (value: number): number[] =>
   value >= -0x40 && value < 0x40 ? [value & 0x7f] : [(value & 0x7f) | 0x80, ...signed(value >> 7)];
 export const sized = (bytes: Uint8Array | readonly number[]): number[] => [...unsigned(bytes.length), ...bytes];

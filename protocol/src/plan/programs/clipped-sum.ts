@@ -7,6 +7,7 @@ import type { SubjectOutput } from './sandbox.ts';
 
 /** Returns the Euclidean norm, rounded up. */
 export const euclideanNorm = (values: Int32Array): number => {
+  // Each value is split into halves of 16 bits, so that the sums of their products stay exact.
   let high = 0;
   let middle = 0;
   let low = 0;
@@ -17,11 +18,11 @@ export const euclideanNorm = (values: Int32Array): number => {
     middle += upper * lower;
     low += lower * lower;
   }
-  const about = high * 2 ** 32 + middle * 2 ** 17 + low;
-  if (about < 2 ** 52) return Math.ceil(Math.sqrt(about));
+  const approximateSquare = high * 2 ** 32 + middle * 2 ** 17 + low;
+  if (approximateSquare < 2 ** 52) return Math.ceil(Math.sqrt(approximateSquare));
   // The floating-point root is inexact, so it only starts the search.
   const square = (BigInt(high) << 32n) + (BigInt(middle) << 17n) + BigInt(low);
-  let root = BigInt(Math.floor(Math.sqrt(about)) - 1);
+  let root = BigInt(Math.floor(Math.sqrt(approximateSquare)) - 1);
   while (root * root < square) root++;
   return Number(root);
 };
@@ -29,12 +30,12 @@ export const euclideanNorm = (values: Int32Array): number => {
 /** Computes value * bound / length by long division, over three 10-bit digits of the bound. */
 const scaled = (value: number, bound: number, length: number): number => {
   let quotient = 0;
-  let rest = 0;
+  let remainder = 0;
   for (let shift = 20; shift >= 0; shift -= 10) {
-    const part = rest * 1024 + value * ((bound >> shift) & 1023);
+    const part = remainder * 1024 + value * ((bound >> shift) & 1023);
     const digit = Math.trunc(part / length);
     quotient = quotient * 1024 + digit;
-    rest = part - digit * length;
+    remainder = part - digit * length;
   }
   return quotient;
 };

@@ -32,7 +32,11 @@ const orRefused = <T>(what: string, make: () => T): T => {
     return refuse(`${what}: ${printable(cause, 160)}.`);
   }
 };
-/** A module's author chooses its names, and they end up in terminals and logs. */
+
+/**
+ * Shortens a text, and replaces all but printable ASCII. A module's author chooses its names, and
+ * they end up in terminals and logs.
+ */
 export const printable = (text: string, maxLength: number): string =>
   text.slice(0, maxLength).replaceAll(/[^ -~]/g, '?');
 

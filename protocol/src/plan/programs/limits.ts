@@ -30,7 +30,11 @@ export interface ProgramShape extends ProgramLimits {
 /** The nanoseconds allowed for a subject whose program traps, and for resetting one page. */
 const SUBJECT_NS = 24_000;
 const PAGE_NS = 16_000;
-/** In a larger memory a program can make every load miss the processor's caches. */
+
+/**
+ * The nanoseconds allowed for one unit of fuel. In a larger memory a program can make every load
+ * miss the processor's caches.
+ */
 const fuelNs = (pages: number): number => 2 + (pages >> 3);
 /** This allows for other load on the machine. */
 const MIN_PROGRAM_MS = 250;

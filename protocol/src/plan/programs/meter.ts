@@ -25,7 +25,7 @@ const op = (code: number, index: number): number[] => [code, ...unsigned(index)]
 const constant = (value: number): number[] => [Op.i32Const, ...signed(value)];
 const get = (global: number): number[] => op(Op.globalGet, global);
 const set = (global: number): number[] => op(Op.globalSet, global);
-const take = (global: number, amount: readonly number[]): number[] => [
+const subtractFrom = (global: number, amount: readonly number[]): number[] => [
   ...get(global),
   ...amount,
   Op.subtract,
@@ -49,14 +49,17 @@ interface Meters {
   readonly mostPages: number;
 }
 
-/** Two locals are added after a function's own: the remaining stack, and a temporary. */
+/**
+ * Returns the bytes that replace one instruction. Two locals are added after a function's own: the
+ * remaining stack, and a temporary.
+ */
 const rewriteInstruction = (
   { code, bytes }: Instruction,
   locals: number,
   { fuel, stack, pages, mostPages }: Meters,
 ): number[] => {
-  const keep = op(Op.localTee, locals + 1);
-  const kept = op(Op.localGet, locals + 1);
+  const saveOperand = op(Op.localTee, locals + 1);
+  const savedOperand = op(Op.localGet, locals + 1);
   switch (code) {
     case Op.call:
     case Op.callIndirect:
@@ -64,16 +67,16 @@ const rewriteInstruction = (
     case Op.memoryCopy:
     case Op.memoryFill:
       return [
-        ...keep,
-        ...take(fuel, [...kept, ...constant(BULK_SHIFT), Op.shiftRight]),
+        ...saveOperand,
+        ...subtractFrom(fuel, [...savedOperand, ...constant(BULK_SHIFT), Op.shiftRight]),
         ...trapIfSpent(fuel),
         ...bytes,
       ];
     case Op.memorySize:
       return get(pages);
     case Op.memoryGrow: {
-      const tooMany = [...keep, ...constant(mostPages), ...get(pages), Op.subtract, Op.greaterUnsigned];
-      const grown = [...get(pages), ...get(pages), ...kept, Op.add, ...set(pages)];
+      const tooMany = [...saveOperand, ...constant(mostPages), ...get(pages), Op.subtract, Op.greaterUnsigned];
+      const grown = [...get(pages), ...get(pages), ...savedOperand, Op.add, ...set(pages)];
       return [...tooMany, Op.if, I32, ...constant(-1), Op.else, ...grown, Op.end];
     }
     default:
@@ -84,20 +87,24 @@ const rewriteInstruction = (
 /** These instructions end a basic block, because the next one can be jumped to or skipped. */
 const ENDS_BASIC_BLOCK = new Set<number>([Op.loop, Op.if, Op.else, Op.end, Op.br, Op.brIf, Op.brTable, Op.return]);
 
+/** Returns the function's body, with a stack check at entry and a fuel check before each block. */
 const meterFunction = ({ declared, locals, instructions }: WasmFunction, meters: Meters): number[] => {
   const { fuel, stack } = meters;
   const parts = [
     encodeVector([...declared.map(([count, type]) => [...unsigned(count), type]), [2, I32]]),
-    take(stack, constant(FRAME_SLOTS + locals + instructions.length)),
+    subtractFrom(stack, constant(FRAME_SLOTS + locals + instructions.length)),
     [...trapIfSpent(stack), ...get(stack), ...op(Op.localSet, locals)],
   ];
-  let run = { cost: 1 + locals, code: new Array<number[]>() };
+  let block = { cost: 1 + locals, code: new Array<number[]>() };
   for (const instruction of instructions) {
-    run.cost += instruction.cost;
-    run.code.push(rewriteInstruction(instruction, locals, meters));
+    block.cost += instruction.cost;
+    block.code.push(rewriteInstruction(instruction, locals, meters));
     if (!ENDS_BASIC_BLOCK.has(instruction.code)) continue;
-    parts.push(run.cost > 0 ? [...take(fuel, constant(run.cost)), ...trapIfSpent(fuel)] : [], run.code.flat());
-    run = { cost: 0, code: [] };
+    parts.push(
+      block.cost > 0 ? [...subtractFrom(fuel, constant(block.cost)), ...trapIfSpent(fuel)] : [],
+      block.code.flat(),
+    );
+    block = { cost: 0, code: [] };
   }
   return sized(parts.flat());
 };
@@ -123,8 +130,8 @@ const exported = (name: string, kind: number, index: number): number[] => [
 /** Returns the bytes of the metered module, which implements `Exports`. */
 export const meter = (module: Module, { fuel, pages }: ProgramLimits): Uint8Array => {
   const { routines, sections, addresses } = module;
-  const own = module.globals.length;
-  const meters: Meters = { fuel: own, stack: own + 1, pages: own + 2, mostPages: pages };
+  const firstAdded = module.globals.length;
+  const meters: Meters = { fuel: firstAdded, stack: firstAdded + 1, pages: firstAdded + 2, mostPages: pages };
   const counters = [fuel, STACK_SLOTS, module.pages].map((value) => ({
     type: I32,
     mutable: true,

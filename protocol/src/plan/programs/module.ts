@@ -133,6 +133,8 @@ interface Export {
   readonly kind: number;
   readonly index: number;
 }
+
+/** Checks the exports that every program needs, and returns their indices. */
 const contractOf = (
   exports: readonly Export[],
   { types, routines, globals }: Pick<Module, 'types' | 'routines' | 'globals'>,
@@ -153,10 +155,11 @@ const contractOf = (
   return { run, sparse: results.length === 1, addresses };
 };
 
-/** Throws ModuleRefused. */
+/** Parses a module. Throws ModuleRefused if a program may not use something in it. */
 export const readModule = (bytes: Uint8Array): Module => {
   const sections = sectionsOf(bytes);
   const section = (id: number): WasmReader => new WasmReader(sections.get(id) ?? Uint8Array.of(0));
+  // A missing section reads as an empty list. So any import or tag at all is refused.
   section(Section.import).list((reader) =>
     refuse(
       `The module imports ${nameOf(reader)}.${nameOf(reader)}. A program imports nothing: it has no clock, files or network.`,

@@ -31,6 +31,9 @@ const NONE = new Int32Array();
 
 const inBytes = (pages: number): string => (pages < 32 ? `${pages * 64} KiB` : `${Math.round(pages / 16)} MiB`);
 
+/**
+ * Refuses a module whose input, output and parameters are misaligned, overlap or exceed its memory.
+ */
 const checkLayout = ({ input, output, parameters }: Exports, shape: ProgramShape, sparse: boolean): void => {
   if (shape.parameters > 0 && !parameters)
     refuse('The task has parameters, and the module exports no address named parameters.');
@@ -117,6 +120,7 @@ export class Sandbox {
     for (let i = 0; i < pairs; i++) {
       const place = this.#output[2 * i]!;
       if (place < 0 || place >= slots.length) return this.#failed('a pair names a place outside the output');
+      // A sparse set: `slots` is never cleared, so an entry counts only if `places` points back.
       if (slots[place]! >= count || places[slots[place]!] !== place) {
         slots[place] = count;
         places[count] = place;

@@ -17,10 +17,14 @@ const oneMicroRho = (field: string): Validation => ({
   rule: `!has(self.${field}) || !self.${field}.matches('^0[.]0*[1-9]')`,
   message: `${field} is rounded down to a whole number, here to 0: say 0 or at least 1`,
 });
+
+/** Writes a CEL term for each field, and joins them in parentheses. */
 const each = (fields: readonly string[], join: string, say: (field: string) => string): string =>
   `(${fields.map(say).join(join)})`;
+
 /**
- * Optional fields are compared one by one, because CEL's optional syntax exceeds the cost limit.
+ * Any two quotas differ in actor or usage, or agree in each limit that both set. Optional fields
+ * are compared one by one, because CEL's optional syntax exceeds the cost limit.
  */
 const quotasAgree: Validation = {
   rule: `self.all(a, self.all(b, ${each(['actor', 'usage'], ' || ', (f) => `has(a.${f}) != has(b.${f}) || (has(a.${f}) && a.${f} != b.${f})`)} || ${each(

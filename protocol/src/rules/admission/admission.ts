@@ -112,7 +112,8 @@ const escrowReadingFresh: AdmissionPolicy = ({ meta, policy, ctx }) => {
   const limitMs = policy.settlement.maxEscrowAgeMs;
   return meta.chain && ageMs <= limitMs ? undefined : { code: 'EscrowReadingStale', ageMs, limitMs };
 };
-/** A pilot locks nothing, so a manifest that names a fee runs there too. */
+
+/** The task's maximum fee. A pilot locks nothing, so that a manifest with a fee runs there too. */
 const feeToLock = ({ spec }: Admit, { genesis }: RuleContext): bigint =>
   isPilot(genesis) ? 0n : parseSym(spec.maxFee);
 const escrowCoversMaxFee: AdmissionPolicy = ({ task, escrow, ctx }) => {
@@ -139,8 +140,8 @@ const policies: readonly AdmissionPolicy[] = [
 /** A task that has waited for owners presented its signature in time, and used its own nonce. */
 const readmissionPolicies = policies.filter((policy) => policy !== notExpired && policy !== nonceFresh);
 /** Returns the first reason to reject the task, or undefined if it is accepted. */
-export const admissionRejection = (input: AdmissionInput, checked = policies): Rejection | undefined =>
-  firstFound(checked, (policy) => policy(input));
+export const admissionRejection = (input: AdmissionInput, checks = policies): Rejection | undefined =>
+  firstFound(checks, (policy) => policy(input));
 
 const nonceName = (task: Admit): string => `${task.spec.submitter}/${task.spec.authorization?.nonce ?? ''}`;
 
@@ -238,9 +239,10 @@ const isNextRound = (parent: ParentTask, { namespace, name, spec }: Admit): bool
   if (!next || withoutNameSuffix(name) !== withoutNameSuffix(next.name)) return false;
   return namespace === next.namespace && isCanonicallyEqual(spec, next.spec);
 };
+
 /**
- * Signature and escrow were checked for the parent task. The actor must still be active, and still
- * list the user who presented the parent (rule I1).
+ * Admits the next round of a training. Signature and escrow were checked for the parent task. The
+ * actor must still be active, and still list the user who presented the parent (rule I1).
  */
 const admitRound = (draft: Draft, parent: ParentTask, task: Admit, ctx: RuleContext): undefined => {
   beginRound(draft, parent, newRecord(task, draft.must('meta'), policyOf(ctx, parent.policyVersion), ctx));

@@ -19,6 +19,7 @@ export const grantedWith = (group: GroupState, next: Policy): NonNullable<Policy
   const policies = Array.from({ length: policyVersion - first + 1 }, (_, i) => policyOf(group, first + i));
   const addedBy = (usage: Usage): bigint => {
     const limit = policies.map((policy) => limitOf(policy, usage)).reduce((a, b) => (b > a ? b : a));
+    // The -1 counts the first budget, which came before any replenishment.
     const budgets = replenishments(state, usage) - (counted ? counted.replenishments[usage]! : -1);
     const rise = limitOf(next, usage) - limit;
     return BigInt(budgets) * limit + (rise > 0n ? rise : 0n);

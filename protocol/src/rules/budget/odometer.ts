@@ -54,18 +54,19 @@ const ownLimit = (state: ReadableState, { vault, usage }: OdometerKey) =>
   state.get('vault', vault)?.limits?.find((own) => own.usage === usage);
 
 type Shares = Pick<OdometerRecord, 'byActor' | 'reservedBy'>;
+
 /**
- * A reservation outlives a replenishment, and so it counts against the next share. Before
- * `lastingShares`, each epoch resets the shares.
+ * Returns the actors' use, brought up to date. A reservation outlives a replenishment, and so it
+ * counts against the next share. Before `lastingShares`, each epoch resets the shares.
  */
 const currentShares = (
   state: ReadableState,
   { byActor, reservedBy, epoch }: OdometerRecord,
-  isBack: boolean,
+  isReplenished: boolean,
 ): Shares => {
   if (!has(state, 'lastingShares')) return { byActor: epoch === state.must('meta').epoch ? byActor : {} };
   if (!reservedBy) return { byActor: {}, reservedBy: {} };
-  return { byActor: isBack ? reservedBy : byActor, reservedBy };
+  return { byActor: isReplenished ? reservedBy : byActor, reservedBy };
 };
 const plus = (amounts: Shares['byActor'], actor: string, more: bigint): Shares['byActor'] => ({
   ...amounts,
@@ -78,21 +79,21 @@ const plus = (amounts: Shares['byActor'], actor: string, more: bigint): Shares['
  */
 const currentOf = (state: ReadableState, key: OdometerKey): OdometerRecord => {
   const record = state.get('odometer', nameOf(key)) ?? EMPTY;
-  const masters = replenishments(state, key.usage);
-  const own = ownReplenishments(masters, ownLimit(state, key)?.replenishEvery);
-  const counted = record.replenished ?? 0;
+  const mastersCount = replenishments(state, key.usage);
+  const vaultCount = ownReplenishments(mastersCount, ownLimit(state, key)?.replenishEvery);
+  const appliedCount = record.replenished ?? 0;
   const { epoch } = state.must('meta');
   // A Vault that switches to fewer replenishments keeps those it has had. One that switches to more
   // gets nothing back that was spent since the masters' last replenishment.
-  const isBack = own > counted && record.spentIn !== masters;
-  const [spent, count] = isBack ? [0n, own] : [record.spent, counted];
+  const isReplenished = vaultCount > appliedCount && record.spentIn !== mastersCount;
+  const [spent, count] = isReplenished ? [0n, vaultCount] : [record.spent, appliedCount];
   return {
     reserved: record.reserved,
     spent,
-    ...currentShares(state, record, isBack),
+    ...currentShares(state, record, isReplenished),
     epoch,
     ...(count > 0 && { replenished: count }),
-    ...(!isBack && record.spentIn !== undefined && { spentIn: record.spentIn }),
+    ...(!isReplenished && record.spentIn !== undefined && { spentIn: record.spentIn }),
   };
 };
 
@@ -151,8 +152,9 @@ export const odometerOf = (
 };
 
 /**
- * An enterprise and its submitters have one share, or their keys could empty a Vault. An actor that
- * only claims to belong to it is charged with that side's use, and adds nothing to it.
+ * Returns the micro-rho that counts against this actor's share. An enterprise and its submitters
+ * have one share, or their keys could empty a Vault. An actor that only claims to belong to it is
+ * charged with that side's use, and adds nothing to it.
  */
 const takenBySide = (state: ReadableState, byActor: OdometerView['byActor'], actor: string): bigint => {
   if (!has(state, 'lastingShares')) return byActor[actor] ?? 0n;
@@ -175,9 +177,9 @@ export const headroomFor = (
   policy: Policy,
 ): BudgetHeadroom => {
   const { limit, reserved, spent, byActor, share } = odometerOf(state, key, maxMicroRho, policy);
-  const all: BudgetHeadroom = { limit, left: limit - reserved - spent };
-  const own: BudgetHeadroom = { limit: share, left: share - takenBySide(state, byActor, actor) };
-  return own.left < all.left ? own : all;
+  const ofOdometer: BudgetHeadroom = { limit, left: limit - reserved - spent };
+  const ofActor: BudgetHeadroom = { limit: share, left: share - takenBySide(state, byActor, actor) };
+  return ofActor.left < ofOdometer.left ? ofActor : ofOdometer;
 };
 
 /** A task's use of a Vault. */
@@ -190,6 +192,8 @@ export interface OdometerUse {
    */
   readonly vaultPart?: TaskRecord['vaultPart'];
 }
+
+/** The odometers that a task is charged to in one Vault. */
 const keysOf = ({ vault, plan, vaultPart }: OdometerUse): readonly OdometerKey[] =>
   domainsRead(planOfVault(plan, vault))
     .slice(0, vaultPart === undefined ? undefined : 1)
@@ -231,30 +235,30 @@ interface Settling {
   readonly reserved: bigint;
   readonly spent: bigint;
 }
-const settledShares = ({ byActor, reservedBy, epoch }: OdometerRecord, by: Settling): Shares => {
+const settledShares = ({ byActor, reservedBy, epoch }: OdometerRecord, settling: Settling): Shares => {
   if (!reservedBy) {
-    const back = by.epoch === epoch ? by.reserved - by.spent : 0n;
-    return { byActor: back === 0n ? byActor : plus(byActor, by.actor, -back) };
+    const refund = settling.epoch === epoch ? settling.reserved - settling.spent : 0n;
+    return { byActor: refund === 0n ? byActor : plus(byActor, settling.actor, -refund) };
   }
   // A reservation from before `lastingShares` is not in `reservedBy`.
-  const { [by.actor]: held = 0n, ...others } = reservedBy;
-  const rest = held > by.reserved ? held - by.reserved : 0n;
+  const { [settling.actor]: held = 0n, ...others } = reservedBy;
+  const stillHeld = held > settling.reserved ? held - settling.reserved : 0n;
   return {
-    byActor: plus(byActor, by.actor, by.spent - (held - rest)),
-    reservedBy: { ...others, ...(rest > 0n && { [by.actor]: rest }) },
+    byActor: plus(byActor, settling.actor, settling.spent - (held - stillHeld)),
+    reservedBy: { ...others, ...(stillHeld > 0n && { [settling.actor]: stillHeld }) },
   };
 };
 
 /** Commits `spent`, and returns the rest to the odometer and to the actor's share. */
-export const settleOdometers = (draft: Draft, use: OdometerUse, by: Settling): void => {
+export const settleOdometers = (draft: Draft, use: OdometerUse, settling: Settling): void => {
   for (const key of keysOf(use)) {
     const record = currentOf(draft, key);
     draft.put('odometer', nameOf(key), {
       ...record,
-      ...settledShares(record, by),
-      reserved: record.reserved - by.reserved,
-      spent: record.spent + by.spent,
-      ...(by.spent > 0n && has(draft, 'failedSlicesPay') && { spentIn: replenishments(draft, key.usage) }),
+      ...settledShares(record, settling),
+      reserved: record.reserved - settling.reserved,
+      spent: record.spent + settling.spent,
+      ...(settling.spent > 0n && has(draft, 'failedSlicesPay') && { spentIn: replenishments(draft, key.usage) }),
     });
   }
 };

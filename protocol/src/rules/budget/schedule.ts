@@ -10,6 +10,7 @@ import type { ReadableState } from '../common/draft.ts';
 
 export const hasSchedule = ({ privacy }: Policy): boolean => privacy.yearlyLimit?.schedule !== undefined;
 
+/** The quarters of this year that count as spent, because they passed before the schedule began. */
 const lapsedThisYear = (state: ReadableState): number => {
   const { policyVersion, epochStart } = state.must('meta');
   const record = state.get('policy', String(policyVersion));
@@ -17,8 +18,8 @@ const lapsedThisYear = (state: ReadableState): number => {
 };
 
 /**
- * Call it as `next` comes into force. The odometers have forgotten the quarters before a schedule,
- * so those count as spent.
+ * Returns `lapsedQuarters` for the record of `next`, as that policy comes into force. The odometers
+ * have forgotten the quarters before a schedule, so those count as spent.
  */
 export const lapsedBefore = (group: GroupState, next: Policy): Pick<PolicyRecord, 'lapsedQuarters'> => {
   if (!hasSchedule(next)) return {};
@@ -39,7 +40,10 @@ export const withOpenLimits = (state: ReadableState, policy: Policy): Policy => 
   return { ...policy, privacy: { ...policy.privacy, subjectLimitMicroRho: limits } };
 };
 
-/** The year may be spent already, so no further quarter of it may bring budgets back. */
+/**
+ * Refuses to remove a schedule before the last quarter. The year may be spent already, so no
+ * further quarter of it may bring budgets back.
+ */
 export const scheduleProblem = (group: GroupState, next: Policy): string | undefined => {
   const isRemoved = hasSchedule(policyInForce(group)) && next.privacy.yearlyLimit && !hasSchedule(next);
   return isRemoved && quartersBefore(group.state.must('meta').epochStart) < QUARTERS_A_YEAR - 1

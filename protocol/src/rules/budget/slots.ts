@@ -32,7 +32,11 @@ const lostIn = (state: ReadableState, vault: string, domain: string): readonly U
   usages.filter((usage) => lossSinceReplenishment(state, { vault, usage, domain }) > 0n);
 
 type Holder = Pick<DomainSlot, 'vault' | 'serves'>;
-/** Before `vaultRemoval`, no slot is ever freed. It reads no spending of the Vaults that serve. */
+
+/**
+ * Lists the Vaults that hold a slot, without reading the spending of those that serve. Before
+ * `vaultRemoval`, no slot is ever freed.
+ */
 const holdersIn = (state: ReadableState, domain: string): readonly Holder[] => {
   const serving = new Set(state.get('index', offeringIndex(domain)));
   const keepsPlaces = !has(state, 'vaultRemoval');
@@ -63,12 +67,12 @@ const overspent = (
         others.some((slot) => !slot.serves && lostIn(state, slot.vault, domain.name).includes(usage))
       );
     const share = vaultLimit(policy, usage, domain.overlapBound);
-    const most = (slot: Holder): bigint => {
+    const worstLoss = (slot: Holder): bigint => {
       const lost = lossSinceReplenishment(state, { vault: slot.vault, usage, domain: domain.name });
       return slot.serves && share > lost ? share : lost;
     };
-    const all = [...others, { vault, serves: true }].reduce((sum, slot) => sum + most(slot), 0n);
-    return all > (policy.privacy.subjectLimitMicroRho[usage] ?? 0n);
+    const totalLoss = [...others, { vault, serves: true }].reduce((sum, slot) => sum + worstLoss(slot), 0n);
+    return totalLoss > (policy.privacy.subjectLimitMicroRho[usage] ?? 0n);
   });
 
 /** Returns undefined if the Vault already serves the domain or may join it. */

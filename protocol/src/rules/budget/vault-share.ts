@@ -54,8 +54,9 @@ const largestFirst = (lost: ReadonlyMap<string, bigint>): bigint[] =>
   [...lost.values()].toSorted((a, b) => (a > b ? -1 : 1));
 
 /**
- * A yearly limit holds over all usages. After a vote, one of them may have spent more than its new
- * budget, and the others then have that much less until budgets come back.
+ * Returns a person's limit for the usage. A yearly limit holds over all usages. After a vote, one
+ * of them may have spent more than its new budget, and the others then have that much less until
+ * budgets come back.
  */
 const limitOf = (state: ReadableState, usage: Usage, { privacy }: Policy): bigint => {
   const { subjectLimitMicroRho: limits, vaultsPerPerson, yearlyLimit } = privacy;
@@ -66,7 +67,7 @@ const limitOf = (state: ReadableState, usage: Usage, { privacy }: Policy): bigin
 };
 
 /** Computes the share over all domains. */
-const partOverAll = (state: ReadableState, usage: Usage, policy: Policy): bigint => {
+const shareOverAllDomains = (state: ReadableState, usage: Usage, policy: Policy): bigint => {
   const lost = lossesOf(state, usage);
   const limit = limitOf(state, usage, policy);
   const { vaultsPerPerson } = policy.privacy;
@@ -86,7 +87,7 @@ const partOverAll = (state: ReadableState, usage: Usage, policy: Policy): bigint
 const shareUnder = (state: ReadableState, usage: Usage, overlapBound: number, policy: Policy): bigint => {
   const ofDomain = vaultLimit(policy, usage, overlapBound);
   if (!has(state, 'limitAcrossDomains')) return ofDomain;
-  const overAll = partOverAll(state, usage, policy);
+  const overAll = shareOverAllDomains(state, usage, policy);
   return overAll < ofDomain ? overAll : ofDomain;
 };
 

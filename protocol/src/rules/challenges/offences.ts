@@ -77,9 +77,10 @@ export interface DecidedPenalty {
   readonly number: bigint;
   readonly text: string;
 }
+
 /**
- * Repeated offences escalate as on the chain (`penaltyOf`). The last grade ends the membership, so
- * the enterprise serves no further task.
+ * Decides a penalty as the next leaf `slash/<n>`. Repeated offences escalate as on the chain
+ * (`penaltyOf`). The last grade ends the membership, so the enterprise serves no further task.
  */
 export const penalize = (draft: Draft, slash: Omit<Slash, 'number' | 'role'>): DecidedPenalty => {
   const { offender, offence } = slash;
@@ -134,20 +135,20 @@ export const reportOffence: Rule<'offence.report'> = (draft, { proof }, ctx) => 
   const uid = proof.kind === 'release' ? proof.receipt.task : proof.task;
   const task = draft.get('task', uid);
   if (!task) return fault('TaskUnknown', `there is no task ${uid}`);
-  const found =
+  const proven =
     proof.kind === 'release' ? contradictingRelease(task, proof, ctx) : contradictingAggregate(task, proof, ctx);
-  if ('code' in found) return found;
-  const { offender, name } = found;
+  if ('code' in proven) return proven;
+  const { offender, name } = proven;
   if (draft.get('offence', name)) return fault('AlreadyDecided', `the penalty for ${name} is decided`);
-  const sentence = penalize(draft, {
+  const penalty = penalize(draft, {
     offender,
     offence: 'invalid_evidence',
     case: digest('offence', encodeCanonical(proof)),
     challenger: NOBODY,
     share: 0n,
   });
-  draft.put('offence', name, { offender, number: sentence.number });
-  if (has(draft, 'challenges')) challengeByMasters(draft, task, proof, sentence, ctx);
+  draft.put('offence', name, { offender, number: penalty.number });
+  if (has(draft, 'challenges')) challengeByMasters(draft, task, proof, penalty, ctx);
   return undefined;
 };
 

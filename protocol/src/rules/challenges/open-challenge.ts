@@ -43,6 +43,7 @@ const taskOf = (
   return fits ? task : no('TargetUnknown', `Task ${name} has no such round. Challenge its result or one slice.`);
 };
 
+/** Returns the task if it can be challenged now, and otherwise the reason why not. */
 const inWindow = (task: TaskRecord, now: number): DispatchedTask | ChallengeRefusal => {
   const { name, state } = task;
   if (isPilot(task)) return no('NotReplayable', 'A pilot has no enclaves, so a replay would prove nothing.');
@@ -87,13 +88,16 @@ const stepsOf = (
       );
 };
 
-/** Each step is reviewed only once, and nobody may earn a share of their own penalty. */
+/**
+ * Returns the steps that this challenger may have reviewed. Each step is reviewed only once, and
+ * nobody may earn a share of their own penalty.
+ */
 const leftToReview = (
   task: TaskRecord,
   steps: readonly ChallengedStep[],
-  own: readonly string[],
+  challengerSide: readonly string[],
 ): readonly ChallengedStep[] | ChallengeRefusal => {
-  const ofOthers = steps.filter(({ enterprise }) => !own.includes(enterprise));
+  const ofOthers = steps.filter(({ enterprise }) => !challengerSide.includes(enterprise));
   if (ofOthers.length === 0)
     return no('OwnWork', 'Neither the enterprise that did the work nor its affiliates may challenge it.');
   const left = ofOthers.filter(({ step }) => !task.reviews?.some((review) => review.step === step));
@@ -109,14 +113,14 @@ const leftToReview = (
 const stepsOfJoin = (
   task: DispatchedTask,
   spec: ChallengeSpec,
-  own: readonly string[],
+  challengerSide: readonly string[],
   ctx: RuleContext,
 ): readonly ChallengedStep[] | ChallengeRefusal => {
   const named = stepsOf(task, { ...spec, target: spec.target === 'slice' ? 'slice' : 'result' });
   if ('reason' in named) return named;
   const disclosed = named.filter(({ step }) => step === AGGREGATION);
-  const steps = disclosed.length > 0 ? disclosed : [joinStep(task, own, ctx), ...sliceSteps(task)];
-  const left = leftToReview(task, steps, own);
+  const steps = disclosed.length > 0 ? disclosed : [joinStep(task, challengerSide, ctx), ...sliceSteps(task)];
+  const left = leftToReview(task, steps, challengerSide);
   return 'reason' in left ? left : steps;
 };
 
@@ -150,9 +154,9 @@ const accept = (
 ): ChallengeRefusal | undefined => {
   const task = inWindow(found, ctx.time);
   if ('reason' in task) return task;
-  const own = sideOf(account, draft.must('actor', account));
-  const named = task.plan.join ? stepsOfJoin(task, spec, own, ctx) : stepsOf(task, spec);
-  const steps = 'reason' in named || task.plan.join ? named : leftToReview(task, named, own);
+  const challengerSide = sideOf(account, draft.must('actor', account));
+  const named = task.plan.join ? stepsOfJoin(task, spec, challengerSide, ctx) : stepsOf(task, spec);
+  const steps = 'reason' in named || task.plan.join ? named : leftToReview(task, named, challengerSide);
   if ('reason' in steps) return steps;
   const amount = bondFor(draft, task, account, spec, ctx);
   if (typeof amount !== 'bigint') return amount;

@@ -20,6 +20,7 @@ export const sliceReplayed: Rule<'review.replayed'> = (draft, { statement, signa
   if (!review.enclave) return fault('EnclaveMissing', `no enclave is decided to review ${vault}`);
   if (!verifyStatement(review.enclave.signKey, 'review.replayed', ctx.genesisDigest, statement, signature))
     return fault('EnclaveReplaced', `the finding is not signed by the enclave that reviews ${vault}`);
+  // The review of a join's slice stays open after a match: the joiner's replay needs its rows.
   if (finding === 'ReplayMatches' && vault !== JOIN && runningReview(task, JOIN)) {
     if (review.finding) return fault('AlreadyDecided', `the replay of ${vault} has matched`);
     saveReview(draft, task, { ...review, finding });
@@ -27,8 +28,8 @@ export const sliceReplayed: Rule<'review.replayed'> = (draft, { statement, signa
   }
   // The program is an input too, and the masters are responsible for keeping it.
   const isExcused = finding === 'InputsWithheld' && has(draft, 'reviewClock') && !hasProgram(draft, task);
-  const found = vault === JOIN ? joinFinding(task, review, finding) : finding;
-  endReview(draft, task, vault, isExcused ? 'ReviewLapsed' : found, ctx);
+  const judged = vault === JOIN ? joinFinding(task, review, finding) : finding;
+  endReview(draft, task, vault, isExcused ? 'ReviewLapsed' : judged, ctx);
   return undefined;
 };
 

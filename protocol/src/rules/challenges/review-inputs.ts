@@ -3,10 +3,13 @@ import type { TaskRecord } from '../../task/task-record.ts';
 import type { Draft } from '../common/draft.ts';
 import { keepModule, programOf } from '../admission/modules.ts';
 
-/** Parsing an image uses floating point, so its output may differ between processors (rule X3). */
+/**
+ * Whether a review can replay the task. Parsing an image uses floating point, so its output may
+ * differ between processors (rule X3).
+ */
 export const isReplayable = ({ masked, spec }: TaskRecord): boolean => masked === true && spec.class !== 'parse';
 
-/** `until` must be rounded with `slotTime`. */
+/** Keeps the task's module until at least `until`, which must be rounded with `slotTime`. */
 export const keepProgram = (draft: Draft, { spec }: TaskRecord, until: number): void => {
   const program = programOf(spec);
   const kept = program && draft.get('module', program.digest);

@@ -37,7 +37,7 @@ const reviewOf = ({ reviews = [] }: TaskRecord, step: string): Review =>
 const openReviews = ({ reviews = [] }: TaskRecord): readonly Review[] =>
   reviews.filter(({ stage }) => stage !== 'ended');
 
-/** A challenged task's deadline is the earliest deadline of its reviews. */
+/** Saves the task, with the earliest deadline of its open reviews as its own. */
 const saveChallenged = (draft: Draft, task: TaskRecord): void => {
   const deadlines = openReviews(task).map(({ deadline }) => deadline);
   saveTask(draft, deadlines.length > 0 ? { ...task, deadline: Math.min(...deadlines) } : task);
@@ -101,14 +101,14 @@ const advanceReviewQueue = (draft: Draft, vault: string, ctx: RuleContext): void
 };
 
 /**
- * A review may wait as long as it can still end before the submitter could empty the escrow (rule
- * K2).
+ * Returns the latest time at which a waiting review starts. A review may wait as long as it can
+ * still end before the submitter could empty the escrow (rule K2).
  */
 const lastStart = (task: TaskRecord, ctx: RuleContext): number => {
   // A round's fee was locked when its training was admitted.
   const admitted = task.spec.round ? ctx.state.must('task', task.spec.round.of) : task;
-  const ripe = lastAdmission(admitted).time + Number(chainOf(ctx.genesis).escrowDelaySeconds) * 1000;
-  const lastEnd = ripe - policyInForce(ctx).settlement.maxDelayMs;
+  const withdrawableAt = lastAdmission(admitted).time + Number(chainOf(ctx.genesis).escrowDelaySeconds) * 1000;
+  const lastEnd = withdrawableAt - policyInForce(ctx).settlement.maxDelayMs;
   return slotTime(Math.max(ctx.time + periodMs(task, ctx), lastEnd - 3 * periodMs(task, ctx)));
 };
 
@@ -136,7 +136,8 @@ export const askForReviews = (
 };
 
 /**
- * A challenge is concluded when its last review ends, and a task when all its reviews have ended.
+ * Ends the review of `step` with this finding. A challenge is concluded when its last review ends,
+ * and a task when all its reviews have ended.
  */
 export const endReview = (
   draft: Draft,
@@ -161,14 +162,18 @@ export const endReview = (
     concludeChallenge(draft, task, challenge, ctx);
   if (openReviews(task).length === 0) concludeTask(draft, task, ctx);
   advanceReviewQueue(draft, step, ctx);
-  for (const [other, found] of reviewsEndingWith(task, step))
-    endReview(draft, draft.must('task', task.uid), other, found, ctx);
+  for (const [other, otherFinding] of reviewsEndingWith(task, step))
+    endReview(draft, draft.must('task', task.uid), other, otherFinding, ctx);
 };
 
+/** Whether the enterprise is to blame if this review ends without a finding. */
 const isOwed = (draft: Draft, task: TaskRecord, review: Review): boolean =>
   review.step === JOIN ? isJoinReviewMissed(review) : review.step !== AGGREGATION && hasProgram(draft, task);
 
-/** An enterprise whose review has run out without a finding is at fault (rule H5). */
+/**
+ * Starts, continues or ends each review whose deadline has passed. An enterprise whose review has
+ * run out without a finding is at fault (rule H5).
+ */
 export const passReviewDeadlines = (draft: Draft, due: TaskRecord, ctx: RuleContext): void => {
   for (const review of openReviews(due).filter(({ deadline }) => deadline <= ctx.time)) {
     const task = draft.must('task', due.uid);

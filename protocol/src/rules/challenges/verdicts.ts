@@ -63,14 +63,18 @@ const mostSevere = (reviews: readonly Review[]) => {
  */
 export const REPAIR_TIME_MS = 7 * 86_400_000;
 
-/** Without proof of a wrong result, only the offender's share is refunded (ADR 0060). */
+/**
+ * Whether a finding of this severity voids the result. Without proof of a wrong result, only the
+ * offender's share is refunded (ADR 0060).
+ */
 const invalidates = (draft: Draft, weight: FindingSeverity): boolean =>
   weight === 'confirmed_challenge' || (weight === 'liveness' && !has(draft, 'forfeitedShares'));
 
 /**
- * An enterprise is penalized once for all wrong outputs in one task. For missing inputs it is
- * penalized once for all tasks so far, because one lost volume affects many tasks and must not
- * escalate to expulsion. That penalty also covers reviews missed during the repair time.
+ * Decides the offender's penalty, or returns the earlier one that covers this fault. An enterprise
+ * is penalized once for all wrong outputs in one task. For missing inputs it is penalized once for
+ * all tasks so far, because one lost volume affects many tasks and must not escalate to expulsion.
+ * That penalty also covers reviews missed during the repair time.
  */
 const punish = (
   draft: Draft,
@@ -90,26 +94,27 @@ const punish = (
   // The replay of a join includes its challenger's own steps, whose penalty earns it nothing.
   const isOwn = task.plan?.join && sideOf(challenger, draft.must('actor', challenger)).includes(offender);
   const share = isOwn ? 0n : BigInt(challengePolicy(policyOf(ctx, task.policyVersion)).shareBasisPoints);
-  const sentence = penalize(draft, { offender, offence, case: id, challenger, share });
-  const record = { offender, number: sentence.number, height: ctx.height };
+  const penalty = penalize(draft, { offender, offence, case: id, challenger, share });
+  const record = { offender, number: penalty.number, height: ctx.height };
   draft.put('offence', name, has(draft, 'timeToRepairReviewers') ? { ...record, time: ctx.time } : record);
-  return sentence;
+  return penalty;
 };
 
+/** Penalizes each enterprise at fault, and approves the challenge. */
 const confirm = (draft: Draft, task: TaskRecord, id: string, reviews: readonly Review[], ctx: RuleContext): void => {
-  const sentences = [...Map.groupBy(reviews, ({ enterprise }) => enterprise)].flatMap(([enterprise, own]) => {
-    const { weight, reason } = mostSevere(own);
+  const penalties = [...Map.groupBy(reviews, ({ enterprise }) => enterprise)].flatMap(([enterprise, ofEnterprise]) => {
+    const { weight, reason } = mostSevere(ofEnterprise);
     return isOffence(weight) ? [punish(draft, task, id, enterprise, weight, reason, ctx)] : [];
   });
-  const last = sentences.reduce((most, { number }) => (number > most ? number : most), 0n);
-  const texts = sentences.slice(0, MAX_NAMED).map(({ text }) => text);
+  const lastNumber = penalties.reduce((most, { number }) => (number > most ? number : most), 0n);
+  const texts = penalties.slice(0, MAX_NAMED).map(({ text }) => text);
   const refund = invalidates(draft, mostSevere(reviews).weight)
     ? 'the submitter pays nothing'
     : 'the submitter does not pay the share of an enterprise at fault. Nothing shows that the result is wrong, or right';
-  approvePenalty(draft, id, last, `${texts.join(' ')} The bond is returned, and ${refund}.`, ctx);
+  approvePenalty(draft, id, lastNumber, `${texts.join(' ')} The bond is returned, and ${refund}.`, ctx);
 };
 
-/** Runs when all reviews of the challenge have ended. */
+/** Decides a challenge and its bond, once all of its reviews have ended. */
 export const concludeChallenge = (draft: Draft, task: TaskRecord, id: string, ctx: RuleContext): void => {
   const reviews = task.reviews!.filter(({ challenge }) => challenge === id);
   const { weight, ...why } = mostSevere(reviews);
@@ -124,7 +129,10 @@ export const concludeChallenge = (draft: Draft, task: TaskRecord, id: string, ct
   return moveChallenge(draft, id, { state: 'closed_without_penalty', ...bond }, ctx);
 };
 
-/** Nothing is charged. The privacy budget stays spent, because the output has left. */
+/**
+ * Rejects a task whose result a challenge has voided. Nothing is charged. The privacy budget stays
+ * spent, because the output has left.
+ */
 const invalidate = (draft: Draft, task: TaskRecord, rejection: Rejection, ctx: RuleContext): void => {
   changeLock(draft, task.spec.submitter, -task.locked);
   saveTask(draft, { ...transitioned(task, 'rejected', ctx, rejection.code), rejection, charge: 0n, locked: 0n });
@@ -160,7 +168,7 @@ const forfeitShare = (
 };
 
 /**
- * Runs when all reviews of the task have ended. A result that is upheld keeps its original window.
+ * Voids or upholds a result once all reviews have ended. If upheld, it keeps its original window.
  */
 export const concludeTask = (draft: Draft, task: TaskRecord, ctx: RuleContext): void => {
   const { weight, reason, message } = mostSevere(task.reviews!);
@@ -168,12 +176,12 @@ export const concludeTask = (draft: Draft, task: TaskRecord, ctx: RuleContext): 
   const shareOf = sharesOfEnterprises(task, policyOf(ctx, task.policyVersion).fees.shares, ctx.genesis);
   const charged = task
     .reviews!.filter(isUnanswered)
-    .reduce((sofar, review) => forfeitShare(draft, sofar, review, shareOf(review.enterprise), ctx), task);
-  const back = transitioned<TaskState>(
+    .reduce((soFar, review) => forfeitShare(draft, soFar, review, shareOf(review.enterprise), ctx), task);
+  const upheld = transitioned<TaskState>(
     charged,
     'awaiting_settlement',
     ctx,
     weight === 'liveness' ? reason : 'NotConfirmed',
   );
-  return saveTask(draft, { ...back, deadline: Math.max(task.windowEnd!, slotTime(ctx.time + 1)) });
+  return saveTask(draft, { ...upheld, deadline: Math.max(task.windowEnd!, slotTime(ctx.time + 1)) });
 };

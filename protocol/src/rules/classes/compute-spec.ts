@@ -23,10 +23,10 @@ const namesDiffer: Check = ({ output, kept, features }) => {
   return name === undefined ? undefined : `spec.compute has the name ${name} twice`;
 };
 const rangesHold: Check = ({ rule }) => {
-  const bad = rule?.find(
+  const invalidRange = rule?.find(
     ({ atLeast, below }) => countDefined(atLeast, below) === 0 || (atLeast ?? -Infinity) >= (below ?? Infinity),
   );
-  return bad && `the rule on ${bad.feature} needs atLeast or below, or both with atLeast the smaller`;
+  return invalidRange && `the rule on ${invalidRange.feature} needs atLeast or below, or both with atLeast the smaller`;
 };
 const keptIsRead: Check = ({ kept, rule, program }) =>
   kept && !rule && !program ? 'kept features are read by a rule or by a program' : undefined;
@@ -45,6 +45,7 @@ export const audienceProblem = (
   usage: Usage,
 ): string | undefined => {
   if (usage !== 'marketing') return `an audience is for usage marketing, not ${usage}`;
+  // A decimal without a digit from 1 to 9 is zero.
   return [best, chance].some((share) => share !== undefined && !/[1-9]/.test(share))
     ? "an audience's best and chance must be above 0"
     : undefined;
@@ -67,9 +68,10 @@ const keptFeaturesValid: Check = ({ output, program, rule, features }) => {
   if (!output.features) return undefined;
   if (countDefined(program, output.features.names) === 1)
     return 'output.features needs names for a program, and takes none otherwise';
-  const odd = rule ? undefined : features?.find(({ name }) => !KeptName.safeParse(name).success);
+  const misnamed = rule ? undefined : features?.find(({ name }) => !KeptName.safeParse(name).success);
   return (
-    odd && `feature ${odd.name} is kept, so its name needs a lowercase letter first, then such letters, digits, _ and -`
+    misnamed &&
+    `feature ${misnamed.name} is kept, so its name needs a lowercase letter first, then such letters, digits, _ and -`
   );
 };
 

@@ -46,6 +46,7 @@ export const rowsSectionOf = (spec: TaskSpec): keyof TaskSpec | undefined =>
 /** Checks that the spec has a section of its own class and none of another. */
 export const sectionProblem = (spec: TaskSpec): string | undefined => {
   const overRows = rowsSectionOf(spec);
+  // A section that takes its people from SQL borrows these fields from the class `query`.
   const borrowed: readonly (keyof TaskSpec)[] = overRows && spec.class !== 'query' ? ['sql', 'sqlPlan'] : [];
   for (const [name, rules] of Object.entries(classes)) {
     if (!rules) continue;

@@ -17,7 +17,10 @@ const trainProblem = (train: Train, { usage }: TaskSpec): string | undefined => 
   return predicatesProblem(conditions.flatMap((where = []) => where));
 };
 
-/** A regression and a survival curve are statistics, so the consent to analytics covers them. */
+/**
+ * Checks a fit's usage. A regression and a survival curve are statistics, so the consent to
+ * analytics covers them.
+ */
 const fitProblem = ({ kind }: FitSpec, { usage }: TaskSpec): string | undefined => {
   const usages = kind === 'trees' ? ['training'] : ['analytics', 'training'];
   return usages.includes(usage) ? undefined : `a fit of kind ${kind} is for usage ${usages.join(' or ')}, not ${usage}`;

@@ -61,6 +61,7 @@ export const mastersLacking = (state: ReadableState, version: number): readonly 
 export const activateVersion: Rule<'version.activate'> = (draft, command, ctx) =>
   approvalFault('version.activate', command, ctx) ?? stageVersion(draft, command.statement.version);
 
+/** Schedules the next version for the end of the epoch, if all masters have announced it. */
 export const stageVersion = (draft: Draft, version: number): Fault | undefined => {
   const present = draft.must('meta').protocolVersion;
   const staged = draft.get('upgrade')?.version;
@@ -74,8 +75,8 @@ export const stageVersion = (draft: Draft, version: number): Fault | undefined =
 };
 
 /**
- * Runs at the end of an epoch. If a master was downgraded meanwhile, the upgrade waits another
- * epoch.
+ * Activates the staged version at the end of an epoch. If a master was downgraded meanwhile, the
+ * upgrade waits another epoch.
  */
 export const adoptVersion = (draft: Draft): void => {
   const staged = draft.get('upgrade')?.version;

@@ -15,9 +15,9 @@ export const isVaultAbsent = ({ away }: Pick<VaultRecord, 'away'>): boolean =>
   away !== undefined && away.until === undefined;
 
 /** Returns the height and log time at which the task asked its Vaults. */
-const asked = ({ history }: TaskRecord): HistoryEntry => history.find(({ state }) => state === 'resolving')!;
+const askedAt = ({ history }: TaskRecord): HistoryEntry => history.find(({ state }) => state === 'resolving')!;
 const answersEnd = (task: TaskRecord, ctx: RuleContext): number =>
-  asked(task).time + policyOf(ctx, task.policyVersion).windows.answerMs;
+  askedAt(task).time + policyOf(ctx, task.policyVersion).windows.answerMs;
 
 const wasAbsent = (state: ReadableState, { vault }: VaultPart, height: bigint): boolean => {
   const away = state.get('vault', vault)?.away;
@@ -26,13 +26,14 @@ const wasAbsent = (state: ReadableState, { vault }: VaultPart, height: bigint): 
 
 /** Returns whether the task should keep waiting for Vaults that have not answered. */
 export const waitsForAnswers = (state: ReadableState, task: TaskRecord): boolean => {
-  const open = task.parts.filter((part) => part.state === 'asked');
-  if (open.length === 0) return false;
+  const unanswered = task.parts.filter((part) => part.state === 'asked');
+  if (unanswered.length === 0) return false;
   const reserved = task.parts.filter((part) => part.state === 'reserved').length;
   if (reserved < task.spec.coordination.quorum) return true;
-  const { height } = asked(task);
+  const { height } = askedAt(task);
   return (
-    open.some((part) => !wasAbsent(state, part, height)) || task.parts.every((part) => wasAbsent(state, part, height))
+    unanswered.some((part) => !wasAbsent(state, part, height)) ||
+    task.parts.every((part) => wasAbsent(state, part, height))
   );
 };
 

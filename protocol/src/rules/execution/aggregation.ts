@@ -53,7 +53,7 @@ export const taskEvidenceDigest = (
 
 const invalid = (problem: string): Fault => fault('EvidenceInvalid', problem);
 
-const attested = (
+const enclaveFault = (
   { attestation, signKey, sealKey }: SignedSliceEvidence['evidence'] | SignedAggregateEvidence['evidence'],
   enclave: Pick<EnclaveIdentity, 'role' | 'subject' | 'signedChips'>,
   task: TaskRecord,
@@ -68,15 +68,15 @@ const attested = (
 };
 
 /**
- * The evidence must be the one named in the Vault's release statement, so its key and snapshot are
- * those that the Vault verified (rules B3, C2).
+ * Checks one slice's evidence. The evidence must be the one named in the Vault's release statement,
+ * so its key and snapshot are those that the Vault verified (rules B3, C2).
  */
 export const sliceFault = (
   task: TaskRecord,
   part: VaultPart,
   signed: SignedSliceEvidence | undefined,
   ctx: RuleContext,
-  keeps = task.plan !== undefined && keepsInVault(task.plan),
+  isKeptInVault = task.plan !== undefined && keepsInVault(task.plan),
 ): Fault | undefined => {
   if (!signed) return invalid(`evidence of ${part.vault} is missing`);
   if (!part.release) return invalid(`${part.vault} has released nothing`);
@@ -87,13 +87,19 @@ export const sliceFault = (
     return invalid(`evidence of ${part.vault} is for another slice`);
   if (evidence.outputCommitment !== part.release.outputCommitment)
     return invalid(`evidence and receipt of ${part.vault} commit to different outputs`);
-  if ((evidence.audienceCommitment !== undefined) !== keeps)
+  if ((evidence.audienceCommitment !== undefined) !== isKeptInVault)
     return invalid(`evidence of ${part.vault} has not the audience of the plan`);
   if (!verifyStatement(evidence.signKey, 'slice.evidence', ctx.genesisDigest, evidence, signature))
     return invalid(`evidence of ${part.vault} is not signed by its enclave`);
-  return attested(evidence, { role: 'slice', subject: part.vault, signedChips: part.enclave?.signedChips }, task, ctx);
+  return enclaveFault(
+    evidence,
+    { role: 'slice', subject: part.vault, signedChips: part.enclave?.signedChips },
+    task,
+    ctx,
+  );
 };
 
+/** Checks that the decided aggregator signed the aggregate, over exactly the survivors' outputs. */
 export const aggregateFault = (
   task: TaskRecord,
   { evidence, signature }: SignedAggregateEvidence,
@@ -117,7 +123,12 @@ export const aggregateFault = (
     return invalid("the aggregate's inputs are not the survivors' released outputs");
   if (!verifyStatement(signKey, 'aggregate.evidence', ctx.genesisDigest, evidence, signature))
     return invalid('the aggregate is not signed by its enclave');
-  return attested(evidence, { role: 'aggregator', subject: enterprise, signedChips: enclave.signedChips }, task, ctx);
+  return enclaveFault(
+    evidence,
+    { role: 'aggregator', subject: enterprise, signedChips: enclave.signedChips },
+    task,
+    ctx,
+  );
 };
 
 /** Explains why a task that is not waiting for an aggregate refuses one. */
@@ -139,8 +150,10 @@ const slicesFault = (
   if (task.wide) return slices.length === 0 ? undefined : invalid("the slices' evidence came with their releases");
   const parts = survivingParts(task);
   if (slices.length !== parts.length) return invalid(`${slices.length} slices' evidence for ${parts.length} survivors`);
-  const keeps = has(ctx.state, 'keptFeatureEvidence') ? keepsInVault(task.plan) : task.plan.audience !== undefined;
-  return firstFound(parts, (part, i) => sliceFault(task, part, slices[i], ctx, keeps));
+  const isKeptInVault = has(ctx.state, 'keptFeatureEvidence')
+    ? keepsInVault(task.plan)
+    : task.plan.audience !== undefined;
+  return firstFound(parts, (part, i) => sliceFault(task, part, slices[i], ctx, isKeptInVault));
 };
 
 /**
@@ -168,9 +181,9 @@ export const aggregateEvidence: Rule<'aggregate.evidence'> = (draft, command, ct
   if (!task) return fault('TaskUnknown', `there is no task ${uid}`);
   const digest = taskEvidenceDigest(task, aggregate, slices);
   if (!isIn(task, 'dispatched') || !task.survivors) return stageFault(task, digest);
-  const found =
+  const refusal =
     aggregateFault(task, aggregate, ctx) ?? slicesFault(task, slices, ctx) ?? sumFault(task, aggregate, ctx);
-  if (found) return found;
+  if (refusal) return refusal;
   const policy = policyOf(ctx, task.policyVersion);
   const charge = priceOf(policy, task.parts.filter(isReleased), task.plan);
   const { sealedResult, joined, attestation } = aggregate.evidence;

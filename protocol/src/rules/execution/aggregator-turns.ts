@@ -28,11 +28,17 @@ export const turnEnd = (task: TaskRecord, ctx: RuleContext): number => {
 };
 
 /**
- * Returns the index of the first enterprise in `order` that is up, or of the first if all are down.
+ * Picks the first enterprise in `order` that is up, or the very first if all are down. Returns its
+ * index in `aggregators`.
  */
-export const firstAggregator = (task: TaskRecord, all: readonly string[], ctx: RuleContext, order = all): number => {
+export const firstAggregator = (
+  task: TaskRecord,
+  aggregators: readonly string[],
+  ctx: RuleContext,
+  order = aggregators,
+): number => {
   const down = enterprisesDown(task, order, ctx);
-  return all.indexOf(order.find((enterprise) => !down.includes(enterprise)) ?? order[0]!);
+  return aggregators.indexOf(order.find((enterprise) => !down.includes(enterprise)) ?? order[0]!);
 };
 
 /** Passes the turn on, to the first again after the last. The task must have another aggregator. */
@@ -52,7 +58,7 @@ const passTurn = (task: DispatchedTask, ctx: RuleContext): DispatchedTask => {
   };
 };
 
-/** An aggregator that has no enclave and has turned out to be down need not be waited for. */
+/** Passes the turn on early if the aggregator has no enclave and is down, while another is up. */
 export const passTurnIfDown = (task: DispatchedTask, ctx: RuleContext): DispatchedTask => {
   if (task.aggregatorEnclave) return task;
   const down = enterprisesDown(task, task.aggregators, ctx);
@@ -65,8 +71,11 @@ export const passTurnIfDown = (task: DispatchedTask, ctx: RuleContext): Dispatch
  */
 export const nextAggregator = (draft: Draft, task: DispatchedTask, ctx: RuleContext): void => {
   if (!task.aggregatorEnclave) recordMissingPod(draft, task, 'aggregator', aggregatorOf(task), ctx);
-  const alone = isClosed(task) ? withNewSet(task, ctx) : task;
-  saveTask(draft, { ...(task.aggregators.length === 1 ? alone : passTurn(task, ctx)), deadline: turnEnd(task, ctx) });
+  const ifSoleAggregator = isClosed(task) ? withNewSet(task, ctx) : task;
+  saveTask(draft, {
+    ...(task.aggregators.length === 1 ? ifSoleAggregator : passTurn(task, ctx)),
+    deadline: turnEnd(task, ctx),
+  });
 };
 
 /** Gives the turn to the enterprise whose enclave came first. Its time counts from this moment. */

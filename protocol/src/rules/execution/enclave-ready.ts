@@ -35,7 +35,8 @@ export const identityOf = (ready: Omit<EnclaveIdentity, 'genesis'>, genesis: str
 };
 
 /**
- * Vaults, enclaves and `verify` know only the chips of the genesis, unless the record has others.
+ * Returns the chips that a vote gave the enterprise, for the enclave's record. Vaults, enclaves and
+ * `verify` know only the chips of the genesis, unless the record has others.
  */
 const amendedChips = (draft: Draft, subject: string): Pick<EnclaveRecord, 'signedChips'> => {
   const signedChips = enterpriseOf(draft, subject)?.signedChips;
@@ -45,6 +46,7 @@ const amendedChips = (draft: Draft, subject: string): Pick<EnclaveRecord, 'signe
 const sameStatement = ({ signedChips: _chips, ...a }: EnclaveRecord, b: EnclaveReady): boolean =>
   isCanonicallyEqual(a, b);
 
+/** Checks that `next` may replace `current`. `former` has the seal keys of retired enclaves. */
 const replacementFault = (
   current: EnclaveRecord | undefined,
   former: readonly string[],
@@ -77,8 +79,8 @@ const proofFault = (
 };
 
 /**
- * The Vault gives data only to the enclave registered here. After the release, a new enclave may
- * only reseal the output.
+ * Registers a slice's enclave. The Vault gives data only to the enclave registered here. After the
+ * release, a new enclave may only reseal the output.
  */
 const sliceReady = (draft: Draft, task: DispatchedTask, command: Ready, ctx: RuleContext): Fault | undefined => {
   const { statement } = command;
@@ -87,8 +89,8 @@ const sliceReady = (draft: Draft, task: DispatchedTask, command: Ready, ctx: Rul
   if (part.state !== 'reserved' && part.state !== 'ready' && part.state !== 'released')
     return fault('TooLate', `the part of ${part.vault} is ${part.state}`);
   const former = part.formerEnclaves ?? [];
-  const found = replacementFault(part.enclave, former, former.length, statement) ?? proofFault(task, command, ctx);
-  if (found) return found;
+  const refusal = replacementFault(part.enclave, former, former.length, statement) ?? proofFault(task, command, ctx);
+  if (refusal) return refusal;
   const ready: VaultPart = {
     ...part,
     state: part.state === 'released' ? 'released' : 'ready',
@@ -108,8 +110,9 @@ const aggregatorReady = (draft: Draft, task: DispatchedTask, command: Ready, ctx
     return fault('NotTheAggregator', `the aggregator of task ${task.uid} is ${current}`);
   const former = task.formerAggregatorEnclaves ?? [];
   const restarts = task.aggregatorRestarts ?? 0;
-  const found = replacementFault(task.aggregatorEnclave, former, restarts, statement) ?? proofFault(task, command, ctx);
-  if (found) return found;
+  const refusal =
+    replacementFault(task.aggregatorEnclave, former, restarts, statement) ?? proofFault(task, command, ctx);
+  if (refusal) return refusal;
   recordRunningPod(draft, 'aggregator', statement.subject);
   const next = {
     ...takeTurn(task, statement.subject, ctx),
@@ -121,7 +124,10 @@ const aggregatorReady = (draft: Draft, task: DispatchedTask, command: Ready, ctx
   return undefined;
 };
 
-/** An enclave that ran the slice or the join may not review it (rule H3). */
+/**
+ * Registers a reviewer's enclave. An enclave that ran the slice or the join may not review it (rule
+ * H3).
+ */
 const reviewerReady = (draft: Draft, task: TaskRecord, command: Ready, ctx: RuleContext): Fault | undefined => {
   const { statement } = command;
   const { subject, signKey, sealKey, attestation } = statement;
@@ -130,14 +136,14 @@ const reviewerReady = (draft: Draft, task: TaskRecord, command: Ready, ctx: Rule
   if (!review || (!part && !review.host)) return fault('TooLate', `no review of ${subject} runs`);
   const current = review.enclave && { ...statement, ...review.enclave };
   const former = review.formerEnclaves ?? [];
-  const ran = part ?? { formerEnclaves: task.formerAggregatorEnclaves, enclave: task.aggregatorEnclave };
-  const used = [...withRetiredEnclave(ran.formerEnclaves ?? [], ran.enclave), ...former];
+  const original = part ?? { formerEnclaves: task.formerAggregatorEnclaves, enclave: task.aggregatorEnclave };
+  const usedSealKeys = [...withRetiredEnclave(original.formerEnclaves ?? [], original.enclave), ...former];
   // The enterprise may have moved to a newer release, which only the policy in force lists.
   const faultUnder = (policyVersion: number) =>
     proofFault({ ...task, policyVersion }, command, ctx, { from: ctx.time, until: ctx.time });
   const policyVersion = [task.policyVersion, draft.must('meta').policyVersion].find((version) => !faultUnder(version));
-  const found = replacementFault(current, used, former.length, statement);
-  if (found || policyVersion === undefined) return found ?? faultUnder(task.policyVersion);
+  const refusal = replacementFault(current, usedSealKeys, former.length, statement);
+  if (refusal || policyVersion === undefined) return refusal ?? faultUnder(task.policyVersion);
   // A restarted reviewer of a join's slice has no rows, and must replay the slice again.
   const { finding: _, ...unconfirmed } = review;
   saveReview(draft, task, {

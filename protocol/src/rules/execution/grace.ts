@@ -34,6 +34,7 @@ export const withGrace = <T extends TaskRecord>(task: T, stage: keyof typeof sta
   const policy = policyOf(ctx, task.policyVersion);
   const began = task.history.at(-1)!.time;
   // A Vault is not slow if the others took long too, or if it is larger than they are.
+  // The grace doubles for each size band of difference, at most 20 times.
   const graceMs =
     Math.max(graceMsOf(policy), ctx.time - began) * (1 << Math.min(20, Math.max(0, largestAwaited - largestDone)));
   const windowEnd = Math.max(task.deadline, deadlineOf(stage, task.finalDeadline, policy, began));

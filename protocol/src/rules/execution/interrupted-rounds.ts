@@ -30,8 +30,9 @@ export const awaitedVaults = ({ state, spec, training }: TaskRecord): readonly s
 };
 
 /**
- * A repeat begins at the Vaults that missed the round. If their pods still don't start, the other
- * Vaults spend nothing. Each agent applies this for its own Vaults.
+ * Whether the Vault should start its slice now. A repeat begins at the Vaults that missed the
+ * round. If their pods still don't start, the other Vaults spend nothing. Each agent applies this
+ * for its own Vaults.
  */
 export const isSliceDue = ({ missedBy, parts, spec }: TaskRecord, vault: string): boolean => {
   if (!missedBy || missedBy.includes(vault)) return true;
@@ -41,11 +42,14 @@ export const isSliceDue = ({ missedBy, parts, spec }: TaskRecord, vault: string)
   return able.length >= spec.coordination.quorum;
 };
 
-/** Masters that work handle a deadline within seconds. */
+/** Whether the final deadline passed long ago. Working masters handle a deadline within seconds. */
 export const wereMastersHalted = ({ finalDeadline, policyVersion }: TaskRecord, ctx: RuleContext): boolean =>
   ctx.time >= finalDeadline + policyOf(ctx, policyVersion).windows.answerMs;
 
-/** A refusal is no outage, and neither is a deadline that was too short for the work. */
+/**
+ * Whether the round failed by an outage. A refusal is no outage, and neither is a deadline that was
+ * too short for the work.
+ */
 const isOutage = (round: TaskRecord, { code }: Rejection, ctx: RuleContext): boolean => {
   if (code === 'QuorumUnreachable')
     return round.parts.filter(({ refusal }) => !refusal).length >= round.spec.coordination.quorum;
@@ -55,6 +59,7 @@ const isOutage = (round: TaskRecord, { code }: Rejection, ctx: RuleContext): boo
   return isStuck || wereMastersHalted(round, ctx);
 };
 
+/** The Vaults that the failed round waited for in vain. */
 const silentVaults = (round: TaskRecord): string[] => {
   const willing = round.parts.filter(({ refusal }) => !refusal);
   if (round.envelope === undefined) return willing.filter(({ state }) => state === 'absent').map(({ vault }) => vault);
@@ -63,7 +68,10 @@ const silentVaults = (round: TaskRecord): string[] => {
   return missedBy && !hasStarted(round) ? undelivered.filter((vault) => missedBy.includes(vault)) : undelivered;
 };
 
-/** Only a pilot waits beyond its deadline, because an escrow could be withdrawn meanwhile (K2). */
+/**
+ * Extends a pilot's deadline, so that it can wait out an outage. Only a pilot waits beyond its
+ * deadline, because an escrow could be withdrawn meanwhile (K2).
+ */
 export const withTimeToWait = (parent: ParentTask, ctx: RuleContext): ParentTask => {
   if (!has(ctx.state, 'repeatedRounds') || !isPilot(parent)) return parent;
   const began = parent.history.findLast(({ state }) => state === 'dispatched')!.time;
@@ -122,7 +130,10 @@ export const waitToRepeat = (
   return true;
 };
 
-/** Runs whenever a Vault loses its mark: it is back, has a new offer, or is removed. */
+/**
+ * Tells the waiting trainings that a Vault is no longer absent: it is back, has a new offer, or is
+ * removed.
+ */
 export const stopWaitingFor = (draft: Draft, vault: string): void => {
   const waiting = draft.get('index', waitingIndex(vault));
   if (!waiting) return;

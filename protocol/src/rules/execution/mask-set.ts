@@ -34,8 +34,9 @@ export const canSpare = ({ maskSet, survivors = [], spec }: TaskRecord, count: n
   (maskSet?.stage ?? 'open') === 'open' && survivors.length - count >= spec.coordination.quorum;
 
 /**
- * A majority of an open set can remove its self masks, and a later set would then differ by a Vault
- * that added only a share of its noise. So a set is not open if colluders may be that many (B9).
+ * Whether too few Vaults can collude to unmask an open set. A majority of an open set can remove
+ * its self masks, and a later set would then differ by a Vault that added only a share of its
+ * noise. So a set is not open if colluders may be that many (B9).
  */
 const staysMasked = ({ plan, spec, survivors = [] }: TaskRecord): boolean =>
   !plan?.sharedNoise || spec.coordination.quorum - plan.sharedNoise.honest < majorityOf(survivors.length);

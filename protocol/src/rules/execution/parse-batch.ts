@@ -34,22 +34,25 @@ const CLAIM_DAYS = 2;
  */
 const REMEMBERED_DAYS = REWARDED_DAYS + 1 + 2 * CLAIM_DAYS;
 
-/** Two enterprises never share a mark, so no verdict tells one of them what the other holds. */
+/**
+ * Derives an enterprise's own version of a receipt's mark, by which duplicates are found. Two
+ * enterprises never share a mark, so no verdict tells one of them what the other holds.
+ */
 const markWithin = (enterprise: string, mark: string): string =>
   digest('enterprise-mark', utf8(enterprise), utf8(mark)).slice(0, mark.length);
 
 /**
- * Marks are stored in 65,536 lists by prefix. A list drops its expired marks when it gets a new
- * one.
+ * Remembers a mark, and returns whether it is new. Marks are stored in 65,536 lists by prefix, each
+ * as its suffix followed by its day. A list drops its expired marks when it gets a new one.
  */
 const isFirstSight = (draft: Draft, mark: string, today: number): boolean => {
   const name = `marks/${mark.slice(0, 4)}`;
-  const rest = mark.slice(4);
+  const suffix = mark.slice(4);
   const known = (draft.get('index', name) ?? []).filter(
-    (entry) => today - Number(entry.slice(rest.length)) <= REMEMBERED_DAYS,
+    (entry) => today - Number(entry.slice(suffix.length)) <= REMEMBERED_DAYS,
   );
-  if (known.some((entry) => entry.startsWith(rest))) return false;
-  draft.put('index', name, [...known, `${rest}${today}`]);
+  if (known.some((entry) => entry.startsWith(suffix))) return false;
+  draft.put('index', name, [...known, `${suffix}${today}`]);
   return true;
 };
 
@@ -88,7 +91,8 @@ const evidenceFault = ({ vault, enclave, tasks }: Batch['statement'], ctx: RuleC
   );
   if (bad) return fault(bad.code, bad.problem);
   const forged = tasks.find(
-    ({ signature, ...said }) => !verifyStatement(enclave.signKey, 'parse.evidence', ctx.genesisDigest, said, signature),
+    ({ signature, ...evidence }) =>
+      !verifyStatement(enclave.signKey, 'parse.evidence', ctx.genesisDigest, evidence, signature),
   );
   return (
     forged && fault('EvidenceInvalid', `the evidence of task ${forged.task} is not signed by the reader's enclave`)
@@ -97,8 +101,8 @@ const evidenceFault = ({ vault, enclave, tasks }: Batch['statement'], ctx: RuleC
 
 export const takeParseBatch: Rule<'parse.batch'> = (draft, command, ctx) => {
   if (!has(draft, 'allTaskClasses')) return featureInactiveFault('parse.batch', 'allTaskClasses');
-  const stranger = senderFault(draft, command, ctx);
-  if (stranger) return stranger;
+  const senderRefusal = senderFault(draft, command, ctx);
+  if (senderRefusal) return senderRefusal;
   const { vault, number, tasks } = command.statement;
   const before = draft.get('parse', vault);
   const { epoch } = draft.must('meta');
@@ -126,11 +130,11 @@ export const takeParseBatch: Rule<'parse.batch'> = (draft, command, ctx) => {
       return { verdict: 'Scored', score };
     return { verdict: 'Duplicate', score: isPerEnterprise ? score : 0 };
   };
-  const last = tasks.map(({ task, claim }) => ({ task, ...judge(claim) }));
-  draft.put('parse', vault, { batches: number, epoch, tasksInEpoch, height: ctx.height, last });
-  const points = last.reduce((sum, { verdict, score }) => sum + (verdict === 'Scored' ? BigInt(score) : 0n), 0n);
+  const verdicts = tasks.map(({ task, claim }) => ({ task, ...judge(claim) }));
+  draft.put('parse', vault, { batches: number, epoch, tasksInEpoch, height: ctx.height, last: verdicts });
+  const points = verdicts.reduce((sum, { verdict, score }) => sum + (verdict === 'Scored' ? BigInt(score) : 0n), 0n);
   // A batch of only duplicates gets one point, so that the Vault has a pot and its subjects see the
   // usual steps.
-  if (last.some(({ score }) => score > 0)) addPoints(draft, vault, points > 0n ? points : 1n, quality);
+  if (verdicts.some(({ score }) => score > 0)) addPoints(draft, vault, points > 0n ? points : 1n, quality);
   return undefined;
 };

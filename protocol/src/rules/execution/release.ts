@@ -65,7 +65,10 @@ const releasedPart = (part: ReservedPart, { receipt, signature }: ReleaseCommand
   return { ...part, state: 'released', release: { evidence, outputCommitment, microRho, journal, signature, height } };
 };
 
-/** The evidence of a wide task would not fit into one command, so each release brings its own. */
+/**
+ * Checks the evidence in a release. Only a wide task has it there, because all of its evidence
+ * would not fit into one command.
+ */
 const evidenceFault = (task: TaskRecord, part: ReleasedPart, { evidence }: ReleaseCommand, ctx: RuleContext) =>
   task.wide
     ? sliceFault(task, part, evidence, ctx)
@@ -97,11 +100,11 @@ export const releaseSlice: Rule<'slice.release'> = (draft, command, ctx) => {
   if (!isIn(task, 'dispatched') || task.survivors || task.cancelRequested) return stageFault(task);
   if (!isUnreleased(part)) return fault('TooLate', `the part of ${part.vault} is ${part.state}`);
   const next = releasedPart(part, command, ctx.height);
-  const found =
+  const refusal =
     releaseStatementFault(task, part, receipt) ??
     journalFault(draft, receipt.vault, receipt.journal) ??
     evidenceFault(task, next, command, ctx);
-  if (found) return found;
+  if (refusal) return refusal;
   recordJournalHead(draft, receipt.vault, receipt.journal);
   settleOdometers(draft, useOf(task, part.vault), {
     actor: task.spec.submitter,

@@ -43,7 +43,10 @@ const findingFault = (task: DispatchedTask, set: MaskSet, finding: Finding, ctx:
     : fault('AlreadyDecided', `the report changes nothing of set ${set.number} of task ${task.uid}`);
 };
 
-/** The part keeps its release statement, because its budget stays spent. */
+/**
+ * Goes on without the named Vaults, or ends the task if it can't spare them. Their parts keep their
+ * release statements, because their budget stays spent.
+ */
 const drop = (draft: Draft, task: DispatchedTask, { code, vaults }: Drop, ctx: RuleContext): void => {
   const refusal = {
     code,
@@ -66,8 +69,8 @@ export const reportOnSet: Rule<'set.report'> = (draft, { statement, signature },
   if (!enclave || !verifyStatement(enclave.signKey, 'set.report', ctx.genesisDigest, statement, signature))
     return fault('NotTheAggregator', `the report is not signed by the enclave that aggregates task ${task.uid}`);
   const { finding } = statement;
-  const found = findingFault(task, set, finding, ctx);
-  if (found) return found;
+  const invalid = findingFault(task, set, finding, ctx);
+  if (invalid) return invalid;
   if (finding.kind === 'complete') saveTask(draft, { ...task, maskSet: { ...set, stage: 'closed' } });
   else if (finding.kind === 'uneven')
     saveTask(draft, withNewSet({ ...task, maskSet: { ...set, itemized: true } }, ctx));

@@ -12,7 +12,11 @@ import { has } from '../common/versions.ts';
 
 /** In a dispatched task, a part stays `reserved` until its slice has an enclave. */
 export const partsWithoutPod = ({ parts }: DispatchedTask): readonly VaultPart[] => parts.filter(isReserved);
-/** The states suffice for a reader that has the other parts of a wide task only in outline. */
+
+/**
+ * Whether any slice has had an enclave. It reads the states too, because a reader of a wide task
+ * may have the other parts only in outline.
+ */
 export const hasStarted = ({ parts }: Pick<DispatchedTask, 'parts'>): boolean =>
   parts.some(({ enclave, state }) => enclave !== undefined || state === 'ready' || state === 'released');
 

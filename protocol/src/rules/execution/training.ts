@@ -160,7 +160,10 @@ const afterRound = (state: ReadableState, round: TaskRecord): ParentTask | undef
   });
 };
 
-/** Each Vault keeps the reason for which it first dropped out of the training. */
+/**
+ * Adds the Vaults that this round lacks to the parent's `leftOut`. Each Vault keeps the reason for
+ * which it first dropped out of the training.
+ */
 const withLostVaults = (parent: ParentTask, round: TaskRecord): ParentTask => {
   if (!parent.leftOut) return parent;
   const known = new Set(parent.leftOut.map(({ vault }) => vault));
@@ -184,9 +187,9 @@ export const roundVerified = (
   next: SealedModel | undefined,
   ctx: RuleContext,
 ): void => {
-  const told = afterRound(draft, round);
-  if (!told) return undefined;
-  const parent = withUnsupplied(withLostVaults(told, round), round);
+  const updated = afterRound(draft, round);
+  if (!updated) return undefined;
+  const parent = withUnsupplied(withLostVaults(updated, round), round);
   if (parent.training.rounds.length === parent.training.quotes.length) return stop(draft, parent, 'Rounds', ctx);
   if (!next) return stop(draft, parent, 'Metric', ctx);
   draft.put('model', parent.uid, next);
@@ -248,7 +251,9 @@ export const roundInvalid = (
   return runningRound(parent);
 };
 
-/** Runs when the round's batch has landed on the chain. */
+/**
+ * Counts a round whose batch has landed on the chain. The last one completes a stopped training.
+ */
 export const roundSettled = (draft: Draft, round: TaskRecord, ctx: RuleContext): void => {
   const parent = parentOf(draft, round);
   if (parent) saveOrComplete(draft, withTraining(parent, { unsettled: parent.training.unsettled - 1 }), ctx);

@@ -66,8 +66,8 @@ const answeredPart = (draft: Draft, task: ResolvedTask, part: VaultPart, answer:
 };
 
 /**
- * The rejection quotes the Vaults' own reasons (rule T6). It also names the Vaults whose state is
- * one of `silent`.
+ * Builds the rejection of a task that lacks its quorum. It quotes the Vaults' own reasons (rule
+ * T6), and names the Vaults whose state is one of `silent`.
  */
 export const quorumRejection = (
   task: TaskRecord,
@@ -115,12 +115,13 @@ export const applyVaultAnswer: Rule<'vault.answer'> = (draft, command, ctx) => {
   if (!part || !wasResolved(task)) return fault('NotAsked', `task ${uid} does not ask ${vault}`);
   const journal = answer.kind === 'reserved' ? answer.journal : undefined;
   const unsigned = signatureFault(part, command, ctx);
+  // A late answer of an absent Vault only marks it as present. Its task has gone on without it.
   const isBack = unsigned === undefined && isReturning(draft, task, part, ctx);
-  const found =
+  const refusal =
     unsigned ??
     (isBack ? undefined : answerFault(task, part, answer)) ??
     (journal && journalFault(draft, vault, journal));
-  if (found) return found;
+  if (refusal) return refusal;
   if (journal) recordJournalHead(draft, vault, journal);
   recordVaultPresent(draft, vault, ctx);
   if (isBack) return undefined;

@@ -103,6 +103,7 @@ const needsJoins = (change: CatalogueChange): boolean =>
   change.kind === 'withdrawJoin' ||
   ((change.kind === 'addCanonical' || change.kind === 'promote') && change.attribute.type === 'identifier');
 
+/** Checks the changes, and stages the resulting catalogue for the end of the epoch. */
 export const stageCatalogue = (
   draft: Draft,
   { number, base, changes }: Change['statement'],
@@ -134,8 +135,8 @@ export const stageCatalogue = (
   if (base !== present)
     return fault('Conflicts', `the change is of version ${base}; the next one builds on ${present}`);
   for (const change of changes) {
-    const found = change.kind === 'promote' ? promotionFault(draft, change, ctx) : undefined;
-    if (found) return found;
+    const unagreed = change.kind === 'promote' ? promotionFault(draft, change, ctx) : undefined;
+    if (unagreed) return unagreed;
   }
   const result = applyCatalogueChanges(catalogueOf(draft, present), changes);
   if (!result.ok) return fault('ChangeInvalid', result.problem);

@@ -23,7 +23,7 @@ import { has } from '../common/versions.ts';
 import { AGGREGATORS } from '../common/members.ts';
 import { isPilot, pilotPolicyProblem } from '../../governance/pilot.ts';
 
-/** Lists the policy's problems in one area. */
+/** Lists the policy's problems in one area. A test that passes gives `false`. */
 type Check = (policy: Policy, group: GroupState) => readonly (string | false)[];
 
 const stakes: Check = (policy, { state, genesis }) => {
@@ -50,16 +50,16 @@ const amounts: Check = (policy, { state, genesis }) => {
 };
 
 const times: Check = ({ windows, epoch, settlement }, { genesis }) => {
-  const least = MIN_CLOCK_BOUNDS_PER_WINDOW * windows.clockBoundMs;
-  const tooShort = `must be at least ${MIN_CLOCK_BOUNDS_PER_WINDOW} times the clock bound, which makes ${formatPolicyDuration(least)}`;
+  const shortestMs = MIN_CLOCK_BOUNDS_PER_WINDOW * windows.clockBoundMs;
+  const tooShort = `must be at least ${MIN_CLOCK_BOUNDS_PER_WINDOW} times the clock bound, which makes ${formatPolicyDuration(shortestMs)}`;
   const firstBound = genesis.policy.windows.clockBoundMs;
   const escrowDelay = genesis.chain ? Number(genesis.chain.escrowDelaySeconds) * 1000 : Infinity;
   return [
     windows.clockBoundMs < firstBound &&
       `windows.clockBound can't go below the ${formatPolicyDuration(firstBound)} of the genesis: masters that miss it could never vote it up again`,
-    epoch.lengthMs < least && `epoch.length of ${formatPolicyDuration(epoch.lengthMs)} ${tooShort}`,
-    (epoch.retentionMs ?? least) < least && `epoch.retention ${tooShort}`,
-    settlement.maxEscrowAgeMs < least &&
+    epoch.lengthMs < shortestMs && `epoch.length of ${formatPolicyDuration(epoch.lengthMs)} ${tooShort}`,
+    (epoch.retentionMs ?? shortestMs) < shortestMs && `epoch.retention ${tooShort}`,
+    settlement.maxEscrowAgeMs < shortestMs &&
       `settlement.maxEscrowAge of ${formatPolicyDuration(settlement.maxEscrowAgeMs)} ${tooShort}`,
     windows.maxTaskMs < 10_000 && 'windows.maxTask must be at least 10s, the shortest deadline that a task can name',
     windows.maxTaskMs + windows.challengeMs >= escrowDelay &&

@@ -22,10 +22,10 @@ import type { ReadableState } from '../common/draft.ts';
 import { has, stageVersion } from '../common/versions.ts';
 
 const catalogueLine = (change: Exclude<CatalogueChange, { kind: 'setTable' }>, { privacy }: Policy): string => {
-  const isPlaces = privacy.vaultsPerPerson !== undefined;
+  const boundCountsSlots = privacy.vaultsPerPerson !== undefined;
   switch (change.kind) {
     case 'addDomain':
-      return `adds the domain ${change.domain.name}, in which ${change.domain.overlapBound} Vaults may ${isPlaces ? 'serve' : 'hold one person'}`;
+      return `adds the domain ${change.domain.name}, in which ${change.domain.overlapBound} Vaults may ${boundCountsSlots ? 'serve' : 'hold one person'}`;
     case 'addCanonical':
       return `adds the canonical attribute ${change.attribute.name} (${change.attribute.type}) to ${change.attribute.domain}`;
     case 'addQuery':
@@ -41,7 +41,7 @@ const catalogueLine = (change: Exclude<CatalogueChange, { kind: 'setTable' }>, {
     case 'withdrawJoin':
       return `no longer lets joins match people of ${change.domains.join(' and ')} by ${change.name}: ${change.why}`;
     case 'raiseBound':
-      return `lets ${change.overlapBound} Vaults ${isPlaces ? 'serve' : 'hold one person of'} ${change.domain}`;
+      return `lets ${change.overlapBound} Vaults ${boundCountsSlots ? 'serve' : 'hold one person of'} ${change.domain}`;
     case 'move':
       return `makes the ${change.layer} attribute ${change.name} ${change.to}${change.successor ? `, with the successor ${change.successor}` : ''}`;
   }
@@ -60,7 +60,10 @@ const catalogueLines = (state: ReadableState, changes: readonly CatalogueChange[
   ];
 };
 
-/** Two proposals of one epoch could connect tables that neither of them shows together. */
+/**
+ * Marks a change that connects tables, so that an epoch accepts only one. Two proposals could
+ * connect tables that neither of them shows together.
+ */
 const connecting = ({ joins, links }: { readonly joins?: unknown; readonly links?: unknown }): string[] =>
   (joins ?? links) ? ['which tables go together'] : [];
 
@@ -69,6 +72,8 @@ const protocolKind: ProposalKindRules<Pick<ChangeOf<'protocol'>, 'version'>> = {
   enact: (draft, { version }) => stageVersion(draft, version)?.message,
   difference: (state, { version }) => [`protocol version: ${state.must('meta').protocolVersion} -> ${version}`],
 };
+
+/** The protocol version that a change of the policy also activates, as a list of one or none. */
 const versionsOf = ({ protocol }: ChangeOf<'policy'>): { version: number }[] =>
   protocol === undefined ? [] : [{ version: protocol }];
 
@@ -78,7 +83,11 @@ const closingKind = {
   enact: () => undefined,
   difference: (state: ReadableState) => [`epoch ${state.must('meta').epoch} closes at once`],
 };
-/** Release 4 can't read `closeEpoch` in a change, so no block of version 4 may hold it (X4). */
+
+/**
+ * Lets a kind of proposal also close the epoch. Release 4 can't read `closeEpoch` in a change, so
+ * no block of version 4 may hold it (X4).
+ */
 const withClosing = <C extends { readonly closeEpoch?: true }>(kind: ProposalKindRules<C>): ProposalKindRules<C> => ({
   about: (change) => [...kind.about(change), ...(change.closeEpoch ? closingKind.about() : [])],
   enact: (draft, change, ctx, record) =>

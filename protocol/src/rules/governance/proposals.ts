@@ -30,19 +30,20 @@ const pendingStates = ['open', 'accepted'] as const;
 type Pending = (typeof pendingStates)[number];
 export const isPending = ({ state }: ProposalRecord): boolean => state === 'open' || state === 'accepted';
 /** Lists the proposals in a state, in the order in which they entered it. */
-export const proposalNames = (state: ReadableState, of: Pending): readonly string[] =>
-  state.get('index', `proposals/${of}`) ?? [];
-export const proposalsIn = (state: ReadableState, of: Pending): readonly ProposalRecord[] =>
-  proposalNames(state, of).map((name) => state.must('proposal', name));
+export const proposalNames = (state: ReadableState, stage: Pending): readonly string[] =>
+  state.get('index', `proposals/${stage}`) ?? [];
+export const proposalsIn = (state: ReadableState, stage: Pending): readonly ProposalRecord[] =>
+  proposalNames(state, stage).map((name) => state.must('proposal', name));
 
+/** Stores the record, and keeps the indexes of open and accepted proposals in step with it. */
 const save = (draft: Draft, record: ProposalRecord): void => {
   const { name } = record.proposal;
   draft.put('proposal', name, record);
-  for (const of of pendingStates) {
-    const names = proposalNames(draft, of);
+  for (const stage of pendingStates) {
+    const names = proposalNames(draft, stage);
     const others = names.filter((other) => other !== name);
-    if (names.includes(name) !== (record.state === of))
-      draft.put('index', `proposals/${of}`, record.state === of ? [...others, name] : others);
+    if (names.includes(name) !== (record.state === stage))
+      draft.put('index', `proposals/${stage}`, record.state === stage ? [...others, name] : others);
   }
 };
 const newRecord = (proposal: Proposal, { time }: Context): ProposalRecord => ({
@@ -56,7 +57,7 @@ const newRecord = (proposal: Proposal, { time }: Context): ProposalRecord => ({
 /** The difference that the proposal makes, or why it can't be made. */
 type Outcome = readonly string[] | string;
 
-/** Writes nothing unless it succeeds. */
+/** Enacts a proposal. It tries on a copy first, so it writes nothing unless it succeeds. */
 const enact = (draft: Draft, record: ProposalRecord, ctx: Context): Outcome => {
   const { change } = record.proposal;
   const kind = kindOf(change);
@@ -77,11 +78,11 @@ export const simulateProposal = (state: State, proposal: Proposal, ctx: Context)
   for (const earlier of proposalsIn(state, 'accepted')) {
     const { name, change } = earlier.proposal;
     if (name === proposal.name) break;
-    const both = kindOf(change)
+    const sharedTopic = kindOf(change)
       .about(change)
-      .find((thing) => about.includes(thing));
-    if (both !== undefined)
-      return `proposal ${name} is accepted and decides ${both} already; wait for the next epoch, or vote no on it`;
+      .find((topic) => about.includes(topic));
+    if (sharedTopic !== undefined)
+      return `proposal ${name} is accepted and decides ${sharedTopic} already; wait for the next epoch, or vote no on it`;
     enact(copy, earlier, ctx);
   }
   return buildsProblem(state) ?? enact(copy, newRecord(proposal, ctx), ctx);
@@ -133,15 +134,15 @@ const tallied = (record: ProposalRecord, ctx: Context): ProposalRecord => {
  */
 export const castVote: Rule<'proposal.vote'> = (draft, { statement, signature }, ctx) => {
   const { proposal, key, approve, expiry } = statement;
-  const stranger = voterProblem(ctx, key);
-  if (stranger) return fault('SignatureInvalid', stranger);
+  const keyProblem = voterProblem(ctx, key);
+  if (keyProblem) return fault('SignatureInvalid', keyProblem);
   const master = ctx.genesis.masters.findIndex(({ publicKey }) => publicKey === key);
   if (!verifyStatement(key, 'proposal.vote', ctx.genesisDigest, statement, signature))
     return fault('SignatureInvalid', `master ${master} did not sign this vote on this proposal`);
   const known = draft.get('proposal', proposal.name);
-  const unopened =
+  const openFault =
     known && isCanonicallyEqual(known.proposal, proposal) ? undefined : open(draft, proposal, master, ctx);
-  if (unopened) return unopened;
+  if (openFault) return openFault;
   const record = draft.must('proposal', proposal.name);
   const before = record.votes.find((cast) => cast.key === key);
   if (before?.approve === approve) return fault('AlreadyDecided', `master ${master} has voted so`);
@@ -159,8 +160,8 @@ export const castVote: Rule<'proposal.vote'> = (draft, { statement, signature },
 };
 
 /**
- * Runs just before an epoch closes. Votes are recounted, because a recovery may have retired their
- * keys.
+ * Enacts the accepted proposals just before an epoch closes, and lets old open ones lapse. Votes
+ * are recounted, because a recovery may have retired their keys.
  */
 export const enactProposals = (draft: Draft, ctx: RuleContext): void => {
   const epoch = draft.must('meta').epoch + 1;

@@ -39,12 +39,16 @@ export const reviewsEndingWith = (
 };
 
 /**
- * The masters can't tell a joiner that stalls from a side that sends no rows. So they blame only
- * the doubted host, and only if it started no enclave.
+ * Whether anybody is to blame for a replay of a join that has no finding. The masters can't tell a
+ * joiner that stalls from a side that sends no rows. So they blame only the doubted host, and only
+ * if it started no enclave.
  */
 export const isJoinReviewMissed = ({ enterprise, host, enclave }: Review): boolean => host === enterprise && !enclave;
 
-/** A stake is at risk only if the same program gives another result (rule H3). */
+/**
+ * Turns the reviewer's report on a join into the finding that counts. A stake is at risk only if
+ * the same program gives another result (rule H3).
+ */
 export const joinFinding = ({ joinerProgram }: TaskRecord, review: Review, finding: ReviewFinding): ReviewFinding => {
   if (finding === 'ReplayMatches') return finding;
   if (finding !== 'ReplayDiffers') return 'ReviewLapsed';

@@ -44,6 +44,7 @@ export const offerRefusal = (
   );
 };
 
+/** The namespaces of the active aggregators that are not on the submitter's side. */
 const hostsOf = (state: ReadableState, task: Asking, policy: Policy): string[] =>
   state
     .must('index', AGGREGATORS)

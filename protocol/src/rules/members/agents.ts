@@ -25,15 +25,16 @@ export const appointAgent: Rule<'agent.appoint'> = (draft, { statement, signatur
   if (!verifyStatement(actor.publicKey, 'agent.appoint', ctx.genesisDigest, statement, signature))
     return fault('SignatureInvalid', `this appointment is not signed by the key of enterprise ${actor.name}`);
   const last = draft.get('agent', enterprise);
-  const before = revokedTlsKeys(draft, enterprise);
-  const all = [...new Set([...before, ...(revoked ?? [])])];
-  if (last?.key === key && last.number === number && all.length === before.length)
+  const revokedBefore = revokedTlsKeys(draft, enterprise);
+  const revokedAfter = [...new Set([...revokedBefore, ...(revoked ?? [])])];
+  if (last?.key === key && last.number === number && revokedAfter.length === revokedBefore.length)
     return fault('AlreadyDecided', `appointment ${number} of ${actor.name} is decided`);
   const next = (last?.number ?? 0) + 1;
   if (number !== next) return fault('Conflicts', `appointment ${next} of ${actor.name} is next, not ${number}`);
-  if (all.length > MAX_REVOKED) return fault('Conflicts', `an enterprise can revoke ${MAX_REVOKED} certificates`);
+  if (revokedAfter.length > MAX_REVOKED)
+    return fault('Conflicts', `an enterprise can revoke ${MAX_REVOKED} certificates`);
   draft.put('agent', enterprise, { key, number });
-  if (revoked) draft.put('index', revokedIndex(enterprise), all);
+  if (revoked) draft.put('index', revokedIndex(enterprise), revokedAfter);
   return undefined;
 };
 

@@ -14,7 +14,10 @@ const MAX_REMOVED_USERS = 64;
 
 type Actor = Records['actor'];
 
-/** A removed user may have kept the key. The API server checks that `presenter` is true. */
+/**
+ * Refuses an amendment that a removed user presents, since that user may have kept the key. The API
+ * server checks that `presenter` names the real user.
+ */
 const presenterProblem = (
   { name, kubernetesUsers, removedUsers }: Actor,
   presenter: string | undefined,
@@ -27,6 +30,7 @@ const presenterProblem = (
     : undefined;
 };
 
+/** Adds the users that are not `kept` to the actor's list of removed users. */
 const withRemovals = (actor: Actor, kept: readonly string[]): Actor => {
   const removed = [...(actor.removedUsers ?? []), ...actor.kubernetesUsers].filter((user) => !kept.includes(user));
   const { removedUsers: _, ...rest } = actor;

@@ -31,7 +31,7 @@ const KEPT_FOR_ENTERPRISES = 500;
 /** The index holds the actor that first had the name. It is never released. */
 export const nameIndex = (name: string): string => `named/${name}`;
 
-/** An actor's statements are numbered without a gap. */
+/** Refuses a statement that is decided or out of order. An actor numbers them without a gap. */
 export const numberFault = (known: Actor | undefined, number: number, signature: string): Fault | undefined => {
   if (known?.signed?.signature === signature) return fault('AlreadyDecided', `${known.name} is ${known.state}`);
   const next = (known?.signed?.number ?? 0) + 1;
@@ -39,10 +39,10 @@ export const numberFault = (known: Actor | undefined, number: number, signature:
 };
 
 const recordOf = ({ statement, signature }: Register, known: Actor | undefined): Actor => {
-  const { number, enterprise, ...said } = statement;
+  const { number, enterprise, ...declared } = statement;
   const actor = {
-    ...said,
-    address: addressOf(said.publicKey),
+    ...declared,
+    address: addressOf(declared.publicKey),
     allocation: known?.allocation ?? 0n,
     signed: { number, signature },
     ...(known?.removedUsers && { removedUsers: known.removedUsers }),
@@ -51,7 +51,7 @@ const recordOf = ({ statement, signature }: Register, known: Actor | undefined):
   if (!enterprise) return { ...actor, state: 'active' };
   const { agentKey: _, ...terms } = enterprise;
   const formerNames = known
-    ? [...(known.formerNames ?? []), known.name].filter((name) => name !== said.name).slice(-8)
+    ? [...(known.formerNames ?? []), known.name].filter((name) => name !== declared.name).slice(-8)
     : [];
   return { ...actor, state: 'applied', enterprise: terms, formerNames };
 };
@@ -82,8 +82,8 @@ export const endedKeyProblem = ({ name, successor }: Actor): string =>
     : `this key of ${name} was replaced by ${successor}`;
 
 /**
- * An applicant may change everything. A former member must keep its terms, which others have
- * pinned.
+ * Says why a known key may not register again. An applicant may change everything. A former member
+ * must keep its terms, which others have pinned.
  */
 const returnProblem = (state: ReadableState, known: Actor, next: Actor, group: Group): string | undefined => {
   if (known.state === 'suspended') return `this key is that of ${known.name}, which lost its membership for good`;
@@ -106,7 +106,10 @@ const nameProblem = (state: ReadableState, { name, address }: Actor, { genesis }
 const othersThan = (state: ReadableState, { address }: Actor, { genesis }: Group): readonly Actor[] =>
   enterprisesIn(state, genesis).filter((other) => other.address !== address);
 
-/** Only members own a namespace. Otherwise an application could block others. */
+/**
+ * Refuses a namespace that a current or former member has. Applicants own none, or an application
+ * could block others.
+ */
 const namespaceProblem = (state: ReadableState, actor: Actor, group: Group): string | undefined => {
   const namespace = actor.enterprise?.namespace;
   const holder = othersThan(state, actor, group).find(({ enterprise }) => enterprise!.namespace === namespace);
@@ -192,16 +195,19 @@ export const admitEnterprise = (
   return namespaceProblem(draft, actor, ctx);
 };
 
-/** A shared chip may mean the same enterprise under another key, or the same cloud provider. */
+/**
+ * Tells the voters which other enterprises have one of these chips. A shared chip may mean the same
+ * enterprise under another key, or the same cloud provider.
+ */
 export const sharedChipLines = (
   state: ReadableState,
   actor: Actor,
   chips: readonly string[],
   group: Group,
 ): string[] => {
-  const own = new Set(chips);
+  const ownChips = new Set(chips);
   return othersThan(state, actor, group)
-    .filter((other) => other.enterprise!.chips?.some((chip) => own.has(chip)))
+    .filter((other) => other.enterprise!.chips?.some((chip) => ownChips.has(chip)))
     .slice(0, 20)
     .map((other) => `it shares a chip or a cloud with ${other.name} (${other.state})`);
 };

@@ -20,7 +20,10 @@ import { has, featureInactiveFault } from '../common/versions.ts';
 
 const LEAVING = 'leaving';
 
-/** An applicant leaves at once. A suspended enterprise stays suspended, but frees its slots. */
+/**
+ * Starts a departure, or returns why it can't. An applicant leaves at once. A suspended enterprise
+ * stays suspended, but frees its slots.
+ */
 const beginToLeave = (draft: Draft, actor: Records['actor']): string | undefined => {
   if (actor.state === 'left') return `${actor.name} has left already`;
   if (actor.state === 'leaving') return `${actor.name} is leaving already`;
@@ -79,7 +82,7 @@ const busyActors = (state: ReadableState): ReadonlySet<string> =>
     }),
   );
 
-/** Runs at the end of an epoch. */
+/** At the end of an epoch, lets each leaving enterprise go that no task needs, with its Vaults. */
 export const finishDepartures = (draft: Draft, ctx: RuleContext): void => {
   const leaving = draft.get('index', LEAVING) ?? [];
   if (leaving.length === 0) return;

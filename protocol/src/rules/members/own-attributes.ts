@@ -40,18 +40,19 @@ const inEffect = (known: OwnAttributesRecord | undefined, epoch: number): readon
     return life.length === 0 ? [] : [{ ...record, life }];
   });
 
-const withNext = (
+/** Applies a declaration to an attribute's record. A text says why it is refused. */
+const withDeclaration = (
   known: OwnAttributeRecord | undefined,
-  said: OwnAttribute,
+  declared: OwnAttribute,
   epoch: number,
 ): OwnAttributeRecord | string => {
-  const { state, ...definition } = said;
+  const { state, ...definition } = declared;
   if (!known) return { definition, life: [{ state, epoch }] };
   if (!equalBytes(meaning(known.definition), meaning(definition)))
-    return `attribute ${said.name} keeps its meaning for good: give the new one another name`;
+    return `attribute ${declared.name} keeps its meaning for good: give the new one another name`;
   const before = lastState(known);
   if (stepOf(state) < stepOf(before))
-    return `attribute ${said.name} is ${before}, and no life goes back to ${state}: give it another name`;
+    return `attribute ${declared.name} is ${before}, and no life goes back to ${state}: give it another name`;
   return withState({ definition, life: known.life }, state, epoch);
 };
 /** Retires an attribute that the manifest omits. Its name stays taken. */
@@ -84,14 +85,14 @@ export const updateOwnAttributes = (
   offer: VaultOffer,
   epoch: number,
 ): OwnAttributesRecord | string | undefined => {
-  const said = offer.attributes ?? [];
-  if (!known && said.length === 0) return undefined;
+  const declared = offer.attributes ?? [];
+  if (!known && declared.length === 0) return undefined;
   const problem = declarationProblem(offer);
   if (problem !== undefined) return problem;
   const before = new Map(inEffect(known, epoch).map((record) => [record.definition.name, record]));
   const attributes: OwnAttributeRecord[] = [];
-  for (const attribute of said) {
-    const next = withNext(before.get(attribute.name), attribute, epoch);
+  for (const attribute of declared) {
+    const next = withDeclaration(before.get(attribute.name), attribute, epoch);
     if (typeof next === 'string') return next;
     attributes.push(next);
     before.delete(attribute.name);

@@ -101,8 +101,10 @@ const offerFault = (draft: Draft, offer: VaultOffer, ctx: RuleContext): Fault | 
   return firstFound(names, (name) => domainFault(draft, offer.vault, name, policy));
 };
 
-const indexed = (list: readonly string[], name: string): readonly string[] =>
+const withName = (list: readonly string[], name: string): readonly string[] =>
   list.includes(name) ? list : [...list, name].toSorted();
+
+/** Moves the Vault from the indexes of the domains `before` to those of the domains `now`. */
 const changeIndex = (draft: Draft, vault: string, before: readonly string[], now: readonly string[]): void => {
   for (const name of before.filter((n) => !now.includes(n)))
     draft.put(
@@ -113,8 +115,8 @@ const changeIndex = (draft: Draft, vault: string, before: readonly string[], now
   for (const name of now) {
     // Vaults that have freed their slot are dropped, so the list never outgrows the bound.
     const joined = slotsIn(draft, name).map((place) => place.vault);
-    draft.put('index', joinedIndex(name), indexed(joined, vault));
-    draft.put('index', offeringIndex(name), indexed(draft.get('index', offeringIndex(name)) ?? [], vault));
+    draft.put('index', joinedIndex(name), withName(joined, vault));
+    draft.put('index', offeringIndex(name), withName(draft.get('index', offeringIndex(name)) ?? [], vault));
   }
 };
 /** Removes the Vault from its domains' indexes, so that no new task selects it. */
@@ -127,15 +129,15 @@ const domainNames = (offer: VaultOffer | undefined): readonly string[] =>
 export const registerVault: Rule<'vault.register'> = (draft, command, ctx) => {
   const { offer } = command;
   const known = draft.get('vault', offer.vault);
-  const found =
+  const refusal =
     enterpriseFault(draft, command, ctx) ??
     (known && revisionFault(known, offer)) ??
     offerFault(draft, offer, ctx) ??
     journalFault(draft, offer.vault, offer.journal);
-  if (found) return found;
-  const own = updateOwnAttributes(draft.get('own', offer.vault), offer, draft.must('meta').epoch + 1);
-  if (typeof own === 'string') return fault('OfferInvalid', own);
-  if (own) draft.put('own', offer.vault, own);
+  if (refusal) return refusal;
+  const ownAttributes = updateOwnAttributes(draft.get('own', offer.vault), offer, draft.must('meta').epoch + 1);
+  if (typeof ownAttributes === 'string') return fault('OfferInvalid', ownAttributes);
+  if (ownAttributes) draft.put('own', offer.vault, ownAttributes);
   changeIndex(draft, offer.vault, known?.removedAt === undefined ? domainNames(known) : [], domainNames(offer));
   draft.put('vault', offer.vault, { ...offer, registeredAt: ctx.height });
   stopWaitingFor(draft, offer.vault);

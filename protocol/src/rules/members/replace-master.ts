@@ -31,6 +31,7 @@ const isUsed = (genesis: Genesis, key: string): boolean => {
 export const replaceMaster: Rule<'master.replace'> = (draft, command, ctx) =>
   approvalFault('master.replace', command, ctx) ?? stageSeat(draft, command.statement, ctx);
 
+/** Checks a new master's seat, and stages it for the end of the epoch. */
 export const stageSeat = (
   draft: Draft,
   { terms, signature }: Replace['statement'],
@@ -73,7 +74,8 @@ export const withdrawReplacement: Rule<'replacement.withdraw'> = (draft, command
 };
 
 /**
- * Runs at the end of an epoch. A replacement is void if a recovery has used its generation number.
+ * Appoints the staged committee at the end of an epoch. A replacement is void if a recovery has
+ * used its generation number.
  */
 export const handOver = (draft: Draft, ctx: RuleContext): void => {
   const seat = draft.get('replacement');

@@ -52,7 +52,10 @@ const tablesBehind = (sqlPlans: readonly string[], catalogue: Catalogue): string
   );
 };
 
-/** `named` are the tables of the text, since the planner may drop one. Throws PlanError. */
+/**
+ * Pins the tables that the plans read. `named` adds the tables of the SQL text, since the planner
+ * may drop one. Throws PlanError.
+ */
 export const cataloguePin = (
   catalogue: Catalogue,
   sqlPlans: readonly string[],
@@ -64,6 +67,6 @@ export const cataloguePin = (
 
 /** The tables that the pin lacks, or that `catalogue` defines otherwise. Throws PlanError. */
 export const tablesDiffering = (pin: CataloguePin, sqlPlans: readonly string[], catalogue: Catalogue): string[] => {
-  const own = cataloguePin(catalogue, sqlPlans, Object.keys(pin));
-  return Object.keys(own).filter((table) => own[table] !== pin[table]);
+  const current = cataloguePin(catalogue, sqlPlans, Object.keys(pin));
+  return Object.keys(current).filter((table) => current[table] !== pin[table]);
 };

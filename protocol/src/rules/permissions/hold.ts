@@ -31,7 +31,7 @@ export const APPROVAL_EXPIRED = {
   message: 'the request ended without an approval of this statement; asking again sends a new one',
 } as const;
 
-/** Returns undefined if the task can be resolved at once. `asked` are its chosen Vaults. */
+/** Returns the task on hold, or undefined if it can be resolved at once. `asked` are its Vaults. */
 export const heldTask = (
   state: ReadableState,
   task: TaskRecord,
@@ -51,13 +51,18 @@ const withPart = (task: HeldTask, part: VaultPart): HeldTask => ({
   parts: task.parts.map((one) => (one.vault === part.vault ? part : one)),
 });
 
-/** The time that a task is held does not count against its own deadline. */
+/**
+ * Extends the hold to `time`. The time that a task is held does not count against its own deadline.
+ */
 const heldUntil = (task: HeldTask, time: number, ctx: RuleContext): HeldTask => {
   const deadline = Math.max(task.deadline, slotTime(time));
   return { ...task, deadline, finalDeadline: finalDeadlineOf(task.spec, policyOf(ctx, task.policyVersion), deadline) };
 };
 
-/** An escrow can be withdrawn in less time than owners may take, so a lock would not hold (K2). */
+/**
+ * Lets the task wait for a Vault's owners, and frees its lock. An escrow can be withdrawn in less
+ * time than owners may take, so a lock would not hold (K2).
+ */
 const wait = (draft: Draft, task: HeldTask, part: VaultPart, wanted: number, ctx: RuleContext): void => {
   const until = Math.min(wanted, ctx.time + MAX_WAIT_MS);
   const refusal = { code: 'ApprovalPending', message: 'the statement waits for the owners of this Vault' };
@@ -66,6 +71,10 @@ const wait = (draft: Draft, task: HeldTask, part: VaultPart, wanted: number, ctx
   saveTask(draft, heldUntil(waiting, until, ctx));
 };
 
+/**
+ * Counts a willing Vault. Once there are enough, the task is resolved, or awaits a second admission
+ * if it has waited for owners.
+ */
 const countWilling = (draft: Draft, held: HeldTask, part: VaultPart, ctx: RuleContext): void => {
   const { hold: before, ...task } = held;
   const hold = { ...before, needed: before.needed - 1 };
@@ -88,7 +97,7 @@ const endRefused = (draft: Draft, task: HeldTask, ctx: RuleContext): void => {
   endTask(draft, task, 'rejected', { code: 'VaultRefused', vaults }, ctx);
 };
 
-/** The caller has checked the Vault's signature. */
+/** Applies a Vault's answer to a held task. The caller has checked the Vault's signature. */
 export const answerHeldTask = (
   draft: Draft,
   task: HeldTask,

@@ -49,6 +49,8 @@ export interface Piece {
 }
 
 type IsParameter = (column: string) => boolean;
+
+/** A relation in normal form: where its rows come from, its filters, and its columns by name. */
 interface Rows {
   readonly source: Term;
   readonly conditions: readonly Term[];
@@ -56,6 +58,8 @@ interface Rows {
 }
 
 const MISSING = termOf('missing');
+
+/** A term for a source of rows. A value does not count as reading the source's columns. */
 const sourceOf = (...content: unknown[]): Term => termOf(...content).with({ reads: [] });
 const termOfRows = ({ source, conditions }: Rows): Term => sourceOf(source, sorted(conditions));
 const rowsOf = (source: Term, columns: Iterable<readonly [string, Term]>): Rows => ({
@@ -65,11 +69,16 @@ const rowsOf = (source: Term, columns: Iterable<readonly [string, Term]>): Rows 
 });
 const columnOf = ({ columns }: Rows, name: string): Term => columns.get(name) ?? MISSING;
 const conjuncts = (condition: Term): readonly Term[] => condition.all ?? [condition];
-/** The same column of another relation is another value. */
+
+/**
+ * Returns the value as a column of `source`. The same column of another relation is another value.
+ */
 const movedTo = (source: Term, value: Term): Term =>
   termOf(source, value).with({ column: value.column, selecting: [value, ...source.children] });
 const allMovedTo = (source: Term, { columns }: Rows) =>
   [...columns].map(([name, value]) => [name, movedTo(source, value)] as const);
+
+/** The column that an operator adds, such as `matched`, if the plan gives it a name. */
 const flag = (source: Term, meaning: string, name: string | undefined, isPaired = false) =>
   name === undefined ? [] : [[name, termOf(source, meaning).with({ selecting: source.children, isPaired })] as const];
 
@@ -82,6 +91,8 @@ const OTHER_KEYS = '(other)';
 const STATEMENT_FIELDS = new Set(['kind', 'input', 'dimensions', 'sums', 'scaledDown', 'clipped', 'histograms']);
 
 const isEverybody = (of: Contribution): boolean => of.fn === 'people' && !of.filter;
+
+/** A term for each two sums that are released together. */
 const pairsOf = (sums: readonly Term[]): Term[] =>
   sums.flatMap((one, i) =>
     sums.slice(0, i).map((other) => (one.id === other.id ? one : termOf('together', sorted([one, other])))),
@@ -101,7 +112,10 @@ const excludesBy = ({ op, args }: Extract<Expression, { args: unknown }>, i: num
   return new Set(ends).size < ends.length;
 };
 
-/** Any other bound, factor or count would show who has two of the texts. */
+/**
+ * Whether a search for keys has only unfiltered sums with the bound 1. Any other bound, factor or
+ * count would show who has two of the texts.
+ */
 const isPlainSearch = ({ sums, scaledDown, clipped }: SumsStatement): boolean =>
   !clipped &&
   scaledDown.length === 0 &&
@@ -122,16 +136,21 @@ class NormalForm {
     this.#isParameter = isParameter;
   }
 
+  /** Adds each of these terms as a piece of its own. */
   #read(parts: readonly Term[]): void {
     this.pieces.push(...parts.map((part) => ({ parts: [part] })));
   }
 
+  /**
+   * The placeholder for constants that a parameter's column is compared with, or else undefined.
+   */
   #hole({ column }: Term, op: string, constants: readonly Constant[]): Term | undefined {
     if (column === undefined || !this.#isParameter(column)) return undefined;
     this.compared.push([column]);
     return termOf().with({ id: 'parameter', comparison: { column, op, constants } });
   }
 
+  /** Returns an expression's term. `isExcluding` is set within a condition that takes rows away. */
   #value(expression: Expression, rows: Rows, isExcluding = false): Term {
     if (expression.op === 'column') return columnOf(rows, expression.name);
     if (expression.op === 'constant') return termOf(expression);
@@ -225,10 +244,10 @@ class NormalForm {
     return rowsOf(source, [...left.columns, ...allMovedTo(source, right), ...flag(source, 'matched', matched)]);
   }
 
-  #operator(relation: Exclude<Relation | JoinerRelation, Leaf>, at: (index: number) => Rows): Rows {
-    if (relation.op === 'pair') return this.#paired(relation, at(relation.left), at(relation.right));
-    if ('left' in relation) return this.#joined(relation, at(relation.left), at(relation.right));
-    const rows = at(relation.input);
+  #operator(relation: Exclude<Relation | JoinerRelation, Leaf>, relationAt: (index: number) => Rows): Rows {
+    if (relation.op === 'pair') return this.#paired(relation, relationAt(relation.left), relationAt(relation.right));
+    if ('left' in relation) return this.#joined(relation, relationAt(relation.left), relationAt(relation.right));
+    const rows = relationAt(relation.input);
     switch (relation.op) {
       case 'filter':
         return { ...rows, conditions: [...rows.conditions, ...conjuncts(this.#value(relation.where, rows))] };
@@ -247,13 +266,16 @@ class NormalForm {
   /** Returns each relation by its index. */
   #relations<R extends Relation | JoinerRelation>(relations: readonly R[], leaf: (relation: R & Leaf) => Rows) {
     const known: Rows[] = [];
-    const at = (index: number): Rows => known[index] ?? rowsOf(MISSING, []);
+    const relationAt = (index: number): Rows => known[index] ?? rowsOf(MISSING, []);
     for (const relation of relations)
-      known.push(isLeaf(relation) ? leaf(relation) : this.#operator(relation as Exclude<R, Leaf>, at));
-    return at;
+      known.push(isLeaf(relation) ? leaf(relation) : this.#operator(relation as Exclude<R, Leaf>, relationAt));
+    return relationAt;
   }
 
-  /** A column that is only scanned still breaks a window's ties, so each is a part. */
+  /**
+   * Reduces the relations that run in a Vault, and returns them by index. A column that is only
+   * scanned still breaks a window's ties, so each is a part.
+   */
   inVault(plan: Scanning): (index: number) => Rows {
     const tables = tablesIn(plan);
     this.#read(tables.map((table) => termOf('table', table)));
@@ -268,12 +290,13 @@ class NormalForm {
     });
   }
 
+  /** Reduces a join's sides and the joiner's relations, and returns the latter by index. */
   inJoiner({ identifier, sides, relations }: JoinPlan): (index: number) => Rows {
     const carries = sides.map((side) => {
-      const at = this.inVault(side);
+      const relationAt = this.inVault(side);
       return side.carries.map(({ input, ...rest }) => {
-        const source = sourceOf('carried', identifier, termOfRows(at(input)), rest);
-        return rowsOf(source, allMovedTo(source, at(input)));
+        const source = sourceOf('carried', identifier, termOfRows(relationAt(input)), rest);
+        return rowsOf(source, allMovedTo(source, relationAt(input)));
       });
     });
     return this.#relations(relations, (relation) => {
@@ -299,7 +322,10 @@ class NormalForm {
       : undefined;
   }
 
-  /** Found keys are no part of its cells, unless one of them was left without a cell. */
+  /**
+   * Reduces a dimension. Found keys are no part of its cells, unless one of them was left without a
+   * cell.
+   */
   #dimension({ value, cells }: Dimension, rows: Rows): Release['dimensions'][number] {
     const found = this.#found(value, rows);
     if (!found) return { term: this.#value(value, rows), cells: new Set(cells) };
@@ -321,29 +347,35 @@ class NormalForm {
     return amount ? { ...rest, value: amount } : { ...rest, fn: 'count' };
   }
 
-  /** Rows and their use are one part, so that two approvals don't add up to a third. */
-  handOver({ input, columns }: RowsPlan['rows'], use: unknown, at: (index: number) => Rows): void {
-    const values = columns.map((column) => this.#value(column, at(input)));
-    this.outputs.push(termOf('rows', termOfRows(at(input)), values, use));
+  /**
+   * Adds the rows that a model or an audience takes. Rows and their use are one part, so that two
+   * approvals don't add up to a third.
+   */
+  handOver({ input, columns }: RowsPlan['rows'], use: unknown, relationAt: (index: number) => Rows): void {
+    const values = columns.map((column) => this.#value(column, relationAt(input)));
+    this.outputs.push(termOf('rows', termOfRows(relationAt(input)), values, use));
     this.#read(this.outputs);
   }
 
   #sum(
-    { of, weight: _share, ...unknown }: Pick<Sum, 'of' | 'weight'>,
+    { of, weight: _share, ...otherFields }: Pick<Sum, 'of' | 'weight'>,
     counted: readonly string[],
     rows: Rows,
   ): ReleasedSum {
     const value = 'value' in of && of.value ? [of.value] : [];
     return {
       of,
-      term: termOf({ ...this.#call(of, rows), edges: undefined }, unknown),
+      term: termOf({ ...this.#call(of, rows), edges: undefined }, otherFields),
       factors: (value[0]?.op === 'multiply' ? value[0].args : value).map((factor) => this.#value(factor, rows)),
       bins: of.fn === 'histogram' ? of.edges : [],
       counted: counted.map(Number),
     };
   }
 
-  /** A person above one bound is clipped in all sums with its factor, and counted for those. */
+  /**
+   * Reduces a statement's sums. A person above one bound is clipped in all sums with its factor,
+   * and counted for those.
+   */
   #sums({ sums, scaledDown }: SumsStatement, rows: Rows): ReleasedSum[] {
     const factorAt = (index: number): number => sums[index]?.sharedFactor ?? -1 - index;
     const counted = new Set(scaledDown.flatMap((count) => count.sums).map(factorAt));
@@ -357,17 +389,23 @@ class NormalForm {
     });
   }
 
-  release(statement: Statement, at: (index: number) => Rows): void {
-    const rows = at(statement.input);
+  /** Adds the pieces that one statement releases. */
+  release(statement: Statement, relationAt: (index: number) => Rows): void {
+    const rows = relationAt(statement.input);
     const input = termOfRows(rows);
     const dimensions = statement.dimensions
       .map((one) => this.#dimension(one, rows))
       .toSorted((a, b) => byText(a.term.id, b.term.id));
-    const by = dimensions.map(({ term }) => term);
-    const unknown = Object.entries(statement).filter(([field]) => !STATEMENT_FIELDS.has(field));
-    const table = { kind: statement.kind, groups: termOf(input, by, unknown), dimensions, cells: cellCount(statement) };
+    const groupKeys = dimensions.map(({ term }) => term);
+    const otherFields = Object.entries(statement).filter(([field]) => !STATEMENT_FIELDS.has(field));
+    const table = {
+      kind: statement.kind,
+      groups: termOf(input, groupKeys, otherFields),
+      dimensions,
+      cells: cellCount(statement),
+    };
     const partOf = ({ of }: ReleasedSum): Term =>
-      termOf('sum', input, by, { ...this.#call(this.#unweighted(of, by, rows), rows), edges: undefined });
+      termOf('sum', input, groupKeys, { ...this.#call(this.#unweighted(of, groupKeys, rows), rows), edges: undefined });
     const search = (searched: readonly Term[]): void =>
       void this.pieces.push({ parts: searched.map((text) => termOf('keys', input, text)), searched });
     search(statement.dimensions.flatMap(({ value }) => this.#found(value, rows)?.text ?? []));
@@ -380,9 +418,9 @@ class NormalForm {
       this.pieces.push(...sums.map((sum) => ({ parts: [partOf(sum)], release: { ...table, sums: [sum] } })));
       return;
     }
-    if (searchesKeys(statement) && by.length + unknown.length === 0 && isPlainSearch(statement))
+    if (searchesKeys(statement) && groupKeys.length + otherFields.length === 0 && isPlainSearch(statement))
       return search(sums.flatMap(({ factors }) => factors));
-    const clipped = statement.clipped && termOf('clipped', termOfRows(at(statement.clipped.input)));
+    const clipped = statement.clipped && termOf('clipped', termOfRows(relationAt(statement.clipped.input)));
     const people = sums.filter(({ of }) => isEverybody(of)).map(partOf);
     const others = sums.filter(({ of }) => !isEverybody(of)).map(partOf);
     const parts = [...people, ...others, ...pairsOf(others), ...(clipped ? [clipped] : [])];
@@ -400,8 +438,8 @@ const isLeaf = <R extends { readonly op: string }>(relation: R): relation is R &
  */
 export const normalFormOf = (plan: SignedPlan, isParameter: IsParameter, use?: unknown): NormalForm => {
   const form = new NormalForm(isParameter);
-  const at = isJoin(plan) ? form.inJoiner(plan) : form.inVault(plan);
-  if (givesRows(plan)) form.handOver(plan.rows, use, at);
-  else for (const statement of plan.statements) form.release(statement, at);
+  const relationAt = isJoin(plan) ? form.inJoiner(plan) : form.inVault(plan);
+  if (givesRows(plan)) form.handOver(plan.rows, use, relationAt);
+  else for (const statement of plan.statements) form.release(statement, relationAt);
   return form;
 };

@@ -6,7 +6,11 @@ const isNumber = (text: string): boolean => /^-?\d+(\.\d+)?$/.test(text);
 /** Dates and times are ordered as their texts are. */
 const isAtMost = (a: string, b: string): boolean =>
   isNumber(a) || isNumber(b) ? Number(a) <= Number(b) : a.slice(0, b.length) <= b;
-/** The start of a limit lies below it, as E1 below E11. But a day is not below its midnight. */
+
+/**
+ * Whether the text reaches a lower limit. A prefix of the limit lies below it, as E1 below E11. But
+ * a day is not below its midnight.
+ */
 const isAtLeast = (text: string, from: string): boolean => {
   if (text === from || isNumber(from) || !from.startsWith(text)) return isAtMost(from, text);
   return /^\d{4}-\d\d-\d\d/.test(text) && !/[1-9]/.test(from.slice(text.length));

@@ -106,7 +106,7 @@ export const stateAt = (
 /** A task as one Vault compares it with its requests. */
 export type Question = Pick<StatementRequest, 'usage' | 'partners' | 'sqlPlan' | 'terms'>;
 
-/** A report has no terms beside its plan. */
+/** Returns the terms that an approval must cover, as JSON. A report has none beside its plan. */
 const termsAsked = (spec: TaskSpec): Pick<Question, 'terms'> => {
   const { sqlPlan: plan, query, compute, train } = spec;
   const section = rowsSectionOf(spec);
@@ -146,6 +146,7 @@ export const hasSumsOf = (whole: Question, question: Question): boolean => {
 /** Returns the columns that can be parameters, because the plan compares them with constants. */
 export const comparedColumns = ({ sqlPlan: plan }: Question): readonly string[] => {
   const columns = new Set<string>();
+  // The normal form asks about each compared column. This callback notes it, and says yes.
   if (plan !== undefined) normalFormOf(decodeSignedPlan(plan), (column) => columns.add(column).has(column));
   return [...columns];
 };
@@ -180,7 +181,9 @@ export const patternsOf = (request: StatementRequest): (StatementRequest & Patte
   return (steps ?? [request]).map((statement) => ({ ...statement, parts: partsOf(statement) }));
 };
 
-/** One question under each list of parameters. A large plan takes long to reduce. */
+/**
+ * Caches one question's template for each list of parameters. A large plan takes long to reduce.
+ */
 type KnownForms = Map<string, Template | undefined>;
 
 /**
@@ -206,6 +209,7 @@ export const isCovered = (
     const known = new Set(pattern.parts);
     let template: Template | undefined;
     for (const [i, piece] of pieces.entries()) {
+      // A pattern may hold only the first digits of each digest.
       if (covered.has(i) || !piece.parts.every(({ id }) => known.has(id.slice(0, pattern.parts[0]?.length)))) continue;
       template ??= templateOf(pattern);
       if (template ? template.allows(piece, tables) : (asked?.isWithinLimits(piece) ?? true)) covered.add(i);
@@ -219,7 +223,10 @@ export type Standing =
   | { readonly state: 'waiting'; readonly deadline: number }
   | { readonly state: 'declined'; readonly reason: string };
 
-/** `patterns` are those of one submitter in one Vault, the newest first. */
+/**
+ * Says whether a question is approved, waiting, declined or new. `patterns` are those of one
+ * submitter in one Vault, the newest first.
+ */
 export const standingOf = (
   question: Question,
   patterns: readonly Pattern[],

@@ -29,6 +29,8 @@ export class Term {
   all?: readonly Term[];
 
   constructor(content: readonly unknown[]) {
+    // Sorts each object's keys, and writes each nested term as its digest while noting it as a
+    // child.
     const text = JSON.stringify(content, (_key, value: unknown) => {
       if (typeof value !== 'object' || value === null || Array.isArray(value)) return value;
       if (!(value instanceof Term))
@@ -50,11 +52,11 @@ export const byText = (a: Constant, b: Constant): number =>
   Number(String(a) > String(b)) - Number(String(a) < String(b));
 export const sorted = (terms: readonly Term[]): Term[] => terms.toSorted((a, b) => byText(a.id, b.id));
 
-/** Each term once, however many paths lead to it. */
+/** Returns the roots and all their descendants, each once. */
 export const termsUnder = (roots: readonly Term[], along: 'children' | 'selecting' = 'children'): Term[] => {
-  const found = new Set(roots);
-  for (const term of found) for (const child of term[along]) found.add(child);
-  return [...found];
+  const reached = new Set(roots);
+  for (const term of reached) for (const child of term[along]) reached.add(child);
+  return [...reached];
 };
 
 /** Pairs the comparisons at the same places of two terms, which must have the same digest. */

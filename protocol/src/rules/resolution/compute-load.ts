@@ -32,9 +32,9 @@ const loadProblem = ({ program, output }: PlanCompute, subjects: number, allowed
   const ms = program.kind === 'module' ? programMs(program, subjects) : 0;
   if (ms >= allowedMs)
     return `the program would take ${Math.ceil(ms / 1000)} s, and the policy's window and deadlineSeconds leave ${Math.floor(allowedMs / 1000)} s; declare less fuel or fewer pages`;
-  const most = Math.floor(MAX_KEPT_VALUES / subjects);
-  return output.kind === 'features' && output.names.length > most
-    ? `one task can keep ${most} features at most`
+  const maxFeatures = Math.floor(MAX_KEPT_VALUES / subjects);
+  return output.kind === 'features' && output.names.length > maxFeatures
+    ? `one task can keep ${maxFeatures} features at most`
     : undefined;
 };
 
@@ -84,7 +84,7 @@ export const withPriceFactor = (plan: Plan): Plan => {
 };
 
 /** Adds what the masters add to a resolved plan, so that it can be compared with theirs. */
-export const asCertified = (own: Plan, certified: Plan | undefined): Plan => {
-  const priced = certified?.priceFactor ? withPriceFactor(own) : own;
+export const asCertified = (plan: Plan, certified: Plan | undefined): Plan => {
+  const priced = certified?.priceFactor ? withPriceFactor(plan) : plan;
   return withSharedNoise(certified?.recordCap ? withRecordCap(priced) : priced, certified?.sharedNoise);
 };

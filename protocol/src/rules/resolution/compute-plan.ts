@@ -46,8 +46,8 @@ export const resolveRecords = (
   semantics: Semantics,
   asked: Pick<Query, 'domain' | 'where' | 'anyOf'>,
 ): Resolved<RecordSelection> => {
-  const found = resolveWhere(semantics, asked);
-  return found.ok ? resolved({ semantics, domain: asked.domain, ...found.value }) : found;
+  const conditions = resolveWhere(semantics, asked);
+  return conditions.ok ? resolved({ semantics, domain: asked.domain, ...conditions.value }) : conditions;
 };
 /**
  * Returns the resolver for features. A feature's condition and the task's may not constrain the
@@ -56,9 +56,9 @@ export const resolveRecords = (
 export const featureResolverOf = ({ semantics, domain, used }: RecordSelection) => ({
   derive: (name: string) => derive(semantics, domain, name),
   where: (predicates: readonly Predicate[]): ReturnType<typeof resolveWhere> => {
-    const found = resolveWhere(semantics, { domain, where: [...predicates] });
-    const combined = found.ok && combinedRejection([used, found.value.used]);
-    return combined ? refused(combined) : found;
+    const conditions = resolveWhere(semantics, { domain, where: [...predicates] });
+    const combined = conditions.ok && combinedRejection([used, conditions.value.used]);
+    return combined ? refused(combined) : conditions;
   },
 });
 
@@ -88,23 +88,24 @@ export const resolveModule = (
   });
 };
 
+/** Builds the program of a rule over the task's computed features and those that the Vault kept. */
 const ruleOf = (
   rule: NonNullable<Compute['rule']>,
-  own: readonly PlanFeature[],
+  computed: readonly PlanFeature[],
   kept: readonly string[],
 ): Resolved<PlanProgram> => {
-  const known = [...own.map(({ name }) => name), ...kept];
+  const known = [...computed.map(({ name }) => name), ...kept];
   const unknown = rule.find(({ feature }) => !known.includes(feature));
   if (unknown)
     return invalid(`the rule names ${unknown.feature}, and the task's features are: ${known.join(', ') || 'none'}`);
-  const beyond = own.find(({ name, most }) =>
+  const beyond = computed.find(({ name, most }) =>
     rule.some((r) => r.feature === name && Math.max(r.atLeast ?? 0, r.below ?? 0) > most),
   );
   if (beyond)
     return invalid(
       `the rule compares ${beyond.name} with more than its bound ${beyond.most}; raise the feature's most`,
     );
-  const features = [...own];
+  const features = [...computed];
   const ranges = rule.map(({ feature, atLeast, below }) => {
     const range = { ...(atLeast !== undefined && { atLeast }), ...(below !== undefined && { below }) };
     if (!kept.includes(feature)) return { feature: known.indexOf(feature), ...range };
@@ -131,9 +132,9 @@ const resolveProgram = (
     const model = resolveModel(score.model, featureResolverOf(records));
     return model.ok ? resolved({ value: { kind: 'score', model: model.value.value }, used: model.value.used }) : model;
   }
-  const found = resolveFeatures(features, featureResolverOf(records));
-  if (!found.ok) return found;
-  const { value, used } = found.value;
+  const planFeatures = resolveFeatures(features, featureResolverOf(records));
+  if (!planFeatures.ok) return planFeatures;
+  const { value, used } = planFeatures.value;
   const built = rule ? ruleOf(rule, value, columns) : resolved<PlanProgram>({ kind: 'features', features: [...value] });
   return built.ok ? resolved({ value: built.value, used }) : built;
 };
@@ -154,6 +155,7 @@ const outputOf = (
 ): PlanOutput => {
   if (audience) {
     const { best, chance } = audience;
+    // "0.25" becomes 250,000 millionths.
     const bestPart = best !== undefined && { bestPerMillion: Number(best.slice(2).padEnd(6, '0')) };
     if (chance !== undefined) return { kind: 'audience', atLeast: scoreOfProbability(chance), ...bestPart };
     return { kind: 'audience', ...(bestPart || { atLeast: 1 }) };
@@ -167,25 +169,25 @@ const outputOf = (
 /** The proof holds terms and plan next to the result, and must fit into a ConfigMap. */
 const MAX_PLAN_BYTES = 128 * 1024;
 
-/** Builds the plan that runs `compute` over these records. `rest` holds its privacy cost. */
+/** Builds the plan that runs `compute` over these records. `cost` holds its privacy cost. */
 export const computePlan = (
   terms: TaskTerms,
   policy: Policy,
   { semantics, domain, where, used }: RecordSelection,
   compute: Using<PlanCompute>,
-  rest: Pick<Plan, 'epsilon' | 'microRho' | 'audience'>,
+  cost: Pick<Plan, 'epsilon' | 'microRho' | 'audience'>,
 ): Resolved<Resolution> => {
-  const found = resolutionOf(terms, semantics, policy, [...used, ...compute.used], {
+  const resolution = resolutionOf(terms, semantics, policy, [...used, ...compute.used], {
     domain,
     where,
     group: ALL,
     cellsPerSubject: 1,
     compute: compute.value,
-    ...rest,
+    ...cost,
   });
-  const bytes = found.ok ? encodePlan(found.value.plan).length + encodeCanonical(terms).length : 0;
+  const bytes = resolution.ok ? encodePlan(resolution.value.plan).length + encodeCanonical(terms).length : 0;
   return bytes <= MAX_PLAN_BYTES
-    ? found
+    ? resolution
     : invalid(`terms and plan would have ${bytes} bytes, above ${MAX_PLAN_BYTES}; use fewer features or buckets`);
 };
 
@@ -217,15 +219,18 @@ export const resolveCompute = (
     output: outputOf(asked.output, program.value.value, rhoOfEpsilon(share)),
     ...(asked.kept && { kept: { submitter: terms.submitter, ...asked.kept } }),
   };
-  const rest = {
+  const cost = {
     epsilon,
     microRho: (vector ? 2n : 1n) * rhoOfEpsilon(share),
     ...(audience && { audience: { expiresSeconds: audience.expiresSeconds } }),
   };
-  return computePlan(terms, policy, records.value, { value, used: program.value.used }, rest);
+  return computePlan(terms, policy, records.value, { value, used: program.value.used }, cost);
 };
 
-/** The row's one column is the score by which the best are chosen. Without `best`, 1 selects. */
+/**
+ * Resolves an audience whose people come from SQL. The row's one column is the score by which the
+ * best are chosen. Without `best`, 1 selects.
+ */
 export const resolveAudience = (
   terms: TaskTerms,
   audience: Audience,

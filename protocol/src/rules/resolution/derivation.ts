@@ -62,9 +62,9 @@ const asBuckets = (rule: ListedRule): RuleOf<'bucket'> => {
 };
 
 const inBuckets = (attribute: QueryAttribute, rule: RuleOf<'bucket'>, predicate: Predicate): Resolved<Alternatives> => {
-  const found = groupsAsked(attribute, groupNames(rule), predicate);
-  if (!found.ok) return found;
-  const asked = found.value;
+  const selection = groupsAsked(attribute, groupNames(rule), predicate);
+  if (!selection.ok) return selection;
+  const asked = selection.value;
   const column = rule.from;
   const values = sortedUnique(rule.buckets.filter(({ name }) => asked.includes(name)).flatMap((b) => b.values));
   const alternatives: PlanPredicate[] = [];
@@ -84,14 +84,14 @@ const inBands = (
   predicate: Predicate,
 ): Resolved<Alternatives> => {
   const names = groupNames(rule);
-  const found = groupsAsked(attribute, names, predicate);
-  if (!found.ok) return found;
+  const selection = groupsAsked(attribute, names, predicate);
+  if (!selection.ok) return selection;
   const bounds = rule.bands.map(({ atLeast }) => atLeast);
-  const wanted = names.map((name) => found.value.includes(name));
-  const starts = wanted.flatMap((is, i) => (is && !wanted[i - 1] ? [i] : []));
+  const wanted = names.map((name) => selection.value.includes(name));
+  const starts = wanted.flatMap((isWanted, i) => (isWanted && !wanted[i - 1] ? [i] : []));
   return resolved(
     starts.map((start) => {
-      const past = wanted.findIndex((is, i) => i > start && !is);
+      const past = wanted.findIndex((isWanted, i) => i > start && !isWanted);
       const atLeast = bounds[start - 1];
       const below = past < 0 ? undefined : bounds[past - 1];
       return {
@@ -110,9 +110,9 @@ const inHashGroups = (
   predicate: Predicate,
   keyOf: HashKeyOf,
 ): Resolved<Alternatives> => {
-  const found = groupsAsked(attribute, groupNames(attribute.derivation), predicate);
-  if (!found.ok) return found;
-  const asked = found.value.map(Number).toSorted((a, b) => a - b);
+  const selection = groupsAsked(attribute, groupNames(attribute.derivation), predicate);
+  if (!selection.ok) return selection;
+  const asked = selection.value.map(Number).toSorted((a, b) => a - b);
   return resolved([{ op: 'hash', column: from, key: keyOf(attribute.name), groups, in: asked }]);
 };
 
@@ -177,6 +177,6 @@ export const groupOf = ({ name, groupable, derivation }: QueryAttribute): Resolv
   const rule = asBuckets(derivation);
   if (rule.buckets.length >= MAX_CELLS) return refused({ code: 'NotGroupable', attribute: name });
   const cells = rule.buckets.map((bucket) => ({ label: bucket.name, values: sortedUnique(bucket.values) }));
-  const rest = rule.otherwise === undefined ? [] : [{ label: rule.otherwise }];
-  return resolved({ column: rule.from, cells: [...cells, ...rest] });
+  const otherwiseCell = rule.otherwise === undefined ? [] : [{ label: rule.otherwise }];
+  return resolved({ column: rule.from, cells: [...cells, ...otherwiseCell] });
 };

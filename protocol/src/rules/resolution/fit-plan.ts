@@ -78,11 +78,13 @@ const feature = (name: string, most: number): PlanFeature => ({
   scale: 'linear',
 });
 
+/** A number gives one feature. A listed column gives an indicator for each value but its first. */
 const termsOf = ({ name, values, vaults }: FitColumn): PlanFeature[] =>
   values
     ? values.slice(1).map((vault) => ({ ...feature(name, 1), ...(vaults && { vault }) }))
     : [feature(name, RANGE_PARTS)];
 
+/** The time and any group. The list is empty if the columns don't fit a survival curve. */
 const survivalFeatures = ([time, group, ...more]: readonly FitColumn[]): PlanFeature[] => {
   const steps = stepsOf(time!);
   const curves = group?.values?.length ?? Infinity;
@@ -96,7 +98,10 @@ const featuresOf = (kind: FitSpec['kind'], inputs: readonly FitColumn[]): PlanFe
   return time && inputs.length > 1 ? [...inputs.slice(0, -1).flatMap(termsOf), time] : [];
 };
 
-/** A row holds a whole count as it is, so that the rounds know the size of one event. */
+/**
+ * Returns the label, or undefined if this kind of fit can't predict the column. A row holds a whole
+ * count as it is, so that the rounds know the size of one event.
+ */
 const labelOf = ({ kind }: FitSpec, column: FitColumn): PlanFeature | undefined => {
   const [label, ...more] = termsOf(column);
   if (!label || more.length > 0 || column.vaults) return undefined;
@@ -107,7 +112,9 @@ const labelOf = ({ kind }: FitSpec, column: FitColumn): PlanFeature | undefined 
   return Number.isInteger(most) && most <= RANGE_PARTS ? feature(column.name, most) : undefined;
 };
 
-/** Undefined if the columns don't fit the options. */
+/**
+ * Returns a weighted fit's interactions and options, or undefined if the columns don't fit them.
+ */
 const weightedTerms = (
   { time, risks, columns = [] }: FitSpec,
   features: readonly PlanFeature[],

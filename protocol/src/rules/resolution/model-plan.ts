@@ -19,23 +19,25 @@ export interface FeatureResolver {
   ) => Resolved<{ readonly where: PlanWhere; readonly used: readonly Derived[] }>;
   readonly derive: (attribute: string) => Resolved<Derived>;
 }
-export type Using<T> = { readonly value: T; readonly used: readonly Derived[] };
-type Found<T> = Resolved<Using<T>>;
 
-const text = (value: unknown): string => hex(encodeCanonical(value));
+/** A resolved value, with the attributes that it reads. */
+export type Using<T> = { readonly value: T; readonly used: readonly Derived[] };
+type ResolvedUsing<T> = Resolved<Using<T>>;
+
+const canonicalHex = (value: unknown): string => hex(encodeCanonical(value));
 const daysOf = (where: PlanWhere): Extract<PlanPredicate, { op: 'days' }>[] =>
   where.flat().filter((p) => p.op === 'days');
 
 const resolveFeature = (
   { name, kind, attribute, where = [], most, scale = 'log' }: Feature,
   resolver: FeatureResolver,
-): Found<PlanFeature> => {
+): ResolvedUsing<PlanFeature> => {
   if ((kind === 'sum') !== (attribute !== undefined))
     return invalid(`feature ${name} is of kind ${kind}, which ${kind === 'sum' ? 'needs an' : 'takes no'} attribute`);
-  const found = resolver.where(where);
-  if (!found.ok) return found;
-  const { used } = found.value;
-  const value = { name, kind, where: found.value.where, most, scale };
+  const conditions = resolver.where(where);
+  if (!conditions.ok) return conditions;
+  const { used } = conditions.value;
+  const value = { name, kind, where: conditions.value.where, most, scale };
   if (kind === 'count') return resolved({ value, used });
   if (attribute !== undefined) {
     const derived = resolver.derive(attribute);
@@ -53,15 +55,18 @@ const resolveFeature = (
   return resolved({ value: { ...value, column: days.column, ...(kind === 'recency' && { until: days.until }) }, used });
 };
 
-export const resolveFeatures = (features: readonly Feature[], resolver: FeatureResolver): Found<PlanFeature[]> => {
+export const resolveFeatures = (
+  features: readonly Feature[],
+  resolver: FeatureResolver,
+): ResolvedUsing<PlanFeature[]> => {
   const value: PlanFeature[] = [];
   const used: Derived[] = [];
   for (const feature of features) {
     if (value.some(({ name }) => name === feature.name)) return invalid(`two features are named ${feature.name}`);
-    const found = resolveFeature(feature, resolver);
-    if (!found.ok) return found;
-    value.push(found.value.value);
-    used.push(...found.value.used);
+    const planFeature = resolveFeature(feature, resolver);
+    if (!planFeature.ok) return planFeature;
+    value.push(planFeature.value.value);
+    used.push(...planFeature.value.used);
   }
   return resolved({ value, used });
 };
@@ -78,7 +83,7 @@ export const itemFeature = (attribute: string, item: string): Feature =>
   indicatorFeature(item, [{ attribute, in: [item] }]);
 
 type Columns = Pick<PlanTraining, 'features' | 'label' | 'known'>;
-const resolveItems = (spec: ModelSpec, resolver: FeatureResolver): Found<Columns> => {
+const resolveItems = (spec: ModelSpec, resolver: FeatureResolver): ResolvedUsing<Columns> => {
   const { items } = spec;
   const stray = (['features', 'label', 'targetAuc'] as const).find((field) => spec[field] !== undefined);
   if (stray) return invalid(`a model of kind items takes no "${stray}"`);
@@ -89,20 +94,25 @@ const resolveItems = (spec: ModelSpec, resolver: FeatureResolver): Found<Columns
   if (rule?.kind !== 'bucket' || rule.buckets.length < 3)
     return invalid(`"items" needs an attribute with at least three buckets; ${items} is none`);
   const asked = rule.buckets.map(({ name }) => itemFeature(items, name));
-  const found = resolveFeatures(asked, resolver);
-  return found.ok ? resolved({ ...found.value, value: { features: found.value.value } }) : found;
+  const itemFeatures = resolveFeatures(asked, resolver);
+  return itemFeatures.ok
+    ? resolved({ ...itemFeatures.value, value: { features: itemFeatures.value.value } })
+    : itemFeatures;
 };
 
 /** A feature leaks the label if it has the label's conditions and their days overlap. */
 const leaksLabel = (feature: PlanWhere, label: PlanWhere): boolean => {
-  const others = (where: PlanWhere) => text(where.filter(([first]) => first!.op !== 'days'));
+  const others = (where: PlanWhere) => canonicalHex(where.filter(([first]) => first!.op !== 'days'));
   const apart = daysOf(feature).some((a) =>
     daysOf(label).some((b) => a.column === b.column && (a.until <= b.from || b.until <= a.from)),
   );
   return !apart && others(feature) === others(label);
 };
 
-const resolveLabelled = ({ kind, features, label, items }: ModelSpec, resolver: FeatureResolver): Found<Columns> => {
+const resolveLabelled = (
+  { kind, features, label, items }: ModelSpec,
+  resolver: FeatureResolver,
+): ResolvedUsing<Columns> => {
   if (items !== undefined) return invalid(`a model of kind ${kind} takes no "items"`);
   if (!features || !label) return invalid(`a model of kind ${kind} needs "${features ? 'label' : 'features'}"`);
   const inputs = resolveFeatures(features, resolver);
@@ -114,12 +124,12 @@ const resolveLabelled = ({ kind, features, label, items }: ModelSpec, resolver: 
   if (!labels.ok) return labels;
   const target = labels.value.value[0]!;
   const known = labels.value.value[1];
-  if (known && text(known.where) === text(target.where))
+  if (known && canonicalHex(known.where) === canonicalHex(target.where))
     return invalid('label.known equals label.where, so every label would be yes');
-  const telling = inputs.value.value.find(({ where }) => leaksLabel(where, target.where));
-  if (telling)
+  const leaking = inputs.value.value.find(({ where }) => leaksLabel(where, target.where));
+  if (leaking)
     return invalid(
-      `feature ${telling.name} reads the records that make the label; end its days before the label's begin, or remove it`,
+      `feature ${leaking.name} reads the records that make the label; end its days before the label's begin, or remove it`,
     );
   return resolved({
     value: { features: inputs.value.value, label: target, ...(known && { known }) },
@@ -127,27 +137,28 @@ const resolveLabelled = ({ kind, features, label, items }: ModelSpec, resolver: 
   });
 };
 
-export const resolveTraining = (spec: ModelSpec, resolver: FeatureResolver): Found<PlanTraining> => {
+export const resolveTraining = (spec: ModelSpec, resolver: FeatureResolver): ResolvedUsing<PlanTraining> => {
   const { least, usual, most } = learners[spec.kind].rounds;
   const { kind, rounds = usual, targetAuc } = spec;
   if (rounds < least || rounds > most)
     return invalid(`a model of kind ${kind} takes ${least} to ${most} rounds, not ${rounds}`);
-  const found = kind === 'items' ? resolveItems(spec, resolver) : resolveLabelled(spec, resolver);
-  if (!found.ok) return found;
+  const columns = kind === 'items' ? resolveItems(spec, resolver) : resolveLabelled(spec, resolver);
+  if (!columns.ok) return columns;
   if (targetAuc !== undefined && rounds < 3)
     return invalid(`targetAuc can save no round of ${rounds}; allow at least 3, or remove it`);
+  // "0.85" becomes 850 thousandths.
   const target = targetAuc !== undefined && { targetAuc: Number(targetAuc.slice(2).padEnd(3, '0')) };
-  return resolved({ value: { kind, ...found.value.value, rounds, ...target }, used: found.value.used });
+  return resolved({ value: { kind, ...columns.value.value, rounds, ...target }, used: columns.value.used });
 };
 
 export const resolveModel = (
   { kind, features, parameters }: TrainedModel,
   resolver: FeatureResolver,
-): Found<PlanModel> => {
+): ResolvedUsing<PlanModel> => {
   const problem = learners[kind].problem(features.length, parameters);
   if (problem) return invalid(`the model does not fit its kind ${kind}: ${problem}`);
-  const found = resolveFeatures(features, resolver);
-  return found.ok
-    ? resolved({ value: { kind, features: found.value.value, parameters }, used: found.value.used })
-    : found;
+  const planFeatures = resolveFeatures(features, resolver);
+  return planFeatures.ok
+    ? resolved({ value: { kind, features: planFeatures.value.value, parameters }, used: planFeatures.value.used })
+    : planFeatures;
 };

@@ -38,12 +38,16 @@ const askedPart = ({ vault, enterprise, publicKey, sizeBand }: VaultRecord): Vau
 const feeRejection = (quote: bigint, maximum: bigint): Rejection | undefined =>
   quote <= maximum ? undefined : { code: 'FeeAboveMaximum', quote, maximum };
 
-/** A training keeps its policy, whose shares are too small for a larger m or t (rule B9). */
+/**
+ * Whether a vote has raised `vaultsPerPerson` or `colludingEnterprises` since the admission. A
+ * training keeps its policy, whose shares of noise are then too small (rule B9).
+ */
 const isOutvoted = ({ privacy: admitted }: Policy, { privacy: inForce }: Policy): boolean =>
   (['vaultsPerPerson', 'colludingEnterprises'] as const).some(
     (name) => (inForce[name] ?? Infinity) > (admitted[name] ?? Infinity),
   );
 
+/** Adds shared noise to the plan, if the policy and the asked Vaults allow it. */
 const planForVaults = (plan: Plan, task: TaskRecord, asked: readonly VaultRecord[], ctx: RuleContext): Plan => {
   const policy = policyOf(ctx, task.policyVersion);
   if (isOutvoted(policy, policyInForce(ctx))) return plan;
@@ -53,13 +57,14 @@ const planForVaults = (plan: Plan, task: TaskRecord, asked: readonly VaultRecord
   return withSharedNoise(plan, sharedNoiseOf(plan, asking, policy, ctx.state.must('meta').protocolVersion));
 };
 
-/** Vaults and `verify` see only the record, so it names the submitter's enterprise. */
+/** Adds the submitter's enterprise to the record, because Vaults and `verify` see only that. */
 const withAffiliation = (draft: Draft, task: TaskRecord): TaskRecord => {
   const affiliation = has(draft, 'submittersSide') ? draft.get('actor', task.spec.submitter)?.affiliation : undefined;
   return affiliation === undefined ? task : { ...task, affiliation };
 };
 
-const ask = (
+/** Reserves the budget on each selected Vault's odometer, and returns the task with its parts. */
+const askVaults = (
   draft: Draft,
   task: TaskRecord,
   plan: Plan,
@@ -78,13 +83,13 @@ const ask = (
 };
 
 export const resolveTask = (draft: Draft, uid: string, ctx: RuleContext): Fault | undefined => {
-  const found = draft.get('task', uid);
-  if (!found) return fault('TaskUnknown', `there is no task ${uid}`);
-  if (found.state !== 'accepted' || found.hold) return fault('AlreadyDecided', `task ${uid} is ${found.state}`);
-  const task = withAffiliation(draft, found);
+  const stored = draft.get('task', uid);
+  if (!stored) return fault('TaskUnknown', `there is no task ${uid}`);
+  if (stored.state !== 'accepted' || stored.hold) return fault('AlreadyDecided', `task ${uid} is ${stored.state}`);
+  const task = withAffiliation(draft, stored);
   const policy = policyOf(ctx, task.policyVersion);
   const tooNew = has(draft, 'widerPlans') ? undefined : laterWordsRejection(task.spec.sqlPlan);
-  if (tooNew) return end(draft, task, tooNew, ctx);
+  if (tooNew) return reject(draft, task, tooNew, ctx);
   // A task keeps the catalogue under which it was admitted (rules S6, S7).
   const resolution = resolveTerms(
     task.spec,
@@ -94,28 +99,32 @@ export const resolveTask = (draft: Draft, uid: string, ctx: RuleContext): Fault 
     (vault) => draft.get('own', vault),
     draft.must('meta').protocolVersion,
   );
-  if (!resolution.ok) return end(draft, task, resolution.rejection, ctx);
+  if (!resolution.ok) return reject(draft, task, resolution.rejection, ctx);
   const { warnings } = resolution.value;
   const pricesCost = has(draft, 'expensivePlans');
   const tooExpensive = pricesCost ? costRejection(resolution.value.plan) : undefined;
-  if (tooExpensive) return end(draft, task, tooExpensive, ctx);
+  if (tooExpensive) return reject(draft, task, tooExpensive, ctx);
   const priced = pricesCost ? withPriceFactor(resolution.value.plan) : resolution.value.plan;
   const plan = has(draft, 'recordCap') ? withRecordCap(priced) : priced;
+
+  // Select the Vaults, and check that the work and its price are within the limits.
   const selection = plan.join
     ? selectJoinedVaults(draft, task, { ...plan, join: plan.join }, policy)
     : selectVaults(draft, task, plan, policy);
-  if (!selection.ok) return end(draft, task, selection.rejection, ctx);
+  if (!selection.ok) return reject(draft, task, selection.rejection, ctx);
   const bands = selection.vaults.map(({ sizeBand }) => sizeBand);
   const tooMuch =
     widthRejection(selection.vaults, ctx) ??
     loadRejection(plan, bands, task.spec.deadlineSeconds, policy) ??
     feeRejection(priceOf(policy, selection.vaults, plan), task.maxFee);
-  if (tooMuch) return end(draft, task, tooMuch, ctx);
+  if (tooMuch) return reject(draft, task, tooMuch, ctx);
+
+  // Hold the task for owners, begin its training, or ask its Vaults. Only a training has quotes.
   const quotes = roundPlans(plan, policy).map((round) => priceOf(policy, selection.vaults, round));
   const price = quotes.length > 0 ? quotes.reduce((sum, one) => sum + one) : priceOf(policy, selection.vaults, plan);
-  const held = heldTask(draft, found, selection.vaults.map(askedPart), { price, vaultPart: selection.part });
+  const held = heldTask(draft, stored, selection.vaults.map(askedPart), { price, vaultPart: selection.part });
   const { leftOut, joinHosts } = selection;
-  const warned: TaskRecord = {
+  const annotated: TaskRecord = {
     ...task,
     ...(warnings.length > 0 && { warnings }),
     ...(joinHosts && { joinHosts }),
@@ -126,14 +135,14 @@ export const resolveTask = (draft: Draft, uid: string, ctx: RuleContext): Fault 
   };
   if (held) saveTask(draft, held);
   else if (quotes.length > 0)
-    beginTraining(draft, warned, { quotes, vaults: selection.vaults.map(({ vault }) => vault) }, ctx);
+    beginTraining(draft, annotated, { quotes, vaults: selection.vaults.map(({ vault }) => vault) }, ctx);
   else {
-    const asked = ask(draft, warned, planForVaults(plan, task, selection.vaults, ctx), selection);
+    const asked = askVaults(draft, annotated, planForVaults(plan, task, selection.vaults, ctx), selection);
     saveTask(draft, transitioned(asked, 'resolving', ctx));
   }
   return undefined;
 };
 
-const end = (draft: Draft, task: TaskRecord, rejection: Rejection, ctx: RuleContext): undefined => {
+const reject = (draft: Draft, task: TaskRecord, rejection: Rejection, ctx: RuleContext): undefined => {
   endTask(draft, task, 'rejected', rejection, ctx);
 };

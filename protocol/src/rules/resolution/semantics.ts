@@ -100,9 +100,9 @@ const deriveOwn = (
   { vault, own: ofVault }: { readonly vault: string; readonly own: string },
 ): Resolved<Derived> => {
   const { attributes = [] } = own(vault) ?? {};
-  const found = attributes.find(({ definition }) => definition.name === ofVault);
-  const state = found && stateIn(found, epoch);
-  const derived = found && state && deriveOwnAttribute(vault, found.definition, state);
+  const record = attributes.find(({ definition }) => definition.name === ofVault);
+  const state = record && stateIn(record, epoch);
+  const derived = record && state && deriveOwnAttribute(vault, record.definition, state);
   if (derived === undefined || typeof derived === 'string') {
     const known = attributes.map(({ definition }) => ({ name: ownName(vault, definition.name) }));
     const others = known.filter((other) => other.name !== name);
@@ -167,7 +167,7 @@ export const cutRejection = (used: readonly Derived[], group: Derived | undefine
   return { code: 'PredicateInvalid', attribute: nameOf(group), problem };
 };
 
-const byText = (a: unknown, b: unknown): number => {
+const byEncoding = (a: unknown, b: unknown): number => {
   const first = hex(encodeCanonical(a));
   const second = hex(encodeCanonical(b));
   if (first === second) return 0;
@@ -180,19 +180,20 @@ const alternativesOf = (
   condition: Condition,
   keyOf: HashKeyOf,
 ): Resolved<Plan['where'][number]> => {
-  const one = (predicate: Predicate, { attribute, canonical }: Derived) =>
+  const translate = (predicate: Predicate, { attribute, canonical }: Derived) =>
     attribute ? predicateOf(attribute, predicate, keyOf) : directPredicateOf(canonical, predicate);
-  const found = all(condition.map((predicate, i) => one(predicate, derived[i]!)));
-  if (!found.ok) return found;
-  if (found.value.length === 1) return resolved(found.value[0]!);
-  const sorted = found.value.flat().toSorted(byText);
-  return resolved(sorted.filter((p, i) => i === 0 || byText(p, sorted[i - 1]) !== 0));
+  const translated = all(condition.map((predicate, i) => translate(predicate, derived[i]!)));
+  if (!translated.ok) return translated;
+  if (translated.value.length === 1) return resolved(translated.value[0]!);
+  const sorted = translated.value.flat().toSorted(byEncoding);
+  return resolved(sorted.filter((p, i) => i === 0 || byEncoding(p, sorted[i - 1]) !== 0));
 };
 const byColumn = (a: Plan['where'][number], b: Plan['where'][number]): number => {
-  if (a[0]!.column === b[0]!.column) return byText(a, b);
+  if (a[0]!.column === b[0]!.column) return byEncoding(a, b);
   return a[0]!.column < b[0]!.column ? -1 : 1;
 };
 
+/** Checks the domain, and translates the conditions into canonical terms, in a fixed order. */
 export const resolveWhere = (
   semantics: Semantics,
   query: Pick<Query, 'domain' | 'where' | 'anyOf'>,

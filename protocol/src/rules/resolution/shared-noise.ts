@@ -7,8 +7,9 @@ import { sharedNoiseOf } from '../../plan/shared-noise.ts';
 import type { TaskRecord } from '../../task/task-record.ts';
 
 /**
- * The record does not say under which version it was resolved. A later one than the genesis names
- * may count on fewer honest Vaults, which only adds noise.
+ * Says why the plan shares more noise than the policy allows, or returns undefined. The record does
+ * not say under which version it was resolved. A later one than the genesis names may count on
+ * fewer honest Vaults, which only adds noise.
  */
 export const sharedNoiseProblem = (
   { plan, parts, spec, affiliation }: TaskRecord,

@@ -41,7 +41,10 @@ const checkProofSize = (terms: object, plan: object, numbers: number): void => {
   throw tooLarge(problem);
 };
 
-/** The plugin calls it before it has all terms, so it takes any that encode. Throws PlanError. */
+/**
+ * Throws PlanError if a report's result and proof could be too large. The plugin calls this before
+ * it has all terms, so any terms that encode will do.
+ */
 export const checkResultSize = (terms: Pick<TaskTerms, 'sql' | 'sqlPlan'>, sql: ResolvedSql | ResolvedJoin): void =>
   checkProofSize(terms, sql, outputSize(sql));
 
@@ -75,28 +78,28 @@ const resolveScans = (
   const used: Derived[] = [];
   const tables: Columns[] = [];
   for (const { part, domain } of parts.flatMap((part) => tablesIn(part).map((domain) => ({ part, domain })))) {
-    const known = resolveWhere(semantics, { domain, where: [] });
-    if (!known.ok) return known;
+    const domainCheck = resolveWhere(semantics, { domain, where: [] });
+    if (!domainCheck.ok) return domainCheck;
     const names = scannedColumns(part, domain);
     if (names.filter(isLinkedName).length > MAX_LINKED_COLUMNS && domainNamed(semantics.catalogue, domain)?.links)
       throw tooLarge(`it joins more than ${MAX_LINKED_COLUMNS} columns to ${domain}; split the report`);
     const linkable = names.some(isLinkedName) ? tablesOf(semantics.catalogue) : [];
     const linked = names.flatMap((name) => linkedColumn(linkable, domain, name) ?? []);
-    const own = names.filter((name) => !linked.some((column) => column.name === name));
-    const derived = all(own.map((name) => derive(semantics, domain, name)));
+    const directNames = names.filter((name) => !linked.some((column) => column.name === name));
+    const derived = all(directNames.map((name) => derive(semantics, domain, name)));
     if (!derived.ok) return derived;
-    const passed = all(
+    const readByLinks = all(
       linked.flatMap(({ reads }) => reads.map(({ table, column }) => derive(semantics, table, column))),
     );
-    if (!passed.ok) return passed;
-    used.push(...derived.value, ...passed.value);
+    if (!readByLinks.ok) return readByLinks;
+    used.push(...derived.value, ...readByLinks.value);
     const columns = derived.value.flatMap(
       ({ attribute, crosses }) => (attribute && columnOf(attribute, crosses)) ?? [],
     );
     tables.push({ name: domain, columns: [...columns, ...linked] });
   }
-  const apart = parts.map((part) => unapprovedTables(semantics.catalogue, tablesIn(part))).find(Boolean);
-  if (apart) throw malformed(`governance has not let ${apart.join(' and ')} go together`);
+  const unapproved = parts.map((part) => unapprovedTables(semantics.catalogue, tablesIn(part))).find(Boolean);
+  if (unapproved) throw malformed(`governance has not let ${unapproved.join(' and ')} go together`);
   return resolved({ used, tables });
 };
 
@@ -116,7 +119,7 @@ const resolveChecked = (terms: TaskTerms, text: string, semantics: Checking, pol
   const resolution = resolutionOf(terms, semantics, policy, used, asked);
   const sides = isJoin(sql) ? { identifier: sql.identifier, tables: parts.map(tablesIn) } : undefined;
   const joined = withJoin(resolution, terms, sides, semantics.catalogue, policy);
-  // The circuit has a size only once each side has its Vaults.
+  // Throws if the circuit is too large. It has a size only once each side has its Vaults.
   if (joined.ok && isJoin(sql)) joinWork(sql, joined.value.plan.join!.vaults);
   return joined;
 };

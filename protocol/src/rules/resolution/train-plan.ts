@@ -26,14 +26,19 @@ const resolveWhole = (terms: TaskTerms, asked: Train, semantics: Semantics, poli
   if (!records.ok) return records;
   const model = resolveTraining(asked.model, featureResolverOf(records.value));
   if (!model.ok) return model;
-  const own = asked.program && resolveModule(asked.program, records.value);
-  if (own && !own.ok) return own;
+  const module = asked.program && resolveModule(asked.program, records.value);
+  if (module && !module.ok) return module;
   const training = model.value.value;
   const epsilon = parseEpsilon(terms.privacy.epsilon);
   const outputs = roundOutputs(training, epsilon);
   if (outputs.some(({ microRho }) => microRho < 1n)) return tooManyRounds(training.rounds);
-  const runs = own ? { program: own.value.value, training } : { program: { kind: 'training', training } as const };
-  const compute = { value: { ...runs, output: outputs[0]! }, used: [...model.value.used, ...(own?.value.used ?? [])] };
+  const programFields = module
+    ? { program: module.value.value, training }
+    : { program: { kind: 'training', training } as const };
+  const compute = {
+    value: { ...programFields, output: outputs[0]! },
+    used: [...model.value.used, ...(module?.value.used ?? [])],
+  };
   return computePlan(terms, policy, records.value, compute, { epsilon, microRho: rhoOfEpsilon(epsilon) });
 };
 

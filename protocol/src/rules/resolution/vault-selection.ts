@@ -41,20 +41,26 @@ interface SelectionCriteria {
 /** A choice can name a thousand Vaults, and a message is short. */
 const MAX_QUOTED = 300;
 
-/** A Vault that has only some of the tables is not asked, and the result says that it lacks it. */
+/**
+ * The Vaults that serve any of these tables. A Vault that has only some of them is not asked later,
+ * and the result names it as missing.
+ */
 const vaultsOf = (state: ReadableState, tables: readonly string[]): readonly VaultRecord[] => {
   const names = tables.flatMap((table) => state.get('index', offeringIndex(table)) ?? []);
   return (tables.length > 1 ? [...new Set(names)].toSorted() : names).map((name) => state.must('vault', name));
 };
 const offersOn = (domain: string, { domains }: VaultRecord, { task, plan }: SelectionCriteria): boolean =>
   domains.some((d) => d.name === domain && d.usages.includes(plan.usage) && d.classes.includes(task.spec.class));
-const needed = (plan: Plan): readonly string[] => [...domainsRead(plan), ...tablesLinked(plan)];
+const domainsNeeded = (plan: Plan): readonly string[] => [...domainsRead(plan), ...tablesLinked(plan)];
 /** The offer must cover every domain that the task reads (rule C1). */
 const offers = (vault: VaultRecord, wanted: SelectionCriteria): boolean =>
-  needed(wanted.plan).every((domain) => offersOn(domain, vault, wanted));
+  domainsNeeded(wanted.plan).every((domain) => offersOn(domain, vault, wanted));
 
-/** An overlap bound that was raised after the task's admission applies too (rule B1). */
-const partFor = (state: ReadableState, plan: Plan, policy: Policy): bigint => {
+/**
+ * The micro-rho that a subject may spend in each Vault. An overlap bound that was raised after the
+ * task's admission applies too (rule B1).
+ */
+const budgetShareFor = (state: ReadableState, plan: Plan, policy: Policy): bigint => {
   const bounds = domainsRead(plan).map((domain) => state.must('domain', domain).overlapBound);
   return budgetShareOfVault(state, plan.usage, Math.max(plan.overlapBound, ...bounds), policy);
 };
@@ -72,7 +78,7 @@ const notPermitted = (state: ReadableState, submitter: string, vaults: readonly 
  */
 const notOffered = (vaults: readonly VaultRecord[], wanted: SelectionCriteria): Rejection => {
   const { plan, quorum } = wanted;
-  const domain = needed(plan).find((name) => !vaults.some((vault) => offersOn(name, vault, wanted)));
+  const domain = domainsNeeded(plan).find((name) => !vaults.some((vault) => offersOn(name, vault, wanted)));
   if (domain === undefined || wanted.task.spec.class !== 'query')
     return { code: 'QuorumUnreachable', quorum, possible: 0, why: tooFewVaultsMessage(wanted) };
   const inDomain = vaults.flatMap(({ domains }) => domains.filter(({ name }) => name === domain));
@@ -83,13 +89,14 @@ const notOffered = (vaults: readonly VaultRecord[], wanted: SelectionCriteria): 
 export const singleVaultMessage = (vault: string): string =>
   `the query uses attributes of Vault ${vault} alone; set spec.coordination.quorum to 1`;
 const tooFewVaultsMessage = ({ plan, task: { spec } }: SelectionCriteria): string =>
-  `no more Vaults offer ${spec.class === 'query' ? '' : `class ${spec.class} for `}${plan.usage} on ${needed(plan).join(' and ')}`;
+  `no more Vaults offer ${spec.class === 'query' ? '' : `class ${spec.class} for `}${plan.usage} on ${domainsNeeded(plan).join(' and ')}`;
 
 const no = (rejection: Rejection): VaultSelectionResult => ({ ok: false, rejection });
 
 export const budgetExhausted = (vault: string, { limit, left }: BudgetHeadroom, plan: Plan): VaultSelectionResult =>
   no({ code: 'BudgetExhausted', vault, usage: plan.usage, limit, asked: plan.microRho, left: left > 0n ? left : 0n });
 
+/** The Vaults that a filter removed, each with its reason. */
 const dropped = (
   before: readonly VaultRecord[],
   after: readonly VaultRecord[],
@@ -132,7 +139,7 @@ export const selectVaults = (
   policy: Policy,
 ): VaultSelectionResult => {
   const { quorum, vaults: choice } = task.spec.coordination;
-  const part = partFor(state, plan, policy);
+  const part = budgetShareFor(state, plan, policy);
   const wanted: SelectionCriteria = { task, plan, policy, quorum };
   const tooFew = (possible: number, why: string) => no({ code: 'QuorumUnreachable', quorum, possible, why });
   // A query on a Vault's own attributes goes to that Vault alone (rule S3).
@@ -165,13 +172,13 @@ export const selectVaults = (
 
   const roomIn = ({ vault }: VaultRecord) => minHeadroom(state, { vault, plan }, task.spec.submitter, part, policy);
   const rooms = active.map((vault) => ({ vault, room: roomIn(vault) }));
-  const roomy = rooms.filter((v) => v.room.left >= plan.microRho);
-  if (roomy.length < quorum) {
-    const exhausted = rooms.filter((v) => !roomy.includes(v));
-    const fullest = exhausted.reduce((best, next) => (next.room.left > best.room.left ? next : best));
-    return budgetExhausted(fullest.vault.vault, fullest.room, plan);
+  const withBudget = rooms.filter((v) => v.room.left >= plan.microRho);
+  if (withBudget.length < quorum) {
+    const exhausted = rooms.filter((v) => !withBudget.includes(v));
+    const leastExhausted = exhausted.reduce((best, next) => (next.room.left > best.room.left ? next : best));
+    return budgetExhausted(leastExhausted.vault.vault, leastExhausted.room, plan);
   }
-  const vaults = roomy.map(({ vault }) => vault);
+  const vaults = withBudget.map(({ vault }) => vault);
   const known = new Set(serving.map(({ vault }) => vault));
   const leftOut = [
     ...[...new Set(choice?.names)]

@@ -70,8 +70,9 @@ export const isEpochPastRetention = (epoch: number, ctx: RetentionContext): bool
   isPast(ctx.state.get('epoch', String(epoch))?.end, ctx);
 
 /**
- * A task that was rejected at admission has not used its nonce. Only its record keeps the same
- * command from being accepted later, so the record stays until the signature has expired (N5).
+ * Whether the task's signature could still admit it. A task that was rejected at admission has not
+ * used its nonce. Only its record keeps the same command from being accepted later, so the record
+ * stays until the signature has expired (N5).
  */
 const couldBeAccepted = ({ spec: { submitter, authorization } }: TaskRecord, ctx: RetentionContext): boolean => {
   if (!authorization) return false;
@@ -79,13 +80,19 @@ const couldBeAccepted = ({ spec: { submitter, authorization } }: TaskRecord, ctx
   return (instantMs(authorization.expiry) ?? 0) > Math.max(ctx.time, usedUntil);
 };
 
-/** An unfinished round reads its parent, and a challenge of the parent reads its rounds. */
+/**
+ * Whether another task of the same training still reads this one. An unfinished round reads its
+ * parent, and a challenge of the parent reads its rounds.
+ */
 const isNeededByTraining = ({ uid, spec, training }: TaskRecord, state: State): boolean =>
   training
     ? training.rounds.some((round) => !isFinished(state.must('task', round.uid)))
     : state.get('task', spec.round?.of)?.training?.rounds.some((round) => round.uid === uid) === true;
 
-/** An installment names no task. It belongs to the task of the first later batch that names one. */
+/**
+ * The uids of the tasks that a batch settles. An installment names no task. It belongs to the task
+ * of the first later batch that names one.
+ */
 const tasksOfBatch = (state: State, name: string): readonly string[] => {
   const batch = state.get('settlement', name);
   const isInstallment = batch?.tasks.length === 0 && !batch.leaf && !batch.bonds;

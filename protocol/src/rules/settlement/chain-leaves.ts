@@ -100,6 +100,7 @@ const taken = (draft: Draft, from: bigint, landed: bigint): bigint => {
   return sum;
 };
 
+/** Stores a reading that has passed `economyFault`, and finalizes the leaves that have landed. */
 export const readEconomy = (
   draft: Draft,
   { minted, unpromised, landed, bonds, rolledOverTo }: EconomyReading,

@@ -36,12 +36,12 @@ const staleReadingFault = (draft: Draft, command: Observed): Fault | undefined =
 const partFault = (draft: Draft, { partial, escrows, settled, economy }: Observed): Fault | undefined => {
   if (!partial) return undefined;
   if (settled.length > 0) return fault('Conflicts', 'a part of a reading settles nothing');
-  const news =
+  const changesSomething =
     escrows.some(({ account, balance, withdrawing }) => {
       const known = draft.get('escrow', account);
       return known?.balance !== balance || known.withdrawing !== withdrawing;
     }) || economy?.bonds.some(({ role, holder, bonded }) => bondedBy(draft, role, holder) !== bonded);
-  return news ? undefined : fault('AlreadyDecided', 'all that this part tells is decided');
+  return changesSomething ? undefined : fault('AlreadyDecided', 'all that this part tells is decided');
 };
 
 const readingFault = (draft: Draft, { escrows, ledgerVersion }: Observed): Fault | undefined => {
@@ -84,7 +84,7 @@ const settledFault = (draft: Draft, { settled, ledgerVersion }: Observed): Fault
  * Deducts the charge from a balance that was read before the batch landed, so that it is not spent
  * twice.
  */
-const paid = (escrow: EscrowRecord, charge: bigint, version: bigint): EscrowRecord => {
+const afterCharge = (escrow: EscrowRecord, charge: bigint, version: bigint): EscrowRecord => {
   if (escrow.ledgerVersion >= version) return escrow;
   return { ...escrow, balance: escrow.balance > charge ? escrow.balance - charge : 0n };
 };
@@ -95,7 +95,7 @@ const settleTask = (
   ctx: RuleContext,
 ): void => {
   const { submitter } = task.spec;
-  draft.put('escrow', submitter, paid(draft.must('escrow', submitter), paidOf(task), version));
+  draft.put('escrow', submitter, afterCharge(draft.must('escrow', submitter), paidOf(task), version));
   changeLock(draft, submitter, -task.locked);
   const landed: TaskRecord = { ...task, locked: 0n, transaction: { hash, version } };
   saveTask(draft, landed.state === 'awaiting_settlement' ? transitioned(landed, 'completed', ctx) : landed);
@@ -110,19 +110,19 @@ const finalize = (draft: Draft, settled: Settled, ctx: RuleContext): void => {
   for (const uid of record.tasks) settleTask(draft, draft.must('task', uid), settled, ctx);
   for (const id of record.bonds ?? []) {
     const { account, amount } = unlockBond(draft, id, 'taken');
-    draft.put('escrow', account, paid(draft.must('escrow', account), amount, version));
+    draft.put('escrow', account, afterCharge(draft.must('escrow', account), amount, version));
   }
 };
 
 export const chainObserved: Rule<'chain.observed'> = (draft, command, ctx) => {
   const { economy } = command;
-  const found =
+  const refusal =
     staleReadingFault(draft, command) ??
     partFault(draft, command) ??
     readingFault(draft, command) ??
     settledFault(draft, command) ??
     (economy && economyFault(draft, economy));
-  if (found) return found;
+  if (refusal) return refusal;
   readEscrows(draft, command);
   if (economy) readEconomy(draft, economy);
   recordPenalties(draft, ctx);

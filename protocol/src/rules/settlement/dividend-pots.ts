@@ -90,17 +90,17 @@ export const closePots = (draft: Draft, epoch: number): readonly string[] => {
   const surplus = economy.unpromised > economy.earmarked ? economy.unpromised - economy.earmarked : 0n;
   const fees = pots.reduce((sum, { amount }) => sum + amount, 0n);
   const { fromSurplus, fromFees } = qualityFunds(pots.find((pot) => pot.quality)?.quality?.pot ?? 0n, surplus, fees);
-  const rest = fees === 0n ? 0n : surplus - fromSurplus;
-  const extra = partsOf(rest, pots, ({ amount }) => amount);
-  const given = partsOf(fromFees, pots, ({ amount }) => amount);
+  const surplusLeft = fees === 0n ? 0n : surplus - fromSurplus;
+  const surplusShare = partsOf(surplusLeft, pots, ({ amount }) => amount);
+  const qualityLevy = partsOf(fromFees, pots, ({ amount }) => amount);
   const earned = partsOf(fromSurplus + fromFees, pots, ({ quality }) => quality?.points ?? 0n);
   for (const pot of pots)
     draft.put('pot', potName(epoch, pot.vault), {
       ...pot,
-      total: pot.amount + extra(pot) - given(pot) + earned(pot),
+      total: pot.amount + surplusShare(pot) - qualityLevy(pot) + earned(pot),
       ...(pot.quality && { quality: { ...pot.quality, earned: earned(pot) } }),
     });
-  if (surplus > 0n) draft.put('economy', '', { ...economy, earmarked: economy.earmarked + fromSurplus + rest });
+  if (surplus > 0n) draft.put('economy', '', { ...economy, earmarked: economy.earmarked + fromSurplus + surplusLeft });
   return vaults;
 };
 

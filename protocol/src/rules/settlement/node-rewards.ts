@@ -58,7 +58,7 @@ const takeWork = (draft: Draft, epoch: number): readonly { account: string; weig
   return work.filter(({ weight }) => weight > 0n);
 };
 
-const given = (amount: bigint, parts: readonly { account: string; weight: bigint }[]): Transfer[] =>
+const distributeIfAny = (amount: bigint, parts: readonly { account: string; weight: bigint }[]): Transfer[] =>
   parts.length === 0 ? [] : distribute(amount, parts);
 
 export const rewardNodes = (draft: Draft, epoch: number, ctx: RuleContext): void => {
@@ -74,7 +74,10 @@ export const rewardNodes = (draft: Draft, epoch: number, ctx: RuleContext): void
   // A leaf holds at most 64 bits, and a tick must never fail.
   const available = unpaid < U64_MAX ? unpaid : U64_MAX;
   const toMasters = (available * BigInt(nodeRewards.masters)) / 10_000n;
-  const transfers = mergeTransfers([...given(toMasters, masters), ...given(available - toMasters, work)]);
+  const transfers = mergeTransfers([
+    ...distributeIfAny(toMasters, masters),
+    ...distributeIfAny(available - toMasters, work),
+  ]);
   const size = Math.min(BATCH_LIMITS.credits, mostTransfers(draft));
   for (let from = 0; from < transfers.length; from += size) {
     const part = transfers.slice(from, from + size);

@@ -39,7 +39,9 @@ const addToPeriods = (draft: Draft, epoch: number, vaults: readonly string[]): v
   draft.put('index', OPEN_PERIODS, [...firsts.values()].map(nameOf));
 };
 
-/** Runs at the end of an epoch, once the pots of these Vaults are fixed. */
+/**
+ * Adds these Vaults' fixed pots to their periods at an epoch's end, and closes those that are due.
+ */
 export const advancePeriods = (draft: Draft, epoch: number, vaults: readonly string[], ctx: RuleContext): void => {
   const economy = economyOf(policyOf(ctx, draft.must('epoch', String(epoch)).policyVersion));
   const endOf = (first: number) => payoutPeriodEnd(economy, ctx.genesis.time, draft.must('epoch', String(first)).start);

@@ -70,9 +70,9 @@ interface Entry {
  */
 const entriesOf = (draft: Draft, tasks: readonly TaskRecord[], ctx: RuleContext): readonly Entry[] => {
   const credits = creditsOfBatch(draft, ctx.genesis);
-  return tasks.map((found): Entry => {
-    const creditUsed = credits.use(found.spec.submitter, found.charge ?? 0n);
-    const task = creditUsed > 0n ? { ...found, creditUsed } : found;
+  return tasks.map((stored): Entry => {
+    const creditUsed = credits.use(stored.spec.submitter, stored.charge ?? 0n);
+    const task = creditUsed > 0n ? { ...stored, creditUsed } : stored;
     const leaf = settlementLeafOf(task);
     const { operators } = contributorsOf(task, ctx.genesis);
     const split = feeSplitOf(task, policyOf(ctx, task.policyVersion).fees.shares, ctx.genesis);
@@ -109,19 +109,23 @@ interface DecidedBatches {
   readonly batches: readonly Batch[];
   readonly names: Pick<SettlementRecord, 'tasks' | 'bonds'>;
 }
+
+/**
+ * Takes as many waiting tasks as fit into a batch. A task too wide for one is paid in installments.
+ */
 const takeTasks = (draft: Draft, number: bigint, epoch: number, maxTasks: number, ctx: RuleContext): DecidedBatches => {
-  const all = entriesOf(draft, waitingTasks(draft, epoch, Math.min(maxTasks, BATCH_LIMITS.tasks)), ctx);
-  const most = mostTransfers(draft);
+  const candidates = entriesOf(draft, waitingTasks(draft, epoch, Math.min(maxTasks, BATCH_LIMITS.tasks)), ctx);
+  const maxTransfers = mostTransfers(draft);
   const count = tasksThatFit(
-    all.map(({ settled }) => settled),
-    most,
+    candidates.map(({ settled }) => settled),
+    maxTransfers,
   );
   const isTooWide = count === 0 && has(draft, 'settlementInInstallments');
-  const entries = all.slice(0, isTooWide ? 1 : count);
+  const entries = candidates.slice(0, isTooWide ? 1 : count);
   const place = { number, epoch: BigInt(epoch) };
   const tasks = entries.map(({ settled }) => settled);
   const batches = isTooWide
-    ? buildInstallments({ ...place, task: tasks[0]!, mostTransfers: most })
+    ? buildInstallments({ ...place, task: tasks[0]!, mostTransfers: maxTransfers })
     : [buildBatch({ ...place, tasks })];
   takeReady(draft, epoch, entries.length);
   assignToBatch(draft, batches.at(-1)!.number, entries);
@@ -151,7 +155,7 @@ export const settleBatch = (draft: Draft, number: bigint, ctx: RuleContext): Fau
     draft.put('settlement', String(batch.number), { ...record, ...(batch === batches.at(-1) ? names : { tasks: [] }) });
   }
   draft.put('meta', '', { ...meta, nextBatch: number + BigInt(batches.length) });
-  const left = nextPendingBatch(draft, policy);
-  if (left) openNextBatch(draft, left.epoch);
+  const nextPending = nextPendingBatch(draft, policy);
+  if (nextPending) openNextBatch(draft, nextPending.epoch);
   return undefined;
 };

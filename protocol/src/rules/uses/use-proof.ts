@@ -12,7 +12,10 @@ type Envelope = Omit<CertifiedLeaf, 'value' | 'pieces'> & {
   readonly pieces: readonly { readonly name: string; readonly value: string; readonly siblings: readonly string[] }[];
 };
 
-/** The record stays text, so that it compresses together with the line that quotes it. */
+/**
+ * Writes a certified leaf as two lines: its proof, and then the task's record. The record stays
+ * text, so that it compresses together with the line that quotes it.
+ */
 export const encodeTaskProof = ({ value, pieces = [], ...leaf }: CertifiedLeaf): string => {
   const envelope: Envelope = {
     ...leaf,
@@ -34,7 +37,10 @@ const decodeTaskProof = (proof: string): CertifiedLeaf => {
 /** The masters' record does not have these. The Vault's journal vouches for them. */
 const OWN_FIELDS: readonly string[] = ['reads', 'limit', 'computation', 'certified', 'difference'];
 
-/** `genesis` has the current masters. Earnings are checked if `policies` has the task's policy. */
+/**
+ * Returns a function that checks lines of this Vault's log. `genesis` has the current masters.
+ * Earnings are checked if `policies` has the task's policy.
+ */
 export const useChecker = (vault: string, genesis: Genesis, policies: readonly Policy[]) => {
   const group = genesisDigest(genesis);
   const committee = committeeOf(genesis);

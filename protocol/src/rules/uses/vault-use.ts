@@ -96,11 +96,17 @@ const outcomeOf = (record: TaskRecord, part: VaultPart): Pick<VaultUse, 'outcome
   return { outcome: (survivors?.includes(part.vault) ?? isReleased(part)) ? 'answered' : 'missed' };
 };
 
-/** A slice that had an enclave is charged even without a release (B2). */
+/**
+ * The budget that the part spent or holds. A slice that had an enclave is charged even without a
+ * release (B2).
+ */
 const microRhoOf = ({ release, enclave, reservedMicroRho = 0n }: VaultPart, outcome: UseOutcome): bigint =>
   release?.microRho ?? (enclave || outcome === 'running' ? reservedMicroRho : 0n);
 
-/** An enterprise is paid once for a task, so its Vaults that delivered have equal parts of that. */
+/**
+ * The Vault's earnings from a task. An enterprise is paid once for a task, so its Vaults that
+ * delivered have equal parts of that.
+ */
 const earningsOf = (record: TaskRecord, part: VaultPart, shares: FeeShares, genesis: Genesis): bigint => {
   if (!isReleased(part)) return 0n;
   // The enterprise may also run a master, whose share is not the Vault's.
@@ -117,8 +123,9 @@ const termsOf = ({ spec: { query, compute, train }, plan }: TaskRecord): string 
 };
 
 /**
- * Returns undefined if the task did not ask this Vault, or is still held. `shares` are those of the
- * task's policy. Without them the line has no earnings.
+ * Derives the line of a Vault's log from the masters' record. Returns undefined if the task did not
+ * ask this Vault, or is still held. `shares` are those of the task's policy. Without them the line
+ * has no earnings.
  */
 export const certifiedUse = (
   record: TaskRecord,

@@ -52,26 +52,31 @@ interface Fetched {
   readonly once?: number;
 }
 
-/** A subject's countless groups are added up in the database, if they fall into few cells. */
+/**
+ * Whether the database adds up a subject's groups before they are fetched. It does if their number
+ * is unbounded and they fall into few cells.
+ */
 const isFolded = (cells: readonly Costed[], { uniqueBy }: Frame): boolean =>
   cells.length <= 2 && cells.every(({ type }) => type === 'boolean') && [...uniqueBy!.values()].includes(Infinity);
 
-const fetching = (frame: Frame, fetched: Fetched): number => {
-  const of = (expressions: readonly Expression[] = []): readonly Costed[] =>
+/** The cost of grouping a relation's rows into cells, and of fetching the groups. */
+const costOfFetched = (frame: Frame, fetched: Fetched): number => {
+  const costEach = (expressions: readonly Expression[] = []): readonly Costed[] =>
     expressions.map((expression) => costed(expression, frame.columns));
-  const input = { ...frame, conditions: [...frame.conditions, ...of(fetched.filters).map(masked)] };
-  const cells = of(fetched.cells);
-  const counts = of(fetched.counts);
-  const sums = of(fetched.sums);
-  const distinct = of(fetched.distinct);
+  const input = { ...frame, conditions: [...frame.conditions, ...costEach(fetched.filters).map(masked)] };
+  const cells = costEach(fetched.cells);
+  const counts = costEach(fetched.counts);
+  const sums = costEach(fetched.sums);
+  const distinct = costEach(fetched.distinct);
   const keys = [...cells, ...distinct];
   const entries = [...counts, ...sums].map(masked);
   const attributes = attributesOf(keys);
   const isGrouped = !fetched.cells || (input.uniqueBy?.keys().every((name) => attributes.has(name)) ?? false);
   const groups = isGrouped ? input : grouped(input, keys, entries);
-  const joined =
+  const joinCost =
     groups.rows * COSTS.join + computing(groups.rows, isGrouped ? [...keys, ...entries, ...input.conditions] : keys);
   const folds = fetched.cells !== undefined && isFolded(cells, groups);
+  // A folded cell is a boolean, which has 3 values with NULL.
   const padded = { ...groups, rows: groups.rows + STANDARD_TABLE.subjects * 3 ** cells.length, conditions: [] };
   const flags = cells.map((_, i) => stored({}, new Map([[String(i), 3]]), 0));
   const { rows, tables } = folds
@@ -86,9 +91,9 @@ const fetching = (frame: Frame, fetched: Fetched): number => {
   return (
     costOfTables(tables) +
     (fetched.once ?? 0) +
-    joined +
-    countingOnce(groups, distinct, of(fetched.dimensions), shape) +
-    countingOnce(groups, of(fetched.searched), [], shape) +
+    joinCost +
+    countingOnce(groups, distinct, costEach(fetched.dimensions), shape) +
+    countingOnce(groups, costEach(fetched.searched), [], shape) +
     COSTS.table +
     COSTS.column * (cells.length + entries.length) +
     groups.rows * searchCost(MAX_LIST_LENGTH) * [...cells, ...counts].filter(({ type }) => type === 'open').length +
@@ -102,7 +107,7 @@ const fetchCost = (part: PersonPart, fetched: readonly Fetched[]): number => {
   const tables = new Set(part.relations.flatMap((relation) => (relation.op === 'scan' ? [relation.table] : [])));
   const frames = framesOf(part);
   const reading = STANDARD_TABLE.records * COSTS.record * tables.size;
-  return reading + sumOf(fetched.map((rows) => fetching(frames[rows.input]!, rows)));
+  return reading + sumOf(fetched.map((rows) => costOfFetched(frames[rows.input]!, rows)));
 };
 
 const ONE: Expression = { op: 'constant', type: 'integer', value: '1' };
@@ -138,7 +143,10 @@ export const reportCost = (plan: PersonPart & Pick<SqlPlan, 'statements'>): numb
 export const rowsCost = (plan: PersonPart & Pick<RowsPlan, 'rows'>): number =>
   fetchCost(plan, [{ input: plan.rows.input, counts: plan.rows.columns }]);
 
-/** A side reads its records once for the identifiers, and once for each partial aggregate. */
+/**
+ * The cost of one side of a join. A side reads its records once for the identifiers, and once for
+ * each partial aggregate.
+ */
 export const sideCost = (side: PersonPart & { readonly carries: readonly PartialAggregate[] }) => {
   const carried = side.carries.map(({ input, limit }) => {
     const relation = side.relations[input]!;

@@ -28,6 +28,8 @@ export interface Costed {
 
 export const attributesOf = (values: readonly Costed[]): Attributes =>
   new Map(values.flatMap(({ attributes }) => [...attributes]));
+
+/** A value that is computed from `args`, at this cost for each row. */
 export const step = (cost: number, args: readonly Costed[], type?: Costed['type']): Costed => ({
   type,
   cost,
@@ -56,7 +58,10 @@ export const computing = (rows: number, values: readonly Costed[]): number => {
   return sum;
 };
 
-/** A signed plan does not tell a column's type, or how many values it has. */
+/**
+ * A column as a scan gives it. A signed plan does not tell a column's type, or how many values it
+ * has.
+ */
 export const scanned = (name: string): Costed => asAttribute(step(1, []), name, Infinity);
 
 const TO_DECIMAL = 50;
@@ -66,7 +71,7 @@ const SCALING = 120;
 const LOOKUP = 15;
 /** One halving in the search for a number. */
 const HALVING = 130;
-const searching = (keys: number): number => HALVING * (2 + keys.toString(2).length);
+const numberSearchCost = (keys: number): number => HALVING * (2 + keys.toString(2).length);
 /** A longer list of IN is searched. */
 const MAX_COMPARED_NUMBERS = 128;
 const PERIOD = 25;
@@ -77,7 +82,7 @@ const isCondition = (op: FunctionName): boolean => isOfKind(op, 'logic') || isOf
 
 const isConstant = ({ cost, args, attribute }: Costed): boolean => cost === 0 && args.length === 0 && !attribute;
 
-const calledOnText = (op: TextFunction, operands: readonly Expression[], args: readonly Costed[]): Costed => {
+const costedTextCall = (op: TextFunction, operands: readonly Expression[], args: readonly Costed[]): Costed => {
   const cost = textFunctionCost(op, operands);
   const type = FUNCTIONS[op].result;
   if (type !== 'text') return step(cost, args, type === 'integer' ? undefined : type);
@@ -88,7 +93,7 @@ const calledOnText = (op: TextFunction, operands: readonly Expression[], args: r
     : result;
 };
 
-const called = (op: Exclude<FunctionName, TextFunction>, args: readonly Costed[]): Costed => {
+const costedCall = (op: Exclude<FunctionName, TextFunction>, args: readonly Costed[]): Costed => {
   if (op !== 'isNull' && args.some(({ type }) => type === 'open'))
     return step(TEXT_COSTS.copy * args.length, args, isCondition(op) ? 'boolean' : 'open');
   if ((op === 'and' || op === 'or') && args.length === 1) return args[0]!;
@@ -103,7 +108,10 @@ const called = (op: Exclude<FunctionName, TextFunction>, args: readonly Costed[]
   return step(cost, args, isOfKind(op, 'rounding') ? undefined : isDecimal ? 'decimal' : args.at(-1)!.type);
 };
 
-/** Such a product fits into 128 bits and needs no rounding, so nothing is divided. */
+/**
+ * Whether this multiplies an integer and a decimal, of which one is a small constant. The product
+ * fits into 128 bits and needs no rounding, so nothing is divided.
+ */
 const isScaling = (factors: readonly Expression[], args: readonly Costed[]): boolean =>
   args.filter(({ type }) => type === 'decimal').length === 1 &&
   factors.some((factor) => factor.op === 'constant' && Math.abs(Number(factor.value)) < 1e9);
@@ -121,24 +129,25 @@ const VALUES_OF_PART: Readonly<Partial<Record<DatePart, number>>> = {
 const ALL_DAYS = MAX_DAY - MIN_DAY + 1;
 const mostPeriods = (period: Period): number => Math.ceil(ALL_DAYS / SHORTEST_DAYS[period]) + 1;
 
+/** Returns the expression as a tree of steps, each with its cost. */
 export const costed = (expression: Expression, columns: ReadonlyMap<string, Costed>): Costed => {
   if (expression.op === 'column') return columns.get(expression.name)!;
   const typeOf = (type: string) => (type === 'boolean' || type === 'decimal' || type === 'text' ? type : undefined);
   if (expression.op === 'constant') return step(0, [], typeOf(expression.type));
   if ('args' in expression) {
     const args = expression.args.map((arg) => costed(arg, columns));
-    if (isTextFunction(expression.op)) return calledOnText(expression.op, expression.args, args);
+    if (isTextFunction(expression.op)) return costedTextCall(expression.op, expression.args, args);
     if (expression.op === 'multiply' && isScaling(expression.args, args)) return step(SCALING, args, 'decimal');
-    const result = called(expression.op, args);
+    const result = costedCall(expression.op, args);
     const timestamp = expression.op === 'toDate' ? args[0]!.attribute : undefined;
     return timestamp ? asAttribute(result, `day of ${timestamp}`, Infinity) : result;
   }
-  const given = costed(expression.value, columns);
-  const names = expression.op === 'in' ? expression.list : expression.op === 'lookup' ? expression.from : [];
-  const value = given.type === 'open' ? step(searchCost(names.length), [given], 'text') : given;
+  const operand = costed(expression.value, columns);
+  const listedValues = expression.op === 'in' ? expression.list : expression.op === 'lookup' ? expression.from : [];
+  const value = operand.type === 'open' ? step(searchCost(listedValues.length), [operand], 'text') : operand;
   if (expression.op === 'lookup')
     return step(
-      2 * LOOKUP + (expression.keys ? searching(expression.from.length) : 0),
+      2 * LOOKUP + (expression.keys ? numberSearchCost(expression.from.length) : 0),
       [value],
       typeOf(expression.type),
     );
@@ -146,8 +155,9 @@ export const costed = (expression: Expression, columns: ReadonlyMap<string, Cost
     const { length } = expression.list;
     const compared =
       length > MAX_COMPARED_NUMBERS
-        ? searching(length)
+        ? numberSearchCost(length)
         : 2 * FUNCTIONS.eq.cost[Number(value.type === 'decimal')]! * length;
+    // An item that does not begin with a number must be a text or a boolean.
     const isText = value.type === 'text' || expression.list.some((item) => !/^-?\d/.test(String(item)));
     return step(isText ? Math.min(LOOKUP, compared) : compared, [value], 'boolean');
   }

@@ -48,6 +48,8 @@ interface Table {
   readonly cost: number;
   readonly inputs: readonly Table[];
 }
+
+/** A relation as the tariff sees it. `rows` is the greatest number that it can have. */
 export interface Frame {
   readonly rows: number;
   /** Set if there is one row for each subject and each combination of these. */
@@ -63,6 +65,7 @@ export interface Frame {
 
 export const sumOf = (numbers: readonly number[]): number => numbers.reduce((sum, number) => sum + number, 0);
 
+/** The cost of these tables and of all that they are computed from, each counted once. */
 export const costOfTables = (needed: readonly Table[]): number => {
   const tables = new Set(needed);
   for (const { inputs } of tables) for (const input of inputs) tables.add(input);
@@ -101,8 +104,9 @@ export const grouped = (input: Frame, keys: readonly Costed[], aggregated: reado
 };
 
 /**
- * Groups are sorted to count a distinct value once, unless that value and those `beside` it tell
- * all of a subject's groups apart. `keys` are what the rows are grouped by.
+ * The cost of the sorts that distinct counts need. Groups are sorted to count a distinct value
+ * once, unless that value and those `beside` it tell all of a subject's groups apart. `keys` are
+ * what the rows are grouped by.
  */
 export const countingOnce = (
   { rows }: Frame,
@@ -124,19 +128,24 @@ export const stored = ({ type }: Pick<Costed, 'type'>, attributes: Attributes, c
   args: [],
   attributes,
 });
-/** A total is narrowed from 128 bits. */
+
+/** The cost of narrowing a total from 128 bits. */
 const TOTAL = 25;
-/** A value that counts is multiplied by 1, and any other by 0. */
+
+/**
+ * Adds the step that applies a filter: the value is multiplied by 1 if it counts, and else by 0.
+ */
 export const masked = (value: Costed): Costed => step(value.type === 'decimal' ? 20 : 2, [value]);
 
 const aggregate = (relation: Extract<Relation, { op: 'aggregate' }>, input: Frame): Frame => {
-  const of = (expression: Expression | undefined): Costed[] => (expression ? [costed(expression, input.columns)] : []);
+  const costedIfAny = (expression: Expression | undefined): Costed[] =>
+    expression ? [costed(expression, input.columns)] : [];
   const keys = relation.keys.map((name) => input.columns.get(name)!);
   const parts = relation.aggregates.map(({ name, fn, value, filter }) => ({
     name,
     fn,
-    values: of(value),
-    filters: of(filter),
+    values: costedIfAny(value),
+    filters: costedIfAny(filter),
   }));
   const aggregated = [
     step(0, []),
@@ -162,20 +171,20 @@ const aggregate = (relation: Extract<Relation, { op: 'aggregate' }>, input: Fram
 
 const join = ({ on, matched }: Extract<Relation, { op: 'join' }>, left: Frame, right: Frame): Frame => {
   const keys = on.map((pair) => left.columns.get(pair.left)!);
-  const brought = [...right.columns.values()];
-  const columns = 1 + brought.length;
+  const rightColumns = [...right.columns.values()];
+  const columns = 1 + rightColumns.length;
   const cost =
     COSTS.table +
     COSTS.column * columns +
-    computing(right.rows, [...brought, ...right.conditions]) +
+    computing(right.rows, [...rightColumns, ...right.conditions]) +
     right.rows * (COSTS.group + COSTS.groupColumn * columns);
   // Each table that reads a joined column looks its row up again.
-  const found = step(COSTS.row + (on.length > 0 ? COSTS.group : 0) + COSTS.rowKey * on.length, keys, 'boolean');
-  const joined = Array.from(right.columns, ([name, { type }]) => [name, step(8, [found], type)] as const);
+  const match = step(COSTS.row + (on.length > 0 ? COSTS.group : 0) + COSTS.rowKey * on.length, keys, 'boolean');
+  const joined = Array.from(right.columns, ([name, { type }]) => [name, step(8, [match], type)] as const);
   return {
     ...left,
-    columns: new Map([...left.columns, ...joined, [matched, found]]),
-    conditions: on.length > 0 ? [...left.conditions, found] : left.conditions,
+    columns: new Map([...left.columns, ...joined, [matched, match]]),
+    conditions: on.length > 0 ? [...left.conditions, match] : left.conditions,
     tables: [{ cost, inputs: [...left.tables, ...right.tables] }],
   };
 };
@@ -204,7 +213,7 @@ const product = (
   prefix: string,
 ): Frame => {
   const ties = [left, right].flatMap(
-    ({ scanned: own, uniqueBy }) => own ?? Array.from(uniqueBy ?? [], () => step(0, [])),
+    ({ scanned: scanColumns, uniqueBy }) => scanColumns ?? Array.from(uniqueBy ?? [], () => step(0, [])),
   );
   const values = [...right.columns.values()];
   const columns = 1 + values.length + attributesOf(values).size;
@@ -216,34 +225,37 @@ const product = (
     COSTS.column * columns +
     computing(right.rows, [...values, ...right.conditions]) +
     right.rows * (ranking + COSTS.group + COSTS.groupColumn * columns);
-  const alone = paired === undefined ? 0 : 2;
-  const most = limit === undefined || on.length > 0 ? Infinity : limit + alone;
-  const own = (attributes: Attributes): Attributes =>
-    new Map(Array.from(attributes, ([name, count]) => [prefix + name, Math.min(most, count + alone)]));
-  const side = new Map(alone > 0 ? [[prefix, 2]] : []);
-  const brought = Array.from(right.columns, ([name, value]): readonly [string, Costed] => [
+  const unpairedRows = paired === undefined ? 0 : 2;
+  const maxValues = limit === undefined || on.length > 0 ? Infinity : limit + unpairedRows;
+  const prefixed = (attributes: Attributes): Attributes =>
+    new Map(Array.from(attributes, ([name, count]) => [prefix + name, Math.min(maxValues, count + unpairedRows)]));
+  const side = new Map(unpairedRows > 0 ? [[prefix, 2]] : []);
+  const rightColumns = Array.from(right.columns, ([name, value]): readonly [string, Costed] => [
     name,
     {
-      ...stored(value, new Map([...own(value.attributes), ...side]), 3),
+      ...stored(value, new Map([...prefixed(value.attributes), ...side]), 3),
       ...(value.attribute !== undefined && { attribute: prefix + value.attribute }),
     },
   ]);
   // Each table that reads the pairs makes them again.
   const keys = on.map((pair) => left.columns.get(pair.left)!);
   const pairing = step(COSTS.pair + COSTS.pairColumn * (columns + left.columns.size) + COSTS.group * on.length, keys);
-  const attributes = [...attributesOf(brought.map(([, value]) => value)).keys(), prefix];
+  const attributes = [...attributesOf(rightColumns.map(([, value]) => value)).keys(), prefix];
   const flag = paired === undefined ? [] : [[paired, stored({ type: 'boolean' }, side, 1)] as const];
   return {
-    rows: limit === undefined ? right.rows + alone * left.rows : left.rows * (limit + alone),
-    columns: new Map([...left.columns, ...brought, ...flag]),
+    rows: limit === undefined ? right.rows + unpairedRows * left.rows : left.rows * (limit + unpairedRows),
+    columns: new Map([...left.columns, ...rightColumns, ...flag]),
     conditions: [...left.conditions, pairing],
     scanned: [...ties, pairing],
     tables: [{ cost, inputs: [...counted.tables, ...right.tables] }],
-    products: limit === undefined ? [] : [...(left.products ?? []), { attributes, factor: limit + alone }],
+    products: limit === undefined ? [] : [...(left.products ?? []), { attributes, factor: limit + unpairedRows }],
   };
 };
 
-/** The size of each table is not public, so each is taken to have all records. */
+/**
+ * Returns each relation's frame. A table's size is not public, so each is taken to have all
+ * records.
+ */
 export const framesOf = ({ relations }: PersonPart): readonly Frame[] => {
   const frames: Frame[] = [];
   const frameOf = (relation: Relation): Frame => {

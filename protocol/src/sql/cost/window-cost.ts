@@ -26,10 +26,12 @@ const functionCost = ({ fn, value }: WindowFunction, type: Costed['type'], doubl
   return COSTS.value + doublings * (type === 'decimal' ? COSTS.decimalLevel : COSTS.level);
 };
 
-/** The bits of a whole number are exact, where a machine's logarithm may not be. */
+/**
+ * Returns about log2(rows), as a bit length. That is exact, and a machine's logarithm may not be.
+ */
 const doublingsOf = (rows: number): number => Math.ceil(rows).toString(2).length;
 
-/** For each of so many rows, which have further columns beside the keys of the sort. */
+/** The cost for each row of sorting `rows` rows by `keys` keys, with `columns` further columns. */
 const sortCost = (rows: number, keys: number, columns: number): number =>
   COSTS.row + COSTS.column * (keys + columns) + doublingsOf(rows) * (COSTS.comparison + COSTS.comparedKey * keys);
 
@@ -49,9 +51,10 @@ export const windowCost = (
   { partition, order, functions }: Extract<Relation, { op: 'window' }>,
   { rows, columns, conditions, ties }: SortedRows,
 ): { readonly cost: number; readonly results: readonly { name: string; type: Costed['type'] }[] } => {
-  const of = (expression: Expression | undefined): Costed[] => (expression ? [costed(expression, columns)] : []);
-  const keys = [...partition, ...order.map(({ value }) => value)].flatMap(of);
-  const calls = functions.map((call) => ({ call, values: of(call.value), filters: of(call.filter) }));
+  const costedIfAny = (expression: Expression | undefined): Costed[] =>
+    expression ? [costed(expression, columns)] : [];
+  const keys = [...partition, ...order.map(({ value }) => value)].flatMap(costedIfAny);
+  const calls = functions.map((call) => ({ call, values: costedIfAny(call.value), filters: costedIfAny(call.filter) }));
   const computed = [...keys, ...conditions, ...calls.flatMap(({ values, filters }) => [...values, ...filters])];
   const doublings = doublingsOf(rows);
   const perRow =

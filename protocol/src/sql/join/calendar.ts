@@ -8,7 +8,7 @@ import type { Gates } from './gates.ts';
 
 /** The days from 0000-03-01 to 1970-01-01. */
 const EPOCH = 719_468;
-const MONTHS = { low: 12, high: 9999 * 12 + 11 };
+const MONTH_RANGE = { low: 12, high: 9999 * 12 + 11 };
 
 const modulo = (g: Gates, number: number, by: number): number =>
   g.apply('subtract', number, g.by('multiply', g.by('divide', number, by), by));
@@ -17,13 +17,14 @@ const modulo = (g: Gates, number: number, by: number): number =>
 const daysBefore = (g: Gates, year: number): number =>
   g.total([g.by('multiply', year, 365), ...[4, -100, 400].map((every) => g.by('divide', year, every))]);
 
-/** A month is numbered year * 12 + month - 1. */
+/** Returns the month's first day, in days since 1970. A month is numbered year * 12 + month - 1. */
 const firstDayOf = (g: Gates, month: number): number => {
   const sinceMarch = g.by('subtract', month, 2);
   const within = g.by('divide', g.by('add', g.by('multiply', modulo(g, sinceMarch, 12), 153), 2), 5);
   return g.by('subtract', g.apply('add', daysBefore(g, g.by('divide', sinceMarch, 12)), within), EPOCH);
 };
 
+/** Returns the day's month, numbered as in `firstDayOf`. */
 const monthOf = (g: Gates, day: number): number => {
   const days = g.by('add', day, EPOCH);
   // 400 years have 146,097 days, so this is the year or the one after it.
@@ -31,7 +32,7 @@ const monthOf = (g: Gates, day: number): number => {
   const year = g.apply('subtract', guess, g.apply('less', days, daysBefore(g, guess)));
   const within = g.apply('subtract', days, daysBefore(g, year));
   const sinceMarch = g.by('divide', g.by('add', g.by('multiply', within, 5), 2), 153);
-  return g.clamp(g.total([g.by('multiply', year, 12), sinceMarch, g.constant(2)]), MONTHS.low, MONTHS.high);
+  return g.clamp(g.total([g.by('multiply', year, 12), sinceMarch, g.constant(2)]), MONTH_RANGE.low, MONTH_RANGE.high);
 };
 
 /** Monday gives 0. The calendar's first day is a Monday. */
@@ -45,19 +46,20 @@ export const startOf = (g: Gates, period: Period, day: number): number => {
 };
 
 export const partOf = (g: Gates, part: DatePart, day: number): number => {
-  const counted = (number: number): number => g.by('add', number, 1);
-  const since = (period: Period, of: number): number => g.apply('subtract', of, startOf(g, period, of));
+  const oneBased = (number: number): number => g.by('add', number, 1);
+  const daysInto = (period: Period, date: number): number => g.apply('subtract', date, startOf(g, period, date));
+  // An ISO week belongs to the year of its Thursday.
   const thursday = (): number => g.by('add', startOf(g, 'week', day), 3);
   const parts: Readonly<Record<DatePart, () => number>> = {
     year: () => g.by('divide', monthOf(g, day), 12),
     isoyear: () => partOf(g, 'year', thursday()),
-    quarter: () => counted(g.by('divide', modulo(g, monthOf(g, day), 12), 3)),
-    month: () => counted(modulo(g, monthOf(g, day), 12)),
-    week: () => counted(g.by('divide', since('year', thursday()), 7)),
-    day: () => counted(since('month', day)),
-    dow: () => modulo(g, counted(weekday(g, day)), 7),
-    isodow: () => counted(weekday(g, day)),
-    doy: () => counted(since('year', day)),
+    quarter: () => oneBased(g.by('divide', modulo(g, monthOf(g, day), 12), 3)),
+    month: () => oneBased(modulo(g, monthOf(g, day), 12)),
+    week: () => oneBased(g.by('divide', daysInto('year', thursday()), 7)),
+    day: () => oneBased(daysInto('month', day)),
+    dow: () => modulo(g, oneBased(weekday(g, day)), 7),
+    isodow: () => oneBased(weekday(g, day)),
+    doy: () => oneBased(daysInto('year', day)),
   };
   return parts[part]();
 };
@@ -69,9 +71,9 @@ export const spansBetween = (g: Gates, later: number, earlier: number, months: n
   return g.by('divide', g.apply('subtract', placeOf(later), placeOf(earlier)), 32 * months);
 };
 
-/** As in PostgreSQL, a day that the new month lacks becomes its last day. */
+/** Adds months to a day. As in PostgreSQL, a day that the new month lacks becomes its last day. */
 export const monthsLater = (g: Gates, day: number, months: number): number => {
-  const month = g.clamp(g.apply('add', monthOf(g, day), months), MONTHS.low, MONTHS.high);
+  const month = g.clamp(g.apply('add', monthOf(g, day), months), MONTH_RANGE.low, MONTH_RANGE.high);
   const moved = g.apply('add', firstDayOf(g, month), g.apply('subtract', day, startOf(g, 'month', day)));
   return g.apply('min', moved, g.by('subtract', firstDayOf(g, g.by('add', month, 1)), 1));
 };

@@ -39,6 +39,7 @@ const HAS_FRACTIONS =
 const HAS_TIMES = 'across Vaults, a person has whole days only; cast the timestamp, as in seen::date';
 const notInJoins = (problem: string, path: PlanPath): PlanError => new PlanError('NotInJoins', problem, path);
 
+/** Checks that a side sends only types that the joiner takes, and that they fit into one row. */
 const checkPartialAggregates = (
   { relations, carries }: SidePlan,
   checked: readonly CheckedRelation[],
@@ -86,34 +87,39 @@ const checkPair = (
   const ofLeft = new Set(originsOf(left));
   const isTied = originsOf(right).some((column) => ofLeft.has(column));
   const copy = originCopier({});
-  const brought = (cuts: readonly Cut[]): readonly Cut[] => [...cuts.map(copy), ...(isTied ? withoutRanges(cuts) : [])];
-  const others = [...right.columns].map(([name, value]): readonly [string, Checked] => [
+  const cutsFromRight = (cuts: readonly Cut[]): readonly Cut[] => [
+    ...cuts.map(copy),
+    ...(isTied ? withoutRanges(cuts) : []),
+  ];
+  const rightColumns = [...right.columns].map(([name, value]): readonly [string, Checked] => [
     name,
     {
       ...value,
       traces: isTied ? value.traces : value.traces.map(copy),
-      cuts: new Set(brought([...value.cuts])),
+      cuts: new Set(cutsFromRight([...value.cuts])),
       ranges: [],
     },
   ]);
-  const condition = checkCondition(on, { ...left, columns: named([...left.columns, ...others], path) }, [
+  const condition = checkCondition(on, { ...left, columns: named([...left.columns, ...rightColumns], path) }, [
     ...path,
     'on',
   ]);
-  const ordering = order.map(({ column }, i) => columnIn({ columns: new Map(others) }, column, [...path, 'order', i]));
-  const found: Checked = {
+  const ordering = order.map(({ column }, i) =>
+    columnIn({ columns: new Map(rightColumns) }, column, [...path, 'order', i]),
+  );
+  const match: Checked = {
     ...derived('boolean', [condition, ...ordering, ...right.conditions]),
-    cuts: union([condition.cuts, ...ordering.map(({ cuts }) => cuts), brought(cutsWhere(right.conditions))]),
+    cuts: union([condition.cuts, ...ordering.map(({ cuts }) => cuts), cutsFromRight(cutsWhere(right.conditions))]),
   };
-  const joined = others.map(([name, value]): readonly [string, Checked] => {
-    const column = { ...value, reads: union([value.reads, found.reads]), cuts: union([value.cuts, found.cuts]) };
+  const joined = rightColumns.map(([name, value]): readonly [string, Checked] => {
+    const column = { ...value, reads: union([value.reads, match.reads]), cuts: union([value.cuts, match.cuts]) };
     countSteps(left, column, path);
     return [name, column];
   });
-  countSteps(left, found, path);
+  countSteps(left, match, path);
   // Every pair counts, so even a statement that reads no column of the right side has its cuts.
-  const conditions = [...left.conditions, found];
-  return { ...left, conditions, columns: named([...left.columns, ...joined, [matched, found]], path) };
+  const conditions = [...left.conditions, match];
+  return { ...left, conditions, columns: named([...left.columns, ...joined, [matched, match]], path) };
 };
 
 const checkJoinerRelations = (
@@ -133,8 +139,10 @@ const checkJoinerRelations = (
         ([name, type]) => (name === undefined ? [] : [[name, derived(type, [])] as const]),
       );
       // Several subjects and Vaults meet here, so no value is the same for all of a person's rows.
-      const all = [...columns, ...added].map(([name, value]) => [name, { ...value, perSubject: false }] as const);
-      return { columns: named(all, path), size, conditions, hasFixedWork: true };
+      const carriedColumns = [...columns, ...added].map(
+        ([name, value]) => [name, { ...value, perSubject: false }] as const,
+      );
+      return { columns: named(carriedColumns, path), size, conditions, hasFixedWork: true };
     }
     return checkUnary(relation, checked[relation.input]!, path);
   };
@@ -142,6 +150,7 @@ const checkJoinerRelations = (
   return checked;
 };
 
+/** Makes the checks that need no catalogue. */
 const checkShape = (plan: JoinPlan, takesTimes: boolean): void => {
   const { sides, relations, statements } = plan;
   const tables = sides.flatMap(tablesIn);

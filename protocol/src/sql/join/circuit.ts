@@ -41,6 +41,7 @@ interface Inputs extends Lowering {
   readonly members: readonly (JoinMember & { readonly side: number; readonly fields: readonly RowField[] })[];
 }
 
+/** Returns a slot for each group that a Vault of the side can send, wired to the row's fields. */
 const carriedSlots = (
   inputs: Inputs,
   { side, carry, vault, clipped }: Extract<JoinerRelation, { op: 'carried' }>,
@@ -48,9 +49,9 @@ const carriedSlots = (
   inputs.members.flatMap((member, index) => {
     if (member.side !== side) return [];
     const { g } = inputs;
-    const at = member.fields.findIndex((field) => field.carry === carry);
-    const groups = g.input(index, at, member.fields[at]!);
-    const limit = member.fields[at]!.high - 1;
+    const groupsField = member.fields.findIndex((field) => field.carry === carry);
+    const groups = g.input(index, groupsField, member.fields[groupsField]!);
+    const limit = member.fields[groupsField]!.high - 1;
     g.spend(member.fields.length);
     const slots = Array.from({ length: limit }, (_, slot) => {
       const columns = new Map<string, Wires>();
@@ -108,17 +109,18 @@ const fillable = (g: Gates, slots: readonly Slot[]): readonly Slot[] => {
 /** For each bin of the contribution, the terms that fall into it. */
 const binned = (g: Gates, of: Contribution, terms: readonly Wires[]): readonly (readonly Wires[])[] => {
   if (of.fn !== 'histogram') return [terms];
-  const least = of.edges.map((text) => {
+  const edgesRoundedUp = of.edges.map((text) => {
     const edge = parseDecimal(text)!;
     return g.constant(Number(edge / DECIMAL_ONE + BigInt(edge % DECIMAL_ONE > 0n)));
   });
   const below = (term: Wires, edge: number): number =>
-    edge < 0 ? g.zero : edge === least.length ? g.one : g.apply('less', term.number, least[edge]!);
-  return Array.from({ length: least.length + 1 }, (_, bin) =>
+    edge < 0 ? g.zero : edge === edgesRoundedUp.length ? g.one : g.apply('less', term.number, edgesRoundedUp[edge]!);
+  return Array.from({ length: edgesRoundedUp.length + 1 }, (_, bin) =>
     terms.map((term) => onlyWhere(g, g.apply('less', below(term, bin - 1), below(term, bin)), term)),
   );
 };
 
+/** Returns a statement's `CircuitStatement.vectors`. */
 const lowerVectors = (
   lowering: Lowering,
   statement: Statement,
@@ -143,10 +145,10 @@ const lowerVectors = (
   return (statement.kind === 'sums' ? statement.sums : statement.histograms).map(({ of }) => {
     const partials = binned(g, of, termsOf(lowering, of, slots, keysOfSlots)).map((terms) =>
       bundles.map(({ members }) => {
-        const own = members.map((slot) => terms[slot]!);
+        const bundleTerms = members.map((slot) => terms[slot]!);
         return of.fn === 'people'
-          ? g.or(own.map(({ known }) => known))
-          : folded(g, of.fn === 'sum' ? 'sum' : 'count', own).number;
+          ? g.or(bundleTerms.map(({ known }) => known))
+          : folded(g, of.fn === 'sum' ? 'sum' : 'count', bundleTerms).number;
       }),
     );
     return cells.flatMap((flags) =>
@@ -159,8 +161,8 @@ const lowerVectors = (
 };
 
 /**
- * An input gate names a member by its index in `members`, which has a Vault or more for each side.
- * Throws a PlanError if the circuit would be too large.
+ * Builds the joiner's circuit. An input gate names a member by its index in `members`, which has a
+ * Vault or more for each side. Throws a PlanError if the circuit would be too large.
  */
 export const circuitOf = (plan: ResolvedJoin, members: readonly JoinMember[]): Circuit => {
   const g = new Gates();
@@ -197,7 +199,10 @@ export const circuitOf = (plan: ResolvedJoin, members: readonly JoinMember[]): C
   };
 };
 
-/** A master tries a task several times, and a large circuit takes a tenth of a second to build. */
+/**
+ * Caches `joinWork`. A master tries a task several times, and a large circuit takes a tenth of a
+ * second to build.
+ */
 const knownWork = /* @__PURE__ */ new RecentCache<number>(256);
 
 /**

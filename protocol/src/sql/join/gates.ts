@@ -27,10 +27,12 @@ export type Gate = Range &
     | { readonly op: 'select'; readonly a: number; readonly b: number; readonly c: number }
   );
 
+/** The least range that holds all these numbers. `+ 0` turns -0 into 0. */
 const spanning = (...ends: readonly number[]): Range => ({ low: Math.min(...ends) + 0, high: Math.max(...ends) + 0 });
 const corners = (a: Range, b: Range, of: (x: number, y: number) => number): Range =>
   spanning(of(a.low, b.low), of(a.low, b.high), of(a.high, b.low), of(a.high, b.high));
 
+/** The range of each operation's result, from the ranges of its operands. */
 const RANGES: Readonly<Record<Operation, (a: Range, b: Range) => Range>> = {
   add: (a, b) => spanning(a.low + b.low, a.high + b.high),
   subtract: (a, b) => spanning(a.low - b.high, a.high - b.low),
@@ -47,7 +49,10 @@ const COMMUTATIVE = new Set<Operation>(['add', 'multiply', 'equal', 'min', 'max'
 export const tooMuchWork = (): PlanError =>
   tooLarge(`the joiner would need more than ${MAX_GATES} steps for each person; ask for fewer cells, Vaults or events`);
 
-/** Builds a circuit in which equal gates are shared, and those with a known value are constants. */
+/**
+ * Builds a circuit in which equal gates are shared, and those with a known value are constants.
+ * Methods take and return gates by their index.
+ */
 export class Gates {
   readonly #gates: Gate[] = [];
   readonly #known = new Map<string, number>();
@@ -101,7 +106,7 @@ export class Gates {
       : this.#shared(`${op} ${a} ${b}`, { op, a, b, ...range });
   }
 
-  /** The same with a fixed number as the second operand. */
+  /** As `apply`, with a fixed number as the second operand. */
   by(op: Operation, a: number, number: number): number {
     return this.apply(op, a, this.constant(number));
   }

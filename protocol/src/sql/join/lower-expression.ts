@@ -17,7 +17,10 @@ import { JOINED_TIMES } from './row.ts';
 /** Doubles hold every whole number up to nine times this, so sums of two are exact. */
 export const MAX_JOINER_INTEGER = 10 ** 15;
 
-/** A boolean that is NULL has the number 0. Any other NULL has some number of its range. */
+/**
+ * A SQL value as the indices of two gates. A boolean that is NULL has the number 0. Any other NULL
+ * has some number of its range.
+ */
 export interface Wires {
   readonly type: ValueType;
   readonly number: number;
@@ -33,6 +36,7 @@ export interface Lowering {
   readonly codeOf: (text: string) => number;
 }
 
+/** Clamps the gate to the range of its type. */
 export const saturated = (g: Gates, type: ValueType, number: number): number => {
   if (type === 'timestamp') return g.clamp(number, ...JOINED_TIMES);
   return type === 'date' ? g.clamp(number, MIN_DAY, MAX_DAY) : g.clamp(number, -MAX_JOINER_INTEGER, MAX_JOINER_INTEGER);
@@ -40,7 +44,9 @@ export const saturated = (g: Gates, type: ValueType, number: number): number => 
 
 const DAY = Number(DAY_MICROS);
 
-/** Division rounds toward zero, so the days are counted from the first that a time can have. */
+/**
+ * The day of a timestamp. Division rounds toward zero, so it counts from the earliest timestamp.
+ */
 const dayOf = (g: Gates, time: number): number =>
   g.by('add', g.by('divide', g.by('subtract', time, JOINED_TIMES[0]), DAY), JOINED_TIMES[0] / DAY);
 const timeOfDay = (g: Gates, time: number): number => g.apply('subtract', time, g.by('multiply', dayOf(g, time), DAY));
@@ -60,6 +66,7 @@ export const onlyWhere = (g: Gates, flag: number, { type, number, known }: Wires
   known: g.and(known, flag),
 });
 
+/** Gives `a` where the flag is 1, and `b` where it is 0. */
 export const chosen = (g: Gates, flag: number, a: Wires, b: Wires): Wires => {
   const isNull = ({ type, known }: Wires): boolean => type !== 'boolean' && known === g.zero;
   const number = isNull(a) ? b.number : isNull(b) ? a.number : g.select(flag, a.number, b.number);
@@ -113,6 +120,7 @@ const strictNumber = (g: Gates, op: StrictFunction, type: ValueType, a: number, 
   return numbers[op]();
 };
 
+/** AND or OR in three-valued logic. One false or true operand can decide it despite a NULL. */
 const junction = (g: Gates, op: 'and' | 'or', args: readonly Wires[]): Wires => {
   const numbers = args.map(({ number }) => number);
   const number = op === 'and' ? g.and(...numbers) : g.or(numbers);
@@ -129,13 +137,13 @@ const callWires = (g: Gates, op: FunctionName, args: readonly Wires[]): Wires =>
   if (op === 'same') return flagWires(g, areSame(g, a, b));
   if (op === 'least' || op === 'greatest') return extreme(g, op === 'least' ? 'min' : 'max', args);
   if (op === 'coalesce')
-    return args.reduceRight((rest, one) => ({
-      ...chosen(g, one.known, one, rest),
-      known: g.or([one.known, rest.known]),
+    return args.reduceRight((otherwise, one) => ({
+      ...chosen(g, one.known, one, otherwise),
+      known: g.or([one.known, otherwise.known]),
     }));
   if (op === 'case') {
     const { conditions, results } = caseParts(args);
-    return results.reduceRight((rest, one, i) => chosen(g, conditions[i]!.number, one, rest));
+    return results.reduceRight((otherwise, one, i) => chosen(g, conditions[i]!.number, one, otherwise));
   }
   if (op === 'toDecimal' || isRealFunction(op) || isTextFunction(op))
     throw new RangeError(`${op} has no gates, and the plan's check refuses it after a join`);
@@ -164,13 +172,13 @@ export const lowerExpression = (lowering: Lowering, expression: Expression, colu
   const value = lowerExpression(lowering, expression.value, columns);
   const listed = (item: Constant): Wires => constantWires(lowering, value.type, item);
   if (expression.op === 'in') {
-    const found = g.or(expression.list.map((item) => g.apply('equal', value.number, listed(item).number)));
-    return onlyWhere(g, value.known, flagWires(g, found));
+    const isListed = g.or(expression.list.map((item) => g.apply('equal', value.number, listed(item).number)));
+    return onlyWhere(g, value.known, flagWires(g, isListed));
   }
   if (expression.op === 'lookup') {
     const result = (to: Constant): Wires => constantWires(lowering, expression.type, to);
     return expression.from.reduce(
-      (rest, from, i) => chosen(g, areSame(g, listed(from), value), result(expression.to[i]!), rest),
+      (otherwise, from, i) => chosen(g, areSame(g, listed(from), value), result(expression.to[i]!), otherwise),
       result(null),
     );
   }

@@ -76,7 +76,7 @@ export const termsOf = (
   return terms.map((term, slot) => ({ ...term, known: flags.get(slot) ?? g.zero }));
 };
 
-/** Skips NULLs, as SQL does. */
+/** Applies the aggregate function to the terms. It skips NULLs, as SQL does. */
 export const folded = (g: Gates, fn: Aggregate['fn'], terms: readonly Wires[]): Wires => {
   if (fn === 'min' || fn === 'max') return extreme(g, fn, terms);
   const flags = terms.map(({ known }) => known);
@@ -85,6 +85,10 @@ export const folded = (g: Gates, fn: Aggregate['fn'], terms: readonly Wires[]): 
   return { type: 'integer', number: saturated(g, 'integer', total), known: g.or(flags) };
 };
 
+/**
+ * GROUP BY as gates. Each bundle is aggregated alone. A group's first bundle then takes in the
+ * later bundles with equal keys, and only its slot is present.
+ */
 export const lowerAggregate = (
   lowering: Lowering,
   { keys, aggregates }: { readonly keys: readonly string[]; readonly aggregates: readonly Aggregate[] },
@@ -103,15 +107,15 @@ export const lowerAggregate = (
       ),
     );
   });
-  const first = leaders(g, bundles, (slot) => slots[slot]!.present);
+  const isLeader = leaders(g, bundles, (slot) => slots[slot]!.present);
   return bundles.map((bundle, i) => {
-    const shares = bundles.slice(i).map((other) => (other === bundle ? g.one : agree(g, bundle, other)));
+    const inSameGroup = bundles.slice(i).map((other) => (other === bundle ? g.one : agree(g, bundle, other)));
     const results = aggregates.map(({ name, fn }, a): readonly [string, Wires] => {
-      const parts = shares.map((share, j) => onlyWhere(g, share, partials[a]![i + j]!));
+      const parts = inSameGroup.map((isInGroup, j) => onlyWhere(g, isInGroup, partials[a]![i + j]!));
       return [name, parts.length === 1 ? parts[0]! : folded(g, fn === 'min' || fn === 'max' ? fn : 'sum', parts)];
     });
     return {
-      present: first[i]!,
+      present: isLeader[i]!,
       columns: new Map([...keys.map((name, k) => [name, bundle.keys[k]!] as const), ...results]),
     };
   });

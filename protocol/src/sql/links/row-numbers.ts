@@ -39,7 +39,9 @@ const fileOf = (table: string, field: string): LinkedFile => ({ name: `${table}:
 export const hopFiles = ({ steps }: LinkPath): LinkedFile[] =>
   steps.slice(1).map((step, i) => ({ ...fileOf(steps[i]!.table, rowField(step)), step }));
 
-/** A path that only asks whether there is a row has none. */
+/**
+ * The file with the values at a path's end. Undefined if the path only asks whether there is a row.
+ */
 export const valueFile = ({ steps, field }: LinkPath): LinkedFile | undefined =>
   field ? fileOf(steps.at(-1)!.table, field) : undefined;
 

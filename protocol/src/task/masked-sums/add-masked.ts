@@ -15,7 +15,10 @@ export type HeldMasked = Omit<Masked, 'own'> & {
   readonly own?: Omit<OwnMask, 'shares'> & { readonly shares: Indexed<OwnMask['shares'][number]> };
 };
 
-/** A thousand members send a million keys and shares, which take a third of the memory as bytes. */
+/**
+ * Holds a list of 32-byte hex values as bytes. A thousand members send a million keys and shares,
+ * which take a third of the memory as bytes.
+ */
 export const packedKeys = (keys: readonly string[]): Indexed<string> => {
   const bytes = fromHex(keys.join(''));
   const { length } = keys;
@@ -126,8 +129,8 @@ export const unmask = (
     secrets.push(restore(shares));
   }
   const maskOf = (dealer: number): BlindedVector => ownMask(secrets[dealer]!, sum.numbers.length);
-  const bare = addBlinded(sum, negateBlinded(addends.keys().map(maskOf).reduce(addBlinded)));
-  if (commitTo(bare) === addPoints(addends.map(({ output }) => output))) return { kind: 'added', sum: bare };
+  const unmasked = addBlinded(sum, negateBlinded(addends.keys().map(maskOf).reduce(addBlinded)));
+  if (commitTo(unmasked) === addPoints(addends.map(({ output }) => output))) return { kind: 'added', sum: unmasked };
   return {
     kind: 'misfit',
     members: indicesWhere(addends, ({ masked }, dealer) => commitTo(maskOf(dealer)) !== masked.own?.commitment),

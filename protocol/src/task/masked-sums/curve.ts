@@ -39,6 +39,11 @@ const write = (input: Uint8Array): number => {
   new Uint8Array(curve().memory.buffer).set(input, at);
   return at;
 };
+
+/**
+ * Copies the input into the module, and returns the point that `call` leaves in its place.
+ * Undefined if the call returns 0.
+ */
 const pointFrom = (input: Uint8Array, call: () => number): string | undefined => {
   const at = write(input);
   return call() === 0 ? undefined : hex(new Uint8Array(curve().memory.buffer, at, 32));
@@ -58,7 +63,10 @@ const makeGenerators = (count: number): void => {
 const widthOf = (numbers: readonly bigint[]): number =>
   numbers.reduce((all, n) => all | (n < 0n ? ~n : n), 0n).toString(2).length + 1;
 
-/** The running time depends on the count and width of the numbers, so pass only noised numbers. */
+/**
+ * Returns the commitment to a vector. The running time depends on the count and width of the
+ * numbers, so pass only noised numbers.
+ */
 export const commitTo = ({ numbers, blinding }: BlindedVector): string => {
   makeGenerators(numbers.length);
   const bits = widthOf(numbers);

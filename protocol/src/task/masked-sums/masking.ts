@@ -65,8 +65,9 @@ export const ownMask = (secret: bigint, length: number): BlindedVector => maskFr
 export const shareDigest = (share: bigint): string => digest('share', scalarBytes(share));
 
 /**
- * The seed includes both indices. A compromised enclave can present another's key as its own, and a
- * member between the two would then add and subtract the same mask.
+ * The seed of the mask between this member and another. The seed includes both indices. A
+ * compromised enclave can present another's key as its own, and a member between the two would then
+ * add and subtract the same mask.
  */
 const seedWith = ({ set, index, secrets }: MaskSetMember, other: number): Uint8Array =>
   taggedHash('SCS::pair', fromHex(set), secrets[other]!, utf8(`${Math.min(index, other)} ${Math.max(index, other)}`));
@@ -90,7 +91,9 @@ const encodeBlinded = ({ numbers, blinding }: BlindedVector) => ({
   blinding: scalarHex(blinding),
 });
 
-/** Masking is deterministic for a given member and set. */
+/**
+ * Adds the member's masks to its output. The result is deterministic for a given member and set.
+ */
 export const maskOutput = (output: BlindedVector, member: MaskSetMember, terms: MaskTerms): Masked => {
   const { length } = output.numbers;
   const { index, secrets } = member;

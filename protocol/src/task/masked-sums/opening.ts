@@ -38,7 +38,10 @@ const atHidden = ({ shown }: OpeningClaim, values: readonly bigint[]): bigint[] 
   return shown.map((number) => (number === null ? values[next++]! : 0n));
 };
 
-/** The proof's randomness follows from the secret blinding and the claim, as in Ed25519. */
+/**
+ * Proves the claim from the whole vector. The proof's randomness follows from the secret blinding
+ * and the claim, as in Ed25519.
+ */
 export const proveOpening = (claim: OpeningClaim, { numbers, blinding }: BlindedVector): SumOpening => {
   const hidden = numbers.filter((_, place) => claim.shown[place] === null);
   const seed = seedOf(blinding, hidden, claim);
@@ -59,8 +62,11 @@ const isSmallest = (number: bigint | null): boolean => number === null || (-ORDE
 export const verifyOpening = (claim: OpeningClaim, { announcement, blinding, hidden }: SumOpening): boolean => {
   const { commitment, shown } = claim;
   if (!shown.every(isSmallest) || hidden.length !== shown.filter((number) => number === null).length) return false;
-  const rest = addPoints([commitment, commitTo({ numbers: shown.map((number) => -(number ?? 0n)), blinding: 0n })]);
-  const challenged = rest && multiplyPoint(challengeOf(claim, announcement), rest);
+  const hiddenPart = addPoints([
+    commitment,
+    commitTo({ numbers: shown.map((number) => -(number ?? 0n)), blinding: 0n }),
+  ]);
+  const challenged = hiddenPart && multiplyPoint(challengeOf(claim, announcement), hiddenPart);
   const answered = commitTo({ numbers: atHidden(claim, hidden.map(scalarOf)), blinding: scalarOf(blinding) });
   return challenged !== undefined && answered === addPoints([announcement, challenged]);
 };

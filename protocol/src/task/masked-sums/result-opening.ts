@@ -6,7 +6,10 @@ import { halfUnit, shiftsOf } from '../../plan/shared-mechanism.ts';
 import type { BlindedVector } from './curve.ts';
 import { verifyOpening, proveOpening, type OpeningClaim } from './opening.ts';
 
-/** Suppressed cells stay hidden, and so do the bins from which a quantile was read. */
+/**
+ * Each number of the sum as the result shows it, or null if it is hidden. Suppressed cells stay
+ * hidden, and so do the bins from which a quantile was read.
+ */
 const shownNumbers = (plan: Plan, { cells, vector: sums, numbers }: TaskResult): OpeningClaim['shown'] =>
   outputParts(plan).flatMap(({ measure, vector, offset, length }, part) =>
     Array.from({ length }, (_, i) => {
@@ -20,6 +23,7 @@ const shownNumbers = (plan: Plan, { cells, vector: sums, numbers }: TaskResult):
 export const showsNumbers = (plan: Plan, result: TaskResult): boolean =>
   shownNumbers(plan, result).some((number) => number !== null);
 
+/** The hex digits of each number in `roundedOff`. */
 const DIGITS = 4;
 
 /** Returns the dropped bits of the numbers shown. Those of a hidden number stay hidden too. */
@@ -45,7 +49,7 @@ const claimedNumbers = (plan: Plan, result: TaskResult): OpeningClaim['shown'] |
   );
 };
 
-/** A result that shows no number of the sum has nothing to open. */
+/** Adds the proof of the numbers shown. A result that shows no number has nothing to open. */
 export const withOpening = (rounded: TaskResult, plan: Plan, commitment: string, sum: BlindedVector): TaskResult => {
   const roundedOff = roundedOffIn(plan, rounded, sum.numbers);
   const result = { ...rounded, ...(roundedOff !== undefined && { roundedOff }) };

@@ -9,22 +9,22 @@ export const dealShares = (
   members: number,
 ): { readonly secret: bigint; readonly shares: readonly bigint[] } => {
   const coefficients = drawScalars('polynomial', seed, majorityOf(members));
-  const at = (x: number): bigint =>
+  const polynomialAt = (x: number): bigint =>
     coefficients.reduce((value, coefficient) => (value * BigInt(x) + coefficient) % ORDER, 0n);
-  return { secret: at(0), shares: Array.from({ length: members }, (_, member) => at(member + 1)) };
+  return { secret: polynomialAt(0), shares: Array.from({ length: members }, (_, member) => polynomialAt(member + 1)) };
 };
 
 /** Interpolates at zero: returns each holder's weight in Lagrange's formula. */
 const weightsOf = (holders: readonly number[]): readonly bigint[] =>
   holders.map((holder) => {
-    let above = 1n;
-    let below = 1n;
+    let numerator = 1n;
+    let denominator = 1n;
     for (const other of holders) {
       if (other === holder) continue;
-      above *= BigInt(other + 1);
-      below *= BigInt(other - holder);
+      numerator *= BigInt(other + 1);
+      denominator *= BigInt(other - holder);
     }
-    return ((above % ORDER) * inverse(below % ORDER)) % ORDER;
+    return ((numerator % ORDER) * inverse(denominator % ORDER)) % ORDER;
   });
 
 /**

@@ -87,7 +87,7 @@ export const hessianSignalToNoise = (
   return (people * meanCurvature) / (noise * curvature * coefficientCount(training));
 };
 
-/** Nobody within the ranges has a greater |z|^2. */
+/** An upper bound on |z|^2 for anybody within the ranges. */
 const greatestLeverage = (training: PlanTraining, { centres, scales, basis }: WeightedModel): number => {
   const farthest = Float64Array.from(factorsOfTerms(training), (factors) =>
     factors.reduce((product, i) => (product * Math.max(centres[i]!, 1 - centres[i]!)) / scales[i]!, 1),
@@ -98,7 +98,10 @@ const greatestLeverage = (training: PlanTraining, { centres, scales, basis }: We
 /** The bounds are kept as 32-bit floats, and must not round down. */
 const ROUNDING_MARGIN = 1.001;
 
-/** Nobody's gradient or Hessian is greater. Expected events have no limit from the ranges. */
+/**
+ * Upper bounds on the norms of a person's gradient and Hessian. They are infinite for Poisson and
+ * Cox models, because the ranges do not limit expected events.
+ */
 const greatestNorms = (training: PlanTraining, model: WeightedModel) => {
   const leverage = ROUNDING_MARGIN * greatestLeverage(training, model);
   if (training.kind === 'logit') return { gradient: Math.sqrt(leverage), hessian: leverage / 4 };
@@ -114,7 +117,10 @@ export const hasUnitWeights = (training: PlanTraining, model: WeightedModel): bo
   return gradientPart * gradientPart + hessianPart * hessianPart <= ROUNDING_MARGIN;
 };
 
-/** The gradient's noise stays in the answer, so the Hessian gets only the share that it needs. */
+/**
+ * The Hessian's share of the budget. The gradient's noise stays in the answer, so the Hessian gets
+ * only the share that it needs.
+ */
 const hessianShareOf = (coefficients: number, noiseToSignal: number, roundsLeft: number): number => {
   const { least, most, spectralNorm, leastSignalToNoise, earlyFactor } = HESSIAN_SHARE;
   const forManyTerms = spectralNorm * Math.sqrt(coefficients) * noiseToSignal;
@@ -123,6 +129,7 @@ const hessianShareOf = (coefficients: number, noiseToSignal: number, roundsLeft:
   return clamp(roundsLeft > 1 ? earlyFactor * needed : needed, least, most);
 };
 
+/** Returns the model with the bounds of gradient and Hessian for the next round. */
 export const withBounds = (
   training: PlanTraining,
   model: WeightedModel,

@@ -28,7 +28,10 @@ export const coefficientCount = (training: PlanTraining): number =>
 export const timeSteps = ({ kind, features }: PlanTraining): number =>
   kind === 'cox' ? (features.at(-1)!.most - 1) / STEP_PARTS : 0;
 
-/** Such an outcome can be far from its prediction, so its residuals need a limit. */
+/**
+ * Whether the label has more than two values. It can then be far from its prediction, so its
+ * residuals need a limit.
+ */
 export const hasNumericLabel = ({ label }: PlanTraining): boolean => label!.most > 1;
 
 /** A column from 0 to 1 is standardized as (value - centre) / scale. The label comes last. */

@@ -9,7 +9,7 @@ import { hasNumericLabel, type ColumnScales } from './design.ts';
 import type { WeightedModel } from './model.ts';
 import { DEVIATION_RATIO, EXPOSURE_DEVIATIONS, RESIDUAL_LIMIT, SPARSE_LABEL } from './tuning.ts';
 
-/** As a part of the label's range. */
+/** The unit of the residuals, as a part of the label's range. */
 const residualUnit = ({ kind }: PlanTraining, { centres, scales }: ColumnScales): number =>
   kind === 'poisson' ? centres.at(-1)! : scales.at(-1)!;
 
@@ -24,26 +24,33 @@ const leastDeviation = (training: PlanTraining, { centres }: ColumnScales): numb
   return Math.sqrt(mean);
 };
 
-export const firstLimits = (training: PlanTraining, found: ColumnScales, size: FitSize) => {
-  const widest = widestLimit(training, found);
-  const residualSize = leastDeviation(training, found);
+/**
+ * The limits of residuals and exposure before any residual is measured. In `centres` and `scales`,
+ * the label is last and the exposure time comes before it.
+ */
+export const firstLimits = (training: PlanTraining, columnScales: ColumnScales, size: FitSize) => {
+  const widest = widestLimit(training, columnScales);
+  const residualSize = leastDeviation(training, columnScales);
   if (!hasNumericLabel(training)) return { residualSize, residualLimit: widest, exposureLimit: 1 };
-  const { centres, scales } = found;
-  const multiplier = boundMultiplier(training, found, size);
-  const deviation = scales.at(-1)! / residualUnit(training, found);
-  const longest = centres.at(-2)! + multiplier * EXPOSURE_DEVIATIONS * scales.at(-2)!;
-  const exposureLimit = training.weighted!.hasTime ? Math.min(longest, 1) : 1;
+  const { centres, scales } = columnScales;
+  const multiplier = boundMultiplier(training, columnScales, size);
+  const deviation = scales.at(-1)! / residualUnit(training, columnScales);
+  const longestExposure = centres.at(-2)! + multiplier * EXPOSURE_DEVIATIONS * scales.at(-2)!;
+  const exposureLimit = training.weighted!.hasTime ? Math.min(longestExposure, 1) : 1;
   if (size.nonzero) {
     const limit = multiplier * SPARSE_LABEL.limitRatio * size.nonzero.rootMeanSquare;
-    const residualLimit = limit > SPARSE_LABEL.wholeRangeFrom ? widest : limit / residualUnit(training, found);
-    const least = (SPARSE_LABEL.leastResidualSize * size.nonzero.rootMeanSquare) / residualUnit(training, found);
+    const residualLimit = limit > SPARSE_LABEL.wholeRangeFrom ? widest : limit / residualUnit(training, columnScales);
+    const least = (SPARSE_LABEL.leastResidualSize * size.nonzero.rootMeanSquare) / residualUnit(training, columnScales);
     return { residualSize: Math.max(deviation, least), residualLimit, exposureLimit };
   }
   const residualLimit = Math.min(multiplier * RESIDUAL_LIMIT.leastDeviations * deviation, widest);
   return { residualSize, residualLimit, exposureLimit };
 };
 
-/** `sums` are those of `residualSegment`, and so in units of the present limit. */
+/**
+ * Adjusts the limit to the residuals that a round has measured. `sums` are those of
+ * `residualSegment`, and so in units of the present limit.
+ */
 export const nextResidualLimit = (training: PlanTraining, model: WeightedModel, size: FitSize, sums: Measured) => {
   const { leastDeviations, oneSidedShare, leastFactor, mostFactor } = RESIDUAL_LIMIT;
   const [within = 0, above = 0, below = 0] = sums.values.map((sum) => Math.max(sum, 0) / size.people);

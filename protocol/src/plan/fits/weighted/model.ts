@@ -50,7 +50,10 @@ export const baseLogOdds = ({ centres }: ColumnScales): number => {
   return logOdds(yes, MILLION - yes);
 };
 
-/** The measurement of the AUC reads the first parameter. The others are the bits of floats. */
+/**
+ * Encodes the model as 32-bit integers. The first is the label's log-odds, which the measurement of
+ * the AUC reads. The others are the bits of floats.
+ */
 export const encodeModel = (training: PlanTraining, model: WeightedModel): number[] => {
   const reals = layoutOf(training).flatMap(([field, , low, high]) =>
     [model[field]].flat().map((value) => clamp(Math.abs(value) < TINY ? 0 : value, low, high)),

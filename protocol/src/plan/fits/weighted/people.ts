@@ -59,8 +59,9 @@ const logistic: Family =
   };
 
 /**
- * A clipped residual has no slope, and the standard errors must know that. Earlier steps would
- * overshoot with it, so they are those of reweighted least squares.
+ * The factor on the curvature under Huber's loss. In the last round it is 0 for a clipped residual,
+ * as the standard errors need. Earlier steps would overshoot with that, so they use the weight of
+ * reweighted least squares.
  */
 const huberSlope = (relativeResidual: number, isLast: boolean): number =>
   isLast ? Number(Math.abs(relativeResidual) <= 1) : 1 / Math.max(1, Math.abs(relativeResidual));
@@ -72,9 +73,9 @@ const linear: Family = ({ features, label }, model, isLast) => {
   const limit = model.residualLimit;
   return (row, predictor, leverage) => {
     const error = low + (width * row[features.length]!) / label!.most - predictor;
-    const worst = Math.min(limit, Math.max(predictor - low, low + width - predictor));
+    const worstResidual = Math.min(limit, Math.max(predictor - low, low + width - predictor));
     return {
-      weight: 1 / Math.max(1, normOf(model, leverage, worst, 1)),
+      weight: 1 / Math.max(1, normOf(model, leverage, worstResidual, 1)),
       residual: clamp(error, -limit, limit),
       plainResidual: error,
       curvature: huberSlope(error / limit, isLast),
@@ -94,21 +95,22 @@ export const SPARE_EVENTS = 2;
 const poisson: Family = (training, model, isLast) => {
   const { features, label, weighted } = training;
   const { centres, residualLimit, exposureLimit } = model;
-  const event = 1 / label!.most / centres.at(-1)!;
+  const eventUnit = 1 / label!.most / centres.at(-1)!;
   const usualTime = weighted!.hasTime ? centres.at(-2)! : 1;
-  const limitAt = (expected: number): number => Math.max((residualLimit * (1 + expected)) / 2, SPARE_EVENTS * event);
+  const limitAt = (expected: number): number =>
+    Math.max((residualLimit * (1 + expected)) / 2, SPARE_EVENTS * eventUnit);
   return (row, predictor, leverage) => {
     const time = weighted!.hasTime ? row[features.length - 1]! / features.at(-1)!.most : 1;
     const timeKept = exposureLimit / Math.max(time, exposureLimit);
     const rate = exponential(predictor) / usualTime;
-    const most = rate * exposureLimit;
+    const maxExpected = rate * exposureLimit;
     const expected = rate * time * timeKept;
     const limit = limitAt(expected);
-    const error = row[features.length]! * event * timeKept - expected;
-    const worst = Math.max(most, Math.min(limitAt(most), label!.most * event));
+    const error = row[features.length]! * eventUnit * timeKept - expected;
+    const worstResidual = Math.max(maxExpected, Math.min(limitAt(maxExpected), label!.most * eventUnit));
     const relativeResidual = hasNumericLabel(training) ? error / limit : 0;
     return {
-      weight: 1 / Math.max(1, normOf(model, leverage, worst, most)),
+      weight: 1 / Math.max(1, normOf(model, leverage, worstResidual, maxExpected)),
       residual: Math.min(error, limit),
       plainResidual: error / timeKept,
       curvature: expected * huberSlope(Math.max(relativeResidual, 0), isLast),
@@ -133,31 +135,31 @@ const cox: Family = ({ features }, model, _isLast, scratch) => {
     const leverage = featureLeverage + TRENDS;
     const risk = exponential(predictor);
     const normPerExpected = normOf(model, leverage, 1, 1);
-    const worst = Math.max(
+    const worstNorm = Math.max(
       1,
       normOf(model, leverage, 1, 0),
       normPerExpected * Math.min(risk * untilEnd, LEAST_EXPECTED),
     );
-    const limit = hazard.timeOf(worst / normPerExpected / risk);
-    const parts = row[features.length - 1]!;
+    const censoringTime = hazard.timeOf(worstNorm / normPerExpected / risk);
+    const timeParts = row[features.length - 1]!;
     const event = row[features.length]!;
-    const time = Math.max(parts - 1, 0) / STEP_PARTS;
+    const time = Math.max(timeParts - 1, 0) / STEP_PARTS;
     const step = Math.max(Math.ceil(time) - 1, 0);
-    const seen = clamp(limit - step, 0, 1);
+    const seen = clamp(censoringTime - step, 0, 1);
     // An event is uniform in its step, and the part `seen` of that step precedes the censoring.
     const meanEventTime = step + seen * (1 - seen / 2);
-    const end = Math.min(limit, event * meanEventTime + (1 - event) * time);
-    const hasValidTime = Number(parts > 0);
+    const end = Math.min(censoringTime, event * meanEventTime + (1 - event) * time);
+    const hasValidTime = Number(timeParts > 0);
     const plainExpected = hazard.until(event * (step + 0.5) + (1 - event) * time, risk)[0]!;
     const integrals = hazard.until(end, risk);
     const observed = event * seen;
     const gradient = trendsAt(model.ranks[step]!).map((trend, i) => observed * trend - integrals[1 + i]!);
     return {
-      weight: hasValidTime / worst,
+      weight: hasValidTime / worstNorm,
       residual: observed - integrals[0]!,
       plainResidual: hasValidTime * (event - plainExpected),
       curvature: integrals[0]!,
-      timeKept: limit / Math.max(time, limit),
+      timeKept: censoringTime / Math.max(time, censoringTime),
       relativeResidual: 0,
       trends: { gradient, integrals },
     };
@@ -177,7 +179,10 @@ export interface Person {
   readonly complete: number;
 }
 
-/** The next call overwrites the person's arrays. */
+/**
+ * Returns a function that evaluates a row under the model. Each call overwrites the last one's
+ * arrays.
+ */
 export const personReader = (
   training: PlanTraining,
   model: WeightedModel,

@@ -13,7 +13,10 @@ import { decodeModel, type WeightedModel } from './model.ts';
 import { scaled, type SegmentMaker } from './sums.ts';
 import type { Scratch } from '../../person-guard.ts';
 
-/** The next call overwrites z. */
+/**
+ * Returns a function that predicts a row's risk with the indicator set to `level`. Each call
+ * overwrites z.
+ */
 const predictor = (training: PlanTraining, model: WeightedModel, level: number, scratch: Scratch) => {
   const termsOf = termReader(training, model, scratch);
   const basis = Float64Array.from(model.basis);
@@ -32,12 +35,15 @@ const predictor = (training: PlanTraining, model: WeightedModel, level: number, 
 /** Differences are divided by the greatest one, so it must not be zero. */
 const LEAST_DIFFERENCE = 0.001;
 
-/** A risk changes by at most a quarter of the change in its log-odds. */
+/**
+ * An upper bound on one person's risk difference. A risk changes by at most a quarter of the change
+ * in its log-odds.
+ */
 const greatestDifference = (training: PlanTraining, { centres, scales, coefficients }: WeightedModel): number => {
-  const at = training.weighted!.risksOf!;
-  const farthest = (i: number): number => (i === at ? 1 : Math.max(centres[i]!, 1 - centres[i]!)) / scales[i]!;
+  const indicator = training.weighted!.risksOf!;
+  const farthest = (i: number): number => (i === indicator ? 1 : Math.max(centres[i]!, 1 - centres[i]!)) / scales[i]!;
   const changes = factorsOfTerms(training).map((factors) =>
-    factors.includes(at) ? factors.reduce((product, i) => product * farthest(i), 1) : 0,
+    factors.includes(indicator) ? factors.reduce((product, i) => product * farthest(i), 1) : 0,
   );
   return clamp(inner(changes, coefficients.map(Math.abs)) / 4, LEAST_DIFFERENCE, 1);
 };
@@ -45,6 +51,7 @@ const greatestDifference = (training: PlanTraining, { centres, scales, coefficie
 /** The squares only add a little to the variance, so they leave the budget to the others. */
 const SQUARE_WEIGHT = 0.5;
 
+/** Sums the risk without exposure, its complement, the risk difference and its square. */
 export const riskSegment: SegmentMaker = (training, share) =>
   realSegment(4, share, (parameters, scratch) => {
     const model = decodeModel(training, parameters);
@@ -68,16 +75,17 @@ export const riskSegment: SegmentMaker = (training, share) =>
 /** The slope of the risk is long and hardly matters, beside that of the difference. */
 const RISK_SLOPE_WEIGHT = 0.3;
 
+/** Sums the slopes of the risk without exposure, and then those of the risk difference. */
 export const riskSlopeSegment: SegmentMaker = (training, share) => {
   const size = termCount(training);
   return realSegment(2 * size, share, (parameters, scratch) => {
     const model = decodeModel(training, parameters);
     const unexposed = predictor(training, model, 0, scratch);
     const exposed = predictor(training, model, 1, scratch);
-    const at = training.weighted!.risksOf!;
-    const column = basisColumns(model.basis, size)[1 + at]!;
-    const terms = factorsOfTerms(training).filter((factors) => factors.includes(at)).length;
-    const exposureNorm = Math.sqrt(terms * inner(column, column)) / model.scales[at]!;
+    const indicator = training.weighted!.risksOf!;
+    const column = basisColumns(model.basis, size)[1 + indicator]!;
+    const terms = factorsOfTerms(training).filter((factors) => factors.includes(indicator)).length;
+    const exposureNorm = Math.sqrt(terms * inner(column, column)) / model.scales[indicator]!;
     return {
       norm: (exposureNorm + model.gradientBound / 2) / 4,
       write: (row, into) => {

@@ -101,20 +101,23 @@ const lastShares = (training: PlanTraining): Share[] => {
   ];
 };
 
-/** A round's main sums come first, and get the budget that the others leave. */
+/**
+ * The sums of a round, each with its share of the round's budget. A round's main sums come first,
+ * and get the budget that the others leave.
+ */
 const sharesOf = (training: PlanTraining, round: number): Share[] => {
-  const beside = (main: SumName, others: readonly Share[]): Share[] => [
-    [main, others.reduce((rest, [, share]) => rest - share, hasAuc(training, round) ? 1 - AUC_SHARE : 1)],
+  const withMain = (main: SumName, others: readonly Share[]): Share[] => [
+    [main, others.reduce((remaining, [, share]) => remaining - share, hasAuc(training, round) ? 1 - AUC_SHARE : 1)],
     ...others.filter(([, share]) => share > 0),
   ];
-  if (round === 0) return beside('centres', [['counts', COUNT_SHARE]]);
+  if (round === 0) return withMain('centres', [['counts', COUNT_SHARE]]);
   if (round === 1)
-    return beside('spreads', [
+    return withMain('spreads', [
       ['table', training.kind === 'cox' ? LIFE_TABLE_SHARE : 0],
       ['magnitudes', hasMagnitudes(training) ? SPARSE_LABEL.share : 0],
     ]);
-  if (isLast(training, round)) return beside('newton', lastShares(training));
-  return beside('newton', [['residuals', hasNumericLabel(training) ? EARLY_RESIDUAL_SHARE : 0]]);
+  if (isLast(training, round)) return withMain('newton', lastShares(training));
+  return withMain('newton', [['residuals', hasNumericLabel(training) ? EARLY_RESIDUAL_SHARE : 0]]);
 };
 
 const realSegmentsOf = (training: PlanTraining, round: number) =>
@@ -123,6 +126,7 @@ const realSegmentsOf = (training: PlanTraining, round: number) =>
     ...SEGMENTS[name](training, share, isLast(training, round)),
   }));
 
+/** The sums that the state's `memory` holds after this round, in order. */
 const rememberedAfter = (training: PlanTraining, round: number): SumName[] => [
   'counts',
   ...(training.kind === 'cox' && round > 0 ? (['table'] as const) : []),
@@ -151,11 +155,12 @@ export const sizeWithLabels = (training: PlanTraining, { counts, magnitudes }: W
   return { ...size, nonzero: magnitudes && nonzeroLabelsOf(training, size.people, magnitudes) };
 };
 
+/** The model after the first round. Only its centres, scales and intercept are measured. */
 const centred = (training: PlanTraining, { counts, centres }: WeightedSums): WeightedModel => {
-  const found = firstScales(training, fitSizeOf(counts!).people, labelCounts(counts!)[1], centres!);
-  const intercept = training.kind === 'logit' ? baseLogOdds(found) / ONE : 0;
+  const columnScales = firstScales(training, fitSizeOf(counts!).people, labelCounts(counts!)[1], centres!);
+  const intercept = training.kind === 'logit' ? baseLogOdds(columnScales) / ONE : 0;
   return {
-    ...found,
+    ...columnScales,
     coefficients: range(coefficientCount(training)).fill(0).with(0, intercept),
     basis: identityBasis(termCount(training)),
     rates: range(timeSteps(training)).fill(1),
@@ -168,6 +173,7 @@ const centred = (training: PlanTraining, { counts, centres }: WeightedSums): Wei
   };
 };
 
+/** The model after the second round, with its final scales and its first limits. */
 const standardized = (
   training: PlanTraining,
   model: WeightedModel,
@@ -175,10 +181,10 @@ const standardized = (
   size: FitSize,
 ): WeightedModel => {
   const measured = secondScales(training, model, size.people, spreads!);
-  const found = size.nonzero ? withSparseLabel(training, measured, size.people, size.nonzero) : measured;
+  const columnScales = size.nonzero ? withSparseLabel(training, measured, size.people, size.nonzero) : measured;
   const events = Math.max(labelCounts(counts!)[1], 1);
   const baseline = table && baselineOf(lifeTablesOf(table, 1).groups[0]!, table.noise, events);
-  return { ...model, ...found, ...firstLimits(training, found, size), ...baseline };
+  return { ...model, ...columnScales, ...firstLimits(training, columnScales, size), ...baseline };
 };
 
 const improved = (
@@ -203,6 +209,7 @@ const nextModel = (training: PlanTraining, before: ModelState | undefined, sums:
 /** With a lower `hessianSignalToNoise`, noise would leave the intervals unbounded. */
 export const LEAST_SIGNAL_TO_NOISE = 6;
 
+/** Returns why further rounds would be wasted, or undefined. */
 const stopOf = (training: PlanTraining, round: number, model: WeightedModel, counts: Measured): ModelState['stop'] => {
   const [no, yes] = labelCounts(counts);
   const rarer = training.kind === 'logit' ? Math.min(no, yes) : yes;

@@ -11,7 +11,10 @@ import { DEVIATION_RATIO } from './tuning.ts';
 /** The limit of the residuals rests on the label's figures, so they get less noise. */
 const LABEL_WEIGHT = 1.5;
 
-/** The life table and the counts describe a Cox model's time and a yes-or-no label. */
+/**
+ * Describes the features and the label. A Cox model's time and a yes-or-no label have the weight 0,
+ * because the life table and the counts describe them.
+ */
 const columnsOf = (training: PlanTraining) => {
   const { kind, features, label } = training;
   const inputs = features.map(({ name, most }, at) => ({
@@ -25,8 +28,9 @@ const columnsOf = (training: PlanTraining) => {
 };
 
 /**
- * A value from 0 to 1 becomes a point on a half circle, whose height tells small values apart at no
- * further cost. At most one indicator of a longer list is 1, so those stay as they are.
+ * Sums two numbers for each column, from which `firstScales` finds its centre. A value from 0 to 1
+ * becomes a point on a half circle, whose height tells small values apart at no further cost. At
+ * most one indicator of a longer list is 1, so those stay as they are.
  */
 export const centreSegment = (training: PlanTraining, share: number): RealSegment => {
   const columns = columnsOf(training);
@@ -69,14 +73,15 @@ export const firstScales = (training: PlanTraining, people: number, yes: number,
   return { centres, scales: centres.map((centre) => Math.sqrt(centre * (1 - centre))) };
 };
 
-const numbersOf = (training: PlanTraining) => columnsOf(training).filter(({ most, weight }) => most > 1 && weight > 0);
+const numericColumnsOf = (training: PlanTraining) =>
+  columnsOf(training).filter(({ most, weight }) => most > 1 && weight > 0);
 
 /** A number seldom has more than this part of the greatest deviation. */
 const USUAL_SPREAD = 0.5;
 
 /** Sums each number's distance above its centre, and below it. */
 export const spreadSegment = (training: PlanTraining, share: number): RealSegment => {
-  const numbers = numbersOf(training);
+  const numbers = numericColumnsOf(training);
   return realSegment(2 * (training.features.length + 1), share, (parameters) => {
     const { centres, scales } = decodeModel(training, parameters);
     return {
@@ -104,7 +109,7 @@ export const secondScales = (
 ): ColumnScales => {
   const centres = [...first.centres];
   const scales = [...first.scales];
-  for (const { at, weight } of numbersOf(training)) {
+  for (const { at, weight } of numericColumnsOf(training)) {
     const unit = first.scales[at]! / weight / people;
     const above = sums.values[2 * at]!;
     const below = sums.values[2 * at + 1]!;

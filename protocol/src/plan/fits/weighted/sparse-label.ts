@@ -39,7 +39,7 @@ export interface NonzeroLabels {
 }
 
 const momentsOf = (bins: Vector): NonzeroLabels => {
-  const count = bins.reduce((sum, own) => sum + own, 0);
+  const count = bins.reduce((sum, inBin) => sum + inBin, 0);
   const squares = GEOMETRIC_MIDDLES.map((middle) => middle * middle);
   return {
     count,
@@ -58,17 +58,19 @@ export const nonzeroLabelsOf = (
   const [zeros = 0, ...bins] = histogram.values;
   const threshold = Math.max(clearDeviations * histogram.noise, 0.5);
   if (zeros < Math.max(leastZeros * people, threshold)) return undefined;
-  const clear = bins.map((count) => (count > threshold ? count : 0));
-  const top = clear.findLastIndex((count) => count > 0);
+  const aboveNoise = bins.map((count) => (count > threshold ? count : 0));
+  const highestBin = aboveNoise.findLastIndex((count) => count > 0);
   // Where noise hides every bin, only the whole range is a safe limit.
-  if (top < 0) return { count: threshold, mean: 1 / limitRatio, rootMeanSquare: 1 / limitRatio };
-  if (training.kind === 'poisson' && momentsOf(clear).rootMeanSquare * training.label!.most < leastCount)
+  if (highestBin < 0) return { count: threshold, mean: 1 / limitRatio, rootMeanSquare: 1 / limitRatio };
+  if (training.kind === 'poisson' && momentsOf(aboveNoise).rootMeanSquare * training.label!.most < leastCount)
     return undefined;
   // The next bin can hold much of the total without standing out, so it counts generously.
-  return momentsOf(clear.map((count, bin) => (bin === top + 1 ? Math.max(bins[bin]!, 0) + histogram.noise : count)));
+  return momentsOf(
+    aboveNoise.map((count, bin) => (bin === highestBin + 1 ? Math.max(bins[bin]!, 0) + histogram.noise : count)),
+  );
 };
 
-/** The second round clips such a label, and so understates its scale and its mean. */
+/** Corrects a sparse label's scale and mean. The second round clips it, and so understates both. */
 export const withSparseLabel = (
   { kind }: PlanTraining,
   { centres, scales }: ColumnScales,

@@ -56,7 +56,7 @@ const shrinkageOf = ({ values, noise }: Measured): number => {
   return clamp(1 - noiseShare, DAMPING.leastShrinkage, 1);
 };
 
-/** `sums` are those of `newtonSegment`. */
+/** Returns the model with new coefficients and a new basis. `sums` are those of `newtonSegment`. */
 export const dampedNewtonStep = (
   training: PlanTraining,
   model: WeightedModel,
@@ -65,6 +65,7 @@ export const dampedNewtonStep = (
 ): WeightedModel => {
   const { gradient, hessian: measured } = splitNewton(sums, model);
   const size = model.coefficients.length;
+  // Denoise the Hessian, and keep its eigenvalues above the noise.
   const pairs = shrunkEigenpairs(measured, size);
   const floor = hessianError(measured) * Math.sqrt(size);
   const hessian = withEigenvalues(pairs, (value) => Math.max(value, floor));
@@ -84,6 +85,7 @@ export const dampedNewtonStep = (
   const newtonStep = times(inverse, gradient.values).map((value) => value * shrinkage);
   const changes = times(columns, training.kind === 'ols' ? newtonStep : damped(newtonStep));
 
+  // Choose the next basis. The ridges keep it from stretching a rare category too far.
   const multiplier = boundMultiplier(training, model, fitSize);
   const leverageRatio = fitSize.nonzero ? SPARSE_LABEL.maxLeverage : WHITENING.maxLeverage;
   const maxLeverage = leverageRatio * size * multiplier * multiplier;

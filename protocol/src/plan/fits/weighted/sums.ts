@@ -15,7 +15,10 @@ import { LOST_GRADIENT } from './tuning.ts';
 /** `share` is the segment's part of its round's budget. */
 export type SegmentMaker = (training: PlanTraining, share: number, isLast: boolean) => RealSegment;
 
-/** `write` gives a vector with a norm of at most 1. */
+/**
+ * Makes a segment that sums a function of each `Person`. `write` gives a vector with a norm of at
+ * most 1.
+ */
 const overPeople =
   (
     length: (coefficients: number) => number,
@@ -28,7 +31,10 @@ const overPeople =
       return { norm: 1, write: (row, into) => write(personOf(row), model, into) };
     });
 
-/** The Hessian and the gradient share one bound, because few people are large in both. */
+/**
+ * Sums the Hessian's triangle and then the gradient. They share one bound, because few people are
+ * large in both.
+ */
 export const newtonSegment = overPeople(
   (size) => triangleSize(size) + size,
   ({ z, gradient, outcome: { weight, curvature, trends }, complete }, model, into) => {
@@ -74,6 +80,7 @@ export const traceSegment = overPeople(
   ({ gradient }, model, into) => into.fill(inner(gradient, gradient) / meatBound(model)),
 );
 
+/** Sums the part of each person that the weight and early censoring take away. */
 export const removedSegment = overPeople(
   () => 1,
   ({ outcome, complete }, _, into) => into.fill(complete * (1 - outcome.weight * outcome.timeKept)),

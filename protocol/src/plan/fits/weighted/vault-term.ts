@@ -9,7 +9,7 @@ export interface PlanOverRows {
 
 const isRowsPlan = (sql: object | undefined): sql is RowsPlan => sql !== undefined && 'rows' in sql;
 
-/** The signed plan has 0 for the indicator of every Vault. */
+/** Sets this Vault's indicator to 1. The signed plan has 0 for the indicator of every Vault. */
 export const withVaultTerm = <P extends PlanOverRows>(plan: P, vault: string): P => {
   const { sql, compute } = plan;
   const at = trainingOf(compute)?.features.findIndex((feature) => feature.vault === vault) ?? -1;
