@@ -194,6 +194,8 @@ export const INTRODUCED_IN = {
   columnHints: 8,
   /** A weighted fit can measure each term's bias, and spare a label that is mostly zero. */
   revisedFits: 8,
+  /** A submitter of the genesis still uses its enterprise's share after amending its users. */
+  lastingAffiliations: 8,
 } as const;
 export type ProtocolFeature = keyof typeof INTRODUCED_IN;
 

@@ -212,6 +212,8 @@ export interface Records {
     readonly successor?: string;
     /** The latest entries that amendments took out of `kubernetesUsers`. */
     readonly removedUsers?: readonly string[];
+    /** Its affiliation is from the genesis, although it has signed an amendment since. */
+    readonly affiliatedInGenesis?: true;
     readonly signed?: { readonly number: number; readonly signature: string };
   };
   /** Keyed by version and never deleted. The policy of the genesis has no record (G1). */

@@ -4,7 +4,7 @@ import { parseSym } from '../../core/amounts.ts';
 import { batchKey, decodeBatch } from '../../economy/settlement-layout.ts';
 import type { Policy } from '../../governance/policy.ts';
 import { aGenesis, vaultNames } from '../../testing/genesis.ts';
-import { aRegistration } from '../../testing/governance/joining.ts';
+import { anAmendment, aRegistration } from '../../testing/governance/joining.ts';
 import { aJoin, ALDER, BIRCH, joiningWorld, offer } from '../../testing/joins.ts';
 import { actorKey } from '../../testing/keys.ts';
 import { accept, closeEpoch, enact } from '../../testing/governance/proposals.ts';
@@ -83,6 +83,19 @@ describe('B4: a share', () => {
       expect(refusalOf(world, wholeShare().by(second))).toBe(code);
     },
   );
+
+  test.each([
+    [7, 'roastery', undefined],
+    [8, 'roastery', 'BudgetExhausted'],
+    [8, 'claimant', undefined],
+  ])('under version %i, after %s has amended its users and spent, alder gets %s', (version, first, code) => {
+    const world = aWorld({}, version);
+    for (const name of ['alder', ...CLAIMANTS]) world.fund(name, '100');
+    world.observe();
+    for (const colleague of ['ada', 'bea']) world.block(anAmendment(world, [first, colleague], {}, first));
+    withEnclave(world, wholeShare().by(first));
+    expect(refusalOf(world, wholeShare().by('alder'))).toBe(code);
+  });
 
   test('comes back with the budget', () => {
     const world = aWorld();

@@ -56,7 +56,14 @@ export const amendUsers: Rule<'actor.amend'> = (draft, { statement, signature },
   const problem = isEndedSubmitter(actor) ? endedKeyProblem(actor) : presenterProblem(actor, presenter);
   if (problem !== undefined) return fault('RegistrationInvalid', problem);
   const amended = has(draft, 'removedUsers') ? withRemovals(actor, kubernetesUsers) : actor;
-  draft.put('actor', actor.address, { ...amended, kubernetesUsers, signed: { number, signature } });
+  // Only an actor of the genesis has signed nothing yet.
+  const keepsAffiliation = has(draft, 'lastingAffiliations') && !actor.signed && actor.affiliation !== undefined;
+  draft.put('actor', actor.address, {
+    ...amended,
+    kubernetesUsers,
+    signed: { number, signature },
+    ...(keepsAffiliation && { affiliatedInGenesis: true }),
+  });
   return undefined;
 };
 
