@@ -12,7 +12,7 @@ export const timeText = (time: string): string => MOMENT.format(new Date(time));
 export const listText = (items: readonly string[]): string => LIST.format(new Set(items));
 export const counted = (count: Integer, noun: string): string =>
   `${Number(count).toLocaleString(LANGUAGE)} ${noun}${Number(count) === 1 ? '' : 's'}`;
-/** Tills write in capitals. */
+/** Capitalizes a name. One in all capitals, as tills print it, is put in lower case first. */
 export const nameText = (name: string): string =>
   name.slice(0, 1).toUpperCase() + (name === name.toUpperCase() ? name.toLowerCase() : name).slice(1);
 export const lastPart = (name: string): string => name.split('.').at(-1)!;

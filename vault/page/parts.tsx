@@ -78,7 +78,7 @@ export const Card = ({ title, kind, children }: Styled & { title: string }) => (
   </section>
 );
 
-/** It covers the page's status line, so it has its own. */
+/** A modal dialog. It covers the page's status line, so it has its own. */
 export const Dialog = ({ title, onClose, children }: Parent & { title: string; onClose: () => void }) => {
   const dialog = useRef<HTMLDialogElement>(null);
   const id = useId();
@@ -125,7 +125,7 @@ export const Facts = ({ facts }: { facts: readonly Fact[] }) => (
 
 const FIRST_ROWS = 5;
 const MORE_ROWS = 50;
-/** A list that begins short. */
+/** A list with a "show more" button, which moves the focus to the first added row. */
 export const Rows = <T,>({
   label,
   items,

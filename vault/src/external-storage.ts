@@ -70,7 +70,9 @@ export const formerJournalCopyOf = (config: Config): ((keys: JournalKey) => Fold
   return folder === undefined ? undefined : (keys) => new FolderCopy(folder, sealOf(config, keys));
 };
 
-/** A copy's head and its spare keys are not sealed with the journal's key. */
+/**
+ * An empty key, for reading a copy's head and spare keys, which the journal's key does not seal.
+ */
 export const NO_JOURNAL_KEY: JournalKey = { journalKey: '' };
 
 /** Returns undefined if backups are not configured. Throws ConfigError. */

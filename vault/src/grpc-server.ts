@@ -77,7 +77,7 @@ export interface ServerOptions extends ReleaseContext {
   readonly drainMs?: number;
   readonly onCall?: (method: string, code: string) => void;
 }
-/** Shorter than a pod's grace period of 30 s. */
+/** How long running calls may go on at shutdown. A pod's grace period is 30 s. */
 const DRAIN_MS = 20_000;
 /** The longest time that a health check waits for the masters, or for a changed manifest. */
 const HEALTH_MS = 1_000;
@@ -123,7 +123,7 @@ const healthReply = async (request: HealthRequest, options: ServerOptions): Prom
   const isRolledBack = await refreshedRollbackRefusal(options, HEALTH_MS).catch(() => undefined);
   const { sequence, head } = await peekNextJournalHead(store);
   const { publicKey, noiseKeyCommitment } = store.keys;
-  // An attribute's coverage has no noise.
+  // A pilot reports no local attributes, because their coverage has no noise.
   const local = isPilot(options.genesis) ? [] : await localAttributes(store);
   const tables = JSON.stringify(await tablesReport(options));
   // Nothing is awaited from here on. Otherwise new sources could seem loaded, and be offered.
@@ -264,9 +264,9 @@ export const startServer = async (options: ServerOptions): Promise<RunningServer
     port: await bindServer(server, bindAddress(options.listen), serverCredentials(options.tls, options.authorities)),
     close: () =>
       new Promise((resolve) => {
-        const cut = setTimeout(() => server.forceShutdown(), options.drainMs ?? DRAIN_MS);
+        const forceTimer = setTimeout(() => server.forceShutdown(), options.drainMs ?? DRAIN_MS);
         server.tryShutdown(() => {
-          clearTimeout(cut);
+          clearTimeout(forceTimer);
           resolve();
         });
       }),

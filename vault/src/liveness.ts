@@ -20,8 +20,8 @@ const STUCK_MS = 90_000;
 /** Shorter steps do not delay the loops, so their progress does not count. */
 const LONG_MS = 30_000;
 /**
- * A statement reports no progress while it sorts, builds and syncs, which takes about 6 s for 8
- * million rows.
+ * How long a step may show no progress. A statement reports no progress while it sorts, builds and
+ * syncs, which takes about 6 s for 8 million rows.
  */
 const SILENT_MS = 600_000;
 

@@ -64,7 +64,10 @@ interface Delivered {
 }
 const changedRows = ({ rows, replaced, deleted }: ImportResult): bigint =>
   (rows > replaced ? rows : replaced) + deleted;
-/** The status is seen by more people than the Vault's operator, so it has no counts of records. */
+/**
+ * Summarizes a read for the status. The status is seen by more people than the Vault's operator, so
+ * it has no counts of records.
+ */
 const summaryOf = (delivered: readonly Delivered[], now: number): NonNullable<SourceHistory['lastDelivery']> => {
   const rows = delivered.reduce((sum, { result }) => sum + changedRows(result), 0n);
   const last = delivered.at(-1)!.name.slice(-500);
@@ -86,7 +89,10 @@ export interface ReadRequest {
   /** The name of the source that may lose most of its records. */
   readonly confirm?: string | undefined;
 }
-/** These faults of a comparison pass, or wait for the operator. Any other is a difference. */
+/**
+ * A comparison with one of these errors is retried: the fault is temporary, or waits for the
+ * operator. Any other ImportError is reported as a difference.
+ */
 const RETRIED: ReadonlySet<string> = new Set(['SourceUnavailable', 'SourceShrinks']);
 
 /**
@@ -178,14 +184,15 @@ export class SourceLoader {
     });
   }
 
+  /** Rebuilds the states from the manifest's sources, and keeps those of unchanged sources. */
   async #follow(): Promise<readonly SourceState[]> {
     const { store, sources, now } = this.#options;
     const states: SourceState[] = [];
     for (const source of sources()) {
-      const given = sourceNameOf(source);
+      const baseName = sourceNameOf(source);
       const digest = digestOf(source);
-      const twins = states.filter((state) => sourceNameOf(state.source) === given).length;
-      const name = twins === 0 ? given : `${given} (${twins + 1})`;
+      const sameNameCount = states.filter((state) => sourceNameOf(state.source) === baseName).length;
+      const name = sameNameCount === 0 ? baseName : `${baseName} (${sameNameCount + 1})`;
       const known = this.#states?.find((state) => state.name === name && state.digest === digest);
       const history = known?.history ?? (await historyOf(store, name)) ?? { since: now() };
       states.push(known ?? { name, source, digest, seenAt: now(), history });
@@ -218,9 +225,10 @@ export class SourceLoader {
     };
     state.isReading = true;
     try {
+      // This call only checks the schedule: it throws if that is invalid.
       if (source.schedule) nextTime(source.schedule, began);
-      const all = this.#states!.map((each) => each.source);
-      assertNoRival(all, this.#states!.indexOf(state));
+      const allSources = this.#states!.map((each) => each.source);
+      assertNoRival(allSources, this.#states!.indexOf(state));
       // A file is imported only once and its non-canonical columns are skipped, so it must be read
       // with the current catalogue (S1). Consents need none, so no master can hold them up (C2).
       if (!source.consents) await catalogues.learnInForce();

@@ -36,7 +36,10 @@ export interface MaintenanceOptions {
 }
 const HOUR_MS = 3_600_000;
 const MINUTE_MS = 60_000;
-/** Owners import their tables one after another, and one backup should hold them all. */
+/**
+ * The wait for a backup after a table's first import. Owners import their tables one after another,
+ * and one backup should hold them all.
+ */
 const AFTER_FIRST_IMPORT_MS = 10 * MINUTE_MS;
 
 type MaintenanceJob = 'keys' | 'backup' | 'compaction' | 'attachments';
@@ -59,7 +62,7 @@ const REASONS = {
  */
 const pauseAfter = (task: MaintenanceJob, times: number): number =>
   task === 'keys' ? 0 : Math.min(2 ** times * MINUTE_MS, HOUR_MS);
-/** The messages of other errors may quote the Vault's data. */
+/** Returns the error's message if it is of a kind that never quotes the Vault's data. */
 const safeMessageOf = (error: unknown): string =>
   error instanceof BackupError ||
   error instanceof JournalError ||
@@ -124,7 +127,7 @@ export class Maintenance {
     });
   }
 
-  /** Deletes the journal's outdated attachments. After a start, it also writes those that lack. */
+  /** Deletes the journal's outdated attachments. After a start, it also writes the missing ones. */
   keepAttachments(): Promise<void> {
     const { store, log } = this.#options;
     return this.#runJob('attachments', async () => {

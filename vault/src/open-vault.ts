@@ -60,8 +60,8 @@ const copiesOf = (config: VaultConfig) =>
   [journalCopyOf(config), formerJournalCopyOf(config)].flatMap((copyOf) => copyOf?.(NO_JOURNAL_KEY) ?? []);
 
 /**
- * An empty volume beside a journal or spare keys means that the Vault lost its data. Generating new
- * keys would hide that.
+ * Throws BackupError VolumeEmpty if a journal's copy is in use. An empty volume beside a journal or
+ * spare keys means that the Vault lost its data. Generating new keys would hide that.
  */
 const refuseLostVolume = async (config: VaultConfig): Promise<void> => {
   const [namespace, name] = config.environment.SCS_VAULT.split('/');
@@ -75,6 +75,7 @@ const refuseLostVolume = async (config: VaultConfig): Promise<void> => {
   }
 };
 
+/** Recreates a Vault in `folder` from its spare keys. Opening the store replays the journal. */
 const rebuildFromJournal = async (config: VaultConfig, folder: string, keyManager: KeyManager): Promise<void> => {
   for (const copy of copiesOf(config)) {
     const text = await copy.readSpareKeys();
@@ -88,7 +89,7 @@ const rebuildFromJournal = async (config: VaultConfig, folder: string, keyManage
       );
     await mkdir(folder, { recursive: true, mode: 0o700 });
     await keyManager.save({ dataKey: newDataKey(), file: nextFile(FIRST_FILE) });
-    // A former copy is deleted with its spare keys once it has moved, so they go ahead.
+    // A former copy and its spare keys are deleted after the move, so save the keys first.
     await copiesOf(config)[0]?.writeSpareKeys(text);
     const store = await openStore(config, folder, keyManager, { identity });
     return store.close();

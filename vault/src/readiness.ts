@@ -45,7 +45,10 @@ export const IMPORTING: Omit<VaultHealthStatus, 'ready'> = {
   reason: 'Importing',
   message: 'the sources of the manifest are being loaded',
 };
-/** The pod stays ready, because subjects keep their rights and the other tables are served. */
+/**
+ * Returns the status for imports that a restore has lost, if any. The pod stays ready, because
+ * subjects keep their rights and the other tables are served.
+ */
 export const missingRecords = async (store: VaultStore): Promise<VaultHealthStatus | undefined> => {
   const missing = await store.database.read((sql) => missingSummary(sql, store.domains));
   if (!missing) return undefined;
@@ -65,7 +68,7 @@ export const summaryOf = (problems: readonly (Problem | undefined)[]): Problem =
   return { reason: first.reason, message: lines.map((line) => line.slice(0, room).toWellFormed()).join(' ') };
 };
 
-/** Only the messages of these errors are sure to quote no data. */
+/** Describes a failed read. Only ImportError and CloudError are sure to quote no data. */
 export const sourceFailure = (error: unknown): string => {
   const isSafe = error instanceof ImportError || error instanceof CloudError;
   return `${errorCode(error)}: ${isSafe ? error.message : 'the source could not be loaded'}`;

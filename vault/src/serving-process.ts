@@ -43,7 +43,10 @@ const now = (): number => Date.now();
 
 const MANIFEST_POLL_MS = 2_000;
 const RULE_NOTES_MS = 2_000;
-/** A changed rule goes into the next offer, unless the masters are slow to name its key. */
+/**
+ * How long a changed manifest waits for its rules to be sealed. A changed rule thus goes into the
+ * next offer, unless the masters are slow to name its key.
+ */
 const SEALING_MS = 500;
 const PARSE_BATCH_MS = 15_000;
 const PICTURES_MS = 10 * 60_000;
@@ -57,8 +60,8 @@ const COMPACTION_MS = 30_000;
 const CATALOGUE_MS = 60_000;
 const READINESS_POLL_MS = 10_000;
 /**
- * Calls to unreachable masters may outlast the pod's grace period. They are all safe to abandon and
- * repeat.
+ * How long a stop waits for the loops. Calls to unreachable masters may outlast the pod's grace
+ * period. They are all safe to abandon and repeat.
  */
 const STOP_GRACE_MS = 3_000;
 
@@ -70,7 +73,15 @@ const checkedAuthorities = ({ genesis, tls, manifest }: VaultConfig): ReturnType
   );
 };
 
-/** Serves until `signal` aborts. Throws ConfigError and StoreError when it can't start. */
+/**
+ * Serves until `signal` aborts. Throws ConfigError and StoreError when it can't start.
+ *
+ * 1. Serve the probes. They read variables that the later steps fill in.
+ * 2. Open the store, and build the services on it.
+ * 3. Listen on the admin socket, for gRPC, and for subjects.
+ * 4. Load the catalogue and the first records.
+ * 5. Follow tasks, and run the background loops.
+ */
 export const serve = async (given: VaultConfig, signal: AbortSignal): Promise<void> => {
   const { environment: env, manifest, tls } = given;
   const log = pino({ level: env.SCS_LOG_LEVEL, base: { vault: env.SCS_VAULT } });
@@ -207,7 +218,7 @@ export const serve = async (given: VaultConfig, signal: AbortSignal): Promise<vo
     every(MANIFEST_POLL_MS, async () => enforcement.refusal ?? access.retry(), 'an approval is not journaled yet'),
     every(RULE_NOTES_MS, sealRules),
     uses.run(ending),
-    // Producers' shares follow from the records.
+    // Dividends wait while imports are missing, because shares follow from the records.
     every(DIVIDENDS_MS, async () => missing ?? dividends.runOnce(), 'dividends are not done; trying again'),
     bucket && every(BUCKET_SWEEP_MS, () => bucket.sweep()),
     receipts && every(PARSE_BATCH_MS, () => receipts.sendDueBatches(), 'parse tasks are not logged; trying again'),

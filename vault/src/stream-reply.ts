@@ -34,7 +34,7 @@ const drained = async (call: ServerWritableStream<unknown, never>): Promise<void
   }
 };
 
-/** Never rejects. Returns OK, or the code with which the call ended. */
+/** Streams the replies of `work`. Returns OK or the code that ended the call, and never rejects. */
 export const streamReply = async <Request, Reply>(
   call: ServerWritableStream<Request, Reply>,
   limit: ConcurrencyLimit,

@@ -17,7 +17,7 @@ export type ValueLimit = { readonly column: string } & (
       readonly values: readonly string[];
       /** The value that a question sees in place of another. */
       readonly otherwise: string;
-      /** The list is meant to leave values out, so only near misses are worth a word. */
+      /** The list is meant to leave values out, so only near misses are reported. */
       readonly isPartial: boolean;
     }
 );
@@ -25,7 +25,7 @@ export interface ImportAttribute {
   readonly name: string;
   readonly type: CanonicalAttribute['type'];
   readonly places?: number | undefined;
-  /** The clock of its table, which comes before a mapping's. */
+  /** The time zone of its table, which takes precedence over a mapping's. */
   readonly timeZone?: string | undefined;
   /** The short name from the table's file. */
   readonly field?: string | undefined;
@@ -41,6 +41,7 @@ export interface ImportAttribute {
   readonly notNull?: readonly string[];
 }
 
+/** Returns the range or the list of values to which a column is limited, if it has one. */
 const limitsOf = ({ name: column, derivation: rule }: QueryAttribute): readonly ValueLimit[] => {
   const listing = (values: readonly string[], otherwise = 'NULL', isPartial = false): readonly ValueLimit[] => [
     { column, kind: 'NotListed', values, otherwise, isPartial },
@@ -55,6 +56,7 @@ const limitsOf = ({ name: column, derivation: rule }: QueryAttribute): readonly 
   return listing(grouped, rule.otherwise, rule.otherwise !== undefined);
 };
 
+/** Returns the attributes that a table's records store, each with the limits of its columns. */
 export const importAttributesOf = (catalogue: Catalogue, domain: string): readonly ImportAttribute[] => {
   const lineage = lineageOf(catalogue, domain);
   const allColumns = catalogue.queryAttributes.filter(({ domain: home }) => lineage.includes(home));
@@ -90,6 +92,7 @@ export const hasOneRowPerSubject = ({ domains }: Catalogue, domain: string): boo
  */
 export const tableOfFile = (path: string, tables: readonly string[]): string | undefined => {
   const file = (path.split(/[/\\]/).at(-1) ?? '').toLowerCase();
+  // The table's name may take a plural s. Then comes a number, the extension or nothing.
   const isNamed = (name: string): boolean =>
     file.startsWith(name) && /^s?([-_ ]?\d|\.|$)/.test(file.slice(name.length));
   const named = tables.filter((table) => isNamed(table) || isNamed(table.slice(table.lastIndexOf('.') + 1)));

@@ -33,34 +33,37 @@ export const fullMatchRegex = (pattern: string): RegExp => new RegExp(`^(?:${pat
 const checkedInt64 = (value: bigint): string | undefined =>
   BigInt.asIntN(64, value) === value ? String(value) : undefined;
 
+/** Scales a float to an integer. A remainder beyond the float's own error needs `round`. */
 const floatReader =
   ({ scale = 0, round }: CellReading): CellParser =>
   (text) => {
     const scaled = Number(text) * 10 ** scale;
     if (!Number.isFinite(scaled)) return undefined;
-    const slack = scale === 0 ? 0 : FLOAT_ABSOLUTE_TOLERANCE + FLOAT_RELATIVE_TOLERANCE * Math.abs(scaled);
-    if (Math.abs(scaled - Math.round(scaled)) <= slack) return checkedInt64(BigInt(Math.round(scaled)));
-    return round ? checkedInt64(BigInt(Math.sign(scaled) * Math.round(Math.abs(scaled) + slack))) : undefined;
+    const tolerance = scale === 0 ? 0 : FLOAT_ABSOLUTE_TOLERANCE + FLOAT_RELATIVE_TOLERANCE * Math.abs(scaled);
+    if (Math.abs(scaled - Math.round(scaled)) <= tolerance) return checkedInt64(BigInt(Math.round(scaled)));
+    return round ? checkedInt64(BigInt(Math.sign(scaled) * Math.round(Math.abs(scaled) + tolerance))) : undefined;
   };
 const numberReader = (field: CellReading, type: string): CellParser => {
   const scale = field.scale ?? 0;
   if (type === 'BOOLEAN') return (text) => String(Number(text === 'true') * 10 ** scale);
   const float = floatReader(field);
   if (isFloat(type)) return float;
-  const printed = fullMatchRegex(floatPattern(field));
+  const printedFloat = fullMatchRegex(floatPattern(field));
   const shortened = fullMatchRegex(SHORTENED);
   const reading = type === 'VARCHAR' ? field : ({ ...field, decimal: 'point' } as const);
   const shape = fullMatchRegex(isAmount(reading) ? amountPattern(reading) : INTEGER_PATTERN);
   const ambiguous = fullMatchRegex(ambiguousPattern(field));
   const negative = new RegExp(NEGATIVE);
-  const others = new RegExp(beyondDigits(reading), 'g');
-  const sign = new RegExp(CURRENCY_SIGN);
+  const nonDigits = new RegExp(beyondDigits(reading), 'g');
+  const currencySign = new RegExp(CURRENCY_SIGN);
   return (text) => {
-    if (type === 'VARCHAR' && printed.test(text))
+    if (type === 'VARCHAR' && printedFloat.test(text))
       return shortened.test(text) ? undefined : float(text.replace(',', '.'));
     if (!shape.test(text) || (reading.decimal === undefined && ambiguous.test(text))) return undefined;
-    if (field.currency !== undefined && (sign.exec(text)?.[0] ?? field.currency) !== field.currency) return undefined;
-    const [whole = '', fraction = ''] = text.replaceAll(others, '').split(decimalMark(reading));
+    if (field.currency !== undefined && (currencySign.exec(text)?.[0] ?? field.currency) !== field.currency)
+      return undefined;
+    const [whole = '', fraction = ''] = text.replaceAll(nonDigits, '').split(decimalMark(reading));
+    // Keep `scale` places, and round half away from zero by the next digit.
     const rounded = BigInt(whole + fraction.padEnd(scale, '0').slice(0, scale)) + BigInt(fraction[scale]! >= '5');
     return checkedInt64(negative.test(text) ? -rounded : rounded);
   };
@@ -73,10 +76,11 @@ const dateReader = ({ dateFormat, latestYear }: CellReading, type: string): Cell
     const iso = fullMatchRegex(ISO_DAY);
     return (text) => (iso.test(text) ? isoDay(text.slice(0, 10)) : undefined);
   }
-  const counted = NUMERIC_DATE_FORMATS.get(format);
-  if (counted) {
+  const numericFormat = NUMERIC_DATE_FORMATS.get(format);
+  if (numericFormat) {
     const count = fullMatchRegex(COUNT);
-    const instantOf = (text: string): string | null => new Date((Number(text) - counted.zero) * counted.unit).toJSON();
+    const instantOf = (text: string): string | null =>
+      new Date((Number(text) - numericFormat.zero) * numericFormat.unit).toJSON();
     return (text) => (count.test(text) ? isoDay(instantOf(text)?.slice(0, 10) ?? '') : undefined);
   }
   const readers = formsOf(format).map((form) => dayReader(form, latestYear));
@@ -84,9 +88,11 @@ const dateReader = ({ dateFormat, latestYear }: CellReading, type: string): Cell
   return (text) => (format === COMPACT_DAY && text.length !== 8 ? undefined : read(text));
 };
 
-/** A wide file would compile the same patterns for each column. */
+/** A cache, because a wide file would compile the same patterns for each column. */
 const parsers = new Map<string, CellParser>();
-/** The cells are normalized, and of a column of `type`. A time gives its day as written. */
+/**
+ * Returns a parser for the normalized cells of a column of `type`. A time gives its day as written.
+ */
 export const cellReader = (reading: CellReading, type = 'VARCHAR'): CellParser => {
   const key = JSON.stringify([reading, type]);
   const parse = parsers.get(key) ?? (reading.kind === 'integer' ? numberReader : dateReader)(reading, type);

@@ -94,6 +94,7 @@ export type SampledFile = Pick<
   FileCheck,
   'path' | 'name' | 'format' | 'encoding' | 'preset' | 'sampleParquet' | 'postgres'
 >;
+/** Reads the first rows, and guesses the encoding and whether the header is missing. */
 const sampleText = async (
   { path, preset, encoding = preset?.csv?.encoding }: SampledFile,
   format: Exclude<FileFormat, 'parquet'>,
@@ -101,6 +102,7 @@ const sampleText = async (
 ) => {
   const csv: NonNullable<Mapping['csv']> = { ...preset?.csv, ...(encoding !== undefined && { encoding }) };
   const questions: string[] = [];
+  // An undefined piece marks a byte that is invalid in the encoding.
   if (format !== 'xlsx')
     for await (const piece of readTextChunks(path, (await readFileHead(path, encoding, format)).encoding))
       if (piece === undefined) csv.encoding ??= 'windows-1252';
@@ -108,8 +110,8 @@ const sampleText = async (
   const read = async () => {
     const { columns, description, batches } = await textRows({ path, format }, [], { csv, sheet: preset?.sheet });
     const rows: (readonly string[])[] = [];
-    for await (const some of batches())
-      if (rows.push(...some.slice(0, SAMPLE_ROWS).map(({ cells }) => cells)) >= SAMPLE_ROWS) break;
+    for await (const batch of batches())
+      if (rows.push(...batch.slice(0, SAMPLE_ROWS).map(({ cells }) => cells)) >= SAMPLE_ROWS) break;
     return { columns, description, rows, csv, questions };
   };
   const first = await read();
@@ -139,6 +141,7 @@ export const sampleFile = async (file: SampledFile, say: Say) => {
   return { ...sample, csv: csv as NonNullable<Mapping['csv']>, questions: questions as readonly string[] };
 };
 
+/** Prints indented lines under a title, or nothing if there are no lines. */
 export const section = (say: Say, title: string, lines: readonly string[]): void => {
   if (lines.length > 0) for (const line of ['', title, ...lines.map((text) => `  ${text}`)]) say(printable(line));
 };
@@ -162,7 +165,7 @@ export const sourceLines = (
     ({ values, ...mapped }) => `      - ${toYamlFlow({ ...mapped, ...(values.length > 0 && { values }) })}`,
   ),
 ];
-const proposed = async (checking: FileCheck, say: Say): Promise<Mapping> => {
+const proposeAndPrint = async (checking: FileCheck, say: Say): Promise<Mapping> => {
   const { csv, questions } = await sampleFile(checking, say);
   const proposal = await checking.propose({ ...checking.preset, ...(Object.keys(csv).length > 0 && { csv }) });
   const { mapping, subjectQuestion } = proposal;
@@ -174,20 +177,23 @@ const proposed = async (checking: FileCheck, say: Say): Promise<Mapping> => {
   ]);
   return mapping;
 };
-const tableOf = (records: DryRunResult['records'], attributes: readonly ImportAttribute[]): readonly string[] => {
+const recordTableLines = (
+  records: DryRunResult['records'],
+  attributes: readonly ImportAttribute[],
+): readonly string[] => {
   const [first] = records;
   if (!first) return [];
-  const shown: readonly ImportAttribute[] = [{ name: 'subject', type: 'string' } as const, ...attributes].filter(
+  const columns: readonly ImportAttribute[] = [{ name: 'subject', type: 'string' } as const, ...attributes].filter(
     ({ name }) => name in first,
   );
   const cellsOf = (record: typeof first): readonly string[] =>
-    shown.map((attribute) => {
+    columns.map((attribute) => {
       const stored = record[attribute.name];
       return typeof stored === 'string' ? shownValue(attribute, stored) : '(missing)';
     });
-  return aligned([shown.map(({ name, field }) => field ?? name), ...records.map(cellsOf)]);
+  return aligned([columns.map(({ name, field }) => field ?? name), ...records.map(cellsOf)]);
 };
-/** Lays out rows of equal length as a table, with long cells cut short. */
+/** Lays out rows of equal length as a table, with long cells cut to 40 characters. */
 export const aligned = (table: readonly (readonly string[])[]): readonly string[] => {
   const rows = table.map((row) => row.map((cell) => cell.replace(/^(.{39}).{2,}$/su, '$1…')));
   return alignColumns(rows);
@@ -199,7 +205,7 @@ export const describeLoss = ({ rows, firstRow, column, expected }: RejectedRows)
  * Reports its findings to `say`. Throws the ImportError with which an import would reject the file.
  */
 export const checkFile = async (checking: FileCheck, say: Say): Promise<void> => {
-  const mapping = checking.mapping ? { ...checking.mapping, ...checking.preset } : await proposed(checking, say);
+  const mapping = checking.mapping ? { ...checking.mapping, ...checking.preset } : await proposeAndPrint(checking, say);
   const result = await checking.attempt(mapping);
   checking.onResult?.({ mapping, ...result });
   const { rows, key, duplicates, shared, secondRow, findings, records, losses, unread, notes } = result;
@@ -207,7 +213,7 @@ export const checkFile = async (checking: FileCheck, say: Say): Promise<void> =>
   const describeClash = changed === 'replace' ? lastRowFault : sharedKeyFault;
   const clash = shared === undefined || changed === 'add' ? undefined : describeClash(key, shared);
   const refusesClash = changed === 'refuse' && unmatched === 'refuse';
-  section(say, 'The first records, as they would be stored:', tableOf(records, checking.attributes));
+  section(say, 'The first records, as they would be stored:', recordTableLines(records, checking.attributes));
   section(say, 'Notes:', textsOf(notes));
   section(say, 'Values that questions would not see as written:', findings.map(findingLine));
   section(say, 'What would be lost:', [

@@ -44,7 +44,9 @@ const withoutAccents = (text: string): string =>
     .toLowerCase()
     .replaceAll(/\p{M}/gu, '')
     .replaceAll(/[^ -~]/g, (letter) => LETTERS[letter] ?? letter);
+/** Joins words by underscores. A name can't begin with a digit, so such a name gets an n. */
 const joined = (words: readonly string[] | null): string => (words ?? []).join('_').replace(/^\d/, 'n$&');
+/** Cuts a name to `bytes` bytes of UTF-8, without splitting a character. */
 const shortened = (name: string, bytes = MAX_BYTES): string =>
   name.slice(0, new TextEncoder().encodeInto(name, new Uint8Array(bytes)).read).replace(/_$/, '');
 const wholeNameOf = (heading: string): string =>
@@ -55,7 +57,7 @@ const wholeNameOf = (heading: string): string =>
       .match(/[\p{L}\d][\p{L}\p{M}\p{Nd}]*/gu),
   );
 
-/** It is empty for a heading without Latin letters or digits. */
+/** Returns the heading's name in ASCII. It is empty without Latin letters or digits. */
 export const asciiNameOf = (heading: string): string =>
   shortened(joined(withoutAccents(decomposed(heading)).match(/[a-z\d]+/g)));
 
@@ -65,11 +67,14 @@ export const asciiNameOf = (heading: string): string =>
  */
 export const sqlNameOf = (heading: string): string => shortened(wholeNameOf(heading));
 
-/** Two sites' headings are one column if these are equal: "Age" and "age", not CD4+ and CD4-. */
+/**
+ * Returns a name that spells out the heading's signs. Two sites' headings are one column if these
+ * names are equal: "Age" and "age", but not CD4+ and CD4-.
+ */
 export const signedNameOf = (heading: string): string =>
   wholeNameOf(heading.normalize('NFKC').replaceAll(SIGN, (sign) => ` ${SIGNS[sign]} `)).toLowerCase();
 
-/** No other heading has this name. */
+/** Returns a name that no other heading has: the heading itself if plain, else with a hash. */
 export const uniqueNameOf = (heading: string): string => {
   const written = normalizeName(heading);
   if (/^[a-z][a-z\d]*(_[a-z\d]+)*$/.test(written) && written.length <= MAX_BYTES) return written;
@@ -79,12 +84,15 @@ export const uniqueNameOf = (heading: string): string => {
 
 /** The names that a heading's column may get, the plainest first. */
 export const NAMINGS = [sqlNameOf, (heading: string) => shortened(signedNameOf(heading)), uniqueNameOf];
-/** The closest comes first. Table files of release 5 have ASCII names for all headings. */
+/**
+ * The ways to spell a heading as a name, the closest first. Table files of release 5 have ASCII
+ * names for all headings.
+ */
 const SPELLINGS = [(heading: string) => heading, foldColumnName, ...NAMINGS.toReversed(), asciiNameOf];
 
 export interface ColumnMatch<C> {
   readonly columns: readonly C[];
-  /** It is 0 if the heading is spelled as the name. */
+  /** The index in `SPELLINGS` that matched: 0 if the heading is spelled as the name. */
   readonly distance: number;
 }
 /** Returns a search for the columns whose headings are closest to a name. */

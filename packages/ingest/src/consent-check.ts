@@ -35,19 +35,19 @@ interface ConsentCheck extends SampledFile {
   readonly attempt: (mapping: ConsentMapping) => Promise<ConsentTrial>;
 }
 
-const proposed = async (checking: ConsentCheck, say: Say): Promise<ConsentMapping> => {
+const proposeAndPrint = async (checking: ConsentCheck, say: Say): Promise<ConsentMapping> => {
   const { csv, questions, ...sample } = await sampleFile(checking, say);
   const proposal = proposeConsents(sample, checking.timeZone);
   const mapping = { ...proposal.mapping, ...(Object.keys(csv).length > 0 && { csv }) };
-  const { unmatched: _default, ...shown } = mapping;
+  const { unmatched: _default, ...printedMapping } = mapping;
   section(say, 'Proposed for spec.sources:', [
     `- format: ${checking.format}`,
     `  path: ${toYamlFlow(checking.name || 'FILE')}`,
     '  consents:',
-    ...Object.entries(shown).map(([key, value]) => `    ${key}: ${toYamlFlow(value)}`),
+    ...Object.entries(printedMapping).map(([key, value]) => `    ${key}: ${toYamlFlow(value)}`),
   ]);
   section(say, 'The same for vault import --consents:', [
-    `--mapping '${JSON.stringify(shown).replaceAll("'", '\\u0027')}'`,
+    `--mapping '${JSON.stringify(printedMapping).replaceAll("'", '\\u0027')}'`,
   ]);
   section(say, 'For you to decide:', [...questions, ...proposal.questions]);
   return mapping;
@@ -55,7 +55,7 @@ const proposed = async (checking: ConsentCheck, say: Say): Promise<ConsentMappin
 
 /** Reports its findings to `say`. Throws the ImportError with which an import would refuse. */
 export const checkConsentFile = async (checking: ConsentCheck, say: Say): Promise<void> => {
-  const mapping = checking.mapping ?? (await proposed(checking, say));
+  const mapping = checking.mapping ?? (await proposeAndPrint(checking, say));
   const { counts, first, losses, notes } = await checking.attempt(mapping);
   const decisions = rowsOf(counts);
   section(

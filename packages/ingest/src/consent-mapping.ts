@@ -18,11 +18,11 @@ export const foldCell = (text: string): string => normalizeName(text).toLowerCas
 export const EMPTY_CELLS = ['', ...MARKERS];
 
 export const usageReadings = ({ usages, state, time = [] }: ConsentMapping): readonly UsageReading[] =>
-  usages.map((own) => ({
-    usage: own.usage,
-    purposes: own.purposes?.map(foldCell),
-    state: own.state ?? state,
-    time: own.time ?? time,
+  usages.map((entry) => ({
+    usage: entry.usage,
+    purposes: entry.purposes?.map(foldCell),
+    state: entry.state ?? state,
+    time: entry.time ?? time,
   }));
 /** All spellings of an empty cell are one state, which a mapping may list like any other. */
 const foldState = (text: string): string => (EMPTY_CELLS.includes(normalizeName(text)) ? '' : foldCell(text));
@@ -31,6 +31,7 @@ export const statesOf = ({ granted = ['granted'], revoked = ['revoked'], ignored
   revoked: revoked.map(foldState),
   ignored: ignored.map(foldState),
 });
+/** The milliseconds in one unit of each numeric time format. */
 export const UNIX_TIMES: ReadonlyMap<string | undefined, number> = new Map([
   ['unix-seconds', 1000],
   ['unix-millis', 1],
@@ -44,19 +45,20 @@ export const REAL_TIME_EXPECTED =
   'a real time, but this one is before February 1970. It may be a zero that stands for none, or seconds where timeFormat says unix-millis';
 const GRANT_TIME_EXPECTED =
   "a time for this grant. Name its column in the mapping's time, or give the time of the export as exportedAt";
-const NO_YEAR = '(0000|0001|1753|1899|1900|9999)';
+const PLACEHOLDER_YEAR = '(0000|0001|1753|1899|1900|9999)';
 /** Matches what systems write for "no end", in lower case. It means the same in RE2. */
 export const NO_END = [
   '\\+?inf(inity)?|never|forever|no end|unlimited|indefinite(ly)?|permanent|none|nil|n/?a|nat|[-–—]+',
   '-1|0+(\\.0+)?|99991231(\\d{6})?|9223372036854775807',
   // These are the last days of Java's and JavaScript's dates.
   '\\+(999999999|275760)-.*',
-  `${NO_YEAR}[-/.]\\d\\d?[-/.]\\d.*`,
-  `(\\d\\d?|[a-z]{3,9})[-/. ](\\d\\d?|[a-z]{3,9}),?[-/. ]${NO_YEAR}([ ,].*)?`,
+  `${PLACEHOLDER_YEAR}[-/.]\\d\\d?[-/.]\\d.*`,
+  `(\\d\\d?|[a-z]{3,9})[-/. ](\\d\\d?|[a-z]{3,9}),?[-/. ]${PLACEHOLDER_YEAR}([ ,].*)?`,
 ].join('|');
 export const ZONE_EXPECTED =
   'a time with its offset from UTC. If the file has local times, give the mapping a timeZone, such as America/New_York';
 
+/** Says why a mapping is invalid, or returns undefined. */
 const problemOf = (mapping: ConsentMapping): string | undefined => {
   const { purpose, defaultState, revokedAt, timeFormat, exportedAt } = mapping;
   if (exportedAt !== undefined && !(Date.parse(exportedAt) >= EARLIEST_TIME && Date.parse(exportedAt) <= Date.now()))
@@ -70,6 +72,7 @@ const problemOf = (mapping: ConsentMapping): string | undefined => {
   }
   const states = Object.values(statesOf(mapping)).flatMap((listed) => [...new Set(listed)]);
   if (new Set(states).size < states.length) return 'a state is listed under two of granted, revoked and ignored';
+  // A strptime format needs a year and a day, and may have only the listed directives.
   const isFormat =
     timeFormat === undefined ||
     UNIX_TIMES.has(timeFormat) ||
@@ -79,6 +82,7 @@ const problemOf = (mapping: ConsentMapping): string | undefined => {
     : `timeFormat ${timeFormat}: write it as %m/%d/%Y %H:%M, or as unix-seconds or unix-millis`;
 };
 
+/** Returns the columns that say when a consent begins and ends. */
 const boundsOf = ({ validFrom = [], revokedAt = [] }: ConsentMapping): readonly string[] => [
   ...validFrom,
   ...revokedAt,
@@ -92,8 +96,8 @@ export const consentFieldsOf = (mapping: ConsentMapping): readonly ImportField[]
     mapping.purpose,
     ...readings.flatMap(({ state, time }) => [state, ...(time.length === 1 ? time : [])]),
   ];
-  const all = new Set([...required, ...readings.flatMap(({ time }) => time), ...boundsOf(mapping)]);
-  const parts = [...all]
+  const columns = new Set([...required, ...readings.flatMap(({ time }) => time), ...boundsOf(mapping)]);
+  const parts = [...columns]
     .filter((from) => from !== undefined)
     .map((from): ImportField => {
       const optional = required.includes(from) ? undefined : 'local';

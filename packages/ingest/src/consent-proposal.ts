@@ -23,6 +23,7 @@ const VOCABULARIES: readonly States[] = [
   states('ACTIVE', 'WITHDRAWN EXPIRED OPT_OUT HARD_OPT_OUT NO_CONSENT', 'PENDING ALWAYS_ACTIVE'),
   states('OptIn', 'OptOut OptOutPending', 'OptInPending Seen NotSeen'),
 ];
+/** Common words for the states, outside any one system's vocabulary. */
 const WORDS = states(
   'optedin confirmed consented accepted given true yes y 1',
   'optedout declined denied rejected suppressed notgiven false no n 0',
@@ -43,6 +44,7 @@ const TIME_FORMATS = [
   'unix-millis',
 ];
 const TIME_NAMES = [/^time$/, /lasttransaction/, /^capture|consent/, /modified|changed|updated/, /time|date/];
+/** Matches the name of a column in which "true" means that the person objects. */
 const NEGATED = /opt(ed)?out|unsub|donot|suppress|withdraw|revo[kc]/;
 
 interface Column {
@@ -55,29 +57,30 @@ interface Column {
 const bare = (text: string): string => text.toLowerCase().replaceAll(/[^\p{L}\d]/gu, '');
 const firstMatching = (columns: readonly Column[], ...patterns: readonly RegExp[]): Column | undefined =>
   patterns.flatMap((pattern) => columns.filter((column) => pattern.test(column.bare)))[0];
-const isTimely = (column: Column): boolean =>
+const isTimeColumn = (column: Column): boolean =>
   /time|date|stamp|(ed|en)(at|on)$|effective|changed$/.test(column.bare) && !/zone/.test(column.bare);
 
 const meaningOf = (cell: string): keyof States | undefined =>
   (['granted', 'revoked', 'ignored'] as const).find((state) =>
     [...VOCABULARIES, WORDS].some((known) => known[state].map(bare).includes(bare(cell))),
   );
+/** Sorts the values of a column of states into granted, revoked and ignored. */
 const statesIn = (column: Column): States => {
   const sameWords = (known: States, fold: (text: string) => string): boolean =>
     column.cells.every((cell) => Object.values(known).flat().map(fold).includes(fold(cell)));
-  const whole =
+  const vocabulary =
     VOCABULARIES.find((known) => sameWords(known, String)) ??
     VOCABULARIES.find((known) => sameWords(known, (text) => text.toLowerCase()));
-  if (whole) return whole;
-  const pair = ['true false', 'yes no', 'y n', '1 0']
+  if (vocabulary) return vocabulary;
+  const booleanPair = ['true false', 'yes no', 'y n', '1 0']
     .map((words) => words.split(' '))
     .find((words) => column.cells.every((cell) => words.includes(cell.toLowerCase())));
-  const cells = pair ?? column.cells;
+  const cells = booleanPair ?? column.cells;
   const [granted = [], revoked = [], ignored = []] = (['granted', 'revoked', 'ignored'] as const).map((state) =>
     cells.filter((cell) => meaningOf(cell) === state),
   );
   // Not having opted out is no consent, unless the enterprise says so.
-  return pair && NEGATED.test(column.bare)
+  return booleanPair && NEGATED.test(column.bare)
     ? { granted: [], revoked: granted, ignored: revoked }
     : { granted, revoked, ignored };
 };
@@ -88,7 +91,7 @@ const proposeUsages = (purpose: Column | undefined, ask: (question: string) => v
     return [{ usage: 'marketing' }];
   }
   const usageOf = (cell: string): ConsentKind | undefined => PURPOSES.find(([, pattern]) => pattern.test(cell))?.[0];
-  const found = PURPOSES.map(([usage]) => ({
+  const usages = PURPOSES.map(([usage]) => ({
     usage,
     purposes: purpose.cells.filter((cell) => usageOf(cell) === usage).slice(0, 50),
   })).filter(({ purposes }) => purposes.length > 0);
@@ -97,13 +100,14 @@ const proposeUsages = (purpose: Column | undefined, ask: (question: string) => v
     ask(
       `Which values of ${purpose.name} stand for which usage?${others.length > 0 ? ` Not recognised: ${others.slice(0, 10).join(', ')}.` : ''}`,
     );
-  return found.length > 0 ? found : [{ usage: 'marketing', purposes: purpose.cells.slice(0, 1) }];
+  return usages.length > 0 ? usages : [{ usage: 'marketing', purposes: purpose.cells.slice(0, 1) }];
 };
 const proposeTimeFormat = (
   cells: readonly string[],
   timeZone: string | undefined,
   ask: (question: string) => void,
 ): Pick<ConsentMapping, 'timeFormat' | 'timeZone'> => {
+  // A format fits if it puts every time between 1973 (1e11 ms) and 2286 (1e13 ms).
   const fitting = [undefined, ...TIME_FORMATS].filter((format) =>
     cells.map(timeReader(format)).every((time) => time && time.about > 1e11 && time.about < 1e13),
   );
@@ -113,13 +117,17 @@ const proposeTimeFormat = (
   if (isLocal && timeZone === undefined) ask('The times have no offset. In which timeZone are they?');
   return { ...(timeFormat !== undefined && { timeFormat }), ...(isLocal && { timeZone: timeZone ?? 'UTC' }) };
 };
+/**
+ * Returns the columns whose name and at least half of whose values suggest a consent's state. Those
+ * for e-mail come first, and those for other channels last.
+ */
 const stateColumns = (columns: readonly Column[]): readonly Column[] => {
   const isState = ({ bare: name, cells }: Column): boolean =>
     /consent|status|state|opt|subscri|permission|marketing|newsletter|donot/.test(name) &&
     2 * cells.filter(meaningOf).length >= Math.max(1, cells.length);
   const rank = ({ bare: name }: Column): number =>
     Number(/sms|phone|call|fax|push|double/.test(name)) * 2 - Number(/consent|email/.test(name));
-  return columns.filter((column) => !isTimely(column) && isState(column)).toSorted((a, b) => rank(a) - rank(b));
+  return columns.filter((column) => !isTimeColumn(column) && isState(column)).toSorted((a, b) => rank(a) - rank(b));
 };
 
 export const proposeConsents = (
@@ -136,6 +144,7 @@ export const proposeConsents = (
     ),
   }));
   const filled = columns.filter(({ cells }) => cells.length > 0);
+  // Choose the columns of the state, the person and the purpose.
   const [state, ...otherStates] = stateColumns(filled);
   const subject =
     firstMatching(filled, /^subject$/, /^(datasubject)?identifier(value)?$/, /^(contact|person)?email(address)?$/) ??
@@ -154,21 +163,26 @@ export const proposeConsents = (
     );
   const purpose = firstMatching(filled, /^usage$/, /purpose(name|label)?$/, /purpose(id|guid)$/);
 
+  // Choose the columns of times.
   const ends = columns.filter(
-    (column) => isTimely(column) && (NEGATED.test(column.bare) || /effectiveto|expir|cleantime/.test(column.bare)),
+    (column) => isTimeColumn(column) && (NEGATED.test(column.bare) || /effectiveto|expir|cleantime/.test(column.bare)),
   );
-  const beginnings = columns.filter((column) => /^(effective|valid)from/.test(column.bare)).slice(0, 4);
-  const starts = columns.filter((column) => isTimely(column) && ![...ends, ...beginnings].includes(column));
+  const validFromColumns = columns.filter((column) => /^(effective|valid)from/.test(column.bare)).slice(0, 4);
+  const decisionTimes = columns.filter(
+    (column) => isTimeColumn(column) && ![...ends, ...validFromColumns].includes(column),
+  );
   // Mailchimp exports one file for each state, and only the columns tell them apart.
   const signUps = state
     ? []
-    : ['confirmtime', 'optintime'].flatMap((name) => starts.filter((column) => column.bare === name));
-  const own = new RegExp(`^${state?.bare ?? 'time$'}`);
-  const time = signUps.length > 0 ? signUps : [firstMatching(starts, own, ...TIME_NAMES) ?? []].flat();
+    : ['confirmtime', 'optintime'].flatMap((name) => decisionTimes.filter((column) => column.bare === name));
+  const startsWithStateName = new RegExp(`^${state?.bare ?? 'time$'}`);
+  const time =
+    signUps.length > 0 ? signUps : [firstMatching(decisionTimes, startsWithStateName, ...TIME_NAMES) ?? []].flat();
   const revokedAt = [
     ...new Set([...ends.map(({ name }) => name), ...(signUps.length > 0 ? ['UNSUB_TIME', 'CLEAN_TIME'] : [])]),
   ].slice(0, 4);
   const listed = state && statesIn(state);
+  // Ask about what the file leaves open.
   if (signUps.length > 0)
     ask(
       'Rows without UNSUB_TIME or CLEAN_TIME are granted. Is the file of non-subscribed contacts kept out of this source?',
@@ -177,7 +191,7 @@ export const proposeConsents = (
     ask('No column has a state, so each row revokes. If these people consent, write defaultState: granted.');
   if (state && listed?.granted.length === 0)
     ask(`No value of ${state.name} is known to grant. Which one does? Write it as granted.`);
-  const isUntimed = state !== undefined && time.length + beginnings.length === 0;
+  const isUntimed = state !== undefined && time.length + validFromColumns.length === 0;
   if (isUntimed)
     ask(
       'A grant needs a time. Write its column as time, or the time of this export as exportedAt: 2026-03-01T09:00:00Z.',
@@ -191,7 +205,7 @@ export const proposeConsents = (
       `Do these columns decide on a usage too: ${otherStates.map(({ name }) => name).join(', ')}? Each usage can name its own state and time.`,
     );
   const timeCells = [
-    ...[...time, ...beginnings].flatMap(({ cells }) => cells),
+    ...[...time, ...validFromColumns].flatMap(({ cells }) => cells),
     ...ends.flatMap(({ cells }) => cells.filter(isEnd)),
   ];
   return {
@@ -202,7 +216,7 @@ export const proposeConsents = (
       usages: proposeUsages(purpose, ask),
       ...(state ? { state: state.name, ...listed } : { defaultState: signUps.length > 0 ? 'granted' : 'revoked' }),
       ...(time.length > 0 && { time: time.map(({ name }) => name) }),
-      ...(beginnings.length > 0 && { validFrom: beginnings.map(({ name }) => name) }),
+      ...(validFromColumns.length > 0 && { validFrom: validFromColumns.map(({ name }) => name) }),
       ...(revokedAt.length > 0 && { revokedAt }),
       ...proposeTimeFormat(timeCells, timeZone, ask),
       unmatched: 'refuse',

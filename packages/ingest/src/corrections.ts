@@ -14,8 +14,10 @@ export const correctionsProblem = ({ key, changed, deleted, replaces }: Mapping)
     ? 'mapping.changed and mapping.deleted need mapping.key, which says what record a row means'
     : replaces && replacesProblem(replaces);
 
+/** Returns the last day of a year (2026), a month (2026-03) or a day, as YYYY-MM-DD. */
 const lastDayOf = (period: string): string => {
   const [year = 0, month = 12] = period.split('-').map(Number);
+  // A year ends in month 12. Day 0 of the next month is the last day of this one.
   return `${period}-12`.slice(0, 7).concat(`-${period.slice(8) || new Date(Date.UTC(year, month, 0)).getUTCDate()}`);
 };
 /** Parses `all`, a year, a month, a day, or two of those with `..` between. Throws ImportError. */

@@ -7,7 +7,7 @@ import { ImportError } from './import-error.ts';
 import { OFFSET_AT_END, withoutOffset } from './spelling.ts';
 
 const MONTHS = 'january february march april may june july august september october november december'.split(' ');
-const SIXTY = '[0-5]?\\d';
+const BELOW_SIXTY = '[0-5]?\\d';
 const DIRECTIVES: Readonly<Record<string, string>> = {
   Y: '(?<year>\\d{4})',
   y: '(?<short>\\d\\d?)',
@@ -19,8 +19,8 @@ const DIRECTIVES: Readonly<Record<string, string>> = {
   A: '(?:mon|tues|wednes|thurs|fri|satur|sun)day',
   H: '(?:[01]?\\d|2[0-3])',
   I: '(?:0?[1-9]|1[0-2])',
-  M: `(?:${SIXTY})`,
-  S: `(?:${SIXTY})`,
+  M: `(?:${BELOW_SIXTY})`,
+  S: `(?:${BELOW_SIXTY})`,
   g: '(?:\\d{1,3})',
   f: '(?:\\d{1,6})',
   n: '(?:\\d{1,9})',
@@ -37,26 +37,32 @@ const dayOf = (year: number, month: number, day: number): string | undefined => 
     : undefined;
 };
 
-/** Throws ImportError MappingInvalid for a directive that only a Vault supports. */
+/**
+ * Returns a parser that gives YYYY-MM-DD, or undefined for an invalid date. A year of two digits is
+ * the last such year up to `latestYear`. Throws ImportError MappingInvalid for a directive that
+ * only a Vault supports.
+ */
 export const dayReader = (format: string, latestYear = 2068): ((text: string) => string | undefined) => {
-  const bare = withoutOffset(format);
-  const source = bare.replaceAll(/%-?(.)| +|[^]/g, (all, letter: string | undefined) => {
-    if (letter === undefined) return all.startsWith(' ') ? '\\s+' : escapeForRegex(all);
+  const localFormat = withoutOffset(format);
+  // Translate each directive, run of spaces and literal character into a regular expression.
+  const source = localFormat.replaceAll(/%-?(.)| +|[^]/g, (token, letter: string | undefined) => {
+    if (letter === undefined) return token.startsWith(' ') ? '\\s+' : escapeForRegex(token);
     const directive = DIRECTIVES[letter];
-    if (directive === undefined || bare.indexOf(all) !== bare.lastIndexOf(all))
-      throw new ImportError('MappingInvalid', `only a Vault can check ${all} of dateFormat ${format}`);
+    if (directive === undefined || localFormat.indexOf(token) !== localFormat.lastIndexOf(token))
+      throw new ImportError('MappingInvalid', `only a Vault can check ${token} of dateFormat ${format}`);
     return directive;
   });
   const pattern = new RegExp(`^${source}$`, 'i');
   const offset = new RegExp(OFFSET_AT_END);
   return (text) => {
-    const found = pattern.exec(bare === format ? text : text.replace(offset, ''))?.groups;
-    if (!found) return undefined;
-    const { year, short, month = 1, name, day = 1 } = found;
-    const named = name === undefined ? undefined : MONTHS.findIndex((full) => full.startsWith(name.toLowerCase())) + 1;
+    const groups = pattern.exec(localFormat === format ? text : text.replace(offset, ''))?.groups;
+    if (!groups) return undefined;
+    const { year, short, month = 1, name, day = 1 } = groups;
+    const namedMonth =
+      name === undefined ? undefined : MONTHS.findIndex((full) => full.startsWith(name.toLowerCase())) + 1;
     return dayOf(
       Number(year ?? latestYear - ((latestYear - Number(short)) % 100)),
-      named ?? Number(month),
+      namedMonth ?? Number(month),
       Number(day),
     );
   };

@@ -91,23 +91,26 @@ export interface CellProblem {
   /** Describes the expected value, if the field's usual description does not apply. */
   readonly says?: string;
 }
-/** No table stores them. From a database they are missing values, as NaN is. */
+/** No table stores infinite floats. From a database they are missing values, as NaN is. */
 const FLOAT_INFINITIES = ['inf', '-inf'];
 export const MAX_TEXT_LENGTH = 4096;
 export const MAX_NAME_LENGTH = 256;
 /** The labels of a report's totals row, which appear in place of a person. */
 const SUM_ROWS = ['Total', 'TOTAL', 'Totals', 'Grand Total', 'Sum', 'Summe'];
 
+/** Says why a dateFormat is invalid, or returns undefined. */
 const formatProblem = (format: string, timeZone: string | undefined): string | undefined => {
-  const counted = NUMERIC_DATE_FORMATS.get(format);
-  if (counted)
-    return counted.instant && timeZone === undefined
+  const numericFormat = NUMERIC_DATE_FORMATS.get(format);
+  if (numericFormat)
+    return numericFormat.instant && timeZone === undefined
       ? 'the day of an instant depends on the place; set mapping.timeZone'
       : undefined;
   if (/%[zZ]./.test(format)) return '%z can only stand at its end';
-  const unknown = format.replaceAll(/%-?[aAbBcdfgGhHIjmMnpSTuUVwWxXyYzZ%]/g, '').includes('%');
-  const lacking = !/%-?[YyGcx]/.test(format) || (/%-?d/.test(format) && !/%-?[mbBh]/.test(format));
-  return unknown || lacking ? 'write the year as %Y, the month as %m and the day as %d, as in %d.%m.%Y' : undefined;
+  const hasUnknownDirective = format.replaceAll(/%-?[aAbBcdfgGhHIjmMnpSTuUVwWxXyYzZ%]/g, '').includes('%');
+  const lacksYearOrMonth = !/%-?[YyGcx]/.test(format) || (/%-?d/.test(format) && !/%-?[mbBh]/.test(format));
+  return hasUnknownDirective || lacksYearOrMonth
+    ? 'write the year as %Y, the month as %m and the day as %d, as in %d.%m.%Y'
+    : undefined;
 };
 const isTimeZone = (timeZone: string): boolean => {
   try {
@@ -158,12 +161,16 @@ export const readingOf = (
     ? { ...format, kind: 'integer', places, scale: places, round: format.round ?? true }
     : { ...format, kind: type };
 
-/** A column that the mapping converts is tidied first, like that of any file. */
+/**
+ * Whether a column's texts are stored as they are. A column that the mapping converts is tidied
+ * first, like that of any file.
+ */
 export const staysVerbatim = (
   mapping: Partial<Mapping> | undefined,
-  own: Mapping['attributes'][number] | undefined,
+  entry: Mapping['attributes'][number] | undefined,
 ): boolean =>
-  mapping?.verbatim === true && !(own && (own.values.length > 0 || own.missing || own.dateFormat || isAmount(own)));
+  mapping?.verbatim === true &&
+  !(entry && (entry.values.length > 0 || entry.missing || entry.dateFormat || isAmount(entry)));
 
 /** Returns the fields in the order in which they are checked. Throws ImportError MappingInvalid. */
 export const fieldsOf = (
@@ -173,16 +180,17 @@ export const fieldsOf = (
 ): readonly ImportField[] => {
   const problem = mapping && (mappingProblem(domain, attributes, mapping) ?? correctionsProblem(mapping));
   if (problem !== undefined) throw new ImportError('MappingInvalid', problem);
-  const chosen = mapping?.missing?.map(normalizeName);
-  const markers = ['', ...(chosen ?? [...MARKERS, ...DOUBTFUL_MARKERS])];
+  const mappingMarkers = mapping?.missing?.map(normalizeName);
+  const markers = ['', ...(mappingMarkers ?? [...MARKERS, ...DOUBTFUL_MARKERS])];
   const entries = new Map(mapping?.attributes.map((one) => [attributeCalled(attributes, one.attribute), one]));
   const ofAttribute = (of: ImportAttribute): ImportField => {
     const { name, type, identifier, local, isReplaced } = of;
     const mapped = entries.get(of);
     const values = (mapped?.values ?? []).map(({ from, to }) => ({ from: normalizeName(from), to }));
-    const own = mapped?.missing?.map(normalizeName) ?? [];
+    const attributeMarkers = mapped?.missing?.map(normalizeName) ?? [];
     const isFreeText = type === 'string' && (values.length === 0 || mapped?.keepOthers);
-    const doubtful = isFreeText && !chosen ? DOUBTFUL_MARKERS.filter((marker) => !own.includes(marker)) : [];
+    const doubtful =
+      isFreeText && !mappingMarkers ? DOUBTFUL_MARKERS.filter((marker) => !attributeMarkers.includes(marker)) : [];
     const unmapped = isReplaced ? 'replaced' : local === undefined ? 'unmapped' : 'local';
     return {
       ...mapped,
@@ -195,13 +203,13 @@ export const fieldsOf = (
       optional: mapped ? undefined : unmapped,
       markers: [
         ...markers,
-        ...own,
+        ...attributeMarkers,
         ...(mapping?.verbatim && ['integer', 'decimal'].includes(type) ? FLOAT_INFINITIES : []),
       ].filter((marker) => !doubtful.includes(marker) && !values.some(({ from }) => from === marker)),
       doubtful,
       timeZone: of.timeZone ?? mapping?.timeZone,
       ...(type === 'string' &&
-        staysVerbatim(mapping, mapped) && { isVerbatim: true, markers: chosen ?? [], doubtful: [] }),
+        staysVerbatim(mapping, mapped) && { isVerbatim: true, markers: mappingMarkers ?? [], doubtful: [] }),
     };
   };
   const field = (name: string, from: string, kind: ImportField['kind']): ImportField => ({ name, from, kind, markers });
@@ -292,6 +300,7 @@ export const INSTANT_TYPE = 'TIMESTAMP WITH TIME ZONE';
 export const isTime = (type: string): boolean => type === INSTANT_TYPE || /^(DATE|TIMESTAMP(_[A-Z]+)?)$/.test(type);
 
 const TEXT_TYPES = ['VARCHAR', 'BLOB', 'UUID', '"NULL"'];
+/** Says why a field can't read a column of this DuckDB type, or returns undefined. */
 const typeProblem = (field: ImportField, type: string): string | undefined => {
   const { kind } = field;
   if (kind === 'date' && type === INSTANT_TYPE && field.timeZone === undefined)
@@ -325,7 +334,7 @@ export const matchColumns = <C extends FileColumn>(
   columns: readonly C[],
   shape = '',
 ): readonly (C | undefined)[] => {
-  const has = `the file has ${formatColumnNames(columns.map(({ name }) => name))}${shape}`;
+  const fileHas = `the file has ${formatColumnNames(columns.map(({ name }) => name))}${shape}`;
   const find = columnFinder(columns);
   const matches = fields.map((field) => namesOf(field).map(find).find(Boolean));
   const unmapped = matches.filter((_, i) => fields[i]?.optional === 'unmapped');
@@ -333,7 +342,7 @@ export const matchColumns = <C extends FileColumn>(
   const isTaken = (match: ColumnMatch<C>): boolean =>
     unmapped.includes(match) &&
     unmapped.some((other) => other && other.distance < match.distance && other.columns[0] === match.columns[0]);
-  const found = fields.map((field, i) => {
+  const matched = fields.map((field, i) => {
     const { from } = field;
     const [column, second] = matches[i] && !isTaken(matches[i]) ? matches[i].columns : [];
     if (second) throw new ImportError('ColumnTwice', `column ${from} is there twice`);
@@ -341,7 +350,7 @@ export const matchColumns = <C extends FileColumn>(
     if (!column && !field.optional)
       throw new ImportError(
         'ColumnMissing',
-        `column ${from} is missing; ${has}${fields.some(({ of }) => of) ? advice : ''}`,
+        `column ${from} is missing; ${fileHas}${fields.some(({ of }) => of) ? advice : ''}`,
       );
     if (column?.problem) throw new ImportError('FormatInvalid', `column ${from} ${column.problem}`);
     const problem = column && typeProblem(field, column.type);
@@ -349,12 +358,12 @@ export const matchColumns = <C extends FileColumn>(
       throw new ImportError('ColumnTypeInvalid', `column ${from} is ${column.type.slice(0, 40)}; ${problem}`);
     return column;
   });
-  if (fields.some(isAttribute) && !fields.some((field, i) => isAttribute(field) && found[i]))
+  if (fields.some(isAttribute) && !fields.some((field, i) => isAttribute(field) && matched[i]))
     throw new ImportError(
       'ColumnMissing',
-      `no column is an attribute of the domain: name them in mapping.attributes; ${has}`,
+      `no column is an attribute of the domain: name them in mapping.attributes; ${fileHas}`,
     );
-  return found;
+  return matched;
 };
 
 /** Returns the type as which a field reads its column. A key keeps the spelling that it has had. */
@@ -367,10 +376,10 @@ export const problemOf = ({ type, problem }: FileColumn): string | undefined => 
   return problem ?? (isRead ? undefined : `has the type ${type.slice(0, 40)}, which a Vault can't store`);
 };
 /** Returns the columns that no field reads. A structure's fields stand for it. */
-export const unreadColumns = <C extends FileColumn>(columns: readonly C[], found: readonly (C | undefined)[]): C[] =>
+export const unreadColumns = <C extends FileColumn>(columns: readonly C[], matched: readonly (C | undefined)[]): C[] =>
   columns.filter(
     (column) =>
-      !found.includes(column) && !columns.some(({ name, isInner }) => isInner && name.startsWith(`${column.name}.`)),
+      !matched.includes(column) && !columns.some(({ name, isInner }) => isInner && name.startsWith(`${column.name}.`)),
   );
 
 /**

@@ -27,6 +27,7 @@ type StoredForm = Pick<ImportAttribute, 'type' | 'places'>;
 export const shownValue = ({ type, places = 0 }: StoredForm, stored: string): string => {
   if (type === 'boolean') return String(stored !== '0');
   if (type === 'timestamp') {
+    // The double remainder stays positive for times before 1970.
     const micros = ((BigInt(stored) % 1_000_000n) + 1_000_000n) % 1_000_000n;
     const seconds = new Date(Number((BigInt(stored) - micros) / 1000n)).toISOString().slice(0, 19);
     return seconds.replace('T', ' ') + `.${String(micros).padStart(6, '0')}`.replace(/\.?0*$/, '');
@@ -56,7 +57,10 @@ export const limitFinding = (limit: ValueLimit, form: StoredForm, { rows, common
     return { value: shownValue(form, value).slice(0, MAX_QUOTED_LENGTH), rows: count, ...(near && { near }) };
   }),
 });
-/** The values are as the file writes them. A date's lost times are only counted. */
+/**
+ * Reports values that lose precision when stored. The values are as the file writes them. A date's
+ * lost times are only counted.
+ */
 export const precisionFinding = ({ name, field, type, places }: ImportAttribute, tally: Tally): Finding => ({
   column: field ?? name,
   kind: 'TooPrecise',

@@ -23,7 +23,7 @@ export interface Misread {
 /** The hosts at which a mailbox's dots, and a plus with all that follows it, don't count. */
 const DOTLESS_HOSTS = { uid2: ['gmail.com'], google: ['gmail.com', 'googlemail.com'], meta: [] } as const;
 
-/** With `isFormer`, by the rules of release 4. */
+/** Returns the text that is hashed. With `isFormer`, it follows the rules of release 4. */
 const normalFormOf = (
   text: string,
   { identifier, countryCode }: IdentifierReading,
@@ -31,6 +31,7 @@ const normalFormOf = (
 ): string | undefined => {
   const { kind, normalization = 'uid2' } = identifier;
   if (kind === 'code') return text;
+  // Meta's form has no leading plus.
   if (kind === 'phone')
     return (isFormer ? formerSubject : normalizeSubject)(text, { kind, countryCode })?.slice(
       normalization === 'meta' ? 1 : 0,
@@ -45,7 +46,17 @@ const normalFormOf = (
 const asUuid = (hex: string): string => hex.slice(0, 32).replace(/^(.{8})(.{4})(.{4})(.{4})/, '$1-$2-$3-$4-');
 const digestOf = (normal: string): string => asUuid(hash('sha256', normal));
 
-const NOTHING = ['', ...MARKERS, ...DOUBTFUL_MARKERS, 'unknown', 'undefined', 'anonymous', 'guest', '0', '-1'];
+const PLACEHOLDER_WORDS = [
+  '',
+  ...MARKERS,
+  ...DOUBTFUL_MARKERS,
+  'unknown',
+  'undefined',
+  'anonymous',
+  'guest',
+  '0',
+  '-1',
+];
 const MAILBOXES = 'none no na null unknown test guest noemail no-email no_email nomail noreply no-reply donotreply';
 const HOSTS = 'none.com no.com na.com unknown.com test.com noemail.com nomail.com email.com example.com example.org';
 const NUMBERS = ['10000000000', '11111111111', '11234567890', '15555555555', '19999999999'];
@@ -54,16 +65,17 @@ let placeholders: ReadonlySet<string> | undefined;
 export const placeholderDigests = (): ReadonlySet<string> =>
   (placeholders ??= new Set(
     [
-      ...NOTHING.flatMap((word) => [word, word.toLowerCase(), word.toUpperCase()]),
+      ...PLACEHOLDER_WORDS.flatMap((word) => [word, word.toLowerCase(), word.toUpperCase()]),
       ...MAILBOXES.split(' ').flatMap((mailbox) => HOSTS.split(' ').map((host) => `${mailbox}@${host}`)),
       ...NUMBERS.flatMap((number) => [number, `+${number}`]),
     ].map(digestOf),
   ));
 
-const known = (digest: string): string | null => (placeholderDigests().has(digest) ? null : digest);
+const unlessPlaceholder = (digest: string): string | null => (placeholderDigests().has(digest) ? null : digest);
 
 const NOT_HASHED = 'a SHA-256 in hex or Base64, as hashed says; MD5, SHA-1 and plain values would match nobody';
 const rounded = new RegExp(`^(?:${ROUNDED})$`);
+/** Says what was expected, if an unreadable cell points to a wrong mapping rather than a typo. */
 const misreadPlain = (text: string, { identifier: { kind }, countryCode }: IdentifierReading): string | undefined => {
   if (normalizeSubject(text, { kind: 'digest' }) !== undefined)
     return `a plain ${kind === 'email' ? 'address' : 'number'}; for hashes, give the attribute hashed: uid2, google or meta`;
@@ -79,11 +91,11 @@ const misreadPlain = (text: string, { identifier: { kind }, countryCode }: Ident
 export const readIdentifier = (text: string, reading: IdentifierReading): string | null | Misread => {
   if (reading.hashed) {
     const hex = normalizeSubject(text, { kind: 'digest' });
-    return hex?.length === 64 ? known(asUuid(hex)) : { says: NOT_HASHED };
+    return hex?.length === 64 ? unlessPlaceholder(asUuid(hex)) : { says: NOT_HASHED };
   }
   if (rounded.test(text)) return { says: 'a number with all its digits; export the column as text' };
   const normal = normalFormOf(text, reading);
-  if (normal !== undefined) return known(digestOf(normal));
+  if (normal !== undefined) return unlessPlaceholder(digestOf(normal));
   const says = misreadPlain(text, reading);
   return says === undefined ? null : { says };
 };
@@ -91,7 +103,7 @@ export const readIdentifier = (text: string, reading: IdentifierReading): string
 /** Returns the digest that release 4 stored for a tidy cell that is not hashed. */
 export const formerIdentifier = (text: string, reading: IdentifierReading): string | null => {
   const former = normalFormOf(text, reading, true);
-  return former === undefined ? null : known(digestOf(former));
+  return former === undefined ? null : unlessPlaceholder(digestOf(former));
 };
 
 /** Says why a mapping can't be right for its attribute, as the end of a sentence. */

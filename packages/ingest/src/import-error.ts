@@ -22,7 +22,7 @@ export const describeRowPosition = ({ row, line = row + 1 }: Pick<RowFault, 'row
 export const describeRowFault = (fault: RowFault): string =>
   `column ${fault.column}${describeRowPosition(fault)}: ${fault.problem}`;
 
-/** A refusal for one row's sake. Its place is a value, because later steps know it better. */
+/** A refusal caused by one row. It keeps the position as data, so later steps can refine it. */
 export class RowError extends ImportError {
   readonly fault: RowFault;
   constructor(code: ErrorCode, fault: RowFault) {

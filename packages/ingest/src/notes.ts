@@ -48,21 +48,21 @@ export const currenciesNote = (column: string, how: 'signs' | 'names'): ImportNo
     : importNote('several-currencies', {
         column,
       })`column ${column} names several currencies, whose amounts are stored as if they were one; convert them first, or keep one by mapping.where`;
-/** It continues the sentence "column x ...". */
+/** Warns of an unmapped column of deletions. It continues the sentence "column x ...". */
 export const deletionNote = (column: string): string =>
   `seems to mark deleted rows, which count like all others; name it in mapping.deleted, or leave them out by the mapping where: ${toYamlFlow([{ column, is: ['', 'false', 'f', 'no', 'n', '0'] }])}`;
-/** Only a complete match is shown as 100%. */
+/** Writes a percentage, rounded down so that only a complete match is shown as 100%. */
 export const matchRateText = (matched: number, rows: number): string => `${Math.floor((1000 * matched) / rows) / 10}%`;
 export const filteredNote = (rows: bigint | number): ImportNote =>
   importNote('rows-filtered')`${rows} rows are left out by mapping.where`;
 /** Returns the notes on how the fields' columns are read. */
 export const columnNotes = (
   fields: readonly ImportField[],
-  found: readonly (FileColumn | undefined)[],
+  matched: readonly (FileColumn | undefined)[],
 ): readonly ImportNote[] => [
   ...distinctNotes(
     fields.flatMap((field, i) => {
-      const column = found[i];
+      const column = matched[i];
       if (!column || field.timeZone !== undefined || typeFor(field, column) !== INSTANT_TYPE) return column?.note ?? [];
       if (field.kind === 'date')
         return importNote('in-utc', {
@@ -80,10 +80,13 @@ export const columnNotes = (
   ),
 ];
 
-/** A Vault that takes part in no join needs no identifier, so the lack of one is not noted. */
-export const absentNotes = (fields: readonly ImportField[], found: readonly unknown[]): readonly ImportNote[] => {
+/**
+ * Notes the attributes for which the file has no column. A Vault that takes part in no join needs
+ * no identifier, so the lack of one is not noted.
+ */
+export const absentNotes = (fields: readonly ImportField[], matched: readonly unknown[]): readonly ImportNote[] => {
   const absent = fields
-    .filter(({ optional, identifier }, i) => optional === 'unmapped' && !identifier && found[i] === undefined)
+    .filter(({ optional, identifier }, i) => optional === 'unmapped' && !identifier && matched[i] === undefined)
     .filter(({ of }) => !of?.isDropped)
     .map(({ from }) => from);
   return absent.length === 0

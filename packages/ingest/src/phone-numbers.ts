@@ -82,12 +82,13 @@ const parse = (digits: string, defaultCallingCode?: string): string | undefined 
 };
 const readInternational = (digits: string): string | undefined =>
   isPlain(`+${digits}`) ? `+${digits}` : parse(`+${digits}`);
+/** Reads a number without a plus, as dialled in the country with the calling code `code`. */
 const readDialled = (digits: string, code: string): string | undefined => {
   const plan = tables().plans.get(code);
   const exit = plan?.atExit.exec(digits) ?? /^00/.exec(digits);
   // The library would read 4915123456789 in Germany as a national number, which may be as long.
-  const skipped = exit?.[0].length ?? (digits.startsWith(code) && hasCallingCode(digits) ? 0 : undefined);
-  const international = skipped === undefined ? undefined : readInternational(digits.slice(skipped));
+  const callingCodeStart = exit?.[0].length ?? (digits.startsWith(code) && hasCallingCode(digits) ? 0 : undefined);
+  const international = callingCodeStart === undefined ? undefined : readInternational(digits.slice(callingCodeStart));
   if (international !== undefined || !plan) return international;
   const hasTrunkDigit = plan.atTrunk.exec(digits)?.[0].length === 1;
   const guess = `+${code}${hasTrunkDigit ? digits.slice(1) : digits}`;
@@ -95,8 +96,9 @@ const readDialled = (digits: string, code: string): string | undefined => {
 };
 
 /**
- * Spreadsheets keep the plus by an apostrophe, and data frames turn numbers into floats. Arabic and
- * Persian keyboards have other digits, and Japanese ones other dashes.
+ * Strips a number's formatting. Spreadsheets keep the plus by an apostrophe, and data frames turn
+ * numbers into floats. Arabic and Persian keyboards have other digits, and Japanese ones other
+ * dashes.
  */
 const digitsOf = (text: string): string =>
   text

@@ -67,21 +67,25 @@ const SYNONYMS: ReadonlyMap<string, string> = new Map(
     age: 'alter',
   }),
 );
-const COUNTS: readonly (readonly [string, RegExp])[] = [
+/** The shape of a recent date in each numeric format. */
+const NUMERIC_DATE_SHAPES: readonly (readonly [string, RegExp])[] = [
   ['excel', /^[34]\d{4}(\.|$)/],
   ['unix-days', /^[12]\d{4}$/],
   ['unix-seconds', /^1\d{9}(\.|$)/],
   ['unix-millis', /^1\d{12}$/],
 ];
-const present = ({ cells }: SampledColumn): readonly string[] => cells.filter(isPresent);
+const presentCells = ({ cells }: SampledColumn): readonly string[] => cells.filter(isPresent);
 
-const ownName = ({ name }: ImportAttribute): string => name.split('.').at(-1)!;
+const shortName = ({ name }: ImportAttribute): string => name.split('.').at(-1)!;
 const hasDays = ({ type }: ImportAttribute): boolean => type === 'date' || type === 'timestamp';
 
+/** Lists the formats in which the column may spell the attribute, the likeliest first. */
 const candidateFormats = ({ name, type }: ImportAttribute, column: SampledColumn): readonly CellFormat[] => {
   if (type === 'decimal') return [{}, { decimal: 'point' }, { decimal: 'comma' }];
   if (type === 'date' || type === 'timestamp') {
-    const counts = COUNTS.filter(([, shape]) => shape.test(present(column)[0] ?? '')).map(([format]) => format);
+    const counts = NUMERIC_DATE_SHAPES.filter(([, shape]) => shape.test(presentCells(column)[0] ?? '')).map(
+      ([format]) => format,
+    );
     return [{}, ...[...DATE_FORMATS, ...counts].map((dateFormat) => ({ dateFormat }))];
   }
   const inCents = column.words.some((word) => /^cents?$/.test(word));
@@ -90,6 +94,7 @@ const candidateFormats = ({ name, type }: ImportAttribute, column: SampledColumn
     { scale, decimal: 'point' },
     { scale, decimal: 'comma' },
   ]);
+  // From index 2 on, the ways have scale 2, and so turn 4.99 into cents.
   const rounded = ways.slice(2).map((way) => ({ ...way, round: true }));
   return name.endsWith('cents') && !inCents ? [...ways.slice(2), {}, ...rounded] : [{}, ...ways];
 };
@@ -101,7 +106,7 @@ const bestFormatOf = (
   attribute: ImportAttribute,
   column: SampledColumn,
 ): { readonly best: CellFormat; readonly rival: CellFormat | undefined } | undefined => {
-  const cells = [...new Set(present(column))];
+  const cells = [...new Set(presentCells(column))];
   const tried = candidateFormats(attribute, column)
     .map((way) => {
       const read = cellReader(readingOf(attribute, way), column.type);
@@ -116,7 +121,7 @@ const bestFormatOf = (
   return { best, rival: Object.keys(best).length > 0 ? rival : undefined };
 };
 const mayHold = (attribute: ImportAttribute, column: SampledColumn): boolean => {
-  if (attribute.type === 'boolean') return present(column).every(isFlag);
+  if (attribute.type === 'boolean') return presentCells(column).every(isFlag);
   return attribute.type === 'string'
     ? !hasFractions(column.type) || !/\.0*[1-9]/.test(column.cells.join())
     : bestFormatOf(attribute, column) !== undefined;
@@ -148,7 +153,7 @@ const likeliestReading = (attribute: ImportAttribute, column: SampledColumn, wri
   };
 };
 
-/** An identifier's column has its name, and may name the subject too. */
+/** Maps an identifier to a column that has its name. That column may name the subject too. */
 const proposeIdentifier = (
   { name, field: attribute = name, identifier }: ImportAttribute,
   columns: readonly SampledColumn[],
@@ -159,7 +164,7 @@ const proposeIdentifier = (
   const hashed = identifier.kind === 'code' ? 'exact' : (identifier.normalization ?? 'uid2');
   const ways = [{ hashed }, {}, ...(identifier.kind === 'phone' ? [{ countryCode: 1 }] : [])] as const;
   for (const column of columns.filter(isNamed)) {
-    const cells = present(column);
+    const cells = presentCells(column);
     const fits = (reading: (typeof ways)[number]) => (cell: string) =>
       typeof readIdentifier(cell, { ...reading, identifier }) === 'string' ||
       ('countryCode' in reading && isNationalNumber(cell));
@@ -194,50 +199,54 @@ export const propose = (
   { attributes, catalogue, domain, postgres }: ProposalTarget,
   preset: MappingPreset,
 ): MappingProposal => {
-  const all = columns.map((column): SampledColumn => ({ ...column, words: wordsOf(column.name) }));
-  const free = new Set(all);
+  const sampled = columns.map((column): SampledColumn => ({ ...column, words: wordsOf(column.name) }));
+  const unused = new Set(sampled);
   const table = domainNamed(catalogue, domain);
   const hasSubject = !table || namesItsPerson(table);
   const needsKey = !postgres && table?.rows === undefined && !table?.key && preset.key === undefined;
   const questions: Note[] = [];
+  /** Takes the accepted column with the fewest words, not counting "id", out of `unused`. */
   const take = (accepts: (column: SampledColumn) => boolean): SampledColumn | undefined => {
     const length = ({ words }: SampledColumn): number => words.length - Number(words.includes('id'));
-    const [column] = [...free].filter(accepts).toSorted((a, b) => length(a) - length(b));
-    if (column) free.delete(column);
+    const [column] = [...unused].filter(accepts).toSorted((a, b) => length(a) - length(b));
+    if (column) unused.delete(column);
     return column;
   };
-  const called = (word: string, accepts: (column: SampledColumn) => boolean): SampledColumn | undefined =>
+  const takeByWord = (word: string, accepts: (column: SampledColumn) => boolean): SampledColumn | undefined =>
     [word, ...(SYNONYMS.get(word)?.split(' ') ?? [])].reduce<SampledColumn | undefined>(
-      (found, also) => found ?? take((c) => c.words.includes(also) && accepts(c)),
+      (found, synonym) => found ?? take((c) => c.words.includes(synonym) && accepts(c)),
       undefined,
     );
   const isId = ({ words }: SampledColumn): boolean =>
     words.length === 1 || words.some((word) => /^(id|key|no|nr|number|code|email)$/.test(word));
 
-  const find = columnFinder(all);
-  const named = (wanted: string | undefined): SampledColumn | undefined => {
+  const find = columnFinder(sampled);
+  const takeByHeading = (wanted: string | undefined): SampledColumn | undefined => {
     const [column, second] = (wanted === undefined ? undefined : find(wanted))?.columns ?? [];
-    return column && !second && free.delete(column) ? column : undefined;
+    return column && !second && unused.delete(column) ? column : undefined;
   };
   const givenFor = ({ name, field }: ImportAttribute) =>
     preset.attributes?.find(({ attribute }) => attribute === name || attribute === field);
   const headingOf = (attribute: ImportAttribute): string =>
     givenFor(attribute)?.column ?? attribute.field ?? attribute.name;
   const distanceOf = (attribute: ImportAttribute): number => find(headingOf(attribute))?.distance ?? 0;
-  const givenSubject = named(preset.subject ?? table?.subject);
+  // 1. Match attributes to columns by their headings, the closest matches first.
+  const givenSubject = takeByHeading(preset.subject ?? table?.subject);
   const canonical = attributes.filter(({ local, identifier, isReplaced }) => !local && !identifier && !isReplaced);
   const chosen = new Map<ImportAttribute, SampledColumn | undefined>(canonical.map((one) => [one, undefined]));
   for (const attribute of canonical.toSorted((a, b) => distanceOf(a) - distanceOf(b)))
-    chosen.set(attribute, named(headingOf(attribute)) ?? named(attribute.name));
-  const choose = (search: (attribute: ImportAttribute) => SampledColumn | undefined): void => {
+    chosen.set(attribute, takeByHeading(headingOf(attribute)) ?? takeByHeading(attribute.name));
+  const fillUnmatched = (search: (attribute: ImportAttribute) => SampledColumn | undefined): void => {
     for (const attribute of canonical) chosen.set(attribute, chosen.get(attribute) ?? search(attribute));
   };
-  choose((attribute) => take(({ words }) => words.join('_') === ownName(attribute)));
+  fillUnmatched((attribute) => take(({ words }) => words.join('_') === shortName(attribute)));
+  // 2. Choose the columns of the person, the producer and the key.
   const guess =
     hasSubject && !givenSubject && preset.subject === undefined
-      ? guessSubject([...free], path)
+      ? guessSubject([...unused], path)
       : { column: givenSubject };
-  const hinted = 'question' in guess && !guess.isDoubt ? (called('subject', isId) ?? named('id')) : undefined;
+  const hinted =
+    'question' in guess && !guess.isDoubt ? (takeByWord('subject', isId) ?? takeByHeading('id')) : undefined;
   const subject = 'column' in guess ? guess.column : hinted;
   if (subject && (hinted ?? (table?.subject && !givenSubject)))
     questions.push(
@@ -245,13 +254,17 @@ export const propose = (
         columns: [subject.name],
       }),
     );
-  if (subject) free.delete(subject);
-  const producer = called('producer', isId);
-  const [key, line] = needsKey ? ['receipt', 'line'].map((word) => called(word, isId)) : [];
+  if (subject) unused.delete(subject);
+  const producer = takeByWord('producer', isId);
+  const [key, line] = needsKey ? ['receipt', 'line'].map((word) => takeByWord(word, isId)) : [];
+  // 3. Match the other attributes by synonyms, and dates by their cells.
   const byHeading = new Set(chosen.values());
-  choose((attribute) => called(ownName(attribute), (column) => mayHold(attribute, column)));
-  choose((attribute) => take((c) => hasDays(attribute) && /\D/.test(present(c)[0] ?? '') && mayHold(attribute, c)));
+  fillUnmatched((attribute) => takeByWord(shortName(attribute), (column) => mayHold(attribute, column)));
+  fillUnmatched((attribute) =>
+    take((c) => hasDays(attribute) && /\D/.test(presentCells(c)[0] ?? '') && mayHold(attribute, c)),
+  );
 
+  // 4. Find how each matched column spells its values.
   const mapped = [...chosen].flatMap(([attribute, column]) => {
     if (!column) return [];
     const { name: heading, type, profile } = column;
@@ -275,7 +288,7 @@ export const propose = (
   const identified = attributes
     .filter((attribute) => !givenFor(attribute))
     .flatMap((attribute) => {
-      const proposal = proposeIdentifier(attribute, [...free, ...(subject ? [subject] : [])]);
+      const proposal = proposeIdentifier(attribute, [...unused, ...(subject ? [subject] : [])]);
       if (proposal?.question) questions.push(proposal.question);
       return proposal?.mapped ?? [];
     });
@@ -285,18 +298,19 @@ export const propose = (
         columns: [column],
       }),
     );
+  // 5. Ask about the time zone and about later files.
   const inUtc = new RegExp(offsetPatterns(undefined).utc!);
   const hasInstants = ({ type, isInt96 = false, cells }: SampledColumn): boolean =>
     type === INSTANT_TYPE || isInt96 || (type === 'VARCHAR' && cells.some((cell) => inUtc.test(cell)));
-  const zoned =
+  const needsTimeZone =
     [...chosen].some(([attribute, column]) => hasDays(attribute) && column && hasInstants(column)) ||
     mapped.some(({ dateFormat }) => /^unix-[sm]/.test(dateFormat ?? ''));
-  if (zoned && preset.timeZone === undefined)
+  if (needsTimeZone && preset.timeZone === undefined)
     questions.push(noteOf('time-zone-undecided', 'The file has instants. In which timeZone do their days count?'));
-  const names = (key?.cells ?? []).map((_, i) =>
+  const rowKeys = (key?.cells ?? []).map((_, i) =>
     JSON.stringify([subject, key, line].map((column) => column?.cells[i])),
   );
-  const keyed = key && new Set(names).size === names.length;
+  const keyed = key && new Set(rowKeys).size === rowKeys.length;
   if (keyed)
     questions.push(
       noteOf(
@@ -318,7 +332,7 @@ export const propose = (
       subject: subject?.name ?? 'subject',
       producerColumn: producer?.name ?? 'producer',
       ...(keyed && { key: key.name, ...(line && { keyWith: [line.name] }) }),
-      ...(zoned && { timeZone: 'UTC' }),
+      ...(needsTimeZone && { timeZone: 'UTC' }),
       unmatched: 'refuse',
       ...preset,
       attributes: [...mapped, ...identified, ...unplaced],

@@ -23,7 +23,7 @@ export const unmovedInstants = (field: ImportField, type: string): readonly [Cel
   return pattern === undefined ? undefined : [note, pattern];
 };
 
-/** Whether the file's first rows say which decimal mark the field's column has. */
+/** Whether the column's decimal mark is unknown, and must be guessed from the first rows. */
 export const lacksDecimalMark = (field: ImportField, type: string): boolean =>
   field.places !== undefined && field.decimal === undefined && type === 'VARCHAR' && !field.values?.length;
 /** Gives the field a decimal comma, if that reads more of the cells than a point does. */

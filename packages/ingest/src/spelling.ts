@@ -43,7 +43,9 @@ export const ROUNDED = '[0-9]([.,][0-9]+)?[eE]\\+[0-9]+';
 export const INTEGER_AS_FLOAT = '[0-9]+\\.0';
 export const ADDRESS = '0x[0-9a-f]{64}';
 
-/** This excludes `12.00`, which is an amount whose unit only `scale` can determine. */
+/**
+ * Matches an integer. `12.00` is excluded: it is an amount whose unit only `scale` can determine.
+ */
 export const INTEGER_PATTERN = '[+-]?[0-9]{1,40}(\\.0)?';
 export const isAmount = ({ scale, decimal, round, currency }: CellFormat): boolean =>
   scale !== undefined || decimal !== undefined || round === true || currency !== undefined;
@@ -106,7 +108,7 @@ export const NUMERIC_OFFSET = '([+-])([0-9]{2}):?([0-9]{2})?$';
 /** Finds a time other than midnight in the text of a date. */
 export const TIME_OF_DAY = '[T ](0?0:[0:.]*[1-9]|0?[1-9]:|[12][0-9]:)';
 export const COMPACT_DAY = '%Y%m%d';
-/** Any offset at the end of a format, even a literal one, matches all offsets. */
+/** Removes the offset from the end of a format. Even a literal one matches all offsets. */
 export const withoutOffset = (format: string): string => format.replace(/ ?(%[zZ]|(?<=%[SMfgp] ?)[+-]\d\d:?\d\d)$/, '');
 const AFTER_TIME = '(:[0-9.]+|[0-9]{6}|[AaPp][Mm]) ?';
 /**
@@ -125,7 +127,9 @@ export const offsetPatterns = (format: string | undefined): { readonly utc?: str
 };
 /** Returns the part of a format before its time of day. */
 export const dayFormatOf = (format: string): string => format.replace(/[ ,:T-]+%-?[HI]([ :.,]|%[MSfgnp])*$/, '');
-/** Exports leave out a fraction of zero, and the time at midnight. A format reads these too. */
+/**
+ * Returns a format and its shorter forms. Exports omit a zero fraction, and the time at midnight.
+ */
 export const formsOf = (format: string): readonly string[] =>
   withoutOffset(format) === format
     ? [...new Set([format, format.replace(/[.,]%[fgn]/, ''), dayFormatOf(format)])]

@@ -20,12 +20,12 @@ const lowerCase = (text: string): string =>
 /** At `dotless` hosts, a mailbox's dots and a plus with all that follows it don't count. */
 export const normalizeEmail = (text: string, dotless: readonly string[]): string | undefined => {
   const [, mailbox, host = ''] = /^([^\s@<>,;:]+)@([^\s@<>,;:]+)$/.exec(lowerCase(text).normalize('NFC')) ?? [];
-  const own = dotless.includes(host) ? mailbox?.split('+')[0]!.replaceAll('.', '') : mailbox;
-  return own ? `${own}@${host}` : undefined;
+  const normalMailbox = dotless.includes(host) ? mailbox?.split('+')[0]!.replaceAll('.', '') : mailbox;
+  return normalMailbox ? `${normalMailbox}@${host}` : undefined;
 };
 const email = (text: string): string | undefined => normalizeEmail(text, ['gmail.com']);
 
-/** Text that was pasted brings invisible characters, and East Asian keyboards full-width ones. */
+/** Removes the invisible characters of pasted text, and narrows East Asian full-width ones. */
 export const asSeen = (text: string): string =>
   /^[!-~]*$/.test(text)
     ? text
@@ -36,7 +36,10 @@ export const asSeen = (text: string): string =>
           .replaceAll(/[\u3002\uff61]/g, '.'),
       );
 
-/** UID2 writes a SHA-256 in Base64, SQL Server puts 0x before it, and PostgreSQL \x. */
+/**
+ * Returns a hash of 128 to 512 bits in lower-case hex. UID2 writes a SHA-256 in Base64, SQL Server
+ * puts 0x before it, and PostgreSQL \x.
+ */
 const digest = (text: string): string | undefined =>
   /^[A-Za-z0-9+/_-]{43}=$/.test(text)
     ? Buffer.from(text, 'base64').toString('hex')

@@ -20,8 +20,8 @@ export const tableFieldsOf = (
   const mapping = given ?? Mapping.parse({});
   const owner = ownerLinkOf(domain);
   const hasSubject = namesItsPerson(domain);
-  const isNamed = mapping.subject !== 'subject';
-  if (isNamed && !hasSubject)
+  const mappingNamesSubject = mapping.subject !== 'subject';
+  if (mappingNamesSubject && !hasSubject)
     throw new ImportError(
       'MappingInvalid',
       owner
@@ -29,19 +29,20 @@ export const tableFieldsOf = (
         : `${table} is a table without people, and is disclosed; a file that names people belongs in another table`,
     );
 
-  const plain = fieldsOf(table, attributes, { ...mapping, key: mapping.key ?? domain.key?.[0] });
+  const baseFields = fieldsOf(table, attributes, { ...mapping, key: mapping.key ?? domain.key?.[0] });
   const fieldsCalled = (columns: readonly string[] = []): readonly ImportField[] =>
-    storedFields(catalogue, table, columns).flatMap((name) => plain.find(({ of }) => of?.name === name) ?? []);
+    storedFields(catalogue, table, columns).flatMap((name) => baseFields.find(({ of }) => of?.name === name) ?? []);
   const key = fieldsCalled(domain.key);
   const link = fieldsCalled(owner?.columns);
-  return plain.flatMap((field): readonly ImportField[] => {
+  return baseFields.flatMap((field): readonly ImportField[] => {
     if ((field.name === 'subject' || field.identifier) && !hasSubject) return [];
-    if (field.name === 'subject' && !isNamed)
+    if (field.name === 'subject' && !mappingNamesSubject)
       return [{ ...field, from: domain.subject ?? field.from, isUnmapped: true }];
     const needed = { ...field, optional: undefined, isRequired: key.includes(field) };
     if (link.includes(field)) return [{ ...needed, placeInLink: link.indexOf(field) }];
     if (key.includes(field)) return [needed];
     if (field.name !== 'key' || mapping.key !== undefined) return [field];
+    // The mapping names no key, so each column of the table's key becomes a part of it.
     return key.map(({ from, markers, kind }, i) => ({
       name: i === 0 ? 'key' : `key/${i - 1}`,
       from,

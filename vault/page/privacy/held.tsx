@@ -25,7 +25,10 @@ const valueText = ({ type, unit }: Attribute, value: string): string => {
   return unit ? `${value} ${unit}` : value;
 };
 
-/** Keeps the catalogue's order. A column that the catalogue lacks goes by its name. */
+/**
+ * Returns a record's values with their labels. Keeps the catalogue's order. A column that the
+ * catalogue lacks goes by its name.
+ */
 const factsOf = (record: HeldRecord, attributes: readonly Attribute[]) => {
   const unknown = Object.keys(record)
     .filter((name) => ![...attributes, ...ORIGINS].some((known) => known.name === name))
@@ -36,7 +39,7 @@ const factsOf = (record: HeldRecord, attributes: readonly Attribute[]) => {
   });
 };
 
-/** Its line reads like "Coffee, 3.33, 28 February 2017, at Alder". */
+/** Shows a record under a summary such as "Coffee, 3.33, 28 February 2017, at Alder". */
 const recordRow = ({ words, session }: Visit, domain: string, record: HeldRecord) => {
   const facts = factsOf(record, words.attributes);
   const named = (...names: string[]) => facts.find(({ name }) => names.includes(lastPart(name)))?.text;

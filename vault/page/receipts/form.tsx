@@ -6,7 +6,7 @@ import { Actions, Button, Form, Hint } from '../parts.tsx';
 import type { Outcome } from '../status.tsx';
 import { form as texts } from '../texts.ts';
 
-/** As `SURE` in protocol/src/task/receipt-reading.ts. */
+/** The least confidence that needs no check, as `SURE` in protocol/src/task/receipt-reading.ts. */
 const SURE = 80;
 const INPUTS = {
   text: { maxLength: 200 },
@@ -51,7 +51,7 @@ const correctionOf = ({ merchant, date, total, city, lines }: ReturnType<typeof 
 });
 
 const sumText = ({ items, total }: ReceiptCorrection): string => {
-  const sum = items.reduce((all, { cents }) => all + cents, 0);
+  const sum = items.reduce((subtotal, { cents }) => subtotal + cents, 0);
   if (items.length === 0 || !Number.isSafeInteger(sum - total)) return '';
   return sum === total ? texts.addsUp : texts.differs(sum, total);
 };

@@ -7,7 +7,7 @@ const SHOWN_PIXELS = 3_000_000;
 const SENT_PIXELS = 8_000_000;
 const JPEG_QUALITY = 0.9;
 
-/** Turns a photo upright. Returns undefined for a file that this browser can't draw. */
+/** Draws a photo upright, scaled to about `maxPixels` at most. Undefined if the browser can't. */
 const draw = async (file: Blob, maxPixels: number): Promise<HTMLCanvasElement | undefined> => {
   const bitmap = await createImageBitmap(file).catch(() => undefined);
   if (!bitmap) return undefined;
@@ -15,9 +15,9 @@ const draw = async (file: Blob, maxPixels: number): Promise<HTMLCanvasElement | 
   const width = Math.ceil(bitmap.width * scale);
   const height = Math.ceil(bitmap.height * scale);
   const canvas = Object.assign(document.createElement('canvas'), { width, height });
-  const pen = Object.assign(canvas.getContext('2d')!, { fillStyle: 'white', imageSmoothingQuality: 'high' });
-  pen.fillRect(0, 0, width, height);
-  pen.drawImage(bitmap, 0, 0, width, height);
+  const context = Object.assign(canvas.getContext('2d')!, { fillStyle: 'white', imageSmoothingQuality: 'high' });
+  context.fillRect(0, 0, width, height);
+  context.drawImage(bitmap, 0, 0, width, height);
   bitmap.close();
   return canvas;
 };

@@ -24,6 +24,7 @@ export const keyOf = async (secret: Uint8Array): Promise<Key> => {
   const privateKey = await crypto.subtle.importKey('pkcs8', encoded, 'Ed25519', true, ['sign']).catch(() => {
     throw new Error(keys.browserTooOld);
   });
+  // A JWK's `x` is the public key in Base64url.
   const { x } = await crypto.subtle.exportKey('jwk', privateKey);
   const publicKey = Uint8Array.from(atob(x!.replaceAll('-', '+').replaceAll('_', '/')), (letter) =>
     letter.codePointAt(0)!,

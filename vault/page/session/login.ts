@@ -6,29 +6,29 @@ import { base64Of, sha256Of } from './signing.ts';
 
 type Login = NonNullable<Service['login']>;
 
-const encode = (bytes: Uint8Array): string =>
+const base64Url = (bytes: Uint8Array): string =>
   base64Of(bytes).replaceAll('+', '-').replaceAll('/', '_').replaceAll('=', '');
-const random = (): string => encode(randomBytes(32));
-const STORED = 'sign-in';
-const here = () => `${location.origin}/`;
+const random = (): string => base64Url(randomBytes(32));
+const STORAGE_KEY = 'sign-in';
+const redirectUrl = () => `${location.origin}/`;
 
 /** Leaves the page for the issuer's. */
 export const beginLogin = async ({ clientId, authorizationEndpoint, scopes = [] }: Login): Promise<void> => {
   const verifier = random();
   const state = random();
-  sessionStorage.setItem(STORED, JSON.stringify({ verifier, state }));
-  const challenge = encode(await sha256Of(verifier));
+  sessionStorage.setItem(STORAGE_KEY, JSON.stringify({ verifier, state }));
+  const challenge = base64Url(await sha256Of(verifier));
   const url = new URL(authorizationEndpoint);
-  const asked = {
+  const parameters = {
     response_type: 'code',
     client_id: clientId,
-    redirect_uri: here(),
+    redirect_uri: redirectUrl(),
     scope: [...new Set(['openid', ...scopes])].join(' '),
     state,
     code_challenge: challenge,
     code_challenge_method: 'S256',
   };
-  for (const [name, value] of Object.entries(asked)) url.searchParams.set(name, value);
+  for (const [name, value] of Object.entries(parameters)) url.searchParams.set(name, value);
   location.assign(url);
 };
 
@@ -36,7 +36,7 @@ const fromIssuer = async (code: string, verifier: string, { clientId, tokenEndpo
   const body = new URLSearchParams({
     grant_type: 'authorization_code',
     code,
-    redirect_uri: here(),
+    redirect_uri: redirectUrl(),
     client_id: clientId,
     code_verifier: verifier,
   });
@@ -46,12 +46,12 @@ const fromIssuer = async (code: string, verifier: string, { clientId, tokenEndpo
   return token.id_token ?? token.access_token;
 };
 
-/** The Vault adds the client's secret. */
+/** Exchanges the code for a token through the Vault, which adds the client's secret. */
 const fromVault = async (code: string, verifier: string) => {
   const response = await fetch('/v1/sign-in', {
     method: 'POST',
     headers: { 'content-type': 'application/json' },
-    body: JSON.stringify({ code, verifier, redirectUri: here() }),
+    body: JSON.stringify({ code, verifier, redirectUri: redirectUrl() }),
     credentials: 'omit',
   });
   return response.ok ? ((await response.json()) as Reply<'signIn'>).token : undefined;
@@ -61,11 +61,11 @@ const fromVault = async (code: string, verifier: string) => {
 export const endLogin = async (login: Login): Promise<string | undefined> => {
   const returned = new URLSearchParams(location.search);
   if (!returned.has('code') && !returned.has('error')) return undefined;
-  const { verifier, state } = JSON.parse(sessionStorage.getItem(STORED) ?? '{}') as {
+  const { verifier, state } = JSON.parse(sessionStorage.getItem(STORAGE_KEY) ?? '{}') as {
     verifier?: string;
     state?: string;
   };
-  sessionStorage.removeItem(STORED);
+  sessionStorage.removeItem(STORAGE_KEY);
   history.replaceState(null, '', '/');
   if (!verifier || returned.get('state') !== state || returned.has('error')) throw new Error(signIn.failed);
   const jwt = await (login.throughVault ? fromVault : fromIssuer)(returned.get('code')!, verifier, login);

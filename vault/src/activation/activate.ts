@@ -27,7 +27,7 @@ import type { Webhook } from './webhook.ts';
 export interface ActivationContext {
   readonly store: VaultStore;
   readonly webhook: Webhook;
-  /** It is asked before each batch. */
+  /** Returns a reason to stop the activation, if there is one. It is called before each batch. */
   readonly refusal?: () => Promise<Refusal | undefined>;
   readonly log: Logger;
   /** Returns Unix time in milliseconds. */
@@ -47,7 +47,7 @@ export const NO_AUDIENCE =
   'this Vault keeps no audience of that task: not released, found invalid, expired, or none asked for';
 
 /** A revocation takes effect from the next batch. */
-const BATCH = 200;
+const BATCH_SIZE = 200;
 export const MAX_MESSAGE = 500;
 
 export const listReadyAudiences = ({
@@ -79,10 +79,10 @@ export const withdrawAudience = (store: VaultStore, task: string): Promise<void>
  */
 const makeBatch = async (task: string, { store, now }: ActivationContext): Promise<boolean> => {
   // The search reads all consents, so the writer only checks what it found.
-  const found = await store.database.read((sql) => dueMembers(sql, task, BATCH), 'audience');
-  if (found.length === 0) return false;
+  const candidates = await store.database.read((sql) => dueMembers(sql, task, BATCH_SIZE), 'audience');
+  if (candidates.length === 0) return false;
   await store.write('activate', async (sql) => {
-    const numbers = await dueMembers(sql, task, BATCH, found);
+    const numbers = await dueMembers(sql, task, BATCH_SIZE, candidates);
     if (numbers.length === 0) return;
     const key = randomUUID();
     await markBatch(sql, task, key, numbers);

@@ -17,7 +17,7 @@ const OVERDUE = refusal(
   'no audience is sent while consents are overdue: fix the source that "vault sources" names, and activate again',
 );
 
-/** Throws MastersUnavailable and StoreError. */
+/** Says why no audience may be activated now, if so. Throws MastersUnavailable and StoreError. */
 export const activationRefusal = async (context: CheckContext): Promise<Refusal | undefined> => {
   if (!context.enforcement.enforces('activation')) return NOT_APPLIED;
   if (await context.sources.refusal()) return OVERDUE;

@@ -56,7 +56,7 @@ const webhookOf = async ({ manifest, keyFolder, now }: ActivationOptions): Promi
   return httpWebhook(webhookUrl(manifest.activation.url), { key, ...(ca !== undefined && { ca }) }, now);
 };
 
-/** Takes a task's uid, its name or `namespace/name`. A name may have been used more than once. */
+/** Resolves a task's uid, name or `namespace/name` to its uid. Several tasks may share a name. */
 const uidOf = async (task: string, options: ActivationOptions): Promise<string> => {
   const kept = await listReadyAudiences(options);
   if (kept.some((audience) => audience.task === task)) return task;

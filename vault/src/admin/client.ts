@@ -59,11 +59,12 @@ export const callAdminSocket = (
   { method = 'POST', query = {}, body, say }: AdminRequest = {},
 ): Promise<AdminOutcome> =>
   new Promise((resolve, reject) => {
-    const given = new URLSearchParams();
-    for (const [name, value] of Object.entries(query)) if (value !== undefined) given.set(name, value);
-    const path = `/${route}?${given.toString()}`;
-    const cut = (): void => reject(new VaultStopped('VaultStopped', STOPPED));
+    const parameters = new URLSearchParams();
+    for (const [name, value] of Object.entries(query)) if (value !== undefined) parameters.set(name, value);
+    const path = `/${route}?${parameters.toString()}`;
+    const rejectAsStopped = (): void => reject(new VaultStopped('VaultStopped', STOPPED));
     const request = http.request({ socketPath: socketPath(data), path, method }, (response) => {
+      // The last line is the outcome, so a line counts as progress only once another follows it.
       let last: string | undefined;
       const lines = createInterface({ input: response });
       lines.on('line', (line) => {
@@ -71,19 +72,19 @@ export const callAdminSocket = (
         last = line;
       });
       lines.on('close', () =>
-        response.complete && last?.startsWith('{"ok":') ? resolve(JSON.parse(last) as AdminOutcome) : cut(),
+        response.complete && last?.startsWith('{"ok":') ? resolve(JSON.parse(last) as AdminOutcome) : rejectAsStopped(),
       );
-      for (const stream of [response, lines]) stream.on('error', cut);
+      for (const stream of [response, lines]) stream.on('error', rejectAsStopped);
     });
     request.on('error', (error) =>
       /^(ECONNRESET|EPIPE)$/.test(errorCode(error))
-        ? cut()
+        ? rejectAsStopped()
         : reject(new Error('no Vault serves here: is the pod up?', { cause: error })),
     );
     request.end(body);
   });
 
-const bounded = (limit: number): Transform => {
+const sizeLimiter = (limit: number): Transform => {
   let size = 0;
   return new Transform({
     transform(chunk: Buffer, _encoding, done) {
@@ -103,7 +104,10 @@ const isServing = (data: string): Promise<boolean> =>
     socket.on('error', () => resolve(false));
   });
 const MAX_START_SECONDS = 300;
-/** A starting Vault empties the folder `incoming`, so no file may arrive before it serves. */
+/**
+ * Waits up to five minutes for the admin socket. A starting Vault empties the folder `incoming`, so
+ * no file may arrive before it serves.
+ */
 const awaitStart = async (data: string, say: (line: string) => void): Promise<void> => {
   for (let seconds = 0; seconds < MAX_START_SECONDS && !(await isServing(data)); seconds++) {
     if (seconds % 10 === 0) say(`waiting for the Vault to open its store (${seconds} s)`);
@@ -138,7 +142,7 @@ export const importFrom = async ({
       return outcome;
     }
     say('receiving the file');
-    await pipeline(input, bounded(MAX_FILE_BYTES), createWriteStream(path, { mode: 0o600 }));
+    await pipeline(input, sizeLimiter(MAX_FILE_BYTES), createWriteStream(path, { mode: 0o600 }));
     return await call();
   } finally {
     await rm(path, { force: true });

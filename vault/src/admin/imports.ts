@@ -90,6 +90,7 @@ const recordOptionsOf = (
 };
 
 const MAX_BASIS_LENGTH = 200;
+/** Parses `--grant` and `--basis` into a stated ground of consent. Throws ImportError. */
 const groundOf = ({ grant, basis = '' }: z.infer<typeof FileQuery>): Ground | undefined => {
   if (grant === undefined && basis === '') return undefined;
   const usages = z.array(z.enum(consentKinds)).safeParse(grant?.split(',').map((usage) => usage.trim())).data;
@@ -121,8 +122,9 @@ const MASTERS_WAIT_MS = 2000;
 const TABLE_POLL_MS = 5000;
 const MAX_TABLE_POLLS = 120;
 /**
- * A file is imported only once, so it must be read with the catalogue in force (S1). While no
- * master answers, the one that the Vault has will do.
+ * Waits a limited time for an offered table to come into force. A file is imported only once, so it
+ * must be read with the catalogue in force (S1). While no master answers, the one that the Vault
+ * has will do.
  */
 const awaitTable = async ({ store, catalogues }: ImportServices, domain: string, say: Progress): Promise<void> => {
   if (!catalogues || !store.domains.includes(domain)) return;
@@ -150,18 +152,19 @@ export const importFile = async (
   const query = FileQuery.parse(Object.fromEntries(url.searchParams));
   const { file: id, format, timeZone, encoding, name } = query;
   const path = join(store.folders.incoming, id);
+  // Remove the file however this function ends.
   await using _file = { [Symbol.asyncDispose]: () => rm(path, { force: true }) };
-  const ofConsents = kind === 'consents' || kind === 'check-consents';
-  const found = await stat(path).catch(() => undefined);
-  if (!found) throw new ImportError('FileMissing', 'there is no such file');
-  if (found.size === 0)
+  const isConsentFile = kind === 'consents' || kind === 'check-consents';
+  const stats = await stat(path).catch(() => undefined);
+  if (!stats) throw new ImportError('FileMissing', 'there is no such file');
+  if (stats.size === 0)
     throw new ImportError(
       'FormatInvalid',
       'the input is empty; give the file on standard input, and run kubectl exec with -i',
     );
   const file = { path, format: format ?? (await formatOfFile(path)), encoding };
   let load: (tell: Progress) => Promise<ImportResult>;
-  if (ofConsents) {
+  if (isConsentFile) {
     const options = { mapping: await mappingOf(request, ConsentMapping.strict()), name, timeZone };
     if (kind === 'check-consents') return await checkConsents(store, file, say, options).then(() => ({ ok: true }));
     load = (tell) => importConsents(store, file, Date.now(), tell, options);
@@ -184,7 +187,7 @@ export const importFile = async (
     };
   }
   const imported = await withProgressReports(IMPORT_STEPS, say, load);
-  if (!ofConsents) for (const notice of await noticesOf(services)) say(`note: ${notice}`);
+  if (!isConsentFile) for (const notice of await noticesOf(services)) say(`note: ${notice}`);
   return { ok: true, fresh: imported.fresh, rows: imported.rows.toString() };
 };
 

@@ -84,7 +84,10 @@ const NO_LOG = failedOutcome('UnknownRequest', 'this Vault keeps no log');
 const bodyOf = async (request: http.IncomingMessage, limit = MAX_BODY): Promise<unknown> =>
   JSON.parse((await readAtMost(request, limit)).toString('utf8'));
 
-/** A mistyped name would otherwise look like a revocation that has taken effect. */
+/**
+ * Stores a consent, and warns if a revocation names nobody known. A mistyped name would otherwise
+ * look like a revocation that has taken effect.
+ */
 const recordConsent = async (store: VaultStore, entry: z.infer<typeof Consent>, say: Say): Promise<AdminOutcome> => {
   const isStranger =
     entry.state === 'revoked' &&
@@ -103,9 +106,9 @@ const recordConsent = async (store: VaultStore, entry: z.infer<typeof Consent>, 
 
 const changeKey = async (
   store: VaultStore,
-  { subject: of, publicKey, remove }: z.infer<typeof Key>,
+  { subject: subjectName, publicKey, remove }: z.infer<typeof Key>,
 ): Promise<AdminOutcome> => {
-  const change = { subject: of, publicKey, by: 'operator' } as const;
+  const change = { subject: subjectName, publicKey, by: 'operator' } as const;
   if (remove)
     return (await store.removeKey(change))
       ? { ok: true }
@@ -133,7 +136,10 @@ const readSources = async (
   return failures.length === 0 ? { ok: true } : failedOutcome('SourceFailed', failures.join('\n'));
 };
 
-/** While no master answers, the Vault goes on serving the catalogue that it has. */
+/**
+ * Fetches the catalogue in force. While no master answers, the Vault goes on serving the catalogue
+ * that it has.
+ */
 const learnLatestVote = async (catalogues: ImportServices['catalogues']): Promise<void> => {
   try {
     if (catalogues?.followsVotes) await catalogues.learnInForce();
@@ -156,7 +162,7 @@ const answer = async (
   say: Say,
 ): Promise<AdminOutcome> => {
   const url = new URL(request.url ?? '/', 'http://vault');
-  const unknown = failedOutcome('SubjectUnknown', 'nothing is held of this subject');
+  const subjectUnknown = failedOutcome('SubjectUnknown', 'nothing is held of this subject');
   switch (`${request.method} ${url.pathname}`) {
     case 'POST /records':
       return importFile({ store, catalogues, tables }, 'records', request, url, say);
@@ -207,13 +213,13 @@ const answer = async (
         say(
           'note: if the Vault knew this person in another spelling before its restore, it erases them when a file names them.',
         );
-      return unknown;
+      return subjectUnknown;
     }
     case 'POST /subject': {
       const asked = Subject.parse(await bodyOf(request));
       await store.logSubjectAccess(asked.subject, 'seen', 'operator');
       const view = await readSubjectView(store, asked.subject);
-      return view ? { ok: true, ...view, documents: await listDocuments(store, asked.subject) } : unknown;
+      return view ? { ok: true, ...view, documents: await listDocuments(store, asked.subject) } : subjectUnknown;
     }
     case 'POST /audiences':
       for (const line of await activation.list()) say(line);
@@ -311,18 +317,21 @@ const failure = (error: unknown): AdminOutcome => {
   return failedOutcome(errorCode(error), 'the Vault could not do it; nothing was changed');
 };
 
-/** JSON leaves these two characters unescaped, and Node's readline ends a line at each. */
+/**
+ * Ends a line of the reply. It escapes U+2028 and U+2029, which JSON leaves as they are, and at
+ * which Node's readline would end the line.
+ */
 const wholeLine = (text: string): string => `${text.replaceAll('\u2028', '\\u2028').replaceAll('\u2029', '\\u2029')}\n`;
 
 export interface AdminSocket {
   close(): Promise<void>;
 }
-export const startAdmin = async (behind: AdminServices, path: string, log: Logger): Promise<AdminSocket> => {
+export const startAdmin = async (services: AdminServices, path: string, log: Logger): Promise<AdminSocket> => {
   await rm(path, { force: true });
   const server = http.createServer({ maxHeaderSize: 8_192, headersTimeout: 5_000 }, (request, response) => {
     response.writeHead(200, { 'content-type': 'text/plain; charset=utf-8' });
     const serve = async (): Promise<void> => {
-      const outcome = await answer(behind, request, (line) => response.write(wholeLine(line))).catch(failure);
+      const outcome = await answer(services, request, (line) => response.write(wholeLine(line))).catch(failure);
       if (!outcome.ok) log.warn({ code: outcome.code }, 'a local request failed');
       response.end(wholeLine(JSON.stringify(outcome)));
     };

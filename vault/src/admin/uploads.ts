@@ -39,6 +39,7 @@ const cipherAt = (key: string, nonce: Uint8Array, position: number): Cipheriv =>
   const counter = Buffer.concat([nonce], BLOCK_BYTES);
   counter.writeUInt32BE(Math.floor(position / BLOCK_BYTES), NONCE_BYTES);
   const cipher = createCipheriv('aes-256-ctr', fromHex(key), counter);
+  // Skip the key stream up to the position within its block.
   cipher.update(Buffer.alloc(position % BLOCK_BYTES));
   return cipher;
 };
@@ -83,6 +84,7 @@ export const receiveUpload = async (
       `${size} of ${bytes} bytes arrived, so nothing was stored; run the same command again, and it goes on from there`,
     );
 
+  // Decrypt the complete upload to `path`, and check its digest.
   await using whole = await open(path, 'w', 0o600);
   const decipher = cipherAt(key, nonce, 0);
   const hash = createHash('sha256');

@@ -24,21 +24,21 @@ export interface AzureAccess extends Omit<CloudAccess, 'credentials'> {
 }
 type Request<Client, T> = (client: Client, abortSignal: AbortSignal) => Promise<T>;
 
-/** This includes the body, which is seldom larger than one part. */
+/** The limit for a request, including its body, which is seldom larger than one part. */
 const TIMEOUT_MS = 120_000;
 
 /** A blob has at most 50,000 blocks, so small chunks are gathered. */
 const blocksOf = async function* (chunks: Chunks): AsyncGenerator<Buffer, void> {
-  const held: Uint8Array[] = [];
+  const pending: Uint8Array[] = [];
   let bytes = 0;
   for await (const chunk of chunks) {
-    held.push(chunk);
+    pending.push(chunk);
     bytes += chunk.length;
     if (bytes < PART_BYTES) continue;
-    yield Buffer.concat(held.splice(0));
+    yield Buffer.concat(pending.splice(0));
     bytes = 0;
   }
-  if (bytes > 0) yield Buffer.concat(held);
+  if (bytes > 0) yield Buffer.concat(pending);
 };
 
 export class AzureBucket implements Bucket {
@@ -117,6 +117,7 @@ export class AzureBucket implements Bucket {
     const path = this.#place.prefix + name;
     return this.#ask(({ container }, signal) => request(container.getBlockBlobClient(path), signal), tries);
   }
+  /** Runs a request, and retries with jittered exponential backoff while Azure is unavailable. */
   async #ask<T>(request: Request<AzureSession, T>, tries = TRIES): Promise<T> {
     const { secretFolder, onWait, backoff } = this.#access;
     const delayMs = (attempt: number): number =>

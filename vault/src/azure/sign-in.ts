@@ -16,7 +16,10 @@ import { CloudError } from '@scs/runtime/cloud';
 const CLOCK_SKEW_MS = 15 * 60_000;
 const KEY_REUSE_MS = 3_600_000;
 
-/** The SDK's default chain is not used, because it would fall back on the node's own identity. */
+/**
+ * Returns the Secret's account key, or else the pod's workload identity. The SDK's default chain is
+ * not used, because it would fall back on the node's own identity.
+ */
 const credentialOf = async (account: string, secretFolder: string | undefined) => {
   const key = secretFolder && (await readFile(join(secretFolder, 'azure-account-key'), 'utf8').catch(() => ''));
   if (key) return new StorageSharedKeyCredential(account, key.trim());
@@ -45,9 +48,19 @@ export const signIn = async (place: AzureLocation, secretFolder: string | undefi
     }
     return delegation.key;
   };
-  const signUrl = async (blobName: string, right: 'r' | 'w', seconds: number, signal: AbortSignal): Promise<string> => {
+  const signUrl = async (
+    blobName: string,
+    permission: 'r' | 'w',
+    seconds: number,
+    signal: AbortSignal,
+  ): Promise<string> => {
     const expiresOn = new Date(Date.now() + seconds * 1000);
-    const grant = { containerName: place.container, blobName, permissions: BlobSASPermissions.parse(right), expiresOn };
+    const grant = {
+      containerName: place.container,
+      blobName,
+      permissions: BlobSASPermissions.parse(permission),
+      expiresOn,
+    };
     const query =
       credential instanceof StorageSharedKeyCredential
         ? generateBlobSASQueryParameters(grant, credential)

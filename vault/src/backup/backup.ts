@@ -50,10 +50,10 @@ export const timeOfBackup = (id: string): number =>
 export const listBackups = async (storage: BackupStorage): Promise<readonly string[]> =>
   completeBackupIds(await storage.list());
 const completeBackupIds = (names: readonly string[]): readonly string[] => {
-  const all = new Set(names);
+  const present = new Set(names);
   return names.flatMap((name) => {
     const [id = '', file] = name.split('/');
-    return file === 'backup.json' && ID.test(id) && all.has(`${id}/${FIRST_FILE}`) ? [id] : [];
+    return file === 'backup.json' && ID.test(id) && present.has(`${id}/${FIRST_FILE}`) ? [id] : [];
   });
 };
 
@@ -148,9 +148,9 @@ const restoreSealed = async (folder: string, storage: BackupStorage, prefix: str
  */
 export const pruneBackups = async (storage: BackupStorage, keep: number, proven: string): Promise<void> => {
   const names = await storage.list();
-  const whole = completeBackupIds(names);
-  if (!whole.includes(proven)) return;
-  const kept = new Set([...whole.slice(-keep), proven]);
+  const complete = completeBackupIds(names);
+  if (!complete.includes(proven)) return;
+  const kept = new Set([...complete.slice(-keep), proven]);
   const old = names.filter((name) => name < proven && !kept.has(name.split('/')[0]!));
   // Sorting removes `backup.json` first, so a half-deleted backup does not count.
   for (const name of old.toSorted()) await storage.remove(name);

@@ -51,18 +51,18 @@ export const restoreOnRequest = async (context: RestoreContext): Promise<Restore
   const last = await readRecord(folder);
   if (!asked || asked.request === last?.request) return last;
   log.info({ backup: asked.backup }, 'restoring');
-  const works = await hasWorkingVault(context);
+  const hasVault = await hasWorkingVault(context);
   const outcome: RestoreOutcome = { ...asked };
   try {
     if (asked.backup !== NO_BACKUP) outcome.backup = await stage(context, staging, asked.backup);
-    else if (works)
+    else if (hasVault)
       throw new BackupError(
         'BackupMissing',
         'its volume works, and a restore without a backup would drop every record',
       );
     else await context.rebuild(staging);
   } catch (error) {
-    if (!works) throw error;
+    if (!hasVault) throw error;
     outcome.error = terminationMessageOf(error).slice(0, 1024);
   }
   if (outcome.error === undefined) await replaceFiles(folder, staging);
@@ -85,7 +85,7 @@ const hasWorkingVault = async ({ folder, keeperOf, check }: RestoreContext): Pro
   }
 };
 
-/** Returns the backup's id. */
+/** Restores a backup into the staging folder and checks it there. Returns the backup's id. */
 const stage = async (
   { vault, place, keeperOf, check }: RestoreContext,
   staging: string,

@@ -45,6 +45,7 @@ const duplicateSubjectsSql = (tables: readonly string[]): string => {
      QUALIFY row_number() OVER (PARTITION BY name ORDER BY place, subject) > 1`;
 };
 
+/** Selects the share of each unreleased task of the epoch that read one of these sets of tables. */
 const sharesSql = (readSets: readonly string[]): string =>
   `SELECT t.id AS reservation, d.share AS amount FROM dividend_tasks d JOIN reservations t USING (task)
      WHERE d.epoch = $epoch::BIGINT AND t.state <> 'released' AND t.domain IN (${readSets.map(quoteLiteral).join(', ')})`;

@@ -121,8 +121,8 @@ export class Dividends {
 
   /** Accrues the payout period that an epoch belongs to, and publishes it once it is closed. */
   async #advance(epoch: number): Promise<void> {
-    const own = await this.#pot(epoch);
-    const first = own?.paidWith === undefined ? own : await this.#pot(own.paidWith);
+    const epochPot = await this.#pot(epoch);
+    const first = epochPot?.paidWith === undefined ? epochPot : await this.#pot(epochPot.paidWith);
     if (!isFixed(first)) return;
     if (first.total === 0n) {
       await saveVerdicts(this.#options);
@@ -157,7 +157,10 @@ export class Dividends {
     return isComplete;
   }
 
-  /** One lost task must not hold back a whole period for good. */
+  /**
+   * Whether to wait for tasks whose shares are still missing from the pot. One lost task must not
+   * hold back a whole period for good.
+   */
   async #awaitsTasks({ epoch, amount }: FixedPot, closedAt: number | undefined): Promise<boolean> {
     const { store, masters, log } = this.#options;
     if ((await store.database.read((sql) => sumOfShares(sql, epoch))) === amount) return false;
@@ -196,7 +199,8 @@ export class Dividends {
     const { store, genesis } = this.#options;
     const known = await store.database.read((sql) => dividendRootFor(sql, epoch));
     if (known) return known.root;
-    // Only the size bands are read, and no policy version changes those.
+    // The tree's depth is the base-2 logarithm of its size. Only the size bands are read, and no
+    // policy version changes those.
     const bits = leavesUnderRoot(economyOf(genesis.policy)).toString(2).length - 1;
     const { leaves, lapsed } = await payoutOf(store.database, epoch);
     const tree = await this.#trees.build(epoch, bits, leaves);
@@ -206,7 +210,10 @@ export class Dividends {
     return tree.root;
   }
 
-  /** An expired root still pays until it has rolled over, so only the masters' reading counts. */
+  /**
+   * Deletes the leaves of the roots that have rolled over. An expired root still pays until it has
+   * rolled over, so only the masters' reading counts.
+   */
   async #prune(): Promise<void> {
     const { store, masters } = this.#options;
     const roots = await store.database.read(unprunedRoots);

@@ -26,7 +26,8 @@ export const overdueMessage = (states: readonly SourceState[], now: number): str
 };
 
 /**
- * A frequent schedule would fill the journal. After a restore, a deadline may be this much early.
+ * A deadline that moves by less is not journaled, or a frequent schedule would fill the journal.
+ * After a restore, a deadline may therefore be this much early.
  */
 const JOURNAL_LAG_MS = 3_600_000;
 const isSlightlyLater = (reads: DueReads, before: DueReads): boolean =>
@@ -58,10 +59,10 @@ export class ConsentDeadlines {
     const ofRemoved = [...known].filter(([name]) => !ofConsents.some((state) => state.name === name));
     const inherited = Math.min(...ofRemoved.map(([, time]) => time));
     for (const state of ofConsents.filter((each) => !before?.includes(each))) {
-      const own = known.get(state.name);
+      const knownDueAt = known.get(state.name);
       state.consentsDueAt = isUnread(state)
-        ? Math.min(own ?? inherited, state.seenAt)
-        : (own ?? Math.min(inherited, dueAt(state) ?? state.seenAt));
+        ? Math.min(knownDueAt ?? inherited, state.seenAt)
+        : (knownDueAt ?? Math.min(inherited, dueAt(state) ?? state.seenAt));
     }
   }
 

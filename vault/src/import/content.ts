@@ -15,15 +15,15 @@ interface Content {
   /** Throws ImportError FileChanged if the file has changed since hashing began. */
   readonly ensureSame: () => Promise<void>;
 }
-/** Unlike the modification time, the inode's change time cannot be backdated. */
+/** The properties that show an unchanged file. Unlike mtime, ctime cannot be backdated. */
 const SAME_FILE = ['dev', 'ino', 'size', 'ctimeNs'] as const;
 
-/** Throws ImportError on a missing or oversized file. */
+/** Hashes a file's decompressed content. Throws ImportError on a missing or oversized file. */
 export const contentOf = async (path: string): Promise<Content> => {
   const statFile = () => stat(path, { bigint: true }).catch(() => undefined);
-  const found = await statFile();
-  if (!found?.isFile()) throw new ImportError('FileMissing', 'there is no such file');
-  if (found.size > MAX_FILE_BYTES)
+  const before = await statFile();
+  if (!before?.isFile()) throw new ImportError('FileMissing', 'there is no such file');
+  if (before.size > MAX_FILE_BYTES)
     throw new ImportError('FileTooLarge', `the file has more than ${MAX_FILE_BYTES} bytes; split it`);
   const hash = createHash('sha256');
   for await (const piece of readFileChunks(path, 1024 ** 2)) hash.update(piece);
@@ -31,7 +31,7 @@ export const contentOf = async (path: string): Promise<Content> => {
     digest: hash.digest('hex'),
     ensureSame: async () => {
       const now = await statFile();
-      if (SAME_FILE.some((fact) => now?.[fact] !== found[fact]))
+      if (SAME_FILE.some((fact) => now?.[fact] !== before[fact]))
         throw new ImportError('FileChanged', 'the file was changed while it was read; import it again');
     },
   };
@@ -44,8 +44,9 @@ export const wasImported = (sql: Sql, kind: string, seen: SeenFile): Promise<boo
 
 const MAX_PARTITIONS = 6;
 /**
- * Identical files under `day=1/` and `day=2/` are different records if the day is read. A file that
- * was imported with other partition columns, or none, keeps its earlier digest.
+ * Returns the file's identity, with the partitions that count for it. Identical files under
+ * `day=1/` and `day=2/` are different records if the day is read. A file that was imported with
+ * other partition columns, or none, keeps its earlier digest.
  */
 export const digestWithPartitions = async (
   sql: Sql,
@@ -54,12 +55,13 @@ export const digestWithPartitions = async (
   { expected, computed }: StagingRules,
 ): Promise<SeenFile> => {
   const partitions = partitionsOf(name).slice(-MAX_PARTITIONS);
-  const under = (some: typeof partitions): SeenFile => ({
+  const under = (subset: typeof partitions): SeenFile => ({
     domain,
-    digest: digestAs(digest, some.map((pair) => pair.join('=')).join('/')),
+    digest: digestAs(digest, subset.map((pair) => pair.join('=')).join('/')),
   });
   if (partitions.length === 0) return under([]);
   const erased = await isAnyErased(sql);
+  // Try each subset of the partitions. Bit i of `choice` selects partition i.
   for (let choice = 0; choice < 2 ** partitions.length; choice++) {
     const seen = under(partitions.filter((_, i) => (choice >> i) & 1));
     // After a restore, only the journal knows the file, which must not bring back erased records

@@ -97,7 +97,10 @@ export interface RecordOptions extends Delivery {
   readonly asSource?: string | undefined;
 }
 
-/** JSON Lines has no heading, and one person's line can add a key. So only mapped fields count. */
+/**
+ * Describes the fields that an import brought, and what it replaced. JSON Lines has no heading, and
+ * one person's line can add a key. So only mapped fields count.
+ */
 const shapeOf = (
   staged: StagedFile,
   { format }: ImportFile,
@@ -139,8 +142,8 @@ export const importRecords = (
   const mapping = withPreset(options.mapping, preset);
   const hasOneRow = hasOneRowPerSubject(store.catalogue, domain);
   // A table's new rows are not all the rows of their period.
-  const named = version === undefined ? (options.replaces ?? mapping?.replaces) : undefined;
-  const replaces: Replaces | undefined = whole ? { period: 'all' } : named;
+  const requestedPeriod = version === undefined ? (options.replaces ?? mapping?.replaces) : undefined;
+  const replaces: Replaces | undefined = whole ? { period: 'all' } : requestedPeriod;
   const problem = replaces && replacesProblem(replaces);
   if (problem !== undefined) throw new ImportError('MappingInvalid', problem);
   const replacement = replaces && { ...replaces, name, origin, asSource, whole, alongside, isConfirmed };

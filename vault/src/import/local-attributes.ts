@@ -22,7 +22,7 @@ const bandOf = (present: bigint, records: bigint): LocalAttribute['coverage'] =>
   return present * 10n < records * 9n ? 'some' : 'most';
 };
 
-/** An import would read the column into an attribute, without a mapping. */
+/** Whether an import would read the column into an attribute, even without a mapping. */
 const isCanonical = (catalogue: Catalogue, local: LocalAttribute): boolean => {
   const find = columnFinder([local]);
   return recordAttributesOf(catalogue, local.domain).some(({ name, field = name }) => find(name) ?? find(field));

@@ -21,7 +21,10 @@ const nameOf = ({ file, time }: LostImport): string =>
     ? 'a file that an earlier release did not name'
     : `${file.slice(-MAX_NAME_LENGTH).toWellFormed() || 'standard input'} of ${timeText(time)?.slice(0, 16)}Z`;
 
-/** The status is seen by more people than the Vault's operator, so this has no digests. */
+/**
+ * Summarizes the missing imports for the Vault's status. The status is seen by more people than the
+ * Vault's operator, so this has no digests.
+ */
 export const missingSummary = async (sql: Sql, offered: readonly string[]): Promise<MissingImports | undefined> => {
   const missing = await missingImports(sql, offered);
   if (missing.length === 0) return undefined;
@@ -84,7 +87,7 @@ const waive = async (store: VaultStore, isChosen: (lost: LostImport) => boolean,
   return waived.length > 0;
 };
 
-/** `which` is a missing import's ID, or a table for all of its. Throws ImportError. */
+/** Gives up one missing import by its ID, or all those of a table. Throws ImportError. */
 export const waiveImports = async (store: VaultStore, which: string, say: Progress): Promise<void> => {
   if (!(await waive(store, (lost) => which === lost.domain || which === idOf(lost), say)))
     throw new ImportError(

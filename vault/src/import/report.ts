@@ -102,6 +102,9 @@ export const timeOfNewestTable = async (sql: Sql): Promise<number> => {
   return Number(await sql.bigint(`SELECT coalesce(max(time), 0) FROM (${firstImports})`));
 };
 
+/**
+ * Returns a report's findings. With `quotes`, it looks up their commonest values in the records.
+ */
 const findingsOf = async (sql: Sql, store: VaultStore, report: Row, quotes: boolean): Promise<readonly Finding[]> => {
   const domain = String(report['domain']);
   const saved = SavedFindings.parse(JSON.parse((report['findings'] as string | null) ?? '[]'));
@@ -110,9 +113,9 @@ const findingsOf = async (sql: Sql, store: VaultStore, report: Row, quotes: bool
   const held = `(FROM ${recordsTable(domain)} WHERE "import/id" = ${String(report['id'])})`;
   const findings: Finding[] = [];
   for (const finding of saved) {
-    const of = limits.find(({ limit }) => limit.column === finding.column && limit.kind === finding.kind);
-    const isStored = of && store.storedColumns.get(domain)?.some(({ name }) => name === of.attribute.name);
-    const commonest = isStored ? (await findingOf(sql, held, of.attribute, of.limit)).commonest : [];
+    const limited = limits.find(({ limit }) => limit.column === finding.column && limit.kind === finding.kind);
+    const isStored = limited && store.storedColumns.get(domain)?.some(({ name }) => name === limited.attribute.name);
+    const commonest = isStored ? (await findingOf(sql, held, limited.attribute, limited.limit)).commonest : [];
     findings.push({ ...finding, commonest });
   }
   return findings;

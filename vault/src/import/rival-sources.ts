@@ -9,12 +9,12 @@ const filesOf = ({ path, s3, azure, format }: Source): unknown => [path, s3 ?? a
 const choiceOf = ({ mapping }: Source): unknown => [mapping?.sheet, mapping?.where];
 
 /** Checks the source at `place` against the others. Throws ImportError MappingInvalid. */
-export const assertNoRival = (all: readonly Source[], place: number): void => {
-  const source = all[place]!;
+export const assertNoRival = (sources: readonly Source[], place: number): void => {
+  const source = sources[place]!;
   if (source.domain === undefined) return;
   const name = sourceNameOf(source);
   const replaces = isTable(source) || source.mapping?.replaces !== undefined;
-  for (const [i, other] of all.entries()) {
+  for (const [i, other] of sources.entries()) {
     if (i === place || other.domain !== source.domain) continue;
     if (replaces && sourceNameOf(other) === name)
       throw new ImportError(

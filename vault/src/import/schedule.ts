@@ -31,7 +31,7 @@ const SLACK_MS = 300_000;
 const SLOW_READ_MS = HOUR_MS / 2;
 const RETRY_MS = { least: 30_000, most: HOUR_MS / 2 };
 
-/** Throws ImportError ScheduleInvalid. */
+/** Returns the schedule's next time after `after`. Throws ImportError ScheduleInvalid. */
 export const nextTime = ({ cron, timeZone = 'UTC' }: Schedule, after: number): number => {
   try {
     return new Cron(cron.replaceAll(/ +/g, ' '), { timezone: timeZone }).nextRun(new Date(after))!.getTime();
@@ -43,7 +43,7 @@ export const nextTime = ({ cron, timeZone = 'UTC' }: Schedule, after: number): n
   }
 };
 
-/** A source is read when it is changed. One without a schedule is also read at each start. */
+/** Whether a first read is owed: after a change, or without a schedule after each start. */
 export const isUnread = ({ source, digest, seenAt, history: { lastRead } }: SourceState): boolean =>
   lastRead?.digest !== digest || (!source.schedule && lastRead.time < seenAt);
 /** Returns when the read is due that has not yet succeeded, or undefined if there will be none. */
@@ -63,10 +63,14 @@ export const isComparisonDue = ({ source, digest, history: { compared } }: Sourc
   // Scheduled reads begin a little earlier on one day than on another.
   return compared?.digest !== digest || now - compared.time > hours * HOUR_MS - SLACK_MS;
 };
-/** A read that fails after much work waits longer, so that retries do not burden a database. */
+/**
+ * Returns the time of the next attempt. A read that fails after much work waits longer, so that
+ * retries do not burden a database.
+ */
 export const retryAt = (began: number, failed: number): number =>
   failed + Math.min(RETRY_MS.most, Math.max(RETRY_MS.least, 10 * (failed - began)));
 
+/** Says why a source is late, or returns undefined. */
 const lateness = (state: SourceState, now: number): string | undefined => {
   const { source, history, isReading, failure } = state;
   if (now - (state.consentsDueAt ?? dueAt(state) ?? now) > HOUR_MS && (failure || !isReading))

@@ -40,9 +40,9 @@ export interface ReadOptions {
   readonly onDelivery?: (name: string, result: ImportResult, isComparing: boolean) => void;
 }
 /**
- * Throws CloudError, or an ImportError that names the file. A file or folder without usable rows
- * does not block the others, and is reported at the end. The same holds for any refused file of
- * consents, because the later ones may have revocations (C4).
+ * Reads a source once. Throws CloudError, or an ImportError that names the file. A file or folder
+ * without usable rows does not block the others, and is reported at the end. The same holds for any
+ * refused file of consents, because the later ones may have revocations (C4).
  */
 export const readSource = async (source: Source, options: ReadOptions): Promise<ReadOutcome> => {
   const { isComparing = false, isConfirmed = false, wasRead = false } = options;

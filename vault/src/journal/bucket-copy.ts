@@ -106,13 +106,13 @@ export class BucketCopy implements JournalCopy, SpareKeyFile {
 
   /** Lists the first sequences of the objects, optionally only those after `after`. */
   async #objects(after?: bigint): Promise<readonly bigint[]> {
-    const found: bigint[] = [];
+    const sequences: bigint[] = [];
     const from = after === undefined ? '' : FOLDER + segmentName(after);
     for await (const { name } of this.#bucket.list(ENTRIES, from)) {
       const first = segmentFirstSequence(name.slice(FOLDER.length));
-      if (first !== undefined) found.push(first);
+      if (first !== undefined) sequences.push(first);
     }
-    return found;
+    return sequences;
   }
   /** Returns an object's records, of which there is at least one. */
   async #records(first: bigint): Promise<readonly RawRecord[]> {
@@ -136,8 +136,8 @@ export class BucketCopy implements JournalCopy, SpareKeyFile {
   }
 }
 
-const moved = (there: JournalHead, here: JournalHead): JournalError =>
+const moved = (copyHead: JournalHead, vaultHead: JournalHead): JournalError =>
   new JournalError(
     'JournalMoved',
-    `the journal's copy stands at ${there.sequence} or further, the Vault at ${here.sequence}`,
+    `the journal's copy stands at ${copyHead.sequence} or further, the Vault at ${vaultHead.sequence}`,
   );

@@ -60,6 +60,10 @@ export class EntrySeal {
   #associatedData({ sequence, head }: JournalHead): Uint8Array {
     return utf8(`${this.#vault}|${sequence}|${head}`);
   }
+  /**
+   * Returns the IV (12 bytes), the encrypted nonce (32 bytes) and entry, and the GCM tag (16
+   * bytes).
+   */
   seal(entry: JournalEntry): Uint8Array {
     const iv = randomBytes(12);
     const cipher = createCipheriv('aes-256-gcm', this.#key, iv).setAAD(this.#associatedData(entry));

@@ -32,6 +32,7 @@ interface FolderTail {
   readonly segment: string | undefined;
   readonly bytes: number;
 }
+/** Syncs a file or folder to disk, after appending `bytes` if they are given. */
 const flush = async (path: string, bytes?: Uint8Array): Promise<void> => {
   await using file = await open(path, bytes ? 'a' : 'r', 0o600);
   if (bytes) await file.appendFile(bytes);
@@ -61,17 +62,17 @@ export class FolderCopy implements JournalCopy, SpareKeyFile {
         'JournalMoved',
         `the journal's copy stands at ${tail.head.sequence}, the Vault at ${after.sequence}`,
       );
-    const fresh = tail.segment === undefined || tail.bytes >= SEGMENT_BYTES;
-    const segment = fresh ? segmentName(entries[0]!.sequence) : tail.segment;
+    const startsSegment = tail.segment === undefined || tail.bytes >= SEGMENT_BYTES;
+    const segment = startsSegment ? segmentName(entries[0]!.sequence) : tail.segment;
     const bytes = concat(...entries.map((entry) => encodeJournalRecord(entry, this.#seal)));
     // Clear the cached tail, so that the next call reads the disk if this write fails.
     this.#tail = undefined;
     await this.#withJournalErrors(async () => {
       await flush(join(this.#folder, segment), bytes);
-      if (fresh) await flush(this.#folder);
+      if (startsSegment) await flush(this.#folder);
     });
     const { sequence, head } = entries.at(-1)!;
-    this.#tail = { head: { sequence, head }, segment, bytes: (fresh ? 0 : tail.bytes) + bytes.length };
+    this.#tail = { head: { sequence, head }, segment, bytes: (startsSegment ? 0 : tail.bytes) + bytes.length };
   }
 
   async *read(sequence: bigint): AsyncGenerator<JournalEntry, void> {

@@ -10,48 +10,51 @@ const MAX_BYTES = 1024 ** 3;
 const LARGE = 65_536;
 
 const encodeDeltas = (numbers: Uint32Array): Uint8Array => {
+  // A varint has 7 bits in each byte, so 32 bits take at most 5. The high bit means "more follows".
   const bytes = new Uint8Array(5 * numbers.length);
   let at = 0;
-  let before = 0;
+  let previous = 0;
   for (const number of numbers) {
-    let step = number - before;
-    before = number;
-    for (; step > 127; step >>>= 7) bytes[at++] = (step & 127) | 128;
-    bytes[at++] = step;
+    let delta = number - previous;
+    previous = number;
+    for (; delta > 127; delta >>>= 7) bytes[at++] = (delta & 127) | 128;
+    bytes[at++] = delta;
   }
   return bytes.subarray(0, at);
 };
 /** `numbers` must be sorted. An empty set becomes the empty string. */
 export const packSubjectIds = (numbers: Uint32Array): string => {
   if (numbers.length === 0) return '';
-  const steps = encodeDeltas(numbers);
-  return `:${deflateRawSync(steps, { level: steps.length > LARGE ? 1 : 6 }).toString('base64')}`;
+  const deltas = encodeDeltas(numbers);
+  return `:${deflateRawSync(deltas, { level: deltas.length > LARGE ? 1 : 6 }).toString('base64')}`;
 };
 
 const decodeDeltas = (bytes: Uint8Array): Uint32Array => {
   const numbers = new Uint32Array(bytes.length);
   let count = 0;
   let number = 0;
-  let step = 0;
+  let delta = 0;
   let factor = 1;
   for (const byte of bytes) {
-    step += (byte & 127) * factor;
+    delta += (byte & 127) * factor;
     factor *= 128;
     if (byte > 127) continue;
-    number += step;
+    number += delta;
     numbers[count++] = number;
-    [step, factor] = [0, 1];
+    [delta, factor] = [0, 1];
   }
   return numbers.slice(0, count);
 };
 const unpackDecimal = (text: string): Uint32Array => {
   let number = 0;
-  return Uint32Array.from(text.split(','), (step) => (number += Number(step)));
+  return Uint32Array.from(text.split(','), (delta) => (number += Number(delta)));
 };
 /** Decodes either format. Throws if the data does not inflate. */
 export const unpackSubjectIds = (packed: string): Uint32Array => {
   if (packed === '') return new Uint32Array();
-  const isNew = packed.startsWith(':');
-  const bytes = inflateRawSync(Buffer.from(isNew ? packed.slice(1) : packed, 'base64'), { maxOutputLength: MAX_BYTES });
-  return isNew ? decodeDeltas(bytes) : unpackDecimal(bytes.toString('latin1'));
+  const isVarint = packed.startsWith(':');
+  const bytes = inflateRawSync(Buffer.from(isVarint ? packed.slice(1) : packed, 'base64'), {
+    maxOutputLength: MAX_BYTES,
+  });
+  return isVarint ? decodeDeltas(bytes) : unpackDecimal(bytes.toString('latin1'));
 };

@@ -55,9 +55,9 @@ export class KeyManager {
 
   /** Returns the data key, generating it at the first start. */
   async open(): Promise<OpenKey> {
-    const known = await this.#read();
-    this.#inUse = known;
-    if (known) return { dataKey: await this.unwrap(known), file: known.file };
+    const keyFile = await this.#read();
+    this.#inUse = keyFile;
+    if (keyFile) return { dataKey: await this.unwrap(keyFile), file: keyFile.file };
     await mkdir(this.#folder, { recursive: true, mode: 0o700 });
     const legacy = existsSync(join(this.#folder, FIRST_FILE)) ? await this.#ring.legacy?.() : undefined;
     const opened = { dataKey: legacy ?? newDataKey(), file: FIRST_FILE };
@@ -70,11 +70,11 @@ export class KeyManager {
    * whether it did.
    */
   async rewrapIfNeeded(): Promise<boolean> {
-    const known = await this.#read();
-    if (!known) return false;
-    const { dataKey, current } = await this.#unwrapped(known);
-    if (current && known.source === this.#ring.preferred.name) return false;
-    await this.save({ dataKey, file: known.file });
+    const keyFile = await this.#read();
+    if (!keyFile) return false;
+    const { dataKey, current } = await this.#unwrapped(keyFile);
+    if (current && keyFile.source === this.#ring.preferred.name) return false;
+    await this.save({ dataKey, file: keyFile.file });
     return true;
   }
 
@@ -91,13 +91,13 @@ export class KeyManager {
   }
 
   /** Unwraps a data key, and returns its 32 bytes in hex. */
-  async unwrap(of: WrappedKey): Promise<string> {
-    return (await this.#unwrapped(of)).dataKey;
+  async unwrap(wrappedKey: WrappedKey): Promise<string> {
+    return (await this.#unwrapped(wrappedKey)).dataKey;
   }
   /** Like `unwrap`, but returns undefined unless the preferred source's present key wraps it. */
-  async unwrapIfCurrent(of: WrappedKey): Promise<string | undefined> {
-    if (of.source !== this.#ring.preferred.name) return undefined;
-    const { dataKey, current } = await this.#unwrapped(of);
+  async unwrapIfCurrent(wrappedKey: WrappedKey): Promise<string | undefined> {
+    if (wrappedKey.source !== this.#ring.preferred.name) return undefined;
+    const { dataKey, current } = await this.#unwrapped(wrappedKey);
     return current ? dataKey : undefined;
   }
   /** Returns the Secret's key that wraps the data key, even if the Secret has lost it since. */
@@ -106,7 +106,7 @@ export class KeyManager {
     if (key === undefined) throw new KeyError('KeyRefused', 'no Secret wraps its data key; see spec.encryption');
     return key;
   }
-  /** Names that key to the agent. It is empty under a KMS. */
+  /** The ID of the Secret's key that wraps the data key, for the agent. It is empty under a KMS. */
   get wrappingKeyId(): string {
     const key = this.#recall(this.#inUse);
     return key === undefined ? '' : wrappingKeyIdOf(key);
@@ -127,8 +127,8 @@ export class KeyManager {
     throw new KeyError('KeyFileInvalid', "the Vault's keys.json is damaged: restore it with its file from a backup");
   }
 
-  #recall(known: WrappedKey | undefined): string | undefined {
-    return known && this.#sourceNamed(known.source)?.recall?.(Buffer.from(known.wrapped, 'base64'));
+  #recall(keyFile: WrappedKey | undefined): string | undefined {
+    return keyFile && this.#sourceNamed(keyFile.source)?.recall?.(Buffer.from(keyFile.wrapped, 'base64'));
   }
 
   #sourceNamed(source: KeySource['name']): KeySource | undefined {
@@ -136,10 +136,10 @@ export class KeyManager {
   }
 
   async #unwrapped({ source, wrapped }: WrappedKey): Promise<{ readonly dataKey: string; readonly current: boolean }> {
-    const from = this.#sourceNamed(source);
-    if (!from)
+    const keySource = this.#sourceNamed(source);
+    if (!keySource)
       throw new KeyError('KeyRefused', `the data key is wrapped by a ${source}, which spec.encryption doesn't give`);
-    const { dataKey, current } = await from.unwrap(Uint8Array.from(Buffer.from(wrapped, 'base64')));
+    const { dataKey, current } = await keySource.unwrap(Uint8Array.from(Buffer.from(wrapped, 'base64')));
     if (dataKey.length !== 32) throw new KeyError('KeyFileInvalid', 'the unwrapped data key has not 32 bytes');
     return { dataKey: hex(dataKey), current };
   }

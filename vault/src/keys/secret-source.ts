@@ -15,14 +15,17 @@ const HEX_KEY = /^[0-9a-f]{64}$/;
 
 const idOf = (key: string): Uint8Array =>
   Uint8Array.from(createHash('sha256').update('SCS::key-id').update(fromHex(key)).digest().subarray(0, ID_BYTES));
-const wrapping = (key: string): Uint8Array =>
+const deriveWrappingKey = (key: string): Uint8Array =>
   new Uint8Array(hkdfSync('sha256', fromHex(key), '', 'SCS::data-key-wrap', 32));
 
 export class SecretSource implements KeySource {
   readonly name = 'secret';
   readonly #file: string;
   readonly #associatedData: Uint8Array;
-  /** Only `recall` reads these, so that a wrong Secret shows before the next restart. */
+  /**
+   * The keys used since the start. Only `recall` reads them, and `unwrap` does not, so that a wrong
+   * Secret shows before the next restart.
+   */
   readonly #used = new Set<string>();
   /** `file` is the key's path. Wrapped keys are bound to the name `vault`. */
   constructor(file: string, vault: string) {
@@ -51,7 +54,7 @@ export class SecretSource implements KeySource {
     const key = await this.key();
     this.#used.add(key);
     const iv = randomBytes(IV_BYTES);
-    const cipher = createCipheriv('aes-256-gcm', wrapping(key), iv).setAAD(this.#associatedData);
+    const cipher = createCipheriv('aes-256-gcm', deriveWrappingKey(key), iv).setAAD(this.#associatedData);
     return concat(idOf(key), iv, cipher.update(dataKey), cipher.final(), cipher.getAuthTag());
   }
 
@@ -67,7 +70,7 @@ export class SecretSource implements KeySource {
     this.#used.add(key);
     const iv = wrapped.subarray(ID_BYTES, ID_BYTES + IV_BYTES);
     try {
-      const decipher = createDecipheriv('aes-256-gcm', wrapping(key), iv).setAAD(this.#associatedData);
+      const decipher = createDecipheriv('aes-256-gcm', deriveWrappingKey(key), iv).setAAD(this.#associatedData);
       decipher.setAuthTag(wrapped.subarray(-TAG_BYTES));
       return {
         dataKey: concat(decipher.update(wrapped.subarray(ID_BYTES + IV_BYTES, -TAG_BYTES)), decipher.final()),

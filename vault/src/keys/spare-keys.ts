@@ -46,7 +46,7 @@ const unseal = (key: string, sealed: string): SpareKeys | undefined => {
   }
 };
 
-/** Throws KeyError. */
+/** Decrypts the text of the spare keys' file. Throws KeyError. */
 export const openSpareKeys = async (text: string, keyManager: KeyManager): Promise<SpareKeys> => {
   const stored = parseJsonAs(StoredFile, text);
   const spare = stored && unseal(await keyManager.unwrap(stored), stored.sealed);

@@ -16,8 +16,9 @@ const MAX_CATALOGUES = 1_000;
 const READ_OPTIONS = { timeoutMs: 8_000 } as const;
 
 /**
- * A table's definition says whose a row is, which field a column reads, and which files are
- * imported. So a pilot's Vault takes none on the masters' word. Returns undefined if any will do.
+ * Returns the only catalogue version that the Vault accepts, or undefined if any will do. A table's
+ * definition says whose a row is, which field a column reads, and which files are imported. So a
+ * pilot's Vault takes none on the masters' word.
  */
 export const acceptedVersion = (genesis: Genesis, manifest: VaultSpec): string | undefined =>
   manifest.semanticVersion ?? (isPilot(genesis) ? semanticVersion(genesis.catalogue) : undefined);
@@ -51,8 +52,8 @@ export class Catalogues {
   }
 
   /**
-   * The accepted version takes the place of any other. So a task runs if its plan is the same under
-   * both, and a vote on another table stops nothing.
+   * Returns a known catalogue. The accepted version takes the place of any other. So a task runs if
+   * its plan is the same under both, and a vote on another table stops nothing.
    */
   of(version: string): Catalogue | undefined {
     return this.#known.get(this.#accepted ?? version);
@@ -68,7 +69,9 @@ export class Catalogues {
     return this.#accepted && this.#accepted !== this.#voted ? this.#voted : undefined;
   }
 
-  /** Fetches that version for the owner to read, and does not learn it. Throws like `learn`. */
+  /**
+   * Fetches the waiting version for the owner to read, without adopting it. Throws like `learn`.
+   */
   async waitingCatalogue(): Promise<Catalogue | undefined> {
     await this.learnInForce();
     // Silent masters must not look as if no change waited.

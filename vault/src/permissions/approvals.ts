@@ -57,7 +57,7 @@ export class Approvals {
   readonly #now: () => number;
   readonly #requests = new Map<number, KnownRequest>();
   readonly #changes = new ConcurrencyLimiter(1);
-  /** It is called after each decision of the owners. */
+  /** Called after each decision of the owners. */
   onDecision: (() => void) | undefined;
 
   private constructor(store: VaultStore, manifest: VaultSpec, now: () => number) {
@@ -77,7 +77,7 @@ export class Approvals {
     return [...this.#requests.values()].map(({ patterns: _patterns, ...request }) => request);
   }
 
-  /** The same, with the budget that each study has taken. Throws StoreError. */
+  /** Like `requests`, with the budget that each study has taken. Throws StoreError. */
   listed(): Promise<StatementRequest[]> {
     return this.#store.database.read(async (sql) => {
       const listed: StatementRequest[] = [];
@@ -90,7 +90,10 @@ export class Approvals {
     });
   }
 
-  /** All versions of a study spend from one total, whoever approved them. */
+  /**
+   * Returns the request numbers of a study's versions. All versions of a study spend from one
+   * total, whoever approved them.
+   */
   #numbersOfStudy(request: StatementRequest): number[] {
     return [...this.#requests.values()].filter((other) => isSameStudy(request, other)).map(({ number }) => number);
   }
@@ -121,14 +124,14 @@ export class Approvals {
     if (ruleFor(this.#manifest, submitter)?.statements !== 'approved' || !known.some(({ study }) => study))
       return undefined;
     const approved = known.filter(({ state }) => state === 'approved');
-    const plain = approved.flatMap(({ study, patterns }) => (study ? [] : patterns));
+    const nonStudyPatterns = approved.flatMap(({ study, patterns }) => (study ? [] : patterns));
     const tables = tablesOf(this.#store.catalogue);
-    if (isCovered(question, plain, tables)) return undefined;
-    const likeness = ({ study }: KnownRequest): number =>
+    if (isCovered(question, nonStudyPatterns, tables)) return undefined;
+    const matchedNameLength = ({ study }: KnownRequest): number =>
       study && task.startsWith(`${study.name}-`) ? study.name.length : 0;
     const covering = approved
-      .toSorted((a, b) => likeness(b) - likeness(a))
-      .find(({ study, patterns }) => study && isCovered(question, [...plain, ...patterns], tables));
+      .toSorted((a, b) => matchedNameLength(b) - matchedNameLength(a))
+      .find(({ study, patterns }) => study && isCovered(question, [...nonStudyPatterns, ...patterns], tables));
     if (!covering?.study) return NOT_APPROVED;
     const others = this.#numbersOfStudy(covering).filter((number) => number !== covering.number);
     return {
@@ -161,7 +164,7 @@ export class Approvals {
     );
   }
 
-  /** Lets those expire, so that a later rule does not bring them back. Throws StoreError. */
+  /** Expires the `unruled` requests, so that no later rule brings them back. Throws StoreError. */
   endUnruled(): Promise<void> {
     return this.#changes.run(async () => {
       for (const request of this.unruled) await this.#save({ ...request, state: 'waiting', deadline: this.#now() });
@@ -181,7 +184,10 @@ export class Approvals {
     });
   }
 
-  /** Without `needsPin`, a decision may omit its catalogue. Throws DecisionError and StoreError. */
+  /**
+   * Applies an owner's decision. Without `needsPin`, a decision may omit its catalogue. Throws
+   * DecisionError and StoreError.
+   */
   decide(decision: Decision, { needsPin = true } = {}): Promise<StatementRequest> {
     return this.#changes.run(async () => {
       const request = requestAfter(decision, this.#deciding, needsPin);
@@ -211,7 +217,7 @@ export class Approvals {
     return this.requests.filter((request) => this.#hasLapsed(request));
   }
 
-  /** Journals the end of those. Throws StoreError. */
+  /** Journals the expiry of the `lapsed` approvals. Throws StoreError. */
   endLapsed(): Promise<void> {
     return this.#changes.run(async () => {
       const ended = { state: 'waiting', deadline: this.#now(), reason: 'The manifest withdrew it.' } as const;
@@ -275,7 +281,10 @@ export class Approvals {
     this.#remember(request, patterns);
   }
 
-  /** Patterns are never stored, so a later release compares old plans in its own normal form. */
+  /**
+   * Caches a request with its patterns. Patterns are never stored, so a later release compares old
+   * plans in its own normal form.
+   */
   #remember(request: StatementRequest, patterns = patternsOf(request)): void {
     const submitter = this.#currentOf(request.submitter);
     this.#requests.set(request.number, { ...request, submitter, patterns });

@@ -18,12 +18,12 @@ const planningOf = (decision: Decision): Planning | undefined => {
 
 const UNPINNED = 'the approval does not say with which tables it was planned. Upgrade the plugin, and approve again';
 
-/** Throws PlanError. */
-export const catalogueProblem = (decision: Decision, own: Catalogue, needsPin: boolean): string | undefined => {
+/** Says why the decision's plans don't fit the Vault's catalogue, if so. Throws PlanError. */
+export const catalogueProblem = (decision: Decision, catalogue: Catalogue, needsPin: boolean): string | undefined => {
   const planning = planningOf(decision);
   if (!planning) return undefined;
   if (!planning.pin) return needsPin ? UNPINNED : undefined;
-  const differing = tablesDiffering(planning.pin, planning.sqlPlans, own);
+  const differing = tablesDiffering(planning.pin, planning.sqlPlans, catalogue);
   if (differing.length === 0) return undefined;
   return `the approval was planned with another definition of ${differing.join(', ')} than this Vault serves. Review and approve it again`;
 };

@@ -20,6 +20,7 @@ export interface Deciding {
 type Of<Kind> = Extract<Decision, { kind: Kind }>;
 type Scanned = Pick<StatementRequest, 'tables' | 'reads'>;
 
+/** Returns the tables and columns of this Vault that a plan reads. */
 const scannedHere = (sqlPlan: string, { domains }: VaultSpec): Scanned => {
   const plan = decodeSignedPlan(sqlPlan);
   const scanned = (isJoin(plan) ? plan.sides : [plan])
@@ -46,7 +47,7 @@ const checkRule = (submitter: string, manifest: VaultSpec): void => {
     );
 };
 
-const added = (
+const addedRequest = (
   { submitter, usage, parameters, planned }: Of<'add'>,
   { manifest, next }: Deciding,
 ): StatementRequest => {
@@ -66,7 +67,10 @@ const added = (
   };
 };
 
-/** An edited study replaces the one that a command approved before. */
+/**
+ * Builds the request for an approved study. An edited study replaces the one that a command
+ * approved before.
+ */
 const approvedStudy = (decision: Of<'study'>, { manifest, requests, next }: Deciding): StatementRequest => {
   const { submitter, usage } = decision;
   const { catalogue: _pin, ...study } = decision.study;
@@ -92,8 +96,8 @@ const approvedStudy = (decision: Of<'study'>, { manifest, requests, next }: Deci
   };
 };
 
-const changed = (decision: Decision, deciding: Deciding): StatementRequest => {
-  if (decision.kind === 'add') return added(decision, deciding);
+const applyDecision = (decision: Decision, deciding: Deciding): StatementRequest => {
+  if (decision.kind === 'add') return addedRequest(decision, deciding);
   if (decision.kind === 'study') return approvedStudy(decision, deciding);
   const { manifest, requests } = deciding;
   const known = requests.find(({ number }) => number === decision.number);
@@ -121,10 +125,13 @@ const changed = (decision: Decision, deciding: Deciding): StatementRequest => {
   return { ...approved, sql, sqlPlan, isTextChecked: true, ...scannedBy(sqlPlan, manifest) };
 };
 
-/** Without `needsPin`, a decision may omit its catalogue. Throws DecisionError. */
+/**
+ * Returns the request as the decision leaves it. Without `needsPin`, a decision may omit its
+ * catalogue. Throws DecisionError.
+ */
 export const requestAfter = (decision: Decision, deciding: Deciding, needsPin = true): StatementRequest => {
   try {
-    const request = { ...changed(decision, deciding), decidedAt: deciding.next.time };
+    const request = { ...applyDecision(decision, deciding), decidedAt: deciding.next.time };
     const unfit = parameterProblem(request);
     if (unfit !== undefined) throw new DecisionError('DecisionInvalid', unfit);
     const problem = catalogueProblem(decision, deciding.catalogue, needsPin);

@@ -78,17 +78,19 @@ export class DeclaredAccess {
 
   #statusOf(entry: ApprovalEntry): Omit<ApprovalStatus, 'name'> {
     const { approvals } = this.#context;
-    const own = approvals.requestOf(entry);
-    if (!own) {
+    const entryRequest = approvals.requestOf(entry);
+    if (!entryRequest) {
       const message = this.#invalid.get(keyOf(entry))?.message;
       return message === undefined ? { state: 'Pending' } : { state: 'Invalid', message };
     }
-    const request = own.number;
+    const request = entryRequest.number;
     const byCommand = approvals
-      .of(own.submitter)
-      .find((other) => !other.entry && other.state === 'approved' && isSameQuestion(other, own));
-    if (own.state === 'declined') {
-      const message = byCommand ? `request ${byCommand.number} still approves this, until you decline it` : own.reason;
+      .of(entryRequest.submitter)
+      .find((other) => !other.entry && other.state === 'approved' && isSameQuestion(other, entryRequest));
+    if (entryRequest.state === 'declined') {
+      const message = byCommand
+        ? `request ${byCommand.number} still approves this, until you decline it`
+        : entryRequest.reason;
       return { state: 'Declined', request, message };
     }
     if (!byCommand) return { state: 'Approved', request };

@@ -7,10 +7,13 @@ import { isDeepStrictEqual } from 'node:util';
 import type { ApprovalEntry } from '@scs/protocol/resources';
 import type { StatementRequest } from '@scs/protocol/rules';
 
-/** Each Task looks at all entries, and an entry can be large. */
+/** A cache of `versionOf`, because each Task looks at all entries, and an entry can be large. */
 const versions = new WeakMap<ApprovalEntry, string>();
 
-/** A version leaves out the actor, whose address changes with its key. Journals keep it. */
+/**
+ * Returns an entry's digest, which journals store. It leaves out the actor, whose address changes
+ * with its key.
+ */
 export const versionOf = (entry: ApprovalEntry): string => {
   const { name, usage, parameters, vaults, sql, study, digest, plan } = entry;
   const fields = [name, usage, parameters, vaults, sql, study, digest, plan];

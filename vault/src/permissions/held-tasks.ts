@@ -16,7 +16,10 @@ import { newRequest } from './new-request.ts';
 
 type HeldTasksContext = TaskCheckContext & StatementSender & { readonly log: Logger };
 
-/** Waiting is free, so a submitter's further tasks are refused. Their requests stay. */
+/**
+ * The limit for one submitter, since waiting is free. Further tasks are refused, but their requests
+ * stay.
+ */
 export const MAX_WAITING_TASKS = 32;
 
 export class HeldTasks {
@@ -59,19 +62,21 @@ export class HeldTasks {
     const { submitter } = record.spec;
     const refused = (await cachedRollbackRefusal(this.#context)) ?? (await this.#refusalOrRequest(record, hasWaited));
     if (!refused) return { kind: 'willing' };
-    const place = [...this.#waiting.values()].filter(({ spec }) => spec.submitter === submitter).indexOf(record);
-    const mayWait = refused.code === 'ApprovalPending' && (hasWaited || place < MAX_WAITING_TASKS);
+    const queuePosition = [...this.#waiting.values()]
+      .filter(({ spec }) => spec.submitter === submitter)
+      .indexOf(record);
+    const mayWait = refused.code === 'ApprovalPending' && (hasWaited || queuePosition < MAX_WAITING_TASKS);
     const until = mayWait ? approvals?.deadlineOf(submitter, questionOf(record.spec, store.vault)) : undefined;
     return until === undefined ? { kind: 'refused', ...refused } : { kind: 'waiting', until };
   }
 
   async #refusalOrRequest(record: TaskRecord, hasWaited: boolean): Promise<Refusal | undefined> {
     const { approvals, manifest } = this.#context;
-    const own = ownResolution(record, this.#context);
+    const resolution = ownResolution(record, this.#context);
     const policy = taskPolicy(record, this.#context);
     // The checks of the resolved task will name the reason.
-    if (!own?.ok || !policy) return undefined;
-    const { plan } = own.value;
+    if (!resolution?.ok || !policy) return undefined;
+    const { plan } = resolution.value;
     const refused = heldTaskRefusal(record, plan, this.#context);
     const rule = ruleFor(manifest, record.spec.submitter);
     if (refused !== NOT_APPROVED || !approvals || !rule) return refused;

@@ -7,7 +7,7 @@ import type { VaultStore } from '../store/vault-store.ts';
 import { refusal, type Refusal } from '../refusal.ts';
 import { cachedRollbackRefusal, type RollbackCheckContext } from '../masters/rollback-check.ts';
 
-/** It names neither the task nor the cause, which may follow from a record. */
+/** The message names neither the task nor the cause, which may follow from a record. */
 const SUSPENDED = refusal(
   'SubmitterSuspended',
   'this Vault has suspended the submitter, because an earlier task failed or overran while it read records: ask its owners to review that with kubectl symphony vault resume',
@@ -54,12 +54,17 @@ export class IncidentReports {
     if (this.#workOfPod.size > MAX_PODS) this.#workOfPod.delete(this.#workOfPod.keys().next().value!);
   }
 
-  /** A pod that crashes after the release has told nothing through this task. */
+  /**
+   * Forgets a released task's pods. A crash after the release reveals nothing through this task.
+   */
   endWork(task: string): void {
     for (const [pod, working] of this.#workOfPod) if (working.task === task) this.#workOfPod.delete(pod);
   }
 
-  /** Ignores a pod that has read no records. Throws MastersUnavailable and StoreError. */
+  /**
+   * Records an incident against the task's submitter. Ignores a pod that has read no records.
+   * Throws MastersUnavailable and StoreError.
+   */
   async take(report: Work & { readonly code: string }): Promise<void> {
     const { store, log } = this.#context;
     const work = report.task ? report : this.#workOfPod.get(report.pod);

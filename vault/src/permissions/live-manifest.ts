@@ -27,7 +27,10 @@ export interface LiveManifestOptions {
   readonly now: () => number;
 }
 
-/** The agent confirms the manifest every 30 s. It also bounds the kubelet's delay for a file. */
+/**
+ * How long a confirmation of the manifest holds. The agent confirms every 30 s. The same limit
+ * applies to the kubelet's delay in updating a mounted file.
+ */
 export const LEASE_MS = 5 * 60_000;
 /** A restart normally begins within this time, and the next process then answers the task. */
 export const RESTART_GRACE_MS = 30_000;
@@ -80,12 +83,15 @@ export class LiveManifest {
     return this.refusal ? '' : (this.#applied ?? '');
   }
 
-  /** False also while a change of this field waits for a restart that stops no task. */
+  /**
+   * Whether a field is enforced as declared. It is not while its change waits for a restart, even
+   * if that stops no task.
+   */
   enforces(field: keyof VaultSpec): boolean {
     return !this.refusal && isDeepStrictEqual(this.#options.manifest[field], this.#declaredSpec?.[field]);
   }
 
-  /** Does nothing in a Vault that has an agent. Never rejects. */
+  /** Enforces the mounted file, unless the Vault has an agent. Never rejects. */
   async followFile(): Promise<void> {
     if (!this.#hasAgent) await this.#blockOnFailure(() => this.#take(this.#options.mountedSpec()));
   }
@@ -115,7 +121,10 @@ export class LiveManifest {
     return verifyStatement(key, 'vault.declare', genesisDigest, declaration, signature);
   }
 
-  /** A restored cluster counts generations again, so a higher one wins only during its lease. */
+  /**
+   * Whether a newer declaration has already arrived. A restored cluster counts generations again,
+   * so a higher one wins only during its lease.
+   */
   #isOvertaken({ uid, generation }: SpecDeclaration): boolean {
     const last = this.#declaration;
     return last?.uid === uid && last.generation > generation && this.#options.now() - this.#confirmedAt <= LEASE_MS;
@@ -134,7 +143,9 @@ export class LiveManifest {
     await this.#applying;
   }
 
-  /** The manifest may change again, or be blocked, while `apply` runs. */
+  /**
+   * Runs `apply` until it has caught up. The manifest may change again, or be blocked, meanwhile.
+   */
   async #applyWanted(): Promise<void> {
     const { apply, onEnforced, log } = this.#options;
     this.#applied = undefined;

@@ -41,7 +41,7 @@ const PilotPlan = Plan.pick({
     .optional(),
 });
 
-/** Elsewhere the masters have checked these, and the resolution of a plan relies on that. */
+/** Outside a pilot the masters check these fields, and the resolution of a plan relies on that. */
 const Certified = z.object({
   uid: z.string().regex(/^[0-9a-f-]{1,64}$/),
   spec: TaskSpec,
@@ -69,8 +69,8 @@ export const pilotRefusal = (record: TaskRecord, policy: Policy): Refusal | unde
 
 /** Returns the manifest's limit on a usage for one period, in micro-rho, if it has one. */
 export const ownersLimit = ({ limits }: VaultSpec, usage: Usage): bigint | undefined => {
-  const own = limits.find((limit) => limit.usage === usage)?.microRho;
-  return own === undefined ? undefined : wholeMicroRho(own);
+  const ownerLimit = limits.find((limit) => limit.usage === usage)?.microRho;
+  return ownerLimit === undefined ? undefined : wholeMicroRho(ownerLimit);
 };
 
 const periodsOf = ({ privacy: { yearlyLimit } }: Policy): number => (yearlyLimit ? periodsAYear(yearlyLimit) : 0);
@@ -94,16 +94,16 @@ export const pilotTerms = (
 ): Pick<ReserveRequest, 'time' | 'periodStart' | 'yearLimits'> => {
   const now = new Date();
   const month = now.getUTCMonth();
-  const all = pilotYearLimit(genesis, manifest);
-  const own = ownersLimit(manifest, usage);
+  const yearLimit = pilotYearLimit(genesis, manifest);
+  const ownerLimit = ownersLimit(manifest, usage);
   const percent = ruleFor(manifest, submitter)?.budgetPercent;
   return {
     time: now.getTime(),
     periodStart: Date.UTC(now.getUTCFullYear(), periodsOf(policy) > 1 ? month - (month % 3) : 0),
     yearLimits: {
-      all,
-      ...(own !== undefined && { usage: BigInt(periodsOf(genesis.policy)) * own }),
-      ...(percent !== undefined && { submitter: (all * BigInt(percent)) / 100n }),
+      all: yearLimit,
+      ...(ownerLimit !== undefined && { usage: BigInt(periodsOf(genesis.policy)) * ownerLimit }),
+      ...(percent !== undefined && { submitter: (yearLimit * BigInt(percent)) / 100n }),
     },
   };
 };

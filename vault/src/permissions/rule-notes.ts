@@ -29,8 +29,8 @@ const titleOf = ({ state, study, isTextChecked, sql = '' }: StatementRequest): s
 };
 
 const ownQuotas = ({ quotas }: VaultSpec, actor: string): RuleNote['quotas'] => {
-  const own = [...new Set(usages.flatMap((usage) => quotasFor(quotas, actor, usage)))];
-  return own.length > 0 ? own.map(({ actor: _actor, ...limits }) => limits) : undefined;
+  const applicable = [...new Set(usages.flatMap((usage) => quotasFor(quotas, actor, usage)))];
+  return applicable.length > 0 ? applicable.map(({ actor: _actor, ...limits }) => limits) : undefined;
 };
 
 const noteOf = ({ actor, ...rule }: SubmitterRule, manifest: VaultSpec, approvals: Approvals): RuleNote => ({
@@ -68,7 +68,7 @@ export class RuleNotes {
     return (manifest.rules ?? manifest.approvals) && { waiting: approvals.waiting, rules, approvals: access?.report };
   }
 
-  /** Throws MastersUnavailable. */
+  /** Seals the notes that have changed. Throws MastersUnavailable. */
   async refresh(): Promise<void> {
     const { genesis, manifest, masters, store, approvals } = this.#context;
     for (const [actor, [first]] of Map.groupBy(manifest.rules ?? [], (one) => one.actor)) {

@@ -131,11 +131,11 @@ export const readingOf = (
   { manifest, store }: TaskCheckContext,
 ): Pick<Plan, 'domain' | 'crossed' | 'sql'> => {
   if (!plan.join) return plan;
-  const own = planOfVault(plan, store.vault);
+  const vaultPlan = planOfVault(plan, store.vault);
   const source = manifest.matching?.identifiersIn;
   // Without a source, the identifiers come from all tables that are read.
-  const isOwn = source === undefined || tablesRead(own).every((table) => table === source);
-  return isOwn ? own : { ...own, crossed: [{ domain: source, column: plan.join.identifier }] };
+  const needsNoOtherTable = source === undefined || tablesRead(vaultPlan).every((table) => table === source);
+  return needsNoOtherTable ? vaultPlan : { ...vaultPlan, crossed: [{ domain: source, column: plan.join.identifier }] };
 };
 
 /** The manifest must list a join's identifier, all its Vaults and all its hosts (C5, J2). */
@@ -182,7 +182,7 @@ const noiseRefusal = (
       );
 };
 
-/** Returns undefined if the Vault lacks the task's catalogue or policy. */
+/** Resolves the task's plan here. Returns undefined if the Vault lacks its catalogue or policy. */
 export const ownResolution = (
   record: TaskRecord,
   context: TaskCheckContext,
@@ -197,16 +197,22 @@ export const ownResolution = (
 
 /** Returns the columns that the task reads in this Vault, or undefined if it does not resolve. */
 export const readsOf = (record: TaskRecord, context: TaskCheckContext): readonly ColumnRead[] | undefined => {
-  const own = ownResolution(record, context);
-  if (!own?.ok) return undefined;
-  const tables = tablesUsed(own.value.plan, context.store.vault);
-  return own.value.reads.filter(({ table }) => tables.includes(table));
+  const resolution = ownResolution(record, context);
+  if (!resolution?.ok) return undefined;
+  const tables = tablesUsed(resolution.value.plan, context.store.vault);
+  return resolution.value.reads.filter(({ table }) => tables.includes(table));
 };
 
-/** Days are compared as text, and a year of five digits would sort before all others. */
+/**
+ * The last day of the year 9999. Days are compared as text, and a year of five digits would sort
+ * first.
+ */
 export const LATEST_TIME = Date.UTC(9999, 11, 31);
 
-/** The plan must be the Vault's own resolution. Masters can't turn the time back (C5). */
+/**
+ * Applies the submitter's rule and approvals. `plan` must be the Vault's own resolution. The time
+ * is never earlier than the Vault's clock, so masters can't turn it back (C5).
+ */
 const submitterRefusal = (record: TaskRecord, plan: Plan, context: TaskCheckContext): Refusal | undefined => {
   const { manifest, store, approvals } = context;
   const { spec, history } = record;
@@ -245,24 +251,28 @@ const planRefusal = (record: TaskRecord, plan: Plan, context: TaskCheckContext):
       'CatalogueUnknown',
       `semantic version ${version} is not known here: submit the task again once this Vault has heard of it`,
     );
-  const lacking =
+  const tableWithoutIdentifier =
     plan.join &&
     [planOfVault(plan, store.vault).domain, manifest.matching?.identifiersIn ?? []]
       .flat()
       .find((domain) => !identifiersOf(catalogue, domain).some(({ column }) => column === plan.join?.identifier));
-  if (lacking !== undefined)
+  if (tableWithoutIdentifier !== undefined)
     return refusal(
       'MatchingNotOffered',
-      `the records of ${lacking} have no such identifier; see spec.matching.identifiersIn`,
+      `the records of ${tableWithoutIdentifier} have no such identifier; see spec.matching.identifiersIn`,
     );
-  const own = ownResolution(record, context);
+  const resolution = ownResolution(record, context);
   // The Vault serves one of its own attributes only while the manifest lists it (S3, C5).
-  if (own?.ok === false && own.rejection.code === 'UnknownAttribute' && parseOwnName(own.rejection.attribute))
+  if (
+    resolution?.ok === false &&
+    resolution.rejection.code === 'UnknownAttribute' &&
+    parseOwnName(resolution.rejection.attribute)
+  )
     return refusal(
       'AttributeNotOffered',
-      `this Vault serves no attribute ${own.rejection.attribute}; its operator may, in spec.attributes`,
+      `this Vault serves no attribute ${resolution.rejection.attribute}; its operator may, in spec.attributes`,
     );
-  if (own?.ok && equalBytes(encodePlan(asCertified(own.value.plan, plan)), encodePlan(plan)))
+  if (resolution?.ok && equalBytes(encodePlan(asCertified(resolution.value.plan, plan)), encodePlan(plan)))
     return noiseRefusal(record, policy, context);
   return version !== (acceptedVersion(genesis, manifest) ?? version)
     ? NOT_ACCEPTED
@@ -311,9 +321,9 @@ export const taskRefusal = (record: TaskRecord, context: TaskCheckContext): Refu
 };
 
 /**
- * Under earlier versions, the masters reject the evidence of kept features only after the Vaults
- * have released their outputs, which costs fee and budget. A refusal costs neither. Throws
- * MastersUnavailable.
+ * Refuses to keep features under an old protocol version. Under earlier versions, the masters
+ * reject the evidence of kept features only after the Vaults have released their outputs, which
+ * costs fee and budget. A refusal costs neither. Throws MastersUnavailable.
  */
 export const versionRefusal = async (plan: Plan, masters: CertifiedLeafReader): Promise<Refusal | undefined> => {
   if (!featuresToKeep(plan)) return undefined;
@@ -335,8 +345,13 @@ export const vaultBudgetLimit = (
   { policy, manifest }: { readonly policy: Policy; readonly manifest: VaultSpec },
   part?: bigint,
 ): bigint => {
-  const own = manifest.limits.find(({ usage }) => usage === plan.usage)?.microRho;
-  const limit = subjectLimit(policy, plan.usage, plan.overlapBound, own === undefined ? undefined : wholeMicroRho(own));
+  const ownerLimit = manifest.limits.find(({ usage }) => usage === plan.usage)?.microRho;
+  const limit = subjectLimit(
+    policy,
+    plan.usage,
+    plan.overlapBound,
+    ownerLimit === undefined ? undefined : wholeMicroRho(ownerLimit),
+  );
   return part !== undefined && part < limit ? part : limit;
 };
 /**
@@ -344,4 +359,4 @@ export const vaultBudgetLimit = (
  * C5).
  */
 export const localReplenishments = (usage: string, count: number, { limits }: Pick<VaultSpec, 'limits'>): number =>
-  ownReplenishments(count, limits.find((own) => own.usage === usage)?.replenishEvery);
+  ownReplenishments(count, limits.find((limit) => limit.usage === usage)?.replenishEvery);

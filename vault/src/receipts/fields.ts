@@ -77,7 +77,7 @@ const paidLines = ({ items, total }: Fields): readonly Line[] => {
   });
 };
 
-/** Nobody has confirmed a field that is still in doubt, and a wrong value is worse than none. */
+/** Drops a doubtful field: nobody has confirmed it, and a wrong value is worse than none. */
 const unlessDoubtful = (field: Fields['merchant']): string | undefined =>
   field && field.confidence >= RELIABLE_CONFIDENCE ? field.value : undefined;
 

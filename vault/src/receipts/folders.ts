@@ -61,11 +61,11 @@ const filesOf = async ({ path, s3 }: Folder, locations: SourceLocations): Promis
   if (folder === undefined) throw new ImportError('FileMissing', 'spec.receipts.folders needs spec.importVolumeClaim');
   const root = await resolveWithin(folder, path);
   for (const name of await listFilesRecursively(root)) {
-    const found = await stat(join(root, name)).catch(() => undefined);
-    if (found?.isFile())
+    const stats = await stat(join(root, name)).catch(() => undefined);
+    if (stats?.isFile())
       files.push({
         name,
-        bytes: found.size,
+        bytes: stats.size,
         read: async () => readFile(await resolveWithin(folder, join(path, name))),
       });
   }
@@ -116,18 +116,21 @@ export class ReceiptFolders {
 
   async #readFolder(folder: Folder): Promise<void> {
     const { store, places: locations, spec } = this.#options;
-    const say: Progress = (queue) => this.#watchers.forEach((watcher) => watcher(`${folder.path}: ${queue}`));
+    const say: Progress = (line) => this.#watchers.forEach((watcher) => watcher(`${folder.path}: ${line}`));
     say('looking for files');
-    const all = (await filesOf(folder, locations)).filter(({ name }) => !HIDDEN.test(name));
+    const visible = (await filesOf(folder, locations)).filter(({ name }) => !HIDDEN.test(name));
     const known = new Set((await store.database.read((sql) => sql.rows('FROM receipt_files'))).map(({ file }) => file));
-    const files = all.filter((file) => !known.has(this.#keyOf(folder, file)));
-    say(`${all.length} files, ${all.length - files.length} of them read before`);
+    const files = visible.filter((file) => !known.has(this.#keyOf(folder, file)));
+    say(`${visible.length} files, ${visible.length - files.length} of them read before`);
 
     const counts = new Map<keyof typeof OUTCOMES, number>();
     const began = performance.now();
     let done = 0;
     const summary = (): string =>
-      [`${done} of ${files.length}`, ...[...counts].map(([of, count]) => `${count} ${OUTCOMES[of]}`)].join(', ');
+      [
+        `${done} of ${files.length}`,
+        ...[...counts].map(([outcomeName, count]) => `${count} ${OUTCOMES[outcomeName]}`),
+      ].join(', ');
     const minutesLeft = (): number => Math.ceil(((performance.now() - began) * (files.length - done)) / done / 60_000);
     using _progress = setInterval(
       () => say(done === 0 ? summary() : `${summary()}; about ${minutesLeft()} min to go`),
@@ -152,7 +155,8 @@ export class ReceiptFolders {
   }
 
   /**
-   * The hash is keyed, because it outlives the erasure of the person whom the file's path names.
+   * Identifies a file by a hash. The hash is keyed, because it outlives the erasure of the person
+   * whom the file's path names.
    */
   #keyOf({ path, s3 }: Folder, { name, bytes }: File): string {
     const file = JSON.stringify([s3?.bucket, s3?.prefix, path, name, bytes]);
@@ -164,26 +168,28 @@ export class ReceiptFolders {
     file: File,
   ): Promise<{ readonly outcome: keyof typeof OUTCOMES; readonly why?: string }> {
     const { store, receipts, enterprise } = this.#options;
-    const left = (why: string) => ({ outcome: 'left', why }) as const;
-    const [subject = '', ...rest] = file.name.split('/');
+    const leftOut = (why: string) => ({ outcome: 'left', why }) as const;
+    const [subject = '', ...pathBelow] = file.name.split('/');
     const key = this.#keyOf(folder, file);
-    const name = rest.at(-1)?.slice(-MAX_NAME_LENGTH);
-    if (name === undefined) return left('It belongs to nobody. Put it into a folder that is named after its subject.');
-    if (file.bytes > MAX_DOCUMENT_BYTES) return left(`It has more than ${MAX_DOCUMENT_BYTES / 1024 ** 2} MiB.`);
-    if (this.#unreadable.has(key)) return left(this.#unreadable.get(key)!);
+    const name = pathBelow.at(-1)?.slice(-MAX_NAME_LENGTH);
+    if (name === undefined)
+      return leftOut('It belongs to nobody. Put it into a folder that is named after its subject.');
+    if (file.bytes > MAX_DOCUMENT_BYTES) return leftOut(`It has more than ${MAX_DOCUMENT_BYTES / 1024 ** 2} MiB.`);
+    if (this.#unreadable.has(key)) return leftOut(this.#unreadable.get(key)!);
     try {
       await receipts.requireConsent(subject);
       const upload = { subject, name, content: await file.read(), producer: folder.producer ?? enterprise };
       const receipt = (await wasWithdrawn(store, subject, upload.content)) ? undefined : await receipts.add(upload);
       await store.database.write((sql) => sql.append('receipt_files', [[key]]));
-      return receipt ? { outcome: receipt.state } : left('It was removed or erased here before.');
+      return receipt ? { outcome: receipt.state } : leftOut('It was removed or erased here before.');
     } catch (error) {
       const code = errorCode(error);
-      if (['EACCES', 'FileMissing', 'CloudMissing'].includes(code)) return left(`The Vault can't open it (${code}).`);
+      if (['EACCES', 'FileMissing', 'CloudMissing'].includes(code))
+        return leftOut(`The Vault can't open it (${code}).`);
       if (!(error instanceof RequestRefused)) throw error;
       if (code === 'PictureUnreadable' || code === 'ReaderFailed') this.#unreadable.set(key, error.detail);
       else if (code !== 'ConsentMissing' && code !== 'TooManyDocuments') throw error;
-      return left(error.detail);
+      return leftOut(error.detail);
     }
   }
 }

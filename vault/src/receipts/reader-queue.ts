@@ -45,7 +45,10 @@ export class ReaderQueue {
     return performance.now() - this.#lastSeenAt < 2 * POLL_MS || this.#jobs.values().some(({ reader }) => reader);
   }
 
-  /** Throws RequestRefused with ReaderAway or ReaderFailed. */
+  /**
+   * Queues a picture, and returns its verified result. Throws RequestRefused with ReaderAway or
+   * ReaderFailed.
+   */
   async read(
     picture: Uint8Array,
     terms: Pick<ParseOrder, 'day' | 'digestKey'>,
@@ -66,6 +69,9 @@ export class ReaderQueue {
     return parsed;
   }
 
+  /**
+   * Decrypts a reader's answer. Returns undefined unless its evidence is signed and for this job.
+   */
   async #opened(
     { order: { nonce }, picture, reader }: Job,
     key: string,
@@ -74,11 +80,12 @@ export class ReaderQueue {
     if (!reader) return undefined;
     const answer = ParseAnswer.parse(decodeCanonical(await open(key, 'parse-answer', unpackSealed(sealed))));
     const task = parseCommitment(nonce, picture, answer.reading);
-    const holds = [answer.bare, answer.claimed ?? answer.bare].every(
-      ({ signature, ...said }) =>
-        said.task === task && verifyStatement(reader.signKey, 'parse.evidence', this.#genesisDigest, said, signature),
+    const isVerified = [answer.bare, answer.claimed ?? answer.bare].every(
+      ({ signature, ...statement }) =>
+        statement.task === task &&
+        verifyStatement(reader.signKey, 'parse.evidence', this.#genesisDigest, statement, signature),
     );
-    return holds ? { ...answer, enclave: reader, nonce } : undefined;
+    return isVerified ? { ...answer, enclave: reader, nonce } : undefined;
   }
 
   /**
@@ -109,7 +116,10 @@ export class ReaderQueue {
     });
   }
 
-  /** A reader that polls while it has a job has lost that job, and gets it again. */
+  /**
+   * Picks a reader's next job, urgent ones first. A reader that polls while it has a job has lost
+   * that job, and gets it again.
+   */
   #firstFor({ signKey }: ReaderEnclave): Job | undefined {
     const free = [...this.#jobs.values()].filter(({ reader }) => !reader || reader.signKey === signKey);
     return free.find(({ isUrgent }) => isUrgent) ?? free[0];

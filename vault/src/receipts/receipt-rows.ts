@@ -16,7 +16,10 @@ import { insertRecords } from '../store/records.ts';
 import { recordsOf } from './fields.ts';
 
 const MAX_LISTED_RECEIPTS = 100;
-/** Each table is filtered before the join, which would otherwise read two of them whole. */
+/**
+ * Builds the query of receipts with their documents and tasks. Each table is filtered before the
+ * join, which would otherwise read two of them whole.
+ */
 const receiptsWhere = (
   condition: string,
 ): string => `SELECT d.id, d.gone, d.document, d.name, d.time, r.state, r.message, r.fields, t.task, t.account, t.verdict, t.height, t.score,

@@ -59,7 +59,7 @@ interface ParseTerms {
   readonly number: number;
 }
 const MAX_RECEIPTS_OF_ONE = 5_000;
-/** This is the largest size that the benchmark `people` has measured. */
+/** The default number of receipts in a Vault: the most that the benchmark `people` has measured. */
 const DEFAULT_LIMIT = 1_000_000;
 
 /** Returns the subject's ID. Throws RequestRefused unless they consent to the usage `personal`. */
@@ -124,11 +124,12 @@ export class Receipts {
     return { ...(founder ?? certified), ...(certified.signedChips && { signedChips: certified.signedChips }) };
   }
 
+  /** Says why a reader's enclave is not trusted, or returns undefined. */
   async #problemOf(enclave: ReaderEnclave): Promise<string | undefined> {
     const { store, genesis, genesisDigest, manifest, now } = this.#options;
     const { policy, member } = this.#terms ?? (await this.#refreshTerms());
     const period = { from: now(), until: now() };
-    const bad = attestationFault(
+    const fault = attestationFault(
       enclave.attestation,
       { ...readerIdentity(enclave, store.vault, genesisDigest), signedChips: member.signedChips },
       genesis,
@@ -136,7 +137,7 @@ export class Receipts {
       period,
       member,
     );
-    if (bad) return bad.problem;
+    if (fault) return fault.problem;
     const guest = guestOf(enclave.attestation, period);
     if (typeof guest === 'string') return guest;
     const { measurement } = guest;
@@ -217,7 +218,10 @@ export class Receipts {
     return {};
   }
 
-  /** A refusal is returned rather than thrown, so that the task is still stored and counted. */
+  /**
+   * Stores a parsed upload. A refusal is returned rather than thrown, so that the task is still
+   * stored and counted.
+   */
   async #store(sql: Sql, upload: Upload, document: string, parsed: VerifiedParse): Promise<Receipt | RequestRefused> {
     const { store, now } = this.#options;
     const { reading, nonce } = parsed;
@@ -225,23 +229,25 @@ export class Receipts {
     // The person may have revoked, or sent the file again, while it was parsed.
     const subject = await requirePersonalConsent(sql, upload.subject);
     const origin = { subject, time: now(), byPerson: producer === undefined };
-    const unstored = async <T>(answer: T): Promise<T> => {
+    const saveTaskOnly = async <T>(answer: T): Promise<T> => {
       await saveParseTask(sql, parsed, { ...origin, id: null });
       return answer;
     };
     const known = await receiptOf(sql, subject, document);
-    if (known) return unstored(known.receipt);
-    if (reading.kind === 'unreadable') return unstored(new RequestRefused('PictureUnreadable', reading.message));
+    if (known) return saveTaskOnly(known.receipt);
+    if (reading.kind === 'unreadable') return saveTaskOnly(new RequestRefused('PictureUnreadable', reading.message));
 
     const id = await sealDocument(sql, store, subject, { ...upload, time: origin.time });
     await saveParseTask(sql, parsed, { ...origin, id });
     const fields: Fields = reading.kind === 'receipt' ? fieldsOf(reading, store.catalogue) : { items: [] };
-    const twin = (await isKeptAlready(sql, { id, subject, fields })) ? new RequestRefused('ReceiptKnown').detail : null;
-    const [state, message] = reading.kind === 'receipt' ? ['read', twin] : ['document', reading.message];
+    const duplicateMessage = (await isKeptAlready(sql, { id, subject, fields }))
+      ? new RequestRefused('ReceiptKnown').detail
+      : null;
+    const [state, message] = reading.kind === 'receipt' ? ['read', duplicateMessage] : ['document', reading.message];
     await sql.append('receipts', [
       [id, subject, state, message, JSON.stringify(fields), null, JSON.stringify(reading), nonce],
     ]);
-    if (producer !== undefined && twin === null && isConfident(fields))
+    if (producer !== undefined && duplicateMessage === null && isConfident(fields))
       await this.#keep(sql, { id, subject, fields }, { account: producer, byPerson: false });
     return receiptById(sql, id);
   }

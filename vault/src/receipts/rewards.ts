@@ -14,7 +14,7 @@ export type Claimant =
   | { readonly byPerson: false; readonly account: string }
   | { readonly byPerson: true; readonly receiptsPerWeek: number | undefined };
 
-/** A removed receipt keeps its score, and so still counts. */
+/** Counts a person's rewarded and claimed receipts. A removed one keeps its score, and counts. */
 const REWARDED_SINCE = `SELECT count(*) FROM parse_tasks
   WHERE subject = $subject::BIGINT AND by_person AND time > $since::BIGINT
     AND (score > 0 OR (verdict IS NULL AND account IS NOT NULL AND claimed IS NOT NULL))`;
@@ -50,6 +50,7 @@ const IS_SCORED = 'epoch = $epoch::BIGINT AND score > 0 AND account IS NOT NULL'
 const SCORES = `SELECT ${PAYEE} AS payee, sum(score)::BIGINT AS points FROM parse_tasks WHERE ${IS_SCORED} GROUP BY 1`;
 
 /**
+ * Returns the points by which a reward is divided: the pot's, or the sum of scores if larger.
  * People who share a receipt each keep its score, so a Vault's scores can add up to more than its
  * points.
  */

@@ -24,13 +24,14 @@ export const takeTypedAccount = async (
   subjectKey: string,
 ): Promise<Receipt['warning']> => {
   const current = await payoutAccountOf(sql, id);
-  const own = [name, ...(await keysOf(sql, id)).map(({ publicKey }) => addressOf(publicKey))];
+  const ownAddresses = [name, ...(await keysOf(sql, id)).map(({ publicKey }) => addressOf(publicKey))];
   const digits = address.slice(2);
-  if ([digits, publicKeyOf(digits)].some((key) => [...own, current?.address].includes(addressOf(key))))
+  // Try the digits as a public key and as a secret key.
+  if ([digits, publicKeyOf(digits)].some((key) => [...ownAddresses, current?.address].includes(addressOf(key))))
     throw new RequestRefused('AccountIsKey');
   if (current?.address !== address) {
     if (current?.proved) throw new RequestRefused('AccountDiffers');
     await namePayoutAccount(sql, name, { address, proved: false }, subjectKey);
   }
-  return current?.proved || own.includes(address) ? undefined : NOT_PROVED;
+  return current?.proved || ownAddresses.includes(address) ? undefined : NOT_PROVED;
 };

@@ -82,11 +82,14 @@ const consentsAnswer = async (context: RightsContext, subject: string): Promise<
   const { consents, history } = await readSubjectConsents(context.store, subject);
   return { consents: consentsShape(consents, context), history: [...history] };
 };
-/** A revocation never fails for its notice. Throws RequestRefused. */
+/**
+ * Parses a consent change. A grant that names a notice must name the current one. A revocation
+ * never fails for its notice. Throws RequestRefused.
+ */
 const decisionOf = (context: RightsContext, usage: ConsentKind, body: unknown) => {
   const { state, notice: digest } = ConsentChange.parse(body);
   if (state === 'revoked' || digest === undefined) return { usage, state };
-  const notice = wordsAnswer(context).notices.find((shown) => shown.usage === usage);
+  const notice = wordsAnswer(context).notices.find((candidate) => candidate.usage === usage);
   if (notice?.digest !== digest) throw new RequestRefused('NoticeChanged');
   return { usage, state, notice: notice.text };
 };
@@ -198,7 +201,10 @@ const forSubject = async (
   }
 };
 
-/** Throws RequestRefused, StoreError and JournalError. */
+/**
+ * Passes an authenticated request to its handler. Throws RequestRefused, StoreError and
+ * JournalError.
+ */
 export const answer = (
   name: OperationName,
   context: RightsContext,

@@ -42,7 +42,7 @@ export class Connections {
       // The caller may have connected again from the same port.
       if (this.#open.get(name)?.socket === socket) this.#open.delete(name);
     });
-    const ofAddress = [...this.#open.values()].filter(({ address: of }) => of === address).length;
+    const ofAddress = [...this.#open.values()].filter(({ address: other }) => other === address).length;
     if (ofAddress > this.#bounds.ofAddress) this.#evictOldestIdle(address);
     else if (this.#open.size > this.#bounds.all) this.#evictOldestIdle(this.#busiestAddress());
   }
@@ -55,13 +55,14 @@ export class Connections {
   }
 
   #evictOldestIdle(address: string): void {
-    const [name, connection] = [...this.#open].find(([, { address: of, busy }]) => of === address && busy === 0) ?? [];
+    const [name, connection] =
+      [...this.#open].find(([, { address: other, busy }]) => other === address && busy === 0) ?? [];
     if (name === undefined) return;
     this.#open.delete(name);
     connection?.socket.destroy();
   }
   #busiestAddress(): string {
     const byAddress = Map.groupBy(this.#open.values(), ({ address }) => address);
-    return [...byAddress].reduce((most, of) => (of[1].length > most[1].length ? of : most))[0];
+    return [...byAddress].reduce((most, group) => (group[1].length > most[1].length ? group : most))[0];
   }
 }

@@ -4,7 +4,7 @@
  */
 import { withoutFormulas } from '@scs/runtime';
 
-/** Numbers are unchanged. */
+/** Quotes a value, and escapes formulas in all but whole numbers. */
 const cell = (value: string | null): string => {
   if (value === null) return '';
   const safe = /^-?\d+$/.test(value) ? value : withoutFormulas(value);

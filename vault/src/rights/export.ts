@@ -68,8 +68,8 @@ const jsonParts = (
       accesses: paged(uses.shape.accesses, held.accesses),
     },
     keys: { keys: keysShape(held.keys) },
-    domains: held.domains.map(({ records, total, ...of }) => ({
-      ...of,
+    domains: held.domains.map(({ records, total, ...holding }) => ({
+      ...holding,
       total: String(total),
       records: paged(domains.element.shape.records, records),
     })),

@@ -14,13 +14,13 @@ export class PagedArray {
  */
 export const streamJson = async function* (value: unknown): AsyncGenerator<string, void> {
   if (value instanceof PagedArray) {
-    let before = '[';
+    let prefix = '[';
     for await (const page of value.pages) {
       if (page.length === 0) continue;
-      yield before + JSON.stringify(page).slice(1, -1);
-      before = ',';
+      yield prefix + JSON.stringify(page).slice(1, -1);
+      prefix = ',';
     }
-    yield before === '[' ? '[]' : ']';
+    yield prefix === '[' ? '[]' : ']';
   } else if (Array.isArray(value)) {
     for (const [i, item] of value.entries()) {
       yield i === 0 ? '[' : ',';
@@ -28,13 +28,13 @@ export const streamJson = async function* (value: unknown): AsyncGenerator<strin
     }
     yield value.length === 0 ? '[]' : ']';
   } else if (typeof value === 'object' && value !== null) {
-    let before = '{';
+    let prefix = '{';
     for (const [name, item] of Object.entries(value)) {
       if (item === undefined) continue;
-      yield `${before}${JSON.stringify(name)}:`;
+      yield `${prefix}${JSON.stringify(name)}:`;
       yield* streamJson(item);
-      before = ',';
+      prefix = ',';
     }
-    yield before === '{' ? '{}' : '}';
+    yield prefix === '{' ? '{}' : '}';
   } else yield JSON.stringify(value);
 };

@@ -6,14 +6,14 @@ import { Picture } from '../rights-api/receipts-api.ts';
 
 type Json = Readonly<Record<string, unknown>>;
 
-const without = ({ $schema: _dialect, $id: _id, ...rest }: Json): Json => rest;
+const withoutSchemaIds = ({ $schema: _dialect, $id: _id, ...rest }: Json): Json => rest;
 /** Uses the input schema, in which values with a default are optional. */
-const parameterSchema = (schema: z.ZodType): Json => without(z.toJSONSchema(schema, { io: 'input' }));
+const parameterSchema = (schema: z.ZodType): Json => withoutSchemaIds(z.toJSONSchema(schema, { io: 'input' }));
 const componentSchemas = (): Json => {
   const registry = z.registry<{ id: string }>();
   for (const [id, schema] of Object.entries(components)) registry.add(schema, { id });
   const { schemas } = z.toJSONSchema(registry, { uri: (id) => `#/components/schemas/${id}` });
-  return Object.fromEntries(Object.entries(schemas).map(([id, schema]) => [id, without(schema)]));
+  return Object.fromEntries(Object.entries(schemas).map(([id, schema]) => [id, withoutSchemaIds(schema)]));
 };
 /** Every body and response must be a named component. */
 const contentOf = (schema: z.ZodType): Json => {

@@ -93,14 +93,14 @@ interface Route {
   readonly operation: Operation;
   readonly parameter: string | undefined;
 }
-/** Throws RequestRefused. */
+/** Finds the operation for a method and a path. Throws RequestRefused. */
 const routeOf = (method: string, path: string): Route => {
-  const here = routes.flatMap(({ pattern, ...route }) => {
+  const atPath = routes.flatMap(({ pattern, ...route }) => {
     const match = pattern.exec(path);
     return match ? [{ ...route, parameter: match[1] }] : [];
   });
-  const found = here.find(({ operation }) => operation.method === method);
-  if (!found) throw new RequestRefused(here.length > 0 ? 'MethodNotAllowed' : 'NotFound');
+  const found = atPath.find(({ operation }) => operation.method === method);
+  if (!found) throw new RequestRefused(atPath.length > 0 ? 'MethodNotAllowed' : 'NotFound');
   return found;
 };
 
@@ -117,7 +117,7 @@ const largeBodyOf = async (request: http.IncomingMessage, max: number): Promise<
   socket.setTimeout(ANSWER_TIMEOUT_MS + BODY_MS);
   return body;
 };
-/** Throws RequestRefused, SyntaxError and ZodError. */
+/** Parses a body by the operation's schema. Throws RequestRefused, SyntaxError and ZodError. */
 const readBody = (schema: z.ZodType | undefined, type: string | undefined, bytes: Uint8Array): unknown => {
   if (!schema) {
     if (bytes.length > 0) throw new RequestRefused('RequestInvalid');
@@ -176,10 +176,10 @@ class RightsService {
   }
 
   async serve(request: http.IncomingMessage, response: http.ServerResponse): Promise<void> {
-    const slow = setTimeout(() => request.complete || request.socket.destroy(), BODY_MS).unref();
-    request.once('close', () => clearTimeout(slow));
+    const bodyTimer = setTimeout(() => request.complete || request.socket.destroy(), BODY_MS).unref();
+    request.once('close', () => clearTimeout(bodyTimer));
     try {
-      await this.#serve(request, response, slow);
+      await this.#serve(request, response, bodyTimer);
     } catch (error) {
       const code = codeOf(error);
       if (code === 'Unavailable') this.#options.log.warn({ code: errorCode(error) }, "a subject's request failed");
@@ -188,7 +188,7 @@ class RightsService {
     }
   }
 
-  async #serve(request: http.IncomingMessage, response: http.ServerResponse, slow: NodeJS.Timeout): Promise<void> {
+  async #serve(request: http.IncomingMessage, response: http.ServerResponse, bodyTimer: NodeJS.Timeout): Promise<void> {
     const { method = '', url: target = '' } = request;
     const [path = '/', search = ''] = target.split(/\?(.*)/s, 2);
     // The page's address may be long, because an issuer sends its code there.
@@ -206,7 +206,7 @@ class RightsService {
     const caller = await this.#admit(route.operation, received, request.socket.remoteAddress ?? '');
     if (caller) response.once('close', this.connections.hold(request.socket));
     using _slot = large ? this.#acquireUploadSlot(JSON.stringify(caller), request, large) : undefined;
-    clearTimeout(slow);
+    clearTimeout(bodyTimer);
     const body = received.body === 'unread' ? await largeBodyOf(request, large!) : received.body;
     const asked = this.#read(route, new URLSearchParams(search), request.headers['content-type'], body);
     if (route.operation.addsKey) this.#gatekeeper.checkNewKey(received, NewKey.parse(asked.body).publicKey);
@@ -228,7 +228,10 @@ class RightsService {
     this.#send(response, 200, jsonFile(route.operation.reply.parse(await answered())));
   }
 
-  /** Anybody can make the Vault call the issuer by this, so its rate is limited. */
+  /**
+   * Redeems an authorization code. Anybody can thus make the Vault call the issuer, so the rate is
+   * limited.
+   */
   async #signIn(response: http.ServerResponse, body: unknown, address: string): Promise<void> {
     const { manifest, client, now } = this.#options;
     if (!this.#signInsByAddress.take(address, now())) throw new RequestRefused('TooManyRequests');
@@ -238,7 +241,7 @@ class RightsService {
     this.#send(response, 200, jsonFile(token));
   }
 
-  /** Throws RequestRefused. */
+  /** Reserves memory for an upload until the result is disposed. Throws RequestRefused. */
   #acquireUploadSlot(caller: string, { headers }: http.IncomingMessage, maxBytes: number): Disposable {
     const upload = { caller, bytes: Math.min(Number(headers['content-length'] ?? maxBytes), maxBytes) };
     const others = [...this.#uploading];
@@ -250,7 +253,10 @@ class RightsService {
     return { [Symbol.dispose]: () => void this.#uploading.delete(upload) };
   }
 
-  /** Erasures and other writes wait for an import, and must hold up no revocation or read. */
+  /**
+   * Chooses an operation's queue. Erasures and other writes wait for an import, and must hold up no
+   * revocation or read.
+   */
   #laneOf(operation: Operation): Mutex {
     const { erasing, revoking, writing, asking } = this.#lanes;
     if (operation === operations.erase) return erasing;
@@ -258,7 +264,7 @@ class RightsService {
     return operation.method === 'GET' ? asking[this.#nextLane++ % 2]! : writing;
   }
 
-  /** Throws RequestRefused and Busy. */
+  /** Authenticates the caller, and checks their rate and role. Throws RequestRefused and Busy. */
   async #admit(operation: Operation, request: ReceivedRequest, address: string): Promise<Caller | undefined> {
     const { audience, admitsProducers, revokes, writes } = operation;
     if (audience === 'anyone') return undefined;
@@ -279,7 +285,7 @@ class RightsService {
     });
   }
 
-  /** Throws RequestRefused. */
+  /** Validates the path's parameter, the query and the body. Throws RequestRefused. */
   #read({ operation, parameter }: Route, search: URLSearchParams, type: string | undefined, body: Uint8Array) {
     try {
       return {
@@ -346,7 +352,7 @@ class RightsService {
 }
 
 /** Returns a function that installs the Secret's certificate if it has changed. */
-const certificateOf = (server: https.Server, folder: string, log: Logger): (() => Promise<void>) => {
+const certificateReloader = (server: https.Server, folder: string, log: Logger): (() => Promise<void>) => {
   let current: Certificate | undefined;
   return async () => {
     const next = await readCertificate(folder);
@@ -378,7 +384,7 @@ export const startRights = async (options: RightsOptions): Promise<RightsServer>
   });
   server.on('connection', (socket: Socket) => service.connections.enter(socket));
   server.setTimeout(30_000);
-  const renew = certificateOf(server, options.certificate, log);
+  const renew = certificateReloader(server, options.certificate, log);
   await renew();
   const reload = setInterval(() => {
     renew().catch((error: unknown) =>

@@ -52,8 +52,8 @@ export const useShape = (use: SubjectUse, context: RightsContext): Of<typeof Use
 });
 export const budgetsShape = (spendings: SubjectUses['spendings'], context: RightsContext): Of<typeof Uses, 'budgets'> =>
   scopesOf(context).map(({ domain, usage, limit }) => {
-    const lost = spendings.find((of) => of.usage === usage)!;
-    return { domain, usage, limit: String(limit), reserved: String(lost.reserved), spent: String(lost.spent) };
+    const charged = spendings.find((spending) => spending.usage === usage)!;
+    return { domain, usage, limit: String(limit), reserved: String(charged.reserved), spent: String(charged.spent) };
   });
 
 /** A Vault that takes part in joins also lists `matching` for somebody who has not decided yet. */
@@ -62,8 +62,8 @@ export const consentsShape = (
   { manifest }: RightsContext,
 ): Of<typeof Consents, 'consents'> => {
   const isUndecided = manifest.matching && !consents.some(({ usage }) => usage === 'matching');
-  const all = isUndecided ? [...consents, { usage: 'matching', granted: false } as const] : consents;
-  return all.map(({ usage, granted }) => ({ usage, state: granted ? 'granted' : 'revoked' }));
+  const listed = isUndecided ? [...consents, { usage: 'matching', granted: false } as const] : consents;
+  return listed.map(({ usage, granted }) => ({ usage, state: granted ? 'granted' : 'revoked' }));
 };
 export const keysShape = (keys: readonly SubjectKey[]): Of<typeof Keys, 'keys'> =>
   keys.map(({ publicKey, since }) => ({ publicKey, since: new Date(since).toISOString() }));

@@ -6,7 +6,7 @@ import type { Sql } from './database/database.ts';
 
 const KEY = 'key-changes';
 
-/** `changes` are all that the Vault has seen. */
+/** Stores the key changes. `changes` must be all that the Vault has ever seen. */
 export const recordKeyChanges = (sql: Sql, changes: readonly KeyChange[]): Promise<void> =>
   sql.run('INSERT OR REPLACE INTO meta VALUES ($key, $value)', { key: KEY, value: utf8(JSON.stringify(changes)) });
 
@@ -43,7 +43,7 @@ export class AcceptedKeys {
     return without(declared, this.#journaled).length === 0;
   }
 
-  /** Throws StoreError. */
+  /** Journals the declared changes, if any is new. Throws StoreError. */
   async journal(declared: readonly KeyChange[] = []): Promise<void> {
     if (this.hasJournaled(declared)) return;
     const changes = this.changes(declared);

@@ -33,7 +33,7 @@ export class Bypass {
     return this.#revocations;
   }
 
-  /** The caller must keep the writer from here until `close` has returned. */
+  /** Lets revocations through. The caller must hold the writer until `close` has returned. */
   open(): void {
     this.#opened.resolve();
   }
@@ -46,18 +46,20 @@ export class Bypass {
     return this.#turns.run(async () => !this.#isClosed && this.#append(find).catch(() => false));
   }
   async #append(find: (sql: Sql) => Promise<readonly Decision[]>): Promise<boolean> {
-    const { found, before } = await this.#database.readAtOnce(async (sql) => ({
+    const { found: decisions, before } = await this.#database.readAtOnce(async (sql) => ({
       found: await find(sql),
       before: this.#entries.at(-1) ?? (await journalHead(sql)),
     }));
     // A decision depends on the one before it, which the database does not show yet.
-    const isRepeated = found.some(({ id, usage }) => this.#revocations.some((r) => r.id === id && r.usage === usage));
-    if (found.length === 0 || isRepeated) return false;
+    const isRepeated = decisions.some(({ id, usage }) =>
+      this.#revocations.some((r) => r.id === id && r.usage === usage),
+    );
+    if (decisions.length === 0 || isRepeated) return false;
     const entries: JournalEntry[] = [];
-    for (const one of found) entries.push(entryAfter(entries.at(-1) ?? before, 'consent', journaledDecision(one)));
+    for (const one of decisions) entries.push(entryAfter(entries.at(-1) ?? before, 'consent', journaledDecision(one)));
     await this.#copy.append(before, entries);
     this.#entries.push(...entries);
-    this.#revocations = [...this.#revocations, ...found];
+    this.#revocations = [...this.#revocations, ...decisions];
     this.#database.holdReads(this.#stored.promise);
     return true;
   }

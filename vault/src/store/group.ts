@@ -15,14 +15,14 @@ export const GROUP = 'genesis digest';
  * OtherGroup.
  */
 export const joinGroup = async (database: Database, digest: string): Promise<void> => {
-  const [own] = await database.write(async (sql) => {
+  const [storedDigest] = await database.write(async (sql) => {
     await sql.run('INSERT INTO meta VALUES ($key, $value) ON CONFLICT DO NOTHING', { key: GROUP, value: utf8(digest) });
     return sql.texts('SELECT decode(value) FROM meta WHERE key = $key', { key: GROUP });
   });
-  if (own !== digest)
+  if (storedDigest !== digest)
     throw new OtherGroup(
       'OtherGroup',
-      `this Vault belongs to the group with genesis digest ${own}, and the genesis file that it was given has ${digest}. ` +
+      `this Vault belongs to the group with genesis digest ${storedDigest}, and the genesis file that it was given has ${digest}. ` +
         "Give it its own group's file back; for another group make a Vault under another name and import the records there",
     );
 };

@@ -25,6 +25,7 @@ export const ORIGINS_JOIN = `LEFT JOIN (SELECT id AS ${quoteIdentifier(IMPORT_ID
 /** A record is no worse for lacking an identifier, which only joins need. */
 const rated = (columns: readonly RecordColumn[]): readonly RecordColumn[] =>
   columns.filter(({ type }) => type !== 'identifier');
+/** Builds the SQL that counts a record's attributes with a value. */
 const filled = (columns: readonly RecordColumn[]): string =>
   `(${['0', ...rated(columns).map(({ name }) => `(r.${quoteIdentifier(name)} IS NOT NULL)::BIGINT`)].join(' + ')})`;
 const daysOld = (columns: readonly RecordColumn[]): string => {
@@ -65,7 +66,7 @@ export const qualityByImport = async (
   sql: Sql,
   store: VaultStore,
 ): Promise<ReadonlyMap<bigint | null, readonly ProducerQuality[]>> => {
-  const found = new Map<bigint | null, ProducerQuality[]>();
+  const byImport = new Map<bigint | null, ProducerQuality[]>();
   for (const [domain, columns] of store.storedColumns) {
     const rows = await sql.rows(
       `SELECT r.${quoteIdentifier(IMPORT_ID_COLUMN)} AS import, p.address, count(*) AS records, avg(${daysOld(columns)})::DOUBLE AS days,
@@ -74,10 +75,10 @@ export const qualityByImport = async (
          QUALIFY row_number() OVER (PARTITION BY import ORDER BY records DESC, address) <= ${MAX_LISTED} ORDER BY records DESC, address`,
     );
     for (const row of rows) {
-      const number = row['import'] as bigint;
+      const importId = row['import'] as bigint;
       const days = row['days'] as number | null;
-      const of = found.get(number) ?? found.set(number, []).get(number)!;
-      of.push({
+      const producers = byImport.get(importId) ?? byImport.set(importId, []).get(importId)!;
+      producers.push({
         producer: String(row['address']),
         records: String(row['records']),
         completeness: Number(row['completeness']),
@@ -85,5 +86,5 @@ export const qualityByImport = async (
       });
     }
   }
-  return found;
+  return byImport;
 };

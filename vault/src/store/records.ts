@@ -40,7 +40,10 @@ export const insertRecords = async (
   return count;
 };
 
-/** After a full delete the subject has no record left, so the segments need only a tombstone. */
+/**
+ * Deletes records, notes their subjects, and returns their number. After a full delete the subject
+ * has no record left, so the segments need only a tombstone.
+ */
 const remove = async (
   sql: Sql,
   domain: string,

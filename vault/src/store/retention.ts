@@ -7,7 +7,10 @@ import { type Sql } from './database/database.ts';
 import { pruneRemovedRecords } from './imports/removed-records.ts';
 import { pruneFeatures } from './snapshots/features.ts';
 
-/** `now` is Unix time in milliseconds. Returns true if it deleted reservations. */
+/**
+ * Prunes all that has expired. `now` is Unix time in milliseconds. Returns true if it deleted
+ * reservations.
+ */
 export const pruneExpired = async (sql: Sql, now: number): Promise<boolean> => {
   await pruneAudiences(sql, now);
   await pruneFeatures(sql, now);
@@ -53,9 +56,10 @@ const pruneTasks = async (sql: Sql, now: number): Promise<boolean> => {
   if (isAnyDue) {
     await keepStudyCharges(sql, 'SELECT task FROM bygone');
     // Later reservations build on the steps of a shared cohort, which name neither task nor time.
-    const own = '(SELECT cohort FROM cohort_steps WHERE domain IS NULL AND step IN (SELECT id FROM bygone))';
-    await sql.run(`DELETE FROM cohort_changes WHERE cohort IN ${own}`);
-    await sql.run(`DELETE FROM cohort_steps WHERE cohort IN ${own}`);
+    const unsharedCohorts =
+      '(SELECT cohort FROM cohort_steps WHERE domain IS NULL AND step IN (SELECT id FROM bygone))';
+    await sql.run(`DELETE FROM cohort_changes WHERE cohort IN ${unsharedCohorts}`);
+    await sql.run(`DELETE FROM cohort_steps WHERE cohort IN ${unsharedCohorts}`);
     await sql.run('DELETE FROM dropped_subjects WHERE reservation IN (SELECT id FROM bygone)');
     for (const table of ['former_reservations', 'folded_reservations'])
       await sql.run(`DELETE FROM ${table} WHERE id IN (SELECT id FROM bygone)`);

@@ -5,7 +5,7 @@ import type { Sql } from './database/database.ts';
 
 const PREFIX = 'request/';
 
-/** Returns them in the order of their numbers. */
+/** Returns all requests in the order of their numbers. */
 export const readRequests = async (sql: Sql): Promise<StatementRequest[]> => {
   const texts = await sql.texts('SELECT decode(value) FROM meta WHERE starts_with(key, $prefix)', { prefix: PREFIX });
   return texts.map((json) => StatementRequest.parse(JSON.parse(json))).toSorted((a, b) => a.number - b.number);

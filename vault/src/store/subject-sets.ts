@@ -62,7 +62,7 @@ export class SubjectSets {
     const known = this.#charged.get(id);
     return known?.attempt === attempt ? known.subjects : undefined;
   }
-  /** Throws Unprepared. */
+  /** Returns the subjects whom an attempt charges. Throws Unprepared. */
   charged(of: Attempt): SubjectSet {
     const known = this.knownCharged(of);
     if (known) return known;

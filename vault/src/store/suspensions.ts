@@ -65,8 +65,8 @@ export class Suspensions {
 
   /** Returns the task's latest incident. One that suspends goes before one that is tolerated. */
   incidentOf(task: string): Incident | undefined {
-    const own = [...this.#byRun.values()].filter((one) => one.task === task).toSorted((a, b) => a.time - b.time);
-    return own.findLast(({ state }) => state === 'suspended') ?? own.at(-1);
+    const ofTask = [...this.#byRun.values()].filter((one) => one.task === task).toSorted((a, b) => a.time - b.time);
+    return ofTask.findLast(({ state }) => state === 'suspended') ?? ofTask.at(-1);
   }
 
   /** Checks whether this task, or another under its signature, has led to a suspension. */
@@ -78,8 +78,8 @@ export class Suspensions {
   }
 
   /**
-   * A run counts once, unless it fails after an overrun. A report that names no run always counts.
-   * Throws StoreError.
+   * Records an incident, and returns it with its state. A run counts once, unless it fails after an
+   * overrun. A report that names no run always counts. Throws StoreError.
    */
   add(report: Omit<Incident, 'state'>): Promise<Incident> {
     const reported = { ...report, run: report.run ?? randomUUID() };
@@ -91,7 +91,9 @@ export class Suspensions {
     return this.#changing.run(() => this.#save([this.#byRun.get(keyOf(incident))!])).then(() => incident);
   }
 
-  /** Returns the incidents that it closes, and none unless that submitter is suspended. */
+  /**
+   * Lifts a suspension, and returns the incidents that it closes: none if there was no suspension.
+   */
   resume(submitter: string): Promise<Incident[]> {
     return this.#changing.run(async () => {
       const closed = this.waiting

@@ -246,7 +246,7 @@ export class VaultStore {
     const places = this.#attachmentPlaces();
     if (places) await attach(sql, places, account, receipt);
   }
-  /** Throws StoreError StorageFull. A removal must not call it. */
+  /** Throws StoreError StorageFull if the journal's copy lacks room. A removal must not call it. */
   async ensureRoomToAttach(): Promise<void> {
     if ((await this.attachmentFiles?.hasRoom()) === false)
       throw new StoreError(
@@ -385,7 +385,7 @@ export class VaultStore {
       await this.#writer.runUnjournaled('tidy', (sql) => sql.run(deletion));
     await this.#snapshots.sweep();
   }
-  /** Follows a step that has discarded files. Maintenance reports and retries a failing copy. */
+  /** Call it after a step that discarded files. Maintenance reports and retries a failing copy. */
   async deleteDiscardedFiles(): Promise<void> {
     await deleteDiscarded(this.database, 'document', (id) =>
       rm(sealedPath(this.folders.documents, BigInt(id)), { force: true }),
@@ -411,7 +411,7 @@ export class VaultStore {
     return this.#writer.resumeImport();
   }
 
-  /** The decision of a known subject does not wait for an import. */
+  /** Stores a grant or a revocation. That of a known subject does not wait for an import. */
   async consent(entry: ConsentEntry): Promise<void> {
     if (this.holds.isHeld) await this.holds.pass();
     await this.#decisions.record(entry);

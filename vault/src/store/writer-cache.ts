@@ -117,9 +117,9 @@ export class WriterCache {
   }
   /** Checks whether another task of the submitter used the nonce (N5). */
   async isNonceUsed(flushed: FlushedSql, submitter: string, nonce: string): Promise<boolean> {
-    const of = nonceOf({ submitter, nonce });
-    if (this.#nonces.has(of)) return true;
-    if (!this.#endedFilter.mightContain(nonceKey(of))) return false;
+    const submitterNonce = nonceOf({ submitter, nonce });
+    if (this.#nonces.has(submitterNonce)) return true;
+    if (!this.#endedFilter.mightContain(nonceKey(submitterNonce))) return false;
     const sql = await flushed();
     return sql.hasRows('reservations WHERE submitter = $submitter AND nonce = $nonce', { submitter, nonce });
   }
@@ -205,8 +205,8 @@ export class WriterCache {
    * must query the database.
    */
   committed(task: string): CachedTask | undefined {
-    const here = this.#before.get(task) ?? this.#cachedTask(task);
-    return here.reservation || !this.#endedFilter.mightContain(taskKey(task)) ? here : undefined;
+    const cached = this.#before.get(task) ?? this.#cachedTask(task);
+    return cached.reservation || !this.#endedFilter.mightContain(taskKey(task)) ? cached : undefined;
   }
   /** Marks the current transaction as committed. */
   commit(): void {

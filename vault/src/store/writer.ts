@@ -49,6 +49,7 @@ interface QueuedStep {
   readonly done: () => void;
   readonly fail: (error: unknown) => void;
 }
+/** The result of a step that did not run, because it must wait for the running import. */
 const HELD_BACK = Symbol('held back');
 
 /** The steps that change neither reservations nor charges. */
@@ -128,16 +129,19 @@ export class Writer {
       return result;
     });
   }
+  /**
+   * Runs `work` between catching up with the journal's copy and appending the new entries to it.
+   */
   #journaled<T>(step: string, work: (sql: Sql) => Promise<T>, { writesCopy = false } = {}): Promise<T> {
     const { copy, records, onStep } = this.#options;
     // Close the open batch, so that later steps run after this one.
     this.#openBatch = undefined;
     return this.#inTransaction(async (sql) => {
-      const ours = copy && (await journalHead(sql));
-      const before = copy && ours && (await catchUpWithCopy(sql, copy, records(), ours));
+      const localHead = copy && (await journalHead(sql));
+      const before = copy && localHead && (await catchUpWithCopy(sql, copy, records(), localHead));
       const value = await work(sql);
       if (copy && before && !writesCopy) await appendMissingEntries(sql, copy, before);
-      if (before?.sequence !== ours?.sequence || !preservesCache(step)) this.#cache = undefined;
+      if (before?.sequence !== localHead?.sequence || !preservesCache(step)) this.#cache = undefined;
       this.#isCacheStale = true;
       if (value !== HELD_BACK) onStep?.(`${step}:uncommitted`);
       return value;
@@ -231,7 +235,10 @@ export class Writer {
   get bypassed(): readonly Decision[] {
     return this.#bypass?.revocations ?? [];
   }
-  /** An import makes its own checkpoint. A failure shows in the next step. */
+  /**
+   * Starts a checkpoint if one is due. An import makes its own checkpoint. A failure shows in the
+   * next step.
+   */
   #scheduleCheckpoint(): void {
     const { database } = this.#options;
     if (this.#import || this.#pauses.waiting > 0 || !database.isCheckpointDue) return;
@@ -290,7 +297,10 @@ export class Writer {
     this.#openBatch = [waiting];
     void this.#commit(this.#openBatch);
   }
-  /** Never rejects, because it reports the outcome to each step of the batch. */
+  /**
+   * Commits a batch. If one step fails, the others run again without it. Never rejects, because it
+   * reports the outcome to each step of the batch.
+   */
   async #commit(batch: readonly QueuedStep[]): Promise<void> {
     let faulty: QueuedStep | undefined;
     try {

@@ -21,7 +21,10 @@ const JOIN_CHANGED = refusal(
   "this Vault's noise was added to other rows or another plan before, and a join gives one answer: submit a new task",
 );
 
-/** The genesis says who its enterprises are, and no record of the masters takes their place. */
+/**
+ * Looks up an enterprise. The genesis says who its enterprises are, and no record of the masters
+ * takes their place.
+ */
 const enterpriseAt = async (address: string, { genesis, masters }: ReleaseContext): Promise<Actor | undefined> => {
   const founders = genesis.actors.filter(({ enterprise }) => enterprise);
   const founder = founders.find((actor) => actor.address === address);
@@ -50,7 +53,10 @@ const hostRefusal = async (
     : refusal('HostNotPermitted', `the joiner runs at ${namespace ?? subject}, which spec.matching does not permit`);
 };
 
-/** Returns undefined if the slice may go on. Throws MastersUnavailable and StoreError. */
+/**
+ * Checks the joiner and stores the binding. Returns undefined if the slice may go on. Throws
+ * MastersUnavailable and StoreError.
+ */
 export const bindJoin = async (
   { task, sealKey, mailbox, binding }: Omit<BindJoinRequest, '$typeName'>,
   context: ReleaseContext,

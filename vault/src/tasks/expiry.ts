@@ -24,7 +24,10 @@ export const expiredTasks = async ({ store, genesis }: ExpiryContext, only?: str
   return store.database.readOne((sql) => sql.texts(select, { now: BigInt(Date.now()), only: only ?? null }));
 };
 
-/** It asks no master, because any answer or silence of theirs could delay it. Throws StoreError. */
+/**
+ * Ends the tasks whose time is over. It asks no master, because any answer or silence of theirs
+ * could delay it. Throws StoreError.
+ */
 export const endExpiredTasks = async (context: ExpiryContext, only?: string): Promise<void> => {
   for (const task of await expiredTasks(context, only)) {
     await context.store.release(task);

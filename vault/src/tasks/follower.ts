@@ -78,7 +78,7 @@ const refuseIfFull = (error: unknown): Refusal & { readonly ok: false } => {
   return { ok: false, code: error.code, message };
 };
 
-/** The task is queued again, as after any error. */
+/** Thrown to put off an answer. The task is queued again, as after any error. */
 class AnswerPostponed extends CodedError<string> {}
 
 export class TaskFollower {
@@ -155,6 +155,7 @@ export class TaskFollower {
     log.info(fields, 'answered');
   }
 
+  /** Reserves budget for a task, or refuses it. Returns undefined if no answer is to be sent. */
   async #decide(record: TaskRecord): Promise<ReservationAnswer | undefined> {
     const { store, genesis, manifest, log } = this.#options;
     if (partOf(record, store.vault)!.key !== store.keys.publicKey) {
@@ -164,6 +165,7 @@ export class TaskFollower {
       );
       return undefined;
     }
+    // 1. Check the task against the Vault's rules and state.
     const refused =
       incidentRefusal(store, { task: record.uid, submitter: record.spec.submitter, nonce: nonceOf(record) }) ??
       (await this.#refusalOrRequest(record)) ??
@@ -181,6 +183,7 @@ export class TaskFollower {
     const plan = record.plan!;
     const kept = await store.keptColumns(plan);
     if (typeof kept === 'string') return { kind: 'refused', ...refusal('FeaturesUnknown', kept) };
+    // 2. Work out its limits, and what it reads.
     const replenished = localReplenishments(plan.usage, record.replenished ?? 0, this.#options.manifest);
     if (replenished > 0) await store.replenish(plan.usage, replenished);
     const policy = taskPolicy(record, this.#options)!;
@@ -212,6 +215,7 @@ export class TaskFollower {
       timeProblem: (records) => timeProblem(record, this.#options, policy, records, links?.sizes),
       ...(plan.join && { join: joinTermsOf(plan.join, store.vault) }),
     };
+    // 3. Reserve, and turn the store's outcome into an answer.
     const lacking = await unsuppliedFor(record, use.reads ?? [], this.#options);
     const reserved = await store.reserve(request).catch(refuseIfFull);
     if (reserved.ok) {

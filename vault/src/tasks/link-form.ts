@@ -14,11 +14,14 @@ import type { VaultStore } from '../store/vault-store.ts';
 import { certifiedVersions } from '../masters/certified.ts';
 import type { ReleaseContext } from './release.ts';
 
-/** A slice keeps the files in scratch, and reads them for each range and after each revocation. */
+/**
+ * The most rows of a linked table, and bytes of all files. A slice keeps the files in scratch, and
+ * reads them for each range and after each revocation.
+ */
 const LIMITS: LinkedSize = { rows: 2 ** 20, bytes: 64 * 1024 ** 2 };
 /** A link to a table of at most so many rows costs next to nothing. */
 const SMALL_ROWS = 2 ** 14;
-/** A row's number, and a value or its length. */
+/** The bytes of a row: its number, and a value or its length. */
 const ROW_BYTES = 10;
 
 export interface NumberedLinks {
@@ -37,7 +40,7 @@ const textBytes = async (sql: Sql, store: VaultStore, { table, field }: LinkedFi
   return Number(await sql.bigint(`SELECT ${bytes} FROM ${recordsTable(table)}`));
 };
 
-/** Returns undefined if the columns must be joined in. */
+/** Plans the links as row numbers. Returns undefined if the columns must be joined in. */
 export const numberedLinks = async (
   store: VaultStore,
   plan: Pick<Plan, 'domain' | 'sql'>,
@@ -74,8 +77,9 @@ export const numberedLinks = async (
 };
 
 /**
- * A slice of release 6 reads no row numbers. It runs under an earlier protocol version, and for a
- * task that began under an earlier policy. Throws MastersUnavailable.
+ * Like `numberedLinks`, if the task's slice can read row numbers. A slice of release 6 reads no row
+ * numbers. It runs under an earlier protocol version, and for a task that began under an earlier
+ * policy. Throws MastersUnavailable.
  */
 export const linkFormOf = async (
   { policyVersion }: Pick<TaskRecord, 'policyVersion'>,

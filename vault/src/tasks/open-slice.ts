@@ -53,10 +53,15 @@ export interface OpenOptions {
 }
 
 export const INPUTS_GONE = refusal('InputsGone', "this Vault has lost the task's snapshot");
-/** Another caller's refresh may change the list between two reads. */
+/**
+ * The attempts to read the eligible subjects. Another caller's refresh may change them meanwhile.
+ */
 const LIST_READS = 8;
 
-/** The manifest says where a join's identifiers are, and may have changed before a review. */
+/**
+ * Whether the plan reads what was reserved. For a join only the tables count, because the manifest
+ * says where its identifiers are, and may have changed before a review.
+ */
 const readsAsReserved = (plan: Plan, { domain, join }: Reservation, vault: string): boolean =>
   plan.join
     ? join !== undefined && tablesRead(planOfVault(plan, vault)).join() === decodeReadSet(domain).tables.join()
@@ -151,7 +156,10 @@ export const admitEnclave = async (
   return refused ?? unbound ?? notYet ?? { record, reservation, stored };
 };
 
-/** Throws MastersUnavailable and StoreError. */
+/**
+ * Admits an enclave, and returns its sealed input or a refusal. Throws MastersUnavailable and
+ * StoreError.
+ */
 export const openSlice = async (
   task: string,
   sealKey: string,
@@ -214,7 +222,7 @@ const openStored = (
   return { ok: true, parts: sealInput(sealKey, header) };
 };
 
-/** Leaves out what the store alone needs. */
+/** Returns a range without the fields that only the store needs. */
 const rangeToSend = ({ from, below, segments }: SnapshotRange): SnapshotRange => ({
   from,
   below,
@@ -231,8 +239,9 @@ const contentsToSend = ({ ranges, linked }: Contents): Pick<SnapshotInput['snaps
 });
 
 /**
- * Under version 4, a partner may run a release that binds no join. Lying masters could claim that
- * version, so a Vault that knew better when it agreed to the task does not ask them (J6).
+ * Whether the slice must bind its join. Under version 4, a partner may run a release that binds no
+ * join. Lying masters could claim that version, so a Vault that knew better when it agreed to the
+ * task does not ask them (J6).
  */
 const bindsJoin = async (
   record: TaskRecord,

@@ -29,7 +29,10 @@ interface Lack {
   readonly isAwaited: boolean;
 }
 
-/** Returns undefined if the table has neither an import nor a declaration. */
+/**
+ * Lists the fields that the Vault does not supply. Returns undefined if the table has neither an
+ * import nor a declaration.
+ */
 const lackingFields = async (
   sql: Sql,
   { store, manifest }: SupplyContext,
@@ -64,20 +67,22 @@ const columnsOf = (catalogue: Catalogue, table: string) => {
   return [...derived, ...direct.map(({ name }) => ({ name, field: name, home: table }))];
 };
 
-/** Names each as TABLE.COLUMN. Returns undefined as `lackingFields` does. */
+/** Lists the unsupplied columns as TABLE.COLUMN. Returns undefined as `lackingFields` does. */
 const lackingColumns = async (sql: Sql, context: SupplyContext, table: string, until?: number) => {
-  const own = await lackingFields(sql, context, table, until);
-  if (!own) return undefined;
-  const found: { readonly column: string; readonly isAwaited: boolean }[] = [];
+  const ofTable = await lackingFields(sql, context, table, until);
+  if (!ofTable) return undefined;
+  const columns: { readonly column: string; readonly isAwaited: boolean }[] = [];
   for (const { name, field, home } of columnsOf(context.store.catalogue, table)) {
-    const lacks = home === table ? own : await lackingFields(sql, context, home, until);
+    const lacks = home === table ? ofTable : await lackingFields(sql, context, home, until);
     const lack = lacks?.find((one) => one.field === field);
-    if (lack) found.push({ column: `${table}.${name}`, isAwaited: lack.isAwaited });
+    if (lack) columns.push({ column: `${table}.${name}`, isAwaited: lack.isAwaited });
   }
-  return found;
+  return columns;
 };
 
-/** Throws StoreError. */
+/**
+ * Reports unsupplied columns, missing imports and a waiting change of tables. Throws StoreError.
+ */
 export const tablesReport = (context: SupplyContext): Promise<TablesReport> =>
   context.store.database.read(async (sql) => {
     const report: TablesReport = { isChangeWaiting: Boolean(context.catalogues?.waiting), unsupplied: {}, awaited: [] };
@@ -112,6 +117,6 @@ export const unsuppliedFor = async (
     }
   });
   if (byTable.size === 0 || !versionHas((await certifiedProtocolVersion(masters)) ?? 0, 'unsuppliedColumns')) return {};
-  const all = [...byTable.values()].flat();
-  return { unsupplied: all.length <= MAX_UNSUPPLIED ? all : [...byTable.keys()].map(wholeTable) };
+  const columns = [...byTable.values()].flat();
+  return { unsupplied: columns.length <= MAX_UNSUPPLIED ? columns : [...byTable.keys()].map(wholeTable) };
 };

@@ -12,7 +12,7 @@ import {
 } from '../permissions/task-checks.ts';
 
 /**
- * Covers all that others choose of a computation. The spec has the signed terms with their lookups,
+ * Hashes all that others choose of a computation. The spec has the signed terms with their lookups,
  * and a round's number. The plan has the digests of its program and of its model.
  */
 export const computationDigest = ({ namespace, name, spec, plan }: TaskRecord): string =>

@@ -53,7 +53,10 @@ const TIMEOUT_MS = 3_000;
 /** A difference stays in the log for good, and raises its alert for so long. */
 const ALERT_MS = 7 * 86_400_000;
 
-/** A name can be used again, so the request is the one that was made nearest to the task. */
+/**
+ * Finds the request for approval that a task led to. A name can be used again, so the request is
+ * the one that was made nearest to the task.
+ */
 const requestOf = (use: VaultUse, requests: readonly StatementRequest[]): ListedUse['request'] => {
   if (use.outcome !== 'needs-approval') return undefined;
   const [request] = requests
@@ -128,6 +131,7 @@ export class UseLog {
     return open.length === limit ? open.at(-1) : undefined;
   }
 
+  /** Follows the masters' chain of missed tasks from the newest back, `limit` tasks at a time. */
   async #fetchMissed(limit: number): Promise<void> {
     const { store, masters } = this.#context;
     const logged = await store.database.readOne(lastLoggedMiss);

@@ -1,6 +1,9 @@
 /** Commands that turn the files of statistics programs and of SQLite into CSV. */
 
-/** Whole numbers are floats in these formats, and would be written as 9001.0. */
+/**
+ * Writes the advice to convert a file by pyreadstat. Whole numbers are floats in these formats, and
+ * without `convert_dtypes` they would be written as 9001.0.
+ */
 const byReadStat = (what: string, reader: string): string => {
   const program = `import sys, pathlib, pyreadstat; pyreadstat.read_${reader}(sys.argv[1])[0].convert_dtypes().to_csv(pathlib.Path(sys.argv[1]).with_suffix('.csv'), index=False, mode='x')`;
   return `it is ${what}; after \`pip install pyreadstat pandas\`, the command \`python3 -c "${program}" FILE\` writes it as CSV`;

@@ -46,7 +46,7 @@ const isBlank = (cell: string): boolean => cell.trim() === '' || cell === END_OF
 /** The clients sqlcmd, SQL*Plus and psql underline the header. */
 const isRuler = (cells: readonly string[]): boolean =>
   cells.every((cell) => /^ *-[-+ ]*$/.test(cell)) && cells.some((cell) => cell.includes('--'));
-/** They also count the rows below them. */
+/** Matches the footer that those clients print below the rows, and captures its row count. */
 const FOOTER =
   /^\((\d+) (?:rows?|row\(s\)|Zeilen?|lignes?|filas?)(?: \p{L}+)?\)$|^(\d+) (?:rows?|record\(s\)) selected\.$|^Completion time: \d{4}-/u;
 const footerIn = (cells: readonly string[]): RegExpExecArray | null =>
@@ -62,18 +62,19 @@ interface Split {
  * quote within an unquoted cell is text: `5" nail`.
  */
 const splitter = (delimiter: string): ((text: string, at: number) => Split | undefined) => {
-  const d = escapeForRegex(delimiter);
+  const escaped = escapeForRegex(delimiter);
   const pad = delimiter === ' ' ? '' : ' *';
+  // The groups are a quoted cell, an unquoted cell, and the delimiter or line end that follows.
   const cell = new RegExp(
-    `(?:${pad}"([^"]*(?:""[^"]*)*)"${pad}|(?!${pad}")([^${d}\\r\\n]*))(${d}|\\r?\\n|\\r(?!$))`,
+    `(?:${pad}"([^"]*(?:""[^"]*)*)"${pad}|(?!${pad}")([^${escaped}\\r\\n]*))(${escaped}|\\r?\\n|\\r(?!$))`,
     'y',
   );
   return (text, at) => {
     const cells: string[] = [];
     cell.lastIndex = at;
-    for (let found = cell.exec(text); found; found = cell.exec(text)) {
-      cells.push(found[2] ?? found[1]!.replaceAll('""', '"'));
-      if (found[3] !== delimiter) return { cells, end: cell.lastIndex };
+    for (let match = cell.exec(text); match; match = cell.exec(text)) {
+      cells.push(match[2] ?? match[1]!.replaceAll('""', '"'));
+      if (match[3] !== delimiter) return { cells, end: cell.lastIndex };
     }
     return undefined;
   };
@@ -86,17 +87,18 @@ const firstRows = (text: string, at: number, delimiter: string, max: number): re
   return rows;
 };
 /**
- * An extra empty cell may result from an unquoted comma in a name. It counts as a trailing
- * delimiter only if every row has it and no space follows a delimiter.
+ * Returns the number of cells that each row must have. An extra empty cell may result from an
+ * unquoted comma in a name. It counts as a trailing delimiter only if every row has it and no space
+ * follows a delimiter.
  */
 const widthOf = (names: readonly string[], rows: readonly (readonly string[])[]): number => {
   const width = rows[0]?.length ?? names.length;
   if (rows.some((cells) => cells.length !== width)) return names.length;
   if (width <= names.length) return names.slice(width).every(isBlank) ? width : names.length;
-  const closed =
+  const endsWithDelimiter =
     rows.length > 1 &&
     rows.every((cells) => cells.slice(names.length).every(isBlank) && !cells.some((cell) => /^ \S/.test(cell)));
-  return closed ? width : names.length;
+  return endsWithDelimiter ? width : names.length;
 };
 
 /** Returns where the rows begin. Qualtrics writes its questions and their ids below the header. */
@@ -134,14 +136,16 @@ export const csvLayout = async (
     if (columns) return Number(cells.length === columns.length);
     if (known.size > 0) return new Set(cells.map(foldColumnName).filter((name) => known.has(name))).size;
     const below = firstRows(text, end, delimiter, 1)[0] ?? cells;
-    const full = cells.filter((cell) => !isBlank(cell)).length * 2 > cells.length;
-    if (!full || cells.length < 2 || below.length < 2 || Math.abs(below.length - cells.length) > 1) return 0;
+    const isMostlyFilled = cells.filter((cell) => !isBlank(cell)).length * 2 > cells.length;
+    if (!isMostlyFilled || cells.length < 2 || below.length < 2 || Math.abs(below.length - cells.length) > 1) return 0;
     if (cells.length * 2 > widest) return 1;
     // A list such as a;b;c in a cell makes its line look wider than the table. The last row that
     // was read may be cut short.
     const rows = firstRows(text, end, delimiter, LINES_SEARCHED + 1).slice(0, -1);
     return Number(rows.length > 0 && rows.every((row) => row.length === cells.length));
   };
+  // Try each of the first lines as the header, with each delimiter. `before` counts the lines
+  // above.
   const starts = [0, ...[...text.matchAll(LINE_END)].slice(0, LINES_SEARCHED).map((end) => end.index + end[0].length)];
   const candidates = starts.flatMap((at, before) =>
     (options.delimiter === undefined ? DELIMITERS : [options.delimiter]).flatMap((delimiter) => {
@@ -156,6 +160,7 @@ export const csvLayout = async (
   if (!best) throw unreadableFileError('csv', 'it has no line of names');
   const { cells, delimiter, before, end, score } = best;
   if (columns) return { encoding, delimiter, names: columns, width: columns.length, lead: '', notes: [] };
+  // Find where the rows begin, below any underline or further header rows.
   const below = splitter(delimiter)(text, end);
   const ruler = below && isRuler(below.cells) ? below : undefined;
   const lead = text.slice(0, ruler?.end ?? endOfHeaders(text, end, delimiter));
@@ -216,15 +221,15 @@ export const csvRows = async function* (
   let row = 1;
   let line = linesIn(lead) + 1;
   const fault = (why: string): ImportError => unreadableFileError('csv', why, describeRowPosition({ row, line }));
-  let counted = 0;
+  let rowsBeforeLastFooter = 0;
   const checkFooter = (cells: readonly string[]): void => {
     const stated = footerIn(cells)?.slice(1).find(Boolean);
     if (stated === undefined) return;
-    if (counted + Number(stated) !== row - 1)
+    if (rowsBeforeLastFooter + Number(stated) !== row - 1)
       throw fault('this line counts another number of rows than stand above it; export them again, or remove the line');
-    counted = row - 1;
+    rowsBeforeLastFooter = row - 1;
   };
-  const take = (more: string): readonly CsvRow[] => {
+  const parseChunk = (more: string): readonly CsvRow[] => {
     const rows: CsvRow[] = [];
     text += more;
     for (let next = split(text, at); next; next = split(text, at)) {
@@ -234,9 +239,12 @@ export const csvRows = async function* (
         const count = cells.length;
         if (count !== width || !cells.splice(names.length).every(isBlank)) {
           const advice = count > names.length ? '; a value that has the delimiter in it needs quotes' : '';
-          const ofR = row === 1 && count === names.length + 1 ? ", and R's row names need a heading" : '';
-          const others = count === names.length ? `the rows above have ${width}` : `the header has ${names.length}`;
-          const ragged = fault(`it has ${count} cells and ${others}, ${delimitedBy(delimiter)}${advice}${ofR}`);
+          const rowNamesAdvice = row === 1 && count === names.length + 1 ? ", and R's row names need a heading" : '';
+          const expectedWidth =
+            count === names.length ? `the rows above have ${width}` : `the header has ${names.length}`;
+          const ragged = fault(
+            `it has ${count} cells and ${expectedWidth}, ${delimitedBy(delimiter)}${advice}${rowNamesAdvice}`,
+          );
           if (!onRaggedRow) throw ragged;
           onRaggedRow(ragged);
         } else rows.push({ cells, row, line });
@@ -245,15 +253,16 @@ export const csvRows = async function* (
       line += linesIn(text.slice(at, end));
       at = end;
     }
+    // Keep the incomplete last row for the next chunk.
     [text, at] = [text.slice(at), Math.max(0, at - text.length)];
     if (text.length > MAX_ROW_LENGTH) throw fault(`it has more than ${MAX_ROW_LENGTH} characters, or ${OPEN_QUOTE}`);
     return rows;
   };
   for await (const piece of readTextChunks(path, encoding)) {
     if (piece === undefined) throw fault(wrongEncodingMessage(encoding));
-    yield take(piece);
+    yield parseChunk(piece);
   }
   if (text.endsWith(END_OF_DOS)) text = text.slice(0, -1);
-  yield take('\n');
+  yield parseChunk('\n');
   if (text !== '') throw fault(OPEN_QUOTE);
 };

@@ -18,26 +18,26 @@ const keepDigits = (_: string, value: unknown, context?: { readonly source?: str
   typeof value === 'number' && /^-?\d{16,}$/.test(context?.source ?? '') ? context!.source : value;
 const isObject = (value: unknown): value is Readonly<Record<string, unknown>> =>
   typeof value === 'object' && value !== null && !Array.isArray(value);
-/** Python writes a missing float as NaN, which JSON lacks. */
+/** Replaces NaN outside strings by null. Python writes a missing float as NaN, which JSON lacks. */
 const withoutNaN = (line: string): string =>
   line.includes('NaN')
-    ? line.replaceAll(/"[^"\\]*(?:\\.[^"\\]*)*"?|NaN/g, (found) => (found === 'NaN' ? 'null' : found))
+    ? line.replaceAll(/"[^"\\]*(?:\\.[^"\\]*)*"?|NaN/g, (token) => (token === 'NaN' ? 'null' : token))
     : line;
 const objectIn = (line: string): Readonly<Record<string, unknown>> | undefined => {
   try {
     const value: unknown = JSON.parse(withoutNaN(line), /[:,[]\s*-?\d{16}/.test(line) ? keepDigits : undefined);
     return isObject(value) ? value : undefined;
   } catch {
-    // The parser's message quotes the data.
+    // The parser's message is dropped, because it quotes the data.
     return undefined;
   }
 };
 
-/** Throws ImportError. */
-export const jsonLines = async (path: string, wanted: readonly string[], given?: string): Promise<FileRows> => {
-  const { encoding } = await readFileHead(path, given, 'jsonl');
+/** Reads the file once to find its columns and their types. Throws ImportError. */
+export const jsonLines = async (path: string, wanted: readonly string[], givenEncoding?: string): Promise<FileRows> => {
+  const { encoding } = await readFileHead(path, givenEncoding, 'jsonl');
   const names = [] as string[];
-  const places = new Map<string, number>();
+  const columnIndexes = new Map<string, number>();
   const inner = new Set<string>();
   const needed = new Set(wanted.map(foldColumnName));
   const flatten = (object: Readonly<Record<string, unknown>>, cells: TypedCell[], prefix = '', depth = 0) => {
@@ -47,17 +47,17 @@ export const jsonLines = async (path: string, wanted: readonly string[], given?:
         if (depth < MAX_DEPTH) flatten(value, cells, `${name}.`, depth + 1);
         continue;
       }
-      if (!places.has(name)) {
+      if (!columnIndexes.has(name)) {
         if (names.length >= MAX_COLUMNS && !needed.has(foldColumnName(name))) continue;
-        places.set(name, names.push(name) - 1);
+        columnIndexes.set(name, names.push(name) - 1);
         if (depth > 0) inner.add(name);
       }
-      cells[places.get(name)!] = Array.isArray(value) ? LIST : ((value ?? undefined) as TypedCell);
+      cells[columnIndexes.get(name)!] = Array.isArray(value) ? LIST : ((value ?? undefined) as TypedCell);
     }
     return cells;
   };
   const read = async function* (): AsyncGenerator<readonly TypedRow[], void> {
-    let rest = '';
+    let partialLine = '';
     let line = 0;
     const fault = (why: string) => unreadableFileError('jsonl', why, `, line ${line}`);
     const rowsOf = (lines: readonly string[]): readonly TypedRow[] =>
@@ -71,14 +71,14 @@ export const jsonLines = async (path: string, wanted: readonly string[], given?:
         return [{ cells: flatten(object, []), line }];
       });
     for await (const piece of readTextChunks(path, encoding)) {
-      const lines = (rest + (piece ?? '')).split(/\r?\n|\r(?!$)/);
-      rest = lines.pop()!;
+      const lines = (partialLine + (piece ?? '')).split(/\r?\n|\r(?!$)/);
+      partialLine = lines.pop()!;
       yield rowsOf(lines);
-      if (piece !== undefined && rest.length <= MAX_ROW_LENGTH) continue;
+      if (piece !== undefined && partialLine.length <= MAX_ROW_LENGTH) continue;
       line++;
       throw fault(piece === undefined ? wrongEncodingMessage(encoding) : `it has over ${MAX_ROW_LENGTH} characters`);
     }
-    yield rowsOf([rest]);
+    yield rowsOf([partialLine]);
   };
   const { columns, batches } = await typedRows(names, read);
   if (columns.length === 0) throw unreadableFileError('jsonl', 'it is empty');

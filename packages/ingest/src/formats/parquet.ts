@@ -19,7 +19,9 @@ export interface ParquetFacts {
 }
 const CODECS = ['UNCOMPRESSED', 'SNAPPY', 'GZIP', 'BROTLI', 'ZSTD', 'LZ4_RAW'];
 const ENCRYPTED = "it is encrypted by Parquet's modular encryption; export it without";
-/** A page's header may hold two values as statistics. */
+/**
+ * The lengths to try when reading a page's header, which may hold two long values as statistics.
+ */
 const HEADER_BYTES = [1024, 16 * 1024 ** 2];
 
 const problemOf = ({ codec, encodings, type }: ColumnMetaData): string | undefined => {
@@ -31,7 +33,10 @@ const problemOf = ({ codec, encodings, type }: ColumnMetaData): string | undefin
 };
 
 type Read = (position: number, length: number) => Promise<Buffer>;
-/** Fields 3 and 4 of a PageHeader are the size of the page as stored, and its CRC-32. */
+/**
+ * Parses a page's header. Fields 3 and 4 of a PageHeader are the size of the page as stored, and
+ * its CRC-32.
+ */
 const pageAt = async (read: Read, position: number) => {
   for (const length of HEADER_BYTES) {
     const bytes = await read(position, length);
@@ -45,7 +50,10 @@ const pageAt = async (read: Read, position: number) => {
   }
   return undefined;
 };
-/** Returns whether the file has checksums. A writer gives them to all pages or to none. */
+/**
+ * Checks each page's checksum, and returns whether the file has checksums. A writer gives them to
+ * all pages or to none. Throws ImportError at a mismatch.
+ */
 const verifyPages = async (path: string, chunks: readonly ColumnMetaData[]): Promise<boolean> => {
   const file = await open(path);
   try {
@@ -90,16 +98,16 @@ export const inspectParquet = async (path: string): Promise<ParquetFacts> => {
   const metadata: FileMetaData | undefined = await parquetMetadataAsync(await asyncBufferFromFile(path), {
     geoparquet: false,
   }).catch(() => undefined);
-  // The reader of the rows decides whether such a file is damaged.
+  // If the metadata can't be parsed here, the reader of the rows decides whether it is damaged.
   if (!metadata)
     return {
       description: 'Parquet.',
       notes: [importNote('checksums-unchecked')`the file's checksums are not checked`],
       columns: new Map(),
     };
-  const all = metadata.row_groups.flatMap((group) => group.columns);
-  if (all.some(({ crypto_metadata: key }) => key)) throw unreadableFileError('parquet', ENCRYPTED);
-  const chunks = all.flatMap(({ meta_data: chunk }) => chunk ?? []);
+  const columnChunks = metadata.row_groups.flatMap((group) => group.columns);
+  if (columnChunks.some(({ crypto_metadata: key }) => key)) throw unreadableFileError('parquet', ENCRYPTED);
+  const chunks = columnChunks.flatMap(({ meta_data: chunk }) => chunk ?? []);
   const columns = new Map<string, Pick<FileColumn, 'isInt96' | 'problem'>>();
   for (const chunk of chunks) {
     const name = chunk.path_in_schema.join('.');

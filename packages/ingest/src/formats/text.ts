@@ -16,8 +16,8 @@ const BOM = '^(\xef\xbb\xbf)?\\s*';
 const packedBy = (codec: string): string => `it is compressed by ${codec}; unpack it, or compress it by gzip`;
 /** Binary bytes follow the magic word, unlike in a header that begins with PARENT. */
 export const ENCRYPTED_PARQUET = /^PARE.{0,3}[^\t\n\r -\xff]/s;
-/** The beginnings of files, and the format of those that a Vault reads. */
-const KINDS: readonly (readonly [begins: RegExp | string, what: string, format?: FileFormat])[] = [
+/** The first bytes of files that are not CSV, with advice, and the format if a Vault reads it. */
+const SIGNATURES: readonly (readonly [begins: RegExp | string, what: string, format?: FileFormat])[] = [
   [/^$/, 'it is empty'],
   ...['PAR1', ENCRYPTED_PARQUET].map((begins) => [begins, 'it is Parquet; set format: parquet', 'parquet'] as const),
   ['PK\x03\x04', 'it is no text, but an Excel workbook or a ZIP archive; set format: xlsx, or unpack it', 'xlsx'],
@@ -48,13 +48,14 @@ const KINDS: readonly (readonly [begins: RegExp | string, what: string, format?:
   [/^(age-encryption\.org|Salted__)/, 'it is encrypted; decrypt it'],
   [/^version https:\/\/git-lfs/, 'it is a pointer of Git LFS; fetch the file itself'],
 ];
-const kindOf = (start: string) =>
-  KINDS.find(([begins]) => (typeof begins === 'string' ? start.startsWith(begins) : begins.test(start)));
+const signatureOf = (start: string) =>
+  SIGNATURES.find(([begins]) => (typeof begins === 'string' ? start.startsWith(begins) : begins.test(start)));
+/** Returns the file's first 256 bytes, one character for each. */
 export const readFileStart = async (path: string): Promise<string> =>
   (await buffer(createReadStream(path, { end: 255 }))).toString('latin1');
 /** Describes a file whose first bytes show that it is neither CSV nor of the format `expected`. */
 export const describeOtherFormat = (start: string, expected?: FileFormat): string | undefined => {
-  const [, what, format] = kindOf(start) ?? [];
+  const [, what, format] = signatureOf(start) ?? [];
   return format !== undefined && format === expected ? undefined : what;
 };
 /** Says how to convert a file of SAS, SPSS, Stata or SQLite. It is undefined for any other. */
@@ -68,11 +69,11 @@ export const unreadableFileError = (format: string, why: string, where = ''): Im
 
 /** Yields the file's bytes, decompressed if it is gzip. Throws ImportError. */
 export const readFileChunks = async function* (path: string, pieceBytes = CHUNK_BYTES): AsyncGenerator<Buffer, void> {
-  const packed = (await readFileStart(path)).startsWith('\x1f\x8b');
+  const isGzip = (await readFileStart(path)).startsWith('\x1f\x8b');
   const file = createReadStream(path, { highWaterMark: pieceBytes });
   let size = 0;
   try {
-    for await (const piece of (packed
+    for await (const piece of (isGzip
       ? pipeline(file, createGunzip({ chunkSize: CHUNK_BYTES }), () => undefined)
       : file) as AsyncIterable<Buffer>) {
       size += piece.length;
@@ -91,10 +92,13 @@ const firstChunk = async (path: string): Promise<Buffer> => {
   for await (const piece of readFileChunks(path)) return piece;
   return Buffer.alloc(0);
 };
-/** Throws ImportError if the file is damaged gzip. */
+/**
+ * Detects the format from the first bytes, with CSV as the default. Throws ImportError if the file
+ * is damaged gzip.
+ */
 export const formatOfFile = async (path: string): Promise<FileFormat> => {
   const start = (await firstChunk(path)).toString('latin1', 0, 256);
-  return kindOf(start)?.[2] ?? 'csv';
+  return signatureOf(start)?.[2] ?? 'csv';
 };
 /** Checks whether the file has nothing but white space and a byte order mark, packed or not. */
 export const isEmptyFile = async (path: string): Promise<boolean> => {
@@ -105,6 +109,7 @@ export const isEmptyFile = async (path: string): Promise<boolean> => {
 
 /** A detected encoding overrides the `given` one, because a folder may mix encodings. */
 const encodingOf = (start: Buffer, given: string | undefined): string => {
+  // UTF-16 shows in its byte order mark, or in the zero byte of each ASCII character.
   const [a, b, c, d] = start;
   if ((a === 0xff && b === 0xfe) || (a !== 0 && b === 0 && d === 0)) return 'utf-16le';
   if ((a === 0xfe && b === 0xff) || (a === 0 && b !== 0 && c === 0)) return 'utf-16be';
@@ -152,7 +157,7 @@ export const readTextChunks = async function* (
     yield decoder.decode();
   } catch (error) {
     if (!(error instanceof Error && 'code' in error && error.code === 'ERR_ENCODING_INVALID_ENCODED_DATA')) throw error;
-    // A chunk may begin in the middle of a character.
+    // Yield the text up to the invalid byte. A chunk may begin in the middle of a character.
     yield /^\ufffd{0,3}[^\ufffd]*/.exec(new TextDecoder(encoding).decode(piece))![0];
     yield undefined;
   }

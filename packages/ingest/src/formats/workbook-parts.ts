@@ -16,21 +16,22 @@ export interface WorkbookParts {
   readonly close: () => void;
   /** Yields after each piece of the part. */
   readonly stream: (name: string, maxBytes: number, visitor: XmlVisitor) => AsyncGenerator<void, void>;
-  /** Reads nothing without a name. */
+  /** Visits a whole part. It does nothing if `name` is undefined. */
   readonly read: (name: string | undefined, visitor: XmlVisitor) => Promise<void>;
 }
 /** The limit of the parts that are held in memory. */
 const MAX_HELD_BYTES = 128 * 1024 ** 2;
 const MAX_PARTS = 10_000;
 
-const bare = (name: string): string => name.slice(name.indexOf(':') + 1);
+const withoutPrefix = (name: string): string => name.slice(name.indexOf(':') + 1);
+/** Reports any error as a damaged file, except an ImportError or an error of the file system. */
 const refusal = (error: unknown): unknown =>
   error instanceof ImportError ||
   (error instanceof Error && 'code' in error && /^E(NOENT|ACCES|IO|MFILE)$/.test(String(error.code)))
     ? error
     : unreadableFileError('xlsx', 'it is cut short or damaged');
 
-/** Throws ImportError. */
+/** Opens the archive, which the caller must close. Throws ImportError. */
 export const openWorkbook = async (path: string): Promise<WorkbookParts> => {
   const entries = new Map<string, Entry>();
   const archive = await openPromise(path, { autoClose: false }).catch((error: unknown) => {
@@ -54,21 +55,23 @@ export const openWorkbook = async (path: string): Promise<WorkbookParts> => {
     const parser = new SaxesParser();
     const decoder = new TextDecoder();
     let checksum = 0;
-    let sinceTag = 0;
+    let bytesSinceTag = 0;
     parser.on('opentag', ({ name: element, attributes }) => {
-      sinceTag = 0;
+      bytesSinceTag = 0;
       open?.(
-        bare(element),
-        (wanted) => attributes[wanted] ?? Object.entries(attributes).find(([key]) => bare(key) === wanted)?.[1],
+        withoutPrefix(element),
+        (wanted) =>
+          attributes[wanted] ?? Object.entries(attributes).find(([key]) => withoutPrefix(key) === wanted)?.[1],
       );
     });
-    if (close) parser.on('closetag', (tag) => close(bare(tag.name)));
+    if (close) parser.on('closetag', (tag) => close(withoutPrefix(tag.name)));
     if (text) for (const event of ['text', 'cdata'] as const) parser.on(event, text);
     try {
       for await (const piece of (await archive.openReadStreamPromise(entry)) as AsyncIterable<Buffer>) {
         checksum = crc32(piece, checksum);
-        sinceTag += piece.length;
-        if (sinceTag > MAX_ROW_LENGTH) throw unreadableFileError('xlsx', `a cell has over ${MAX_ROW_LENGTH} bytes`);
+        bytesSinceTag += piece.length;
+        if (bytesSinceTag > MAX_ROW_LENGTH)
+          throw unreadableFileError('xlsx', `a cell has over ${MAX_ROW_LENGTH} bytes`);
         parser.write(decoder.decode(piece, { stream: true }));
         yield;
       }

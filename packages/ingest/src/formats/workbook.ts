@@ -15,7 +15,7 @@ interface Sheet {
   readonly part: string;
   readonly isHidden: boolean;
 }
-/** A date, the width to which zeros fill a number, or neither. */
+/** The effect of a number format: a date, the width to which zeros pad a number, or neither. */
 type Style = 'date' | number | undefined;
 interface Workbook {
   readonly sheets: readonly Sheet[];
@@ -35,6 +35,7 @@ const isBuiltInDate = (id: number): boolean =>
 const styleOf = (id: number, code: string | undefined): Style => {
   if (code === undefined) return isBuiltInDate(id) ? 'date' : undefined;
   if (/^00+$/.test(code)) return code.length;
+  // A date's format has d or y outside quotes, brackets and escapes.
   return /[dy]/i.test(code.replaceAll(/"[^"]*"|\[[^\]]*\]|[\\_*]./g, '')) ? 'date' : undefined;
 };
 /** Characters that XML can't hold are written as `_x000D_`. */
@@ -53,16 +54,17 @@ class CellText {
   }
 }
 
+/** Reads the list of sheets, and the strings and number formats that all sheets share. */
 const readWorkbook = async (parts: WorkbookParts): Promise<Workbook> => {
-  const targets = new Map<string | undefined, string>();
-  const kinds = new Map<string | undefined, string>();
+  const sheetPartsById = new Map<string | undefined, string>();
+  const partsByKind = new Map<string | undefined, string>();
   await parts.read('xl/_rels/workbook.xml.rels', {
     open: (name, attribute) => {
       if (name !== 'Relationship') return;
       const part = `xl/${attribute('Target')}`.replace('xl//', '');
       const kind = attribute('Type')?.split('/').at(-1);
-      kinds.set(kind, part);
-      if (kind === 'worksheet') targets.set(attribute('Id'), part);
+      partsByKind.set(kind, part);
+      if (kind === 'worksheet') sheetPartsById.set(attribute('Id'), part);
     },
   });
   const sheets = [] as Sheet[];
@@ -72,13 +74,13 @@ const readWorkbook = async (parts: WorkbookParts): Promise<Workbook> => {
   await parts.read('xl/workbook.xml', {
     open: (name, attribute) => {
       if (name === 'workbookPr' && /^(1|true)$/.test(attribute('date1904') ?? '')) epoch = 24_107;
-      const part = name === 'sheet' ? targets.get(attribute('id')) : undefined;
+      const part = name === 'sheet' ? sheetPartsById.get(attribute('id')) : undefined;
       if (part)
         sheets.push({ name: attribute('name') ?? '', part, isHidden: /hidden/i.test(attribute('state') ?? '') });
     },
   });
   const text = new CellText();
-  await parts.read(kinds.get('sharedStrings'), {
+  await parts.read(partsByKind.get('sharedStrings'), {
     open: (name) => text.enter(name, true),
     text: text.add,
     close: (name) => {
@@ -88,25 +90,27 @@ const readWorkbook = async (parts: WorkbookParts): Promise<Workbook> => {
       text.value = '';
     },
   });
-  const codes = new Map<number, string | undefined>();
+  const formatCodes = new Map<number, string | undefined>();
   let section = '';
-  await parts.read(kinds.get('styles'), {
+  await parts.read(partsByKind.get('styles'), {
     open: (name, attribute) => {
       const id = Number(attribute('numFmtId'));
       if (/^(numFmts|cellXfs|cellStyleXfs|dxfs)$/.test(name)) section = name;
-      if (name === 'numFmt' && section === 'numFmts') codes.set(id, attribute('formatCode'));
-      if (name === 'xf' && section === 'cellXfs') styles.push(styleOf(id, codes.get(id)));
+      if (name === 'numFmt' && section === 'numFmts') formatCodes.set(id, attribute('formatCode'));
+      if (name === 'xf' && section === 'cellXfs') styles.push(styleOf(id, formatCodes.get(id)));
     },
   });
   return { sheets, texts, styles, epoch };
 };
 
+/** Decodes a cell. Its `type` is s for a shared string, b for a boolean and n for a number. */
 const cellOf = ({ texts, epoch }: Workbook, type: string, style: Style, text: string): TypedCell => {
   if (text === '') return undefined;
   if (type === 's') return texts[Number(text)];
   if (type === 'b') return text === '1' || text === 'true';
   const number = Number(text);
   if (type !== 'n' || !Number.isFinite(number)) return unescaped(text);
+  // Counted from 1900, day 25,569 is 1970-01-01, and day 2,958,466 begins the year 10000.
   if (style === 'date' && number >= 0 && number < 2_958_466 - 25_569 + epoch)
     return new Date(Math.round((number - epoch) * DAY_SECONDS) * 1000);
   // A spreadsheet keeps 15 digits. This spelling shows that a longer id has lost some.
@@ -118,7 +122,10 @@ const columnOf = (reference: string): number =>
   [...reference.matchAll(/[A-Z]/g)].reduce((sum, [letter]) => sum * 26 + letter.charCodeAt(0) - 64, 0) - 1;
 const isFilled = (cell: TypedCell): boolean => cell !== undefined && (typeof cell !== 'string' || cell.trim() !== '');
 
-/** Yields the rows that have a value. */
+/**
+ * Yields the rows that have a value. In the XML, `c` is a cell and `f` its formula. The attributes
+ * `r`, `t` and `s` are a reference such as AB12, a type and a style.
+ */
 const sheetRows = async function* (
   path: string,
   book: Workbook,

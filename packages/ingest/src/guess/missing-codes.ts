@@ -3,6 +3,7 @@ import { noteOf, type Note } from '@scs/protocol/core';
 import { rowsOf, type CountedValue } from './profile.ts';
 import { settingText } from './settings.ts';
 
+/** Matches the usual codes: -1 to -9, 7 to 9, and numbers such as 97, 999, -77, 888 and 99.9. */
 const CODE = /^(-\d|[789]|-?(9+[6-9]|7{2,}|8{2,}|9{2,}\.9+))$/;
 /** A code lies at least this many of the usual steps away from the other numbers. */
 const MIN_STEPS = 3;
@@ -15,19 +16,22 @@ export const missingCodeNotes = (
   const { suspects = [], usual = [] } = Object.groupBy(numbers, ({ number }) =>
     CODE.test(String(number)) ? 'suspects' : 'usual',
   );
-  const all = new Set(usual.map(({ number }) => number));
-  if (all.size < 2) return [];
-  let most = Math.max(...all);
-  let least = Math.min(...all);
-  const step = (most - least) / (all.size - 1);
+  const distinct = new Set(usual.map(({ number }) => number));
+  if (distinct.size < 2) return [];
+  let most = Math.max(...distinct);
+  let least = Math.min(...distinct);
+  const step = (most - least) / (distinct.size - 1);
   const codes = suspects
     .toSorted((a, b) => Math.abs(a.number) - Math.abs(b.number))
     .filter(({ number, rows }) => {
       const gap = Math.max(least - number, number - most);
-      const frequency = rows / (rowsOf(usual) / all.size);
+      // The suspect's rows, relative to those of an average usual number.
+      const frequency = rows / (rowsOf(usual) / distinct.size);
+      // A distant number is a code if it is very far away, or not rare.
       if (gap >= MIN_STEPS * step) return gap > most - least || (rows > 1 && frequency >= 0.1);
+      // So is a frequent negative number where no other is negative.
       if (number < 0 && least >= 0 && frequency > 2) return true;
-      // A scale may run on to 9, or down to -3.
+      // The number belongs to the scale, which may run on to 9, or down to -3.
       least = Math.min(least, number);
       most = Math.max(most, number);
       return false;

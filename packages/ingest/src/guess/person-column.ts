@@ -29,13 +29,14 @@ const SUBJECT_HEADINGS = [/^subject$/, PERSON_NUMBER, new RegExp(`^(${PERSON})$`
 const PERSON_REFERENCE = new RegExp(
   `(${PERSON}|patienten|beneficiary|loyalty|^(pat|pt|subj|bene|mbr|usr))(${NUMBER}|email|hash)$`,
 );
-/** Such an id joins the ids that one person got with each order or in each system. */
+/** Words for an id that joins the ids which one person got with each order or in each system. */
 const LASTING = 'unique|master|global|unified|golden|canonical';
 const LASTING_NUMBER = new RegExp(`^(${PERSON})(${LASTING})(${NUMBER})$`);
-/** REDCap and Qualtrics number their participants so. Other systems number rows so. */
+/** These headings number participants in REDCap and Qualtrics, but rows in other systems. */
 const SURVEY_RECORD = /^(record|response|study)id$/;
 const PLACE = /site|store|shop|branch|hospital|clinic|ward|school|class|region|country|city|department|concept|type/;
 const PEOPLE_FILE = new RegExp(`^(${PERSON}|people)s?[\\W\\d_]*\\.`, 'i');
+/** Matches the last word of a key's heading. Turkey, hockey and whiskey only end like one. */
 const KEY_WORD = new RegExp(
   `^((${PERSON}|${THING})?id|uuid|guid|.*(?<!tur|hoc|whis)key|no|nr|ref|reference|basket|receipt|invoice|encounter|session)$|([^a-z]id|番号|编号|번호|номер)$`,
 );
@@ -48,18 +49,22 @@ export const compact = (heading: string): string => sqlNameOf(heading).replaceAl
 /** Whether the heading is that of a number or code which only tells things apart. */
 export const isKeyHeading = (heading: string): boolean =>
   KEY_WORD.test(wordsOf(heading).at(-1) ?? '') || wordsOf(heading)[0] === 'id';
-/** Only such a column is ever guessed. */
+/** Whether a column with this heading may be guessed to be the person. */
 export const isSubjectHeading = (heading: string): boolean =>
   SUBJECT_HEADINGS.some((pattern) => pattern.test(compact(heading)));
 /** Whether the heading says that each value stands for somebody. */
 export const isPersonHeading = (heading: string): boolean =>
   PERSON_NUMBER.test(compact(heading)) || PERSON_REFERENCE.test(compact(heading));
 
-/** It also holds for customer_unique_id, which is never guessed to be the person. */
+/**
+ * Like `isPersonHeading`, but also for customer_unique_id, which is never guessed as the person.
+ */
 export const mayNamePeople = (heading: string): boolean =>
   isPersonHeading(heading) || LASTING_NUMBER.test(compact(heading));
 
-/** Addresses, hashes, links such as Patient/7, and serial numbers with one prefix, as H7001. */
+/**
+ * Whether the cells are addresses, hashes, links (Patient/7) or serials with one prefix (H7001).
+ */
 const hasReferences = (profile: Sketch): boolean => {
   const cells = examplesOf(profile).filter(isPresent);
   const prefixes = new Set(cells.map((cell) => /^(\p{L}+[-_]?|0(?=\d{5}))\d+$/u.exec(cell)?.[1]));
@@ -80,16 +85,18 @@ export const repeatedReferences = <C extends SketchedColumn>(subject: C, columns
 
 const headingsOf = (columns: readonly SketchedColumn[]): string =>
   formatColumnNames(columns.map(({ heading }) => heading));
-const option = ({ heading }: SketchedColumn): string => `--subject ${sqlNameOf(heading)}`;
+const subjectFlag = ({ heading }: SketchedColumn): string => `--subject ${sqlNameOf(heading)}`;
 
 const adviceOn = (columns: readonly SketchedColumn[], rows: number): string => {
   const likely = columns.find(({ heading }) => isPersonHeading(heading) || SURVEY_RECORD.test(compact(heading)));
-  if (likely) return `If ${likely.heading} does, give ${option(likely)}`;
+  if (likely) return `If ${likely.heading} does, give ${subjectFlag(likely)}`;
   // An export puts the number of a row first.
   const unique = columns.find(
     ({ heading, profile }, i) => (i === 0 || isKeyHeading(heading)) && profile.distinct === rows,
   );
-  const step = unique ? `give ${option(unique)}, which differs in each row` : 'add a column id that numbers the rows';
+  const step = unique
+    ? `give ${subjectFlag(unique)}, which differs in each row`
+    : 'add a column id that numbers the rows';
   return `If each row is another person, ${step}`;
 };
 
@@ -100,16 +107,16 @@ export const doubtAbout = (heading: string, path: string): string | undefined =>
       `If each ${heading} is another person, add --subject ${sqlNameOf(heading)}. Otherwise name the person with --subject COLUMN.`
     : undefined;
 
-/** `path` names the file in a question. */
+/** Returns the person's column, or a question for the user. `path` names the file in a question. */
 export const guessSubject = <C extends SketchedColumn>(columns: readonly C[], path: string): SubjectGuess<C> => {
   const rows = Math.max(...columns.map(({ profile }) => profile.rows));
   const varied = columns.filter(({ profile }) => profile.variety > Math.min(MAX_CATEGORIES, rows / 10));
   for (const pattern of SUBJECT_HEADINGS) {
-    const found = varied.filter(({ heading }) => pattern.test(compact(heading)));
-    const [column, second] = found;
+    const candidates = varied.filter(({ heading }) => pattern.test(compact(heading)));
+    const [column, second] = candidates;
     if (!column) continue;
     if (second) {
-      const question = `Several columns of ${path} could name the person: ${headingsOf(found)}. Choose one, as in ${option(column)}.`;
+      const question = `Several columns of ${path} could name the person: ${headingsOf(candidates)}. Choose one, as in ${subjectFlag(column)}.`;
       return { question, isDoubt: true };
     }
     const rivals = doubtAbout(column.heading, path) ? repeatedReferences(column, columns) : [];
@@ -117,7 +124,7 @@ export const guessSubject = <C extends SketchedColumn>(columns: readonly C[], pa
     if (!rival) return { column };
     const question =
       `Which column of ${path} names the person? ${column.heading} may only number the rows, since the values of ${headingsOf(rivals)} repeat. ` +
-      `Give ${option(rival)} if that is the person, or ${option(column)} if each ${column.heading} is another person.`;
+      `Give ${subjectFlag(rival)} if that is the person, or ${subjectFlag(column)} if each ${column.heading} is another person.`;
     return { question, isDoubt: true };
   }
   const question =

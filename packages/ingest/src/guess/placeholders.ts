@@ -15,6 +15,7 @@ export const PLACEHOLDER_NAME =
 const USUAL = new RegExp(PLACEHOLDER_NAME, 'i');
 /** Ids may count from 0, so even a usual placeholder must stand out from the people. */
 export const MIN_PLACEHOLDER_ROWS = 20;
+/** How many times a person's rows a placeholder must have: with a usual name, or any other. */
 const TIMES_THE_NEXT = { usual: 2, other: 10 };
 /** Where names are of no help, a wholesale customer is likelier below this share of the rows. */
 const MIN_SHARE = 0.05;
@@ -24,27 +25,30 @@ const isUsual = ({ name }: CountedName): boolean => USUAL.test(name.split('/').a
 const standsOut = ({ rows }: CountedName, other: CountedName | undefined, times: number): boolean =>
   rows >= Math.max(MIN_PLACEHOLDER_ROWS, times * (other?.rows ?? 1));
 
-/** `heaviest` has the names with the most rows, in falling order. */
+/**
+ * Returns the usual placeholders that have far more rows than a person. `heaviest` has the names
+ * with the most rows, in falling order.
+ */
 export const usualPlaceholdersAmong = (heaviest: readonly CountedName[]): CountedName[] => {
   const person = heaviest.findLast((one) => !isUsual(one));
   return heaviest.filter((one) => isUsual(one) && standsOut(one, person, TIMES_THE_NEXT.usual));
 };
 
-/** Also finds any other name that has a crowd's share of the `total` rows. */
+/** Like `usualPlaceholdersAmong`, and adds any other name with a crowd's share of `total` rows. */
 export const placeholdersAmong = (heaviest: readonly CountedName[], total: number): CountedName[] => {
   const [first, second] = heaviest.filter((one) => !isUsual(one));
   const isCrowd = first && second && first.rows >= MIN_SHARE * total && standsOut(first, second, TIMES_THE_NEXT.other);
   return [...usualPlaceholdersAmong(heaviest), ...(isCrowd ? [first] : [])];
 };
 
-export const placeholderNotes = (column: string, found: readonly CountedName[]): ImportNote[] => {
-  if (found.length === 0) return [];
-  const names = found.map(({ name }) => name);
+export const placeholderNotes = (column: string, placeholders: readonly CountedName[]): ImportNote[] => {
+  if (placeholders.length === 0) return [];
+  const names = placeholders.map(({ name }) => name);
   const which = { text: names.map((name) => JSON.stringify(name)).join(' or '), logged: 'a placeholder' };
   const setting = ownerOnly(`: ${toYamlFlow([{ column, isNot: names }])}`);
   return [
     importNote('person-placeholder', {
       column,
-    })`column ${column} has ${which} in ${rowsOf(found)} rows, which count as one person's; if that stands for nobody, as for guests, leave them out by the mapping where${setting}`,
+    })`column ${column} has ${which} in ${rowsOf(placeholders)} rows, which count as one person's; if that stands for nobody, as for guests, leave them out by the mapping where${setting}`,
   ];
 };

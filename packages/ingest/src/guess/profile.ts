@@ -24,7 +24,7 @@ export interface Shape {
   readonly rows: number;
   readonly examples: readonly string[];
 }
-/** It suffices to guess the person, and costs far less than ranking a column's values. */
+/** A cheap summary of a column. It suffices to guess the person, without ranking the values. */
 export interface Sketch {
   readonly shapes: readonly Shape[];
   /** The number of cells that are not missing. */

@@ -18,7 +18,7 @@ export interface WrittenColumn {
   readonly name: string;
   readonly heading: string;
   readonly type: string;
-  /** They include one of each shape. */
+  /** Example cells, which include one of each shape. */
   readonly cells: readonly string[];
   readonly habits: Habits;
   /** A user's settings. The cells that they can't read are left to the import. */
@@ -26,7 +26,7 @@ export interface WrittenColumn {
 }
 export interface Reading {
   readonly spelling: Spelling;
-  /** They say what had to be guessed, and continue the sentence "column x ...". */
+  /** Notes on what had to be guessed. They continue the sentence "column x ...". */
   readonly doubts: readonly Note[];
 }
 export interface NumberReading extends Reading {
@@ -91,7 +91,11 @@ const PLAIN_NUMBER = /^[+-]?\d*\.?\d+([eE][+-]?\d+)?$/;
 const CODE = /^(0\d|\+\d{8}|[A-Z]{3}\d|\d+[A-Z]{3}$|\d[eE]\d+$)/;
 const BIRTH = /birth|born|dob|brth|bday|geb|naiss|nacim/i;
 
-/** `cells` are those of the file's columns of text. Locales with a decimal comma delimit by ";". */
+/**
+ * Detects a file's decimal mark and order of day and month, from cells that allow only one reading,
+ * such as 4,99 and 31/01/24. `cells` are those of the file's columns of text. Locales with a
+ * decimal comma delimit by ";".
+ */
 export const habitsOf = (
   cells: readonly string[],
   delimiter: string | undefined,
@@ -107,10 +111,11 @@ export const habitsOf = (
 
 /** The reading of a column that is no text. Its markers don't apply to other columns. */
 export const markedReading = ({ cells, habits, given }: WrittenColumn): Reading => {
-  const found = cells.filter((cell) => isMarker(cell) && !habits.markers.includes(cell)).toSorted();
-  const missing = [...(given.missing ?? []), ...found];
-  return { spelling: found.length > 0 ? { missing } : {}, doubts: [] };
+  const newMarkers = cells.filter((cell) => isMarker(cell) && !habits.markers.includes(cell)).toSorted();
+  const missing = [...(given.missing ?? []), ...newMarkers];
+  return { spelling: newMarkers.length > 0 ? { missing } : {}, doubts: [] };
 };
+/** Notes that a cell has two readings, and names the setting that chooses the other. */
 const otherWay = ({ name, heading }: WrittenColumn, cell: string, value: unknown, other: Spelling): Note =>
   noteOf(
     'two-readings',
@@ -126,6 +131,7 @@ const placesOf = (cell: string, mark: string): number => {
   return exact.includes(true) ? exact.indexOf(true) : Infinity;
 };
 
+/** Tries to read the column as numbers with this decimal mark. */
 const readingWith = (column: WrittenColumn, decimal: 'point' | 'comma'): NumberReading | undefined => {
   const { given } = column;
   const cells = column.cells.filter(isPresent);
@@ -151,7 +157,7 @@ const readingWith = (column: WrittenColumn, decimal: 'point' | 'comma'): NumberR
   };
 };
 
-/** Undefined unless every cell is a number. */
+/** Finds how the column spells numbers. Undefined unless every cell is a number. */
 export const numberReading = (column: WrittenColumn): NumberReading | undefined => {
   const { cells, type, given, habits } = column;
   if (given.dateFormat !== undefined) return undefined;
@@ -170,33 +176,41 @@ export const numberReading = (column: WrittenColumn): NumberReading | undefined 
   };
 };
 
-/** A year of two digits may lie in the future, but not that of a birth. */
+/** Chooses the century of two-digit years. A date may lie in the future, unless it is a birth. */
 const centuryReading = (column: WrittenColumn, dateFormat: string): Reading => {
   const latestYear = new Date().getUTCFullYear();
   const parse = cellReader({ kind: 'date', dateFormat });
-  const isOpen = dateFormat.includes('%y') && column.given.latestYear === undefined;
-  if (isOpen && BIRTH.test(column.heading))
+  const isCenturyUnknown = dateFormat.includes('%y') && column.given.latestYear === undefined;
+  if (isCenturyUnknown && BIRTH.test(column.heading))
     return {
       spelling: { latestYear },
       doubts: [
         noteOf('century-guessed', `has years of two digits, which are read as ${latestYear - 99} to ${latestYear}`),
       ],
     };
-  const future = isOpen && column.cells.find((cell) => Number(parse(cell)?.slice(0, 4)) > latestYear);
+  const future = isCenturyUnknown && column.cells.find((cell) => Number(parse(cell)?.slice(0, 4)) > latestYear);
   return { spelling: {}, doubts: future ? [otherWay(column, future, parse(future), { dateFormat, latestYear })] : [] };
 };
 
-/** PostgreSQL writes an open end as infinity, which no table stores. */
+/**
+ * Reads a column that has a date or timestamp type. PostgreSQL writes an open end as infinity,
+ * which no table stores.
+ */
 const typedTimeReading = ({ cells, given }: WrittenColumn): Reading => {
-  const open = cells.filter((cell) => cell.endsWith('infinity'));
-  if (open.length === 0) return { spelling: {}, doubts: [] };
+  const infinities = cells.filter((cell) => cell.endsWith('infinity'));
+  if (infinities.length === 0) return { spelling: {}, doubts: [] };
   return {
-    spelling: { missing: [...(given.missing ?? []), ...open] },
-    doubts: [noteOf('infinity-as-null', `has ${open.join(' and ')}, which is read as NULL and so meets no comparison`)],
+    spelling: { missing: [...(given.missing ?? []), ...infinities] },
+    doubts: [
+      noteOf('infinity-as-null', `has ${infinities.join(' and ')}, which is read as NULL and so meets no comparison`),
+    ],
   };
 };
 
-/** Undefined unless every cell is a date in one format. Midnight counts as no time of day. */
+/**
+ * Finds how the column spells dates. Undefined unless every cell is a date in one format. Midnight
+ * counts as no time of day.
+ */
 export const dateReading = (column: WrittenColumn): DateReading | undefined => {
   const cells = column.cells.filter(isPresent);
   const marked = markedReading(column);
@@ -234,9 +248,12 @@ export const dateReading = (column: WrittenColumn): DateReading | undefined => {
   };
 };
 
-/** A spreadsheet may export a date as its days since 1900, which look like any other number. */
+/**
+ * The serial number of each year's first day. A spreadsheet may export a date as its days since
+ * 1900, which look like any other number.
+ */
 export const SERIALS = { 1910: 3654, 1970: 25_569, 1990: 32_874, 2050: 54_789 };
-/** Undefined unless all cells could be such days from `first` on. */
+/** Reads the column as serial dates. Undefined unless all cells could be days from `first` on. */
 export const serialReading = (column: WrittenColumn, first = SERIALS[1910]): DateReading | undefined => {
   const days = column.cells
     .filter(isPresent)

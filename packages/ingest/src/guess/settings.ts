@@ -28,9 +28,9 @@ export const toYamlFlow = (value: unknown): string => {
   if (Array.isArray(value)) return `[${value.map(toYamlFlow).join(', ')}]`;
   if (typeof value === 'object' && value !== null)
     return `{ ${Object.entries(value)
-      .map(([key, of]) => `${key}: ${toYamlFlow(of)}`)
+      .map(([key, item]) => `${key}: ${toYamlFlow(item)}`)
       .join(', ')} }`;
-  const bare =
+  const needsNoQuotes =
     typeof value === 'string' && /^[a-z][\w.-]*$/i.test(value) && !/^(y|n|yes|no|on|off|true|false|null)$/i.test(value);
-  return bare ? value : JSON.stringify(value);
+  return needsNoQuotes ? value : JSON.stringify(value);
 };

@@ -65,6 +65,7 @@ export interface ExpectedField extends ImportField {
 export const cellOf = (field: string): string => quoteIdentifier(`cell/${field}`);
 export const regexMatchSql = (text: string, pattern: string): string =>
   `regexp_full_match(${text}, ${quoteLiteral(pattern)})`;
+/** Builds an SQL condition that holds if `text` is one of `texts`. It tests the length first. */
 export const among = (text: string, texts: readonly string[] = []): string => {
   if (texts.length === 0) return 'false';
   const longest = Math.max(...texts.map((one) => Buffer.byteLength(one)));
@@ -72,7 +73,10 @@ export const among = (text: string, texts: readonly string[] = []): string => {
 };
 /** Builds the SQL that takes a timestamp without a zone for an instant in UTC. */
 export const inUtcSql = (time: string): string => `make_timestamptz(epoch_us(${time}))`;
-/** A code is the same whether a file stores it as 17 or, because the column has gaps, as 17.0. */
+/**
+ * Casts a cell to text. A code is the same whether a file stores it as 17 or, because the column
+ * has gaps, as 17.0.
+ */
 export const asText = (cell: string, type: string): string =>
   hasFractions(type) ? `regexp_replace(${cell}::VARCHAR, '\\.0+$', '')` : `${cell}::VARCHAR`;
 
@@ -85,18 +89,21 @@ const floatOf = (field: ImportField, cell: string, type: string): ParsedSql => {
   const factor = 10 ** (field.scale ?? 0);
   // Convert through the shortest decimal text, or the FLOAT 4.99 would become 4.98999977.
   const scaled = `(${type === 'FLOAT' && factor > 1 ? `${cell}::VARCHAR` : cell}::DOUBLE * ${factor})`;
-  const slack = factor > 1 ? `(${FLOAT_ABSOLUTE_TOLERANCE} + ${FLOAT_RELATIVE_TOLERANCE} * abs(${scaled}))` : '0';
-  const isInexact = `abs(${scaled} - round(${scaled})) > ${slack}`;
+  const tolerance = factor > 1 ? `(${FLOAT_ABSOLUTE_TOLERANCE} + ${FLOAT_RELATIVE_TOLERANCE} * abs(${scaled}))` : '0';
+  const isInexact = `abs(${scaled} - round(${scaled})) > ${tolerance}`;
   if (!field.round) return [`try_cast(${scaled} AS BIGINT)`, `NOT isfinite(${scaled}) OR ${isInexact}`];
-  // The slack makes a half of 1.005, which is a little less in binary.
-  const nudged = `${scaled} + CASE WHEN ${isInexact} THEN sign(${scaled}) * ${slack} ELSE 0 END`;
+  // The tolerance rounds 1.005 up, although it is a little less in binary.
+  const nudged = `${scaled} + CASE WHEN ${isInexact} THEN sign(${scaled}) * ${tolerance} ELSE 0 END`;
   return [`try_cast(round(${nudged}) AS BIGINT)`, `NOT isfinite(${scaled})`];
 };
-/** A double holds these 15 digits, and reads them much faster than a DECIMAL does. */
+/**
+ * Builds the fast path for up to 15 digits. A double holds them, and parses faster than a DECIMAL.
+ */
 export const plainDecimalSql = (cell: string, scale: number): Readonly<Record<'isPlain' | 'value', string>> => ({
   isPlain: regexMatchSql(cell, `-?[0-9]{1,${15 - scale}}(\\.[0-9]{1,${scale}})?`),
   value: `(try_cast(${cell} AS DOUBLE) * ${10 ** scale})::BIGINT`,
 });
+/** Builds the SQL that reads a cell as an integer, multiplied by 10 to the field's scale. */
 const numberOf = (field: ImportField, cell: string, type: string): ParsedSql => {
   if (isFloat(type)) return floatOf(field, cell, type);
   const { scale = 0, round = false } = field;
@@ -108,21 +115,22 @@ const numberOf = (field: ImportField, cell: string, type: string): ParsedSql => 
     const rounded = `round(${cell}, ${scale})`;
     return round ? [scaled(rounded), 'false'] : [scale > 0 ? scaled(cell) : whole, `${cell} <> ${rounded}`];
   }
-  const [float, broken] = floatOf(field, `try_cast(replace(${cell}, ',', '.') AS DOUBLE)`, 'DOUBLE');
+  // A text may be a printed float, an integer, or an amount with signs and grouping.
+  const [float, isBadFloat] = floatOf(field, `try_cast(replace(${cell}, ',', '.') AS DOUBLE)`, 'DOUBLE');
   // Searching for a letter, like printing a number, is cheaper than a regular expression.
-  const printed = `CASE WHEN strlen(${cell}) > 8 OR contains(${cell}, 'e') OR contains(${cell}, 'E') THEN ${regexMatchSql(cell, floatPattern(field))} END`;
+  const isPrintedFloat = `CASE WHEN strlen(${cell}) > 8 OR contains(${cell}, 'e') OR contains(${cell}, 'E') THEN ${regexMatchSql(cell, floatPattern(field))} END`;
   const orFloat = (value: string, misshapen: string): ParsedSql => [
-    `CASE WHEN ${printed} THEN ${float} ELSE ${value} END`,
-    `CASE WHEN ${printed} THEN ${broken} ELSE ${misshapen} END`,
+    `CASE WHEN ${isPrintedFloat} THEN ${float} ELSE ${value} END`,
+    `CASE WHEN ${isPrintedFloat} THEN ${isBadFloat} ELSE ${misshapen} END`,
   ];
   if (!isAmount(field))
     return orFloat(
       whole,
       `CASE WHEN ${whole}::VARCHAR = ${cell} THEN false ELSE NOT ${regexMatchSql(cell, INTEGER_PATTERN)} END`,
     );
-  const all = `replace(regexp_replace(${cell}, ${quoteLiteral(beyondDigits(field))}, '', 'g'), ',', '.')`;
+  const bareNumber = `replace(regexp_replace(${cell}, ${quoteLiteral(beyondDigits(field))}, '', 'g'), ',', '.')`;
   // One more place decides the rounding. The cast would round further places first.
-  const digits = round ? `regexp_replace(${all}, '(\\.[0-9]{${scale + 1}})[0-9]+', '\\1')` : all;
+  const digits = round ? `regexp_replace(${bareNumber}, '(\\.[0-9]{${scale + 1}})[0-9]+', '\\1')` : bareNumber;
   const [value, misshapen] = orFloat(
     `${scaled(digits)} * CASE WHEN regexp_matches(${cell}, ${quoteLiteral(NEGATIVE)}) THEN -1 ELSE 1 END`,
     `NOT ${regexMatchSql(cell, amountPattern(field))} OR ${field.decimal === undefined ? regexMatchSql(cell, ambiguousPattern(field)) : 'false'}`,
@@ -142,19 +150,20 @@ export const currencySql = (cell: string): string =>
   `CASE WHEN try_cast(${cell} AS DOUBLE) IS NULL THEN regexp_extract(${cell}, ${quoteLiteral(CURRENCY_SIGN)}) END`;
 
 /**
- * An instant in UTC has its day in the mapping's time zone. So has a time with another offset, in
- * the field of a table's file. Any other time has the day as written.
+ * Builds the SQL that reads a cell as a day. An instant in UTC has its day in the mapping's time
+ * zone. So has a time with another offset, in the field of a table's file. Any other time has the
+ * day as written.
  */
 const dateOf = (field: ImportField, cell: string, type: string): ParsedSql => {
   const { dateFormat, timeZone } = field;
-  const dayThere = (instant: string): string => `try(timezone(${quoteLiteral(timeZone ?? 'UTC')}, ${instant})::DATE)`;
-  if (isTime(type)) return [type === INSTANT_TYPE ? dayThere(cell) : `${cell}::DATE`, 'false'];
+  const dayInZone = (instant: string): string => `try(timezone(${quoteLiteral(timeZone ?? 'UTC')}, ${instant})::DATE)`;
+  if (isTime(type)) return [type === INSTANT_TYPE ? dayInZone(cell) : `${cell}::DATE`, 'false'];
   const text = asText(cell, type);
-  const counted = NUMERIC_DATE_FORMATS.get(dateFormat);
-  if (counted) {
-    const micros = `try_cast(floor((try_cast(${text} AS DOUBLE) - ${counted.zero}) * ${counted.unit}) * 1000 AS BIGINT)`;
+  const numericFormat = NUMERIC_DATE_FORMATS.get(dateFormat);
+  if (numericFormat) {
+    const micros = `try_cast(floor((try_cast(${text} AS DOUBLE) - ${numericFormat.zero}) * ${numericFormat.unit}) * 1000 AS BIGINT)`;
     return [
-      counted.instant ? dayThere(`make_timestamptz(${micros})`) : `try(make_timestamp(${micros})::DATE)`,
+      numericFormat.instant ? dayInZone(`make_timestamptz(${micros})`) : `try(make_timestamp(${micros})::DATE)`,
       `NOT ${regexMatchSql(text, COUNT)}`,
     ];
   }
@@ -162,12 +171,12 @@ const dateOf = (field: ImportField, cell: string, type: string): ParsedSql => {
   const { utc, other } = timeZone === undefined || type !== 'VARCHAR' ? {} : offsetPatterns(format);
   const whenOffset = (time: string): string =>
     other !== undefined && movesEveryOffset(field)
-      ? `WHEN strlen(${text}) > 10 AND regexp_matches(${text}, ${quoteLiteral(other)}) THEN ${dayThere(`make_timestamptz(epoch_us(${time}) - ${offsetMicrosSql(text)})`)}`
+      ? `WHEN strlen(${text}) > 10 AND regexp_matches(${text}, ${quoteLiteral(other)}) THEN ${dayInZone(`make_timestamptz(epoch_us(${time}) - ${offsetMicrosSql(text)})`)}`
       : '';
   const moved = (day: string, time: string): string =>
     utc === undefined
       ? day
-      : `CASE WHEN strlen(${text}) > 10 AND regexp_matches(${text}, ${quoteLiteral(utc)}) THEN ${dayThere(inUtcSql(time))} ${whenOffset(time)} ELSE ${day} END`;
+      : `CASE WHEN strlen(${text}) > 10 AND regexp_matches(${text}, ${quoteLiteral(utc)}) THEN ${dayInZone(inUtcSql(time))} ${whenOffset(time)} ELSE ${day} END`;
   if (format === undefined) {
     const day = `try_cast(CASE WHEN strlen(${text}) > 10 THEN left(${text}, 10) ELSE ${text} END AS DATE)`;
     return [
@@ -181,15 +190,15 @@ const dateOf = (field: ImportField, cell: string, type: string): ParsedSql => {
 const textOf = ({ kind }: ImportField, cell: string, type: string): FieldReader => {
   const value = asText(cell, type);
   const checks: CellCheck[] = [];
-  const unrounded = (wrong: string) => checks.push({ reason: 'TypeInvalid', wrong, says: NOT_ROUNDED });
+  const rejectAsRounded = (wrong: string) => checks.push({ reason: 'TypeInvalid', wrong, says: NOT_ROUNDED });
   if (kind === 'name' || kind === 'address')
     checks.push({ reason: 'Missing', wrong: `${cell} IS NULL`, says: NOT_MISSING });
   if (kind === 'address')
     return { value, checks: [...checks, { reason: 'TypeInvalid', wrong: `NOT ${regexMatchSql(value, ADDRESS)}` }] };
   if (kind !== 'part' && hasFractions(type))
-    unrounded(`${cell} <> floor(${cell})${isFloat(type) ? ` OR abs(${cell}) >= ${maxExactInteger(type)}` : ''}`);
+    rejectAsRounded(`${cell} <> floor(${cell})${isFloat(type) ? ` OR abs(${cell}) >= ${maxExactInteger(type)}` : ''}`);
   if (type !== 'VARCHAR') return { value, checks };
-  if (kind === 'name') unrounded(`CASE WHEN contains(${value}, '+') THEN ${regexMatchSql(value, ROUNDED)} END`);
+  if (kind === 'name') rejectAsRounded(`CASE WHEN contains(${value}, '+') THEN ${regexMatchSql(value, ROUNDED)} END`);
   const max = kind === 'name' ? MAX_NAME_LENGTH : MAX_TEXT_LENGTH;
   return {
     value,
@@ -227,9 +236,9 @@ const numberReader = (field: ImportField, cell: string, type: string): FieldRead
 const dateReader = (field: ImportField, given: string, type: string): FieldReader => {
   const parse = (cell: string): ParsedSql =>
     field.kind === 'date' ? dateOf(field, cell, type) : clockSql(field, { cell, text: asText(cell, type), type });
-  const noDays = field.values?.length ? '' : dayMarkers(field.markers).map(quoteLiteral).join(', ');
-  const isNone = `left(${given}::VARCHAR, 10) IN (${noDays}) OR (${parse(given)[0]})::DATE::VARCHAR IN (${noDays})`;
-  const cell = noDays === '' ? given : `(CASE WHEN (${isNone}) IS NOT TRUE THEN ${given} END)`;
+  const missingDays = field.values?.length ? '' : dayMarkers(field.markers).map(quoteLiteral).join(', ');
+  const isNone = `left(${given}::VARCHAR, 10) IN (${missingDays}) OR (${parse(given)[0]})::DATE::VARCHAR IN (${missingDays})`;
+  const cell = missingDays === '' ? given : `(CASE WHEN (${isNone}) IS NOT TRUE THEN ${given} END)`;
   const [parsed, misshapen] = parse(cell);
   const day = field.kind === 'date' ? parsed : `(${parsed})::DATE`;
   const { dateFormat = '' } = field;

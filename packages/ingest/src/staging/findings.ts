@@ -23,18 +23,19 @@ import { storedSql } from './cells/not-null.ts';
  * once for each distinct `value`.
  */
 const tallyOf = async (sql: Sql, from: string, column: string, counts = 'true'): Promise<Tally> => {
-  const found = await sql.rows(
+  const commonest = await sql.rows(
     `SELECT value::VARCHAR AS text, rows::DOUBLE AS rows, (sum(rows) OVER ())::DOUBLE AS total
        FROM (SELECT min(${column}) AS value, count(*) AS rows FROM ${from} WHERE ${column} IS NOT NULL GROUP BY ${column})
        WHERE ${counts} ORDER BY rows DESC, text LIMIT ${COMMONEST_VALUES}`,
   );
   return {
-    rows: Number(found[0]?.['total'] ?? 0),
-    commonest: found.map((row) => ({ value: String(row['text']), rows: Number(row['rows']) })),
+    rows: Number(commonest[0]?.['total'] ?? 0),
+    commonest: commonest.map((row) => ({ value: String(row['text']), rows: Number(row['rows']) })),
   };
 };
 
 const listSql = (texts: readonly string[]): string => `(SELECT unnest([${texts.join(', ')}]))`;
+/** Counts the values in `from` that lie outside a column's range or list. */
 export const findingOf = async (
   sql: Sql,
   from: string,
@@ -63,15 +64,18 @@ const mayExceedSql = (attribute: ImportAttribute, limit: ValueLimit): string => 
     ? 'true'
     : `NOT list_contains([${limit.values.map(stored).join(', ')}], ${column})`;
 };
-/** Most limits hold. In a wide file, one pass over all of them saves a statement for each. */
+/**
+ * Returns the limits that a staged value may exceed. Most limits hold. In a wide file, one pass
+ * over all of them saves a statement for each.
+ */
 const suspectLimits = async (sql: Sql, attributes: readonly ImportAttribute[]): Promise<ReadonlySet<ValueLimit>> => {
-  const all = attributes.flatMap((attribute) => (attribute.limits ?? []).map((limit) => ({ attribute, limit })));
-  if (all.length <= MAX_NARROW_FIELDS) return new Set(all.map(({ limit }) => limit));
-  const tests = all.map(({ attribute, limit }, i) => `CASE WHEN ${mayExceedSql(attribute, limit)} THEN ${i} END`);
+  const limits = attributes.flatMap((attribute) => (attribute.limits ?? []).map((limit) => ({ attribute, limit })));
+  if (limits.length <= MAX_NARROW_FIELDS) return new Set(limits.map(({ limit }) => limit));
+  const tests = limits.map(({ attribute, limit }, i) => `CASE WHEN ${mayExceedSql(attribute, limit)} THEN ${i} END`);
   const rows = await sql.rows(
     `SELECT DISTINCT place FROM (SELECT unnest([${tests.join(', ')}]) AS place FROM staged) WHERE place >= 0`,
   );
-  return new Set(rows.map(({ place }) => all[Number(place)]!.limit));
+  return new Set(rows.map(({ place }) => limits[Number(place)]!.limit));
 };
 
 /** Reads `staged` and `checked`. `tooPrecise` names the attributes that have a rounded cell. */

@@ -51,13 +51,13 @@ const readDoubtful = async (sql: Sql, name: string, reading: IdentifierReading):
     );
     const cells = page.map((written) => {
       const tidy = normalizeName(written);
-      const read = readIdentifier(tidy, reading);
-      if (read === null || typeof read === 'string') {
-        const former = reading.hashed ? read : formerIdentifier(tidy, reading);
-        return [written, read, null, former === read ? null : (former ?? '')];
+      const outcome = readIdentifier(tidy, reading);
+      if (outcome === null || typeof outcome === 'string') {
+        const former = reading.hashed ? outcome : formerIdentifier(tidy, reading);
+        return [written, outcome, null, former === outcome ? null : (former ?? '')];
       }
-      expectations.add(read.says);
-      return [written, null, read.says];
+      expectations.add(outcome.says);
+      return [written, null, outcome.says];
     });
     await sql.run(
       `INSERT INTO ${DIGESTS} SELECT $name, c[1], c[2], c[3], c[4] FROM unnest(from_json($cells, '[["VARCHAR"]]')) t(c)`,
@@ -95,6 +95,7 @@ export const digestReaders = async (
   for (const { field, cell, type } of inputs) {
     const { name } = field;
     const reading = { ...field, identifier: field.identifier! };
+    // Hash the cells in normal form in SQL, and the doubtful ones in JavaScript.
     const [isNormal, hex] = plainlyNormal(reading);
     await sql.run(
       `CREATE OR REPLACE TEMP TABLE spelled AS SELECT written, ${isNormal} AS is_normal

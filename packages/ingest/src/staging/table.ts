@@ -42,7 +42,9 @@ export const damaged = (format: FileFormat): ImportError => unreadableFileError(
 /** Matches errors that the file did not cause: a full disk, no memory or a broken store. */
 const STORE_FAILURE =
   /No space left|out of disk space|Out of Memory Error|FATAL Error|has been invalidated|INTERNAL Error|Constraint Error/i;
-/** DuckDB's errors about files that are whole. */
+/**
+ * DuckDB's errors about files that may be undamaged, each with the reason that the user is shown.
+ */
 const UNREADABLE = [
   [/UTF-?8/, 'a column that is read as text is not in UTF-8'],
   [/\bencrypted\b/i, 'it is encrypted; export it without'],
@@ -86,8 +88,11 @@ const columnsIn = async (ask: Ask, source: string, parent?: TableColumn): Promis
       : { name, type, sql: quoteIdentifier(name) };
     columns.push(column, ...(/^STRUCT.*\)$/s.test(type) ? await columnsIn(ask, source, column) : []));
   }
-  return columns.filter(({ name, isInner }) => !isInner || !columns.some((own) => !own.isInner && own.name === name));
+  return columns.filter(
+    ({ name, isInner }) => !isInner || !columns.some((existing) => !existing.isInner && existing.name === name),
+  );
 };
+/** Makes a BLOB column readable, as text or as hex, by what its values look like. */
 const withBytesRead = async (ask: Ask, source: string, column: TableColumn): Promise<TableColumn> => {
   const { sql, name } = column;
   const [row] = await ask(
@@ -101,7 +106,7 @@ const withBytesRead = async (ask: Ask, source: string, column: TableColumn): Pro
   return { ...column, ...reading, sql: isHex ? `lower(hex(${sql}))` : `try(decode(${sql}))` };
 };
 
-/** Without `wanted` names, all columns will be read. Throws ImportError. */
+/** Opens a Parquet file. Without `wanted` names, all columns will be read. Throws ImportError. */
 const parquetTable = async (store: TableHost, path: string, wanted?: readonly string[]): Promise<FileTable> => {
   const format = 'parquet';
   const facts = await inspectParquet(path);
@@ -135,9 +140,10 @@ const csvTable = (path: string, delimiter: string, format: FileFormat, rows: Fil
     notes: rows.notes,
   };
 };
+/** Adds a constant column for each Hive partition in the path, unless the file has that column. */
 const partitioned = (table: FileTable, name: string): FileTable => {
   const more = partitionsOf(name).filter(
-    ([column]) => !table.columns.some((own) => foldColumnName(own.name) === foldColumnName(column)),
+    ([column]) => !table.columns.some((existing) => foldColumnName(existing.name) === foldColumnName(column)),
   );
   return {
     ...table,
@@ -199,7 +205,7 @@ const openFile = async (
   });
   let pieces = 0;
   let copied = 0;
-  const between = async (more: number): Promise<void> => {
+  const beforeChunk = async (more: number): Promise<void> => {
     copied += more;
     if (!(await store.hasFreeSpace())) throw storageFullError();
     if (++pieces % CHUNKS_PER_PROGRESS_LINE === 0) progress('still reading the file', LOGGED);
@@ -208,7 +214,7 @@ const openFile = async (
     const { layout } = rows;
     const count = layout && (await countStrictCsv(path, layout));
     if (layout && count !== undefined) return opened(path, layout.delimiter, count);
-    await writeFile(copy, rewriteAsStrictCsv(rows, between), { mode: 0o600 });
+    await writeFile(copy, rewriteAsStrictCsv(rows, beforeChunk), { mode: 0o600 });
     return opened(copy, ',', copied);
   } catch (error) {
     await rm(copy, { force: true });
@@ -216,7 +222,10 @@ const openFile = async (
   }
 };
 
-/** Throws ImportError, or StoreError if there is no space to rewrite the file as CSV. */
+/**
+ * Opens a file with its computed columns. The caller must close it. Throws ImportError, or
+ * StoreError if there is no space to rewrite the file as CSV.
+ */
 export const openTable = async (store: TableHost, request: TableRequest, progress: Progress): Promise<OpenTable> => {
   const { rules } = request;
   if (!rules.computed?.length) return openFile(store, request, [], progress);

@@ -48,6 +48,7 @@ const overruledNotes = async (sql: Sql): Promise<readonly ImportNote[]> => {
   ];
 };
 
+/** Builds the SQL of a name without letter case, punctuation, leading zeros or a final ".0". */
 const bare = (name: string): string => `ltrim(regexp_replace(lower(${name}), '\\.0$|[^\\pL\\pN]', '', 'g'), '0')`;
 /** Says how many of the file's subjects have no records, and the likely cause. */
 const strangerNotes = async (sql: Sql): Promise<readonly ImportNote[]> => {
@@ -60,11 +61,11 @@ const strangerNotes = async (sql: Sql): Promise<readonly ImportNote[]> => {
   );
   const strangers = await sql.countRows('strangers');
   if (strangers === 0n) return [];
-  const all = await sql.countRows('(SELECT DISTINCT id FROM people)');
+  const subjectCount = await sql.countRows('(SELECT DISTINCT id FROM people)');
   const notes = [
     importNote(
       'subjects-without-records',
-    )`${ownerOnly(`${strangers} of `)}${all} subjects have no records here, so their consents match nobody yet`,
+    )`${ownerOnly(`${strangers} of `)}${subjectCount} subjects have no records here, so their consents match nobody yet`,
   ];
   notes.push(
     ...(await revocationNote(
@@ -93,7 +94,10 @@ const strangerNotes = async (sql: Sql): Promise<readonly ImportNote[]> => {
   return notes;
 };
 
-/** Needs the stored entries, `people`, and `revocations` (number, id, usage, is_undated). */
+/**
+ * Returns the notes on decisions that have no effect. Needs the stored entries, `people`, and
+ * `revocations` (number, id, usage, is_undated).
+ */
 export const idleConsentNotes = async (sql: Sql): Promise<readonly ImportNote[]> => {
   const notes = [
     ...((await sql.hasRows('revocations')) ? await overruledNotes(sql) : []),

@@ -39,6 +39,10 @@ const applyToOtherCase = async (sql: Sql, subjectKey: string): Promise<readonly 
         )`${count} subjects differ from known ones in letter case alone, and their revocations are applied to those`,
       ];
 };
+/**
+ * Deletes decisions from `spoken`, and counts them. `condition` is a table with the alias `e` and a
+ * WHERE clause, in which `s` is the decision.
+ */
 const skip = async (
   sql: Sql,
   condition: string,
@@ -52,8 +56,9 @@ const skip = async (
 };
 
 /**
- * A nightly export repeats all decisions. A revocation without a time is dated `now`, and is a
- * repeat if the subject's last decision revokes already.
+ * Deletes the repeated decisions from `entries`, and returns their number. A nightly export repeats
+ * all decisions. A revocation without a time is dated `now`, and is a repeat if the subject's last
+ * decision revokes already.
  */
 const dropRepeats = async (sql: Sql, now: number): Promise<bigint> => {
   const stored = await sql.deleteRows(
@@ -69,6 +74,7 @@ const dropRepeats = async (sql: Sql, now: number): Promise<bigint> => {
     ))
   );
 };
+/** Applies revocations to the accounts that have another spelling of the revoker's name. */
 export const carryRevocations = async (sql: Sql, subjectKey: string): Promise<readonly ImportNote[]> => {
   if (!(await sql.hasRows('consents WHERE NOT granted'))) return [];
   await findCarriedRevocations(sql, subjectKey, 'entries');

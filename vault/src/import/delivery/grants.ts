@@ -18,6 +18,7 @@ export interface Ground {
   readonly time: number;
 }
 
+/** Grants the usages to the file's known subjects who never decided on them, nor were erased. */
 export const loadGrants = async ({ sql, staged, subjectKey }: ImportStep, ground: Ground): Promise<Loaded> => {
   const { basis } = ground;
   const time = BigInt(ground.time);

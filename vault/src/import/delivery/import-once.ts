@@ -107,9 +107,10 @@ const withMore = async function* (parts: Loaded['journaled'], common: object): A
 };
 
 /**
- * A correction may restore an earlier content. A command's file counts again if anything came after
- * it. A source's file counts again if other content came under its name, or if it is a new file
- * beside an equal one. A file that was only moved does not.
+ * Whether a file that was imported before counts as new again. A correction may restore an earlier
+ * content. A command's file counts again if anything came after it. A source's file counts again if
+ * other content came under its name, or if it is a new file beside an equal one. A file that was
+ * only moved does not.
  */
 const isOvertaken = async (sql: Sql, request: ImportRequest, seen: SeenFile): Promise<boolean> => {
   const { origin, name, asSource, reading = '', alongside = [] } = request;
@@ -129,6 +130,7 @@ const isOvertaken = async (sql: Sql, request: ImportRequest, seen: SeenFile): Pr
   );
   return equal.some(({ file }) => alongside.includes(String(file)));
 };
+/** A file's import status. With `again`, only the rows of returned subjects remain to be stored. */
 type Standing = 'new' | 'again' | 'done' | 'taken back';
 const standingOf = async (sql: Sql, request: ImportRequest, seen: SeenFile): Promise<Standing> => {
   const { kind, origin, reading = '', corrects } = request;
@@ -148,8 +150,11 @@ const recordImported = async (sql: Sql, { kind }: ImportRequest, seen: SeenFile,
 const tellNotes = (notes: readonly ImportNote[], progress: Progress): void => {
   for (const note of notes) saySentence(progress, sentence`note: ${note}`);
 };
-/** Only the owner may see which rows were left out, so those lines are not marked for the log. */
-const tell = (done: ImportResult, progress: Progress): void => {
+/**
+ * Reports an import's result. Only the owner may see which rows were left out, so those lines are
+ * not marked for the log.
+ */
+const tellResult = (done: ImportResult, progress: Progress): void => {
   for (const { column, reason, rows, firstRow } of done.unmatched)
     progress(`left out: ${rows} rows, first row ${firstRow}: column ${column}: ${reason}`);
   if (done.duplicates > 0n) progress(`left out: ${done.duplicates} rows that came before`);
@@ -167,7 +172,10 @@ const lostRowsOf = ({ losses, impossible }: StagedFile): ImportResult['unmatched
   ...losses.map(({ expected: _said, ...count }) => count),
   ...(impossible ? [impossible] : []),
 ];
-/** The file does not count as imported, and `more` keeps a replay from recording it. */
+/**
+ * Journals and reports the part of a refused file that was stored. The file does not count as
+ * imported, and `more` keeps a replay from recording it.
+ */
 const recordRefused = async (
   step: ImportStep,
   request: ImportRequest,
@@ -191,7 +199,7 @@ interface Refused extends Pick<Loaded, 'notes'> {
   readonly refusal: ImportError;
 }
 
-/** Throws ImportError. */
+/** Imports a file, unless it was imported before. Throws ImportError. */
 export const importOnce = async (
   store: VaultStore,
   request: ImportRequest,
@@ -220,7 +228,7 @@ export const importOnce = async (
     return { refusal, notes: loaded.notes };
   };
   let notes: readonly ImportNote[] = [];
-  const take = async (sql: Sql, table: FileTable): Promise<ImportResult | Refused> => {
+  const importInTransaction = async (sql: Sql, table: FileTable): Promise<ImportResult | Refused> => {
     const standing = await standingOf(sql, request, seen);
     if (standing === 'done' || standing === 'taken back') {
       await commit?.(sql);
@@ -228,7 +236,7 @@ export const importOnce = async (
     }
     const again = standing === 'again';
     progress(CHECKING, { ...LOGGED, step: 1 });
-    // A source reads its files in their order.
+    // Only a command can bring lost files back out of order. A source reads them in order.
     const missing = origin ? [] : await missingImports(sql, [domain]);
     const returning = missing.find(({ digest }) => digest === seen.digest);
     const checked = await request.stage(sql, table);
@@ -244,6 +252,7 @@ export const importOnce = async (
     await Promise.allSettled([loading]);
     await ensureSame();
     const { journaled, source = origin?.name ?? '', days, ...loaded } = await loading;
+    // Journal the import.
     const time = Date.now();
     const delivery: JournaledDelivery = {
       file: name,
@@ -264,6 +273,7 @@ export const importOnce = async (
       await saveLocalCounts(sql, domain, staged.local);
       await recordImported(sql, request, seen, sequence);
     }
+    // Write its report.
     const lost = lostRowsOf(staged);
     notes = distinctNotes([...(request.notes ?? []), ...staged.notes, ...loaded.notes]);
     const result = {
@@ -273,7 +283,7 @@ export const importOnce = async (
       notes: textsOf(notes),
       ...(!again && staged.findings.length > 0 && { findings: staged.findings }),
     };
-    const read = lost.reduce((sum, of) => sum + BigInt(of.rows), staged.rows);
+    const read = lost.reduce((sum, loss) => sum + BigInt(loss.rows), staged.rows);
     const shape = request.shapeOf?.(staged);
     await recordReport(
       sql,
@@ -288,11 +298,11 @@ export const importOnce = async (
   // The table is prepared outside the transaction, so that other writes do not wait for it.
   if (standing === 'new' || standing === 'again')
     done = await withTable(store, { file, name, rules, onRaggedRow }, progress, async (table) => {
-      const taken = await store.write(`import ${kind}`, (sql) => take(sql, table));
+      const outcome = await store.write(`import ${kind}`, (sql) => importInTransaction(sql, table));
       await store.finishErasures();
-      if (!('refusal' in taken)) return taken;
-      tellNotes(taken.notes, progress);
-      throw taken.refusal;
+      if (!('refusal' in outcome)) return outcome;
+      tellNotes(outcome.notes, progress);
+      throw outcome.refusal;
     });
   else if (commit) await store.write(`import ${kind}`, commit);
   // An earlier attempt may have stored the file and then failed to reach the journal's copy.
@@ -301,6 +311,6 @@ export const importOnce = async (
     progress('note: a workbook is imported once, whatever its sheet; save another sheet as a file of its own', LOGGED);
   for (const finding of done.findings ?? []) request.tellOwner?.(`note: ${findingLine(finding)}`);
   tellNotes(notes, progress);
-  tell(done, progress);
+  tellResult(done, progress);
   return done;
 };

@@ -17,11 +17,17 @@ import { removeRecords } from '../../store/imports/removed-records.ts';
 import { dropFormerRepeats } from '../legacy/former-keys.ts';
 import { equalSql, type Changes, type RecordStep } from './incoming.ts';
 
-/** A file that was accepted once is not rejected when one of its subjects returns. */
+/**
+ * Returns the rule for a changed row. A file that was accepted once is not rejected when one of its
+ * subjects returns.
+ */
 const changeRuleOf = ({ mapping: { changed = 'refuse' }, again }: RecordStep): ChangeRule =>
   again && changed === 'refuse' ? 'ignore' : changed;
 
-/** The last row of a key counts, and a deletion voids those before it. Both need an order. */
+/**
+ * Throws ImportError if the result depends on the order of the rows. It can, because the last row
+ * of a key counts, and a deletion voids those before it.
+ */
 const assertOrderNeedless = async ({ sql, staged, mapping }: RecordStep, rule: ChangeRule): Promise<void> => {
   if (rule !== 'replace' && !mapping.deleted) return;
   const content = `if(deleted, 0, ${rule === 'replace' ? `hash(${attributesOf(staged).join(', ')})` : 1})`;
@@ -32,7 +38,7 @@ const assertOrderNeedless = async ({ sql, staged, mapping }: RecordStep, rule: C
     );
 };
 
-/** A log's delete has the key and the values of the row before it. */
+/** Warns that repeats may be a change log's deletes, which repeat the key and values of a row. */
 export const changeLogNote = (key: string): ImportNote =>
   importNote('change-log', {
     column: key,
@@ -90,7 +96,10 @@ const findMatches = async ({ sql, domain, staged }: RecordStep): Promise<boolean
   return sql.hasRows('matches');
 };
 
-/** A sale that moves to another customer stays with the first one too, unless a row deletes it. */
+/**
+ * Warns of rows whose key belongs to another subject's record. A sale that moves to another
+ * customer stays with the first one too, unless a row deletes it.
+ */
 const movedNotes = async ({ sql, domain, staged }: RecordStep): Promise<readonly ImportNote[]> => {
   const fresh = '(FROM incoming WHERE NOT deleted AND number NOT IN (SELECT number FROM matches))';
   const rivals = `${fresh} i SEMI JOIN (FROM ${recordsTable(domain)} r WHERE ${await nearSql(sql, fresh)}) r
@@ -110,22 +119,25 @@ const removeMatches = async ({ sql, domain, id }: RecordStep, condition: string)
 };
 const applyDeletions = async (step: RecordStep): Promise<Changes> => {
   const { sql } = step;
-  const vain = await sql.countRows('incoming WHERE deleted AND number NOT IN (SELECT number FROM matches)');
+  const unmatchedDeletions = await sql.countRows(
+    'incoming WHERE deleted AND number NOT IN (SELECT number FROM matches)',
+  );
   const deleted = await removeMatches(step, 'deleted');
   await sql.run('DELETE FROM matches WHERE place IN (SELECT place FROM matches WHERE deleted)');
   await sql.run('DELETE FROM incoming WHERE deleted');
   return {
     deleted,
     notes:
-      vain === 0n
+      unmatchedDeletions === 0n
         ? []
         : [
             importNote(
               'deletes-nothing',
-            )`${vain} rows delete nothing, because their subject has no record with that key`,
+            )`${unmatchedDeletions} rows delete nothing, because their subject has no record with that key`,
           ],
   };
 };
+/** Drops the rows that repeat their record, and applies `mapping.changed` to those that differ. */
 const applyChanges = async (step: RecordStep): Promise<Changes> => {
   const { sql, staged } = step;
   const rule = changeRuleOf(step);

@@ -45,7 +45,10 @@ export const checkKeysOfErased = async ({ sql }: RecordStep, table: StoredTable)
   await sql.dropTables('of_erased');
 };
 
-/** A file that is read again for a returned person gives way where a later one has its key. */
+/**
+ * Deletes this import's records whose key another import has, and counts them. A file that is read
+ * again for a returned person gives way where a later one has its key.
+ */
 export const dropOvertaken = ({ sql, id }: RecordStep, { name, key }: StoredTable): Promise<bigint> => {
   if (!key) return Promise.resolve(0n);
   const isSame = linksToSql({ fields: key.fields, key: key.fields }, 'r', 'o');
@@ -56,7 +59,7 @@ export const dropOvertaken = ({ sql, id }: RecordStep, { name, key }: StoredTabl
   );
 };
 
-/** Counts the rows that meet `condition` and have the link's value, and those that it fails. */
+/** Among the rows that meet `condition`, counts those with a link and those whose link dangles. */
 const matchesOf = async ({ sql }: Linking, from: StoredTable, link: StoredLink, to: StoredTable, condition: string) => {
   const isWithinPerson = link !== from.owner && !to.withoutPeople;
   const rows = `(FROM ${recordsTable(from.name)} WHERE ${condition} AND ${keyTextSql(link.fields)} <> '' ${isWithinPerson ? 'AND subject > 0' : ''}) r`;

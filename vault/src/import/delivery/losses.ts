@@ -3,7 +3,7 @@ import { ImportError } from '@scs/ingest';
 import { recordsTable, removedTable } from '../../store/database/schema.ts';
 import { equalSql, type RecordStep } from './incoming.ts';
 
-/** Fewer records come and go in the ordinary course of things. */
+/** The guards apply from this many records on. Fewer come and go in ordinary use. */
 export const LEAST_GUARDED = 20;
 
 export interface LossGuard {
@@ -11,7 +11,7 @@ export interface LossGuard {
   /** A reason to distrust the read. With one, it may not lower the number of records at all. */
   readonly doubt: string | undefined;
 }
-/** The status shows this message, so it has no counts. */
+/** Refuses a read until it is confirmed. The status shows this message, so it has no counts. */
 export const heldBack = (source: string, why: string): ImportError =>
   new ImportError(
     'SourceShrinks',

@@ -44,8 +44,8 @@ interface Period {
   readonly name: string;
   readonly days: Days | undefined;
 }
-const NAMES = { day: '%Y-%m-%d', month: '%Y-%m', year: '%Y' } as const;
-/** Throws ImportError if a row lies in no period. */
+const PERIOD_FORMATS = { day: '%Y-%m-%d', month: '%Y-%m', year: '%Y' } as const;
+/** Returns the days that the file replaces. Throws ImportError if a row lies in no period. */
 const periodOf = async (step: RecordStep, replaces: Replaces): Promise<Period> => {
   const { sql, staged, mapping } = step;
   const { period, from = '', to = '' } = replaces;
@@ -77,7 +77,7 @@ const periodOf = async (step: RecordStep, replaces: Replaces): Promise<Period> =
   const [span] = await sql.rows('SELECT min(bound)::VARCHAR AS first, max(bound)::VARCHAR AS last FROM periods');
   return {
     condition: `${await withinRangeSql(sql, day, 'bound', 'periods')} AND ${start} IN (SELECT start FROM periods)`,
-    name: `strftime(${day}, '${NAMES[period]}')`,
+    name: `strftime(${day}, '${PERIOD_FORMATS[period]}')`,
     days: span!['first'] === null ? undefined : (span as unknown as Days),
   };
 };
@@ -86,21 +86,26 @@ const periodRecordsSql = ({ domain, again }: RecordStep, period: Period): string
   `${recordsTable(domain)} r WHERE ${period.condition} AND coalesce("import/id", 0) >= 0 ${again ? 'AND subject IN (SELECT id FROM people)' : ''}`;
 /**
  * Creates `held`: the imported records of the period, with their source. A named source gets only
- * its own. A release did not note the source, so its imports count for the one whose path they
- * have, and for commands.
+ * its own. An earlier release did not note the source, so its imports count for the source whose
+ * path they have, or else for commands.
  */
 const findHeld = async (step: RecordStep, { origin }: Replacement, period: Period): Promise<void> => {
   const source = `coalesce(i.source, CASE WHEN i.file = $path OR starts_with(i.file, rtrim($path, '/') || '/') THEN $source END, '')`;
-  const own = origin?.name ? `AND "import/id" IN (SELECT id FROM import_reports i WHERE ${source} = $source)` : '';
+  const sourceFilter = origin?.name
+    ? `AND "import/id" IN (SELECT id FROM import_reports i WHERE ${source} = $source)`
+    : '';
   await step.sql.run(
     `CREATE OR REPLACE TEMP TABLE held AS
        SELECT r.*, ${source} AS source FROM (
-         SELECT rowid AS place, *, ${period.name} AS period FROM ${periodRecordsSql(step, period)} ${own}
+         SELECT rowid AS place, *, ${period.name} AS period FROM ${periodRecordsSql(step, period)} ${sourceFilter}
        ) r LEFT JOIN import_reports i ON i.id = r."import/id"`,
     { path: origin?.path ?? null, source: origin?.name ?? null },
   );
 };
-/** A command replaces the records of any source, but not of two at once. Throws ImportError. */
+/**
+ * Returns the source whose records the file replaces. A command replaces the records of any source,
+ * but not of two at once. Throws ImportError.
+ */
 const sourceToReplace = async ({ sql, domain }: RecordStep, { origin, asSource }: Replacement): Promise<string> => {
   if (origin) return origin.name;
   const from = asSource ? "import_reports WHERE domain = $domain AND source <> ''" : 'held';
@@ -131,7 +136,10 @@ const spareOtherParts = (
     },
   );
 
-/** One late sale of February in the file of March would otherwise replace all of February. */
+/**
+ * Throws ImportError if a period would shrink to less than a tenth. One late sale of February in
+ * the file of March would otherwise replace all of February.
+ */
 const assertNoCollapse = async ({ sql }: RecordStep, period: Period): Promise<void> => {
   const [row] = await sql.rows(
     `SELECT period FROM (SELECT period, count(*) AS before FROM held GROUP BY ALL)
@@ -172,7 +180,9 @@ export const replacePeriod = async (
   await sql.run('DELETE FROM held WHERE source <> $source', { source });
   // A table mentions other sources' records only at its first read, so later reads skip the count.
   const isQuiet = replacement.whole && (await sql.hasRows('import_reports WHERE source = $source', { source }));
-  const others = isQuiet ? 0n : (await sql.countRows(periodRecordsSql(step, period))) - (await sql.countRows('held'));
+  const otherRecords = isQuiet
+    ? 0n
+    : (await sql.countRows(periodRecordsSql(step, period))) - (await sql.countRows('held'));
   const inParts = replacement.delivery === 'folder';
   if (inParts) await spareOtherParts(step, replacement, source);
   else if (replacement.period && !replacement.whole && !replacement.isConfirmed && !again)
@@ -186,15 +196,15 @@ export const replacePeriod = async (
   const notes: ImportNote[] = [];
   if (replaced > 0n && replacement.period !== 'all')
     notes.push(importNote('periods-replaced')`records were replaced in ${names.join(', ')}${more}`);
-  if (others > 0n)
+  if (otherRecords > 0n)
     notes.push(
       replacement.whole
         ? importNote(
             'other-records-stay',
-          )`${others} records came from other sources or by command, and stay; if this table delivered them under another name, take those imports back`
+          )`${otherRecords} records came from other sources or by command, and stay; if this table delivered them under another name, take those imports back`
         : importNote(
             'other-records-stay',
-          )`${others} records of the same days came from other sources or by command, and stay`,
+          )`${otherRecords} records of the same days came from other sources or by command, and stay`,
     );
   return { duplicates, replaced, notes, source, days: period.days };
 };

@@ -93,6 +93,7 @@ const append = async (step: RecordStep): Promise<Stored> => {
     rows += await insertRecords(sql, domain, columns, `SELECT ${columns.join(', ')} FROM (${part})`);
   return { read: rows, rows, changes };
 };
+/** Copies the rows to `incoming`, compares them with the stored records, and stores what is new. */
 const merge = async (step: RecordStep, { replacement, goneFrom }: RecordFile): Promise<Stored> => {
   const { sql, domain, staged, mapping, subjectKey } = step;
   for (const [i, part] of partsOf(step).entries())
@@ -126,7 +127,7 @@ interface RecordFile extends Pick<ImportFile, 'format'> {
   /** The source whose records are counted if the file lacks their keys. */
   readonly goneFrom: string | undefined;
 }
-/** Throws ImportError. */
+/** Stores a staged file's rows as records, and follows their links. Throws ImportError. */
 export const loadRecords = async (given: RecordStep, file: RecordFile, catalogue: Catalogue): Promise<Loaded> => {
   const linking = await beginLinking(given.sql, catalogue, given.subjectKey);
   const table = linking.tables.find(({ name }) => name === given.domain);
@@ -137,21 +138,23 @@ export const loadRecords = async (given: RecordStep, file: RecordFile, catalogue
   const hasKeysOfErased = table && (await noteKeysOfErased(step, linking, table));
   const { format, replacement, isReread, guard } = file;
   const { sql, staged, mapping, again, subjectKey } = step;
-  const compares = step.hasOneRow || isKeyed(staged) || mapping.cumulative === true || replacement !== undefined;
+  const needsMerge = step.hasOneRow || isKeyed(staged) || mapping.cumulative === true || replacement !== undefined;
+  // Decide whose rows count, and give new people their accounts.
   const newNames = await newNamesIn(step);
-  const wanted = again ? await keepReturned(step) : staged.rows;
+  const expectedRows = again ? await keepReturned(step) : staged.rows;
   const unmatched = again
     ? []
-    : await leaveOutErased(step, compares || isReread || isLinked, replacement !== undefined);
+    : await leaveOutErased(step, needsMerge || isReread || isLinked, replacement !== undefined);
   if (mapping.deleted) await passOverStrangers(step);
   if (isLinked) await sql.run('UPDATE people SET id = waits_as WHERE waits_as IS NOT NULL');
   const accounts = namesPeople(staged.fields) ? await enrol(sql, subjectKey, staged.subjects) : undefined;
   await addProducers(step);
-  const { read, changes, ...stored } = await (compares ? merge(step, file) : append(step));
+  const { read, changes, ...stored } = await (needsMerge ? merge(step, file) : append(step));
   // A join skips rows if a Parquet file's statistics are wrong.
-  if (read + BigInt(unmatched[0]?.rows ?? 0) !== wanted) throw damaged(format);
+  if (read + BigInt(unmatched[0]?.rows ?? 0) !== expectedRows) throw damaged(format);
   const sum = (count: 'duplicates' | 'replaced' | 'deleted'): bigint =>
-    changes.reduce((all, one) => all + (one[count] ?? 0n), 0n);
+    changes.reduce((total, one) => total + (one[count] ?? 0n), 0n);
+  // Check the result. A refusal rolls the whole import back.
   if (guard && !again) await assertMostStay(step, sum('replaced') + sum('deleted') - stored.rows, guard);
   const nameNotes = checkNewNames(step, newNames, sum('replaced') + sum('deleted'), guard);
   if (table && hasKeysOfErased) await checkKeysOfErased(step, table);

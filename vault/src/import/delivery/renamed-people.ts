@@ -15,7 +15,10 @@ const SAMPLED_NAMES = 1000;
 const SEPARATORS = '-/:_|.#, ';
 const STAY_BEHIND = 'revocations, erasures and budgets would not follow people to new names';
 
-/** Runs before the file's people are enrolled. Undefined if no renaming could do harm. */
+/**
+ * Tells whether all names of the file are new, and in what way. Runs before the file's people are
+ * enrolled. Undefined if no renaming could do harm.
+ */
 export const newNamesIn = async ({ sql, staged }: RecordStep): Promise<NewNames | undefined> => {
   if (!namesPeople(staged.fields) || staged.rows < LEAST_GUARDED) return undefined;
   if ((await sql.hasRows('people WHERE id IS NOT NULL')) || !(await dependsOnNames(sql))) return undefined;
@@ -31,8 +34,8 @@ export const newNamesIn = async ({ sql, staged }: RecordStep): Promise<NewNames 
 };
 
 /**
- * New names beside the old records may be a new shop's customers, so only a delivery that `removed`
- * records is refused. Throws ImportError.
+ * Warns of people who seem renamed. New names beside the old records may be a new shop's customers,
+ * so only a delivery that `removed` records is refused. Throws ImportError.
  */
 export const checkNewNames = (
   { staged }: RecordStep,

@@ -34,9 +34,7 @@ const PROBED = 100n;
 const REPEATS_NOTE = importNote(
   'records-repeated',
 )`the file repeats records that were held, and they now count twice; if exports overlap, take this import back and set mapping.key, mapping.replaces or mapping.cumulative`;
-/**
- * Tells if a third of the first and last rows are already stored, since an export grows at one end.
- */
+/** Warns if a third of the first and last rows are already stored. An export grows at one end. */
 export const noteRepeats = async (step: RecordStep): Promise<Changes> => {
   const { sql, staged, domain, subjectKey } = step;
   if (!(await sql.hasRows(recordsTable(domain)))) return {};

@@ -8,13 +8,14 @@ import { normalForm, parseExpression, type StagedFile } from '@scs/ingest/stagin
 import type { Sql } from '../../store/database/database.ts';
 import { bindingExpressions, type NameExpressions } from '../../store/imports/name-expressions.ts';
 
+/** Returns the fields whose expressions are `saved`, and those of them that must stay `fixed`. */
 const namingFields = (catalogue: Catalogue, domain: string) => {
   const tables = storedTables(catalogue);
   const table = tables.find(({ name }) => name === domain);
-  const own = table?.owner?.fields ?? ['subject'];
-  const withKey = [...own, ...(table?.key?.fields ?? [])];
+  const personFields = table?.owner?.fields ?? ['subject'];
+  const withKey = [...personFields, ...(table?.key?.fields ?? [])];
   // A later vote may add a table whose rows find their person through this key.
-  return { saved: withKey, fixed: tables.some(({ owner }) => owner?.table === domain) ? withKey : own };
+  return { saved: withKey, fixed: tables.some(({ owner }) => owner?.table === domain) ? withKey : personFields };
 };
 
 export const nameExpressionsOf = (catalogue: Catalogue, domain: string, staged: StagedFile): NameExpressions => {
@@ -22,7 +23,10 @@ export const nameExpressionsOf = (catalogue: Catalogue, domain: string, staged: 
   return staged.computed.filter(({ field }) => saved.includes(field));
 };
 
-/** Returns the staged file. Throws ImportError SubjectExpressionChanged. */
+/**
+ * Checks that the file computes people's names as earlier imports did. Returns the staged file.
+ * Throws ImportError SubjectExpressionChanged.
+ */
 export const withSamePeople = async (
   sql: Sql,
   catalogue: Catalogue,

@@ -39,6 +39,7 @@ export const dropUndatedRepeats = async (sql: Sql, delivery: UndatedDelivery): P
     isRepeated ? undefined : names,
   );
 
+  // Replace what is remembered of this source by what the delivery brought.
   const among = (table: string): string => `EXISTS (FROM ${table} t WHERE t.id = u.id AND t.usage = u.usage)`;
   const isRowChanged = isUnordered && !isAppended ? among('(FROM entries WHERE granted)') : 'false';
   await sql.run(
@@ -59,8 +60,9 @@ export const dropUndatedRepeats = async (sql: Sql, delivery: UndatedDelivery): P
 };
 
 /**
- * A refused file is tried again and again, also after later files. Only the first attempt is a
- * delivery. Each read of a table has its own version, and so is never such an attempt.
+ * Like `dropUndatedRepeats`, for a refused file. A refused file is tried again and again, also
+ * after later files. Only the first attempt is a delivery. Each read of a table has its own
+ * version, and so is never such an attempt.
  */
 export const dropUndatedRepeatsOfRefused = async (
   sql: Sql,

@@ -13,7 +13,7 @@ import { isTableReadName, sourceNameOf, type Progress } from './delivery.ts';
 import { waiveTakenBack } from '../missing.ts';
 
 const refused = (why: string): ImportError => new ImportError('UndoRefused', why);
-const numbers = (rows: readonly Row[]): string => rows.map((row) => String(row['id'])).join(', ');
+const idList = (rows: readonly Row[]): string => rows.map((row) => String(row['id'])).join(', ');
 const hasRemoved = (report: Row): boolean => Boolean(report['replaced']) || Boolean(report['deleted']);
 
 /**
@@ -32,7 +32,10 @@ const dependentsSql = (report: Row, ids: string, hasOneRow: boolean): string => 
     AND (digest = $digest OR id IN (${sameDays} ${hasRemoved(report) ? sameRecords : ''})) ORDER BY id DESC`;
 };
 
-/** Returns the lines to print. A `listed` file loads again once it leaves the manifest's list. */
+/**
+ * Takes an import back. Returns the lines to print. A `listed` file loads again once it leaves the
+ * manifest's list.
+ */
 const undo = async (
   store: VaultStore,
   sql: Sql,
@@ -66,7 +69,8 @@ const undo = async (
   const ids = [id, ...behind.filter((other) => behind[0] === id && other !== id)].join();
   const dependents = await sql.rows(dependentsSql(report, ids, hasOneRowPerSubject(store.catalogue, domain)), entry);
   if (dependents.length > 0)
-    throw refused(`later imports build on import ${id}; take them back first, in this order: ${numbers(dependents)}`);
+    throw refused(`later imports build on import ${id}; take them back first, in this order: ${idList(dependents)}`);
+  // Nothing forbids it, so remove the import's records and restore those that it removed.
   const linking = await beginLinking(sql, store.catalogue, store.keys.subjectKey);
   await forgetOwnersFrom(linking, entry);
   const { removed, restored } = await applyTakeBack(sql, entry);
@@ -84,7 +88,7 @@ const undo = async (
     ...waiting.map((note) => sentence`note: ${note}`),
     ...(repeating.length > 0 && removed > 0n
       ? [
-          sentence`note: rows that later imports (${numbers(repeating)}) left out as repeats of this one are gone with it`,
+          sentence`note: rows that later imports (${idList(repeating)}) left out as repeats of this one are gone with it`,
         ]
       : []),
     ...(reading === '' && !listed && digest !== ''

@@ -49,7 +49,10 @@ const download = async (
   return path;
 };
 
-/** DuckDB gets the credentials that the Vault has at this moment, so it never looks for its own. */
+/**
+ * Builds the statement that gives DuckDB access to S3. DuckDB gets the credentials that the Vault
+ * has at this moment, so it never looks for its own.
+ */
 const secretSql = async (bucket: S3Bucket, { bucket: name, region, endpoint }: S3Location): Promise<string> => {
   const { accessKeyId, secretAccessKey, sessionToken } = await bucket.credentials();
   const amazon = `s3.${region}.amazonaws.com${region.startsWith('cn-') ? '.cn' : ''}`;

@@ -20,6 +20,7 @@ export const logSegment = (names: readonly string[]): readonly string[] => {
     // The parts of one checkpoint are `N.checkpoint.PART.PARTS.parquet`.
     (name) => name.replace(/\.\d{10}(?=\.\d{10}\.)/, ''),
   );
+  // Take the newest checkpoint that has as many parts as its name states.
   const [, parts = []] =
     [...checkpoints]
       .filter(([name, { length }]) => length === Number(/\.(\d{10})\.parquet$/.exec(name)?.[1] ?? 1))
@@ -59,12 +60,16 @@ const Schema = z.object({
   ),
 });
 export const deltaSchema = async ({ rows }: Engine, url: string, names: readonly string[]) => {
-  const all = actionsSql(url, logSegment(names), 'metaData', ['schemaString', 'partitionColumns', 'configuration']);
-  const [found = {}] = await rows(
-    `SELECT *, configuration['delta.columnMapping.mode'] IN ('name', 'id') AS is_mapped FROM (${all}) ORDER BY version DESC LIMIT 1`,
+  const metadataSql = actionsSql(url, logSegment(names), 'metaData', [
+    'schemaString',
+    'partitionColumns',
+    'configuration',
+  ]);
+  const [latest = {}] = await rows(
+    `SELECT *, configuration['delta.columnMapping.mode'] IN ('name', 'id') AS is_mapped FROM (${metadataSql}) ORDER BY version DESC LIMIT 1`,
   );
-  const { fields } = parseLog("the table's schema", String(found['schemaString']), Schema);
-  const partitions = found['is_mapped'] ? (found['partitionColumns'] as readonly string[]) : [];
+  const { fields } = parseLog("the table's schema", String(latest['schemaString']), Schema);
+  const partitions = latest['is_mapped'] ? (latest['partitionColumns'] as readonly string[]) : [];
   return { fields, mappedPartitions: fields.filter(({ name }) => partitions.includes(name)) };
 };
 

@@ -29,7 +29,10 @@ const CHANGES = ['remove', 'metaData'];
 /** Beyond this many commits, the whole table is read in place of their logs. */
 const MAX_COMMITS = 5000;
 
-/** The extension gives the highest number as the count of a file without statistics. */
+/**
+ * Sums up a table's files. The extension gives the highest number as the count of a file without
+ * statistics.
+ */
 const TOTALS = `count(*) AS files, coalesce(sum(cardinality - delete_count) FILTER (cardinality < 2 ** 63), 0) AS rows,
   count(*) FILTER (cardinality >= 2 ** 63) AS uncounted, count(*) FILTER (cardinality(partitions) > 0) AS partitioned`;
 
@@ -42,6 +45,7 @@ const blameVoidColumn = async (
 ): Promise<never> => {
   if (!(error instanceof ImportError) || error.code !== 'TableUnreadable') throw error;
   const schema = await deltaSchema(engine, url, names).catch(() => undefined);
+  // In JSON, void is the column's own type, or follows a nested key such as "elementType".
   const column = schema?.fields.find(({ type }) => JSON.stringify([type]).match(/(\[|ype":)"void"/));
   if (!column) throw error;
   throw new ImportError(
@@ -58,15 +62,16 @@ export const deltaTable = async (files: FileStore, { source }: Reading): Promise
     throw error;
   });
   const names = listed ?? [];
-  const numbers = new Set(names.flatMap((name) => (/^\d{20}\.json$/.test(name) ? [parseInt(name, 10)] : [])));
-  if (numbers.size === 0) throw new ImportError('FileMissing', `there is no Delta table: ${log} has no commit`);
+  const versions = new Set(names.flatMap((name) => (/^\d{20}\.json$/.test(name) ? [parseInt(name, 10)] : [])));
+  if (versions.size === 0) throw new ImportError('FileMissing', `there is no Delta table: ${log} has no commit`);
   const commitOf = (number: number): string => `${log}${String(number).padStart(20, '0')}.json`;
   const idOf = async (number: number): Promise<string> => `${number} ${(await files.stat(commitOf(number))).etag}`;
-  const current = numbers.values().reduce((a, b) => Math.max(a, b));
+  const current = versions.values().reduce((a, b) => Math.max(a, b));
 
+  /** Returns the files that a commit added, or undefined if it did more or can't be counted. */
   const addedBy = async (number: number, url: string): Promise<readonly AddedFile[] | undefined> => {
     const name = commitOf(number);
-    if (!numbers.has(number) || (await files.stat(name)).bytes > MAX_LOG_BYTES) return undefined;
+    if (!versions.has(number) || (await files.stat(name)).bytes > MAX_LOG_BYTES) return undefined;
     const added: AddedFile[] = [];
     for (const line of (await files.readText(name)).split('\n').filter((text) => text.trim() !== '')) {
       const { add, ...others } = parseLog(name, line, Action);
@@ -80,14 +85,14 @@ export const deltaTable = async (files: FileStore, { source }: Reading): Promise
     return added;
   };
   const addedSince = async ({ id, number: last }: TableVersion, url: string) => {
-    if (!numbers.has(last) || current - last > MAX_COMMITS || id !== (await idOf(last))) return undefined;
-    const all: (readonly AddedFile[])[] = [];
+    if (!versions.has(last) || current - last > MAX_COMMITS || id !== (await idOf(last))) return undefined;
+    const byCommit: (readonly AddedFile[])[] = [];
     for (let number = last + 1; number <= current; number++) {
       const added = await addedBy(number, url);
       if (!added) return undefined;
-      all.push(added);
+      byCommit.push(added);
     }
-    return all.flat();
+    return byCommit.flat();
   };
   const open: LakeTable['open'] = async (engine, url) => {
     const table = `${quoteLiteral(url)}, version = ${current}`;

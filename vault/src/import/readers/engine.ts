@@ -41,9 +41,11 @@ export interface EngineOptions {
 const DEFAULT_MEMORY_BYTES = 256 * 1024 ** 2;
 const WATCH_MS = 1000;
 const PROGRESS_MS = 30_000;
-/** A query may sort for long before its first row. */
+/**
+ * A copy that does not grow for this long has stalled. A query may sort long before its first row.
+ */
 const STALLED_MS = 3_600_000;
-/** An image has one file for all of the Vault's processes. */
+/** The engine's command. In an image, one bundled file serves all of the Vault's processes. */
 const [PROGRAM, ...ARGUMENTS] = import.meta.filename.endsWith('.ts')
   ? [join(import.meta.dirname, 'engine-main.ts')]
   : [import.meta.filename, 'engine'];
@@ -57,8 +59,8 @@ const watch = async ({ store }: Reading, path: string, say: Progress, signal: Ab
   let saidAt = Date.now();
   for (await sleep(WATCH_MS, signal); !signal.aborted; await sleep(WATCH_MS, signal)) {
     const now = Date.now();
-    const found = (await stat(path).catch(() => undefined))?.size ?? 0;
-    if (found !== size) [size, grewAt] = [found, now];
+    const currentSize = (await stat(path).catch(() => undefined))?.size ?? 0;
+    if (currentSize !== size) [size, grewAt] = [currentSize, now];
     if (size > MAX_FILE_BYTES)
       throw new ImportError('FileTooLarge', `its copy has more than ${MAX_FILE_BYTES} bytes; divide it among sources`);
     if (!(await store.hasFreeSpace())) throw storageFullError();
@@ -86,14 +88,16 @@ const runEngine = async <T>(
     ...environment?.(authorities),
   };
   const child = fork(PROGRAM!, ARGUMENTS, { env, execArgv: [], stdio: ['ignore', 'ignore', 'ignore', 'ipc'] });
-  const over = new AbortController();
-  const gone = once(child, 'exit').catch(() => undefined);
-  const failed = Promise.race([watch(reading, path, say, AbortSignal.any([reading.signal, over.signal])), gone]).then(
-    (): never => {
-      reading.signal.throwIfAborted();
-      throw new ImportError('SourceUnavailable', 'the process that copies it has ended; it may lack memory');
-    },
-  );
+  const finished = new AbortController();
+  const exited = once(child, 'exit').catch(() => undefined);
+  // This rejects when the watchdog gives up or the child exits. Each query races against it.
+  const failed = Promise.race([
+    watch(reading, path, say, AbortSignal.any([reading.signal, finished.signal])),
+    exited,
+  ]).then((): never => {
+    reading.signal.throwIfAborted();
+    throw new ImportError('SourceUnavailable', 'the process that copies it has ended; it may lack memory');
+  });
   failed.catch(() => undefined);
   const rows: Engine['rows'] = async (sql) => {
     const replied = new Promise<EngineReply>((resolve) => child.once('message', resolve));
@@ -116,6 +120,7 @@ const runEngine = async <T>(
         throw new ImportError('SourceUnavailable', `the Vault's image lacks DuckDB's extension ${name}`);
       await rows(`LOAD ${quoteLiteral(file)}`);
     }
+    // Limit the engine's memory and files, and lock these settings.
     const settings = [
       `memory_limit = '${Math.floor((places.copyMemoryBytes ?? DEFAULT_MEMORY_BYTES) / 1024 ** 2)}MiB'`,
       'threads = 2',
@@ -133,9 +138,9 @@ const runEngine = async <T>(
       scratch: scratchOf(path),
     });
   } finally {
-    over.abort();
+    finished.abort();
     child.kill('SIGKILL');
-    await gone;
+    await exited;
   }
 };
 

@@ -18,9 +18,9 @@ import type { Reading, SourceReader } from './reader.ts';
 const REST_MS = 5000;
 
 const awaitRest = async (files: FileStore, name: string, { writtenAt, etag }: FileVersion, signal: AbortSignal) => {
-  const left = writtenAt === undefined ? 0 : writtenAt + REST_MS - Date.now();
-  if (left <= 0) return;
-  await sleep(Math.min(left, REST_MS), signal);
+  const remainingMs = writtenAt === undefined ? 0 : writtenAt + REST_MS - Date.now();
+  if (remainingMs <= 0) return;
+  await sleep(Math.min(remainingMs, REST_MS), signal);
   if ((await files.stat(name)).etag !== etag) throw new ImportError('FileChanged', 'the file is still being written');
 };
 
@@ -45,16 +45,16 @@ export const readFiles =
     const { path = '', schedule, takenBack = [] } = source;
     const files = fileStoreOf(reading);
     const listing = await named(path, async (say) => {
-      const below = await files.list(path);
+      const entries = await files.list(path);
       const folder = folderOf(source);
-      if (!below) return { names: [path], isFolder: false };
+      if (!entries) return { names: [path], isFolder: false };
       // Before its first read, an empty folder more likely has a wrong path.
-      if (source.consents && reading.wasRead && !below.some(mayBeData)) {
+      if (source.consents && reading.wasRead && !entries.some(mayBeData)) {
         say('done: the folder is empty, nothing changed', LOGGED);
         return { names: [], isFolder: true };
       }
-      const unread = source.consents && tablesOfOtherFormats(below, format);
-      const names = await dataFiles(below, format, (name) => files.readText(folder + name), say);
+      const unread = source.consents && tablesOfOtherFormats(entries, format);
+      const names = await dataFiles(entries, format, (name) => files.readText(folder + name), say);
       return { names: names.map((name) => folder + name), isFolder: true, unread };
     });
     if (!listing) return undefined;
@@ -62,12 +62,12 @@ export const readFiles =
     const prefix = `${scope} ${files.place}`;
     const marks = await marksUnder(store, prefix + path);
     const unmark = (name: string) => writeMarks(store, (sql) => setMark(sql, prefix + name, undefined));
-    let known = 0;
+    let unchangedFiles = 0;
     for (const name of names)
       await named(name, async (say) => {
         if (takenBack.includes(name)) return void (marks.has(prefix + name) && (await unmark(name)));
         const version = await files.stat(name);
-        if (marks.get(prefix + name) === version.etag) return void known++;
+        if (marks.get(prefix + name) === version.etag) return void unchangedFiles++;
         if (schedule) await awaitRest(files, name, version, signal);
         const setTo = await markSetter(store, prefix + name);
         const result = await files.withFile(name, version, say, async (local) =>
@@ -77,10 +77,10 @@ export const readFiles =
         );
         if (!result?.takenBack) await writeMarks(store, setTo(version.etag));
       });
-    if (known > 0)
+    if (unchangedFiles > 0)
       await named(path, async (say) =>
         say(
-          `done: ${isFolder ? `${known} of its files were` : 'this file was'} imported before, nothing changed`,
+          `done: ${isFolder ? `${unchangedFiles} of its files were` : 'this file was'} imported before, nothing changed`,
           LOGGED,
         ),
       );

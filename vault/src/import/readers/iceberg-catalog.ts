@@ -44,21 +44,21 @@ export const currentMetadata = async ({ places, signal }: Reading, catalog: Iceb
   const entries = ['token', 'username', 'password', 'ca.crt'].map(async (name) =>
     secret === undefined ? undefined : secretEntry(places, secret, name),
   );
-  const [given, username, password, ca] = await Promise.all(entries);
-  const named = (catalog.headers ?? []).map((line) => line.split(/: (.*)/, 2) as [string, string]);
+  const [storedToken, username, password, ca] = await Promise.all(entries);
+  const manifestHeaders = (catalog.headers ?? []).map((line) => line.split(/: (.*)/, 2) as [string, string]);
   const refused = (why: string): ImportError => new ImportError('CatalogRefused', why);
 
   const ask = async <T>(
     url: string,
     schema: z.ZodType<T>,
     what: string,
-    own: http.OutgoingHttpHeaders,
+    requestHeaders: http.OutgoingHttpHeaders,
     body?: string,
   ) => {
     const server = `the catalog at ${new URL(url).host}`;
-    const ends = AbortSignal.any([signal, AbortSignal.timeout(TIMEOUT_MS)]);
-    const headers = { ...Object.fromEntries(named), ...own };
-    const options = { method: body === undefined ? 'GET' : 'POST', headers, signal: ends, ...(ca && { ca }) };
+    const abortSignal = AbortSignal.any([signal, AbortSignal.timeout(TIMEOUT_MS)]);
+    const headers = { ...Object.fromEntries(manifestHeaders), ...requestHeaders };
+    const options = { method: body === undefined ? 'GET' : 'POST', headers, signal: abortSignal, ...(ca && { ca }) };
     const { status, text } = await send(url, options, body).catch((error: NodeJS.ErrnoException) => {
       throw /CERT|SIGNATURE/.test(error.code ?? '')
         ? refused(`the certificate of ${server} is not trusted; put its authority into catalog.secret as ca.crt`)
@@ -91,7 +91,7 @@ export const currentMetadata = async ({ places, signal }: Reading, catalog: Iceb
       .access_token;
   };
 
-  const headers = secret === undefined ? {} : { authorization: `Bearer ${given ?? (await signIn())}` };
+  const headers = secret === undefined ? {} : { authorization: `Bearer ${storedToken ?? (await signIn())}` };
   const query = warehouse === undefined ? '' : `?warehouse=${encodeURIComponent(warehouse)}`;
   const { defaults, overrides } = await ask(`${base}/config${query}`, Config, 'its configuration', headers);
   const { prefix, 'namespace-separator': separator = '%1F' } = { ...defaults, ...overrides };

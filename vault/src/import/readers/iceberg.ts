@@ -38,8 +38,9 @@ interface MetadataFiles {
   readonly sizeOf: (name: string) => Promise<number>;
 }
 /**
- * Nessie gives every version the number 0. But PyIceberg too leaves such a file whenever it is
- * asked to create a table that exists. Those are empty and of one size, so one of them is read.
+ * Throws ImportError if a metadata file with the number 0 may be the current one. Nessie gives
+ * every version the number 0. But PyIceberg too leaves such a file whenever it is asked to create a
+ * table that exists. Those are empty and of one size, so one of them is read.
  */
 const assertNoRivalAtZero = async ({ names, metadataOf, sizeOf }: MetadataFiles, newest: string): Promise<void> => {
   const zeros = names.filter((name) => numberOf(name) === 0);
@@ -82,14 +83,17 @@ const argumentsOf = (url: string, name: string, isMoved: boolean): string => {
     metadata_compression_codec = '${codec}', allow_moved_paths = ${isMoved}`;
 };
 
-/** `path` names the table's folder, or one of its metadata files. */
+/**
+ * Finds a table's current version. `path` names the table's folder, or one of its metadata files.
+ */
 export const icebergTable = async (files: FileStore, reading: Reading): Promise<LakeTable> => {
   const { path = '', catalog } = reading.source;
-  const [, above, named] = /^(|.*?\/)(?:_iceberg\/)?metadata\/([^/]+\.metadata\.json(?:\.gz)?)$/.exec(path) ?? [];
-  const folder = above ?? folderOf({ path });
+  const [, tableFolder, namedFile] =
+    /^(|.*?\/)(?:_iceberg\/)?metadata\/([^/]+\.metadata\.json(?:\.gz)?)$/.exec(path) ?? [];
+  const folder = tableFolder ?? folderOf({ path });
   // The catalog is asked first, so that the list has the file which it names.
   const location = catalog && (await currentMetadata(reading, catalog));
-  const chosen = location?.split('/').at(-1) ?? named;
+  const chosen = location?.split('/').at(-1) ?? namedFile;
   // Unity keeps the metadata of its managed tables one folder deeper than their data.
   const isUnity = /(^|\/)_iceberg\/metadata\/[^/]+$/.test(location ?? path) && !/(^|\/)_iceberg\/$/.test(folder);
   const metadata = isUnity ? `${folder}_iceberg/metadata/` : `${folder}metadata/`;
@@ -112,11 +116,11 @@ export const icebergTable = async (files: FileStore, reading: Reading): Promise<
   const current = chosen ?? (await newestOf({ names, metadataOf, sizeOf }));
 
   const open: LakeTable['open'] = async ({ rows, scratch }, url) => {
-    const now = await metadataOf(current);
-    const written = now.location.replace(/\/$/, '');
+    const currentTable = await metadataOf(current);
+    const originalLocation = currentTable.location.replace(/\/$/, '');
     const home = isUnity ? `${url}/_iceberg` : url;
     // A table that was copied here names its files by other URLs.
-    const isMoved = !isSamePlace(written, url) && !isSamePlace(written, home);
+    const isMoved = !isSamePlace(originalLocation, url) && !isSamePlace(originalLocation, home);
     if (isMoved && isUnity)
       throw new ImportError('TableUnreadable', "a copy of a table with _iceberg/ can't be read; follow the original");
     const filesOf = async (name: string) =>
@@ -132,10 +136,10 @@ export const icebergTable = async (files: FileStore, reading: Reading): Promise<
         isData: file['is_data'] === true,
         deletesByValue: file['by_value'] === true,
       }));
-    const all = await filesOf(current);
-    const data = all.filter(({ isData }) => isData);
+    const liveFiles = await filesOf(current);
+    const data = liveFiles.filter(({ isData }) => isData);
     const root = isMoved
-      ? await folderWithAll({ location: written, url, paths: all.map((file) => file.path) }, scratch)
+      ? await folderWithAll({ location: originalLocation, url, paths: liveFiles.map((file) => file.path) }, scratch)
       : home;
     const scan = `iceberg_scan(${argumentsOf(root, current, isMoved)})`;
     // DuckDB 1.5.5 fails to choose rows by their file in a table with equality deletes. In one with
@@ -143,24 +147,24 @@ export const icebergTable = async (files: FileStore, reading: Reading): Promise<
     const isHidden = (await rows(`DESCRIBE FROM ${scan}`)).some((row) =>
       /^filename$/i.test(String(row['column_name'])),
     );
-    const canChoose = !isHidden && !all.some(({ deletesByValue }) => deletesByValue);
+    const canFilterByFile = !isHidden && !liveFiles.some(({ deletesByValue }) => deletesByValue);
 
     const addedSince = async ({ id }: TableVersion) => {
       const last = id.slice(0, id.indexOf('/'));
-      if (!canChoose || !names.includes(last) || id !== (await idOf(last))) return undefined;
-      if ((await metadataOf(last))['current-schema-id'] !== now['current-schema-id']) return undefined;
+      if (!canFilterByFile || !names.includes(last) || id !== (await idOf(last))) return undefined;
+      if ((await metadataOf(last))['current-schema-id'] !== currentTable['current-schema-id']) return undefined;
       // The manifests of the last version are gone if its snapshot has expired.
       const before = await filesOf(last).catch(() => undefined);
       if (!before) return undefined;
       const known = new Set(before.map((file) => file.path));
-      const added = all.filter((file) => !known.has(file.path));
-      if (all.length - added.length !== before.length || added.some(({ isData }) => !isData)) return undefined;
+      const added = liveFiles.filter((file) => !known.has(file.path));
+      if (liveFiles.length - added.length !== before.length || added.some(({ isData }) => !isData)) return undefined;
       return added.map((file) => ({ url: isMoved ? `${root}/${soughtAt(file.path)}` : file.path, rows: file.rows }));
     };
     return {
-      scan: canChoose ? `(SELECT *, filename AS "${FILE_COLUMN}" FROM ${scan})` : scan,
+      scan: canFilterByFile ? `(SELECT *, filename AS "${FILE_COLUMN}" FROM ${scan})` : scan,
       totals: { files: data.length, rows: data.reduce((sum, file) => sum + file.rows, 0) },
-      isCounted: data.length === all.length,
+      isCounted: data.length === liveFiles.length,
       addedSince,
     };
   };

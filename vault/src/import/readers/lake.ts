@@ -56,6 +56,7 @@ export interface LakeTable {
 /** The name of the column in which the engine says from which file a row is. */
 export const FILE_COLUMN = 'source/file';
 
+/** Turns a message of DuckDB, which may quote rows, into a safe error. */
 const explain = (message: string): ImportError => {
   const feature = /[Ff]eatures?:? \W{0,2}(?:Unknown\(")?([\w-]{1,40})['"]/.exec(message)?.[1];
   const reasons = [

@@ -33,7 +33,10 @@ export const markSetter = async (store: VaultStore, place: string) => {
     setMark(sql, place, (await returnsSoFar(sql)) === before ? mark : undefined);
 };
 
-/** A consent begins or ends only when its row is read after that, and the row may never change. */
+/**
+ * Whether a table of consents is read whole each day. A consent begins or ends only when its row is
+ * read after that, and the row may never change.
+ */
 export const isRereadDaily = (source: Source): boolean =>
   (source.consents?.revokedAt ?? source.consents?.validFrom) !== undefined && kindOfSource(source)?.isTable === true;
 

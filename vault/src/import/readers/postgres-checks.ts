@@ -12,7 +12,7 @@ import { RowSecurity } from './postgres-errors.ts';
 export const rowSecurityOf = async (engine: Engine, from: string): Promise<string | undefined> => {
   await engine.rows('BEGIN');
   await remoteRow(engine, "SELECT set_config('row_security', 'off', true) AS setting");
-  const found = await remoteRow(engine, `SELECT 1 AS one FROM ${from} LIMIT 0`).then(
+  const reason = await remoteRow(engine, `SELECT 1 AS one FROM ${from} LIMIT 0`).then(
     () => undefined,
     (error: unknown) => {
       if (error instanceof RowSecurity) return error.message;
@@ -23,12 +23,15 @@ export const rowSecurityOf = async (engine: Engine, from: string): Promise<strin
     },
   );
   await engine.rows('ROLLBACK');
-  return found;
+  return reason;
 };
 
 /** Two sums of floats differ by the order of their terms. */
 const TOLERANCE = 1e-9;
-/** Both systems take this SQL. They order NaN above all numbers, so the filter leaves it out. */
+/**
+ * Builds a count and sums, in SQL that PostgreSQL and DuckDB both take. Both order NaN above all
+ * numbers, so the filter leaves it out.
+ */
 const totalsSql = (values: readonly string[]): string =>
   [
     'count(*)::float8 AS "rows"',
@@ -81,7 +84,7 @@ export const tallyBelow = async (engine: Engine, from: string, cursor: string, {
   const isBelow = below(next);
   const highest = before?.tally.highest;
   const isHigher = typeof highest === 'string' ? `${cursor} > ${quoteLiteral(highest)}` : 'true';
-  const found = await remoteRow(
+  const counts = await remoteRow(
     engine,
     `SELECT count(*) FILTER (WHERE ${wasBelow}) AS rows_then, (sum(hashtext(${cursor}::text)) FILTER (WHERE ${wasBelow}))::text AS sum_then,
        count(*) FILTER (WHERE ${wasBelow} AND ${isHigher}) AS higher,
@@ -89,11 +92,11 @@ export const tallyBelow = async (engine: Engine, from: string, cursor: string, {
        to_json(max(${cursor}) FILTER (WHERE ${isBelow})) #>> '{}' AS highest
      FROM ${from}`,
   );
-  const more = Number(found['rows_then']) - (before?.tally.rows ?? 0);
-  const isOther = more === 0 && found['sum_then'] !== (before?.tally.sum ?? null);
+  const addedRows = Number(counts['rows_then']) - (before?.tally.rows ?? 0);
+  const checksumDiffers = addedRows === 0 && counts['sum_then'] !== (before?.tally.sum ?? null);
   return {
-    hasMissed: more > 0 || isOther || Number(found['higher']) > 0,
-    tally: { rows: Number(found['rows_now']), sum: found['sum_now'], highest: found['highest'] } as Tally,
+    hasMissed: addedRows > 0 || checksumDiffers || Number(counts['higher']) > 0,
+    tally: { rows: Number(counts['rows_now']), sum: counts['sum_now'], highest: counts['highest'] } as Tally,
   };
 };
 

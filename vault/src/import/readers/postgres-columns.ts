@@ -53,7 +53,10 @@ const valueOf = (column: string, type: string, engineType: string): string => {
   return Number(scale) <= Number(precision) ? `nullif(${column}, 'NaN')` : `${column}::float8`;
 };
 
-/** Throws ImportError if a mapped column is there twice, or is an array. */
+/**
+ * Returns the columns to copy, with NULL for those that are not read. Throws ImportError if a
+ * mapped column is there twice, or is an array.
+ */
 export const copiedColumns = async (
   reading: Reading,
   engine: Engine,

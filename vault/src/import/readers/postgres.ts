@@ -56,6 +56,7 @@ const OPEN_TRANSACTIONS = `SELECT l.virtualxid AS id FROM pg_locks l JOIN pg_sta
   WHERE l.locktype = 'virtualxid' AND l.granted AND a.datname = current_database() AND a.usename IS NOT NULL AND pid <> pg_backend_pid()
   UNION SELECT 'prepared' FROM pg_prepared_xacts WHERE database = current_database()`;
 
+/** Returns the options of an engine that connects to the database with the Secret's credentials. */
 const engineFor = async ({ places }: Reading, postgres: PostgresSource): Promise<EngineOptions> => {
   const { host, port, database, secret, sslMode, channelBinding } = postgres;
   const [username, password, ca] = await Promise.all(
@@ -148,6 +149,7 @@ const beginAtCursor = async (
   const lookBack = source.postgres?.lookBack ?? DEFAULT_LOOK_BACK;
   const { name, type, hasTimes } = await cursorColumn(engine, query, cursor);
   const since = ({ floor }: Position): string => (floor === undefined ? 'true' : `${name} >= ${quoteLiteral(floor)}`);
+  /** Returns the cursor's highest value from the floor on, less the look-back margin. */
   const highest = async (position: Position): Promise<string | undefined> => {
     // One row with a date in the future must not lift the floor above the rows that are to come.
     const [margin, isSane] = hasTimes
@@ -190,8 +192,9 @@ const sayRisks = async (engine: Engine, { cursor }: PostgresSource, say: Progres
 };
 
 /**
- * A read takes some rows twice, so the records can't show that a log's delete repeats an earlier
- * row. The server can. With `changed: add`, only a row that is equal in all values is a repeat.
+ * Warns of a table that seems to be a change log. A read takes some rows twice, so the records
+ * can't show that a log's delete repeats an earlier row. The server can. With `changed: add`, only
+ * a row that is equal in all values is a repeat.
  */
 const changeLogNotes = async (
   { store, source: { domain, mapping, schedule } }: Reading,

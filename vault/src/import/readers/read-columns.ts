@@ -14,13 +14,14 @@ import type { Reading } from './reader.ts';
 
 /** Returns the positions of the columns that a name means: those spelled so, or else alike. */
 export const columnsCalled = (name: string, names: readonly string[]): readonly number[] => {
-  const where = (fits: (own: string) => boolean) => names.flatMap((own, i) => (fits(own) ? [i] : []));
-  const exact = where((own) => own === name);
+  const positionsWhere = (fits: (heading: string) => boolean) =>
+    names.flatMap((heading, i) => (fits(heading) ? [i] : []));
+  const exact = positionsWhere((heading) => heading === name);
   // `customer.id` is a field of the structure `customer`.
-  const alike = where((own) => `${foldColumnName(name)}.`.startsWith(`${foldColumnName(own)}.`));
+  const alike = positionsWhere((heading) => `${foldColumnName(name)}.`.startsWith(`${foldColumnName(heading)}.`));
   return (
-    [exact, alike].find((found) => found.length > 0) ??
-    where((own) => [...NAMINGS, asciiNameOf].some((naming) => naming(own) === name))
+    [exact, alike].find((positions) => positions.length > 0) ??
+    positionsWhere((heading) => [...NAMINGS, asciiNameOf].some((naming) => naming(heading) === name))
   );
 };
 

@@ -81,8 +81,9 @@ export class Authenticator {
   /** Rejects with RequestRefused, IssuerUnavailable, Busy and StoreError. */
   async authenticate(request: ReceivedRequest, hooks: AuthenticationHooks): Promise<Caller> {
     const { headers } = request;
-    const { own } = signaturesOf(headers);
-    if (own.signatureInput !== '' || own.signature !== '') return this.#signed(request, own, hooks);
+    const { own: callerSignature } = signaturesOf(headers);
+    if (callerSignature.signatureInput !== '' || callerSignature.signature !== '')
+      return this.#signed(request, callerSignature, hooks);
     const token = /^Bearer ([A-Za-z0-9._~+/=-]+)$/i.exec(text(headers.authorization))?.[1];
     const sessionKey = token && this.#sessions.publicKeyOf(token, this.#now());
     if (sessionKey) return this.#admitHolder(sessionKey, hooks);
@@ -99,23 +100,26 @@ export class Authenticator {
    * about its owner.
    */
   checkNewKey(request: ReceivedRequest, publicKey: string): void {
-    const by = this.#signerOf(request, signaturesOf(request.headers).newKey);
-    if (by?.publicKey !== publicKey) throw new RequestRefused('KeyNotProved');
-    this.#takeNonce(by);
+    const signer = this.#signerOf(request, signaturesOf(request.headers).newKey);
+    if (signer?.publicKey !== publicKey) throw new RequestRefused('KeyNotProved');
+    this.#takeNonce(signer);
   }
 
-  /** Call `authenticate` first. Throws RequestRefused for a token, so that none renews itself. */
+  /**
+   * Returns a session token for the key that signed. Call `authenticate` first. Throws
+   * RequestRefused for a token, so that none renews itself.
+   */
   openSession(request: ReceivedRequest): string {
-    const by = this.#signerOf(request, signaturesOf(request.headers).own);
-    if (!by) throw new RequestRefused('NotPermitted', 'Only a request that a key has signed opens a session.');
-    return this.#sessions.open(by.publicKey, this.#now());
+    const signer = this.#signerOf(request, signaturesOf(request.headers).own);
+    if (!signer) throw new RequestRefused('NotPermitted', 'Only a request that a key has signed opens a session.');
+    return this.#sessions.open(signer.publicKey, this.#now());
   }
 
-  async #signed(request: ReceivedRequest, own: Signatures, hooks: AuthenticationHooks): Promise<Caller> {
-    const by = this.#signerOf(request, own);
-    if (!by) throw new RequestRefused('Unauthenticated');
-    const caller = await this.#admitHolder(by.publicKey, hooks);
-    this.#takeNonce(by);
+  async #signed(request: ReceivedRequest, callerSignature: Signatures, hooks: AuthenticationHooks): Promise<Caller> {
+    const signer = this.#signerOf(request, callerSignature);
+    if (!signer) throw new RequestRefused('Unauthenticated');
+    const caller = await this.#admitHolder(signer.publicKey, hooks);
+    this.#takeNonce(signer);
     return caller;
   }
   async #admitHolder(publicKey: string, { audience, look, admit }: AuthenticationHooks): Promise<Caller> {
@@ -128,8 +132,8 @@ export class Authenticator {
     const contentDigest = text(headers['content-digest']);
     return signerOf({ method, target, body, contentDigest, ...signatures }, this.#store.keys.publicKey, this.#now());
   }
-  #takeNonce(by: SignedBy): void {
-    const taken = this.#nonces.take(by, this.#now());
+  #takeNonce(signer: SignedBy): void {
+    const taken = this.#nonces.take(signer, this.#now());
     if (taken !== 'fresh') throw new RequestRefused(taken === 'full' ? 'Busy' : 'RequestReplayed');
   }
 

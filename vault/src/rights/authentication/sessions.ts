@@ -8,7 +8,7 @@ const SESSION_MS = 12 * 3_600_000;
 const TOKEN = /^(key\.([0-9a-f]{64})\.(\d{1,16}))\.([0-9a-f]{64})$/;
 
 export class Sessions {
-  /** It is never stored, so a restart of the Vault ends all sessions. */
+  /** The tokens' MAC key. It is never stored, so a restart of the Vault ends all sessions. */
   readonly #secret = randomBytes(32);
 
   open(publicKey: string, nowMs: number): string {

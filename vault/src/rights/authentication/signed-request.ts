@@ -28,6 +28,10 @@ export interface SignedBy {
 export const MAX_LIFE_SECONDS = 300;
 /** The allowed clock skew of a signer. */
 export const CLOCK_AHEAD_SECONDS = 5;
+/**
+ * Matches the Signature-Input header. Its groups are (1) all parameters, (2) created, (3) expires,
+ * (4) the nonce, (5) the signer's key and (6) the Vault's key.
+ */
 const INPUT =
   /^sig=(\("@method" "@path" "@query" "content-digest"\);created=(\d{1,12});expires=(\d{1,12});nonce="([A-Za-z0-9_-]{16,64})";keyid="([0-9a-f]{64})";alg="ed25519";tag="scs-vault:([0-9a-f]{64})")$/;
 const SIGNATURE = /^sig=:([A-Za-z0-9+/]{86}==):$/;
@@ -59,11 +63,20 @@ export const signerOf = (request: RequestToVerify, vaultKey: string, nowMs: numb
   const signature = SIGNATURE.exec(request.signature)?.[1];
   if (!input || signature === undefined || input[6] !== vaultKey) return undefined;
   if (request.body !== 'unread' && request.contentDigest !== digestOf(request.body)) return undefined;
-  const by: SignedBy = { created: Number(input[2]), expires: Number(input[3]), nonce: input[4]!, publicKey: input[5]! };
+  const signer: SignedBy = {
+    created: Number(input[2]),
+    expires: Number(input[3]),
+    nonce: input[4]!,
+    publicKey: input[5]!,
+  };
   const now = nowMs / 1000;
   const inTime =
-    by.created <= now + CLOCK_AHEAD_SECONDS && by.expires > now && by.expires - by.created <= MAX_LIFE_SECONDS;
-  if (!inTime || by.expires < by.created) return undefined;
+    signer.created <= now + CLOCK_AHEAD_SECONDS &&
+    signer.expires > now &&
+    signer.expires - signer.created <= MAX_LIFE_SECONDS;
+  if (!inTime || signer.expires < signer.created) return undefined;
   const message = utf8(signatureBase(request, input[1]!));
-  return verifySignature(by.publicKey, message, Buffer.from(signature, 'base64').toString('hex')) ? by : undefined;
+  return verifySignature(signer.publicKey, message, Buffer.from(signature, 'base64').toString('hex'))
+    ? signer
+    : undefined;
 };

@@ -33,7 +33,10 @@ const recordAttachment = async (sql: Sql, { id, account, receipt }: AttachmentEn
   await sql.append('attachments', [[id, account, receipt]]);
 };
 
-/** Runs in the writer's step, after the rows have changed. Throws JournalError. */
+/**
+ * Writes and journals an attachment. Call it in the writer's step, after the rows have changed.
+ * Throws JournalError.
+ */
 export const attach = async (sql: Sql, places: AttachmentPlaces, account: bigint, receipt: bigint): Promise<void> => {
   const content: z.infer<typeof Content> = {
     subjects: await copyRows(sql, `subjects WHERE id = ${account}`),
@@ -49,7 +52,10 @@ export const attach = async (sql: Sql, places: AttachmentPlaces, account: bigint
   await appendJournal(sql, 'attachment', entry);
 };
 
-/** Throws JournalError and ColumnsMissing. */
+/**
+ * Restores the name and the receipt from an attachment, if its file still exists. Throws
+ * JournalError and ColumnsMissing.
+ */
 export const replayAttachment = async (
   sql: Sql,
   entry: AttachmentEntry,

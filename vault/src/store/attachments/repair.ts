@@ -18,7 +18,10 @@ export interface Repair {
   readonly lost: number;
 }
 
-/** Call it again until it writes nothing. Throws JournalError and StoreError. */
+/**
+ * Writes missing attachments, and discards stray ones. Call it again until it writes nothing.
+ * Throws JournalError and StoreError.
+ */
 export const repairAttachments = async (store: VaultStore): Promise<Repair> => {
   if (!store.attachmentFiles) return { written: 0, lost: 0 };
   const listed = { ids: (await store.attachmentFiles.list()).join() };

@@ -26,7 +26,10 @@ export interface MemberChange {
 }
 const NO_CHANGE: MemberChange = { joined: new Uint32Array(), gone: new Uint32Array() };
 
-/** Joins charge fewer people than other tasks, so the changes of a shared cohort would be large. */
+/**
+ * Names the cohort of a reservation: its tables, and whether it is a join. Joins charge fewer
+ * people than other tasks, so the changes of a shared cohort would be large.
+ */
 export const cohortDomainOf = ({ domain, join }: Pick<Reservation, 'domain' | 'join'>): string =>
   decodeReadSet(domain).tables.join('+') + (join ? ' matched' : '');
 
@@ -67,6 +70,7 @@ export const nextChange = (members: SubjectSet, wanted: SubjectSet, mostWords: n
     const target = wordOf(wanted, word);
     let differing = wordOf(members, word) ^ target;
     if (differing !== 0 && changed++ === mostWords) break;
+    // Visit each differing bit: `x & -x` is the lowest set bit, and `x & (x - 1)` clears it.
     for (; differing !== 0; differing &= differing - 1) {
       const bit = differing & -differing;
       ((target & bit) === 0 ? gone : joined).push(32 * word + 31 - Math.clz32(bit));
@@ -104,7 +108,11 @@ export const membersAt = async (sql: Sql, step: bigint, attempt = 0n): Promise<S
   return (await readWords(sql, words)).toSet();
 };
 
-/** A table expression of the `reservation`s that charge or once charged the subject `$id`. */
+/**
+ * A table expression of the `reservation`s that charge or once charged the subject `$id`. A word
+ * holds 32 subjects, so `id >> 5` is the word and `id & 31` the bit. Each change toggles
+ * membership, so an odd number of changes means a member.
+ */
 export const CHARGING_RESERVATIONS = `(SELECT step AS reservation FROM (
       SELECT s.step, count(c.step) OVER (PARTITION BY s.cohort ORDER BY s.step) AS changes FROM cohort_steps s LEFT JOIN (
         SELECT step FROM cohort_changes WHERE word = $id::BIGINT >> 5 AND ((joined | gone) >> ($id::BIGINT & 31)) & 1 = 1) c USING (step))

@@ -3,6 +3,7 @@
  * by subject again. A `word` holds 32 subjects: its bit i stands for the ID `32 * word + i`.
  */
 const EACH_BIT = 'range(32) places(place) WHERE (bits >> place) & 1 = 1';
+/** Gives 1 for a subject who joined, and -1 for one who left. */
 const SIGN = '(2 * ((joined >> place) & 1) - 1)';
 
 export const COHORTS_MIGRATION: readonly string[] = [

@@ -51,8 +51,8 @@ export const yearRefusal = async (
 };
 
 /**
- * Masters can time each opening, and can have a task's pods start again. The limit is above the
- * 7,700 cheapest tasks that a year of the policy `study` pays for.
+ * The limit on opened slices. Masters can time each opening, and can have a task's pods start
+ * again. The limit is above the 7,700 cheapest tasks that a year of the policy `study` pays for.
  */
 export const MAX_OPENINGS_A_YEAR = 10_000n;
 

@@ -56,9 +56,9 @@ export class QuotaUses {
     if (this.#latest - 2 * DAY_MS >= this.#until + HOUR_MS) this.#evict(this.#latest - 2 * DAY_MS);
   }
   settle(submitter: string, task: string, state: QuotaUse['state']): void {
-    const of = this.#bySubmitter.get(submitter);
-    const known = of?.get(task);
-    if (known) of!.set(task, { ...known, state });
+    const byTask = this.#bySubmitter.get(submitter);
+    const known = byTask?.get(task);
+    if (known) byTask!.set(task, { ...known, state });
   }
   /** Returns the submitter's uses that count towards quotas at `time`. */
   async before(flushed: () => Promise<Sql>, submitter: string, time: number): Promise<readonly QuotaUse[]> {
@@ -67,18 +67,18 @@ export class QuotaUses {
   }
   /** For tests: the number of cached uses. */
   get size(): number {
-    return [...this.#bySubmitter.values()].reduce((sum, of) => sum + of.size, 0);
+    return [...this.#bySubmitter.values()].reduce((sum, byTask) => sum + byTask.size, 0);
   }
 
   #put(use: QuotaUse): void {
-    const of = this.#bySubmitter.get(use.submitter) ?? new Map<string, QuotaUse>();
-    this.#bySubmitter.set(use.submitter, of.set(use.task, use));
+    const byTask = this.#bySubmitter.get(use.submitter) ?? new Map<string, QuotaUse>();
+    this.#bySubmitter.set(use.submitter, byTask.set(use.task, use));
   }
   #evict(until: number): void {
     this.#until = until;
-    for (const [submitter, of] of this.#bySubmitter) {
-      for (const [task, { time, state }] of of) if (time <= until && state !== 'reserved') of.delete(task);
-      if (of.size === 0) this.#bySubmitter.delete(submitter);
+    for (const [submitter, byTask] of this.#bySubmitter) {
+      for (const [task, { time, state }] of byTask) if (time <= until && state !== 'reserved') byTask.delete(task);
+      if (byTask.size === 0) this.#bySubmitter.delete(submitter);
     }
   }
 }

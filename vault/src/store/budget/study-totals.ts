@@ -23,7 +23,10 @@ export const recordStudyTask = (sql: Sql, task: string, request: number): Promis
     value: utf8(String(request)),
   });
 
-/** An approval outlasts its reservations. `tasks` is a query of those about to be deleted. */
+/**
+ * Saves the charges of a study's tasks, because an approval outlasts its reservations. `tasks` is a
+ * query of the tasks that are about to be deleted.
+ */
 export const keepStudyCharges = (sql: Sql, tasks: string): Promise<void> =>
   sql.run(
     `INSERT OR REPLACE INTO meta
@@ -56,6 +59,6 @@ export const studyProblem = async (
 ): Promise<string | undefined> => {
   const left = microRho - (await takenByStudy(sql, request, ...others));
   if (ask <= left) return undefined;
-  const rest = left > 0n ? `${percentText(left, microRho)} of it is left` : 'nothing is left';
-  return `the task exceeds the total that the owners approved for its study, and ${rest}: ask them to approve a larger budget`;
+  const remainder = left > 0n ? `${percentText(left, microRho)} of it is left` : 'nothing is left';
+  return `the task exceeds the total that the owners approved for its study, and ${remainder}: ask them to approve a larger budget`;
 };

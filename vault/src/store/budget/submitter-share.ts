@@ -22,6 +22,6 @@ export const shareProblem = async (
   );
   const left = share - taken;
   if (ask <= left) return undefined;
-  const rest = left > 0n ? `${percentText(left, share)} of it is left` : 'nothing is left';
-  return `the task takes more of the budget for ${usage} than the rule for this submitter leaves, and ${rest}: ask for a smaller epsilon, or wait until budgets come back`;
+  const remainder = left > 0n ? `${percentText(left, share)} of it is left` : 'nothing is left';
+  return `the task takes more of the budget for ${usage} than the rule for this submitter leaves, and ${remainder}: ask for a smaller epsilon, or wait until budgets come back`;
 };

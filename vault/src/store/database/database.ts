@@ -67,7 +67,10 @@ interface RunningWrite {
 type Committing = (commit: () => Promise<void>) => Promise<void>;
 /** Changes a copy of the database before it is closed. */
 type Marking = (sql: Sql) => Promise<void>;
-/** At 16 MiB of write-ahead log, DuckDB would make a checkpoint within some step's commit. */
+/**
+ * The size of the write-ahead log at which the Vault makes a checkpoint. At 16 MiB, DuckDB would
+ * make one within some step's commit.
+ */
 const CHECKPOINT_BYTES = 14 * 1024 ** 2;
 const MAX_READERS = 8;
 /** A pooled connection that serves one read at a time. */
@@ -148,7 +151,7 @@ export class Database {
       disabled_optimizers: 'common_subplan',
       // Row groups that are still buffered are compressed at the commit, while no other can commit.
       write_buffer_row_group_count: '1',
-      // DuckDB would try it on every column of text, and it pays only for long values.
+      // DuckDB would try zstd on every column of text, and it pays only for long values.
       disabled_compression_methods: 'zstd',
       ...(options.threads !== undefined && { threads: String(options.threads) }),
       ...(options.memoryLimitBytes !== undefined && {
@@ -216,8 +219,9 @@ export class Database {
     return running.finally(() => this.#open.delete(running));
   }
   /**
-   * A transaction that lists tables holds every attached file until it ends, a copy too. DuckDB
-   * neither checkpoints nor reopens the copy meanwhile, so the statement is run again afterwards.
+   * Runs a statement on a copy, with one retry. A transaction that lists tables holds every
+   * attached file until it ends, a copy too. DuckDB neither checkpoints nor reopens the copy
+   * meanwhile, so the statement is run again afterwards.
    */
   async #runOnCopy(connection: DuckDBConnection, statement: string): Promise<void> {
     await connection.run(statement).catch(async (error: unknown) => {

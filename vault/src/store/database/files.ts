@@ -26,7 +26,9 @@ export const removeOtherFiles = async (folder: string, file: string): Promise<vo
  * can resume.
  */
 export const FETCHED_PREFIX = 'object-';
-/** The name prefix of the encrypted parts of files that commands send. They survive it too. */
+/**
+ * The name prefix of the encrypted parts of files that commands send. They survive a restart too.
+ */
 export const UPLOAD_PREFIX = 'upload-';
 /** Nobody knows whose rows a part holds, so an erasure removes all. */
 export const removeUploads = (folder: string): Promise<void> =>

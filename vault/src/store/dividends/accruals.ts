@@ -108,7 +108,10 @@ export const lapsedOfSubject = (sql: Sql, subject: bigint): Promise<bigint> =>
     { subject },
   );
 
-/** Includes the subjects who are paid to the account, and leaves whose root is not decided yet. */
+/**
+ * Sums an account's unpaid earnings, with those of the subjects who are paid to it, and the leaves
+ * whose root is not decided yet.
+ */
 export const pendingOfAccount = (sql: Sql, account: string): Promise<bigint> =>
   sql.bigint(
     `SELECT ${accruedSql('account = $account')}

@@ -66,14 +66,19 @@ export const forgetLostImport = (sql: Sql, { domain, digest }: SeenFile): Promis
 export const applyWaiver = (sql: Sql, { domain, digest, time }: Waiver): Promise<void> =>
   sql.run(`UPDATE lost_imports SET waived = $time::BIGINT WHERE ${OF_FILE}`, { domain, digest, time });
 
-/** Any later file of such a table may repeat the lost records, those of erased people included. */
+/**
+ * Whether a restore lost imports of the table. Any later file may then repeat the lost records,
+ * those of erased people included.
+ */
 export const hasLostImports = (sql: Sql, domain: string): Promise<boolean> =>
   sql.hasRows('lost_imports WHERE domain = $domain', { domain });
 
 const DESCRIPTION = 'domain, digest, file, source, again, supersedes, first_day, last_day';
 /**
- * `since` is the sequence at which a content first came, so an old export stands for no later one.
- * An import of unknown source needs a newer whole read of every source that the table has had.
+ * Selects the lost imports that have not come back. Each ANTI JOIN removes one way back: the same
+ * file, a newer whole read, a newer file of that name, or newer reads of all sources. `since` is
+ * the sequence at which a content first came, so an old export stands for no later one. An import
+ * of unknown source needs a newer whole read of every source that the table has had.
  */
 const UNRETURNED = `
   WITH arrivals AS (

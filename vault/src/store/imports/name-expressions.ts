@@ -26,8 +26,9 @@ export const dependsOnNames = async (sql: Sql): Promise<boolean> =>
   (await sql.hasRows('consents WHERE NOT granted'));
 
 /**
- * Returns undefined while an import may choose any expression: before the table's first, and once
- * all are undone in a Vault that has had no Task, erasure or revocation.
+ * Returns the expressions that the table's next import must keep. Returns undefined while an import
+ * may choose any expression: before the table's first, and once all are undone in a Vault that has
+ * had no Task, erasure or revocation.
  */
 export const bindingExpressions = async (sql: Sql, domain: string): Promise<NameExpressions | undefined> => {
   const json = await savedJson(sql, domain);

@@ -11,16 +11,20 @@ import type { Sql } from '../database/database.ts';
 import { keysTable, recordsTable } from '../database/schema.ts';
 import { subjectHashSql } from '../subjects/accounts.ts';
 
-/** Needs the parameters `$domain` and `$subjectKey`. */
+/** Builds the SQL of a key's keyed hash. Needs the parameters `$domain` and `$subjectKey`. */
 export const keyHashSql = (key: string): string => subjectHashSql(`$domain || '/' || ${key}`);
 export const shortHashSql = (hash: string): string => `('0x' || left(${hash}, 16))::UBIGINT`;
-/** A UUID or a hash does not count up, and all of them share range 0. */
+/**
+ * Builds the SQL of a key's range: its digits, divided by 4,096. A key of 32 bytes or more, such as
+ * a UUID or a hash, does not count up, and gets range 0.
+ */
 export const keyRangeSql = (key: string): string =>
   `coalesce(CASE WHEN strlen(${key}) < 32 THEN try_cast(regexp_replace(${key}, '[^0-9]+', '', 'g') AS BIGINT) >> 12 END, 0)`;
 
 /**
- * The values of `import` in a table of keys that a release wrote. It kept all keys there, and none
- * with its record. A key is DOUBTFUL once any such record of its subject was removed.
+ * The values of `import` in a table of keys that an earlier release wrote. That release kept all
+ * keys there, and none with its record. A key is DOUBTFUL once any such record of its subject was
+ * removed.
  */
 export const FORMER_KEY = 0;
 export const DOUBTFUL_KEY = -1;

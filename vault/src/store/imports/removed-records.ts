@@ -59,7 +59,7 @@ export const restoreRecords = async (sql: Sql, domain: string, ids: string): Pro
   return count;
 };
 
-/** `time` and `now` are Unix times in milliseconds. */
+/** Whether the records that were removed at `time` are still kept. Times are Unix milliseconds. */
 export const areStillKept = (time: bigint, now: number): boolean => time >= now - KEPT_MS;
 export const pruneRemovedRecords = async (sql: Sql, now: number): Promise<void> => {
   for (const domain of (await storedDomains(sql)).keys())

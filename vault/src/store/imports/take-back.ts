@@ -12,7 +12,7 @@ import { doubtFormerKeys, restoreRecords } from './removed-records.ts';
 export const TakeBack = z.object({
   id: z.bigint(),
   domain: z.string(),
-  /** The file's digest, which is empty if a release imported it and left no link to it. */
+  /** The file's digest. It is empty if an earlier release imported the file and noted none. */
   digest: z.string(),
   /** The mapping's digest. A source with this mapping does not load the file again. */
   reading: z.string(),
@@ -47,10 +47,10 @@ export const applyTakeBack = async (
   const ids = (await importsBehind(sql, entry)).join();
   if (ids === '') return { removed: 0n, restored: 0n };
   const restored = await restoreRecords(sql, domain, ids);
-  const own = `r."import/id" IN (${ids})`;
-  await doubtFormerKeys(sql, domain, own);
-  const removed = await deleteRecords(sql, domain, own);
-  await sql.run(`DELETE FROM ${removedTable(domain)} r WHERE ${own}`);
+  const isOfImports = `r."import/id" IN (${ids})`;
+  await doubtFormerKeys(sql, domain, isOfImports);
+  const removed = await deleteRecords(sql, domain, isOfImports);
+  await sql.run(`DELETE FROM ${removedTable(domain)} r WHERE ${isOfImports}`);
   await sql.run(`DELETE FROM ${keysTable(domain)} WHERE import IN (${ids})`);
   await sql.run(`UPDATE import_reports SET taken_back = $time::BIGINT WHERE id IN (${ids})`, entry);
   for (const table of ['imports', 'later_records'])

@@ -20,7 +20,10 @@ export interface ImportEntry {
   readonly entry: Uint8Array;
 }
 
-/** Canonical entries are JSON, so none has a tab or a line break. */
+/**
+ * Stores entries in pieces, by one statement. Tabs separate the entries and line breaks the pieces,
+ * because canonical JSON has neither.
+ */
 export const storeImportEntries = (sql: Sql, kind: string, entries: readonly Uint8Array[]): Promise<void> =>
   sql.run(
     `INSERT INTO import_entries

@@ -203,12 +203,12 @@ const Entry = z.discriminatedUnion('kind', [
 type Entry = z.infer<typeof Entry>;
 type Of<K extends Entry['kind']> = Extract<Entry, { kind: K }>;
 
-const HASH = 64;
+const HASH_DIGITS = 64;
 const replayAccounts = async (sql: Sql, { first, hashes }: z.infer<typeof accounts>): Promise<void> => {
-  if (!/^[0-9a-f]*$/.test(hashes) || hashes.length % HASH !== 0) throw new RangeError('malformed hashes');
-  const rows = Array.from({ length: hashes.length / HASH }, (_, i) => [
+  if (!/^[0-9a-f]*$/.test(hashes) || hashes.length % HASH_DIGITS !== 0) throw new RangeError('malformed hashes');
+  const rows = Array.from({ length: hashes.length / HASH_DIGITS }, (_, i) => [
     first + BigInt(i),
-    hashes.slice(i * HASH, (i + 1) * HASH),
+    hashes.slice(i * HASH_DIGITS, (i + 1) * HASH_DIGITS),
   ]);
   for (const table of ['accounts', 'nameless']) await sql.append(table, rows);
 };
@@ -229,9 +229,9 @@ const attemptOf = async (sql: Sql, given: z.infer<typeof opening>) => ({
   receipt: fromHex(given?.receipt ?? ''),
 });
 const requireReservation = async (sql: Sql, name: string): Promise<Reservation> => {
-  const found = await reservationOfTask(sql, name);
-  if (!found) throw new RangeError('an entry names a reservation that was never made');
-  return found;
+  const reservation = await reservationOfTask(sql, name);
+  if (!reservation) throw new RangeError('an entry names a reservation that was never made');
+  return reservation;
 };
 
 const replayAudience = async (
@@ -422,6 +422,7 @@ export const replay = async (
         'JournalDamaged',
         `entry ${sequence} of the journal's copy is none that this program knows`,
       );
+    // The database already has the effect of an import's entry that waits in the outbox.
     const place = waiting !== undefined && (await waitsAt(sql, waiting, entry)) ? waiting : undefined;
     if (place === undefined && waiting !== undefined && 'accounts' in parsed.data && parsed.data.accounts.hashes !== '')
       throw new JournalError(
@@ -435,6 +436,7 @@ export const replay = async (
   }
   if (head.sequence === from.sequence) return head;
   await forgetImportedObjects(sql);
+  // Continue the sequence after the highest number that is now in use.
   const last = await sql.bigint(
     `SELECT greatest(0, (SELECT max(id) FROM reservations), (SELECT max(step) FROM cohort_steps), (SELECT max(id) FROM snapshots),
        (SELECT max(died) FROM segments))::BIGINT AS last`,

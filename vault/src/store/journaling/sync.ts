@@ -126,9 +126,9 @@ export const syncAtStartup = async (
   const remote = await copy.head();
   const adopted = await isMarked(sql, ADOPTED);
   const restored = await isMarked(sql, RESTORED);
-  const expected = restored || (adopted && rebuildAt !== Number(local.sequence));
-  if (remote.sequence < local.sequence && (!expected || lost)) {
-    if (expected) {
+  const mustBeComplete = restored || (adopted && rebuildAt !== Number(local.sequence));
+  if (remote.sequence < local.sequence && (!mustBeComplete || lost)) {
+    if (mustBeComplete) {
       await markJournalLost(sql);
       await appendJournal(sql, 'lost', {});
     }

@@ -113,7 +113,8 @@ export const journalWhere = async (sql: Sql, condition: string): Promise<readonl
   );
   const places = rows.flatMap(({ place }) => (place === null ? [] : [place as bigint]));
   const texts = new Map<unknown, Uint8Array>();
-  // A large import may lie between two runs of places.
+  // Read each run of consecutive places on its own, because a large import may lie between two
+  // runs. Within a run, a place minus its index is constant.
   for (const run of Map.groupBy(places, (place, i) => place - BigInt(i)).values())
     for (const { place, entry } of await importEntries(sql, run[0]!, run.at(-1)!)) texts.set(place, entry);
   return rows.map((row) => ({

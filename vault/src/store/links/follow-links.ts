@@ -30,13 +30,13 @@ export interface Linking {
   readonly before: ReadonlyMap<string, bigint>;
 }
 
-/** Call it before the records change. */
+/** Notes the linked tables and their versions. Call it before the records change. */
 export const beginLinking = async (sql: Sql, catalogue: Catalogue, subjectKey: string): Promise<Linking> => {
-  const all = storedTables(catalogue);
-  if (!all.some(({ key, links }) => key ?? links[0])) return { sql, subjectKey, tables: [], before: new Map() };
+  const declared = storedTables(catalogue);
+  if (!declared.some(({ key, links }) => key ?? links[0])) return { sql, subjectKey, tables: [], before: new Map() };
   const stored = await storedDomains(sql);
   // A table that the manifest no longer offers gains no columns.
-  const tables = all.filter(({ name, key, owner }) => {
+  const tables = declared.filter(({ name, key, owner }) => {
     const fields = ['subject', ...(stored.get(name) ?? []).map((column) => column.name)];
     return stored.has(name) && [key, owner].flatMap((one) => one?.fields ?? []).every((one) => fields.includes(one));
   });
@@ -48,7 +48,10 @@ export const isParent = ({ tables }: Linking, { name }: StoredTable): boolean =>
 export const isNewSql = ({ before }: Linking, table: string): string =>
   `${quoteIdentifier(VERSION_COLUMN)} > ${before.get(table) ?? 0n}`;
 
-/** Looks at the records that wait, are new, or belong to somebody who lost a row of the parent. */
+/**
+ * Gives records to the person of their parent row, or lets them wait if there is none. It looks
+ * only at those that wait, are new, or belong to somebody who lost a row of the parent.
+ */
 const moveToOwners = async (linking: Linking, table: string, link: StoredLink): Promise<void> => {
   const { sql, subjectKey, before } = linking;
   const losers = `SELECT subject FROM record_removals WHERE domain = ${quoteLiteral(link.table)} AND version > ${before.get(link.table) ?? 0n}`;
@@ -78,7 +81,7 @@ const moveToOwners = async (linking: Linking, table: string, link: StoredLink): 
   );
 };
 
-/** Their files are read again if the person returns. */
+/** Deletes the waiting rows of erased people. Their files are read again if the person returns. */
 const dropWaitingOfErased = async (linking: Linking, table: StoredTable): Promise<void> => {
   const { sql, subjectKey } = linking;
   const theirs = `(SELECT r.* REPLACE (e.id AS subject) FROM ${recordsTable(table.name)} r JOIN ${ERASED_KEYS} e ON e.key = r.subject)`;
@@ -100,29 +103,32 @@ export const sharedWithErased = ({ name, key }: StoredTable): ImportError =>
     `${key?.columns.join(', ')} is the key of ${name}, and a value of an erased person would lead to somebody else; correct such rows, or leave them out by mapping.where`,
   );
 
-/** A key may be younger than the records, so `versions` notes how far each key was checked. */
+/**
+ * Throws ImportError if a key repeats. A key may be younger than the records, so `versions` notes
+ * how far each key was checked.
+ */
 const checkUnique = async (sql: Sql, table: StoredTable, fields: readonly string[]): Promise<void> => {
-  const all = recordsTable(table.name);
+  const records = recordsTable(table.name);
   const version = quoteIdentifier(VERSION_COLUMN);
   const mark = quoteLiteral(`key/${table.name}/${fields.join()}`);
   const [checked] = await sql.rows(`SELECT version FROM versions WHERE name = ${mark}`);
   const rivals = checked
-    ? `(FROM ${all} SEMI JOIN (FROM ${all} WHERE ${version} > ${String(checked['version'])}) USING (${fieldsSql(fields).join(', ')}))`
-    : all;
+    ? `(FROM ${records} SEMI JOIN (FROM ${records} WHERE ${version} > ${String(checked['version'])}) USING (${fieldsSql(fields).join(', ')}))`
+    : records;
   await assertUniqueKey(sql, table, rivals, table.withoutPeople ? undefined : ADVICE);
-  await sql.run(`INSERT OR REPLACE INTO versions SELECT ${mark}, coalesce(max(${version}), 0) FROM ${all}`);
+  await sql.run(`INSERT OR REPLACE INTO versions SELECT ${mark}, coalesce(max(${version}), 0) FROM ${records}`);
 };
 
 const checkKeys = async (linking: Linking, table: StoredTable, refuses: boolean): Promise<void> => {
   const { sql, subjectKey, before } = linking;
   const { name, key } = table;
   if (!key) return;
-  const all = recordsTable(name);
+  const records = recordsTable(name);
   // Records may be older than the first link to their table.
   const isFirst = !before.has(name) || (isParent(linking, table) && !(await hasKeyOwners(sql, name)));
-  const fresh = isFirst ? all : `(FROM ${all} WHERE ${isNewSql(linking, name)})`;
+  const fresh = isFirst ? records : `(FROM ${records} WHERE ${isNewSql(linking, name)})`;
   if (refuses) await checkUnique(sql, table, key.fields);
-  if (refuses) await assertMatchLimits(sql, table, all);
+  if (refuses) await assertMatchLimits(sql, table, records);
   if (isParent(linking, table) && (await saveKeyOwners(sql, table, fresh, subjectKey)) && refuses)
     throw sharedWithErased(table);
 };

@@ -14,7 +14,7 @@ import { shortHashSql } from '../imports/record-keys.ts';
 import { subjectHashSql } from '../subjects/accounts.ts';
 import { STILL_ERASED } from '../subjects/erasures.ts';
 
-/** Needs the parameter `$subjectKey`. */
+/** Builds the SQL of a key's hash as a negative number. Needs the parameter `$subjectKey`. */
 export const keyNumberSql = (table: string, text: string): string =>
   `(-1 - (${shortHashSql(subjectHashSql(`${quoteLiteral(`${table}>`)} || ${text}`))} >> 1)::BIGINT)`;
 
@@ -25,7 +25,10 @@ export type OwnedKey = z.infer<typeof OwnedKey>;
 export const keysOwnedBy = async (sql: Sql, id: bigint): Promise<OwnedKey[]> =>
   OwnedKey.array().parse(await sql.rows(`SELECT domain, key FROM key_owners WHERE subject = ${id} ORDER BY key`));
 
-/** A replay may bring the keys of erased people before any others are noted. */
+/**
+ * Whether the table's owners were noted. Erased people don't count, because a replay may bring
+ * their keys before any others.
+ */
 export const hasKeyOwners = (sql: Sql, table: string): Promise<boolean> =>
   sql.hasRows(`key_owners WHERE domain = $table AND subject NOT IN (SELECT id FROM ${STILL_ERASED})`, { table });
 

@@ -42,7 +42,7 @@ const revise = async (linking: Linking, table: StoredTable, isDoubted: string, i
   await sql.dropTables(doubted);
 };
 
-/** Call it before the import's records go. */
+/** Forgets the key owners that an import brought. Call it before the import's records go. */
 export const forgetOwnersFrom = async (linking: Linking, entry: TakeBack): Promise<void> => {
   const table = linking.tables.find(({ name }) => name === entry.domain);
   const ids = await importsBehind(linking.sql, entry);

@@ -39,7 +39,9 @@ export const mergeStart = ({ segments }: StoredRange, limits: RangeLimits): numb
   if (segments.length <= MAX_SEGMENTS) return undefined;
   // A segment is merged once the later ones are half as large, so each row is rewritten only a
   // logarithmic number of times. Tombstones and records make two segments, so three is the least.
-  const outgrown = segments.findIndex((of, i) => i > 0 && !of.removes && of.rows <= 2 * rowsOf(segments.slice(i + 1)));
+  const outgrown = segments.findIndex(
+    (segment, i) => i > 0 && !segment.removes && segment.rows <= 2 * rowsOf(segments.slice(i + 1)),
+  );
   let start = Math.min(outgrown < 0 ? Infinity : outgrown, MAX_SEGMENTS - 2);
   while (segments[start - 1]!.removes) start--;
   return start;

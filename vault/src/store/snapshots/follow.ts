@@ -27,7 +27,10 @@ export const versionsIn = (readSet: string, { basis, linked }: Cut): readonly bi
   );
 };
 
-/** One changed product may concern anybody, so no range can be kept then. */
+/**
+ * Whether the ranges can be extended and need no new cut. A change in a joined table, such as one
+ * product, may concern anybody, so no range can be kept then.
+ */
 const keepsRanges = (readSet: string, before: Basis, now: Basis): boolean => {
   const ofJoinedIn = ({ versions }: Basis): string => versions.slice(domainsOfReadSet(readSet).length).join();
   return (

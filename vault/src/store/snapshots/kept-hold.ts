@@ -19,6 +19,7 @@ const MARGIN = 2;
  */
 export const withMadeUpValuesSql = (rows: string, kept: readonly KeptColumn[]): string => {
   const names = kept.map(({ name }) => quoteIdentifier(keptColumn(name)));
+  // An MD5 digest has 16 bytes, which make four int32 values.
   const digests = Math.ceil((Math.max(...kept.map(({ place }) => place)) + 1) / 4);
   const madeUp = `SELECT subject AS id, true AS took_part, repeat(unhex(md5(subject::VARCHAR)), ${digests}) AS numbers
     FROM (SELECT DISTINCT subject FROM (${rows}))`;

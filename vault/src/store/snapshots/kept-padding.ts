@@ -37,7 +37,10 @@ export const padKeptFeatures = async (
   await padParquet(path, Number(row!['records']), room);
 };
 
-/** Readers find the footer from the end and the data by offsets, so zeros may lie between them. */
+/**
+ * Inserts zeros before the footer. Readers find the footer from the end and the data by offsets, so
+ * zeros may lie between them.
+ */
 const padParquet = async (path: string, recordBytes: number, room: number): Promise<void> => {
   await using file = await open(path, 'r+');
   const { size } = await file.stat();

@@ -56,7 +56,10 @@ const Paths = LinkPath.array();
 const Steps = LinkStep.array();
 
 export const withoutSteps = (name: string): string => name.replace(STEPS, '');
-/** Read sets with the same row numbers share a snapshot, whichever linked columns they name. */
+/**
+ * Returns the name under which a snapshot is stored. Read sets with the same row numbers share a
+ * snapshot, whichever linked columns they name.
+ */
 export const sharedReadSet = (name: string): string => (STEPS.test(name) ? name.replace(PATHS, '') : name);
 
 /** The part of a read set that names people's records. */
@@ -74,15 +77,18 @@ export const encodeReadSet = (
   const [home, ...tables] = tablesRead(plan);
   const others = [...tables.map((domain) => ({ domain, column: ALL_COLUMNS })), ...(plan.crossed ?? [])];
   return (
-    [home, ...others.map((of) => `${of.domain}:${of.column}`)].join('+') +
+    [home, ...others.map((other) => `${other.domain}:${other.column}`)].join('+') +
     encodePart('+:', linkedSources(plan)) +
     encodePart('+>', steps) +
     kept.map(({ task, place, name }) => `${KEPT_SEPARATOR}${task}:${place}:${name}`).join('')
   );
 };
 export const decodeReadSet = (name: string): ReadSet => {
-  const [home = '', ...rest] = recordsOfReadSet(name).split('+');
-  const others = rest.map((of) => ({ domain: of.slice(0, of.indexOf(':')), column: of.slice(of.indexOf(':') + 1) }));
+  const [home = '', ...parts] = recordsOfReadSet(name).split('+');
+  const others = parts.map((other) => ({
+    domain: other.slice(0, other.indexOf(':')),
+    column: other.slice(other.indexOf(':') + 1),
+  }));
   const tables = others.filter(({ column }) => column === ALL_COLUMNS).map(({ domain }) => domain);
   return { tables: [home, ...tables], crossed: others.filter(({ column }) => column !== ALL_COLUMNS) };
 };
@@ -91,7 +97,9 @@ export const domainsOfReadSet = (name: string): readonly string[] => {
   const { tables, crossed } = decodeReadSet(name);
   return [...new Set([...tables, ...crossed.map(({ domain }) => domain)])];
 };
-/** Returns the domains whose changes outdate a snapshot: those above, then the linked ones. */
+/**
+ * Returns the domains whose changes outdate a snapshot: `domainsOfReadSet`, then the linked ones.
+ */
 export const sourcesOfReadSet = (name: string): readonly string[] => [
   ...domainsOfReadSet(name),
   ...new Set(pathsOfReadSet(name).flatMap(({ steps }) => steps.map(({ table }) => table))),

@@ -10,7 +10,7 @@ import { allSegments, type StoredSegment } from './segment-rows.ts';
 
 /** One call of `scrub` reads about this much. */
 const SCRUB_BYTES = 32 * 1024 ** 2;
-/** These errors say nothing about the file. */
+/** Whether a system error is one that says nothing about the file's own state. */
 const isTransient = (error: unknown): boolean =>
   error instanceof Error && 'syscall' in error && 'code' in error && error.code !== 'ENOENT' && error.code !== 'EIO';
 
@@ -67,7 +67,10 @@ export class SegmentFiles {
     return this.#turns.run(async () => {
       const segments = await this.#database.read(allSegments, 'segments');
       let bytes = 0;
-      const due = segments.filter((of) => of.id > this.#scrubbedUpTo && (bytes += of.bytes) - of.bytes < SCRUB_BYTES);
+      // Take segments while the bytes before each stay below the limit, so always at least one.
+      const due = segments.filter(
+        (segment) => segment.id > this.#scrubbedUpTo && (bytes += segment.bytes) - segment.bytes < SCRUB_BYTES,
+      );
       this.#scrubbedUpTo = due.at(-1) === segments.at(-1) ? -1n : (due.at(-1)?.id ?? -1n);
       return this.damagedAmong(due);
     });

@@ -112,6 +112,9 @@ export const currentBases = async (
   );
 
 const nextSnapshotId = (sql: Sql): Promise<bigint> => sql.bigint("SELECT nextval('numbers')");
+/**
+ * Ends a read set's current snapshot. Its segments that meet the SQL `which` die at the ID `at`.
+ */
 const endCurrent = async (sql: Sql, readSet: string, at: bigint, which = 'true'): Promise<void> => {
   await sql.run('UPDATE snapshots SET basis = NULL WHERE read_set = $readSet AND basis NOT NULL', { readSet });
   if (which !== 'false')
@@ -136,13 +139,26 @@ export const saveSnapshot = async (
   const id = await nextSnapshotId(sql);
   const replaced = before && [...segmentIds(before).difference(segmentIds(contents))];
   await endCurrent(sql, readSet, id, replaced && (replaced.length === 0 ? 'false' : `id IN (${replaced.join(', ')})`));
-  const rowOf = (g: NewSegment, place: number, { from, below }: typeof NO_RANGE, name: string | null) => {
-    const numbers = [from, below, place, g.bytes, g.rows, g.time].map(BigInt);
-    return [g.id, readSet, id, null, ...numbers, g.removes ?? false, g.key, g.digest ?? null, g.subjects, name];
+  const rowOf = (segment: NewSegment, place: number, { from, below }: typeof NO_RANGE, name: string | null) => {
+    const numbers = [from, below, place, segment.bytes, segment.rows, segment.time].map(BigInt);
+    return [
+      segment.id,
+      readSet,
+      id,
+      null,
+      ...numbers,
+      segment.removes ?? false,
+      segment.key,
+      segment.digest ?? null,
+      segment.subjects,
+      name,
+    ];
   };
   await sql.append('segments', [
-    ...ranges.flatMap((range) => range.segments.filter(isNew).map((g, place) => rowOf(g, place, range, null))),
-    ...linked.filter(isNew).map((g, place) => rowOf(g, place, NO_RANGE, g.name)),
+    ...ranges.flatMap((range) =>
+      range.segments.filter(isNew).map((segment, place) => rowOf(segment, place, range, null)),
+    ),
+    ...linked.filter(isNew).map((segment, place) => rowOf(segment, place, NO_RANGE, segment.name)),
   ]);
   const nonce = randomBytes(32).toString('hex');
   const commitment = snapshotCommitment(nonce, ranges, linked);

@@ -54,7 +54,7 @@ export interface CutContext {
 }
 
 const SCRATCH_FULL = "the Vault's scratch is too small for a segment; raise spec.resources.scratchMiB";
-/** This ends the reading transaction, so narrower ranges need a new one. */
+/** A segment did not fit into scratch. That ends the transaction, so a retry needs a new one. */
 export class ScratchFull extends StoreError {
   constructor() {
     super('StorageFull', SCRATCH_FULL, undefined);
@@ -66,7 +66,7 @@ const isFullAt = (path: string, error: unknown): boolean =>
   (error.message.includes(path) || 'syscall' in error) &&
   /No space left on device/i.test(error.message);
 
-/** Returns the number of rows and the subjects. Throws ScratchFull. */
+/** Writes plain Parquet, and returns its number of rows and its subjects. Throws ScratchFull. */
 const writeParquet = async ({ sql, kept, hasTables }: CutContext, rows: string, path: string) => {
   const bySubject = hasTables ? `${quoteIdentifier(TABLE_COLUMN)}, subject` : 'subject';
   // With kept features, sorting puts a subject's equal values side by side and fixes how the
@@ -120,7 +120,7 @@ const writeSealed = async (
   }
 };
 
-/** Returns undefined if the segment would exceed `mostBytes`. */
+/** Writes and seals one segment. Returns undefined if the segment would exceed `mostBytes`. */
 export const writeSegment = (
   context: CutContext,
   rows: string,
@@ -175,12 +175,13 @@ export const writeRanges = async (
 ): Promise<StoredRange[]> => {
   const groups = await countGroups(context.sql, counted);
   const ranges: StoredRange[] = [];
-  let left = groups.reduce((sum, { rows }) => sum + rows, 0);
+  let rowsLeft = groups.reduce((sum, { rows }) => sum + rows, 0);
   let mostRows = context.limits.rows;
   let first = 0;
   let from = bounds.from;
   while (from < bounds.below) {
-    const share = left / Math.ceil(left / mostRows);
+    // Take groups up to an even share of the rows. If the file is too large, try again with half.
+    const share = rowsLeft / Math.ceil(rowsLeft / mostRows);
     let next = first + 1;
     let rows = groups[first]?.rows ?? 0;
     for (; next < groups.length && rows < share; next++) rows += groups[next]!.rows;
@@ -191,7 +192,7 @@ export const writeRanges = async (
       ranges.push({ from, below, segments: [segment] });
       first = next;
       from = below;
-      left -= rows;
+      rowsLeft -= rows;
     } else mostRows = Math.min(mostRows, rows) / 2;
   }
   return ranges;

@@ -80,7 +80,7 @@ export class Snapshots {
     const current = this.#current.get(shared);
     if (!current || !this.#hasColumns(readSet, current.basis)) return undefined;
     this.#askedAt.set(shared, this.#options.now());
-    // Its merge is under way, or has failed.
+    // A range has too many segments, so its merge is under way or has failed.
     if (current.snapshot.ranges.some(isCrowded)) return undefined;
     const held = versionsIn(readSet, cutOf(current));
     if (!held?.every((version, i) => version >= versions[i]!)) return undefined;
@@ -173,7 +173,7 @@ export class Snapshots {
   /** Merges the range that begins at `from`, if that is due. Returns true after a whole rewrite. */
   async #merge(readSet: string, from: number): Promise<boolean> {
     const { database, limits, now } = this.#options;
-    const range = this.#rangesOf(readSet).find((of) => of.from === from);
+    const range = this.#rangesOf(readSet).find((candidate) => candidate.from === from);
     if (!range) return false;
     const isPurged =
       isPurgeDue(range, now()) ||

@@ -17,7 +17,7 @@ import { namingOf } from './spellings.ts';
 
 /** The hashes of the accounts that a restore has left without a name. */
 export const UNNAMED = `(FROM nameless ANTI JOIN ${STILL_ERASED} USING (id))`;
-/** The first statement is the quicker one, and settles it for most Vaults. */
+/** Whether a restore left any account unnamed. The quick first query settles it for most Vaults. */
 export const isAnyUnnamed = async (sql: Sql): Promise<boolean> =>
   (await sql.hasRows('nameless')) && sql.hasRows(UNNAMED);
 
@@ -61,7 +61,10 @@ export const replayAliases = async (sql: Sql, { aliases }: AliasEntry): Promise<
   await sql.run(`DELETE FROM aliases WHERE id BETWEEN ${ids[0]} AND ${ids.at(-1)} AND id IN (${ids.join()})`);
   await sql.append('aliases', rows);
 };
-/** The journal does not say whose records an undone import had. In doubt a revocation reaches. */
+/**
+ * Clears the mark that an alias had records before a restore. The journal does not say whose
+ * records an undone import had. In doubt a revocation reaches.
+ */
 export const forgetLostRecords = (sql: Sql): Promise<void> =>
   sql.run("UPDATE aliases SET records = 'none' WHERE records = 'lost'");
 
@@ -102,12 +105,12 @@ export const updateAliases = async function* (
 
   const name = 'coalesce(p.name, s.subject)';
   const folded = (await namingOf(sql)).kind === 'code' ? `lower(${name})` : name;
-  const stocked = await withRecordsSql(sql, 'SELECT id FROM aliased WHERE is_twin');
+  const withRecords = await withRecordsSql(sql, 'SELECT id FROM aliased WHERE is_twin');
   const current = `SELECT id,
       CASE WHEN coalesce(p.name, former.normal) IS NOT NULL THEN ${subjectHashSql(name)} END AS normal,
       ${subjectHashSql(folded)} AS folded,
       coalesce(p.idle, false) AS idle,
-      CASE WHEN id IN (${stocked}) THEN 'held' WHEN former.records = 'lost' THEN 'lost' ELSE 'none' END AS records
+      CASE WHEN id IN (${withRecords}) THEN 'held' WHEN former.records = 'lost' THEN 'lost' ELSE 'none' END AS records
     FROM (FROM subjects SEMI JOIN aliased USING (id)) s LEFT JOIN spellings p USING (id) LEFT JOIN aliases former USING (id)`;
   await sql.run(`CREATE OR REPLACE TEMP TABLE changed_aliases AS ${current} ORDER BY id`, { subjectKey });
   await sql.run(

@@ -19,7 +19,10 @@ export const recordAwaitedErasure = (
   sequence: bigint,
 ): Promise<void> => sql.append('awaited_erasures', [[erasure.folded, erasure.lastAccount, sequence]]);
 
-/** An erasure takes a code as it is written, so the account's own hash finds that. */
+/**
+ * Whether an erasure must wait for a name to come back. That of a code never does: it takes the
+ * code as written, so the account's own hash finds it.
+ */
 export const mustErasureWait = async (sql: Sql, written: string): Promise<boolean> =>
   (await isAnyUnnamed(sql)) && guessSubjectKind(normalFormOf(written, await namingOf(sql))) !== 'code';
 

@@ -8,7 +8,7 @@ import { GROUND_TIME, LATEST_CONSENT_SQL } from './consents.ts';
 const ACCOUNTS_PER_READ = 262_144;
 const IN_RANGE = `id >= $from::BIGINT AND id < $from::BIGINT + ${ACCOUNTS_PER_READ}`;
 
-/** Each change of a person's state counts. Later times count for the last month. */
+/** Counts the changes of people's states by usage and month. Future times count for this month. */
 const CHANGES_SQL = `
   WITH dated AS (
     SELECT c.*, coalesce(stated, time) AS since FROM (FROM consents WHERE ${IN_RANGE}) c
@@ -28,11 +28,11 @@ export const consentHistory = async (sql: Sql, firstMonth: string, now: number):
   const counts = new Map<string, VaultSummary['consents'][number]>();
   for (let from = 0; from <= last; from += ACCOUNTS_PER_READ)
     for (const row of await sql.rows(CHANGES_SQL, { ...period, from })) {
-      const cell = { usage: String(row['usage']), month: String(row['month']) };
-      const key = `${cell.usage} ${cell.month}`;
+      const group = { usage: String(row['usage']), month: String(row['month']) };
+      const key = `${group.usage} ${group.month}`;
       const { granted = 0, revoked = 0 } = counts.get(key) ?? {};
       counts.set(key, {
-        ...cell,
+        ...group,
         granted: granted + Number(row['granted']),
         revoked: revoked + Number(row['revoked']),
       });

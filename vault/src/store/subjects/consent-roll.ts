@@ -79,6 +79,7 @@ export const followDecisions = async (sql: Sql, usage: string, roll: ConsentRoll
   return rows.length === 0 ? roll.subjects : withDecisions(roll.subjects, usage, rows).toSet();
 };
 
+/** Applies the journal's decisions and small imports. Undefined if all must be read again. */
 const followChanges = async (sql: Sql, usage: string, roll: ConsentRoll): Promise<SubjectSet | undefined> => {
   const rows = await changesAfter(sql, roll, MAX_DECISIONS);
   const others = rows.filter((row) => !isDecision(row));

@@ -48,7 +48,10 @@ export const addConsents = async (sql: Sql, source: string): Promise<void> => {
 
 /** This many accounts are read at a time, which bounds the memory. */
 const ACCOUNTS_PER_READ = 1_048_576;
-/** The order within an entry means nothing, because the time of a consent decides. */
+/**
+ * Yields the consents in parts of one journal entry each. The order within an entry means nothing,
+ * because the time of a consent decides.
+ */
 const packConsents = async function* (sql: Sql, source: string): AsyncGenerator<readonly PackedConsents[], void> {
   const packer = new ConsentPacker();
   const entries: PackedConsents[][] = [[]];

@@ -14,8 +14,8 @@ import { enrolOne, recallName, subjectId } from './subjects.ts';
 import { accountsReachedBy } from './twins.ts';
 
 /**
- * The stored time is always after the latest consent or erasure, so that a wrong clock cannot undo
- * the decision.
+ * Builds one account's decision. The stored time is always after the latest consent or erasure, so
+ * that a wrong clock cannot undo the decision.
  */
 const decisionOf = async (sql: Sql, id: bigint, { usage, state, time, notice }: ConsentEntry): Promise<Decision> => {
   const rows = await sql.rows(
@@ -51,24 +51,24 @@ const write = async (transaction: WriterTransaction, decision: Decision, account
 };
 
 /**
- * A revocation applies to every spelling of the name. Returns undefined if a running import may
- * change the same rows: a newcomer needs an account, and somebody who was erased brings old files
- * back.
+ * Returns the decision for each account that the entry reaches. A revocation applies to every
+ * spelling of the name. Returns undefined if a running import may change the same rows: a newcomer
+ * needs an account, and somebody who was erased brings old files back.
  */
 const decisionsOf = async (
   { sql, lastAccount }: WriterView,
   entry: ConsentEntry,
   subjectKey: string,
 ): Promise<readonly Decision[] | undefined> => {
-  const found = await namesakesOf(sql, entry.subject);
+  const namesakes = await namesakesOf(sql, entry.subject);
   const reached =
     entry.state === 'revoked'
-      ? await accountsReachedBy(sql, entry.subject, 'revocation', subjectKey, found)
-      : found.own.slice(0, 1);
+      ? await accountsReachedBy(sql, entry.subject, 'revocation', subjectKey, namesakes)
+      : namesakes.own.slice(0, 1);
   const decisions: Decision[] = [];
   for (const { id } of reached) decisions.push(await decisionOf(sql, id, entry));
   if (lastAccount === undefined) return decisions;
-  const mustWait = found.own.length === 0 || decisions.some(({ id, wasErased }) => id > lastAccount || wasErased);
+  const mustWait = namesakes.own.length === 0 || decisions.some(({ id, wasErased }) => id > lastAccount || wasErased);
   return mustWait ? undefined : decisions;
 };
 /** Returns false, and writes nothing, if the decision must wait for the running import. */
@@ -86,7 +86,7 @@ const record = async (transaction: WriterTransaction, entry: ConsentEntry, subje
   return true;
 };
 
-/** Each waiting grant costs a lookup. */
+/** With more waiting grants, a revocation takes no bypass, because each grant costs a lookup. */
 const MAX_PASSED_GRANTS = 4;
 /**
  * Returns the revocations that may take the bypass: all of the entry's, or none. A revocation must

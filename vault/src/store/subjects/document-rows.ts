@@ -8,11 +8,14 @@ import { IMPORT_ID_COLUMN } from '../database/schema.ts';
 import { discardFiles, LISTED_IDS } from '../personal-files.ts';
 import { deleteRecords } from '../records.ts';
 
-/** A content has two IDs if the operator added it after its receipt's picture had gone. */
+/**
+ * Returns the IDs of a document. A content has two IDs if the operator added it after its receipt's
+ * picture had gone.
+ */
 export const documentIds = async (sql: Sql, account: bigint, document: string): Promise<readonly bigint[]> => {
   // With the hash as a condition, DuckDB may decompress everybody's hashes.
-  const own = await sql.rows(`SELECT id, document FROM documents WHERE subject = ${account}`);
-  return own.filter((row) => row['document'] === document).map((row) => row['id'] as bigint);
+  const rows = await sql.rows(`SELECT id, document FROM documents WHERE subject = ${account}`);
+  return rows.filter((row) => row['document'] === document).map((row) => row['id'] as bigint);
 };
 
 /** Deletes the records that were parsed from the receipt in this document. */

@@ -49,8 +49,8 @@ export type AddDocumentOutcome =
 
 const isAtDocumentLimit = async (sql: Sql, subject: bigint): Promise<boolean> => {
   const counted = 'documents ANTI JOIN receipts USING (id)';
-  const own = await sql.countRows(`${counted} WHERE subject = $subject::BIGINT`, { subject });
-  return own >= MAX_DOCUMENTS.ofOne || (await sql.countRows(counted)) >= MAX_DOCUMENTS.ofAll;
+  const ofSubject = await sql.countRows(`${counted} WHERE subject = $subject::BIGINT`, { subject });
+  return ofSubject >= MAX_DOCUMENTS.ofOne || (await sql.countRows(counted)) >= MAX_DOCUMENTS.ofAll;
 };
 
 export const documentHash = (store: VaultStore, content: Uint8Array): string =>
@@ -119,7 +119,7 @@ export const addDocument = async (
   return store.write('import document', add, content.length);
 };
 
-/** Returns false if the subject has no such document. */
+/** Removes a document. Returns false if the subject has no such document. */
 export const removeDocument = async (store: VaultStore, subject: string, document: string): Promise<boolean> => {
   const removed = await store.write('document', async (sql) => {
     const account = await subjectId(sql, subject);

@@ -80,7 +80,10 @@ interface Store {
   readonly keys: { readonly subjectKey: string };
   write(step: string, work: (sql: Sql) => Promise<void>): Promise<void>;
 }
-/** Runs at each start, and costs a pass over the subjects only if naming or rules have changed. */
+/**
+ * Adopts the naming. Runs at each start, and costs a pass over the subjects only if naming or rules
+ * have changed.
+ */
 export const useNaming = async (store: Store, naming = CODES): Promise<void> => {
   const { subjectKey } = store.keys;
   const [saved, hasSubjects] = await store.database.read(
@@ -100,7 +103,7 @@ export const useNaming = async (store: Store, naming = CODES): Promise<void> => 
 };
 
 const ALIASES_PER_STEP = 100_000;
-/** Runs at each start. Aliases are missing after an upgrade, and after a change of the naming. */
+/** Journals the aliases that an upgrade or a new naming has left missing. Runs at each start. */
 export const journalMissingAliases = async (store: Store): Promise<void> => {
   const { database, keys } = store;
   const journal = (ids: string, twins?: string): Promise<void> =>

@@ -19,12 +19,14 @@ export const subjectPartitions = (estimate: number, column: string): readonly st
 
 const FORMER_RANK = 2;
 const OTHER_RANK = 4;
+/** The forms of each name, ranked by preference: as written, tidied, release 4's, and normal. */
 const SPELLED = `(SELECT written, written AS spelling, 0 AS rank FROM mentioned
   UNION ALL SELECT written, tidy, 1 FROM respelled WHERE tidy <> written
   UNION ALL SELECT written, former, ${FORMER_RANK} FROM respelled WHERE former <> tidy AND name IS NOT NULL
   UNION ALL SELECT written, coalesce(name, former) AS normal, 3 FROM respelled WHERE normal <> tidy)`;
 const NORMALIZED = `(SELECT written, coalesce(name, former, tidy, written) AS name, former, tidy IS NOT NULL AND name IS NULL AS unfit
   FROM mentioned LEFT JOIN respelled USING (written))`;
+/** Orders matches by rank, and then by ID. */
 const BEST = '(rank::BIGINT << 48) + id';
 
 interface Matching {
@@ -34,6 +36,7 @@ interface Matching {
   readonly isRespelled: boolean;
   readonly kind: SubjectNaming['kind'];
 }
+/** Collects each name's candidate accounts in `known`, and creates `people` from the best. */
 const matchSpellings = async (sql: Sql, matching: Matching): Promise<void> => {
   const { subjectKey, estimate, formerAccounts, isRespelled, kind } = matching;
   await sql.run('CREATE OR REPLACE TEMP TABLE known (written VARCHAR, spelling VARCHAR, rank INTEGER, id BIGINT)');
@@ -102,6 +105,7 @@ export const identify = async (sql: Sql, source: string, subjectKey: string, est
   return naming;
 };
 
+/** Gives the nameless accounts in `people` their names back. */
 const restoreNames = async (sql: Sql): Promise<void> => {
   await sql.run(
     `CREATE OR REPLACE TEMP TABLE renamed AS SELECT id, arg_max(spelling, (spelling = name)::INTEGER) AS subject, min(name) AS name

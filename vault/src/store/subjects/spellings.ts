@@ -68,7 +68,7 @@ export const respell = async (
   await sql.run(
     `CREATE OR REPLACE TEMP TABLE doubtful AS SELECT row_number() OVER () AS number, written FROM ${source} WHERE NOT (${SURELY_NORMAL[naming.kind]()})`,
   );
-  let found = false;
+  let isAnyRespelled = false;
   for (let from = 1, isFull = true; isFull; from += NAMES_PER_PAGE) {
     const page = await sql.texts(
       `SELECT written FROM doubtful WHERE number >= ${from} AND number < ${from + NAMES_PER_PAGE}`,
@@ -87,11 +87,11 @@ export const respell = async (
           names: JSON.stringify(names),
         },
       );
-    found ||= names.length > 0;
+    isAnyRespelled ||= names.length > 0;
     isFull = page.length === NAMES_PER_PAGE;
   }
   await sql.run('DROP TABLE doubtful');
-  return found;
+  return isAnyRespelled;
 };
 
 export interface NamedAccount {
@@ -122,10 +122,11 @@ export const namesakesOf = async (sql: Sql, written: string): Promise<Namesakes>
      WHERE lower(name) = lower($name) ORDER BY id, place`,
     { name, former },
   );
-  const accountsIn = (found: readonly Row[]): readonly NamedAccount[] =>
-    found
-      .filter(({ id }, i) => id !== found[i - 1]?.['id'])
+  const accountsIn = (matches: readonly Row[]): readonly NamedAccount[] =>
+    matches
+      .filter(({ id }, i) => id !== matches[i - 1]?.['id'])
       .map((row) => ({ id: row['id'] as bigint, subject: String(row['subject']), idle: row['idle'] === true }));
+  // Prefer the closest spelling. Any other ranks 4, and an idle account comes last.
   const rank = ({ subject, idle }: NamedAccount): number =>
     idle ? 5 : [written, tidy, former, name, subject].indexOf(subject);
   const own = accountsIn(rows.filter((row) => row['name'] === name)).toSorted((a, b) => rank(a) - rank(b));

@@ -36,6 +36,7 @@ export class SubjectBits {
     return SubjectSet.fromBytes(this.#bytes);
   }
 
+  /** Returns the bytes, grown with an eighth to spare if they lack the index `at`. */
   #reach(at: number): Uint8Array {
     if (at >= this.#bytes.length) {
       const wider = new Uint8Array(at + 1 + (at >>> 3));

@@ -67,10 +67,10 @@ export const openSubjectExport = async (
   subject: string,
   domains: readonly string[],
 ): Promise<SubjectExport> => {
-  const { rows, taken, close } = await store.database.copyToTemporaryTables(async (from) => {
-    const id = (await subjectId(from, subject)) ?? NO_ACCOUNT;
+  const { rows, taken, close } = await store.database.copyToTemporaryTables(async (sql) => {
+    const id = (await subjectId(sql, subject)) ?? NO_ACCOUNT;
     const keep = (table: string, select: string, order: string): Promise<void> =>
-      from.run(`CREATE TEMP TABLE ${table} AS ${select} ORDER BY ${order}`, { id });
+      sql.run(`CREATE TEMP TABLE ${table} AS ${select} ORDER BY ${order}`, { id });
     await keep('history', HISTORY, 'time');
     await keep('uses', USES, 'number');
     await keep('accesses', ACCESSES, 'time');
@@ -78,20 +78,20 @@ export const openSubjectExport = async (
     const totals: bigint[] = [];
     for (const [i, domain] of domains.entries()) {
       await keep(`held_${i}`, subjectRecordsSql(store, domain), 'ALL');
-      totals.push(await from.countRows(`held_${i}`));
+      totals.push(await sql.countRows(`held_${i}`));
     }
     return {
       totals,
-      consents: await grantedOf(from, id),
-      spendings: await spendingsOf(from, id),
-      keys: await keysOf(from, id),
-      features: await featuresOf(from, id),
-      documents: await documentsOf(from, id),
+      consents: await grantedOf(sql, id),
+      spendings: await spendingsOf(sql, id),
+      keys: await keysOf(sql, id),
+      features: await featuresOf(sql, id),
+      documents: await documentsOf(sql, id),
     };
   }, 'export');
-  const { totals, ...rest } = taken;
+  const { totals, ...unpaged } = taken;
   return {
-    ...rest,
+    ...unpaged,
     history: pagesOf(rows, 'history', consentHistoryEntryOf),
     uses: pagesOf(rows, 'uses', useOf),
     accesses: pagesOf(rows, 'accesses', accessOf),

@@ -88,7 +88,7 @@ export const subjectViewColumns = (store: VaultStore, domain: string): readonly 
   const columns = store.storedColumns.get(domain)!;
   return [...columns.map(({ name }) => name), 'producer', ...Object.keys(originColumns(columns))];
 };
-const shownSql = ({ name, type, places = 0 }: RecordColumn): string => {
+const displayValueSql = ({ name, type, places = 0 }: RecordColumn): string => {
   const stored = `r.${quoteIdentifier(name)}`;
   if (type === 'identifier') return `replace(${stored}::VARCHAR, '-', '')`;
   if (type === 'decimal') return `(${stored}::DECIMAL(19, 0) * ${(10 ** -places).toFixed(places)})::VARCHAR`;
@@ -99,7 +99,7 @@ const shownSql = ({ name, type, places = 0 }: RecordColumn): string => {
 export const subjectRecordsSql = (store: VaultStore, domain: string): string => {
   const columns = store.storedColumns.get(domain)!;
   const read = [
-    ...columns.map((column) => `${shownSql(column)} AS ${quoteIdentifier(column.name)}`),
+    ...columns.map((column) => `${displayValueSql(column)} AS ${quoteIdentifier(column.name)}`),
     'address AS producer',
     ...Object.values(originColumns(columns)),
   ];
@@ -193,7 +193,9 @@ const usesOf = async (sql: Sql, id: bigint): Promise<SubjectUses> => ({
   accesses: (await sql.rows(latestOf(ACCESSES, 'time'), { id })).map(accessOf),
 });
 
-/** `what` names the read in the log if it is slow. */
+/**
+ * Runs `read` on a subject's account, or returns `unknown`. `what` names a slow read in the log.
+ */
 const readForSubject = <T>(
   what: string,
   { store, subject }: { readonly store: VaultStore; readonly subject: string },
@@ -226,7 +228,10 @@ const withRevocation = ({ consents, history }: SubjectConsents, revocation: Deci
     history: [...history, entry].slice(-MAX_LISTED),
   };
 };
-/** The answer to a revocation shows these, so they do not wait until the database has it. */
+/**
+ * Reads a subject's consents, with the revocations that took the bypass. The answer to a revocation
+ * shows them, so the read does not wait until the database has it.
+ */
 export const readSubjectConsents = (store: VaultStore, subject: string): Promise<SubjectConsents> => {
   const { bypassed, database } = store;
   const read = async (sql: Sql): Promise<SubjectConsents> => {
@@ -252,10 +257,10 @@ export const readSubjectView = (store: VaultStore, subject: string): Promise<Sub
     const held = await recordsOf(sql, store, id, MAX_RECORDS);
     const { uses, accesses } = await usesOf(sql, id);
     const { consents, history } = await consentsOf(sql, id);
-    const records = Object.fromEntries(held.map((of) => [of.domain, of.records]));
+    const records = Object.fromEntries(held.map((holding) => [holding.domain, holding.records]));
     const full = Object.entries({ history, uses, accesses }).filter(([, list]) => list.length === MAX_LISTED);
     const cut = [
-      ...held.filter((of) => of.total > of.records.length).map((of) => of.domain),
+      ...held.filter((holding) => holding.total > holding.records.length).map((holding) => holding.domain),
       ...full.map(([name]) => name),
     ];
     const features = await featuresOf(sql, id);

@@ -9,7 +9,7 @@ import { isAnyUnnamed, unnamedMatchesSql, withRecordsSql } from './aliases.ts';
 import { namesakesOf, namingOf, normalFormOf, type NamedAccount, type Namesakes } from './spellings.ts';
 
 /** Selects those of the accounts in `ids` that have records, or had some before a restore. */
-const stockedSql = async (sql: Sql, ids: string): Promise<string> =>
+const hadRecordsSql = async (sql: Sql, ids: string): Promise<string> =>
   `${await withRecordsSql(sql, ids)} UNION ALL SELECT id FROM aliases WHERE records = 'lost' AND id IN (${ids})`;
 
 /** Adds the accounts that a restore has left without a name, under the form that found them. */
@@ -45,14 +45,15 @@ export const accountsReachedBy = async (
   const isCode = guessSubjectKind(name) === 'code';
   if (isCode && act === 'erasure') return own;
   if (isCode && twins.length > 0 && own.length > 0) {
-    const stocked = await stockedSql(sql, own.map(({ id }) => id).join());
-    if (await sql.hasRows(`(${stocked})`)) return own;
+    const withRecords = await hadRecordsSql(sql, own.map(({ id }) => id).join());
+    if (await sql.hasRows(`(${withRecords})`)) return own;
   }
   return [...own, ...twins];
 };
 
 const NAMES = '(SELECT id, coalesce(p.name, s.subject) AS name FROM subjects s LEFT JOIN spellings p USING (id))';
 const LATEST = `SELECT id, usage, max(time) AS time, arg_max(granted, 2 * time + (NOT granted)::BIGINT) AS granted FROM consents`;
+/** Holds for an e-mail address or a hash, in which letter case means nothing. */
 const CASELESS = "(contains(name, '@') OR regexp_full_match(name, '(0x)?([0-9a-fA-F]{8}){4,16}'))";
 /**
  * Creates the temporary table `carried` (id, usage, granted, time, origin). It has a revocation for
@@ -78,7 +79,7 @@ export const findCarriedRevocations = async (sql: Sql, subjectKey: string, chang
     );
   if (await sql.hasRows('twins WHERE NOT surely'))
     await sql.run(
-      `DELETE FROM twins WHERE NOT surely AND origin IN (${await stockedSql(sql, 'SELECT origin FROM twins')})`,
+      `DELETE FROM twins WHERE NOT surely AND origin IN (${await hadRecordsSql(sql, 'SELECT origin FROM twins')})`,
     );
   await sql.run(
     `CREATE OR REPLACE TEMP TABLE carried AS

@@ -134,17 +134,21 @@ export const joinCohort = async (
     journal('cohort', { ...at, joined: packSubjectIds(change.joined), gone: packSubjectIds(change.gone) });
     if (!change.isLast) throw new Unprepared();
   }
-  const own = { cohort, step: await cache.nextNumber(sql), usage, domain };
-  addStep(buffer, own);
-  cache.sets.advanceCohort(own, eligible);
-  return { id: own.step, cohort };
+  const reservationStep = { cohort, step: await cache.nextNumber(sql), usage, domain };
+  addStep(buffer, reservationStep);
+  cache.sets.advanceCohort(reservationStep, eligible);
+  return { id: reservationStep.step, cohort };
 };
 
-/** Accounts are numbered in order, so a later account, which no running task has, is left out. */
+/**
+ * Hashes who consents and who was erased, so that a later change shows. It leaves out the consents
+ * of accounts from `below` on: those are newer, and no running task has them.
+ */
 const consentMark = (consenting: SubjectSet, erased: SubjectSet, below = endOf(consenting)): ConsentMark => {
   const earlier = new SubjectBits(consenting).removeRange(below, SUBJECT_ID_LIMIT).toSet();
   return { below, digest: hex(taggedHash('SCS::consent-mark', fromHex(earlier.digest()), fromHex(erased.digest()))) };
 };
+/** Returns one more than the highest ID in the set's last byte, or 0 for an empty set. */
 const endOf = (subjects: SubjectSet): number =>
   (subjects.ids(Math.max(0, 8 * subjects.bytes.length - 8)).at(-1) ?? -1) + 1;
 
@@ -184,14 +188,17 @@ export const refreshReservation = async (step: TaskStepContext, known: Reservati
   const charged = cache.sets.charged(known);
   const consenting = await consentingTo(step, known);
   const erased = await setOf(sql, ERASED_SINCE, { id: known.id });
-  const left = intersection(charged, consenting.without(erased));
-  const dropped = charged.without(left).ids();
+  const remaining = intersection(charged, consenting.without(erased));
+  const dropped = charged.without(remaining).ids();
   const before = consentMarkOf(known);
   const mark = consentMark(consenting, erased, before?.below);
   const hasChanged = dropped.length > 0 || (before !== undefined && before.digest !== mark.digest);
   if (!hasChanged && !fresh) return known;
   const snapshot = fresh ?? (await storedSnapshot(step, known.snapshot));
-  const next = { ...known, ...createAttempt(step, { ...known, attempt: known.attempt + 1n }, snapshot, left, mark) };
+  const next = {
+    ...known,
+    ...createAttempt(step, { ...known, attempt: known.attempt + 1n }, snapshot, remaining, mark),
+  };
   cache.replace(next);
   addDropped(buffer, next, dropped);
   await buffer.flush();

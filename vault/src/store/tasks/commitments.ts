@@ -26,7 +26,10 @@ const receiptOf = ({ receipt }: Attempt): z.infer<typeof Receipt> =>
 
 export const consentMarkOf = (attempt: Attempt): ConsentMark | undefined => receiptOf(attempt).consenting;
 
-/** A whole file is from release 3 or earlier, and no new task gets one. */
+/**
+ * Gives a snapshot the task's own nonce and commitment, unless it is one whole file. A whole file
+ * is from release 3 or earlier, and no new task gets one.
+ */
 const blindedFor = (task: string, stored: DataSnapshot): DataSnapshot => {
   if (isWholeFile(stored.ranges)) return stored;
   const nonce = hex(taggedHash('SCS::snapshot-nonce-of-task', fromHex(stored.nonce), utf8(task)));

@@ -14,7 +14,10 @@ import { ERASED_SINCE } from '../subjects/erasures.ts';
 /** A multiple of 8, so that each part begins at a byte of the bitmap. */
 const SUBJECTS_PER_PART = 8_192;
 
-/** `values` has equally many bytes for each charged subject. An audience has none. */
+/**
+ * Stores an audience or features in parts. `values` has equally many bytes for each charged
+ * subject. An audience has none.
+ */
 export const storeKeptParts = (
   sql: Sql,
   task: string,
@@ -62,7 +65,7 @@ export const listKeptPart = async (
   await sql.run(`DELETE FROM kept_parts WHERE task = $task AND "from" = ${from}`, { task });
   return next !== undefined;
 };
-/** For the replay of a commit, in a database that has the output but not the commit. */
+/** Lists all parts at once, to replay a commit in a database that has only the output. */
 export const listAllKeptParts = async (sql: Sql, of: Reservation): Promise<void> => {
   if (!(await sql.hasRows('kept_parts WHERE task = $task', { task: of.task }))) return;
   const charged = await membersAt(sql, of.id, of.attempt);

@@ -4,8 +4,8 @@ import type { TaskStepContext } from './attempts.ts';
 import { addEvent, eventsOf, isOpening, keepsBinding, type Opening } from './task-events.ts';
 
 /**
- * Each run can be timed and can fail, and all of them have one charge. Five allow for a slice that
- * a rolling drain evicts from one node after another.
+ * The limit on a task's runs. Each run can be timed and can fail, and all of them have one charge.
+ * Five allow for a slice that a rolling drain evicts from one node after another.
  */
 export const MAX_RUNS = 5;
 

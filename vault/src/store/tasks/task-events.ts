@@ -24,7 +24,7 @@ export type Opening = Required<TaskEvent> & { readonly what: OpeningKind };
 
 export const isOpening = (event: TaskEvent): event is Opening => event.run !== undefined;
 
-/** Subjects see each opening in their access log (C4). */
+/** Buffers an event's row. Subjects see each opening in their access log (C4). */
 export const addEvent = (
   buffer: AppendBuffer,
   { id, task, submitter }: Pick<Reservation, 'id' | 'task' | 'submitter'>,
@@ -40,11 +40,14 @@ export const eventOf = (row: Row): TaskEvent => {
   return TaskEvent.parse({ ...Object.fromEntries(present), time: Number(row['time']) });
 };
 
-/** Returns the oldest first. */
+/** Returns a reservation's events, oldest first. */
 export const eventsOf = async (sql: Sql, { id }: Pick<Reservation, 'id'>): Promise<TaskEvent[]> =>
   (await sql.rows(`FROM task_events WHERE reservation = ${id} ORDER BY rowid`)).map(eventOf);
 
-/** The access log also has the openings of release 6 and earlier, which wrote no events. */
+/**
+ * Whether a slice has opened the task. It asks the access log, which also has the openings of
+ * release 6 and earlier. Those wrote no events.
+ */
 export const wasOpened = (sql: Sql, task: string): Promise<boolean> =>
   sql.hasRows("access WHERE task = $task AND what = 'opened'", { task });
 

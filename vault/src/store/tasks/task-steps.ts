@@ -142,13 +142,19 @@ const reservationRefusal = async (
   return request.ask > left ? { ok: false, code: 'BudgetExhausted', left: left > 0n ? left : 0n } : undefined;
 };
 
-/** The log has one line for each uid. Masters must not hide a task behind another's line. */
+/**
+ * Whether the uid's line in the log belongs to another task. The log has one line for each uid.
+ * Masters must not hide a task behind another's line.
+ */
 const isUidTaken = (logged: VaultUse, use: VaultUse, isReserved: boolean): boolean =>
   logged.computation === undefined
     ? !isReserved && logged.isFinal
     : logged.computation !== use.computation || (!isReserved && logged.microRho !== '0');
 
-/** The records of the largest range. A refusal is free, so it goes by a power of two (B4). */
+/**
+ * Returns the records of the largest range, rounded up to a power of two. A refusal is free, so it
+ * must not reveal the exact number (B4).
+ */
 const rangeClass = ({ ranges }: DataSnapshot): number => {
   const sizes = ranges.map(({ segments }) => segments.reduce((sum, { rows }) => sum + rows, 0));
   return 2 ** Math.ceil(Math.log2(sizes.reduce((most, size) => Math.max(most, size), 1)));
@@ -254,14 +260,14 @@ export const storeTaskOutput = async (step: TaskStepContext, given: OutputToStor
 /** Stores an output's audience (T1), and returns its part of the journal entry. */
 const storeAudience = async (
   { sql, cache, now }: TaskStepContext,
-  of: Reservation,
+  reservation: Reservation,
   { bitmap, expiresSeconds, name }: AudienceToKeep,
 ): Promise<object | undefined> => {
-  const charged = cache.sets.charged(of);
+  const charged = cache.sets.charged(reservation);
   if (!isBitmapOfSize(bitmap, charged.size)) return undefined;
   const expires = BigInt(now() + 1000 * expiresSeconds);
-  await recordAudience(sql, { task: of.task, name, expires });
-  await storeKeptParts(sql, of.task, charged, bitmap);
+  await recordAudience(sql, { task: reservation.task, name, expires });
+  await storeKeptParts(sql, reservation.task, charged, bitmap);
   return { expires, ...(name !== undefined && { name }), selected: hex(bitmap) };
 };
 /**
@@ -269,14 +275,14 @@ const storeAudience = async (
  */
 const storeFeatures = async (
   { sql, cache, now }: TaskStepContext,
-  of: Reservation,
+  reservation: Reservation,
   given: FeaturesToKeep,
 ): Promise<object | undefined> => {
-  const charged = cache.sets.charged(of);
+  const charged = cache.sets.charged(reservation);
   if (!coversAllSubjects(given, charged.size)) return undefined;
   const set = { name: given.name, expires: BigInt(now() + 1000 * given.expiresSeconds) };
-  await recordFeatureSet(sql, { task: of.task, ...set }, given.names);
-  await storeKeptParts(sql, of.task, charged, given.bitmap, given.values);
+  await recordFeatureSet(sql, { task: reservation.task, ...set }, given.names);
+  await storeKeptParts(sql, reservation.task, charged, given.bitmap, given.values);
   return set;
 };
 

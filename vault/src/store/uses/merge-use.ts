@@ -37,8 +37,9 @@ const statementDifference = (own: VaultUse, theirs: VaultUse): CertifiedValues =
 };
 
 /**
- * Honest masters can lag, so a running task contradicts nothing. They also charge for an enclave
- * that never opened the snapshot, while a Vault that ended the task by its own clock does not.
+ * Returns what the masters say of a task's end that contradicts the Vault's facts. Honest masters
+ * can lag, so a running task contradicts nothing. They also charge for an enclave that never opened
+ * the snapshot, while a Vault that ended the task by its own clock does not.
  */
 const endingDifference = (
   { charge, isSpent, hasOutput }: OwnFacts,
@@ -49,10 +50,13 @@ const endingDifference = (
   return { ...(isImpossible && { outcome }), ...(isSpent && BigInt(microRho) !== charge && { microRho }) };
 };
 
-/** Each field keeps its first contradiction, so masters can neither retract one nor fill a disk. */
-export const withDifference = (use: VaultUse, found: CertifiedValues, now: number): VaultUse => {
+/**
+ * Adds contradictions to a line. Each field keeps its first contradiction, so masters can neither
+ * retract one nor fill a disk.
+ */
+export const withDifference = (use: VaultUse, contradictions: CertifiedValues, now: number): VaultUse => {
   const { time = now, certified = {} } = use.difference ?? {};
-  const added = Object.entries(found).filter(([field]) => !(field in certified));
+  const added = Object.entries(contradictions).filter(([field]) => !(field in certified));
   if (added.length === 0) return use;
   return { ...use, difference: { time, certified: { ...certified, ...Object.fromEntries(added) } } };
 };
@@ -62,16 +66,19 @@ const ownOutcome = ({ isOpen, hasOutput }: OwnFacts): VaultUse['outcome'] => {
   return hasOutput ? 'answered' : 'failed';
 };
 
-/** `theirs` has a `computation` if the masters' record has a plan. */
+/**
+ * Merges the stored line with the masters' line, `theirs`. `theirs` has a `computation` if the
+ * masters' record has a plan.
+ */
 export const mergedUse = (known: VaultUse | undefined, theirs: VaultUse, facts: OwnFacts, now: number): VaultUse => {
   const own = known?.computation === undefined ? undefined : known;
   // A master that lags has not resolved the task yet.
   if (own && theirs.computation === undefined && theirs.outcome === 'running') return own;
-  const found = {
+  const contradictions = {
     ...(own ? statementDifference(own, theirs) : theirs.difference?.certified),
     ...endingDifference(facts, theirs),
   };
-  const { difference } = withDifference(known ?? theirs, found, now);
+  const { difference } = withDifference(known ?? theirs, contradictions, now);
   const isFinal = theirs.isFinal && !facts.isOpen;
   const microRho = String(facts.charge);
   const certified = {

@@ -5,7 +5,10 @@ import type { Row, Sql, Values } from '../database/database.ts';
 import { domainsOfReadSet } from '../snapshots/read-set.ts';
 import { eventOf, type TaskEvent } from '../tasks/task-events.ts';
 
-/** A read set also names columns and kept features. `tables` has only the names of its tables. */
+/**
+ * Selects all lines, and a stand-in for each reservation without one. A read set also names columns
+ * and kept features. `tables` has only the names of its tables.
+ */
 const ALL_USES = `(
   SELECT task, time, submitter, name, tables, columns, earnings, is_final,
       CASE WHEN outcome = 'running' AND task IN (SELECT task FROM reservations WHERE ended) THEN 'unknown' ELSE outcome END AS outcome
@@ -44,7 +47,10 @@ const keysWhere = async (
   return rows.map(keyOf);
 };
 
-/** An answered task changes again only when it ends, which ends its reservation too. */
+/**
+ * Returns the keys of the lines that may have changed at the masters. An answered task changes
+ * again only when it ends, which ends its reservation too.
+ */
 export const openUses = (sql: Sql, after: UseKey | undefined, limit: number): Promise<UseKey[]> =>
   keysWhere(
     sql,
@@ -85,7 +91,10 @@ const ofReservation = (reservation: Reservation, key: UseKey): Line => ({
 
 const LISTED_TASKS = "task IN (SELECT unnest(string_split($tasks, ' ')))";
 
-/** `declined` names the tasks whose requests were declined later. They count as declined too. */
+/**
+ * Reads a page of the log. `declined` names the tasks whose requests were declined later. They
+ * count as declined too.
+ */
 export const readUses = async (
   sql: Sql,
   query: UseQuery & { readonly limit: number },

@@ -10,7 +10,7 @@ import type { Sql } from '../database/database.ts';
 export const UseEntry = z.object({ task: z.string(), packed: z.string() });
 export type UseEntry = z.infer<typeof UseEntry>;
 
-/** JSON has no line break, so the first one ends the line. */
+/** Packs a line and its proof for the journal. JSON has no line break, so one separates them. */
 export const useEntry = (use: VaultUse, proof = ''): UseEntry => ({
   task: use.uid,
   packed: deflateRawSync(`${JSON.stringify(use)}\n${proof}`).toString('base64'),
@@ -38,7 +38,9 @@ export const useRow = (use: VaultUse, sequence: bigint | null, line = JSON.strin
   differsSince: use.difference ? BigInt(use.difference.time) : null,
 });
 
-/** The caller knows whether the task has a line, and DuckDB plans an upsert as a slow join. */
+/**
+ * Inserts or updates a line. The caller says which, because DuckDB plans an upsert as a slow join.
+ */
 export const putUse = (
   sql: Sql,
   row: ReturnType<typeof useRow>,
@@ -70,7 +72,7 @@ export const countDifferences = async (sql: Sql, since: number): Promise<number>
 
 export const hasUse = (sql: Sql, task: string): Promise<boolean> => sql.hasRows('uses WHERE task = $task', { task });
 
-/** The log has this missed task and all before it. A restore may safely turn that back. */
+/** Returns the missed task up to which the log is complete. A restore may safely turn that back. */
 export const lastLoggedMiss = async (sql: Sql): Promise<string | undefined> =>
   (await sql.texts("SELECT decode(value) FROM meta WHERE key = 'log/missed'"))[0];
 export const setLastLoggedMiss = (sql: Sql, task: string): Promise<void> =>

@@ -18,11 +18,14 @@ import { partOf } from '../../masters/duty.ts';
 import { policyUnknown, taskPolicy, type TaskCheckContext } from '../../permissions/task-checks.ts';
 import { refusal, type Refusal } from '../../refusal.ts';
 
-/** With `helper`, the certified enclave must be in order, and the helper must attest like it. */
+/**
+ * Checks that the caller is the slice's certified enclave. With `helper`, the certified enclave
+ * must be in order, and the helper must attest like it.
+ */
 export const enclaveRefusal = (
   record: TaskRecord,
   sealKey: string,
-  judge: TaskCheckContext,
+  context: TaskCheckContext,
   vault: string,
   helper?: HelperEnclave,
 ): Refusal | undefined => {
@@ -35,14 +38,14 @@ export const enclaveRefusal = (
   if (enclave.sealKey !== sealKey) return refusal('EnclaveReplaced', 'another enclave of this slice is certified');
   if (enclave.role !== 'slice' || enclave.task !== record.uid || enclave.subject !== vault)
     return refusal('AttestationInvalid', 'the certified enclave is of another slice');
-  return attestationsRefusal(enclave, helper, record, judge, periodOf(record));
+  return attestationsRefusal(enclave, helper, record, context, periodOf(record));
 };
 
 /** Checks the enclave that replays the slice in a review (H3). Throws MastersUnavailable. */
 export const reviewerRefusal = async (
   record: TaskRecord,
   sealKey: string,
-  judge: TaskCheckContext,
+  context: TaskCheckContext,
   vault: string,
   helper?: HelperEnclave,
 ): Promise<Refusal | undefined> => {
@@ -50,9 +53,9 @@ export const reviewerRefusal = async (
   if (enclave?.sealKey !== sealKey || !judged)
     return refusal('EnclaveMissing', 'this enclave is not certified to review the slice');
   const { policyVersion, time } = judged;
-  await judge.policies?.learn(policyVersion);
+  await context.policies?.learn(policyVersion);
   const reviewer = { ...enclave, task: record.uid, role: 'review', subject: vault } as const;
-  const refused = attestationsRefusal(reviewer, helper, { ...record, policyVersion }, judge, {
+  const refused = attestationsRefusal(reviewer, helper, { ...record, policyVersion }, context, {
     from: time,
     until: time,
   });
@@ -60,17 +63,19 @@ export const reviewerRefusal = async (
   return refused?.code === 'PolicyUnknown' ? refusal('NotReady', refused.message) : refused;
 };
 
-/** Checks that the joiner of this set runs on a machine of `host` (J2). Throws as above. */
+/**
+ * Checks that the joiner of this set runs on a machine of `host` (J2). Throws MastersUnavailable.
+ */
 export const joinerRefusal = async (
   record: TaskRecord,
   { joiner, isReplay }: JoinSet,
   host: Actor,
-  judge: TaskCheckContext,
+  context: TaskCheckContext,
 ): Promise<Refusal | undefined> => {
   const { policyVersion } = (isReplay ? runningReview(record, JOIN)?.judged : undefined) ?? record;
-  await judge.policies?.learn(policyVersion);
+  await context.policies?.learn(policyVersion);
   const enclave = { ...joiner, task: record.uid, role: isReplay ? 'review' : 'aggregator' } as const;
-  const refused = attestationRefusal(enclave, { ...record, policyVersion }, judge, joiner.period, host);
+  const refused = attestationRefusal(enclave, { ...record, policyVersion }, context, joiner.period, host);
   return refused?.code === 'PolicyUnknown' ? refusal('NotReady', refused.message) : refused;
 };
 
@@ -84,17 +89,17 @@ const attestationsRefusal = (
 const attestationRefusal = (
   enclave: EnclaveRecord,
   record: TaskRecord,
-  judge: TaskCheckContext,
+  context: TaskCheckContext,
   period: ReturnType<typeof periodOf>,
   member?: Actor,
 ): Refusal | undefined => {
-  const { genesis, genesisDigest, manifest } = judge;
+  const { genesis, genesisDigest, manifest } = context;
   const { attestation } = enclave;
   if (!attestation) return refusal('AttestationInvalid', 'the certified enclave has no attestation');
-  const policy = taskPolicy(record, judge);
+  const policy = taskPolicy(record, context);
   if (!policy) return policyUnknown(record);
-  const bad = attestationFault(attestation, identityOf(enclave, genesisDigest), genesis, policy, period, member);
-  if (bad) return refusal(bad.code, bad.problem);
+  const fault = attestationFault(attestation, identityOf(enclave, genesisDigest), genesis, policy, period, member);
+  if (fault) return refusal(fault.code, fault.problem);
   const guest = guestOf(attestation, period);
   return manifest.measurements.length === 0 ||
     (typeof guest !== 'string' && manifest.measurements.includes(guest.measurement))

@@ -20,7 +20,10 @@ const COMPILING_MS = 5_000;
 
 const SMALLER_RANGES = "the Vault's operator may lower spec.resources.rangeRecords";
 
-/** `records` are those of one range. `linked` is set if the links are row numbers. */
+/**
+ * Says why a report might not fit, or returns undefined. `records` are those of one range. `linked`
+ * is set if the links are row numbers.
+ */
 export const timeProblem = (
   record: TaskRecord,
   { store }: Pick<TaskCheckContext, 'store'>,

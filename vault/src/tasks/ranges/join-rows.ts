@@ -54,7 +54,10 @@ export const rowsRefusal = (
   return hasBucket || passesThroughMasters(size) ? undefined : NO_BUCKET;
 };
 
-/** Throws MastersUnavailable, StoreError and CloudError. */
+/**
+ * Signs the URLs for an admitted enclave's rows. Throws MastersUnavailable, StoreError and
+ * CloudError.
+ */
 export const signRowUrls = async (
   { task, sealKey, mailbox, parts }: Omit<SignRowUrlsRequest, '$typeName'>,
   context: ReleaseContext,

@@ -84,7 +84,7 @@ export class RangeDealer {
     return { ...dealt, sums };
   }
 
-  /** A review of the task then deals all ranges again. */
+  /** Forgets a task's deals, so that a review of the task deals all ranges again. */
   forget(task: string): void {
     for (const key of this.#deals.keys()) if (key.startsWith(`${task} `)) this.#deals.delete(key);
   }

@@ -29,20 +29,24 @@ export const recordsOfSubjects = async (
   await using result = await scratchFolder(store);
   const path = join(result.path, 'records.parquet');
   await inOwnDatabase(async (run) => {
-    let keep = 'CREATE TABLE found AS';
+    let storeRowsSql = 'CREATE TABLE found AS';
     for (const range of ranges) {
       const within = subjects.filter((id) => id >= range.from && id < range.below);
       if (within.length === 0) continue;
       await using folder = await scratchFolder(store);
-      await run(`${keep} FROM (${await openRange(store, range, folder)}) WHERE subject IN (${within.join(', ')})`);
-      keep = 'INSERT INTO found BY NAME';
+      await run(
+        `${storeRowsSql} FROM (${await openRange(store, range, folder)}) WHERE subject IN (${within.join(', ')})`,
+      );
+      storeRowsSql = 'INSERT INTO found BY NAME';
     }
     await run(`COPY found TO ${quoteLiteral(path)} (${PLAIN_PARQUET})`);
   });
   return readFile(path);
 };
 
-/** Throws MastersUnavailable and StoreError. */
+/**
+ * Returns the subjects' records, sealed to the enclave. Throws MastersUnavailable and StoreError.
+ */
 export const readSubjects = async (
   request: SnapshotOfTask & { readonly sealKey: string; readonly subjects: readonly number[] },
   context: ReleaseContext,

@@ -41,7 +41,9 @@ export class SegmentBucket {
     this.#log = log;
   }
 
-  /** A restored Vault may reuse the name of a file, but never a key. */
+  /**
+   * Names a segment's object by file and key. A restored Vault may reuse a name, but never a key.
+   */
   #nameOf(segment: StoredSegment): string {
     return `${basename(this.#store.segmentPath(segment))}/${digest('segment-object', fromHex(segment.key)).slice(0, 32)}`;
   }

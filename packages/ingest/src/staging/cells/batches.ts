@@ -9,7 +9,7 @@ export const MAX_NARROW_FIELDS = 32;
 /** Lists cost time for each row, so a file that is known to be longer is better off without. */
 const MAX_ROWS = 250_000n;
 
-/** Its SQL is written for the cell of its first member. */
+/** Fields that are read alike. Their SQL is written for the cell of the first member. */
 export class Batch {
   readonly members: readonly FieldInput[];
   readonly first: FieldInput;
@@ -45,6 +45,7 @@ export class Batch {
     return this.#isList ? `${column}[member_place]` : column;
   }
 
+  /** Builds the SQL of one member's value in a column of the batch. */
   partOf(column: string, member: FieldInput): string {
     return this.#isList ? `${column}[${this.members.indexOf(member) + 1}]` : column;
   }
@@ -52,6 +53,7 @@ export class Batch {
 
 /** Returns a text that is equal for the attributes whose SQL differs in their names alone. */
 const readingOf = ({ field, type }: FieldInput): string => {
+  // These properties don't affect the shared SQL, so the comparison overwrites them.
   const names = { name: 0, from: 0, attribute: 0, column: 0, optional: 0, replacements: 0 };
   const isAlone = !field.of || field.identifier !== undefined || field.read !== undefined;
   return isAlone ? field.name : JSON.stringify({ ...field, ...names, type, of: field.of?.field !== undefined });

@@ -24,7 +24,10 @@ export interface ChangeRules {
   readonly handled: readonly string[];
 }
 
-/** It reads the file only if a heading suggests changes. */
+/**
+ * Warns of updates and deletions that would count as plain rows. It reads the file only if a
+ * heading suggests changes.
+ */
 export const changeLogNotes = async (
   sql: Pick<Sql, 'rows'>,
   { columns, source }: Pick<FileTable, 'columns' | 'source'>,
@@ -33,14 +36,14 @@ export const changeLogNotes = async (
   if (handled.some(isOperationName)) return [];
   const notes: ImportNote[] = [];
   for (const { name, sql: cell } of columns.filter((column) => isOperationName(column.name) && !problemOf(column))) {
-    const found = await sql.rows(
+    const operations = await sql.rows(
       `SELECT min(value) AS value, count(*) AS rows FROM (SELECT trim(${cell}::VARCHAR) AS value FROM ${source})
          WHERE value <> '' GROUP BY lower(value) ORDER BY 1 LIMIT ${MAX_OPERATIONS}`,
     );
     const meaningOf = (value: string): string => (name.includes('$') && NUMBERED.get(value)) || value.toLowerCase();
-    const among = (words: RegExp) => found.filter(({ value }) => words.test(meaningOf(String(value))));
+    const among = (words: RegExp) => operations.filter(({ value }) => words.test(meaningOf(String(value))));
     const rowsOf = (words: RegExp): number => among(words).reduce((sum, { rows }) => sum + Number(rows), 0);
-    const isLog = [INSERTS, UPDATES, DELETES].flatMap(among).length === found.length;
+    const isLog = [INSERTS, UPDATES, DELETES].flatMap(among).length === operations.length;
     if (!isLog || rowsOf(DELETES) + (hasKey ? 0 : rowsOf(UPDATES)) === 0) continue;
     const values = among(DELETES).map(({ value }) => String(value));
     const deleted = { column: name, values: values.length > 0 ? values : ['D'] };

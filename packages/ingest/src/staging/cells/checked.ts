@@ -23,7 +23,7 @@ const flagsColumn = (field: string): string => quoteIdentifier(`flags/${field}`)
 
 /** The value of `wrong` in the rows that `mapping.where` leaves out. */
 const FILTERED = -1;
-/** Those rows, with the columns of `staged`. Their cells are not checked. */
+/** The rows that `mapping.where` leaves out, with the columns of `staged`. They are not checked. */
 export const FILTERED_ROWS = `checked WHERE wrong = ${FILTERED}`;
 interface Pass {
   readonly expected: readonly ExpectedField[];
@@ -36,7 +36,9 @@ interface Pass {
   readonly failures: readonly { readonly field: ExpectedField; readonly failed: string }[];
 }
 
-/** A marker such as -99 has a plain spelling too. */
+/**
+ * Builds the fast path for plainly spelled cells. It excludes markers, which may look plain: -99.
+ */
 const unmarkedPlainSql = (input: FieldInput): string | undefined => {
   const { field, type } = input;
   const plain = plainValueSql(field, type);
@@ -51,13 +53,14 @@ const batchSql = (batch: Batch, digests: Pass['digests'], mayBeUntidy: boolean) 
   const define = (role: string, expression: string | undefined): string[] =>
     expression === undefined ? [] : [`${batch.map(expression)} AS ${column(role)}`];
   const reader = digests.get(field.name) ?? field.read?.(type);
-  const { value, checks: ofType } = reader ?? readField(field, type);
+  const { value, checks: typeChecks } = reader ?? readField(field, type);
   const missing = { wrong: `${cellOf(field.name)} IS NULL`, reason: 'Missing', says: NOT_MISSING } as const;
-  const checks: typeof ofType = field.isRequired ? [missing, ...ofType] : ofType;
-  const ofPlain = reader ? undefined : unmarkedPlainSql(batch.first);
+  const checks: typeof typeChecks = field.isRequired ? [missing, ...typeChecks] : typeChecks;
+  const plainSql = reader ? undefined : unmarkedPlainSql(batch.first);
   const plain = batch.own(column('plain'));
   const unlessPlain = (expression: string): string =>
-    ofPlain ? `CASE WHEN ${plain} IS NULL THEN ${expression} END` : expression;
+    plainSql ? `CASE WHEN ${plain} IS NULL THEN ${expression} END` : expression;
+  // Each check yields the index of its fault. A special message takes the index after it.
   const faults: CellProblem[] = [];
   const cases = checks.map(({ wrong, special, ...fault }) => {
     const index = faults.push(fault) - 1;
@@ -67,7 +70,7 @@ const batchSql = (batch: Batch, digests: Pass['digests'], mayBeUntidy: boolean) 
   const cell = cellOf(field.name);
   const tidies = mayBeUntidy && type === 'VARCHAR';
   const tidy = batch.own(column('tidy'));
-  const whenPlain = ofPlain ? `WHEN ${plain} IS NOT NULL THEN ${cell}` : '';
+  const whenPlain = plainSql ? `WHEN ${plain} IS NOT NULL THEN ${cell}` : '';
   const unmarked = `CASE ${whenPlain} WHEN NOT ${among(tidy, field.markers)} THEN ${tidy} END`;
   const parsed = batch.own(column('value'));
   const precise = tooPreciseSql(field, type, parsed);
@@ -76,11 +79,11 @@ const batchSql = (batch: Batch, digests: Pass['digests'], mayBeUntidy: boolean) 
     batch,
     wrong: cases.length > 0 ? unlessPlain(`CASE ${cases.join(' ')} END`) : undefined,
     cells: `${batch.cells(type === 'VARCHAR' ? ({ raw }) => raw : tidyCell)} AS ${cell}`,
-    plain: define('plain', ofPlain),
+    plain: define('plain', plainSql),
     tidy: tidies ? define('tidy', field.isVerbatim ? cell : unlessPlain(normalizeNameSql(cell))) : [],
     flags: tidies ? define('flag', unlessPlain(flagsSql(field, cell, tidy))) : [],
     tidyCells: tidies ? define('cell', unmarked) : [],
-    values: define('value', ofPlain ? `coalesce(${plain}, ${value})` : value),
+    values: define('value', plainSql ? `coalesce(${plain}, ${value})` : value),
     remarks: [
       ...define('excess', precise && unlessPlain(precise)),
       ...remarksOf(batch.first).flatMap(({ ofRow }, i) => define(`remark${i}`, ofRow)),
@@ -104,6 +107,7 @@ const checkedSql = (table: FileTable, pass: Pass, clean: readonly FieldInput[] =
   const reads = batches
     .flatMap(({ members }) => members)
     .toSorted((a, b) => inputs.indexOf(a.input) - inputs.indexOf(b.input));
+  // List all possible faults. A row's `wrong` is an index into this list.
   const notNull = notNullChecks(expected, new Map(reads.map(({ name, value }) => [name, value])));
   const uncomputed = failures.map((one) => ({ ...one, reason: 'TypeInvalid' as const, says: NOT_COMPUTED }));
   const faults = [...reads.flatMap((read) => read.faults), ...notNull, ...uncomputed];
@@ -119,9 +123,10 @@ const checkedSql = (table: FileTable, pass: Pass, clean: readonly FieldInput[] =
       0,
       faults.findIndex((fault) => fault.field === field),
     );
-  const wrong = batches.flatMap(({ batch, wrong: own }) =>
-    own ? batch.least(own, batch.members.map(firstFaultOf)) : [],
+  const wrong = batches.flatMap(({ batch, wrong: faultSql }) =>
+    faultSql ? batch.least(faultSql, batch.members.map(firstFaultOf)) : [],
   );
+  // `cells` are the columns of the innermost SELECT, and `values` those of the outermost.
   const names = inputs.filter(({ field }) => field.kind === 'name');
   const cells = [
     ...batches.map((batch) => batch.cells),

@@ -23,23 +23,24 @@ export const inputOf = (field: ExpectedField, column: TableColumn): FieldInput =
   }
   if (type !== column.type) return { field, raw: inUtcSql(sql), type };
   if (type === '"NULL"') return { field, raw: 'NULL::VARCHAR', type: 'VARCHAR' };
-  // A comparison would not work: the statistics that pandas writes omit NaN, and DuckDB trusts
-  // them.
+  // NaN becomes NULL. A comparison would not find it: the statistics that pandas writes omit NaN,
+  // and DuckDB trusts them.
   return { field, raw: isFloat(type) ? `(CASE WHEN NOT isnan(${sql}) THEN ${sql} END)` : sql, type };
 };
+/** Guesses from the first rows the decimal mark of each field that lacks one. */
 export const withMarksOfFile = async (
   sql: Sql,
   table: FileTable,
   inputs: readonly FieldInput[],
 ): Promise<readonly FieldInput[]> => {
-  const open = inputs.filter(({ field, type }) => lacksDecimalMark(field, type));
-  if (open.length === 0) return inputs;
+  const undecided = inputs.filter(({ field, type }) => lacksDecimalMark(field, type));
+  if (undecided.length === 0) return inputs;
   const { rows } = await firstRows(sql, {
     ...table,
-    columns: open.map(({ raw, type }) => ({ name: '', sql: raw, type })),
+    columns: undecided.map(({ raw, type }) => ({ name: '', sql: raw, type })),
   });
   return inputs.map((input) => {
-    const place = open.indexOf(input);
+    const place = undecided.indexOf(input);
     if (place < 0) return input;
     const cells = rows.map((row) => row[place] ?? '');
     return { ...input, field: withDecimalMark(input.field, cells) };
@@ -48,6 +49,7 @@ export const withMarksOfFile = async (
 /** Checks for missing-value markers that parse as valid values, such as -999 or 1900-01-01. */
 export const hasValidMarkers = ({ field }: FieldInput): boolean =>
   field.markers.some((marker) => /\d|infinity|^-?inf$/.test(marker));
+/** Builds the SQL of the normalized cell, which is NULL for a missing-value marker. */
 export const tidyCell = (input: FieldInput): string => {
   const { field, raw, type } = input;
   if (type !== 'VARCHAR' && !hasValidMarkers(input)) return raw;
@@ -73,8 +75,9 @@ export const keptRows = (table: FileTable, { where, missing }: Partial<Mapping>)
   return { ...uncounted, source: `(FROM ${table.source} WHERE ${isKeptSql(inputs)})` };
 };
 
-/** A flag's cells have a value in every row, and must not all delete. */
+/** The values that mean "not deleted". A flag has a value in every row, and not all may delete. */
 const UNSET_FLAGS = "'false', 'f', 'no', 'n', '0'";
+/** Builds the condition under which a row is a deletion. */
 export const deletedSql = ({ deleted }: Partial<Mapping>, column = 'deleted'): string => {
   if (!deleted) return 'false';
   const listed = deleted.values?.map((value) => `lower(${quoteLiteral(value.trim())})`).join(', ');

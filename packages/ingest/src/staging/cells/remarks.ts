@@ -19,10 +19,13 @@ const counted = (field: ImportField, note: CellNote, ofRow: string): Remark => (
   count: (column) => `count_if(${column})`,
   note: (rows) => cellNote(field, note, rows),
 });
-/** `currency` is an SQL expression, which is NULL or empty where a row names none. */
+/**
+ * Detects several currencies in a column. `currency` is an SQL expression, which is NULL or empty
+ * where a row names none.
+ */
 export const currencyRemark = (column: string, currency: string, how: 'signs' | 'names'): Remark => ({
   ofRow: `nullif(${currency}, '')`,
-  count: (all) => `(min(${all}) <> max(${all}))::BIGINT`,
+  count: (currencies) => `(min(${currencies}) <> max(${currencies}))::BIGINT`,
   note: () => currenciesNote(column, how),
 });
 
@@ -57,7 +60,7 @@ const placeholderRemark = (field: ImportField, day: string): Remark => {
   };
 };
 
-/** `value` is the SQL of the parsed cell. */
+/** Returns the remarks that apply to a field. `value` is the SQL of the parsed cell. */
 export const remarksOn = (field: ImportField, type: string, value: string): readonly Remark[] => {
   const cell = cellOf(field.name);
   if (field.identifier) return [counted(field, 'unidentified', `${cell} IS NOT NULL AND ${value} IS NULL`)];

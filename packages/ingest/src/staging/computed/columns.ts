@@ -17,7 +17,10 @@ export type Computing = Pick<MappingPreset, 'computed' | 'missing' | 'timeZone' 
 export const NOT_COMPUTED =
   "cells on which its expression works; a word or a decimal comma is no number, and nothing divides by zero; use replace(x, ',', '.'), nullif, try_cast or try_strptime";
 
-/** DuckDB 1.5.5 moves a repeated part of an expression out of TRY, but not out of CASE. */
+/**
+ * A column that is always true, so that TRY can be wrapped in CASE. DuckDB 1.5.5 moves a repeated
+ * part of an expression out of TRY, but not out of CASE.
+ */
 const ALWAYS = '"computed/always"';
 const WITH_COMMA = '[+-]?([0-9]+|[1-9][0-9]{0,2}(\\.[0-9]{3})+)(,[0-9]+)?';
 
@@ -44,24 +47,30 @@ const tidySql = ({ name, sql, type, isInt96 }: TableColumn, timeZone: string | u
 };
 const isText = (type: string): boolean => type !== 'BOOLEAN' && !['number', 'time'].includes(kindOf(type));
 
-/** `cell` is the SQL of the tidied cell. */
-const termOf = (cell: string, { type }: TableColumn, { missing }: Computing, own?: MappedAttribute): Term => {
-  const unless = (defaults: readonly string[]): string => {
-    const markers = ['', ...(missing ?? defaults), ...(own?.missing ?? [])].map(normalizeName);
+/**
+ * Makes an operand of an input column, with missing values as NULL. `cell` is the SQL of the tidied
+ * cell.
+ */
+const termOf = (cell: string, { type }: TableColumn, { missing }: Computing, attribute?: MappedAttribute): Term => {
+  const unlessMarker = (defaults: readonly string[]): string => {
+    const markers = ['', ...(missing ?? defaults), ...(attribute?.missing ?? [])].map(normalizeName);
     return `(CASE WHEN NOT ${among(asText(cell, type), markers)} THEN ${cell} END)`;
   };
-  if (!isText(type)) return { sql: (missing ?? own?.missing) ? unless([]) : cell, kind: kindOf(type) };
-  const typed = unless([...MARKERS, ...DOUBTFUL_MARKERS]);
+  if (!isText(type)) return { sql: (missing ?? attribute?.missing) ? unlessMarker([]) : cell, kind: kindOf(type) };
+  const typed = unlessMarker([...MARKERS, ...DOUBTFUL_MARKERS]);
   // The question mark makes the cast fail on a number with a decimal point.
   const ofComma = `(CASE WHEN ${regexMatchSql(cell, WITH_COMMA)} THEN translate(${typed}, ',.', '.') ELSE ${typed} || '?' END)`;
   return {
-    sql: unless(MARKERS),
+    sql: unlessMarker(MARKERS),
     kind: 'text',
-    spelledAs: { time: typed, number: own?.decimal === 'comma' ? ofComma : typed },
+    spelledAs: { time: typed, number: attribute?.decimal === 'comma' ? ofComma : typed },
   };
 };
 
-/** It also tries a row of NULLs, which shows a bad pattern. So DuckDB's message quotes no cell. */
+/**
+ * Returns an expression's type. It runs on a row of NULLs, which reveals a bad pattern and keeps
+ * cells out of DuckDB's message. Throws Untranslatable.
+ */
 const typeOf = async (sql: Sql, value: string, rows: string): Promise<string> => {
   const [row] = await sql
     .rows(
@@ -75,6 +84,7 @@ const typeOf = async (sql: Sql, value: string, rows: string): Promise<string> =>
   return String(row!['type']);
 };
 
+/** Translates one computed column. Returns the SQL of its input `cells` and of its `result`. */
 const compile = async (sql: Sql, table: FileTable, computing: Computing, computed: ComputedColumn, place: number) => {
   const expression = await parseExpression(sql, computed);
   const names = columnsRead(expression);
@@ -95,33 +105,37 @@ const compile = async (sql: Sql, table: FileTable, computing: Computing, compute
   // The value lies in a list, so that a failure differs from NULL.
   const result = `"computed/${place}"`;
   const failed = `(${result} IS NULL${isFloat(type) ? ` OR isfinite(${result}[1]) IS FALSE` : ''})`;
-  const own = isFloat(type) ? `(CASE WHEN NOT ${failed} THEN ${result}[1] END)` : `${result}[1]`;
-  const column: TableColumn = { name, type, sql: own, failed, expression: computed.sql };
+  const valueSql = isFloat(type) ? `(CASE WHEN NOT ${failed} THEN ${result}[1] END)` : `${result}[1]`;
+  const column: TableColumn = { name, type, sql: valueSql, failed, expression: computed.sql };
   return { column, replaced, inputs, cells, result: `CASE WHEN ${ALWAYS} THEN try([${value}]) END AS ${result}` };
 };
 
-/** Each expression reads the file's own cells, also of a replaced column. Throws ImportError. */
+/**
+ * Returns the table with its computed columns. Each expression reads the file's own cells, also of
+ * a replaced column. Throws ImportError.
+ */
 export const withComputed = async (sql: Sql, table: FileTable, computing: Computing): Promise<FileTable> => {
-  const all: Awaited<ReturnType<typeof compile>>[] = [];
+  const additions: Awaited<ReturnType<typeof compile>>[] = [];
   for (const [place, computed] of (computing.computed ?? []).entries()) {
     const compiled = await compile(sql, table, computing, computed, place).catch((cause: unknown) => {
       throw cause instanceof Untranslatable ? invalidExpression(computed, cause.message) : cause;
     });
-    if (all.some(({ column }) => column.name === compiled.column.name))
+    if (additions.some(({ column }) => column.name === compiled.column.name))
       throw invalidExpression(computed, 'it is there twice');
-    all.push(compiled);
+    additions.push(compiled);
   }
-  if (all.length === 0) return table;
-  const inputs = new Set(all.flatMap((one) => one.inputs));
+  if (additions.length === 0) return table;
+  const inputs = new Set(additions.flatMap((one) => one.inputs));
   const kept = table.columns.map(
-    (column) => all.find(({ replaced }) => replaced === column)?.column ?? { ...column, isInput: inputs.has(column) },
+    (column) =>
+      additions.find(({ replaced }) => replaced === column)?.column ?? { ...column, isInput: inputs.has(column) },
   );
   // The star leaves out Parquet's row numbers.
   const hidden = table.number.startsWith('file_row_number') ? ['file_row_number'] : [];
-  const cells = [...all.flatMap((one) => one.cells), `true AS ${ALWAYS}`, ...hidden, '*'];
+  const cells = [...additions.flatMap((one) => one.cells), `true AS ${ALWAYS}`, ...hidden, '*'];
   return {
     ...table,
-    source: `(SELECT ${all.map(({ result }) => result).join(', ')}, * FROM (SELECT ${cells.join(', ')} FROM ${table.source}))`,
-    columns: [...kept, ...all.filter(({ replaced }) => !replaced).map(({ column }) => column)],
+    source: `(SELECT ${additions.map(({ result }) => result).join(', ')}, * FROM (SELECT ${cells.join(', ')} FROM ${table.source}))`,
+    columns: [...kept, ...additions.filter(({ replaced }) => !replaced).map(({ column }) => column)],
   };
 };

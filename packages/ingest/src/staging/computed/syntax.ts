@@ -35,10 +35,11 @@ const Type = z.object({
 const typeName = ({ id, type_info: size }: z.infer<typeof Type>): string =>
   size ? `${id}(${size.width},${size.scale})` : id;
 
-const withPoint = (all: string, scale: number): string => `${all.slice(0, -scale)}.${all.slice(-scale)}`;
+const withPoint = (unscaled: string, scale: number): string => `${unscaled.slice(0, -scale)}.${unscaled.slice(-scale)}`;
 const Constant = z.object({ type: Type, value: z.string().optional() }).transform(({ type, value }): Expression => {
   const scale = Number(type.type_info?.scale ?? 0);
-  const text = scale > 0 ? value?.replace(/\d+/, (all) => withPoint(all.padStart(scale + 1, '0'), scale)) : value;
+  const text =
+    scale > 0 ? value?.replace(/\d+/, (unscaled) => withPoint(unscaled.padStart(scale + 1, '0'), scale)) : value;
   return { node: 'constant', type: typeName(type), text };
 });
 
@@ -107,7 +108,10 @@ const ONLY_OWN_ROW =
   "write one expression over the row's own columns, without subqueries, windows, aggregates or parameters";
 const ONLY_PLAIN_TYPES = 'cast only to text, integer, bigint, numeric, double, boolean, date, time or timestamp';
 
-/** The text is only parsed, and never runs. Throws ImportError MappingInvalid. */
+/**
+ * Parses an expression into a tree. The text is only parsed, and never runs. Throws ImportError
+ * MappingInvalid.
+ */
 export const parseExpression = async (sql: Sql, computed: ComputedColumn): Promise<Expression> => {
   const [json] = await sql.texts('SELECT json_serialize_sql($text::VARCHAR)', { text: `SELECT ${computed.sql}` });
   const tree: unknown = JSON.parse(json!, numbersAsText);

@@ -14,7 +14,10 @@ export interface Term {
   readonly sql: string;
   readonly kind: Kind;
   readonly constant?: string | undefined;
-  /** A cell of text has other markers and marks where it stands for a number or a time. */
+  /**
+   * The SQL to use where a text stands for a number or a time, which have other missing values and
+   * may have a decimal comma.
+   */
   readonly spelledAs?: Partial<Record<Kind, string>>;
 }
 /** Its message continues the sentence "computed column x: ...". */
@@ -55,7 +58,7 @@ const CONVERT = {
 };
 type Parameter = keyof typeof CONVERT;
 
-/** The last parameter repeats. */
+/** The allowed functions, with the kinds of their result and parameters. The last one repeats. */
 const SIGNATURES: readonly (readonly [names: string, result: Kind, ...Parameter[]])[] = [
   ['abs ceil ceiling floor sign sqrt exp ln log10 pow power', 'number', 'number'],
   ['round trunc', 'number', 'number', 'whole'],
@@ -80,16 +83,20 @@ type Translation = (args: readonly Term[]) => Term;
 
 const commonKind = (terms: readonly Term[]) =>
   (['time', 'number', 'text'] as const).find((kind) => terms.some((term) => term.kind === kind));
+/** Converts all terms to their common kind. */
 const alike = (terms: readonly Term[]): Term[] => {
   const kind = commonKind(terms);
   return terms.map((term) => ({ sql: CONVERT[kind ?? 'any'](term), kind: kind ?? term.kind }));
 };
-/** As texts, 9 comes after 10, and 02-JAN-24 before 2023-07-01. */
+/**
+ * Converts terms for ordering. It refuses texts unless one is a constant word: as texts, 9 comes
+ * after 10, and 02-JAN-24 before 2023-07-01.
+ */
 const ordered = (terms: readonly Term[]): Term[] => {
   if (commonKind(terms) !== 'text' || terms.some(({ constant = '' }) => /^\p{L}/u.test(constant))) return alike(terms);
   throw new Untranslatable('it would order numbers or dates as texts; cast one side, as in x::date or x::numeric');
 };
-/** Doubles would take two long codes for the same. */
+/** Converts terms for equality. Long codes are compared as text, since doubles would merge them. */
 const equated = (terms: readonly Term[]): Term[] =>
   terms.some(({ kind, constant = '' }) => kind === 'number' && /^\d{16,}$/.test(constant))
     ? terms.map((term) => ({ sql: asText(term), kind: 'text' }))
@@ -115,6 +122,7 @@ const choice =
   (args) => ({ sql: `${name}(${joined(convert(args))})`, kind: commonKind(args) ?? 'other' });
 const has = (args: readonly Term[], kind: Kind): boolean => args.some((term) => term.kind === kind);
 
+/** Translates + or -. A number beside a time counts days. */
 const sum =
   (operator: string): Translation =>
   (args) => {
@@ -128,7 +136,7 @@ const sum =
     return { sql: `(${withDays.join(` ${operator} `)})`, kind: 'time' };
   };
 
-/** DuckDB divides by zero without an error, so ln(0) raises one. */
+/** Translates / or %. DuckDB divides by zero without an error, so ln(0) is used to raise one. */
 const division =
   (operator: string): Translation =>
   (args) => {
@@ -141,7 +149,10 @@ const division =
     };
   };
 
-/** The arguments are conditions and their results in turn, and then the result of ELSE. */
+/**
+ * Translates CASE. The arguments are conditions and their results in turn, and then the result of
+ * ELSE.
+ */
 const branches: Translation = (args) => {
   const results = alike(args.filter((_, i) => i % 2 === 1 || i === args.length - 1));
   const cases = results.slice(0, -1).map(({ sql }, i) => `WHEN ${args[2 * i]?.sql} THEN ${sql}`);
@@ -202,13 +213,16 @@ const TRANSLATIONS = new Map([...Object.entries(OPERATORS), ...FUNCTIONS]);
 /** DuckDB's plain `numeric` has three places, and its `float` seven digits. */
 const WIDER: Readonly<Record<string, string>> = { 'DECIMAL(18,3)': 'DECIMAL(38,10)', FLOAT: 'DOUBLE' };
 
-/** DuckDB would read the texts 12.1 and 1_2 as 12, and so make one person of several. */
+/**
+ * Builds the operand of a cast. DuckDB would read the texts 12.1 and 1_2 as 12, and so make one
+ * person of several.
+ */
 const castInput = (term: Term, type: string): string =>
   term.kind === 'text' && isInteger(type)
     ? `regexp_extract(${spelled(term, type)}, '^ *([+-]?[0-9]+)(\\.0*)? *$', 1)`
     : spelled(term, type);
 
-/** Throws Untranslatable. */
+/** Translates an expression. `column` resolves a column's name. Throws Untranslatable. */
 export const translate = (expression: Expression, column: (name: string) => Term): Term => {
   if (expression.node === 'column') return column(expression.name);
   if (expression.node === 'constant') {

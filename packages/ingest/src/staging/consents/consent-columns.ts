@@ -44,6 +44,10 @@ const PLAIN: Wording = {
   names: {},
   zone: 'a time with its offset from UTC, as 2024-03-01T21:30:00-05:00. If the file has local times, say of which time zone: import --consents --time-zone America/New_York',
 };
+/**
+ * Reads a consent's time. An ambiguous local time is the earliest instant for a grant, and the
+ * latest for a revocation: for a date, the day's last millisecond.
+ */
 const timeOf = (
   type: string,
   now: number,
@@ -89,7 +93,10 @@ const timeOf = (
   };
 };
 
-/** Times after `now` or before February 1970 are rejected, and without `offsets` local ones. */
+/**
+ * Returns the fields of a file of consents. Times after `now` or before February 1970 are rejected,
+ * and without `offsets` local ones.
+ */
 export const consentColumns = (
   now: number,
   offsets: readonly UtcOffsetRange[] | undefined,

@@ -17,7 +17,7 @@ interface ConsentStaging {
   readonly rules: StagingRules;
   readonly stage: (sql: Sql, table: FileTable) => Promise<StagedFile>;
 }
-/** Throws ImportError. */
+/** Returns the rules and the function that stage a file of consents. Throws ImportError. */
 export const consentStaging = (
   now: number,
   { mapping, timeZone = mapping?.timeZone }: ConsentReading,

@@ -38,11 +38,12 @@ export interface UtcOffsetRange {
 export const localOffsets = (timeZone: string, now: number): readonly UtcOffsetRange[] => {
   const offsetAt = offsetsOf(timeZone);
   const first = offsetAt(-STEP);
-  const found: UtcOffsetRange[] = [{ from: -Infinity, least: first, most: first }];
+  const ranges: UtcOffsetRange[] = [{ from: -Infinity, least: first, most: first }];
   for (let at = -STEP; at < now + STEP; at += STEP) {
     const before = offsetAt(at);
     const after = offsetAt(at + STEP);
     if (before === after) continue;
+    // The offset changes within this week. Bisect to the millisecond.
     let low = at;
     let high = at + STEP;
     while (high - low > 1) {
@@ -53,9 +54,9 @@ export const localOffsets = (timeZone: string, now: number): readonly UtcOffsetR
     const least = Math.min(before, after);
     const most = Math.max(before, after);
     // Local times between these two points occur twice or not at all.
-    found.push({ from: high + least, least, most }, { from: high + most, least: after, most: after });
+    ranges.push({ from: high + least, least, most }, { from: high + most, least: after, most: after });
   }
-  return found;
+  return ranges;
 };
 
 /** Builds a binary search in SQL, so a row is compared with eight of about 200 offsets. */

@@ -56,15 +56,15 @@ const bindParameters = (sql: string, values: Values): Record<string, DuckDBValue
  * and returns wrong rows after they change. `onEnd` is called after each successful statement.
  */
 export const sqlOn = (connection: DuckDBConnection, catalog: string, onEnd?: () => void): Sql => {
-  const ended = <T>(result: T): T => {
+  const notifyEnd = <T>(result: T): T => {
     onEnd?.();
     return result;
   };
   const stream = (sql: string, values: Values = {}) => connection.stream(sql, bindParameters(sql, values));
   const run: Sql['run'] = async (sql, values = {}) =>
-    void ended(await connection.run(sql, bindParameters(sql, values)));
+    void notifyEnd(await connection.run(sql, bindParameters(sql, values)));
   const rows: Sql['rows'] = async (sql, values = {}) =>
-    ended(await connection.runAndReadAll(sql, bindParameters(sql, values))).getRowObjectsJS();
+    notifyEnd(await connection.runAndReadAll(sql, bindParameters(sql, values))).getRowObjectsJS();
   const bigint: Sql['bigint'] = async (sql, values) => Object.values((await rows(sql, values))[0]!)[0] as bigint;
   return {
     run,
@@ -75,8 +75,9 @@ export const sqlOn = (connection: DuckDBConnection, catalog: string, onEnd?: () 
     countRows: (from, values) => bigint(`SELECT count(*) FROM ${from}`, values),
     deleteRows: (from, values) => bigint(`DELETE FROM ${from}`, values),
     dropTables: (...temporary) => run(temporary.map((table) => `DROP TABLE IF EXISTS temp.${table}`).join('; ')),
-    numbers: async (sql, values) => ended(await readUint32Column(await stream(sql, values))),
-    sums: async (sql, values, visit) => ended(await visitSums(await stream(sql, values), visit)),
-    append: async (table, added) => ended(appendRows(await connection.createAppender(table, 'main', catalog), added)),
+    numbers: async (sql, values) => notifyEnd(await readUint32Column(await stream(sql, values))),
+    sums: async (sql, values, visit) => notifyEnd(await visitSums(await stream(sql, values), visit)),
+    append: async (table, added) =>
+      notifyEnd(appendRows(await connection.createAppender(table, 'main', catalog), added)),
   };
 };

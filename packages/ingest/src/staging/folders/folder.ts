@@ -16,7 +16,7 @@ const ENDINGS = {
 } as const;
 /** Matches hidden and temporary names: `._a.csv`, `~$a.csv`, `_temporary/`, `_SUCCESS`. */
 const NO_DATA = /(^|\/)(\.|~\$|_[^/=]*\/|_[^/.]*$|$)|_\$folder\$$/;
-/** Operating systems, editors, jobs and mounted volumes leave these, and none holds records. */
+/** Matches what operating systems, editors, jobs and volumes leave behind. None holds records. */
 const LEFTOVER =
   /(^|\/)(\.[._~]|~\$|[._][^/.]*$|(_temporary|__MACOSX|__pycache__|\.git|\.ipynb_checkpoints|lost\+found)\/)|\.crc$|_\$folder\$$/;
 export const isLeftover = (name: string): boolean => LEFTOVER.test(name);
@@ -46,7 +46,7 @@ const TABLES = [
 
 export const mayBeData = (name: string): boolean => !NO_DATA.test(name) && !MANIFEST.test(name);
 
-const some = (names: readonly string[]): string =>
+const firstNames = (names: readonly string[]): string =>
   `${formatColumnNames(names.slice(0, 3))}${names.length > 3 ? ' and more' : ''}`;
 
 const Commit = z.object({ added: z.array(z.string()).default([]), removed: z.array(z.string()).default([]) });
@@ -56,7 +56,7 @@ const Commit = z.object({ added: z.array(z.string()).default([]), removed: z.arr
  * those that it replaced. Returns the parts that Databricks itself would not read.
  */
 const uncommittedParts = async (names: readonly string[], readText: (name: string) => Promise<string>) => {
-  const all = new Set(names);
+  const present = new Set(names);
   const added = new Set<string>();
   const removed = new Set<string>();
   for (const name of names.filter((one) => /^_committed_[^.]+$/.test(basename(one)))) {
@@ -66,7 +66,7 @@ const uncommittedParts = async (names: readonly string[], readText: (name: strin
   }
   const isPending = (name: string): boolean => {
     const job = /-tid-(\d+)-/.exec(basename(name))?.[1];
-    const isMarked = (state: string): boolean => all.has(join(dirname(name), `_${state}_${job}`));
+    const isMarked = (state: string): boolean => present.has(join(dirname(name), `_${state}_${job}`));
     return job !== undefined && (isMarked('started') || isMarked('committed')) && !added.has(name);
   };
   return new Set(names.filter((name) => removed.has(name) || isPending(name)));
@@ -110,7 +110,7 @@ export const tablesOfOtherFormats = (names: readonly string[], format: FileForma
   const others = names
     .filter(mayBeData)
     .filter((name) => endsIn(name, TABLE_ENDINGS) && !endsIn(name, ENDINGS[format]));
-  return others.length > 0 ? some(others.toSorted()) : undefined;
+  return others.length > 0 ? firstNames(others.toSorted()) : undefined;
 };
 
 const NAMES_PER_NOTE = 10;
@@ -120,8 +120,8 @@ const sayUnread = (say: Progress, why: string, names: readonly string[]): void =
 };
 
 /**
- * `names` are relative to the folder. Throws ImportError if the folder has no data or holds one of
- * those tables.
+ * Returns a folder's data files, and reports the others. `names` are relative to the folder. Throws
+ * ImportError if the folder has no data, or holds a Delta, Hudi or Iceberg table.
  */
 export const dataFiles = async (
   names: readonly string[],
@@ -140,7 +140,7 @@ export const dataFiles = async (
   if (data.length + pending.length === 0)
     throw new ImportError(
       'NothingMapped',
-      `no file was found that ends in ${ENDINGS[format].join(', ')}, or has a number and no ending; the folder ${others.length > 0 ? `has ${some(others)}` : 'is empty'}`,
+      `no file was found that ends in ${ENDINGS[format].join(', ')}, or has a number and no ending; the folder ${others.length > 0 ? `has ${firstNames(others)}` : 'is empty'}`,
     );
   sayUnread(say, 'for their endings', others);
   sayUnread(say, 'because their names mark them as hidden or temporary', hidden);

@@ -7,7 +7,7 @@ import { fieldsSql } from './link-sql.ts';
  */
 export const KEY_SEPARATOR = 'chr(31)';
 
-/** It is empty if a value is missing. */
+/** Builds the SQL of the fields' joined text, which is empty if a value is missing. */
 export const keyTextSql = (fields: readonly string[]): string => {
   const texts = fieldsSql(fields).map((field) => `${field}::VARCHAR`);
   return `coalesce(${texts.join(` || ${KEY_SEPARATOR} || `) || 'NULL'}, '')`;

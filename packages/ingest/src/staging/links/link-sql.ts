@@ -30,21 +30,24 @@ const stepRowsSql = ({ key, nth }: LinkPath['steps'][number], rows: string): str
 export const withLinkedSql = (rows: string, paths: readonly LinkPath[], rowsOf: (table: string) => string): string => {
   const joins = new Map<string, { alias: string; join: string }>();
   const columns = paths.map((path) => {
-    let at = 'r';
+    let previous = 'r';
     for (const step of path.steps) {
-      const way = JSON.stringify([at, step]);
-      const alias = joins.get(way)?.alias ?? `l${joins.size}`;
+      const joinKey = JSON.stringify([previous, step]);
+      const alias = joins.get(joinKey)?.alias ?? `l${joins.size}`;
       const target = stepRowsSql(step, rowsOf(step.table));
-      joins.set(way, { alias, join: `LEFT JOIN ${target} ${alias} ON ${linksToSql(step, at, alias)}` });
-      at = alias;
+      joins.set(joinKey, { alias, join: `LEFT JOIN ${target} ${alias} ON ${linksToSql(step, previous, alias)}` });
+      previous = alias;
     }
-    const [value] = fieldsSql(path.field ? [path.field] : (path.steps.at(-1)?.key ?? []), at);
+    const [value] = fieldsSql(path.field ? [path.field] : (path.steps.at(-1)?.key ?? []), previous);
     return `${path.field ? value : `(${value} IS NOT NULL)::BIGINT`} AS ${quoteIdentifier(linkedField(path))}`;
   });
   return `SELECT ${['r.*', ...new Set(columns)].join(', ')} FROM ${rows} r ${Array.from(joins.values(), ({ join }) => join).join(' ')}`;
 };
 
-/** Throws ImportError KeyNotUnique. Its message reaches logs, so it quotes no value. */
+/**
+ * Throws ImportError KeyNotUnique if rows share the table's key. The message reaches logs, so it
+ * quotes no value.
+ */
 export const assertUniqueKey = async (
   sql: Sql,
   { name, key, withoutPeople }: StoredTable,
@@ -53,13 +56,13 @@ export const assertUniqueKey = async (
 ): Promise<void> => {
   if (!key) return;
   const fields = fieldsSql(key.fields);
-  const [found] = await sql.rows(
+  const [counts] = await sql.rows(
     `SELECT count(*) AS repeated, count(*) FILTER (is_shared) AS shared FROM (
        SELECT ${withoutPeople ? 'false' : 'min(subject) <> max(subject)'} AS is_shared FROM ${rows}
        WHERE ${fields.map((field) => `${field} IS NOT NULL`).join(' AND ')} GROUP BY ${fields.join(', ')} HAVING count(*) > 1)`,
   );
-  const repeated = Number(found?.['repeated']);
-  const shared = Number(found?.['shared']);
+  const repeated = Number(counts?.['repeated']);
+  const shared = Number(counts?.['shared']);
   if (repeated === 0) return;
   const fault =
     shared > 0
@@ -73,12 +76,12 @@ export const mostMatchesSql = (values: readonly string[], rows: string): string 
   `SELECT coalesce(max(n), 0) AS most FROM (SELECT count(*) AS n FROM ${rows} r
      WHERE ${values.map((value) => `${value} IS NOT NULL`).join(' AND ')} GROUP BY ${values.join()})`;
 
-/** A join would miss the matches beyond a link's limit. Throws ImportError TooManyMatches. */
+/** Throws ImportError TooManyMatches beyond a link's limit, because a join would miss matches. */
 export const assertMatchLimits = async (sql: Sql, { name, links }: StoredTable, rows: string): Promise<void> => {
   for (const { columns, fields, maxMatches } of links) {
     if (!maxMatches) continue;
-    const [found] = await sql.rows(mostMatchesSql(fieldsSql(fields), rows));
-    const most = Number(found?.['most']);
+    const [counts] = await sql.rows(mostMatchesSql(fieldsSql(fields), rows));
+    const most = Number(counts?.['most']);
     if (most > maxMatches)
       throw new ImportError(
         'TooManyMatches',

@@ -11,7 +11,7 @@ export const ROW = quoteIdentifier(ROW_FIELD);
 /** Returns a subquery of a table without people. Its column `ROW` has different numbers above 0. */
 export type NumberedRows = (table: string) => string;
 
-/** The order depends on the steps alone. */
+/** Removes repeated steps, and sorts the others so that their order depends on them alone. */
 export const distinctSteps = (steps: readonly LinkStep[]): LinkStep[] =>
   [...new Map(steps.map((step) => [rowField(step), step]))]
     .toSorted(([a], [b]) => (a < b ? -1 : 1))
@@ -40,8 +40,9 @@ export const withRowNumbersSql = (rows: string, steps: readonly LinkStep[], numb
   );
 
 /**
- * Returns the number of rows. The file has no dictionary, so its uncompressed size bounds the bytes
- * that a slice must decode (B4).
+ * Writes one field of a linked table by row number, with NULL for row 0, and returns the number of
+ * rows. The file has no dictionary, so its uncompressed size bounds the bytes that a slice must
+ * decode (B4).
  */
 export const writeLinkedFile = async (
   sql: Sql,

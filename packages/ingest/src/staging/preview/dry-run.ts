@@ -33,7 +33,7 @@ export interface RecordCheck extends ProposalTarget, Pick<FileCheck, 'mapping' |
   readonly rulesOf: (mapping: Mapping) => StagingRules;
 }
 
-const reading = <T>(
+const withOpenTable = <T>(
   { host, file, name, say, connected }: DryRun,
   rules: TableRequest['rules'],
   work: (sql: Sql, table: FileTable) => Promise<T>,
@@ -41,14 +41,14 @@ const reading = <T>(
 const sampledFile = (run: DryRun) => ({
   ...run.file,
   name: run.name,
-  sampleParquet: () => reading(run, {}, firstRows),
+  sampleParquet: () => withOpenTable(run, {}, firstRows),
 });
 
 /** Builds the SQL of the rows that become records, once `repeatedKeys` has run. */
 export const recordsSql = (rows: string, mapping: Mapping): string =>
   `(FROM ${rows} ANTI JOIN repeats USING (number) WHERE NOT ${deletedSql(mapping)})`;
 
-const trialOf = async (
+const dryRunResultOf = async (
   sql: Sql,
   staged: StagedFile,
   rows: string,
@@ -78,17 +78,17 @@ const trialOf = async (
   };
 };
 
-/** Throws the ImportError with which an import would refuse the file. */
+/** Checks a file of records. Throws the ImportError with which an import would refuse the file. */
 export const dryRunRecords = (run: DryRun, check: RecordCheck): Promise<void> => {
   const propose = (settings: MappingPreset) =>
-    reading(run, settings, (sql, table) =>
+    withOpenTable(run, settings, (sql, table) =>
       proposeMapping(sql, { path: run.name || 'the file', table, settings }, check),
     );
   const attempt = (mapping: Mapping): Promise<DryRunResult> => {
     const rules = check.rulesOf(mapping);
-    return reading(run, rules, async (sql, table) => {
+    return withOpenTable(run, rules, async (sql, table) => {
       const { staged, rows } = await run.identify(sql, await stage(sql, table, rules));
-      return trialOf(sql, staged, rows, { ...check, mapping });
+      return dryRunResultOf(sql, staged, rows, { ...check, mapping });
     });
   };
   return checkFile({ ...sampledFile(run), ...check, propose, attempt }, run.say);
@@ -106,11 +106,11 @@ const consentTrialOf = async (sql: Sql, { losses, notes }: StagedFile, rows: str
     notes,
   };
 };
-/** Throws the ImportError with which an import would refuse the file. */
+/** Checks a file of consents. Throws the ImportError with which an import would refuse the file. */
 export const dryRunConsents = (run: DryRun, { mapping, timeZone }: ConsentReading): Promise<void> => {
   const attempt = (chosen: ConsentMapping): Promise<ConsentTrial> => {
     const staging = consentStaging(Date.now(), { mapping: chosen, timeZone });
-    return reading(run, staging.rules, async (sql, table) => {
+    return withOpenTable(run, staging.rules, async (sql, table) => {
       const { staged, rows } = await run.identify(sql, await staging.stage(sql, table));
       return consentTrialOf(sql, staged, rows);
     });

@@ -9,7 +9,7 @@ import { keptRows } from '../cells/inputs.ts';
 import { firstRows, withFormatErrors } from '../table.ts';
 import { Sample, withSettings, type SourceFile } from './sample.ts';
 
-/** Throws ImportError. */
+/** Samples a file and proposes its mapping. Throws ImportError. */
 export const proposeMapping = (sql: Sql, file: SourceFile, target: ProposalTarget): Promise<MappingProposal> =>
   withFormatErrors(file.table, async () => {
     const { path, table, settings } = file;

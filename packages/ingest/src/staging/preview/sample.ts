@@ -92,8 +92,10 @@ export class Sample implements AsyncDisposable {
   readonly #sql: Pick<Sql, 'rows'>;
   readonly #files: readonly SourceFile[];
   readonly #columns: readonly SampledColumn[];
+  /** The SQL aggregate that counts people. It counts rows while each row is another person. */
   #people = 'count(*)';
   readonly #totals: number[] = [];
+  /** Set once `countAllRows` has filled the tally. */
   #tallied: { readonly subject: SampledColumn; readonly enough: number } | undefined;
 
   private constructor(sql: Pick<Sql, 'rows'>, files: readonly SourceFile[], columns: readonly SampledColumn[]) {
@@ -102,7 +104,10 @@ export class Sample implements AsyncDisposable {
     this.#columns = columns;
   }
 
-  /** The rows of a long file are chosen by their hashes, so its order does not matter. */
+  /**
+   * Takes the sample. The rows of a long file are chosen by their hashes, so its order does not
+   * matter.
+   */
   static async of(
     sql: Pick<Sql, 'rows'>,
     files: readonly SourceFile[],
@@ -116,19 +121,19 @@ export class Sample implements AsyncDisposable {
     );
     for (const [file, { table, settings }] of files.entries()) {
       const { source, rows: stated } = keptRows(table, settings);
-      const own = columns.map(({ inFiles }) => inFiles[file]);
-      const insert = `INSERT INTO ${SAMPLE} SELECT ${file}, NULL, ${own.map((column) => (column ? textSql(column) : 'NULL')).join()} FROM ${source}`;
-      const all = Number(stated ?? (await sample.#count(`SELECT count(*) FROM ${source}`)));
-      const every = Math.ceil(all / limit);
+      const fileColumns = columns.map(({ inFiles }) => inFiles[file]);
+      const insert = `INSERT INTO ${SAMPLE} SELECT ${file}, NULL, ${fileColumns.map((column) => (column ? textSql(column) : 'NULL')).join()} FROM ${source}`;
+      const total = Number(stated ?? (await sample.#count(`SELECT count(*) FROM ${source}`)));
+      const oneIn = Math.ceil(total / limit);
       const filled = firstWith?.inFiles[file];
-      const chosen = filled
+      const selection = filled
         ? `WHERE ${filled.sql} IS NOT NULL LIMIT ${limit}`
-        : `WHERE hash(${own.map((column) => column?.sql ?? 'NULL').join()}) % ${every} = 0 LIMIT ${2 * limit}`;
-      const rows = every > 1 ? await sample.#count(`${insert} ${chosen}`) : await sample.#count(insert);
+        : `WHERE hash(${fileColumns.map((column) => column?.sql ?? 'NULL').join()}) % ${oneIn} = 0 LIMIT ${2 * limit}`;
+      const rows = oneIn > 1 ? await sample.#count(`${insert} ${selection}`) : await sample.#count(insert);
       // A long file that repeats a few rows may have none among the chosen.
       sample.rows.push(rows > 0 ? rows : await sample.#count(`${insert} LIMIT ${limit}`));
-      sample.#totals.push(all);
-      sample.isWhole &&= every <= 1;
+      sample.#totals.push(total);
+      sample.isWhole &&= oneIn <= 1;
     }
     return sample;
   }
@@ -143,6 +148,7 @@ export class Sample implements AsyncDisposable {
     return Number(Object.values(row)[0]);
   }
 
+  /** Returns a column's index, which the queries call `place`. */
   #place({ inFiles }: SampledColumn): number {
     return this.#columns.findIndex((column) => column.inFiles === inFiles);
   }
@@ -197,12 +203,12 @@ export class Sample implements AsyncDisposable {
   #allCells(file: number, subject: SampledColumn, columns: readonly SampledColumn[]): string {
     const { table, settings } = this.#files[file]!;
     const textOf = ({ inFiles }: SampledColumn): string => (inFiles[file] ? textSql(inFiles[file]) : 'NULL::VARCHAR');
-    const own = subject.inFiles[file];
+    const subjectColumn = subject.inFiles[file];
     const text = textOf(subject);
     // Trimming and comparing each row's name would take as long as all the rest.
     const [name, person, isNamed] =
-      own?.type === 'BIGINT' && !own.given
-        ? [own.sql, 'hash(name)', 'name IS NOT NULL']
+      subjectColumn?.type === 'BIGINT' && !subjectColumn.given
+        ? [subjectColumn.sql, 'hash(name)', 'name IS NOT NULL']
         : [`if(contains(${text}, ' '), trim(${text}), ${text})`, 'hash(lower(name))', this.#isPresent('name')];
     return `SELECT ${file} AS file, person, unnest([${columns.map((column) => this.#place(column)).join()}]) AS place, unnest(cells) AS cell FROM (
       SELECT ${person} AS person, cells FROM (
@@ -228,7 +234,10 @@ export class Sample implements AsyncDisposable {
     this.isWhole = true;
   }
 
-  /** Two people may share a bit of `seen`, so a value just below the limit is counted again. */
+  /**
+   * Counts exactly the people of values just below `enough`. The tally's `seen` is a bitmap of
+   * hashed people, in which two may share a bit.
+   */
   async #recounted(column: SampledColumn, values: readonly Row[] = []): Promise<readonly Row[]> {
     if (!this.#tallied || values.length > MAX_LISTED_VALUES) return values;
     const { subject, enough } = this.#tallied;
@@ -290,7 +299,10 @@ export class Sample implements AsyncDisposable {
     return sketched;
   }
 
-  /** The columns of a short file share their queries, each of which takes milliseconds to plan. */
+  /**
+   * Splits columns into batches. The columns of a short file share their queries, each of which
+   * takes milliseconds to plan.
+   */
   #batchesOf<C>(columns: readonly C[]): C[][] {
     const atOnce = Math.ceil(MAX_ROWS / this.rows.reduce((sum, rows) => sum + rows, 1));
     return [...Map.groupBy(columns, (_, i) => Math.floor(i / atOnce)).values()];
@@ -304,18 +316,18 @@ export class Sample implements AsyncDisposable {
 
   async #profiled<C extends SampledColumn>(columns: readonly C[]): Promise<Profiled<C>[]> {
     const places = columns.map((column) => this.#place(column));
-    const all = this.#tallied
+    const source = this.#tallied
       ? `FROM ${TALLY} WHERE place IN (${places.join()})`
       : `SELECT *, ${this.#value}, 1 AS n, person AS one, person AS other FROM (
           SELECT file, coalesce(person, rowid::UBIGINT) AS person, unnest([${places.join()}]) AS place,
             unnest([${columns.map((column) => this.#cell(column)).join()}]) AS cell FROM ${SAMPLE})`;
-    const cells = `FROM (${all}) WHERE is_verbatim OR ${this.#isPresent('value')}`;
+    const cells = `FROM (${source}) WHERE is_verbatim OR ${this.#isPresent('value')}`;
     const byColumn = async (select: string, order: string, limit: number) => {
-      const first =
+      const limitClause =
         columns.length > 1
           ? `QUALIFY row_number() OVER (PARTITION BY place ORDER BY ${order}) <= ${limit} ORDER BY ${order}`
           : `ORDER BY ${order} LIMIT ${limit}`;
-      return Map.groupBy(await this.#sql.rows(`FROM (${select}) ${first}`), ({ place }) => Number(place));
+      return Map.groupBy(await this.#sql.rows(`FROM (${select}) ${limitClause}`), ({ place }) => Number(place));
     };
     const frequent = this.rows.reduce((sum, rows) => sum + rows) / FREQUENT_ONE_IN;
     const values = await byColumn(

@@ -18,7 +18,10 @@ const FIRST_ROWS = 20_000;
 const MIN_REPEATS = { rows: 20, share: 0.1 };
 const COMPARED_NAMES = 10;
 
-/** A list of customers in which each shop counts from 1 repeats names, but never within a shop. */
+/**
+ * Warns if the person's column is unique only together with a column such as the shop. A list of
+ * customers in which each shop counts from 1 repeats names, but never within a shop.
+ */
 export const partialKeyNotes = async (
   sql: Pick<Sql, 'rows'>,
   { source, columns }: FileTable,
