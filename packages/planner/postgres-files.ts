@@ -48,6 +48,7 @@ export const postgresFile = async (name: PostgresFile): Promise<Buffer> => {
   return readFileSync(path);
 };
 
+/** The source of the module that replaces this one in the bundle. */
 const embedded = async (): Promise<string> => {
   const names = Object.keys(sources) as PostgresFile[];
   const cases = await Promise.all(
@@ -59,7 +60,10 @@ const embedded = async (): Promise<string> => {
   return `export const postgresFile = async (name) => { switch (name) { ${cases.join('\n')} } };`;
 };
 
-/** The bundler would turn the `import()` into a call of the very `require` that it defines. */
+/**
+ * Stops a package from instantiating itself as it loads. Also replaces its `import()`, which the
+ * bundler would turn into a call of the very `require` that it defines.
+ */
 const withoutOwnLoading = (code: string): string =>
   code
     .replace(/^instantiate\(\);$/m, '')

@@ -18,12 +18,19 @@ import { QUESTION_OPTIONS } from './settings.ts';
 import { sqlError, type SQLSTATE, type SqlStateError } from './wire/errors.ts';
 
 const FLAGS = new RegExp(`--(${[...QUESTION_OPTIONS, 'fresh'].join('|')})\\b`, 'g');
+/** The OIDs of bigint, smallint and integer. */
 const WHOLE_TYPES = new Set([20, 21, 23]);
 
-/** The plugin's advice names flags, and a client has settings in their place. */
+/**
+ * Rewrites --budget as scs.budget, and so on. The plugin's advice names flags, and a client has
+ * settings in their place.
+ */
 export const inSettings = (text: string): string => text.replaceAll(FLAGS, 'scs.$1');
 
-/** Class 08 would make a pool drop a connection that is sound, so an absent cluster is 58000. */
+/**
+ * The SQLSTATE for each error code. Class 08 would make a pool drop a connection that is sound, so
+ * an absent cluster is 58000.
+ */
 const STATES: readonly (readonly [codes: RegExp, state: keyof typeof SQLSTATE])[] = [
   [/^CapReached$/, 'configurationLimitExceeded'],
   [/^(BudgetExhausted|Escrow\w+)$/, 'insufficientResources'],
@@ -73,7 +80,10 @@ export const errorNotes = ({ columns, rows }: StatementResult, { ends, hidesNois
     ];
   });
 
-/** As in CSV, digits that are all noise are dropped, and an open end is NULL. */
+/**
+ * Formats a number, or one end of its interval. As in CSV, digits that are all noise are dropped,
+ * and an open end is NULL.
+ */
 const cellOf = ({ text, interval }: ResultValue, isWhole: boolean, end: 'low' | 'high' | undefined): string | null => {
   if (text === null || !interval || (isWhole && !end)) return text;
   const figures = figuresOf(text, interval);

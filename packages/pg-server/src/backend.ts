@@ -21,6 +21,7 @@ export interface Prepared extends Description {
 }
 
 const MAX_PORTALS = 100;
+/** The commands that a failed transaction still accepts. */
 const ENDS_FAILURE: ReadonlySet<Command['kind']> = new Set(['commit', 'rollback', 'rollbackTo', 'empty']);
 const NO_DATA = new Uint8Array();
 
@@ -68,7 +69,9 @@ export class Backend {
     if (command.kind === 'refused') throw sqlError(command.state, command.message);
   }
 
-  /** This never pays. */
+  /**
+   * Finds the types of a statement's parameters and columns. It asks no Vault, and costs nothing.
+   */
   async prepare(statement: Statement, types: readonly number[], signal: AbortSignal): Promise<Prepared> {
     const { command, text } = statement;
     this.#checkUsable(statement);
@@ -189,6 +192,9 @@ export class Backend {
     return done(`${kind.toUpperCase()} ${rows}`, kind === 'fetch' ? data : NO_DATA);
   }
 
+  /**
+   * Runs a query in an engine. If it needs private rows, the answerer asks the Vaults or explains.
+   */
   async #query({ statement, parameters, formats }: Portal, signal: AbortSignal): Promise<Output> {
     const { engines, answerer, activity } = this.#around;
     const settings = {

@@ -1,4 +1,13 @@
-/** The flow of messages on a connection that has signed in: simple and extended queries. */
+/**
+ * The flow of messages on a connection that has signed in: simple and extended queries.
+ *
+ * PostgreSQL's protocol names each message by one character:
+ * - The client sends Q Query, P Parse, B Bind, D Describe, E Execute, C Close, H Flush, S Sync,
+ *   F FunctionCall and X Terminate.
+ * - The server sends 1 ParseComplete, 2 BindComplete, 3 CloseComplete, C CommandComplete,
+ *   I EmptyQueryResponse, K BackendKeyData, S ParameterStatus, Z ReadyForQuery, n NoData,
+ *   s PortalSuspended and t ParameterDescription.
+ */
 import { Backend, type Prepared, type Surroundings } from './backend.ts';
 import { DATABASE, ROLE, type Settings, type Statement } from './engine/calls.ts';
 import { takeRows, type Portal } from './portal.ts';
@@ -30,7 +39,7 @@ const checkFormats = (formats: Formats, count: number): void => {
     throw sqlError('invalidParameterValue', 'A format is 0 for text, or 1 for binary.');
 };
 
-const rowsOf = ({ fields }: Pick<Portal, 'fields'>, formats: Formats): Buffer =>
+const describeRows = ({ fields }: Pick<Portal, 'fields'>, formats: Formats): Buffer =>
   fields ? rowDescription(fields, formats) : frame('n');
 
 /** Counts the position of an error from the start of the client's message. */
@@ -105,6 +114,7 @@ export class Connection {
     this.#channel.push();
   }
 
+  /** Tells the client of each reported setting that has changed. */
   async #report(): Promise<void> {
     const { settings } = this.#backend.transaction;
     if (settings === this.#reported.settings) return;
@@ -122,7 +132,7 @@ export class Connection {
     await this.#channel.flush();
   }
 
-  /** Gives whether the message succeeded. */
+  /** Handles a message under the statement timeout, and returns whether it succeeded. */
   async #attempt({ type, body }: Message): Promise<boolean> {
     const { transaction } = this.#backend;
     const { signal } = (this.#running = new AbortController());
@@ -244,10 +254,10 @@ export class Connection {
       this.#channel.send(frame('3'));
     } else if (kind === 'S') {
       const prepared = this.#prepared(name);
-      this.#channel.send(frame('t', list(prepared.parameters, int32)), rowsOf(prepared, []));
+      this.#channel.send(frame('t', list(prepared.parameters, int32)), describeRows(prepared, []));
     } else {
       const portal = this.#backend.portal(name);
-      this.#channel.send(rowsOf(portal, portal.formats));
+      this.#channel.send(describeRows(portal, portal.formats));
     }
   }
 

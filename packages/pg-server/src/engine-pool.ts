@@ -34,14 +34,14 @@ export class EnginePool {
   readonly #threads = new Set<Thread>();
   readonly #queue: Job[] = [];
   #isClosed = false;
-  /** Each engine takes it up before its next call. */
+  /** Each engine installs this catalogue before its next call. */
   catalogue: Catalogue | undefined;
 
   constructor() {
     this.#dispatch();
   }
 
-  /** Throws SqlStateError, or the signal's reason. */
+  /** Calls a method of the next free engine. Throws SqlStateError, or the signal's reason. */
   async call<Method extends keyof Engine>(
     signal: AbortSignal,
     method: Method,

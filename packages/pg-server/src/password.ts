@@ -9,8 +9,9 @@ const ROOT = 0;
 export const newPassword = (): string => randomBytes(18).toString('hex');
 
 /**
- * This is libpq's rule for a key file. Root may let a group read its file, as Kubernetes does with
- * a mounted Secret. Windows has neither these modes nor a `user`.
+ * Says why a file is unsafe for a password, if it is. This is libpq's rule for a key file. Root may
+ * let a group read its file, as Kubernetes does with a mounted Secret. Windows has neither these
+ * modes nor a `user`.
  */
 export const accessProblem = (
   { uid, mode }: Pick<Stats, 'uid' | 'mode'>,
@@ -24,7 +25,7 @@ export const accessProblem = (
 
 const invalid = (message: string): ScsError => new ScsError('PasswordFileInvalid', message);
 
-/** Makes the file if it is missing. Throws ScsError. */
+/** Reads the password from a file, which it creates if it is missing. Throws ScsError. */
 export const passwordIn = async (file: string): Promise<string> => {
   try {
     if (!existsSync(file)) writeFileSync(file, `${newPassword()}\n`, { mode: 0o600, flag: 'wx' });

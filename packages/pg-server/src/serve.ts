@@ -48,6 +48,7 @@ export const runServer = async (group: Settings, options: ServeOptions): Promise
   const settings = { ...DEFAULT_SETTINGS };
   for (const name of QUESTION_OPTIONS) settings[`scs.${name}`] = options.defaultOf(name) ?? '';
   if (options.hidesNoise) settings['scs.hide_noise'] = 'on';
+  // An empty call waits until the first engine has started.
   await engines.call(signal, 'split', '').catch((error: unknown) => {
     throw signal.aborted ? new ScsError('Interrupted', 'Interrupted.') : error;
   });

@@ -45,7 +45,10 @@ export const startServer = async (options: ServerOptions): Promise<RunningServer
   const verifier = verifierOf(options.password);
   const clients = new Map<number, { connection: Connection; channel: Channel; secret: Buffer }>();
   const open = new Map<Channel, { socket: Socket; served: Promise<void> }>();
-  /** The oldest makes room for a newcomer, so that silent sockets can't keep a client out. */
+  /**
+   * The clients that have not signed in yet. The oldest makes room for a newcomer, so that silent
+   * sockets can't keep a client out.
+   */
   const signingIn = new Set<Channel>();
   let lastPid = 0;
   const around: Surroundings = {
@@ -93,7 +96,7 @@ export const startServer = async (options: ServerOptions): Promise<RunningServer
     }
   };
 
-  const lastWords = (error: unknown): Diagnostic => {
+  const finalDiagnostic = (error: unknown): Diagnostic => {
     if (error instanceof SqlStateError) return error.diagnostic;
     log(`A connection ended by a bug: ${error instanceof Error ? error.stack : String(error)}`);
     return { code: SQLSTATE.internalError, message: `The server has a bug: ${String(error)}` };
@@ -102,7 +105,7 @@ export const startServer = async (options: ServerOptions): Promise<RunningServer
   const server = createServer({ noDelay: true }, (socket) => {
     const channel = new Channel(socket, limits.stallMs);
     const served = converse(channel)
-      .then(() => undefined, lastWords)
+      .then(() => undefined, finalDiagnostic)
       .then((last) => channel.close(last, limits.lingerMs));
     open.set(channel, { socket, served });
     socket.once('close', () => open.delete(channel));

@@ -22,6 +22,7 @@ const LIKE_LATIN =
   /[\p{sc=Cherokee}\p{sc=Lisu}\p{sc=Coptic}\p{sc=Cans}\p{sc=Tifinagh}\u{10000}-\u{1ffff}\u05d5\u05df\u05e1\u0627\u0647\u0b20\u0d20\u101d\u10e7\u10ff\u1200\u12d0]/u;
 
 const INVISIBLE = /[\p{C}\p{Zl}\p{Zp}\p{DI}\u2800]/gu;
+/** Invisible characters that belong to a correct spelling, and so are not marked. */
 const PART_OF_SPELLING = new RegExp(
   [
     // Persian: a non-joiner after a letter that would join the next one.

@@ -100,7 +100,7 @@ export interface OutputColumn {
   readonly key?: { readonly block: Block; readonly index: number } | undefined;
 }
 
-/** Where its presentation has indices, it has references. */
+/** A statement as in its presentation, but with references in place of indices. */
 export interface PlannedStatement extends Readonly<
   Omit<PresentedStatement, 'blocks' | 'aggregates' | 'columns' | 'notes'>
 > {

@@ -18,17 +18,18 @@ export interface PlannedAudience extends Pick<PlannedRows, 'source' | 'today' | 
 const ASCENDING = '_ascending';
 const DESCENDING = '_descending';
 
-const BEST = '--best 10%, or best: "0.1" in spec.audience';
-const ONE_KEY = 'The best part is chosen by one number or date, with NULL last, as in ORDER BY sum(spend) DESC.';
+const BEST_OPTION = '--best 10%, or best: "0.1" in spec.audience';
+const NEEDS_ONE_KEY = 'The best part is chosen by one number or date, with NULL last, as in ORDER BY sum(spend) DESC.';
 
 const hasDistinctOn = ({ distinctClause = [] }: SelectStmt): boolean =>
   distinctClause.some((node) => Object.keys(node).length > 0);
 
+/** Moves the one key of ORDER BY into the select list. */
 const withOrderSelected = (select: SelectStmt): SelectStmt => {
   const { sortClause = [], distinctClause: _merged, ...unordered } = select;
   const [key, second] = sortClause.map((node) => as('SortBy', node));
   if (!key?.node || second || key.useOp || key.sortby_nulls === 'SORTBY_NULLS_FIRST')
-    throw new Refusal('SqlInvalid', ONE_KEY, second ?? key);
+    throw new Refusal('SqlInvalid', NEEDS_ONE_KEY, second ?? key);
   const targets = targetsOf(select).map(({ name = '', val }) => ({ name, node: val! }));
   const hasStar = targets.some(({ node }) => as('ColumnRef', node)?.fields?.some((field) => 'A_Star' in field));
   if (select.larg || hasDistinctOn(select) || hasStar)
@@ -45,19 +46,19 @@ const withOrderSelected = (select: SelectStmt): SelectStmt => {
 const rewritten = (select: SelectStmt, takesBest: boolean): SelectStmt => {
   const limit = select.limitCount ?? select.limitOffset;
   if (limit) {
-    const message = `With LIMIT, one person would push another out. Leave it out, and ask for a share by ORDER BY with ${BEST}.`;
+    const message = `With LIMIT, one person would push another out. Leave it out, and ask for a share by ORDER BY with ${BEST_OPTION}.`;
     throw new Refusal('SqlMixesPeople', message, limit);
   }
   if (takesBest) return withOrderSelected(select);
   if (!select.sortClause || hasDistinctOn(select)) return select;
   throw new Refusal(
     'SqlInvalid',
-    `All of these people would be selected. Leave out ORDER BY, or add ${BEST}.`,
+    `All of these people would be selected. Leave out ORDER BY, or add ${BEST_OPTION}.`,
     select.sortClause,
   );
 };
 
-/** Numbers far below one part in so many have a linear scale. */
+/** Numbers far below 1 / FINEST have a linear scale. */
 const FINEST = 1_000;
 /** A plan's numbers end at 10^18, whose logarithm times this stays within half of the scores. */
 const STEPS_PER_E = 10_000_000;
@@ -67,8 +68,9 @@ const STEPS_PER_E = 10_000_000;
  * and keeps about seven digits. It compares nothing, as a comparison would cut a date (rule S2).
  */
 const scoreOf = ({ name, type, expression, refusal }: RowColumn): Expression => {
-  if (!isNumber(type) && !isDay(type)) throw refusal('SqlInvalid', ONE_KEY);
+  if (!isNumber(type) && !isDay(type)) throw refusal('SqlInvalid', NEEDS_ONE_KEY);
   const key = isDay(type) ? call('subtract', expression, constant('date', '2000-01-01')) : expression;
+  // |x| + x is twice the positive part of x, and |x| - x twice its negative part.
   const logarithm = (twice: Expression) =>
     call('ln', call('add', integer(1), call('multiply', twice, integer(FINEST / 2))));
   const ofPositive = logarithm(call('add', call('abs', key), key));
@@ -77,7 +79,7 @@ const scoreOf = ({ name, type, expression, refusal }: RowColumn): Expression => 
   return call(name === DESCENDING ? 'add' : 'subtract', integer(MAX_AUDIENCE_SCORE / 2), steps);
 };
 
-/** A person with several rows has the place of the first. Throws SqlError. */
+/** Plans an audience. A person with several rows is ranked by the best one. Throws SqlError. */
 export const planAudience = (
   given: SqlSource,
   { best }: Pick<Audience, 'best'>,
@@ -90,6 +92,6 @@ export const planAudience = (
   const { columns, plan, refusal, ...rows } = planRows(given, catalogue, postgres, today, options);
   if (!takesBest) return { ...rows, sqlPlan: encodeSqlPlan(plan([integer(1)])) };
   const key = columns.findLast(({ name }) => name === ASCENDING || name === DESCENDING);
-  if (!key) throw refusal('SqlInvalid', ONE_KEY);
+  if (!key) throw refusal('SqlInvalid', NEEDS_ONE_KEY);
   return { ...rows, sqlPlan: encodeSqlPlan(plan([scoreOf(key)])) };
 };

@@ -40,7 +40,7 @@ export interface RowColumn extends Value {
   readonly name: string;
   /** The values that the catalogue and the statement allow it. */
   readonly values: ValueSet;
-  /** Two columns that are computed alike have the same. */
+  /** Equal for two columns that are computed alike. */
   readonly definition: string;
   /** Makes an error that points at the column. */
   readonly refusal: (code: RefusalCode, message: string) => SqlError;
@@ -126,7 +126,7 @@ const rowsPlan = (tables: readonly Table[], relation: PersonRelation, integers: 
   return assembleRows(over, aggregate(relation, [], greatest, undefined).relation, columns);
 };
 
-/** `today` is as for a report. Throws SqlError. */
+/** Plans the one SELECT of a text. `today` is the date for current_date. Throws SqlError. */
 export const planRows = (
   given: SqlSource,
   catalogue: Catalogue,

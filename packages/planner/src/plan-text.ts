@@ -170,14 +170,14 @@ export const planLines = (plan: SignedPlan): string[] => {
       ...indented(columns.map(expressionText)),
     ];
   }
-  const own = [...relationLines(plan.relations), ...plan.statements.flatMap(statementLines)];
-  if (!isJoin(plan)) return own;
+  const mainLines = [...relationLines(plan.relations), ...plan.statements.flatMap(statementLines)];
+  if (!isJoin(plan)) return mainLines;
   const sides = plan.sides.flatMap(({ domain, relations, carries }, side) => [
     `side ${side}, in the slices of ${nameText(domain)}`,
     ...indented(relationLines(relations)),
     ...indented(carries.map(({ input, limit }, i) => `partial aggregate ${i}: #${input}, limit ${limit}`)),
   ]);
-  return [...sides, 'in the joiner', ...indented(own)];
+  return [...sides, 'in the joiner', ...indented(mainLines)];
 };
 
 const summaryOf = (plan: SignedPlan): string => {
@@ -191,7 +191,7 @@ const summaryOf = (plan: SignedPlan): string => {
     }),
   );
   if (givesRows(plan)) return `a row for each person from ${tables.join(' and ')}`;
-  const cells = plan.statements.reduce((all, statement) => all + cellCount(statement), 0);
+  const cells = plan.statements.reduce((total, statement) => total + cellCount(statement), 0);
   const what = isJoin(plan) ? `join by ${nameText(plan.identifier)} of` : 'report on';
   return `${what} ${tables.join(' and ')}, in ${cells === 1 ? 'one cell' : `${cells.toLocaleString('en-US')} cells`}`;
 };

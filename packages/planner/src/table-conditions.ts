@@ -9,7 +9,10 @@ import { takeChoices } from './parse/vault-choice.ts';
 import type { Postgres } from './postgres/postgres.ts';
 import { as, findAll, tableName, walk } from './postgres/syntax-tree.ts';
 
-/** A name of WITH hides a table after its own definition, and only within its SELECT. */
+/**
+ * Finds the items of FROM that mean a query of WITH. A name of WITH hides a table after its own
+ * definition, and only within its SELECT.
+ */
 const namedQueriesIn = (tree: unknown): Set<RangeVar> => {
   const hidden = new Set<RangeVar>();
   for (const node of walk(tree)) {
@@ -27,12 +30,16 @@ const namedQueriesIn = (tree: unknown): Set<RangeVar> => {
 /** The end of a table's name, or of the choice of Vaults that follows it. */
 const endOf = (range: RangeVar, allTokens: readonly ScanToken[]): number => {
   const tokens = allTokens.filter((token) => token.start >= (range.location ?? 0) && !isComment(token));
+  // Each qualifier takes two tokens: its name and a dot.
   const last = 2 * [range.catalogname, range.schemaname].filter(Boolean).length;
   const token = tokens[last + 1]?.text === '(' ? tokens.find(({ text }) => text === ')') : tokens[last];
   return token?.end ?? 0;
 };
 
-/** A table for which `conditionOn` gives nothing stays as it is. Throws Refusal. */
+/**
+ * Wraps each table in a subquery with its condition. A table for which `conditionOn` gives nothing
+ * stays as it is. Throws Refusal.
+ */
 export const withConditions = (
   text: string,
   tables: readonly Table[],

@@ -1,4 +1,4 @@
-/** Puts the truth beside each noised number, and how far other draws of the noise are from it. */
+/** Adds to each noised number its true value, and its error over repeated draws of the noise. */
 import { OTHER_KEY } from '@scs/client/planner';
 import { figuresOf, isNumberColumn, type ResultValue, type StatementResult } from '@scs/client/sql';
 
@@ -7,18 +7,18 @@ export type Row = StatementResult['rows'][number];
 export const BOOLEAN_OID = 16;
 
 /**
- * Engines spell one value differently: 1.50 and 1.5, t and true, a day with and without its
- * midnight.
+ * Returns one spelling for equal values. Engines spell one value differently: 1.50 and 1.5, t and
+ * true, a day with and without its midnight.
  */
-const spelled = (text: string, column: StatementResult['columns'][number]): string => {
+const normalized = (text: string, column: StatementResult['columns'][number]): string => {
   if (isNumberColumn(column)) return Number(text).toFixed(8);
   return column.type === BOOLEAN_OID ? text.charAt(0) : text.replace(/(?<=^\d{4}-.+)( 00:00:00)?(\+00)?$/, '');
 };
 
-/** A row is told by its values that have no noise. */
+/** Groups the rows by their key, which consists of the values that have no noise. */
 export const byKey = ({ columns, rows }: StatementResult): Map<string, Row[]> =>
   Map.groupBy(rows, (row) =>
-    JSON.stringify(row.map(({ text }, i) => (columns[i]?.noised ? 0 : text && spelled(text, columns[i]!)))),
+    JSON.stringify(row.map(({ text }, i) => (columns[i]?.noised ? 0 : text && normalized(text, columns[i]!)))),
   );
 
 /**
@@ -35,9 +35,12 @@ export const counterparts = (result: StatementResult, ...others: readonly Statem
   );
 };
 
+/** Running totals for one number, over the draws that showed it. */
 interface Draws {
   shown: number;
+  /** The number of draws whose interval holds the true value. */
   covered: number;
+  /** The sum of the squared errors. */
   squares: number;
   readonly widths: number[];
 }
@@ -47,7 +50,7 @@ export class Comparison {
   readonly #truths = new Map<ResultValue, number>();
   readonly #draws = new Map<ResultValue, Draws>();
 
-  /** A row may be missing from the true result by its LIMIT, so `truths` may have one without. */
+  /** A LIMIT may drop a row from the true result, so `truths` may add a result without LIMIT. */
   constructor(result: StatementResult, truths: readonly StatementResult[]) {
     this.#result = result;
     for (const [row, trueRow] of counterparts(result, ...truths))
@@ -60,7 +63,7 @@ export class Comparison {
   /** Counts one draw. Its intervals count as they are printed. */
   add(draw: StatementResult): void {
     const pairs = counterparts(this.#result, draw);
-    // A draw that found other keys of a free text means other people by the rest.
+    // If a draw found other keys of a free text, its OTHER_KEY row stands for other people.
     const hasSameRows = pairs.size === draw.rows.length && pairs.size === this.#result.rows.length;
     const comparable = [...pairs].filter(([row]) => hasSameRows || row.every(({ text }) => text !== OTHER_KEY));
     for (const [row, drawnRow] of comparable)
@@ -83,6 +86,9 @@ export class Comparison {
     return [...this.#draws.values()].reduce((least, { shown }) => Math.min(least, shown), Infinity);
   }
 
+  /**
+   * The result, with each noised value's truth, root mean square error, coverage and median width.
+   */
   get result(): StatementResult {
     const compared = (value: ResultValue): ResultValue => {
       if (!value.interval) return value;

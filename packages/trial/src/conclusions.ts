@@ -5,29 +5,35 @@ import { mainTerms, type FitAnswer, type FitNumbers } from '@scs/client/fit';
 import { inconclusiveNote, type Comparison, type Conclusion, type Repeats } from '@scs/client/study';
 import { mapped } from '@scs/statistics/fit';
 
-type Found = Estimate | null | undefined;
+type MaybeEstimate = Estimate | null | undefined;
 
 /** A step's main effect, without noise and in each run. Zero means no effect. */
 export interface Effect {
   readonly of: string;
-  readonly truth: Found;
-  readonly drawn: readonly Found[];
+  readonly truth: MaybeEstimate;
+  readonly drawn: readonly MaybeEstimate[];
 }
 
-/** Undefined if there is no interval. */
-const conclusionOf = (estimate: Found): Conclusion | undefined => {
+/**
+ * Says on which side of zero the interval lies. Undefined if it is missing, or holds zero and is
+ * unbounded.
+ */
+const conclusionOf = (estimate: MaybeEstimate): Conclusion | undefined => {
   if (!estimate) return undefined;
   if (estimate.low > 0) return 'higher';
   if (estimate.high < 0) return 'lower';
   return Number.isFinite(estimate.high - estimate.low) ? 'inconclusive' : undefined;
 };
 
-const concluded = (truth: Found): Conclusion => conclusionOf(truth) ?? 'inconclusive';
+const trueConclusion = (truth: MaybeEstimate): Conclusion => conclusionOf(truth) ?? 'inconclusive';
 
-/** A fit that is not trusted has no estimate. */
+/**
+ * Returns a fit's log hazard ratio, or else its main terms. A fit that is not trusted has no
+ * estimate.
+ */
 export const effectsOfFit = ({ fit, withoutNoise }: FitAnswer, drawn: readonly FitNumbers[]): Effect[] => {
   const truth = withoutNoise!;
-  const effectOf = (of: string, find: (statistics: FitNumbers) => Found): Effect => ({
+  const effectOf = (of: string, find: (statistics: FitNumbers) => MaybeEstimate): Effect => ({
     of,
     truth: find(truth),
     drawn: drawn.map((one) => (one.trusted ? find(one) : undefined)),
@@ -42,7 +48,7 @@ export const effectsOfFit = ({ fit, withoutNoise }: FitAnswer, drawn: readonly F
   );
 };
 
-/** One for each group beside the reference. */
+/** Returns each group's difference from the reference group. */
 export const effectsOfComparison = (
   { measure, groups, contrasts }: Comparison,
   drawn: readonly Comparison[],
@@ -53,24 +59,26 @@ export const effectsOfComparison = (
     drawn: drawn.map((one) => one.contrasts[i]!.difference),
   }));
 
-/** Judges the first run, which is the one that is shown. */
+/** Warns of the effects that noise hides in the first run, which is the one that is shown. */
 export const noiseWarnings = (effects: readonly Effect[]): Note[] => {
   const hidden = effects.filter(
-    ({ truth, drawn: [shown] }) => concluded(truth) !== 'inconclusive' && conclusionOf(shown) === 'inconclusive',
+    ({ truth, drawn: [shown] }) => trueConclusion(truth) !== 'inconclusive' && conclusionOf(shown) === 'inconclusive',
   );
   return hidden.length > 0 ? [inconclusiveNote(hidden.map(({ of }) => of))] : [];
 };
 
+/** Counts the runs that keep each effect's conclusion, and those that keep all conclusions. */
 export const repeatsOf = (effects: readonly (readonly [step: string, Effect])[], runs: number): Repeats => {
   const count = (holds: (run: number) => boolean): number =>
     Array.from({ length: runs }).filter((_, run) => holds(run)).length;
-  const isKept = (effect: Effect, run: number): boolean => conclusionOf(effect.drawn[run]) === concluded(effect.truth);
+  const isKept = (effect: Effect, run: number): boolean =>
+    conclusionOf(effect.drawn[run]) === trueConclusion(effect.truth);
   return {
     runs,
     effects: effects.map(([step, effect]) => ({
       step,
       of: effect.of,
-      conclusion: concluded(effect.truth),
+      conclusion: trueConclusion(effect.truth),
       kept: count((run) => isKept(effect, run)),
       failed: count((run) => conclusionOf(effect.drawn[run]) === undefined),
     })),

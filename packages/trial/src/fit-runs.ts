@@ -3,23 +3,26 @@ import type { Estimate, PlainFit } from '@scs/client';
 import type { FitNumbers } from '@scs/client/fit';
 
 /** `neutral` is the value that means no effect. */
-type Named = readonly [name: string, estimate: Estimate | undefined, neutral?: number];
+type NamedEstimate = readonly [name: string, estimate: Estimate | undefined, neutral?: number];
 
-/** `truth` fixes the time of a curve's point, and the group that ratios compare with. */
-const numbersOf = ({ coefficients, curves, risks, auc }: FitNumbers, truth: FitNumbers): Named[] => {
+/**
+ * Lists the estimates that runs are compared by. `truth` fixes the time of a curve's point, and the
+ * group that ratios compare with.
+ */
+const numbersOf = ({ coefficients, curves, risks, auc }: FitNumbers, truth: FitNumbers): NamedEstimate[] => {
   const [reference, trueReference] = [curves, truth.curves].map((all) => all.find((one) => one.hazardRatio)?.group);
   const { points: times = [] } = truth.curves[0] ?? {};
   const middle = times.length >> 1;
-  const ofCurves = curves.flatMap(({ group, points, median, hazardRatio }): Named[] => {
-    const whose = group === null ? '' : `${group}: `;
+  const ofCurves = curves.flatMap(({ group, points, median, hazardRatio }): NamedEstimate[] => {
+    const prefix = group === null ? '' : `${group}: `;
     return [
-      [`${whose}survival at ${times[middle]?.time}`, points[middle]],
-      [`${whose}median`, median],
-      [`${whose}hazard ratio`, reference === trueReference && group !== reference ? hazardRatio : undefined, 1],
+      [`${prefix}survival at ${times[middle]?.time}`, points[middle]],
+      [`${prefix}median`, median],
+      [`${prefix}hazard ratio`, reference === trueReference && group !== reference ? hazardRatio : undefined, 1],
     ];
   });
   return [
-    ...coefficients.map((one): Named => [one.term, one, 0]),
+    ...coefficients.map((one): NamedEstimate => [one.term, one, 0]),
     ['risk difference', risks?.difference, 0],
     ['risk ratio', risks?.ratio, 1],
     ...ofCurves,
@@ -27,8 +30,9 @@ const numbersOf = ({ coefficients, curves, risks, auc }: FitNumbers, truth: FitN
   ];
 };
 
-const holds = ({ low, high }: Estimate, value: number): boolean => low <= value && value <= high;
+const covers = ({ low, high }: Estimate, value: number): boolean => low <= value && value <= high;
 
+/** Returns each estimate's error and coverage, over the runs that gave it a finite interval. */
 export const comparedRuns = (runs: readonly FitNumbers[], truth: FitNumbers): NonNullable<PlainFit['runs']> => {
   const drawn = Map.groupBy(
     runs.flatMap((run) => numbersOf(run, truth)),
@@ -44,9 +48,11 @@ export const comparedRuns = (runs: readonly FitNumbers[], truth: FitNumbers): No
       bounded: bounded.length / runs.length,
       ...(bounded.length > 0 && {
         typicalError: Math.sqrt(squares / bounded.length),
-        coverage: bounded.filter((one) => holds(one, exact.value)).length / bounded.length,
+        coverage: bounded.filter((one) => covers(one, exact.value)).length / bounded.length,
       }),
-      ...(neutral !== undefined && { significant: bounded.filter((one) => !holds(one, neutral)).length / runs.length }),
+      ...(neutral !== undefined && {
+        significant: bounded.filter((one) => !covers(one, neutral)).length / runs.length,
+      }),
     };
   });
 };

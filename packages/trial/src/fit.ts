@@ -42,7 +42,8 @@ type TrialFitQuote =
   | (TrainingQuote & { readonly unasked: readonly Note[] })
   | (FitQuote & { readonly joined: Report; readonly options: FitOptions });
 
-const LENT = 'The policy gives training no budget, so a group would refuse this fit. The trial uses that of analytics.';
+const BUDGET_LENT =
+  'The policy gives training no budget, so a group would refuse this fit. The trial uses that of analytics.';
 
 const withTrainingBudget = (policy: Policy): Policy => {
   const limits = policy.privacy.subjectLimitMicroRho;
@@ -50,10 +51,14 @@ const withTrainingBudget = (policy: Policy): Policy => {
   return { ...policy, privacy: { ...policy.privacy, subjectLimitMicroRho } };
 };
 
-/** A trial has no budget to save, so it warns of two things that a group refuses. */
+/**
+ * Turns two of a group's refusals into warnings: no budget for the usage, and too few people. A
+ * trial has no budget to save.
+ */
 const lenient = <Quote extends FitQuote>(quote: Quote, { privacy }: Policy): Quote => {
   const { obstacle, quoteContext, warnings } = quote;
-  const lent = privacy.subjectLimitMicroRho[quoteContext.terms.usage] === 0n ? [noteOf('budget-lent', LENT)] : [];
+  const lent =
+    privacy.subjectLimitMicroRho[quoteContext.terms.usage] === 0n ? [noteOf('budget-lent', BUDGET_LENT)] : [];
   if (obstacle?.code !== 'TooFewPeople') return { ...quote, warnings: [...warnings, ...lent] };
   return {
     ...quote,
@@ -62,21 +67,25 @@ const lenient = <Quote extends FitQuote>(quote: Quote, { privacy }: Policy): Quo
   };
 };
 
-/** Throws ScsError. */
+/** Plans and prices a fit over the trial's files. Throws ScsError. */
 const quoteTrialFit = async (
   records: FileRecords,
   written: SqlSource,
   options: FitOptions,
   now: Date,
-  given: Policy,
+  givenPolicy: Policy,
 ): Promise<TrialFitQuote> => {
   const postgres = await loadPostgres();
-  const policy = withTrainingBudget(given);
+  const policy = withTrainingBudget(givenPolicy);
   const { source, catalogue, renamed } = namedAsIn(written, records, postgres);
   const today = todayOf(options.today, now);
   const joined = withUnknownNames(records, () => planLookalike(source, options, catalogue, postgres, today));
   if (joined)
-    return { ...lenient(await quoteLookalike(new Trial(records, policy), joined, options), given), joined, options };
+    return {
+      ...lenient(await quoteLookalike(new Trial(records, policy), joined, options), givenPolicy),
+      joined,
+      options,
+    };
   const rows = withUnknownNames(records, () => planRows(source, catalogue, postgres, today));
   const vaults = records.vaults().map((vault) => ({ ...vault, tables: vault.tables.map(renamed) }));
   const [table, ...further] = rows.tables;
@@ -86,10 +95,10 @@ const quoteTrialFit = async (
   const asked = vaults.filter(({ vault }) => context.vaults.some((one) => one.vault === vault));
   const people = asked.reduce((sum, vault) => sum + vault.people, 0);
   const quote = await fitQuoteOf(planned, options, context, catalogue, { fewest: people, most: people });
-  return { ...lenient(quote, given), unasked: unaskedWarnings(records, vaults, rows.tables, context) };
+  return { ...lenient(quote, givenPolicy), unasked: unaskedWarnings(records, vaults, rows.tables, context) };
 };
 
-/** Without weights, an outlier slows Newton's method down. */
+/** The fewest rounds of the fit without noise. Without weights, outliers slow Newton's method. */
 const PLAIN_ROUNDS = 12;
 
 const forPlainFit = (training: PlanTraining): PlanTraining =>
@@ -108,7 +117,10 @@ interface TrialFitOptions extends Pick<TrialOptions, 'seed' | 'runs' | 'signal'>
   readonly onRun?: (drawn: FitNumbers) => void;
 }
 
-/** Throws ScsError, or the reason of `signal`. */
+/**
+ * Fits once without noise, and once for each run with noise. The answer shows the first run. Throws
+ * ScsError, or the reason of `signal`.
+ */
 const trialFit = async (
   records: FileRecords,
   quote: TrialFitQuote,

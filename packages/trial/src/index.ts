@@ -1,6 +1,6 @@
 /**
  * SQL over local files, as a group would answer it. `trial.ts` asks and compares with the truth,
- * `files/file-records.ts` reads the files, and `local-group.ts` is the group.
+ * `local-data/file-records.ts` reads the files, and `local-group.ts` is the group.
  */
 export { LocalSnapshot } from '@scs/executor';
 export { dummyRecords } from './dummy/dummy-records.ts';

@@ -58,7 +58,10 @@ export interface LocalRunner extends TaskRunner {
   readonly requests: readonly TaskRequest[];
 }
 
-/** Noise only adds, so the first Vault can stand in with the exact numbers of all. */
+/**
+ * Adds each Vault's noise, as the slices do. Noise only adds, so the first Vault can stand in with
+ * the exact numbers of all.
+ */
 export const withNoise = ({ plan, vaults }: LocalTask, exact: readonly bigint[], seed: string): readonly bigint[] => {
   const zeros = zerosOf(plan);
   const outputs = vaults.map(({ vault }, i) =>
@@ -77,6 +80,7 @@ const noiseFactsOf = ({ plan, vaults }: LocalTask): Pick<ReleasedTask, 'vaults' 
   threshold: Number(minShownCount(plan)),
 });
 
+/** Like `withNoise`, but draws floats by the Box-Muller transform, which is far faster. */
 const withNormalNoise = (task: LocalTask, exact: readonly bigint[], seed: string, epsilon: bigint): bigint[] => {
   const draws = noiseDraws(noiseFactsOf(task));
   const bytes = createHash('shake256', { outputLength: 8 * exact.length })
@@ -92,7 +96,7 @@ const withNormalNoise = (task: LocalTask, exact: readonly bigint[], seed: string
   );
 };
 
-/** Draws that choose the same bounds ask the same Task. So many are kept resolved. */
+/** The size of the cache of resolved Tasks. Draws that choose the same bounds ask the same Task. */
 const KEPT_TASKS = 256;
 
 export class LocalGroup {

@@ -49,11 +49,11 @@ export interface RehearsalOptions extends Pick<TrialOptions, 'runs' | 'seed' | '
 interface Rehearsed {
   readonly answer: StepAnswer;
   readonly effects?: readonly Effect[];
-  /** Those of its Tasks, unless the answer holds them. */
+  /** The warnings of its Tasks, unless the answer holds them. */
   readonly warnings?: readonly Note[];
 }
 
-/** The study says it once for all steps. */
+/** Drops the trial's warning, which the study gives once for all steps. */
 const withoutTrialWarning = <Answer extends { readonly warnings: readonly Note[] }>(answer: Answer): Answer => ({
   ...answer,
   warnings: answer.warnings.filter(({ code }) => code !== 'local-trial'),
@@ -85,7 +85,10 @@ export class Rehearsal {
     return quoteStudy({ study, context, runs: [], sizes: await this.#sizes(study) }, () => quoter);
   }
 
-  /** Undefined if a group would refuse it. The steps then give that reason, with their lines. */
+  /**
+   * Answers a query without noise. Undefined if a group would refuse it. The steps then give that
+   * reason, with their lines.
+   */
   async #exactly<Result>(
     { file: { name, spec } }: PlannedStudy,
     { sql, read }: { readonly sql: string; readonly read: (answer: Pick<ReportAnswer, 'statements'>) => Result },
@@ -95,6 +98,7 @@ export class Rehearsal {
       ?.truth;
   }
 
+  /** The true number of people in each step, by the step's name. */
   async #sizes(study: PlannedStudy): Promise<Map<string, number>> {
     const sizes = new Map<string, number>();
     const sized = study.steps.filter(({ kind }) => kind !== 'sql' && kind !== 'flow');
@@ -138,21 +142,21 @@ export class Rehearsal {
   async #answer({ step, orders }: StepQuote, options: RehearsalOptions): Promise<Rehearsed> {
     const { runs, seed, signal, onProgress } = options;
     const { source, name } = step;
-    const askings = orders.map((order, i) => ({
+    const optionsByOrder = orders.map((order, i) => ({
       ...order.options,
       signal,
       ...(seed !== undefined && { seed: `${seed} ${name} ${i}` }),
     }));
-    const asking = askings[0]!;
+    const firstOptions = optionsByOrder[0]!;
     if (step.kind === 'sql')
-      return { answer: { kind: step.kind, answer: withoutTrialWarning(await this.#trial.ask(source, asking)) } };
+      return { answer: { kind: step.kind, answer: withoutTrialWarning(await this.#trial.ask(source, firstOptions)) } };
     if (step.kind === 'fit') {
       const drawn: FitNumbers[] = [];
       const onRun = (statistics: FitNumbers): void => {
         drawn.push(statistics);
         onProgress?.(name, drawn.length);
       };
-      const answer = await this.#fitter.fit(source, { ...step.options, ...asking, runs, onRun });
+      const answer = await this.#fitter.fit(source, { ...step.options, ...firstOptions, runs, onRun });
       const effects = effectsOfFit(answer, drawn);
       return {
         answer: { kind: step.kind, answer: withoutTrialWarning(answer) },
@@ -161,11 +165,11 @@ export class Rehearsal {
       };
     }
     if (step.kind === 'flow') {
-      const { drawn, truth, warnings } = await this.#trial.read(source, asking, step.analysis.read);
+      const { drawn, truth, warnings } = await this.#trial.read(source, firstOptions, step.analysis.read);
       return { answer: { kind: step.kind, answer: drawn[0]!, truth }, warnings };
     }
     if (step.kind === 'comparison') {
-      const { drawn, truth, warnings } = await this.#trial.read(source, { ...asking, runs }, step.analysis.read);
+      const { drawn, truth, warnings } = await this.#trial.read(source, { ...firstOptions, runs }, step.analysis.read);
       return {
         answer: { kind: step.kind, answer: drawn[0]!, truth },
         effects: effectsOfComparison(truth, drawn),
@@ -173,7 +177,7 @@ export class Rehearsal {
       };
     }
     const tables = [];
-    for (const one of askings) tables.push(await this.#trial.read(source, one, step.analysis.read));
+    for (const one of optionsByOrder) tables.push(await this.#trial.read(source, one, step.analysis.read));
     const noised = tables.flatMap(({ drawn }) => drawn);
     const exact = tables.map(({ truth }) => truth);
     const warnings = tables.flatMap((table) => table.warnings);

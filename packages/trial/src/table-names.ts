@@ -9,15 +9,15 @@ import { findAll, functionName, tableName } from '@scs/client/syntax-tree';
 import { singular } from './names/link-names.ts';
 import type { StoredTable, TrialRecords } from './records.ts';
 
-/** The planner says what is wrong with a text that does not parse. */
+/** The tables that a text reads. Empty if it does not parse: the planner reports that later. */
 const tablesReadBy = (text: string, postgres: Postgres): Set<string> => {
   try {
     const tree = postgres.parse(text);
     // A table with a choice of Vaults is written as a call with named arguments.
     const calls = findAll('FuncCall', findAll('RangeFunction', tree));
     const chosen = calls.filter(({ args = [] }) => args.some((arg) => 'NamedArgExpr' in arg)).map(functionName);
-    const own = new Set(findAll('CommonTableExpr', tree).map(({ ctename }) => ctename));
-    return new Set([...findAll('RangeVar', tree).map(tableName), ...chosen]).difference(own);
+    const withQueries = new Set(findAll('CommonTableExpr', tree).map(({ ctename }) => ctename));
+    return new Set([...findAll('RangeVar', tree).map(tableName), ...chosen]).difference(withQueries);
   } catch (error) {
     if (error instanceof PostgresError) return new Set();
     throw error;
@@ -77,7 +77,10 @@ const withTrialNames = (source: SqlSource, { stored = [] }: TrialRecords, postgr
   }
 };
 
-/** Renames a table only if the text reads one unknown table, and leaves one of `unnamed` unread. */
+/**
+ * Makes the statement and the catalogue agree on the tables' names. Renames a table only if the
+ * text reads one unknown table, and leaves one of `unnamed` unread.
+ */
 export const namedAsIn = (
   given: SqlSource,
   records: TrialRecords,

@@ -10,27 +10,27 @@ const EPSILON = 1_000_000n;
 
 /** The values that most people have in all Vaults together, with the commonest first. */
 const withCommonestKeys = async (report: Report, terms: LocalTerms): Promise<Report> => {
-  const found = new Map<string, string[]>();
+  const keysBySearch = new Map<string, string[]>();
   for (const search of searchesOf(report)) {
     const task = resolveTask({ text: report.source.text, plan: sketchPlan(report, [search]), epsilon: EPSILON }, terms);
     const people = new Map<string, number>();
     for (const { vault, snapshot } of task.vaults) {
-      const [own = []] = snapshot?.peopleByKey ? valueOf(await snapshot.peopleByKey(task.plan), vault) : [];
-      for (const [key, count] of own) people.set(key, (people.get(key) ?? 0) + count);
+      const [vaultCounts = []] = snapshot?.peopleByKey ? valueOf(await snapshot.peopleByKey(task.plan), vault) : [];
+      for (const [key, count] of vaultCounts) people.set(key, (people.get(key) ?? 0) + count);
     }
     const keys = [...people].toSorted(([x, a], [y, b]) => b - a || (x < y ? -1 : 1)).map(([key]) => key);
-    found.set(
+    keysBySearch.set(
       search.key,
       keys.filter((key) => key !== OTHER_KEY && key.length <= MAX_TEXT_CHARACTERS),
     );
   }
-  return withKeys(report, found);
+  return withKeys(report, keysBySearch);
 };
 
 /**
- * A statement whose LIMIT cuts rows gets the true commonest keys, so that a missed one shows. Any
- * other, also a plain top list, gets those of the noised `answer`, so that the row of all others
- * means the same in both.
+ * Fills in the keys of each statement's free texts. A statement whose LIMIT cuts rows gets the true
+ * commonest keys, so that a missed one shows. Any other, also a plain top list, gets those of the
+ * noised `answer`, so that the row of all others means the same in both.
  */
 export const withTrueKeys = async (report: Report, terms: LocalTerms, answer?: ReportAnswer): Promise<Report> => {
   const statements = report.statements.map((statement) => {

@@ -51,9 +51,9 @@ const totalsOfVaults = async (task: LocalTask): Promise<readonly Totals[]> => {
   let totals: readonly Totals[] = answersOf(task, zerosOf(task.plan));
   for (const { vault, snapshot } of task.vaults) {
     if (!snapshot) continue;
-    const own = valueOf(await snapshot.unboundedSums(task.plan), vault);
+    const vaultSums = valueOf(await snapshot.unboundedSums(task.plan), vault);
     totals = totals.map(({ sums }, a) => ({
-      sums: sums.map((sum, s) => ({ ...sum, values: sum.values.map((value, i) => value! + own[a]![s]![i]!) })),
+      sums: sums.map((sum, s) => ({ ...sum, values: sum.values.map((value, i) => value! + vaultSums[a]![s]![i]!) })),
     }));
   }
   return totals;
@@ -70,10 +70,10 @@ const totalsOfJoin = async (
 ): Promise<readonly Totals[]> => {
   const task = taskWith(bounds);
   const answers = answersOf(task, await exactNumbers(task));
-  const scales = ({ values }: Estimate): boolean => values[0] !== 0;
-  if (!answers.some(({ scaledDown }) => scaledDown.some(scales))) return answers;
+  const clipsSomebody = ({ values }: Estimate): boolean => values[0] !== 0;
+  if (!answers.some(({ scaledDown }) => scaledDown.some(clipsSomebody))) return answers;
   const wider = answers.map(({ scaledDown }, a) =>
-    scaledDown.map((count, s) => bounds[a]![s]! * (scales(count) ? BOUND_GROWTH : 1)),
+    scaledDown.map((count, s) => bounds[a]![s]! * (clipsSomebody(count) ? BOUND_GROWTH : 1)),
   );
   return totalsOfJoin(taskWith, wider);
 };

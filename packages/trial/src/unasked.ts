@@ -6,7 +6,10 @@ import { ScsError } from '@scs/client/errors';
 import type { Quote } from '@scs/client/sql';
 import type { TrialRecords, TrialVault } from './records.ts';
 
-/** `vaults` has the loaded tables, by the names that the statement gives them. */
+/**
+ * Warns of each Vault that was not asked because it lacks a table. `vaults` has the loaded tables,
+ * by the names that the statement gives them.
+ */
 export const unaskedWarnings = (
   { sites = new Map() }: TrialRecords,
   vaults: readonly TrialVault[],
@@ -28,7 +31,7 @@ export const unaskedWarnings = (
   });
 };
 
-/** The planner knows only what was loaded, so its refusal of a name gets the rest. */
+/** Runs `plan`. If that refuses an unknown name, adds what the files have but was not loaded. */
 export const withUnknownNames = <T>({ beyondCatalogue = [] }: TrialRecords, plan: () => T): T => {
   try {
     return plan();

@@ -12,7 +12,10 @@ export const JSON_TYPE = 114;
 /** By names in lower case. */
 export type Settings = Readonly<Record<string, string>>;
 
-/** The server keeps these itself. A timer or another encoding in PGlite would hit all clients. */
+/**
+ * Whether the server keeps a setting from PGlite, where a timer or an encoding would hit all
+ * clients.
+ */
 export const isWithheld = (name: string): boolean => name.endsWith('_timeout') || name === 'client_encoding';
 
 /** The engine runs a query. The connection carries out all other commands. */

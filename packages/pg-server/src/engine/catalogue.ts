@@ -152,10 +152,10 @@ export const personColumns = ({ withoutPeople, subject }: Table): string[] =>
 
 export const qualifiedName = (table: Table): string => Object.values(placeOf(table)).map(quoteIdentifier).join('.');
 
-const creation = (table: Table): string => {
+const createTableSql = (table: Table): string => {
   const name = qualifiedName(table);
   const schema = quoteIdentifier(placeOf(table).schema);
-  const all = [
+  const allColumns = [
     ...personColumns(table).map((person) => ({
       name: person,
       type: 'text',
@@ -164,8 +164,8 @@ const creation = (table: Table): string => {
     ...table.columns.map((column) => ({ name: column.name, type: TYPES[column.type], comment: commentOf(column) })),
     ...joinColumns(table).map((column) => ({ ...column, type: 'text' })),
   ];
-  const columns = all.map((column) => `${quoteIdentifier(column.name)} ${column.type}`);
-  const comments = all.map(
+  const columns = allColumns.map((column) => `${quoteIdentifier(column.name)} ${column.type}`);
+  const comments = allColumns.map(
     (column) => `COMMENT ON COLUMN ${name}.${quoteIdentifier(column.name)} IS ${quoteLiteral(column.comment)};`,
   );
   return `CREATE SCHEMA IF NOT EXISTS ${schema};
@@ -182,7 +182,7 @@ export const setUp = (database: Database): void => void database.script(SETUP);
 export const replaceTables = (database: Database, old: readonly Table[], tables: readonly Table[]): void => {
   database.script(`SET SESSION AUTHORIZATION ${OWNER}; RESET ALL`);
   database.script(`${old.map((table) => `DROP TABLE ${qualifiedName(table)};`).join('')}
-    ${tables.map(creation).join('\n')}`);
+    ${tables.map(createTableSql).join('\n')}`);
   const schemas = new Set([...tables.map((table) => placeOf(table).schema), 'public']);
   database.searchPath = [...schemas].map(quoteIdentifier).join(', ');
 };

@@ -84,13 +84,13 @@ const commandOf = (node: Node, postgres: Postgres): Command => {
 export const splitStatements = (text: string, postgres: Postgres): Statement[] => {
   try {
     const bytes = Buffer.from(text);
-    let counted = 0;
+    let countedBytes = 0;
     let offset = 0;
     return (text.trim() === '' ? [] : postgres.parse(text)).map(({ stmt, stmt_location: start = 0, stmt_len }) => {
-      offset += Array.from(bytes.toString('utf8', counted, start)).length;
-      counted = start;
-      const own = bytes.toString('utf8', start, stmt_len ? start + stmt_len : bytes.length);
-      return { text: own, offset, command: commandOf(stmt!, postgres) };
+      offset += Array.from(bytes.toString('utf8', countedBytes, start)).length;
+      countedBytes = start;
+      const statementText = bytes.toString('utf8', start, stmt_len ? start + stmt_len : bytes.length);
+      return { text: statementText, offset, command: commandOf(stmt!, postgres) };
     });
   } catch (error) {
     // The parser gives no position where it has run out of stack or memory, and is unsafe then.

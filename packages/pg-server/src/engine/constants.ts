@@ -22,12 +22,16 @@ const dependsOnConnection = (node: Node): boolean => {
   return as('A_Const', cast?.arg) !== undefined && lastName(cast!.typeName?.names) === 'timestamptz';
 };
 
-/** The database must have the connection's settings. It is left with ISO dates. */
+/**
+ * Replaces parameters, the clock and times with a zone by their values. The database must have the
+ * connection's settings. It is left with ISO dates.
+ */
 export const withConstants = (select: SelectStmt, parameters: Parameters, database: Database): SelectStmt => {
   const { postgres } = database;
   const found: Node[] = [];
   const replacing = (replacement: (node: Node) => Node): SelectStmt =>
     rewrite(select, (node) => (dependsOnConnection(node) ? replacement(node) : undefined));
+  // This first pass only collects the nodes. The second replaces them, in the same order.
   replacing((node) => (found.push(node), node));
   if (found.length === 0) return select;
   database.script('SET DateStyle = ISO; SET IntervalStyle = postgres');

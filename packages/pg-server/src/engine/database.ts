@@ -61,7 +61,8 @@ export class Database {
     const [error] = ofType(messages, 'E').map(readDiagnostic);
     if (error && error.severity !== 'ERROR') throw new Error(error.message);
     if (error) throw new SqlStateError(withEquivalent(error));
-    // PGlite swallows a trap of its WebAssembly, and then leaves the statement without an answer.
+    // PGlite swallows a trap of its WebAssembly, and then leaves the statement without an answer:
+    // no CommandComplete, EmptyQueryResponse, PortalSuspended, RowDescription or NoData.
     if (!messages.some(({ type }) => 'CIsTn'.includes(type))) throw new Error('it gave no answer');
     return messages;
   }
@@ -71,7 +72,10 @@ export class Database {
     return ofType(this.#exchange(frame('Q', string(sql))), 'D').map(readRow);
   }
 
-  /** No state of one call may reach the next, which can be another connection's. */
+  /**
+   * Resets the session, and applies a connection's settings. No state of one call may reach the
+   * next, which can be another connection's.
+   */
   use(settings: Settings): void {
     const all = { search_path: this.searchPath, ...settings, default_transaction_read_only: 'on' };
     this.script(`SET SESSION AUTHORIZATION ${ROLE}; RESET ALL;
@@ -92,6 +96,7 @@ export class Database {
       frame('E', UNNAMED, int32(MAX_ROWS + 1)),
       frame('S'),
     );
+    // PortalSuspended means that rows are left.
     if (messages.some(({ type }) => type === 's'))
       throw sqlError('programLimitExceeded', `The result has more than ${MAX_ROWS} rows. Add a LIMIT.`);
     return messages;

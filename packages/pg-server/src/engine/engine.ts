@@ -94,7 +94,9 @@ export class Engine {
     return this.#use(settings).describe(/\b(vaults|events)\b/i.test(sql) ? this.#withoutChoices(sql).sql : sql, types);
   }
 
-  /** PostgreSQL knows a table only by its name. Throws SqlStateError. */
+  /**
+   * Takes out `vaults =>` and `events =>`, which PostgreSQL does not know. Throws SqlStateError.
+   */
   #withoutChoices(sql: string): { sql: string; node: Node | undefined; choices: TableChoices } {
     const given = this.#postgres.parse(sql)[0]?.stmt;
     const { tree: node, choices } = takeChoicesOf(given);
@@ -130,6 +132,9 @@ export class Engine {
     }
   }
 
+  /**
+   * Answers a statement that scans a private table from the catalogue, or else plans a question.
+   */
   #runOnTable(node: Node, table: Table, query: Query, choices: TableChoices): Outcome {
     const database = this.#database;
     const postgres = this.#postgres;

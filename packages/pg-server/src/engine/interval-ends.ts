@@ -25,7 +25,10 @@ const misplaced = (): Error =>
     'Put the whole expression inside, as in low(sum(spend) / 100.0).',
   );
 
-/** `inner` are the columns of the layer's subquery. */
+/**
+ * Takes the calls out of one SELECT, and returns its columns. `inner` are the columns of the
+ * layer's subquery.
+ */
 const takeFromLayer = (inner: readonly Column[], layer: SelectStmt): Column[] => {
   const used: unknown[] = [layer.whereClause, layer.groupClause, layer.havingClause, layer.windowClause];
   const columns = targetsOf(layer).flatMap((target): Column[] => {

@@ -11,7 +11,7 @@ import { Engine } from './engine.ts';
 export interface Request {
   readonly method: keyof Engine;
   readonly args: readonly unknown[];
-  /** Present if the engine has another catalogue so far. */
+  /** Set if the engine must install a new catalogue first. */
   readonly catalogue: Catalogue | undefined;
 }
 

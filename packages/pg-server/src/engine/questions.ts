@@ -56,7 +56,10 @@ export const takeChoicesOf: typeof takeChoices = (tree) => {
   }
 };
 
-/** Tools also name the database, or rely on search_path. The planner knows only domains. */
+/**
+ * Rewrites each mention of the table into a name that the planner finds. Tools also name the
+ * database, or rely on search_path. The planner knows only domains.
+ */
 const nameDomain = (select: SelectStmt, table: Table, tables: readonly Table[]): void => {
   const { schema, relation } = placeOf(table);
   for (const range of findAll('RangeVar', select)) {
@@ -68,7 +71,10 @@ const nameDomain = (select: SelectStmt, table: Table, tables: readonly Table[]):
   }
 };
 
-/** A position is of use only in the client's own text. */
+/**
+ * Turns the planner's error into PostgreSQL's form. A position is of use only in the client's own
+ * text.
+ */
 const refusalOf = ({ code, reason, position, message }: SqlError, ownText: string | undefined): SqlStateError =>
   new SqlStateError({
     code: SQLSTATE[STATES[code as RefusalCode]],
@@ -85,7 +91,10 @@ const adapt = ({ select, tables }: Draft, { code }: Pick<SqlError, 'code'>, post
   return [...idioms, ...tables.flatMap(({ table, period }) => adaptSeries(select, table, period, postgres))];
 };
 
-/** PostgreSQL must have the planner's settings. Throws SqlStateError. */
+/**
+ * Plans the draft, and adapts it if it is refused or would need a search. PostgreSQL must have the
+ * planner's settings. Throws SqlStateError.
+ */
 export const planQuestion = (draft: Draft, catalogue: Catalogue, postgres: Postgres): Question => {
   const { select, tables } = draft;
   const before = JSON.stringify(select);

@@ -40,6 +40,7 @@ const isOfDay = (node: Node, { column, postgres }: Series): boolean =>
   columnsNamedIn(node).join() === column.name &&
   !walk(node).some((part) => 'SubLink' in part || isAggregate(part, postgres));
 
+/** Changes each `date_trunc` that is too fine to the shortest period that the column allows. */
 const coarsen = (series: Series): Notice[] => {
   const { name, minimumDays } = series.column;
   const allowed = Object.keys(SHORTEST_DAYS).find((period) => SHORTEST_DAYS[period]! >= minimumDays);
@@ -89,8 +90,11 @@ const periodAround = (day: number, keys: readonly Node[], series: Series): [firs
   return [from + first, from + last];
 };
 
-/** An open end comes from the Vaults' period. A given end loses a piece that is too short. */
-const bound = (series: Series, stated: Period | undefined): Notice[] => {
+/**
+ * Adds a first and a last day to the series' WHERE. An open end comes from the Vaults' period. A
+ * given end loses a piece that is too short.
+ */
+const limitDays = (series: Series, stated: Period | undefined): Notice[] => {
   const { layers, column, postgres } = series;
   const keys = layers
     .flatMap((layer) => [...valuesOf(layer), ...(layer.groupClause ?? [])].map((node) => ({ layer, node })))
@@ -139,7 +143,7 @@ export const adaptSeries = (
     return table.columns
       .filter(({ type }) => isTime(type))
       .map((column) => ({ layers, column, postgres }))
-      .flatMap((series) => [...coarsen(series), ...(series.column.type === 'date' ? bound(series, stated) : [])]);
+      .flatMap((series) => [...coarsen(series), ...(series.column.type === 'date' ? limitDays(series, stated) : [])]);
   });
   return [...new Map(notices.map((one) => [one.message, one])).values()];
 };

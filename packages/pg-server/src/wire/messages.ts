@@ -113,6 +113,7 @@ export const readFields = (body: Buffer): Field[] => {
     const table = reader.int32();
     const column = reader.int16();
     const field = { name, table, column, type: reader.int32(), size: reader.int16(), modifier: reader.int32() };
+    // Skip the format code.
     reader.int16();
     return field;
   });

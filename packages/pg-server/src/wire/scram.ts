@@ -35,30 +35,31 @@ export interface Exchange {
 
 const malformed = (): Error => fatal('protocolViolation', `The message is not valid in ${MECHANISM}.`);
 
-/** Throws FatalError. */
+/** Answers the client's first message. Throws FatalError. */
 export const beginExchange = (
   { salt, storedKey, serverKey }: Verifier,
   clientFirst: string,
   serverNonce = randomBytes(18).toString('base64'),
 ): Exchange => {
+  // The GS2 header, then the user and a nonce of printable characters other than the comma.
   const [, header, bare, clientNonce] = /^([ny],,)(n=[^,]*,r=([!-+\--~]+)(?:,.*)?)$/s.exec(clientFirst) ?? [];
   if (header === undefined) throw malformed();
   const nonce = `${clientNonce}${serverNonce}`;
   const serverFirst = `r=${nonce},s=${salt.toString('base64')},i=${ITERATIONS}`;
   const finish = (clientFinal: string): string => {
-    const [, unproven = '', proofText = ''] = /^(.*),p=([^,]*)$/s.exec(clientFinal) ?? [];
-    const [binding, repeated] = unproven.split(',');
+    const [, withoutProof = '', proofText = ''] = /^(.*),p=([^,]*)$/s.exec(clientFinal) ?? [];
+    const [binding, repeated] = withoutProof.split(',');
     const proof = Buffer.from(proofText, 'base64');
     if (binding !== `c=${btoa(header)}` || repeated !== `r=${nonce}` || proof.length !== KEY_BYTES) throw malformed();
-    const said = `${bare},${serverFirst},${unproven}`;
-    const clientKey = hmac(storedKey, said).map((byte, i) => byte ^ proof[i]!);
+    const authMessage = `${bare},${serverFirst},${withoutProof}`;
+    const clientKey = hmac(storedKey, authMessage).map((byte, i) => byte ^ proof[i]!);
     if (!timingSafeEqual(hash('sha256', clientKey, 'buffer'), storedKey))
       throw fatal(
         'invalidPassword',
         'The password is wrong.',
         'kubectl symphony serve prints it at its start, and makes a new one each time unless it has --password-file.',
       );
-    return `v=${hmac(serverKey, said).toString('base64')}`;
+    return `v=${hmac(serverKey, authMessage).toString('base64')}`;
   };
   return { serverFirst, finish };
 };

@@ -6,6 +6,7 @@ import { beginExchange, MECHANISM, type Verifier } from './scram.ts';
 /** PostgreSQL has the same limit. */
 const MAX_STARTUP_BYTES = 10_000;
 const CANCEL_REQUEST = 80_877_102;
+/** The codes of SSLRequest and GSSENCRequest, which stand in place of a protocol version. */
 const ENCRYPTION_REQUESTS = [80_877_103, 80_877_104];
 const PROTOCOL_3_0 = 3 << 16;
 const AUTHENTICATION = { ok: 0, sasl: 10, saslContinue: 11, saslFinal: 12 };
@@ -56,7 +57,7 @@ const authenticate = async (channel: Channel, verifier: Verifier): Promise<void>
   );
 };
 
-/** Throws SqlStateError. */
+/** Reads a request to cancel, or signs the client in. Throws SqlStateError. */
 export const startUp = async (channel: Channel, verifier: Verifier): Promise<Startup> => {
   const unasked = new Set(ENCRYPTION_REQUESTS);
   for (;;) {

@@ -19,7 +19,7 @@ const doubled = (rows: PersonRelation, paired: string): PersonRelation => ({
 export const isDoubled = ({ operator, inputs }: PersonRelation): boolean =>
   operator.op === 'product' && inputs[1] === ANYBODY;
 
-/** At least so many copies. `bits` are the binary digits of a copy's number, the lowest first. */
+/** Makes `least` or more copies of each row. `bits` spell a copy's number, the lowest first. */
 export const copiesOf = (rows: PersonRelation, least: number) => {
   const names = Array.from({ length: Math.ceil(Math.log2(least)) }, (_, i) => `_copy${rows.depth + i}`);
   return { relation: names.reduce(doubled, rows), bits: names.map(column) };
@@ -33,10 +33,11 @@ export interface Choice {
 
 const choices = new WeakMap<Expression, Choice>();
 
+/** Returns nested CASEs that pick each copy's option by the bits of its number. */
 export const picked = (choice: Choice): Expression => {
   const [bit, ...bits] = choice.bits;
   if (!bit || choice.options.length === 1) return choice.options[0]!;
-  const half = (rest: number) => picked({ bits, options: choice.options.filter((_, i) => i % 2 === rest) });
+  const half = (parity: number) => picked({ bits, options: choice.options.filter((_, i) => i % 2 === parity) });
   const expression = call('case', bit, half(1), half(0));
   choices.set(expression, choice);
   return expression;

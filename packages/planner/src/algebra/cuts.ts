@@ -1,10 +1,13 @@
-/** Finds what it does to a statement that a join keeps only so many of a person's events. */
+/** Finds how a statement's rows change when a join keeps only some of a person's events. */
 import { remembered } from '@scs/protocol/core';
 import type { CutEffect } from '../formats/presentation.ts';
 import { conjunctsOf, type EventCut } from './product.ts';
 import type { PersonRelation } from './relation.ts';
 
-/** Undefined if a missing event may add a row or change one, as under NOT EXISTS. */
+/**
+ * Says whether the cuts change nothing, or only remove rows. Undefined if a missing event may add a
+ * row or change one, as under NOT EXISTS.
+ */
 const effectOf = (relation: PersonRelation, cuts: readonly EventCut[]): CutEffect | undefined => {
   const cut = new Set(cuts.filter(({ limit, most }) => most > limit).map(({ rows }) => rows.operator));
   if (cut.size === 0) return 'none';

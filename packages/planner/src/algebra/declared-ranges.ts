@@ -12,7 +12,7 @@ import { call, constant, decimalText, literal, operandsOf, type Value } from './
  */
 export const WIDE_RANGE = 16;
 
-/** The square of half of it is the largest number of a plan. */
+/** The widest range that counts. Half of it, squared, is the largest number of a plan. */
 const MAX_WIDTH = 2e9;
 
 const hasRange = ({ type, low, high }: ValueSet): boolean =>
@@ -21,7 +21,10 @@ const hasRange = ({ type, low, high }: ValueSet): boolean =>
 const declaresRanges = ({ inputs, facts }: PersonRelation): boolean =>
   inputs.length === 0 ? [...facts.values()].some(hasRange) : inputs.some(declaresRanges);
 
-/** A table that declares no range keeps the sums that it had, so that its stored answers count. */
+/**
+ * Whether the set is bounded, and a scanned table declares a range. A table that declares no range
+ * keeps the sums that it had, so that its stored answers count.
+ */
 export const isDeclaredRange = (set: ValueSet, relation: PersonRelation): boolean =>
   hasRange(set) && declaresRanges(relation);
 
@@ -31,7 +34,8 @@ const hasOwnLimit = (of: Expression): boolean => {
 };
 
 /**
- * In [0, 100], sum(x - 50) has the same key as the sum behind avg(x), but can't move its middle.
+ * Whether the user has subtracted a middle. In [0, 100], sum(x - 50) has the same key as the sum
+ * behind avg(x), but can't move its middle.
  */
 const isCentredByHand = (of: Expression, { low, high }: ValueSet): boolean =>
   of.op === 'subtract' && of.args[1]!.op === 'constant' && (low === -high || of.args[0]!.op === 'multiply');

@@ -59,12 +59,16 @@ const image = (type: ColumnType, a: ValueSet, b: ValueSet, apply: (x: number, y:
 const ZERO = listOf('integer', [0], false);
 const mapped = (type: ColumnType, set: ValueSet, apply: (x: number) => number): ValueSet =>
   image(type, set, ZERO, apply);
+/** Wraps a function of days so that infinite bounds pass through. */
 const finite = (apply: (day: number) => number) => (day: number) => (Number.isFinite(day) ? apply(day) : day);
 const numberType = (...sets: readonly ValueSet[]): ColumnType =>
   sets.some(({ type }) => type === 'decimal') ? 'decimal' : sets[0]!.type;
 const spansZero = ({ low, high }: ValueSet): boolean => low <= 0 && high >= 0;
 
-/** NULLs are skipped, so an argument that may be NULL lets the other one through. */
+/**
+ * The values of `least` or `greatest`. NULLs are skipped, so an argument that may be NULL lets the
+ * other one through.
+ */
 const extreme = (sets: readonly ValueSet[], pick: (x: number, y: number) => number): ValueSet =>
   sets.reduce((a, b) => {
     const both = a.type === 'text' || a.type === 'boolean' ? union(a, b) : image(numberType(a, b), a, b, pick);
@@ -72,7 +76,10 @@ const extreme = (sets: readonly ValueSet[], pick: (x: number, y: number) => numb
     return { ...all, nullable: a.nullable && b.nullable };
   });
 
-/** The least such divisor gives a quotient far above any real one, which is useless as a bound. */
+/**
+ * Whether a divisor spans over five orders of magnitude. Its least value then gives a quotient far
+ * above any real one, which is useless as a bound.
+ */
 const isWideDivisor = ({ low, high }: ValueSet): boolean => low > 0 && high > 1e5 * low && high < 1e15;
 
 const ofCall = (op: Exclude<FunctionName, 'case'>, sets: readonly ValueSet[]): ValueSet => {
@@ -207,6 +214,7 @@ const derived = (expression: Expression, facts: Facts): ValueSet => {
   }
 };
 
+/** The values that an expression can take in rows with these facts. */
 export const valuesOf = (expression: Expression, facts: Facts): ValueSet => {
   const set = derived(expression, facts);
   const known = expression.op === 'column' ? undefined : facts.get(keyOf(expression));
@@ -256,6 +264,7 @@ const MIRRORED = { eq: 'eq', ne: 'ne', lt: 'gt', le: 'ge', gt: 'lt', ge: 'le' } 
 type Comparison = keyof typeof NEGATED;
 const isComparison = (op: string): op is Comparison => op in NEGATED;
 
+/** Narrows `set` to the values that can satisfy the comparison with some value of `other`. */
 const compared = (set: ValueSet, op: Comparison, other: ValueSet): ValueSet => {
   if (op === 'eq') return intersection(set, { ...other, nullable: true });
   if (op === 'ne') return other.points?.length === 1 ? keeping(set, (point) => point !== other.points![0]) : set;

@@ -10,20 +10,26 @@ import { column, constantIn, origins, withOrigin } from './value.ts';
 
 export interface Linked {
   readonly relation: PersonRelation;
-  /** The name of a column in `relation` is this, and then its own name. */
+  /** In `relation`, each linked column has this prefix before its own name. */
   readonly prefix: string;
   /** Whether a key can be NULL for want of a match, while the columns keep their values. */
   readonly isMasked: boolean;
 }
 
-/** An outer join writes a column as CASE WHEN it matches THEN the column END. */
+/**
+ * Returns the name of the column behind a value. An outer join writes a column as CASE WHEN it
+ * matches THEN the column END.
+ */
 const unmasked = (value: Expression | undefined): string | undefined => {
   if (value?.op === 'column') return value.name;
   const [, result, otherwise, surplus] = value?.op === 'case' ? value.args : [];
   return otherwise && !surplus && constantIn(otherwise) === null ? unmasked(result) : undefined;
 };
 
-/** Undefined unless `keys` are the link's columns, as one row of its table has them. */
+/**
+ * Adds the `wanted` columns at the scan, and carries them up through each operator. Undefined
+ * unless `keys` are the link's columns, as one row of its table has them.
+ */
 export const withLinked = (
   relation: PersonRelation,
   keys: readonly (Expression | undefined)[],
@@ -64,19 +70,19 @@ export const withLinked = (
     const choices = values.map(choiceIn);
     const { bits, options } = choices[0]!;
     if (choices.some((choice) => choice.options.length !== options.length)) return undefined;
-    const all: Linked[] = [];
+    const perOption: Linked[] = [];
     for (const i of options.keys()) {
-      const own = choices.map((choice) => choice.options[i]);
-      const below = withLinked(all.at(-1)?.relation ?? inputs[0]!, own, link, wanted);
+      const optionKeys = choices.map((choice) => choice.options[i]);
+      const below = withLinked(perOption.at(-1)?.relation ?? inputs[0]!, optionKeys, link, wanted);
       if (!below) return undefined;
-      all.push(below);
+      perOption.push(below);
     }
     const prefix = linkedName([{ ...link, columns: names }]);
     const added = missing(prefix).map((name) => ({
       name: prefix + name,
-      value: picked({ bits, options: all.map((below) => column(below.prefix + name)) }),
+      value: picked({ bits, options: perOption.map((below) => column(below.prefix + name)) }),
     }));
-    return widened(prefix, { ...operator, columns: [...operator.columns, ...added] }, all.at(-1));
+    return widened(prefix, { ...operator, columns: [...operator.columns, ...added] }, perOption.at(-1));
   }
   // A column keeps its name through an aggregate only if it has one value in each group.
   const side = inputs.findIndex(({ columns }) => names.every((name) => columns.includes(name)));

@@ -12,7 +12,7 @@ interface PerPerson {
   readonly fixed: readonly string[];
 }
 
-const known = new WeakMap<PersonRelation, PerPerson>();
+const cache = new WeakMap<PersonRelation, PerPerson>();
 
 const fixedColumns = ({ operator, inputs: [input, right], columns }: PersonRelation): readonly string[] => {
   if (!input) return [];
@@ -30,7 +30,7 @@ const fixedColumns = ({ operator, inputs: [input, right], columns }: PersonRelat
 const addsNoRows = ({ operator }: PersonRelation): boolean =>
   ['filter', 'project', 'join', 'window'].includes(operator.op);
 
-/** Whether the column counts all rows of a person through, as for DISTINCT ON (subject). */
+/** Whether the column is a row number over all of a person's rows, as for DISTINCT ON (subject). */
 const numbersRows = (relation: PersonRelation, name: string): boolean => {
   const { operator } = relation;
   const input = relation.inputs[0];
@@ -50,20 +50,23 @@ const keepsOneRow = (relation: PersonRelation): boolean => {
 };
 
 const perPerson = (relation: PersonRelation): PerPerson => {
-  const earlier = known.get(relation);
+  const earlier = cache.get(relation);
   if (earlier) return earlier;
   const fixed = fixedColumns(relation);
   const isKeyFixed = relation.uniqueBy?.every((name) => fixed.includes(name)) ?? false;
   const hasOneRow = isKeyFixed || keepsOneRow(relation);
   const found = { hasOneRow, fixed: hasOneRow ? relation.columns : fixed };
-  known.set(relation, found);
+  cache.set(relation, found);
   return found;
 };
 
-/** GROUP BY subject, age counts too, if the catalogue says that a person has one age. */
+/**
+ * Whether a person has at most one row. GROUP BY subject, age counts too, if the catalogue says
+ * that a person has one age.
+ */
 export const hasOneRowEach = (relation: PersonRelation): boolean => perPerson(relation).hasOneRow;
 
-/** Whether the operators show it, so that the masters need not believe the catalogue. */
+/** Whether the operators prove one row per person, so the masters need not trust the catalogue. */
 export const isGroupedBySubject = (relation: PersonRelation): boolean => {
   const { operator, inputs } = relation;
   if (operator.op === 'aggregate') return operator.keys.length === 0;
@@ -91,6 +94,7 @@ const declaredKey = (relation: PersonRelation): readonly string[] | undefined =>
   return !multiplies && names?.every((name) => name !== undefined) ? names : undefined;
 };
 
+/** Whether each name occurs among the values as a plain column. False without names. */
 export const areAmong = (names: readonly string[] | undefined, values: readonly Expression[]): boolean =>
   names?.every((name) => values.some((value) => value.op === 'column' && value.name === name)) ?? false;
 

@@ -22,7 +22,7 @@ export const KEEP_PLACES: ReadonlySet<string> = new Set([
   'toDecimal',
 ]);
 
-/** Infinite for a quotient or a root. */
+/** The most decimal places that the expression can have. Infinite for a quotient or a root. */
 export const placesIn = (expression: Expression, relation: PersonRelation): number => {
   const ofColumn = remembered(({ operator, inputs, places }: PersonRelation) =>
     remembered((name: string): number => {

@@ -73,15 +73,18 @@ export const factorOf = (
 ) => {
   const needed = neededOf(left, right, tying, further);
   const keys = [...tying, ...needed.filter((one) => one.left.op === 'column')];
-  const all = [...new Set([...keys, ...needed])];
+  const equalities = [...new Set([...keys, ...needed])];
   const keyed = withColumns(left, sideOf('left', keys));
   const depth = Math.max(keyed.relation.depth, right.depth) + 1;
-  const columns = [...sideOf('right', all), ...values].map((value, i) => ({ name: `_pair${depth}_${i}`, value }));
+  const columns = [...sideOf('right', equalities), ...values].map((value, i) => ({
+    name: `_pair${depth}_${i}`,
+    value,
+  }));
   const relation = project(right, columns);
   const on = keyed.names.map((name, i) => ({ left: name, right: columns[i]!.name }));
-  const computed = all.map((one, i) => ({ left: one.left, right: columns[i]!.name })).slice(keys.length);
+  const computed = equalities.map((one, i) => ({ left: one.left, right: columns[i]!.name })).slice(keys.length);
   const factor: Factor = { relation, on, computed, location };
-  return { left: keyed.relation, factor, carried: relation.columns.slice(all.length).map(column) };
+  return { left: keyed.relation, factor, carried: relation.columns.slice(equalities.length).map(column) };
 };
 
 const rightKeys = ({ on, computed }: Factor): Expression[] => [...on, ...computed].map((key) => column(key.right));

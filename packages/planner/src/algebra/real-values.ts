@@ -6,7 +6,10 @@ import { anyOf, type ValueSet } from './value-set.ts';
 const LARGEST = 1e19;
 const SMALLEST = 1e-9;
 
-/** The executor gives a small whole result exactly, so such a bound adds no cell. */
+/**
+ * Moves a bound outward: down for `direction` -1, and up for 1. The executor gives a small whole
+ * result exactly, so such a bound adds no cell.
+ */
 const widened = (bound: number, direction: number): number => {
   const whole = Math.round(bound);
   if (Math.abs(bound - whole) < 1e-13)
@@ -14,6 +17,7 @@ const widened = (bound: number, direction: number): number => {
   return Math.round(bound * 1e6 + direction * (1 + Math.abs(bound) * 1e-5)) / 1e6;
 };
 
+/** The interval around these results. From 10^18, a plan's largest number, it has no upper end. */
 const spanning = (results: readonly number[], nullable: boolean): ValueSet => {
   if (results.some(Number.isNaN)) return anyOf('decimal', true);
   const low = Math.min(...results, 1e18);

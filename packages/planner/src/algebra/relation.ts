@@ -100,7 +100,10 @@ export const ANYBODY: PersonRelation = {
   depth: 0,
 };
 
-/** A Vault checks a key on the stored values, of which groups and bands make several equal. */
+/**
+ * Whether a column gives several stored values one value. A Vault checks a key on the stored
+ * values, of which groups and bands make several equal.
+ */
 const mergesValues = ({ attribute: { derivation } }: Table['columns'][number]): boolean =>
   ['bucket', 'boolean', 'threshold', 'hash'].includes(derivation.kind) ||
   (derivation.kind === 'values' && derivation.otherwise !== undefined);
@@ -245,13 +248,13 @@ export interface Joined {
 
 /** The value in the type of the key that it must equal. It is NULL where no such key can. */
 const asKeyOf = (type: ValueSet['type'], value: Expression, { facts }: PersonRelation): Expression => {
-  const own = valuesOf(value, facts).type;
-  if (own === 'date' && type === 'timestamp') return call('toTimestamp', value);
-  if (own === 'timestamp' && type === 'date') {
+  const valueType = valuesOf(value, facts).type;
+  if (valueType === 'date' && type === 'timestamp') return call('toTimestamp', value);
+  if (valueType === 'timestamp' && type === 'date') {
     const day = call('toDate', value);
     return call('case', call('eq', call('toTimestamp', day), value), day, constant(type, null));
   }
-  if (own !== 'decimal' || type !== 'integer') return value;
+  if (valueType !== 'decimal' || type !== 'integer') return value;
   const whole = call('trunc', value);
   return call('case', call('eq', whole, value), whole, constant(type, null));
 };

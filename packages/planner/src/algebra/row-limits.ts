@@ -9,6 +9,7 @@ import { isPerPerson, type PersonRelation } from './relation.ts';
 import { within, type ValueSet } from './value-set.ts';
 import { column, keyOf, TRUE } from './value.ts';
 
+/** A person's most rows in a relation, and the facts that hold within the row limits. */
 interface Limited {
   readonly rows: number;
   readonly facts: Facts;
@@ -44,10 +45,10 @@ const endsOf = ({ operator }: PersonRelation, name: string, inputs: readonly Lim
     : inputs.map(({ facts }) => facts.get(keyOf(column(name)))).find(Boolean);
 };
 
-const known = new WeakMap<PersonRelation, Limited>();
+const cache = new WeakMap<PersonRelation, Limited>();
 
 const limited = (relation: PersonRelation): Limited => {
-  const earlier = known.get(relation);
+  const earlier = cache.get(relation);
   if (earlier) return earlier;
   const inputs = relation.inputs.map(limited);
   const facts = new Map(relation.facts);
@@ -59,13 +60,14 @@ const limited = (relation: PersonRelation): Limited => {
       facts.set(keyOf(column(name)), within(set, ends.low, ends.high));
   }
   const found = { rows: rowsOf(relation, inputs), facts };
-  known.set(relation, found);
+  cache.set(relation, found);
   return found;
 };
 
 /** The most rows of a person in one Vault. Infinite if the tables declare no limit. */
 export const mostRows = (relation: PersonRelation): number => limited(relation).rows;
 
+/** The largest norm of one person's contribution, within the row limits. */
 export const largestNorm = (of: Contribution, relation: PersonRelation): number => {
   const input = limited(relation);
   if (of.fn === 'people') return Math.sqrt(input.rows);

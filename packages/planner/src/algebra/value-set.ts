@@ -67,7 +67,7 @@ export const ofColumn = ({ type, values, range, nullable }: TableColumn): ValueS
   return range ? within(anyOf(type, nullable), Number(range.low), Number(range.high)) : anyOf(type, nullable);
 };
 
-/** Undefined if there are more than `limit`. */
+/** Lists a set's values. Undefined if they can't be listed, or are more than `limit`. */
 export const pointsOf = (
   { type, points, low, high }: ValueSet,
   limit = MAX_LIST_LENGTH,
@@ -88,7 +88,7 @@ export const within = (set: ValueSet, low: number, high: number): ValueSet => {
   };
 };
 
-/** A set that is too large to list stays as it is. */
+/** Filters a set's values. A set that is too large to list stays as it is. */
 export const keeping = (set: ValueSet, keep: (point: Point) => boolean): ValueSet => {
   const points = pointsOf(set);
   return points ? listOf(set.type, points.filter(keep), set.nullable) : set;

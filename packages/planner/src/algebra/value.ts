@@ -88,8 +88,8 @@ export const isNotNull = (expression: Expression): Expression => not(call('isNul
 export const or = (...conditions: readonly Expression[]): Expression =>
   conditions.length === 1 ? conditions[0]! : call('or', ...conditions);
 export const and = (...conditions: readonly Expression[]): Expression => {
-  const open = conditions.filter((condition) => !isTrue(condition));
-  return open.length > 1 ? call('and', ...open) : (open[0] ?? TRUE);
+  const nontrivial = conditions.filter((condition) => !isTrue(condition));
+  return nontrivial.length > 1 ? call('and', ...nontrivial) : (nontrivial[0] ?? TRUE);
 };
 
 export const booleanValue = (expression: Expression): Value => ({ expression, type: 'boolean' });

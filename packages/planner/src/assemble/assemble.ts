@@ -62,8 +62,11 @@ export const isOverJoin = (over: Over): over is JoinedDomains => typeof over !==
 
 const tablesField = (tables: readonly string[] = []) => (tables.length > 0 ? { tables: [...tables] } : {});
 
-/** A scan names its table unless that is the `domain`. `former` is the one that they left out. */
-const scanning = (relations: readonly Relation[], former: string, domain: string): Relation[] =>
+/**
+ * Rewrites scans for a new `domain`. A scan names its table unless that is the plan's domain, which
+ * was `former` until now.
+ */
+const withScansFor = (relations: readonly Relation[], former: string, domain: string): Relation[] =>
   relations.map((relation) => {
     if (relation.op !== 'scan') return relation;
     const { table = former, ...scan } = relation;
@@ -73,7 +76,11 @@ const scanning = (relations: readonly Relation[], former: string, domain: string
 const clippedOf = (statement: Statement): SumsStatement['clipped'] =>
   statement.kind === 'sums' ? statement.clipped : undefined;
 
-const listed = (drafts: readonly DraftStatement[], list: { indexOf(tree: RelationTree): number }): Statement[] =>
+/** Adds the drafts' relations to the list, and returns statements that refer to them by index. */
+const listedStatements = (
+  drafts: readonly DraftStatement[],
+  list: { indexOf(tree: RelationTree): number },
+): Statement[] =>
   drafts.map(({ relation, statement, clipped }) =>
     withOrigin(
       {
@@ -100,7 +107,10 @@ const readersOf = (statements: readonly Statement[]) => [
   ...statements.flatMap((statement) => clippedOf(statement) ?? []).map(({ input }) => ({ input, reads: [] })),
 ];
 
-/** Each Task of a report goes to the same Vaults, so it names the `required` tables in any case. */
+/**
+ * Drops the relations and columns that no statement reads. Each Task of a report goes to the same
+ * Vaults, so it names the `required` tables in any case.
+ */
 const reducedReport = (plan: SqlPlan, required: readonly string[]): SqlPlan => {
   const narrowed = narrowedTo(plan.relations, readersOf(plan.statements));
   const scanned = narrowed.relations.flatMap((one) => (one.op === 'scan' ? [one.table ?? plan.domain] : []));
@@ -108,12 +118,14 @@ const reducedReport = (plan: SqlPlan, required: readonly string[]): SqlPlan => {
   return {
     domain,
     ...tablesField(tables),
-    relations: scanning(narrowed.relations, plan.domain, domain),
+    relations: withScansFor(narrowed.relations, plan.domain, domain),
     statements: renumbered(plan.statements, narrowed.indexOf),
   };
 };
 
-/** A Task asks all Vaults of its report, so a table that it does not read gets the least side. */
+/**
+ * The smallest side, for a table that a Task does not read. It still asks all the report's Vaults.
+ */
 const idleSide = (domain: string, tables: readonly string[] | undefined): SidePlan => ({
   domain,
   ...tablesField(tables),
@@ -124,6 +136,7 @@ const idleSide = (domain: string, tables: readonly string[] | undefined): SidePl
   carries: [{ input: 1, limit: 1 }],
 });
 
+/** Drops what no statement reads: first in the joiner, and then in each side. */
 const reducedJoin = (plan: JoinPlan, { domains: required, further }: Omit<JoinedDomains, 'identifier'>): JoinPlan => {
   const joiner = narrowedTo(plan.relations, readersOf(plan.statements));
   const carried = joiner.relations.flatMap((relation, i) =>
@@ -136,18 +149,23 @@ const reducedJoin = (plan: JoinPlan, { domains: required, further }: Omit<Joined
     ...new Set(carried.filter((one) => one.domain === domain).map(({ carry }) => carry)),
   ];
   const sides = domains.map((domain): SidePlan => {
-    const own = carried.filter((one) => one.domain === domain);
-    if (own.length === 0) return idleSide(domain, further?.get(domain));
-    const { tables, relations, carries } = plan.sides[own[0]!.side]!;
+    const carriedBySide = carried.filter((one) => one.domain === domain);
+    if (carriedBySide.length === 0) return idleSide(domain, further?.get(domain));
+    const { tables, relations, carries } = plan.sides[carriedBySide[0]!.side]!;
     const narrowed = narrowedTo(
       relations,
-      own.map(({ carry, reads }) => ({ input: carries[carry]!.input, reads })),
+      carriedBySide.map(({ carry, reads }) => ({ input: carries[carry]!.input, reads })),
     );
     const kept = carriesOf(domain).map((carry) => ({
       ...carries[carry]!,
       input: narrowed.indexOf(carries[carry]!.input),
     }));
-    return { domain, ...tablesField(tables), relations: scanning(narrowed.relations, domain, domain), carries: kept };
+    return {
+      domain,
+      ...tablesField(tables),
+      relations: withScansFor(narrowed.relations, domain, domain),
+      carries: kept,
+    };
   });
   const relations = joiner.relations.map((relation) => {
     if (relation.op !== 'carried') return relation;
@@ -171,7 +189,7 @@ const assembleJoin = (over: JoinedDomains, drafts: readonly DraftStatement[]): J
     const known = carries.findIndex((one) => one.input === input && one.limit === limit);
     return { ...operator, side, carry: known >= 0 ? known : carries.push({ input, limit }) - 1 };
   });
-  const statements = listed(drafts, joiner);
+  const statements = listedStatements(drafts, joiner);
   const whole = sides.map(({ domain, list, carries }) => ({
     domain,
     ...tablesField(further.get(domain)),
@@ -186,12 +204,12 @@ export function assemble(over: Over, drafts: readonly DraftStatement[]): ReportP
 export function assemble(over: Over, drafts: readonly DraftStatement[]): ReportPlan {
   if (isOverJoin(over)) return assembleJoin(over, drafts);
   const list = new RelationList<Relation>();
-  const statements = listed(drafts, list);
+  const statements = listedStatements(drafts, list);
   const tables = [over].flat();
   return reducedReport({ domain: tables[0] ?? '', relations: list.relations, statements }, tables);
 }
 
-/** The relation must be grouped by the subject alone. */
+/** Builds the plan of one row per person. The relation must be grouped by the subject alone. */
 export const assembleRows = (
   over: readonly string[],
   relation: RelationTree,
@@ -204,11 +222,12 @@ export const assembleRows = (
   return {
     domain,
     ...tablesField(tables),
-    relations: scanning(narrowed.relations, domain, domain),
+    relations: withScansFor(narrowed.relations, domain, domain),
     rows: { input: narrowed.indexOf(input), columns: [...columns] },
   };
 };
 
+/** The smallest plan with only this statement. */
 const planOf = (plan: ReportPlan, statement: Statement): ReportPlan => {
   const statements = [statement];
   return isJoin(plan)

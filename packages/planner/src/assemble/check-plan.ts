@@ -103,7 +103,7 @@ const asRefusal = (error: unknown, plan: SignedPlan, tables: readonly Table[]): 
   return new Refusal(REFUSAL_CODES[error.code], message, originAt(plan, error.path), detail);
 };
 
-/** Throws PlanError unless the masters can decode the result. */
+/** Encodes the plan. Throws PlanError unless the masters can decode the result. */
 const encodedAs = (schema: ZodType, plan: SignedPlan): string => {
   const [issue] = schema.safeParse(plan).error?.issues ?? [];
   if (issue)
@@ -123,7 +123,7 @@ export const checkRows = (plan: RowsPlan, tables: readonly Table[]): void => {
   }
 };
 
-/** Throws Refusal. */
+/** Throws Refusal unless the aggregates fit into one Task that the masters would accept. */
 export const checkAggregates = (
   aggregates: readonly PrivateAggregate[],
   over: Over,

@@ -113,6 +113,7 @@ export const narrowedTo = <R extends Listed>(relations: readonly R[], readers: r
     for (const name of reads) wanted[input]!.add(name);
   }
   const indexOf = (former: number): number => order.indexOf(former);
+  // Going backwards, all readers of a relation have named their columns before it is narrowed.
   const kept = order.toReversed().map((index) => {
     const original = relations[index]!;
     const { relation, reads } = narrowed(original, wanted[index]!);

@@ -26,7 +26,7 @@ export interface KeySearch {
 /** The keys that each search found, by the search's key. The commonest comes first. */
 export type KeysBySearch = ReadonlyMap<string, readonly string[]>;
 
-/** The count of people only has to pass the threshold of suppression. */
+/** Shares of the budget. The count of people only has to pass the threshold of suppression. */
 const WEIGHTS = { people: 1, bits: 24 };
 
 /** The bound is 1, because a search gains most if every person adds as much as the noise allows. */
@@ -75,14 +75,15 @@ const aggregateWith = (report: Report, aggregate: PrivateAggregate, found: KeysB
     const keys = found.get(key)?.slice(0, room);
     if (keys) dimensions[index] = dimensionWith({ text, keys });
   }
-  const most = Math.sqrt(cellCount({ dimensions }));
+  const maxPeopleNorm = Math.sqrt(cellCount({ dimensions }));
   const sums = aggregate.sums.map((sum) =>
-    sum.of.fn === 'people' ? { ...sum, maxNorm: Math.min(sum.maxNorm, most) } : sum,
+    sum.of.fn === 'people' ? { ...sum, maxNorm: Math.min(sum.maxNorm, maxPeopleNorm) } : sum,
   );
   const searched = searches.filter(({ key }) => !found.has(key)).map(({ index }) => index);
   return aggregateOf(overOf(report), aggregate.block, { ...aggregate, dimensions, sums, searched });
 };
 
+/** The report with the found keys in place of their stand-ins. */
 export const withKeys = (report: Report, found: KeysBySearch): Report =>
   found.size === 0
     ? report

@@ -9,8 +9,8 @@ import { searchesOf, searchKeyOf, withKeysOf } from './key-searches.ts';
 import type { Report } from '../model.ts';
 
 /**
- * A plan that finds bounds or keys asks only for those that are missing. Any other must answer all
- * of the text.
+ * Says how the plan departs from the report. A plan that finds bounds or keys asks only for those
+ * that are missing. Any other must answer all of the text.
  */
 const mismatchOf = (plan: ReportPlan, report: Report): string | undefined => {
   if (plan.statements.some(searchesKeys)) {
@@ -34,7 +34,7 @@ const mismatchOf = (plan: ReportPlan, report: Report): string | undefined => {
     : undefined;
 };
 
-/** Undefined if it follows. `encoded` is a Task's `spec.sqlPlan`. */
+/** Says why the plan does not follow from the text, if so. `encoded` is a Task's `spec.sqlPlan`. */
 export const planMismatch = (encoded: string, report: Report, tables: readonly Table[]): string | undefined => {
   try {
     const plan = decodeReportPlan(encoded);

@@ -11,6 +11,7 @@ import type { Block, OutputColumn, PlannedStatement, PreliminaryQuestion } from 
 import { findingsIn, type Finding } from '../parse/findings.ts';
 import { aggregatesOf } from './sums-statements.ts';
 
+/** The share of the budget that a subquery across people gets. */
 const SUBQUERY_SHARE = 1 / 3;
 
 /** The columns of a finding's rows. */
@@ -95,11 +96,11 @@ export class PreliminaryQuestions implements Preliminaries {
   }
 
   /** Leaves out the answered blocks. One that a column shows is asked again, for its interval. */
-  remaining(all: readonly Block[], select: SelectStmt, columns: readonly OutputColumn[]) {
+  remaining(allBlocks: readonly Block[], select: SelectStmt, columns: readonly OutputColumn[]) {
     const shown = new Set(columns.flatMap(({ measures, key }) => [key, ...measures].map((one) => one?.block)));
-    const blocks = all.filter((block) => shown.has(block) || !this.#cells.has(block));
+    const blocks = allBlocks.filter((block) => shown.has(block) || !this.#cells.has(block));
     const renumbered = rewrite(select, (node) => {
-      const block = all[(as('ParamRef', node)?.number ?? 0) - 1];
+      const block = allBlocks[(as('ParamRef', node)?.number ?? 0) - 1];
       if (!block) return undefined;
       const number = blocks.indexOf(block) + 1;
       return number > 0 ? { ParamRef: { number } } : { A_Const: { sval: { sval: this.#cells.get(block)! } } };

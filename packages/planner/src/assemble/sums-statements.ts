@@ -23,8 +23,8 @@ export const hasKnownBound = ({ maxNorm, isCentred = false }: PrivateSum): boole
 export const sizedAs = (sum: PrivateSum): NonNullable<PrivateSum['uncentred']> => sum.uncentred ?? sum;
 
 /**
- * For each sum, the number of the sums that it is scaled with. A sum with a known bound is never
- * scaled.
+ * For each sum, the id of the group of sums with which it is scaled, or undefined if it is alone. A
+ * sum with a known bound is never scaled.
  */
 const sharedFactors = ({ sums }: Grouping, { related }: Block): (number | undefined)[] => {
   let groups = sums.map((_, index) => index);

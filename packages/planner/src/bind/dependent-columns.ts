@@ -57,12 +57,12 @@ const ofJoin = ({ jointype, quals, usingClause, rarg }: JoinExpr, scope: Scope):
   return [{ from: all.filter((one) => !right.includes(one)), to: all }];
 };
 
-const printOf = ({ type, expression }: Value): string => `${type} ${keyOf(expression)}`;
+const fingerprintOf = ({ type, expression }: Value): string => `${type} ${keyOf(expression)}`;
 
-/** Gives the test of whether a value follows from the grouped ones. Each of those does. */
+/** Returns a test of whether a value is one of the grouped ones, or is determined by them. */
 export const dependsOn = (grouped: readonly Value[], select: SelectStmt, scope: Scope): ((value: Value) => boolean) => {
-  const known = new Set(grouped.map(printOf));
-  const isKnown = (value: Value): boolean => known.has(printOf(value));
+  const known = new Set(grouped.map(fingerprintOf));
+  const isKnown = (value: Value): boolean => known.has(fingerprintOf(value));
   // A key holds within one Vault.
   if (scope.context.report.matching) return isKnown;
   const dependencies = [
@@ -70,10 +70,11 @@ export const dependsOn = (grouped: readonly Value[], select: SelectStmt, scope: 
     ...findOwn('JoinExpr', select.fromClause).flatMap((join) => ofJoin(join, scope)),
     ...conjuncts(select.whereClause).flatMap((node) => eachWay(equalColumns(node, scope))),
   ];
+  // Apply the dependencies until they add nothing more.
   for (let size = -1; size < known.size;) {
     size = known.size;
     const met = dependencies.filter(({ from }) => from.every(({ value }) => isKnown(value)));
-    for (const { value } of met.flatMap(({ to }) => to)) known.add(printOf(value));
+    for (const { value } of met.flatMap(({ to }) => to)) known.add(fingerprintOf(value));
   }
   return isKnown;
 };

@@ -31,7 +31,7 @@ export const selectOf = (item: Node, context: Context) => {
 };
 
 const MAX_NESTED_TABLES = 64;
-/** Queries of WITH can name each other so often that each must be looked at once. */
+/** A cache. Queries of WITH can name each other so often that each must be visited only once. */
 const tablesOfItems = new WeakMap<Node, readonly Table[]>();
 
 /** Each mention of a table in these items. It is empty unless all are without people. */
@@ -60,6 +60,7 @@ const joinClause = (columns: readonly string[], key: readonly string[]): string 
     ? `USING (${key.join(', ')})`
     : `ON ${columns.map((own, i) => `${own} = ${key[i]}`).join(' AND ')}`;
 
+/** The refusal of a table without people that is not joined along a link. It lists valid joins. */
 export const notAlongLink = (target: Table, { tables }: Context, at: object): Refusal => {
   const { name, links } = target;
   const ways = tables.flatMap((from) =>

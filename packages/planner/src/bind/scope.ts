@@ -80,7 +80,10 @@ export interface Preliminaries {
   mayBeBiased: boolean;
 }
 
-/** The functions are passed here because queries and expressions contain each other. */
+/**
+ * The state of planning one statement. It holds `planQuery` and `translate`, because queries and
+ * expressions contain each other.
+ */
 export interface Context {
   readonly postgres: Postgres;
   readonly tables: readonly Table[];
@@ -121,7 +124,7 @@ export interface Scope {
   readonly computed?: (node: Node) => Value | undefined;
 }
 
-/** A computed value has no column to name. */
+/** The subject of a note on a value. It is empty for a computed value, which has no column. */
 export const aboutColumn = (source: Value['source']): NoteSubject => (source ? { columns: [source.name] } : {});
 
 /** Whether a text or a number is declared as a key. Such a key is unique only within its Vault. */
@@ -154,6 +157,7 @@ const isSamePerson = ({ value: a }: Binding, { value: b }: Binding): boolean =>
 export const bindingsNamed = ({ fields }: ColumnRef, bindings: readonly Binding[]): Binding[] =>
   visible(bindings, namesOf(fields).at(-2)).filter((binding) => answersTo(binding, lastName(fields)));
 
+/** Undefined if no column has the name. Throws Refusal if the name is ambiguous. */
 export const findBinding = (reference: ColumnRef, bindings: readonly Binding[]): Binding | undefined => {
   const position = as('Integer', reference.fields?.[0]);
   if (position) return bindings[position.ival!];
@@ -186,6 +190,7 @@ export const ungroupedColumn = (name: string, at: object): Refusal =>
     at,
   );
 
+/** Like `findBinding`, but throws Refusal for an unknown or ungrouped column. */
 export const resolveColumn = (reference: ColumnRef, bindings: readonly Binding[]): Binding => {
   const binding = findBinding(reference, bindings);
   if (binding?.ungrouped) throw ungroupedColumn(binding.name, reference);

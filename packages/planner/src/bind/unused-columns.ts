@@ -44,6 +44,7 @@ const positionsIn = ({ groupClause, sortClause, distinctClause }: SelectStmt): n
 const namesIn = (tree: unknown): string[] => findAll('ColumnRef', tree).map(({ fields }) => lastName(fields));
 const hasStar = ({ targetList }: SelectStmt): boolean => namesIn(targetList).includes('*');
 
+/** Whether the rest of the statement may read the column `name` of the subquery `first`. */
 const isReadOutside = (name: string, first: SelectStmt, statement: SelectStmt): boolean => {
   // A star hands the column on to the next query.
   const showing = new Set([first]);
@@ -53,16 +54,16 @@ const isReadOutside = (name: string, first: SelectStmt, statement: SelectStmt): 
     if (hasStar(select) && positionsIn(select).length > 0) return true;
     for (const { reader, table, renames } of readers) {
       const { withClause: _, ...clauses } = reader;
-      const own = walk(clauses, (node) => node !== select);
-      const joins = own.flatMap((node) => as('JoinExpr', node) ?? []);
+      const readerNodes = walk(clauses, (node) => node !== select);
+      const joins = readerNodes.flatMap((node) => as('JoinExpr', node) ?? []);
       if (renames || joins.some((join) => join.isNatural || join.alias || namesOf(join.usingClause).includes(name)))
         return true;
-      const selected = new Set<object | undefined>(own.map((node) => as('ResTarget', node)?.val));
+      const selected = new Set<object | undefined>(readerNodes.map((node) => as('ResTarget', node)?.val));
       const reads = (node: object): boolean => {
         const last = lastName(as('ColumnRef', node)?.fields);
         return last === name || last === table || (last === '*' && !selected.has(node));
       };
-      if (own.some(reads)) return true;
+      if (readerNodes.some(reads)) return true;
       if (hasStar(reader)) showing.add(reader);
     }
   }

@@ -20,7 +20,10 @@ export interface EncodedColumn {
   readonly integers: readonly Expression[];
 }
 
-/** SQL writes a name in lower case unless it is quoted, and an option has no quotes. */
+/**
+ * Finds a selected column by an option's value. SQL writes a name in lower case unless it is
+ * quoted, and an option has no quotes.
+ */
 export const named = ({ columns, refusal }: PlannedRows, name = ''): RowColumn => {
   const found = columns.find((one) => one.name === name) ?? columns.find((one) => one.name === name.toLowerCase());
   if (found) return found;
@@ -30,8 +33,8 @@ export const named = ({ columns, refusal }: PlannedRows, name = ''): RowColumn =
   throw refusal('SqlUnknownName', `The statement selects no column ${name}. ${hint}`);
 };
 
-const NARROWEST = 0.001;
-const WIDEST = 1e9;
+const MIN_RANGE_WIDTH = 0.001;
+const MAX_RANGE_WIDTH = 1e9;
 
 const number = (value: number): Expression => literal(decimalText(value), 'numeric', {}).expression;
 export const flag = (condition: Expression): Expression => call('case', condition, integer(1), integer(0));
@@ -69,6 +72,7 @@ const checkNumber = ({ name, type, refusal }: RowColumn): void => {
   throw refusal('SqlUnsupported', `${name} is of type ${type}. Compute a number from it, such as ${example}.`);
 };
 
+/** Scales a number's range to the integers from 0 to RANGE_PARTS. */
 export const numberColumn = (column: RowColumn): EncodedColumn => {
   const { name, expression, values, refusal } = column;
   checkNumber(column);
@@ -80,7 +84,7 @@ export const numberColumn = (column: RowColumn): EncodedColumn => {
     const message = `${name} has no range, and the noise must hide its largest value. Write ${values.nullable ? `CASE WHEN ... IS NOT NULL THEN ${capped} END` : capped} AS ${name}, with limits that few people exceed, or give the column a range in its table. Within Vaults, --clip finds such limits.`;
     throw refusal('SqlUnsupported', message);
   }
-  if (width < NARROWEST || width > WIDEST)
+  if (width < MIN_RANGE_WIDTH || width > MAX_RANGE_WIDTH)
     throw refusal('SqlUnsupported', `The range of ${name} must be from 0.001 to a billion wide. Change its unit.`);
   return {
     description: { name, low: decimalText(values.low), high: decimalText(values.high) },
@@ -100,6 +104,7 @@ export const referenceFirst = (
   return [first, ...values.keys().filter((i) => i !== first)];
 };
 
+/** One indicator for each value but the reference. */
 export const categoryColumn = (column: RowColumn, reference?: string): EncodedColumn => {
   const { points, description } = listOf(column, MAX_FEATURES + 1);
   const order = referenceFirst(column, description.values!, reference);
@@ -133,7 +138,10 @@ export const countColumn = (column: RowColumn): EncodedColumn => {
   return isWhole ? { description: { ...amount.description, whole: true }, integers: [column.expression] } : amount;
 };
 
-/** A list may have its "yes" in any place, and a comparison with its "no" would turn every sign. */
+/**
+ * Suggests a comparison that makes the column a condition. A list may have its "yes" in any place,
+ * and a comparison with its "no" would turn every sign.
+ */
 const exampleComparison = ({ type, values: { points = [], low } }: RowColumn): string => {
   if (type !== 'text') return isNumber(type) && low <= 0 ? '> 0' : '> ...';
   const texts = points.map(String);
@@ -163,6 +171,7 @@ export const binaryColumn = (column: RowColumn): EncodedColumn => {
   return yesOrNo(column.name, conditionOf(column));
 };
 
+/** Encodes a value as its index in the column's list. */
 export const groupColumn = (column: RowColumn): EncodedColumn => {
   const { points, description } = listOf(column, MAX_CURVES);
   const cases = points.slice(1).flatMap((point, i) => [equals(column, point), integer(i + 1)]);
@@ -176,14 +185,18 @@ const stepFor = (end: number, isWhole: boolean): number => {
   return steps.find((step) => step * MAX_TIME_STEPS >= end && (!isWhole || Number.isInteger(step))) ?? 1;
 };
 
-/** A person whose time lies beyond the curves' end is censored there. */
+/**
+ * Encodes a survival time and its event. A person whose time lies beyond the curves' end is
+ * censored there.
+ */
 export const timeColumns = (time: RowColumn, event: RowColumn, until = Infinity): [EncodedColumn, EncodedColumn] => {
   const { name, expression, values, refusal } = time;
   checkNumber(time);
   const end = Math.min(values.high, until);
-  if (end < NARROWEST)
+  if (end < MIN_RANGE_WIDTH)
     throw refusal('SqlInvalid', `${name} is never above zero. Subtract the start from the end, and not the reverse.`);
-  if (end > WIDEST) throw refusal('SqlUnsupported', `${name} has no range. Say with --until where the follow-up ends.`);
+  if (end > MAX_RANGE_WIDTH)
+    throw refusal('SqlUnsupported', `${name} has no range. Say with --until where the follow-up ends.`);
   if (event.values.high === 0) throw event.refusal('SqlInvalid', `${event.name} is never true here. Widen WHERE.`);
   const whole = values.type === 'integer';
   const step = stepFor(end, whole);

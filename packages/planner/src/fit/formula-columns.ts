@@ -4,7 +4,7 @@ import type { PlannedRows, RowColumn } from '../plan-rows.ts';
 import { categoryColumn, featureColumn, named, referenceFirst, type EncodedColumn } from './columns.ts';
 import type { Formula } from './formula.ts';
 
-/** A column of the statement takes precedence. */
+/** Whether the term means the Vault. A column of the statement called `vault` takes precedence. */
 const isVault = ({ columns }: PlannedRows, name: string): boolean =>
   name === 'vault' && columns.every((one) => one.name !== name);
 
@@ -21,7 +21,7 @@ export const columnsUsed = (
   return rows.columns.filter((column) => used.includes(column));
 };
 
-/** Each slice turns its own Vault's indicator to 1. */
+/** Indicators for the Vaults. They are 0 in the plan, and each slice turns its own Vault's to 1. */
 const vaultColumn = (
   { refusal }: PlannedRows,
   vaults: readonly string[],
@@ -36,7 +36,9 @@ const vaultColumn = (
   return { description: { name: 'vault', values, vaults: true }, integers: values.slice(1).map(() => integer(0)) };
 };
 
-/** `vaults` are the names of those that will be asked. Throws SqlError. */
+/**
+ * Encodes the formula's features. `vaults` names the Vaults that will be asked. Throws SqlError.
+ */
 export const formulaColumns = (
   rows: PlannedRows,
   { features, categories, interactions }: Formula,

@@ -21,6 +21,7 @@ export interface Formula {
 /** One name, or two that interact. */
 type Term = readonly string[];
 
+/** A quoted text or name, a number, a word, or any other single character. */
 const TOKEN = /'(?:[^']|'')*'|"[^"]*"|`[^`]*`|-?\d+(?:\.\d+)?(?![\p{L}_])|[\p{L}\p{M}\p{N}_]+|\S/gu;
 const IS_NAME = /^([\p{L}_]|["`].)/u;
 const IS_VALUE = /^([\p{L}\p{N}_]|['"-].)/u;

@@ -33,7 +33,7 @@ export interface PlannedFit
   readonly plan: RowsPlan;
 }
 
-/** Throws UsageError. */
+/** Takes the label, the time and the event from the formula. Throws UsageError. */
 const withRolesOfFormula = (fit: FitSpec, prefix: string): FitSpec => {
   if (fit.formula === undefined) return fit;
   if (!withNewestMethod(fit).method) throw new UsageError(`A fit of kind ${fit.kind} takes no ${prefix}formula.`);
@@ -42,10 +42,13 @@ const withRolesOfFormula = (fit: FitSpec, prefix: string): FitSpec => {
     throw new UsageError(
       `The formula of fit ${fit.kind} begins with ${fit.kind === 'cox' ? 'Surv(TIME, EVENT)' : 'the label'} ~.`,
     );
-  const other = (['label', 'time', 'event'] as const).find(
+  const conflicting = (['label', 'time', 'event'] as const).find(
     (role) => roles[role] && fit[role] && roles[role] !== fit[role],
   );
-  if (other) throw new UsageError(`The formula names another ${other} than ${prefix}${other}. Leave that option out.`);
+  if (conflicting)
+    throw new UsageError(
+      `The formula names another ${conflicting} than ${prefix}${conflicting}. Leave that option out.`,
+    );
   return { ...fit, ...roles };
 };
 
@@ -61,6 +64,7 @@ export const fitSpecOf = (options: FitSpec, prefix = 'option '): FitSpec => {
   return fit;
 };
 
+/** Refuses a column that repeats another, or that has no name of its own. */
 export const checkDistinct = (columns: readonly RowColumn[]): void => {
   for (const [i, { name, definition, refusal }] of columns.entries()) {
     const earlier = columns.slice(0, i);
@@ -114,11 +118,11 @@ const outcomeColumns = ({ kind, until }: FitSpec, label: RowColumn, time: RowCol
   return [kind === 'linear' && label.type !== 'boolean' ? numberColumn(label) : binaryColumn(label)];
 };
 
-/** Without those of a formula, all columns but the outcomes are features. */
+/** Encodes the features, then the outcomes. Without `ofFormula`, all other columns are features. */
 export const modelColumns = (
   rows: PlannedRows,
   fit: FitSpec,
-  most = MAX_FEATURES,
+  maxFeatures = MAX_FEATURES,
   ofFormula?: readonly EncodedColumn[],
 ): EncodedColumn[] => {
   const time = fit.time === undefined ? undefined : named(rows, fit.time);
@@ -126,7 +130,7 @@ export const modelColumns = (
   if (time === label) throw rows.refusal('SqlInvalid', 'The time and the event each need a column of their own.');
   const outcomes = time ? [time, label] : [label];
   const features = ofFormula ?? rows.columns.filter((column) => !outcomes.includes(column)).map(featureColumn);
-  checkTermCount(rows, outcomes, termCountOf(features), time ? most - 1 : most);
+  checkTermCount(rows, outcomes, termCountOf(features), time ? maxFeatures - 1 : maxFeatures);
   return [...features, ...outcomeColumns(fit, label, time)];
 };
 
@@ -141,7 +145,10 @@ const risksOf = (rows: PlannedRows, { risks }: FitSpec, columns: FitDesign['colu
   );
 };
 
-/** `vaults` are the values of a formula's term `vault`. Throws SqlError or UsageError. */
+/**
+ * Plans a fit over rows that are planned already. `vaults` are the values of a formula's term
+ * `vault`. Throws SqlError or UsageError.
+ */
 export const fitOfRows = (selected: PlannedRows, options: FitSpec, vaults: readonly string[]): PlannedFit => {
   const asked = fitSpecOf(options);
   const { kind, label, time, event } = asked;

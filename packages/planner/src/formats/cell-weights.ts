@@ -14,7 +14,7 @@ import { cellCount, type Contribution, type Dimension, type Expression } from '@
 export const CellWeights = z.strictObject({
   /** The index of the dimension whose values have the weights. */
   dimension: z.int().min(0),
-  /** So many cells in a row have the same value of that dimension. */
+  /** The number of consecutive cells that have the same value of that dimension. */
   stride: z.int().min(1),
   /** One for each of its values. */
   factors: z.array(z.int().min(1)).min(1).readonly(),
@@ -34,7 +34,10 @@ export const weightAt = (weights: CellWeights | undefined, cell: number): number
 export const noiseKept = (weights: CellWeights | undefined): number =>
   weights ? Math.hypot(...weights.factors.map((factor) => 1 / factor)) / Math.sqrt(weights.factors.length) : 1;
 
-/** People and distinct things count once, whatever their rows weigh. */
+/**
+ * Whether cell weights apply to a sum. People and distinct things count once, whatever their rows
+ * weigh.
+ */
 export const takesWeights = (of: Contribution): boolean => of.fn === 'sum' || (of.fn === 'count' && !of.value);
 
 export const weighted = (

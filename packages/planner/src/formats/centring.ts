@@ -72,8 +72,8 @@ const markIn = (value: Expression): readonly Expression[] => {
 
 const unmarked = (value: Expression): Expression => {
   if (value.op === 'multiply') return { ...value, args: value.args.map(unmarked) };
-  const [, own] = markIn(value);
-  return own && value.op === 'subtract' ? { ...value, args: [unmarked(value.args[0]!), own] } : value;
+  const [, original] = markIn(value);
+  return original && value.op === 'subtract' ? { ...value, args: [unmarked(value.args[0]!), original] } : value;
 };
 
 /** The inverse of `recentred`. */

@@ -12,6 +12,7 @@ export interface FoundKeys {
   readonly keys: readonly string[];
 }
 
+/** A dimension with a cell for each key, one for all other texts, and one for NULL. */
 export const dimensionWith = ({ text, keys }: FoundKeys): Dimension => {
   const found: Expression = { op: 'lookup', value: text, from: keys, to: keys, type: 'text' };
   const known: Expression = { op: 'coalesce', args: [found, { op: 'constant', type: 'text', value: OTHER_KEY }] };
@@ -31,7 +32,7 @@ export const foundKeysIn = (dimension: Dimension): FoundKeys | undefined => {
   return found && isDeepStrictEqual(dimensionWith(found), dimension) ? found : undefined;
 };
 
-/** They hold the places of so many keys, until the keys are found. */
+/** Placeholders that stand for the keys until a search has found them. */
 export const standInKeys = (count: number): string[] => Array.from({ length: count }, (_, i) => `(key ${i + 1})`);
 
 /** The cells of a text's common values. Their order tells them from keys that a search found. */

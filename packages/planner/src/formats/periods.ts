@@ -1,4 +1,7 @@
-/** Heavy people come often, so they are in more periods. No such rule holds for other cells. */
+/**
+ * Tells whether a table's cells are periods of time. Heavy people come often, so they are in more
+ * periods. No such rule holds for other cells.
+ */
 import type { Dimension } from '@scs/protocol/sql';
 
 const isPeriod = ({ value, cells }: Dimension): boolean =>

@@ -90,7 +90,7 @@ export type PresentedSum = z.infer<typeof PresentedSum>;
 const CutEffect = z.enum(['none', 'fewerRows']);
 export type CutEffect = z.infer<typeof CutEffect>;
 
-/** One statement of the plan feeds it. */
+/** One grouping of a block. One statement of the plan feeds it. */
 const PresentedAggregate = z.strictObject({
   block: index,
   /** For each dimension of the plan's statement, its index among the block's keys. */

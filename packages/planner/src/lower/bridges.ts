@@ -19,6 +19,7 @@ export const forEachMatch = <Outcome>(follow: (choose: ChooseMatch) => Outcome |
   let combinations = 1;
   while (outcomes.length < combinations) {
     combinations = 1;
+    // The outcome's index, read as a mixed-radix number, has one digit for each choice.
     const outcome = follow((count) => {
       const choice = Math.floor(outcomes.length / combinations) % count;
       combinations *= count;

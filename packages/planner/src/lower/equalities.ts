@@ -11,6 +11,7 @@ import {
   type Context,
 } from '../bind/scope.ts';
 
+/** Whether the node names some column, and only columns of these bindings. */
 export const isOver = (node: Node, bindings: readonly Binding[]): boolean =>
   bindsAll(node, bindings) && bindsAny(node, bindings);
 
@@ -34,7 +35,10 @@ export const sidesOf = (node: Node, first: readonly Binding[], second: readonly 
 export const usedColumn = (name: string, bindings: readonly Binding[], at: object): Binding =>
   resolveColumn({ fields: nameNodes(name), location: locationOf(at) ?? -1 }, bindings);
 
-/** Undefined unless the node is an equality of two columns. */
+/**
+ * A text that is the same for `a = b` and `b = a`. Undefined unless the node is an equality of two
+ * columns.
+ */
 const equalityPrint = (node: Node): string | undefined => {
   const { operator, left = node, right = node } = binaryOperation(node) ?? {};
   if (operator !== '=' || !('ColumnRef' in left && 'ColumnRef' in right)) return undefined;

@@ -157,6 +157,7 @@ const dayVariable = (template: Node, { expression: value, type }: Value, scope: 
   return { type, selector, cases, samples: cases };
 };
 
+/** The cases of an argument with few known values. Undefined if it has too many. */
 const listedVariable = (
   { expression, type, source }: Value,
   scope: Scope,
@@ -173,6 +174,9 @@ const listedVariable = (
   return cases && { type, selector: expression, cases, samples: cases };
 };
 
+/**
+ * Maps one variable's cases to the results. A condition becomes IN or NOT IN, whichever is shorter.
+ */
 const lookup = ({ selector: value, cases }: Variable, results: readonly Value[]): Expression => {
   const to = results.map(({ expression }) => constantIn(expression) ?? null);
   const isFractional = results.some(({ expression }) => expression.op === 'constant' && expression.type === 'decimal');
@@ -186,6 +190,7 @@ const lookup = ({ selector: value, cases }: Variable, results: readonly Value[])
     : not({ op: 'in', value, list: others });
 };
 
+/** Builds the nested CASEs and lookups that pick a result by the variables' values. */
 const branches = ([variable, ...others]: readonly Variable[], results: readonly Value[], scope: Scope): Expression => {
   if (!variable) return results[0]!.expression;
   if (others.length === 0 && planType(variable.type) === 'text') return lookup(variable, results);
@@ -243,6 +248,7 @@ const printsDayOnly = (node: Node): boolean => {
 export const evaluate = (node: Node, scope: Scope): Value => {
   const { postgres } = scope.context;
   const values: Value[] = [];
+  // Replace each argument that is no constant by a variable v0, v1, and so on.
   const template = rewrite(node, (part) => {
     if (part === node || 'List' in part || 'A_ArrayExpr' in part) return undefined;
     if (isConstantNode(part, postgres)) return part;
@@ -256,6 +262,7 @@ export const evaluate = (node: Node, scope: Scope): Value => {
     );
     return columnNode(`v${known < 0 ? values.push(value) - 1 : known}`);
   });
+  // List the cases of each variable.
   const variables = values.map((value) => {
     const isSingleDay = values.length === 1 && isDay(value.type) && value.expression.op !== 'constant';
     const variable = isSingleDay
@@ -269,6 +276,7 @@ export const evaluate = (node: Node, scope: Scope): Value => {
   const combinations = variables.reduce((product, { cases }) => product * cases.length, 1);
   if (combinations > MAX_LIST_LENGTH + 1 || variables.slice(0, -1).some(({ cases }) => cases.length > MAX_BRANCHES))
     throw notComputable(node);
+  // Let PostgreSQL compute every combination.
   const tabulated = tabulate(template, variables, postgres, node);
   const results = tabulated.some(isTimed) ? tabulated.map(timed) : tabulated;
   if (results.length !== combinations || (combinations > 1 && isInterval(results[0]!.type))) throw notComputable(node);

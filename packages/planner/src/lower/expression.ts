@@ -81,14 +81,14 @@ const alternatives = (
 };
 
 /** A branch may use that its conditions leave few values, as in WHEN n < 5 THEN n::text. */
-const translateBranch = (result: Node, earlier: readonly Expression[], own: Expression, scope: Scope): Value => {
+const translateBranch = (result: Node, earlier: readonly Expression[], when: Expression, scope: Scope): Value => {
   try {
-    return underGuard(scope, { holds: own, fail: earlier }, () => translateExpression(result, scope));
+    return underGuard(scope, { holds: when, fail: earlier }, () => translateExpression(result, scope));
   } catch (error) {
     // A subquery or a window would join to the copy of the scope, and be lost.
     const joins = findAll('SubLink', result).length > 0 || findAll('FuncCall', result).some(({ over }) => over);
     if (!(error instanceof Refusal) || joins) throw error;
-    const facts = assuming(earlier.reduce(unless, scope.relation.facts), own);
+    const facts = assuming(earlier.reduce(unless, scope.relation.facts), when);
     return translateExpression(result, { ...scope, relation: { ...scope.relation, facts } });
   }
 };

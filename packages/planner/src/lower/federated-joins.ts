@@ -22,7 +22,7 @@ import {
 } from '../algebra/value.ts';
 
 /** The rows of `left` beside all of the same person in `right`, until a condition is chosen. */
-const beside = (left: Scope, right: Scope, further: readonly Value[] = []) => {
+const pairedScopes = (left: Scope, right: Scope, further: readonly Value[] = []) => {
   const values = [...right.bindings.map(({ value }) => value), ...further];
   const pairing = pairedWith(left.relation, right.relation, expressionsOf(values));
   const more = further.map((value, i) => carriedValue(value, pairing.carried[right.bindings.length + i]!, TRUE));
@@ -31,7 +31,10 @@ const beside = (left: Scope, right: Scope, further: readonly Value[] = []) => {
   return { ...pairing, bindingsWhere, more };
 };
 
-/** A subquery would join to the pairs of rows, and the condition could not reach it. */
+/**
+ * Refuses subqueries and windows in a join's condition. A subquery would join to the pairs of rows,
+ * and the condition could not reach it.
+ */
 export const refuseSubqueries = (nodes: unknown): void => {
   const [link] = [...findOwn('SubLink', nodes), ...findOwn('FuncCall', nodes).filter(({ over }) => over)];
   if (link) throw new Refusal('SqlUnsupported', 'Compute this in WITH, and use its column here.', link);
@@ -47,7 +50,7 @@ export const pairRows = (
   at: object,
 ): Pick<Scope, 'relation' | 'bindings'> => {
   refuseSubqueries(conditions);
-  const { all, where, bindingsWhere, more } = beside(left, right, sideOf('right', pairs));
+  const { all, where, bindingsWhere, more } = pairedScopes(left, right, sideOf('right', pairs));
   const both: Scope = { ...left, relation: all, bindings: [...left.bindings, ...bindingsWhere(TRUE)] };
   const equalities = pairs.map((pair, i) => compare('=', pair.left, more[i]!, both, at));
   const on = withOrigin(and(...equalities, ...conditions.map((node) => condition(node, both))), locationOf(at));
@@ -108,9 +111,12 @@ export const joinFirstRow = (
   const correlated = conditions.filter((node) => !isInner(node));
   refuseSubqueries([correlated, select.targetList, select.sortClause]);
   const kept = and(...conditions.filter(isInner).map((node) => condition(node, inner)));
-  const { all, where, bindingsWhere, carried } = beside(outer, { ...inner, relation: filter(inner.relation, kept) });
-  const own: Scope = { context: inner.context, relation: all, bindings: bindingsWhere(TRUE) };
-  const both: Scope = { ...own, bindings: besideOuter(own.bindings, outer) };
+  const { all, where, bindingsWhere, carried } = pairedScopes(outer, {
+    ...inner,
+    relation: filter(inner.relation, kept),
+  });
+  const innerScope: Scope = { context: inner.context, relation: all, bindings: bindingsWhere(TRUE) };
+  const both: Scope = { ...innerScope, bindings: besideOuter(innerScope.bindings, outer) };
   if (!correlated.some((node) => isSamePerson(node, both, isInner)))
     throw new Refusal(
       'SqlMixesPeople',
@@ -118,12 +124,12 @@ export const joinFirstRow = (
       select.fromClause,
     );
   const on = withOrigin(and(...correlated.map((node) => condition(node, both))), locationOf(correlated));
-  const order = (select.sortClause ?? []).map((item) => orderingOf(item, select, own, isInner));
+  const order = (select.sortClause ?? []).map((item) => orderingOf(item, select, innerScope, isInner));
   const { relation, matched } = where('first', on, order, required);
   outer.relation = relation;
   const isCarried = (expression: Expression): boolean =>
     expression.op === 'column' && carried.flatMap(columnsIn).includes(expression.name);
-  const columns = selectList(select, own.bindings).map(({ name, node }) => {
+  const columns = selectList(select, innerScope.bindings).map(({ name, node }) => {
     const value = translate(node, { ...both, relation });
     return { name, value: isCarried(value.expression) && value.type !== 'subject' ? value : onlyIf(matched, value) };
   });

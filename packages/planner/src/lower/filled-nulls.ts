@@ -15,6 +15,7 @@ interface Guard {
 /** Guards stay out of the scope's facts, because those decide the plan. */
 const guardsOf = new WeakMap<Scope, readonly Guard[]>();
 
+/** Runs `translate` while the guard applies to the scope. */
 export const underGuard = <T>(scope: Scope, guard: Guard, translate: () => T): T => {
   const outer = guardsOf.get(scope) ?? [];
   guardsOf.set(scope, [...outer, guard]);

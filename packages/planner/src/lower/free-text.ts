@@ -19,6 +19,7 @@ import { booleanValue, call, constant, constantIn, integer, isWhole, not, or, ty
 import { translate, type Scope } from '../bind/scope.ts';
 import { Refusal } from '../refusal.ts';
 
+/** Whether the value is free text, whose possible values are not known. */
 export const isOpenValue = ({ type, expression, isVault }: Value, scope: Scope): boolean =>
   type === 'text' && !isVault && !valuesOf(expression, scope.relation.facts).points;
 
@@ -51,7 +52,7 @@ const plain =
   (text, others) =>
     others.length === 0 ? { expression: call(op, text), type: op === 'length' ? 'integer' : 'text' } : undefined;
 
-/** Places before the first character count toward the length, as in PostgreSQL. */
+/** A substring. Places before the first character count toward its length, as in PostgreSQL. */
 export const textPart = (text: Expression, from: number, count: number): Value | undefined =>
   Number.isInteger(from) && count >= 0
     ? asText(call('substring', text, asCount(from, 1), asCount(count + Math.min(0, from - 1))))

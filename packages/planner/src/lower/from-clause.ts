@@ -28,10 +28,11 @@ const NO_PUBLIC_JOIN =
 
 const isOneRow = ({ table }: JoinOperand): boolean => !table || ('rowCount' in table && table.rowCount === 1);
 
+/** Joins private rows with a public table, or with a table without people. */
 const joinLookup = (left: JoinOperand, right: JoinOperand, request: JoinRequest, context: Context): JoinResult => {
-  const isFirst = request.kind === 'inner' && !left.relation;
-  const { relation, bindings } = isFirst ? right : left;
-  const { table } = isFirst ? left : right;
+  const isLookupFirst = request.kind === 'inner' && !left.relation;
+  const { relation, bindings } = isLookupFirst ? right : left;
+  const { table } = isLookupFirst ? left : right;
   if (!relation || !table || request.kind === 'full') {
     const linked = [left.table, right.table].find((one) => one !== undefined && 'follow' in one);
     throw linked?.refusal ?? new Refusal('SqlUnsupported', NO_PUBLIC_JOIN, request.at);
@@ -39,12 +40,12 @@ const joinLookup = (left: JoinOperand, right: JoinOperand, request: JoinRequest,
   const scope = { context, relation, bindings };
   const joined =
     'follow' in table ? joinLinked(scope, table, request, request.kind === 'left') : lookUpRows(scope, table, request);
-  const { matched, bindings: found, others } = joined;
-  const sides = isFirst ? { left: found, right: bindings } : { left: bindings, right: found };
+  const { matched, bindings: lookedUp, others } = joined;
+  const sides = isLookupFirst ? { left: lookedUp, right: bindings } : { left: bindings, right: lookedUp };
   if (request.kind === 'inner') return { relation: filter(scope.relation, matched), ...sides, others };
-  const both: Scope = { ...scope, bindings: [...bindings, ...found] };
+  const both: Scope = { ...scope, bindings: [...bindings, ...lookedUp] };
   const matches = and(...others.map((node) => condition(node, both)));
-  const matching = found.map((one) => ({ ...one, value: onlyIf(matches, one.value) }));
+  const matching = lookedUp.map((one) => ({ ...one, value: onlyIf(matches, one.value) }));
   return { relation: both.relation, left: bindings, right: matching, others: [] };
 };
 
@@ -77,6 +78,7 @@ const JOIN_KINDS: Readonly<Record<string, JoinRequest['kind']>> = {
   JOIN_FULL: 'full',
 };
 
+/** Translates a JOIN. `where` has the conditions of WHERE, whose equalities it may apply early. */
 const joinExpression = (join: JoinExpr, context: Context, where: readonly Node[]): JoinOperand => {
   const { jointype, larg, rarg, usingClause, quals, isNatural, alias } = join;
   const later = alias ? [] : where;
@@ -96,8 +98,8 @@ const joinExpression = (join: JoinExpr, context: Context, where: readonly Node[]
     ? later.filter((node) => sidesOf(node, first.bindings, second.bindings) && findOwn('SubLink', node).length === 0)
     : [];
   const conditions = [...conditionsOf(quals, context), ...applied];
-  const rest = later.filter((node) => !first.applied?.includes(node));
-  const request = { kind: JOIN_KINDS[jointype!]!, using, conditions, at: quals ?? rarg!, later: rest };
+  const unapplied = later.filter((node) => !first.applied?.includes(node));
+  const request = { kind: JOIN_KINDS[jointype!]!, using, conditions, at: quals ?? rarg!, later: unapplied };
   const { relation, left, right, others } = isRight
     ? joinSides(second, first, request, context)
     : joinSides(first, second, request, context);
@@ -113,13 +115,13 @@ const joinExpression = (join: JoinExpr, context: Context, where: readonly Node[]
   const sides = (isRight ? [...right, ...left] : [...left, ...right]).map((one) =>
     using.includes(one.name) ? { ...one, qualifiedOnly: true } : one,
   );
-  const all: Binding[] = [...merged, ...sides];
+  const allBindings: Binding[] = [...merged, ...sides];
   const bindings = alias
-    ? all.filter((one) => !one.qualifiedOnly).map((one) => ({ ...one, table: alias.aliasname }))
-    : all;
+    ? allBindings.filter((one) => !one.qualifiedOnly).map((one) => ({ ...one, table: alias.aliasname }))
+    : allBindings;
   if (!relation && others.length > 0) throw new Refusal('SqlUnsupported', NO_PUBLIC_JOIN, others[0]);
   return {
-    relation: relation && applyConditions({ context, relation, bindings: all }, others).relation,
+    relation: relation && applyConditions({ context, relation, bindings: allBindings }, others).relation,
     bindings,
     applied: [...(first.applied ?? []), ...applied],
   };
@@ -175,8 +177,13 @@ export const fromScope = (select: SelectStmt, context: Context): { scope: Scope;
     if (context.report.matching && isLateral(item))
       return joinLateral({ ...rows, context }, { jointype: 'JOIN_INNER', rarg: item }, fromScope);
     const next = fromItem(item, context, isDeclared ? conditions : []);
-    const open = conditions.filter((node) => !next.applied?.includes(node));
-    const joined = joinSides(rows, next, { kind: 'inner', using: [], conditions: open, at: item, later: [] }, context);
+    const unapplied = conditions.filter((node) => !next.applied?.includes(node));
+    const joined = joinSides(
+      rows,
+      next,
+      { kind: 'inner', using: [], conditions: unapplied, at: item, later: [] },
+      context,
+    );
     conditions = joined.others;
     return { relation: joined.relation, bindings: [...joined.left, ...joined.right] };
   };

@@ -59,6 +59,7 @@ const datePart =
       : undefined;
   };
 
+/** Rounds or truncates to `digits` decimal places, which may be negative. */
 const toDigits = (op: 'round' | 'trunc', value: Expression, digits: number): Expression => {
   if (digits === 0) return call(op, value);
   const scale = integer(10 ** Math.abs(digits));
@@ -137,6 +138,7 @@ const FUNCTIONS = new Map<string, Translation>([
   ['width_bucket', widthBucket],
 ]);
 
+/** Translates a function of real numbers with `count` arguments. */
 const real =
   (op: RealFunction, count: number): Translation =>
   (args, scope, at) => {
@@ -234,6 +236,7 @@ const CAST_TYPES = new Map<string, SqlType>([
   ['bool', 'boolean'],
 ]);
 
+/** Rounds a time as a cast to timestamp(digits) does, or warns that it can't. */
 const withDigits = (time: Value, digits: number, { context }: Scope): Value => {
   if (digits >= 6) return time;
   const columns = time.source ? [time.source] : context.tables.flatMap((table) => table.columns);

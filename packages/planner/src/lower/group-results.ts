@@ -21,7 +21,10 @@ interface GroupKey extends Pair {
   readonly outer: Node;
 }
 
-/** If the outer query keeps only some products, the other products need no cell. */
+/**
+ * Returns conditions that limit the groups to those that the outer query needs. If the outer query
+ * keeps only some products, the other products need no cell.
+ */
 const wantedGroups = ({ inner, outer, left, right }: GroupKey, link: SubLink, context: Context): Node[] => {
   const isLinked = linksOfValue(right, context).some(
     ({ columns, table, key }) =>
@@ -35,10 +38,14 @@ const wantedGroups = ({ inner, outer, left, right }: GroupKey, link: SubLink, co
   return fromItems(isLinked ? around?.fromClause : []).flatMap((item) => {
     const bindings = withoutPeople([item], context) ? linkedTable(item, context).bindings : [];
     if (!isOver(outer, bindings)) return [];
-    const own = conditionsOf(around?.whereClause, context).filter(
+    const outerConditions = conditionsOf(around?.whereClause, context).filter(
       (node) => isOver(node, bindings) && findOwn('SubLink', node).length === 0,
     );
-    const keys = { targetList: [{ ResTarget: { val: outer } }], fromClause: [item], whereClause: allOf(own) };
+    const keys = {
+      targetList: [{ ResTarget: { val: outer } }],
+      fromClause: [item],
+      whereClause: allOf(outerConditions),
+    };
     return { SubLink: { subLinkType: 'ANY_SUBLINK', testexpr: inner, subselect: { SelectStmt: keys } } };
   });
 };

@@ -41,17 +41,19 @@ export interface LinkedTable {
   readonly follow: (scope: Scope, keys: readonly Key[], choose: ChooseMatch) => Followed | undefined;
 }
 
+/** Follows the first link to `table` whose columns the keys cover, preferring fewer matches. */
 const followLink = (table: Table, scope: Scope, keys: readonly Key[], choose: ChooseMatch): Followed | undefined => {
   const wanted = new Map(table.columns.map((one) => [one.name, { ...ofColumn(one), nullable: true }]));
+  // The column without a name says whether the link has found a row.
   wanted.set('', anyOf('boolean', true));
   const ways = [...Map.groupBy(keys, ({ value }) => tableOfValue(value, scope.context))]
     .flatMap(([home, own]) => (home ? waysFrom(home, [table]).map((steps) => ({ own, steps })) : []))
     .filter(({ steps }) => steps[0]!.table === table.name)
     .toSorted((a, b) => a.steps.length - b.steps.length);
   for (const { own, steps } of ways) {
-    const { columns, key: far } = steps[0]!;
+    const { columns, key: targetKey } = steps[0]!;
     const used = columns.map((name, i) =>
-      own.find(({ binding, value }) => value.source?.name === name && binding?.value.source?.name === far[i]),
+      own.find(({ binding, value }) => value.source?.name === name && binding?.value.source?.name === targetKey[i]),
     );
     if (!used.every((key) => key !== undefined)) continue;
     const expressions = used.map(({ value }) => value.expression);
@@ -81,8 +83,10 @@ const tryJoin = (
   choose: ChooseMatch,
 ): LookedUp | undefined => {
   const stated = conditions.flatMap((node) => {
-    const [tested, own] = sidesOf(node, scope.bindings, table.bindings) ?? [];
-    return tested && own ? { node, binding: bindingOf(own, table.bindings), value: translate(tested, scope) } : [];
+    const [tested, tableSide] = sidesOf(node, scope.bindings, table.bindings) ?? [];
+    return tested && tableSide
+      ? { node, binding: bindingOf(tableSide, table.bindings), value: translate(tested, scope) }
+      : [];
   });
   const followed = table.follow(scope, [...given, ...stated], choose);
   if (!followed) return undefined;
@@ -103,8 +107,10 @@ const ONLY_PLAIN =
 /** Tables that are joined to each other first. Any of them may be the one that rows link to. */
 const joinedTables = (from: readonly Node[], where: Node | undefined, context: Context): LinkedTable => {
   const joins = findOwn('JoinExpr', from);
-  const odd = joins.find((join) => join.jointype !== 'JOIN_INNER' || join.usingClause || join.isNatural || join.alias);
-  if (odd) throw new Refusal('SqlUnsupported', ONLY_PLAIN, odd);
+  const unsupported = joins.find(
+    (join) => join.jointype !== 'JOIN_INNER' || join.usingClause || join.isNatural || join.alias,
+  );
+  if (unsupported) throw new Refusal('SqlUnsupported', ONLY_PLAIN, unsupported);
   const tables = fromItems(from).map((item) => linkedTable(item, context));
   const bindings = tables.flatMap((table) => table.bindings);
   const follow: LinkedTable['follow'] = (outer, keys, choose) => {
@@ -113,21 +119,23 @@ const joinedTables = (from: readonly Node[], where: Node | undefined, context: C
     let conditions: readonly Node[] = [where, ...joins.map(({ quals }) => quals)].flatMap((node) =>
       conditionsOf(node, context),
     );
-    const found = new Map<LinkedTable, LookedUp>();
+    const joinedByTable = new Map<LinkedTable, LookedUp>();
     // Each round joins at least one more table, if any can be.
     for (const table of tables.flatMap(() => tables)) {
       const given = keys.filter(({ binding }) => binding && table.bindings.includes(binding));
-      const joined = found.has(table) ? undefined : tryJoin(scope, table, given, { conditions, at: from }, choose);
+      const joined = joinedByTable.has(table)
+        ? undefined
+        : tryJoin(scope, table, given, { conditions, at: from }, choose);
       if (!joined) continue;
-      found.set(table, joined);
+      joinedByTable.set(table, joined);
       conditions = joined.others;
       scope = { ...scope, bindings: [...scope.bindings, ...joined.bindings] };
     }
-    if (found.size < tables.length) return undefined;
-    const all = tables.map((table) => found.get(table)!);
-    const matched = and(...all.map((one) => one.matched), ...conditions.map((node) => condition(node, scope)));
+    if (joinedByTable.size < tables.length) return undefined;
+    const results = tables.map((table) => joinedByTable.get(table)!);
+    const matched = and(...results.map((one) => one.matched), ...conditions.map((node) => condition(node, scope)));
     outer.relation = scope.relation;
-    const values = all.flatMap((one) => one.bindings.map(({ value }) => value));
+    const values = results.flatMap((one) => one.bindings.map(({ value }) => value));
     return { matched, values, used: keys.filter(({ binding }) => binding) };
   };
   return { bindings, refusal: tables[0]!.refusal, follow };
@@ -135,6 +143,7 @@ const joinedTables = (from: readonly Node[], where: Node | undefined, context: C
 
 type Naming = (columns: readonly Binding[]) => readonly Binding[];
 
+/** A plain SELECT over tables without people, as one table that rows can link to. */
 export const selectedRows = (
   select: SelectStmt,
   context: Context,
@@ -164,6 +173,7 @@ export const selectedRows = (
   return { bindings, refusal: from.refusal, follow };
 };
 
+/** Whether the SELECT reads one table and shows its whole key, so that its rows are distinct. */
 const showsKey = ({ fromClause }: SelectStmt, values: readonly Value[], context: Context): boolean => {
   const [item, second] = fromItems(fromClause);
   const key = second || selectOf(item!, context) ? undefined : withoutPeople(fromClause, context)?.key;
@@ -173,21 +183,21 @@ const showsKey = ({ fromClause }: SelectStmt, values: readonly Value[], context:
 /** Among a bridge table's matches with equal values, only the first counts. */
 const distinctRows = (table: LinkedTable, select: SelectStmt, context: Context): LinkedTable => {
   const follow: LinkedTable['follow'] = (scope, keys, choose) => {
-    const all = forEachMatch((chooseOwn) => table.follow(scope, keys, chooseOwn), select);
-    if (all.length === 0) return undefined;
-    const place = choose(all.length);
-    const own = all[place]!;
-    if (place === 0 || showsKey(select, own.values, context)) return own;
+    const matches = forEachMatch((chooseOwn) => table.follow(scope, keys, chooseOwn), select);
+    if (matches.length === 0) return undefined;
+    const place = choose(matches.length);
+    const chosen = matches[place]!;
+    if (place === 0 || showsKey(select, chosen.values, context)) return chosen;
     // All matches agree in the columns that they are joined on.
-    const open = [...table.bindings.keys()].filter(
-      (i) => !own.used.some(({ binding }) => binding === table.bindings[i]),
+    const unjoinedColumns = [...table.bindings.keys()].filter(
+      (i) => !chosen.used.some(({ binding }) => binding === table.bindings[i]),
     );
-    const repeats = all
+    const repeats = matches
       .slice(0, place)
       .map(({ matched, values }) =>
-        and(matched, ...open.map((i) => call('same', values[i]!.expression, own.values[i]!.expression))),
+        and(matched, ...unjoinedColumns.map((i) => call('same', values[i]!.expression, chosen.values[i]!.expression))),
       );
-    return { ...own, matched: and(own.matched, not(call('same', or(...repeats), TRUE))) };
+    return { ...chosen, matched: and(chosen.matched, not(call('same', or(...repeats), TRUE))) };
   };
   return { ...table, follow };
 };
@@ -212,7 +222,10 @@ export const linkedTable = (item: Node, context: Context): LinkedTable => {
   };
 };
 
-/** A stored column is NULL by itself where its link finds no row, and stays fit for GROUP BY. */
+/**
+ * Makes a value NULL where nothing matches. A stored column is NULL by itself where its link finds
+ * no row, and stays fit for GROUP BY.
+ */
 const orNull = (matched: Expression, value: Value): Value =>
   matched.op === 'column' &&
   value.expression.op === 'column' &&
@@ -239,11 +252,11 @@ export const joinLinked = (scope: Scope, table: LinkedTable, request: LookupRequ
     binding: usedColumn(name, table.bindings, request.at),
     value: usedColumn(name, scope.bindings, request.at).value,
   }));
-  const all = forEachMatch((choose) => tryJoin(scope, table, given, request, choose), request.at);
-  const [first, second] = all;
+  const outcomes = forEachMatch((choose) => tryJoin(scope, table, given, request, choose), request.at);
+  const [first, second] = outcomes;
   if (!first) throw table.refusal;
   if (!second) return isLeft ? withNulls(first) : first;
-  const matches = isLeft ? all.map((joined) => withNulls(withOthersApplied(joined, scope))) : all;
+  const matches = isLeft ? outcomes.map((joined) => withNulls(withOthersApplied(joined, scope))) : outcomes;
   const bindings = withRowPerMatch(scope, matches, isLeft, request.at);
   return { matched: TRUE, bindings, others: matches[0]!.others };
 };

@@ -1,4 +1,4 @@
-/** Holds the texts of a statement against the values that the catalogue lists for a column. */
+/** Checks the texts of a statement against the values that the catalogue lists for a column. */
 import { nearestName, noteOf, quoteLiteral } from '@scs/protocol/core';
 import type { TableColumn } from '@scs/protocol/sql';
 import { Refusal } from '../refusal.ts';
@@ -29,7 +29,7 @@ export const listedItems = (
   if (!source?.values) return items;
   const { name, values } = source;
   const listed = new Set(values);
-  const shown = source.type === 'text' ? quoteLiteral : String;
+  const asLiteral = source.type === 'text' ? quoteLiteral : String;
   const unlistedText = ({ expression }: Value): string | undefined => {
     const text = constantIn(expression);
     return typeof text === 'string' && !listed.has(text) ? text : undefined;
@@ -40,7 +40,7 @@ export const listedItems = (
   const kept = items.filter((item) => unlistedText(item) === undefined);
   const nearest = source.type === 'text' ? nearestValue(first, values) : undefined;
   const more = unlisted.length > SHOWN_UNLISTED ? ` and ${unlisted.length - SHOWN_UNLISTED} more` : '';
-  const lacks = `${name} has no value ${unlisted.slice(0, SHOWN_UNLISTED).map(shown).join(', ')}${more}`;
+  const lacks = `${name} has no value ${unlisted.slice(0, SHOWN_UNLISTED).map(asLiteral).join(', ')}${more}`;
   // A subquery's placeholder or noised result is no misspelling.
   if (context.preliminary?.mayBeBiased && source.type !== 'text') return kept;
   if (kept.some(({ expression }) => constantIn(expression) !== null)) {
@@ -54,12 +54,12 @@ export const listedItems = (
     );
     return kept;
   }
-  const all =
+  const listHint =
     values.length <= SHOWN_VALUES
-      ? `It has ${values.map(shown).join(', ')}.`
+      ? `It has ${values.map(asLiteral).join(', ')}.`
       : 'kubectl symphony describe lists its values.';
   const at = places[items.findIndex((item) => unlistedText(item) === first)] ?? places[0];
-  throw new Refusal('SqlUnknownName', `${lacks}. ${nearest === undefined ? all : `Did you mean ${nearest}?`}`, at);
+  throw new Refusal('SqlUnknownName', `${lacks}. ${nearest === undefined ? listHint : `Did you mean ${nearest}?`}`, at);
 };
 
 const isDigits = (text: unknown): text is string => typeof text === 'string' && /^-?\d+$/.test(text);

@@ -95,7 +95,10 @@ export const publicTable = (item: Node, context: Context): PublicTable => {
   return { item, context, bindings, rowCount: columns[0]?.values.length ?? 1 };
 };
 
-/** A file's codes are numbers if all of them look so, and the usual advice would not help there. */
+/**
+ * Refuses a text against a lookup of numbers. A file's codes are numbers if all of them look so,
+ * and the usual advice would not help there.
+ */
 export const checkKeyTypes = (tested: Value, [key]: readonly Value[], at: object): void => {
   if (tested.type !== 'text' || !key || !isNumber(key.type)) return;
   const message = `${tested.source?.name ?? 'This'} is text, and the lookup has numbers. Cast the lookup's column, as in code::text.`;
@@ -216,6 +219,7 @@ export interface LookedUp {
   readonly others: readonly Node[];
 }
 
+/** Joins the scope's rows to a public table by the equalities in the request. Throws Refusal. */
 export const lookUpRows = (
   scope: Scope,
   table: PublicTable,
@@ -226,6 +230,8 @@ export const lookUpRows = (
     usedColumn(name, table.bindings, at);
     return { tested: usedColumn(name, scope.bindings, at).value, key: columnNode(name), at };
   });
+  // An equality between both sides goes into `pairs`, and a condition on the table alone filters it
+  // below. The other conditions remain.
   const others = conditions.filter((node) => {
     const { operator, left = node, right = node } = binaryOperation(node) ?? {};
     const [key, tested] = isPublic(left) ? [left, right] : [right, left];
@@ -244,9 +250,9 @@ export const lookUpRows = (
     pairs.map(({ key }) => key),
     conditions.filter(isPublic),
   ).map(({ values }) => values);
-  const given = columns.slice(table.bindings.length);
-  const keys = pairs.map((pair, i) => keyFrom(pair.tested, given[i]!, scope, pair.at));
-  if (!onlyTests || others.length > 0) checkUnique(given, at);
+  const keyColumns = columns.slice(table.bindings.length);
+  const keys = pairs.map((pair, i) => keyFrom(pair.tested, keyColumns[i]!, scope, pair.at));
+  if (!onlyTests || others.length > 0) checkUnique(keyColumns, at);
   const key = keys.reduce(combined);
   return {
     matched: withOrigin(and(...(keys.length > 1 ? keys : []).map(isAmong), isAmong(key)), locationOf(at)),

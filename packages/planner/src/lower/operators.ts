@@ -166,9 +166,9 @@ export const compare = (operator: string, left: Value, right: Value, scope: Scop
     return operator === '=' ? equal : not(equal);
   }
   if (operator !== '=' && operator !== '<>') warnOfTextDates([left, right], scope);
-  const beside = (value: Value, { type }: Value): Value =>
+  const asIntervalBeside = (value: Value, { type }: Value): Value =>
     value.type === 'unknown' && isInterval(type) ? coerce(value, type, scope, at) : value;
-  const sides = [beside(left, right), beside(right, left)];
+  const sides = [asIntervalBeside(left, right), asIntervalBeside(right, left)];
   if (sides.some(({ months }) => months))
     scope.context.warnings.push(
       noteOf(
@@ -335,6 +335,7 @@ const like = (node: Node, { name, rexpr }: A_Expr, scope: Scope): Value => {
   );
 };
 
+/** Translates an operator that a plan has itself. Undefined leaves it to `evaluate`. */
 const nativeOperator = (node: Node, expression: A_Expr, scope: Scope): Value | undefined => {
   const operands = (): Value[] => [translate(expression.lexpr!, scope), translate(expression.rexpr!, scope)];
   switch (expression.kind) {

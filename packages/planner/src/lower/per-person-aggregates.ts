@@ -62,13 +62,19 @@ const tupleParts = (node: Node): Node[] => {
 /** The subject and the value that `count(DISTINCT (subject, value))` pairs. */
 const subjectPair = (argument: Node, scope: Scope): { subject: Value; value: Value } | undefined => {
   const parts = tupleParts(argument);
-  const at = parts.findIndex((part) => 'ColumnRef' in part && translate(part, scope).type === 'subject');
-  if (parts.length !== 2 || at < 0) return undefined;
-  const [subject, value] = [parts[at]!, parts[1 - at]!].map((part) => translate(part, scope)) as [Value, Value];
+  const subjectIndex = parts.findIndex((part) => 'ColumnRef' in part && translate(part, scope).type === 'subject');
+  if (parts.length !== 2 || subjectIndex < 0) return undefined;
+  const [subject, value] = [parts[subjectIndex]!, parts[1 - subjectIndex]!].map((part) => translate(part, scope)) as [
+    Value,
+    Value,
+  ];
   return value.type === 'subject' ? undefined : { subject, value };
 };
 
-/** Aggregates skip NULLs, so `CASE WHEN c THEN x END` is the same as `x` with a filter. */
+/**
+ * Translates an aggregate's argument and filter. Aggregates skip NULLs, so `CASE WHEN c THEN x END`
+ * is the same as `x` with a filter.
+ */
 export const aggregateInput = (
   { agg_filter: where, agg_distinct: isDistinct }: FuncCall,
   argument: Node | undefined,
@@ -76,12 +82,12 @@ export const aggregateInput = (
 ): AggregateInput => {
   const filters = where ? [condition(where, scope)] : [];
   const { arg: tested, args: branches = [], defresult } = as('CaseExpr', argument) ?? {};
-  const only =
+  const soleBranch =
     !tested && branches.length === 1 && (!defresult || as('A_Const', defresult)?.isnull)
       ? as('CaseWhen', branches[0])
       : undefined;
-  if (only) filters.push(condition(only.expr!, scope));
-  const pair = isDistinct && argument ? subjectPair(only?.result ?? argument, scope) : undefined;
+  if (soleBranch) filters.push(condition(soleBranch.expr!, scope));
+  const pair = isDistinct && argument ? subjectPair(soleBranch?.result ?? argument, scope) : undefined;
   if (pair)
     return {
       value: pair.value,
@@ -97,7 +103,7 @@ export const aggregateInput = (
     );
   const value =
     argument &&
-    underGuard(scope, { holds: and(...filters), fail: [] }, () => translate(only?.result ?? argument, scope));
+    underGuard(scope, { holds: and(...filters), fail: [] }, () => translate(soleBranch?.result ?? argument, scope));
   const isSubject = value?.type === 'subject';
   return {
     value: isSubject ? undefined : value,
@@ -229,8 +235,9 @@ export const groupPerPerson = (
   const grouped = aggregatePerPerson(scope, expressions, calls, locationOf(varying[0]?.node ?? keys[0]?.node), kept);
   const afterGrouping = (value: Value): Value | undefined => {
     if (value.type === 'subject') return separatesPeople(value, scope) ? { ...value, expression: TRUE } : undefined;
-    const isIt = (expression: Expression): boolean => keyOf(expression) === keyOf(value.expression);
-    const name = grouped.keys[expressions.findIndex(isIt)] ?? kept[dependent.findIndex(isIt)]?.name;
+    const isSameExpression = (expression: Expression): boolean => keyOf(expression) === keyOf(value.expression);
+    const name =
+      grouped.keys[expressions.findIndex(isSameExpression)] ?? kept[dependent.findIndex(isSameExpression)]?.name;
     return isFixed(value) ? value : name === undefined ? undefined : { ...value, expression: column(name) };
   };
   const results = grouped.values(({ name }) => column(name));

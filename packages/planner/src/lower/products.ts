@@ -46,7 +46,7 @@ const equalityOf = (pair: Pair, left: Scope, right: Scope, at: object): Equality
 };
 
 /** The rows of `right` as a factor of products with `left`. */
-const beside = (left: Scope, right: Scope, pairs: readonly Pair[], at: object) => {
+const asFactor = (left: Scope, right: Scope, pairs: readonly Pair[], at: object) => {
   const tying = pairs.filter((pair) => identifies(pair.left));
   const others = pairs.filter((pair) => !identifies(pair.left));
   const keys = tying.filter((pair) => pair.left.type === 'key');
@@ -85,7 +85,7 @@ export const multiplyRows = (
   at: object,
 ): Pick<Scope, 'relation' | 'bindings'> & { readonly matched: Expression } => {
   refuseSubqueries(conditions);
-  const { rows, factor, both, holds, bindingsWhere } = beside(left, right, pairs, at);
+  const { rows, factor, both, holds, bindingsWhere } = asFactor(left, right, pairs, at);
   const on = and(holds, ...conditions.map((node) => condition(node, both)));
   const { relation, matched } =
     kind === 'left' ? leftProduct(rows, factor, on) : { relation: filter(both.relation, on), matched: TRUE };
@@ -100,9 +100,13 @@ const tyingPairs = (conditions: readonly Node[], outer: Scope, inner: Scope) => 
   const pairs: Pair[] = [];
   const others = conditions.filter((node) => {
     const { operator, left = node, right = node } = binaryOperation(node) ?? {};
-    const [own, other] = isInner(left) ? [left, right] : [right, left];
-    const ties = operator === '=' && isInner(own) && isOuter(other) && (takesAny || identifies(translate(own, inner)));
-    if (ties) pairs.push({ left: translate(other, outer), right: translate(own, inner) });
+    const [innerSide, outerSide] = isInner(left) ? [left, right] : [right, left];
+    const ties =
+      operator === '=' &&
+      isInner(innerSide) &&
+      isOuter(outerSide) &&
+      (takesAny || identifies(translate(innerSide, inner)));
+    if (ties) pairs.push({ left: translate(outerSide, outer), right: translate(innerSide, inner) });
     return !ties;
   });
   return { pairs, others };
@@ -133,7 +137,7 @@ export const overPairs = (
   const kept = and(...conditions.filter(isOwn).map((node) => condition(node, inner)));
   const { pairs, others } = tyingPairs(correlated, outer, inner);
   checkSamePerson(pairs, outer, link);
-  const side = beside(outer, { ...inner, relation: filter(inner.relation, kept) }, pairs, link);
+  const side = asFactor(outer, { ...inner, relation: filter(inner.relation, kept) }, pairs, link);
   const own = side.bindingsWhere(TRUE);
   const both: Scope = { context: inner.context, relation: side.both.relation, bindings: besideOuter(own, outer) };
   const on = and(side.holds, ...others.map((node) => condition(node, both)));

@@ -12,7 +12,10 @@ export interface Pair {
   readonly right: Value;
 }
 
-/** Two tables may name one thing differently, as in visit.id = result.visit. */
+/**
+ * Whether the pair holds keys of two different tables. Two tables may name one thing differently,
+ * as in visit.id = result.visit.
+ */
 const areKeysOfTwoTables = ({ left, right }: Pair, { context }: Scope): boolean => {
   const [first, second] = [left, right].map((value) => value.type === 'key' && tableOfValue(value, context));
   return Boolean(first && second) && first !== second;
@@ -36,7 +39,10 @@ const isAlongLink = (pair: Pair, pairs: readonly Pair[], { context }: Scope): bo
 const areOneDeclaredKey = ({ left, right }: Pair, scope: Scope): boolean =>
   isDeclaredKey(left, scope) && isDeclaredKey(right, scope) && left.source?.name === right.source?.name;
 
-/** A link holds within one Vault, and across Vaults its plain numbers would match others too. */
+/**
+ * Whether some pair makes both sides the same person. A link holds within one Vault, and across
+ * Vaults its plain numbers would match others too.
+ */
 export const tiesPerson = (pairs: readonly Pair[], scope: Scope): boolean =>
   pairs.some(
     (pair) =>

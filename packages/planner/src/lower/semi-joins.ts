@@ -54,13 +54,14 @@ const mayName = ({ fields }: ColumnRef, source: Source | undefined): boolean => 
 
 /** A column that stands in one comparison and nowhere else, and the extreme that decides. */
 const comparedOnce = (conditions: readonly Node[], references: readonly ColumnRef[], source: Source) => {
-  const own = references.filter((reference) => mayName(reference, source));
+  const sourceReferences = references.filter((reference) => mayName(reference, source));
   return conditions.flatMap((node) => {
     const { operator = '', left = node, right = node } = binaryOperation(node) ?? {};
-    const [reference, ...others] = findAll('ColumnRef', node).filter((one) => own.includes(one));
+    const [reference, ...others] = findAll('ColumnRef', node).filter((one) => sourceReferences.includes(one));
     const side = [left, right].findIndex((operand) => reference && as('ColumnRef', operand) === reference);
     const name = lastName(reference?.fields);
-    const isOnly = others.length === 0 && own.filter(({ fields }) => lastName(fields) === name).length === 1;
+    const isOnly =
+      others.length === 0 && sourceReferences.filter(({ fields }) => lastName(fields) === name).length === 1;
     if (!/^[<>]=?$/.test(operator) || side < 0 || !isOnly) return [];
     return [{ name, fn: operator.startsWith('>') === (side === 0) ? 'max' : 'min' }];
   })[0];
@@ -90,6 +91,7 @@ const reduced = (select: SelectStmt, item: Node, context: Context, multiplies = 
     ...(join?.jointype === 'JOIN_LEFT' ? [] : conjuncts(select.whereClause)),
   ].filter(isOwn);
   const kept = (node: Node | undefined): Node => allOf(conjuncts(node).filter((one) => !moved.includes(one)));
+  // Find the item's columns that the rest of the SELECT still uses.
   const { fromClause, withClause: _, ...clauses } = { ...select, whereClause: kept(select.whereClause) };
   const references = findAll('ColumnRef', [clauses, joins.map(({ quals }) => kept(quals))]);
   const using = joins.flatMap(({ usingClause }) => namesOf(usingClause));
@@ -104,6 +106,7 @@ const reduced = (select: SelectStmt, item: Node, context: Context, multiplies = 
   const extreme = multiplies ? comparedOnce(required, references, source) : undefined;
   const isExtreme = (name: string): boolean => name === extreme?.name && !using.includes(name);
   const columns = used.flatMap(({ name }) => (isExtreme(name) ? [] : [columnNode(name)]));
+  // Replace the item by a subquery that groups by these columns.
   const distinct = {
     targetList: used.map(({ name }) => {
       const val = isExtreme(name)
@@ -132,6 +135,7 @@ const reduced = (select: SelectStmt, item: Node, context: Context, multiplies = 
   return { ...clauses, fromClause: fromClause!.map(replaced) };
 };
 
+/** Reduces the items of FROM as the top of this file says, where that keeps the meaning. */
 export const withSemiJoins = (select: SelectStmt, context: Context): SelectStmt => {
   const items = fromItems(select.fromClause);
   const applies =
@@ -142,12 +146,12 @@ export const withSemiJoins = (select: SelectStmt, context: Context): SelectStmt 
   if (!applies) return select;
   const mayHaveKeys = context.hasDeclaredKeys && !context.report.matching;
   if (mayHaveKeys && overflowsIn(fromScope(select, context).scope.relation).length === 0) return select;
-  const first = items.reduce((current, item) => reduced(current, item, context), select);
-  const tables = fromItems(first.fromClause).filter((item) => {
+  const reducedToKeys = items.reduce((current, item) => reduced(current, item, context), select);
+  const tables = fromItems(reducedToKeys.fromClause).filter((item) => {
     const name = as('RangeVar', item)?.relname;
     const query = name === undefined || context.named.has(name) ? undefined : planSource(item, context)?.query;
     return query?.kind === 'private' && !query.relation.uniqueBy;
   });
-  if (tables.length < 2 || context.report.matching) return first;
-  return tables.reduce((current, item) => reduced(current, item, context, true), first);
+  if (tables.length < 2 || context.report.matching) return reducedToKeys;
+  return tables.reduce((current, item) => reduced(current, item, context, true), reducedToKeys);
 };

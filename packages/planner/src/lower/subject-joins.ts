@@ -144,7 +144,10 @@ export interface JoinResult {
   readonly others: readonly Node[];
 }
 
-/** A row whose identifier is NULL matches nothing, so its person would need a second row. */
+/**
+ * Refuses a FULL JOIN on a subject that may be NULL. A row whose identifier is NULL matches
+ * nothing, so its person would need a second row.
+ */
 const checkNeverNull = (pair: Pair, left: Scope, right: Scope, at: Node): void => {
   const isThere = ({ expression }: Value, { relation }: Scope): boolean => isAlwaysTrue(expression, relation.facts);
   if (isThere(pair.left, left) && isThere(pair.right, right)) return;
@@ -179,7 +182,10 @@ const narrowed = (side: Scope, other: Scope, conditions: readonly Node[]): Scope
   return applyConditions({ ...side }, own);
 };
 
-/** A limit counts only the rows that are left, so each side's own conditions come first. */
+/**
+ * Joins by a product. A limit counts only the rows that are left, so each side's own conditions
+ * come first.
+ */
 const joinMultiplying = (left: Scope, right: Scope, pairs: readonly Pair[], request: JoinRequest): JoinResult => {
   const { kind, conditions, later, at } = request;
   const all = [...conditions, ...later];
@@ -190,6 +196,7 @@ const joinMultiplying = (left: Scope, right: Scope, pairs: readonly Pair[], requ
   return { relation, left: left.bindings, right: bindings, others: kind === 'inner' ? conditions : [] };
 };
 
+/** Joins two sides of private rows, by the simplest operator that their keys allow. */
 export const joinPrivate = (first: Scope, second: Scope, request: JoinRequest): JoinResult => {
   const { kind, using, conditions, at } = request;
   const named = (scope: Scope, name: string): Value => usedColumn(name, scope.bindings, at).value;
@@ -216,6 +223,7 @@ export const joinPrivate = (first: Scope, second: Scope, request: JoinRequest): 
       others: [],
     };
   }
+  // Without a unique side, rows multiply: by a product in one Vault, or else in the joiner.
   const mirrored = pairs.map((pair) => ({ left: pair.right, right: pair.left }));
   const multiplies = !keyPairs(right.relation, pairs) && (kind === 'left' || !keyPairs(left.relation, mirrored));
   if (multiplies && !isAcrossVaults) {
@@ -232,6 +240,7 @@ export const joinPrivate = (first: Scope, second: Scope, request: JoinRequest): 
     const { relation, bindings } = pairRows(kind, left, right, pairs, kind === 'left' ? others : [], at);
     return { relation, left: left.bindings, right: bindings, others: kind === 'left' ? [] : others };
   }
+  // An inner join with a unique side, which goes on the right.
   if (kind === 'inner') {
     const swaps = !keyPairs(right.relation, pairs);
     const [rows, unique] = swaps ? [right, left] : [left, right];
@@ -241,11 +250,15 @@ export const joinPrivate = (first: Scope, second: Scope, request: JoinRequest): 
     const sides = swaps ? { left: joined, right: right.bindings } : { left: left.bindings, right: joined };
     return { relation: filter(rows.relation, holds), ...sides, others };
   }
-  const own = others.filter((node) => isOver(node, right.bindings));
-  const ownCondition = and(...own.map((node) => condition(node, right)));
+  // A left join with a unique right side.
+  const rightConditions = others.filter((node) => isOver(node, right.bindings));
+  const ownCondition = and(...rightConditions.map((node) => condition(node, right)));
   const { values, holds } = joinOnPairs(kind, left, filter(right.relation, ownCondition), pairs, valuesIn(right), at);
   const both: Scope = { ...left, bindings: [...left.bindings, ...withValues(right.bindings, values)] };
-  const matches = and(holds, ...others.filter((node) => !own.includes(node)).map((node) => condition(node, both)));
+  const matches = and(
+    holds,
+    ...others.filter((node) => !rightConditions.includes(node)).map((node) => condition(node, both)),
+  );
   const matching = values.map((value) => onlyIf(matches, value));
   return { relation: both.relation, left: left.bindings, right: withValues(right.bindings, matching), others: [] };
 };

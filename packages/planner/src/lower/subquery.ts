@@ -69,14 +69,15 @@ const TOO_CORRELATED =
 const tooCorrelated = (at: object): Refusal =>
   new Refusal('SqlUnsupported', TOO_CORRELATED, at, { kind: 'tooCorrelated' });
 
+/** Sorts a subquery's conditions by whether they name its own rows, the outer row, or both. */
 const decorrelate = (select: SelectStmt, outer: Scope, context: Context): Decorrelated => {
   const { scope, conditions } = fromScope(select, context);
-  const sidesOf = (node: Node): boolean[] =>
+  const outerFlags = (node: Node): boolean[] =>
     findOwn('ColumnRef', node).map(
       (reference) => !findBinding(reference, scope.bindings) && findBinding(reference, outer.bindings) !== undefined,
     );
-  const isInner = (node: Node): boolean => !sidesOf(node).includes(true);
-  const isOuter = (node: Node): boolean => !isInner(node) && !sidesOf(node).includes(false);
+  const isInner = (node: Node): boolean => !outerFlags(node).includes(true);
+  const isOuter = (node: Node): boolean => !isInner(node) && !outerFlags(node).includes(false);
   const correlations = conditions
     .filter((node) => !isInner(node) && !isOuter(node))
     .map((node): Correlation => {
@@ -107,6 +108,7 @@ const checkWidth = (link: SubLink, width: number): void => {
     );
 };
 
+/** Runs a subquery without private rows now, and uses its result as constants. */
 const ofPublicQuery = (link: SubLink, query: PublicQuery, scope: Scope): Value => {
   const rows = constantRows(query, scope.context, link.subselect!);
   if (link.subLinkType === 'EXISTS_SUBLINK') return booleanValue(rows.rows.length > 0 ? TRUE : FALSE);
@@ -153,15 +155,16 @@ const NULL_LINKS =
 
 const SEVERAL_MATCHES = 'A bridge table gives several rows where one value is needed. Use IN or EXISTS, or JOIN it.';
 
+/** Translates a subquery over tables without people, by following a link. */
 const ofLinkedTables = (link: SubLink, select: SelectStmt, scope: Scope, context: Context): Value => {
   const table = selectedRows(select, context);
   checkWidth(link, table.bindings.length);
   const tested = testedNodes(link).map((node) => translate(node, scope));
-  // A subquery that finds its row by itself gives that row or none, and else IN names the key.
-  const own = forEachMatch((choose) => table.follow(scope, [], choose), link);
-  const isCorrelated = own.length > 0;
+  // First try the subquery's own conditions as the link. Failing that, IN supplies the key.
+  const correlatedMatches = forEachMatch((choose) => table.follow(scope, [], choose), link);
+  const isCorrelated = correlatedMatches.length > 0;
   const keys = tested.map((value, i) => ({ binding: table.bindings[i], value }));
-  const matches = isCorrelated ? own : forEachMatch((choose) => table.follow(scope, keys, choose), link);
+  const matches = isCorrelated ? correlatedMatches : forEachMatch((choose) => table.follow(scope, keys, choose), link);
   const [first, second] = matches;
   if (!first) throw table.refusal;
   if (link.subLinkType === 'EXPR_SUBLINK') {
@@ -206,8 +209,8 @@ const lookUp = (
 };
 
 /**
- * Some row has `inner > outer` exactly if the largest one has, and likewise for the other
- * operators.
+ * EXISTS with one inequality. Some row has `inner > outer` exactly if the largest one has, and
+ * likewise for the other operators.
  */
 const existsComparing = (
   scope: Scope,
@@ -248,6 +251,7 @@ const isIn = (
   return call('case', found, TRUE, isUnknown, constant('boolean', null), FALSE);
 };
 
+/** Joins a planned subquery. Its last columns are the inner sides of the correlations. */
 const ofPrivateQuery = (
   link: SubLink,
   { relation, columns }: PrivateQuery,
@@ -326,6 +330,7 @@ const simplified = ({ subLinkType, subselect }: SubLink): SelectStmt => {
   return distinct(select);
 };
 
+/** Translates a subquery without pairing rows. Throws `tooCorrelated` if that is not possible. */
 const byEqualities = (link: SubLink, scope: Scope): Value => {
   const operator = lastName(link.operName) || '=';
   if (link.subLinkType === 'ALL_SUBLINK' && operator === '<>')
@@ -346,6 +351,7 @@ const byEqualities = (link: SubLink, scope: Scope): Value => {
   const { withClause: _, ...select } = parts.select;
   if (!select.groupClause && aggregateCalls([select.targetList, select.havingClause], context.postgres).length > 0)
     return ofSingleGroup(link, parts, scope);
+  // Also select the inner side of each correlation, so that the result can be joined on it.
   const inner = parts.correlations.map((one) => one.inner);
   if (select.groupClause && parts.correlations.some((one) => one.operator !== '=')) throw tooCorrelated(link);
   const extended: SelectStmt = {

@@ -28,7 +28,9 @@ export const freeTextAsNumber = ({ expression, source }: Value, type: SqlType, {
   return onlyIf(call('eq', whole, number), { expression: whole, type });
 };
 
-/** Throws Refusal if no value fits. */
+/**
+ * Casts a text with listed values, of which malformed ones give NULL. Throws Refusal if all are.
+ */
 export const castListedText = (node: Node, cast: TypeCast, text: Value, type: SqlType, scope: Scope): Value => {
   try {
     return evaluate(node, scope);

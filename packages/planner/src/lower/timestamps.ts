@@ -18,7 +18,7 @@ import {
 
 const DAY = Number(DAY_MICROS);
 const MICROS_IN: Readonly<Record<string, number>> = { day: DAY, hour: DAY / 24, minute: 60_000_000, second: 1_000_000 };
-/** The next larger unit, of which a field of a time is the rest. */
+/** The length of the next larger unit. A field of a time is the remainder within that unit. */
 const MICROS_AROUND: Readonly<Record<string, number | undefined>> = { hour: DAY, minute: DAY / 24, second: 60_000_000 };
 
 export const isTimed = ({ type }: Value): boolean => type === INSTANT || type === DURATION;
@@ -46,7 +46,10 @@ export const dated = (value: Value, type: SqlType = 'date'): Value => {
   return { expression: constant('date', fixed && String(fixed).slice(0, 10)), type };
 };
 
-/** Undefined if the plan has no such operator. One of the two must be timed. */
+/**
+ * Adds to a time, or subtracts from it. One operand must be in microseconds (`isTimed`). Undefined
+ * if the plan has no such operator.
+ */
 export const timeArithmetic = (op: FunctionName, left: Value, right: Value): Value | undefined => {
   if (op === 'add' && isInterval(left.type) && !isInterval(right.type)) return timeArithmetic(op, right, left);
   const { expression: time, type } = timed(left);

@@ -57,6 +57,7 @@ const frameOf = (
   if (peers && !orderClause) return ALL_ROWS;
   const boundOf = (offset: Node | undefined, unbounded: number, before: number): number | null => {
     if (frameOptions & unbounded) return null;
+    // Adding 0 turns -0 into 0.
     return offset ? 0 + (frameOptions & before ? -1 : 1) * offsetOf(offset, scope) : 0;
   };
   const start = boundOf(startOffset, FRAME.startsUnbounded, FRAME.startsBefore);
@@ -64,7 +65,10 @@ const frameOf = (
   return start === null && end === null ? ALL_ROWS : { start, end, peers };
 };
 
-/** A slice sees only its own Vault's rows of a person. */
+/**
+ * Refuses a window whose partition could span Vaults. A slice sees only its own Vault's rows of a
+ * person.
+ */
 const checkOneVault = (keys: readonly Value[], { context, relation }: Scope, at: object): void => {
   if (!context.report.matching || keys.some(({ type, isVault }) => type === 'key' || isVault)) return;
   if (relation.facts.get(keyOf(column(VAULT)))?.points?.length === 1) return;
@@ -131,9 +135,10 @@ const pickedValue = (node: Node, scope: Scope): Value => {
   return value.type === 'unknown' ? { ...value, type: 'text' } : value;
 };
 
-const neighbour = (functionCall: FuncCall, sorting: Sorting, scope: Scope): Lowered => {
+const lagOrLead = (functionCall: FuncCall, sorting: Sorting, scope: Scope): Lowered => {
   const [node, distance, otherwise] = argumentsOf(functionCall, 1, 3);
   const value = pickedValue(node!, scope);
+  // Adding 0 turns -0 into 0.
   const offset = 0 + (functionName(functionCall) === 'lag' ? -1 : 1) * (distance ? offsetOf(distance, scope) : 1);
   const at = (expression: Expression): Part => ({
     fn: 'first',
@@ -154,7 +159,7 @@ const neighbour = (functionCall: FuncCall, sorting: Sorting, scope: Scope): Lowe
   };
 };
 
-const endOfFrame = (functionCall: FuncCall, sorting: Sorting, frame: Frame, scope: Scope): Lowered => {
+const firstOrLastValue = (functionCall: FuncCall, sorting: Sorting, frame: Frame, scope: Scope): Lowered => {
   const value = pickedValue(argumentsOf(functionCall, 1, 1)[0]!, scope);
   const fn = functionName(functionCall) === 'first_value' ? 'first' : 'last';
   // Such a frame ends with the rows that tie with the current one, so these are the partition.
@@ -185,9 +190,9 @@ const lowered = (functionCall: FuncCall, window: WindowDef, scope: Scope): Lower
       combine: ([place]) => ({ expression: place!, type: 'bigint' }),
     };
   }
-  if (name === 'lag' || name === 'lead') return neighbour(functionCall, sorting, scope);
+  if (name === 'lag' || name === 'lead') return lagOrLead(functionCall, sorting, scope);
   const frame = frameOf(window, scope, functionCall);
-  if (name === 'first_value' || name === 'last_value') return endOfFrame(functionCall, sorting, frame, scope);
+  if (name === 'first_value' || name === 'last_value') return firstOrLastValue(functionCall, sorting, frame, scope);
   if (scope.context.postgres.functions.get(name) !== 'aggregate') {
     const message = `${name}() can't be computed within a person. Use row_number, rank, dense_rank, lag, lead, first_value, last_value or an aggregate.`;
     throw new Refusal('SqlUnsupported', message, functionCall);

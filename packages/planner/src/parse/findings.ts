@@ -15,14 +15,17 @@ export type Finding = z.infer<typeof Finding>;
 
 const COMMENT = /\s?\/\* found first: (\{[^*]*\}) \*\/$/;
 
-/** By the ids of their questions. Any other comment holds none. */
+/** The text's findings, by the ids of their questions. Empty without such a comment. */
 export const findingsIn = (text: string): Readonly<Record<string, Finding>> =>
   parseJsonAs(z.record(z.string(), Finding), COMMENT.exec(text)?.[1] ?? '{}') ?? {};
 
 export const hasFindings = (text: string): boolean => COMMENT.test(text);
 export const withoutFindings = (text: string): string => text.replace(COMMENT, '');
 
-/** Stars are escaped, so that no value of a Vault can end the comment. */
+/**
+ * Adds a finding to the text's comment. Stars are escaped, so that no value of a Vault can end the
+ * comment.
+ */
 export const textWithFinding = (text: string, id: string, finding: Finding): string => {
   const json = JSON.stringify({ ...findingsIn(text), [id]: finding });
   const escaped = json.replaceAll(/[*\p{Cc}]/gu, (one) => `\\u${one.charCodeAt(0).toString(16).padStart(4, '0')}`);

@@ -15,6 +15,7 @@ import { isComment, parseTrees } from './parse.ts';
 
 const MAX_TEXT_LENGTH = 128;
 
+/** The query of WITH that holds the lookup's `used` columns. */
 const definitionOf = (name: string, lookup: LookupRows, used: readonly number[], at: object): string => {
   const cellText = (cell: string | null, index: number, row: number): string => {
     const { name: column, type } = lookup.columns[index]!;
@@ -61,8 +62,8 @@ export const withLookups = (
     const definitions = [...lookups].flatMap(([name, lookup]) => {
       const range = findAll('RangeVar', select).find(({ schemaname, relname }) => !schemaname && relname === name);
       if (!range) return [];
-      const own = findAll('CommonTableExpr', select).find(({ ctename }) => ctename === name);
-      if (own) throw new Refusal('SqlInvalid', `A lookup is named ${name} too. Rename one of them.`, own);
+      const namesake = findAll('CommonTableExpr', select).find(({ ctename }) => ctename === name);
+      if (namesake) throw new Refusal('SqlInvalid', `A lookup is named ${name} too. Rename one of them.`, namesake);
       const definition = definitionOf(name, lookup, columnsToSign(name, lookup, select, columnsOf, range), range);
       length += definition.length + 'WITH \n'.length;
       if (length <= MAX_SQL_TEXT_LENGTH) return [definition];

@@ -119,7 +119,7 @@ const checkNodes = (select: SelectStmt): void => {
 
 const TOO_DEEP = 'The statement is nested too deeply. Name its steps with WITH, and write long chains as IN (...).';
 
-/** Goes level by level, since everything after this check may recurse. */
+/** Refuses a tree that is too deep. It uses no recursion, so that all later steps safely can. */
 const checkDepth = (statement: object): void => {
   let level = [statement];
   for (let depth = 0; level.length > 0; depth++) {
@@ -147,10 +147,10 @@ const syntaxRefusal = ({ message, position = 0 }: PostgresError, text: string): 
 
 export const isComment = ({ tokenName }: ScanToken): boolean => tokenName.endsWith('_COMMENT');
 
-/** A byte order mark has three bytes, so three spaces keep every offset. */
+/** Replaces a byte order mark. It has three bytes, so three spaces keep every offset. */
 const withoutMark = (text: string): string => text.replace(/^\uFEFF/, '   ');
 
-/** The trees are shallow enough to be walked. Throws Refusal. */
+/** Parses a text, and checks that its trees are shallow enough to walk. Throws Refusal. */
 export const parseTrees = (
   given: string,
   postgres: Postgres,
@@ -175,7 +175,7 @@ export const parseTrees = (
   }
 };
 
-/** Throws Refusal. */
+/** Parses and checks each SELECT of a text. Throws Refusal. */
 export const parseStatements = (text: string, postgres: Postgres): ParsedStatement[] => {
   const { trees, tokens: allTokens } = parseTrees(text, postgres);
   const bytes = Buffer.from(withoutMark(text));
@@ -193,6 +193,7 @@ export const parseStatements = (text: string, postgres: Postgres): ParsedStateme
     }
     checkNodes(select);
     checkFunctions(select, postgres);
+    // The statement's text includes the comments before it, and a comment with findings after it.
     const earlier = allTokens.filter((token) => token.start < tokens[0]!.start);
     const comments = earlier.slice(earlier.findLastIndex((token) => !isComment(token)) + 1);
     const next = allTokens[allTokens.indexOf(tokens.at(-1)!) + 1];

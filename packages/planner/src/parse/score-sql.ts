@@ -8,7 +8,7 @@ type Naming = (column: string) => string;
 /** A plan's decimals have nine places. The point keeps a division from being one of integers. */
 const numberSql = (number: number): string => number.toFixed(9).replace(/(\.\d+?)0*$/, '$1');
 
-/** Halves are added, because a plan limits the depth of an expression. */
+/** Adds the parts as a balanced tree, because a plan limits the depth of an expression. */
 const sumSql = (parts: readonly string[]): string => {
   if (parts.length === 1) return parts[0]!;
   const half = Math.ceil(parts.length / 2);

@@ -71,7 +71,10 @@ const replace = (node: Node): Node | undefined => {
   return { ResTarget: outputName(target) === name ? target : { ...target, name } };
 };
 
-/** An array can't show intervals, so each percentile of a shown array also gets a column. */
+/**
+ * Writes out all short forms. An array can't show intervals, so each percentile of a shown array
+ * also gets a column.
+ */
 export const withoutShorthands = (select: SelectStmt): SelectStmt => {
   const elements = targetsOf(select).flatMap((target) =>
     (percentiles(as('FuncCall', target.val)) ?? []).map((val, i) => ({

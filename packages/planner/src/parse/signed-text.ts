@@ -15,7 +15,7 @@ export interface SignedText {
   readonly locate: (refusal: Refusal, start?: number) => SqlError;
 }
 
-/** Throws SqlError. */
+/** Writes today's date, the models' scores and the lookups into the text. Throws SqlError. */
 export const signedText = (
   given: SqlSource,
   catalogue: Catalogue,

@@ -29,7 +29,10 @@ const CLOCK_TYPES: Readonly<Record<string, string>> = {
 };
 const DAYS_FROM_TODAY: Readonly<Record<string, number>> = { yesterday: -1, now: 0, today: 0, tomorrow: 1 };
 
-/** Tables hold whole days, so a time such as now() is the start of the day. */
+/**
+ * Describes a node that reads the clock. Tables hold whole days, so a time such as now() is the
+ * start of the day.
+ */
 const clockIn = (node: object): { name: string; type: string; location: number; isCall: boolean } | undefined => {
   const value = as('SQLValueFunction', node);
   const call = as('FuncCall', node);
@@ -65,11 +68,13 @@ const editsOf = (trees: unknown, tokens: readonly ScanToken[], today: string): E
       const isUnnamed = source ? !source.alias && !source.is_rowsfrom && !source.ordinality : target && !target.name;
       return [{ start, end, text }, ...(isUnnamed ? [naming(name, target?.location ?? start, start, end)] : [])];
     }
+    // With one argument, age() counts from today.
     const call = as('FuncCall', node);
     if (call && functionName(call) === 'age' && call.args?.length === 1) {
       const at = tokens.find(({ start, text }) => start >= (call.location ?? 0) && text === '(')?.end ?? 0;
       return [{ start: at, end: at, text: `DATE '${today}', ` }];
     }
+    // A cast such as 'yesterday'::date.
     const { arg, typeName } = as('TypeCast', node) ?? {};
     const { sval, location: start = 0 } = as('A_Const', arg) ?? {};
     const word = sval?.sval?.trim().toLowerCase() ?? '';

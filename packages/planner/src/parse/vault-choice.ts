@@ -79,9 +79,9 @@ export const withChoices = <T>(tree: T, choices: TableChoices): T =>
   });
 
 /**
- * A Task asks one set of Vaults. A choice holds for its whole statement, and each statement that
- * reads the table must make the same, so that none gets a choice that its text doesn't show. Throws
- * Refusal.
+ * Returns the choice of Vaults that all statements share. A Task asks one set of Vaults. A choice
+ * holds for its whole statement, and each statement that reads the table must make the same, so
+ * that none gets a choice that its text doesn't show. Throws Refusal.
  */
 export const commonChoice = (
   statements: readonly { readonly choices: TableChoices; readonly start: number }[],

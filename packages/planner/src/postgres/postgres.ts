@@ -52,7 +52,7 @@ const unpacked = async (name: PostgresFile): Promise<Uint8Array<ArrayBuffer>> =>
 const withoutPositions = (key: string, value: unknown): unknown =>
   /(location|list_start|list_end|stmt_len)$/.test(key) ? undefined : value;
 
-/** False if either text does not parse. */
+/** Whether two texts parse to the same tree, apart from positions. False if either is invalid. */
 export const haveSameTree = (one: string, other: string, postgres: Pick<Postgres, 'parse'>): boolean => {
   const treeOf = (text: string): string => JSON.stringify(postgres.parse(text), withoutPositions);
   try {

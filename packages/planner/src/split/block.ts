@@ -79,6 +79,7 @@ export interface Aggregation {
 
 const CELLS = 'cells';
 
+/** Says why a number's values can't be listed. It continues "this number ...". */
 const openEnd = ({ type, low, high, nullable }: ValueSet): string => {
   const kept = (capped: string): string => (nullable ? `CASE WHEN x IS NOT NULL THEN ${capped} END` : capped);
   if (type === 'decimal')
@@ -89,6 +90,7 @@ const openEnd = ({ type, low, high, nullable }: ValueSet): string => {
   return `has no known bounds. Give it some, as in ${kept('least(greatest(x, 0), 10)')}, or with BETWEEN in WHERE.`;
 };
 
+/** Lists the cells of a key of GROUP BY. Throws Refusal if they are unknown or too many. */
 const dimensionOf = ({ node, value }: GroupKey, scope: Scope): Dimension => {
   if (identifies(value)) throw misusedIdentity(value, node);
   if (isInterval(value.type))
@@ -135,7 +137,7 @@ const narrowed = (scope: Scope, ...conditions: readonly Expression[]): Scope => 
   relation: filter(scope.relation, and(...conditions)),
 });
 
-const numbersOfCell = ({ keys, calls }: Pick<Aggregation, 'keys' | 'calls'>, scope: Scope): number => {
+const numbersPerCell = ({ keys, calls }: Pick<Aggregation, 'keys' | 'calls'>, scope: Scope): number => {
   const measures = new Measures(
     { ...scope },
     MAX_SQL_OUTPUT_VALUES,
@@ -149,14 +151,14 @@ const numbersOfCell = ({ keys, calls }: Pick<Aggregation, 'keys' | 'calls'>, sco
 const limitsOf = ({ keys, sets, calls }: Aggregation, scope: Scope): Expression[] => {
   const listsIn = ({ relation }: Scope) =>
     keys.map(({ value }) => pointsOf(valuesOf(value.expression, relation.facts)));
-  const whole = listsIn(scope);
-  const axes = keys.map(({ value }, i) => (whole[i] || isInterval(value.type) ? undefined : axisOf(value, scope)));
-  const wanted = whole.map((list, i) => list?.length ?? (axes[i] ? MAX_FOUND_KEYS : MIN_FOUND_KEYS));
+  const fullLists = listsIn(scope);
+  const axes = keys.map(({ value }, i) => (fullLists[i] || isInterval(value.type) ? undefined : axisOf(value, scope)));
+  const wanted = fullLists.map((list, i) => list?.length ?? (axes[i] ? MAX_FOUND_KEYS : MIN_FOUND_KEYS));
   const isCrowded = sets.some((set) => set.reduce((cells, i) => cells * wanted[i]!, 1) > MAX_SQL_OUTPUT_VALUES);
   // A linked column lists a whole vocabulary, of which one link uses few values.
   const common = keys.map((key, i) =>
     isCrowded &&
-    (whole[i]?.length ?? 0) > MIN_FOUND_KEYS &&
+    (fullLists[i]?.length ?? 0) > MIN_FOUND_KEYS &&
     tableOfValue(key.value, scope.context)?.withoutPeople &&
     scope.context.preliminary
       ? hasCommonValue(dimensionOf(key, scope), scope, key.node)
@@ -164,17 +166,21 @@ const limitsOf = ({ keys, sets, calls }: Aggregation, scope: Scope): Expression[
   );
   const lists = listsIn(narrowed(scope, ...common));
   if (!axes.some(Boolean)) return common;
-  const ofCell = numbersOfCell({ keys, calls }, scope);
+  const perCell = numbersPerCell({ keys, calls }, scope);
   const sizes = lists.map((list, i) => (axes[i] ? 1 : (list?.length ?? MIN_FOUND_KEYS + 1) + 1));
-  const ofValue = sets.reduce((sum, set) => sum + set.reduce((product, i) => product * sizes[i]!, ofCell), 0);
-  const each = Math.floor((MAX_SQL_OUTPUT_VALUES / ofValue) ** (1 / axes.filter(Boolean).length)) - 2;
-  const room = Math.max(MIN_FOUND_KEYS, Math.min(each, MAX_FOUND_VALUES));
+  const perFoundValue = sets.reduce((sum, set) => sum + set.reduce((product, i) => product * sizes[i]!, perCell), 0);
+  const roomPerAxis = Math.floor((MAX_SQL_OUTPUT_VALUES / perFoundValue) ** (1 / axes.filter(Boolean).length)) - 2;
+  const room = Math.max(MIN_FOUND_KEYS, Math.min(roomPerAxis, MAX_FOUND_VALUES));
   return axes.map((axis, i) => (axis ? hasFoundValue(axis, room, scope, keys[i]!.node) : common[i]!));
 };
 
-/** `labels` has the SQL over the cells for each key that was taken out, by its fingerprint. */
+/**
+ * Takes dependent labels out of GROUP BY (key-labels.ts), and limits the remaining keys. `labels`
+ * has the SQL over the cells for each key that was taken out, by its fingerprint.
+ */
 const withoutLabels = (given: Aggregation, select: SelectStmt, scope: Scope) => {
-  const labelled = given.sets.length === 1 && labelledKey(given.keys, () => numbersOfCell(given, scope), select, scope);
+  const labelled =
+    given.sets.length === 1 && labelledKey(given.keys, () => numbersPerCell(given, scope), select, scope);
   if (!labelled) return { ...given, limits: limitsOf(given, scope), labels: new Map<string, string>() };
   const { key } = labelled;
   const keys = given.keys.filter((one) => !labelled.labels.includes(one));
@@ -190,6 +196,7 @@ const withoutLabels = (given: Aggregation, select: SelectStmt, scope: Scope) => 
   return { ...aggregation, limits: limits.with(index, holds), labels };
 };
 
+/** The FROM clause that reads the block's cells from the parameter with this number. */
 const cellTable = (number: number, keys: readonly GroupKey[], { measures }: Block, scope: Scope): Node[] => {
   const columns = [
     ...keys.map(({ value }, i) => `key${i} ${value.type === 'unknown' ? 'text' : value.type}, grouped${i} integer`),
@@ -258,12 +265,12 @@ const overCells = (
 
 const groupingOf = (
   keys: readonly number[],
-  all: readonly Dimension[],
+  allDimensions: readonly Dimension[],
   { sums }: Measures,
   scope: Scope,
   at: object,
 ): Grouping => {
-  const dimensions = keys.map((index) => all[index]!);
+  const dimensions = keys.map((index) => allDimensions[index]!);
   const cells = cellCount({ dimensions });
   if (dimensions.length > MAX_DIMENSIONS)
     throw new Refusal(
@@ -302,6 +309,7 @@ const countsAll = ({ measures, sums }: Measures, index: number | undefined): boo
 
 export const planBlock = (select: SelectStmt, scope: Scope, aggregation: Aggregation): PublicQuery => {
   const { context } = scope;
+  // Find the cells of each key.
   const { targets, keys, sets, calls, limits, labels } = withoutLabels(aggregation, select, scope);
   const listed = keys.map((key, i) =>
     isSearched(key, scope) ? undefined : dimensionOf(key, narrowed(scope, limits[i]!)),
@@ -311,6 +319,7 @@ export const planBlock = (select: SelectStmt, scope: Scope, aggregation: Aggrega
   const dimensions = withStandIns(keys, listed);
   for (const index of freeTexts)
     if (!searched.includes(index)) noteCommonValues(keys[index]!, dimensions[index]!, scope);
+  // Turn the aggregates into sums, with one grouping for each grouping set.
   const measures = new Measures(
     scope,
     Math.max(...sets.map((set) => cellCount({ dimensions: set.map((index) => dimensions[index]!) }))),
@@ -332,6 +341,7 @@ export const planBlock = (select: SelectStmt, scope: Scope, aggregation: Aggrega
     // In a sample each person keeps their weight, and only a value above the bound is cut to it.
     related: measures.measures.filter(({ statistic }) => statistic.kind !== 'sampleMean').map(({ sums }) => sums),
   };
+  // Rewrite the rest of the SELECT to read the table of cells.
   const withValues = overCells(scope, keys, labels, measureOf, measures.ofIntervals, 'value');
   const withShown = overCells(scope, keys, labels, measureOf, measures.ofIntervals, 'shown');
   // HAVING and ORDER BY read the shown values, so that a simulation keeps the same rows.

@@ -38,7 +38,7 @@ import {
 
 export const MAX_FOUND_VALUES = 2000;
 const PLACEHOLDERS = 10;
-/** Hospitals hide dates by shifting them up to two centuries ahead. */
+/** The years that are searched. Hospitals hide dates by shifting them up to two centuries ahead. */
 const YEARS: Span = [1900, 2249];
 const DAYS: Span = [dayOf(YEARS[0], 0), dayOf(YEARS[1], 11, 31)];
 /** A bin holds at least four cells, so it stands out with a small part of the budget. */
@@ -54,7 +54,7 @@ export interface Axis {
   readonly expression: Expression;
   readonly set: ValueSet;
   readonly number: Expression;
-  /** The number is so many times the value. */
+  /** `number` is the value times this. */
   readonly scale: number;
 }
 
@@ -120,6 +120,7 @@ const searched = (axis: Axis, room: number, scope: Scope, at: Node): number[] | 
       .filter(([low, high]) => low <= high);
 
   const calendar = calendarSieve(axis);
+  // Placeholders stand for the cells until the preliminary Tasks have answered.
   const start = [limits[0], limits[1] - 400].find(Number.isFinite) ?? (calendar ? 2000 : 0);
   const placeholders = numbersIn([[start, limits[1]]])
     .filter(isCell)

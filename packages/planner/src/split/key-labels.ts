@@ -35,7 +35,10 @@ const listOf = (key: GroupKey, scope: Scope): Constant[] | undefined => {
 const typeOf = (key: GroupKey, scope: Scope) =>
   (['text', 'integer', 'decimal', 'date'] as const).find((type) => type === setOf(key, scope).type);
 
-/** Undefined if all combinations fit into a Task, with so many numbers for each cell. */
+/**
+ * Finds the key that determines the most other keys, which are its labels. Undefined if there is
+ * none, or if all combinations fit into a Task with `numbers()` numbers for each cell.
+ */
 export const labelledKey = (
   keys: readonly GroupKey[],
   numbers: () => number,
@@ -82,8 +85,9 @@ const digitsFor = (sizes: readonly number[], keys: number, at: Node) => {
 };
 
 /**
- * `holds` drops the rows whose labels differ from those found, so no row gets a wrong label.
- * `sqlOf` computes each label from the key's column of the cells. Throws Refusal.
+ * Asks which labels go with each value of the key. `holds` drops the rows whose labels differ from
+ * those found, so no row gets a wrong label. `sqlOf` computes each label from the key's column of
+ * the cells. Throws Refusal.
  */
 export const foundLabels = ({ key, labels }: Labelled, scope: Scope) => {
   const values = listOf(key, scope)!;
@@ -101,6 +105,7 @@ export const foundLabels = ({ key, labels }: Labelled, scope: Scope) => {
     Math.max(1, values.length),
     key.node,
   );
+  // Each value of the key has `base` cells in a row, one for each value of a digit.
   const start = numbered(
     key,
     values,
@@ -114,15 +119,16 @@ export const foundLabels = ({ key, labels }: Labelled, scope: Scope) => {
   }));
   const search = countsIn(dimensions, key.value.expression, scope, key.node);
   const bins = scope.context.preliminary?.answerTo(search, 'keys', SHARES.fine)?.rows;
+  // Read each label's place back from the cells in which people were found.
   const found = values.flatMap((value, i) => {
-    const own = labels.map(() => 0);
+    const labelPlaces = labels.map(() => 0);
     for (const [d, { label, unit }] of digits.entries()) {
       const seen = bins ? (bins[d] ?? []).map(Number).filter((bin) => Math.floor(bin / base) === i) : [0];
       // Vaults may disagree on a key's label.
       if (seen.length !== 1) return [];
-      own[label]! += (seen[0]! % base) * unit;
+      labelPlaces[label]! += (seen[0]! % base) * unit;
     }
-    return { value, own };
+    return { value, own: labelPlaces };
   });
   const named = found.map(({ value }) => value);
   // Only a text can say that it is unknown.

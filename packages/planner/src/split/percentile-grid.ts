@@ -13,16 +13,19 @@ const RATIO = 2 ** -0.25;
 const NEAR_ZERO = 0.25;
 
 /**
- * At most so many edges at round numbers. A range from zero is often far wider than its values, so
- * its bins get finer toward zero.
+ * At most `maxEdges` edges at round numbers. A range from zero is often far wider than its values,
+ * so its bins get finer toward zero.
  */
-const edgesWithin = ({ type, low, high, points }: ValueSet, most: number): readonly number[] => {
-  if (points && points.length <= most) return points.map(Number);
-  const least = Math.max((high - low) / Math.min(MAX_EVEN_BINS, (1 - NEAR_ZERO) * most), type === 'integer' ? 1 : 1e-6);
-  const power = 10 ** Math.floor(Math.log10(least));
-  const step = [1, 2, 5].map((digit) => digit * power).find((size) => size >= least) ?? 10 * power;
+const edgesWithin = ({ type, low, high, points }: ValueSet, maxEdges: number): readonly number[] => {
+  if (points && points.length <= maxEdges) return points.map(Number);
+  const minStep = Math.max(
+    (high - low) / Math.min(MAX_EVEN_BINS, (1 - NEAR_ZERO) * maxEdges),
+    type === 'integer' ? 1 : 1e-6,
+  );
+  const power = 10 ** Math.floor(Math.log10(minStep));
+  const step = [1, 2, 5].map((digit) => digit * power).find((size) => size >= minStep) ?? 10 * power;
   const even = Array.from({ length: (high - low) / step + 1 }, (_, i) => (Math.ceil(low / step) + i) * step);
-  const count = low >= 0 ? Math.min(MAX_EVEN_BINS, most) * NEAR_ZERO : 0;
+  const count = low >= 0 ? Math.min(MAX_EVEN_BINS, maxEdges) * NEAR_ZERO : 0;
   const finer = Array.from({ length: count }, (_, i) => Number((5 * step * RATIO ** (i + 1)).toPrecision(2)));
   const edges = [...finer, ...even].map((edge) => (type === 'integer' ? Math.round(edge) : Number(decimalText(edge))));
   return edges.toSorted((a, b) => a - b);

@@ -145,9 +145,16 @@ export const withPositiveDivisors = (select: SelectStmt): SelectStmt | undefined
   return findAll('A_Expr', select).some(({ location }) => location === DIVISOR) ? rewrite(select, replace) : undefined;
 };
 
-/** `own` are the tables of the SELECT's FROM, which must be public already. */
-export const finishPublic = (select: SelectStmt, own: readonly PublicSource[], context: Context): PublicQuery => {
-  const { subquery, measuresIn, trace, choosing } = tracer(select, [...own, ...context.outer], context);
+/**
+ * Traces a SELECT's columns, plans its subqueries, and guards its noised divisors. The tables of
+ * its FROM must be public already.
+ */
+export const finishPublic = (
+  select: SelectStmt,
+  fromSources: readonly PublicSource[],
+  context: Context,
+): PublicQuery => {
+  const { subquery, measuresIn, trace, choosing } = tracer(select, [...fromSources, ...context.outer], context);
   const values = (select.valuesLists ?? []).map((row) => as('List', row)!.items!.map((node) => trace('', node)));
   const columns = [
     ...(values[0] ?? []).map((_, i) =>
@@ -159,7 +166,7 @@ export const finishPublic = (select: SelectStmt, own: readonly PublicSource[], c
     ...targetsOf(select).flatMap((target) => {
       const fields = as('ColumnRef', target.val)?.fields;
       if (!as('A_Star', fields?.at(-1))) return [trace(outputName(target), target.val!)];
-      return own
+      return fromSources
         .filter(({ table }) => fields!.length === 1 || table === namesOf(fields).at(-2))
         .flatMap((source) => [...source.columns, ...(source.unnamed ? [source.unnamed] : [])]);
     }),
@@ -192,13 +199,13 @@ export const finishPublic = (select: SelectStmt, own: readonly PublicSource[], c
 
 /** Plans a SELECT whose FROM has no private rows. */
 export const planPublic = (select: SelectStmt, context: Context): PublicQuery => {
-  const own: PublicSource[] = [];
+  const fromSources: PublicSource[] = [];
   for (const node of fromItems(select.fromClause)) {
     const unlinked = withoutPeople([node], context);
     if (unlinked) throw notAlongLink(unlinked, context, node);
-    const outer = [...own, ...context.outer];
+    const outer = [...fromSources, ...context.outer];
     const source = planSource(node, { ...context, outer });
-    if (source) own.push({ table: source.table, columns: requirePublic(source.query, node).columns });
+    if (source) fromSources.push({ table: source.table, columns: requirePublic(source.query, node).columns });
     else {
       const alias = as('RangeFunction', node)?.alias;
       const measures = findOwn('ColumnRef', node).flatMap((reference) => findColumn(reference, outer).measures);
@@ -207,8 +214,8 @@ export const planPublic = (select: SelectStmt, context: Context): PublicQuery =>
         throw new Refusal('SqlUnsupported', 'Put this subquery into FROM, and pass its column to the function.', node);
       const unnamed = { name: alias?.aliasname ?? '', measures, direct: false };
       const columns = renamed(alias?.colnames?.map(() => unnamed) ?? [], alias?.colnames);
-      own.push({ table: alias?.aliasname, columns, ...(columns.length === 0 && { unnamed }) });
+      fromSources.push({ table: alias?.aliasname, columns, ...(columns.length === 0 && { unnamed }) });
     }
   }
-  return finishPublic(select, own, context);
+  return finishPublic(select, fromSources, context);
 };

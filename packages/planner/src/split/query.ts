@@ -48,13 +48,16 @@ import { enterWith, leaveWith, readsPrivateRows } from '../bind/sources.ts';
 import { expressionsOf, isTrue, not } from '../algebra/value.ts';
 import { translateLabel } from './found-values.ts';
 
-/** GROUP BY prefers a column of FROM to a name of the select list. */
+/**
+ * Resolves an item of GROUP BY to its expression. GROUP BY prefers a column of FROM to a name of
+ * the select list.
+ */
 const groupedNode = (node: Node, targets: readonly Target[], scope: Scope): Node => {
   const reference = as('ColumnRef', node);
   return reference && findBinding(reference, scope.bindings) ? node : (namedTarget(node, targets)?.node ?? node);
 };
 
-/** Other dialects let HAVING use the names of the select list. */
+/** Refuses a name of the select list in HAVING, which other dialects allow. */
 const checkNoAlias = (having: Node | undefined, targets: readonly Target[], scope: Scope): void => {
   for (const reference of findOwn('ColumnRef', having)) {
     const target = !findBinding(reference, scope.bindings) && namedTarget({ ColumnRef: reference }, targets);
@@ -75,9 +78,9 @@ const tooManySets = (at: object): Refusal =>
 const groupingSets = (items: readonly Node[]): Node[][] =>
   items.reduce<Node[][]>(
     (sets, item) => {
-      const own = setsOfItem(item);
-      if (sets.length * own.length > MAX_STATEMENTS) throw tooManySets(item);
-      return sets.flatMap((set) => own.map((more) => [...set, ...more]));
+      const itemSets = setsOfItem(item);
+      if (sets.length * itemSets.length > MAX_STATEMENTS) throw tooManySets(item);
+      return sets.flatMap((set) => itemSets.map((more) => [...set, ...more]));
     },
     [[]],
   );
@@ -116,11 +119,11 @@ const aggregationOf = (
 const dependentKeys = (clauses: unknown, keys: readonly GroupKey[], select: SelectStmt, scope: Scope): GroupKey[] => {
   const { bindings, context } = scope;
   const grouped = new Set(keys.map(({ node }) => fingerprint(node, bindings)));
-  const isOpen = (node: object): boolean =>
+  const isUngrouped = (node: object): boolean =>
     !('SelectStmt' in node) && !isAggregateCall(node, context.postgres) && !grouped.has(fingerprint(node, bindings));
-  const shown = walk(clauses, isOpen).flatMap((node) => {
+  const shown = walk(clauses, isUngrouped).flatMap((node) => {
     const reference = as('ColumnRef', node);
-    const value = reference && isOpen(node) && findBinding(reference, bindings)?.value;
+    const value = reference && isUngrouped(node) && findBinding(reference, bindings)?.value;
     return value && value.expression.op !== 'constant' ? { node: { ColumnRef: reference }, value } : [];
   });
   if (shown.length === 0) return [];
@@ -171,6 +174,7 @@ const selectRows = (select: SelectStmt, rows: Scope, targets: readonly Target[])
   return { kind: 'private', relation: grouped.relation, columns };
 };
 
+/** Plans the select list: over plain rows, over groups within a person, or across people. */
 const planTargets = (select: SelectStmt, scope: Scope, targets: readonly Target[]): Query => {
   const { context } = scope;
   const { havingClause, sortClause, windowClause, distinctClause, groupClause } = select;
@@ -190,8 +194,8 @@ const planTargets = (select: SelectStmt, scope: Scope, targets: readonly Target[
   const shown = [...targets.map(({ node }) => node), havingClause, windowClause, ...ordering];
   const dependent = dependentKeys(shown, keys, select, scope);
   if (!isPerPerson) {
-    const all = [...keys, ...dependent];
-    return planBlock(select, scope, { targets, keys: all, sets: [[...all.keys()]], calls });
+    const allKeys = [...keys, ...dependent];
+    return planBlock(select, scope, { targets, keys: allKeys, sets: [[...allKeys.keys()]], calls });
   }
   const grouping = findOwn('GroupingFunc', select.targetList)[0];
   if (grouping)
@@ -206,7 +210,10 @@ const planTargets = (select: SelectStmt, scope: Scope, targets: readonly Target[
 const NULL: Node = { A_Const: { isnull: true } };
 const COUNT: Node = { FuncCall: { funcname: nameNodes('count'), agg_star: true } };
 
-/** If the select list is refused, it is tried again without the items that nothing reads. */
+/**
+ * Plans a SELECT whose FROM has private rows. If the select list is refused, it is tried again
+ * without the items that nothing reads.
+ */
 const planOverRows = (select: SelectStmt, context: Context): Query => {
   const from = fromScope(withSemiJoins(select, context), context);
   const scope = applyConditions(from.scope, from.conditions);

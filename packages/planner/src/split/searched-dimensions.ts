@@ -14,7 +14,7 @@ import { Refusal } from '../refusal.ts';
 const USUAL_CELLS = 1000;
 export const MIN_FOUND_KEYS = 10;
 
-/** Throws Refusal. */
+/** Whether the key is a free text with unknown values. Throws Refusal for one across Vaults. */
 export const isSearched = ({ node, value }: GroupKey, scope: Scope): boolean => {
   if (!isOpenValue(value, scope) || columnsIn(value.expression).includes(VAULT)) return false;
   if (!scope.context.report.matching) return true;
@@ -27,7 +27,10 @@ export const isSearched = ({ node, value }: GroupKey, scope: Scope): boolean => 
 export const commonValuesOf = ({ value: { source } }: GroupKey): readonly string[] | undefined =>
   source?.attribute.common && [...new Set(source.attribute.common)].filter((one) => one !== OTHER_KEY);
 
-/** `listed` has the dimension of each key, and undefined where the key is a free text. */
+/**
+ * Completes the dimensions: a free text gets its common values, or stand-ins for a search. `listed`
+ * has the dimension of each key, and undefined where the key is a free text.
+ */
 export const withStandIns = (
   keys: readonly GroupKey[],
   listed: readonly (Dimension | undefined)[],
@@ -35,6 +38,7 @@ export const withStandIns = (
 ): Dimension[] => {
   const dimensions = listed.filter((dimension) => dimension !== undefined);
   const cells = (USUAL_CELLS / cellCount({ dimensions })) ** (1 / (keys.length - dimensions.length));
+  // Two cells go to NULL and to all other values.
   const room = Math.max(MIN_FOUND_KEYS, Math.floor(cells) - 2);
   const ofText = (key: GroupKey): Dimension => {
     const text = key.value.expression;

@@ -13,7 +13,7 @@ export interface Sieve {
   readonly spanOf: (bin: number) => Span;
 }
 
-/** Every row gets a bin, because later answers may be added up from a stored table. */
+/** Clamps each row to a bin, because later answers may be added up from a stored table. */
 const bins = (bin: Expression, first: number, last: number): Dimension => ({
   value: call('least', call('greatest', bin, integer(first)), integer(last)),
   cells: Array.from({ length: last - first + 1 }, (_, i) => String(first + i)),
@@ -21,6 +21,7 @@ const bins = (bin: Expression, first: number, last: number): Dimension => ({
 
 const NOTHING: Span = [Infinity, -Infinity];
 
+/** Bins of equal width over the span, and one more on each side for the numbers outside. */
 export const evenSieve = (number: Expression, [low, high]: Span, width: number): Sieve => {
   const count = Math.ceil((high - low + 1) / width);
   return {
@@ -60,7 +61,7 @@ export function* numbersIn(spans: readonly Span[]): Generator<number> {
   for (const [low, high] of spans) for (let number = low; number <= high; number++) yield number;
 }
 
-/** Their bins fit into one Task together. */
+/** The moduli of `remainderSieves`. Their bins fit into one Task together. */
 const PRIMES = [1999, 1997, 1993, 1987] as const;
 
 /** Scattered codes are told by their remainders, as in a Bloom filter. */
@@ -69,7 +70,10 @@ export const remainderSieves = (number: Expression, [low, high]: Span): Dimensio
     bins(call('modulo', call('subtract', number, integer(low)), integer(prime)), -1, prime - 1),
   );
 
-/** `found` has the bins that stood out in each of `remainderSieves`. */
+/**
+ * Yields the numbers of the span whose remainders were all found. `found` has the bins that stood
+ * out in each of `remainderSieves`.
+ */
 export function* withRemainders([low, high]: Span, found: readonly (readonly number[])[]): Generator<number> {
   const [first = [], ...others] = found.map((remainders) => new Set(remainders.filter((bin) => bin >= 0)));
   for (const remainder of first)

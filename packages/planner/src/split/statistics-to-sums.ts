@@ -61,7 +61,7 @@ const OF_TWO: Readonly<Record<string, Statistic>> = {
   regr_intercept: { kind: 'intercept' },
 };
 const OF_SAMPLES = ['sample_avg', 'sample_median'];
-const INSTEAD: readonly (readonly [RegExp, string])[] = [
+const ALTERNATIVES: readonly (readonly [RegExp, string])[] = [
   [
     /^(min|max)$/,
     "is one person's value. Write percentile_cont(0.99) WITHIN GROUP (ORDER BY x), or 0.01 for the low end; for days, count by month",
@@ -129,9 +129,10 @@ export class Measures {
     return `${name}(${argument})${where ? ` FILTER (WHERE ${this.#text(where)})` : ''}`;
   }
 
-  #sum(of: Contribution, rest: Omit<PrivateSum, 'of' | 'sensitivity'>): number {
+  /** Adds a sum unless an equal one exists, and returns its index. */
+  #sum(of: Contribution, properties: Omit<PrivateSum, 'of' | 'sensitivity'>): number {
     const known = this.sums.findIndex((sum) => JSON.stringify(sum.of) === JSON.stringify(of));
-    return known >= 0 ? known : this.sums.push({ of, sensitivity: 1, ...rest }) - 1;
+    return known >= 0 ? known : this.sums.push({ of, sensitivity: 1, ...properties }) - 1;
   }
 
   #values({ expression }: Pick<Value, 'expression'>, filter: Expression): ValueSet {
@@ -180,7 +181,10 @@ export class Measures {
     return isCentred ? { ranges: sets.map(({ low, high }) => ({ low, high })) } : {};
   }
 
-  /** With many rows of a declared range, only their number scales a person down, never a value. */
+  /**
+   * Ties the bounds of a measure's sums to that of its count. With many rows of a declared range,
+   * only their number scales a person down, never a value.
+   */
   #boundByRows({ statistic, sums: [count = 0, ...moments] }: Measure): void {
     const { relation, context } = this.#scope;
     if (this.#isPerPerson || context.report.matching || statistic.kind === 'sampleMean') return;
@@ -206,15 +210,16 @@ export class Measures {
     const { of, ...size } = this.#total(value, filter, b !== undefined);
 
     const { relation, context } = this.#scope;
-    const own = factors[0].value;
-    const hasWideRange = !context.report.matching && isWideRange(own.expression, this.#values(own, filter), relation);
+    const rawValue = factors[0].value;
+    const hasWideRange =
+      !context.report.matching && isWideRange(rawValue.expression, this.#values(rawValue, filter), relation);
     const index = this.#sum(of, { label, unit: value.unit, ...size, hasWideRange });
     if (!hasWideRange) this.sums[index] = { ...this.sums[index]!, hasWideRange };
     if (a.centring) {
       const maxNorm = offset || a.centring.reach * (b?.centring?.reach ?? 1);
       const uncentred = b
         ? {}
-        : { uncentred: { ...this.#total(own, filter), label: this.#label('sum', factors[0].text, functionCall) } };
+        : { uncentred: { ...this.#total(rawValue, filter), label: this.#label('sum', factors[0].text, functionCall) } };
       this.sums[index] = { ...this.sums[index]!, maxNorm, isCentred: true, ...uncentred };
     }
     return index;
@@ -247,7 +252,8 @@ export class Measures {
   }
 
   /**
-   * A Vault checks only of a table's own key, and of the link to its person, that nobody shares it.
+   * Warns that a shared key counts once for each person. A Vault rules out sharing only for a
+   * table's own key, and for the link to its person.
    */
   #warnOfSharedKey({ source }: Value): void {
     const { tables, warnings, report } = this.#scope.context;
@@ -265,7 +271,10 @@ export class Measures {
     );
   }
 
-  /** Each possible value gets a bin. Only its presence matters, so the bound is 1. */
+  /**
+   * Counts distinct listed values. Each possible value gets a bin. Only its presence matters, so
+   * the bound is 1.
+   */
   #distinctValues({ expression, source }: Value, filter: Expression, label: string): Measure | undefined {
     const set = this.#values({ expression }, filter);
     const { type } = set;
@@ -328,7 +337,8 @@ export class Measures {
   }
 
   /**
-   * The sums are those of 1, y, x, xy, and then of xx and yy as far as the statistic needs them.
+   * A statistic of two values, such as a correlation. The sums are those of 1, y, x, xy, and then
+   * of xx and yy as far as the statistic needs them.
    */
   #ofTwo(functionCall: FuncCall, statistic: Statistic): Measure {
     const inputs = functionCall.args!.map((argument) => aggregateInput(functionCall, argument, this.#scope));
@@ -380,7 +390,7 @@ export class Measures {
     if (name.startsWith('percentile_')) return this.#percentile(functionCall);
     if (!['count', 'sum', 'avg', ...OF_SAMPLES].includes(name) && !SPREADS[name] && !OF_TWO[name]) {
       const why =
-        INSTEAD.find(([names]) => names.test(name))?.[1] ??
+        ALTERNATIVES.find(([names]) => names.test(name))?.[1] ??
         'has no noised form. Use count, sum, avg, stddev, corr or percentile_cont';
       throw new Refusal('SqlMixesPeople', `Across people, ${name}() ${why}.`, functionCall);
     }
@@ -420,6 +430,7 @@ export class Measures {
     return source?.places ?? (places <= MAX_JOINED_PLACES ? places : undefined);
   }
 
+  /** A sum, a mean or a spread of one value. */
   #ofOne(functionCall: FuncCall, value: Value, filter: Expression, text: string): Measure {
     const name = functionName(functionCall);
     if (name === 'sample_avg') return this.#sampleMean(functionCall, value, filter, text);

@@ -69,11 +69,13 @@ export interface StatementResult {
   readonly ranking?: Ranking | undefined;
 }
 
+/** The types bigint, smallint, integer, real, double precision and numeric. */
 const NUMBER_OIDS = new Set([20, 21, 23, 700, 701, 1700]);
 export const isNumberColumn = ({ type }: Pick<ResultColumn, 'type'>): boolean => NUMBER_OIDS.has(type);
 
 /**
- * Stars over joins and functions can give other columns than the planner traced. Names decide then.
+ * Matches PostgreSQL's output fields with the planner's columns. Stars over joins and functions can
+ * give other columns than the planner traced. Names decide then.
  */
 const tracedColumns = ({ columns }: PrintableStatement, fields: Rows['fields']): PrintableColumn[] => {
   const isAligned = columns.length === fields.length && fields.every(({ name }, i) => name === columns[i]!.name);
@@ -106,6 +108,7 @@ const postProcessed = (statement: PrintableStatement, estimated: readonly Estima
   }
 };
 
+/** The largest of these noised counts, with its interval. */
 export const mostPeople = (counts: readonly (Estimate | undefined)[]): People | undefined => {
   const [most] = counts.flatMap((count) => count ?? []).toSorted((a, b) => b.values[0]! - a.values[0]!);
   if (!most) return undefined;
@@ -149,12 +152,12 @@ const estimatedResult = (
     const computed = computedIn(i, column.noiseOnly);
     return (text, row) => (openRanks.has(`${row} ${i}`) ? { text, interval: UNBOUNDED } : computed(text, row));
   });
-  const all = [...evaluation.cells.values()].flat();
+  const allCells = [...evaluation.cells.values()].flat();
   const result: StatementResult = {
     columns,
     rows: evaluation.shown.map((row, at) => row.map((text, i) => (text === null ? { text } : readers[i]!(text, at)))),
-    cells: all.length,
-    suppressed: all.filter(({ values }) => !values).map(({ keys }) => keys.filter((key) => key !== undefined)),
+    cells: allCells.length,
+    suppressed: allCells.filter(({ values }) => !values).map(({ keys }) => keys.filter((key) => key !== undefined)),
     scaledDown: mostPeople(answers.map(({ scaledDown }) => scaledDown)),
     clipped: mostPeople(answers.map(({ clipped }) => clipped)),
     scaling: clippingReport(estimated),

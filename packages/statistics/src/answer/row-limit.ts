@@ -8,14 +8,20 @@ export interface JoinSize {
   readonly sides: number;
 }
 
-/** In a join, a person may have a table's rows in each Vault of its side. */
+/**
+ * Adds the `limit` that follows from a sum's declared row limits. In a join, a person may have a
+ * table's rows in each Vault of its side.
+ */
 export const withLimit = <Sum extends Pick<PresentedSum, 'declared'>>(sum: Sum, join?: JoinSize): Sum & WithLimit => {
   if (!sum.declared) return sum;
   const vaultsOfSide = join ? Math.max(1, join.vaults - join.sides + 1) : 1;
   return { ...sum, limit: sum.declared.norm * vaultsOfSide ** sum.declared.tables, isLimitAssumed: join !== undefined };
 };
 
-/** Infinite without a limit, under weights of cells, and where the histogram refutes a join's. */
+/**
+ * The limit that applies to a sum with this histogram. Infinite without a limit, under weights of
+ * cells, and where the histogram refutes a join's.
+ */
 export const limitUnder = (
   { limit = Infinity, isLimitAssumed }: WithLimit,
   histogram?: NormHistogram | null,

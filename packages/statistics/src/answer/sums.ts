@@ -83,5 +83,6 @@ export interface EstimatedAggregate {
   readonly hiddenPeople: number;
 }
 
+/** Whether two sums are the same, or share a clipping factor. */
 export const isScaledWith = (factors: readonly (number | undefined)[], index: number, other: number): boolean =>
   other === index || (factors[index] !== undefined && factors[other] === factors[index]);

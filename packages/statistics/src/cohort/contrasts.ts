@@ -80,7 +80,7 @@ const ratioOf = (first: Estimate, second: Estimate): Estimate | null => {
   };
 };
 
-/** Its p-value is 1e-15, near the precision of a double. */
+/** The end of the search for z. Its p-value is 1e-15, near the precision of a double. */
 const MAX_Z = 8;
 const Z_TOLERANCE = 1e-9;
 

@@ -19,7 +19,7 @@ export const around = (value: number, deviation: number): Estimate => ({
   high: value + Z95 * deviation,
 });
 
-/** `change` must not decrease. */
+/** Applies a function that never decreases to a value and to both ends of its interval. */
 export const mapped = ({ value, low, high }: Estimate, change: (number: number) => number): Estimate => ({
   value: change(value),
   low: change(low),

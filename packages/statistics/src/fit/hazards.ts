@@ -103,6 +103,7 @@ export const hazardRatios = (groups: readonly LifeTable[], noise: number, end = 
   for (let i = 0; i < NEWTON_STEPS; i++) {
     const { score, covariance } = scoreOf(groups, comparison);
     const step = times(inverseOf(covariance), score);
+    // Shorten Newton's step so that no log ratio moves by more than 1.
     const longest = Math.max(1, ...step.map(Math.abs));
     comparison = { ...comparison, logRatios: comparison.logRatios.map((value, g) => value + step[g]! / longest) };
   }

@@ -67,7 +67,9 @@ const withPValueIfBounded = (term: Coefficient): Coefficient =>
 
 const NOTHING = { people: null, incomplete: null, coefficients: [], curves: [] };
 
-/** `state` is undefined where the aggregator suppressed it. Never throws. */
+/**
+ * Computes a fit's statistics. `state` is undefined if the aggregator suppressed it. Never throws.
+ */
 export const statisticsOf = (given: Omit<FitOutcome, 'state'>, state: ModelState | undefined): ModelStatistics => {
   if (!state) {
     const problem = noteOf(

@@ -23,8 +23,8 @@ export const extentOf = (term: ModelTerm): { readonly low: number; readonly widt
 export const mainTerms = (columns: readonly FitColumn[], terms: readonly string[]): string[] => {
   const first = terms.find((term) => term !== INTERCEPT) ?? '';
   const byColumn = columns.map((column) => termsOfColumn(column).map(termName));
-  const own = byColumn.find((names) => names.includes(first)) ?? [];
-  const products = own.flatMap((a) => byColumn.flat().flatMap((b) => [`${a}:${b}`, `${b}:${a}`]));
+  const exposureTerms = byColumn.find((names) => names.includes(first)) ?? [];
+  const products = exposureTerms.flatMap((a) => byColumn.flat().flatMap((b) => [`${a}:${b}`, `${b}:${a}`]));
   const interactions = terms.filter((term) => products.includes(term));
-  return interactions.length > 0 ? interactions : own;
+  return interactions.length > 0 ? interactions : exposureTerms;
 };

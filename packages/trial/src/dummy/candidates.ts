@@ -14,7 +14,7 @@ export interface Candidates {
   /** The type in PostgreSQL. */
   readonly type: string;
   readonly all: readonly Candidate[];
-  /** The rows that need meet no condition take only the first so many. */
+  /** Where no condition applies, a row draws from the first `usual` entries of `all`. */
   readonly usual: number;
 }
 
@@ -26,7 +26,10 @@ const UNLISTED = 'dummy';
 const steps = (count: number): number[] => Array.from({ length: count }, (_, i) => i);
 const asStored = (value: string | null): Candidate => ({ value, stored: value });
 
-/** Without a range, the numbers reach from zero to twice the largest constant. */
+/**
+ * Returns evenly spaced numbers, and each constant with its two neighbours. Without a range, the
+ * numbers cover zero and twice each constant.
+ */
 const numbersFor = ({ range, places = 0, grid = [] }: TableColumn, constants: readonly string[]): string[] => {
   const named = constants.filter((text) => NUMBER.test(text)).map(Number);
   const widest = grid.at(-1) ?? STEPS;
@@ -40,7 +43,10 @@ const numbersFor = ({ range, places = 0, grid = [] }: TableColumn, constants: re
   return [...new Set(numbers.filter((number) => low <= number && number <= high).map((one) => one.toFixed(places)))];
 };
 
-/** The days lie around those that the statement names, or else in the two years up to today. */
+/**
+ * Returns the days from a year before to half a year after each date or year that the statement
+ * names. If it names none, returns the two years up to today.
+ */
 const daysFor = (constants: readonly string[], today: string): number[] => {
   const dayOf = (text: string): number => Date.parse(text.slice(0, 10)) / DAY_MS;
   const named = constants
@@ -51,7 +57,9 @@ const daysFor = (constants: readonly string[], today: string): number[] => {
   return named.length > 0 ? [...new Set(named.flatMap(around))] : steps(730).map((step) => dayOf(today) - step);
 };
 
-/** A pattern of LIKE gives a text that it matches, and a text gives some that begin with it. */
+/**
+ * Returns made-up texts, a match for each LIKE pattern, and texts that begin with each constant.
+ */
 const textsFor = (name: string, constants: readonly string[]): string[] => [
   ...steps(20).map((step) => `${name} ${step + 1}`),
   ...constants
@@ -60,11 +68,12 @@ const textsFor = (name: string, constants: readonly string[]): string[] => [
   ...constants,
 ];
 
+/** Returns candidates for the groups that a rule lists. */
 const listedFor = (rule: DerivationRule): Candidate[] => {
-  const rest = 'otherwise' in rule ? [{ value: rule.otherwise ?? null, stored: UNLISTED }] : [];
-  if (rule.kind === 'values') return [...rule.values.map(asStored), ...rest];
+  const unlisted = 'otherwise' in rule ? [{ value: rule.otherwise ?? null, stored: UNLISTED }] : [];
+  if (rule.kind === 'values') return [...rule.values.map(asStored), ...unlisted];
   if (rule.kind === 'bucket')
-    return [...rule.buckets.map(({ name, values }) => ({ value: name, stored: values[0] ?? UNLISTED })), ...rest];
+    return [...rule.buckets.map(({ name, values }) => ({ value: name, stored: values[0] ?? UNLISTED })), ...unlisted];
   if (rule.kind === 'threshold')
     return [
       { value: rule.below, stored: String((rule.bands[0]?.atLeast ?? 0) - 1) },
@@ -74,6 +83,7 @@ const listedFor = (rule: DerivationRule): Candidate[] => {
   return steps(10 * groupNames(rule).length).map((step) => ({ value: null, stored: `${UNLISTED} ${step}` }));
 };
 
+/** Returns the column's type in PostgreSQL, and its candidates. */
 const typedCandidates = (column: TableColumn, constants: readonly string[], today: string): [string, Candidate[]] => {
   const rule = column.attribute.derivation;
   if (rule.kind === 'boolean' || rule.kind === 'nullableBoolean') {
@@ -83,7 +93,7 @@ const typedCandidates = (column: TableColumn, constants: readonly string[], toda
     return ['boolean', [yes, no]];
   }
   if (rule.kind === 'timestamp') {
-    // The step is near a day's golden section, so the times spread over all hours.
+    // 551 of a day's 1440 minutes is near the golden section, so the times spread over all hours.
     const times = daysFor(constants, today).map((day, i) => day * DAY_MS + ((i * 551) % 1440) * 60_000);
     return ['timestamp', times.map((ms) => ({ value: new Date(ms).toISOString(), stored: `${ms}000` }))];
   }

@@ -12,13 +12,14 @@ export type Condition =
   | { readonly kind: 'all' | 'any'; readonly parts: readonly Condition[] }
   | { readonly kind: 'among'; readonly column: TableColumn; readonly fitting: readonly Candidate[] };
 
+/** The values that a dummy table may have, and the conditions that its rows should meet. */
 export interface TableWishes {
   readonly candidates: ReadonlyMap<TableColumn, Candidates>;
   /** One for each clause of the statement that says something of the table. */
   readonly conditions: readonly Condition[];
 }
 
-/** These hold WHERE, ON, FILTER and WHEN. */
+/** Returns the conditions of all WHERE, ON, FILTER and WHEN clauses. */
 const clausesIn = (tree: unknown): Node[] => [
   ...walk(tree).flatMap((node) => ('whereClause' in node ? [node.whereClause as Node] : [])),
   ...findAll('JoinExpr', tree).flatMap(({ quals }) => quals ?? []),
@@ -34,6 +35,7 @@ const constantsIn = (tree: unknown): string[] =>
     ({ sval, fval, ival }) => sval?.sval ?? fval?.fval ?? (ival ? String(ival.ival ?? 0) : []),
   );
 
+/** Returns the candidates for which PostgreSQL evaluates `comparison` to `wanted`. */
 const fittingCandidates = (
   comparison: Node,
   wanted: boolean,
@@ -49,13 +51,16 @@ const fittingCandidates = (
     ]);
     return all.filter((_, i) => rows[i]?.[0] === 't');
   } catch (error) {
-    // It may read a subquery, or a namesake of the column.
+    // The comparison may read a subquery, or another column of the same name.
     if (error instanceof PostgresError) return [];
     throw error;
   }
 };
 
-/** `text` must parse. `today` is a date. */
+/**
+ * Reads from a statement what a table's dummy rows should look like. `text` must parse. `today` is
+ * a date.
+ */
 export const wishesFor = (table: Table, text: string, today: string, postgres: Postgres): TableWishes => {
   const tree = postgres.parse(text);
   const clauses = clausesIn(tree);
@@ -64,10 +69,10 @@ export const wishesFor = (table: Table, text: string, today: string, postgres: P
   const days = constantsIn(tree).filter((constant) => /^\d{4}-/.test(constant));
   const candidates = new Map(
     table.columns.map((column) => {
-      const own = constantsIn(comparisons.filter((node) => columnsIn(node).has(column.name)));
+      const constants = constantsIn(comparisons.filter((node) => columnsIn(node).has(column.name)));
       return [
         column,
-        candidatesFor(column, ['date', 'timestamp'].includes(column.type) ? [...own, ...days] : own, today),
+        candidatesFor(column, ['date', 'timestamp'].includes(column.type) ? [...constants, ...days] : constants, today),
       ];
     }),
   );
@@ -79,8 +84,8 @@ export const wishesFor = (table: Table, text: string, today: string, postgres: P
       return parts.length > 0 ? [{ kind: (boolop === 'AND_EXPR') === wanted ? 'all' : 'any', parts }] : [];
     }
     const names = columnsIn(node);
-    const [column, own] = [...candidates].find(([{ name }]) => names.size === 1 && names.has(name)) ?? [];
-    const fitting = own ? fittingCandidates(node, wanted, own, postgres) : [];
+    const [column, columnCandidates] = [...candidates].find(([{ name }]) => names.size === 1 && names.has(name)) ?? [];
+    const fitting = columnCandidates ? fittingCandidates(node, wanted, columnCandidates, postgres) : [];
     return column && fitting.length > 0 ? [{ kind: 'among', column, fitting }] : [];
   };
   return { candidates, conditions: clauses.flatMap((clause) => conditionOf(clause, true)) };

@@ -13,7 +13,9 @@ import type { StoredTable, TrialRecords, TrialSnapshot, TrialVault } from '../re
 import { wishesFor } from './conditions.ts';
 import { dummyTables, PEOPLE, type RowsByPerson } from './tables.ts';
 
-/** Each Vault begins so many people after the one before, so that a join finds some in both. */
+/**
+ * The distance between two Vaults' first people. It is below PEOPLE, so that joins find matches.
+ */
 const OFFSET = 2000;
 
 /** The Vaults have the names and the labels that the statement asks for. */
@@ -25,16 +27,17 @@ const vaultsOf = (tables: readonly Table[], choice: VaultChoice | undefined, nam
     labels: choice?.labels,
   }));
 
+/** Makes up the Vaults that a report asks. Each also has the `shared` tables, without people. */
 const vaultsFor = ({ join, tables, vaults }: Report, shared: readonly Table[]): TrialVault[] => {
   if (!join) return vaultsOf([...tables, ...shared], vaults, ['dummy-1/main', 'dummy-2/main']);
   const chosen = new Set(join.sides.flatMap((side) => side.vaults?.names ?? []));
-  const free = join.namedVaults.filter((name) => !chosen.has(name));
+  const unusedNames = join.namedVaults.filter((name) => !chosen.has(name));
   let made = 0;
-  const next = (): string => free.shift() ?? `dummy-${++made}/main`;
+  const nextName = (): string => unusedNames.shift() ?? `dummy-${++made}/main`;
   return join.sides.flatMap(({ table, further, vaults: choice }, side) => {
     const isLast = side === join.sides.length - 1;
-    const count = choice?.names ? 0 : Math.max(join.sides.length === 1 ? 2 : 1, isLast ? free.length : 0);
-    return vaultsOf([table, ...further, ...shared], choice, Array.from({ length: count }, next));
+    const count = choice?.names ? 0 : Math.max(join.sides.length === 1 ? 2 : 1, isLast ? unusedNames.length : 0);
+    return vaultsOf([table, ...further, ...shared], choice, Array.from({ length: count }, nextName));
   });
 };
 
@@ -43,7 +46,7 @@ const csvCell = (text: string | null | undefined): string =>
 
 const withoutPeopleIn = (catalogue: Catalogue): Table[] => tablesOf(catalogue).filter((table) => table.withoutPeople);
 
-/** Writes the rows as a Vault would store them. */
+/** Writes the rows as a Vault would store them, and returns the Parquet file's path. */
 const writeTable = async (scratch: Scratch, catalogue: Catalogue, table: Table, people: RowsByPerson) => {
   const read = new Set(table.columns.map(({ attribute }) => attribute.derivation.from));
   const attributes = catalogue.canonicalAttributes.filter(({ name }) => read.has(name));
@@ -89,9 +92,9 @@ export const dummyRecords = (catalogue: Catalogue, now = () => new Date(), signa
     }));
     const snapshots = new Map<string, TrialSnapshot>();
     const stored: StoredTable[] = [];
-    for (const [i, { vault, labels, tables: own }] of vaultsFor(report, shared).entries()) {
+    for (const [i, { vault, labels, tables: tableNames }] of vaultsFor(report, shared).entries()) {
       const files: Record<string, string> = {};
-      const offered = tables.filter(({ table }) => own.includes(table.name));
+      const offered = tables.filter(({ table }) => tableNames.includes(table.name));
       for (const [table, people] of dummyTables(offered, i * OFFSET))
         files[table.name] = await writeTable(scratch, catalogue, table, people);
       stored.push(...Object.entries(files).map(([table, path]) => ({ vault, labels, table, path })));

@@ -9,27 +9,30 @@ type Choices = ReadonlyMap<TableColumn, readonly Candidate[]>;
 
 /** A row tries to meet each condition with this chance, so that its opposite has rows too. */
 const CHANCE = 0.6;
-const MISSING = 0.02;
+const NULL_SHARE = 0.02;
 /** Rows draw from so many ways of meeting the conditions, which are worked out once. */
 const WAYS = 200;
 
-/** A part that contradicts an earlier one is passed over. */
-const meeting = (choices: Choices, condition: Condition, random: Random): Choices => {
+/**
+ * Narrows the choices so that they meet the condition. Skips parts that contradict earlier ones.
+ */
+const narrowedBy = (choices: Choices, condition: Condition, random: Random): Choices => {
   if (condition.kind !== 'among') {
     const parts = condition.kind === 'any' ? [pick(condition.parts, random)] : condition.parts;
-    return parts.reduce((met, part) => meeting(met, part, random), choices);
+    return parts.reduce((met, part) => narrowedBy(met, part, random), choices);
   }
   const { column, fitting } = condition;
-  const left = [...new Set(fitting).intersection(new Set(choices.get(column) ?? fitting))];
-  return left.length > 0 ? new Map([...choices, [column, left]]) : choices;
+  const remaining = [...new Set(fitting).intersection(new Set(choices.get(column) ?? fitting))];
+  return remaining.length > 0 ? new Map([...choices, [column, remaining]]) : choices;
 };
 
+/** Narrows the choices by a random subset of the conditions, in random order. */
 const wayOf = (conditions: readonly Condition[], random: Random): Choices =>
   conditions
     .map((condition) => ({ condition, turn: random() }))
     .filter(({ turn }) => turn < CHANCE)
     .toSorted((a, b) => a.turn - b.turn)
-    .reduce<Choices>((met, { condition }) => meeting(met, condition, random), new Map());
+    .reduce<Choices>((met, { condition }) => narrowedBy(met, condition, random), new Map());
 
 /** Returns a function that makes one row, as the value of each canonical attribute. */
 export const rowMaker = (
@@ -46,7 +49,7 @@ export const rowMaker = (
       // Where several columns read one attribute, one with a condition decides.
       if (narrowed) row.set(from, pick(narrowed, random).stored);
       else if (!row.has(from))
-        row.set(from, random() < MISSING ? null : (all[Math.floor(random() * usual)]?.stored ?? null));
+        row.set(from, random() < NULL_SHARE ? null : (all[Math.floor(random() * usual)]?.stored ?? null));
     }
     return row;
   };

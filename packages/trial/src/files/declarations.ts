@@ -1,4 +1,4 @@
-/** A database's own statements about a table. They come before any guess. */
+/** The keys and types that a database declares for a table. They take precedence over guesses. */
 import type { Client } from 'pg';
 import type { FileColumn, MappingPreset } from '@scs/ingest';
 import type { Mapping, PostgresSource } from '@scs/protocol/resources';
@@ -24,7 +24,7 @@ export interface RelationName {
   readonly isVisible: boolean;
   /** Whether it stands for a parent without its children, as after ONLY. */
   readonly isOnly?: boolean;
-  /** It is empty if the URL has not chosen the table. */
+  /** The name in the trial. It is empty if the URL has not chosen the table. */
   readonly name: string;
   /** The columns that the role may read. */
   readonly columns: readonly string[];
@@ -47,7 +47,7 @@ export interface DatabaseTable {
   readonly origins: ReadonlyMap<string, string>;
   /** A Vault reads the same rows by this source. */
   readonly source: PostgresSource;
-  /** Throws ImportError and ScsError. */
+  /** Copies the table's rows, or a query's, to a file. Throws ImportError and ScsError. */
   readonly copy: (query?: string) => Promise<TableCopy>;
 }
 /** How a stored table came from a database. */

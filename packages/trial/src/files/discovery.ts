@@ -40,12 +40,12 @@ const NO_ENDING = 'its name does not end as that of CSV, Parquet, JSON Lines or 
 
 /** The share of all their columns that two files have in common. */
 export const overlapOf = (a: readonly string[], b: readonly string[]): number => {
-  const own = new Set(a.map(sqlNameOf));
-  const other = new Set(b.map(sqlNameOf));
-  return own.intersection(other).size / own.union(other).size;
+  const namesOfA = new Set(a.map(sqlNameOf));
+  const namesOfB = new Set(b.map(sqlNameOf));
+  return namesOfA.intersection(namesOfB).size / namesOfA.union(namesOfB).size;
 };
 
-/** The refusal of a known format says how to convert it. */
+/** Says why a file is not read. For a known format, the reason says how to convert it. */
 const otherFile = async (path: string): Promise<Unread> => {
   if (isDocument(path)) return { path };
   const advice = await stat(path)
@@ -169,18 +169,18 @@ const asOneTable = async (path: string, search: Search, isSite: boolean): Promis
   ];
 };
 
-/** `above` has the real paths of the folders that lead here. */
+/** Lists the tables and unread files at a path. `above` has the real paths of its ancestors. */
 const entriesAt = async (path: string, name: string, search: Search, above: readonly string[]): Promise<Entry[]> => {
-  const found = await stat(path);
-  if (isLeftover(found.isDirectory() ? `${name}/` : name)) return [];
+  const stats = await stat(path);
+  if (isLeftover(stats.isDirectory() ? `${name}/` : name)) return [];
   if (isHidden(name)) return [{ path, reason: HIDDEN }];
-  if (found.isDirectory()) return entriesIn(path, search, above);
+  if (stats.isDirectory()) return entriesIn(path, search, above);
   if (!isData(name)) return [await otherFile(path)];
   if (await isBlank(path)) return [{ path, reason: 'it is empty' }];
   return [{ name: tableNameOf(path), path, headings: await search.headingsOf(path) }];
 };
 
-/** A site's folder may itself be one table in parts. */
+/** Lists a folder's tables and unread files. A site's folder may itself be one table in parts. */
 export const entriesIn = async (folder: string, search: Search, above: readonly string[] = []): Promise<Entry[]> => {
   const real = await realpath(folder);
   if (above.includes(real)) return [{ path: folder, reason: 'it links back to a folder above it' }];

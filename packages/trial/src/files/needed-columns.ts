@@ -9,7 +9,7 @@ const qualifiesOthers = (heading: string): boolean =>
   isDeletionName(heading) ||
   wordsOf(heading).some((word) => /(unit|uom|einheit)s?$/.test(word));
 
-/** `all` has the columns of all tables. */
+/** Returns a test of whether a column is needed. `all` has the columns of all tables. */
 export const columnNeed = (all: readonly TableColumn[], mentions: Mentions): ((column: TableColumn) => boolean) => {
   if (mentions.needsAllColumns()) return () => true;
   // The planner can suggest a column only if it knows it.

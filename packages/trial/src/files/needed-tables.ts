@@ -8,34 +8,39 @@ import { likeness, LIKENESS, namedColumns, thingOf, type NamedColumn, type Named
 import type { TablePlace } from './discovery.ts';
 import type { Mentions } from '../names/mentions.ts';
 
+/** Whether the column's name suggests a link to the table. */
 const refersTo = (column: NamedColumn, table: NamedTable): boolean =>
   table.columns.some((key, i) => (i === 0 || key.isKeyLike) && likeness(column, table, key) > LIKENESS.none);
 
-/** `subject` is the option, and `isMapped` says whether a mapping concerns a table. */
+/**
+ * Returns the tables' names. `subject` is `--subject`, and `isMapped` says whether a mapping
+ * concerns a table.
+ */
 export const neededTables = (
   places: readonly TablePlace[],
   mentions: Mentions,
   subject: string | undefined,
   isMapped: (place: TablePlace) => boolean,
 ): ReadonlySet<string> => {
-  const tables = [...Map.groupBy(places, ({ name }) => name)].map(([name, own]) => {
-    const headings = [...new Set(own.flatMap((place) => place.headings ?? []))];
+  const tables = [...Map.groupBy(places, ({ name }) => name)].map(([name, namesakes]) => {
+    const headings = [...new Set(namesakes.flatMap((place) => place.headings ?? []))];
     const columns = namedColumns(headings.map((heading) => ({ name: sqlNameOf(heading), heading })));
-    const parents = own.flatMap(({ database }) => database?.foreignKeys ?? []).map(({ table }) => table);
-    return { name, columns, parents, isMapped: own.some(isMapped) };
+    const parents = namesakes.flatMap(({ database }) => database?.foreignKeys ?? []).map(({ table }) => table);
+    return { name, columns, parents, isMapped: namesakes.some(isMapped) };
   });
   const needed = new Set(tables.filter(({ name }) => mentions.names(name)));
   if (needed.size === 0) return new Set(tables.map(({ name }) => name));
 
-  const [column, home] = subject?.split('.').map(sqlNameOf).toReversed() ?? [];
+  const [subjectColumn, subjectTable] = subject?.split('.').map(sqlNameOf).toReversed() ?? [];
   const isChosen = ({ name }: NamedColumn): boolean =>
-    subject !== undefined && [column, sqlNameOf(subject)].includes(name);
-  const ofPeople = tables.filter((table) => table.name === home || kindOfTable(table));
+    subject !== undefined && [subjectColumn, sqlNameOf(subject)].includes(name);
+  const peopleTables = tables.filter((table) => table.name === subjectTable || kindOfTable(table));
   const isPerson = (one: NamedColumn): boolean =>
     subject === undefined
       ? isPersonHeading(one.name) || one.name === 'subject'
-      : one.stem !== '' && (isChosen(one) || one.stem === thingOf({ name: home ?? '', columns: [] }));
-  const hasPerson = (table: NamedTable): boolean => table.name === home || table.columns.some(isPerson);
+      : one.stem !== '' && (isChosen(one) || one.stem === thingOf({ name: subjectTable ?? '', columns: [] }));
+  const hasPerson = (table: NamedTable): boolean => table.name === subjectTable || table.columns.some(isPerson);
+  // Follow possible links. The loop also visits the tables that it adds.
   for (const table of needed) {
     // A table that lacks the person may reach one by any link, or be a list that others refer to.
     const links = table.columns.filter(
@@ -47,7 +52,8 @@ export const neededTables = (
         needed.add(other);
     }
   }
-  const kept = [...needed, ...ofPeople, ...tables.filter((table) => table.isMapped)];
+  const kept = [...needed, ...peopleTables, ...tables.filter((table) => table.isMapped)];
+  // Make sure that one of the tables names the person.
   const withPerson = [...kept, ...tables].find(({ columns }) => columns.some((one) => isPerson(one) || isChosen(one)));
   return new Set([...kept, ...(withPerson ? [withPerson] : [])].map(({ name }) => name));
 };

@@ -21,18 +21,18 @@ export interface OpenPart extends OpenTable {
 }
 type Column = FileTable['columns'][number];
 
-const contentOf = async ({ path, name }: OpenPart): Promise<string> => {
+const contentDigest = async ({ path, name }: OpenPart): Promise<string> => {
   const digest = createHash('sha256').update(JSON.stringify(partitionsOf(name)));
   for await (const chunk of createReadStream(path)) digest.update(chunk as Buffer);
   return digest.digest('hex');
 };
 
-/** A Vault imports the same bytes only once. */
+/** Drops the parts that repeat an earlier one, since a Vault imports the same bytes only once. */
 const withoutCopies = async (parts: readonly OpenPart[]) => {
   const originals = new Map<string, OpenPart>();
   const notes: ImportNote[] = [];
   for (const part of parts) {
-    const content = await contentOf(part);
+    const content = await contentDigest(part);
     const original = originals.get(content);
     if (!original) originals.set(content, part);
     else if (part.table.rows)
@@ -41,12 +41,16 @@ const withoutCopies = async (parts: readonly OpenPart[]) => {
   return { parts: [...originals.values()], notes };
 };
 
-/** Each column as each part has it. Headings that differ only in their spelling are one. */
+/**
+ * Returns a matrix by column, then by part. Headings that differ only in spelling are one column.
+ */
 const matchedColumns = (parts: readonly OpenPart[]): (Column | undefined)[][] => {
   const keyed = parts.map(({ table }) => {
     const alike = Map.groupBy(table.columns, ({ name }) => signedNameOf(name));
     return new Map(
-      [...alike].flatMap(([key, own]) => own.map((column, i) => [own[1] ? `${column.name}/${i}` : key, column])),
+      [...alike].flatMap(([key, namesakes]) =>
+        namesakes.map((column, i) => [namesakes[1] ? `${column.name}/${i}` : key, column]),
+      ),
     );
   });
   return [...new Set(keyed.flatMap((own) => [...own.keys()]))].map((key) => keyed.map((own) => own.get(key)));
@@ -54,24 +58,28 @@ const matchedColumns = (parts: readonly OpenPart[]): (Column | undefined)[][] =>
 
 /** Parts that disagree about a column's type give it as text. */
 const unitedColumn = (inParts: readonly (Column | undefined)[], place: number): Column => {
-  const own = inParts.filter((column) => column !== undefined);
-  const first = own.find(problemOf) ?? own[0]!;
-  const isMixed = !problemOf(first) && own.some(({ type }) => type !== first.type);
+  const present = inParts.filter((column) => column !== undefined);
+  const first = present.find(problemOf) ?? present[0]!;
+  const isMixed = !problemOf(first) && present.some(({ type }) => type !== first.type);
   return { ...(isMixed ? { name: first.name, type: 'VARCHAR' } : first), sql: `c${place}` };
 };
 
-const cellSql = (own: Column | undefined, united: Column): string => {
+const cellSql = (inPart: Column | undefined, united: Column): string => {
   if (problemOf(united)) return 'NULL';
-  if (!own) return `NULL::${united.type}`;
-  return own.type === united.type ? own.sql : asText(own.sql, own.type);
+  if (!inPart) return `NULL::${united.type}`;
+  return inPart.type === united.type ? inPart.sql : asText(inPart.sql, inPart.type);
 };
 
-/** The parts are copied one by one, so that their number costs no memory. Throws ScsError. */
+/**
+ * Returns one table with the rows of all parts. The parts are copied one by one, so that their
+ * number costs no memory. Throws ScsError.
+ */
 export const unitedParts = async (scratch: Scratch, given: readonly OpenPart[]): Promise<OpenTable> => {
   const { parts, notes } = await withoutCopies(given);
   const matched = matchedColumns(parts);
   const columns = matched.map(unitedColumn);
   const copies = parts.map(() => quoteLiteral(scratch.newPath('parquet')));
+  // `starts[i]` is the number of rows before part i.
   const starts = [0];
   for (const [i, { table, path }] of parts.entries()) {
     const cells = columns.map((column, place) => `${cellSql(matched[place]![i], column)} AS ${column.sql}`);
@@ -89,6 +97,7 @@ export const unitedParts = async (scratch: Scratch, given: readonly OpenPart[]):
         })`column ${name} is not in ${formatColumnNames(lacking)}, and is NULL there`,
       );
   }
+  // Translates an error's row number in the whole table into its part, and the row there.
   const located = async (error: unknown): Promise<unknown> => {
     if (!(error instanceof RowError)) return error;
     const { code, fault } = error;

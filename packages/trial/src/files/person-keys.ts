@@ -24,7 +24,10 @@ const homeKeyOf = ({ name, database }: KeyedTable, chosen: string | undefined): 
   return isUnique || isReference ? undefined : key;
 };
 
-/** Empty if a table names these people without their scope, since it could then join no other. */
+/**
+ * Returns the key `home`, and the columns of other tables that refer to it. Empty if a table names
+ * these people without the key's scope, since that table could then join no other.
+ */
 const usesOf = (home: PlacedKey, tables: readonly KeyedTable[]): PlacedKey[] => {
   const uses = [home];
   const isKnown = (table: KeyedTable, column: string): boolean =>
@@ -50,7 +53,7 @@ const usesOf = (home: PlacedKey, tables: readonly KeyedTable[]): PlacedKey[] => 
   return uses;
 };
 
-/** `tables` are those of one site. `subject` is the option, as COLUMN or TABLE.COLUMN. */
+/** Finds the composite keys of people in one site's tables. `subject` is COLUMN or TABLE.COLUMN. */
 export const personKeysIn = (tables: readonly KeyedTable[], subject?: string): PlacedKey[] => {
   const [column, home] = subject?.split('.').toReversed() ?? [];
   return tables.flatMap((table) => {

@@ -1,4 +1,4 @@
-/** A temporary folder for copies of people's records. It goes however the process ends. */
+/** A temporary folder for copies of people's records. It is removed however the process ends. */
 import { spawn } from 'node:child_process';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -10,7 +10,7 @@ export interface PrivateFolder extends Disposable {
   readonly path: string;
 }
 
-const make = (): string => {
+const makeFolder = (): string => {
   if (!isSafePath(resolve(tmpdir())))
     throw new ScsError(
       'ScratchUnusable',
@@ -23,9 +23,9 @@ const make = (): string => {
   }
 };
 
-/** Only this user can read it. Throws ScsError. */
+/** Creates a folder that only this user can read. Throws ScsError. */
 export const privateFolder = (): PrivateFolder => {
-  const path = make();
+  const path = makeFolder();
   const remove = (): void => rmSync(path, { recursive: true, force: true, maxRetries: 3 });
   // A process that is killed runs no handler. Its pipe closes, and this shell removes the folder.
   const watcher = spawn('/bin/sh', ['-c', 'read -r _; rm -rf -- "$0"', path], {

@@ -80,6 +80,7 @@ export class Scratch implements TableHost, Disposable {
     return join(this.#folder.path, `${++this.#files}.${ending}`);
   }
 
+  /** Raises the memory limit to suit the widest table so far. */
   async makeRoomFor({ columns }: { readonly columns: readonly unknown[] }): Promise<void> {
     this.#widest = Math.max(this.#widest, columns.length);
     await this.sql.run(`SET memory_limit = '${memoryLimit(this.#widest)}'`);

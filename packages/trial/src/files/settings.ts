@@ -29,7 +29,7 @@ export interface FileMapping {
   readonly types?: Readonly<Record<string, 'float' | 'text'>>;
 }
 export interface ReadOptions {
-  /** A later one wins. */
+  /** A later mapping overrides an earlier one. */
   readonly mappings?: readonly FileMapping[] | undefined;
   /** Without it, the tables are inferred. */
   readonly catalogue?: Catalogue | undefined;
@@ -49,7 +49,7 @@ const refuseWide = ({ length }: readonly FileColumn[]): void => {
     );
 };
 
-const isFor = ({ file }: FileMapping, path: string): boolean =>
+const appliesTo = ({ file }: FileMapping, path: string): boolean =>
   file === undefined || file === basename(path) || join(resolve(path), sep).startsWith(join(resolve(file), sep));
 
 /** Reads only the top of a file. Undefined if it has no headings that can be read. */
@@ -58,8 +58,8 @@ export const headingsOf = async (
   path: string,
   { mappings = [] }: ReadOptions,
 ): Promise<string[] | undefined> => {
-  const own = mappings.filter((mapping) => isFor(mapping, path)).map(({ settings }) => settings);
-  const { csv, sheet } = own.reduce(mergedSettings, {});
+  const presets = mappings.filter((mapping) => appliesTo(mapping, path)).map(({ settings }) => settings);
+  const { csv, sheet } = presets.reduce(mergedSettings, {});
   try {
     const columns = await scratch.columnsOf(path, { csv, sheet });
     return columns.map(({ name }) => name);
@@ -75,10 +75,11 @@ export const isMapped = (
   { mappings = [] }: ReadOptions,
   identifier = '',
 ): boolean => {
-  const own = mappings.filter((mapping) => isFor(mapping, path) && !mapping.types);
-  const text = sqlWordsOf(JSON.stringify([identifier, own.map(({ settings }) => settings)]));
-  return own.some(({ file }) => file) || headings.some((heading) => text.includes(sqlWordsOf(heading)));
+  const applicable = mappings.filter((mapping) => appliesTo(mapping, path) && !mapping.types);
+  const text = sqlWordsOf(JSON.stringify([identifier, applicable.map(({ settings }) => settings)]));
+  return applicable.some(({ file }) => file) || headings.some((heading) => text.includes(sqlWordsOf(heading)));
 };
+/** The text's words between spaces, so that `includes` matches only whole words. */
 const sqlWordsOf = (text: string): string => ` ${wordsOf(text).join(' ')} `;
 
 /** One mapping may serve several tables, so each file takes the settings of its own columns. */
@@ -96,24 +97,25 @@ const settingsFor = (
   };
 };
 
+/** Opens the file at `path`, or the file `part` in that folder, and checks its header. */
 const openFile = async (
   scratch: Scratch,
   path: string,
   { mappings = [], catalogue }: ReadOptions,
   part = '',
 ): Promise<OpenFile> => {
-  const own = mappings.filter((mapping) => isFor(mapping, path)).map(({ settings }) => settings);
+  const presets = mappings.filter((mapping) => appliesTo(mapping, path)).map(({ settings }) => settings);
   const opened = await scratch.read(
     part ? join(path, part) : path,
     {
-      rules: { ...own.reduce(mergedSettings, {}), computed: undefined },
+      rules: { ...presets.reduce(mergedSettings, {}), computed: undefined },
       ...(!catalogue && { onColumns: refuseWide }),
     },
     part,
   );
   const { table } = opened;
-  const settings = own.map((one) => settingsFor(table.columns, one)).reduce(mergedSettings, {});
-  const types = mappings.find((mapping) => mapping.types && isFor(mapping, path))?.types;
+  const settings = presets.map((one) => settingsFor(table.columns, one)).reduce(mergedSettings, {});
+  const types = mappings.find((mapping) => mapping.types && appliesTo(mapping, path))?.types;
   if (types) {
     const columns = table.columns.map((column) =>
       types[column.name] === 'float'
@@ -130,7 +132,7 @@ const openFile = async (
   return { ...opened, path, settings };
 };
 
-/** A mapping for the table's folder applies to each part. */
+/** Opens a folder's parts as one table. A mapping for the table's folder applies to each part. */
 const openParts = async (
   scratch: Scratch,
   folder: string,
@@ -146,7 +148,7 @@ const openParts = async (
   return { ...(await unitedParts(scratch, parts)), path: folder, settings: widest.settings };
 };
 
-/** A database has declared its types, so none is looked for in a text. */
+/** Copies a database's table and opens the copy. Its types are declared, so text stays text. */
 const openCopy = async (
   scratch: Scratch,
   path: string,
@@ -160,44 +162,50 @@ const openCopy = async (
     ...copied.columns.get(column.name),
     isText: column.type === 'VARCHAR',
   }));
-  const own = mappings.filter((mapping) => isFor(mapping, path)).map(({ settings }) => settingsFor(columns, settings));
+  const presets = mappings
+    .filter((mapping) => appliesTo(mapping, path))
+    .map(({ settings }) => settingsFor(columns, settings));
   return {
     ...opened,
     table: { ...opened.table, columns },
     path,
-    settings: own.reduce(mergedSettings, copied.settings),
+    settings: presets.reduce(mergedSettings, copied.settings),
   };
 };
 
-/** The other settings may name a computed column, so they are chosen again. */
+/** Adds the computed columns. Other settings may name these, so the settings are chosen again. */
 const withComputedColumns = async (
   { sql }: Scratch,
   file: OpenFile,
   { mappings = [] }: ReadOptions,
 ): Promise<OpenFile> => {
-  const own = mappings.filter((mapping) => isFor(mapping, file.path)).map(({ settings }) => settings);
-  const { table, computed } = await withOwnComputed(sql, file.table, own.reduce(mergedSettings, {}));
+  const presets = mappings.filter((mapping) => appliesTo(mapping, file.path)).map(({ settings }) => settings);
+  const { table, computed } = await withOwnComputed(sql, file.table, presets.reduce(mergedSettings, {}));
   if (computed.length === 0) return { ...file, table };
   const { where: _chosenAgain, ...earlier } = file.settings;
-  const settings = { ...own.map((one) => settingsFor(table.columns, one)).reduce(mergedSettings, earlier), computed };
+  const settings = {
+    ...presets.map((one) => settingsFor(table.columns, one)).reduce(mergedSettings, earlier),
+    computed,
+  };
   await assertComputes(sql, { ...file, table, settings });
   return { ...file, table, settings };
 };
 
-/** Later steps read the filtered rows, and could not name the file in a refusal. */
+/** Throws if a filter is invalid. A later step would throw too, but could not name the file. */
 const withValidFilters = (file: OpenFile): OpenFile => {
   keptRows(file.table, file.settings);
   return file;
 };
 
+/** Throws ScsError if the mapping names a file or a column that is not there. */
 const checkUsed = async ({ sql }: Scratch, mapping: FileMapping, files: readonly OpenFile[]): Promise<void> => {
-  const own = files.filter(({ path }) => isFor(mapping, path));
-  const paths = (own.length > 0 ? own : files).map(({ path }) => path).join(', ');
-  if (own.length === 0)
+  const mappedFiles = files.filter(({ path }) => appliesTo(mapping, path));
+  const paths = (mappedFiles.length > 0 ? mappedFiles : files).map(({ path }) => path).join(', ');
+  if (mappedFiles.length === 0)
     throw new ScsError('MappingInvalid', `A mapping is for ${mapping.file}, but the files are ${paths}.`);
-  const find = columnFinder(own.flatMap(({ table }) => table.columns));
+  const find = columnFinder(mappedFiles.flatMap(({ table }) => table.columns));
   const { subject, where = [], attributes = [], computed = [] } = mapping.settings;
-  const used = new Set(own.flatMap(({ settings }) => settings.computed ?? []).map(({ column }) => column));
+  const used = new Set(mappedFiles.flatMap(({ settings }) => settings.computed ?? []).map(({ column }) => column));
   const unused = computed.find(({ column }) => !used.has(column));
   if (unused) {
     const inputs = (await inputsOfComputed(sql, [unused])).join(' and ');

@@ -27,7 +27,7 @@ export const unreadNotes = (unread: readonly Unread[]): Note[] =>
     return noteOf('files-unread', printable(text));
   });
 
-/** A refusal may be caused by what a note says, and nobody would see that note. */
+/** Appends the notes to an error's message. They may explain it, and would otherwise be lost. */
 export const withNotes = (cause: unknown, notes: readonly Note[]): unknown => {
   if (cause instanceof ScsError)
     cause.message += textsOf(notes)
@@ -53,7 +53,7 @@ const withUniqueNames = (folder: string, entries: readonly Entry[]): Entry[] => 
   });
 };
 
-/** Throws ScsError. */
+/** Lists the tables in the file or folder `given`. Throws ScsError. */
 export const siteAt = async (given: string, search: Search): Promise<Site> => {
   const owner = wordsOfPath(given).join('-');
   if (!(await stat(given).catch(inFile(given))).isDirectory())
@@ -66,7 +66,7 @@ export const siteAt = async (given: string, search: Search): Promise<Site> => {
   throw withNotes(new ScsError('FileMissing', message), unreadNotes(unread));
 };
 
-/** Finds tables such as visits_2024 beside visits, whose rows an answer about the one lacks. */
+/** Notes tables such as visits_2024 beside visits: an answer about visits lacks their rows. */
 export const splitTableNotes = ({ tables }: Site, isUsed: (table: string) => boolean): Note[] => {
   const stemOf = ({ name }: TablePlace): string => name.replace(/_?(part_?)?\d[\d_]*$/, '');
   const isPartOf = (table: TablePlace, other: TablePlace): boolean => {

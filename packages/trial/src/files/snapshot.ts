@@ -19,15 +19,15 @@ const LIMITS = { memoryBytes: 320 * 1024 ** 2, threads: THREADS };
 
 export const parquetSql = (path: string): string => `read_parquet(${quoteLiteral(path)})`;
 
-const write = async (scratch: Scratch, select: string): Promise<string> => {
+const writeParquet = async (scratch: Scratch, select: string): Promise<string> => {
   const path = scratch.newPath('parquet');
   await scratch.sql.run(`COPY (${select}) TO ${quoteLiteral(path)} (${segmentFormat()})`);
   return path;
 };
 
-const counted = async ({ sql }: Scratch, path: string, people: string): Promise<WrittenRecords> => {
+const withCounts = async ({ sql }: Scratch, path: string, countPeopleSql: string): Promise<WrittenRecords> => {
   const [row] = await sql.rows(
-    `SELECT ${people} AS people, count(*) - count(subject) AS unowned FROM ${parquetSql(path)}`,
+    `SELECT ${countPeopleSql} AS people, count(*) - count(subject) AS unowned FROM ${parquetSql(path)}`,
   );
   return { path, people: Number(row?.['people']), unowned: Number(row?.['unowned']) };
 };
@@ -35,7 +35,7 @@ const counted = async ({ sql }: Scratch, path: string, people: string): Promise<
 /** Numbers the subjects from 1, in the order of the rows. The executor then skips most of them. */
 export const writeSnapshot = async (scratch: Scratch, select: string): Promise<WrittenRecords> => {
   const numbered = `SELECT * REPLACE (dense_rank() OVER (ORDER BY subject) AS subject) FROM (${select})`;
-  return counted(scratch, await write(scratch, numbered), 'max(subject)');
+  return withCounts(scratch, await writeParquet(scratch, numbered), 'max(subject)');
 };
 
 /** Like `writeSnapshot`. If every row is indeed another person, the rows need no sorting. */
@@ -45,7 +45,10 @@ export const writeRowForEach = async (scratch: Scratch, select: string): Promise
   );
   const people = Number(row?.['people']);
   if (people !== Number(row?.['rows'])) return writeSnapshot(scratch, select);
-  return { path: await write(scratch, `SELECT * REPLACE (row_number() OVER () AS subject) FROM (${select})`), people };
+  return {
+    path: await writeParquet(scratch, `SELECT * REPLACE (row_number() OVER () AS subject) FROM (${select})`),
+    people,
+  };
 };
 
 /** Takes what `writeSnapshot` wrote. The snapshot ends with `closing`. */
@@ -54,7 +57,7 @@ export const openSnapshot = async (
   { path, people }: WrittenRecords,
   closing: DisposableStack,
 ): Promise<LocalSnapshot> => {
-  const eligible = await write(scratch, `SELECT range AS subject FROM range(1, ${people + 1})`);
+  const eligible = await writeParquet(scratch, `SELECT range AS subject FROM range(1, ${people + 1})`);
   return openInputs(scratch, { snapshot: path, eligible }, closing);
 };
 
@@ -83,10 +86,10 @@ export const tableWriter =
         'NothingMapped',
         `its rows find their person in ${owner.table}; put that table's file into the same folder`,
       );
-    const unnamed = `(SELECT * EXCLUDE (subject) FROM (${select}))`;
-    const own = table.withoutPeople ? `SELECT *, NULL::VARCHAR AS subject FROM ${unnamed}` : select;
-    const owned = parent ? withOwnersSql(owner, unnamed, parquetSql(parent)) : own;
-    const records = await counted(scratch, await write(scratch, owned), 'count(DISTINCT subject)');
+    const withoutSubject = `(SELECT * EXCLUDE (subject) FROM (${select}))`;
+    const withSubject = table.withoutPeople ? `SELECT *, NULL::VARCHAR AS subject FROM ${withoutSubject}` : select;
+    const owned = parent ? withOwnersSql(owner, withoutSubject, parquetSql(parent)) : withSubject;
+    const records = await withCounts(scratch, await writeParquet(scratch, owned), 'count(DISTINCT subject)');
     await assertUniqueKey(scratch.sql, table, parquetSql(records.path));
     await assertMatchLimits(scratch.sql, table, parquetSql(records.path));
     return records;

@@ -17,6 +17,7 @@ export interface Loaded {
   readonly unneededColumns: readonly string[];
 }
 
+/** Returns one sentence that lists the names, or none if there are no names. */
 export const sentence = (start: string, names: readonly string[]): string[] =>
   names.length > 0 ? [`${start} ${names.join(', ')}.`] : [];
 
@@ -32,8 +33,8 @@ export const accountOf = (
   const explained = new Set([...leftOut, ...files.map(({ file }) => file.name)]);
   const unneeded = [...new Set([...given.values()].flat()).difference(explained)];
   const unread = [...sites.values()].flatMap((site) => site.unread);
-  const lone = [...Map.groupBy(files, ({ domain }) => domain)]
-    .filter(([, own]) => isInferred && own.every(({ file }) => file.isOnly))
+  const soleTables = [...Map.groupBy(files, ({ domain }) => domain)]
+    .filter(([, tableFiles]) => isInferred && tableFiles.every(({ file }) => file.isOnly))
     .map(([table]) => table);
   // An unknown name may mean the file that was skipped.
   const skipped = unread.filter(({ reason }) => reason).map(({ path }) => path);
@@ -42,7 +43,7 @@ export const accountOf = (
     sites: given,
     unneeded,
     documents: documentsOf({ sites }),
-    unnamed: skipped.length > 0 ? [] : lone,
+    unnamed: skipped.length > 0 ? [] : soleTables,
     reserved: [...unneeded, ...leftOut, ...sheets.flatMap((names) => names.split(', ').map(sqlNameOf))],
     beyondCatalogue: [
       ...sentence('The files also have the tables', unneeded),

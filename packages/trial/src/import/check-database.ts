@@ -31,14 +31,15 @@ export const checkDatabase = async (
   using site = await openDatabase(scratch, file.path, { isWanted });
   const { tables, unread, owner } = site;
   using _ = setInterval(() => progress(`Still reading ${owner}.`), PROGRESS_MS);
+  // A single check needs no matching name if it has a query, or if there is only one table.
   const takesAny = checks.length === 1 && (query !== undefined || (tables.length === 1 && unread.length === 0));
   const pairs = checks.flatMap((check) => {
     const table = tables.find(({ name }) => isNamed(check.domain, name)) ?? (takesAny ? tables[0] : undefined);
     return table ? { check, table } : [];
   });
   const missing = checks.filter((check) => !pairs.some((pair) => pair.check === check)).map(({ domain }) => domain);
-  const lacking = `The database has no table for ${formatColumnNames(missing)}. It has ${formatColumnNames(tables.map(({ name }) => name))}. To check one of another name, add ?tables=NAME to the URL, and give --table.`;
-  if (!pairs[0]) throw withNotes(new ScsError('TableUnclear', lacking), unreadNotes(unread));
+  const missingMessage = `The database has no table for ${formatColumnNames(missing)}. It has ${formatColumnNames(tables.map(({ name }) => name))}. To check one of another name, add ?tables=NAME to the URL, and give --table.`;
+  if (!pairs[0]) throw withNotes(new ScsError('TableUnclear', missingMessage), unreadNotes(unread));
 
   const refusals: ScsError[] = [];
   for (const { check, table } of pairs) {
@@ -59,7 +60,8 @@ export const checkDatabase = async (
     );
     say('');
   }
-  for (const note of [...textsOf(unreadNotes(unread)), ...(missing.length > 0 ? [lacking] : [])]) say(`Note: ${note}`);
+  for (const note of [...textsOf(unreadNotes(unread)), ...(missing.length > 0 ? [missingMessage] : [])])
+    say(`Note: ${note}`);
   if (checks.some(({ mapping }) => !mapping))
     for (const line of sourceAdvice(pairs[0].table.database.source)) say(line);
   if (refusals[0]) throw new ScsError(refusals[0].code, refusals.map(({ message }) => message).join('\n'));

@@ -19,6 +19,7 @@ export type LocalCheck = Pick<RecordCheck, 'domain' | 'mapping' | 'preset' | 'on
 
 const PROGRESS_MS = 10_000;
 
+/** Runs `check` in a temporary database, with progress lines. Its errors name the file. */
 const inScratch = async (
   { path, name = path, encoding, say, progress, signal }: LocalFile,
   check: (run: DryRun) => Promise<void>,

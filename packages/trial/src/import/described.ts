@@ -11,14 +11,14 @@ import { columnNamesOf, type DataFile } from './layout.ts';
 import type { Mentions } from '../names/mentions.ts';
 import { inFile, type Scratch } from '../files/scratch.ts';
 
-/** A file of another name belongs to the one table that has most of its columns. */
+/** Finds a file's table by its name, or else as the one table that has most of its columns. */
 const tableFor = (file: DataFile, tables: readonly Table[]): Table => {
   const named = tables.filter(({ name }) => name.split('.').at(-1) === file.name);
-  const own = columnNamesOf(file);
-  const fit = ({ columns }: Table): number =>
-    columns.filter(({ name }) => own.has(sqlNameOf(name).toLowerCase())).length;
-  const [best, second] = (named.length > 0 ? named : tables).toSorted((a, b) => fit(b) - fit(a));
-  if (best && (!second || fit(best) > fit(second))) return best;
+  const fileColumns = columnNamesOf(file);
+  const sharedColumns = ({ columns }: Table): number =>
+    columns.filter(({ name }) => fileColumns.has(sqlNameOf(name).toLowerCase())).length;
+  const [best, second] = (named.length > 0 ? named : tables).toSorted((a, b) => sharedColumns(b) - sharedColumns(a));
+  if (best && (!second || sharedColumns(best) > sharedColumns(second))) return best;
   throw new ScsError(
     'TableUnclear',
     `Which table is in ${file.path}? Name the file after one of ${tables.map(({ name }) => name).join(', ')}.`,
@@ -45,21 +45,22 @@ export const isUnasked = (catalogue: Catalogue, file: DataFile, mentions: Mentio
   const asked = new Set(tables.filter((table) => mentions.names(shortName(table))));
   for (const { links = [] } of asked)
     for (const target of tables.filter(({ name }) => links.some(({ table }) => table === name))) asked.add(target);
-  const own = tables.filter((table) => shortName(table) === file.name);
-  return asked.size > 0 && own.length > 0 && !own.some((table) => asked.has(table));
+  const fileTables = tables.filter((table) => shortName(table) === file.name);
+  return asked.size > 0 && fileTables.length > 0 && !fileTables.some((table) => asked.has(table));
 };
 
-/** `subject` is the column that names the person. Throws ScsError. */
+/** Proposes a file's mapping. `subject` is the column that names the person. Throws ScsError. */
 export const describedFile = async (
   scratch: Scratch,
   catalogue: Catalogue,
   file: DataFile,
   subject: string | undefined,
 ): Promise<MappedFile & { readonly notes: readonly Note[] }> => {
-  const { name: domain, withoutPeople, links, subject: own } = tableFor(file, tablesOf(catalogue));
-  const isSettled =
-    (withoutPeople ?? links?.some(({ owner }) => owner)) || (!file.isAlone && columnNamesOf(file).has(own ?? ''));
-  const settings = { ...(subject !== undefined && !isSettled && { subject }), ...file.settings };
+  const { name: domain, withoutPeople, links, subject: declaredSubject } = tableFor(file, tablesOf(catalogue));
+  const ignoresSubjectOption =
+    (withoutPeople ?? links?.some(({ owner }) => owner)) ||
+    (!file.isAlone && columnNamesOf(file).has(declaredSubject ?? ''));
+  const settings = { ...(subject !== undefined && !ignoresSubjectOption && { subject }), ...file.settings };
   const target = { attributes: importAttributesOf(catalogue, domain), catalogue, domain };
   const proposal = await proposeMapping(scratch.sql, { ...file, settings }, target).catch(inFile(file.path));
   const { mapping, questions, subjectQuestion } = proposal;

@@ -81,7 +81,7 @@ const keptRecords = async ({ sql }: Scratch, staged: StagedFile, mapping: Mappin
   return recordsSql(rows, mapping);
 };
 
-const imported = async (
+const stageAndWrite = async (
   scratch: Scratch,
   table: FileTable,
   { domain, mapping, isNoted }: MappedFile,
@@ -111,9 +111,9 @@ const imported = async (
   const written = await withFormatErrors(table, () =>
     write(scratch, `SELECT subject, ${values.join(', ')} FROM ${records}`),
   );
-  const second = needsOneRow && written.people < rows ? await secondRowIn(sql, records) : undefined;
-  if (second !== undefined) throw new RowError('KeyNotUnique', secondRowFault(subject, second));
-  const beyond = await rowLimitNotes(sql, catalogue, domain, `read_parquet(${quoteLiteral(written.path)})`);
+  const secondRow = needsOneRow && written.people < rows ? await secondRowIn(sql, records) : undefined;
+  if (secondRow !== undefined) throw new RowError('KeyNotUnique', secondRowFault(subject, secondRow));
+  const limitNotes = await rowLimitNotes(sql, catalogue, domain, `read_parquet(${quoteLiteral(written.path)})`);
   await unstage(sql);
   return {
     ...written,
@@ -123,7 +123,7 @@ const imported = async (
       ...unnamed.map((loss) => unnamedRowsNote(loss.column, Number(loss.rows))),
       ...losses.map((loss) => noteOf('rows-left-out', `left out ${describeLoss(loss)}`, { columns: [loss.column] })),
       ...findings.map((finding) => noteOf('values-changed', findingLine(finding), { columns: [finding.column] })),
-      ...beyond,
+      ...limitNotes,
     ],
   };
 };
@@ -133,12 +133,14 @@ export const importFile = async (scratch: Scratch, mapped: MappedFile, importing
   const { table, path, located, close } = mapped.file;
   try {
     const { key, unmatched } = mapped.mapping;
-    if (key !== undefined || unmatched === 'skip') return await imported(scratch, table, mapped, importing);
+    if (key !== undefined || unmatched === 'skip') return await stageAndWrite(scratch, table, mapped, importing);
     // Numbering the rows takes one thread, so here it is done only to say where a fault lies.
-    return await imported(scratch, { ...table, number: '0::BIGINT' }, mapped, importing).catch((cause: unknown) => {
-      if (!(cause instanceof ImportError)) throw cause;
-      return imported(scratch, table, mapped, importing);
-    });
+    return await stageAndWrite(scratch, { ...table, number: '0::BIGINT' }, mapped, importing).catch(
+      (cause: unknown) => {
+        if (!(cause instanceof ImportError)) throw cause;
+        return stageAndWrite(scratch, table, mapped, importing);
+      },
+    );
   } catch (cause) {
     return inFile(path)(await located(cause));
   } finally {

@@ -26,7 +26,7 @@ export interface OpenData {
   readonly files: readonly DataFile[];
   /** All that each Vault was given, by its name. */
   readonly sites: ReadonlyMap<string, Site>;
-  /** They name what is not read, and why. */
+  /** Notes on the files, such as those that are not read, and why. */
   readonly notes: readonly Note[];
 }
 interface DataOptions extends ReadOptions {
@@ -37,7 +37,10 @@ interface DataOptions extends ReadOptions {
   readonly connections?: DisposableStack;
 }
 
-/** An import says these too, but a proposal makes none, and inference may fail before it. */
+/**
+ * Returns notes on the files' layout, and on signs of a change log. An import gives these too, but
+ * a proposal imports nothing, and inference may fail before the import.
+ */
 export const fileNotes = async (
   { sql }: Scratch,
   files: readonly (OpenFile & Pick<TablePlace, 'parts'>)[],
@@ -68,15 +71,15 @@ export const openData = async (scratch: Scratch, paths: readonly string[], optio
     const vault = `${site.owner}/main`;
     sites.set(sites.has(vault) ? `${vault}-${sites.size + 1}` : vault, site);
   }
-  const all = [...sites].flatMap(([vault, { tables, isAlone }]) =>
+  const allPlaces = [...sites].flatMap(([vault, { tables, isAlone }]) =>
     tables.map((one) => ({ ...one, vault, isAlone, isOnly: tables.length === 1 })),
   );
   const needed =
     mentions.isSelective && !catalogue
-      ? neededTables(all, mentions, subject, (place) => isMapped(place, options, identifier))
+      ? neededTables(allPlaces, mentions, subject, (place) => isMapped(place, options, identifier))
       : undefined;
   // A Vault's only table may be asked by another name.
-  const places = all.filter(({ name, isOnly }) => !needed || needed.has(name) || isOnly);
+  const places = allPlaces.filter(({ name, isOnly }) => !needed || needed.has(name) || isOnly);
   const keys = [...sites.values()]
     .flatMap(({ tables }) => personKeysIn(tables, subject))
     .filter(({ table }) => places.some(({ path }) => path === table.path));
@@ -86,28 +89,29 @@ export const openData = async (scratch: Scratch, paths: readonly string[], optio
     ...places[i]!,
   }));
   const isUsed = (table: string): boolean => !mentions.isSelective || mentions.names(table);
-  const ofSites = [...sites.values()].flatMap((site) => [
+  const siteNotes = [...sites.values()].flatMap((site) => [
     ...unreadNotes(site.unread),
     ...splitTableNotes(site, isUsed),
   ]);
   return {
     files,
     sites,
-    notes: [...ofSites, ...distinctNotes(keys.map(wholeKeyNote)), ...(await fileNotes(scratch, files))],
+    notes: [...siteNotes, ...distinctNotes(keys.map(wholeKeyNote)), ...(await fileNotes(scratch, files))],
   };
 };
 
 export const columnNamesOf = (file: DataFile): Set<string> =>
   new Set(withSettings(file).map(({ name, given }) => sqlNameOf(given?.attribute ?? name).toLowerCase()));
 
+/** Whether two files share more than half of all their columns. */
 const isAlike = (a: DataFile, b: DataFile): boolean => {
   // Two sites may have different headings for the person.
   const persons = [a, b].flatMap(({ settings: { subject } }) => (subject ? sqlNameOf(subject).toLowerCase() : []));
   const namesOf = (file: DataFile) =>
     new Set([...columnNamesOf(file)].map((name) => (persons.includes(name) ? 'subject' : name)));
-  const own = namesOf(a);
-  const other = namesOf(b);
-  return 2 * own.intersection(other).size > own.union(other).size;
+  const namesOfA = namesOf(a);
+  const namesOfB = namesOf(b);
+  return 2 * namesOfA.intersection(namesOfB).size > namesOfA.union(namesOfB).size;
 };
 
 /**

@@ -26,7 +26,10 @@ import { asPersonal, asText, withCutNote } from './texts.ts';
 
 const DATE_HEADING = /(^|_)(date|datetime|timestamp|dob|born|birthday|birthdate)(_|$)|_(at|on)$/;
 
-/** Yes and no stay as written, unless sites spell them differently. */
+/**
+ * Reads a column of flags as boolean. Yes and no stay as written, unless sites spell them
+ * differently.
+ */
 const asBoolean = (column: Evidence): InferredColumn | undefined => {
   const cells = column.values.map(({ value }) => value).filter(isPresent);
   const has = (pattern: RegExp): boolean => cells.some((cell) => pattern.test(cell));
@@ -55,6 +58,7 @@ const asDate = (column: Evidence): InferredColumn | undefined => {
   return period ? { ...days, hints: { period } } : days;
 };
 
+/** Adds a note to a column of numbers that could be Excel's serial dates. */
 const withSerialNote = (column: Evidence, inferred: InferredColumn | undefined): InferredColumn | undefined => {
   if (
     !inferred?.spellings ||
@@ -69,7 +73,10 @@ const withSerialNote = (column: Evidence, inferred: InferredColumn | undefined):
   return { ...inferred, notes: [...inferred.notes, note] };
 };
 
-/** A key belongs to one person, so SQL counts and joins it within each person. */
+/**
+ * Whether the column holds ids of a person's own things, such as orders. A key belongs to one
+ * person, so SQL counts and joins it within each person.
+ */
 const isKey = ({ heading, isShared, longest, values, written }: Evidence): boolean =>
   isKeyHeading(heading) &&
   !isShared &&
@@ -78,6 +85,7 @@ const isKey = ({ heading, isShared, longest, values, written }: Evidence): boole
   !values.some(({ value }) => /^\d+\.\d*[1-9]$/.test(value)) &&
   !personalByContent(values)?.isLeftOut;
 
+/** Tries in turn: empty, personal, boolean, date, key, number, text. */
 const columnByType = (column: Evidence): InferredColumn => {
   const { name, heading } = column;
   const present = column.values.map(({ value }) => value).filter(isPresent);

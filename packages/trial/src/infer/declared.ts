@@ -7,11 +7,16 @@ import type { Evidence, InferredColumn } from './inferred-column.ts';
 /** A stored decimal is an integer of 64 bits, and a plan computes with nine places. */
 const MAX_DECIMAL = { digits: 17, places: 9 };
 
-/** A proposal also binds later rows. A trial has all rows, so it needs only their places. */
-const placesOf = ({ written, isProposal }: Evidence, scale: number, found: number): number => {
+/**
+ * Chooses the decimal places. A proposal also binds later rows, so it follows the declared `scale`.
+ * A trial has all rows, so it needs only the places observed.
+ */
+const placesOf = ({ written, isProposal }: Evidence, scale: number, observed: number): number => {
   const largest = Math.max(1, ...written.flatMap(({ cells }) => cells.map((cell) => Math.abs(Number(cell)) || 0)));
   const room = MAX_DECIMAL.digits - Math.ceil(Math.log10(largest + 1));
-  return isProposal || found === MAX_PLACES ? Math.max(found, Math.min(scale, room, MAX_DECIMAL.places)) : found;
+  return isProposal || observed === MAX_PLACES
+    ? Math.max(observed, Math.min(scale, room, MAX_DECIMAL.places))
+    : observed;
 };
 
 const asDeclaredNumber = (
@@ -78,11 +83,12 @@ const NOT_FINITE = noteOf(
   'infinity-as-null',
   'has NaN or infinity, which is read as NULL and so meets no comparison and joins no sum',
 );
-const UNLIKE = noteOf(
+const TYPES_DIFFER = noteOf(
   'types-differ',
   'has different types in the databases, and none of them applies; cast it in a view',
 );
 
+/** Applies the declared type, if all databases agree on it. */
 export const asDeclared = (column: Evidence, inferred: InferredColumn, timeZone = 'UTC'): InferredColumn => {
   const types = column.inFiles.flatMap((own) => own?.declared ?? []);
   const [widest] = types.toSorted((a, b) => (b.scale ?? MAX_PLACES) - (a.scale ?? MAX_PLACES));
@@ -91,6 +97,9 @@ export const asDeclared = (column: Evidence, inferred: InferredColumn, timeZone 
     ({ sqlType, labels }) => sqlType === widest.sqlType && labels?.join() === widest.labels?.join(),
   );
   const typed = agree ? withType(column, inferred, widest, timeZone) : inferred;
-  const notes: Note[] = [...(agree ? [] : [UNLIKE]), ...(types.some((one) => one.hasNonFinite) ? [NOT_FINITE] : [])];
+  const notes: Note[] = [
+    ...(agree ? [] : [TYPES_DIFFER]),
+    ...(types.some((one) => one.hasNonFinite) ? [NOT_FINITE] : []),
+  ];
   return { ...typed, notes: [...typed.notes, ...notes] };
 };

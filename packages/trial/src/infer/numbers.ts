@@ -23,6 +23,7 @@ interface CountedNumber extends CountedValue {
 const MAX_LISTED_NUMBERS = 12;
 /** A number with more digits is a code, such as that of a card. */
 const MAX_DIGITS = 15;
+/** A range may be at most this many times as wide as it would be without its extreme people. */
 const MAX_STRETCH = 10;
 const CODE_WORD = /^(code|cd|icd\d*|dx\d*|diag(nosis)?\d*|sku|ean|upc|cpt|ndc|drg|version)$/;
 const CODED_WORD = /^(cause|condition|disease|proc(edure)?|section|item|question)\d*$/;
@@ -57,7 +58,7 @@ const mergedCells = ({ written }: Evidence, numbers: readonly CountedNumber[]): 
     .map((cells) => cells.map(({ value }) => value).toSorted());
 const isWhole = ([cell]: readonly string[]): boolean => Number.isInteger(Number(cell));
 
-/** The first number by which at least so many people have been met. */
+/** Walks the numbers in order, and returns the one at which `wanted` people have been seen. */
 const numberReaching = (numbers: readonly CountedNumber[], wanted: number): number | undefined => {
   const met = new Set<bigint>();
   return numbers.find(({ people, persons }) => {
@@ -66,7 +67,7 @@ const numberReaching = (numbers: readonly CountedNumber[], wanted: number): numb
   })?.number;
 };
 
-/** Says why a range would tell of few people. */
+/** Says why a range would reveal something about few people. Undefined if it would not. */
 const rangeProblem = (
   column: Evidence,
   numbers: readonly CountedNumber[],
@@ -83,7 +84,10 @@ const rangeProblem = (
     : undefined;
 };
 
-/** Undefined if a cell is no number. Codes that look like numbers stay text. */
+/**
+ * Infers a column of numbers. Undefined if a cell is no number. Codes that look like numbers stay
+ * text.
+ */
 export const asNumber = (column: Evidence): InferredColumn | undefined => {
   const readings = readingsOf(column, numberReading);
   if (!readings) return undefined;
@@ -92,16 +96,17 @@ export const asNumber = (column: Evidence): InferredColumn | undefined => {
   const examples = written.flatMap(({ cells }, file) => cells.flatMap((cell) => readings[file]?.read(cell) ?? []));
   const least = Math.min(...examples);
   const most = Math.max(...examples);
+  // A stored number has room for 17 digits, including its decimal places.
   if (Math.max(-least, most) >= 10 ** Math.min(MAX_DIGITS, 17 - places)) return undefined;
 
   const numbers = numbersOf(column, readings);
   const words = wordsOf(heading);
-  const last = words.at(-1) ?? '';
+  const lastWord = words.at(-1) ?? '';
   // A float or a decimal of Parquet has no spelling that text could keep.
   const isMeasured = written.some(({ given, type }) => isAmount(given) || (places > 0 && type !== 'VARCHAR'));
   const isQuantity = isMeasured || words.some((word) => QUANTITY_WORD.test(word));
   const isCode =
-    (!isQuantity && CODE_WORD.test(last)) || (!isMeasured && isKeyHeading(heading) && !ORDINAL_WORD.test(last));
+    (!isQuantity && CODE_WORD.test(lastWord)) || (!isMeasured && isKeyHeading(heading) && !ORDINAL_WORD.test(lastWord));
   const asCodes = (why: string): InferredColumn =>
     asText(
       column,

@@ -18,7 +18,7 @@ export const periodOfDays = (days: ReadonlySet<string>): Period => {
   return days.size >= MIN_DAYS.week && dates.every((date) => date.getUTCDay() === MONDAY) ? 'week' : undefined;
 };
 
-/** There is one reading for each file. */
+/** The period that all of a column's dates begin, if any. There is one reading for each file. */
 export const periodOf = ({ values, rows, written }: Evidence, readings: readonly DateReading[]): Period => {
   // An instant's day depends on the mapping's time zone.
   const hasInstants = values.some(({ value }) => /:\d\d ?(Z|UTC|[+-]\d)/.test(value));

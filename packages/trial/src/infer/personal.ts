@@ -49,6 +49,7 @@ const COMMON_NAMES = new Set(
 const isName = (value: string): boolean =>
   /^(dr|mr|mrs|ms|prof)\.? \p{L}/iu.test(value) ||
   (wordsOf(value).length <= 4 && wordsOf(value.replaceAll(/\d/g, '')).some((word) => COMMON_NAMES.has(word)));
+/** E-mail addresses; phone, social security and IP numbers; English streets; other streets. */
 const CONTACT = [
   /[^\s@]@[^\s@]+\.\p{L}{2}/u,
   /^(\+\d[\d ().-]{7,}|\(?\d{3}\)?[ .-]\d{3}[ .-]\d{4}|\d{3}-\d\d-\d{4}|\d{1,3}(\.\d{1,3}){3})$/,
@@ -71,7 +72,7 @@ export const personalByHeading = (heading: string): Personal | undefined =>
 
 export const personalByContent = (values: readonly CountedValue[]): Personal | undefined => {
   const texts = values.slice(0, EXAMINED_VALUES).map(({ value }) => value);
-  return BY_CONTENT.find(([is, share]) => texts.filter(is).length >= share * texts.length)?.[2];
+  return BY_CONTENT.find(([matches, share]) => texts.filter(matches).length >= share * texts.length)?.[2];
 };
 
 /** A stray address in a column of categories stays off the list too. */

@@ -9,9 +9,9 @@ import { LINKED_PERSON, peopleOf, settlesPerson, type People } from './subject.t
 export interface Profiles extends People {
   /** The needed columns. The person's is among them only if it is the identifier too. */
   readonly columns: readonly Profiled<TableColumn>[];
-  /** There is one for each file. */
+  /** How each file spells its values. */
   readonly habits: readonly Habits[];
-  /** The rows of the people who have most, in falling order. */
+  /** The row counts of the people with the most rows, in falling order. */
   readonly heaviest: readonly number[];
   /** The number of rows that the profiles follow, and whether these are all. */
   readonly rows: number;
@@ -45,7 +45,7 @@ const mergedPeopleNotes = async (
   return notes;
 };
 
-/** A proposal follows a sample of a long file, and a trial all its rows. Throws ScsError. */
+/** Profiles a sample of a long file for a proposal, and all rows for a trial. Throws ScsError. */
 export const profilesOf = async (
   sql: Pick<Sql, 'rows'>,
   files: readonly SourceFile[],
@@ -63,28 +63,28 @@ export const profilesOf = async (
       `${empty.path} has headings and no rows. Export it again, or leave it out.${layoutNotes([empty])}`,
     );
 
-  const found = await peopleOf(sample, files, readable, option, isProposal);
-  const { subject } = found;
+  const people = await peopleOf(sample, files, readable, option, isProposal);
+  const { subject } = people;
   const others = readable.filter((column) => column.name !== subject.name && isNeeded(column));
   // The tally below leaves out most of the person's values.
   const asIdentifier = await sample.profiled(identifier && columnCalled([subject], identifier) ? [subject] : []);
   const isCounted = !sample.isWhole && !isProposal;
   if (isCounted) await sample.countAllRows(subject, others, minimumPeople);
   const columns = [...asIdentifier, ...(await sample.profiled(others))];
-  const heaviest = found.hasOneRowEach && !isCounted ? [] : await sample.mostRowsBy(subject, minimumPeople);
+  const heaviest = people.hasOneRowEach && !isCounted ? [] : await sample.mostRowsBy(subject, minimumPeople);
   // The order of day and month may show only in a column that is not asked.
   const unneeded = readable.filter((column) => !isNeeded(column));
   const habits: Habits[] = [];
   for (const file of files.keys()) habits.push(sample.habitsOf(file, columns, await sample.someCells(file, unneeded)));
-  const hasOneRowEach = found.hasOneRowEach && heaviest.every(({ rows }) => rows === 1);
+  const hasOneRowEach = people.hasOneRowEach && heaviest.every(({ rows }) => rows === 1);
   const namesPerson = subject.heading !== LINKED_PERSON;
   const doubts =
     namesPerson && !hasOneRowEach
       ? await mergedPeopleNotes(sql, files, subject, placeholdersAmong(heaviest, sample.total))
       : [];
   return {
-    ...found,
-    notes: [...found.notes, ...doubts],
+    ...people,
+    notes: [...people.notes, ...doubts],
     columns,
     habits,
     heaviest: heaviest.map(({ rows }) => rows),

@@ -25,10 +25,10 @@ export const roundedRange = (
   const unit = 10 ** places;
   const span = Math.round((most - least) * unit) || Math.abs(most * unit);
   const step = roundStep(Math.max(span / 2, 5));
-  const above = (value: number, sign: 1 | -1): number => {
+  const roundedOutward = (value: number, sign: 1 | -1): number => {
     const steps = Math.round(sign * value * unit) / step;
     const mayStay = least < most && (value === 0 || isShared(value));
     return (sign * step * (mayStay ? Math.ceil(steps) : Math.floor(steps) + 1)) / unit;
   };
-  return { low: numberText(above(least, -1), places), high: numberText(above(most, 1), places) };
+  return { low: numberText(roundedOutward(least, -1), places), high: numberText(roundedOutward(most, 1), places) };
 };

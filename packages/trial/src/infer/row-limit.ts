@@ -5,8 +5,8 @@ const STEPS = [2, 3, 4, 5, 6, 8, 10, 15];
 
 const roundLimit = (rows: number): number => STEPS.find((step) => step >= rows) ?? 10 * roundLimit(rows / 10);
 
-/** `most` has the rows of the heaviest people, in falling order. Undefined for too few people. */
-export const proposedRowLimit = (most: readonly number[], minimumPeople: number): number | undefined => {
-  const supported = most[minimumPeople - 1];
+/** `rowCounts` are those of the heaviest people, in falling order. Undefined for too few people. */
+export const proposedRowLimit = (rowCounts: readonly number[], minimumPeople: number): number | undefined => {
+  const supported = rowCounts[minimumPeople - 1];
   return supported && Math.min(MAX_ROW_LIMIT, roundLimit(supported));
 };

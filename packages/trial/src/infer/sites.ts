@@ -7,6 +7,7 @@ import type { Evidence } from './inferred-column.ts';
 /** A site that lacks a value with such a share of another site's rows has another word for it. */
 const TELLING_SHARE = 0.2;
 
+/** Splits the values' counts by file. Leaves out files with too few rows to compare. */
 const sitesOf = <V extends CountedValue>({ written, minimumPeople }: Evidence, values: readonly V[]) =>
   written
     .map((column, file) => {
@@ -14,7 +15,7 @@ const sitesOf = <V extends CountedValue>({ written, minimumPeople }: Evidence, v
       return { ...column, values: own, rows: rowsOf(own) };
     })
     .filter(({ rows }) => rows >= minimumPeople);
-const shown = (values: readonly CountedValue[]): string =>
+const examplesText = (values: readonly CountedValue[]): string =>
   values
     .slice(0, 3)
     .map(({ value }) => JSON.stringify(value))
@@ -39,7 +40,7 @@ export const categoryNotes = (column: Evidence, values: readonly CountedValue[])
       return [
         noteOf(
           'values-differ',
-          `differs between the files: only ${a.path} has ${shown(ofA)}, and only ${b.path} has ${shown(ofB)}; ${advice(b.heading, ofB[0].value, 'OTHER VALUE')}`,
+          `differs between the files: only ${a.path} has ${examplesText(ofA)}, and only ${b.path} has ${examplesText(ofB)}; ${advice(b.heading, ofB[0].value, 'OTHER VALUE')}`,
         ),
       ];
   }
@@ -50,7 +51,7 @@ export const categoryNotes = (column: Evidence, values: readonly CountedValue[])
     ? [
         noteOf(
           'values-differ',
-          `has ${shown([usual, other])} as two values; ${advice(column.heading, other.value, usual.value)}`,
+          `has ${examplesText([usual, other])} as two values; ${advice(column.heading, other.value, usual.value)}`,
         ),
       ]
     : [];
@@ -62,11 +63,11 @@ export const scaleNotes = (
   numbers: readonly (CountedValue & { readonly number: number })[],
 ): readonly Note[] => {
   const sites = sitesOf(column, numbers).map(({ path, values, rows }) => {
-    const at = (share: number): number => {
+    const quantile = (share: number): number => {
       let below = 0;
       return values.find((one) => (below += one.rows) >= share * rows)?.number ?? 0;
     };
-    return { path, rows, low: at(0.25), median: at(0.5), high: at(0.75) };
+    return { path, rows, low: quantile(0.25), median: quantile(0.5), high: quantile(0.75) };
   });
   const [small, large] =
     pairsOf(sites.toSorted((a, b) => a.median - b.median)).find(([a, b]) => haveOtherScales(a, b)) ?? [];

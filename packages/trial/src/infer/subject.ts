@@ -24,6 +24,7 @@ export interface People {
 /** A heading such as patient_id needs no further evidence. */
 export const settlesPerson = (heading: string): boolean => isPersonHeading(heading) && isSubjectHeading(heading);
 
+/** Warns that another column may name the real person, who has several values of `subject`. */
 export const rivalNote = ({ name, heading }: TableColumn, subject: TableColumn): Note =>
   noteOf(
     'other-people',
@@ -31,7 +32,10 @@ export const rivalNote = ({ name, heading }: TableColumn, subject: TableColumn):
     { columns: [heading] },
   );
 
-/** A file's settings come before `option`, and both before a guess. Throws ScsError. */
+/**
+ * Finds the person's column: by a file's settings, else by `--subject` (`option`), else by a guess.
+ * Throws ScsError.
+ */
 export const peopleOf = async (
   sample: Sample,
   files: readonly SourceFile[],

@@ -5,7 +5,9 @@ import type { Scratch } from '../files/scratch.ts';
 import { namesSql, VAULT } from './candidates.ts';
 import type { FoundTable } from './schema.ts';
 
-/** Gives `maxMatches` to each of their links that has few enough. It is about no person. */
+/**
+ * Sets `maxMatches` on each bridge's link that has few enough matches. That number is not personal.
+ */
 export const limitMatches = async (scratch: Scratch, tables: readonly FoundTable[]): Promise<void> => {
   const targets = new Set(tables.flatMap(({ links }) => links.map(({ target }) => target)));
   for (const { links, rows } of tables.filter((table) => !table.owned && !targets.has(table))) {

@@ -32,7 +32,10 @@ const FIRST_HASH = 10n ** 18n;
 export const namesSql = (columns: readonly NamedColumn[], alias = 'r'): string[] =>
   columns.map(({ name }) => `${alias}.${quoteIdentifier(name)}`);
 
-/** The number that stands for a cell of the table's file with this index. */
+/**
+ * Returns SQL for a cell of file `index` as a BIGINT: a whole number itself, any other text's hash,
+ * or NULL if the value is missing.
+ */
 export const numberSql = ({ inFiles }: TableColumn, { settings }: DataFile, index: number): string => {
   const column = inFiles[index];
   if (!column || problemOf(column)) return 'NULL::BIGINT';
@@ -46,7 +49,7 @@ export const numberSql = ({ inFiles }: TableColumn, { settings }: DataFile, inde
 const floatedSql = ({ inFiles }: TableColumn, index: number): string =>
   inFiles[index]?.type === 'VARCHAR' ? `suffix(${inFiles[index].sql}, '.0')` : 'false';
 
-/** A file of changes has several rows for a key, and the last one counts. */
+/** Returns SQL for a file's current rows. In a file of changes, each key's last row counts. */
 const currentRowsSql = ({ table, settings }: DataFile): string => {
   const { source } = keptRows(table, settings);
   const { key, keyWith = [], changed, deleted } = settings;
@@ -57,7 +60,7 @@ const currentRowsSql = ({ table, settings }: DataFile): string => {
     WHERE NOT ${deletedSql(settings, cellOf(deleted?.column))})`;
 };
 
-/** Besides the first column and those with a key's heading, it takes the `isWanted` ones. */
+/** Copies a table's first column, those with a key's heading, and the `isWanted` ones. */
 export const copyCandidates = async (
   scratch: Scratch,
   [name, files]: readonly [string, readonly DataFile[]],
@@ -79,24 +82,25 @@ export const copyCandidates = async (
     ).catch(inFile(file.path));
   }
   const rows = `read_parquet([${paths.join()}])`;
-  const facts = namesSql(chosen).flatMap((column, i) => [
+  // One query counts the rows, and computes three aggregates for each column.
+  const aggregates = namesSql(chosen).flatMap((column, i) => [
     `count(${column})`,
     `max(${column}) >= ${FIRST_HASH}`,
     `count_if("floated/${i}")`,
   ]);
-  const named = ['count(*)', ...facts].map((fact, i) => `${fact} AS n${i}`);
+  const named = ['count(*)', ...aggregates].map((fact, i) => `${fact} AS n${i}`);
   const [row = {}] = await scratch.sql.rows(`SELECT ${named.join()} FROM ${rows} r`);
-  const [count = 0, ...found] = Object.values(row).map(Number);
+  const [count = 0, ...results] = Object.values(row).map(Number);
   const columns = chosen.map((column, i) => ({
     ...column,
-    filled: found[3 * i]!,
-    isInteger: !found[3 * i + 1],
-    floated: found[3 * i + 2]!,
+    filled: results[3 * i]!,
+    isInteger: !results[3 * i + 1],
+    floated: results[3 * i + 2]!,
   }));
   return { name, files, columns, count, rows };
 };
 
-/** The number of rows that lack one of these values, or repeat those of a row in their Vault. */
+/** Counts the rows that repeat a key within their Vault. If a key has gaps, all rows count. */
 export const repeatsOf = async (
   scratch: Scratch,
   { rows, count }: CopiedTable,

@@ -19,6 +19,7 @@ const MAX_KEY_COLUMNS = 3;
 /** A foreign key outweighs any likeness of names. */
 export const DECLARED = LIKENESS.name + 1;
 
+/** Adds what the databases declare about the column's part in primary and foreign keys. */
 export const withDeclarations = (files: readonly DataFile[], column: DeclaredColumn): DeclaredColumn => {
   const places = files.flatMap(({ database }, i) =>
     database ? { ...database, heading: column.inFiles[i]?.name ?? '' } : [],
@@ -32,7 +33,7 @@ export const withDeclarations = (files: readonly DataFile[], column: DeclaredCol
   return { ...column, origin, isPrimary, stem, isKeyLike: true };
 };
 
-/** Empty unless the table has all of them. */
+/** Finds columns by their headings. Empty unless the table has all of them. */
 const columnsCalled = <C>({ columns }: DeclaringTable<C>, headings: readonly string[]): C[] => {
   const found = headings.flatMap(
     (name) => columns.find(({ inFiles }) => inFiles.some((own) => own?.name === name)) ?? [],
@@ -40,7 +41,10 @@ const columnsCalled = <C>({ columns }: DeclaringTable<C>, headings: readonly str
   return found.length === headings.length ? found : [];
 };
 
-/** A table has one key here, so one that others refer to comes first, and a row's number last. */
+/**
+ * Lists possible keys, best first, since a table gets only one. A key that other tables refer to
+ * comes first, and a row's number last.
+ */
 export const keysToTry = <C>(table: DeclaringTable<C>, subject: C | undefined, guessed: readonly C[][]): C[][] => {
   const declared = table.files.flatMap(({ database }) => database ?? []);
   const usable = (keys: readonly (readonly string[])[]): C[][] =>
@@ -48,8 +52,8 @@ export const keysToTry = <C>(table: DeclaringTable<C>, subject: C | undefined, g
       .map((key) => columnsCalled(table, key))
       .filter((key) => key.length <= MAX_KEY_COLUMNS && key.some((column) => column !== subject));
   const primary = declared.map(({ primaryKey }) => primaryKey);
-  const telling = primary.filter((key) => !ROW_NUMBER.test(key.join().toLowerCase()));
-  return [...usable([...declared.flatMap((one) => one.referredKeys), ...telling]), ...guessed, ...usable(primary)];
+  const meaningful = primary.filter((key) => !ROW_NUMBER.test(key.join().toLowerCase()));
+  return [...usable([...declared.flatMap((one) => one.referredKeys), ...meaningful]), ...guessed, ...usable(primary)];
 };
 
 export const foreignKeysTo = <C>(table: DeclaringTable<C>, target: DeclaringTable<C>) =>

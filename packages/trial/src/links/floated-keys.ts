@@ -7,7 +7,7 @@ import type { FoundTable } from './schema.ts';
 
 const wholeSql = (text: string): string => `regexp_replace(${text}, '[.]0$', '')`;
 
-/** The columns that it may be joined with, itself included. */
+/** Returns the columns that `column` may be joined with, itself included. */
 const partnersOf = (column: Candidate, tables: readonly FoundTable[]): Candidate[] =>
   tables.flatMap(({ columns, links }) => [
     ...columns.filter(({ name }) => name === column.name && isKeyHeading(column.heading)),
@@ -17,19 +17,19 @@ const partnersOf = (column: Candidate, tables: readonly FoundTable[]): Candidate
       .flat(),
   ]);
 
-/** The mapping gets the same repair, so that a proposal tells it to the Vault. */
+/** Strips `.0` from a column. The mapping gets the same repair, so a proposal passes it on. */
 const repaired = (file: DataFile, heading: string | undefined): DataFile => {
   const { table, settings } = file;
   const { computed = [] } = settings;
   const old = table.columns.find(({ name, type }) => name === heading && type === 'VARCHAR');
   if (!old) return file;
   const columns = table.columns.map((one) => (one === old ? { ...one, sql: wholeSql(`trim(${one.sql})`) } : one));
-  const own = computed.find(({ sql }) => sql === old.expression);
-  const repair = { column: old.name, sql: wholeSql(own?.sql ?? quoteIdentifier(old.name)) };
+  const existing = computed.find(({ sql }) => sql === old.expression);
+  const repair = { column: old.name, sql: wholeSql(existing?.sql ?? quoteIdentifier(old.name)) };
   return {
     ...file,
     table: { ...table, columns },
-    settings: { ...settings, computed: [...computed.filter((one) => one !== own), repair] },
+    settings: { ...settings, computed: [...computed.filter((one) => one !== existing), repair] },
   };
 };
 

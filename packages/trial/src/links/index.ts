@@ -48,19 +48,19 @@ const namesOf = (named: readonly { readonly name: string }[]): string => named.m
 const noteOn = (named: readonly { readonly name: string }[], say: (names: string) => Note): Note[] =>
   named.length > 0 ? [say(namesOf(named))] : [];
 
-/** Empty if each table is to be read on its own. */
+/** Finds each table's person, key and links. Empty if each table is to be read on its own. */
 const foundTables = async (
   scratch: Scratch,
   given: Files,
   { subject, isProposal, identifier, mentions = new Mentions() }: InferenceOptions,
 ) => {
-  const all = [...given.values()].flat();
-  if (all.every(({ isOnly }) => isOnly)) return [];
-  const people = [subject, ...all.map(({ settings }) => settings.subject)];
-  const names = new Set([...given.values()].map((files) => tableColumns(files)[0]?.name));
+  const allFiles = [...given.values()].flat();
+  if (allFiles.every(({ isOnly }) => isOnly)) return [];
+  const people = [subject, ...allFiles.map(({ settings }) => settings.subject)];
+  const firstColumnNames = new Set([...given.values()].map((files) => tableColumns(files)[0]?.name));
   const things = new Set([...given.keys()].map((name) => thingOf({ name, columns: [] })));
   const isWanted = (column: TableColumn & NamedColumn): boolean =>
-    names.has(column.name) ||
+    firstColumnNames.has(column.name) ||
     things.has(column.stem) ||
     isSubjectHeading(column.heading) ||
     people.some((one) => one && columnCalled([column], one)) ||
@@ -86,10 +86,10 @@ const withPerson = (table: FoundTable, file: DataFile, index: number): DataFile 
   if (subject) return heading ? { ...file, settings: { ...file.settings, subject: heading } } : file;
   const values = (owner?.columns ?? key).map((column) => numberSql(column, file, index));
   const parts = values.map((_, i) => `"link/key${i}"`);
-  const own = `(SELECT *, ${values.map((value, i) => `${value} AS ${parts[i]}`).join()} FROM ${file.table.source}) r`;
+  const withKeys = `(SELECT *, ${values.map((value, i) => `${value} AS ${parts[i]}`).join()} FROM ${file.table.source}) r`;
   const source = owner
-    ? `(SELECT r.*, p.${PERSON} FROM ${own} LEFT ${joinSql(owner.target, [quoteLiteral(file.vault), ...parts])})`
-    : `(SELECT *, hash(${parts.join()}) AS ${PERSON} FROM ${own})`;
+    ? `(SELECT r.*, p.${PERSON} FROM ${withKeys} LEFT ${joinSql(owner.target, [quoteLiteral(file.vault), ...parts])})`
+    : `(SELECT *, hash(${parts.join()}) AS ${PERSON} FROM ${withKeys})`;
   const person = { name: LINKED_PERSON, type: 'BIGINT', sql: PERSON };
   const columns = [...file.table.columns, person];
   return { ...file, table: { ...file.table, source, columns }, settings: { ...file.settings, subject: person.name } };
@@ -100,30 +100,35 @@ const asCode = (from: string, isInteger = false): InferredColumn => ({
   notes: [],
 });
 
-/** Both ends of a link must be stored alike, and no range may change a key. */
+/**
+ * Retypes a column that is part of a key or a link. Both ends of a link must be stored alike, and
+ * no range may change a key.
+ */
 const keyColumn = (column: Candidate, inferred: InferredColumn, tables: readonly FoundTable[]): InferredColumn => {
   const pairs = tables.flatMap(({ links }) =>
     links.flatMap(({ columns, target }) => columns.map((one, i) => [one, target.key[i]!])),
   );
+  // Collect the columns that any chain of links joins with this one.
   const ends = new Set([column]);
   for (const end of ends) for (const other of pairs.filter((pair) => pair.includes(end)).flat()) ends.add(other);
-  const homes = tables.filter(({ key }) => key.some((part) => ends.has(part)));
+  const keyedTables = tables.filter(({ key }) => key.some((part) => ends.has(part)));
   const from = column.name;
   const kind = inferred.rule?.kind;
-  if (homes.length === 0) return inferred;
+  if (keyedTables.length === 0) return inferred;
   if (kind === 'aggregate' || kind === 'timestamp') return { ...inferred, hints: {} };
-  if (kind && ends.size === 1 && homes[0]!.owned) {
+  if (kind && ends.size === 1 && keyedTables[0]!.owned) {
     if (inferred.rule?.kind !== 'number') return inferred;
     const { range: _range, ...rule } = inferred.rule;
     return { ...inferred, rule };
   }
-  if (homes.every(({ owned }) => owned) && homes.some(({ key }) => key.length === 1))
+  if (keyedTables.every(({ owned }) => owned) && keyedTables.some(({ key }) => key.length === 1))
     return { rule: { kind: 'key', from }, notes: [] };
   const isInteger = [...ends].every((end) => end.isInteger);
   const isListed = kind === (isInteger ? 'listedNumbers' : 'values') && !('places' in inferred.rule!);
   return isListed || (inferred.hints?.common && !isInteger) ? inferred : asCode(from, isInteger);
 };
 
+/** Prepares a linked table for the inference of its columns. */
 const toInfer = (table: FoundTable, tables: readonly FoundTable[]): TableFiles => ({
   name: table.name,
   files: table.files.map((file, i) => withPerson(table, file, i)),
@@ -136,6 +141,7 @@ const toInfer = (table: FoundTable, tables: readonly FoundTable[]): TableFiles =
   },
 });
 
+/** Writes a table's key and links into its inferred definition and mappings. */
 const withLinks = (inferred: InferredTable, table: FoundTable): InferredTable => {
   const { subject, key, repeats, count } = table;
   const named = (columns: readonly Candidate[]): string[] =>
@@ -171,28 +177,28 @@ const MAX_TABLES = MAX_DOMAINS - 1;
 
 /** A table of the same site whose people are not those that this table's own heading names. */
 const ofOtherKind = (table: FoundTable, found: readonly FoundTable[]): FoundTable | undefined => {
-  const own = table.subject ?? likelyPerson(table);
-  if (!own || table.files.every(({ isOnly }) => isOnly)) return undefined;
-  return found.find((other) => other.subject && areOtherKinds([table, own], [other, other.subject]));
+  const person = table.subject ?? likelyPerson(table);
+  if (!person || table.files.every(({ isOnly }) => isOnly)) return undefined;
+  return found.find((other) => other.subject && areOtherKinds([table, person], [other, other.subject]));
 };
 
 /** Says where two headings are taken to name the same people, on no evidence. */
 const samePeopleNotes = (table: FoundTable, found: readonly FoundTable[]): Note[] => {
-  const own = table.subject ?? likelyPerson(table);
+  const person = table.subject ?? likelyPerson(table);
   const other = table.subject
     ? ofOtherKind(table, found.slice(0, found.indexOf(table)))
     : found.find(({ subject }) => subject);
-  if (!own || !other?.subject || table.files.every(({ isOnly }) => isOnly)) return [];
+  if (!person || !other?.subject || table.files.every(({ isOnly }) => isOnly)) return [];
   return [
     noteOf(
       'people-merged',
-      `Equal values of ${table.name}.${own.name} and ${other.name}.${other.subject.name} are taken to be one person. If they are not, move one of these tables into another folder.`,
+      `Equal values of ${table.name}.${person.name} and ${other.name}.${other.subject.name} are taken to be one person. If they are not, move one of these tables into another folder.`,
       { table: table.name },
     ),
   ];
 };
 
-/** An option may name a column of a table that is not loaded. */
+/** Drops `subject` and `identifier` if they name a column that only unloaded tables have. */
 const optionsFor = (loaded: readonly TableFiles[], given: Files, options: InferenceOptions): InferenceOptions => {
   const has = (files: TableFiles['files'], name: string) => columnCalled(tableColumns(files), name);
   const unlessUnloaded = (name: string | undefined): string | undefined =>
@@ -213,7 +219,7 @@ const strayNotes = ({ name, links }: FoundTable): Note[] =>
       : [],
   );
 
-/** Throws ScsError. */
+/** Infers the definitions of the tables that are needed, with keys and links. Throws ScsError. */
 export const inferDatabase = async (
   scratch: Scratch,
   given: Files,
@@ -221,7 +227,7 @@ export const inferDatabase = async (
 ): Promise<InferredDatabase> => {
   const { withoutPeople: declared, mentions = new Mentions() } = options;
   const found = await foundTables(scratch, given, options);
-  const isNamed = [...given.values()].flat().some(({ settings }) => settings.subject);
+  const mappingNamesPerson = [...given.values()].flat().some(({ settings }) => settings.subject);
   const targets = new Set(found.flatMap(({ links }) => links.map(({ target }) => target)));
   // A table that stands apart may have a heading of its own for the person.
   const standsApart = (table: FoundTable): boolean => {
@@ -230,8 +236,9 @@ export const inferDatabase = async (
     if (targets.has(table) || declared?.includes(name) || ofOtherKind(table, found)) return false;
     const unlinked = columns.filter((column) => !links.some((link) => link.columns.includes(column)));
     const headings = unlinked.map(({ heading }) => heading).filter(isSubjectHeading);
-    return isNamed || links.length > 0 ? headings.some(isPersonHeading) : headings.length > 0;
+    return mappingNamesPerson || links.length > 0 ? headings.some(isPersonHeading) : headings.length > 0;
   };
+  // Sort out the tables that are empty, or from which no link leads to a person.
   const empty = found.filter(({ count }) => count === 0);
   const unreached = found.filter((table) => !table.owned && table.count > 0 && !standsApart(table));
   const wrong = declared?.find((name) => !unreached.some((table) => table.name === name));
@@ -243,6 +250,7 @@ export const inferDatabase = async (
   const assumed = unreached.filter(({ name, key }) => key.length > 0 && (declared?.includes(name) ?? true));
   const undeclared = unreached.filter((table) => table.key.length > 0 && !assumed.includes(table));
   const leftOut = new Set([...empty, ...keyless, ...undeclared].map(({ name }) => name));
+  // Keep the links between the remaining tables, and then only the tables that are asked.
   const linked = found.filter((table) => table.count > 0 && (table.owned ?? assumed.includes(table)));
   for (const table of linked) table.links = table.links.filter(({ target }) => linked.includes(target));
   await limitMatches(scratch, linked);
@@ -258,6 +266,7 @@ export const inferDatabase = async (
       'CatalogueInvalid',
       `These files make ${kept.length} tables, and a catalogue has room for ${MAX_TABLES}. Leave out ${kept.length - MAX_TABLES}, or give try a statement, so that it loads only the tables that it needs.`,
     );
+  // Infer the columns, and add the keys and links.
   const inferred = await inferTables(
     scratch.sql,
     kept.map((one) => (one.table ? toInfer(one.table, linked) : one)),
@@ -268,14 +277,14 @@ export const inferDatabase = async (
     files: table?.files ?? files,
   }));
   const subjects = used.flatMap(({ name, subject }) => (subject ? { name: `${name}.${subject.name}` } : []));
-  const { rates, notes: ofRates } = await inferredMatchRates(scratch.sql, linked, used, mentions);
+  const { rates, notes: rateNotes } = await inferredMatchRates(scratch.sql, linked, used, mentions);
   return {
     tables: tables.filter((table) => !isBare(table)),
     rates,
     leftOut: [...leftOut],
     people: await peopleIn(scratch, linked),
     notes: [
-      ...noteOn((options.subject ?? isNamed) ? [] : subjects, (names) =>
+      ...noteOn((options.subject ?? mappingNamesPerson) ? [] : subjects, (names) =>
         noteOf('people-guessed', `The person is taken to be named by ${names}; --subject chooses another.`),
       ),
       ...(await rivalNotes(
@@ -283,7 +292,7 @@ export const inferDatabase = async (
         linked.filter((table) => !used.includes(table)),
       )),
       ...repairs,
-      ...ofRates,
+      ...rateNotes,
       ...found
         .filter((table) => kept.some(({ name }) => name === table.name) && (table.subject ?? !linked.includes(table)))
         .flatMap((table) => samePeopleNotes(table, found)),

@@ -11,7 +11,7 @@ import { kindOfTable } from '../names/link-kinds.ts';
 import { LIKENESS, ROW_NUMBER } from '../names/link-names.ts';
 import type { FoundTable } from './schema.ts';
 
-interface End {
+interface LinkEnd {
   readonly table: string;
   /** An SQL relation with VAULT and the fields. */
   readonly rows: string;
@@ -19,8 +19,8 @@ interface End {
   readonly fields: readonly string[];
 }
 interface RatedLink {
-  readonly from: End;
-  readonly to: End;
+  readonly from: LinkEnd;
+  readonly to: LinkEnd;
   /** Both ends refer to a third thing, so only a complete miss is suspect. */
   readonly isLoose?: boolean;
   /** The search for links has found a match for every row. */
@@ -32,14 +32,15 @@ export interface MatchRates {
   readonly notes: readonly Note[];
 }
 
+/** Counts, for each Vault, the rows that have a value for the link, and those that find a match. */
 const countsOf = async (sql: Sql, { from, to }: RatedLink) => {
-  const own = from.fields.map((field) => `r.${quoteIdentifier(field)}`);
+  const sourceFields = from.fields.map((field) => `r.${quoteIdentifier(field)}`);
   const keys = to.fields.map(quoteIdentifier);
   const rows = await sql.rows(
     `SELECT r.${VAULT} AS vault, count(*) AS filled, count(p.${VAULT}) AS matched
      FROM ${from.rows} r LEFT JOIN (SELECT DISTINCT ${VAULT}, ${keys.join()} FROM ${to.rows}) p
-       ON p.${VAULT} = r.${VAULT} AND ${own.map((field, i) => `${field} = p.${keys[i]}`).join(' AND ')}
-     WHERE ${own.map((field) => `${field} IS NOT NULL`).join(' AND ')} AND r.${VAULT} IN (SELECT ${VAULT} FROM ${to.rows})
+       ON p.${VAULT} = r.${VAULT} AND ${sourceFields.map((field, i) => `${field} = p.${keys[i]}`).join(' AND ')}
+     WHERE ${sourceFields.map((field) => `${field} IS NOT NULL`).join(' AND ')} AND r.${VAULT} IN (SELECT ${VAULT} FROM ${to.rows})
      GROUP BY 1 ORDER BY 1`,
   );
   return rows.map((row) => ({
@@ -49,7 +50,7 @@ const countsOf = async (sql: Sql, { from, to }: RatedLink) => {
   }));
 };
 
-const nameOf = ({ table, columns }: End): string =>
+const nameOf = ({ table, columns }: LinkEnd): string =>
   `${table}.${columns.length > 1 ? `(${columns.join(', ')})` : columns[0]}`;
 
 const ratesOf = async (sql: Sql, links: readonly RatedLink[]): Promise<MatchRates> => {
@@ -78,9 +79,12 @@ const ratesOf = async (sql: Sql, links: readonly RatedLink[]): Promise<MatchRate
   return { rates, notes };
 };
 
-/** Each person should be in the table of people. Without one, the tables should share somebody. */
-const personLinks = (ends: readonly End[], isUsed: (table: string) => boolean): RatedLink[] => {
-  const isHome = ({ table }: End): boolean =>
+/**
+ * Links the tables by their person. Each person should be in the table of people. Without one, the
+ * tables should share somebody.
+ */
+const personLinks = (ends: readonly LinkEnd[], isUsed: (table: string) => boolean): RatedLink[] => {
+  const isHome = ({ table }: LinkEnd): boolean =>
     kindOfTable({ name: table.split('.').at(-1)!, columns: [] }) !== undefined;
   const [home, second] = ends.filter(isHome);
   const used = ends.filter(({ table }) => isUsed(table));
@@ -88,12 +92,15 @@ const personLinks = (ends: readonly End[], isUsed: (table: string) => boolean): 
   return used.slice(1).map((from) => ({ from, to: used[0]!, isLoose: true }));
 };
 
-const endOf = ({ name, rows }: FoundTable, columns: readonly Candidate[]): End => {
+const endOf = ({ name, rows }: FoundTable, columns: readonly Candidate[]): LinkEnd => {
   const names = columns.map((column) => column.name);
   return { table: name, rows, columns: names, fields: names };
 };
 
-/** A statement may join two tables by a key whose own table is missing. */
+/**
+ * Links key columns of the same name. A statement may join two tables by a key whose own table is
+ * missing.
+ */
 const namesakeLinks = (tables: readonly FoundTable[], mentions: Mentions): RatedLink[] => {
   const ends = tables.flatMap((table) => {
     const linked = [...table.links, ...table.unmatched].flatMap(({ columns }) => columns);
@@ -138,13 +145,13 @@ export const declaredMatchRates = (
 ): Promise<MatchRates> => {
   const files = Map.groupBy(stored, ({ table }) => table);
   const tables = storedTables(catalogue).filter(({ name }) => files.has(name));
-  const end = (table: string, { columns, fields }: Pick<End, 'columns' | 'fields'>): End => {
-    const own = files
+  const end = (table: string, { columns, fields }: Pick<LinkEnd, 'columns' | 'fields'>): LinkEnd => {
+    const selects = files
       .get(table)!
       .map(
         ({ vault, path }) => `SELECT *, ${quoteLiteral(vault)} AS ${VAULT} FROM read_parquet(${quoteLiteral(path)})`,
       );
-    return { table, columns, fields, rows: `(${own.join(' UNION ALL BY NAME ')})` };
+    return { table, columns, fields, rows: `(${selects.join(' UNION ALL BY NAME ')})` };
   };
   const links = tables.flatMap((table) =>
     [table.owner ?? [], table.links].flat().flatMap((link) => {

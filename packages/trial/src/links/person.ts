@@ -40,7 +40,7 @@ export const withSubjectOfTable = (files: readonly DataFile[], subject: string |
 
 type Place = readonly [table: CopiedTable, column: Candidate];
 
-const whichOf = (places: readonly Place[], option: (first: Place) => string): ScsError => {
+const ambiguityError = (places: readonly Place[], option: (first: Place) => string): ScsError => {
   const names = formatColumnNames(places.map(([table, { name }]) => `${table.name}.${name}`));
   return new ScsError(
     'NoSubjectColumn',
@@ -48,6 +48,7 @@ const whichOf = (places: readonly Place[], option: (first: Place) => string): Sc
   );
 };
 const subjectOption = ([table, { name }]: Place): string => `--subject ${table.name}.${name}`;
+/** The kind of thing that a column names: "customer" for customer_id and for customers.id. */
 const thingAt = ([table, { stem }]: Place): string => stem || thingOf(table);
 const namesPeople = ([table, { name, stem, isKeyLike }]: Place): boolean => {
   if (!isKeyLike) return false;
@@ -64,6 +65,7 @@ export const likelyPerson = ({ columns }: Pick<CopiedTable, 'columns'>): Candida
   const named = likely.filter(({ name, stem }) => stem !== '' && !name.includes('mail'));
   return named.find(({ name, isKeyLike }) => isKeyLike || name === 'subject') ?? named[0] ?? likely[0];
 };
+/** Whether two of the columns, within one Vault, name different kinds of people. */
 const areMixed = (places: readonly Place[]): boolean =>
   places.some((a) => places.some((b) => sharesVault(a[0], b[0]) && areOtherKinds(a, b)));
 const sharesVault = (a: CopiedTable, b: CopiedTable): boolean =>
@@ -72,7 +74,7 @@ const sharesVault = (a: CopiedTable, b: CopiedTable): boolean =>
 /** Chooses between kinds of people by the tables that the statement names. Throws ScsError. */
 const askedKind = (places: readonly Place[], mentions: Mentions): Place[] => {
   const asked = places.filter((place) => !isThing(place) && (!mentions.isGiven || mentions.names(place[0].name)));
-  if (asked.length === 0 || areMixed(asked)) throw whichOf(places, subjectOption);
+  if (asked.length === 0 || areMixed(asked)) throw ambiguityError(places, subjectOption);
   return asked;
 };
 
@@ -83,29 +85,36 @@ const rootsOf = (
   numbersRows: boolean,
   mentions: Mentions,
 ): Place[] => {
+  // First, the columns that a mapping or `--subject` names.
   const given = tables.flatMap((table): Place[] => {
     const wanted = table.files.map(({ settings }) => settings.subject).find(Boolean) ?? option;
     const column = wanted === undefined ? undefined : columnCalled(table.columns, wanted);
     return column ? [[table, column]] : [];
   });
   if (option && numbersRows && given.filter(([, { stem }]) => !stem).length > 1) {
-    if (given.filter(namesPeople).length !== 1) throw whichOf(given, subjectOption);
+    if (given.filter(namesPeople).length !== 1) throw ambiguityError(given, subjectOption);
     return given.filter(namesPeople);
   }
   if (option && areMixed(given)) return askedKind(given, mentions);
   if (option || given.length > 0) return given;
-  const all = tables.flatMap((table) => table.columns.map((column): Place => [table, column]));
-  const likely = all.some(namesPeople) ? all.filter(namesPeople) : all.filter(([, { name }]) => name === 'subject');
+  // Otherwise guess by the headings, with one column for each kind of people.
+  const allPlaces = tables.flatMap((table) => table.columns.map((column): Place => [table, column]));
+  const likely = allPlaces.some(namesPeople)
+    ? allPlaces.filter(namesPeople)
+    : allPlaces.filter(([, { name }]) => name === 'subject');
   const kinds = [...Map.groupBy(likely, thingAt).values()].map(
     (own) => own.find(([, { stem, isPrimary }]) => !stem || isPrimary) ?? own[0]!,
   );
   if (kinds.length === 1) return areMixed(likely) ? askedKind(likely, mentions) : kinds;
-  const guesses = all.filter(([table, column]) => column === likelyPerson(table));
-  if (kinds.length > 1 && (numbersRows || guesses.length < tables.length)) throw whichOf(kinds, subjectOption);
+  const guesses = allPlaces.filter(([table, column]) => column === likelyPerson(table));
+  if (kinds.length > 1 && (numbersRows || guesses.length < tables.length)) throw ambiguityError(kinds, subjectOption);
   return areMixed(guesses) ? askedKind(guesses, mentions) : [];
 };
 
-/** Throws ScsError NoSubjectColumn if there is a choice. */
+/**
+ * Returns the person's column for each table that has one. Throws ScsError NoSubjectColumn if there
+ * is a choice.
+ */
 export const personColumns = (
   tables: readonly CopiedTable[],
   option: string | undefined,
@@ -121,8 +130,8 @@ export const personColumns = (
     return id && others.some((column) => likeness(column, table, id) === LIKENESS.thing);
   });
   const roots = rootsOf(tables, option, numbersRows, mentions);
-  const found = new Map(roots);
-  const fit = (column: Candidate): number =>
+  const personByTable = new Map(roots);
+  const likenessToRoots = (column: Candidate): number =>
     Math.max(
       ...roots.map(
         ([table, key]) =>
@@ -130,24 +139,28 @@ export const personColumns = (
           (column.name === key.name && !numbersRows ? LIKENESS.name : likeness(column, table, key)),
       ),
     );
-  for (const table of tables.filter((one) => !found.has(one))) {
-    const isOthers = (column: Candidate): boolean =>
-      [...found].some((place) => place[1].name === column.name && areOtherKinds(place, [table, column]));
-    const filled = table.columns.filter((column) => column.filled > 0 && !isOthers(column));
-    const best = Math.max(LIKENESS.role, ...filled.map(fit));
-    const places = filled.filter((column) => fit(column) === best).map((column): Place => [table, column]);
+  for (const table of tables.filter((one) => !personByTable.has(one))) {
+    const namesOtherPeople = (column: Candidate): boolean =>
+      [...personByTable].some((place) => place[1].name === column.name && areOtherKinds(place, [table, column]));
+    const filled = table.columns.filter((column) => column.filled > 0 && !namesOtherPeople(column));
+    const best = Math.max(LIKENESS.role, ...filled.map(likenessToRoots));
+    const places = filled.filter((column) => likenessToRoots(column) === best).map((column): Place => [table, column]);
     if (places.length > 1)
-      throw whichOf(places, ([, { heading }]) => `--mapping '${basename(table.files[0]!.path)}=subject: ${heading}'`);
+      throw ambiguityError(
+        places,
+        ([, { heading }]) => `--mapping '${basename(table.files[0]!.path)}=subject: ${heading}'`,
+      );
     const doubt = isProposal && places[0] && doubtAbout(places[0][1].heading, table.files[0]!.path);
     if (doubt) throw new ScsError('NoSubjectColumn', doubt);
-    if (places[0]) found.set(...places[0]);
+    if (places[0]) personByTable.set(...places[0]);
   }
-  return found;
+  return personByTable;
 };
 
 /**
- * A table that the statement does not need may still show that one person has several ids. Another
- * kind of people, such as a customer's employee_id, is no such sign.
+ * Warns of columns that may name the real person. A table that the statement does not need may
+ * still show that one person has several ids. Another kind of people, such as a customer's
+ * employee_id, is no such sign.
  */
 export const rivalNotes = async (scratch: Scratch, unasked: readonly FoundTable[]): Promise<Note[]> => {
   const notes: Note[] = [];

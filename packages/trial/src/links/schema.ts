@@ -1,5 +1,6 @@
 /**
- * Finds each table's key and links, and the way to its person. Names propose, and values decide.
+ * Finds each table's key and links, and the way to its person. Column names suggest candidates, and
+ * the values confirm or reject them.
  */
 import { ScsError } from '@scs/client/errors';
 import type { Scratch } from '../files/scratch.ts';
@@ -25,15 +26,16 @@ export interface FoundTable extends CopiedTable {
   links: readonly FoundLink[];
   /** The links that names suggest, and that no row bears out. */
   unmatched: readonly FoundLink[];
+  /** The link through which its rows find their person. */
   owner?: FoundLink;
-  /** Set if it has people: its rows with the column PERSON. */
+  /** SQL for its rows with the added column PERSON. Set only if the table has people. */
   owned?: string;
 }
 
 export const PERSON = '"link/person"';
 /** Published vocabularies repeat a code now and then. */
 const MAX_REPEATED_SHARE = 0.01;
-/** With more rows that lead to other people, that is the column's meaning and no mistake. */
+/** If a larger share of rows lead to other people, the column means that, and is no link. */
 const MAX_STRAY_SHARE = 0.05;
 
 /** Joins the link's target as `p`. `values` are a Vault's name and the link's columns. */
@@ -42,6 +44,7 @@ export const joinSql = ({ owned, rows, key }: FoundTable, values: readonly strin
 const linkSql = ({ columns, target }: Pick<FoundLink, 'columns' | 'target'>): string =>
   joinSql(target, [`r.${VAULT}`, ...namesSql(columns)]);
 
+/** The table's columns that name the same things as the parts of another table's key. */
 const namesakes = (table: FoundTable, key: readonly Candidate[]): Candidate[] => [
   ...new Set(
     key.flatMap(
@@ -51,10 +54,11 @@ const namesakes = (table: FoundTable, key: readonly Candidate[]): Candidate[] =>
   ),
 ];
 
-/** An export puts the columns of a composite key first. */
+/** The first two and the first three columns, since an export puts a composite key first. */
 const compositeKeys = ({ columns }: FoundTable): Candidate[][] =>
   [2, 3].filter((count) => count <= columns.length).map((count) => columns.slice(0, count));
 
+/** The keys that names suggest, the likeliest first. */
 const likelyKeys = (table: FoundTable, tables: readonly FoundTable[]): Candidate[][] => {
   const others = tables.filter((other) => other !== table);
   const referring = others.flatMap(({ columns, subject }) => columns.filter((column) => column !== subject));
@@ -69,6 +73,7 @@ const likelyKeys = (table: FoundTable, tables: readonly FoundTable[]): Candidate
   return [...single.toSorted((a, b) => weight(b) - weight(a)).map((key) => [key]), ...composite];
 };
 
+/** Sets the table's key to the first of `keys` that is unique enough. */
 const takeFirstUnique = async (scratch: Scratch, table: FoundTable, keys: readonly Candidate[][]): Promise<void> => {
   for (const key of keys) {
     const repeats = await repeatsOf(scratch, table, key);
@@ -81,6 +86,7 @@ const takeFirstUnique = async (scratch: Scratch, table: FoundTable, keys: readon
 /** `isJoined` says whether the user's statement compares two columns. */
 type IsJoined = (one: Candidate, other: Candidate) => boolean;
 
+/** The links from `table` to the key of `target` that names or the statement suggest. */
 const likelyLinks = (table: FoundTable, target: FoundTable, isJoined: IsJoined): Omit<FoundLink, 'matched'>[] => {
   const [key, second] = target.key;
   if (!key) return [];
@@ -114,16 +120,17 @@ const possibleLinks: typeof likelyLinks = (table, target, isJoined) => {
       likeness: DECLARED,
     }))
     .filter(({ columns }) => columns.every((one, i) => (one === table.subject) === (target.key[i] === target.subject)));
-  const isOpen = (column: Candidate, i: number): boolean =>
+  const isUncontradicted = (column: Candidate, i: number): boolean =>
     declaredLikeness(column, target, target.key[i]!) !== LIKENESS.none;
   const isBackwards = target !== table && foreignKeysTo(target, table).length > 0;
   const guessed = isBackwards ? [] : likelyLinks(table, target, isJoined);
-  return [...declared, ...guessed.filter(({ columns }) => columns.every(isOpen))];
+  return [...declared, ...guessed.filter(({ columns }) => columns.every(isUncontradicted))];
 };
 
 const isDeclared = (link: FoundLink): number => Number(link.likeness === DECLARED);
 const isHome = ({ target }: FoundLink): number => Number(isOwnName(target, target.key[0]!));
 
+/** Counts each possible link's matches, and returns the best link for each set of columns. */
 const linksOf = async (
   scratch: Scratch,
   table: FoundTable,
@@ -165,7 +172,10 @@ const followLinks = (tables: readonly FoundTable[]): void => {
   if (reached.length > 0) followLinks(tables);
 };
 
-/** A link that fails must not turn people's rows into a table without people. */
+/**
+ * Throws ScsError if the table seems to refer to people, but by a link that fails. People's rows
+ * must not become a table without people.
+ */
 const checkNoBrokenLink = (table: FoundTable, tables: readonly FoundTable[]): void => {
   const parent = tables.find(
     (one) =>
@@ -193,7 +203,10 @@ const checkNoBrokenLink = (table: FoundTable, tables: readonly FoundTable[]): vo
   }
 };
 
-/** A link between tables of people is followed within one person, so strays match nothing. */
+/**
+ * Counts a link's `strays`, and says whether to keep it. A link between tables of people is
+ * followed within one person, so strays match nothing.
+ */
 const staysWithPerson = async (scratch: Scratch, table: FoundTable, link: FoundLink): Promise<boolean> => {
   if (link === table.owner || !link.target.owned) return true;
   const strays = await scratch.sql.countRows(`${table.owned} r ${linkSql(link)} WHERE r.${PERSON} <> p.${PERSON}`);
@@ -201,7 +214,7 @@ const staysWithPerson = async (scratch: Scratch, table: FoundTable, link: FoundL
   return link.strays <= MAX_STRAY_SHARE * link.matched && link.target !== table;
 };
 
-/** Throws ScsError. */
+/** Finds the keys, then the links, then each table's way to a person. Throws ScsError. */
 export const findSchema = async (
   scratch: Scratch,
   copied: readonly (CopiedTable & Pick<FoundTable, 'subject'>)[],

@@ -7,7 +7,10 @@ import { openInputs } from '../files/snapshot.ts';
 import type { TrialSnapshot } from '../records.ts';
 import { SortedTables } from './sorted-tables.ts';
 
-/** `files` has the Parquet file of each table. The snapshots end with `closing`. */
+/**
+ * Returns a snapshot that opens, for each plan, the files that the plan reads. `files` has the
+ * Parquet file of each table. The snapshots end with `closing`.
+ */
 export const planSnapshots = (
   scratch: Scratch,
   catalogue: Catalogue,

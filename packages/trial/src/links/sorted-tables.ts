@@ -29,7 +29,7 @@ export class SortedTables {
     this.#files = files;
   }
 
-  /** Calls must take turns. Throws ScsError. */
+  /** Writes the files that the plan reads. Calls must not overlap. Throws ScsError. */
   async inputsOf(plan: Plan): Promise<PlanInputs> {
     const paths = linkedSources(plan);
     const firstSteps = paths.map(({ steps }) => steps[0]!);
@@ -41,10 +41,10 @@ export class SortedTables {
       const path = await this.#once(file.name, (to) => writeLinkedFile(this.#scratch.sql, file, this.#numbered, to));
       linked.push({ name: file.name, path });
     }
-    const all = laterSegments.map(({ path }) => `FROM ${parquetSql(path)}`).join(' UNION ALL BY NAME ');
+    const allRows = laterSegments.map(({ path }) => `FROM ${parquetSql(path)}`).join(' UNION ALL BY NAME ');
     // The executor takes the types of all columns from the first segment.
-    const snapshot = await this.#fileOf(`FROM (${all}) LIMIT 0`);
-    const eligible = await this.#fileOf(`SELECT DISTINCT subject FROM (${all}) ORDER BY subject`);
+    const snapshot = await this.#fileOf(`FROM (${allRows}) LIMIT 0`);
+    const eligible = await this.#fileOf(`SELECT DISTINCT subject FROM (${allRows}) ORDER BY subject`);
     return { snapshot, laterSegments, eligible, linked };
   }
 
@@ -56,11 +56,14 @@ export class SortedTables {
     }
   }
 
-  /** The kernel is three times as fast if a person's rows lie together. */
+  /**
+   * Writes a table sorted by person, and returns its path. The kernel is three times as fast if a
+   * person's rows lie together.
+   */
   async #sorted(table: string, wanted: readonly LinkStep[]): Promise<string> {
     const fieldsOf = (name: string): readonly string[] => this.#fields.get(name) ?? [];
-    const own = wanted.filter(({ fields }) => fields.every((field) => fieldsOf(table).includes(field)));
-    const steps = distinctSteps([...own, ...declaredSteps(this.#catalogue, table, fieldsOf)]);
+    const applicable = wanted.filter(({ fields }) => fields.every((field) => fieldsOf(table).includes(field)));
+    const steps = distinctSteps([...applicable, ...declaredSteps(this.#catalogue, table, fieldsOf)]);
     const people = await this.#fileOf(
       `SELECT subject, row_number() OVER (ORDER BY subject) AS number
          FROM (SELECT DISTINCT subject FROM (${allRowsSql(this.#files)}) WHERE subject IS NOT NULL)`,

@@ -60,7 +60,7 @@ export interface FileRecords extends TrialRecords, Account {
   /** The match rate of each link, in words. */
   readonly rates: readonly string[];
   readonly files: readonly ReadFile[];
-  /** They say what was guessed, and what an import would note. */
+  /** Notes on what was guessed, and those that an import would give. */
   readonly notes: readonly Note[];
   /** The snapshot of each Vault, by its name. It also runs plans other than SQL. */
   readonly snapshots: Snapshots;
@@ -94,6 +94,7 @@ const withCatalogue = ({ tables: inferred, notes, ...found }: InferredDatabase):
   };
 };
 
+/** Gives each file its table and mapping, from the given catalogue or else by inference. */
 const mappedFiles = async (
   scratch: Scratch,
   data: OpenData,
@@ -121,7 +122,7 @@ const mappedFiles = async (
   };
 };
 
-const checkOneEach = (files: readonly MappedFile[]): void => {
+const checkOneFilePerTable = (files: readonly MappedFile[]): void => {
   const [first, second] =
     [...Map.groupBy(files, ({ domain }) => domain).values()].find(({ length }) => length > 1) ?? [];
   if (first && second)
@@ -131,7 +132,10 @@ const checkOneEach = (files: readonly MappedFile[]): void => {
     );
 };
 
-/** An import may find that two spellings of a name are one person. */
+/**
+ * Drops `one-per-subject` from tables that turn out to have more rows than people. An import may
+ * find that two spellings of a name are one person.
+ */
 const withTrueRows = (catalogue: Catalogue, files: readonly ReadFile[]): Catalogue => ({
   ...catalogue,
   domains: catalogue.domains.map((domain) => {
@@ -144,6 +148,7 @@ const withTrueRows = (catalogue: Catalogue, files: readonly ReadFile[]): Catalog
 const originOf = ({ file: { database, table, settings }, mapping }: MappedFile): StoredTable['origin'] =>
   database && { database, columns: table.columns, rows: table.rows, mapping, given: settings };
 
+/** Imports all files, and opens a snapshot for each Vault. */
 const importedVaults = async (
   scratch: Scratch,
   loaded: MappedFiles,
@@ -156,23 +161,23 @@ const importedVaults = async (
   const vaults: TrialVault[] = [];
   const stored: StoredTable[] = [];
   const snapshots = new Map<string, TrialSnapshot>();
-  for (const [vault, own] of Map.groupBy(mapped, ({ file }) => file.vault)) {
-    checkOneEach(own);
+  for (const [vault, vaultFiles] of Map.groupBy(mapped, ({ file }) => file.vault)) {
+    checkOneFilePerTable(vaultFiles);
     const tables: Record<string, string> = {};
-    let only: WrittenRecords | undefined;
+    let soleTable: WrittenRecords | undefined;
     for (const described of storedTables(catalogue)) {
-      const one = own.find(({ domain }) => domain === described.name);
-      if (!one) continue;
-      const { file, domain: table, mapping } = one;
+      const mappedFile = vaultFiles.find(({ domain }) => domain === described.name);
+      if (!mappedFile) continue;
+      const { file, domain: table, mapping } = mappedFile;
       const hasOneRow = hasOneRowPerSubject(catalogue, table);
       const needsOneRow = hasOneRow && options.catalogue !== undefined;
-      const isPlain = own.length === 1 && !described.key && !described.owner && described.links.length === 0;
+      const isPlain = vaultFiles.length === 1 && !described.key && !described.owner && described.links.length === 0;
       const write = isPlain ? (hasOneRow ? writeRowForEach : writeSnapshot) : tableWriter(described, tables);
-      const imported = await importFile(scratch, one, { catalogue, needsOneRow, write });
+      const imported = await importFile(scratch, mappedFile, { catalogue, needsOneRow, write });
       const { rows, people, unowned } = imported;
       tables[table] = imported.path;
-      stored.push({ vault, table, path: imported.path, origin: originOf(one) });
-      if (isPlain) only = imported;
+      stored.push({ vault, table, path: imported.path, origin: originOf(mappedFile) });
+      if (isPlain) soleTable = imported;
       const subject = (described.owner ?? described.withoutPeople) ? undefined : mapping.subject;
       files.push({ path: file.path, vault, table, subject, rows, people });
       notes.push(...imported.notes.map((note) => prefixedNote(`${file.path}: `, note, { table, sites: [vault] })));
@@ -185,16 +190,19 @@ const importedVaults = async (
           ),
         );
     }
-    if (!only) notes.push(...(await nearSubjectNotes(scratch, tables)));
+    if (!soleTable) notes.push(...(await nearSubjectNotes(scratch, tables)));
     snapshots.set(
       vault,
-      only ? await openSnapshot(scratch, only, closing) : planSnapshots(scratch, catalogue, tables, closing),
+      soleTable ? await openSnapshot(scratch, soleTable, closing) : planSnapshots(scratch, catalogue, tables, closing),
     );
     const subjects = `(SELECT DISTINCT subject FROM (${allRowsSql(tables)}) WHERE subject IS NOT NULL)`;
     vaults.push({
       vault,
       tables: Object.keys(tables),
-      people: Math.max(loaded.people?.get(vault) ?? 0, only?.people ?? Number(await scratch.sql.countRows(subjects))),
+      people: Math.max(
+        loaded.people?.get(vault) ?? 0,
+        soleTable?.people ?? Number(await scratch.sql.countRows(subjects)),
+      ),
     });
   }
   return { files, vaults, stored, snapshots, notes };

@@ -16,14 +16,14 @@ interface Load {
   readonly stop: AbortController;
 }
 
-/** A few statements change how files are read, as by naming a column of names. */
+/** The most idle loads to keep. A statement can need its own, as by naming a column of names. */
 const MAX_LOADS = 3;
 
-/** Loading reports a path that can't be read. */
+/** The size and times of each file at a path. Errors are ignored, since loading reports them. */
 const stampsOf = async (path: string): Promise<unknown[]> => {
   const paths = (await listFilesRecursively(path).catch(() => [''])).map((name) => join(path, name));
-  const found = await Promise.all(paths.map((one) => stat(one).catch(() => undefined)));
-  return found.map((one, i) => [paths[i], one?.size, one?.mtimeMs, one?.ctimeMs]);
+  const stats = await Promise.all(paths.map((one) => stat(one).catch(() => undefined)));
+  return stats.map((one, i) => [paths[i], one?.size, one?.mtimeMs, one?.ctimeMs]);
 };
 
 /** Later questions are unknown, so all tables are loaded, unless one of them is refused. */
@@ -51,15 +51,15 @@ export class KeptRecords implements Disposable {
     const place = this.#idle.findIndex((one) => one.version === version && one.mentions.holdFor(statement));
     // A database may be far larger than the tables that are asked.
     const isSelective = options.data.some(isDatabaseUrl);
-    const own = place < 0 ? await load(options, version, isSelective) : this.#idle.splice(place, 1)[0]!;
-    const listening = signal && addAbortListener(signal, () => own.stop.abort());
+    const lent = place < 0 ? await load(options, version, isSelective) : this.#idle.splice(place, 1)[0]!;
+    const listening = signal && addAbortListener(signal, () => lent.stop.abort());
     const handBack = (): void => {
       listening?.[Symbol.dispose]();
-      if (this.#isClosed || own.stop.signal.aborted) own.records[Symbol.dispose]();
-      else this.#idle.unshift(own);
+      if (this.#isClosed || lent.stop.signal.aborted) lent.records[Symbol.dispose]();
+      else this.#idle.unshift(lent);
       this.#closeFrom(MAX_LOADS);
     };
-    return { ...own.records, [Symbol.dispose]: handBack };
+    return { ...lent.records, [Symbol.dispose]: handBack };
   }
 
   #closeFrom(place: number): void {

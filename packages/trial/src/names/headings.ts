@@ -14,7 +14,10 @@ export interface TableColumn {
 const repeated = (texts: readonly string[]): string[] =>
   [...Map.groupBy(texts, (text) => text)].flatMap(([text, { length }]) => (length > 1 ? text : []));
 
-/** A mapping may give a column another heading, and each site may have its own for the person. */
+/**
+ * Pairs each of a file's columns with the heading by which it is matched. A mapping may give a
+ * column another heading, and each site may have its own for the person.
+ */
 const headedColumns = (file: SourceFile, person: string | undefined) => {
   const columns = unreadColumns(withSettings(file), [])
     .filter(({ name }) => name.trim() !== '')
@@ -32,22 +35,26 @@ const headedColumns = (file: SourceFile, person: string | undefined) => {
 export const tableColumns = (files: readonly SourceFile[]): readonly TableColumn[] => {
   const person = files.map(({ settings }) => settings.subject).find(Boolean);
   const headed = files.map((file) => headedColumns(file, person));
-  const unclear = new Set(['', ...headed.flatMap((own) => repeated(own.map(({ heading }) => signedNameOf(heading))))]);
+  const ambiguous = new Set([
+    '',
+    ...headed.flatMap((own) => repeated(own.map(({ heading }) => signedNameOf(heading)))),
+  ]);
   const matched = Map.groupBy(
     headed.flatMap((own, file) => own.map((one) => ({ ...one, file }))),
-    ({ heading }) => (unclear.has(signedNameOf(heading)) ? uniqueNameOf(heading) : signedNameOf(heading)),
+    ({ heading }) => (ambiguous.has(signedNameOf(heading)) ? uniqueNameOf(heading) : signedNameOf(heading)),
   );
   const groups = [...matched.values()];
+  // Each column takes the first of its possible names that no other column could have.
   const names = groups.map(([first]) => NAMINGS.map((naming) => naming(first!.heading)));
-  const taken = new Set(['', ...repeated(names.flatMap((own) => [...new Set(own)]))]);
+  const contested = new Set(['', ...repeated(names.flatMap((own) => [...new Set(own)]))]);
   return groups.map((group, i) => ({
-    name: names[i]!.find((name) => !taken.has(name)) ?? names[i]!.at(-1)!,
+    name: names[i]!.find((name) => !contested.has(name)) ?? names[i]!.at(-1)!,
     heading: group[0]!.column.name.trim(),
     inFiles: files.map((_, file) => group.find((one) => one.file === file)?.column),
   }));
 };
 
-/** A user may write the heading or the name in SQL. */
+/** Finds a column by its heading or by its name in SQL. */
 export const columnCalled = <C extends TableColumn>(columns: readonly C[], wanted: string): C | undefined =>
   columns.find(({ name, inFiles }) => name === wanted || inFiles.some((column) => column?.name === wanted)) ??
   columns.find(({ name }) => name === sqlNameOf(wanted));

@@ -34,11 +34,12 @@ export const kindOfTable = (table: NamedTable): string | undefined => kindCalled
 
 export type PersonPlace = readonly [table: NamedTable, column: NamedColumn];
 
+/** The kind of people, or of things, that a column names. Undefined if its names don't tell. */
 const kindAt = ([table, { stem }]: PersonPlace): string | undefined => {
-  const own = kindCalled(stem);
+  const ofColumn = kindCalled(stem);
   const ofTable = kindOfTable(table);
   if (stem === '') return THINGS.has(thingOf(table)) ? thingOf(table) : ofTable;
-  return ofTable && STAFF.has(ofTable) && ANYBODY.has(own ?? '') ? ofTable : own;
+  return ofTable && STAFF.has(ofTable) && ANYBODY.has(ofColumn ?? '') ? ofTable : ofColumn;
 };
 
 export const isThing = (place: PersonPlace): boolean => THINGS.has(kindAt(place) ?? '');

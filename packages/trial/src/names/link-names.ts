@@ -15,10 +15,12 @@ export interface NamedTable {
   readonly columns: readonly NamedColumn[];
 }
 
+/** The part of a name that marks a key, as in order_id and fk_order. `paid` has none. */
 const KEY_WORD = /^(id|fk)_|(^|_)(no|num|sk|fk|ref|cd)$|(uuid|guid|(?<!pa)id|key|nr|num[bm]er|code|reference)(_?\d)?$/;
 const ARTICLE_NUMBER = /(^|_)(sku|ean|upc|gtin|isbn)$/;
 /** Each table may have such a column, and none refers to another. */
 export const ROW_NUMBER = /^(id|uuid|guid|row_?(id|number)?|index|unnamed_0)$/;
+/** A crude stem that a word shares with its plural. It need not be a word. */
 export const singular = (word: string): string =>
   word
     .replace(/ies?$/, 'y')
@@ -28,6 +30,7 @@ export const singular = (word: string): string =>
 export const namedColumns = <C extends { name: string; heading: string }>(
   columns: readonly C[],
 ): (C & NamedColumn)[] => {
+  // Ignore a short prefix that all columns share, such as l_ in l_orderkey.
   const prefixes = new Set(columns.map(({ name }) => /^[a-z]{1,3}_(?!id$)/.exec(name)?.[0] ?? ''));
   const [prefix = ''] = prefixes.size === 1 ? prefixes : [];
   return columns.map((column) => ({
@@ -37,7 +40,7 @@ export const namedColumns = <C extends { name: string; heading: string }>(
   }));
 };
 
-/** `dim_order_items` holds an orderitem. */
+/** The thing that each row of a table is, by its name: `dim_order_items` gives `orderitem`. */
 export const thingOf = ({ name }: NamedTable): string =>
   singular(
     name.replaceAll(/^(dim|fact|fct|tbl|raw|stg)_|_(dim|data|dataset|table)$|_/g, '').replace('people', 'person'),
@@ -49,7 +52,10 @@ export const isOwnName = (table: NamedTable, { stem, isKeyLike }: NamedColumn): 
 
 export const LIKENESS = { none: 0, role: 1, thing: 2, name: 3 } as const;
 
-/** A role stands before the thing, as in gender_concept_id. */
+/**
+ * Rates how strongly the names suggest that `column` refers to `key`: by the same name, by the same
+ * thing, or by a role before the thing, as in gender_concept_id.
+ */
 export const likeness = (column: NamedColumn, table: NamedTable, key: NamedColumn): number => {
   const namesake = table.columns.find(({ name }) => name === column.name);
   if (ROW_NUMBER.test(column.name)) return LIKENESS.none;

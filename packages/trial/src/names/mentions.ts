@@ -6,11 +6,17 @@ import { nearestName } from '@scs/protocol/core';
 import { sqlNameOf } from '@scs/ingest';
 
 const WORD = /[\p{L}\p{M}\d_]+/gu;
-/** A star that multiplies has an operand before it, and that of count(*) a bracket. */
+/**
+ * Matches `SELECT *`, NATURAL and TABLE. A star that multiplies has an operand before it, and that
+ * of count(*) a bracket.
+ */
 const ALL_COLUMNS = /(\b(select|distinct|all)|[.,])\s*\*|\*\s*(,|from\b)|\b(natural|table)\s/;
 const COMMENT = /--.*|\/\*[^]*?\*\//g;
 
-/** A trial has the names order_items, archive_orders and only_orders for a database's tables. */
+/**
+ * Lists the names that the statement's tables could have in a trial. A trial has the names
+ * order_items, archive_orders and only_orders for a database's tables.
+ */
 const trialNamesIn = (statement: string): string[] => {
   const text = statement.replaceAll(/"([^"]+)"/g, (_, name: string) => ` ${sqlNameOf(name)} `).toLowerCase();
   const qualified = text.replaceAll(/\s*\.\s*/g, '.').matchAll(/(\bonly[\s(]+)?(?:(\w+)\.)*(\w+)/g);
@@ -33,7 +39,7 @@ const wordingOf = (statement: string) => {
 type Wording = ReturnType<typeof wordingOf>;
 
 export class Mentions {
-  /** Whether the tables and columns that it does not need may stay unread. */
+  /** Whether the tables and columns that the statement does not need may stay unread. */
   readonly isSelective: boolean;
   readonly isGiven: boolean;
   readonly #wording: Wording;
@@ -45,6 +51,7 @@ export class Mentions {
     this.isSelective = isSelective && this.isGiven;
   }
 
+  /** Answers a question about the statement, and records it for `holdFor`. */
   #ask(key: string, question: (wording: Wording) => boolean): boolean {
     const asked = this.#answers.get(key) ?? [question, question(this.#wording)];
     this.#answers.set(key, asked);

@@ -30,6 +30,7 @@ interface Sources {
 /** PostgreSQL adds reals with 24 bits, and so loses about this share of a long sum. */
 const TOLERANCE_OF_REALS = 1e-3;
 
+/** Says why SCS may compute otherwise with the column than its database does. */
 const doubtAbout = ({ attribute: { sqlType, collation, timeZone } }: TableColumn): string | undefined => {
   if (sqlType === 'real' || sqlType === 'float8') return 'it is a float, and SCS computes with decimals';
   if (timeZone) return `it holds instants, which SCS stores on the clock of ${timeZone}`;
@@ -47,9 +48,12 @@ const guessedCauses = (columns: readonly TableColumn[]): string[] => {
   ];
 };
 
-/** The database shows any one spelling for a group of a citext. */
-const spelledAs = (own: StatementResult): ((row: Row) => Row) => {
-  const texts = own.columns.map((_, i) => new Set(own.rows.map((row) => row[i]!.text)));
+/**
+ * Returns a function that lowers a row's texts where SCS has them so. The database shows any one
+ * spelling for a group of a citext.
+ */
+const spelledAs = (scsResult: StatementResult): ((row: Row) => Row) => {
+  const texts = scsResult.columns.map((_, i) => new Set(scsResult.rows.map((row) => row[i]!.text)));
   return (row) =>
     row.map((text, i) =>
       text && !texts[i]?.has(text) && texts[i]?.has(text.toLowerCase()) ? text.toLowerCase() : text,
@@ -58,7 +62,7 @@ const spelledAs = (own: StatementResult): ((row: Row) => Row) => {
 
 const answered = async (
   statement: PlainStatement,
-  own: StatementResult,
+  scsResult: StatementResult,
   copies: readonly CopiedTable[],
   sources: Sources,
 ): Promise<DatabaseTruth> => {
@@ -80,7 +84,7 @@ const answered = async (
       `The truth is the database's own answer${hasLeftOutRows ? ', without the rows that the trial left out' : ''}.`,
     ),
     answer: {
-      results: isCaseless ? results.map((rows) => rows.map(spelledAs(own))) : results,
+      results: isCaseless ? results.map((rows) => rows.map(spelledAs(scsResult))) : results,
       tolerance: hasReals ? TOLERANCE_OF_REALS : undefined,
       causes,
     },
@@ -91,10 +95,13 @@ const notAsked = (reason: string): DatabaseTruth => ({
   note: noteOf('database-not-asked', `The truth comes from the copy, and the database has not checked it: ${reason}.`),
 });
 
-/** Undefined if no table of the statement comes from a database. */
+/**
+ * Runs the statement in the user's database. Undefined if no table of the statement comes from a
+ * database.
+ */
 export const databaseTruth = async (
   statement: PlainStatement,
-  own: StatementResult,
+  scsResult: StatementResult,
   sources: Sources,
 ): Promise<DatabaseTruth | undefined> => {
   const tables = [...new Set(statement.reads.map(({ table }) => table))];
@@ -105,7 +112,7 @@ export const databaseTruth = async (
   if (copies.length === 0) return undefined;
   if (new Set(read.map(({ vault }) => vault)).size > 1)
     return notAsked('the statement reads several sites; try each one alone');
-  return answered(statement, own, copies, sources).catch((cause: unknown) => {
+  return answered(statement, scsResult, copies, sources).catch((cause: unknown) => {
     if (cause instanceof NotAsked) return notAsked(cause.message);
     throw cause;
   });

@@ -1,4 +1,4 @@
-/** Holds SCS's result without noise against that of plain SQL. */
+/** Compares SCS's result without noise with that of plain SQL. */
 import { OTHER_KEY } from '@scs/client/planner';
 import type { Row as PlainRow } from '@scs/client/postgres';
 import type { StatementResult } from '@scs/client/sql';
@@ -48,7 +48,7 @@ export const shapedLike = (own: StatementResult, plain: readonly PlainRow[]): St
   return { ...own, rows: ordered };
 };
 
-const shown = (text: string | null, { type }: Column): string => {
+const displayText = (text: string | null, { type }: Column): string => {
   if (text === null) return 'NULL';
   if (type === BOOLEAN_OID) return String(text.startsWith('t'));
   return Number.isNaN(Number(text)) ? text : Number(text).toLocaleString('en', { maximumSignificantDigits: 8 });
@@ -57,7 +57,7 @@ const shown = (text: string | null, { type }: Column): string => {
 /** The relative difference of two numbers. Another boolean or label counts as 1. */
 const gapOf = (ours: string | null, truth: string | null, column: Column): number =>
   LABEL_OIDS.has(column.type) || /^(NaN|-?Infinity)$/.test(truth ?? '')
-    ? Number(shown(ours, column) !== shown(truth, column))
+    ? Number(displayText(ours, column) !== displayText(truth, column))
     : Math.abs(Number(ours) - Number(truth)) / Math.max(1, Math.abs(Number(truth)));
 
 /**
@@ -65,7 +65,7 @@ const gapOf = (ours: string | null, truth: string | null, column: Column): numbe
  * the commonest values of a free text.
  */
 export const differenceOf = (
-  own: StatementResult,
+  scsResult: StatementResult,
   plain: StatementResult,
   findsAll: boolean,
   {
@@ -73,8 +73,8 @@ export const differenceOf = (
     tolerance = TOLERANCE,
   }: { readonly engine?: string; readonly tolerance?: number | undefined } = {},
 ): string | undefined => {
-  const { columns } = own;
-  const pairs = counterparts(own, plain);
+  const { columns } = scsResult;
+  const pairs = counterparts(scsResult, plain);
   const keyOf = (row: Row): string => {
     const keys = row.filter((_, i) => !columns[i]!.noised).map(({ text }) => text ?? 'NULL');
     return keys.length > 0 ? ` for (${keys.join(', ')})` : '';
@@ -86,14 +86,14 @@ export const differenceOf = (
   if (worst) {
     const { row, plainRow, i } = worst;
     const column = columns[i]!;
-    return `give ${shown(row[i]!.text, column)} as ${column.name}${keyOf(row)}, where ${engine} gives ${shown(plainRow[i]!.text, column)}`;
+    return `give ${displayText(row[i]!.text, column)} as ${column.name}${keyOf(row)}, where ${engine} gives ${displayText(plainRow[i]!.text, column)}`;
   }
   const matched = new Set([...pairs].flat());
   // A row about nobody is always suppressed.
-  const isAlone = (row: Row): boolean =>
+  const isUnmatched = (row: Row): boolean =>
     !matched.has(row) && row.some(({ text }, i) => columns[i]!.noised && Number(text) !== 0);
-  const lacking = findsAll ? plain.rows.find(isAlone) : undefined;
+  const lacking = findsAll ? plain.rows.find(isUnmatched) : undefined;
   if (lacking) return `lack ${engine}'s row${keyOf(lacking)}`;
-  const extra = own.rows.find((row) => isAlone(row) && !isOfOthers(row));
+  const extra = scsResult.rows.find((row) => isUnmatched(row) && !isOfOthers(row));
   return extra && `give a row${keyOf(extra)} that ${engine} lacks`;
 };

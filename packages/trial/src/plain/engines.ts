@@ -24,6 +24,7 @@ const MAX_POSTGRES = { rows: 100_000, cost: 1_000_000 };
 
 const POSTGRES_TYPES: Partial<Record<ColumnType, string>> = { integer: 'bigint', key: 'bigint' };
 
+/** Returns the statement without LIMIT and OFFSET, or nothing if it has neither. */
 export const unlimited = (limited: SelectStmt): Node[] => {
   const { limitCount, limitOffset, limitOption: _, ...select } = limited;
   return (limitCount ?? limitOffset) ? [{ SelectStmt: select }] : [];
@@ -38,6 +39,7 @@ export const inPostgres: Engine<undefined> = async ({ text, select }, { tables, 
     lists.push(table.columns.map(({ name }) => String(row[name])));
   }
   const texts = [text, ...unlimited(select).map((node) => postgres.deparse(node))];
+  // EXPLAIN's first line has "cost=STARTUP..TOTAL".
   const isCheap = (one: string): boolean =>
     Number(/\.\.(\d+)/.exec(postgres.query(`EXPLAIN ${one}`).rows[0]![0]!)?.[1]) <= MAX_POSTGRES.cost;
   // Nothing is awaited until the rollback, so no other user of the instance sees the tables.
@@ -60,7 +62,10 @@ export const inPostgres: Engine<undefined> = async ({ text, select }, { tables, 
   }
 };
 
-/** PostgreSQL's sum of bigints is a numeric, so it divides with a fraction. */
+/**
+ * Makes DuckDB compute as PostgreSQL does. PostgreSQL's sum of bigints is a numeric, so it divides
+ * with a fraction.
+ */
 const AS_POSTGRES = `
   SET integer_division = true;
   SET ieee_floating_point_ops = false;
@@ -79,7 +84,10 @@ const castTo = (type: string, arg: Node): Node => ({ TypeCast: { arg, typeName: 
 const asDouble = (arg: Node): Node => castTo('float8', arg);
 const called = (name: string, args: Node[]): Node => ({ FuncCall: { funcname: nameNodes(name), args } });
 
-/** DuckDB's bare numeric has three places, and its cast ignores the unit of interval '1' month. */
+/**
+ * Rewrites a cast. DuckDB's bare numeric has three places, and its cast ignores the unit of
+ * interval '1' month.
+ */
 const castForDuckDb = ({ arg, typeName = {} }: TypeCast): Node | undefined => {
   const type = lastName(typeName.names);
   if (type === 'numeric' && !typeName.typmods) return asDouble(rewrite(arg!, forDuckDb));
@@ -87,6 +95,7 @@ const castForDuckDb = ({ arg, typeName = {} }: TypeCast): Node | undefined => {
   return type === 'interval' && unit ? called(`to_${unit}`, [castTo('int4', arg!)]) : undefined;
 };
 
+/** Rewrites a node whose meaning differs in DuckDB. Undefined leaves it as it is. */
 const forDuckDb = (node: Node): Node | undefined => {
   if ('TypeCast' in node) return castForDuckDb(node.TypeCast);
   const { name: operator, lexpr, rexpr } = as('A_Expr', node) ?? {};

@@ -34,6 +34,7 @@ type OwnResults = readonly [limited: StatementResult, unlimited: StatementResult
 const groupsRareValues = ({ aggregates }: PlannedStatement): boolean =>
   aggregates.some(({ dimensions }) => dimensions.some(({ cells }) => cells.includes(OTHER_KEY)));
 
+/** Sentences on the features of a plan that can make SCS differ from plain SQL. */
 const causesIn = (planned: PlannedStatement): string[] =>
   [
     planned.blocks.some(({ measures }) => measures.some(({ statistic }) => statistic.kind === 'quantile')) &&
@@ -48,15 +49,15 @@ const causesIn = (planned: PlannedStatement): string[] =>
 
 /** The statement's rows from the pooled copies, with the name of the engine that gave them. */
 const pooledAnswer = async (statement: PlainStatement, pool: Pool, { scratch, postgres }: Sources, notes: Note[]) => {
-  const small = await inPostgres(statement, pool, scratch.sql, postgres).catch((cause: unknown) => {
+  const fromPostgres = await inPostgres(statement, pool, scratch.sql, postgres).catch((cause: unknown) => {
     if (!(cause instanceof PostgresError)) throw cause;
     notes.push(
       noteOf('truth-by-duckdb', `PostgreSQL fails on this statement (${cause.message}), so the truth is DuckDB's.`),
     );
   });
   return {
-    results: small ?? (await inDuckDb(statement, pool, scratch.sql, postgres)),
-    engine: small ? 'PostgreSQL' : 'DuckDB',
+    results: fromPostgres ?? (await inDuckDb(statement, pool, scratch.sql, postgres)),
+    engine: fromPostgres ? 'PostgreSQL' : 'DuckDB',
   };
 };
 
@@ -71,9 +72,9 @@ const independentTruth = async (planned: PlannedStatement, own: OwnResults, sour
   const { results, engine } = answer
     ? { ...answer, engine: 'the database' }
     : await pooledAnswer(statement, pool, sources, notes);
-  const [first = [], all = first] = results;
-  const limited = shapedLike(own[0], first);
-  const unlimited = shapedLike(own[1], all);
+  const [limitedRows = [], allRows = limitedRows] = results;
+  const limited = shapedLike(own[0], limitedRows);
+  const unlimited = shapedLike(own[1], allRows);
   // An empty result has no row (other) that could stand for the missing ones.
   const findsAll = !groupsRareValues(planned) || own[1].rows.length === 0;
   const difference = differenceOf(own[1], unlimited, findsAll, answer && { ...answer, engine });
@@ -94,7 +95,10 @@ const independentTruth = async (planned: PlannedStatement, own: OwnResults, sour
   return { results: [limited, unlimited, ...others], notes };
 };
 
-/** If no plain engine can run the statement, `own` stands in and a note says so. */
+/**
+ * Returns a statement's truth. If no plain engine can run the statement, `own` stands in and a note
+ * says so.
+ */
 export const plainTruth = async (planned: PlannedStatement, own: OwnResults, sources: Sources): Promise<Truth> => {
   if (planned.blocks.length === 0 || planned.lookalike) return { results: own, notes: [] };
   return independentTruth(planned, own, sources).catch((cause: unknown) => {

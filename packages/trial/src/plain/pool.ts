@@ -25,10 +25,10 @@ export interface Pool {
 
 const isAmong = (value: string, texts: readonly string[]): string =>
   `list_contains([${texts.map(quoteLiteral).join()}], ${value}::VARCHAR)`;
-const firstOf = (cases: readonly (readonly [condition: string, name: string | undefined])[]): string =>
+const caseSql = (cases: readonly (readonly [condition: string, name: string | undefined])[]): string =>
   `CASE ${cases.map(([condition, name]) => `WHEN ${condition} THEN ${name ? quoteLiteral(name) : 'NULL'}`).join(' ')} END`;
 
-/** Groups and bands stay, because they are the column's definition. */
+/** SQL for a column's value. Its groups and bands apply, because they are its definition. */
 const valueSql = (column: TableColumn): string => {
   const stored = storedSql(column);
   const rule = column.attribute.derivation;
@@ -38,11 +38,11 @@ const valueSql = (column: TableColumn): string => {
     return `if(${isAmong(stored, rule.values)}, ${stored}::VARCHAR, ${quoteLiteral(rule.otherwise)})`;
   if (rule.kind === 'bucket') {
     const groups = rule.buckets.map(({ name, values }) => [isAmong(stored, values), name] as const);
-    return firstOf([...groups, ['true', rule.otherwise]]);
+    return caseSql([...groups, ['true', rule.otherwise]]);
   }
   if (rule.kind === 'threshold') {
     const bands = rule.bands.map(({ name, atLeast }) => [`${stored} >= ${atLeast}`, name] as const);
-    return firstOf([...bands.toReversed(), [`${stored} IS NOT NULL`, rule.below]]);
+    return caseSql([...bands.toReversed(), [`${stored} IS NOT NULL`, rule.below]]);
   }
   if (rule.kind === 'nullableBoolean') return `${stored}::BOOLEAN`;
   if (rule.kind === 'timestamp') return `make_timestamp(${stored})`;
@@ -50,9 +50,9 @@ const valueSql = (column: TableColumn): string => {
   return column.type === 'text' ? `${stored}::VARCHAR` : stored;
 };
 
-/** Keys are only compared, and numbers compare faster than texts. */
+/** Hashes a key to a number. Keys are only compared, and numbers compare faster than texts. */
 const keySql = (key: string): string => `if(${key} IS NULL, NULL, hash((${key})::VARCHAR) >> 1)::BIGINT`;
-const ownKeySql = (key: string): string => keySql(`(vault || ' ' || ${key})`);
+const siteKeySql = (key: string): string => keySql(`(vault || ' ' || ${key})`);
 
 const rowsSql = ({ table, choice }: TableRead, stored: readonly StoredTable[]): string =>
   matchingVaults(choice, stored)
@@ -60,6 +60,7 @@ const rowsSql = ({ table, choice }: TableRead, stored: readonly StoredTable[]): 
     .map(({ vault, path }) => `SELECT *, ${quoteLiteral(vault)} AS vault FROM read_parquet(${quoteLiteral(path)})`)
     .join(' UNION ALL BY NAME ');
 
+/** A sentence on the rows whose value lies outside the column's range or list, if there are any. */
 const limitCause = async (sql: Sql, rows: string, column: TableColumn): Promise<string[]> => {
   const { name, range, values, type } = column;
   const list = type === 'text' ? values?.map(quoteLiteral) : values;
@@ -88,12 +89,12 @@ const readingCauses = async (sql: Sql, rows: string, column: TableColumn): Promi
 
 const causesIn = async (sql: Sql, { table, rows, columns }: PooledRead): Promise<string[]> => {
   const count = table.withoutPeople ? 0 : await countOf(sql, `FROM (${rows}) WHERE subject IS NULL`);
-  const found = count > 0 ? [`SCS uses no row without a person, and ${table.name} has ${formatNumber(count)}.`] : [];
+  const causes = count > 0 ? [`SCS uses no row without a person, and ${table.name} has ${formatNumber(count)}.`] : [];
   if (table.withoutPeople && (await countOf(sql, `SELECT DISTINCT count(*) FROM (${rows}) GROUP BY vault`)) > 1)
-    found.push(`The Vaults have different rows in ${table.name}, and each joins only its own.`);
+    causes.push(`The Vaults have different rows in ${table.name}, and each joins only its own.`);
   for (const column of columns)
-    found.push(...(await limitCause(sql, rows, column)), ...(await readingCauses(sql, rows, column)));
-  return found;
+    causes.push(...(await limitCause(sql, rows, column)), ...(await readingCauses(sql, rows, column)));
+  return causes;
 };
 
 const capCause = async (sql: Sql, reads: readonly PooledRead[]): Promise<string[]> => {
@@ -115,12 +116,12 @@ const pooledTable = (
   const { table, rows } = read;
   const asKey = (name: string, value: string) => ({ name, value, type: 'key' as const });
   const pooled = (column: TableColumn) => {
-    if (ofSite.has(column)) return asKey(column.name, ownKeySql(storedSql(column)));
+    if (ofSite.has(column)) return asKey(column.name, siteKeySql(storedSql(column)));
     return { ...column, value: column.type === 'key' ? keySql(storedSql(column)) : valueSql(column) };
   };
   const people = table.withoutPeople ? [] : [...[table.subject ?? []].flat().filter(needsColumn), 'subject'];
-  const all = [
-    ...people.map((name) => asKey(name, ownKeySql('r.subject'))),
+  const candidates = [
+    ...people.map((name) => asKey(name, siteKeySql('r.subject'))),
     ...(/\bvault\b/i.test(text) && !table.withoutPeople
       ? [{ name: 'vault', type: 'text' as const, value: 'vault' }]
       : []),
@@ -129,7 +130,7 @@ const pooledTable = (
       .filter(({ name }) => needsColumn(name))
       .map(({ name, column }) => asKey(name, keySql(quoteIdentifier(column)))),
   ];
-  const columns = [...new Map(all.map((column) => [column.name, column])).values()];
+  const columns = [...new Map(candidates.map((column) => [column.name, column])).values()];
   const values = columns.map(({ name, value }) => `${value} AS ${quoteIdentifier(name)}`);
   // Each Vault has its copy of a table without people.
   return {

@@ -11,7 +11,7 @@ import type { PlainStatement, TableRead } from './statement.ts';
 export interface PooledRead extends TableRead {
   /** The query of all Vaults' stored rows, with the column `vault`. */
   readonly rows: string;
-  /** Those that the statement needs. */
+  /** The columns that the statement needs. */
   readonly columns: readonly TableColumn[];
 }
 
@@ -23,7 +23,10 @@ const nameOf = (node: object | undefined): string => lastName(as('ColumnRef', no
 const isDeclared = ({ table: { key = [], links = [] } }: TableRead, name: string): boolean =>
   key.includes(name) || links.some(({ columns }) => columns.includes(name));
 
-/** A key that people share is a code, such as a product's, and means the same at every site. */
+/**
+ * Finds the undeclared keys whose values several people share. A key that people share is a code,
+ * such as a product's, and means the same at every site.
+ */
 const sharedKeys = async (sql: Sql, reads: readonly PooledRead[]): Promise<string[]> => {
   const shared = [];
   for (const read of reads) {
@@ -42,8 +45,13 @@ const sitesDisagree = async (sql: Sql, read: PooledRead): Promise<boolean> => {
   return (await countOf(sql, `SELECT 1 FROM (${read.rows}) GROUP BY ${key} HAVING min(${row}) <> max(${row})`)) > 0;
 };
 
-/** Throws if the statement needs the value of a number that means something else at each site. */
+/**
+ * Returns the columns whose values hold only within one site (`ofSite`), and the names of the keys
+ * that people share. Throws if the statement needs the value of a number that means something else
+ * at each site.
+ */
 export const siteKeys = async (sql: Sql, reads: readonly PooledRead[], { select }: PlainStatement) => {
+  // Find the names that are compared with each other, and those whose values are used.
   const pairs = findAll('A_Expr', select).map(({ lexpr, rexpr }) => [nameOf(lexpr), nameOf(rexpr)]);
   const computed = findAll('FuncCall', select).filter(({ funcname }) => lastName(funcname) !== 'count');
   const asValues = new Set([
@@ -59,15 +67,16 @@ export const siteKeys = async (sql: Sql, reads: readonly PooledRead[], { select 
   let hasOwnLookups = false;
   for (const read of reads.filter(({ table }) => table.withoutPeople)) hasOwnLookups ||= await sitesDisagree(sql, read);
   const targets = reads.filter(({ table }) => (table.withoutPeople ? hasOwnLookups : !table.key?.includes('subject')));
+  // Both ends of a link are local to a site if the target's key is.
   const ends = reads.flatMap(({ table, columns }) =>
     (table.links ?? []).flatMap((link) => {
       const target = targets.find((one) => one.table.name === link.table);
-      const own = columns.filter(({ name }) => link.columns.includes(name));
-      return target && own.length > 0 ? [...own, ...keyOf(target)] : [];
+      const linkColumns = columns.filter(({ name }) => link.columns.includes(name));
+      return target && linkColumns.length > 0 ? [...linkColumns, ...keyOf(target)] : [];
     }),
   );
-  const shown = ends.find(({ name, type }) => type !== 'key' && asValues.has(name));
-  if (shown) throw new Error(`${shown.name} has its own meaning at each site`);
+  const usedAsValue = ends.find(({ name, type }) => type !== 'key' && asValues.has(name));
+  if (usedAsValue) throw new Error(`${usedAsValue.name} has its own meaning at each site`);
   const compared = withCompared(ends.map(({ name }) => name));
   const others = reads.flatMap((read) =>
     read.columns.filter(({ name }) => compared.has(name) && !isDeclared(read, name)),

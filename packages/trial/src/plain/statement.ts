@@ -27,6 +27,7 @@ export interface PlainStatement {
 
 const HALF: Node = { A_Const: { fval: { fval: '0.5' } } };
 
+/** Replaces sample_avg and sample_median by their counterparts in plain SQL. */
 const plainAggregate = (node: Node): Node | undefined => {
   const call = as('FuncCall', node);
   if (call && functionName(call) === 'sample_avg') return { FuncCall: { ...call, funcname: nameNodes('avg') } };
@@ -40,7 +41,7 @@ const withoutBins = (node: Node): Node | undefined => {
   return call && functionName(call) === 'binned' ? call.args?.[0] : undefined;
 };
 
-const quoted = (node: Node): Node => {
+const numberAsText = (node: Node): Node => {
   const { ival, fval } = as('A_Const', node) ?? {};
   return (ival ?? fval) ? { A_Const: { sval: { sval: fval?.fval ?? String(ival?.ival ?? 0) } } } : node;
 };
@@ -55,7 +56,10 @@ const withQuotedCodes = (select: SelectStmt, tables: readonly Table[]): SelectSt
     const items = as('List', comparison?.rexpr)?.items;
     return (
       comparison?.rexpr && {
-        A_Expr: { ...comparison, rexpr: items ? { List: { items: items.map(quoted) } } : quoted(comparison.rexpr) },
+        A_Expr: {
+          ...comparison,
+          rexpr: items ? { List: { items: items.map(numberAsText) } } : numberAsText(comparison.rexpr),
+        },
       }
     );
   });

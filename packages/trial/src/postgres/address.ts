@@ -22,15 +22,20 @@ const SCHEME = /^(jdbc:)?postgres(ql)?(\+\w+)?:\/\//i;
 const FORM =
   'Write a database as postgresql://USER@HOST:PORT/NAME, with one host, %40 for @, %2F for / and %25 for % inside a part. From other databases and from the web, save the tables as files first.';
 
-/** It also holds for addresses that are refused, which a message about a file would quote. */
+/**
+ * Whether the text is an address rather than a path. Addresses that will be refused count too,
+ * because a message about a missing file would quote them.
+ */
 export const isDatabaseUrl = (given: string): boolean =>
   /^[a-z][\w+:.-]+:\/|^(jdbc|postgres(ql)?):|\b(password|pwd) *=|^\w+:.*@/i.test(given) && !existsSync(given);
 
 /**
- * The library gets no parameters, because it would read their files and give `sslmode` its own
- * meanings. An @ in the wrong place is a sign of a password that was not encoded.
+ * Splits a URL into named parameters. The library gets no parameters, because it would read their
+ * files and give `sslmode` its own meanings. An @ in the wrong place is a sign of a password that
+ * was not encoded.
  */
 const partsOf = (url: string): (readonly [string, string])[] => {
+  // [user[:password]@]host[:port], then /database, then ?parameters.
   const [, server, path = '', query = ''] =
     /^((?:[^:/?]*(?::[^/]*)?@)?[^/?@#,]*)(?:\/([^/?@&=;\s]*))?(?:\?([^@]*))?$/.exec(url.replace(SCHEME, '')) ?? [];
   if (server === undefined || !SCHEME.test(url)) throw new UsageError(FORM);

@@ -9,10 +9,10 @@ import type { Sql } from '@scs/ingest/staging';
 import { columnSql, keptRowsSql, relationSql, sourceColumn, storedRowsSql, type CopiedTable } from './kept-rows.ts';
 import { IDLE_MINUTES } from './snapshot.ts';
 
-/** The plugin is silent for no longer, and the database may be in production. */
+/** The statement's timeout. The plugin may be silent no longer, and the database may be live. */
 const MAX_SECONDS = 15;
 const MAX_ROWS = 200_000;
-/** A shorter limit of the role stays. */
+/** Sets the timeout and the time zone. If the role has a shorter timeout, that stays. */
 const SETTINGS = `SELECT set_config('statement_timeout', least(nullif(setting::int, 0), ${1000 * MAX_SECONDS})::text, true),
   set_config('cursor_tuple_fraction', '1', true), set_config('TimeZone', coalesce($1, current_setting('TimeZone')), true)
   FROM pg_settings WHERE name = 'statement_timeout'`;
@@ -39,7 +39,7 @@ const SPELLINGS = new Map<number, (text: string) => string>([
 ]);
 const AS_TEXT = { getTypeParser: (oid: number) => SPELLINGS.get(oid) ?? String };
 
-const fetched = async (client: Client, select: string) => {
+const fetchRows = async (client: Client, select: string) => {
   await client.query(`DECLARE asked NO SCROLL CURSOR FOR ${select}`);
   const result = await client.query<(string | null)[]>({
     text: `FETCH ${MAX_ROWS + 1} FROM asked`,
@@ -51,7 +51,10 @@ const fetched = async (client: Client, select: string) => {
   return result;
 };
 
-/** Throws NotAsked. A table's own zone comes before that of the session. */
+/**
+ * Runs `reader` in the transaction in which the tables were copied. Throws NotAsked. A table's own
+ * zone comes before that of the session.
+ */
 const inSnapshot = <T>(copies: readonly CopiedTable[], reader: (client: Client) => Promise<T>): Promise<T> => {
   const { session } = copies[0]!.database;
   const zone = copies.flatMap(({ table }) => table.columns.flatMap(({ attribute }) => attribute.timeZone ?? []))[0];
@@ -69,12 +72,16 @@ const inSnapshot = <T>(copies: readonly CopiedTable[], reader: (client: Client) 
   });
 };
 
-/** The database knows nothing of a mapping's conversions, or of a table file's groups. */
+/**
+ * Throws NotAsked if the trial has changed the values of a named column. The database knows nothing
+ * of a mapping's conversions, or of a table file's groups.
+ */
 const refuseConverted = (copied: CopiedTable, isNamed: (name: string) => boolean): void => {
   for (const { name, attribute } of copied.table.columns.filter((column) => isNamed(column.name))) {
     const column = sourceColumn(copied, name);
-    const own = copied.given.attributes?.find((one) => one.attribute === name);
-    const isMapped = own && (own.values.length > 0 || own.missing || own.dateFormat || isAmount(own));
+    const setting = copied.given.attributes?.find((one) => one.attribute === name);
+    const isMapped =
+      setting && (setting.values.length > 0 || setting.missing || setting.dateFormat || isAmount(setting));
     const isComputed = copied.mapping.computed?.some((one) => one.column === column?.name);
     if (
       !column ||
@@ -86,12 +93,12 @@ const refuseConverted = (copied: CopiedTable, isNamed: (name: string) => boolean
   }
 };
 
-/** Undefined if the trial has all rows. */
+/** SQL for the condition that keeps the trial's rows of a table. Undefined if it has all rows. */
 const conditionOn = async (client: Client, sql: Sql, copied: CopiedTable): Promise<string | undefined> => {
   const stored = await sql.countRows(storedRowsSql(copied));
   if (stored === copied.rows) return undefined;
   const condition = await keptRowsSql(sql, copied);
-  const { rows } = await fetched(client, `SELECT count(*) FROM ${relationSql(copied)} WHERE ${condition}`);
+  const { rows } = await fetchRows(client, `SELECT count(*) FROM ${relationSql(copied)} WHERE ${condition}`);
   if (rows[0]![0] === String(stored)) return condition;
   throw new NotAsked(`the trial has left out rows of ${copied.table.name} that no condition describes`);
 };
@@ -133,7 +140,7 @@ export const askDatabase = (
     const results = [];
     for (const text of texts)
       results.push(
-        await fetched(
+        await fetchRows(
           client,
           withTableNames(text, (range) => replacements.get(findTable(tableName(range), tables)), postgres),
         ),
@@ -161,16 +168,17 @@ export const changedColumns = (
     ];
     const counts = (value: string): string =>
       `concat(count(${value}), ' values, ', count(DISTINCT ${value}), ' of them different') AS counts`;
-    const found: string[] = [];
+    const sentences: string[] = [];
     for (const { name, field, cast } of fields) {
       const column = isNamed(name) && sourceColumn(copied, name);
       if (!column) continue;
-      const [theirs] = (await fetched(client, `SELECT ${counts(quoteIdentifier(column.name) + cast)} FROM ${rows}`))
+      const [theirs] = (await fetchRows(client, `SELECT ${counts(quoteIdentifier(column.name) + cast)} FROM ${rows}`))
         .rows[0]!;
       const ours = String(
         (await sql.rows(`SELECT ${counts(quoteIdentifier(field))} FROM ${storedRowsSql(copied)}`))[0]!['counts'],
       );
-      if (ours !== theirs) found.push(`The likely column is ${name}: the database has ${theirs}, and SCS has ${ours}.`);
+      if (ours !== theirs)
+        sentences.push(`The likely column is ${name}: the database has ${theirs}, and SCS has ${ours}.`);
     }
-    return found;
+    return sentences;
   });

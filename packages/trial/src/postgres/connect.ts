@@ -26,10 +26,10 @@ const checkSessionKind = async (client: Client, address: Address): Promise<void>
 
 class PasswordNeeded extends Error {}
 
-const attempt = async (address: Address, hasTls: boolean, typed?: string): Promise<Client> => {
+const connectOnce = async (address: Address, hasTls: boolean, enteredPassword?: string): Promise<Client> => {
   const { host, port, database, user, parameter } = address;
   const password = async (): Promise<string> => {
-    const found = typed ?? (await storedPassword(address));
+    const found = enteredPassword ?? (await storedPassword(address));
     if (!found) throw new PasswordNeeded();
     return found;
   };
@@ -60,7 +60,7 @@ const attempt = async (address: Address, hasTls: boolean, typed?: string): Promi
   }
 };
 
-const explained = (address: Address, cause: unknown): unknown => {
+const asScsError = (address: Address, cause: unknown): unknown => {
   if (cause instanceof ScsError || !(cause instanceof Error)) return cause;
   const server = serverOf(address);
   const why = printable(cause.message || String('code' in cause && cause.code));
@@ -73,13 +73,17 @@ const explained = (address: Address, cause: unknown): unknown => {
   return new ScsError('SourceUnavailable', `${server} does not answer (${why}). Check its host and port.`);
 };
 
-/** The caller ends the client. Throws ScsError. */
+/**
+ * Connects, falling back to no TLS where `sslmode` allows, and asks for a password if needed. The
+ * caller ends the client. Throws ScsError.
+ */
 export const connect = async (address: Address, signal: AbortSignal): Promise<Client> => {
   const { sslMode } = address;
   const mayBePlain = sslMode === 'prefer' || sslMode === 'allow';
   const withPassword = (typed?: string): Promise<Client> =>
-    attempt(address, sslMode !== 'disable' && !isSocket(address), typed).catch((cause: unknown) => {
-      if (mayBePlain && /does not support SSL|pg_hba\.conf/.test(String(cause))) return attempt(address, false, typed);
+    connectOnce(address, sslMode !== 'disable' && !isSocket(address), typed).catch((cause: unknown) => {
+      if (mayBePlain && /does not support SSL|pg_hba\.conf/.test(String(cause)))
+        return connectOnce(address, false, typed);
       throw cause;
     });
   try {
@@ -89,6 +93,6 @@ export const connect = async (address: Address, signal: AbortSignal): Promise<Cl
     });
   } catch (cause) {
     signal.throwIfAborted();
-    throw explained(address, cause);
+    throw asScsError(address, cause);
   }
 };

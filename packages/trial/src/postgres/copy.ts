@@ -29,7 +29,10 @@ interface Copying {
   readonly times: readonly string[];
 }
 
-/** It needs a transaction. Throws ImportError, or PostgreSQL's error. */
+/**
+ * Copies the rows by way of JSON Lines. The client must be in a transaction. Throws ImportError, or
+ * PostgreSQL's error.
+ */
 export const copyRows = async (
   client: Client,
   scratch: Scratch,
@@ -42,25 +45,25 @@ export const copyRows = async (
   const [, twice] = [...Map.groupBy(fields, ({ name }) => name.toLowerCase()).values()].find((own) => own[1]) ?? [];
   if (twice) throw new ImportError('ColumnTwice', `column ${twice.name} is there twice; rename one in a view or by AS`);
   const types = await typesOf(client, fields);
-  const cells = fields.map((_, i) => `c${i}`);
-  const transfers = types.map((type, i) => transferOf(type, cells[i]!));
-  const sent = transfers.map((one, i) => `${one.sent} AS ${cells[i]}`);
+  const aliases = fields.map((_, i) => `c${i}`);
+  const transfers = types.map((type, i) => transferOf(type, aliases[i]!));
+  const sent = transfers.map((one, i) => `${one.sent} AS ${aliases[i]}`);
   const stored = transfers.map((one, i) => `${one.stored} AS ${quoteIdentifier(fields[i]!.name)}`);
-  const lines = scratch.newPath('jsonl');
+  const linesPath = scratch.newPath('jsonl');
   const path = scratch.newPath('parquet');
-  await writeFile(lines, jsonLines(client, `SELECT ${sent.join()} FROM ${query}(${cells.join()})`));
+  await writeFile(linesPath, jsonLines(client, `SELECT ${sent.join()} FROM ${query}(${aliases.join()})`));
   await scratch.makeRoomFor({ columns: fields });
-  const rows = `read_ndjson(${quoteLiteral(lines)}, columns = {${cells.map((cell) => `${cell}: 'VARCHAR'`).join()}})`;
+  const rows = `read_ndjson(${quoteLiteral(linesPath)}, columns = {${aliases.map((cell) => `${cell}: 'VARCHAR'`).join()}})`;
   await scratch.sql.run(`COPY (SELECT ${stored.join()} FROM ${rows}) TO ${quoteLiteral(path)} (ROW_GROUP_SIZE 32768)`);
-  const tests = cells
+  const tests = aliases
     .filter((_, i) => mayBeNonFinite(types[i]!))
     .map((cell) => `bool_or(${nonFiniteSql(cell)}) AS ${cell}`);
   const [nonFinite = {}] = tests.length > 0 ? await scratch.sql.rows(`SELECT ${tests.join()} FROM ${rows}`) : [];
-  await rm(lines);
+  await rm(linesPath);
 
   const columns = fields.map(({ name }, i) => {
     const meaning = times.includes(name) ? { sqlType: 'time' } : meaningOf(types[i]!);
-    const declared = { ...meaning, hasNonFinite: Boolean(nonFinite[cells[i]!]) };
+    const declared = { ...meaning, hasNonFinite: Boolean(nonFinite[aliases[i]!]) };
     return [name, { declared, ...(types[i]!.isDeterministic === false && { problem: UNEQUAL_TEXTS }) }] as const;
   });
   const hasInstants = types.some(({ name }) => name === 'timestamptz');

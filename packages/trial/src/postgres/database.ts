@@ -27,7 +27,10 @@ interface DatabaseSearch {
   readonly taken?: readonly string[];
 }
 
-/** A zone in POSIX's form has no name that an import knows, so its instants count in UTC. */
+/**
+ * Returns the session's time zone. A zone in POSIX's form has no name that an import knows, so its
+ * instants count in UTC.
+ */
 const timeZoneOf = async (client: Client): Promise<string> => {
   const { TimeZone: timeZone } = (await client.query<{ TimeZone: string }>('SHOW TimeZone')).rows[0]!;
   try {
@@ -38,6 +41,7 @@ const timeZoneOf = async (client: Client): Promise<string> => {
   }
 };
 
+/** Keeps the relations that the URL's `schema` and `tables` choose. Throws ScsError. */
 const chosenBy = ({ parameter, database }: Address, all: readonly Relation[]): readonly Relation[] => {
   const namesOf = {
     schema: ({ schema }: Relation) => [schema],
@@ -73,25 +77,28 @@ const withOnly = (relation: Relation): Relation[] => {
   ];
 };
 
+/** Returns a function that gives a table's declared keys, as far as they stay among `tables`. */
 const keysOf = (tables: readonly Relation[]) => {
   const names = new Map(tables.map(({ id, name }) => [id, name]));
   const foreignKeysOf = ({ keys }: Relation): ForeignKey[] =>
     keys.flatMap(({ columns, target, to }) =>
       target && names.has(target) ? { columns, table: names.get(target)!, to } : [],
     );
-  const all = tables.flatMap((table) => foreignKeysOf(table).map((key) => ({ ...key, from: table.name })));
-  const next = new Map<string, string>(
-    all.flatMap(({ from, columns, table, to }) => columns.map((one, i) => [`${from}.${one}`, `${table}.${to[i]}`])),
+  const allForeignKeys = tables.flatMap((table) => foreignKeysOf(table).map((key) => ({ ...key, from: table.name })));
+  const referredColumn = new Map<string, string>(
+    allForeignKeys.flatMap(({ from, columns, table, to }) =>
+      columns.map((one, i) => [`${from}.${one}`, `${table}.${to[i]}`]),
+    ),
   );
   const originOf = (start: string): string => {
     const chain = new Set([start]);
-    for (const place of chain) chain.add(next.get(place) ?? place);
+    for (const place of chain) chain.add(referredColumn.get(place) ?? place);
     return [...chain].at(-1)!;
   };
   return (table: Relation): Omit<DatabaseTable, 'source' | 'copy' | 'relation' | 'session'> => {
     const primaryKey = table.keys.find(({ target }) => target === null)?.columns ?? [];
     const foreignKeys = foreignKeysOf(table);
-    const incoming = all.filter((key) => key.table === table.name && key.from !== table.name);
+    const incoming = allForeignKeys.filter((key) => key.table === table.name && key.from !== table.name);
     const referredKeys = [...Map.groupBy(incoming, ({ to }) => to.join()).values()]
       .toSorted((a, b) => b.length - a.length)
       .map(([first]) => first!.to);
@@ -101,7 +108,10 @@ const keysOf = (tables: readonly Relation[]) => {
   };
 };
 
-/** A Vault checks the certificate, unless the URL or the server rules that out. */
+/**
+ * Chooses the `sslMode` for a Vault's source. A Vault checks the certificate, unless the URL or the
+ * server rules that out.
+ */
 const sslModeFor = (address: Address, { connection }: Client): PostgresSource['sslMode'] => {
   const { sslMode } = address;
   const hasAuthority = authorityOf(address) !== undefined;
@@ -117,7 +127,7 @@ const hiddenParts = ({ hasRowSecurity, forbidden }: Relation, path: string): Unr
     ...(forbidden.length > 0 ? [`the role lacks SELECT on ${formatColumnNames(forbidden)}`] : []),
   ].map((reason) => ({ path: `Part of ${path}`, reason }));
 
-/** The caller closes it. Throws ScsError. */
+/** Connects, and lists the tables to read. The caller closes the result. Throws ScsError. */
 export const openDatabase = async (
   scratch: Scratch,
   url: string,
@@ -153,6 +163,7 @@ export const openDatabase = async (
   const plain = wordsOfPath(plainName(database)).join('-');
   const owner = taken.includes(plain) ? `${plain}-${taken.length + 1}` : plain;
   const pathOf = ({ name }: Relation): string => `${owner}/${name}`;
+  // Decide which relations are read, and give a reason for each of the others.
   const readsViews = address.parameter('tables') !== undefined || relations.every((one) => one.isView || !one.select);
   const reasonAgainst = (relation: Relation): string | undefined => {
     const { select, isView, name } = relation;
@@ -165,11 +176,11 @@ export const openDatabase = async (
     const reason = reasonAgainst(relation);
     return reason === undefined ? hiddenParts(relation, pathOf(relation)) : { path: pathOf(relation), reason };
   });
-  const read = relations.filter((relation) => reasonAgainst(relation) === undefined);
-  if (read.length === 0)
+  const readable = relations.filter((relation) => reasonAgainst(relation) === undefined);
+  if (readable.length === 0)
     throw withNotes(new ScsError('NoRecords', `Database ${database} has no table to read.`), unreadNotes(unread));
 
-  const declaredIn = keysOf(read);
+  const declaredIn = keysOf(readable);
   const sslMode = sslModeFor(address, client);
   const binding = address.parameter('channel_binding') === 'require' && ({ channelBinding: 'require' } as const);
   const server = {
@@ -180,7 +191,7 @@ export const openDatabase = async (
     sslMode,
     ...binding,
   };
-  const tables = read.map((relation) => ({
+  const tables = readable.map((relation) => ({
     name: relation.name,
     path: pathOf(relation),
     headings: relation.columns,

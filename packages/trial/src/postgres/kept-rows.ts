@@ -55,7 +55,10 @@ const hasPersonSql = async (sql: Sql, copied: CopiedTable): Promise<string> => {
   return `concat_ws('/', ${given.join()}) IN (SELECT json_array_elements_text(${quoteLiteral(String(kept!['list']))}))`;
 };
 
-/** The caller checks that the condition keeps as many rows as the trial has. */
+/**
+ * Returns a condition for the mapping's filters, and for having a person. The caller checks that
+ * the condition keeps as many rows as the trial has.
+ */
 export const keptRowsSql = async (sql: Sql, copied: CopiedTable): Promise<string> => {
   const filters = filtersOf(copied.mapping).map(({ column, is, isNot }) => {
     const values = (is ?? isNot!).map((value) => quoteLiteral(value.trim().toLowerCase()));

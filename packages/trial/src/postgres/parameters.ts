@@ -3,7 +3,7 @@ import { UsageError } from '@scs/client/errors';
 import { serviceProtection } from './service.ts';
 
 interface Parameter {
-  /** It gives the default. */
+  /** The environment variable that gives the default. */
   readonly variable?: string;
   /** Any other value is refused. */
   readonly values?: readonly string[];
@@ -69,7 +69,7 @@ const SYNONYMS = new Map(
   }),
 );
 
-/** They tune sockets, pools or Kerberos, and protect nothing of one connection that reads. */
+/** Ignored parameters. They tune sockets, pools or Kerberos, and don't protect this connection. */
 const HARMLESS = new Set(
   `keepalives keepalives_idle keepalives_interval keepalives_count tcp_user_timeout client_encoding sslcompression
    fallback_application_name load_balance_hosts max_protocol_version krbsrvname gsslib gssdelegation
@@ -95,7 +95,7 @@ export const parametersOf = (pairs: readonly (readonly [string, string])[], env:
   const demandsTls = ['ssl', 'requiressl'].some((name) => /^(true|1|require)$/.test(given.get(name) ?? ''));
   if (demandsTls && !/^(require|verify)/.test(given.get('sslmode') ?? env['PGSSLMODE'] ?? ''))
     given.set('sslmode', 'require');
-  const found = new Map<string, string>();
+  const checked = new Map<string, string>();
   for (const [name, { variable = '', values, advice = '' }] of known) {
     const value = given.get(name) || env[variable];
     if (!value) continue;
@@ -103,7 +103,7 @@ export const parametersOf = (pairs: readonly (readonly [string, string])[], env:
       const limit = values.length > 0 ? `can only be ${values.join(', ')} here` : "can't be heeded here";
       throw new UsageError(`${given.get(name) ? name : variable} ${limit}. ${advice}`.trim());
     }
-    found.set(name, value);
+    checked.set(name, value);
   }
-  return (name: ParameterName): string | undefined => found.get(name);
+  return (name: ParameterName): string | undefined => checked.get(name);
 };

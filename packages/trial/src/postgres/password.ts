@@ -14,31 +14,31 @@ export const passwordIn = (text: string, address: Address): string | undefined =
   return entries.find((entry) => hosts.some((host) => pgpass.match({ ...address, host }, entry)))?.password;
 };
 
-/** Throws ScsError. */
+/** The password from the URL, the environment or the password file. Throws ScsError. */
 export const storedPassword = async (address: Address): Promise<string | undefined> => {
   const given = address.parameter('password');
   if (given !== undefined) return given;
   const path = address.parameter('passfile') ?? join(homedir(), '.pgpass');
-  const found = await stat(path).catch(() => undefined);
-  if (!found?.isFile()) return undefined;
-  if (found.mode & 0o077)
+  const stats = await stat(path).catch(() => undefined);
+  if (!stats?.isFile()) return undefined;
+  if (stats.mode & 0o077)
     throw new ScsError('DatabaseRefused', `Other users may read ${path}, so it is not used. Run chmod 600 ${path}`);
   return passwordIn(await readFile(path, 'utf8'), address);
 };
 
-/** Throws ScsError without a terminal. */
+/** Asks for the password at the terminal. Throws ScsError if there is none. */
 export const typedPassword = async (address: Address, signal: AbortSignal): Promise<string> => {
   const { stdin, stderr } = process;
-  const lacking = new ScsError(
+  const noPassword = new ScsError(
     'DatabaseRefused',
     `${serverOf(address)} wants the password of ${address.user}. Put it into ~/.pgpass or PGPASSWORD.`,
   );
-  if (!stdin.isTTY || !stderr.isTTY) throw lacking;
+  if (!stdin.isTTY || !stderr.isTTY) throw noPassword;
   // Without an output, nothing that is typed shows.
   using lines = createInterface({ input: stdin, terminal: true, historySize: 0, signal });
   stderr.write(`Password of ${address.user} for ${serverOf(address)}: `);
   const typed = await lines[Symbol.asyncIterator]().next();
   stderr.write('\n');
-  if (!typed.value) throw lacking;
+  if (!typed.value) throw noPassword;
   return typed.value;
 };

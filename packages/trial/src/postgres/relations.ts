@@ -14,6 +14,7 @@ export interface Relation extends RelationName {
   /** The columns with times of day. */
   readonly times: readonly string[];
   readonly hasRowSecurity: boolean;
+  /** The columns that the role may not read. */
   readonly forbidden: readonly string[];
   /** The primary key has no target. */
   readonly keys: readonly {
@@ -27,7 +28,10 @@ const namesSql = (numbers: string, table: string): string =>
   `ARRAY(SELECT attname FROM unnest(${numbers}) WITH ORDINALITY u(attnum, place)
      JOIN pg_attribute USING (attnum) WHERE attrelid = ${table} ORDER BY place)`;
 
-/** An import would read money as a text, and no time of day. A domain has its base's output. */
+/**
+ * Casts for money and for times of day, found by their types' output functions. An import would
+ * read money as a text, and no time of day. A domain has its base's output.
+ */
 const CASTS = `(VALUES ('cash_out'::regproc, '::numeric'), ('time_out'::regproc, '::text')) casts(typoutput, conversion)`;
 
 /**

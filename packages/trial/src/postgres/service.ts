@@ -20,12 +20,15 @@ const linesOf = (file: string): string[] => {
   }
 };
 
-/** The first file with the service counts, and a setting's first line. Throws UsageError. */
+/**
+ * Returns the service's security settings. The first file with the service counts, and a setting's
+ * first line. Throws UsageError.
+ */
 export const serviceProtection = (env: NodeJS.ProcessEnv): ReadonlyMap<string, string> => {
-  const { PGSERVICE: service, PGSERVICEFILE: own, PGSYSCONFDIR: system } = env;
+  const { PGSERVICE: service, PGSERVICEFILE: userFile, PGSYSCONFDIR: systemFolder } = env;
   const files = [
-    own ?? join(homedir(), '.pg_service.conf'),
-    ...(system ? [system] : SYSTEM_FOLDERS).map((folder) => join(folder, 'pg_service.conf')),
+    userFile ?? join(homedir(), '.pg_service.conf'),
+    ...(systemFolder ? [systemFolder] : SYSTEM_FOLDERS).map((folder) => join(folder, 'pg_service.conf')),
   ];
   const settings = new Map<string, string>();
   for (const file of service ? files : []) {

@@ -10,11 +10,11 @@ import { TLS_VERSIONS } from './parameters.ts';
 const fileOf = (given: string | undefined, name: string): string | undefined =>
   given ?? [join(homedir(), '.postgresql', name)].find((usual) => existsSync(usual));
 
-/** The file of the user's own authority, if there is one. */
+/** The file of the user's own certificate authority, if there is one. */
 export const authorityOf = ({ parameter }: Address): string | undefined =>
   parameter('sslrootcert') === 'system' ? undefined : fileOf(parameter('sslrootcert'), 'root.crt');
 
-const identityOf = ({ parameter }: Address): ConnectionOptions => {
+const clientCertificateOf = ({ parameter }: Address): ConnectionOptions => {
   const cert = fileOf(parameter('sslcert'), 'postgresql.crt');
   if (cert === undefined || parameter('sslcertmode') === 'disable') return {};
   const key = parameter('sslkey') ?? join(homedir(), '.postgresql', 'postgresql.key');
@@ -25,7 +25,10 @@ const identityOf = ({ parameter }: Address): ConnectionOptions => {
   return { cert: readFileSync(cert), key: readFileSync(key), passphrase: parameter('sslpassword') };
 };
 
-/** Node reads only the first list of a text. It refuses a text that has none. */
+/**
+ * Splits a file into its revocation lists. Node reads only the first list of a text. It refuses a
+ * text that has none.
+ */
 const revocationsIn = (path: string): string[] => {
   const text = readFileSync(path, 'utf8');
   return text.match(/-+BEGIN X509 CRL[^]+?END X509 CRL-+/g) ?? [text];
@@ -38,7 +41,7 @@ export const tlsOf = (address: Address): ConnectionOptions => {
   const revocations = isChecked ? fileOf(parameter('sslcrl'), 'root.crl') : undefined;
   return {
     host,
-    ...identityOf(address),
+    ...clientCertificateOf(address),
     ...(authority && { ca: readFileSync(authority) }),
     ...(revocations && { crl: revocationsIn(revocations) }),
     minVersion: TLS_VERSIONS.find((version) => version === parameter('ssl_min_protocol_version')),

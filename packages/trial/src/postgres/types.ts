@@ -83,6 +83,9 @@ export const meaningOf = (type: ColumnType): DatabaseType => {
   const { name, modifier, labels, locale } = type;
   if (labels) return { sqlType: 'enum', labels };
   if (name === 'numeric') return { sqlType: 'numeric', scale: digitsOf(type)?.scale };
-  const own = name === 'bpchar' && modifier > 0 ? { sqlType: `char(${modifier})` } : MEANINGS.get(name);
-  return { ...(own ?? { sqlType: 'other' }), ...(locale && !ORDERED_BY_BYTES.test(locale) && { collation: locale }) };
+  const meaning = name === 'bpchar' && modifier > 0 ? { sqlType: `char(${modifier})` } : MEANINGS.get(name);
+  return {
+    ...(meaning ?? { sqlType: 'other' }),
+    ...(locale && !ORDERED_BY_BYTES.test(locale) && { collation: locale }),
+  };
 };

@@ -11,7 +11,7 @@ export interface Measure {
   readonly select: SelectStmt;
   readonly alias: string;
   readonly column: string;
-  /** Undefined also if the statement names it, and so takes care of it. */
+  /** The unit's column. Undefined also if the statement names it, and so takes care of units. */
   readonly unit: string | undefined;
   /** Sites are compared among the rows that agree in these columns, such as a test's name. */
   readonly strata: readonly string[];
@@ -25,13 +25,16 @@ export const namesIn = (tree: unknown): Set<string | undefined> =>
   new Set(findAll('ColumnRef', tree).map(({ fields }) => lastName(fields)));
 const nameOf = (node: Node | undefined) => lastName(as('ColumnRef', node)?.fields);
 
-/** A bare `unit` beside an age is a hospital's ward. */
+/**
+ * Finds the column with a measurement's unit. A bare `unit` counts only for a GENERIC column:
+ * beside an age, it is a hospital's ward.
+ */
 const unitOf = (column: string, { columns }: Table): string | undefined => {
   const units = columns.filter(({ name, type }) => UNIT.test(name) && (type === 'text' || isKeyHeading(name)));
   const stemOf = ({ name }: TableColumn): string => name.replace(UNIT, '');
-  const own = units.find((unit) => stemOf(unit) !== '' && column.startsWith(stemOf(unit)));
+  const specific = units.find((unit) => stemOf(unit) !== '' && column.startsWith(stemOf(unit)));
   const general = units.find((unit) => /^(lab|test|result|value)?$/.test(stemOf(unit)));
-  return (own ?? (GENERIC.test(column) ? general : undefined))?.name;
+  return (specific ?? (GENERIC.test(column) ? general : undefined))?.name;
 };
 
 export const measuresOf = ({ select: root, reads }: PlainStatement): Measure[] => {

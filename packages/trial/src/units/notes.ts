@@ -41,9 +41,9 @@ const MAX_JOINED_ROWS = 500_000;
 /** Returns the query of the cells over the whole table, and over the asked rows. */
 const queriesOf = (measure: Measure, root: SelectStmt, postgres: Postgres): Record<'whole' | 'asked', SelectStmt> => {
   const { read, select, alias, column, unit, strata } = measure;
-  const own = (name: string): string => `${quoteIdentifier(alias)}.${quoteIdentifier(name)}`;
-  const value = `try(${own(column)}::float8)`;
-  const keys = [own('vault'), unit ? own(unit) : 'NULL::text', ...strata.map(own)].join();
+  const qualified = (name: string): string => `${quoteIdentifier(alias)}.${quoteIdentifier(name)}`;
+  const value = `try(${qualified(column)}::float8)`;
+  const keys = [qualified('vault'), unit ? qualified(unit) : 'NULL::text', ...strata.map(qualified)].join();
   const text = `SELECT count(${value}), quantile_disc(${value}, ARRAY[0.25, 0.5, 0.75]), ${keys}
     FROM ${quoteIdentifier(read.name)} ${quoteIdentifier(alias)}
     GROUP BY ${keys} HAVING count(${value}) > 0 AND bool_and(isfinite(${value})) ORDER BY 1 DESC`;
@@ -59,7 +59,10 @@ const queriesOf = (measure: Measure, root: SelectStmt, postgres: Postgres): Reco
   return { whole, asked };
 };
 
-/** FILTER, CASE and outer queries choose rows too, as by `test = 'sodium'`. */
+/**
+ * Keeps the strata that the statement's equalities choose. FILTER, CASE and outer queries choose
+ * rows too, as by `test = 'sodium'`.
+ */
 const chosenCells = (cells: readonly Cell[], { strata }: Measure, root: SelectStmt): readonly Cell[] => {
   const equalities = findAll('A_Expr', root).filter(({ name }) => lastName(name) === '=');
   const uses = (name: string) => findAll('ColumnRef', root).filter(({ fields }) => lastName(fields) === name);
@@ -84,6 +87,7 @@ const haveOtherUnits = (a: Cell, b: Cell): boolean => {
 const differ = ([a, b]: readonly [Cell, Cell]): boolean =>
   haveOtherUnits(a, b) || (a.vault !== b.vault && Math.min(a.rows, b.rows) >= MIN_ROWS && haveOtherScales(a, b));
 
+/** Describes the first stratum whose cells differ in their unit or scale. */
 const noteOn = (cells: readonly Cell[], { column, unit, strata }: Measure): Note[] => {
   const groups = [...Map.groupBy(cells, ({ stratum }) => JSON.stringify(stratum)).values()];
   const [first, ...others] = groups.filter((own) => pairsOf(own).some(differ));
@@ -106,7 +110,7 @@ const noteOn = (cells: readonly Cell[], { column, unit, strata }: Measure): Note
 
 const notesOn = async (measure: Measure, statement: PlainStatement, pool: Pool, { scratch, postgres }: Sources) => {
   const { whole, asked } = queriesOf(measure, statement.select, postgres);
-  const from = async (select: SelectStmt, tables = pool.tables): Promise<Note[]> => {
+  const notesFrom = async (select: SelectStmt, tables = pool.tables): Promise<Note[]> => {
     const [rows = []] = await inDuckDb({ ...statement, select }, { ...pool, tables }, scratch.sql, postgres);
     const cells = rows.map(([count, quartiles, vault, unit, ...stratum]): Cell => {
       const [low = 0, median = 0, high = 0] = JSON.parse(quartiles!) as number[];
@@ -115,9 +119,9 @@ const notesOn = async (measure: Measure, statement: PlainStatement, pool: Pool, 
     return noteOn(chosenCells(cells, measure, statement.select), measure);
   };
   const alone = pool.tables.filter(({ name }) => name === measure.read.name);
-  if (pool.rows > MAX_JOINED_ROWS && pool.tables.length > 1 && (await from(whole, alone)).length === 0) return [];
+  if (pool.rows > MAX_JOINED_ROWS && pool.tables.length > 1 && (await notesFrom(whole, alone)).length === 0) return [];
   // A correlated subquery can't run on its own.
-  return from(asked).catch(() => from(whole, alone));
+  return notesFrom(asked).catch(() => notesFrom(whole, alone));
 };
 
 /** `text` is one statement that the planner has accepted. */
@@ -126,9 +130,9 @@ export const unitNotes = async (text: string, sources: Sources): Promise<Note[]>
   const notes: Note[] = [];
   try {
     const statement = plainStatement(text, tables, postgres);
-    const all = measuresOf(statement);
-    const amounts = amountsAmong(all, statement);
-    const measures = all.filter(
+    const allMeasures = measuresOf(statement);
+    const amounts = amountsAmong(allMeasures, statement);
+    const measures = allMeasures.filter(
       ({ unit, read }) => unit ?? stored.filter(({ table }) => table === read.table.name).length > 1,
     );
     if (measures.length + amounts.length === 0) return [];

@@ -34,6 +34,7 @@ const YEARS = { first: 2005, last: 2035 };
 type Offset = readonly [from: string, minutes: number];
 const knownOffsets = new Map<string, readonly Offset[]>();
 
+/** Asks PostgreSQL for each change of the offset between two zones, within YEARS. */
 const offsetsBetween = (from: string, to: string, { postgres }: Typing, at: Node): readonly Offset[] => {
   const ahead = (time: string): string =>
     `(timezone(${quoteLiteral(to)}, timezone(${quoteLiteral(from)}, ${time})) - (${time}))`;
@@ -87,7 +88,10 @@ const onClock = (time: Node, type: Typed, to: string, typing: Typing): Node => {
   return operationNode(time, '+', operationNode(minutes, '*', castNode(textNode('1 minute'), 'interval')));
 };
 
-/** PostgreSQL reads a constant without an offset in the session's zone. */
+/**
+ * Rewrites a constant with an offset as a time on the zone's clock. PostgreSQL reads a constant
+ * without an offset in the session's zone.
+ */
 const clockOf = (constant: Node, zone: string, { postgres }: Typing): Node => {
   const text = textIn(constant);
   if (text === undefined || /^[\d :.T]*$|now|today|tomorrow|yesterday/i.test(text.replace(/^\d+-\d+-/, '')))
@@ -101,6 +105,7 @@ const asInstant = (node: Node, name: string, timeZone: string, { types }: Typing
   return node;
 };
 
+/** Puts casts to timestamptz, and to_timestamp(seconds), on the clock of the statement's zone. */
 const typedConstants: Rule = (node, typing) => {
   const { timeZone } = typing;
   const [operand] = operandsOf(node);
@@ -113,6 +118,7 @@ const typedConstants: Rule = (node, typing) => {
     : undefined;
 };
 
+/** Puts all operands of a comparison, a CASE or the like on one clock. */
 const comparisons: Rule = (node, typing) => {
   const operands = [comparedIn(node), alternativesIn(node)].find((own) => typeAmong(own, typing)?.timeZone);
   const zone = operands && typeAmong(operands, typing)?.timeZone;
@@ -140,7 +146,10 @@ const conversions: Rule = (node, typing) => {
   return asInstant(moved, name || 'The time', typing.timeZone, typing);
 };
 
-/** Days and months follow the clock, but hours are time that has passed. */
+/**
+ * Handles + and - with an instant. Days and months follow the clock, but hours are time that has
+ * passed.
+ */
 const durations: Rule = (node, typing) => {
   const operands = /^[-+]$/.test(operatorIn(node)) ? operandsOf(node) : [];
   const type = typeAmong(operands, typing);

@@ -43,11 +43,13 @@ interface Column {
 interface Output extends Column {
   readonly node: Node;
 }
+/** The names that are visible in one SELECT. */
 interface Level extends Typing {
   readonly rules: readonly Rule[];
   readonly tables: readonly Table[];
+  /** The columns of each query of WITH. */
   readonly named: ReadonlyMap<string, readonly Column[]>;
-  /** Those of the nearest FROM come first. */
+  /** The visible columns. Those of the nearest FROM come first. */
   readonly columns: readonly Column[];
 }
 interface Rewritten {
@@ -66,7 +68,10 @@ const folded = (name: string): string =>
     .match(/[\p{L}\d]+/gu)
     ?.join('_') ?? name;
 
-/** Another schema may have a namesake, so only `public` is left out. */
+/**
+ * Finds the catalogue's table for a name in FROM. Another schema may have a namesake, so only
+ * `public` is left out.
+ */
 const tableFor = (range: RangeVar, tables: readonly Table[]): { name: string; table: Table } | undefined => {
   const { schemaname: schema, relname = '' } = range;
   const names = [
@@ -94,24 +99,25 @@ const columnCalled = <C extends Column>(name: string, columns: readonly C[]): C 
 const visibleTo = ({ fields }: ColumnRef, columns: readonly Column[]): Column[] =>
   columns.filter(({ table }) => table === (namesOf(fields).at(-2) ?? table));
 
-const typed = (node: Node, type: Typed | undefined, { types }: Typing): Node => {
+const recordType = (node: Node, type: Typed | undefined, { types }: Typing): Node => {
   if (type && !types.has(node)) types.set(node, type);
   return node;
 };
 
+/** Applies the first rule that rewrites the node. */
 const withRules = (node: Node, type: Typed | undefined, level: Level): Node => {
-  typed(node, type, level);
+  recordType(node, type, level);
   for (const rule of level.rules) {
     const result = rule(node, level);
-    if (result) return typed(result, type, level);
+    if (result) return recordType(result, type, level);
   }
   return node;
 };
 
-const expression = (node: Node, level: Level): Node => {
+const rewriteExpression = (node: Node, level: Level): Node => {
   if ('SelectStmt' in node) {
-    const { select, outputs } = query(node.SelectStmt, level);
-    return typed({ SelectStmt: select }, outputs[0]?.type, level);
+    const { select, outputs } = rewriteQuery(node.SelectStmt, level);
+    return recordType({ SelectStmt: select }, outputs[0]?.type, level);
   }
   if ('ColumnRef' in node) {
     const { fields = [] } = node.ColumnRef;
@@ -123,14 +129,14 @@ const expression = (node: Node, level: Level): Node => {
       level,
     );
   }
-  const inner = rewrite(node, (part) => (part === node ? undefined : expression(part, level)));
+  const inner = rewrite(node, (part) => (part === node ? undefined : rewriteExpression(part, level)));
   return withRules(inner, resultType(inner, level), level);
 };
 
 const aliased = (columns: readonly Column[], alias: Alias | undefined, table?: string): Column[] =>
   renamed(columns, alias?.colnames).map(({ name, type }) => ({ name, type, table: alias?.aliasname ?? table }));
 
-const beside = (columns: readonly Column[], level: Level): Level => ({
+const withVisible = (columns: readonly Column[], level: Level): Level => ({
   ...level,
   columns: [...columns, ...level.columns],
 });
@@ -139,9 +145,9 @@ type FromItem = readonly [node: Node, columns: readonly Column[]];
 
 const tableItem = (range: RangeVar, { named, tables, warnings }: Level): FromItem => {
   const { catalogname: _database, schemaname: _schema, relname, alias, ...rest } = range;
-  const own = named.get(tableName(range));
-  const found = own ? undefined : tableFor(range, tables);
-  if (!found) return [{ RangeVar: range }, aliased(own ?? [], alias, relname)];
+  const cteColumns = named.get(tableName(range));
+  const found = cteColumns ? undefined : tableFor(range, tables);
+  if (!found) return [{ RangeVar: range }, aliased(cteColumns ?? [], alias, relname)];
   const { name, table } = found;
   if (!range.inh)
     warnings.push(
@@ -157,7 +163,7 @@ const tableItem = (range: RangeVar, { named, tables, warnings }: Level): FromIte
 const fromItem = (node: Node, level: Level): FromItem => {
   if ('RangeVar' in node) return tableItem(node.RangeVar, level);
   if ('RangeSubselect' in node) {
-    const { select, outputs } = query(as('SelectStmt', node.RangeSubselect.subquery)!, level);
+    const { select, outputs } = rewriteQuery(as('SelectStmt', node.RangeSubselect.subquery)!, level);
     return [
       { RangeSubselect: { ...node.RangeSubselect, subquery: { SelectStmt: select } } },
       aliased(outputs, node.RangeSubselect.alias),
@@ -165,14 +171,14 @@ const fromItem = (node: Node, level: Level): FromItem => {
   }
   if (!('JoinExpr' in node)) {
     const { aliasname: table = '', colnames } = as('RangeFunction', node)?.alias ?? {};
-    return [expression(node, level), (colnames ? namesOf(colnames) : [table]).map((name) => ({ name, table }))];
+    return [rewriteExpression(node, level), (colnames ? namesOf(colnames) : [table]).map((name) => ({ name, table }))];
   }
   const { quals, usingClause, alias } = node.JoinExpr;
   const [larg, left] = fromItem(node.JoinExpr.larg!, level);
-  const [rarg, right] = fromItem(node.JoinExpr.rarg!, beside(left, level));
+  const [rarg, right] = fromItem(node.JoinExpr.rarg!, withVisible(left, level));
   const columns = [...left, ...right];
   const conditions = {
-    ...(quals && { quals: expression(quals, beside(columns, level)) }),
+    ...(quals && { quals: rewriteExpression(quals, withVisible(columns, level)) }),
     ...(usingClause && {
       usingClause: nameNodes(...namesOf(usingClause).map((name) => columnCalled(name, columns)?.name ?? name)),
     }),
@@ -186,7 +192,7 @@ const namedQueries = ({ withClause }: SelectStmt, outer: Level): readonly [Selec
   const level = { ...outer, named };
   const ctes = withClause.ctes!.map((node) => {
     const definition = as('CommonTableExpr', node)!;
-    const { select, outputs } = query(as('SelectStmt', definition.ctequery)!, level);
+    const { select, outputs } = rewriteQuery(as('SelectStmt', definition.ctequery)!, level);
     named.set(definition.ctename!, renamed(outputs, definition.aliascolnames));
     return { CommonTableExpr: { ...definition, ctequery: { SelectStmt: select } } };
   });
@@ -194,17 +200,17 @@ const namedQueries = ({ withClause }: SelectStmt, outer: Level): readonly [Selec
 };
 
 /** An inner SELECT passes a column on under the catalogue's name, so that USING finds it. */
-const selectList = (select: SelectStmt, own: readonly Column[], level: Level, isOutermost: boolean) =>
+const selectList = (select: SelectStmt, fromColumns: readonly Column[], level: Level, isOutermost: boolean) =>
   targetsOf(select).map((target) => {
     const reference = as('ColumnRef', target.val);
     if (reference && as('A_Star', reference.fields!.at(-1))) {
-      const outputs = visibleTo(reference, own).map((one) => {
-        const node = typed(columnNode(...[one.table ?? [], one.name].flat()), one.type, level);
+      const outputs = visibleTo(reference, fromColumns).map((one) => {
+        const node = recordType(columnNode(...[one.table ?? [], one.name].flat()), one.type, level);
         return { ...one, node: one.type?.sqlType === 'citext' ? withRules(node, one.type, level) : node };
       });
       return { node: { ResTarget: target }, outputs };
     }
-    const node = expression(target.val!, level);
+    const node = rewriteExpression(target.val!, level);
     const val = (select.groupClause ?? select.distinctClause) ? node : asSpelled(node);
     const name = outputName(
       reference && !isOutermost ? { ...target, val: { ColumnRef: findAll('ColumnRef', val)[0]! } } : target,
@@ -215,6 +221,7 @@ const selectList = (select: SelectStmt, own: readonly Column[], level: Level, is
     };
   });
 
+/** The item of the select list that a node names by its position or its name. */
 const outputFor = (node: Node, outputs: readonly Output[]): Output | undefined => {
   const position = as('A_Const', node)?.ival?.ival;
   return position
@@ -230,6 +237,7 @@ const caselessKey = (node: Node, { select, outputs }: Rewritten): Node | undefin
   return named && asSpelled(named) !== named ? named : undefined;
 };
 
+/** Rewrites ORDER BY, so that an enum sorts by its rank and a citext without case. */
 const withOrder = ({ select, outputs }: Rewritten, level: Level): SelectStmt => {
   const { sortClause, distinctClause, limitCount, limitOffset, limitOption: _option, ...unordered } = select;
   if (!sortClause) return select;
@@ -237,7 +245,7 @@ const withOrder = ({ select, outputs }: Rewritten, level: Level): SelectStmt => 
   const items = sortClause.map((item, i) => {
     const given = as('SortBy', item)!;
     const output = outputFor(given.node!, outputs);
-    const node = output?.node ?? expression(given.node!, level);
+    const node = output?.node ?? rewriteExpression(given.node!, level);
     const isRanked = i >= (distinctOn ?? 0) && level.types.get(node)?.sqlType === 'enum';
     const choosesRows = distinctOn ? i === distinctOn : i === 0 && (limitCount ?? limitOffset) !== undefined;
     const sorted =
@@ -251,7 +259,7 @@ const withOrder = ({ select, outputs }: Rewritten, level: Level): SelectStmt => 
     return { ...select, sortClause: items.map(({ node }) => node) };
   // After UNION or DISTINCT, ORDER BY takes no expression, so the ranks go into an outer SELECT.
   const subquery = { SelectStmt: { ...unordered, ...(distinctClause && { distinctClause }) } };
-  const columns = outputs.map(({ name, type }) => ({ name, type, node: typed(columnNode(name), type, level) }));
+  const columns = outputs.map(({ name, type }) => ({ name, type, node: recordType(columnNode(name), type, level) }));
   const outer: SelectStmt = {
     op: 'SETOP_NONE',
     targetList: columns.map(({ node }) => ({ ResTarget: { val: node } })),
@@ -261,24 +269,24 @@ const withOrder = ({ select, outputs }: Rewritten, level: Level): SelectStmt => 
     ),
     ...Object.fromEntries(Object.entries(select).filter(([clause]) => clause.startsWith('limit'))),
   };
-  return withOrder({ select: outer, outputs: columns }, beside(columns, level));
+  return withOrder({ select: outer, outputs: columns }, withVisible(columns, level));
 };
 
-const query = (given: SelectStmt, outer: Level, isOutermost = false): Rewritten => {
+const rewriteQuery = (given: SelectStmt, outer: Level, isOutermost = false): Rewritten => {
   const [definitions, around] = namedQueries(given, outer);
   if (given.larg && given.rarg) {
-    const { select: larg, outputs } = query(given.larg, around, isOutermost);
-    const select = { ...given, ...definitions, larg, rarg: query(given.rarg, around).select };
-    return { select: withOrder({ select, outputs }, beside(outputs, around)), outputs };
+    const { select: larg, outputs } = rewriteQuery(given.larg, around, isOutermost);
+    const select = { ...given, ...definitions, larg, rarg: rewriteQuery(given.rarg, around).select };
+    return { select: withOrder({ select, outputs }, withVisible(outputs, around)), outputs };
   }
-  const own: Column[] = [];
+  const fromColumns: Column[] = [];
   const fromClause = given.fromClause?.map((item) => {
-    const [node, columns] = fromItem(item, beside(own, around));
-    own.push(...columns);
+    const [node, columns] = fromItem(item, withVisible(fromColumns, around));
+    fromColumns.push(...columns);
     return node;
   });
-  const level = beside(own, around);
-  const targets = selectList(given, own, level, isOutermost);
+  const level = withVisible(fromColumns, around);
+  const targets = selectList(given, fromColumns, level, isOutermost);
   const ofValues = as('List', given.valuesLists?.[0])?.items?.map((node, i) => ({ name: `column${i + 1}`, node }));
   const outputs = ofValues ?? targets.flatMap((target) => target.outputs);
   const {
@@ -291,15 +299,17 @@ const query = (given: SelectStmt, outer: Level, isOutermost = false): Rewritten 
     ...clauses
   } = given;
   // GROUP BY prefers a column of FROM to a name of the select list, and DISTINCT ON does not.
-  const aliases = outputs.filter(({ name }) => !own.some((one) => one.name === name));
+  const aliases = outputs.filter(({ name }) => !fromColumns.some((one) => one.name === name));
   const keys = (nodes: Node[], names: readonly Output[]): Node[] =>
-    rewrite(nodes, (node) => ('GroupingSet' in node || outputFor(node, names) ? undefined : expression(node, level)));
+    rewrite(nodes, (node) =>
+      'GroupingSet' in node || outputFor(node, names) ? undefined : rewriteExpression(node, level),
+    );
   const distinctKeys =
     distinctClause && keys(distinctClause, outputs).map((key) => caselessKey(key, { select: given, outputs }) ?? key);
   const select = {
     ...given,
     ...definitions,
-    ...rewrite(clauses, (node) => expression(node, level)),
+    ...rewrite(clauses, (node) => rewriteExpression(node, level)),
     ...(fromClause && { fromClause }),
     ...(targetList && { targetList: targets.map(({ node }) => node) }),
     ...(groupClause && { groupClause: keys(groupClause, aliases) }),
@@ -308,7 +318,10 @@ const query = (given: SelectStmt, outer: Level, isOutermost = false): Rewritten 
   return { select: withOrder({ select, outputs }, level), outputs };
 };
 
-/** Throws Refusal where the statement depends on what a plan can't represent. */
+/**
+ * Rewrites a SELECT as the top of this file says. Throws Refusal where the statement depends on
+ * what a plan can't represent.
+ */
 export const withDeclaredMeaning = (
   select: SelectStmt,
   tables: readonly Table[],
@@ -339,6 +352,6 @@ export const withDeclaredMeaning = (
     divides: findAll('A_Expr', select).some(({ name }) => lastName(name) === '/'),
   };
   // The rules repeat operands, and later phases tell nodes apart by their identity.
-  const copy = rewrite(query(select, level, true).select, () => undefined);
+  const copy = rewrite(rewriteQuery(select, level, true).select, () => undefined);
   return { select: copy, warnings: distinctNotes(level.warnings) };
 };

@@ -22,6 +22,7 @@ import {
   type Typing,
 } from './typing.ts';
 
+/** An enum value's position among its labels, from 1. */
 const rankOf = (node: Node, { name, values = [] }: Typed): Node => {
   const label = textIn(node);
   if (label === undefined)
@@ -73,6 +74,7 @@ const orderedIn = (node: Node): Node[] => {
   return isOrdering(node) || isExtreme(node) ? operandsOf(node) : [];
 };
 
+/** Orders an enum by its ranks, and checks the order of other texts. */
 const orders: Rule = (node, typing) => {
   const operands = orderedIn(node);
   const type = typeAmong(operands, typing);
@@ -84,7 +86,10 @@ const orders: Rule = (node, typing) => {
   return isExtreme(node) ? labelOf(ranked, type) : ranked;
 };
 
-/** A percentile, a row and ANY of a subquery order their operands too, but take no ranks. */
+/**
+ * Refuses an enum where its order would be lost. A percentile, a row and ANY of a subquery order
+ * their operands too, but take no ranks.
+ */
 const unrankedEnums: Rule = (node, typing) => {
   const { agg_within_group: isPercentile, agg_order: ordered = [] } = as('FuncCall', node) ?? {};
   const { operName, subselect } = as('SubLink', node) ?? {};
@@ -102,6 +107,7 @@ const unrankedEnums: Rule = (node, typing) => {
   );
 };
 
+/** Drops COLLATE "C", which is a plan's own order. */
 const byteOrder: Rule = (node) => {
   const { arg, collname } = as('CollateClause', node) ?? {};
   // The copy has no type, and so no collation.

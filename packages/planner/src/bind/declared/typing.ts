@@ -19,6 +19,7 @@ export interface Typing {
   readonly timeZone: string | undefined;
   /** A join across Vaults has no room for a zone's offsets, and `finest` forbids them. */
   readonly mayListOffsets: boolean;
+  /** Whether the statement has a division. */
   readonly divides: boolean;
 }
 
@@ -83,6 +84,7 @@ export const typeAmong = (nodes: readonly Node[], { types }: Typing): Typed | un
 
 export const isFloat = (type: Typed | undefined): boolean => type?.sqlType === 'real' || type?.sqlType === 'float8';
 
+/** The widest declared number type among the nodes. Integer constants and NULL don't count. */
 const numberAmong = (nodes: readonly Node[], { types }: Typing): Typed | undefined => {
   const all = nodes
     .filter((node) => !as('A_Const', node)?.ival && !as('A_Const', node)?.isnull)
@@ -106,23 +108,24 @@ export const isDifference = (node: Node, { types }: Typing): boolean => {
   );
 };
 
+/** The declared type of a node's result, if it has one. */
 export const resultType = (node: Node, typing: Typing): Typed | undefined => {
   const alternatives = alternativesIn(node);
   const chosen = typeAmong(alternatives, typing);
   if (chosen) return isNumberType(chosen) ? numberAmong(alternatives, typing) : chosen;
   const operands = operandsOf(node);
-  const step = operatorIn(node) || calledIn(node) || castIn(node);
+  const operation = operatorIn(node) || calledIn(node) || castIn(node);
   const { name = '', collation } = typeAmong(operands, typing) ?? {};
-  if (collation && /^(\|\||text|varchar|lower|upper|left|right|substr(ing)?|[blr]trim)$/.test(step))
+  if (collation && /^(\|\||text|varchar|lower|upper|left|right|substr(ing)?|[blr]trim)$/.test(operation))
     return { name, collation };
   const instant = operands.find((one) => typing.types.get(one)?.timeZone);
   if (instant)
-    return !isDifference(node, typing) && /^([-+]|date_trunc|timestamptz)$/.test(step)
+    return !isDifference(node, typing) && /^([-+]|date_trunc|timestamptz)$/.test(operation)
       ? typing.types.get(instant)
       : undefined;
-  const number = /^([-+*/%]|abs|mod|sum|avg)$/.test(step) ? numberAmong(operands, typing) : undefined;
+  const number = /^([-+*/%]|abs|mod|sum|avg)$/.test(operation) ? numberAmong(operands, typing) : undefined;
   if (isFloat(number)) return { name, sqlType: 'float8' };
-  return step === 'sum' || step === 'avg' ? undefined : number;
+  return operation === 'sum' || operation === 'avg' ? undefined : number;
 };
 
 /** A copy of the node in which `change` has replaced these operands. */

@@ -107,21 +107,24 @@ const checkNamed = (expression: Expression, rows: PersonRelation): void => {
   throw new Refusal('SqlUnsupported', message, origins.get(expression));
 };
 
+/** Lets a slice group the relation's rows, and returns the joiner's view of these groups. */
 export const pushIntoSlice = (
   splitter: Splitter,
   relation: PersonRelation,
   use: TableUse,
   pushdown: Pushdown,
 ): Parts => {
-  const [own, afterwards] = partition(pushdown.conditions, (condition) => readsOnly(condition, inSlices));
-  if (use.vaults) afterwards.push({ op: 'in', value: column(VAULT), list: use.vaults });
+  const [sliceConditions, joinerConditions] = partition(pushdown.conditions, (condition) =>
+    readsOnly(condition, inSlices),
+  );
+  if (use.vaults) joinerConditions.push({ op: 'in', value: column(VAULT), list: use.vaults });
   const asked = new AskedTerms(splitter);
   const terms = pushdown.terms.map((term) => {
     if (term.value && !readsOnly(term.value, inSlices)) return repeated(term, ofOneRow(term), () => asked.ask(ROWS));
     const { own: part, residual } = splitTerm(term, inSlices);
     return guarded(term, residual, asked.ask(part));
   });
-  const leaves = leavesIn([...afterwards, ...pushdown.keys, ...terms]);
+  const leaves = leavesIn([...joinerConditions, ...pushdown.keys, ...terms]);
   const tellsTime = (key: Expression): boolean => isTime(valuesOf(key, relation.facts).type);
   // The greatest groups are kept, so times come first.
   const keys = partition(
@@ -145,19 +148,19 @@ export const pushIntoSlice = (
     ...(value && { value }),
     ...filterField(where),
   }));
-  const rows = filter(relation, and(...own));
+  const rows = filter(relation, and(...sliceConditions));
   const extremes = asked.terms.flatMap(({ fn, value }) => (value && (fn === 'min' || fn === 'max') ? [value] : []));
-  for (const carriedValue of [...afterwards, ...pushdown.keys, ...terms]) checkNamed(carriedValue, rows);
+  for (const carriedValue of [...joinerConditions, ...pushdown.keys, ...terms]) checkNamed(carriedValue, rows);
   for (const extreme of extremes) if (valuesOf(extreme, rows.facts).type === 'text') checkNamed(extreme, rows);
   const { partial, names, mayClip } = partialAggregateOf(rows, use, keys, aggregates);
   if (mayClip) splitter.clipping.set(partial, { ...partial, most: mostRows(relation), rows: relation });
   const carried = [...names, ...aggregates.map(({ name }) => name), VAULT].map(column);
   const { tree, columns } = projected(splitter, carriedTree(partial, { vault: VAULT }), carried);
-  const over = replacing([...keys, ...asked.placeholders, column(VAULT)], columns);
+  const overCarried = replacing([...keys, ...asked.placeholders, column(VAULT)], columns);
   return {
-    tree: filtered(tree, afterwards.map(over)),
-    keys: pushdown.keys.map(over),
-    terms: terms.map(over),
+    tree: filtered(tree, joinerConditions.map(overCarried)),
+    keys: pushdown.keys.map(overCarried),
+    terms: terms.map(overCarried),
     required: [partial],
   };
 };

@@ -93,6 +93,7 @@ class Merging {
   }
 }
 
+/** Splits a GROUP BY: its input gives partial aggregates, and the joiner merges them. */
 const splitAggregate = (
   splitter: Splitter,
   { inputs: [input], operator }: PersonRelation,
@@ -127,6 +128,7 @@ const splitAggregate = (
   };
 };
 
+/** Pushes a request down through one operator, or into a slice if one can run the relation. */
 const splitRelation = (splitter: Splitter, relation: PersonRelation, pushdown: Pushdown): Parts => {
   const { operator, inputs } = relation;
   const { conditions, keys, terms } = pushdown;
@@ -159,6 +161,7 @@ const splitRelation = (splitter: Splitter, relation: PersonRelation, pushdown: P
   return splitPair(splitter, relation, { kind: 'unique', on, order: [], matched: operator.matched }, pushdown);
 };
 
+/** Registers what a sum needs of the rows. The result builds that sum over the split parts. */
 const contributionOf = (
   of: Contribution,
   merging: Merging,

@@ -81,6 +81,7 @@ const partOf = (term: Term, sides: Sides): Expression => {
   const { fn, value, filter } = term;
   const deciding = value && columnsIn(value).length > 0 ? [value] : conjunctsOf(filter);
   const isOf = (input: Input): boolean => deciding.some((one) => readsOnly(one, input.owns));
+  // Choose the side that can compute the term alone, if there is one.
   const home = !takesOne && isOf(right) ? right : isOf(left) || deciding[0] !== value || !value ? left : undefined;
   if (!home && fn === 'sum' && value?.op === 'case' && value.args.length === 3) {
     // Each branch may belong to one side, though the condition reads both.
@@ -127,29 +128,31 @@ export const splitPair = (
   const leaves = leavesIn([...on, ...afterwards, ...pushdown.keys, ...terms]);
   const leftKeys = leaves.filter((leaf) => readsOnly(leaf, left.owns));
   const rightKeys = leaves.filter((leaf) => readsOnly(leaf, right.owns));
-  const first = splitter.split(left.relation, { conditions: ofLeft, keys: leftKeys, terms: left.asked.terms });
-  const second = splitter.split(right.relation, {
+  const leftParts = splitter.split(left.relation, { conditions: ofLeft, keys: leftKeys, terms: left.asked.terms });
+  const rightParts = splitter.split(right.relation, {
     conditions: [...onRight, ...ofRight],
     keys: [...pairing.order.map(({ value }) => value), ...rightKeys],
     terms: right.asked.terms,
   });
   // The right side's values become columns, so that they are NULL where nothing matches.
-  const brought = projected(splitter, second.tree, [...second.keys, ...second.terms]);
+  const brought = projected(splitter, rightParts.tree, [...rightParts.keys, ...rightParts.terms]);
   const found = column(splitter.name());
-  const over = replacing(
+  const overPair = replacing(
     [...leftKeys, ...left.asked.placeholders, ...rightKeys, ...right.asked.placeholders, matched],
     [
-      ...first.keys,
-      ...first.terms,
-      ...brought.columns.slice(pairing.order.length, second.keys.length),
-      ...second.terms.map((term, i) => (term.op === 'constant' ? term : brought.columns[second.keys.length + i]!)),
+      ...leftParts.keys,
+      ...leftParts.terms,
+      ...brought.columns.slice(pairing.order.length, rightParts.keys.length),
+      ...rightParts.terms.map((term, i) =>
+        term.op === 'constant' ? term : brought.columns[rightParts.keys.length + i]!,
+      ),
       found,
     ],
   );
   const pair = {
     op: 'pair' as const,
     kind: takesOne ? ('first' as const) : isInner ? ('inner' as const) : ('left' as const),
-    on: and(...on.map(over)),
+    on: and(...on.map(overPair)),
     order: pairing.order.map(({ descending, nullsFirst }, i) => ({
       column: brought.names[i]!,
       descending,
@@ -157,11 +160,14 @@ export const splitPair = (
     })),
     matched: columnsIn(found)[0]!,
   };
-  const tree: RelationTree = { operator: withOrigin(pair, origins.get(operator)), inputs: [first.tree, brought.tree] };
+  const tree: RelationTree = {
+    operator: withOrigin(pair, origins.get(operator)),
+    inputs: [leftParts.tree, brought.tree],
+  };
   return {
-    tree: filtered(tree, [...(isInner && takesOne ? [found] : []), ...afterwards.map(over)]),
-    keys: pushdown.keys.map(over),
-    terms: terms.map((term) => withoutOnes(over(term))),
-    required: [...first.required, ...(isInner ? second.required : [])],
+    tree: filtered(tree, [...(isInner && takesOne ? [found] : []), ...afterwards.map(overPair)]),
+    keys: pushdown.keys.map(overPair),
+    terms: terms.map((term) => withoutOnes(overPair(term))),
+    required: [...leftParts.required, ...(isInner ? rightParts.required : [])],
   };
 };

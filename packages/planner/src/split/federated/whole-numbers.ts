@@ -21,7 +21,7 @@ interface Scaled {
   readonly places?: number | undefined;
 }
 
-/** A quotient, for example, has no last digit. */
+/** Thrown for a value with too many decimal places or without a last one, such as a quotient. */
 class HasFractions extends Error {}
 
 const COMPARISONS = new Set(['eq', 'ne', 'lt', 'le', 'gt', 'ge', 'same', 'isNull']);
@@ -41,6 +41,7 @@ const plain = ({ value, places }: Scaled): Expression => {
 
 const scaledProduct = (a: Scaled, b: Scaled): Scaled => {
   const places = (a.places ?? 0) + (b.places ?? 0);
+  // A factor such as 100 only moves the point.
   const zeros = /^1(0+)$/.exec(String(constantIn(b.value)))?.[1]!.length ?? Infinity;
   return zeros <= places
     ? { value: a.value, places: places - zeros }
@@ -58,6 +59,7 @@ const rounded = ({ value, places }: Scaled): Expression => {
   );
 };
 
+/** Rewrites an expression to count in units of its last digit. Throws HasFractions. */
 const scaled = (expression: Expression, columns: Places): Scaled => {
   const like = (value: Expression): Expression => withOrigin(value, origins.get(expression));
   if (expression.op === 'column') return { value: expression, places: columns.get(expression.name) };
@@ -141,7 +143,10 @@ const scaledContribution = (of: Contribution, columns: Places): Contribution => 
   return { ...of, ...filter, value, edges: of.edges.map((edge) => decimalText(Number(edge) * 10 ** places)) };
 };
 
-/** A grouping that needs true fractions stays as it is, and the plan's check then says where. */
+/**
+ * Rewrites a grouping for the joiner. A grouping that needs true fractions stays as it is, and the
+ * plan's check then says where.
+ */
 export const inWholeNumbers = (grouping: Grouping): Grouping => {
   const partialOf = remembered(scaledPartial);
   const treeOf = remembered((tree: RelationTree): { tree: RelationTree; columns: Places } => {

@@ -51,7 +51,9 @@ const boundsOf = ({ answer, sums }: EstimatedAggregate, measure: PrintableMeasur
   });
 };
 
-/** Empty if nobody can be clipped. With ROLLUP, each grouping has its own. */
+/**
+ * Lists a column's bounds. Empty if nobody can be clipped. With ROLLUP, each grouping has its own.
+ */
 export const statedBounds = ({ measures }: PrintableColumn, estimated: readonly EstimatedAggregate[]): StatedBound[] =>
   measures.flatMap(({ block, measure }) =>
     estimated.flatMap((one) => (one.aggregate.block === block ? boundsOf(one, measure) : [])),

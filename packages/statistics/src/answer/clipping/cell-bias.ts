@@ -18,7 +18,10 @@ export interface ClippedSum extends PlainSum {
   readonly losses: readonly Loss[];
 }
 
-/** Sums that share a factor lose the same people, so one of them speaks for all. */
+/**
+ * Finds the heavy cells: by measured losses if the Task has them, and else by the cells' means.
+ * Sums that share a factor lose the same people, so one of them speaks for all.
+ */
 export const cellLoadsOf = (
   group: readonly ClippedSum[],
   { sums, factors }: PrintableAggregate,
@@ -28,14 +31,17 @@ export const cellLoadsOf = (
     const centred = answer.centredLosses?.[index];
     if (centred) return loadsByLoss(released, centred);
   }
-  const own = group.findLast(({ sum }) => sum.scale !== 'square' && !['people', 'histogram'].includes(sum.of.fn));
+  const representative = group.findLast(
+    ({ sum }) => sum.scale !== 'square' && !['people', 'histogram'].includes(sum.of.fn),
+  );
   const countsWholePeople = factors[0] === undefined;
-  if (!own || !countsWholePeople) return new Map();
-  const isInOneCell = sums[0]!.maxNorm <= 1 || spreadOf(own.released, own.losses) < CELL_BIAS.oneCellSpread;
-  return isInOneCell ? loadsByMean(own, answer.sums[0]!, answer.scaledDown) : new Map();
+  if (!representative || !countsWholePeople) return new Map();
+  const isInOneCell =
+    sums[0]!.maxNorm <= 1 || spreadOf(representative.released, representative.losses) < CELL_BIAS.oneCellSpread;
+  return isInOneCell ? loadsByMean(representative, answer.sums[0]!, answer.scaledDown) : new Map();
 };
 
-/** Undefined if no cell is heavy. The function takes a cell that is shown. */
+/** Returns a function that gives the bias of a shown cell. Undefined if no cell is heavy. */
 export const cellBias = (
   kept: Estimate,
   losses: readonly Loss[],

@@ -40,6 +40,7 @@ const pooled = (ratios: readonly Ratio[]): number => {
 };
 
 /**
+ * Tests each cell's ratio against the table's. Empty unless some cells are heavy, and others not.
  * `noise` is that of a numerator less the table's ratio times its denominator. A cell that does not
  * stand out to either side takes the `usual` ratio, which is that of all cells but the heavy ones.
  */

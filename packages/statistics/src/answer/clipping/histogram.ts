@@ -34,8 +34,8 @@ export const boundText = (bound: number): string =>
 /** The edges for a sum in which no norm is above `maxNorm`. */
 export const histogramEdges = (scale: Scale, maxNorm: number): string[] => {
   const { least, most, step } = EXPONENTS[scale];
-  const all = Array.from({ length: (most - least) / step + 1 }, (_, i) => 2 ** (least + i * step));
-  const below = all.filter((edge) => edge < maxNorm * 0.999);
+  const powers = Array.from({ length: (most - least) / step + 1 }, (_, i) => 2 ** (least + i * step));
+  const below = powers.filter((edge) => edge < maxNorm * 0.999);
   return (maxNorm <= 2 ** most ? [...below, maxNorm] : below).map(boundText);
 };
 
@@ -54,6 +54,7 @@ export interface VisibleBins {
 
 /** The first and the last bin that hold people. Undefined if noise hides them all. */
 export const visibleBins = (counts: readonly number[], deviation: number): VisibleBins | undefined => {
+  // The z-score of the people in `width` bins, from the bin `from` on.
   const score = (from: number, width: number): number => {
     let people = 0;
     for (let bin = Math.max(0, from); bin < Math.min(counts.length, from + width); bin++) people += counts[bin]!;

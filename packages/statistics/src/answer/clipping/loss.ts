@@ -32,7 +32,10 @@ const normIn = ({ population, bound, histogram }: DrawnSum, bin: number): number
   return typical > bound ? Math.max(bound, typical * histogram.stretch) : typical;
 };
 
-/** The stretch of the tail adds to what is lost, and leaves what is kept as it is. */
+/**
+ * The loss of a sum that shares its factor with no other. The stretch of the tail adds to what is
+ * lost, and leaves what is kept as it is.
+ */
 const scaleAlone = (sum: DrawnSum): Loss => {
   const { counts, amount, hasOutliers } = sum.histogram;
   const { norms } = sum.population;
@@ -84,11 +87,11 @@ const scaleTogether = (sums: readonly DrawnSum[]): Loss[] => {
   }
 };
 
-/** Half of the draws with a smooth tail are enough to compare bounds. */
+/** The losses of every second draw with a smooth tail, which is enough to compare bounds. */
 export const roughLosses = ({ population, bound }: BoundedSum): Loss[] =>
   population.smooth.filter((_, i) => i % 2 === 0).map((histogram) => scaleAlone({ population, bound, histogram }));
 
-/** Draws as likely as each other, among which a hidden minority has its part. */
+/** The losses of equally likely draws, some of which have a hidden minority. */
 export const lossesWithMinority = ({ population, bound }: BoundedSum): Loss[] => {
   const all = [...population.smooth, ...population.withMinority];
   const logWeights = all.map(({ logWeight }) => logWeight);
@@ -137,6 +140,7 @@ const mayLoseNothing = (group: readonly BoundedSum[]): boolean =>
   group.every(({ population: { norms, last }, bound }) => norms[last]! <= bound) ||
   group.some(({ population }) => population.scale === 'square');
 
+/** Shrinks the smallest losses toward zero. */
 const withLeastFading = (losses: readonly Loss[]): Loss[] =>
   losses.map((loss, rank) => ({ ...loss, lost: loss.lost * Math.min(1, rank / (LOSS.fading * losses.length)) ** 2 }));
 

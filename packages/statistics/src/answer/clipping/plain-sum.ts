@@ -9,16 +9,18 @@ export const canClip = (bound: number, { maxNorm }: PrintableSum): boolean => bo
 export const clipsWithinLimit = ({ bound, sum }: Pick<PlainSum, 'bound' | 'sum'>): boolean =>
   canClip(bound, { ...sum, maxNorm: Math.min(sum.maxNorm, sum.limit ?? Infinity) });
 
-/** The sum stays as it is unless it is centred, and its bound is below its declared range's. */
+/**
+ * Undoes the centring of a sum that is clipped within its declared range. Others stay as they are.
+ */
 export const plainSum = (
   aggregate: PrintableAggregate,
   { sums, planned, bounds }: AggregateAnswer,
   index: number,
 ): PlainSum => {
-  const own = aggregate.sums[index]!;
+  const presented = aggregate.sums[index]!;
   const moments = momentsAt(aggregate.block.measures, index);
   if (!moments || !planned || !bounds || !canClip(bounds[moments.values]!, aggregate.sums[moments.values]!))
-    return { sum: own, released: sums[index]!, bound: bounds?.[index] ?? Infinity };
+    return { sum: presented, released: sums[index]!, bound: bounds?.[index] ?? Infinity };
   const { count, values, declared } = moments;
   const range = clippingRange(planned.sums[values]!.of, bounds[values]!, declared);
   const { middle, middleOfSquares } = centringOf(range);
@@ -32,8 +34,8 @@ export const plainSum = (
   return {
     range,
     sum: {
-      ...own,
-      label: withoutMiddles(own.label),
+      ...presented,
+      label: withoutMiddles(presented.label),
       maxNorm: Infinity,
       rowLimit: Math.max(-declared.low, declared.high),
       squaresOf: isSquare ? values : undefined,

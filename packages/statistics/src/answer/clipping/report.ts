@@ -34,6 +34,7 @@ export interface ClippingReport {
 /** Whether a noised count of people refutes a declaration by which there are none. */
 export const isClearCount = ({ values, deviation }: Estimate): boolean => values[0]! > ROW_LIMIT.exceeded * deviation;
 
+/** Whether a join's limit on events may have cut a notable number of people. */
 export const isClipped = ({ aggregate, answer: { clipped, sums } }: EstimatedAggregate): boolean => {
   if (!clipped) return false;
   const counted = clipped.values[0]!;
@@ -42,6 +43,7 @@ export const isClipped = ({ aggregate, answer: { clipped, sums } }: EstimatedAgg
   return counted > margin || counted + margin > NOTABLE.clipped * total(sums[0]!.values.map(Number));
 };
 
+/** Whether possible outliers notably raise the upper end of the loss. */
 export const mayHideOutliers = (sum: PrintableSum, losses: readonly Loss[], population?: Population): boolean => {
   const shareAt = lostShares(losses);
   const share = shareAt(estimateFraction(losses));
@@ -52,14 +54,14 @@ export const mayHideOutliers = (sum: PrintableSum, losses: readonly Loss[], popu
 
 export const clippingReport = (estimated: readonly EstimatedAggregate[]): ClippingReport => {
   // With ROLLUP a sum is in several aggregates. The first has the finest cells, and speaks for all.
-  const all = estimated
+  const allSums = estimated
     .filter(({ answer }) => answer.sums[0]!.values.some((people) => people !== null))
     // Losses are those of the released table, of which a derived answer may show a small part.
     .flatMap(({ sums }) => sums.map((sum) => ({ ...sum, ...sum.plain!.sum, released: sum.plain!.released })))
     .filter(({ squaresOf }) => squaresOf === undefined);
-  const once = <Item extends { readonly label: string }>(items: readonly Item[]): Item[] =>
+  const firstOfEachLabel = <Item extends { readonly label: string }>(items: readonly Item[]): Item[] =>
     items.filter((item, i) => items.findIndex(({ label }) => label === item.label) === i);
-  const restored = all.flatMap(({ label, of, released, losses, mayHideOutliers: hasOutliers }) => {
+  const restored = allSums.flatMap(({ label, of, released, losses, mayHideOutliers: hasOutliers }) => {
     if (!losses || of.fn === 'histogram') return [];
     const shareAt = lostShares(losses);
     const share = shareAt(estimateFraction(losses));
@@ -67,15 +69,18 @@ export const clippingReport = (estimated: readonly EstimatedAggregate[]): Clippi
     return [{ label, hasOutliers, share, shareAt, people, cancelled: cancellation(released, losses) }];
   });
   const notable = restored.filter(({ share, shareAt }) => share >= NOTABLE.share && shareAt(0.1) >= NOTABLE.share / 2);
-  const labelsOf = (sums: readonly { readonly label: string }[]): string[] => once(sums).map(({ label }) => label);
+  const labelsOf = (sums: readonly { readonly label: string }[]): string[] =>
+    firstOfEachLabel(sums).map(({ label }) => label);
   return {
-    addedBack: once(notable.filter(({ cancelled }) => cancelled < 0.5)).map(({ label, share, people, cancelled }) => {
-      const added = (1 - cancelled) * share;
-      return { sum: label, share: added / (1 + added), people };
-    }),
+    addedBack: firstOfEachLabel(notable.filter(({ cancelled }) => cancelled < 0.5)).map(
+      ({ label, share, people, cancelled }) => {
+        const added = (1 - cancelled) * share;
+        return { sum: label, share: added / (1 + added), people };
+      },
+    ),
     withBothSigns: labelsOf(notable.filter(({ cancelled }) => cancelled >= 0.5)),
     withOutliers: labelsOf(restored.filter(({ hasOutliers }) => hasOutliers)),
-    withoutEstimate: [...new Set(all.flatMap(({ noEstimate }) => noEstimate ?? []))],
+    withoutEstimate: [...new Set(allSums.flatMap(({ noEstimate }) => noEstimate ?? []))],
     isClipped: estimated.some(isClipped),
   };
 };

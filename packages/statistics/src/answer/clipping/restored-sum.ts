@@ -109,8 +109,8 @@ const partsOfHeavyCells = ({ values }: Estimate, people: Estimate): number[] => 
   const weights = sizes.map((size, cell) =>
     size === 0 ? 0 : size * Math.min(most, size / counts[cell]! / usual) ** power,
   );
-  const all = total(weights);
-  return weights.map((weight) => (all > 0 ? weight / all : 0));
+  const totalWeight = total(weights);
+  return weights.map((weight) => (totalWeight > 0 ? weight / totalWeight : 0));
 };
 
 /**
@@ -143,7 +143,10 @@ export const widerSpreadOf = (noised: Estimate, losses: readonly Loss[]): number
   return Math.sqrt(Math.max(1, Math.min(ofTable / ofPeople, ofPeople)));
 };
 
-/** Losses come in order of size. The least stays, since heavy people may spread like all others. */
+/**
+ * Multiplies the losses by up to `factor`. Losses come in order of size. The least stays, since
+ * heavy people may spread like all others.
+ */
 export const withWiderSpread = (losses: readonly Loss[], factor: number): Loss[] =>
   losses.map((loss, rank) => {
     const widerSpread = factor ** Math.min(1, (2 * rank) / losses.length);
@@ -216,15 +219,15 @@ export const restoredSum = ({ noised, people, losses, isShared }: ScaledSum, see
     const noisedValue = values[cell]!;
     const sign = signOf(noisedValue);
     const noise = stratifiedNormals(seedOf(seeds.sum, cell));
-    const own = normalsOf(seeds.sum, cell);
-    const common = normalsOf(~seeds.group, cell);
+    const ownNormal = normalsOf(seeds.sum, cell);
+    const groupNormal = normalsOf(~seeds.group, cell);
     return outcomes.map((outcome, run) => {
       const scaled = noisedValue + deviation * noise[run]!;
       // A one-factor model correlates the sums that lose the same people.
-      const departure = Math.sqrt(LOSS.alike) * common() + Math.sqrt(1 - LOSS.alike) * own();
+      const departure = Math.sqrt(LOSS.alike) * groupNormal() + Math.sqrt(1 - LOSS.alike) * ownNormal();
       const lost = Math.max(0, sign * scaled * outcome.share + unevenness(cell, outcome) * departure);
       // This lies between -1 and 1, and mostly near one of them.
-      const direction = cancelled > 0 ? Math.tanh(2 * own()) : 0;
+      const direction = cancelled > 0 ? Math.tanh(2 * ownNormal()) : 0;
       return scaled + sign * lost + outcome.unsigned * direction;
     });
   };

@@ -13,7 +13,7 @@ const BIN_WIDTH = Math.log(2) / 2;
 const between = (uniform: Uniform, low: number, high: number): number => low + (high - low) * uniform();
 
 /** The count falls ever faster, like a lognormal, until it is a Pareto tail of index 2 to 20. */
-const someShape = (uniform: Uniform): number[] => {
+const drawShape = (uniform: Uniform): number[] => {
   const firstSlope = between(uniform, ...TAIL_PRIOR.firstSlope);
   const [leastBend, mostBend] = TAIL_PRIOR.bend;
   const bend = Math.exp(between(uniform, Math.log(leastBend), Math.log(mostBend)));
@@ -34,7 +34,7 @@ export const normalDensities = (centre: number, width: number, length = HORIZON)
   Array.from({ length }, (_, bin) => Math.exp(-(((bin - centre) / width) ** 2) / 2) / (width * Math.sqrt(2 * Math.PI)));
 
 /** A second kind of people beyond the visible ones, such as the sick among lab values. */
-const someOutliers = (uniform: Uniform, farthestBin: number): number[] => {
+const drawOutliers = (uniform: Uniform, farthestBin: number): number[] => {
   const [fewest, most] = TAIL_PRIOR.outliers.people;
   const people = fewest + (most - fewest) * uniform() ** 2;
   const centre = between(uniform, FITTED_BINS + 1, farthestBin);
@@ -47,22 +47,25 @@ const candidates = <Item>({ count, seed }: { count: number; seed: number }, draw
   return once(() => Array.from({ length: count }, () => draw(uniform)));
 };
 
-/** Each has the people in every bin, up to a factor. */
-export const tailShapes = candidates({ count: 600, seed: 0 }, someShape);
+/** The prior's tail shapes. Each gives the people in every bin, up to a factor. */
+export const tailShapes = candidates({ count: 600, seed: 0 }, drawShape);
 
 /** Each group has further people in every bin, in units of the histogram's noise. */
 export const outlierGroups = {
   linear: candidates({ count: 300, seed: 4 }, (uniform) =>
-    someOutliers(uniform, FITTED_BINS + TAIL_PRIOR.outliers.reach.linear),
+    drawOutliers(uniform, FITTED_BINS + TAIL_PRIOR.outliers.reach.linear),
   ),
   square: candidates({ count: 300, seed: 4 }, (uniform) =>
-    someOutliers(uniform, FITTED_BINS + TAIL_PRIOR.outliers.reach.square),
+    drawOutliers(uniform, FITTED_BINS + TAIL_PRIOR.outliers.reach.square),
   ),
 };
 
 const logUniform = (uniform: Uniform, low: number, high: number): number => low * (high / low) ** uniform();
 
-/** Amounts that lie close together say nothing about a share of the people far above the mean. */
+/**
+ * The prior's minorities: a share of the people, far above the mean. Amounts that lie close
+ * together don't rule one out.
+ */
 export const minorityGroups = candidates({ count: 300, seed: 5 }, (uniform) => ({
   share: logUniform(uniform, ...TAIL.minority.share),
   timesMean: logUniform(uniform, ...TAIL.minority.timesMean),

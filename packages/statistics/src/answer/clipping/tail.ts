@@ -54,7 +54,10 @@ export interface Population {
 const SMOOTH_DRAWS = 200;
 const OUTLIER_DRAWS = 100;
 
-/** Whole numbers and round prices leave bins empty between full ones. No tail explains those. */
+/**
+ * Whether a bin is far emptier than both its neighbours. Whole numbers and round prices leave bins
+ * empty between full ones. No tail explains those.
+ */
 const isGap = (counts: readonly number[], bin: number, deviation: number): boolean =>
   Math.min(counts[bin - 1] ?? 0, counts[bin + 1] ?? 0) > TAIL.gap * Math.max(counts[bin]!, deviation);
 
@@ -71,11 +74,11 @@ const fit = (tail: Tail, seen: readonly number[], weights: readonly number[], de
   let product = 0;
   let squares = 0;
   for (let bin = 0; bin < seen.length; bin++) {
-    const rest = seen[bin]! - deviation * tail.outliers[bin]!;
+    const withoutOutliers = seen[bin]! - deviation * tail.outliers[bin]!;
     const weighted = weights[bin]! * tail.shape[bin]!;
     precision += weighted * tail.shape[bin]!;
-    product += weighted * rest;
-    squares += weights[bin]! * rest * rest;
+    product += weighted * withoutOutliers;
+    squares += weights[bin]! * withoutOutliers * withoutOutliers;
   }
   const level = product / precision;
   const logLikelihood = (Math.max(0, level) * product - squares) / 2;
@@ -108,6 +111,7 @@ const drawBin = (smooth: number, seen: number, mayClump: boolean, deviation: num
 /** The weights divide by the noise, of which an exact histogram has none. */
 const LEAST_DEVIATION = 1e-3;
 
+/** Fits tails to the last visible bins, and draws from them. Undefined if no bin is visible. */
 const drawPopulation = (
   { values, edges, deviation: given }: NormHistogram,
   scale: Scale,
@@ -243,15 +247,15 @@ const faintPopulation = (
   return { scale, mode, last: mode, norms, isFaint: true, oddsOfNobody, smooth, withOutliers, withMinority: [] };
 };
 
-const known = new WeakMap<NormHistogram, Map<number, Population>>();
+const cache = new WeakMap<NormHistogram, Map<number, Population>>();
 
-/** The same histogram always gives the same draws. */
+/** Draws true histograms for a noised one. The same histogram always gives the same draws. */
 export const populationOf = (histogram: NormHistogram, sum: SumLimits): Population => {
   const limit = limitUnder(sum, histogram);
-  const byLimit = known.get(histogram) ?? new Map<number, Population>();
+  const byLimit = cache.get(histogram) ?? new Map<number, Population>();
   const population =
     byLimit.get(limit) ?? drawPopulation(histogram, sum.scale, limit) ?? faintPopulation(histogram, sum, limit);
-  known.set(histogram, byLimit.set(limit, population));
+  cache.set(histogram, byLimit.set(limit, population));
   return population;
 };
 

@@ -27,11 +27,15 @@ interface NoisedTable {
   readonly totals: readonly (string | undefined)[];
 }
 
-/** A variance or a slope needs all its sums from the same scaled people, so they stay apart. */
+/**
+ * The statistics whose sums may be reconciled. A variance or a slope needs all its sums from the
+ * same scaled people, so they stay apart.
+ */
 const LINEAR = new Set(['count', 'sum', 'mean']);
 /** These seeds lie above those of a statement's other aggregates. */
 const FIRST_SEED = 100;
 
+/** Whether the sum's cells add up to a total that other tables may split too. */
 const addsUp = ({ block, sums, isJoined }: PrintableAggregate, index: number): boolean => {
   const { of, maxNorm } = sums[index]!;
   const readers = block.measures.filter((measure) => measure.sums.includes(index));
@@ -64,7 +68,7 @@ const familiesOf = (tables: readonly NoisedTable[]): Map<string, NoisedTable[]> 
   return new Map(families.filter(([, members]) => members.length > 1));
 };
 
-/** `report` holds `own`, and the statements that were asked with it. */
+/** Estimates the aggregates of the statement `own`. `report` holds it and those asked with it. */
 export const estimateAggregates = (
   own: StatementAnswers,
   report: readonly StatementAnswers[],

@@ -29,7 +29,10 @@ const wholeOf = (part: PrintableMeasure, { block, sums }: PrintableAggregate): n
   });
 };
 
-/** Suppressed people are taken to be like those of the cells that are shown. */
+/**
+ * For each measure, the likely range of a suppressed cell. Suppressed people are taken to be like
+ * those of the cells that are shown.
+ */
 const suppressedRanges = ({ aggregate, sums, hiddenPeople }: EstimatedAggregate, cells: readonly Cell['values'][]) =>
   aggregate.block.measures.map((measure, i): Interval => {
     const shown = cells.flatMap((values) => values?.[i]!.value ?? []).filter(Number.isFinite);
@@ -39,6 +42,7 @@ const suppressedRanges = ({ aggregate, sums, hiddenPeople }: EstimatedAggregate,
     return { low: partOf(-1), high: partOf(1) };
   });
 
+/** Decodes a cell's row-major index into its keys. */
 const keysAt = ({ block, dimensions, keys: places }: PrintableAggregate, cell: number): Cell['keys'] => {
   const keys: (Constant | undefined)[] = Array.from({ length: block.keyCount });
   let remaining = cell;
@@ -49,9 +53,13 @@ const keysAt = ({ block, dimensions, keys: places }: PrintableAggregate, cell: n
   return keys;
 };
 
+/**
+ * Computes each cell's measures. `addsCells` says that the post-processing sums or averages cells.
+ */
 export const cellsOf = (statement: PrintableStatement, estimated: EstimatedAggregate, addsCells: boolean): Cell[] => {
   const { aggregate, sums } = estimated;
   const { measures } = aggregate.block;
+  // The offset keeps these seeds apart from those of the aggregate's sums.
   const seed = 1000 * statement.aggregates.indexOf(aggregate) + 500;
   const shown = sums[0]!.noised.values.flatMap((people, cell) => (people === null ? [] : [cell]));
   const noised = measures.map((measure, i) => {
@@ -61,13 +69,13 @@ export const cellsOf = (statement: PrintableStatement, estimated: EstimatedAggre
   });
   const valuesAt = (at: number): NoisedValue[] =>
     measures.map((measure, i) => {
-      const own = noised[i]![at]!;
+      const unclamped = noised[i]![at]!;
       const range =
         statement.statesBounds && !statement.mayBeBiased
           ? knownRange(estimated, measure, shown[at]!)
           : rangeOf(measure);
-      const kept = keptWithin(own, range, noised[wholeOf(measure, aggregate)]?.[at]);
-      if (!statement.allowsForSelection) return isAdditive(measure) ? own : kept;
+      const kept = keptWithin(unclamped, range, noised[wholeOf(measure, aggregate)]?.[at]);
+      if (!statement.allowsForSelection) return isAdditive(measure) ? unclamped : kept;
       const bias = statement.statesBounds ? biasOf(measure, sums, shown[at]!) : undefined;
       return { ...kept, range, bias, openSides: statement.mayBeBiased ? BOTH_SIDES : openSides(estimated, measure) };
     });
@@ -85,6 +93,7 @@ const SIGNIFICANT_DIGITS = 12;
 export const cellNumber = ({ whole, type }: PrintableMeasure, value: number): number | null => {
   const limit = type === 'integer' ? 2 ** 31 - 1 : type === 'bigint' ? 2 ** 62 : Infinity;
   if (!(Math.abs(value) < limit)) return null;
+  // Adding 0 turns -0 into 0.
   return whole ? Math.round(value) + 0 : Number(value.toPrecision(SIGNIFICANT_DIGITS));
 };
 

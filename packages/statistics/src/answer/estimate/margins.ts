@@ -42,6 +42,7 @@ const marginOf = (table: Table, names: readonly string[]): Map<number, number[]>
   return Map.groupBy(places.keys(), (cell) => places[cell]!);
 };
 
+/** One equation for each cell of the margin that two tables share, unless a part is suppressed. */
 export const equationsOf = (tables: readonly Table[]): Equation[] =>
   tables.flatMap((second, j) =>
     tables.slice(0, j).flatMap((first, i) => {
@@ -79,15 +80,15 @@ export const leastSquares = (
   const move = ({ table, cells }: Part, step: number): void => {
     for (const cell of cells) fitted[table]![cell]! += step * variances[table]![cell]!;
   };
-  const ofGaps = equations.map(([left, right]) => totalOf(left, variances) + totalOf(right, variances));
+  const gapVariances = equations.map(([left, right]) => totalOf(left, variances) + totalOf(right, variances));
   let widest = Infinity;
   for (let sweep = 0; sweep < MAX_SWEEPS && widest > tolerance; sweep++) {
     widest = 0;
     for (const [i, [left, right]] of equations.entries()) {
       const gap = totalOf(left, fitted) - totalOf(right, fitted);
-      move(left, -gap / ofGaps[i]!);
-      move(right, gap / ofGaps[i]!);
-      widest = Math.max(widest, Math.abs(gap) / Math.sqrt(ofGaps[i]!));
+      move(left, -gap / gapVariances[i]!);
+      move(right, gap / gapVariances[i]!);
+      widest = Math.max(widest, Math.abs(gap) / Math.sqrt(gapVariances[i]!));
     }
   }
   return fitted;

@@ -28,15 +28,16 @@ const binRange = ({ edges, whole }: Quantile, bin: number): Interval => ({
  * In a sample, the count below the true percentile is binomial, which adds its variance.
  */
 const intervalAt = ({ statistic, counts, deviation }: NoisedBins, p: number, z: number): Interval => {
-  const all = total(counts);
-  const sampling = statistic.sample ? Math.sqrt(Math.max(0, all) * p * (1 - p)) : 0;
+  const rowCount = total(counts);
+  const sampling = statistic.sample ? Math.sqrt(Math.max(0, rowCount) * p * (1 - p)) : 0;
   let below = 0;
+  // For each edge: -1 if the percentile is surely above it, 1 if surely below, and else 0.
   const verdicts = counts.slice(0, -1).map((count, i) => {
     below += count;
     const noise = deviation * Math.sqrt((1 - p) ** 2 * (i + 1) + p ** 2 * (counts.length - i - 1));
     const margin = z * Math.hypot(noise, sampling) + 1;
-    const excess = below - p * all;
-    if (deviation === 0 && (below === 0 || below === all)) return below === 0 ? -1 : 1;
+    const excess = below - p * rowCount;
+    if (deviation === 0 && (below === 0 || below === rowCount)) return below === 0 ? -1 : 1;
     return Math.sign(excess) * Number(Math.abs(excess) >= margin);
   });
   const first = verdicts.findIndex((verdict) => verdict >= 0);
@@ -46,9 +47,9 @@ const intervalAt = ({ statistic, counts, deviation }: NoisedBins, p: number, z: 
 };
 
 /**
- * `lostShare` is the weight that clipping took from heavy people's rows, over the weight that it
- * left. Their rows may lie mostly on one side, which moves the percentile to another fraction.
- * The interval reaches `z` standard errors to each side.
+ * The confidence interval of a percentile. `lostShare` is the weight that clipping took from heavy
+ * people's rows, over the weight that it left. Their rows may lie mostly on one side, which moves
+ * the percentile to another fraction. The interval reaches `z` standard errors to each side.
  */
 export const quantileInterval = (bins: NoisedBins, lostShare: number, z = Z95): Interval => {
   const p = bins.statistic.fraction;
@@ -75,7 +76,7 @@ const keptBins = ({ statistic, counts, deviation }: NoisedBins): { first: number
   return { first, kept: counts.slice(first, end) };
 };
 
-/** NaN if the histogram holds no rows. */
+/** Interpolates the percentile within its bin. NaN if the histogram holds no rows. */
 export const quantileEstimate = (bins: NoisedBins): number => {
   const { statistic } = bins;
   const { first, kept } = keptBins(bins);

@@ -33,7 +33,9 @@ const totalBias = (parts: readonly Bias[]): Bias => ({
   openSides: parts.flatMap(({ openSides }) => openSides),
 });
 
-/** `hidden` is the range of what one suppressed cell may add. */
+/**
+ * Adds up the stored cells of one sum. `hidden` is the range of what one suppressed cell may add.
+ */
 const rolledUp = (
   { weights, bias, ...stored }: EstimatedSum,
   { members }: RollUp,

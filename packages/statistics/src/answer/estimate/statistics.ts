@@ -85,7 +85,10 @@ const withSquares = (ranges: readonly Interval[], sums: readonly TrueSum[]): Tru
   return sums.map((sum, i) => (offsets[i] ? combined((read) => read(sum) + offsets[i]! * read(sums[0]!)) : sum));
 };
 
-/** Only a mean and an intercept depend on where the values are counted from. */
+/**
+ * Moves a statistic of centred values back. Only a mean and an intercept depend on where the values
+ * are counted from.
+ */
 const uncentred = ({ kind }: OfSums, ranges: readonly Interval[], value: number, sums: readonly number[]): number => {
   const [y, x] = ranges;
   if (!y) return value;
@@ -94,7 +97,10 @@ const uncentred = ({ kind }: OfSums, ranges: readonly Interval[], value: number,
   return x && kind === 'intercept' ? value + middle - compute({ kind: 'slope' }, sums) * centringOf(x).middle : value;
 };
 
-/** Noise can make a spread negative. Draws around that would all be zero, and seem certain. */
+/**
+ * How much the sum of squares lacks for a variance of zero. Noise can make a spread negative. Draws
+ * around that would all be zero, and seem certain.
+ */
 const missingSpread = ({ kind }: OfSums, [n = 0, sum = 0, squares = 0]: readonly number[]): number =>
   (kind === 'variance' || kind === 'deviation') && n > 0 ? Math.max(0, sum ** 2 / n - squares) : 0;
 
@@ -143,7 +149,10 @@ const quantileValue = (
   return { value, interval: () => interval, draws };
 };
 
-/** No answer can rule out that one person has a value, so the interval reaches up to all values. */
+/**
+ * Counts the values whose bins stand out from the noise. No answer can rule out that one person has
+ * a value, so the interval reaches up to all values.
+ */
 const distinctValue = (
   { bins, most }: Extract<Statistic, { kind: 'distinct' }>,
   histograms: readonly EstimatedSum[],
@@ -168,7 +177,10 @@ const distinctValue = (
   return { value: low, interval: () => ({ low, high }), draws };
 };
 
-/** `sums` are those of the measure's grouping. The cell must not be suppressed. */
+/**
+ * Computes a measure in one cell. `sums` are those of the measure's grouping. The cell must not be
+ * suppressed.
+ */
 export const noisedValue = (
   { statistic, sums: indices, ranges: declared = [], divisor = 1, possible }: PrintableMeasure,
   sums: readonly EstimatedSum[],

@@ -30,14 +30,14 @@ export type Levels = readonly number[] | undefined;
 const EMPTY_CELLS_SHOWN = { strict: 0.01, release5: 0.1 };
 
 export const levelsOf = ({ sums, release }: AggregateAnswer, isStrict = true, tables = 1): Levels => {
-  const passes = release ? normalTail(release.threshold / sums[0]!.deviation) : 0;
+  const passChance = release ? normalTail(release.threshold / sums[0]!.deviation) : 0;
   // If a table's only empty cell is shown, none is suppressed. So one more is assumed.
-  const empty = (sums[0]!.values.filter((count) => count === null).length + (isStrict ? 1 : 0)) / (1 - passes);
-  const shown = isStrict ? EMPTY_CELLS_SHOWN.strict / tables : EMPTY_CELLS_SHOWN.release5;
-  if (!(empty * passes > shown)) return undefined;
+  const emptyCells = (sums[0]!.values.filter((count) => count === null).length + (isStrict ? 1 : 0)) / (1 - passChance);
+  const toleratedShare = isStrict ? EMPTY_CELLS_SHOWN.strict / tables : EMPTY_CELLS_SHOWN.release5;
+  if (!(emptyCells * passChance > toleratedShare)) return undefined;
   // Bonferroni's correction over the empty cells.
   // The count may let half of the empty cells through, and the other sums share the other half.
-  return sums.map((_, i) => shown / 2 / empty / (i === 0 ? 1 : 2 * passes * (sums.length - 1)));
+  return sums.map((_, i) => toleratedShare / 2 / emptyCells / (i === 0 ? 1 : 2 * passChance * (sums.length - 1)));
 };
 
 /** In deviations, the least number of this sum that gets a cell shown. */
@@ -48,14 +48,16 @@ const cutoffOf = ({ sums, release }: AggregateAnswer, index: number, levels: Lev
   );
 
 /**
- * A cell that the aggregator suppressed counted less than the minimum. A faint one has its count.
+ * An upper estimate of the mean number of people in a hidden cell. A cell that the aggregator
+ * suppressed counted less than the minimum. A faint one has its count.
  */
-export const hiddenPeople = ({ sums: [all], release }: AggregateAnswer, shown: AggregateAnswer): number => {
-  const hidden = all!.values.filter((_, cell) => shown.sums[0]!.values[cell] === null);
+export const hiddenPeople = ({ sums: [people], release }: AggregateAnswer, shown: AggregateAnswer): number => {
+  const hidden = people!.values.filter((_, cell) => shown.sums[0]!.values[cell] === null);
   const counted = total(hidden.map((count) => count ?? release?.threshold ?? 0));
-  return (counted + Z95 * all!.deviation * Math.sqrt(hidden.length)) / hidden.length;
+  return (counted + Z95 * people!.deviation * Math.sqrt(hidden.length)) / hidden.length;
 };
 
+/** The indices of the sums that stand out from the noise in this cell. */
 const standingOut = (sums: readonly Estimate[], levels: readonly number[], cell: number): number[] =>
   [...sums.keys()].filter((i) => normalTail(scoreOf(sums[i]!, cell, sums[0]!.values.length)) <= levels[i]!);
 

@@ -50,7 +50,10 @@ const clippedGroups = ({ block, factors }: PrintableAggregate, answer: Aggregate
     });
 };
 
-/** People lose the share of a sum that they lose of their rows, and a row may hold the most. */
+/**
+ * Derives a sum's losses from those of its count of rows. People lose the share of a sum that they
+ * lose of their rows, and a row may hold the most.
+ */
 const lossesWithRows = (ofRows: readonly Loss[], rows: PlainSum, { sum, released }: PlainSum): Loss[] => {
   const usual = amountOf(released) / amountOf(rows.released);
   return ofRows.map((loss) => ({
@@ -85,6 +88,8 @@ export const trueSumsOf = (
   const groups = answer.staysClipped ? [] : clippedGroups(aggregate, answer, plain);
   // A count that also holds the people of an unknown group would say nothing about the others.
   const scaledDown = groups.every(({ isKnown }) => isKnown) ? answer.scaledDown : answer.scaledDownUnderFound;
+  // Add back the loss of each group. Its leaders have bounds of their own, and its other members
+  // follow a count.
   for (const { members, leaders, bounded, isKnown } of groups) {
     const unrelated = groups.flatMap((other) => (other.members !== members && other.isKnown ? other.bounded : []));
     const byLeader = isKnown ? lossesOf(bounded, scaledDown, unrelated) : undefined;
@@ -119,6 +124,7 @@ export const trueSumsOf = (
       };
     }
   }
+  // Return from the plain sums to the plan's: restore the centring, or divide by the weights.
   return answer.sums.map((noised, index) => {
     const sum = { ...restored[index]!, noised, plain: plain[index]! };
     const { range } = sum.plain;

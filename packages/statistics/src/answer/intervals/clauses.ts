@@ -6,7 +6,7 @@ import { findAll, functionName, lastName, outputName, walk, type Postgres } from
 
 type Test<Of> = (of: Of) => boolean;
 
-/** Each test takes the name of a column, and also holds for one that is computed from such. */
+/** Each test takes a column's name. It also holds for columns computed from one that passes. */
 export interface Clauses {
   readonly isRank: Test<string>;
   /** A mean, an extreme or a spread of cells. */

@@ -60,7 +60,10 @@ const markedFor = (biases: readonly Bias[], shown: ShownValue, range: Interval):
   };
 };
 
-/** A percentile without a range has bins up to 2^32, and noise can put an end into any of them. */
+/**
+ * The sides on which a percentile's interval counts as open. A percentile without a range has bins
+ * up to 2^32, and noise can put an end into any of them.
+ */
 const farSides = ({ statistic, possible }: PrintableMeasure, value: number, { low, high }: Interval): number[] => {
   const far = OPEN_PERCENTILE * (Math.abs(value) + 1);
   if (statistic.kind !== 'quantile' || !possible) return [];
@@ -81,20 +84,23 @@ export const measureValues = ({ cells }: Evaluation, { measures }: PrintableColu
   );
   const byNumber = Map.groupBy(candidates, ({ measure, value }) => cellNumber(measure, value));
   return remembered((text) => {
-    const found = byNumber.get(Number(text));
-    if (!found) return { text, interval: UNBOUNDED };
-    const { measure } = found[0]!;
-    const { low, high } = spanOf(found.map(({ interval }) => interval()));
-    const range = spanOf(found.map((one) => one.range ?? rangeOf(measure)));
+    const matches = byNumber.get(Number(text));
+    if (!matches) return { text, interval: UNBOUNDED };
+    const { measure } = matches[0]!;
+    const { low, high } = spanOf(matches.map(({ interval }) => interval()));
+    const range = spanOf(matches.map((one) => one.range ?? rangeOf(measure)));
     const ends = measure.whole ? { low: Math.floor(low), high: Math.ceil(high) } : { low, high };
-    const openSides = found.flatMap((one) => one.openSides ?? []);
+    const openSides = matches.flatMap((one) => one.openSides ?? []);
     const shown = shownValue(text, widened(ends, farSides(measure, Number(text), ends)), range, openSides);
-    const biases = found.filter(isBiased).map(({ bias }) => bias!);
+    const biases = matches.filter(isBiased).map(({ bias }) => bias!);
     return markedFor(biases, shown, range);
   });
 };
 
-/** All computed columns of a statement share the runs of its post-processing. */
+/**
+ * Returns a function that, for a computed column, gives each of its values an interval. All
+ * computed columns of a statement share the runs of its post-processing.
+ */
 export const computedValues = (evaluation: Evaluation) => {
   const { statement, columns, cells, clauses } = evaluation;
   const draws = once(() => simulate(evaluation));

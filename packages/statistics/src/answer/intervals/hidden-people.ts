@@ -47,7 +47,10 @@ const likelihoodRatioTest = (counts: readonly Surplus[]) => {
   return { found, missing: distance - found };
 };
 
-/** A minority that does not stand out lies within `timesMean`, and within `limit`. */
+/**
+ * The further loss under the heaviest alternative that the counts don't rule out. A minority that
+ * does not stand out lies within `timesMean`, and within `limit`.
+ */
 const hiddenLoss = (estimated: EstimatedAggregate, index: number, timesMean: number, limit = Infinity) => {
   const { aggregate, answer, sums } = estimated;
   const { losses, plain } = sums[index]!;
@@ -104,8 +107,9 @@ const hiddenLoss = (estimated: EstimatedAggregate, index: number, timesMean: num
 };
 
 /**
- * More rows add to all sums that share a factor, and their count shows them best. The other sums
- * may lose nothing or a larger share, because those rows may have other values.
+ * The range of the share that a sum loses to hidden people with many rows. More rows add to all
+ * sums that share a factor, and their count shows them best. The other sums may lose nothing or a
+ * larger share, because those rows may have other values.
  */
 const lostWithRows = (estimated: EstimatedAggregate, index: number): Interval => {
   const { timesMean, unlikeValues } = HIDDEN_PEOPLE;
@@ -124,6 +128,9 @@ const lostWithRows = (estimated: EstimatedAggregate, index: number): Interval =>
   return { low: 0, high: share * clamp(rowLimit / usual, { low: 1, high: unlike }) };
 };
 
+/**
+ * Widens a sum's interval and draws for hidden people with larger values, more rows or more cells.
+ */
 export const withHiddenPeople = (estimated: EstimatedAggregate, index: number): EstimatedSum => {
   const sum = estimated.sums[index]!;
   // Centred squares have no histogram, and lose the people that their values lose.

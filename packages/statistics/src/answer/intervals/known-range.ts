@@ -14,7 +14,7 @@ const largestNorm = ({ aggregate, answer }: EstimatedAggregate, index: number): 
   return Math.min(maxNorm, Math.max(limit, answer.bounds?.[index] ?? Infinity));
 };
 
-/** Infinite where the count itself may lack any number of people. */
+/** An upper limit of a cell's people. Infinite where the count may lack any number of them. */
 const mostPeople = (estimated: EstimatedAggregate, cell: number, deviations: number): number => {
   const { aggregate, answer, sums } = estimated;
   const isDerived = sums[0]!.noised !== answer.sums[0];

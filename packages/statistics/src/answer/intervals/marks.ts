@@ -8,6 +8,7 @@ import type { PrintableMeasure } from '../printable.ts';
 import type { Bias, EstimatedSum } from '../sums.ts';
 import { BOTH_SIDES } from './bias.ts';
 
+/** Whether a bias is unlimited, or takes up a notable part of the interval on its side. */
 export const outweighs = ({ likely, openSides }: Bias, value: number, { low, high }: Interval): boolean => {
   const room = likely > 0 ? high - value : value - low;
   return openSides.length > 0 || Math.abs(likely) > CELL_BIAS.partOfInterval * room;

@@ -17,7 +17,10 @@ export const widened = ({ low, high }: Interval, shifts: readonly number[]): Int
   high: high + Math.max(0, ...shifts),
 });
 
-/** The interval follows a value that is moved. Otherwise a count of -250 ±196 would get 0 to 0. */
+/**
+ * Clamps a value and its interval to the range. The interval follows a value that is moved.
+ * Otherwise a count of -250 ±196 would get 0 to 0.
+ */
 export const nearestPossible = (noised: number, interval: Interval, range = NOT_NEGATIVE) => {
   const value = clamp(noised, range);
   const { low, high } = widened(interval, [value - noised]);
@@ -29,7 +32,10 @@ export const noisedCount = (noised: number, deviation: number) => {
   return { value: Math.round(value), low: Math.round(low), high: Math.round(high) };
 };
 
-/** The draws follow a value that is moved, as its interval does. */
+/**
+ * Clamps a value to the range, and to the `whole` that it is a part of. The draws follow a value
+ * that is moved, as its interval does.
+ */
 export const keptWithin = (noised: NoisedValue, range: Interval, whole?: NoisedValue): NoisedValue => {
   const value = clamp(Math.min(noised.value, whole?.value ?? Infinity), range);
   const shift = value - noised.value || 0;

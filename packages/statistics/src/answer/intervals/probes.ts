@@ -32,7 +32,10 @@ const shiftsUnder = (evaluation: Evaluation, probes: readonly CellsByBlock[]): S
     runs.map((run) => Number(run?.rows[row]?.[column] ?? Number.NaN) - Number(evaluation.shown[row]![column]));
 };
 
-/** A total lacks the suppressed cells, and a mean of cells would be lower with them. */
+/**
+ * Fills the suppressed cells with each end of their likely range. A total lacks the suppressed
+ * cells, and a mean of cells would be lower with them.
+ */
 export const shiftsBySuppression = (evaluation: Evaluation): Shifts => {
   const { statement, cells } = evaluation;
   const isComplete = [...cells.values()].flat().every(({ values }) => values);
@@ -42,11 +45,14 @@ export const shiftsBySuppression = (evaluation: Evaluation): Shifts => {
   return shiftsUnder(evaluation, [filled('low'), filled('high')]);
 };
 
-/** Any value that reads a suppressed cell moves if that cell is extreme. */
+/** Fills the suppressed cells with extreme numbers, which moves any value that reads them. */
 export const shiftsByRivals = (evaluation: Evaluation): Shifts =>
   shiftsUnder(evaluation, withRivals(evaluation.cells, evaluation.statement.aggregates));
 
-/** Moves each number that may be biased alone, by its own size. All shifts are infinite. */
+/**
+ * Finds the sides to which a bias could move a value, each as an infinite shift. Each probe moves
+ * one number that may be biased, by its own size.
+ */
 export const shiftsByBias = (evaluation: Evaluation): Shifts => {
   const moves = [...evaluation.cells.values()]
     .flatMap((own) => own.flatMap(({ values = [] }) => values))
@@ -104,8 +110,9 @@ export const computedBiases = (
 const DRAWS = [0, 1, 2, 3];
 
 /**
- * The errors of a sample's aggregates are drawn independently, although they may come from the same
- * people. k errors add up to at most sqrt(k) times as much, by the Cauchy-Schwarz inequality.
+ * The factor by which each value's interval widens for correlated errors of sampling. The errors of
+ * a sample's aggregates are drawn independently, although they may come from the same people. k
+ * errors add up to at most sqrt(k) times as much, by the Cauchy-Schwarz inequality.
  */
 export const correlationFactors = (evaluation: Evaluation): ((row: number, column: number) => number) => {
   const { statement, cells } = evaluation;

@@ -56,6 +56,7 @@ const extremeValues = ({ measures }: PrintableBlock, cells: readonly Cell[], isU
 const hasOneCellEach = (block: PrintableBlock, aggregates: PrintableStatement['aggregates']): boolean =>
   aggregates.every((one) => one.block !== block || (!one.isJoined && one.sums[0]!.maxNorm <= 1));
 
+/** Copies of the cells, each with one block's suppressed cells filled with extreme values. */
 export const withRivals = (cells: CellsByBlock, aggregates: PrintableStatement['aggregates']): CellsByBlock[] =>
   [...cells]
     .filter(([, own]) => own.some(({ values }) => !values))
@@ -68,7 +69,7 @@ export const withRivals = (cells: CellsByBlock, aggregates: PrintableStatement['
       ),
     );
 
-const withoutNoise = (cells: CellsByBlock, { measures }: PrintableColumn): CellsByBlock => {
+const withoutNoisyCells = (cells: CellsByBlock, { measures }: PrintableColumn): CellsByBlock => {
   const isNoise = (block: PrintableBlock, { values }: Cell): boolean =>
     values !== undefined &&
     measures.some(
@@ -77,6 +78,7 @@ const withoutNoise = (cells: CellsByBlock, { measures }: PrintableColumn): Cells
   return new Map([...cells].map(([block, own]) => [block, own.filter((cell) => !isNoise(block, cell))]));
 };
 
+/** The rows that drop out of the list in more than MAX_DEPARTURES draws. */
 const leftByChance = (evaluation: Evaluation, rows: readonly number[]): number[] => {
   const departures = new Map(rows.map((row) => [row, 0]));
   const isUncertain = (row: number): boolean => departures.get(row)! > MAX_DEPARTURES;
@@ -90,6 +92,7 @@ const leftByChance = (evaluation: Evaluation, rows: readonly number[]): number[]
 /** A number whose interval is open grows by this many times its size. */
 const OPEN_GROWTH = 100;
 
+/** The rows that drop out of the list if each cell moves by its greatest bias. */
 const leftByBias = (evaluation: Evaluation, rows: readonly number[]): number[] => {
   if (!valuesIn(evaluation.cells).some(isBiased)) return [];
   const cells = shifted(evaluation.cells, (one) => (isOpen(one) ? OPEN_GROWTH * one.value : (one.bias?.most ?? 0)));
@@ -110,7 +113,7 @@ export const rankingOf = (evaluation: Evaluation): Ranking | undefined => {
     .map((filled) => rerun({ ...evaluation, cells: filled }))
     .filter((run) => run !== undefined);
   const openRanks = ranks.flatMap(([column, traced]) => {
-    const clear = rerun({ ...evaluation, cells: withoutNoise(cells, traced) });
+    const clear = rerun({ ...evaluation, cells: withoutNoisyCells(cells, traced) });
     return rows.flatMap((row): Ranking['openRanks'] => {
       if (besideRivals.some((run) => run.rows[row]?.[column] !== shown[row]![column]))
         return [{ row, column, reason: 'rival' }];
@@ -121,8 +124,8 @@ export const rankingOf = (evaluation: Evaluation): Ranking | undefined => {
   const isDisplaced = (row: number): boolean => besideRivals.some((run) => !run.rows[row]);
   // Dashboards add a large LIMIT to every statement. Where it cuts nothing, no draw is needed.
   const isCut = shown.length < [...cells.values()].flat().filter(({ values }) => values).length;
-  const open = isCut ? rows.filter((row) => !isDisplaced(row)) : [];
-  const byChance = new Set(leftByChance(evaluation, open));
+  const undecided = isCut ? rows.filter((row) => !isDisplaced(row)) : [];
+  const byChance = new Set(leftByChance(evaluation, undecided));
   const byBias = new Set(leftByBias(evaluation, rows));
   return {
     openRanks,

@@ -93,7 +93,10 @@ export const intervalAround = (value: number, draws: readonly number[], widening
 export const hasNamedRows = ({ columns, shown }: Evaluation): boolean =>
   rowNames(shown, columns).every((name) => name.startsWith('1 ')) && columns.some(({ measures }) => !measures.length);
 
-/** Rows that only their order tells apart keep their LIMIT, since it decides their place. */
+/**
+ * Chooses the post-processing without LIMIT, where possible. Rows that only their order tells apart
+ * keep their LIMIT, since it decides their place.
+ */
 export const textToRerun = (evaluation: Evaluation): PrintableStatement['postProcessing'] =>
   evaluation.statement[hasNamedRows(evaluation) ? 'unlimitedPostProcessing' : 'postProcessing'];
 

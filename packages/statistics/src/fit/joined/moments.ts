@@ -7,13 +7,16 @@ import type { ResultValue, StatementResult } from '../../answer/result.ts';
 import { extentOf } from '../terms.ts';
 import type { GroupMoments, Moments, Noised } from './discriminant.ts';
 
-/** Each aggregate also counts its people. */
+/** The products that fit into one aggregate, which also counts its people. */
 const PRODUCTS_EACH = MAX_SUMS - 1;
 
-/** An indicator is its own square, and two of one column are never both 1. */
+/**
+ * Whether a product needs no sum of its own. An indicator is its own square, and two of one column
+ * are never both 1.
+ */
 const isKnownProduct = (a: ModelTerm, b: ModelTerm): boolean => a.column === b.column && extentOf(a).width === 1;
 
-/** No term is below zero, because a signed sum has more noise in a join. */
+/** SQL for a term, shifted to begin at zero, because a signed sum has more noise in a join. */
 const termSql = (term: ModelTerm): string =>
   'range' in term
     ? `${quoteIdentifier(term.column)} - ${term.range[0]}`

@@ -36,7 +36,9 @@ export interface Bias {
 /** A bias counts from so many standard errors on. A worst case is unlikely, and needs more. */
 const NOTABLE = { measured: 0.5, censoring: 1, separation: Z95 };
 
-/** Noise alone then marks some term in about one fit of 20, however many terms that has. */
+/**
+ * The z-score at which noise alone marks some term in about one fit of 20, for any number of terms.
+ */
 const noiseThreshold = (terms: number): number => Math.sqrt(2 * Math.log(6 * terms));
 
 /** A Newton step towards the plain fit, to the far end of its noise. 0 if noise explains it. */
@@ -122,7 +124,10 @@ const clippingShift = (round: LastRound, feature: number): number => {
   return rareValue === 1 ? Infinity : -Infinity;
 };
 
-/** A rare category's lost gradient can drown in the noise, but the model shows causes for free. */
+/**
+ * The possible biases of a rare category's term. A rare category's lost gradient can drown in the
+ * noise, but the model shows causes for free.
+ */
 const shiftsOfRareCategory = (round: LastRound, term: Term, standardError: number): number[] => {
   if (!term.isRare || term.features.length > 1) return [];
   const feature = term.features[0]!;

@@ -128,6 +128,7 @@ const stepErrorOf = (
   };
 };
 
+/** Takes the last Newton step, and computes its sandwich covariance: bread, meat, bread. */
 export const lastStepOf = (training: PlanTraining, model: WeightedModel, sums: WeightedSums): LastStep => {
   const { gradient, hessian: measured } = splitNewton(sums.newton!, model);
   const size = gradient.values.length;

@@ -23,7 +23,10 @@ export interface Term {
 /** The coefficient of a smaller category hardly moves the others. */
 const RARE_SHARE = 0.1;
 
-/** A Cox model's intercept belongs to its baseline hazard, and is left out. */
+/**
+ * Returns each term's coefficient, in the units of the user's columns. A Cox model's intercept
+ * belongs to its baseline hazard, and is left out.
+ */
 export const termsOf = ({ columns, training }: FitOutcome, model: WeightedModel, last: LastStep): Term[] => {
   const inputs = columns.flatMap(termsOfColumn);
   const origins = inputs.map(extentOf).map(({ low, width }, i) => low + width * model.centres[i]!);
@@ -34,7 +37,7 @@ export const termsOf = ({ columns, training }: FitOutcome, model: WeightedModel,
   };
   const unit = training.kind === 'ols' ? units.at(-1)! : 1;
   const basis = basisColumns(model.basis, last.step.length);
-  const all = factorsOfTerms(training);
+  const termFeatures = factorsOfTerms(training);
   /** Multiplies out a product of (x - origin) / unit, and gives the coefficient of `own`. */
   const expanded = (product: readonly number[], own: readonly number[]): number => {
     if (!own.every((i) => product.includes(i))) return 0;
@@ -42,16 +45,16 @@ export const termsOf = ({ columns, training }: FitOutcome, model: WeightedModel,
   };
   const minorityShare = (i: number): number =>
     'value' in inputs[i]! ? Math.min(model.centres[i]!, 1 - model.centres[i]!) : 1;
-  const terms = all.map((own, at): Term => {
-    const weights = all.map((product) => expanded(product, own));
+  const terms = termFeatures.map((features, at): Term => {
+    const weights = termFeatures.map((product) => expanded(product, features));
     const direction = last.step.map((_, i) => sum(weights.map((weight, j) => weight * basis[j]![i]!)));
     const offset = at === 0 ? (offsets[training.kind] ?? 0) : 0;
-    const factors = own.map((i) => inputs[i]!);
+    const factors = features.map((i) => inputs[i]!);
     return {
       name: factors.map(termName).join(':') || INTERCEPT,
       factors,
-      features: own,
-      isRare: own.reduce((share, i) => share * minorityShare(i), 1) < RARE_SHARE,
+      features,
+      isRare: features.reduce((share, i) => share * minorityShare(i), 1) < RARE_SHARE,
       value: offset + inner(weights, model.coefficients) + inner(direction, last.step),
       direction,
       isMoving: last.moving[at]!,
