@@ -43,8 +43,9 @@ const valueOf = (sums: readonly bigint[], cell: number, { measure, offset, width
 };
 
 /**
- * An element of a vector may come from very few subjects. It is shown only if reaching it takes at
- * least the minimum number of subjects, each contributing the maximum (S5, ADR 0058).
+ * Returns the vector with null for each suppressed element. An element of a vector may come from
+ * very few subjects. It is shown only if reaching it takes at least the minimum number of subjects,
+ * each contributing the maximum (S5, ADR 0058).
  */
 const suppressVector = (plan: Plan, vector: PlanVector, sums: readonly bigint[]): NonNullable<TaskResult['vector']> => {
   const { program, round } = plan.compute!;
@@ -54,13 +55,14 @@ const suppressVector = (plan: Plan, vector: PlanVector, sums: readonly bigint[])
     const feature = program.kind === 'features' ? program.features[i] : undefined;
     // A feature without a condition describes all who take part, whose count has been tested.
     if (feature?.where.length === 0 && feature.kind !== 'column') return sum;
-    const most = Math.min(vector.bound, program.kind === 'rule' ? 1 : (feature?.most ?? Infinity));
-    const size = program.kind === 'module' && sum < 0n ? -sum : sum;
-    return isSuppressed(size / BigInt(most), plan) ? null : sum;
+    const maxContribution = Math.min(vector.bound, program.kind === 'rule' ? 1 : (feature?.most ?? Infinity));
+    const magnitude = program.kind === 'module' && sum < 0n ? -sum : sum;
+    return isSuppressed(magnitude / BigInt(maxContribution), plan) ? null : sum;
   });
   return values.every((value) => value === null) ? vector : { ...vector, values };
 };
 
+/** Builds the result from `sums`, the added outputs of `vaults` Vaults. */
 export const combine = (envelope: string, plan: Plan, sums: readonly bigint[], vaults: number): TaskResult => {
   const terms = { vaults, epsilon: plan.epsilon, cellsPerSubject: plan.cellsPerSubject };
   const report = reportLayoutOf(plan);
@@ -70,14 +72,14 @@ export const combine = (envelope: string, plan: Plan, sums: readonly bigint[], v
   }
   const measures = outputParts(plan).filter(({ measure }) => measure);
   const vector = vectorOf(plan);
-  const shown = (label: string, cell: number, count: bigint): TaskResult['cells'][number] =>
+  const visibleCell = (label: string, cell: number, count: bigint): TaskResult['cells'][number] =>
     measures.length === 0
       ? { label, count }
       : { label, count, values: measures.map((part) => valueOf(sums, cell, part)) };
   return {
     envelope,
     cells: plan.group.cells.map(({ label }, cell) =>
-      isSuppressed(sums[cell]!, plan) ? { label } : shown(label, cell, sums[cell]!),
+      isSuppressed(sums[cell]!, plan) ? { label } : visibleCell(label, cell, sums[cell]!),
     ),
     ...terms,
     ...(vector && { vector: isSuppressed(sums[0]!, plan) ? vector : suppressVector(plan, vector, sums.slice(1)) }),

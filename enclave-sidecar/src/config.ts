@@ -13,7 +13,10 @@ import { EnclaveFault } from './fault.ts';
 
 const hostPort = z.string().regex(HOST_PORT);
 const path = z.string().regex(/^\/[^\0]{0,400}$/);
-/** A review at an enterprise's address replays a joiner. */
+/**
+ * Whether the enclave reads from a Vault. A review whose subject is an enterprise's address replays
+ * a joiner, and so reads from none.
+ */
 export const hasVault = (environment: { readonly SCS_ROLE: string; readonly SCS_SUBJECT: string }): boolean =>
   environment.SCS_ROLE === 'review' ? environment.SCS_SUBJECT.includes('/') : environment.SCS_ROLE !== 'aggregator';
 const Environment = z

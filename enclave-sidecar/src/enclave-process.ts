@@ -39,13 +39,14 @@ interface Role extends AsyncDisposable {
   readonly run: (session: EnclaveSession) => Promise<EnclaveEnding>;
 }
 
+/** Prepares a slice, a helper or a slice's review: serves the executor, and pools Vault clients. */
 const sliceRole = async (environment: Environment, turns: Turns | undefined): Promise<Role> => {
   await requireMemory(environment.SCS_SCRATCH);
   const desk = new ExecutorQueue(randomInt(1, 2 ** 31));
   const server = await serveExecutor(turns ?? desk, environment.SCS_SOCKET);
   const tls = readTls(environment.SCS_TLS);
   const vaults = new Map<string, GrpcClient<typeof VaultNode>>();
-  const count =
+  const runRole =
     environment.SCS_ROLE === 'helper' ? runHelper : environment.SCS_ROLE === 'review' ? runReview : runSlice;
   const run: Role['run'] = async (session) => {
     const connectVault = (enterprise: string) => {
@@ -59,7 +60,7 @@ const sliceRole = async (environment: Environment, turns: Turns | undefined): Pr
       vaults.set(enterprise, vault);
       return { ...vault, close: () => undefined };
     };
-    const ending = await count({
+    const ending = await runRole({
       ...session,
       desk,
       ...turns?.join(),
@@ -101,7 +102,7 @@ export const openEnclaves = async (
   const { genesis, digest: genesisDigest } = readGenesis(environment.SCS_GENESIS);
   const tee = chooseTee(genesis, environment, process.argv[1] ?? import.meta.filename);
   const tls = readTls(environment.SCS_TLS);
-  const prepared = hasVault(environment) ? await sliceRole(environment, turns) : aggregatorRole(environment);
+  const preparedRole = hasVault(environment) ? await sliceRole(environment, turns) : aggregatorRole(environment);
   const masters = createMasters({
     addresses: environment.SCS_MASTERS,
     tls,
@@ -121,11 +122,15 @@ export const openEnclaves = async (
 
   const run: Enclaves['run'] = async (task, signal) => {
     const over = new AbortController();
-    const own = { task, log: log.child({ role, task, subject }), signal: AbortSignal.any([signal, over.signal]) };
+    const taskContext = {
+      task,
+      log: log.child({ role, task, subject }),
+      signal: AbortSignal.any([signal, over.signal]),
+    };
     const keys = await generateKeys();
-    const { view, ended } = followTask({ ...shared, ...own });
+    const { view, ended } = followTask({ ...shared, ...taskContext });
     try {
-      return await prepared.run({ ...shared, ...own, keys, view });
+      return await preparedRole.run({ ...shared, ...taskContext, keys, view });
     } finally {
       over.abort();
       keys.wipe();
@@ -136,7 +141,7 @@ export const openEnclaves = async (
   const close = async (): Promise<void> => {
     closed.abort();
     masters.close();
-    await prepared[Symbol.asyncDispose]();
+    await preparedRole[Symbol.asyncDispose]();
   };
   return { run, [Symbol.asyncDispose]: close };
 };

@@ -37,24 +37,24 @@ export const generateKeys = async (): Promise<EnclaveKeys> => {
   const seed = randomBytes(32);
   const seal = await generateSealKey();
   let sealPrivate: string | undefined = seal.privateKey;
-  let agreeing: KeyObject | undefined = createPrivateKey({
+  let agreementKey: KeyObject | undefined = createPrivateKey({
     format: 'jwk',
     key: { ...jwkOf(seal.publicKey), d: base64url(sealPrivate) },
   });
-  const needed = <T>(value: T | undefined): T => {
+  const unlessWiped = <T>(value: T | undefined): T => {
     if (value === undefined || sealPrivate === undefined) throw new Error('the enclave keys are wiped');
     return value;
   };
   return {
     signKey: publicKeyOf(hex(seed)),
     sealKey: seal.publicKey,
-    sign: (kind, genesis, statement) => signStatement(hex(needed(seed)), kind, genesis, statement),
-    sealPrivateKey: () => needed(sealPrivate),
-    secretWith: (sealKey) => agree(needed(agreeing), sealKey),
+    sign: (kind, genesis, statement) => signStatement(hex(unlessWiped(seed)), kind, genesis, statement),
+    sealPrivateKey: () => unlessWiped(sealPrivate),
+    secretWith: (sealKey) => agree(unlessWiped(agreementKey), sealKey),
     wipe: () => {
       seed.fill(0);
       sealPrivate = undefined;
-      agreeing = undefined;
+      agreementKey = undefined;
     },
   };
 };

@@ -61,9 +61,9 @@ export const withPartsOf = async <T extends TaskRecord>(
 export const fetchModule = async (session: LeafReader, { compute }: Plan): Promise<Uint8Array> => {
   const program = compute?.program;
   if (program?.kind !== 'module') return new Uint8Array();
-  const signed = (value: string): Uint8Array | undefined => {
+  const matchingCode = (value: string): Uint8Array | undefined => {
     const bytes = moduleBytes(decodeRecord('module', value).code);
     return moduleDigest(bytes) === program.digest ? bytes : undefined;
   };
-  return (await readLeaf(session, `module/${program.digest}`, signed)) ?? new Uint8Array();
+  return (await readLeaf(session, `module/${program.digest}`, matchingCode)) ?? new Uint8Array();
 };

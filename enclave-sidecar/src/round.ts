@@ -36,15 +36,15 @@ const modelBefore = async (
 ): Promise<ModelState | undefined> => {
   const round = session.view.latest?.spec.round;
   // The Vault has checked the plan. With another model, a replay would compare two exact sums.
-  const from = compute?.round?.parameters;
-  if (from === undefined) return undefined;
+  const modelDigest = compute?.round?.parameters;
+  if (modelDigest === undefined) return undefined;
   if (!round) throw new EnclaveFault('ModelUnfit', 'The plan starts from a model, and the task is no round.');
   // A master that lags still has the model of an earlier round.
-  const current = (value: string): SealedModel | undefined => {
+  const matchingModel = (value: string): SealedModel | undefined => {
     const sealed = decodeRecord('model', value);
-    return sealedModelDigest(sealed) === from ? sealed : undefined;
+    return sealedModelDigest(sealed) === modelDigest ? sealed : undefined;
   };
-  const sealed = await readLeaf(session, `model/${session.role === 'review' ? session.task : round.of}`, current);
+  const sealed = await readLeaf(session, `model/${session.role === 'review' ? session.task : round.of}`, matchingModel);
   return sealed && openModel(sealed, round, keys);
 };
 
@@ -100,10 +100,10 @@ export const outcomeOf = async (
   const count = BigInt(model.subjects.all);
   const result = resultOf([count, ...sums]);
   if (isSuppressed(count, plan)) return { result, model };
-  const goesOn = !model.stop && round.number < training.rounds;
+  const hasNextRound = !model.stop && round.number < training.rounds;
   return {
     result: { ...result, model },
     model,
-    ...(goesOn && { next: sealModel(model, { of: round.of, number: round.number + 1 }, keys) }),
+    ...(hasNextRound && { next: sealModel(model, { of: round.of, number: round.number + 1 }, keys) }),
   };
 };

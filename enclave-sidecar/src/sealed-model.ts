@@ -52,21 +52,26 @@ const decrypt = (key: Uint8Array, text: string, aad: Uint8Array): Uint8Array | u
 const modelKeyAad = ({ of, number }: TrainingRound, model: string): Uint8Array =>
   encodeCanonical({ of, number, model: hex(sha3(utf8(model))) });
 
-/** `round` is the round that will open the model. */
+/**
+ * Encrypts a model so that each of `keys` opens it. `round` is the round that will open the model.
+ */
 export const sealModel = (state: ModelState, round: TrainingRound, keys: ModelKeys): SealedModel => {
-  const fresh = randomBytes(32);
-  const model = encrypt(fresh, encodePadded(state, widestModel(state)), NOTHING);
-  const place = modelKeyAad(round, model);
-  return { model, keys: [...keys].map(([vault, key]) => ({ vault, key: encrypt(fromHex(key), fresh, place) })) };
+  const dataKey = randomBytes(32);
+  const model = encrypt(dataKey, encodePadded(state, widestModel(state)), NOTHING);
+  const keyAad = modelKeyAad(round, model);
+  return { model, keys: [...keys].map(([vault, key]) => ({ vault, key: encrypt(fromHex(key), dataKey, keyAad) })) };
 };
 
-/** Any one of the keys is enough. Throws EnclaveFault ModelUnfit if none opens the model. */
+/**
+ * Decrypts a model. Any one of the keys is enough. Throws EnclaveFault ModelUnfit if none opens the
+ * model.
+ */
 export const openModel = (sealed: SealedModel, round: TrainingRound, keys: ModelKeys): ModelState => {
-  const place = modelKeyAad(round, sealed.model);
+  const keyAad = modelKeyAad(round, sealed.model);
   for (const { vault, key } of sealed.keys) {
-    const known = keys.get(vault);
-    const fresh = known === undefined ? undefined : decrypt(fromHex(known), key, place);
-    const plain = fresh && decrypt(fresh, sealed.model, NOTHING);
+    const vaultKey = keys.get(vault);
+    const dataKey = vaultKey === undefined ? undefined : decrypt(fromHex(vaultKey), key, keyAad);
+    const plain = dataKey && decrypt(dataKey, sealed.model, NOTHING);
     if (!plain) continue;
     const state = unlessMalformed(() => ModelState.parse(decodeCanonical(stripPadding(plain))));
     if (state) return state;

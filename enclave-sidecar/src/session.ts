@@ -134,11 +134,14 @@ export type SubmitOutcome = 'decided' | EnclaveEnding;
 
 /** The time that the certified record has to confirm a command that a master reports as decided. */
 const CERTIFIED_WITHIN_MS = 5_000;
-const waitUntilCertified = async ({ view, clock, signal }: EnclaveSession, shows: RecordTest): Promise<boolean> => {
+const waitUntilCertified = async (
+  { view, clock, signal }: EnclaveSession,
+  isConfirmed: RecordTest,
+): Promise<boolean> => {
   const over = new AbortController();
   const either = AbortSignal.any([signal, over.signal]);
   void clock.sleep(CERTIFIED_WITHIN_MS, either).then(() => over.abort());
-  const record = await view.until(shows, either);
+  const record = await view.until(isConfirmed, either);
   over.abort();
   return record !== undefined;
 };
@@ -151,13 +154,13 @@ const waitUntilCertified = async ({ view, clock, signal }: EnclaveSession, shows
 export const submitUntilDecided = async (
   session: EnclaveSession,
   command: Command,
-  shows: RecordTest,
+  isConfirmed: RecordTest,
 ): Promise<SubmitOutcome> => {
   for (let failures = 0; ; failures++) {
     const submitted = await submit(session, command);
     if (!submitted) return 'Stopped';
     if (submitted.ok || submitted.code === 'AlreadyDecided' || submitted.code === 'SetReplaced') {
-      if (await waitUntilCertified(session, shows)) return 'decided';
+      if (await waitUntilCertified(session, isConfirmed)) return 'decided';
       if (session.signal.aborted) return 'Stopped';
       session.log.warn(
         { command: command.type },
@@ -199,14 +202,14 @@ const listsThisEnclave =
 /** Attests this enclave and has the masters decide its keys. */
 export const becomeReady = async (
   session: EnclaveSession,
-  shows = listsThisEnclave(session),
+  isConfirmed = listsThisEnclave(session),
 ): Promise<{ readonly decided: SubmitOutcome; readonly attestation: Attestation }> => {
   session.enter('attesting');
   const { task, role, subject, keys } = session;
   const attestation = await attestWithRetry(session);
   const statement: EnclaveReady = { task, role, subject, signKey: keys.signKey, sealKey: keys.sealKey, attestation };
   const signature = keys.sign('enclave.ready', session.genesisDigest, statement);
-  const decided = await submitUntilDecided(session, { type: 'enclave.ready', statement, signature }, shows);
+  const decided = await submitUntilDecided(session, { type: 'enclave.ready', statement, signature }, isConfirmed);
   session.log.info({ decided, kind: attestation.kind }, 'enclave keys submitted');
   return { decided, attestation };
 };
@@ -232,8 +235,12 @@ export const storeBlob = async (
 };
 
 /** Tells the masters a review's finding (H3). */
-export const reportReplay = (session: EnclaveSession, statement: ReplayReport, shows: RecordTest): Promise<unknown> => {
+export const reportReplay = (
+  session: EnclaveSession,
+  statement: ReplayReport,
+  isConfirmed: RecordTest,
+): Promise<unknown> => {
   session.enter('submitting');
   const signature = session.keys.sign('review.replayed', session.genesisDigest, statement);
-  return submitUntilDecided(session, { type: 'review.replayed', statement, signature }, shows);
+  return submitUntilDecided(session, { type: 'review.replayed', statement, signature }, isConfirmed);
 };

@@ -16,7 +16,8 @@ import type { Columns } from './statement.ts';
 const SUMMABLE = new Set(['TINYINT', 'SMALLINT', 'INTEGER', 'BIGINT', 'UTINYINT', 'USMALLINT', 'UINTEGER']);
 const INTEGERS = new Set([...SUMMABLE, 'HUGEINT', 'UBIGINT']);
 /**
- * Floats are excluded, because their text, and so their bucket, is not the same everywhere (X3).
+ * Whether values of the type have one canonical text. Floats are excluded, because their text, and
+ * so their bucket, is not the same everywhere (X3).
  */
 export const hasOneText = (type: string): boolean => type === 'VARCHAR' || type === 'DATE' || INTEGERS.has(type);
 
@@ -31,7 +32,10 @@ const isDay = (text: string): boolean => {
 
 type Fault = ExecutorOutcome<never> | undefined;
 
-/** `rule` ends the sentence that names an unfit type. */
+/**
+ * Checks that a column exists and that its type fits. `rule` ends the sentence that names an unfit
+ * type.
+ */
 const columnFault = (column: string, columns: Columns, fits: (type: string) => boolean, rule: string): Fault => {
   const type = columns.get(column);
   if (type === undefined) return failed('ColumnMissing', `The snapshot has no column ${column}.`);

@@ -45,10 +45,15 @@ const CACHE_BYTES = 8 * 1024 ** 2;
 /** DuckDB writes row groups of so many records. */
 const ROW_GROUP = 122_880;
 
+/** The time to decode one value, by the kind of column. */
 const COLUMN_NS = { integer: 40, day: 25, identifier: 70, hashGroup: 35, listed: 35, text: 35, key: 35 };
+/** Replaces `COLUMN_NS.listed` for a list of more than `MAX_SEARCHED` texts. */
 const JOINED_NS = 70;
 
-/** These are for texts that all differ, share a long prefix, and have 128 characters of 4 bytes. */
+/**
+ * The times to cut, transform and view one text. They hold for texts that all differ, share a long
+ * prefix, and have 128 characters of 4 bytes.
+ */
 const CUT_NS = 700;
 const STEP_NS: Readonly<Record<TextStep[0], number>> = {
   lower: 3_000,
@@ -76,7 +81,7 @@ const VIEW_NS: Readonly<Record<TextView['kind'], number>> = {
   units: 4_000,
   billionths: 4_000,
 };
-/** For each `_` behind a `%`. */
+/** The extra time of LIKE for each `_` behind a `%`. */
 const FLOATING_PLACE_NS = 1_000;
 /** To compare two texts, and for each of their bytes. */
 const COMPARISON_NS = { once: 60, byte: 0.5 };
@@ -106,19 +111,20 @@ const decodingNs = (columns: readonly ScanColumn[], comparisons: number): number
   return ns + sumOf(texts.values());
 };
 
-const listedIn = (column: ScanColumn): number => {
-  const of = 'view' in column ? column.view : column;
-  return 'texts' in of ? of.texts.length : 0;
+const listedTextCount = (column: ScanColumn): number => {
+  const decoding = 'view' in column ? column.view : column;
+  return 'texts' in decoding ? decoding.texts.length : 0;
 };
 
 const setUpNs = (columns: readonly ScanColumn[]): number =>
-  sumOf(columns.map((column) => NS.column + NS.listedText * listedIn(column)));
+  sumOf(columns.map((column) => NS.column + NS.listedText * listedTextCount(column)));
 
 const comparisonsOf = ({ columns, publicColumns }: Program, { recordsPerPerson }: RunCapacity): number => {
   const publicTexts = sumOf(publicColumns.values().map(({ region }) => region.length));
   return Math.log2(recordsPerPerson * (1 + columns.size) * (1 + publicTexts));
 };
 
+/** The time to look up the columns of linked files. */
 const linksNs = (program: Program, { records }: RangeSizes, capacity: RunCapacity): number => {
   const lookups = lookupsOf(program);
   const batches = mostBatches(records, capacity);
@@ -128,6 +134,7 @@ const linksNs = (program: Program, { records }: RangeSizes, capacity: RunCapacit
   );
 };
 
+/** The time that DuckDB takes to scan and decode a range. */
 const engineScanNs = (program: Program, { records }: RangeSizes, capacity: RunCapacity): number => {
   const columns = scannedColumns(program);
   const comparisons = comparisonsOf(program, capacity);
@@ -169,11 +176,12 @@ export const scatteredNs = (program: Program, { records }: RangeSizes, capacity:
 export const boundOverPeople = (
   costAt: (records: number) => number,
   { records, subjects }: RangeSizes,
-  most: number,
+  maxRecordsPerPerson: number,
 ): number => {
+  // Sample the cost in steps of 5%, each at its upper end.
   const points: { readonly from: number; readonly cost: number }[] = [];
-  for (let from = 0; from <= most;) {
-    const to = Math.min(most, Math.floor(from * 1.05));
+  for (let from = 0; from <= maxRecordsPerPerson;) {
+    const to = Math.min(maxRecordsPerPerson, Math.floor(from * 1.05));
     points.push({ from, cost: costAt(to) });
     from = to + 1;
   }

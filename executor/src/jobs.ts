@@ -33,7 +33,7 @@ export interface ReportResult extends PlanResult {
   readonly unclipped?: number[][][];
 }
 
-/** A report's last number, in output units. */
+/** The number of capped people in output units. It ends the output if the plan has a record cap. */
 const cappedCount = ({ recordCap }: Plan, people: number): bigint[] =>
   recordCap ? [BigInt(people) * unitsOf('1').bound] : [];
 
@@ -51,7 +51,7 @@ const compileReport = (report: ResolvedSql & PersonPart, keepsUnclipped: boolean
       result: (capped) => ({
         cells: [...totals.flat().flatMap(({ output }) => output(memory)), ...cappedCount(plan, capped)],
         audience: new Uint8Array(),
-        ...(keepsUnclipped && { unclipped: totals.map(([own]) => own!.unclipped(memory)) }),
+        ...(keepsUnclipped && { unclipped: totals.map(([statementTotals]) => statementTotals!.unclipped(memory)) }),
       }),
     }),
   };
@@ -77,7 +77,10 @@ export const reportJob = (
 const KEY_PARTS = JOIN_KEY_BYTES / Uint32Array.BYTES_PER_ELEMENT;
 const FIRST_FIELD = JOIN_KEY_BYTES / Float64Array.BYTES_PER_ELEMENT;
 
-/** The rows are the result's `features`. Its sums are zeros, to which the sidecar adds noise. */
+/**
+ * Compiles one side of a join. The rows are the result's `features`. Its sums are zeros, to which
+ * the sidecar adds noise.
+ */
 const joinSideJob = (join: ResolvedJoin, domain: string): Job => {
   const side = join.sides.findIndex((one) => one.domain === domain);
   const part = sidePlan(join, side);

@@ -23,7 +23,7 @@ import { SLICE_MEMORY_BYTES } from './scan/capacity.ts';
 import { inputPaths, type Input } from './scan/files.ts';
 import { peopleByKeyJob } from './true-keys.ts';
 
-/** These are DuckDB's. The kernel has a slice's memory, so it refuses the same plans. */
+/** DuckDB's limits. The kernel always has a slice's memory, so it refuses what a slice refuses. */
 type Limits = Omit<QueryLimits, 'timeoutMs'>;
 
 const DEFAULT_LIMITS: Limits = { memoryBytes: 2 ** 30, threads: 1 };
@@ -31,7 +31,7 @@ const DEFAULT_LIMITS: Limits = { memoryBytes: 2 ** 30, threads: 1 };
 /** The true sums of so many statements are kept. */
 const KEPT_SUMS = 64;
 
-/** One key for each statement. Statements that differ in bounds and weights alone have the same. */
+/** A cache key for each statement. It ignores bounds and weights. */
 const keysOf = ({ statements, ...scan }: ResolvedSql): string[] =>
   statements.map((one) => JSON.stringify([scan, one.input, one.dimensions, contributionsOf(one)]));
 
@@ -131,13 +131,13 @@ export class LocalSnapshot implements Disposable {
     return this.#inTurn(plan, async (given) => {
       const sql = reportOf(plan);
       if (!sql || isJoin(sql)) return failed('PlanUnfit', 'Only a report that matches nobody has keys.');
-      const found: Map<string, number>[] = [];
+      const peopleByStatement: Map<string, number>[] = [];
       for (const statement of sql.statements) {
         const people = await runJob(given, () => peopleByKeyJob(sql, statement));
         if (!people.ok) return people;
-        found.push(await people.value);
+        peopleByStatement.push(await people.value);
       }
-      return done(found);
+      return done(peopleByStatement);
     });
   }
 
@@ -149,7 +149,7 @@ export class LocalSnapshot implements Disposable {
     return report;
   }
 
-  /** Plans share one connection, so they take turns. */
+  /** Runs `work` after all earlier work, because plans share one connection. */
   #inTurn<T>(plan: Plan, work: (given: Given) => Promise<ExecutorOutcome<T>>): Promise<ExecutorOutcome<T>> {
     const limits = { memoryBytes: SLICE_MEMORY_BYTES, timeoutMs: 2 ** 31 - 1 };
     const given = { ...limits, database: this.database, files: this.input, plan };

@@ -51,7 +51,7 @@ const CONFIGURATION = {
     'statistics_propagation',
   ].join(),
 };
-const locks = (
+const lockStatements = (
   paths: readonly string[],
   { memoryBytes, threads }: Omit<QueryLimits, 'timeoutMs'>,
 ): readonly string[] => [
@@ -77,7 +77,7 @@ export class StartedDatabase {
       const unsafe = paths.find((path) => !isSafePath(path));
       if (unsafe !== undefined) throw new RangeError('the path of a snapshot file is not a plain absolute path');
       const connection = await this.#instance.connect();
-      await connection.run(locks(paths, limits).join('; '));
+      await connection.run(lockStatements(paths, limits).join('; '));
       return new LockedDatabase(this.#instance, connection);
     } catch (error) {
       this.#instance.closeSync();

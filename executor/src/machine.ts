@@ -44,6 +44,7 @@ const probeMs = async (database: LockedDatabase, maxLoad: number): Promise<numbe
   return Math.min(performance.now() - began, maxLoad * (cpuMs() - cpuBegan));
 };
 
+/** Times a fixed query, and returns that time as a multiple of the reference machine's. */
 export const slownessOf = async (database: LockedDatabase, maxLoad = MAX_LOAD): Promise<number> => {
   let leastMs = Infinity;
   for (let run = 0; run < PROBES; run++) leastMs = Math.min(leastMs, await probeMs(database, maxLoad));

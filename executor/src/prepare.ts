@@ -46,8 +46,9 @@ const programFault = (execution: ExecutionContext): ExecutorOutcome<never> | und
 };
 
 /**
- * A Vault refuses a plan without a cap unless all its records could be one person's. But a task
- * that an earlier release accepted must still be reviewed, so it gets all the room that there is.
+ * Returns the capacity of the run's batches, or undefined if none fits into the memory. A Vault
+ * refuses a plan without a cap unless all its records could be one person's. But a task that an
+ * earlier release accepted must still be reviewed, so it gets all the room that there is.
  */
 const roomFor = (
   { program }: Job<unknown>,
@@ -55,8 +56,8 @@ const roomFor = (
 ): RunCapacity | undefined => {
   const padded = paddedSizes(sizes);
   if (plan.recordCap !== undefined) return capacityOf(program, padded, memoryBytes, plan.recordCap);
-  for (let most = padded.records; most > 0; most >>= 1) {
-    const capacity = capacityOf(program, padded, memoryBytes, most);
+  for (let recordsPerPerson = padded.records; recordsPerPerson > 0; recordsPerPerson >>= 1) {
+    const capacity = capacityOf(program, padded, memoryBytes, recordsPerPerson);
     if (capacity) return capacity;
   }
   return undefined;
@@ -71,12 +72,16 @@ const compiled = <Result>(plan: Plan, compile: (plan: Plan) => Job<Result>): Exe
   }
 };
 
-/** The database must be locked already. Throws if a file is unreadable. */
+/**
+ * Checks and compiles the plan, and allocates its memory. The database must be locked already.
+ * Throws if a file is unreadable.
+ */
 export const prepare = async <Result>(
   given: Given,
   compile: (plan: Plan) => Job<Result>,
 ): Promise<ExecutorOutcome<Prepared<Result>>> => {
   const { database, plan, files } = given;
+  // Read the columns' types.
   const footers = footersOf(files);
   const stored = await columnsOf(database, files.snapshot, footers.segments[0]!);
   const links = await openLinks(given, stored);
@@ -86,11 +91,13 @@ export const prepare = async <Result>(
   if (eligible.get('subject') !== columns.get('subject'))
     return failed('ColumnTypeUnfit', "The eligible subjects are not of the snapshot's type of subject.");
   const execution = { ...given, footers, columns, sizes: sizesOf(footers) };
+  // Check the plan against the columns, and compile it.
   const built = unfitness(plan, columns) ?? programFault(execution) ?? compiled(plan, compile);
   if (!built.ok) return built;
 
   const job = built.value;
   if (links) addLookups(job.program, plan, links.sizes);
+  // Size and allocate the memory.
   const room = roomFor(job, execution);
   if (!room)
     return failed(
@@ -113,7 +120,7 @@ export const prepare = async <Result>(
   return done({ execution, job, capacity, run, finish, [Symbol.dispose]: () => returnMemory(memory) });
 };
 
-/** Runs a job at once. Its time tells about the records. */
+/** Runs a job without timing padding, so its duration reveals something about the records. */
 export const runJob = async <Result>(
   given: Given,
   compile: (plan: Plan) => Job<Result>,

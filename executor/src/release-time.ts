@@ -19,7 +19,7 @@ const HASH_MS = 0.012;
 /** The number of those values is padded to a multiple of this. */
 const HASH_STEP = 2_048;
 
-/** A module's limits allow for slow machines already. */
+/** The padded time of a module. It is not scaled, because its limits allow for slow machines. */
 const moduleMs = ({ compute }: Plan, { shareSubjects, bandSubjects = 0 }: PlanInputs): number =>
   compute?.program.kind === 'module' ? programMs(compute.program, shareSubjects ?? bandSubjects) : 0;
 
@@ -27,7 +27,8 @@ const moduleMs = ({ compute }: Plan, { shareSubjects, bandSubjects = 0 }: PlanIn
 const LAST_CLASS = 3 / 4;
 
 /**
- * An overrun goes to the next doubling of the padded time, or to the last class of the policy's
+ * Returns when to release an answer that took `busyMs` and has the padded time `publicMs`. An
+ * overrun goes to the next doubling of the padded time, or to the last class of the policy's
  * window. The task's deadline plays no part, because the submitter chooses it.
  */
 export const releaseMs = (publicMs: number, busyMs: number, windowMs: number): number => {
@@ -41,7 +42,7 @@ export const releaseMs = (publicMs: number, busyMs: number, windowMs: number): n
 type OverrunCause = 'work' | 'load';
 export type OnOverrun = (cause: OverrunCause) => void;
 
-/** The process also compiles code, collects garbage and starts the next database. */
+/** CPU time beyond the padding, to compile code, collect garbage and start the next database. */
 const CPU_ALLOWANCE_MS = 250;
 const WATCH_MS = 100;
 
@@ -50,13 +51,17 @@ const overrunCause = (publicMs: number, busyMs: number, cpuMs: number): OverrunC
   return cpuMs > publicMs + CPU_ALLOWANCE_MS ? 'work' : 'load';
 };
 
+/** The timing padding of one run. `publicMs` is its padded time. */
 export interface Hold extends Disposable {
   readonly publicMs: number;
   /** Call it when the work is done or stopped. Returns how long its answer must still wait. */
   readonly end: () => number;
 }
 
-/** Call it before any record is read. `onOverrun` is called once at most. */
+/**
+ * Computes the padded time, and starts its clock. Call it before any record is read. `onOverrun` is
+ * called once at most.
+ */
 export const beginHold = async (
   { execution, job, capacity, run }: Prepared<unknown>,
   machine: Machine,
@@ -75,7 +80,7 @@ export const beginHold = async (
   const publicMs = slowness * referenceMs + moduleMs(plan, files);
   const began = machine.now();
   const cpuBegan = machine.cpuMs?.() ?? 0;
-  let told: OverrunCause | undefined;
+  let reportedCause: OverrunCause | undefined;
   const measure = () => {
     // A file's dictionary decides how many values are hashed. No condition of a plan does.
     const hashingMs = database.hashedValues && slowness * HASH_MS * paddedCount(database.hashedValues, HASH_STEP);
@@ -84,16 +89,16 @@ export const beginHold = async (
     const cpuMs = machine.cpuMs ? machine.cpuMs() - cpuBegan : busyMs;
     return { allowedMs, busyMs, cause: overrunCause(allowedMs, busyMs, cpuMs) };
   };
-  const tell = (cause: OverrunCause | undefined): void => {
-    if (cause && !told) onOverrun?.(cause);
-    told ??= cause;
+  const reportOnce = (cause: OverrunCause | undefined): void => {
+    if (cause && !reportedCause) onOverrun?.(cause);
+    reportedCause ??= cause;
   };
   // A submitter who sees no answer after the padding can cancel, so the report can't wait.
-  const watch = machine.cpuMs && setInterval(() => measure().cause === 'work' && tell('work'), WATCH_MS).unref();
+  const watch = machine.cpuMs && setInterval(() => measure().cause === 'work' && reportOnce('work'), WATCH_MS).unref();
   const end: Hold['end'] = () => {
     clearInterval(watch);
     const { allowedMs, busyMs, cause } = measure();
-    tell(cause);
+    reportOnce(cause);
     return releaseMs(allowedMs, busyMs, timeoutMs) - busyMs;
   };
   return { publicMs, end, [Symbol.dispose]: () => clearInterval(watch) };

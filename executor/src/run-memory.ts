@@ -33,7 +33,7 @@ export const takeMemory = async (bytes: number, otherBytes: number): Promise<Mem
   return reused ?? newMemory(bytes);
 };
 
-/** Nothing may read or write the memory afterwards. */
+/** Offers the memory to the next run. The caller must not read or write it afterwards. */
 export const returnMemory = (memory: Memory): void => {
   uncollectedBytes += spare?.buffer.byteLength ?? 0;
   spare = memory;

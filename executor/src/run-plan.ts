@@ -21,7 +21,10 @@ export const readFault = (thrown: unknown): ExecutorOutcome<never> =>
     ? failed('MemoryExceeded', "The slice's memory limit is too small to read this Vault's snapshots.")
     : failed('SnapshotUnreadable', 'The snapshot or the list of eligible subjects is not a readable Parquet file.');
 
-/** Trials and tests report the people whose vectors fail, so that no bug hides as bias. */
+/**
+ * Returns a fault if the computation failed for anybody. Trials and tests report the people whose
+ * vectors fail, so that no bug hides as bias.
+ */
 export const failuresFault = (failures: readonly string[]): ExecutorOutcome<never> | undefined => {
   if (failures.length === 0) return undefined;
   return failed(
@@ -39,9 +42,9 @@ export const evaluate = async (given: Given): Promise<ExecutorOutcome<PlanResult
 
 /** With less data than this, a thread costs more than it saves. */
 const BYTES_PER_THREAD = 1024 * 1024;
-const threadsFor = async (files: PlanInputs, most: number): Promise<number> => {
+const threadsFor = async (files: PlanInputs, maxThreads: number): Promise<number> => {
   const segments = await Promise.all(segmentPaths(files).map((path) => stat(path)));
-  return Math.min(most, Math.ceil(segments.reduce((bytes, { size }) => bytes + size, 0) / BYTES_PER_THREAD));
+  return Math.min(maxThreads, Math.ceil(segments.reduce((bytes, { size }) => bytes + size, 0) / BYTES_PER_THREAD));
 };
 
 /** With a pace, an outcome is held until its padded time (rule B4). */
@@ -57,8 +60,9 @@ const tooLong = (publicMs: number, timeoutMs: number): ExecutorOutcome<never> =>
   );
 
 /**
- * Never throws: every failure becomes a fault with a stable code. `started` cannot be reused.
- * A slice gives a `pace`. Without one, the outcome and its time tell about the records.
+ * Locks the database to the files, and runs the plan within its limits. Never throws: every failure
+ * becomes a fault with a stable code. `started` cannot be reused. A slice gives a `pace`. Without
+ * one, the outcome and its time tell about the records.
  */
 export const runPlan = async (
   plan: Plan,

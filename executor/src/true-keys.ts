@@ -19,7 +19,7 @@ const MAX_VALUES = 10_000;
 const HASH = { kind: 'hash' } as const;
 const NO_TEXT = -1;
 
-/** Operators hold no text, so the texts of the commonest hashes are looked up afterwards. */
+/** Replaces the commonest hashes by their texts, which DuckDB looks up. Operators hold no text. */
 const withTexts = async (
   { database, plan, files }: ExecutionContext,
   origins: readonly TextOrigin[],
@@ -47,7 +47,7 @@ const withTexts = async (
   );
 };
 
-/** The statement must search keys. */
+/** Compiles a job that counts the people who have each text. The statement must search keys. */
 export const peopleByKeyJob = (plan: ResolvedSql, statement: Statement): Job<Promise<Map<string, number>>> => {
   const program = new Program(tablesIn(plan));
   const searched = contributionsOf(statement).find(isKeyBits)!;

@@ -15,12 +15,12 @@ const PAUSE_MS = 100;
  * there is one, because the previous task's sidecar may still be answering.
  */
 const forOneTask = ({ enclave, sleep, stopped }: ExecutorPorts, accepts: (work: Work) => boolean): Sidecar => {
-  let own: string | undefined;
+  let ownTask: string | undefined;
   const getWork: Sidecar['getWork'] = async (request, options): Promise<Work> => {
     while (!stopped()) {
       const work = await enclave.getWork(request, options).catch(() => undefined);
-      if (work && (own ??= work.task) === work.task && accepts(work)) return work;
-      if (own !== undefined) break;
+      if (work && (ownTask ??= work.task) === work.task && accepts(work)) return work;
+      if (ownTask !== undefined) break;
       await sleep(PAUSE_MS);
     }
     throw Object.assign(new Error('the task is over'), { code: status.ALREADY_EXISTS });

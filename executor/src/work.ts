@@ -30,7 +30,7 @@ export type ExecutorEnding =
 /**
  * The timeout of a call to the sidecar is longer than any task. A lost connection fails at once.
  */
-const PATIENT = { timeoutMs: 2 * 86_400_000 };
+const LONG_TIMEOUT = { timeoutMs: 2 * 86_400_000 };
 const RETRY_BACKOFF = { baseMs: 200, capMs: 5_000 };
 const MAX_MEMORY_BYTES = 64 * 1024 ** 3;
 
@@ -53,7 +53,7 @@ const evaluate = async (
 
 const reportOverrun = async ({ task, round: number }: Work, { enclave, log }: ExecutorPorts): Promise<void> => {
   try {
-    await enclave.reportOverrun({ round: number }, PATIENT);
+    await enclave.reportOverrun({ round: number }, LONG_TIMEOUT);
   } catch (error) {
     log.warn({ task, status: statusOf(error) }, 'the sidecar did not take the report of an overrun');
   }
@@ -63,18 +63,18 @@ const reportOverrun = async ({ task, round: number }: Work, { enclave, log }: Ex
 const whileWanted = ({ round: number }: Work, { enclave, log }: ExecutorPorts) => {
   const done = new AbortController();
   const withdrawn = new AbortController();
-  enclave.withdrawn({ round: number }, { ...PATIENT, signal: done.signal }).then(
+  enclave.withdrawn({ round: number }, { ...LONG_TIMEOUT, signal: done.signal }).then(
     () => done.signal.aborted || withdrawn.abort(),
     (error: unknown) =>
       done.signal.aborted ||
       log.warn({ status: statusOf(error) }, 'the sidecar does not say whether the work is wanted'),
   );
   const timer: Timer = (ms, fire) => {
-    const callOff = realTimer(ms, fire);
+    const cancelTimer = realTimer(ms, fire);
     if (withdrawn.signal.aborted) fire();
     withdrawn.signal.addEventListener('abort', fire, { once: true });
     return () => {
-      callOff();
+      cancelTimer();
       withdrawn.signal.removeEventListener('abort', fire);
     };
   };
@@ -84,7 +84,7 @@ const whileWanted = ({ round: number }: Work, { enclave, log }: ExecutorPorts) =
 /** Runs one round. Returns undefined if another is needed. gRPC errors propagate. */
 const round = async (ports: ExecutorPorts): Promise<ExecutorEnding | undefined> => {
   void ports.plans.prepare();
-  const work = await ports.enclave.getWork({ readsLaterSegments: true }, PATIENT);
+  const work = await ports.enclave.getWork({ readsLaterSegments: true }, LONG_TIMEOUT);
   ports.log.info({ task: work.task }, 'work received');
   const wanted = whileWanted(work, ports);
   const begun = performance.now();
@@ -104,8 +104,8 @@ const round = async (ports: ExecutorPorts): Promise<ExecutorEnding | undefined> 
   if (!outcome.ok) ports.log.warn({ task: work.task, code: outcome.fault.code }, 'the plan gave no answer');
   const { enclave, program } = ports;
   const finish = (result: PlanResult) =>
-    enclave.finish({ ...result, cells: result.cells.map(String), program, round: work.round, overran }, PATIENT);
-  const fail = (fault: ExecutorFault) => enclave.fail({ ...fault, round: work.round }, PATIENT);
+    enclave.finish({ ...result, cells: result.cells.map(String), program, round: work.round, overran }, LONG_TIMEOUT);
+  const fail = (fault: ExecutorFault) => enclave.fail({ ...fault, round: work.round }, LONG_TIMEOUT);
   const reply = await (outcome.ok ? finish(outcome.value) : fail(outcome.fault));
   if (reply.released) return { code: 'Released' };
   if (reply.code === 'RunAgain') return undefined;

@@ -21,7 +21,10 @@ export type EntryPlan = z.infer<typeof EntryPlan>;
 export type EntryText = Omit<ApprovalEntry, 'digest' | 'plan'>;
 type Grant = Extract<Decision, { kind: 'add' | 'study' }>;
 
-/** A study states its own usage. The usage and the parameters of a statement are free to edit. */
+/**
+ * Hashes the fields of an entry that must not be edited. They include a study's usage and
+ * parameters, but not those of a statement.
+ */
 const digestOf = ({ sql, study, usage, vaults, parameters }: EntryText, json: string): string => {
   const ofStudy = study === undefined ? [] : [study, usage, parameters];
   return hash('sha256', JSON.stringify([json, sql, vaults, ...ofStudy]));

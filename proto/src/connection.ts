@@ -59,16 +59,16 @@ export class ReconnectingChannel {
     this.#watch(client);
     return client;
   }
-  /** `since` is the time when the channel began trying to connect. */
+  /** Replaces the client if it does not connect in time. `since` is when it began trying. */
   #watch(client: Client, since?: number): void {
     const channel = client.getChannel();
     const state = channel.getConnectivityState(false);
     const { IDLE, READY } = connectivityState;
-    const rests = state === IDLE || state === READY;
+    const isSettled = state === IDLE || state === READY;
     const from = since ?? Date.now();
-    channel.watchConnectivityState(state, rests ? Infinity : from + this.#connectTimeoutMs, (late) => {
+    channel.watchConnectivityState(state, isSettled ? Infinity : from + this.#connectTimeoutMs, (late) => {
       if (this.#closed) return;
-      if (!late) return this.#watch(client, rests ? undefined : from);
+      if (!late) return this.#watch(client, isSettled ? undefined : from);
       this.#client = this.#begin();
       client.close();
     });

@@ -25,7 +25,9 @@ export const partialShapes = (plan: ResolvedJoin, side: number): readonly Partia
   });
 };
 
-/** NULL is below every value, and gives way to any. */
+/**
+ * Combines two values of a column by its aggregate. NULL is below every value, and yields to any.
+ */
 const pooled = ({ fn, low, high, ifNull }: CarriedColumn, a: number, b: number): number => {
   if (fn === 'max' || a === ifNull || b === ifNull) return Math.max(a, b);
   return fn === 'min' ? Math.min(a, b) : Math.max(low, Math.min(high, a + b));
@@ -40,11 +42,12 @@ export const addGroup = (
   from: number,
 ): void => {
   const width = columns.length;
-  const count = row + first;
-  // As a double, this number would make doubles of all the indices.
-  const slots = Math.min(limit, rows[count]! | 0);
-  const end = count + 1 + slots * width;
-  let at = count + 1;
+  const countAt = row + first;
+  // `| 0` makes an integer. As a double, this number would make doubles of all the indices.
+  const slots = Math.min(limit, rows[countAt]! | 0);
+  const end = countAt + 1 + slots * width;
+  // The slots descend by their keys. Pool with an equal group, or find where to insert.
+  let at = countAt + 1;
   for (let slot = 0; slot < slots; slot++, at += width) {
     let key = 0;
     while (key < keys && rows[at + key] === group[from + key]) key++;
@@ -54,10 +57,11 @@ export const addGroup = (
     }
     if (rows[at + key]! < group[from + key]!) break;
   }
-  const last = count + 1 + (limit - 1) * width;
-  for (let i = Math.min(end, last) - 1; i >= at; i--) rows[i + width] = rows[i]!;
-  if (at <= last) for (let i = 0; i < width; i++) rows[at + i] = group[from + i]!;
-  rows[count] = Math.min(limit + 1, rows[count]! + 1);
+  // Insert the group, and drop the least if the row is full. A count of `limit` + 1 marks that.
+  const lastSlotAt = countAt + 1 + (limit - 1) * width;
+  for (let i = Math.min(end, lastSlotAt) - 1; i >= at; i--) rows[i + width] = rows[i]!;
+  if (at <= lastSlotAt) for (let i = 0; i < width; i++) rows[at + i] = group[from + i]!;
+  rows[countAt] = Math.min(limit + 1, rows[countAt]! + 1);
 };
 
 /** Adds all groups of one row to another. Both indices are those of a first field. */

@@ -151,9 +151,10 @@ const statementKey = (command: Command): string => {
   }
 };
 
-/** A recovered generation uses again the heights that it has given up. */
+/** Keys a leaf by generation too, because a recovered generation reuses the lost heights. */
 const streamKey = ({ key, certificate }: CertifiedLeaf): string => `${certificate.head.generation}/${key}`;
 
+/** One master's reply. It is final if `done`, and otherwise counts once two masters give one. */
 type Attempt<T> = { readonly done: true; readonly value: T } | { readonly done: false; readonly agree: T };
 
 class GrpcMasters implements MastersPort {
@@ -263,13 +264,13 @@ class GrpcMasters implements MastersPort {
   }
 
   async isReadOnly(signal: AbortSignal): Promise<boolean> {
-    let isSaid = false;
+    let hasAnswer = false;
     for (const client of [...this.#clients.slice(this.#preferred), ...this.#clients.slice(0, this.#preferred)]) {
       const reply = await client.status({}, { timeoutMs: STATUS_MS, signal }).catch(() => undefined);
       if (reply?.readOnly === false) return false;
-      isSaid ||= reply !== undefined;
+      hasAnswer ||= reply !== undefined;
     }
-    return isSaid;
+    return hasAnswer;
   }
 
   generation(): bigint {
@@ -336,12 +337,12 @@ class GrpcMasters implements MastersPort {
   /** Fetches the succession from a master that showed an unknown generation's certificate. */
   async #learnSuccession(client: Client): Promise<void> {
     const before = this.#genesis;
-    const now = longerSuccession(before, (await client.succession({}, { timeoutMs: ATTEMPT_MS })).links);
-    if (!now || this.#genesis !== before) return; // There is nothing new, or another call applied it first.
-    this.#genesis = now;
-    this.#committee = committeeOf(now);
+    const extended = longerSuccession(before, (await client.succession({}, { timeoutMs: ATTEMPT_MS })).links);
+    if (!extended || this.#genesis !== before) return; // There is nothing new, or another call applied it first.
+    this.#genesis = extended;
+    this.#committee = committeeOf(extended);
     this.#lowerFloors(committeeOf(before).generation);
-    for (const [i, { tlsAuthority }] of now.masters.entries()) {
+    for (const [i, { tlsAuthority }] of extended.masters.entries()) {
       if (before.masters[i]?.tlsAuthority === tlsAuthority) continue;
       this.#clients[i]?.close();
       this.#clients[i] = this.#clientOf(i);

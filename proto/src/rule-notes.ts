@@ -10,7 +10,7 @@ import { open, packSealed, seal, sealKeyOf, sealPrivateKeyOf, unpackSealed } fro
 
 /** Everybody sees the length of a note, so it grows in steps. */
 const STEP_BYTES = 1024;
-/** Base64 takes a third more, and the seal has a key and a tag. */
+/** The most compressed bytes of a note. Base64 takes a third more, and the seal adds 48 bytes. */
 const MAX_PACKED_BYTES = Math.floor((MAX_SEALED_RULE_LENGTH * 0.75 - 48) / STEP_BYTES) * STEP_BYTES;
 const MAX_NOTE_BYTES = 1024 * 1024;
 
@@ -23,7 +23,10 @@ const packedWithin = (note: RuleNote): Uint8Array | undefined => {
     : packedWithin({ ...note, statements: statements.slice(0, Math.floor(statements.length * 0.8)) });
 };
 
-/** Leaves out the last statements if the note is too long, and all if the rule alone is. */
+/**
+ * Seals a note, without its last statements if it is too long. Returns undefined if the rule alone
+ * is too long.
+ */
 export const sealRuleNote = async (publicKey: string, vault: string, note: RuleNote): Promise<string | undefined> => {
   const packed = packedWithin(note);
   if (!packed) return undefined;

@@ -157,6 +157,7 @@ export const unpackSealed = (blob: Uint8Array): Sealed => ({
   ciphertext: blob.slice(ENC_BYTES),
 });
 
+/** The prime of Curve25519's field. Raising to the power P - 2 inverts a number. */
 const P = 2n ** 255n - 19n;
 const power = (base: bigint, exponent: bigint): bigint =>
   exponent === 0n ? 1n : (power((base * base) % P, exponent >> 1n) * (exponent & 1n ? base : 1n)) % P;

@@ -99,11 +99,12 @@ const sealAndSignResult = async (
   };
 };
 
-const summed = async (session: EnclaveSession, record: DispatchedTask): Promise<Aggregated | undefined> => {
-  const found = await (record.maskSet ? sumOfSet(session, record, record.maskSet) : sumWithoutMasks(session, record));
-  const outcome = found && (await outcomeOf(session, record, found.sum.numbers, found.payloads));
-  if (!found || !outcome) return undefined;
-  const { sum, payloads, proof } = found;
+/** Adds the slices' outputs and builds the result. Returns undefined if this set yields none. */
+const aggregateBySum = async (session: EnclaveSession, record: DispatchedTask): Promise<Aggregated | undefined> => {
+  const setSum = await (record.maskSet ? sumOfSet(session, record, record.maskSet) : sumWithoutMasks(session, record));
+  const outcome = setSum && (await outcomeOf(session, record, setSum.sum.numbers, setSum.payloads));
+  if (!setSum || !outcome) return undefined;
+  const { sum, payloads, proof } = setSum;
   return {
     ...outcome,
     ...(proof && { sum: proof, result: withOpening(outcome.result, record.plan, proof.commitment, sum) }),
@@ -111,7 +112,8 @@ const summed = async (session: EnclaveSession, record: DispatchedTask): Promise<
   };
 };
 
-const joined = async (session: EnclaveSession, record: DispatchedTask): Promise<Aggregated | undefined> => {
+/** Joins the slices' rows. Returns undefined if this set yields no result. */
+const aggregateByJoin = async (session: EnclaveSession, record: DispatchedTask): Promise<Aggregated | undefined> => {
   const outcome = await joinSet(session, record);
   if (outcome?.kind === 'misfit')
     return reportOnSet(
@@ -121,6 +123,7 @@ const joined = async (session: EnclaveSession, record: DispatchedTask): Promise<
   return outcome && { result: outcome.result, joined: outcome.commitment, slices: outcome.slices };
 };
 
+/** Computes the current set's result, stores it sealed, and submits its evidence. */
 const aggregateSet = async (
   session: EnclaveSession,
   attestation: Attestation,
@@ -129,7 +132,7 @@ const aggregateSet = async (
   session.enter('collecting');
   const record = await withPartsOf(session, followed, { vaults: ['*'] });
   if (!record) return;
-  const aggregated = await (record.plan.join ? joined : summed)(session, record);
+  const aggregated = await (record.plan.join ? aggregateByJoin : aggregateBySum)(session, record);
   if (!aggregated) return;
   const { blob, command } = await sealAndSignResult(session, attestation, record, aggregated);
   session.enter('submitting');
@@ -144,18 +147,18 @@ export const aggregate = async (session: EnclaveSession, attestation: Attestatio
     return forEachMailbox(session, async (current, record) => {
       if (wasDispatched(record)) await aggregateSet(current, attestation, record);
     });
-  const turnOf = (record: TaskRecord): number => record.maskSet?.number ?? 0;
-  for (let turn = -1; ;) {
+  const setNumberOf = (record: TaskRecord): number => record.maskSet?.number ?? 0;
+  for (let setNumber = -1; ;) {
     session.enter('waiting');
     const record = await session.view.until(
-      (r) => isOurs(r, session) && r.survivors !== undefined && turnOf(r) > turn,
+      (r) => isOurs(r, session) && r.survivors !== undefined && setNumberOf(r) > setNumber,
       session.signal,
     );
     if (!record || !wasDispatched(record)) return;
-    turn = turnOf(record);
+    setNumber = setNumberOf(record);
     await runWhile(
       session,
-      (r) => turnOf(r) === turn,
+      (r) => setNumberOf(r) === setNumber,
       (current) => aggregateSet(current, attestation, record),
     );
   }

@@ -79,14 +79,15 @@ const awaitMessage = async <T>(
   const { masters, task, keys, clock, log, signal } = session;
   const name = sliceBlobName(vault, mailboxOf(record)!);
   const aad = sliceOutputAad(record.envelope, vault);
-  let late = 0;
-  // Each retry asks another master first, so no single master can make a member seem silent.
+  let latePolls = 0;
+  // A member counts as silent after three late polls. Each poll asks another master first, so no
+  // single master can make a member seem silent.
   return retry<T | undefined>(withBackoff(session, 500), async () => {
-    if (late >= 3 || signal.aborted) return undefined;
+    if (latePolls >= 3 || signal.aborted) return undefined;
     const isLate = monotonic(clock) >= due;
     try {
       const blob = await downloads.run(() => masters.getBlob(task, name, { signal }));
-      if (isLate) late++;
+      if (isLate) latePolls++;
       if (blob)
         return read(decodeCanonical(await open(keys.sealPrivateKey(), 'slice-output', unpackSealed(blob), aad)));
     } catch (error) {
@@ -137,19 +138,20 @@ const collectKeys = async (
     set,
     downloads,
   };
-  const given = new Map<number, ReturnType<typeof packedKeys>>();
-  let added: MaskedSumResult | undefined;
+  const keysByHolder = new Map<number, ReturnType<typeof packedKeys>>();
+  let unmasked: MaskedSumResult | undefined;
   const takeFrom = (holder: number) => (message: unknown) => {
     const keys = ShareKeysMessage.parse(message);
     // Only the member knows the key to its share of its own mask, so this authenticates it.
     if (unlockedShare(addends[holder]!, holder, keys[holder]) === undefined) throw wrongSenderFault();
-    added ??= unmask(sum, addends, given.set(holder, packedKeys(keys)));
-    if (added) enough.abort();
+    unmasked ??= unmask(sum, addends, keysByHolder.set(holder, packedKeys(keys)));
+    if (unmasked) enough.abort();
   };
   await Promise.all(set.members.map(({ vault }, holder) => awaitMessage(closed, vault, takeFrom(holder))));
-  return added;
+  return unmasked;
 };
 
+/** Signs a finding about the set, and submits it to the masters. */
 export const reportOnSet = async (
   { session, set }: Pick<SumContext, 'session' | 'set'>,
   finding: SetFinding,
@@ -169,6 +171,7 @@ const findingOf = (added: Exclude<MaskedSumResult, { kind: 'added' }>, { members
   return { kind: 'drop', code: added.kind === 'misfit' ? 'OutputMisfit' : 'MasksDisputed', vaults };
 };
 
+/** Checks each member's evidence, adds the masked outputs, and removes the remaining masks. */
 const verifyAndAdd = async (
   summing: SumContext,
   payloads: readonly Received['payload'][],

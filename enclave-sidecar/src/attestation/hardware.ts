@@ -104,7 +104,10 @@ export const rawEvidence = async (
   return entry ? (await fromKernel(entry, data)).raw : askAgent(agent, data);
 };
 
-/** `data` is the report_data, 64 bytes in hex. Throws EnclaveFault or the kernel's error. */
+/**
+ * Returns the guest's attestation of `data`. `data` is the report_data, 64 bytes in hex. Throws
+ * EnclaveFault or the kernel's error.
+ */
 export const hardwareReport = async (
   data: string,
   { openEntry, agent, collateral, kind }: GuestMachine,

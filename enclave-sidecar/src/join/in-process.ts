@@ -23,10 +23,10 @@ const subjectsIn = (plan: ResolvedJoin, { domain, rows }: VaultRows): number =>
   rows.reduce((bytes, { length }) => bytes + length, 0) / joinRowBytes(rowLayout(plan, sideIndex(plan, domain)).length);
 
 /** A Vault's rows under their pseudonyms, sorted, and padded in each of `ranges` ranges. */
-export const paddedRows = (plan: ResolvedJoin, own: VaultRows, key: Uint8Array, ranges: number): PaddedRows => {
-  const { vault, domain, rows } = own;
+export const paddedRows = (plan: ResolvedJoin, vaultRows: VaultRows, key: Uint8Array, ranges: number): PaddedRows => {
+  const { vault, domain, rows } = vaultRows;
   const side = sideIndex(plan, domain);
-  const size = { sizeClass: joinSizeClass(subjectsIn(plan, own)), ranges, fields: rowLayout(plan, side).length };
+  const size = { sizeClass: joinSizeClass(subjectsIn(plan, vaultRows)), ranges, fields: rowLayout(plan, side).length };
   return { vault, domain, size, padded: pseudonymousRanges(rows, key, size, rowPooling(partialShapes(plan, side))) };
 };
 
@@ -41,9 +41,9 @@ export const sealedSide = (plan: ResolvedJoin, { vault, domain, size, padded }: 
 /** Returns the output's numbers without noise. */
 export const joinInProcess = (plan: ResolvedJoin, vaults: readonly VaultRows[]): Promise<bigint[]> => {
   const key = randomBytes(32);
-  const ranges = pseudonymRanges(Math.max(...vaults.map((own) => subjectsIn(plan, own))));
+  const ranges = pseudonymRanges(Math.max(...vaults.map((vaultRows) => subjectsIn(plan, vaultRows))));
   return joinSides(
     plan,
-    vaults.map((own) => sealedSide(plan, paddedRows(plan, own, key, ranges))),
+    vaults.map((vaultRows) => sealedSide(plan, paddedRows(plan, vaultRows, key, ranges))),
   );
 };

@@ -37,7 +37,10 @@ export interface Joining<Session extends EnclaveSession = EnclaveSession> {
   readonly set: JoinSet;
 }
 
-/** The masters have checked every attestation, but an enclave trusts only its own check. */
+/**
+ * Whether the joiner and all members are attested. The masters have checked every attestation, but
+ * an enclave trusts only its own check.
+ */
 export const isAttested = async ({ session, record, set }: Joining): Promise<boolean> => {
   const { task, genesis, genesisDigest, keys, log } = session;
   const attests = async (enclave: JoinEnclave, step: string): Promise<boolean> => {
@@ -51,8 +54,8 @@ export const isAttested = async ({ session, record, set }: Joining): Promise<boo
     log.warn({ code: 'AttestationInvalid', step }, 'an enclave does not prove itself; nothing is joined');
     return false;
   };
-  const found = await Promise.all([attests(set.joiner, JOIN), ...set.members.map((one) => attests(one, one.vault))]);
-  return found.every(Boolean);
+  const verdicts = await Promise.all([attests(set.joiner, JOIN), ...set.members.map((one) => attests(one, one.vault))]);
+  return verdicts.every(Boolean);
 };
 
 export const sizeOf = ({ session, record }: Joining, vault: string, sizeClass: number): JoinSideSize => ({
@@ -72,8 +75,8 @@ export const persist = <T>(
   retry<T>(withBackoff({ clock, signal }, 500), async () => {
     signal.throwIfAborted();
     try {
-      const found = await attempt();
-      if (found !== undefined) return found;
+      const result = await attempt();
+      if (result !== undefined) return result;
     } catch (error) {
       if (!signal.aborted) log.warn({ code: errorCode(error) }, `${failure}; trying again`);
     }
@@ -86,11 +89,11 @@ const JoinHead = z.strictObject({
   output: SliceOutput,
   evidence: SignedSliceEvidence,
   sizeClass: z.int().min(1).max(SUBJECT_ID_LIMIT),
-  /** It opens the parts. */
+  /** The key that decrypts the parts of the rows. */
   key: hex32,
   /** The only inputs to which this noise may be added. Under version 4 there is none (J6). */
   binding: hex32.exactOptional(),
-  /** One for each part, unless the masters hold them. */
+  /** The URL of each part, unless the masters hold the parts. */
   urls: z.array(z.url({ protocol: /^https?$/ })).max(MAX_BUCKET_PARTS),
 });
 export type JoinHead = z.infer<typeof JoinHead>;
@@ -98,13 +101,17 @@ export const SignedHead = z.strictObject({ head: JoinHead, signature: z.string()
 
 const statementOf = ({ mailbox }: JoinSet, head: JoinHead) => ({ mailbox, head: sha256Hex(encodeCanonical(head)) });
 
+/** Signs and encodes a head, padded so that its length does not depend on the cells. */
 export const encodeHead = ({ session: { keys, genesisDigest }, set }: Joining, head: JoinHead): Uint8Array => {
   const signature = keys.sign('slice.rows', genesisDigest, statementOf(set, head));
   const output = { ...head.output, cells: head.output.cells.map(() => WIDEST_SUM) };
   return encodePadded({ head, signature }, { head: { ...head, output }, signature });
 };
 
-/** Anyone can seal to the joiner, so this throws unless that key has signed it for this set. */
+/**
+ * Decodes a head. Anyone can seal to the joiner, so this throws unless `signKey` has signed the
+ * head for this set.
+ */
 export const decodeHead = ({ session, set }: Joining, signKey: string, bytes: Uint8Array): JoinHead => {
   const { head, signature } = SignedHead.parse(decodeCanonical(stripPadding(bytes)));
   if (verifyStatement(signKey, 'slice.rows', session.genesisDigest, statementOf(set, head), signature)) return head;

@@ -14,7 +14,7 @@ export interface JoinSide extends JoinedVault {
   /** The Vault's whole noise for the answer, and then its noised count of capped people. */
   readonly noise: readonly bigint[];
   readonly read: ReadPart;
-  /** It takes in exactly the bytes that are joined. */
+  /** If given, this hash is updated with exactly the bytes that are joined. */
   readonly hash?: Hash;
 }
 

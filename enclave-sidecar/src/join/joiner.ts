@@ -43,6 +43,7 @@ export type JoinOutcome =
   /** These members have sent something else than their Vaults released. */
   | { readonly kind: 'misfit'; readonly vaults: string[] };
 
+/** Waits for a member's head: its signed message with the key and the location of its rows. */
 const headOf = (joining: Joining, { vault, signKey }: Member): Promise<JoinHead> => {
   const { session, record, set } = joining;
   const { masters, task, keys, signal } = session;
@@ -55,6 +56,7 @@ const headOf = (joining: Joining, { vault, signKey }: Member): Promise<JoinHead>
   });
 };
 
+/** Whether the head has the output and the evidence that the member's Vault released. */
 const isReleased = ({ record }: Joining, { vault }: Member, { output, evidence }: JoinHead): boolean => {
   const release = record.parts.find((part) => part.vault === vault)?.release;
   return (
@@ -64,7 +66,10 @@ const isReleased = ({ record }: Joining, { vault }: Member, { output, evidence }
   );
 };
 
-/** Another enterprise has chosen the URLs, so the joiner's own decides where they may lead. */
+/**
+ * Throws unless every URL is in a permitted bucket. Another enterprise has chosen the URLs, so the
+ * joiner's enterprise decides where they may lead.
+ */
 const mustBePermitted = ({ joinBuckets = [] }: EnclaveSession, vault: string, urls: readonly string[]): void => {
   const permitted = joinBuckets.map((bucket) => new URL(bucket).origin);
   const origin = urls.map((url) => new URL(url).origin).find((each) => !permitted.includes(each));
@@ -117,8 +122,8 @@ const join = async (joining: Joining): Promise<JoinOutcome | undefined> => {
 };
 
 /**
- * Returns undefined if this set yields nothing. The session's signal must abort when the set is
- * replaced. Throws EnclaveFault on a permanent failure.
+ * Joins the rows of the current set. Returns undefined if this set yields nothing. The session's
+ * signal must abort when the set is replaced. Throws EnclaveFault on a permanent failure.
  */
 export const joinSet = (session: EnclaveSession, record: TaskRecord): Promise<JoinOutcome | undefined> =>
   join({ session, record, set: joinSetOf(record)! }).catch((error: unknown) => {

@@ -23,7 +23,7 @@ const copyKeys = (from: Int32Array, fromWidth: number, into: Int32Array, intoWid
 /** Gives the pseudonyms of the digests that begin these rows, which are `ROWS_AT_ONCE` at most. */
 type PseudonymsOf = (rows: Int32Array) => Int32Array;
 
-/** AES on single blocks is a pseudorandom function. */
+/** Makes pseudonyms by encrypting the digests. AES on single blocks is a pseudorandom function. */
 const pseudonymsUnder = (key: Uint8Array, width: number): PseudonymsOf => {
   const cipher = createCipheriv('aes-256-ecb', key, null).setAutoPadding(false);
   const digests = new Int32Array(ROWS_AT_ONCE * KEY_WORDS);
@@ -58,6 +58,7 @@ const putRanges = (
   }
 };
 
+/** Appends each row's place to the list of its range. `first` is the place of row 0. */
 const putPlaces = (rowRanges: Int32Array, first: number, places: readonly Int32Array[], filled: Int32Array): void => {
   for (let row = 0; row < rowRanges.length; row++) {
     const range = rowRanges[row]!;
@@ -91,13 +92,16 @@ const copyWords = ({ parts, width, rowBits }: Source, places: Int32Array, into: 
   }
 };
 
-/** The rows lie far apart. A short first pass lets the processor wait for many of them at once. */
+/**
+ * Copies the rows at `places`. They lie far apart, so a short first pass touches both ends of each,
+ * which lets the CPU wait for many cache misses at once.
+ */
 const fetchRows = (source: Source, places: Int32Array, into: Int32Array): void => {
   copyWords(source, places, into, source.width - 1);
   copyWords(source, places, into, 1);
 };
 
-/** Padding has the greatest key, and zeros for its fields. */
+/** Fills `rows` with padding, which has the greatest key and zeros for its fields. */
 const pad = (rows: Int32Array, width: number): void => {
   rows.fill(-1, 0, KEY_WORDS).fill(0, KEY_WORDS, width);
   for (let filled = width; filled < rows.length; filled *= 2) rows.copyWithin(filled, 0, filled);

@@ -25,7 +25,7 @@ const transform = (cipher: Pick<Cipheriv, 'update'>, from: Uint8Array, to: Uint8
   for (let at = 0; at < from.length; at += PIECE_BYTES) to.set(cipher.update(from.subarray(at, at + PIECE_BYTES)), at);
 };
 
-/** A key must seal only one message in each place. */
+/** Encrypts a part. Its number is the nonce, so a key must seal only one message per number. */
 export const sealPart = (key: Uint8Array, part: number, plain: Uint8Array): Uint8Array => {
   const cipher = createCipheriv('aes-256-gcm', key, nonceOf(part));
   const sealed = new Uint8Array(plain.length + JOIN_TAG_BYTES);
@@ -35,7 +35,7 @@ export const sealPart = (key: Uint8Array, part: number, plain: Uint8Array): Uint
   return sealed;
 };
 
-/** Opens it in place. Throws unless it is this part, sealed with this key. */
+/** Decrypts `sealed` in place. Throws unless it was sealed as this part, with this key. */
 export const openPart = (key: Uint8Array, part: number, sealed: Uint8Array): Uint8Array => {
   const decipher = createDecipheriv('aes-256-gcm', key, nonceOf(part), { authTagLength: JOIN_TAG_BYTES });
   const body = sealed.subarray(0, -JOIN_TAG_BYTES);
@@ -44,6 +44,7 @@ export const openPart = (key: Uint8Array, part: number, sealed: Uint8Array): Uin
   return body;
 };
 
+/** Cuts the bytes of all ranges into parts, and yields each part encrypted. */
 export function* sealedParts(
   ranges: Iterable<Uint8Array>,
   key: Uint8Array,
@@ -63,31 +64,31 @@ export function* sealedParts(
   if (filled > 0) yield sealPart(key, part, plain.subarray(0, filled));
 }
 
-/** Gives a part once it has opened. */
+/** Returns the decrypted part with that number. */
 export type ReadPart = (part: number) => Promise<Uint8Array>;
 
 /** Returns a function that fills a buffer with the next bytes. It reads one part ahead. */
 export const partReader = (size: JoinSideSize, read: ReadPart): ((into: Uint8Array) => Promise<void>) => {
   const count = partCount(size);
-  const ahead = (part: number): Promise<Uint8Array> | undefined => {
+  const prefetch = (part: number): Promise<Uint8Array> | undefined => {
     const reading = part < count ? read(part) : undefined;
     reading?.catch(() => undefined);
     return reading;
   };
   let part = 0;
-  let next = ahead(0);
-  let rest: Uint8Array = new Uint8Array();
+  let next = prefetch(0);
+  let unread: Uint8Array = new Uint8Array();
   return async (into) => {
     for (let filled = 0; filled < into.length;) {
-      if (rest.length === 0) {
+      if (unread.length === 0) {
         if (!next) throw new RangeError('the rows end before their last range');
-        rest = await next;
-        next = ahead(++part);
+        unread = await next;
+        next = prefetch(++part);
       }
-      const piece = rest.subarray(0, into.length - filled);
+      const piece = unread.subarray(0, into.length - filled);
       into.set(piece, filled);
       filled += piece.length;
-      rest = rest.subarray(piece.length);
+      unread = unread.subarray(piece.length);
     }
   };
 };

@@ -18,7 +18,7 @@ export const fieldCount = (plan: Plan, vault: string): number =>
 export const poolingOf = (plan: Plan, vault: string): PoolRows =>
   rowPooling(partialShapes(joinPlanOf(plan), sideOf(plan, vault)));
 
-/** A subject's number, their range and place in the sort, and a share of its buffers. */
+/** The overhead per subject: their ID, range and place in the sort, and a share of its buffers. */
 const INDEX_BYTES = 20;
 /** The memory that a slice needs for the rows of so many subjects' size class. */
 export const sliceBytes = (plan: Plan, vault: string, subjects: number): number =>
@@ -29,8 +29,9 @@ const MIB = 1024 * 1024;
 const OWN_BYTES = 160 * MIB;
 
 /**
- * Fails with a reason before the kernel would end the process without one. `bytes` must follow from
- * public sizes, so that the failure tells nothing (rule B4). A limit of zero is none.
+ * Throws JoinTooLarge if `bytes` don't fit, before the kernel would end the process without a
+ * reason. `bytes` must follow from public sizes, so that the failure tells nothing (rule B4). A
+ * limit of zero is none.
  */
 export const requireRoom = (bytes: number, limit = process.constrainedMemory()): void => {
   if (limit === 0 || bytes + OWN_BYTES <= limit) return;

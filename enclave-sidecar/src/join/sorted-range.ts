@@ -15,6 +15,7 @@ const NO_ROW = -1;
 /** Returns -1, 0 or 1 for the keys at two indices, in the joiner's order. */
 const compareKeys = (words: Int32Array, a: number, b: number): number => {
   for (let rank = 0; rank < KEY_WORDS; rank++) {
+    // The words decide in the order 1, 0, 3, 2.
     const word = rank ^ LEADING_WORD;
     if (words[a + word] !== words[b + word]) return words[a + word]! >>> 0 < words[b + word]! >>> 0 ? -1 : 1;
   }
@@ -46,7 +47,7 @@ export class SortedRange {
     this.#links = new Int32Array(this.#capacity + 2 ** (32 - this.#bucketShift)).fill(NO_ROW);
   }
 
-  /** The place for the next rows, which are `ROWS_AT_ONCE` at most. */
+  /** Returns the buffer into which the caller writes the next rows, `ROWS_AT_ONCE` at most. */
   inbox(rows: number): Int32Array {
     return this.#words.subarray(this.#count * this.#width, (this.#count + rows) * this.#width);
   }
@@ -57,6 +58,7 @@ export class SortedRange {
     for (let row = this.#count; row < end; row++) this.#addRow(row * this.#width);
   }
 
+  /** Links the row at word `from` into its sorted bucket, or pools it with a row of equal key. */
   #addRow(from: number): void {
     const words = this.#words;
     const links = this.#links;

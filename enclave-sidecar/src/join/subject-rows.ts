@@ -26,33 +26,36 @@ export class SubjectRows {
     return this.#ranges.map(({ rows }) => rows);
   }
 
-  /** It may keep and change `rows`, which is a view of a larger message. */
+  /** Stores a range. It may keep and change `rows`, which is a view of a larger message. */
   add(range: number, subjects: Uint32Array, rows: Uint8Array): void {
     this.#ranges[range] = { subjects, rows: rows.byteOffset % 8 === 0 ? rows : new Uint8Array(rows) };
   }
 
-  /** Drops the rows of all other subjects. A range without any of those keeps its digest. */
+  /** Drops the rows of subjects who are not eligible. An unchanged range keeps its digest. */
   keep(eligible: SubjectSet): void {
     for (const [range, { subjects, rows }] of this.#ranges.entries()) {
-      const left: number[] = [];
-      for (let row = 0; row < subjects.length; row++) if (!eligible.has(subjects[row]!)) left.push(row);
-      if (left.length === 0) continue;
+      const dropped: number[] = [];
+      for (let row = 0; row < subjects.length; row++) if (!eligible.has(subjects[row]!)) dropped.push(row);
+      if (dropped.length === 0) continue;
       const kept = subjects.slice();
-      for (const [before, row] of left.entries()) {
-        const next = left[before + 1] ?? subjects.length;
-        kept.copyWithin(row - before, row + 1, next);
-        rows.copyWithin((row - before) * this.rowBytes, (row + 1) * this.rowBytes, next * this.rowBytes);
+      for (const [droppedBefore, row] of dropped.entries()) {
+        const next = dropped[droppedBefore + 1] ?? subjects.length;
+        kept.copyWithin(row - droppedBefore, row + 1, next);
+        rows.copyWithin((row - droppedBefore) * this.rowBytes, (row + 1) * this.rowBytes, next * this.rowBytes);
       }
-      const count = subjects.length - left.length;
+      const count = subjects.length - dropped.length;
       rows.fill(0, count * this.rowBytes);
       this.#ranges[range] = { subjects: kept.subarray(0, count), rows: rows.subarray(0, count * this.rowBytes) };
     }
   }
 
-  /** The snapshot and the list of subjects determine it, so a replay gets the same (rule H3). */
+  /**
+   * Hashes all rows. The snapshot and the list of subjects determine them, so a replay gets the
+   * same digest (rule H3).
+   */
   digest(): string {
-    const all = createHash('sha256');
-    for (const range of this.#ranges) all.update((range.digest ??= createHash('sha256').update(range.rows).digest()));
-    return all.digest('hex');
+    const hash = createHash('sha256');
+    for (const range of this.#ranges) hash.update((range.digest ??= createHash('sha256').update(range.rows).digest()));
+    return hash.digest('hex');
   }
 }

@@ -16,7 +16,10 @@ import {
 import { maskTerms } from '@scs/protocol/rules';
 import type { EnclaveSession } from '../session.ts';
 
-/** A share of the noise protects only within a masked sum of at least the quorum (rule B9). */
+/**
+ * Whether the output has too little noise to be sent. A share of the noise protects only within a
+ * masked sum of at least the quorum (rule B9).
+ */
 const lacksNoise = ({ plan, masked, maskSet, spec }: TaskRecord): boolean =>
   plan?.sharedNoise !== undefined && (!masked || (maskSet?.members.length ?? 0) < spec.coordination.quorum);
 
@@ -37,8 +40,8 @@ export const buildAggregatorMessage = (
   const set = setDigest(record, maskSet);
   const member = { set, index, secrets: maskSet.members.map(({ sealKey }) => keys.secretWith(sealKey)) };
   if (maskSet.stage === 'closed') return encodeCanonical(shareKeys(member));
-  const { output, ...rest } = released;
-  const payload = { ...rest, masked: maskOutput(openingOf(output), member, maskTerms(maskSet)) };
+  const { output, ...metadata } = released;
+  const payload = { ...metadata, masked: maskOutput(openingOf(output), member, maskTerms(maskSet)) };
   const signature = keys.sign('slice.masks', genesisDigest, { ...masksOf(payload), set });
   return encodeCanonical({ payload, signature } satisfies MaskedOutputMessage);
 };

@@ -69,7 +69,10 @@ const findUnattested = (
     ?.vault;
 };
 
-/** Retries until the masters have stored the message or the session's signal aborts. */
+/**
+ * Checks the other enclaves, and seals this slice's message to the aggregator. Retries until the
+ * masters have stored the message or the session's signal aborts.
+ */
 export const deliver = async (
   session: EnclaveSession,
   record: TaskRecord,

@@ -49,7 +49,7 @@ class NoWork extends Error {
   }
 }
 
-/** Any other exception becomes INTERNAL, without its message. */
+/** Maps an error to a gRPC status. All but `NoWork` become INTERNAL, without their message. */
 const statusOf = (error: unknown) =>
   error instanceof NoWork
     ? { code: error.code, details: error.message }

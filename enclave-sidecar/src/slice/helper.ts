@@ -24,20 +24,21 @@ const workOf = (record: TaskRecord, vault: string) =>
 /** Signed sums by their range, for each snapshot's commitment. */
 type KeptSums = Map<string, Map<number, Uint8Array>>;
 
-const help = async (vault: VaultLink, own: HelperEnclave, lead: string, kept: KeptSums): Promise<void> => {
+/** Claims and counts ranges until none is left, and seals each sum to the seal key `lead`. */
+const help = async (vault: VaultLink, thisEnclave: HelperEnclave, lead: string, kept: KeptSums): Promise<void> => {
   const { session, port } = vault;
-  const opened = await vault.openAsHelper(lead, own);
+  const opened = await vault.openAsHelper(lead, thisEnclave);
   const { snapshot } = opened;
   if (snapshot.ranges.length === 1 || vault.expected.plan.join) return;
   const sums = kept.get(snapshot.commitment) ?? new Map<number, Uint8Array>();
   kept.set(snapshot.commitment, sums);
-  const deal = { task: session.task, snapshot: snapshot.commitment, lead };
+  const requestBase = { task: session.task, snapshot: snapshot.commitment, lead };
   const handIn = async (signed: Uint8Array): Promise<unknown> => {
     const sum = await sealRangeSum(vault, lead, signed);
-    return vault.retry((options) => port.handInSum({ ...deal, sum }, options));
+    return vault.retry((options) => port.handInSum({ ...requestBase, sum }, options));
   };
   const claim = async (until: AbortSignal): Promise<number | undefined> => {
-    const request = { ...deal, sealKey: own.sealKey, counted: [...sums.keys()] };
+    const request = { ...requestBase, sealKey: thisEnclave.sealKey, counted: [...sums.keys()] };
     const { range } = await vault.retry((options) => port.claimRange(request, options), until);
     return range !== undefined && range < snapshot.ranges.length ? range : undefined;
   };
@@ -48,17 +49,18 @@ const help = async (vault: VaultLink, own: HelperEnclave, lead: string, kept: Ke
   const next = async (until: AbortSignal) => (claimed.length > 0 ? claimed.pop() : claim(until));
   await using folder = await recordsFolder(session.scratch);
   for await (const sum of new RangeCounter(vault, opened, folder).ranges(next)) {
-    const signed = signRangeSum(vault, own, snapshot, sum);
+    const signed = signRangeSum(vault, thisEnclave, snapshot, sum);
     sums.set(sum.range, signed);
     await handIn(signed);
     session.log.info({ range: sum.range }, 'the sum of a range was handed in');
   }
 };
 
+/** Helps the slice's certified enclave (the lead), and then each enclave that replaces it. */
 const helpEachLead = async (session: SliceSession): Promise<void> => {
   const { subject, keys, view, signal } = session;
   session.enter('attesting');
-  const own = { signKey: keys.signKey, sealKey: keys.sealKey, attestation: await attestWithRetry(session) };
+  const thisEnclave = { signKey: keys.signKey, sealKey: keys.sealKey, attestation: await attestWithRetry(session) };
   const leadOf = (record: TaskRecord) => workOf(record, subject)?.enclave;
   const kept: KeptSums = new Map();
   for (let served: string | undefined; ;) {
@@ -67,7 +69,7 @@ const helpEachLead = async (session: SliceSession): Promise<void> => {
     if (!record) return;
     const { signKey, sealKey, attestation } = leadOf(record)!;
     served = sealKey;
-    if (!attestation || !(await isPeer(session, own.attestation, { signKey, sealKey, attestation }))) {
+    if (!attestation || !(await isPeer(session, thisEnclave.attestation, { signKey, sealKey, attestation }))) {
       session.log.warn(
         { code: 'AttestationInvalid' },
         'the certified enclave is of another program; nothing is counted',
@@ -79,7 +81,7 @@ const helpEachLead = async (session: SliceSession): Promise<void> => {
       (now) => leadOf(now)?.sealKey === sealKey,
       async (whileLead) => {
         using vault = new VaultLink(whileLead, record);
-        await help(vault, own, sealKey, kept).catch(async (error: unknown) => {
+        await help(vault, thisEnclave, sealKey, kept).catch(async (error: unknown) => {
           await vault.incidents.onError(error);
           if (isSnapshotReplaced(error)) served = undefined;
           else if (!whileLead.signal.aborted) throw error;

@@ -13,7 +13,10 @@ import type { EnclaveSession } from '../session.ts';
 import { VaultFault } from './sealed-input.ts';
 import type { WorkObserver } from './work-queue.ts';
 
-/** No condition on a record decides these. A timeout through the work itself is an overrun too. */
+/**
+ * Failures that are not reported, because no condition on a record decides them. If the work itself
+ * causes a timeout, it is reported as an overrun.
+ */
 const HARMLESS: ReadonlySet<string> = new Set([
   'ColumnMissing',
   'ColumnTypeUnfit',
@@ -24,7 +27,7 @@ const HARMLESS: ReadonlySet<string> = new Set([
   'ScratchFull',
   'VaultFaulty',
 ]);
-const CALL = { timeoutMs: 5_000 };
+const CALL_OPTIONS = { timeoutMs: 5_000 };
 
 type Port = Pick<GrpcClient<typeof VaultNode>, 'reportWork' | 'reportIncident'>;
 
@@ -47,7 +50,7 @@ export class IncidentReporter implements WorkObserver {
     if (role === 'review') return;
     this.#hasRead = true;
     // A Vault that is away releases nothing either, and the next range tells it again.
-    this.#port.reportWork({ task, pod: hostname(), lead: this.#lead }, CALL).catch(() => undefined);
+    this.#port.reportWork({ task, pod: hostname(), lead: this.#lead }, CALL_OPTIONS).catch(() => undefined);
   }
 
   onOverrun(): Promise<void> {
@@ -68,7 +71,7 @@ export class IncidentReporter implements WorkObserver {
     const { task, signal, log } = this.#session;
     return retry(withBackoff(this.#session), async () => {
       try {
-        await this.#port.reportIncident({ task, code, lead: this.#lead }, CALL);
+        await this.#port.reportIncident({ task, code, lead: this.#lead }, CALL_OPTIONS);
         return undefined;
       } catch (error) {
         log.warn({ incident: code, code: errorCode(error) }, 'the Vault did not take the report of an incident');

@@ -47,17 +47,18 @@ export interface ReleasedOutput {
   readonly output: SliceOutput;
   readonly audience: KeptAudience | undefined;
 }
+/** Returns the noised output, and the audience or features if the plan keeps any. */
 export const outputOf = (input: SnapshotInput, exact: ExactResult, isMasked: boolean): ReleasedOutput => {
   const { plan, noiseSeed } = input;
   const { cells, audience, features } = withBestPart(input, exact);
-  const who = { bitmap: hex(audience), nonce: audienceNonce(noiseSeed) };
+  const membership = { bitmap: hex(audience), nonce: audienceNonce(noiseSeed) };
   return {
     output: {
       ...noisedOutput(input, cells),
       ...(exact.rows ? { rows: exact.rows.digest() } : isMasked && { additive: true }),
     },
     audience: featuresToKeep(plan)
-      ? { ...who, features: Buffer.from(features).toString('base64') }
-      : plan.audience && who,
+      ? { ...membership, features: Buffer.from(features).toString('base64') }
+      : plan.audience && membership,
   };
 };

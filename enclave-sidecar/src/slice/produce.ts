@@ -59,6 +59,7 @@ interface Computed extends ReleasedOutput {
   readonly input: SnapshotInput;
   readonly evidence: SignedSliceEvidence;
 }
+/** The state of a finished count, which is kept between attempts to release. */
 interface Count {
   readonly counter: RangeCounter;
   readonly tally: Tally;
@@ -68,7 +69,8 @@ interface Count {
   readonly consent: string;
 }
 
-const compute = (
+/** Adds the noise to an exact result, and signs the evidence for the output. */
+const noiseAndSign = (
   { session, expected }: VaultLink,
   input: SnapshotInput,
   exact: ExactResult,
@@ -122,7 +124,10 @@ const payloadOf = (
   { modelKey }: Pick<SlicePayload, 'modelKey'>,
 ): SlicePayload => ({ output, evidence, ...(modelKey !== undefined && { modelKey }) });
 
-/** A Vault stores no rows of a join, so a restarted slice has computed them again (B6). */
+/**
+ * Checks that the computed output is the released one, and returns it. A Vault stores no rows of a
+ * join, so a restarted slice has computed them again (B6).
+ */
 const recomputed = ({ output }: Computed, released: SignedSliceEvidence): SlicePayload => {
   if (outputCommitment(output) === released.evidence.outputCommitment) return { output, evidence: released };
   throw new EnclaveFault('VaultFaulty', "The Vault's records do not give the rows that it has released.");
@@ -137,7 +142,10 @@ export const produce = async (vault: VaultLink, attestation: Attestation): Promi
   await using folder = await recordsFolder(session.scratch);
   let count: Count | undefined;
 
-  /** Returns undefined if the slice must be opened again first. */
+  /**
+   * Counts the snapshot if it is new, and subtracts the subjects who have revoked. Returns
+   * undefined if the slice must be opened again first.
+   */
   const exactResult = async (opened: OpenedSnapshot): Promise<ExactResult | undefined> => {
     const consent = opened.input.consent.commitment;
     if (count?.counter.opened.snapshot !== opened.snapshot) {
@@ -153,20 +161,21 @@ export const produce = async (vault: VaultLink, attestation: Attestation): Promi
     return count.tally.result(opened.eligible);
   };
 
-  let overtaken = 0;
+  let consentChanges = 0;
   let failures = 0;
   let refusals = 0;
   for (;;) {
     const hold =
-      count !== undefined && overtaken >= RELEASES_BEFORE_HOLD && monotonic(session.clock) >= count.holdsFrom;
+      count !== undefined && consentChanges >= RELEASES_BEFORE_HOLD && monotonic(session.clock) >= count.holdsFrom;
     const opened = await vault.open(count?.counter.opened.snapshot, hold);
+    // The Vault has stored an output of this slice already.
     if ('kind' in opened) return payloadOf(opened, opened);
     const exact = await exactResult(opened).catch((error: unknown) => {
       if (!isSnapshotReplaced(error)) throw error;
       return backOff(failures++, session);
     });
     if (!exact) continue;
-    const computed = compute(vault, opened.input, exact, attestation);
+    const computed = noiseAndSign(vault, opened.input, exact, attestation);
     const { input } = opened;
     const { rows } = exact;
     if (input.released && rows) return { ...recomputed(computed, input.released), rows, input };
@@ -176,7 +185,7 @@ export const produce = async (vault: VaultLink, attestation: Attestation): Promi
       return { ...payloadOf(computed, input), ...(rows && { rows, input }) };
     if (code === 'TooLate') return 'TaskEnded';
     if (code === 'ConsentChanged') {
-      overtaken++;
+      consentChanges++;
       continue;
     }
     if (PERMANENT_REFUSALS.has(code) || (!TEMPORARY_REFUSALS.has(code) && ++refusals > MAX_VAULT_REFUSALS))

@@ -63,10 +63,10 @@ const parsePicture = async (slice: ReaderSliceContext, sealed: SealedPicture): P
 /** Serves tasks until an error occurs. It takes no picture before the reader has responded. */
 const serveTasks = async (slice: ReaderSliceContext, onServing: () => void): Promise<never> => {
   const { desk, keys, signal } = slice;
-  const own = { program: await askReader(slice), signKey: keys.signKey, sealKey: keys.sealKey };
+  const publicIdentity = { program: await askReader(slice), signKey: keys.signKey, sealKey: keys.sealKey };
   const enclave = encodeCanonical({
-    ...own,
-    attestation: await slice.tee.attest(readerIdentity(own, slice.vault, slice.genesisDigest)),
+    ...publicIdentity,
+    attestation: await slice.tee.attest(readerIdentity(publicIdentity, slice.vault, slice.genesisDigest)),
   });
   for (;;) {
     signal.throwIfAborted();

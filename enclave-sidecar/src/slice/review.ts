@@ -56,7 +56,7 @@ const unlessWithheld = <T>(reading: Promise<T>): Promise<T | undefined> =>
   });
 
 /** Replays the slice on its final list of subjects. Throws once the session's signal aborts. */
-const replay = async (session: SliceSession, record: TaskRecord, own: Attestation): Promise<Replayed> => {
+const replay = async (session: SliceSession, record: TaskRecord, ownAttestation: Attestation): Promise<Replayed> => {
   const part = survivingParts(record).find(({ vault }) => vault === session.subject)!;
   using vault = new VaultLink(session, record);
   const opened = await unlessWithheld(vault.open());
@@ -65,20 +65,22 @@ const replay = async (session: SliceSession, record: TaskRecord, own: Attestatio
   if (!evidence) return 'InputsWithheld';
   await using folder = await recordsFolder(session.scratch);
   let joined: ReleasedRows | undefined;
-  const run = async (): Promise<string | undefined> => {
-    const tally = await unlessWithheld(countSnapshot(new RangeCounter(vault, opened, folder), own));
+  /** Returns the commitments as one comparable text, or undefined if inputs are withheld. */
+  const replayOnce = async (): Promise<string | undefined> => {
+    const tally = await unlessWithheld(countSnapshot(new RangeCounter(vault, opened, folder), ownAttestation));
     if (!tally) return undefined;
     const exact = tally.result(opened.eligible);
     const { output, audience } = outputOf(opened.input, exact, true);
     joined = exact.rows && { output, evidence: opened.input.released!, rows: exact.rows, input: opened.input };
     return [outputCommitment(output), audience && audienceCommitment(audience)].join();
   };
-  const first = await run();
+  const first = await replayOnce();
   if (first === undefined) return 'InputsWithheld';
   if (first === [evidence.outputCommitment, evidence.audienceCommitment].join()) return joined ?? 'ReplayMatches';
   // A stake is at risk only if the same program gives the same bytes on every run (H3).
-  if (attestedProgram(own, record) !== attestedProgram(evidence.attestation, record)) return 'ReleaseDiffers';
-  const second = await run();
+  if (attestedProgram(ownAttestation, record) !== attestedProgram(evidence.attestation, record))
+    return 'ReleaseDiffers';
+  const second = await replayOnce();
   if (second === undefined) return 'InputsWithheld';
   return first === second ? 'ReplayDiffers' : 'ReplayUnstable';
 };

@@ -6,6 +6,7 @@ import { mkdir, mkdtemp, rm, statfs } from 'node:fs/promises';
 import { join } from 'node:path';
 import { EnclaveFault } from '../fault.ts';
 
+/** The magic numbers of these file systems in statfs(2). */
 const TMPFS = 0x0102_1994;
 const RAMFS = 0x8584_58f6;
 

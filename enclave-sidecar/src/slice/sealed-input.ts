@@ -75,6 +75,7 @@ export const receiveInput = async (
     if (input.kind !== 'stored') [padded, length] = [new Uint8Array(paddedFileSize(input.fileBytes)), input.fileBytes];
   }
   if (!input || filled < padded.length) throw vaultFault(vault, 'fewer bytes than it announced');
+  // The padding must be all zeros. A `SubjectSet` drops trailing zeros.
   if (SubjectSet.fromBytes(padded).bytes.length > length) throw vaultFault(vault, 'more bytes than it announced');
   if (input.envelope !== envelope || input.vault !== vault) throw vaultFault(vault, 'a slice of another task');
   return { input, file: padded.subarray(0, length) };
@@ -83,14 +84,14 @@ export const receiveInput = async (
 const rangesProblem = ({ commitment, nonce, ranges, linked }: Snapshot): string | undefined => {
   if (!coversEverybodyOnce(ranges)) return 'ranges that do not cover everybody exactly once';
   if (ranges.some(({ segments }) => segments[0]!.removes)) return 'a range that begins without records';
-  // A whole file is held against the commitment when it is read.
+  // A whole file is checked against the commitment when it is read.
   if (isWholeFile(ranges) && linked.length === 0) return undefined;
   return snapshotCommitment(nonce, ranges, linked) === commitment
     ? undefined
     : 'a snapshot that does not open its commitment';
 };
-const inputProblem = ({ plan, consent }: CountableInput, eligible: SubjectSet, of: ExpectedSlice) => {
-  if (!equalBytes(encodePlan(plan), encodePlan(of.plan))) return 'another plan than the certified one';
+const inputProblem = ({ plan, consent }: CountableInput, eligible: SubjectSet, expected: ExpectedSlice) => {
+  if (!equalBytes(encodePlan(plan), encodePlan(expected.plan))) return 'another plan than the certified one';
   if (consentCommitment(consent.nonce, consent.receipt) !== consent.commitment)
     return 'a consent receipt that does not open its commitment';
   return (listOfReceipt(consent.receipt) ?? eligible.digest()) === eligible.digest()
@@ -98,7 +99,10 @@ const inputProblem = ({ plan, consent }: CountableInput, eligible: SubjectSet, o
     : 'other subjects than its consent receipt names';
 };
 
-/** `held` is the snapshot of an earlier input, whose ranges the Vault need not repeat. */
+/**
+ * Checks an input against its commitments and the certified plan. Throws VaultFault. `held` is the
+ * snapshot of an earlier input, whose ranges the Vault need not repeat.
+ */
 export const checkedSnapshot = <Input extends CountableInput>(
   input: Input,
   file: Uint8Array,

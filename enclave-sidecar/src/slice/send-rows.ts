@@ -36,7 +36,10 @@ export interface ReleasedRows extends Pick<SlicePayload, 'output' | 'evidence'> 
   readonly input: JoinInput;
 }
 
-/** A joiner sees exact rows, so the Vault's own list of programs holds for it too (C5). */
+/**
+ * Throws unless the Vault accepts the joiner's measurement. A joiner sees exact rows, so the
+ * Vault's own list of programs holds for it too (C5).
+ */
 const mustBeAccepted = ({ set: { joiner } }: Sending, measurements: readonly string[] | undefined): void => {
   const guest = guestOf(joiner.attestation!, joiner.period);
   if (measurements && (typeof guest === 'string' || !measurements.includes(guest.measurement)))
@@ -47,25 +50,27 @@ const mustBeAccepted = ({ set: { joiner } }: Sending, measurements: readonly str
 };
 
 /**
- * A bound join has the same key in every set, or its rows could not be compared. Each Vault's seed
- * gives one share, so no Vault knows the key. Under version 4 the first member makes one for a set.
+ * Agrees with the other members on the key of the pseudonyms. A bound join has the same key in
+ * every set, or its rows could not be compared. Each Vault's seed gives one share, so no Vault
+ * knows the key. Under version 4 the first member makes one for a set.
  */
 const pseudonymKey = async (sending: Sending, { bindsJoin, noiseSeed }: JoinInput): Promise<Uint8Array> => {
   if (bindsJoin) {
     const shares = await exchange(sending, 'key', taggedHash('SCS::join::key-share', fromHex(noiseSeed)));
     return taggedHash('SCS::join::key', ...shares);
   }
-  const own = keyWith(sending, sending.session.keys.sealKey, 'SCS::join::pseudonyms');
-  return (await exchange(sending, 'key', own, 1))[0]!;
+  const ownKey = keyWith(sending, sending.session.keys.sealKey, 'SCS::join::pseudonyms');
+  return (await exchange(sending, 'key', ownKey, 1))[0]!;
 };
 
 /**
+ * Has the Vault bind its noise to the digests of all members' rows, and returns that binding.
  * Returns undefined if the Vault refuses. That is no fault of this enclave, which must stay: a
  * reviewer that ends would count as its Vault's missed review.
  */
-const bindAtVault = async (sending: Sending, own: Uint8Array): Promise<string | undefined> => {
+const bindAtVault = async (sending: Sending, ownDigest: Uint8Array): Promise<string | undefined> => {
   const { session, record, set } = sending;
-  const binding = bindingOf(record, await exchange(sending, 'digest', own));
+  const binding = bindingOf(record, await exchange(sending, 'digest', ownDigest));
   using vault = new VaultLink(session, record);
   const request = { task: session.task, sealKey: session.keys.sealKey, mailbox: set.mailbox, binding };
   try {
@@ -110,7 +115,7 @@ const send = async (sending: Sending, { rows, output, evidence, input }: Release
   const urls = passesThroughMasters(size) ? [] : await putIntoBucket(sending, parts, partCount(size));
   let place = 0;
   if (passesThroughMasters(size)) for (const part of parts) await putBlob(sending, ++place, part);
-  // Only the head opens the parts.
+  // The parts may be stored before the binding, because only the head has their key.
   const binding = input.bindsJoin && (await bindAtVault(sending, hash.digest()));
   if (input.bindsJoin && !binding) return;
   const head = { output, evidence, sizeClass: size.sizeClass, key: hex(key), urls, ...(binding && { binding }) };
@@ -119,7 +124,10 @@ const send = async (sending: Sending, { rows, output, evidence, input }: Release
   session.log.info({ parts: partCount(size), bucket: urls.length > 0 }, 'rows sealed to the joiner');
 };
 
-/** Ends early when the session's signal aborts. Throws EnclaveFault on a permanent failure. */
+/**
+ * Sends the released rows to the current set's joiner. Ends early when the session's signal aborts.
+ * Throws EnclaveFault on a permanent failure.
+ */
 export const sendRows = async (session: SliceSession, certified: TaskRecord, released: ReleasedRows): Promise<void> => {
   // The Vault has checked this plan, and lying masters could certify another one later.
   const record = { ...certified, envelope: released.input.envelope, plan: released.input.plan };

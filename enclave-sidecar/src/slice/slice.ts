@@ -69,7 +69,10 @@ const isReleasedAs =
 
 const isOurs = (session: EnclaveSession) => (record: TaskRecord) =>
   partOf(record, session.subject)?.enclave?.sealKey === session.keys.sealKey;
-/** Returns undefined once the session's signal has aborted. */
+/**
+ * Produces the output, waits for its release, and delivers it. Returns undefined once the session's
+ * signal has aborted.
+ */
 const runReady = async (session: SliceSession, attestation: Attestation): Promise<'TaskEnded' | undefined> => {
   const { view, subject, signal } = session;
   const record = await view.until(isOurs(session), signal);

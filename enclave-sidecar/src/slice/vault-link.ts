@@ -60,7 +60,7 @@ export const TEMPORARY_REFUSALS: ReadonlySet<string> = new Set([
   'TooLate',
   'Unavailable',
 ]);
-/** The same call would fail again. */
+/** These faults are not retried, because the same call would fail again. */
 const FINAL_FAULTS: ReadonlySet<string> = new Set([
   'HostNotPermitted',
   'InputsGone',
@@ -112,7 +112,10 @@ export class VaultLink implements Disposable {
     this.incidents = new IncidentReporter(session, this.port, part.enclave?.sealKey);
   }
 
-  /** An attempt's signal aborts when it ends, which cancels a stream that it left unread. */
+  /**
+   * Repeats `attempt` with backoff. An attempt's signal aborts when it ends, which cancels a stream
+   * that it left unread.
+   */
   async retry<T>(attempt: (options: { readonly signal: AbortSignal }) => Promise<T>, until?: AbortSignal): Promise<T> {
     const { session, expected } = this;
     const wanted = until ?? session.signal;
@@ -138,7 +141,10 @@ export class VaultLink implements Disposable {
     });
   }
 
-  /** With `hold`, the Vault holds revocations back until the release, for a second at most (C2). */
+  /**
+   * Opens the slice's input. `held` is a snapshot that the slice has already. With `hold`, the
+   * Vault holds revocations back until the release, for a second at most (C2).
+   */
   open(held?: Snapshot, hold = false): Promise<OpenedSnapshot<SnapshotInput> | StoredInput> {
     const { session, expected, port } = this;
     const { task, keys } = session;
@@ -152,7 +158,7 @@ export class VaultLink implements Disposable {
     });
   }
 
-  /** `lead` is the seal key of the certified enclave. */
+  /** Opens the slice's input for a helper. `lead` is the seal key of the certified enclave. */
   openAsHelper(lead: string, helper: HelperEnclave): Promise<OpenedSnapshot<CountableInput>> {
     const { session, expected, port } = this;
     const request = { task: expected.task, sealKey: lead, readsRanges: true, helper: encodeCanonical(helper) };

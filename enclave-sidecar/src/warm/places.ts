@@ -23,7 +23,7 @@ interface Place {
 }
 
 export class SharedPlaces implements Places {
-  /** The agent decides how many of them it uses. */
+  /** The most tasks at a time. The agent decides how many of these places it uses. */
   readonly count = 64;
   readonly #places = new Map<string, Place>();
   readonly #run: (task: string, signal: AbortSignal) => Promise<unknown>;

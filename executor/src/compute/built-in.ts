@@ -21,7 +21,7 @@ import { outputOf } from './outputs.ts';
 
 type Rule = Extract<BuiltInProgram, { kind: 'rule' }>;
 
-/** A rule is decided in the kernel, where nothing can fail. */
+/** Returns 1 if every feature is in its range. It runs in the kernel, where nothing can fail. */
 const ruleHolds = ({ features, ranges }: Rule, values: readonly Word[]): Word =>
   ranges.reduce<Word>((holds, { feature, atLeast = 0, below = 2 ** 31 }) => {
     const value = greatest(0, least(features[feature]!.most, values[feature]!));
@@ -39,13 +39,13 @@ const rowMaker = (
   return (values) => ({ values: score.fill(scoreOf(values)) });
 };
 
-/** To throw and catch an exception. The padding allows it for every subject. */
+/** The time to throw and catch an exception. The padding allows it for every subject. */
 const FAILURE_NS = 20_000;
-/** To score a subject by the trees of one earlier round, twice. */
+/** The time to score a subject by the trees of one earlier round, twice. */
 const TREES_NS = 700;
 
 /** The worst-case cost of one subject's row, outside of the kernel. */
-const rowCost = ({ compute }: Plan, program: BuiltInProgram): number => {
+const rowCostNs = ({ compute }: Plan, program: BuiltInProgram): number => {
   const { length: features } = featuresOf(program);
   if (program.kind === 'score') return FAILURE_NS + 200 * features + 3 * program.model.parameters.length;
   if (program.kind !== 'training') return 40 * features;
@@ -60,13 +60,14 @@ export const builtInJob = (plan: Plan, compute: PlanCompute, builtIn: BuiltInPro
   const features = featuresOf(builtIn);
   const program = new Program(tablesRead(plan));
   const highs = builtIn.kind === 'rule' ? [1] : features.map(({ most }) => most);
+  // The kernel's row begins with a flag that says whether the subject takes part.
   const ranges = [1, ...highs].map((high) => ({ low: 0, high }));
   const rowIn = addRow(program, ranges, (person) => {
     const row = featureRow(person, plan, features);
     return builtIn.kind === 'rule' ? [row[0]!, ruleHolds(builtIn, row.slice(1))] : row;
   });
   const collect: Job['collect'] = (memory, { sizes, files, onFailure }) => {
-    const found = rowIn(memory);
+    const kernelRow = rowIn(memory);
     const output = collectorOf(compute, sizes.subjects, files.parameters ?? [], onFailure);
     const guard = new PersonGuard();
     const rowOf = rowMaker(builtIn, guard.scratch);
@@ -74,17 +75,17 @@ export const builtInJob = (plan: Plan, compute: PlanCompute, builtIn: BuiltInPro
     const row = { values: new Int32Array(builtIn.kind === 'score' ? 1 : values.length) };
     return {
       afterPerson: (_, isCapped) => {
-        if (isCapped) found.fill(0);
-        for (let i = 0; i < values.length; i++) values[i] = found[1 + i]!;
-        const part = found[0]! | 0;
-        const made = guard.vectorOrZeros(rowOf, values);
-        const hasFailed = 'failure' in made;
-        if (hasFailed && part === 1) onFailure?.(made.failure);
-        for (let i = 0; i < row.values.length; i++) row.values[i] = made.values[i] ?? 0;
-        output.take(hasFailed ? 0 : part, row);
+        if (isCapped) kernelRow.fill(0);
+        for (let i = 0; i < values.length; i++) values[i] = kernelRow[1 + i]!;
+        const takesPart = kernelRow[0]! | 0;
+        const guarded = guard.vectorOrZeros(rowOf, values);
+        const hasFailed = 'failure' in guarded;
+        if (hasFailed && takesPart === 1) onFailure?.(guarded.failure);
+        for (let i = 0; i < row.values.length; i++) row.values[i] = guarded.values[i] ?? 0;
+        output.take(hasFailed ? 0 : takesPart, row);
       },
       result: output.found,
     };
   };
-  return { program, nsPerPerson: rowCost(plan, builtIn), collect };
+  return { program, nsPerPerson: rowCostNs(plan, builtIn), collect };
 };

@@ -16,7 +16,10 @@ export class KeptRows {
   /** The features of each person who takes part in the latest fit, one after the other. */
   #last: { readonly key: string; readonly people: number; readonly rows: Int32Array } | undefined;
 
-  /** Undefined unless the plan is a round of training. */
+  /**
+   * Runs a round of training, and reads the rows only if they are not kept already. Returns
+   * undefined for any other plan.
+   */
   async round(given: Given, parameters: readonly number[]): Promise<ExecutorOutcome<PlanResult> | undefined> {
     const { plan } = given;
     const { compute } = plan;
@@ -27,7 +30,7 @@ export class KeptRows {
     const key = keyOf(plan, features);
     if (this.#last?.key !== key) {
       const kept = { key, people: 0, rows: new Int32Array() };
-      const keeping = (_: unknown, subjects: number): RowCollector => {
+      const keepingCollector = (_: unknown, subjects: number): RowCollector => {
         kept.rows = new Int32Array(subjects * width);
         return {
           take: (part, { values }) => {
@@ -36,7 +39,7 @@ export class KeptRows {
           found: () => ({ cells: [], audience: new Uint8Array() }),
         };
       };
-      const read = await runJob(given, () => builtInJob(plan, compute, program, keeping));
+      const read = await runJob(given, () => builtInJob(plan, compute, program, keepingCollector));
       if (!read.ok) return read;
       this.#last = kept;
     }

@@ -72,6 +72,8 @@ export const moduleJob = (plan: Plan, compute: PlanCompute, given: ModuleProgram
     const run = (records: number) => sandbox.run(numbers.subarray(0, records * width), records);
     return {
       afterPerson: (_, isCapped) => {
+        // `rows` begins with its number of rows, and each row with a flag. The next row overwrites
+        // one whose flag is 0, which filters the records without a branch.
         let records = 0;
         for (let row = 0; row < (isCapped ? 0 : rows[0]!); row++) {
           const at = 1 + row * ranges.length;

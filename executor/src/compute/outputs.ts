@@ -17,23 +17,30 @@ export interface RowCollector {
 }
 type Sum = Pick<ClippedSum, 'add' | 'total'>;
 
-/** Non-participants are added to a discarded sum, so that they take the same time. */
-const sumCollector = (sum: (part: number) => Sum, counted: boolean): RowCollector => {
-  const sums = [sum(0), sum(1)] as const;
+/**
+ * Sums the rows. With `withCount`, the number of participants comes first. Non-participants are
+ * added to a discarded sum, so that they take the same time.
+ */
+const sumCollector = (newSum: (part: number) => Sum, withCount: boolean): RowCollector => {
+  const sums = [newSum(0), newSum(1)] as const;
   let subjects = 0;
   return {
     take: (part, row) => {
       subjects += part;
       sums[part]!.add(row);
     },
-    found: () => ({ cells: [...(counted ? [BigInt(subjects)] : []), ...sums[1].total()], audience: new Uint8Array() }),
+    found: () => ({
+      cells: [...(withCount ? [BigInt(subjects)] : []), ...sums[1].total()],
+      audience: new Uint8Array(),
+    }),
   };
 };
 
+/** Keeps each subject's row. A non-participant's row becomes zeros. */
 const perSubjectCollector = (
   subjects: number,
   width: number,
-  found: (parts: Uint8Array, rows: Int32Array) => PlanResult,
+  resultOf: (parts: Uint8Array, rows: Int32Array) => PlanResult,
 ): RowCollector => {
   const parts = new Uint8Array(subjects);
   const rows = new Int32Array(subjects * width);
@@ -44,7 +51,7 @@ const perSubjectCollector = (
       for (let i = 0; i < width; i++) rows[next * width + i]! *= part;
       parts[next++] = part;
     },
-    found: () => found(parts, rows),
+    found: () => resultOf(parts, rows),
   };
 };
 
@@ -54,7 +61,10 @@ const asAudience = (members: Uint8Array): PlanResult => {
   return { cells: [BigInt(members.reduce((count, member) => count + member, 0))], audience };
 };
 
-/** `parameters` are those that a round of training starts from. */
+/**
+ * Returns the collector for the plan's kind of output. `parameters` are those that a round of
+ * training starts from.
+ */
 export const outputOf = (
   { program, output, round }: PlanCompute,
   subjects: number,

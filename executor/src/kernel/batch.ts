@@ -20,7 +20,7 @@ export interface Capacity {
 export interface BatchColumn {
   readonly column: ScanColumn;
   readonly width: Width;
-  /** One or two of these for each record. */
+  /** The values: one or two int32 for each record, depending on `width`. */
   readonly numbers: Int32Array;
   /** 0 where the record has NULL, and else 1. */
   readonly known: Uint8Array;
@@ -43,6 +43,9 @@ export const newMemory = (bytes: number): Memory => {
   return new WebAssembly.Memory({ initial: pages, maximum: pages });
 };
 
+/**
+ * Returns the address of each array in a batch's memory, aligned to 8 bytes, and the total size.
+ */
 const layoutOf = (program: Program, { records, people, recordsPerPerson }: Capacity) => {
   let end = program.regionBytes;
   const reserve = (bytes: number): number => {
@@ -66,7 +69,7 @@ const layoutOf = (program: Program, { records, people, recordsPerPerson }: Capac
 
 export const batchBytes = (program: Program, capacity: Capacity): number => layoutOf(program, capacity).bytes;
 
-/** A group's records mostly lie side by side, so both loops go run by run. */
+/** Counts each group's records. They mostly lie side by side, so this goes run by run. */
 const countRecords = (groups: Int32Array, counts: Int32Array): void => {
   for (let record = groups.length - 1; record > 0;) {
     const group = groups[record]!;
@@ -75,7 +78,7 @@ const countRecords = (groups: Int32Array, counts: Int32Array): void => {
     counts[group]! += last - record;
   }
 };
-/** It turns the end of each group into its start. */
+/** Fills `order` from the back, also run by run. Afterwards `ends` has each group's start. */
 const listRecords = (groups: Int32Array, ends: Int32Array, order: Int32Array): void => {
   for (let record = groups.length - 1; record > 0;) {
     const group = groups[record]!;
@@ -129,6 +132,7 @@ export class Batch {
       known: new Uint8Array(this.memory, known, records).fill(0, 0, 1),
     }));
 
+    // Clear the regions, and write into them the arrays' addresses and the constant tables.
     new Uint8Array(this.memory).fill(0, 0, program.regionBytes);
     program.index.words(this.memory).set([starts, order, workspace].map(BigInt));
     for (const { addresses, numbers, known } of columns) addresses.words(this.memory).set([numbers, known].map(BigInt));

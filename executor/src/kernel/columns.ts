@@ -55,7 +55,7 @@ export const widthOf = (column: Decoding | PublicColumn): Width =>
 
 /** Two different numbers of the column differ within so many of their lowest bits. */
 export const bitsOf = (column: Decoding): number => {
-  const of = 'view' in column ? column.view : column;
-  if ('texts' in of) return of.texts.length.toString(2).length;
-  return ['isPresent', 'like', 'compare'].includes(of.kind) ? 2 : 8 * widthOf(column);
+  const decoding = 'view' in column ? column.view : column;
+  if ('texts' in decoding) return decoding.texts.length.toString(2).length;
+  return ['isPresent', 'like', 'compare'].includes(decoding.kind) ? 2 : 8 * widthOf(column);
 };

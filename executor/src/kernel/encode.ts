@@ -22,6 +22,7 @@ const TYPE = { i32: 0x7f, i64: 0x7e, f64: 0x7c, none: 0x40, function: 0x60 };
 const OP = { block: 0x02, loop: 0x03, end: 0x0b, br: 0x0c, brIf: 0x0d, localGet: 0x20, localSet: 0x21 };
 const I64 = { const: 0x42, geUnsigned: 0x5a, add: 0x7c, fromI32: 0xad, toF64: 0xb9 };
 
+/** Encodes an integer as signed LEB128. */
 const signed = (value: bigint): number[] =>
   value >= -64n && value < 64n ? [Number(value & 127n)] : [Number(value & 127n) | 128, ...signed(value >> 7n)];
 
@@ -34,7 +35,7 @@ const allocate = ({ routine, results = [] }: Finished, first: number) => {
   const locals = new Map<Register, number>();
   const free: number[][] = [];
   let count = first;
-  const take = (operand: Operand): void => {
+  const assignLocal = (operand: Operand): void => {
     if (typeof operand === 'bigint' || locals.has(operand)) return;
     const reused = operand.isVariable ? undefined : free[operand.scope.depth]?.pop();
     locals.set(operand, reused ?? count++);
@@ -42,17 +43,17 @@ const allocate = ({ routine, results = [] }: Finished, first: number) => {
   const walk = (block: Block): void => {
     for (const line of block.toReversed())
       if ('body' in line) {
-        take(line.index);
-        take(line.count);
+        assignLocal(line.index);
+        assignLocal(line.count);
         walk(line.body);
       } else {
-        line.results.forEach(take);
+        line.results.forEach(assignLocal);
         for (const result of line.results)
           if (!result.isVariable) (free[result.scope.depth] ??= []).push(locals.get(result)!);
-        line.args.forEach(take);
+        line.args.forEach(assignLocal);
       }
   };
-  [...routine.parameters, ...results].forEach(take);
+  [...routine.parameters, ...results].forEach(assignLocal);
   walk(routine.block);
   return { locals, count };
 };
@@ -60,23 +61,27 @@ const allocate = ({ routine, results = [] }: Finished, first: number) => {
 /** V8 compiles no function with more local variables. Its parameters count too. */
 const MAX_LOCALS = 50_000;
 
-/** Throws a PlanError while the plan is compiled, so that a Vault refuses it for free. */
+/**
+ * Throws a PlanError if the routine needs more locals than V8 allows. That happens while the plan
+ * is compiled, so a Vault refuses the plan for free.
+ */
 export const checkLocals = (routine: Routine): void => {
   const first = routine.parameters.length + 1;
   if (first + routine.registers > MAX_LOCALS && allocate({ routine }, first).count > MAX_LOCALS)
     throw new PlanError('TooLarge', 'a statement needs too many values at once');
 };
 
+/** Encodes a function's body. The first local after the parameters counts the steps. */
 const bodyOf = (finished: Finished): Code => {
   const { routine, results } = finished;
-  const counter = routine.parameters.length;
-  const { locals, count } = allocate(finished, counter + 1);
-  const code = [1, ...unsigned(count - counter), TYPE.i64];
+  const stepCounter = routine.parameters.length;
+  const { locals, count } = allocate(finished, stepCounter + 1);
+  const code = [1, ...unsigned(count - stepCounter), TYPE.i64];
   const push = (operand: Operand): Code =>
     typeof operand === 'bigint' ? [I64.const, ...signed(operand)] : [OP.localGet, ...unsigned(locals.get(operand)!)];
   const pop = (register: Register): Code => [OP.localSet, ...unsigned(locals.get(register)!)];
   const write = (block: Block): void => {
-    code.push(OP.localGet, counter, ...push(BigInt(ownSteps(block))), I64.add, OP.localSet, counter);
+    code.push(OP.localGet, stepCounter, ...push(BigInt(ownSteps(block))), I64.add, OP.localSet, stepCounter);
     for (const line of block)
       if ('body' in line) {
         code.push(...push(0n), ...pop(line.index), OP.block, TYPE.none, OP.loop, TYPE.none);
@@ -91,7 +96,7 @@ const bodyOf = (finished: Finished): Code => {
   for (const [i, parameter] of routine.parameters.entries())
     code.push(OP.localGet, i, ...(results ? [] : [I64.fromI32]), ...pop(parameter));
   write(routine.block);
-  code.push(...(results?.flatMap(push) ?? [OP.localGet, counter, I64.toF64]), OP.end);
+  code.push(...(results?.flatMap(push) ?? [OP.localGet, stepCounter, I64.toF64]), OP.end);
   return sized(code);
 };
 
@@ -109,6 +114,7 @@ export const encodeModule = (functions: readonly Finished[]): Uint8Array<ArrayBu
   const signatures = functions.map((_, index) => unsigned(index));
   const exported = functions.flatMap(({ results }, i) => (results ? [] : [[...name(String(i)), 0, ...unsigned(i)]]));
   return Uint8Array.from([
+    // The header, then the sections: type (1), import (2), function (3), export (7), code (10).
     ...Buffer.from('\0asm\x01\0\0\0'),
     ...section(1, functions.map(signatureOf)),
     ...section(2, [[...name('kernel'), ...name('memory'), 2, 0, 0]]),

@@ -14,18 +14,20 @@ const OPERATIONS = {
   sum: addIntegers,
   max: (a: Integer, b: Integer): Integer => {
     const isLess = precedes(a.toReversed(), b.toReversed());
-    return a.map((own, i) => select(isLess, b[i]!, own));
+    return a.map((wordOfA, i) => select(isLess, b[i]!, wordOfA));
   },
 };
 
 export interface FoldShape {
   readonly operation: keyof typeof OPERATIONS;
-  /** One or two. */
+  /** The width of each total: one or two words. */
   readonly words: number;
   readonly places?: Size | number;
 }
 
-/** Each place begins as 0. All places that do not exist share a spare one. */
+/**
+ * An array of totals, indexed by place. Each begins as 0. Places out of range share a spare one.
+ */
 export interface Fold {
   readonly add: (value: Integer, place?: Word) => void;
   readonly get: (place?: Word) => Integer;
@@ -44,9 +46,9 @@ export const newFold = (
   return {
     add: (value, place = 0) => {
       // Computing a word can run an operator's code, which must not come between load and store.
-      const given = resized(value, words).map((part) => routine.operand(part));
+      const operands = resized(value, words).map((part) => routine.operand(part));
       const index = routine.operand(place);
-      const after = OPERATIONS[operation](read(index), given);
+      const after = OPERATIONS[operation](read(index), operands);
       for (const [i, part] of parts.entries()) part.set(index, after[i]!);
     },
     get: (place = 0) => {

@@ -13,13 +13,13 @@ export const addIntegers = (a: Integer, b: Integer): Integer => {
   return a.length === 1 ? [lower] : [lower, add(add(a[1]!, resized(b, 2)[1]!), isBelow(lower, a[0]!))];
 };
 
-/** Compares two lists of unsigned words, of which the first decides first. */
+/** 1 if `a` is lexicographically less than `b`. Both are lists of unsigned words. */
 export const precedes = (a: readonly Word[], b: readonly Word[]): Word =>
   a
-    .map((own, i) => isBelow(own, b[i]!))
+    .map((wordOfA, i) => isBelow(wordOfA, b[i]!))
     .reduceRight((later, isLess, i) => select(isEqual(a[i]!, b[i]!), later, isLess));
 
-/** It is exact up to 2^53, and rounded in the same way on every machine beyond. */
+/** Converts to a double: exactly up to 2^53, and beyond that rounded alike on every machine. */
 export const toDouble = ([lower = 0, upper]: Integer): Word => {
   if (upper === undefined) return double.fromSigned(lower);
   const append = (number: Word, digit: Word): Word =>

@@ -23,17 +23,17 @@ export class KeyBitTotals {
   readonly #runOfRow: WorkArray;
   readonly #words: readonly WorkArray[];
 
-  constructor(program: Program, routine: Routine, person: Person, of: KeyBits, rows: Size) {
+  constructor(program: Program, routine: Routine, person: Person, keyBits: KeyBits, rows: Size) {
     this.#program = program;
     this.#routine = routine;
-    this.#runs = runsOf(of);
+    this.#runs = runsOf(keyBits);
     this.#rows = rows;
     this.#runOfRow = person.array(rows, 4);
     const words = Math.ceil(Math.max(...this.#runs) / TEXT_WORD_BYTES);
     this.#words = Array.from({ length: words }, () => person.array(rows, 8));
   }
 
-  /** The counts and the bits are both read from this copy, once the operators have ended. */
+  /** Stores a row. The counts and the bits are both read from this copy, after the operators. */
   keep(row: Word, { place, value: [counts = 0], bytes = [] }: Entry): void {
     this.#runOfRow.set(row, select(counts, place, -1));
     for (const [i, words] of this.#words.entries()) words.set(row, bytes[i] ?? 0);
@@ -68,6 +68,7 @@ export class KeyBitTotals {
         routine.write(byValue.store(place, add(routine.read(byValue.load(place)), amount)));
       }
     });
+    // A bit's total is the amount of the byte values that have it set, minus that of the others.
     return (memory) => {
       const amounts = Float64Array.from(byValue.words(memory), Number);
       return Array.from({ length: 8 * bytes }, (_, bit) => {

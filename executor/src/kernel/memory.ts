@@ -8,14 +8,16 @@
 import { unsigned } from '@scs/protocol/plan';
 import { multiply, TO_32_BITS, type Instruction, type Word } from './words.ts';
 
-/** One byte is unsigned, and more are signed. */
+/** A width in bytes. A single byte is unsigned, and wider numbers are signed. */
 export type Width = 1 | 4 | 8;
 
+/** WebAssembly's opcodes that load and store an i64, by width. */
 const LOADS = { 1: 0x31, 4: 0x34, 8: 0x29 };
 const STORES = { 1: 0x3c, 4: 0x3e, 8: 0x37 };
 
 export type Access = Extract<Word, { kind: 'apply' }>;
 
+/** WebAssembly's `memory.fill`. */
 const FILL: Instruction = {
   code: () => [0xfc, 0x0b, 0],
   conversions: [TO_32_BITS, TO_32_BITS, TO_32_BITS],

@@ -11,7 +11,7 @@ import * as word from './words.ts';
 import type { Word } from './words.ts';
 import type { Workspace } from './workspace.ts';
 
-/** No workspace has room to sort more rows. */
+/** The bits of a row's index. No workspace has room to sort more rows than these can number. */
 export const INDEX_BITS = 27;
 const INDEX_MASK = 2 ** INDEX_BITS - 1;
 
@@ -25,6 +25,7 @@ export interface PackedKey {
   readonly bits: number;
 }
 
+/** Concatenates the fields' bits into words, beginning with the highest bit. */
 export const packFields = (fields: readonly Field[]): PackedKey => {
   const words: Word[] = [];
   let total = 0;
@@ -78,6 +79,7 @@ const mergeRuns = (
 
 const withoutIndex = (words: readonly Word[]): Word[] => words.with(-1, word.and(words.at(-1)!, ~INDEX_MASK));
 
+/** Adds to `routine` the code that sorts the rows by their keys. */
 export const mergeSort = (
   routine: Routine,
   workspace: Workspace,

@@ -44,11 +44,12 @@ export interface Layout {
 }
 
 const ABSOLUTE = new Addresses(() => 0);
-const entry = (address: Word, index: Word, width: Width): Word =>
+const loadEntry = (address: Word, index: Word, width: Width): Word =>
   ABSOLUTE.load(word.add(address, word.multiply(index, width)), width);
 
+/** The index in the batch's `order` at which a person's records of a table begin. */
 const startOf = (layout: Layout, person: Word, table: number): Word =>
-  entry(layout.index.load(0), word.add(word.multiply(person, layout.tables.length), table), 4);
+  loadEntry(layout.index.load(0), word.add(word.multiply(person, layout.tables.length), table), 4);
 
 /** The part of the batch's `order` that lists a person's records of a table. No row is checked. */
 export const listedRecords = (layout: Layout, person: Word, table: number): Pick<Region, 'load' | 'store'> => {
@@ -72,14 +73,14 @@ const columnsOf = (
       const index = order.noteRead(column, row);
       if (index !== undefined) return listedRecords(layout, person, table).load(index);
       const isOwn = word.isBelow(row, counts[table]!.word);
-      return entry(layout.index.load(1), word.select(isOwn, word.add(startOf(layout, person, table), row), 0), 4);
+      return loadEntry(layout.index.load(1), word.select(isOwn, word.add(startOf(layout, person, table), row), 0), 4);
     });
-    const known = word.deferred(() => entry(layout.placeOf(column).addresses.load(1), record, 1));
+    const known = word.deferred(() => loadEntry(layout.placeOf(column).addresses.load(1), record, 1));
     const stored = word.deferred(() => {
       const { addresses, width } = layout.placeOf(column);
-      return entry(addresses.load(0), record, width);
+      return loadEntry(addresses.load(0), record, width);
     });
-    // Under a NULL, DuckDB leaves whatever an earlier record had.
+    // Multiplying makes a NULL 0. Under a NULL, DuckDB leaves whatever an earlier record had.
     return { known, number: word.multiply(stored, known) };
   },
   publicColumn: (column, index) =>
@@ -94,9 +95,10 @@ const columnsOf = (
  * has so many records in each table.
  */
 export const forOnePerson = (routine: Routine, layout: Layout, build: BuildRoutine): ((records: number) => number) => {
-  const number = routine.parameters[0]!;
+  const personIndex = routine.parameters[0]!;
   const counts = layout.tables.map(
-    (_, table) => new Size(word.subtract(startOf(layout, number, table + 1), startOf(layout, number, table)), Number),
+    (_, table) =>
+      new Size(word.subtract(startOf(layout, personIndex, table + 1), startOf(layout, personIndex, table)), Number),
   );
   const order = new RecordOrder(routine, counts);
   const workspace = new Workspace(routine, () => layout.regionBytes);
@@ -128,7 +130,7 @@ export const forOnePerson = (routine: Routine, layout: Layout, build: BuildRouti
     return (row) => numbers.at(indexOf(row));
   };
   const person: Person = {
-    ...columnsOf(layout, number, counts, order),
+    ...columnsOf(layout, personIndex, counts, order),
     records: (table) => counts[table]!,
     array,
     variable,

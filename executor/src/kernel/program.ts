@@ -11,11 +11,11 @@ import { ownMisses, Routine, stepsOf, type Linker } from './routine.ts';
 import { recordSorts } from './sort-records.ts';
 import type { Subroutine } from './words.ts';
 
-const CALL = 0x10;
+const CALL_OPCODE = 0x10;
 const CALL_STEPS = 30;
 
-const remembered = <Key, Value>(known: Map<Key, Value>, key: Key, make: () => Value): Value =>
-  known.get(key) ?? known.set(key, make()).get(key)!;
+const memoized = <Key, Value>(cache: Map<Key, Value>, key: Key, make: () => Value): Value =>
+  cache.get(key) ?? cache.set(key, make()).get(key)!;
 
 /** The steps and the workspace are for a person who has so many records in each table. */
 interface PersonRoutine extends Finished {
@@ -89,7 +89,7 @@ export class Program implements Layout, Linker {
     return { routine, workspace, steps: stepsOf(routine.block), misses: stepsOf(routine.block, ownMisses) };
   }
 
-  /** A region has one word at least. */
+  /** Allocates a region of that many words, and of one at least. */
   region(words: number): Region {
     const region = new Region(this.#regionBytes, Math.max(1, words));
     this.#regionBytes += 8 * region.length;
@@ -98,7 +98,7 @@ export class Program implements Layout, Linker {
 
   placeOf(column: ScanColumn): { column: ScanColumn; addresses: Region; width: Width } {
     const make = () => ({ column, addresses: this.region(2), width: widthOf(column) });
-    return remembered(
+    return memoized(
       this.columns,
       JSON.stringify(Object.entries(column).toSorted(([a], [b]) => (a < b ? -1 : 1))),
       make,
@@ -107,21 +107,22 @@ export class Program implements Layout, Linker {
 
   publicPlaceOf(column: PublicColumn): Region {
     const make = () => ({ column, region: this.region(column.texts.length) });
-    return remembered(this.publicColumns, JSON.stringify(column), make).region;
+    return memoized(this.publicColumns, JSON.stringify(column), make).region;
   }
 
   table(entries: readonly bigint[]): Region {
-    return remembered(this.constants, entries.join(), () => ({ entries, region: this.region(entries.length) })).region;
+    return memoized(this.constants, entries.join(), () => ({ entries, region: this.region(entries.length) })).region;
   }
 
+  /** Compiles a subroutine once, and returns the instruction that calls it. */
   callOf(subroutine: Subroutine, args: number): ReturnType<Linker['callOf']> {
-    return remembered(this.#calls, subroutine, () => {
+    return memoized(this.#calls, subroutine, () => {
       const routine = new Routine(this, args);
       const results = subroutine(...routine.parameters).map((result) => routine.operand(result));
       const index = this.#subroutines.push({ routine, results }) - 1;
       const steps = CALL_STEPS + stepsOf(routine.block)(0);
       return {
-        instruction: { code: () => [CALL, ...unsigned(index)], conversions: [], steps },
+        instruction: { code: () => [CALL_OPCODE, ...unsigned(index)], conversions: [], steps },
         results: results.length,
       };
     });

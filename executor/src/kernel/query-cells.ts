@@ -28,6 +28,7 @@ const entryOf = ({ measure }: OutputPart, total: Word): readonly [bin: Word, amo
   return [measure.grid.slice(1).reduce<Word>((bin, value) => add(bin, isLess(value - 1, total)), 0), 1];
 };
 
+/** Adds a query's routine to the program. Each total has 128 bits: a lower and an upper word. */
 export const addQuery = (
   program: Program,
   plan: Pick<Plan, 'group' | 'measures' | 'cellsPerSubject'>,
@@ -38,11 +39,11 @@ export const addQuery = (
   const entered = program.region(1);
   program.add((person, routine) => {
     const cellAt = operators(person);
-    const cells = routine.variable(0);
+    const cellsEntered = routine.variable(0);
     routine.loop(fixedSize(plan.group.cells.length), (cell) => {
       const { isPresent, totals } = cellAt(cell);
-      const enters = and(isPresent, isLess(cells.get(), plan.cellsPerSubject));
-      cells.set(add(cells.get(), enters));
+      const enters = and(isPresent, isLess(cellsEntered.get(), plan.cellsPerSubject));
+      cellsEntered.set(add(cellsEntered.get(), enters));
       for (const [i, part] of outputParts(plan).entries()) {
         const [bin, amount] = entryOf(part, totals[i - 1] ?? 0);
         const place = add(add(multiply(cell, part.width), bin), part.offset);
@@ -52,7 +53,7 @@ export const addQuery = (
         routine.write(upper.store(place, after[1]!));
       }
     });
-    routine.write(entered.store(0, double.fromSigned(least(cells.get(), 1))));
+    routine.write(entered.store(0, double.fromSigned(least(cellsEntered.get(), 1))));
   });
   return {
     output: (memory) =>

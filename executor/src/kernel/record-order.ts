@@ -47,7 +47,10 @@ export class RecordOrder {
     return [...this.#loops.keys()];
   }
 
-  /** Operators get only `row`. It equals `index`, but computing with it is noticed. */
+  /**
+   * Builds a loop. Operators get only `row`. It equals `index`, but computing with it marks the
+   * loop as one that observes the order.
+   */
   loop(size: Size, build: (row: Word, index: Word) => void): void {
     const table = this.#counts.indexOf(size);
     this.#routine.loop(size, (index) => {
@@ -88,16 +91,22 @@ export class RecordOrder {
     return { indexOf, observing };
   }
 
-  /** Call it where one turn of a loop could learn of another, unless its row is among `except`. */
+  /**
+   * Marks the open loops as observing the order, but not those whose rows are in `except`. Call it
+   * where one turn of a loop could learn of another.
+   */
   noteState(except: readonly Word[] = []): void {
     for (const [row, loop] of this.#loops) if (!except.includes(row)) loop.seesOrder = true;
   }
 
-  /** Call it for each read. Returns the loop's index if `row` is that of a loop over the table. */
+  /**
+   * Records the read of a column, and must be called for each read. Returns the loop's index if
+   * `row` is that of a loop over the table.
+   */
   noteRead(column: ScanColumn, row: Word): Word | undefined {
     const loop = this.#loops.get(row);
-    const own = loop?.table === column.table ? loop : undefined;
-    (own?.columns ?? this.observed).add(column);
-    return own?.index;
+    const tableLoop = loop?.table === column.table ? loop : undefined;
+    (tableLoop?.columns ?? this.observed).add(column);
+    return tableLoop?.index;
   }
 }

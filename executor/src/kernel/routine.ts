@@ -49,9 +49,9 @@ export const ownMisses = (block: Block): number =>
 
 /** All steps or misses of a block, for a person who has so many records in each table. */
 export const stepsOf = (block: Block, count = ownSteps): ((records: number) => number) => {
-  const own = count(block);
+  const ownCost = count(block);
   const loops = block.filter((line) => 'body' in line).map(({ size, body }) => ({ size, turn: stepsOf(body, count) }));
-  return (records) => loops.reduce((sum, { size, turn }) => sum + size.at(records) * turn(records), own);
+  return (records) => loops.reduce((sum, { size, turn }) => sum + size.at(records) * turn(records), ownCost);
 };
 
 const newScope = (depth: number): Register['scope'] & { readonly block: Block } => ({ depth, block: [] });
@@ -156,13 +156,17 @@ export class Routine {
     }
   }
 
+  /**
+   * Emits an instruction in the outermost scope that has all its arguments. The same instruction on
+   * the same arguments reuses the earlier results.
+   */
   #once(instruction: Instruction, words: readonly Word[], count: number): readonly Register[] {
     const args: Operand[] = [];
     for (const word of words) args.push(this.operand(word));
     const key = args.map((arg) => (typeof arg === 'bigint' ? arg : `r${arg.id}`)).join();
     const computed = this.#computed.get(instruction) ?? new Map<string, readonly Register[]>();
-    const known = computed.get(key);
-    if (known) return known;
+    const cached = computed.get(key);
+    if (cached) return cached;
 
     const depth = Math.max(0, ...args.map((arg) => (typeof arg === 'bigint' ? 0 : arg.scope.depth)));
     const results = Array.from({ length: count }, () => this.register(depth, false));

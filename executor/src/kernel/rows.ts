@@ -20,6 +20,9 @@ export type RowOperators = (person: Person) => {
 /** The last person's number of rows, and then their values, row by row. */
 export type PersonRows = (memory: ArrayBuffer) => Float64Array;
 
+/**
+ * Adds a routine that outputs up to `maxRows` rows of a person, each value clamped to its range.
+ */
 export const addRows = (
   program: Program,
   ranges: readonly ColumnRange[],

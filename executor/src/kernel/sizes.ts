@@ -40,6 +40,7 @@ export class Size {
     return new Size(word, (records) => Math.ceil(Math.log2(Math.max(this.at(records), 1))));
   }
 
+  /** Combines two sizes: their run-time words by `ofWords`, and their numbers by `ofNumbers`. */
   #with(given: Size | number, ofWords: typeof add, ofNumbers: (a: number, b: number) => number): Size {
     const other = typeof given === 'number' ? fixedSize(given) : given;
     return new Size(ofWords(this.word, other.word), (records) => {

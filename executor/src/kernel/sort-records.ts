@@ -22,6 +22,7 @@ const keysOf = (columns: readonly ScanColumn[]): ScanColumn[][] => {
   return keys;
 };
 
+/** Returns a routine for each key, which reorders the person's part of the batch's `order`. */
 export const recordSorts = (layout: Layout, columns: readonly ScanColumn[]): BuildRoutine[] =>
   keysOf(columns).map((key) => (person, routine) => {
     const { table } = key[0]!;

@@ -53,6 +53,7 @@ export const contributionsOf = (statement: Statement): readonly Contribution[] =
 const increase = (routine: Routine, totals: Region, place: Word, by: Word, plus = add): void =>
   routine.write(totals.store(place, plus(routine.read(totals.load(place)), by)));
 
+/** One contribution of a person, merged over their rows. */
 interface Merged {
   readonly vector: PersonVector;
   readonly bits: KeyBitTotals | undefined;
@@ -60,6 +61,7 @@ interface Merged {
   readonly norm: (convert: (sum: Word) => Word) => Word;
 }
 
+/** Emits the code that clips each vector to its bound, and adds it to the totals. */
 const clippedSums = (
   program: Program,
   routine: Routine,
@@ -68,6 +70,7 @@ const clippedSums = (
 ): Output => {
   const units = sums.map(({ length }) => unitsOf(length));
   const multipliers = units.map(({ shift }) => double.of(powerOfTwo(shift)));
+  // Each vector's clipping factor is min(1, bound / norm), in fixed point.
   const ownFactors = merged.map(({ vector: { unit }, norm }, s) => {
     const length = norm((sum) => {
       const scaled = double.multiply(sum, multipliers[s]!);
@@ -76,13 +79,14 @@ const clippedSums = (
     const bound = Number(units[s]!.bound);
     return double.floor(double.divide(double.of(bound * FULL_FACTOR), greatest(double.of(bound), double.ceil(length))));
   });
+  // Vectors that share a factor all take the smallest of theirs.
   const factors = sums.map(({ sharedFactor }, s) =>
     ownFactors
       .filter((_, other) => other === s || (sharedFactor !== undefined && sums[other]!.sharedFactor === sharedFactor))
       .reduce((a, b) => least(a, b)),
   );
 
-  const scaledBy = (s: number, fixedPoint: Word): Output => {
+  const addScaled = (s: number, fixedPoint: Word): Output => {
     const { vector, bits } = merged[s]!;
     const factor = double.multiply(fixedPoint, double.of(1 / FULL_FACTOR));
     if (bits) return bits.add(double.multiply(multipliers[s]!, factor));
@@ -90,12 +94,12 @@ const clippedSums = (
     vector.forEach((entry, place) => increase(routine, totals, place, double.toSigned(double.multiply(entry, factor))));
     return (memory) => [...totals.words(memory).subarray(0, -1)];
   };
-  const outputs = factors.map((factor, s) => scaledBy(s, factor));
+  const outputs = factors.map((factor, s) => addScaled(s, factor));
   // As 0 <= lost <= kept, twice the lost less the kept is at most the kept in size.
   const centredLosses = losses.map(({ sum }) => {
     const kept = factors[sum]!;
     const lost = least(double.subtract(double.of(FULL_FACTOR), kept), kept);
-    return scaledBy(sum, double.subtract(double.add(lost, lost), kept));
+    return addScaled(sum, double.subtract(double.add(lost, lost), kept));
   });
   const clippedPeople = scaledDown.map((counted): Output => {
     const count = program.region(1);
@@ -106,7 +110,10 @@ const clippedSums = (
   return (memory) => [...outputs, ...clippedPeople, ...centredLosses].flatMap((output) => output(memory));
 };
 
-/** A person adds 1 to one bin of each histogram, or nothing. */
+/**
+ * Emits the code that counts people by the norms of their vectors. A person adds 1 to one bin of
+ * each histogram, or nothing.
+ */
 const normHistograms = (
   program: Program,
   routine: Routine,
@@ -124,6 +131,7 @@ const normHistograms = (
   return (memory) => regions.flatMap((bins) => Array.from(bins.words(memory), (count) => count * PERSON));
 };
 
+/** Adds a statement's routine to the program, and returns the readers of its totals. */
 export const addStatement = (
   program: Program,
   statement: Statement,

@@ -28,9 +28,9 @@ const EXPONENT_BITS = 0x7ffn << 52n;
 const FRACTION_BITS = 19n;
 
 export class PersonVector {
-  /** The number of places. The place of this number takes what is dropped. */
+  /** The number of places. An extra place at this index takes the entries that are dropped. */
   readonly size: number;
-  /** The number of an entry that stands for 1. */
+  /** The stored value that stands for 1: a billion for decimals, and otherwise 1. */
   readonly unit: number;
   readonly #routine: Routine;
   readonly #rows: Size;
@@ -52,7 +52,7 @@ export class PersonVector {
     this.#entries = program.region(size);
   }
 
-  /** Call it once for each of the rows. */
+  /** Adds a row's entry to the sum at its place. Call it once for each row. */
   merge(row: Word, entry: Entry): void {
     const routine = this.#routine;
     const place = indexUpTo(entry.place, this.size);
@@ -62,15 +62,16 @@ export class PersonVector {
   }
 
   /**
-   * Takes the sums out, and keeps what `convert` makes of each as a whole double. Returns the L2
-   * norm of those, which is too large by at most a millionth for each root of their count.
+   * Clears the sums, and keeps `convert` of each as an entry, a whole number in a double. Returns
+   * the entries' L2 norm. It is too large by at most a millionth times the square root of their
+   * count.
    */
   finish(convert: (sum: Word, place: Word) => Word): Word {
     const routine = this.#routine;
     const largest = routine.variable(double.of(1));
     this.#forEachPlace((place, i) => {
       const sum = toDouble(this.#sums.map((sums) => routine.read(sums.load(place))));
-      // A place that comes again finds 0.
+      // Clear the sum, so that a place that is visited again counts as 0.
       for (const sums of this.#sums) routine.write(sums.store(place, 0));
       const entry = convert(select(isBelow(place, this.size), sum, 0), place);
       routine.write(this.#entries.store(i, entry));
@@ -78,6 +79,7 @@ export class PersonVector {
       largest.set(greatest(largest.get(), double.abs(entry)));
     });
 
+    // `step` is the largest entry's power of two, divided by 2^FRACTION_BITS.
     const step = subtract(and(largest.get(), EXPONENT_BITS), FRACTION_BITS << 52n);
     const perStep = double.divide(double.of(1), step);
     const squares = routine.variable(0);

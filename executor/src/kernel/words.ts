@@ -8,7 +8,7 @@
  */
 
 export interface Instruction {
-  /** It is asked for when the program is complete, and all addresses are known. */
+  /** Returns the bytes. It is called when the program is complete, and all addresses are known. */
   readonly code: () => readonly number[];
   /** The code that follows each argument, to convert its type. */
   readonly conversions: readonly (readonly number[])[];
@@ -41,6 +41,7 @@ const FROM_32_BITS = 0xad;
 const BITS_TO_DOUBLE = [0xbf];
 const DOUBLE_TO_BITS = 0xbd;
 
+/** Defines an instruction by its opcode, and returns the function that applies it to words. */
 const define = (code: readonly number[], steps = 1, conversions: Instruction['conversions'] = []) => {
   const instruction = { code: () => code, conversions, steps };
   return (...args: readonly Word[]): Word => ({ kind: 'apply', instruction, args });
@@ -61,7 +62,7 @@ export const shiftRight: Binary = define([0x88]);
 export const leadingZeros: Unary = define([0x79]);
 
 export const UNCACHED: Instruction = { code: () => [], conversions: [], steps: 0 };
-/** The index itself. The padding counts a cache miss for it, which the next load must wait for. */
+/** Returns the index unchanged, but has the timing padding count a cache miss for the next load. */
 export const uncached: Unary = (index) => ({ kind: 'apply', instruction: UNCACHED, args: [index] });
 
 /** Comparisons give a flag, which is 0 or 1. `isBelow` reads its words as unsigned. */

@@ -7,7 +7,7 @@ import type { Routine } from './routine.ts';
 import type { Size } from './sizes.ts';
 import { add, indexUpTo, shiftLeft, type Register, type Word } from './words.ts';
 
-/** It begins as zeros. */
+/** An array in the workspace. All its items begin as 0. */
 export interface WorkArray {
   readonly set: (index: Word, value: Word) => void;
   /** Reads at this point of the program. */
@@ -81,7 +81,7 @@ export class Workspace {
     };
   }
 
-  /** Call it after the last array. `base` is the workspace's address. */
+  /** Emits the code that wipes all arrays. Call it after the last. `base` is their address. */
   wipeInPrologue(base: Word): void {
     if (this.#reserved.length === 0) return;
     this.#routine.assign(this.#afterPrologue, 0, 0);

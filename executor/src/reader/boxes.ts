@@ -15,10 +15,12 @@ const CLEAR_HEIGHT = 20;
 /** A long page is processed in overlapping tiles, which bounds the memory. */
 const TILE = 1152;
 const OVERLAP = 32;
-const WITHIN_TEXT = 0.3;
-const LIKELY_TEXT = 0.55;
+/** Each pixel of a core must exceed this probability of being text. */
+const MIN_PIXEL_PROBABILITY = 0.3;
+const MIN_MEAN_PROBABILITY = 0.55;
 const FEWEST_POINTS = 12;
 
+/** Returns each pixel's probability of being text, computed tile by tile. */
 const textMap = async (models: Models, picture: Picture): Promise<Float32Array> => {
   const map = new Float32Array(picture.grey.length);
   const spans = (side: number) =>
@@ -51,23 +53,23 @@ const textMap = async (models: Models, picture: Picture): Promise<Float32Array> 
 const coresOf = (map: Float32Array, width: number): readonly (readonly number[])[] => {
   const cores: number[][] = [];
   for (let start = 0; start < map.length; start++) {
-    if (map[start]! <= WITHIN_TEXT) continue;
+    if (map[start]! <= MIN_PIXEL_PROBABILITY) continue;
     const points: number[] = [];
-    let likely = 0;
-    const take = (point: number): void => {
-      if ((map[point] ?? 0) <= WITHIN_TEXT) return;
-      likely += map[point]!;
+    let probabilitySum = 0;
+    const visit = (point: number): void => {
+      if ((map[point] ?? 0) <= MIN_PIXEL_PROBABILITY) return;
+      probabilitySum += map[point]!;
       map[point] = 0;
       points.push(point);
     };
-    take(start);
+    visit(start);
     for (const point of points) {
-      if (point % width > 0) take(point - 1);
-      if (point % width < width - 1) take(point + 1);
-      take(point - width);
-      take(point + width);
+      if (point % width > 0) visit(point - 1);
+      if (point % width < width - 1) visit(point + 1);
+      visit(point - width);
+      visit(point + width);
     }
-    if (points.length >= FEWEST_POINTS && likely / points.length >= LIKELY_TEXT) cores.push(points);
+    if (points.length >= FEWEST_POINTS && probabilitySum / points.length >= MIN_MEAN_PROBABILITY) cores.push(points);
   }
   return cores;
 };
@@ -78,6 +80,7 @@ const rangeOf = (values: readonly number[]): readonly [middle: number, size: num
   return [(least + most) / 2, most - least + 1];
 };
 
+/** Fits a rotated rectangle around each core of the map. */
 const boxesOf = (map: Float32Array, width: number): readonly Box[] => {
   const xOf = (point: number) => (point % width) + 0.5;
   const yOf = (point: number) => Math.floor(point / width) + 0.5;
@@ -96,27 +99,29 @@ const boxesOf = (map: Float32Array, width: number): readonly Box[] => {
       long: Math.hypot(cos, sin) > 0.8 * (xx + yy),
     };
   });
-  const page =
+  const pageAngle =
     Math.atan2(
       sumOf(cores, (c) => Math.sin(c.twice) * c.weight),
       sumOf(cores, (c) => Math.cos(c.twice) * c.weight),
     ) / 2;
   return cores.map(({ points, twice, long }) => {
     // A long line keeps its own angle, because paper bends.
-    const off = Math.atan(Math.tan(twice / 2 - page));
-    const angle = long && Math.abs(off) < 0.3 ? page + off : page;
+    const deviation = Math.atan(Math.tan(twice / 2 - pageAngle));
+    const angle = long && Math.abs(deviation) < 0.3 ? pageAngle + deviation : pageAngle;
     const cos = Math.cos(angle);
     const sin = Math.sin(angle);
     const [u, along] = rangeOf(points.map((p) => xOf(p) * cos + yOf(p) * sin));
     const [v, across] = rangeOf(points.map((p) => yOf(p) * cos - xOf(p) * sin));
-    const rim = (1.6 * along * across) / (along + across);
-    return { x: u * cos - v * sin, y: u * sin + v * cos, width: along + rim, height: across + rim, angle };
+    // A core is smaller than its line, so the box grows in proportion to area over perimeter.
+    const margin = (1.6 * along * across) / (along + across);
+    return { x: u * cos - v * sin, y: u * sin + v * cos, width: along + margin, height: across + margin, angle };
   });
 };
 
-const detectBoxes = async (models: Models, page: Picture, part: Box, wanted: number): Promise<readonly Box[]> => {
+/** Finds the boxes in a part of the page. The network needs sides that are multiples of 32. */
+const detectBoxes = async (models: Models, page: Picture, part: Box, wantedScale: number): Promise<readonly Box[]> => {
   const scale = Math.min(
-    wanted,
+    wantedScale,
     Math.sqrt(MAX_AREA / (part.width * part.height)),
     MAX_AREA / 256 / Math.max(part.width, part.height),
   );
@@ -135,21 +140,25 @@ const detectBoxes = async (models: Models, page: Picture, part: Box, wanted: num
   }));
 };
 
-/** All boxes point in the same direction, which may be upside down. */
+/**
+ * Returns a box for each line of text. All boxes point in the same direction, which may be upside
+ * down.
+ */
 export const findBoxes = async (models: Models, page: Picture): Promise<readonly Box[]> => {
   const { width, height } = page;
   const scale = Math.min(3, Math.max(Math.sqrt(FIRST_AREA / (width * height)), NARROWEST / Math.min(width, height)));
   const boxes = await detectBoxes(models, page, { x: width / 2, y: height / 2, width, height, angle: 0 }, scale);
-  const usual = boxes.map((box) => box.height).toSorted((a, b) => a - b)[boxes.length >> 1];
-  if (usual === undefined || usual * scale >= SMALL_HEIGHT) return boxes;
+  const medianHeight = boxes.map((box) => box.height).toSorted((a, b) => a - b)[boxes.length >> 1];
+  if (medianHeight === undefined || medianHeight * scale >= SMALL_HEIGHT) return boxes;
+  // The text is small, so enlarge the region that has text, and search it again.
   const extent = (axis: 'x' | 'y', share: (angle: number) => number, side: number) =>
     rangeOf(
       boxes.flatMap((box) => {
-        const reach = Math.abs(share(box.angle) * box.width) / 2 + 5 * usual;
+        const reach = Math.abs(share(box.angle) * box.width) / 2 + 5 * medianHeight;
         return [Math.max(0, box[axis] - reach), Math.min(side, box[axis] + reach)];
       }),
     );
   const [x, across] = extent('x', Math.cos, width);
   const [y, down] = extent('y', Math.sin, height);
-  return detectBoxes(models, page, { x, y, width: across, height: down, angle: 0 }, CLEAR_HEIGHT / usual);
+  return detectBoxes(models, page, { x, y, width: across, height: down, angle: 0 }, CLEAR_HEIGHT / medianHeight);
 };

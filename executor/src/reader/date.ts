@@ -17,10 +17,14 @@ const MONTHS = [
   'dec|dez|dic|des|dis',
 ];
 const NAMED = `(?<name>${MONTHS.join('|')})[a-z]{0,6}`;
-/** A time may follow without a space. */
+/** Matches the end of a date: the number does not go on, or a time follows without a space. */
 const END = String.raw`(?=\d\d?:\d\d|(?![\d/:]|[-.,]\d\d(?!:)))`;
 const YEAR = String.raw`(?<year>20[0-4]\d|199\d|[0-3]\d)${END}`;
-/** Date patterns, each weighted by how likely a match is a date. */
+/**
+ * Date patterns, each weighted by how likely a match is a date. In order: 2024-03-31, 31/03/24, Mar
+ * 31 2024, 31 Mar 2024, two looser forms of 31/03/2024, and 20240331. The groups `one` and `other`
+ * are the day and the month in an unknown order.
+ */
 const FORMS = (
   [
     [3, String.raw`(?<!\d)(?<year>20[0-4]\d) ?[-/.年] ?(?<month>\d\d?) ?[-/.月] ?(?<day>\d\d?)${END}`],
@@ -34,6 +38,7 @@ const FORMS = (
 ).map(([weight, source]) => ({ weight, pattern: new RegExp(source, 'g') }));
 const TIME = /(?<![\d:])([01]?\d|2[0-3]):([0-5]\d)(?::[0-5]\d)?(?!\d) *(?:([ap])\.?m?\b)?/i;
 const DATE_LABEL = /\bdat[eau]|tarikh|tanggal|fecha|日期/;
+/** Words that mark a date as not that of the purchase, such as an expiry or a due date. */
 const ANOTHER_DAY = new RegExp(
   [
     String.raw`\bexp|valid|until|before|\bdue\b|since|return|thru|through|\bends?\b|effective|deadline|pay\w* by|\bnext\b`,
@@ -49,43 +54,44 @@ const dayOf = (year: number, month: number, day: number): string | undefined => 
 };
 
 const timeIn = ({ text, confidence }: TextRow): ReadField<string> | undefined => {
-  const [, hour, minute, half] = TIME.exec(text) ?? [];
+  const [, hour, minute, meridiem] = TIME.exec(text) ?? [];
   if (hour === undefined) return undefined;
   const hours =
-    half === undefined || Number(hour) > 12 ? Number(hour) : (Number(hour) % 12) + (/p/i.test(half) ? 12 : 0);
+    meridiem === undefined || Number(hour) > 12 ? Number(hour) : (Number(hour) % 12) + (/p/i.test(meridiem) ? 12 : 0);
   return field(`${String(hours).padStart(2, '0')}:${minute}`, confidence * 0.9);
 };
 
 /**
- * The meaning of 03/04 depends on the country. If the currency does not settle it, the confidence
- * is lowered.
+ * Returns the most likely date, and a time, preferably one beside it. The meaning of 03/04 depends
+ * on the country. If the currency does not settle it, the confidence is lowered.
  */
 export const dateOf = (
   rows: readonly TextRow[],
   currency: ReadField<string> | undefined,
 ): { date?: ReadField<string>; time?: ReadField<string> } => {
   const says = (words: RegExp): boolean => rows.some(({ text }) => words.test(text));
-  const known = currency !== undefined && currency.confidence >= 80;
-  const monthFirst = known
+  const isCurrencySure = currency !== undefined && currency.confidence >= 80;
+  const monthFirst = isCurrencySure
     ? ['USD', 'CAD', 'PHP'].includes(currency.value)
     : (currency ? currency.value === 'USD' : says(/\btax\b/i)) && !says(/\b(gst|vat)\b/i);
-  const found = rows.flatMap((row, at) => {
+  // Score every match of every pattern in every row.
+  const candidates = rows.flatMap((row, at) => {
     const text = foldText(row.text);
     const isAnother = ANOTHER_DAY.test(text);
-    const context = isAnother ? -2 : Number(DATE_LABEL.test(text)) * 2 + Number(TIME.test(text)) * 1.5;
+    const contextScore = isAnother ? -2 : Number(DATE_LABEL.test(text)) * 2 + Number(TIME.test(text)) * 1.5;
     return FORMS.flatMap(({ weight, pattern }) =>
       [...text.matchAll(pattern)].flatMap(({ groups }) => {
         const { year, name, month, day, one, other, mark } = groups!;
-        const named = name === undefined ? month : MONTHS.findIndex((names) => new RegExp(names).test(name)) + 1;
-        const ways = [
-          dayOf(Number(year), Number(named ?? other), Number(day ?? one)),
+        const knownMonth = name === undefined ? month : MONTHS.findIndex((names) => new RegExp(names).test(name)) + 1;
+        const readings = [
+          dayOf(Number(year), Number(knownMonth ?? other), Number(day ?? one)),
           dayOf(Number(year), Number(one), Number(other)),
         ];
         const [value, rival] = new Set(
-          (monthFirst && mark !== '.' ? ways.toReversed() : ways).filter((way) => way !== undefined),
+          (monthFirst && mark !== '.' ? readings.toReversed() : readings).filter((reading) => reading !== undefined),
         );
-        const open = rival !== undefined && mark !== '.' && (!known || currency.value === 'CAD');
-        const score = weight + context + (year!.length === 4 ? 0.5 : 0);
+        const isAmbiguous = rival !== undefined && mark !== '.' && (!isCurrencySure || currency.value === 'CAD');
+        const score = weight + contextScore + (year!.length === 4 ? 0.5 : 0);
         return value === undefined
           ? []
           : [
@@ -94,25 +100,25 @@ export const dateOf = (
                 at,
                 score,
                 isClear: weight >= 3 && !isAnother,
-                confidence: row.confidence * (open || score < 3 ? 0.7 : rival ? 0.9 : 0.98),
+                confidence: row.confidence * (isAmbiguous || score < 3 ? 0.7 : rival ? 0.9 : 0.98),
               },
             ];
       }),
     );
   });
-  const first = best(found);
-  const near = first ? [rows[first.at], rows[first.at + 1], rows[first.at - 1]] : [];
+  const winner = best(candidates);
+  const near = winner ? [rows[winner.at], rows[winner.at + 1], rows[winner.at - 1]] : [];
   const time = [...near, ...rows].map((row) => row && timeIn(row)).find(Boolean);
   // A date that shortly follows another may be the day to pay, in words that no table has.
   const disputed =
-    first &&
-    found.some(({ value, score, at, isClear }) => {
-      const daysLater = (Date.parse(first.value) - Date.parse(value)) / 86_400_000;
+    winner &&
+    candidates.some(({ value, score, at, isClear }) => {
+      const daysLater = (Date.parse(winner.value) - Date.parse(value)) / 86_400_000;
       const mayBeDue = isClear && daysLater > 0 && daysLater <= MAX_DAYS_TO_PAY;
-      return mayBeDue || (daysLater !== 0 && at !== first.at && score >= first.score - 0.5);
+      return mayBeDue || (daysLater !== 0 && at !== winner.at && score >= winner.score - 0.5);
     });
   return {
-    ...(first && { date: field(first.value, first.confidence * (disputed ? 0.75 : 1)) }),
+    ...(winner && { date: field(winner.value, winner.confidence * (disputed ? 0.75 : 1)) }),
     ...(time && { time }),
   };
 };

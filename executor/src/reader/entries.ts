@@ -1,7 +1,7 @@
 /** Splits a receipt's rows into amounts and a label, and classifies each by its words. */
 import type { TextRow } from './rows.ts';
 
-/** The first match wins. Add new languages here. */
+/** The words that give a row its role. The first match wins. Add new languages here. */
 const WORDS = [
   ['heading', /\b(descr?\w*|item|product|artikel|qty|menge)\b.*\b(price|amount|amt|total|preis)\b(?!.*\d)/],
   [
@@ -39,20 +39,30 @@ export interface ReceiptEntry extends TextRow {
   readonly amounts: readonly number[];
 }
 
+/**
+ * Builds the pattern of an amount with an optional minus sign before or after it. It skips numbers
+ * that are part of a date, a time or a percentage.
+ */
 const amount = (number: string): RegExp =>
   new RegExp(
     `(?<!\\d[.,/:-]?)(?<before>(?<!-)-(?:[$€£¥]|RM|Rp)?)?${number}(?![\\d/:]| ?%|[.,]\\d)(?<after>-(?![-\\d]))?`,
     'g',
   );
-/** OCR confuses points and commas, so the number of digits after the separator decides. */
+/**
+ * Matches 12.50 or 1.234,50. OCR confuses points and commas, so the number of digits after the
+ * separator decides.
+ */
 const WITH_CENTS = amount(
   String.raw`(?<whole>\d{1,3}(?:[.,']\d{2,3}){0,2}[.,']\d{3}|\d{1,3} \d{3}(?=,)|\d{1,7}|(?<![\w.]))(?: ?\. ?|, ?)(?<cents>\d\d)`,
 );
+/** Matches amounts of currencies without cents, such as 12.000 or ¥850. */
 const IN_THOUSANDS = amount(String.raw`(?<whole>\d{1,3}(?:[.,] ?\d{3}){1,3}|(?<=(?:[¥₩]|  )-?)\d{1,6}(?=\D?$))`);
+/** Matches a whole number at the end of a row. */
 const PLAIN = amount(String.raw`(?<![\w#])(?<whole>\d{1,3}(?:,\d{3}){1,2}|\d{1,6})(?=\D?$)`);
 
 /** Converts text to lower case and removes accents. */
 export const foldText = (text: string): string => text.normalize('NFD').replaceAll(/\p{M}/gu, '').toLowerCase();
+/** Whether the text has three letters in a row or a Han character, currencies and units aside. */
 export const hasWord = (text: string): boolean =>
   /\p{L}{3}|\p{sc=Han}/u.test(text.replaceAll(/\b(EUR|USD|SGD|MYR|CHF|GBP|ZRL|pcs|each|unit)\b/gi, ''));
 
@@ -77,12 +87,12 @@ export const entriesOf = (rows: readonly TextRow[]): readonly ReceiptEntry[] => 
     return { ...row, label, amounts, role };
   });
   // An amount may be printed slightly above or below its label.
-  const loose = new Set(entries.filter(({ label, amounts }) => amounts.length === 1 && !hasWord(label)));
+  const bareAmounts = new Set(entries.filter(({ label, amounts }) => amounts.length === 1 && !hasWord(label)));
   const taken = new Set<ReceiptEntry>();
   const joined = entries.map((entry, i) => {
     if (entry.role === undefined || entry.role === 'heading' || entry.amounts.length > 0) return entry;
     const [near] = [entries[i + 1], entries[i - 1]]
-      .filter((other): other is ReceiptEntry => other !== undefined && loose.has(other) && !taken.has(other))
+      .filter((other): other is ReceiptEntry => other !== undefined && bareAmounts.has(other) && !taken.has(other))
       .toSorted((a, b) => Math.abs(a.y - entry.y) - Math.abs(b.y - entry.y));
     if (!near) return entry;
     taken.add(near);

@@ -36,6 +36,7 @@ export const heicPicture = async (file: Uint8Array): Promise<Picture> => {
   );
   if (!decoded?.channels?.[0]) throw new Error('libheif does not decode the picture');
   const { width, height, stride, data } = decoded.channels[0];
+  // Approximate the luminance by (R + 2G + B) / 4.
   const grey = new Uint8Array(width * height);
   for (let y = 0; y < height; y++)
     for (let x = 0, at = y * stride; x < width; x++, at += 3)

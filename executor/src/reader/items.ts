@@ -16,6 +16,7 @@ export interface Item {
 
 const NO_ITEM =
   /^\W*(price|description|items?|qty|tel|phone|date|time|table|reg(ular)? price|carried|brought)\b|\d:\d\d/i;
+/** Matches a quantity, such as "2 x", "2 pcs" or "x2". */
 const TIMES = /(?:^|\s)(\d{1,3}) *(?:[x×@*]|pcs?|stk)(?!\p{L})|(?:^|\s)[x×] ?(\d{1,3})(?:\s|$)/iu;
 
 /** A price after this sign is that of one piece. The line's price is then in another row. */
@@ -31,6 +32,7 @@ export interface Items {
   readonly mayBeShifted: boolean;
 }
 
+/** Strips quantities, currencies, product codes and trailing single characters from a label. */
 const nameOf = (label: string): string =>
   label
     .replace(TIMES, ' ')
@@ -42,63 +44,72 @@ const nameOf = (label: string): string =>
     .slice(0, READING_LIMITS.name)
     .toWellFormed();
 
+/** Prefers a number that, times a unit price in the row, gives the row's amount. */
 const quantityOf = ({ label, amounts }: ReceiptEntry): number => {
   const times = TIMES.exec(label);
   const numbers = (label.match(/\b\d{1,3}\b/g) ?? []).map(Number);
-  const proven = numbers.find((count) => amounts.slice(0, -1).some((each) => each * count === amounts.at(-1)));
+  const proven = numbers.find((count) =>
+    amounts.slice(0, -1).some((unitPrice) => unitPrice * count === amounts.at(-1)),
+  );
   return Math.max(1, proven ?? Number(times?.[1] ?? times?.[2] ?? /^\d{1,2} /.exec(label)?.[0] ?? 1));
 };
 
 export const itemsOf = (entries: readonly ReceiptEntry[]): Items => {
   const items: Item[] = [];
-  const ofItems = (): number => sumOf(items, ({ cents }) => cents);
-  const sums = entries
+  const itemsTotal = (): number => sumOf(items, ({ cents }) => cents);
+  const printedSums = entries
     .filter(({ role }) => role === 'subtotal' || role === 'total' || role === 'due')
     .flatMap(({ amounts }) => amounts);
-  let above = '';
-  let announced = 1;
+  let pendingName = '';
+  let pendingQuantity = 1;
   let takenOff = 0;
   let namedFromAbove = 0;
   let isNameLeft = false;
   for (const [i, entry] of entries.entries()) {
     const { label, role, amounts, confidence } = entry;
-    const last = items.at(-1);
+    const lastItem = items.at(-1);
     const name = nameOf(label);
     const quantity = quantityOf(entry);
     const isOfOnePiece = amounts.length === 1 && hasWord(name) && ONLY_UNIT_PRICE.test(entry.text);
     const cents = isOfOnePiece ? undefined : amounts.at(-1);
+    // A row without a price may name the item before it or the one after it.
     if (cents === undefined) {
-      if (role !== undefined || NO_ITEM.test(label)) above = '';
-      else if (hasWord(name) && last?.name === '') last.name = name;
-      else if (hasWord(name)) above = name;
+      if (role !== undefined || NO_ITEM.test(label)) pendingName = '';
+      else if (hasWord(name) && lastItem?.name === '') lastItem.name = name;
+      else if (hasWord(name)) pendingName = name;
       continue;
     }
     // A product's name may contain "Total", as a toothpaste's does.
-    const bought =
+    const isPurchase =
       role === undefined ||
       (role === 'total' &&
         /^\p{L}+ .*total/iu.test(name) &&
-        cents !== ofItems() &&
-        !sums.includes(ofItems()) &&
+        cents !== itemsTotal() &&
+        !printedSums.includes(itemsTotal()) &&
         entries[i + 1]?.role === undefined &&
-        sums.some((sum) => sum > cents + ofItems()));
-    const each = amounts.length === 1 && !hasWord(name) && TIMES.test(label) && above === '';
+        printedSums.some((sum) => sum > cents + itemsTotal()));
+    const isQuantityRow = amounts.length === 1 && !hasWord(name) && TIMES.test(label) && pendingName === '';
     if (role === 'discount' || cents < 0) {
-      const isOfLast = last && Math.abs(cents) <= last.cents && !RETURNED_DEPOSIT.test(label);
-      if (isOfLast && !sums.includes(ofItems())) last.cents -= Math.abs(cents);
+      const isOfLast = lastItem && Math.abs(cents) <= lastItem.cents && !RETURNED_DEPOSIT.test(label);
+      if (isOfLast && !printedSums.includes(itemsTotal())) lastItem.cents -= Math.abs(cents);
       else takenOff += Math.abs(cents);
-    } else if (!bought) {
-      isNameLeft = above !== '';
-      if (last && role !== 'aside') break;
-    } else if (each) {
-      if (last?.cents === cents * quantity) last.quantity = quantity;
-      else if (entries[i + 1]?.amounts.at(-1) === cents * quantity) announced = quantity;
+    } else if (!isPurchase) {
+      isNameLeft = pendingName !== '';
+      if (lastItem && role !== 'aside') break;
+    } else if (isQuantityRow) {
+      if (lastItem?.cents === cents * quantity) lastItem.quantity = quantity;
+      else if (entries[i + 1]?.amounts.at(-1) === cents * quantity) pendingQuantity = quantity;
     } else if (cents > 0 && !NO_ITEM.test(label)) {
-      items.push({ name: hasWord(name) ? name : above, quantity: Math.max(quantity, announced), cents, confidence });
-      namedFromAbove += Number(!hasWord(name) && above !== '');
-      announced = 1;
+      items.push({
+        name: hasWord(name) ? name : pendingName,
+        quantity: Math.max(quantity, pendingQuantity),
+        cents,
+        confidence,
+      });
+      namedFromAbove += Number(!hasWord(name) && pendingName !== '');
+      pendingQuantity = 1;
     }
-    above = '';
+    pendingName = '';
   }
   return {
     items: items.filter(({ name }) => name !== '').slice(0, READING_LIMITS.items),

@@ -28,6 +28,7 @@ const decodeCtc = (scores: Float32Array, alphabet: readonly string[]): Pick<Text
   let count = 0;
   let last = 0;
   for (let start = 0; start < scores.length; start += alphabet.length) {
+    // A probability above 0.5 must be the highest, so the search stops there. 0 is the blank.
     let best = 0;
     for (let i = 1; i < alphabet.length && scores[start + best]! <= 0.5; i++)
       if (scores[start + i]! > scores[start + best]!) best = i;
@@ -52,7 +53,7 @@ const recognise = async (models: Models, page: Picture, boxes: readonly Box[]): 
   return lines.filter(({ confidence }) => confidence >= 0.5);
 };
 
-const turned = (box: Box): Box => ({ ...box, angle: box.angle + Math.PI });
+const upsideDown = (box: Box): Box => ({ ...box, angle: box.angle + Math.PI });
 
 /** The longest lines vote on the orientation. If they disagree, they are read both ways. */
 const isUpright = async (models: Models, page: Picture, boxes: readonly Box[]): Promise<boolean> => {
@@ -66,7 +67,7 @@ const isUpright = async (models: Models, page: Picture, boxes: readonly Box[]): 
   if (Math.abs(upright - 0.5) > 0.25) return upright > 0.5;
   const clarity = async (some: readonly Box[]) =>
     sumOf(await recognise(models, page, some), (line) => line.text.length * line.confidence ** 4);
-  return (await clarity(voters)) >= (await clarity(voters.map(turned)));
+  return (await clarity(voters)) >= (await clarity(voters.map(upsideDown)));
 };
 
 /** Returns the lines of each page. Throws Unreadable. */
@@ -78,7 +79,7 @@ export const linesOf = async (models: Models, file: Buffer): Promise<readonly (r
     length += sumOf(boxes, lengthOf);
     if (length > MAX_TEXT)
       throw new Unreadable('size', 'The file has far more text than a receipt. Send the pages of the receipt alone.');
-    pages.push(await recognise(models, page, (await isUpright(models, page, boxes)) ? boxes : boxes.map(turned)));
+    pages.push(await recognise(models, page, (await isUpright(models, page, boxes)) ? boxes : boxes.map(upsideDown)));
   }
   return pages;
 };

@@ -20,6 +20,7 @@ const BUYER =
   /^\W*((bill(ed)?|sold|ship|invoice|deliver(ed)?) to\b|(to|customer|cust|client|buyer|attn|kepada|kunde)( name)? ?:|rechnung an\b|facture a\b|购买方|客户)\W*/;
 const OPERATOR = /^\W*((owned (and|&) )?(operated|owned|managed) by|(a )?(licensee|franchisee|member) of)\W*/;
 
+/** Whether row `at` begins with the label, or follows a row that has only the label. */
 const isNamedBy = (label: RegExp, rows: readonly ReceiptEntry[], at: number): boolean => {
   const before = foldText(rows[at - 1]?.text ?? '');
   return label.test(foldText(rows[at]!.text)) || (label.test(before) && !hasWord(before.replace(label, '')));
@@ -32,26 +33,27 @@ export const merchantOf = (entries: readonly ReceiptEntry[]): ReadField<string> 
   const head = entries.filter(({ text }) => hasWord(text) || BUYER.test(foldText(text))).slice(0, 8);
   const top = head.filter(({ amounts }, i) => amounts.length === 0 && !isNamedBy(BUYER, head, i));
   const tallest = Math.max(...top.map(({ height }) => height));
-  const first = best(
+  // A row scores for its words, for being near the top, and for large print.
+  const winner = best(
     top.map((row, i) => {
       const text = row.text.replace(GREETING, '').replace(new RegExp(OPERATOR, 'i'), '');
       const before = top[i - 1]?.text ?? '';
-      const words = isNamedBy(OPERATOR, top, i) ? -1 : scoreOfWords(foldText(text));
-      const whole = TAIL.test(text) || before.endsWith('&') ? `${before} ${text}` : text;
-      return { whole, row, score: words - i / 2 + (3 * row.height) / tallest };
+      const wordScore = isNamedBy(OPERATOR, top, i) ? -1 : scoreOfWords(foldText(text));
+      const fullName = TAIL.test(text) || before.endsWith('&') ? `${before} ${text}` : text;
+      return { whole: fullName, row, score: wordScore - i / 2 + (3 * row.height) / tallest };
     }),
   );
-  const name = first?.whole
+  const name = winner?.whole
     .replace(REGISTER_NUMBER, '')
     .replaceAll(/^[^\p{L}\d]+|[^\p{L}\d).]+$/gu, '')
     .replaceAll(/ +/g, ' ');
-  // Either of two companies may be the buyer.
+  // With two companies the confidence is lower, because either may be the buyer.
   const companies = top.filter(({ text }, i) => LEGAL_FORM.test(foldText(text)) && !isNamedBy(OPERATOR, top, i));
-  const most = new Set(companies.map(({ text }) => foldText(text).slice(0, 6))).size > 1 ? 0.7 : 0.9;
-  return first && name
+  const maxConfidence = new Set(companies.map(({ text }) => foldText(text).slice(0, 6))).size > 1 ? 0.7 : 0.9;
+  return winner && name
     ? field(
         name.slice(0, READING_LIMITS.name).toWellFormed(),
-        first.row.confidence * Math.min(most, 0.45 + first.score / 12),
+        winner.row.confidence * Math.min(maxConfidence, 0.45 + winner.score / 12),
       )
     : undefined;
 };

@@ -80,6 +80,7 @@ export const loadModels = async (folder: string): Promise<Models> => {
       logSeverityLevel: 3,
     });
     return async ({ width, height, grey }) => {
+      // The networks take three colour planes, with values from -1 to 1.
       const colours = new Float32Array(3 * grey.length);
       for (let i = 0; i < grey.length; i++)
         colours[i] = colours[i + grey.length] = colours[i + 2 * grey.length] = grey[i]! / 127.5 - 1;

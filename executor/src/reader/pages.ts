@@ -20,7 +20,7 @@ const MAGIC_BYTES: readonly (readonly [Format, (start: string) => boolean])[] = 
   ['pdf', (start) => start.includes('%PDF-')],
 ];
 
-// By default, libvips also reads SVG and other formats, and caches images.
+// By default, libvips also reads SVG and other formats, and caches images. Turn both off.
 sharp.block({ operation: ['VipsForeignLoad'] });
 sharp.unblock({ operation: ['Jpeg', 'Png', 'Webp', 'Tiff'].map((format) => `VipsForeignLoad${format}Buffer`) });
 sharp.cache(false);

@@ -51,6 +51,7 @@ const withScriptTimeout = async <T>(step: () => T | Promise<T>): Promise<T> => {
 
 /** Renders each page with about this many pixels. Throws Unreadable, or PDFium's error. */
 export const pdfPages = async function* (file: Buffer, pixels: number): AsyncGenerator<Picture, void> {
+  // Refuse oversized embedded images before PDFium decodes them.
   for (const [, one, other] of file
     .toString('latin1')
     .matchAll(/\/(?:Width|Height) (\d{1,9})\b[^>]{0,200}?\/(?:Width|Height) (\d{1,9})\b/g))

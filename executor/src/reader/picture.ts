@@ -19,14 +19,14 @@ export interface Box {
 export const greyAt = ({ width, height, grey }: Picture, atX: number, atY: number): number => {
   const x = Math.min(Math.max(atX - 0.5, 0), width - 1);
   const y = Math.min(Math.max(atY - 0.5, 0), height - 1);
-  const right = x - Math.floor(x);
-  const down = y - Math.floor(y);
+  const fractionX = x - Math.floor(x);
+  const fractionY = y - Math.floor(y);
   const above = Math.floor(y) * width + Math.floor(x);
-  const below = down > 0 ? above + width : above;
-  const next = right > 0 ? 1 : 0;
+  const below = fractionY > 0 ? above + width : above;
+  const next = fractionX > 0 ? 1 : 0;
   return (
-    (grey[above]! * (1 - right) + grey[above + next]! * right) * (1 - down) +
-    (grey[below]! * (1 - right) + grey[below + next]! * right) * down
+    (grey[above]! * (1 - fractionX) + grey[above + next]! * fractionX) * (1 - fractionY) +
+    (grey[below]! * (1 - fractionX) + grey[below + next]! * fractionX) * fractionY
   );
 };
 
@@ -50,5 +50,5 @@ export const resampleBox = (picture: Picture, box: Box, width: number, height: n
   return { width, height, grey: new Uint8Array(sums) };
 };
 
-export const sumOf = <T>(all: readonly T[], of: (one: T) => number): number =>
-  all.reduce((sum, one) => sum + of(one), 0);
+export const sumOf = <T>(items: readonly T[], valueOf: (item: T) => number): number =>
+  items.reduce((sum, item) => sum + valueOf(item), 0);

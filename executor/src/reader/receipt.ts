@@ -19,7 +19,7 @@ const ROUNDING_CENTS = 5;
 const isSum = ({ role, amounts }: ReceiptEntry): boolean =>
   amounts.length > 0 && (role === 'total' || role === 'due' || role === 'subtotal');
 
-/** A table of taxes at the end repeats the sums without tax. */
+/** Drops a table of taxes at the end, because it repeats the sums without tax. */
 const aboveTaxTable = (entries: readonly ReceiptEntry[]): readonly ReceiptEntry[] => {
   const at = entries.findIndex(({ text }) =>
     /(gst|tax|sst|vat) *(summary|analysis)|netto.*brutto|brutto.*netto/i.test(text),
@@ -32,39 +32,39 @@ export const readingOf = (format: ReadReceipt['format'], pages: readonly (readon
   const rows = byPage.flat();
   const text = rows.map((row) => row.text).join('\n');
   const document = { format, pages: pages.length, text: text.slice(0, READING_LIMITS.text).toWellFormed() };
-  const none = (message: string): ReceiptReading => ({ kind: 'no_receipt', ...document, message });
+  const noReceipt = (message: string): ReceiptReading => ({ kind: 'no_receipt', ...document, message });
   if (rows.length === 0)
-    return none('No text was found. If this is a receipt, take the picture again, closer and in good light.');
+    return noReceipt('No text was found. If this is a receipt, take the picture again, closer and in good light.');
 
   const entries = aboveTaxTable(entriesOf(rows));
   const { items, takenOff, mayBeShifted } = itemsOf(entries);
-  const ofItems = sumOf(items, ({ cents }) => cents);
-  const total = totalOf(entries, ofItems);
+  const itemsTotal = sumOf(items, ({ cents }) => cents);
+  const total = totalOf(entries, itemsTotal);
   const currency = currencyOf(text);
   const merchant = merchantOf(entries);
   const when = dateOf(rows, currency);
   // A menu has prices and a letter has a date, but only a receipt also has a till's short rows.
-  const ofTill = entries.filter(
+  const tillRows = entries.filter(
     ({ role, amounts, label }) => role !== undefined && amounts.length > 0 && label.length < 40,
   ).length;
-  if (!total || ofTill === 0 || ofTill + Number(items.length > 0) + Number(when.date !== undefined) < 2)
-    return none(
+  if (!total || tillRows === 0 || tillRows + Number(items.length > 0) + Number(when.date !== undefined) < 2)
+    return noReceipt(
       'This does not look like a receipt: no total was found. If it is one, take a picture that shows all of it.',
     );
   const sums = entries.filter(isSum).map(({ amounts }) => amounts.at(-1)!);
   if (sums.includes(-total.value) && !sums.includes(total.value))
-    return none('The total is below zero, so this is a refund and no purchase.');
-  const totals = byPage
+    return noReceipt('The total is below zero, so this is a refund and no purchase.');
+  const pagesWithTotal = byPage
     .filter((page) => dateOf(page, currency).date)
     .map((page) => aboveTaxTable(entriesOf(page)))
     .filter((page) => page.some(({ role, amounts }) => (role === 'total' || role === 'due') && amounts.length > 0));
-  if (new Set(totals.map((page) => totalOf(page, 0)?.value)).size > 1)
-    return none('Several pages have a date and a total of their own. Save each receipt as a file of its own.');
+  if (new Set(pagesWithTotal.map((page) => totalOf(page, 0)?.value)).size > 1)
+    return noReceipt('Several pages have a date and a total of their own. Save each receipt as a file of its own.');
 
-  const tax = taxOf(entries, total.value, ofItems);
+  const tax = taxOf(entries, total.value, itemsTotal);
   const printed = [...sums, total.value, total.value - (tax?.value ?? 0)];
   const isPrinted = (cents: number): boolean => printed.some((sum) => Math.abs(sum - cents) < ROUNDING_CENTS);
-  const complete = !mayBeShifted && (isPrinted(ofItems) || isPrinted(ofItems - takenOff));
+  const itemsAddUp = !mayBeShifted && (isPrinted(itemsTotal) || isPrinted(itemsTotal - takenOff));
   return {
     kind: 'receipt',
     ...document,
@@ -75,7 +75,7 @@ export const readingOf = (format: ReadReceipt['format'], pages: readonly (readon
     ...(tax && { tax }),
     items: items.map((item) => ({
       ...item,
-      confidence: field(item, item.confidence * (complete ? 0.95 : 0.7)).confidence,
+      confidence: field(item, item.confidence * (itemsAddUp ? 0.95 : 0.7)).confidence,
     })),
   };
 };

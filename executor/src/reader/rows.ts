@@ -15,17 +15,17 @@ export interface TextRow {
  * slope of the long lines near it.
  */
 const deskewLines = (lines: readonly TextLine[]): readonly TextLine[] => {
-  const page = Math.atan2(
+  const pageAngle = Math.atan2(
     sumOf(lines, (l) => Math.sin(l.angle) * l.width),
     sumOf(lines, (l) => Math.cos(l.angle) * l.width),
   );
-  const cos = Math.cos(page);
-  const sin = Math.sin(page);
+  const cos = Math.cos(pageAngle);
+  const sin = Math.sin(pageAngle);
   const upright = lines.map((l) => ({
     ...l,
     x: l.x * cos + l.y * sin,
     y: l.y * cos - l.x * sin,
-    angle: l.angle - page,
+    angle: l.angle - pageAngle,
   }));
   const middle = sumOf(upright, ({ x }) => x) / upright.length;
   return upright.map((line) => {
@@ -76,9 +76,10 @@ export interface ReadField<T> {
   /** In percent. */
   readonly confidence: number;
 }
+/** Pairs a value with its confidence. `share` is from 0 to 1, and gives at most 99 percent. */
 export const field = <T>(value: T, share: number): ReadField<T> => ({
   value,
   confidence: Math.round(100 * Math.min(0.99, Math.max(0, share))),
 });
-export const best = <T extends { readonly score: number }>(all: readonly T[]): T | undefined =>
-  all.toSorted((a, b) => b.score - a.score)[0];
+export const best = <T extends { readonly score: number }>(candidates: readonly T[]): T | undefined =>
+  candidates.toSorted((a, b) => b.score - a.score)[0];

@@ -15,7 +15,10 @@ export const paddedSizes = ({ records, subjects }: RangeSizes): RangeSizes => ({
   subjects: paddedCount(subjects, 1_024),
 });
 
-/** DuckDB's result has at most 16 bytes for a value, and its chunks may be copies. */
+/**
+ * The memory of a scan's whole result. DuckDB's result has at most 16 bytes for a value, and its
+ * chunks may be copies.
+ */
 const resultBytes = ({ columns }: Program, records: number): number =>
   2 *
   records *
@@ -49,10 +52,10 @@ export const capacityOf = (
     bytesOf(program, capacity) <= Math.min(memoryBytes, MAX_MEMORY_BYTES);
   const whole = { records, people: subjects, recordsPerPerson, isStreamed: false };
   if (rankingBytes(program, 1) === 0 && fits(whole)) return whole;
-  for (let most = records; ; most = Math.max(recordsPerPerson, Math.floor(0.75 * most))) {
-    const capacity = { ...whole, records: most, isStreamed: true };
+  for (let batchRecords = records; ; batchRecords = Math.max(recordsPerPerson, Math.floor(0.75 * batchRecords))) {
+    const capacity = { ...whole, records: batchRecords, isStreamed: true };
     if (fits(capacity)) return capacity;
-    if (most === recordsPerPerson) return undefined;
+    if (batchRecords === recordsPerPerson) return undefined;
   }
 };
 

@@ -38,6 +38,7 @@ export const withSteps = (text: string, steps: readonly TextStep[]): string =>
     text,
   );
 
+/** SQL that parses the text `t` as a number: its syntax, its whole part and its fraction. */
 const NUMBER = String.raw` *[+-]?(\d{1,18}(\.\d{0,20})?|\.\d{1,20})([eE][+-]?\d{1,2})? *`;
 const DOUBLE = 'TRY_CAST(t AS DOUBLE)';
 const HAS_EXPONENT = "contains(t, 'e') OR contains(t, 'E')";
@@ -46,22 +47,27 @@ const FRACTION = `if(${HAS_EXPONENT}, if(abs(${DOUBLE}) < 1e18, ${DOUBLE} % 1, N
   TRY_CAST(if(contains(t, '-'), '-0.', '0.') || split_part(t, '.', 2) AS DOUBLE))`;
 
 /**
- * `part` reads the text as `t`, so that it is computed once. A cast to DECIMAL would be shorter,
- * but takes over 100 microseconds for some texts.
+ * SQL that gives `part` of a numeric text, and 0 for any other text. `part` reads the text as `t`,
+ * so that it is computed once. A cast to DECIMAL would be shorter, but takes over 100 microseconds
+ * for some texts.
  */
 const numberSql = (text: string, part: string): string =>
   `coalesce(list_transform([${text}], lambda t: if(regexp_full_match(t, '${NUMBER}'), ${part}, NULL))[1], 0)`;
 
-/** Every character is written as its number, so nothing of a plan reaches the SQL as it is. */
+/**
+ * Translates a part of a LIKE pattern into RE2. Every character is written as its number, so
+ * nothing of a plan reaches the SQL as it is.
+ */
 const regexOf = (part: PatternPart): string => {
   if (typeof part === 'string') return part === '%' ? '.*' : '.';
   return `\\x{${part.character.codePointAt(0)!.toString(16).toUpperCase()}}`;
 };
 
 /**
- * A free text of up to 12 bytes is its own identity, and a longer one has 96 bits of a salted
- * SHA-256. The salt covers every text that the plan supplies. So a submitter who finds a collision
- * changes the salt by writing it into the plan, and a replay has the same salt.
+ * Returns the salt of the texts' identities. A free text of up to 12 bytes is its own identity, and
+ * a longer one has 96 bits of a salted SHA-256. The salt covers every text that the plan supplies.
+ * So a submitter who finds a collision changes the salt by writing it into the plan, and a replay
+ * has the same salt.
  */
 export const saltOf = ({ columns, publicColumns }: Program): string => {
   // Row numbers are integers, and a plan has the same salt with and without them.
@@ -72,7 +78,7 @@ export const saltOf = ({ columns, publicColumns }: Program): string => {
 /** Builds the expressions of one query, whose rows are named `r`. */
 export class ColumnSql {
   readonly parameters = new SqlParameters();
-  /** They must follow the rows in FROM. None adds or drops a row. */
+  /** JOIN clauses that must follow the rows in FROM. None adds or drops a row. */
   readonly joins: string[] = [];
   readonly #salt: string;
 
@@ -80,7 +86,10 @@ export class ColumnSql {
     this.#salt = salt;
   }
 
-  /** With `areKeysNumbers`, each key that the plan reads is a BIGINT, and so its own digest. */
+  /**
+   * Returns the expression that decodes a column. With `areKeysNumbers`, each key that the plan
+   * reads is a BIGINT, and so its own digest.
+   */
   column(column: ScanColumn, types: Columns, areKeysNumbers: boolean): string {
     const type = types.get(column.from);
     const cell = `r.${quoteIdentifier(column.from)}`;
@@ -109,7 +118,10 @@ export class ColumnSql {
     return withSteps(`left(CAST(r.${quoteIdentifier(from)} AS VARCHAR), ${MAX_TEXT_CHARACTERS})`, steps);
   }
 
-  /** An identity, a digest and a rank come as a BLOB, which the scan turns into the number. */
+  /**
+   * Returns the expression for a view of a text. An identity, a digest and a rank come as a BLOB,
+   * which the scan turns into the number.
+   */
   view(text: string, view: TextView): string {
     switch (view.kind) {
       case 'rank':
@@ -163,7 +175,10 @@ export class ColumnSql {
     return `if(strlen(${text}) <= ${ORDERED_KEY_BYTES}, encode(${text}), ${cut})`;
   }
 
-  /** DuckDB's own LIKE backtracks, and takes very long for some texts. RE2 never does. */
+  /**
+   * Matches a LIKE pattern without LIKE. DuckDB's own LIKE backtracks, and takes very long for some
+   * texts. RE2 never does.
+   */
   #like(text: string, parts: readonly PatternPart[]): string {
     const prefix = prefixOf(parts);
     return prefix === undefined
@@ -171,6 +186,7 @@ export class ColumnSql {
       : `starts_with(${text}, ${this.#text(prefix)})`;
   }
 
+  /** Returns the expression for a text's position in a list, from 1 on, or NULL. */
   #place(text: string, { texts }: { readonly texts: readonly string[] }): string {
     if (new Set(texts).size < texts.length) throw new RangeError('a text is listed twice');
     const list = `${this.parameters.add(texts)}::VARCHAR[]`;

@@ -12,6 +12,7 @@ import { NUMBER, peopleOf } from './people.ts';
 import { areKeysNumbers, scannedOfTable, type RangeReader } from './reader.ts';
 import { numbersOf } from './vectors.ts';
 
+/** Writes each record's entry of `Batch.groups`, from its subject's number. */
 const copyGroups = (
   numbers: Int32Array,
   places: Int32Array,
@@ -34,7 +35,7 @@ export const engineReader = async (
   const { recordsSql, placeOfNumber } = await peopleOf(execution);
   const salt = saltOf(program);
   const asNumbers = areKeysNumbers(program, types);
-  const ofTables = (names: readonly string[], parameters: SqlParameters): string =>
+  const whereTableIn = (names: readonly string[], parameters: SqlParameters): string =>
     types.has(TABLE_COLUMN)
       ? `WHERE r.${quoteIdentifier(TABLE_COLUMN)} IN (${names.map((name) => parameters.add(name)).join()})`
       : '';
@@ -43,7 +44,7 @@ export const engineReader = async (
     const counts = new Int32Array(sizes.subjects);
     const parameters = new SqlParameters();
     const everybody = { first: 0, end: sizes.subjects, skipped: [] };
-    const from = `(${recordsSql(everybody, parameters)}) r ${ofTables(tables, parameters)}`;
+    const from = `(${recordsSql(everybody, parameters)}) r ${whereTableIn(tables, parameters)}`;
     await database.stream({ selected: [NUMBER], from, parameters: parameters.list }, ([numbers]) => {
       for (const number of numbersOf(numbers!, 1)) counts[placeOfNumber[number]!]!++;
     });
@@ -54,14 +55,16 @@ export const engineReader = async (
     let records = 0;
     for (const [table, name] of tables.entries()) {
       const sql = new ColumnSql(salt);
-      const own = scannedOfTable(program, batch, table);
-      const expressions = own.map(({ column }) => sql.column(column, types, asNumbers));
+      const tableColumns = scannedOfTable(program, batch, table);
+      const expressions = tableColumns.map(({ column }) => sql.column(column, types, asNumbers));
       // Both parts of a text's identity come from one expression.
       const selected = [NUMBER, ...new Set(expressions)];
       const sources = expressions.map((expression) => selected.indexOf(expression));
-      const from = [`(${recordsSql(places, sql.parameters)}) r`, ...sql.joins, ofTables([name], sql.parameters)].join(
-        ' ',
-      );
+      const from = [
+        `(${recordsSql(places, sql.parameters)}) r`,
+        ...sql.joins,
+        whereTableIn([name], sql.parameters),
+      ].join(' ');
       await database[capacity.isStreamed ? 'stream' : 'scan'](
         { selected, from, parameters: sql.parameters.list },
         (vectors) => {
@@ -76,7 +79,7 @@ export const engineReader = async (
             tables.length,
             table - places.first * tables.length,
           );
-          for (const [i, target] of own.entries()) copy(vectors[sources[i]!]!, target, at);
+          for (const [i, target] of tableColumns.entries()) copy(vectors[sources[i]!]!, target, at);
         },
       );
     }

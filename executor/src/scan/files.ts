@@ -46,7 +46,7 @@ export const sizesOf = ({ segments, eligible }: RangeFooters): RangeSizes => ({
   subjects: eligible.rows,
 });
 
-/** DuckDB is asked only if the file has a type that no Vault stores. */
+/** Returns a file's column types. DuckDB is asked only if one is a type that no Vault stores. */
 export const columnsOf = async (database: LockedDatabase, path: string, { types }: Footer): Promise<Columns> => {
   const known = new Map([...types].flatMap(([name, type]) => (type ? [[name, type] as const] : [])));
   return known.size === types.size ? known : await database.columns(path);

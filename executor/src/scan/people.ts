@@ -15,13 +15,13 @@ export interface People {
   readonly placeOfNumber: Int32Array;
 }
 
-/** No column of a snapshot has this name. */
+/** The name of the column that numbers the subjects. No column of a snapshot has it. */
 export const NUMBER = '"subject/number"';
 /** Subjects that lie further apart are joined instead. */
 const MAX_MASK_BITS = 2n ** 23n;
-const ZERO = '0'.charCodeAt(0);
+const DIGIT_ZERO = '0'.charCodeAt(0);
 
-const joined = ({ files, sizes }: ExecutionContext): People => ({
+const peopleByJoin = ({ files, sizes }: ExecutionContext): People => ({
   placeOfNumber: new Int32Array(sizes.subjects).map((_, place) => place),
   recordsSql: ({ first, end, skipped }, parameters) => {
     const text = (value: string): string => parameters.add(value);
@@ -32,32 +32,39 @@ const joined = ({ files, sizes }: ExecutionContext): People => ({
   },
 });
 
-/** DuckDB tests a string of bits much faster than it joins, and skips the row groups of others. */
-const masked = async ({ database, files, sizes }: ExecutionContext, least: bigint, span: number): Promise<People> => {
-  const digits = Buffer.alloc(span, ZERO);
+/**
+ * Selects the eligible subjects by a bit for each of the `span` IDs from `least` on. DuckDB tests a
+ * string of bits much faster than it joins, and skips the row groups of others.
+ */
+const peopleByBitMask = async (
+  { database, files, sizes }: ExecutionContext,
+  least: bigint,
+  span: number,
+): Promise<People> => {
+  const digits = Buffer.alloc(span, DIGIT_ZERO);
   await database.scan(
     {
       selected: [`CAST(subject - ${least} AS INTEGER)`],
       from: 'read_parquet($1) WHERE subject IS NOT NULL',
       parameters: [files.eligible],
     },
-    ([vector]) => numbersOf(vector!, 1).forEach((number) => (digits[number] = ZERO + 1)),
+    ([vector]) => numbersOf(vector!, 1).forEach((number) => (digits[number] = DIGIT_ZERO + 1)),
   );
   const placeOfNumber = new Int32Array(span);
   const numberOfPlace = new Int32Array(sizes.subjects + 1).fill(span);
   for (let number = 0, place = 0; number < span; number++) {
     placeOfNumber[number] = place;
     numberOfPlace[place] = number;
-    place += digits[number]! - ZERO;
+    place += digits[number]! - DIGIT_ZERO;
   }
   const recordsSql: People['recordsSql'] = ({ first, end, skipped }, parameters) => {
     const text = (value: string): string => parameters.add(value);
     const start = numberOfPlace[first]!;
     const bits = Buffer.from(digits.subarray(start, numberOfPlace[end]));
-    for (const place of skipped) bits[numberOfPlace[place]! - start] = ZERO;
+    for (const place of skipped) bits[numberOfPlace[place]! - start] = DIGIT_ZERO;
     const from = least + BigInt(start);
     const conditions = [`subject BETWEEN ${from} AND ${from + BigInt(bits.length - 1)}`];
-    if (bits.includes(ZERO)) {
+    if (bits.includes(DIGIT_ZERO)) {
       const bit = `CAST(least(greatest(subject - ${from}, 0), ${bits.length - 1}) AS INTEGER)`;
       conditions.push(`get_bit(CAST(${text(bits.toString('latin1'))} AS BIT), ${bit}) = 1`);
     }
@@ -70,12 +77,12 @@ const masked = async ({ database, files, sizes }: ExecutionContext, least: bigin
 
 export const peopleOf = async (execution: ExecutionContext): Promise<People> => {
   const { database, files, columns } = execution;
-  if (columns.get('subject') !== 'BIGINT') return joined(execution);
+  if (columns.get('subject') !== 'BIGINT') return peopleByJoin(execution);
   const [[least, greatest] = []] = await database.rows({
     sql: 'SELECT min(subject), max(subject) FROM read_parquet($1)',
     parameters: [files.eligible],
   });
   return typeof least === 'bigint' && typeof greatest === 'bigint' && least >= 0n && greatest - least < MAX_MASK_BITS
-    ? masked(execution, least, Number(greatest - least) + 1)
-    : joined(execution);
+    ? peopleByBitMask(execution, least, Number(greatest - least) + 1)
+    : peopleByJoin(execution);
 };

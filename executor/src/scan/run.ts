@@ -55,7 +55,7 @@ export class Run {
     return run;
   }
 
-  /** `ownSteps` says about how long `afterPerson` takes. */
+  /** Runs the program for each subject. `ownSteps` says about how long `afterPerson` takes. */
   async forEachPerson(afterPerson?: AfterPerson, ownSteps = 0): Promise<void> {
     const { database, sizes } = this.#execution;
     if (sizes.subjects === 0) return;
@@ -76,7 +76,7 @@ export class Run {
     }
   }
 
-  /** Returns the next place. */
+  /** Runs people from place `from` on, for about `STEPS_PER_TURN` steps. Returns the next place. */
   #runSome({ first, end, skipped }: Places, from: number, afterPerson: AfterPerson, ownSteps: number): number {
     const { batch } = this;
     const ranked = batch.columns.filter(({ column }) => isRanked(column));
@@ -94,7 +94,10 @@ export class Run {
     return place;
   }
 
-  /** Counts each person's records first, unless the whole range fits into one batch. */
+  /**
+   * Splits the subjects into batches. It counts each person's records first, unless the whole range
+   * fits into one batch.
+   */
   async #batchesOf(reader: RangeReader): Promise<readonly Places[]> {
     const { sizes } = this.#execution;
     const { records: room, recordsPerPerson } = this.#capacity;
@@ -114,6 +117,7 @@ export class Run {
     return batches;
   }
 
+  /** Copies a DuckDB vector into a column from index `at` on, converted as its view requires. */
   #copy(vector: DuckDBVector, target: Target, at: number): void {
     const { column, numbers, known } = target;
     const perItem = widthOf(column) / 4;

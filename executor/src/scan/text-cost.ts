@@ -21,12 +21,13 @@ const BYTES_PER_RECORD = 128;
 /** The allowance for a column with a list. It covers 5,000 values of 24 bytes in each row group. */
 const LISTED_NS = { perRecord: 8, least: 10e6 };
 
+/** Doubles the allowance until it covers `needed`. */
 const doubledUpTo = (allowance: number, needed: number): number =>
   allowance * 2 ** Math.max(0, Math.ceil(Math.log2(needed / allowance)));
 
 const sumOf = (numbers: readonly number[]): number => numbers.reduce((sum, number) => sum + number, 0);
 
-/** A record belongs to one table, so it has only that table's columns. */
+/** The most columns that any one table has. A record has only the columns of its own table. */
 const mostOfOneTable = (columns: readonly ScanColumn[]): number =>
   Math.max(0, ...Array.from(Map.groupBy(columns, ({ table }) => table).values(), ({ length }) => length));
 
@@ -44,11 +45,13 @@ export const textsNs = (program: Program, execution: ExecutionContext, capacity:
   });
 
   const viewed = columns.filter((column) => 'view' in column);
-  const free = [...new Map(viewed.map((column) => [`${column.table} ${column.from}`, column])).values()];
-  const bytes = sumOf(free.flatMap(chunksOf).map(({ plainBytes }) => plainBytes));
+  const textColumns = [...new Map(viewed.map((column) => [`${column.table} ${column.from}`, column])).values()];
+  const bytes = sumOf(textColumns.flatMap(chunksOf).map(({ plainBytes }) => plainBytes));
   const bytesNs =
-    free.length === 0 ? 0 : NS.byte * doubledUpTo(BYTES_PER_RECORD * records * mostOfOneTable(free), bytes);
-  const digestsNs = NS.digest * records * mostOfOneTable(free.filter(({ kind }) => kind === 'key'));
+    textColumns.length === 0
+      ? 0
+      : NS.byte * doubledUpTo(BYTES_PER_RECORD * records * mostOfOneTable(textColumns), bytes);
+  const digestsNs = NS.digest * records * mostOfOneTable(textColumns.filter(({ kind }) => kind === 'key'));
   const readings = 1 + (mostBatches(records, capacity) - 1) * (capacity.isDirect ? 1 : PASSING_SHARE);
   return readings * (sumOf(listedNs) + bytesNs + digestsNs);
 };

@@ -97,6 +97,7 @@ export class TextRanks {
       }
   }
 
+  /** The upper half of a rank: twice the number of smaller public texts, plus 1 if one is equal. */
   #amongPublic(place: number): number {
     const texts = this.#public;
     let less = 0;

@@ -5,8 +5,8 @@ const itemsOf = (vector: DuckDBVector): unknown =>
   'items' in vector ? vector.items : 'dataView' in vector && vector.dataView;
 
 /**
- * A vector holds a copy of DuckDB's items. Freed at once, its pages serve the next chunk too. Node
- * 20 can't do that, and leaves it to the collector.
+ * Frees a vector's copy of DuckDB's items at once, so that its pages serve the next chunk too. Node
+ * 20 can't do that, and leaves it to the garbage collector.
  */
 const free = (view: unknown): void => {
   if (ArrayBuffer.isView(view) && view.buffer instanceof ArrayBuffer) view.buffer.transfer?.(0);

@@ -31,7 +31,7 @@ import { distinctValues, onceForEach } from './sorting.ts';
 import type { Value } from './values.ts';
 import { all, masked, totalRange, whole, wordOf } from './whole.ts';
 
-/** A row outside of the public cells gets their number. */
+/** Returns the index of a row's cell, or the number of cells if the row is in none. */
 const cellOf = (statement: Statement, { columns }: Row): Word => {
   let cell: Word = 0;
   let isInside: Word = 1;
@@ -52,27 +52,27 @@ const edgeNumbers = ({ type }: Value, edges: readonly string[]): readonly bigint
   });
 
 /** The text's run, and the bytes that it adds there (protocol/src/sql/key-search.ts). */
-const bitsOf = (of: KeyBits, text: Value): Pick<Entry, 'place' | 'bytes'> => {
+const bitsOf = (contribution: KeyBits, text: Value): Pick<Entry, 'place' | 'bytes'> => {
   const fingerprint = viewOf(text, { kind: 'fingerprint' });
-  if (of.fn === 'sketch') {
+  if (contribution.fn === 'sketch') {
     const bytes = [word.shiftLeft(wordOf(fingerprint), 8 * (TEXT_WORD_BYTES - FINGERPRINT_BYTES))];
-    return { place: modulo(wordOf(fingerprint), of.buckets), bytes };
+    return { place: modulo(wordOf(fingerprint), contribution.buckets), bytes };
   }
-  const length = Math.ceil(Math.max(...runsOf(of)) / TEXT_WORD_BYTES);
+  const length = Math.ceil(Math.max(...runsOf(contribution)) / TEXT_WORD_BYTES);
   return {
-    place: mapped(fingerprint, new Map(of.fingerprints.map((one, run) => [BigInt(one), run])), -1),
+    place: mapped(fingerprint, new Map(contribution.fingerprints.map((one, run) => [BigInt(one), run])), -1),
     bytes: Array.from({ length }, (_, i) => wordOf(viewOf(text, { kind: 'bytes', word: i }))),
   };
 };
 
-const entryOf = (of: Contribution, cell: Word, value: Value): Entry => {
-  const counts = value.known;
-  if (of.fn === 'histogram') {
-    const bin = rankAmong(value, edgeNumbers(value, of.edges));
-    return { place: word.add(word.multiply(cell, binCount(of)), bin), value: [counts] };
+const entryOf = (contribution: Contribution, cell: Word, value: Value): Entry => {
+  const isCounted = value.known;
+  if (contribution.fn === 'histogram') {
+    const bin = rankAmong(value, edgeNumbers(value, contribution.edges));
+    return { place: word.add(word.multiply(cell, binCount(contribution)), bin), value: [isCounted] };
   }
-  if (of.fn !== 'sum') return { place: cell, value: [counts] };
-  const { words } = whole(masked(value, counts).words, totalRange(value));
+  if (contribution.fn !== 'sum') return { place: cell, value: [isCounted] };
+  const { words } = whole(masked(value, isCounted).words, totalRange(value));
   return { place: cell, value: words, isDecimal: value.type === 'decimal' };
 };
 
@@ -82,24 +82,25 @@ export const statementOperators =
     const contributions = contributionsOf(statement);
     const { rows, at } = compileRelation(person, part, statement.input, [...statement.dimensions, ...contributions]);
     const cells = { low: 0n, high: BigInt(cellCount(statement)) };
-    const placedAt = (of: Contribution, index: Word) => ({
+    const placedAt = (contribution: Contribution, index: Word) => ({
       place: whole([cellOf(statement, at(index))], cells),
-      value: argumentIn(at(index), of),
+      value: argumentIn(at(index), contribution),
     });
-    const entries = contributions.map((of): ((index: Word, cell: Word) => Entry) => {
-      if (of.fn === 'countDistinct') {
-        const distinctAt = distinctValues(person, rows, (index) => placedAt(of, index));
+    const entries = contributions.map((contribution): ((index: Word, cell: Word) => Entry) => {
+      if (contribution.fn === 'countDistinct') {
+        const distinctAt = distinctValues(person, rows, (index) => placedAt(contribution, index));
         return (position) => {
           const { place, isNew } = distinctAt(position);
           return { place, value: [isNew], usesRow: true };
         };
       }
-      if (!isKeyBits(of)) return (index, cell) => entryOf(of, cell, argumentIn(at(index), of));
+      if (!isKeyBits(contribution))
+        return (index, cell) => entryOf(contribution, cell, argumentIn(at(index), contribution));
       const isFirst = onceForEach(person, rows, (index) => {
-        const { place, value } = placedAt(of, index);
+        const { place, value } = placedAt(contribution, index);
         return { keys: [place], value };
       });
-      return (index) => ({ ...bitsOf(of, argumentIn(at(index), of)), value: [isFirst(index)] });
+      return (index) => ({ ...bitsOf(contribution, argumentIn(at(index), contribution)), value: [isFirst(index)] });
     });
     const entriesAt = (index: Word): Entry[] => {
       const cell = cellOf(statement, at(index));

@@ -16,6 +16,10 @@ const MARCH_TO_EPOCH = 719_468;
 const roundedDown = (number: Word, step: Word): Word => multiply(divide(number, step), step);
 export const modulo = (number: Word, step: Word): Word => subtract(number, roundedDown(number, step));
 
+/**
+ * The month of a day since 1970. 400 years have 146,097 days, four years have 1,461, and each five
+ * months from March on have 153.
+ */
 const monthOf = (day: Word): Word => {
   const quarterDays = add(multiply(day, 4), 4 * MARCH_TO_EPOCH + 3);
   const inCentury = word.or(modulo(quarterDays, 146_097), 3);
@@ -24,6 +28,7 @@ const monthOf = (day: Word): Word => {
   return add(multiply(year, 12), add(divide(add(multiply(inYear, 5), 2), 153), 2));
 };
 
+/** The first day of a month, in days since 1970. */
 const firstDayOf = (month: Word): Word => {
   const sinceMarch = subtract(month, 2);
   const year = divide(sinceMarch, 12);
@@ -59,7 +64,7 @@ const PARTS: Readonly<Record<DatePart, (day: Word) => Word>> = {
   doy: (day) => add(since('year', day), 1),
 };
 
-/** A period of an attribute is an attribute too. */
+/** Wraps a number computed from a date as a value. It is an attribute if the date is one. */
 export const periodOf = ({ known, isAttribute }: Value, type: ColumnType, number: Word, range: Range): Value => ({
   type,
   ...masked(whole([number], range), isAttribute ? known : 1),
@@ -73,7 +78,7 @@ export const dateTrunc = (period: Period, value: Value): Value =>
 export const datePart = (part: DatePart, value: Value): Value =>
   periodOf(value, 'integer', PARTS[part](wordOf(value)), { low: 0n, high: 10_000n });
 
-/** A month has 32 places here, so that the days of a month never add up to another. */
+/** Numbers a day as 32 * month + day of the month. The days then never add up to another month. */
 const placeInCalendar = (day: Word): Word[] => [add(multiply(monthOf(day), 32), since('month', day))];
 
 /** The whole spans of so many months in PostgreSQL's age(later, earlier). */

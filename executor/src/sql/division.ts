@@ -28,16 +28,19 @@ const DIGIT_BITS = 46n;
 const longQuotient = (...words: Word[]): Integer => {
   const dividend = words.slice(0, 2);
   const divisor = words.slice(2);
-  let found: Integer = [0, 0];
-  let rest: Integer = dividend;
+  let quotientSoFar: Integer = [0, 0];
+  let remainderSoFar: Integer = dividend;
   for (const unit of [1n << (2n * DIGIT_BITS), 1n << DIGIT_BITS, 1n]) {
-    const estimate = double.divide(toDouble(rest), double.multiply(toDouble(divisor), double.of(Number(unit))));
+    const estimate = double.divide(
+      toDouble(remainderSoFar),
+      double.multiply(toDouble(divisor), double.of(Number(unit))),
+    );
     const digit = resized([double.toSigned(double.floor(estimate))], 2);
-    found = addIntegers(found, multiplyIntegers(digit, [unit, unit >> 64n]));
-    rest = subtractIntegers(dividend, multiplyIntegers(found, divisor));
+    quotientSoFar = addIntegers(quotientSoFar, multiplyIntegers(digit, [unit, unit >> 64n]));
+    remainderSoFar = subtractIntegers(dividend, multiplyIntegers(quotientSoFar, divisor));
   }
-  const isTooLow = word.isLess(-1, subtractIntegers(rest, divisor)[1]!);
-  return addIntegers(found, [word.subtract(isTooLow, word.isLess(rest[1]!, 0))]);
+  const isTooLow = word.isLess(-1, subtractIntegers(remainderSoFar, divisor)[1]!);
+  return addIntegers(quotientSoFar, [word.subtract(isTooLow, word.isLess(remainderSoFar[1]!, 0))]);
 };
 
 /** Division of two words by half a word, half a word at a time. */
@@ -58,8 +61,8 @@ const unsignedQuotient = (a: Whole, b: Whole): Integer => {
   return [0, 1].map((result) => word.call(longQuotient, [...resized(a.words, 2), ...resized(b.words, 2)], result));
 };
 
-const signedQuotient = (dividend: Whole, divisor: Whole, added: Whole): Whole => {
-  const size = plus(absolute(dividend), added);
+const signedQuotient = (dividend: Whole, divisor: Whole, roundingOffset: Whole): Whole => {
+  const size = plus(absolute(dividend), roundingOffset);
   const high = size.high / maxOf(divisor.low, 1n) + 1n;
   const unsigned = whole(unsignedQuotient(size, absolute(divisor)), { low: 0n, high });
   return negatedIf(word.xor(isLess(dividend, ZERO), isLess(divisor, ZERO)), unsigned);
@@ -75,7 +78,7 @@ export const roundedQuotient = (dividend: Whole, divisor: Whole): Whole => {
   return signedQuotient(dividend, divisor, whole(half, { low: 0n, high: magnitude(divisor) }));
 };
 
-/** It has the dividend's sign. */
+/** The remainder of `quotient`. It has the dividend's sign. */
 export const remainder = (dividend: Whole, divisor: Whole): Whole => {
   const range = { low: -magnitude(divisor), high: magnitude(divisor) };
   const sized = ({ words }: Whole): Integer => resized(words, wordsIn(range));

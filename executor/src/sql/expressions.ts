@@ -85,19 +85,20 @@ const comparable = (op: Comparison, args: readonly Value[]): readonly Whole[] =>
   return unify(args).map(op === 'eq' || op === 'ne' ? identityOf : orderOf);
 };
 
-const knowns = (values: readonly Value[]): readonly Word[] => values.map(({ known }) => known);
+const knownFlags = (values: readonly Value[]): readonly Word[] => values.map(({ known }) => known);
 
 const compare = (op: Comparison, args: readonly Value[]): Value => {
-  const known = all(...knowns(args));
+  const known = all(...knownFlags(args));
   const [a, b] = comparable(op, args);
   return boolean(all(COMPARISONS[op](a!, b!), known), known);
 };
 
 const isFalse = (value: Value): Word => all(value.known, not(wordOf(value)));
 
+/** AND or OR in SQL's three-valued logic. */
 const logical = (op: 'and' | 'or', args: readonly Value[]): Value => {
   const isTrue = (op === 'and' ? all : any)(...args.map(wordOf));
-  return boolean(isTrue, any(all(...knowns(args)), ...(op === 'and' ? args.map(isFalse) : [isTrue])));
+  return boolean(isTrue, any(all(...knownFlags(args)), ...(op === 'and' ? args.map(isFalse) : [isTrue])));
 };
 
 /** `a` where the flag is 1, and else `b`. They have one type. */
@@ -132,7 +133,7 @@ const sumOrDifference =
   (args) => {
     const types = args.map((arg) => arg.type);
     const [a, b] = unify(args);
-    return saturated(resultType(op, types)!, (op === 'add' ? plus : minus)(a!, b!), all(...knowns(args)));
+    return saturated(resultType(op, types)!, (op === 'add' ? plus : minus)(a!, b!), all(...knownFlags(args)));
   };
 const division =
   (op: 'divide' | 'modulo'): Compile =>
@@ -152,7 +153,7 @@ const FUNCTIONS: Readonly<Record<FunctionName, Compile>> = {
   le: (args) => compare('le', args),
   gt: (args) => compare('gt', args),
   ge: (args) => compare('ge', args),
-  same: (args) => boolean(any(wordOf(compare('eq', args)), not(any(...knowns(args))))),
+  same: (args) => boolean(any(wordOf(compare('eq', args)), not(any(...knownFlags(args))))),
   add: sumOrDifference('add'),
   subtract: sumOrDifference('subtract'),
   multiply: ([a, b]) => multiply(a!, b!),
@@ -178,7 +179,7 @@ const FUNCTIONS: Readonly<Record<FunctionName, Compile>> = {
   power: ([base, exponent]) => power(base!, exponent!),
   least: (args) => extreme('min', unify(args)),
   greatest: (args) => extreme('max', unify(args)),
-  coalesce: (args) => firstOf(knowns(args), args),
+  coalesce: (args) => firstOf(knownFlags(args), args),
   case: (args) => {
     const { conditions, results } = caseParts(args);
     return firstOf(conditions.map(wordOf), results);

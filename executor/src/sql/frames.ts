@@ -105,9 +105,9 @@ export const stored = (person: Person, frame: Frame): Frame => {
 /** The live row of a frame that has one at most. */
 export const onlyRow = (person: Person, frame: Frame): Row => {
   if (frame.rows === ONE_ROW) return frame.at(0);
-  const found = person.variable(-1);
-  person.loop(frame.rows, (index) => found.set(word.select(frame.at(index).live, index, found.get())));
-  const index = found.get();
+  const liveIndex = person.variable(-1);
+  person.loop(frame.rows, (index) => liveIndex.set(word.select(frame.at(index).live, index, liveIndex.get())));
+  const index = liveIndex.get();
   return { ...frame.at(index), live: word.isLess(-1, index) };
 };
 

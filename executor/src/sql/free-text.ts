@@ -37,7 +37,7 @@ export const viewOf = (text: Value, view: TextView, range: Range = ONE_WORD): Wh
         ? person.publicColumn({ ...of, steps, view }, row)
         : person.column({ ...of, steps, view }, row).number,
     )
-    .reduce((others, own, index) => word.select(word.isEqual(originOf(text), index), own, others));
+    .reduce((others, candidate, index) => word.select(word.isEqual(originOf(text), index), candidate, others));
   return masked(whole([number], range), text.known);
 };
 
@@ -85,6 +85,7 @@ export const named = (value: Value, names: readonly Constant[]): Value => {
 
 type Compile = (args: readonly Value[]) => Value;
 
+/** Compiles a function from text to text, by adding it as a step to each origin. */
 const ofText =
   (name: TextStep[0]): Compile =>
   ([text, ...constants]) => {

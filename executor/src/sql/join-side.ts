@@ -26,13 +26,14 @@ export const identifierOf = (person: Person, tables: number, from: string): read
   const least = total(person, 'min', digestAt(0, 0));
   for (let table = 0; table < tables; table++)
     person.loop(person.records(table), (row) => least.add(digestAt(table, row)));
-  const found = least.result();
-  return masked(found, found.known).words.flatMap((part) => [
+  const leastDigest = least.result();
+  return masked(leastDigest, leastDigest.known).words.flatMap((part) => [
     word.and(part, HALF_WORD_MASK),
     word.shiftRight(part, 32),
   ]);
 };
 
+/** Converts a value to the integer that the joiner gets: clamped, or a text's index in its list. */
 const carried = (value: Value, { low, high, texts }: CarriedColumn): Value => {
   const range = { low: BigInt(low), high: BigInt(high) };
   if (!texts || value.type !== 'text') return { type: 'integer', ...clamp(value, range), known: value.known };
@@ -40,11 +41,17 @@ const carried = (value: Value, { low, high, texts }: CarriedColumn): Value => {
   return { type: 'integer', ...whole([index], range), known: all(value.known, word.isLess(index, texts.length)) };
 };
 
-/** Keys that differ can be carried as one, such as two texts that the plan does not name. */
+/**
+ * Groups the rows again by their carried keys. Keys that differ can be carried as one, such as two
+ * texts that the plan does not name.
+ */
 const pooled = (person: Person, frame: Frame, { keys, columns }: PartialShape): Frame => {
   const at: Frame['at'] = (index) => {
     const row = frame.at(index);
-    const values = columns.map((of) => [of.column, carried(row.columns.get(of.column)!, of)] as const);
+    const values = columns.map(
+      (carriedColumn) =>
+        [carriedColumn.column, carried(row.columns.get(carriedColumn.column)!, carriedColumn)] as const,
+    );
     return { ...row, exists: row.live, columns: new Map(values) };
   };
   if (frame.rows === ONE_ROW) return { ...frame, at };
@@ -56,7 +63,7 @@ const pooled = (person: Person, frame: Frame, { keys, columns }: PartialShape): 
   return compileAggregate(
     person,
     { ...frame, at },
-    { keys: columns.slice(0, keys).map((of) => of.column), aggregates },
+    { keys: columns.slice(0, keys).map((carriedColumn) => carriedColumn.column), aggregates },
   );
 };
 
@@ -67,16 +74,20 @@ export const partialFields = (
   input: number,
   shape: PartialShape,
 ): readonly Word[] => {
-  const readers = shape.columns.map((of) => ({ value: column(of.column) }));
+  const readers = shape.columns.map((carriedColumn) => ({ value: column(carriedColumn.column) }));
   const groups = pooled(person, compileRelation(person, part, input, readers), shape);
   const counter = person.variable(0);
   person.loop(groups.rows, (index) => counter.set(word.add(counter.get(), groups.at(index).live)));
   const count = counter.get();
   const slots = Array.from({ length: shape.limit }, (_, slot) => {
     const { columns } = groups.at(word.subtract(count, slot + 1));
-    return shape.columns.map((of) => {
-      const value = carried(columns.get(of.column)!, of);
-      return word.select(word.isLess(slot, count), word.select(value.known, wordOf(value), of.ifNull ?? of.low), 0);
+    return shape.columns.map((carriedColumn) => {
+      const value = carried(columns.get(carriedColumn.column)!, carriedColumn);
+      return word.select(
+        word.isLess(slot, count),
+        word.select(value.known, wordOf(value), carriedColumn.ifNull ?? carriedColumn.low),
+        0,
+      );
     });
   });
   return [count, ...slots.flat()];

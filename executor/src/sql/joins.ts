@@ -20,7 +20,12 @@ export interface Sides {
 }
 
 /** Sorts the right side by the keys of `on`, and rows with equal keys by `orderOf`. */
-const indexed = (person: Person, on: Join['on'], { left, right }: Sides, orderOf: (row: Row) => readonly Whole[]) => {
+const indexRightSide = (
+  person: Person,
+  on: Join['on'],
+  { left, right }: Sides,
+  orderOf: (row: Row) => readonly Whole[],
+) => {
   const keysOf = (side: 0 | 1, a: Row, b: Row): Whole[] =>
     on.flatMap((pair) => {
       const values = unify([a.columns.get(pair.left)!, b.columns.get(pair.right)!]);
@@ -34,7 +39,10 @@ const indexed = (person: Person, on: Join['on'], { left, right }: Sides, orderOf
   return { sorted, soughtBy: (row: Row): Whole[] => [flag(0), ...keysOf(0, row, right.at(0))] };
 };
 
-/** A NULL matches nothing, unless the join says so. A key that is NULL never does. */
+/**
+ * 1 if the row's values of the join's keys can match. A NULL matches nothing, unless the join says
+ * so. A key that is NULL never does.
+ */
 const canMatch = (on: Join['on'], { columns }: Row): Word =>
   all(
     ...on.map(({ left, orNull }) => {
@@ -44,7 +52,7 @@ const canMatch = (on: Join['on'], { columns }: Row): Word =>
   );
 
 /** A value of the right side. It is NULL unless `isShown`. */
-const brought = (value: Value, exists: Word, isShown: Word): Value =>
+const rightValue = (value: Value, exists: Word, isShown: Word): Value =>
   sameKind(value, choose(exists, value, literal(value.low)), all(isShown, value.known));
 
 /** The row at an index, which does not exist if the index is -1. */
@@ -76,7 +84,7 @@ const firstPartners = (
 ): ((index: Word) => Row) => {
   const { left, right } = sides;
   if (on.length === 0 && right.rows === ONE_ROW) return () => right.at(0);
-  const { sorted, soughtBy } = indexed(person, on, sides, orderOf);
+  const { sorted, soughtBy } = indexRightSide(person, on, sides, orderOf);
   const partners = copied ? byRank(person, right, sorted, copied) : right;
   const partnerAt = person.computed(left.rows, (index) => {
     const row = left.at(index);
@@ -87,6 +95,7 @@ const firstPartners = (
   return (index) => rowOrNone(partners, partnerAt(index));
 };
 
+/** Compiles a join in which each left row has one partner at most. */
 export const compileJoin = (person: Person, { on, matched }: Join, sides: Sides): Frame => {
   const partnerOf = firstPartners(person, on, sides, ({ live }) => [flagKey(not(live))]);
   return {
@@ -95,7 +104,7 @@ export const compileJoin = (person: Person, { on, matched }: Join, sides: Sides)
     at: (index) => {
       const row = sides.left.at(index);
       const { columns, exists, live } = partnerOf(index);
-      const joined = Array.from(columns, ([name, value]) => [name, brought(value, exists, live)] as const);
+      const joined = Array.from(columns, ([name, value]) => [name, rightValue(value, exists, live)] as const);
       return { ...row, columns: new Map([...row.columns, ...joined, [matched, boolean(live)]]) };
     },
   };
@@ -122,10 +131,11 @@ const keptFirst = ({ live, columns, ties }: Row, isRead: (name: string) => boole
   return [flagKey(not(live)), ...dates, ...others, ...ties.flatMap(keysOf)];
 };
 
+/** Combines two rows. With a `paired` column, a row whose `isPair` is 0 has NULLs on the right. */
 const pairOf = (left: Row, right: Row, paired: string | undefined, isPair: Word, exists: Word): Row => {
   const beside = (value: Value): Value => {
     if (paired === undefined) return value;
-    if (!value.isAttribute) return brought(value, isPair, isPair);
+    if (!value.isAttribute) return rightValue(value, isPair, isPair);
     return { ...value, ...masked(value, isPair), known: all(value.known, isPair) };
   };
   const columns = new Map([
@@ -153,14 +163,17 @@ const productWithOne = (left: Frame, partnerOf: (index: Word) => Row, paired: st
   },
 });
 
-/** A person with very many rows on the left gets fewer pairs for each. */
+/** The most pairs for each left row. A person with very many rows on the left gets fewer. */
 const pairsPerRow = (person: Person, left: Frame, limit: number): Word => {
   const count = person.variable(0);
   person.loop(left.rows, (index) => count.set(word.add(count.get(), left.at(index).exists)));
   return word.least(limit, word.divide(MAX_SUBJECT_PAIRS, count.get()));
 };
 
-/** `needed` has the columns that are read after the product. */
+/**
+ * Compiles a join in which a left row can have several partners, `limit` at most. `needed` has the
+ * columns that are read after the product.
+ */
 export const compileProduct = (
   person: Person,
   { on, limit, paired }: Product,
@@ -183,15 +196,17 @@ export const compileProduct = (
     return productWithOne(sides.left, firstPartners(person, on, sides, orderOf, isCopied ? read : undefined), paired);
   }
 
+  // Sort the right side, and size the output.
   const left = stored(person, sides.left);
   const right = stored(person, sides.right);
-  const { sorted, soughtBy } = indexed(person, on, { left, right }, orderOf);
-  const most = limit === undefined ? right.rows.word : pairsPerRow(person, left, limit);
+  const { sorted, soughtBy } = indexRightSide(person, on, { left, right }, orderOf);
+  const maxPairsPerRow = limit === undefined ? right.rows.word : pairsPerRow(person, left, limit);
   const pairs = limit === undefined ? right.rows : left.rows.times(right.rows.atMost(limit)).atMost(MAX_SUBJECT_PAIRS);
-  const alone = Number(paired !== undefined);
-  const rows = pairs.plus(left.rows.times(alone));
+  const unpairedPlaces = Number(paired !== undefined);
+  const rows = pairs.plus(left.rows.times(unpairedPlaces));
 
-  // Each left row marks the first of its places. A row without any is overwritten by the next.
+  // Give each left row a run of output places, and mark the first of them. The mark of a row
+  // without any places is overwritten by the next.
   const leftRows = person.array(rows.plus(1), 4);
   const firstPlaces = person.array(left.rows, 4);
   const firstPositions = person.array(left.rows, 4);
@@ -200,7 +215,7 @@ export const compileProduct = (
     const row = left.at(index);
     const start = sorted.search(soughtBy(row), 'start');
     const matches = word.select(canMatch(on, row), word.subtract(sorted.search(soughtBy(row), 'end'), start), 0);
-    const places = word.select(row.exists, word.add(word.least(matches, most), alone), 0);
+    const places = word.select(row.exists, word.add(word.least(matches, maxPairsPerRow), unpairedPlaces), 0);
     const place = filled.get();
     leftRows.set(place, index);
     firstPlaces.set(index, place);
@@ -208,11 +223,12 @@ export const compileProduct = (
     filled.set(word.least(word.add(place, places), rows.word));
   });
 
+  // Carry each mark forward through its run, and find each place's right row (-1 for none).
   const rightRows = person.array(rows, 4);
   const current = person.variable(0);
   person.loop(rows, (place) => {
     const index = word.greatest(current.get(), leftRows.get(place));
-    const match = word.subtract(word.subtract(place, firstPlaces.at(index)), alone);
+    const match = word.subtract(word.subtract(place, firstPlaces.at(index)), unpairedPlaces);
     current.set(index);
     leftRows.set(place, index);
     rightRows.set(

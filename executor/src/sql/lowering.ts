@@ -5,7 +5,7 @@ import type { PersonPart } from './relations.ts';
 
 export const constant = (type: ValueType, value: Constant): Expression => ({ op: 'constant', type, value });
 export const integer = (value: number): Expression => constant('integer', String(value));
-/** The year 0000 is before every record, as the year 0001 is. */
+/** A date constant. The year 0000 becomes 0001-01-01, since both are before every record. */
 export const date = (day: string): Expression => constant('date', day < '0001' ? '0001-01-01' : day);
 export const column = (name: string): Expression => ({ op: 'column', name });
 export const call = (op: FunctionName, ...args: readonly Expression[]): Expression => ({ op, args });

@@ -3,7 +3,7 @@
  */
 import type { Aggregate, Expression, Relation } from '@scs/protocol/sql';
 
-/** It stands for a relation's `ties`. No column has an empty name. */
+/** The name that stands for a relation's `ties` among its columns. No column has an empty name. */
 export const TIES = '';
 
 const columnsIn = (expression: Expression | undefined): readonly string[] => {
@@ -16,7 +16,10 @@ export type Reader = Pick<Aggregate, 'value' | 'filter'>;
 const readBy = (readers: readonly Reader[]): readonly string[] =>
   readers.flatMap(({ value, filter }) => [...columnsIn(value), ...columnsIn(filter)]);
 
-/** A distinct count is always computed, because its column decides which rows a product keeps. */
+/**
+ * Returns the aggregates to compute. A distinct count is always computed, because its column
+ * decides which rows a product keeps.
+ */
 export const neededAggregates = (aggregates: readonly Aggregate[], needed: ReadonlySet<string>): Aggregate[] =>
   aggregates.filter(({ name, fn }) => needed.has(name) || fn === 'countDistinct');
 

@@ -88,6 +88,7 @@ const inputOf = (input: PlanInput, lowering: Lowering): Expression => {
   }
   const day = call('subtract', lowering.day(input.column), date('1970-01-01'));
   const step = integer(input.step);
+  // The days since the step began. The second modulo keeps that positive before the origin.
   const intoStep = call(
     'modulo',
     call('add', call('modulo', call('subtract', day, integer(input.origin)), step), step),

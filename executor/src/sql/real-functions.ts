@@ -28,7 +28,10 @@ const { of, add, subtract, multiply, divide, floor } = double;
 const ONE = of(Number(DECIMAL_ONE));
 const RESULTS = { low: 0n, high: MAX_MAGNITUDE * DECIMAL_ONE };
 
-/** Reviews compare results bit by bit, so two words must always be rounded in just this way. */
+/**
+ * Converts an integer to a double. Reviews compare results bit by bit, so two words must always be
+ * rounded in just this way.
+ */
 const wordsAsDouble = ([lower = 0, upper]: Integer): Word => {
   if (upper === undefined) return double.fromSigned(lower);
   const nearZero = subtract(of(-1), toDouble([word.xor(lower, -1), 0]));
@@ -42,14 +45,18 @@ const nearest = (x: Word): Word => double.toSigned(floor(add(x, of(0.5))));
 
 /** Horner's rule. The first coefficient is the constant term. */
 const series = (x: Word, coefficients: readonly number[]): Word =>
-  coefficients.map<Word>(of).reduceRight((rest, coefficient) => add(coefficient, multiply(x, rest)));
+  coefficients.map<Word>(of).reduceRight((higherTerms, coefficient) => add(coefficient, multiply(x, higherTerms)));
 
-/** ln(m) = 2 atanh(z) with z = (m - 1) / (m + 1), which is at most 0.172 here. */
+/**
+ * The coefficients of the logarithm's series. ln(m) = 2 atanh(z) with z = (m - 1) / (m + 1), which
+ * is at most 0.172 here.
+ */
 const ATANH = Array.from({ length: 11 }, (_, i) => 2 / (2 * i + 1));
 
 /** The logarithm of a double's magnitude. Zero is taken for the least decimal. */
 const logarithmRoutine = (given: Word): Word[] => {
   const x = word.greatest(double.abs(given), of(1e-9));
+  // Split x into m * 2^k with m near 1. A double's exponent begins at bit 52, with a bias of 1023.
   const biasedExponent = word.shiftRight(multiply(x, of(Math.SQRT2)), 52);
   const powerOfTwo = word.shiftLeft(biasedExponent, 52);
   const z = divide(subtract(x, powerOfTwo), add(x, powerOfTwo));
@@ -59,14 +66,17 @@ const logarithmRoutine = (given: Word): Word[] => {
 const logarithm = (x: Word): Word => word.call(logarithmRoutine, [x]);
 
 const factorial = (n: number): number => (n === 0 ? 1 : n * factorial(n - 1));
-/** The argument is at most 0.347 here. */
+/** The Taylor coefficients of e^x. The argument is at most 0.347 here. */
 const EXPONENTIAL = Array.from({ length: 14 }, (_, i) => 1 / factorial(i));
-/** The last bits are noise, which would make power(10, 6) a little less than a million. */
+/**
+ * Results of exp and power are rounded to this many digits. The last bits are noise, which would
+ * make power(10, 6) a little less than a million.
+ */
 const SIGNIFICANT_DIGITS = 13;
 /** Every result but zero lies between the first and the last of these powers of two. */
 const EXPONENTS = Array.from({ length: 103 }, (_, i) => i - 36);
 
-/** JavaScript does not promise that its operator for powers is exact. */
+/** An exact power of two. JavaScript does not promise that its operator for powers is exact. */
 const twoTo = (exponent: number): number => (exponent < 0 ? 1 / twoTo(-exponent) : Number(1n << BigInt(exponent)));
 
 /** The billionths of a result's last significant digit. */
@@ -81,9 +91,9 @@ const exponentialRoutine = (given: Word): Integer => {
   const exponent = nearest(multiply(x, of(Math.LOG2E)));
   const byExponent = (entryOf: (exponent: number) => bigint): Word =>
     word.lookup(EXPONENTS.map(entryOf), word.subtract(exponent, EXPONENTS[0]!));
-  const rest = subtract(x, multiply(double.fromSigned(exponent), of(Math.LN2)));
+  const reduced = subtract(x, multiply(double.fromSigned(exponent), of(Math.LN2)));
   const scale = byExponent((k) => of((twoTo(k) * Number(DECIMAL_ONE)) / Number(lastDigitAt(k))));
-  const digits = nearest(multiply(series(rest, EXPONENTIAL), scale));
+  const digits = nearest(multiply(series(reduced, EXPONENTIAL), scale));
   return clamp(times(whole([digits], ONE_WORD), whole([byExponent(lastDigitAt)], ONE_WORD)), RESULTS).words;
 };
 const exponential = (x: Word): Whole =>
@@ -92,7 +102,10 @@ const exponential = (x: Word): Whole =>
 /** No logarithm and no root is larger. */
 const MAX_ROUNDED = 10n ** 11n * DECIMAL_ONE;
 
-/** The whole part is split off, because its billionths may not fit into a double. */
+/**
+ * Rounds a double to a decimal. The whole part is split off, because its billionths may not fit
+ * into a double.
+ */
 const rounded = (x: Word, known: Word): Value => {
   const wholePart = times(whole([double.toSigned(floor(x))], ONE_WORD), literal(DECIMAL_ONE));
   const { words } = plus(wholePart, whole([nearest(multiply(subtract(x, floor(x)), ONE))], ONE_WORD));

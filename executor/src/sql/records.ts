@@ -74,7 +74,7 @@ const listedText = (rule: Rule<'values' | 'bucket'>, read: Read): Value => {
   return value;
 };
 
-/** `table` is the index of the source's table. */
+/** Returns a source's value in one record. `table` is the index of the source's table. */
 export const sourceValue = (person: Person, source: ColumnSource, table: number, row: Word): Value => {
   const { derivation: rule, hashKey = '' } = source;
   const { from } = rule;

@@ -19,7 +19,7 @@ export interface PersonPart {
   readonly hasRoom?: boolean;
 }
 
-const scanned = (person: Person, part: PersonPart, scan: Extract<Relation, { op: 'scan' }>): Frame => {
+const compileScan = (person: Person, part: PersonPart, scan: Extract<Relation, { op: 'scan' }>): Frame => {
   const table = [undefined, ...(part.tables ?? [])].indexOf(scan.table);
   const sources = part.sources.filter((source) => source.table === scan.table && scan.columns.includes(source.name));
   return {
@@ -35,7 +35,7 @@ const scanned = (person: Person, part: PersonPart, scan: Extract<Relation, { op:
   };
 };
 
-const changed = ({ rows, isFoldable, at }: Frame, changesOf: (row: Row) => Partial<Row>): Frame => ({
+const mapRows = ({ rows, isFoldable, at }: Frame, changesOf: (row: Row) => Partial<Row>): Frame => ({
   rows,
   isFoldable,
   at: (index) => {
@@ -67,7 +67,7 @@ export const compileRelation = (
 ): Frame => {
   const frames: Frame[] = [];
   const compile = (relation: Relation, needed: ReadonlySet<string>): Frame => {
-    if (relation.op === 'scan') return scanned(person, part, relation);
+    if (relation.op === 'scan') return compileScan(person, part, relation);
     if (relation.op === 'anybody')
       return { rows: ONE_ROW, at: () => ({ columns: new Map(), ties: [], exists: 1, live: 1 }) };
     if ('left' in relation) {
@@ -79,11 +79,11 @@ export const compileRelation = (
     const input = frames[relation.input]!;
     switch (relation.op) {
       case 'filter':
-        return changed(input, ({ columns, live }) => ({
+        return mapRows(input, ({ columns, live }) => ({
           live: all(live, compileCondition(columns, relation.where)),
         }));
       case 'project':
-        return changed(input, ({ columns }) => {
+        return mapRows(input, ({ columns }) => {
           const kept = relation.columns.filter(({ name, value }) =>
             value.op === 'column' ? columns.has(value.name) : needed.has(name),
           );

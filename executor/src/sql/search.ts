@@ -41,12 +41,14 @@ export const mapped = (number: Whole, results: ReadonlyMap<bigint, number>, othe
   const beyond = keys.at(-1)! + 1n;
   if (beyond - first <= MAX_GAP * BigInt(keys.length)) {
     const table = Array.from({ length: Number(beyond - first) + 1 }, (_, i) => resultOf(first + BigInt(i)));
-    const near = number.words.length === 1 && literal(beyond).words.length === 1 && literal(first).words.length === 1;
+    const fitsOneWord =
+      number.words.length === 1 && literal(beyond).words.length === 1 && literal(first).words.length === 1;
     return word.lookup(
       table,
-      wordOf(minus(near ? number : clamp(number, { low: first - 1n, high: beyond }), literal(first))),
+      wordOf(minus(fitsOneWord ? number : clamp(number, { low: first - 1n, high: beyond }), literal(first))),
     );
   }
+  // The keys are too sparse for a table, so use a binary search.
   const index = word.subtract(rankAmong(number, keys), 1);
   return word.select(isEqual(number, tableOf(keys)(index)), word.lookup(keys.map(resultOf), index), otherwise);
 };

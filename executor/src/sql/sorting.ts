@@ -47,7 +47,10 @@ export const leadingBits = (words: readonly Word[], bits: number): Whole =>
 
 /** A position counts the rows in their sorted order. */
 export interface Sorted {
-  /** It observes the order of the records, so the kernel sorts those first. The others don't. */
+  /**
+   * The row at a position. Only this member observes the order of the records, and so makes the
+   * kernel sort them first.
+   */
   readonly rowAt: (position: Word) => Word;
   readonly wordsAt: (position: Word) => readonly Word[];
   /** Computes for each row the first position that has its keys. */
@@ -60,7 +63,7 @@ export interface Sorted {
   readonly search: (keys: readonly Whole[], side: 'start' | 'end') => Word;
 }
 
-/** `keysAt` must give keys of the same ranges for each row, and so must those who search. */
+/** Sorts the rows by their keys. Keys must have the same ranges in each row and in each search. */
 export const sortRows = (person: Person, rows: Size, keysAt: (row: Word) => readonly Whole[]): Sorted => {
   const sample = keysAt(0);
   const { wordsAt, rowAt, ranks } = person.sort(rows, (row) => packed(keysAt(row)));
@@ -69,7 +72,8 @@ export const sortRows = (person: Person, rows: Size, keysAt: (row: Word) => read
     wordsAt(position)
       .slice(0, Math.ceil(bits / 64))
       .map((part, i) => word.and(part, ~ones(Math.max(0, 64 * (i + 1) - bits))));
-  const agree = (a: readonly Word[], b: readonly Word[]): Word => all(...a.map((own, i) => word.isEqual(own, b[i]!)));
+  const agree = (a: readonly Word[], b: readonly Word[]): Word =>
+    all(...a.map((wordOfA, i) => word.isEqual(wordOfA, b[i]!)));
   return {
     rowAt,
     wordsAt,
@@ -88,23 +92,27 @@ export const sortRows = (person: Person, rows: Size, keysAt: (row: Word) => read
     },
     search: (keys, side) => {
       const { words, bits } = packed(keys);
+      // A binary search with a fixed number of turns. Each turn decides one bit of the position.
       const halvings = rows.plus(1).doublings;
-      const found = person.variable(0);
+      const rowsPassed = person.variable(0);
       person.loop(halvings, (turn) => {
-        const before = found.get();
+        const before = rowsPassed.get();
         const after = word.add(before, word.shiftLeft(1, word.subtract(word.subtract(halvings.word, 1), turn)));
         const last = word.subtract(after, 1);
         // A search for the end follows one for the start, which has cached its rows.
-        const there = prefixAt(side === 'start' ? word.uncached(last) : last, bits);
-        const isPassed = side === 'start' ? precedes(there, words) : not(precedes(words, there));
-        found.set(word.select(all(word.isLess(last, rows.word), isPassed), after, before));
+        const probed = prefixAt(side === 'start' ? word.uncached(last) : last, bits);
+        const isPassed = side === 'start' ? precedes(probed, words) : not(precedes(words, probed));
+        rowsPassed.set(word.select(all(word.isLess(last, rows.word), isPassed), after, before));
       });
-      return found.get();
+      return rowsPassed.get();
     },
   };
 };
 
-/** Each value of a place is new at one position. The range of the places must begin at 0. */
+/**
+ * Sorts the rows by place and value. In the result, `isNew` is 1 at one position for each distinct
+ * value of a place. The range of the places must begin at 0.
+ */
 export const distinctValues = (
   person: Person,
   rows: Size,
@@ -122,7 +130,10 @@ export const distinctValues = (
   };
 };
 
-/** Returns a flag for each row. Among the rows that agree in the keys and a value, one has it. */
+/**
+ * Returns a flag for each row. It is 1 in one of the rows that agree in the keys and in a value
+ * that is not NULL.
+ */
 export const onceForEach = (
   person: Person,
   rows: Size,

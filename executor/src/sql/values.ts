@@ -30,6 +30,7 @@ export interface Value extends Whole {
   /** 0 where the value is NULL, and else 1. */
   readonly known: Word;
   readonly texts?: readonly string[] | undefined;
+  /** Set for a free text or a key. */
   readonly open?: { readonly person: Person; readonly origins: readonly TextOrigin[] } | undefined;
   /** Set for a table's column or a period of one. It is 0 where it is NULL. */
   readonly isAttribute?: boolean | undefined;

@@ -24,7 +24,7 @@ export const spanning = (...ranges: readonly Range[]): Range => ({
 });
 export const wordsIn = ({ low, high }: Range): number => (low >= ONE_WORD.low && high <= ONE_WORD.high ? 1 : 2);
 
-/** The integer must lie in the range. */
+/** Wraps an integer that is known to lie in the range. Nothing checks that it does. */
 export const whole = (words: Integer, { low, high }: Range): Whole => ({
   words: resized(words, wordsIn({ low, high })),
   low,
@@ -44,10 +44,11 @@ export const foldBalanced = <T>(items: readonly T[], combine: (a: T, b: T) => T)
     : combine(foldBalanced(items.slice(0, half), combine), foldBalanced(items.slice(half), combine));
 };
 
+/** Combines flags, and folds those that are constants. */
 const combined = (flags: readonly Word[], neutral: number, combine: typeof word.and): Word => {
-  const rest = [...new Set(flags)].filter((one) => one !== neutral);
-  if (rest.includes(1 - neutral)) return 1 - neutral;
-  return rest.length === 0 ? neutral : foldBalanced(rest, combine);
+  const operands = [...new Set(flags)].filter((one) => one !== neutral);
+  if (operands.includes(1 - neutral)) return 1 - neutral;
+  return operands.length === 0 ? neutral : foldBalanced(operands, combine);
 };
 export const all = (...flags: readonly Word[]): Word => combined(flags, 1, word.and);
 export const any = (...flags: readonly Word[]): Word => combined(flags, 0, word.or);
@@ -61,8 +62,8 @@ export const subtractIntegers = ([a = 0, upperA]: Integer, [b = 0, upperB = 0]: 
 
 /** The upper word of the product of two unsigned words. */
 const upperProduct = (a: Word, b: Word): Word => {
-  const lower = (of: Word): Word => word.and(of, HALF_WORD_MASK);
-  const upper = (of: Word): Word => word.shiftRight(of, 32);
+  const lower = (value: Word): Word => word.and(value, HALF_WORD_MASK);
+  const upper = (value: Word): Word => word.shiftRight(value, 32);
   const first = word.add(word.multiply(upper(a), lower(b)), upper(word.multiply(lower(a), lower(b))));
   const second = word.add(word.multiply(lower(a), upper(b)), lower(first));
   return word.add(word.multiply(upper(a), upper(b)), word.add(upper(first), upper(second)));
@@ -98,7 +99,7 @@ const aligned = (a: Whole, b: Whole): readonly [Integer, Integer] => {
 
 export const isEqual = (a: Whole, b: Whole): Word => {
   const [x, y] = aligned(a, b);
-  return all(...x.map((own, i) => word.isEqual(own, y[i]!)));
+  return all(...x.map((wordOfX, i) => word.isEqual(wordOfX, y[i]!)));
 };
 
 export const isLess = (a: Whole, b: Whole): Word => {
@@ -112,7 +113,7 @@ export const isLess = (a: Whole, b: Whole): Word => {
 export const choose = (isFirst: Word, a: Whole, b: Whole): Whole => {
   if (typeof isFirst === 'number') return isFirst === 1 ? whole(a.words, a) : whole(b.words, b);
   const [x, y] = aligned(a, b);
-  const chosen = x.map((own, i) => word.select(isFirst, own, y[i]!));
+  const chosen = x.map((wordOfX, i) => word.select(isFirst, wordOfX, y[i]!));
   return whole(chosen, spanning(a, b));
 };
 

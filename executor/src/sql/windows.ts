@@ -63,7 +63,7 @@ const frameAt = (sorted: SortedRows, { start, end, peers }: WindowFunction['fram
   };
 };
 
-/** The sum over a span is the difference of two running totals. */
+/** Returns a function that sums a span, as the difference of two running totals. */
 const sumsOf = ({ person, rows }: SortedRows, valueAt: At<Value>): ((span: Span) => Whole) => {
   const running = accumulator(person, 'sum', valueAt(0));
   const totals = valueArray(person, rows.plus(1), { ...running.result(), known: 1 });
@@ -75,8 +75,9 @@ const sumsOf = ({ person, rows }: SortedRows, valueAt: At<Value>): ((span: Span)
 };
 
 /**
- * The rows are cut into blocks as wide as a frame. A frame is then the tail of one block and the
- * head of the next, and running extremes from both ends of each block give its own.
+ * Returns a function that gives a frame's minimum or maximum. The rows are cut into blocks as wide
+ * as a frame. A frame is then the tail of one block and the head of the next, and running extremes
+ * from both ends of each block give its own.
  */
 const extremesOf = (sorted: SortedRows, fn: 'min' | 'max', frame: WindowFunction['frame'], valueAt: At<Value>) => {
   const { person, rows, partitionAt, peersAt } = sorted;

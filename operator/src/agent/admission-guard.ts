@@ -50,11 +50,11 @@ const WANTED_FOR_MS = 90_000;
 
 const refusalOf = ({ kind, metadata }: KubeObject, thrown: unknown): Diagnosis => {
   if (!isApiError(thrown, ...REFUSALS)) throw thrown;
-  // Each attempt has another name, which would make each a new status and a new event.
-  const said = thrown.message.replace(` "${metadata.name}" is`, ' are').replace(/[.]$/, '').slice(0, 800);
+  // Drop the object's name. Each attempt has another, which would cause a new status and event.
+  const apiMessage = thrown.message.replace(` "${metadata.name}" is`, ' are').replace(/[.]$/, '').slice(0, 800);
   return {
     reason: 'ObjectRefused',
-    message: `Kubernetes refuses a ${kind}: ${said}. Meet that rule with the chart's values, or have it changed. The agent tries again by itself.`,
+    message: `Kubernetes refuses a ${kind}: ${apiMessage}. Meet that rule with the chart's values, or have it changed. The agent tries again by itself.`,
   };
 };
 
@@ -98,16 +98,22 @@ export class AdmissionGuard {
     }
   }
 
-  harmTo(wanted: Pod, found: Pod): Diagnosis | undefined {
-    return harmfulChange(wanted, found, !this.#context.simulated && wanted.spec?.runtimeClassName !== undefined);
+  harmTo(wanted: Pod, admittedPod: Pod): Diagnosis | undefined {
+    return harmfulChange(wanted, admittedPod, !this.#context.simulated && wanted.spec?.runtimeClassName !== undefined);
   }
 
   /** Returns why the Vault's enclaves, or else the enterprise's aggregators, don't start. */
   async troubleOf(vault: string, signal: AbortSignal): Promise<EnclaveTrouble | undefined> {
-    const own = await this.#troubleOf(vault, signal);
-    if (own) return own;
-    const other = await this.#troubleOf(undefined, signal);
-    return other && { ...other, message: `An aggregator can't start. ${other.message}`, stopsTasks: false };
+    const vaultTrouble = await this.#troubleOf(vault, signal);
+    if (vaultTrouble) return vaultTrouble;
+    const aggregatorTrouble = await this.#troubleOf(undefined, signal);
+    return (
+      aggregatorTrouble && {
+        ...aggregatorTrouble,
+        message: `An aggregator can't start. ${aggregatorTrouble.message}`,
+        stopsTasks: false,
+      }
+    );
   }
 
   async #troubleOf(vault: string | undefined, signal: AbortSignal): Promise<EnclaveTrouble | undefined> {
@@ -119,7 +125,7 @@ export class AdmissionGuard {
     return diagnosis && { ...diagnosis, stopsTasks: !isServed || refused?.object.kind === 'Slice' };
   }
 
-  /** A repair must show even if no Task asks for a pod. */
+  /** Repeats a refused object's dry run, so that a repair shows even if no Task asks for a pod. */
   async #recheck(vault: string | undefined, isServed: boolean, signal: AbortSignal): Promise<void> {
     const refused = this.#refused.get(vault);
     const now = this.#context.now();

@@ -53,14 +53,17 @@ const addressOfEnterprise = ({ actors }: Genesis, seed: string, { keysFolder, na
  */
 export const readAgentKey = async (genesis: Genesis, location: KeyLocation, certified?: string): Promise<AgentKey> => {
   const { keysFolder, namespace } = location;
-  const [own, enterprises] = await Promise.all([readSeed(keysFolder, 'agent.key'), readSeed(keysFolder, 'actor.key')]);
-  const spends = enterprises !== undefined;
-  if (own === undefined) {
+  const [agentSeed, enterpriseSeed] = await Promise.all([
+    readSeed(keysFolder, 'agent.key'),
+    readSeed(keysFolder, 'actor.key'),
+  ]);
+  const spends = enterpriseSeed !== undefined;
+  if (agentSeed === undefined) {
     if (!spends)
       throw new Error(
         `${keysFolder} has no agent.key. Make Secret scs-agent-keys with kubectl symphony keygen secrets.`,
       );
-    return { seed: enterprises, address: addressOfEnterprise(genesis, enterprises, location), spends };
+    return { seed: enterpriseSeed, address: addressOfEnterprise(genesis, enterpriseSeed, location), spends };
   }
   const enterprise = genesis.actors.find((a) => a.enterprise?.namespace === namespace);
   const address = enterprise?.address ?? certified;
@@ -68,7 +71,7 @@ export const readAgentKey = async (genesis: Genesis, location: KeyLocation, cert
     throw new Error(
       `This genesis has no enterprise in namespace ${namespace}. Install the agent where its enterprise is registered.`,
     );
-  return { seed: own, address, spends };
+  return { seed: agentSeed, address, spends };
 };
 
 /** The warning for a pod that holds the enterprise's own key. */

@@ -113,13 +113,13 @@ const workerAt =
     );
 
 /** Reports each failure at most once per `ms`, because an unreachable master is retried often. */
-const throttled = (ms: number, say: (master: number, code: string) => void) => {
-  const said = new Map<string, number>();
+const throttled = (ms: number, report: (master: number, code: string) => void) => {
+  const lastReportedAt = new Map<string, number>();
   return (master: number, code: string): void => {
     const key = `${master}/${code}`;
-    if (Date.now() - (said.get(key) ?? 0) < ms) return;
-    said.set(key, Date.now());
-    say(master, code);
+    if (Date.now() - (lastReportedAt.get(key) ?? 0) < ms) return;
+    lastReportedAt.set(key, Date.now());
+    report(master, code);
   };
 };
 
@@ -175,7 +175,7 @@ const connectAgent = async (): Promise<Agent> => {
   });
   const releases = await readReleases(cluster, config, owner.uid, identity.genesis);
   const policies = new PolicyCache(identity.genesis, masters);
-  // Without the masters' answer it goes by the genesis, until `CHECK_POLICY_KEY` has one.
+  // Without the masters' answer the agent goes by the genesis, until `CHECK_POLICY_KEY` has one.
   if (releases.length > 1) await policies.learnInForce().catch(() => undefined);
   return { config, identity, cluster, owner, masters, releases, policies };
 };
@@ -244,19 +244,22 @@ const createReconcilers = (
 ): { warm: WarmPods; reconcile: (key: string, stop: AbortSignal) => Promise<Requeue | void> } => {
   const simulated = identity.genesis.enclave.kind === 'simulated';
   const refusals = new Map<string, RegistrationFailure>();
+  /**
+   * The settings of the release that a policy version allows. Undefined means the newest policy.
+   */
   const configAt = (version: number | undefined): AgentConfig =>
     configUnder(releases, (version === undefined ? undefined : policies.of(version)) ?? policies.newest.policy);
   const subjectsOfBand = (band: number): number => bandSubjects(policies.newest.policy, band);
-  const known = { enterprise: identity.address, simulated, owner, now: Date.now, pods: () => pods.list() };
+  const baseContext = { enterprise: identity.address, simulated, owner, now: Date.now, pods: () => pods.list() };
   const guard = new AdmissionGuard({
-    ...known,
+    ...baseContext,
     cluster,
     onRefusal: (diagnosis) => {
       log.warn(diagnosis, 'an enclave is not admitted');
       for (const { metadata } of vaults.list()) queue.add(`vault:${metadata.name}`);
     },
   });
-  const shared = { ...known, cluster: { ...cluster, create: guard.create, apply: guard.apply } };
+  const shared = { ...baseContext, cluster: { ...cluster, create: guard.create, apply: guard.apply } };
   const warm: WarmPods = new WarmPods({
     ...shared,
     get config() {
@@ -308,6 +311,7 @@ const createReconcilers = (
   };
 
   let running: AgentConfig | undefined;
+  /** Switches to the release that the policy allows, and polls until that is this release. */
   const checkPolicy = async (): Promise<Requeue> => {
     await policies.learnInForce();
     if (running !== configAt(undefined)) {
@@ -340,6 +344,7 @@ const createReconcilers = (
     if (key === DELETED_VAULTS_KEY) return deregisterDeletedVaults(vaultContext, stop);
     if (key === CHECK_AGENT_KEY) return checkAgentKey(identity, masters, (message) => log.warn(message), stop);
     if (key === CHECK_POLICY_KEY) return checkPolicy();
+    // The remaining keys are `task:<uid>`.
     const task = tasks.get(name);
     if (!task) return;
     await policies.learn(task.record.policyVersion);

@@ -18,65 +18,69 @@ const KEPT_IN_CONTAINER = ['env', 'volumeMounts', 'ports', 'securityContext', 'r
 const UNSET_IN_POD = ['shareProcessNamespace', 'hostPID', 'hostIPC', 'hostNetwork'] as const;
 const UNSET_IN_CONTAINER = ['command', 'args', 'workingDir', 'envFrom', 'lifecycle', 'volumeDevices'] as const;
 
-/** The API server adds defaults, drops empty values, and writes 1024Mi as 1Gi. */
-const keeps = (found: unknown, wanted: unknown): boolean => {
-  if (wanted === undefined || found === wanted) return true;
+/**
+ * Whether `admitted` has all that `wanted` sets. The API server adds defaults, drops empty values,
+ * and writes 1024Mi as 1Gi.
+ */
+const keeps = (admitted: unknown, wanted: unknown): boolean => {
+  if (wanted === undefined || admitted === wanted) return true;
   if (Array.isArray(wanted))
-    return wanted.every((item) => Array.isArray(found) && found.some((other) => keeps(other, item)));
+    return wanted.every((item) => Array.isArray(admitted) && admitted.some((other) => keeps(other, item)));
   if (isRecord(wanted))
-    return Object.entries(wanted).every(([key, value]) => isRecord(found) && keeps(found[key], value));
-  if (typeof wanted === 'string' && typeof found === 'string') return bytesOf(found) === bytesOf(wanted);
-  return found === undefined && wanted === '';
+    return Object.entries(wanted).every(([key, value]) => isRecord(admitted) && keeps(admitted[key], value));
+  if (typeof wanted === 'string' && typeof admitted === 'string') return bytesOf(admitted) === bytesOf(wanted);
+  return admitted === undefined && wanted === '';
 };
 
-const changedFields = <T>(wanted: T, found: T, kept: readonly (keyof T)[], unset: readonly (keyof T)[] = []) =>
-  [...kept.filter((key) => !keeps(found[key], wanted[key])), ...unset.filter((key) => found[key])].map(String);
+const changedFields = <T>(wanted: T, admitted: T, kept: readonly (keyof T)[], unset: readonly (keyof T)[] = []) =>
+  [...kept.filter((key) => !keeps(admitted[key], wanted[key])), ...unset.filter((key) => admitted[key])].map(String);
 
 const containersOf = ({ initContainers = [], containers }: PodSpec): Container[] => [...initContainers, ...containers];
 
-const added = <T extends { readonly name: string }>(wanted: readonly T[] = [], found: readonly T[] = []): T[] =>
-  found.filter(({ name }) => !wanted.some((own) => own.name === name));
+const added = <T extends { readonly name: string }>(wanted: readonly T[] = [], admitted: readonly T[] = []): T[] =>
+  admitted.filter(({ name }) => !wanted.some((original) => original.name === name));
 
-/** A mirror keeps an image's digest, if its name has one. */
-const isMirrored = (wanted = '', found = ''): boolean => {
+/** Whether the admitted image can be a mirror's copy: it keeps the digest, if the name has one. */
+const isMirrored = (wanted = '', admitted = ''): boolean => {
   const [, digest] = wanted.split('@');
-  return digest === undefined || found.endsWith(`@${digest}`);
+  return digest === undefined || admitted.endsWith(`@${digest}`);
 };
 
 const memoryLimit = ({ resources }: Container): number => bytesOf(String(resources?.limits?.['memory']));
 
-const additions = (wanted: Container, found: Container): string[] => [
+const additions = (wanted: Container, admitted: Container): string[] => [
   // AKS gives pods the name of its API server in these variables.
-  ...added(wanted.env, found.env).flatMap(({ name }) => (name.startsWith('KUBERNETES_') ? [] : `variable ${name}`)),
-  ...added(wanted.volumeMounts, found.volumeMounts).map(({ name }) => `volume ${name}`),
+  ...added(wanted.env, admitted.env).flatMap(({ name }) => (name.startsWith('KUBERNETES_') ? [] : `variable ${name}`)),
+  ...added(wanted.volumeMounts, admitted.volumeMounts).map(({ name }) => `volume ${name}`),
 ];
 
-const ownContainerChanges = (wanted: PodSpec, found: PodSpec, isGuest: boolean): string[] =>
-  containersOf(wanted).flatMap((own) => {
-    const now = containersOf(found).find(({ name }) => name === own.name);
-    if (!now) return `removes container ${own.name}`;
-    const fields = changedFields(own, now, KEPT_IN_CONTAINER, UNSET_IN_CONTAINER);
-    if (isGuest ? now.image !== own.image : !isMirrored(own.image, now.image)) fields.push('image');
-    if (memoryLimit(now) < memoryLimit(own)) fields.push('resources.limits.memory');
-    if (now.securityContext?.capabilities?.add) fields.push('capabilities');
+const ownContainerChanges = (wanted: PodSpec, admitted: PodSpec, isGuest: boolean): string[] =>
+  containersOf(wanted).flatMap((original) => {
+    const actual = containersOf(admitted).find(({ name }) => name === original.name);
+    if (!actual) return `removes container ${original.name}`;
+    const fields = changedFields(original, actual, KEPT_IN_CONTAINER, UNSET_IN_CONTAINER);
+    if (isGuest ? actual.image !== original.image : !isMirrored(original.image, actual.image)) fields.push('image');
+    if (memoryLimit(actual) < memoryLimit(original)) fields.push('resources.limits.memory');
+    if (actual.securityContext?.capabilities?.add) fields.push('capabilities');
     // A Vault names a service account so that its cloud injects a token and its variables.
-    const extras = wanted.serviceAccountName === undefined ? additions(own, now) : [];
+    const extras = wanted.serviceAccountName === undefined ? additions(original, actual) : [];
     return [
-      ...fields.map((field) => `changes ${field} of container ${own.name}`),
-      ...extras.map((extra) => `adds ${extra} to container ${own.name}`),
+      ...fields.map((field) => `changes ${field} of container ${original.name}`),
+      ...extras.map((extra) => `adds ${extra} to container ${original.name}`),
     ];
   });
 
-/** Two volumes with different names can hold the same files. */
+/** Identifies a volume's content, because volumes with different names can hold the same files. */
 const contentOf = ({ name, secret, persistentVolumeClaim: claim }: Volume): string => {
   if (secret) return `secret/${secret.secretName}`;
   return claim ? `claim/${claim.claimName}` : name;
 };
 
-const injections = (wanted: PodSpec, found: PodSpec, isGuest: boolean): string[] => {
+/** Describes each injected container that is in a confidential guest or shares a volume of ours. */
+const injections = (wanted: PodSpec, admitted: PodSpec, isGuest: boolean): string[] => {
   const ours = new Set(wanted.volumes?.map(contentOf));
-  const isOurs = (name: string) => found.volumes?.some((one) => one.name === name && ours.has(contentOf(one)));
-  return added(containersOf(wanted), containersOf(found)).flatMap(({ name, volumeMounts = [] }) => {
+  const isOurs = (name: string) => admitted.volumes?.some((one) => one.name === name && ours.has(contentOf(one)));
+  return added(containersOf(wanted), containersOf(admitted)).flatMap(({ name, volumeMounts = [] }) => {
     if (isGuest) return `adds container ${name} to a confidential guest`;
     const shared = volumeMounts.find((mount) => isOurs(mount.name));
     return shared ? `adds container ${name}, which shares volume ${shared.name}` : [];
@@ -93,21 +97,26 @@ const throttling = ({ containers, resources }: PodSpec): Diagnosis | undefined =
   };
 };
 
-/** Kata's policy names all containers and images of a confidential guest, so it tolerates less. */
-export const harmfulChange = (wanted: Pod, found: Pod, isGuest: boolean): Diagnosis | undefined => {
-  const own = wanted.spec!;
-  const now = found.spec!;
+/**
+ * Returns why the admitted pod must not run, or undefined if it may. Kata's policy names all
+ * containers and images of a confidential guest, so it tolerates less.
+ */
+export const harmfulChange = (wanted: Pod, admitted: Pod, isGuest: boolean): Diagnosis | undefined => {
+  const original = wanted.spec!;
+  const actual = admitted.spec!;
   const fields = [
-    ...changedFields(wanted.metadata, found.metadata, ['labels', 'annotations', 'ownerReferences']),
-    ...changedFields(own, now, KEPT_IN_POD, UNSET_IN_POD),
-    ...(own.volumes ?? []).filter((volume) => !keeps(now.volumes, [volume])).map(({ name }) => `volume ${name}`),
+    ...changedFields(wanted.metadata, admitted.metadata, ['labels', 'annotations', 'ownerReferences']),
+    ...changedFields(original, actual, KEPT_IN_POD, UNSET_IN_POD),
+    ...(original.volumes ?? [])
+      .filter((volume) => !keeps(actual.volumes, [volume]))
+      .map(({ name }) => `volume ${name}`),
   ];
   const changes = [
     ...fields.map((field) => `changes ${field}`),
-    ...injections(own, now, isGuest),
-    ...ownContainerChanges(own, now, isGuest),
+    ...injections(original, actual, isGuest),
+    ...ownContainerChanges(original, actual, isGuest),
   ];
-  if (changes.length === 0) return throttling(now);
+  if (changes.length === 0) return throttling(actual);
   const program = wanted.metadata.labels?.['app.kubernetes.io/name'];
   return {
     reason: 'PodMutated',

@@ -42,11 +42,13 @@ const unschedulable = (pod: Pod): Diagnosis | undefined => {
   };
 };
 
-/** An injected container that has ended keeps a pod unready, though ours serve. */
+/**
+ * Whether our containers are ready. An injected one that has ended keeps the pod itself unready.
+ */
 export const isReady = (pod: Pod): boolean => {
   const { status, reason } = pod.status?.conditions?.find(({ type }) => type === 'Ready') ?? {};
-  const own = ownStatuses(pod);
-  return status === 'True' || (reason === 'ContainersNotReady' && own.length > 0 && own.every(({ ready }) => ready));
+  const ours = ownStatuses(pod);
+  return status === 'True' || (reason === 'ContainersNotReady' && ours.length > 0 && ours.every(({ ready }) => ready));
 };
 
 const statuses = (pod: Pod) => [...(pod.status?.initContainerStatuses ?? []), ...(pod.status?.containerStatuses ?? [])];
@@ -76,7 +78,7 @@ const PULL_FAILURES: ReadonlySet<string | undefined> = new Set([
 ]);
 const STARTING: ReadonlySet<string> = new Set(['PodInitializing', 'ContainerCreating']);
 
-/** Only an init container can keep ours from starting. */
+/** Diagnoses a failing injected init container. No other kind can keep ours from starting. */
 const injectedFailure = (pod: Pod): Diagnosis | undefined => {
   if (pod.status?.conditions?.some(({ type, status }) => type === 'Initialized' && status === 'True')) return undefined;
   for (const { name, state } of pod.status?.initContainerStatuses ?? []) {
@@ -105,8 +107,8 @@ const waiting = (pod: Pod): Diagnosis | undefined => {
   for (const { name, state, lastState } of ownStatuses(pod)) {
     const reason = state?.waiting?.reason;
     if (!reason || STARTING.has(reason)) continue;
-    const said = lastState?.terminated?.message?.trim() || state?.waiting?.message || reason;
-    const message = `Container ${name}: ${said}`.slice(0, 800);
+    const detail = lastState?.terminated?.message?.trim() || state?.waiting?.message || reason;
+    const message = `Container ${name}: ${detail}`.slice(0, 800);
     return diagnoseTermination(name, lastState?.terminated) ?? { reason, message };
   }
   return undefined;
@@ -117,8 +119,8 @@ const waiting = (pod: Pod): Diagnosis | undefined => {
  */
 export const lastTermination = (pod: Pod | undefined): Diagnosis | undefined => {
   for (const { name, ready, state, lastState } of pod ? ownStatuses(pod) : []) {
-    const found = ready ? undefined : diagnoseTermination(name, state?.terminated ?? lastState?.terminated);
-    if (found) return found;
+    const diagnosis = ready ? undefined : diagnoseTermination(name, state?.terminated ?? lastState?.terminated);
+    if (diagnosis) return diagnosis;
   }
   return undefined;
 };

@@ -52,7 +52,10 @@ export const commonEnv = (masters: readonly string[]): { name: string; value: st
   { name: 'SCS_TLS', value: '/etc/scs/tls' },
   { name: 'SCS_MASTERS', value: masters.join(',') },
 ];
-/** gRPC reads these in lower case only, and Node's own clients only when they are told to. */
+/**
+ * The proxy's variables. gRPC reads them in lower case only, and Node's own clients only when they
+ * are told to.
+ */
 export const proxyEnv = ({ proxy }: Pick<AgentConfig, 'proxy'>): NonNullable<Container['env']> =>
   proxy
     ? [

@@ -42,7 +42,10 @@ export const configUnder = (releases: Releases, policy: Pick<Policy, 'enclave'>)
 const hasSidecarOf = ({ images }: AgentConfig, { config }: Release): boolean =>
   config.images.sidecar === images.sidecar;
 
-/** On hardware an earlier release can run only with its initdata. */
+/**
+ * Reads the earlier releases from the agent's ReplicaSets. On hardware an earlier release can run
+ * only with its initdata.
+ */
 export const earlierReleases = (
   config: AgentConfig,
   sets: readonly ReplicaSet[],
@@ -67,7 +70,8 @@ export const earlierReleases = (
       };
       return [{ identity: config.guest ? hostData : env.get('SCS_MEASUREMENT'), config: earlier }];
     })
-    // An upgrade that forgot the new initdata has left the new images beside the earlier file.
+    // Releases with the current sidecar image go last. An upgrade that forgot the new initdata has
+    // left the new images beside the earlier file.
     .toSorted((a, b) => Number(hasSidecarOf(config, a)) - Number(hasSidecarOf(config, b)));
 
 const readIfNamed = (file: string | undefined): Promise<Uint8Array | undefined> =>
@@ -88,6 +92,6 @@ export const readReleases = async (
     namespace: config.namespace,
     labelSelector: 'app.kubernetes.io/name=scs-agent',
   });
-  const own = items.filter((set) => ownerUid(set) === deployment);
-  return [newest, ...earlierReleases(config, own, await readIfNamed(config.previousInitdataFile))];
+  const ownSets = items.filter((set) => ownerUid(set) === deployment);
+  return [newest, ...earlierReleases(config, ownSets, await readIfNamed(config.previousInitdataFile))];
 };

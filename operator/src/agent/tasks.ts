@@ -19,8 +19,9 @@ const STALE_AFTER_MS = 60_000;
 type Source = Pick<MastersPort, 'watchTasks' | 'getLeaf'>;
 
 /**
- * The other Vaults of a wide task matter only for the order of dispatched tasks, and would fill the
- * cache. The agent's own parts are those that it has read whole.
+ * Drops the other enterprises' Vaults from a wide task that is not dispatched. They matter only for
+ * the order of dispatched tasks, and would fill the cache. The agent's own parts are those that it
+ * has read whole.
  */
 const withoutOutline = (record: TaskRecord): TaskRecord => {
   if (!record.wide || record.state === 'dispatched') return record;
@@ -45,7 +46,8 @@ export class CertifiedTasks {
       try {
         onChange(this.#remember(leaf).record.uid);
       } catch (error) {
-        // Masters who could end the agent could keep a changed manifest from its Vault.
+        // Don't throw: masters who could end the agent could keep a changed manifest from its
+        // Vault.
         log?.warn({ code: errorCode(error) }, 'the masters certified a malformed task');
       }
     }
@@ -89,6 +91,7 @@ export class CertifiedTasks {
     this.#queues.clear();
   }
 
+  /** Updates the dispatched tasks, and drops each cached queue in which this task has changed. */
   #trackDispatch(record: TaskRecord): void {
     const before = this.#dispatched.get(record.uid);
     const now = record.state === 'dispatched' ? record : undefined;

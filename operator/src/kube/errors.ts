@@ -106,7 +106,8 @@ const codeByStatus: Readonly<Record<number, ApiErrorCode>> = {
 
 export const isRecord = (value: unknown): value is Readonly<Record<string, unknown>> =>
   typeof value === 'object' && value !== null && !Array.isArray(value);
-const text = (value: unknown): string | undefined => (typeof value === 'string' && value !== '' ? value : undefined);
+const nonEmptyText = (value: unknown): string | undefined =>
+  typeof value === 'string' && value !== '' ? value : undefined;
 const positive = (value: unknown): number | undefined =>
   typeof value === 'number' && Number.isFinite(value) && value > 0 ? value : undefined;
 
@@ -127,24 +128,24 @@ function parsed(body: string): unknown {
 }
 
 /** Server-side apply answers a schema mismatch with a bare 500. A retry cannot fix that. */
-const isSchemaMismatch = (number: number, message: string | undefined): boolean =>
-  number === 500 && message?.startsWith('failed to create typed patch object') === true;
+const isSchemaMismatch = (statusCode: number, message: string | undefined): boolean =>
+  statusCode === 500 && message?.startsWith('failed to create typed patch object') === true;
 
 /** Converts a `metav1.Status` from a reply's body or from a watch's ERROR event. */
 export function errorFromStatus(status: unknown, httpStatus = 0, retryAfterHeader?: string): ApiError {
   const fields = isRecord(status) ? status : {};
   const details = isRecord(fields['details']) ? fields['details'] : {};
-  const number = httpStatus !== 0 ? httpStatus : (positive(fields['code']) ?? 0);
-  const reason = text(fields['reason']);
-  const message = text(fields['message']);
-  const code = isSchemaMismatch(number, message)
+  const statusCode = httpStatus !== 0 ? httpStatus : (positive(fields['code']) ?? 0);
+  const reason = nonEmptyText(fields['reason']);
+  const message = nonEmptyText(fields['message']);
+  const code = isSchemaMismatch(statusCode, message)
     ? 'Invalid'
     : (codeByReason[reason ?? ''] ??
-      codeByStatus[number] ??
-      (number >= 500 || number === 0 ? 'Internal' : 'BadRequest'));
+      codeByStatus[statusCode] ??
+      (statusCode >= 500 || statusCode === 0 ? 'Internal' : 'BadRequest'));
   const seconds = positive(details['retryAfterSeconds']);
   const wait = headerMs(retryAfterHeader) ?? (seconds === undefined ? undefined : seconds * 1000);
-  return new ApiError(code, number, message ?? `the API server answered ${number}`, {
+  return new ApiError(code, statusCode, message ?? `the API server answered ${statusCode}`, {
     reason,
     retryAfterMs: wait === undefined ? undefined : Math.min(wait, MAX_RETRY_AFTER_MS),
   });
@@ -156,7 +157,7 @@ export const errorFromReply = (httpStatus: number, body: string, retryAfterHeade
 
 /** Builds the error for a missing or partial reply. The request may have taken effect. */
 export function networkError(cause: unknown): ApiError {
-  const code = isRecord(cause) ? text(cause['code']) : undefined;
+  const code = isRecord(cause) ? nonEmptyText(cause['code']) : undefined;
   return new ApiError('Network', 0, `no answer from the API server${code === undefined ? '' : ` (${code})`}`, {
     cause,
   });

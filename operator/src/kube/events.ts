@@ -71,7 +71,7 @@ const microTime = (ms: number): string => new Date(ms).toISOString().replace('Z'
  */
 export function createEventRecorder(options: EventRecorderOptions): EventRecorder {
   const { cluster, controller, instance, clock = realClock, logger, maxWaiting = 1000 } = options;
-  const affordable = rateLimit({ perSecond: options.perSecond ?? 5, burst: options.burst ?? 25 }, clock);
+  const isWithinRate = rateLimit({ perSecond: options.perSecond ?? 5, burst: options.burst ?? 25 }, clock);
   const series = new BoundedMap<string, Series>(MAX_SERIES);
   const dirty = new Set<Series>();
   const counts = { written: 0, failed: 0, dropped: 0 };
@@ -98,39 +98,40 @@ export function createEventRecorder(options: EventRecorderOptions): EventRecorde
   });
 
   /** Writes a series at counts 1, 2, 4, 8 and so on, which limits load on the API server. */
-  const worthWriting = (s: Series): boolean => s.written === 0 || (!s.once && s.count >= s.written * 2);
+  const worthWriting = (entry: Series): boolean =>
+    entry.written === 0 || (!entry.once && entry.count >= entry.written * 2);
 
-  const write = async (s: Series): Promise<void> => {
-    const { count } = s;
+  const write = async (entry: Series): Promise<void> => {
+    const { count } = entry;
     const { signal } = givingUp;
-    const repeated = count < 2 ? {} : { series: { count, lastObservedTime: microTime(s.lastAt) } };
+    const repeated = count < 2 ? {} : { series: { count, lastObservedTime: microTime(entry.lastAt) } };
     try {
-      if (s.once) await cluster.create(s.event, { signal }).catch(ignoring('AlreadyExists'));
-      else await cluster.apply<KubeEvent>({ ...s.event, ...repeated }, { signal });
-      s.written = count;
+      if (entry.once) await cluster.create(entry.event, { signal }).catch(ignoring('AlreadyExists'));
+      else await cluster.apply<KubeEvent>({ ...entry.event, ...repeated }, { signal });
+      entry.written = count;
       counts.written += 1;
     } catch (thrown) {
       counts.failed += 1;
-      logger.warn({ reason: s.event.reason, ...errorFields(thrown) }, 'an event could not be written');
+      logger.warn({ reason: entry.event.reason, ...errorFields(thrown) }, 'an event could not be written');
     }
   };
 
   const pump = async (): Promise<void> => {
-    for (const s of dirty) {
-      dirty.delete(s);
-      await write(s);
+    for (const entry of dirty) {
+      dirty.delete(entry);
+      await write(entry);
     }
     pumping = undefined;
   };
 
-  const take = (occurrence: EventOccurrence): void => {
-    const s = seriesOf(occurrence);
-    if (dirty.has(s) || !worthWriting(s)) return;
-    if (givingUp.signal.aborted || dirty.size >= maxWaiting || !affordable(instance)) {
+  const enqueue = (occurrence: EventOccurrence): void => {
+    const entry = seriesOf(occurrence);
+    if (dirty.has(entry) || !worthWriting(entry)) return;
+    if (givingUp.signal.aborted || dirty.size >= maxWaiting || !isWithinRate(instance)) {
       counts.dropped += 1;
       return;
     }
-    dirty.add(s);
+    dirty.add(entry);
     pumping ??= pump();
   };
 
@@ -150,7 +151,7 @@ export function createEventRecorder(options: EventRecorderOptions): EventRecorde
   return {
     record: (occurrence) => {
       try {
-        take(occurrence);
+        enqueue(occurrence);
       } catch (thrown) {
         counts.failed += 1;
         logger.error({ reason: occurrence.reason, ...errorFields(thrown) }, 'an event could not be made');

@@ -41,17 +41,17 @@ export function createRegistry(): Registry {
 }
 
 /**
- * A loop's age is the number of looks that found it unchanged. A process that gets no processor
- * time looks late too, so it does not seem stuck.
+ * The interval at which loops are checked. A loop's age counts the checks that found it unchanged.
+ * A process that gets no CPU time checks late too, so it does not seem stuck.
  */
-const LOOK_MS = 1_000;
+const CHECK_INTERVAL_MS = 1_000;
 
 /** Serves /livez, /readyz and /metrics. Rejects if the port is taken. */
 export async function startHealth(options: HealthOptions): Promise<Health> {
   const { clock = realClock, registry = createRegistry(), ...address } = options;
   const loops = new Set<LivenessCheck & { seen?: number; stillMs: number }>();
   const conditions = new Set<ReadinessCheck>();
-  const member = <C>(set: Set<C>, check: C): (() => void) => {
+  const register = <C>(set: Set<C>, check: C): (() => void) => {
     set.add(check);
     return () => set.delete(check);
   };
@@ -67,24 +67,24 @@ export async function startHealth(options: HealthOptions): Promise<Health> {
     address,
   );
   const closing = new AbortController();
-  const looking = (async () => {
+  const checking = (async () => {
     while (!closing.signal.aborted) {
       for (const loop of loops) {
         const progress = loop.lastProgressAt();
-        loop.stillMs = progress === loop.seen ? loop.stillMs + LOOK_MS : 0;
+        loop.stillMs = progress === loop.seen ? loop.stillMs + CHECK_INTERVAL_MS : 0;
         loop.seen = progress;
       }
-      await clock.sleep(LOOK_MS, closing.signal);
+      await clock.sleep(CHECK_INTERVAL_MS, closing.signal);
     }
   })();
   return {
     ...server,
     close: async () => {
       closing.abort();
-      await Promise.all([looking, server.close()]);
+      await Promise.all([checking, server.close()]);
     },
     registry,
-    watchLoop: (check) => member(loops, { ...check, stillMs: 0 }),
-    require: (check) => member(conditions, check),
+    watchLoop: (check) => register(loops, { ...check, stillMs: 0 }),
+    require: (check) => register(conditions, check),
   };
 }

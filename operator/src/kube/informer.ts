@@ -76,7 +76,7 @@ class Reflector<T extends KubeObject> {
   #resyncAt = 0;
   #resourceVersion: string | undefined;
   #failures = 0;
-  /** An API server that was away may have come back with a restored etcd. */
+  /** Makes the next resync a real list. An API server that was away may have a restored etcd. */
   #hasFailedSinceList = false;
 
   constructor(options: InformerOptions<T>, signal: AbortSignal) {
@@ -141,7 +141,7 @@ class Reflector<T extends KubeObject> {
     this.#resyncAt = monotonic(this.#clock) + (this.#options.resyncMs ?? 600_000) * (0.9 + this.#random() * 0.2);
   }
 
-  /** An unbroken watch has missed nothing, so its resync needs no request. */
+  /** Redelivers all objects. An unbroken watch has missed nothing, so that needs no request. */
   async #resync(): Promise<void> {
     if (this.#hasFailedSinceList) return this.#relist();
     const objects = this.store.list().map((object) => this.#keep(object));

@@ -45,7 +45,8 @@ const podMetadata = <M extends Metadata>(own: M, inherited: Inherited): M =>
   commonMetadata(merged(own, { labels: inherited.podLabels, annotations: inherited.podAnnotations }), inherited);
 
 const withInherited = <T extends KubeObject>(object: T, inherited: Inherited): T => {
-  // An object that was read may be another's, as the masters' register is the chart's.
+  // Leave an object that was read from the cluster as it is. It may belong to somebody else, as the
+  // masters' register belongs to the chart.
   if (object.metadata.creationTimestamp !== undefined) return object;
   if (object.kind === 'Pod') return { ...object, metadata: podMetadata(object.metadata, inherited) };
   const metadata = commonMetadata(object.metadata, inherited);

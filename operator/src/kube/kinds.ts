@@ -63,7 +63,7 @@ const scpKinds = {
 export type ScpKind = keyof typeof scpKinds;
 export const scpKind = (kind: ScpKind): ResourceKind => scpKinds[kind];
 
-const known: readonly ResourceKind[] = [
+const KNOWN_KINDS: readonly ResourceKind[] = [
   Pod,
   ConfigMap,
   Secret,
@@ -83,7 +83,7 @@ export const apiVersionOf = ({ group, version }: ResourceKind): string =>
 
 /** Looks up an object's kind. Throws a TypeError if it is not listed above, which is a bug. */
 export function kindOf(object: KubeObject): ResourceKind {
-  const kind = known.find((k) => k.kind === object.kind && apiVersionOf(k) === object.apiVersion);
+  const kind = KNOWN_KINDS.find((k) => k.kind === object.kind && apiVersionOf(k) === object.apiVersion);
   if (kind === undefined)
     throw new TypeError(`no ResourceKind is known for ${object.apiVersion ?? '?'} ${object.kind ?? '?'}`);
   return kind;

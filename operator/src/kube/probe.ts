@@ -22,6 +22,7 @@ const reachApiServer = async (): Promise<void> => {
   await once(socket, 'connect', { signal: AbortSignal.timeout(TIMEOUT_MS) }).finally(() => socket.destroy());
 };
 
+/** Runs a check, and again after each pause. Returns its last error, or '' once it passes. */
 export const problemOf = async (run: Check[1], pausesMs = PAUSES_MS): Promise<string> => {
   try {
     await run();
@@ -34,16 +35,16 @@ export const problemOf = async (run: Check[1], pausesMs = PAUSES_MS): Promise<st
   }
 };
 
-const missApiServer = async (): Promise<void> => {
+const requireIsolation = async (): Promise<void> => {
   if (!(await problemOf(reachApiServer, []))) throw new Error('A pod that may reach nothing reached the API server');
 };
 
 /** In the mode `isolated`, the pod's NetworkPolicy allows nothing. */
-export const probe = async (mode: string | undefined, own: readonly Check[]): Promise<void> => {
+export const probe = async (mode: string | undefined, extraChecks: readonly Check[]): Promise<void> => {
   const checks: readonly Check[] =
     mode === 'isolated'
-      ? [['isolation', missApiServer]]
-      : [['DNS', () => lookup('kubernetes.default.svc')], ['API server', reachApiServer], ...own];
+      ? [['isolation', requireIsolation]]
+      : [['DNS', () => lookup('kubernetes.default.svc')], ['API server', reachApiServer], ...extraChecks];
   const problems = await Promise.all(checks.map(async ([name, run]) => [name, await problemOf(run)]));
   writeTerminationMessage(JSON.stringify(Object.fromEntries(problems)));
 };

@@ -79,7 +79,7 @@ export function createWorkQueue<K extends string>(options: WorkQueueOptions<K>):
   const delayed = new Map<K, { readonly dueAt: number; readonly cancel: AbortController }>();
   const failures = new Map<K, number>();
   const giveUp = new AbortController();
-  const idle = new Set<() => void>();
+  const idleWaiters = new Set<() => void>();
   let open = true;
 
   const fits = (): boolean => {
@@ -89,9 +89,9 @@ export function createWorkQueue<K extends string>(options: WorkQueueOptions<K>):
   };
 
   const add = (key: K): boolean => {
-    const inWork = running.get(key);
-    if (open && inWork !== undefined) inWork.again = true;
-    if (open && (inWork !== undefined || waiting.has(key))) return true;
+    const currentRun = running.get(key);
+    if (open && currentRun !== undefined) currentRun.again = true;
+    if (open && (currentRun !== undefined || waiting.has(key))) return true;
     if (!fits()) return false;
     const name = options.groupOf?.(key);
     const group = groups.get(name) ?? { waiting: new Set<K>(), running: 0 };
@@ -122,22 +122,22 @@ export function createWorkQueue<K extends string>(options: WorkQueueOptions<K>):
   };
 
   const run = async (key: K, group: Group<K>): Promise<void> => {
-    const mine = { startedAt: clock.now(), again: false };
-    const from = monotonic(clock);
-    running.set(key, mine);
+    const thisRun = { startedAt: clock.now(), again: false };
+    const beganAt = monotonic(clock);
+    running.set(key, thisRun);
     group.running += 1;
     let requeueAfterMs: number | undefined;
     let failed = false;
     try {
       requeueAfterMs = (await reconcile(key, giveUp.signal))?.requeueAfterMs;
       failures.delete(key);
-      observer.finished(requeueAfterMs === undefined ? 'done' : 'requeued', monotonic(clock) - from);
+      observer.finished(requeueAfterMs === undefined ? 'done' : 'requeued', monotonic(clock) - beganAt);
     } catch (thrown) {
       const count = (failures.get(key) ?? 0) + 1;
       if (open) failures.set(key, count);
       failed = true;
       requeueAfterMs = backoffMs(count, backoff, random);
-      observer.finished('failed', monotonic(clock) - from);
+      observer.finished('failed', monotonic(clock) - beganAt);
       logger.warn(
         { key, failures: count, retryInMs: requeueAfterMs, ...errorFields(thrown) },
         'reconcile failed; trying again',
@@ -146,7 +146,7 @@ export function createWorkQueue<K extends string>(options: WorkQueueOptions<K>):
     running.delete(key);
     group.running -= 1;
     if (requeueAfterMs !== undefined) addAfter(key, requeueAfterMs);
-    if (mine.again && !failed) add(key); // A failed key always waits for its backoff.
+    if (thisRun.again && !failed) add(key); // A failed key always waits for its backoff.
     startMore(group);
   };
 
@@ -158,11 +158,11 @@ export function createWorkQueue<K extends string>(options: WorkQueueOptions<K>):
       void run(key, group);
     }
     observer.depth(waiting.size);
-    if (running.size === 0) for (const tell of idle) tell();
+    if (running.size === 0) for (const wake of idleWaiters) wake();
   };
 
   const settled = (): Promise<void> =>
-    running.size === 0 && waiting.size === 0 ? Promise.resolve() : new Promise((resolve) => idle.add(resolve));
+    running.size === 0 && waiting.size === 0 ? Promise.resolve() : new Promise((resolve) => idleWaiters.add(resolve));
 
   return {
     add,

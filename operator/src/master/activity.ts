@@ -12,6 +12,7 @@ export const QUIET_MS = 300_000;
 /** The masters give these commands to themselves, whether or not anybody uses the group. */
 const HOUSEKEEPING: ReadonlySet<Command['type']> = new Set(['tick', 'chain.observed', 'records.forget']);
 
+/** Whether the chain has settled every batch, and has taken every leaf of each kind. */
 const hasLandedAll = (state: State): boolean => {
   const { chain, nextBatch } = state.must('meta');
   const { landed, next } = economyIn(state);

@@ -30,15 +30,15 @@ const policyMissing = (task: string, namespace: string): ConditionReason => ({
 const isDenial = (thrown: unknown): boolean => isApiError(thrown) && /denied (the )?request/.test(thrown.message);
 
 const probeFailure = (thrown: unknown, namespace: string): ConditionReason => {
-  const said = errorFields(thrown).message;
+  const apiMessage = errorFields(thrown).message;
   if (isDenial(thrown))
     return {
       reason: 'AdmissionProbeRefused',
-      message: `A policy of namespace ${namespace} refuses the masters' dry run, so they admit no Task there. Exempt the Task scs-admission-probe from it. The API server said: ${said}`,
+      message: `A policy of namespace ${namespace} refuses the masters' dry run, so they admit no Task there. Exempt the Task scs-admission-probe from it. The API server said: ${apiMessage}`,
     };
   return {
     reason: 'NamespaceUnavailable',
-    message: `The masters can't use namespace ${namespace}, so they admit no Task there. Ask the group's operator to run kubectl symphony doctor. The API server said: ${said}`,
+    message: `The masters can't use namespace ${namespace}, so they admit no Task there. Ask the group's operator to run kubectl symphony doctor. The API server said: ${apiMessage}`,
   };
 };
 
@@ -121,7 +121,10 @@ export class AdmissionProbe {
     return stored ? undefined : policyMissing('A Task that names no submitter', namespace);
   }
 
-  /** Returns REFUSED only for a denial by the policy, because an RBAC denial proves nothing. */
+  /**
+   * Creates a Task as a dry run, and returns the submitter that the API server would store. Returns
+   * REFUSED only for a denial by the policy, because an RBAC denial proves nothing.
+   */
   async #nameStored(
     namespace: string,
     annotations: Record<string, string>,

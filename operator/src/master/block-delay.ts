@@ -19,9 +19,9 @@ const vaultStepOf = (command: Command): VaultStep | undefined => {
 export const awaitsMore = (state: State, commands: readonly Command[]): boolean => {
   if (!commands.every(vaultStepOf)) return false;
   const steps = commands.flatMap((command) => vaultStepOf(command) ?? []);
-  return [...Map.groupBy(steps, ({ task }) => task)].every(([task, own]) => {
-    const given = new Set(own.map(({ vault }) => vault));
+  return [...Map.groupBy(steps, ({ task }) => task)].every(([task, taskSteps]) => {
+    const given = new Set(taskSteps.map(({ vault }) => vault));
     const others = state.get('task', task)?.parts.filter(({ vault }) => !given.has(vault)) ?? [];
-    return [...new Set(own.map(({ isOwed }) => isOwed))].every((isOwed) => others.some(isOwed));
+    return [...new Set(taskSteps.map(({ isOwed }) => isOwed))].every((isOwed) => others.some(isOwed));
   });
 };

@@ -47,7 +47,7 @@ const EXPIRING_MS = 60_000;
 const MAX_RUNNING_WITH_EXPIRING = 256;
 /** Limits the waiting tasks of a namespace. The informer's resync delivers the rest. */
 const MAX_WAITING = 20_000;
-/** A full namespace has room for a moment whenever one of its tasks ends. */
+/** A namespace counts as full for this long, since it has room briefly whenever a task ends. */
 const REFILL_MS = 10_000;
 const RETRY_AFTER_MS = 2_000;
 /** How long an admission waits for the escrow that would cover it to be read from the chain. */
@@ -62,7 +62,10 @@ interface WaitingCandidate<C extends Command = Command> {
 }
 
 interface Admission extends WaitingCandidate<Extract<Command, { type: 'task.admit' }>> {
-  /** A round has its training's place, and a task that owners have approved has had its turn. */
+  /**
+   * Whether the namespace's limit applies. A round has its training's place, and a task that owners
+   * have approved has had its turn.
+   */
   readonly needsRoom: boolean;
   readonly expiresAt: number;
 }
@@ -73,7 +76,7 @@ interface NamespaceQueue {
   fullAt: number;
 }
 
-/** A task that is evicted has ended, so this never reads the disk. */
+/** Whether the task is new or awaits readmission. An evicted one has ended, so no disk is read. */
 const isToBeAdmitted = (state: State, uid: string): boolean =>
   !state.map.has(`task/${uid}`) || (!state.map.isEvicted(`task/${uid}`) && awaitsReadmission(state.head(uid)));
 
@@ -158,11 +161,11 @@ export class CandidateCollector implements Candidates {
     const maxAgeMs = this.#options.maxEscrowAgeMs();
     const isFresh = isChainReadingFresh(state, nowMs, maxAgeMs);
     const notBeforeMs = nowMs - maxAgeMs * USABLE_AGE_FRACTION;
-    // The spare may be older than a deposit, and no task may be rejected on it.
+    // The reader's spare reading may be older than a deposit, and no task may be rejected on it.
     if (!isFresh && this.#areAllCovered(state)) reader?.useSpare(notBeforeMs);
     const reading = reader?.candidate();
     // A reading that changes no escrow makes those of the state fresh for the commands after it.
-    const confirms = reading?.escrows.length === 0 && !reading.partial && reading.time >= notBeforeMs;
+    const refreshesEscrows = reading?.escrows.length === 0 && !reading.partial && reading.time >= notBeforeMs;
     const commands: Command[] = reading ? [reading] : [];
     for (const [uid, waiting] of this.#cancels) {
       const record = state.get('task', uid);
@@ -170,9 +173,11 @@ export class CandidateCollector implements Candidates {
       else if (waiting.notBefore <= nowMs && commands.length < MAX_CANDIDATES) commands.push(waiting.command);
     }
     const queues = [...this.#queues].filter(([, { admissions }]) => admissions.size > 0);
-    const share = Math.ceil(MAX_CANDIDATES / queues.length);
+    const perNamespace = Math.ceil(MAX_CANDIDATES / queues.length);
     for (const [namespace, queue] of queues)
-      commands.push(...this.#dueAdmissions(namespace, queue, state, nowMs, isFresh || confirms).take(share));
+      commands.push(
+        ...this.#dueAdmissions(namespace, queue, state, nowMs, isFresh || refreshesEscrows).take(perNamespace),
+      );
     return commands;
   }
 
@@ -212,8 +217,9 @@ export class CandidateCollector implements Candidates {
   }
 
   /**
-   * A recent deposit may not be in the log yet, so this requests a chain reading before the task is
-   * rejected. Without a fresh reading, admission waits indefinitely (K2).
+   * Returns whether the admission must wait for the chain. A recent deposit may not be in the log
+   * yet, so this requests a chain reading before the task is rejected. Without a fresh reading,
+   * admission waits indefinitely (K2).
    */
   #waitsForEscrow(state: State, waiting: Admission, nowMs: number, fresh: boolean): boolean {
     const reader = this.#options.reader();

@@ -29,7 +29,7 @@ import { describeStartupFailure } from './startup/startup-failure.ts';
 import { openStorage, type StorageOptions } from './storage.ts';
 import { orderingInCluster, orderingOnAptos } from './startup/ordering.ts';
 
-const secret = async (folder: string, file: string): Promise<string> => {
+const readSeed = async (folder: string, file: string): Promise<string> => {
   const seed = (await readFile(join(folder, file), 'utf8')).trim();
   if (!/^[0-9a-f]{64}$/.test(seed))
     throw new Error(`${file} in ${folder} is not a key of 32 bytes in hex. Make it with kubectl symphony keygen.`);
@@ -38,13 +38,13 @@ const secret = async (folder: string, file: string): Promise<string> => {
 
 /** Reads the durable key and checks that the genesis names it for this index. */
 const durableSeed = async ({ SCS_KEYS, SCS_MASTER_INDEX }: MasterConfig, genesis: Genesis): Promise<string> => {
-  const seed = await secret(SCS_KEYS, 'durable.key');
+  const seed = await readSeed(SCS_KEYS, 'durable.key');
   const key = publicKeyOf(seed);
   const { generation, former = [] } = committeeOf(genesis);
-  const until = former.find(({ keys }) => keys[SCS_MASTER_INDEX] === key);
-  if (key !== genesis.masters[SCS_MASTER_INDEX]?.publicKey && until)
+  const formerSeat = former.find(({ keys }) => keys[SCS_MASTER_INDEX] === key);
+  if (key !== genesis.masters[SCS_MASTER_INDEX]?.publicKey && formerSeat)
     throw new Error(
-      `durable.key was the key of master ${SCS_MASTER_INDEX} up to block ${until.last}; in generation ${generation} another has its seat. Mount that one's Secret, or let this process be. See docs/operate/recovery.md#replacing-a-master.`,
+      `durable.key was the key of master ${SCS_MASTER_INDEX} up to block ${formerSeat.last}; in generation ${generation} another has its seat. Mount that one's Secret, or let this process be. See docs/operate/recovery.md#replacing-a-master.`,
     );
   if (key !== genesis.masters[SCS_MASTER_INDEX]?.publicKey)
     throw new Error(
@@ -96,7 +96,7 @@ const run = async (config: MasterConfig): Promise<void> => {
     clock: realClock,
   };
   const ordering = genesis.chain
-    ? orderingOnAptos(genesis, config, await secret(config.SCS_KEYS, 'gas.key'))
+    ? orderingOnAptos(genesis, config, await readSeed(config.SCS_KEYS, 'gas.key'))
     : orderingInCluster(genesis, seat);
   let tip: Master['log'] | undefined;
   const logServer = await serveLog(config.SCS_DATA, storage.archive, logger, () => tip);
@@ -143,7 +143,7 @@ const run = async (config: MasterConfig): Promise<void> => {
   process.once('SIGINT', stop);
 };
 
-/** The health port keeps the process alive afterwards. */
+/** Restarts the masters after an upgrade. The health port keeps the process alive afterwards. */
 const runRollout = async ([namespace = '', mark = '']: readonly string[]): Promise<void> => {
   const kubeConfig = new KubeConfig();
   kubeConfig.loadFromDefault();

@@ -89,26 +89,26 @@ const submitRegistration = async ({ metadata, spec }: RegistrationObject, o: Opt
   if (!command.success)
     return invalid(command.error.issues.map(({ path, message }) => `${path.join('.')}: ${message}`)[0]!);
   if (metadata.name !== registrationName(spec)) return invalid(`metadata.name must be ${registrationName(spec)}`);
-  const found = register && checkApplication(register, o);
-  if (found) return found;
+  const objection = register && checkApplication(register, o);
+  if (objection) return objection;
   const decision = await o.log.propose(command.data);
   return decision.ok || decision.code === 'AlreadyDecided' ? undefined : decision;
 };
 
 const reconcile = async (object: RegistrationObject, o: Options): Promise<Requeue> => {
   if (!o.log.isCurrent()) return { requeueAfterMs: CATCHING_UP_MS };
-  const stands = statementStatus(o.log.state(), object.spec);
-  if (stands === 'outdated' && object.status) return {};
-  const found = stands === 'decided' ? undefined : await submitRegistration(object, o);
-  const requeueAfterMs = found && RETRY_MS[found.code];
+  const progress = statementStatus(o.log.state(), object.spec);
+  if (progress === 'outdated' && object.status) return {};
+  const objection = progress === 'decided' ? undefined : await submitRegistration(object, o);
+  const requeueAfterMs = objection && RETRY_MS[objection.code];
   // Do not report this master's own failure, because the other two may have decided it.
-  if (requeueAfterMs && found.code !== 'TooManyRegistrations') return { requeueAfterMs };
-  const state = !found ? 'Decided' : requeueAfterMs ? 'Waiting' : 'Refused';
-  const why = { reason: found?.code ?? 'Decided', message: found?.message ?? 'the masters have decided it' };
+  if (requeueAfterMs && objection.code !== 'TooManyRegistrations') return { requeueAfterMs };
+  const state = !objection ? 'Decided' : requeueAfterMs ? 'Waiting' : 'Refused';
+  const why = { reason: objection?.code ?? 'Decided', message: objection?.message ?? 'the masters have decided it' };
   if (object.status?.state !== state || object.status.message !== why.message) {
     const condition = {
       type: 'Decided',
-      status: found ? 'False' : 'True',
+      status: objection ? 'False' : 'True',
       ...why,
       lastTransitionTime: new Date(o.clock.now()).toISOString(),
     };

@@ -26,15 +26,16 @@ const EVERY_MS = 60_000;
 const FIRST_PAUSE_MS = 1_000;
 
 /**
- * The result of a round is kept for as long as its training's Task exists. The cache is not enough,
- * because one lying master could hide a Task from it by `status.forgotten`.
+ * Whether the task's Task, and for a round also its training's, is deleted. The result of a round
+ * is kept for as long as its training's Task exists. The cache is not enough, because one lying
+ * master could hide a Task from it by `status.forgotten`.
  */
 const isDeleted = async ({ objects }: SweepOptions, { uid, namespace, name, spec }: TaskRecord): Promise<boolean> => {
   const owners = [[name, uid], ...(spec.round ? [[signedName(name, spec), spec.round.of] as const] : [])] as const;
   if (owners.some(([, owner]) => objects.byUid(owner))) return false;
   try {
-    for (const [called, owner] of owners)
-      if ((await objects.read(namespace, called))?.metadata.uid === owner) return false;
+    for (const [ownerName, owner] of owners)
+      if ((await objects.read(namespace, ownerName))?.metadata.uid === owner) return false;
     return true;
   } catch {
     return false; // The API server does not tell, so the next sweep asks again.

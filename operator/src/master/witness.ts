@@ -53,11 +53,11 @@ class NotYetKnown extends Error {}
 const chainReadsOtherwise = (message: string): WitnessObjection => ({ code: 'ChainReadsOtherwise', message });
 
 /** Returns whether a block has ended the task or the review that the command is for. */
-const hasExpired = (command: Command, was: TaskRecord, is: TaskRecord): boolean =>
+const hasExpired = (command: Command, taskBefore: TaskRecord, taskAfter: TaskRecord): boolean =>
   command.type === 'review.replayed'
-    ? runningReview(was, command.statement.vault) !== undefined &&
-      runningReview(is, command.statement.vault) === undefined
-    : !isTerminal(was.state) && isTerminal(is.state) && !is.cancelRequested;
+    ? runningReview(taskBefore, command.statement.vault) !== undefined &&
+      runningReview(taskAfter, command.statement.vault) === undefined
+    : !isTerminal(taskBefore.state) && isTerminal(taskAfter.state) && !taskAfter.cancelRequested;
 
 const checkAdmission = async (
   options: WitnessOptions,
@@ -112,9 +112,9 @@ const checkEscrows = async (
   const own = await options.chain.observe(accounts, { ledgerVersion, timestampMs: BigInt(time) });
   const claimed = new Map(escrows.map((reading) => [reading.account, reading]));
   for (const account of new Set([...(partial ? [] : accounts), ...claimed.keys()])) {
-    const mine = own.escrows[account];
-    const said = claimed.get(account) ?? before.get('escrow', account);
-    if (mine?.balance !== said?.balance || mine?.withdrawing !== said?.withdrawing)
+    const actual = own.escrows[account];
+    const expected = claimed.get(account) ?? before.get('escrow', account);
+    if (actual?.balance !== expected?.balance || actual?.withdrawing !== expected?.withdrawing)
       return chainReadsOtherwise(
         `the escrow of ${account} reads otherwise at version ${ledgerVersion}${claimed.has(account) ? '' : ', and is left out'}`,
       );
@@ -139,13 +139,16 @@ const checkObservation = async (
   command: CommandOf<'chain.observed'>,
   before: State,
 ): Promise<WitnessObjection> => {
-  const unread = (await checkEscrows(options, command, before)) ?? (await checkEconomy(options, command, before));
-  if (unread) return unread;
+  const objection = (await checkEscrows(options, command, before)) ?? (await checkEconomy(options, command, before));
+  if (objection) return objection;
   const { settled } = command;
   for (const claim of settled) {
-    const mine = await options.chain.settledBatch(claim.batch, claim.version);
-    if (mine?.tasksRoot !== claim.tasksRoot) return chainReadsOtherwise(`batch ${claim.batch} is not settled so`);
-    if ((mine.version ?? claim.version) !== claim.version || (mine.txHash ?? claim.transaction) !== claim.transaction)
+    const actual = await options.chain.settledBatch(claim.batch, claim.version);
+    if (actual?.tasksRoot !== claim.tasksRoot) return chainReadsOtherwise(`batch ${claim.batch} is not settled so`);
+    if (
+      (actual.version ?? claim.version) !== claim.version ||
+      (actual.txHash ?? claim.transaction) !== claim.transaction
+    )
       return chainReadsOtherwise(`batch ${claim.batch} landed with another transaction`);
   }
   return undefined;
@@ -183,9 +186,9 @@ const checkTick = async (
   for (const command of options.pending()) {
     const uid = evidenceFor(command);
     if (uid === undefined) continue;
-    const was = before.get('task', uid);
-    const is = after.get('task', uid);
-    if (!was || !is || !hasExpired(command, was, is)) continue;
+    const taskBefore = before.get('task', uid);
+    const taskAfter = after.get('task', uid);
+    if (!taskBefore || !taskAfter || !hasExpired(command, taskBefore, taskAfter)) continue;
     atTick ??= stateAt(options, block, tick, before);
     if (
       !options.rules.apply(atTick, command, block).ok ||
@@ -284,9 +287,9 @@ export const createWitness = (options: WitnessOptions): Witness => ({
   check: async (block, before, after) => {
     let unknown: WitnessResult | undefined;
     for (let from = 0; from < block.commands.length; from += MAX_PARALLEL_CHECKS) {
-      const some = block.commands.slice(from, from + MAX_PARALLEL_CHECKS);
+      const batch = block.commands.slice(from, from + MAX_PARALLEL_CHECKS);
       const testimonies = await Promise.all(
-        some.map((_, i) => witnessCommand(options, from + i, { block, before, after })),
+        batch.map((_, i) => witnessCommand(options, from + i, { block, before, after })),
       );
       const refused = testimonies.find((t) => t.kind === 'refused');
       if (refused) return refused;

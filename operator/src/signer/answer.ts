@@ -23,7 +23,10 @@ export interface Answer {
 export const warningsAmong = (notes: readonly Note[]): Warning[] =>
   notes.filter(({ severity }) => severity !== 'info').map(({ code, severity, text }) => ({ code, severity, text }));
 
-/** More people can read events, so these get no text, which may quote the answer. */
+/**
+ * Builds an event with only the warnings' codes. Their text may quote the answer, and more people
+ * can read events.
+ */
 export const warningsEvent = (task: AppliedTask, { warnings }: Answer): EventOccurrence => {
   const codes = new Set(warnings.map(({ code }) => code));
   return {
@@ -56,7 +59,7 @@ const printAnswer = async ({ settings, genesis }: Group, step: Step, proof: Task
   };
 };
 
-/** Throws ScsError. */
+/** Prints a verified result as files that fit into a Secret. Throws ScsError. */
 export const answerOf = async (group: Group, step: Step, proof: TaskProof): Promise<Answer> => {
   const command = commandFor(group, 'result', step);
   const answer = await printAnswer(group, step, proof).catch((error: unknown) => {

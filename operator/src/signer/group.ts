@@ -58,7 +58,10 @@ export const findSigned = async ({ kube }: Group, step: Step): Promise<Task | un
   return task && isOf(step, task) ? task : undefined;
 };
 
-/** It is safe to repeat, because the masters admit a signature only once. Throws ScsError. */
+/**
+ * Creates the step's signed Task. Repeating is safe, because the masters admit a signature only
+ * once. Throws ScsError.
+ */
 export const send = async (group: Group, step: Step, json: string): Promise<void> => {
   const task = taskFrom(JSON.parse(json), "The signer's record");
   const created = await group.kube

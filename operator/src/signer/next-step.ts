@@ -16,7 +16,7 @@ import type { Question, Step } from './records.ts';
 
 /** A step is never signed twice, so its signature must outlast an outage. */
 const VALID_SECONDS = 86_400;
-/** It leaves room for the id, and for the suffix of a training's rounds. */
+/** The characters kept of a name. This leaves room for the id and for a round's suffix. */
 const KEPT_NAME_LENGTH = 32;
 
 const signedName = ({ name, id }: Question): string =>
@@ -42,6 +42,7 @@ const groupUnseen = (what: string): Delay =>
 
 const chargeOf = ({ bundle }: TaskProof): bigint => tryDecodeTaskRecord(bundle.task)?.charge ?? 0n;
 
+/** Returns an earlier step's recorded result. Throws MustRunFirst if the step has not run. */
 const replay = async (proof: TaskProof | undefined, wanted: Task): Promise<TaskProof> => {
   if (!proof) throw new MustRunFirst(wanted);
   if (proof.task.spec.sqlPlan !== wanted.spec.sqlPlan) throw planChanged();
@@ -49,7 +50,8 @@ const replay = async (proof: TaskProof | undefined, wanted: Task): Promise<TaskP
 };
 
 /**
- * Unlike `submit`, it does not guess the catalogue or the Vaults, because it can try again later.
+ * Plans and signs the Task that answers the question. Unlike `submit`, it does not guess the
+ * catalogue or the Vaults, because it can try again later.
  */
 const signAnswer = async (
   group: Group,

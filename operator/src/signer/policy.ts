@@ -53,8 +53,9 @@ export const probePolicy = async ({ cluster, config }: Installation): Promise<vo
 };
 
 /**
- * Kubernetes keeps no reliable time of an object's last edit. So the signer creates an empty Secret
- * when it first sees a generation, and takes that Secret's time.
+ * Returns since when the policy or its binding is unchanged. Kubernetes keeps no reliable time of
+ * an object's last edit. So the signer creates an empty Secret when it first sees a generation, and
+ * takes that Secret's time.
  */
 const unchangedSinceMs = async ({ cluster, config }: Installation, kind: kinds.ResourceKind): Promise<number> => {
   const object = await cluster.get({ kind, name: config.policy });

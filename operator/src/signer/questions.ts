@@ -109,15 +109,16 @@ const deliver = async (
   return { ...answered(task), latest: { step, signed: proof.training?.parent ?? proof.task } };
 };
 
+/** Signs, sends or delivers the question's last step, and repeats until it has to wait. */
 const pursue = async (signer: Signer, asked: Asked): Promise<Progress> => {
   const { task, question } = asked;
-  const goOn = async (saving: Promise<Question>): Promise<Progress> =>
+  const continueAfter = async (saving: Promise<Question>): Promise<Progress> =>
     pursue(signer, { ...asked, question: await saving });
   const step = question.steps.at(-1);
-  if (!step) return goOn(signNext(signer, task, question));
+  if (!step) return continueAfter(signNext(signer, task, question));
   if (step.unsent !== undefined) {
     await send(signer.group, step, step.unsent);
-    return goOn(markSent(signer, question));
+    return continueAfter(markSent(signer, question));
   }
   const signed = await findSigned(signer.group, step);
   if (!signed)
@@ -126,7 +127,7 @@ const pursue = async (signer: Signer, asked: Asked): Promise<Progress> => {
       `This question was asked as task/${step.name}, which was cancelled or deleted. The signer never pays twice. To ask again, apply the Task under a new name.`,
     );
   if (hasFailed(signed) || !signed.status?.result) return progressOfSigned(step, signed);
-  if (!step.answers) return goOn(signNext(signer, task, question));
+  if (!step.answers) return continueAfter(signNext(signer, task, question));
   return deliver(signer, asked, step).catch((error: unknown) => ({
     ...progressOfError(error),
     latest: { step, signed },
@@ -134,7 +135,8 @@ const pursue = async (signer: Signer, asked: Asked): Promise<Progress> => {
 };
 
 /**
- * A delivered answer is provisional until its Task completes, since a challenge may overturn it.
+ * Checks a delivered answer again. A delivered answer is provisional until its Task completes,
+ * since a challenge may overturn it.
  */
 const review = async (signer: Signer, asked: Asked, step: Step): Promise<Progress> => {
   const { task, question } = asked;
@@ -151,7 +153,8 @@ const review = async (signer: Signer, asked: Asked, step: Step): Promise<Progres
 };
 
 /**
- * `known` is the record of the Task's question. Throws whatever keeps the question from going on.
+ * Advances the Task's question as far as possible. `known` is the record of the Task's question.
+ * Throws whatever keeps the question from going on.
  */
 export const advance = async (signer: Signer, task: AppliedTask, known: Question | undefined): Promise<Progress> => {
   const question = await accept(signer, task, known);

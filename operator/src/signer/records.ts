@@ -25,7 +25,7 @@ const Step = Cost.extend({
   signedAtMs: z.int(),
   /** The verified charges of the steps before it, in SYM. */
   chargedBefore: z.string(),
-  /** The planner's, which the result may lack. */
+  /** The planner's warnings, which the result may lack. */
   warnings: z.array(Warning),
   /** The whole Task as JSON, until the masters' cluster is known to have it. */
   unsent: z.string().optional(),
@@ -75,7 +75,7 @@ export class Records {
     return this.#inTurn.run(async () => Array.from((await this.#load()).values(), ({ question }) => question));
   }
 
-  /** Replaces `before`, and throws if the record is another by now. */
+  /** Stores `question` in place of `before`. Throws a Conflict if the record has changed since. */
   save(question: Question, before: Question | undefined): Promise<Question> {
     return this.#inTurn.run(async () => {
       const cache = await this.#load();

@@ -51,11 +51,11 @@ export const progressOfSigned = (step: Step, signed: Task): Progress => {
       message: `${prefix}${message ?? `It ended ${state}.`} To ask again, apply the Task under a new name.`,
       latest: { step, signed },
     };
-  const said = conditions.find(
+  const activeCondition = conditions.find(
     ({ type, status }) => (type === 'Reconciling' || type === 'Stalled') && status === 'True',
   );
   // Before a master has seen the Task, it has the default status.
-  const seen = (signed.status?.observedGeneration ?? -1) > 0 ? said : undefined;
+  const seen = (signed.status?.observedGeneration ?? -1) > 0 ? activeCondition : undefined;
   return {
     phase: seen?.type === 'Stalled' ? 'Stalled' : 'Reconciling',
     reason: asReason(seen?.reason ?? reason, 'Submitted'),
@@ -64,12 +64,12 @@ export const progressOfSigned = (step: Step, signed: Task): Progress => {
   };
 };
 
-const PASSING: ReadonlySet<string> = new Set(['ClusterUnreachable', 'Interrupted', 'NoResult']);
+const TRANSIENT_CODES: ReadonlySet<string> = new Set(['ClusterUnreachable', 'Interrupted', 'NoResult']);
 
 export const progressOfError = (error: unknown): Progress => {
   if (error instanceof ScsError) {
-    const passes = error instanceof Delay || error instanceof ServerFailure || PASSING.has(error.code);
-    return { phase: passes ? 'Reconciling' : 'Stalled', reason: error.code, message: error.message };
+    const isTransient = error instanceof Delay || error instanceof ServerFailure || TRANSIENT_CODES.has(error.code);
+    return { phase: isTransient ? 'Reconciling' : 'Stalled', reason: error.code, message: error.message };
   }
   if (isApiError(error)) {
     const needsPerson = REFUSALS.some((code) => code === error.code) && error.code !== 'Internal';
@@ -86,12 +86,15 @@ export const progressOfError = (error: unknown): Progress => {
   };
 };
 
-/** The fee is that of the whole question, with the Tasks that found its keys and bounds. */
+/**
+ * Copies the signed Task's status fields. The fee is that of the whole question, with the Tasks
+ * that found its keys and bounds.
+ */
 const factsOf = (task: AppliedTask, step: Step, { metadata, status }: Task): TaskStatus => {
   const { state, fee, vaults, coverage, training } = status ?? {};
   const withEarlier = (amount: string | undefined) =>
     amount && formatSym(parseSym(amount) + parseSym(step.chargedBefore));
-  const whole = fee && {
+  const totalFee = fee && {
     maximum: costOf(task).maxFee,
     locked: fee.locked,
     quoted: step.answers ? withEarlier(fee.quoted) : undefined,
@@ -99,7 +102,7 @@ const factsOf = (task: AppliedTask, step: Step, { metadata, status }: Task): Tas
   };
   return {
     state,
-    fee: whole,
+    fee: totalFee,
     vaults,
     coverage,
     training,

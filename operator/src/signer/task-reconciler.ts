@@ -16,8 +16,8 @@ import type { Question } from './records.ts';
 import { PLANNING, progressOfError, statusOf, type Progress } from './status.ts';
 
 /**
- * The signer looks at an old Task less often. A look at a running Task is cheap, and planning is
- * not.
+ * The pause before the next reconcile, which grows with the Task's age. Checking a running Task is
+ * cheap, and planning is not.
  */
 const pauseMs = ({ phase, latest }: Progress, ageMs: number): number =>
   phase === 'Reconciling' && latest ? Math.min(15_000, 100 + ageMs / 100) : Math.min(300_000, 2_000 + ageMs / 10);
@@ -27,7 +27,7 @@ const OLD_MS = 3_600_000;
 /** Node fires a longer timer at once. */
 const MAX_TIMER_MS = 2 ** 31 - 1;
 
-/** Returns the record of the Task's question, if there is one. */
+/** Abandons the other questions of this name. Returns the record of the Task's own, if any. */
 const abandonOthers = async (
   signer: Signer,
   name: string,
@@ -62,7 +62,10 @@ const publish = async (
   return status;
 };
 
-/** The TTL counts from the answer or the rejection, and waits for the signed Task to end. */
+/**
+ * When the Task is to be deleted, or Infinity. The TTL counts from the answer or the rejection, and
+ * waits for the signed Task to end.
+ */
 const expiryMs = ({ spec }: AppliedTask, { state, conditions }: TaskStatus): number => {
   const ttl = spec['ttlSecondsAfterFinished'];
   const outcome = state === 'completed' ? 'Ready' : 'Stalled';
@@ -95,7 +98,7 @@ export const reconcileTask = async (signer: Signer, name: string, task: AppliedT
   const progress = await abandonOthers(signer, name, task)
     .then((known) => advance(signer, task, known))
     .catch((error: unknown) => {
-      // Neither says anything about the Task.
+      // Neither a transient error nor a shutdown says anything about the Task.
       if (isTransient(error) || signer.group.settings.signal.aborted) throw error;
       return progressOfError(error);
     });

@@ -20,7 +20,10 @@ const requireMinimum = (amount: bigint, minimum: bigint): void => {
   if (amount === 0n || amount < minimum) throw new SponsorError('BelowSponsorMinimum', 'the amount is too small');
 };
 
-/** Throws SponsorError. The simulation of the call finds all that the contracts refuse. */
+/**
+ * Returns the contract call for a wallet action. Throws SponsorError. Whatever the contracts would
+ * refuse is found later, when the call is simulated.
+ */
 export const callFor = (
   asked: WalletAction,
   { dividends, bond, requiredStake, minimum, asset }: CallContext,

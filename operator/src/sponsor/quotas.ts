@@ -11,7 +11,9 @@ export interface QuotaLimits {
   /** For everybody together, within any 24 hours. An octa is 10^-8 APT. */
   readonly octasPerDay: bigint;
 }
-/** Both count, so that neither a new account nor a new sign-in renews a quota. */
+/**
+ * A quota counts by person and by account, so neither a new account nor a new sign-in renews it.
+ */
 export interface Sender {
   readonly person: string;
   readonly account: string;

@@ -66,8 +66,8 @@ export const revocationListIn = (file: Uint8Array): Buffer => {
 };
 
 /** Returns the matching item that stays valid longest. */
-const longestValid = <T>(all: readonly T[], until: (one: T) => number | undefined): T | undefined =>
-  all
+const longestValid = <T>(items: readonly T[], until: (one: T) => number | undefined): T | undefined =>
+  items
     .map((one) => ({ one, end: until(one) ?? 0 }))
     .filter(({ end }) => end > 0)
     .toSorted((a, b) => b.end - a.end)[0]?.one;

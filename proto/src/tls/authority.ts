@@ -19,6 +19,7 @@ import {
 const ED25519 = { name: 'Ed25519' } as const;
 const SERVER_AUTH = '1.3.6.1.5.5.7.3.1';
 const CLIENT_AUTH = '1.3.6.1.5.5.7.3.2';
+/** The DER header that turns a 32-byte Ed25519 seed into a PKCS #8 key (RFC 8410). */
 const PKCS8_PREFIX = Buffer.from('302e020100300506032b657004220420', 'hex');
 
 export interface Authority {

@@ -31,8 +31,8 @@ export const ownEnterprise = (tls: TlsFiles): string | undefined =>
 
 /**
  * Returns the authorities that an enterprise's pods trust. If the genesis lacks the enterprise, its
- * authority is taken from the pod's own certificate chain. So it is in a pilot, whose founder could
- * list an authority of its own under a member's address.
+ * authority is taken from the pod's own certificate chain. The same holds in a pilot, whose founder
+ * could list an authority of its own under a member's address.
  */
 export const authoritiesFor = (genesis: Genesis, tls: TlsFiles): Authorities => {
   const address = ownEnterprise(tls);

@@ -79,23 +79,24 @@ export const callerIdentity = (call: Call, authorities: Authorities): string | u
   if (!certificate) return undefined;
   const identity = uriOf(certificate);
   const authority = identity && authorities.get(identity);
-  return authority && issuedOnce(certificate, authority) ? identity : undefined;
+  return authority && issuedByCached(certificate, authority) ? identity : undefined;
 };
 
 /**
- * All pods of an enterprise mount one Secret, so they accept only their own certificate from each
- * other. Replacing that Secret thus shuts out a stolen copy, whatever the masters do.
+ * Returns a check that a caller has this pod's certificate. All pods of an enterprise mount one
+ * Secret, so they accept only their own certificate from each other. Replacing that Secret thus
+ * shuts out a stolen copy, whatever the masters do.
  */
 export const ownCallerCheck = (tls: TlsFiles): ((call: Call) => boolean) => {
-  const own = fingerprintOf(tls);
-  return (call) => call.getAuthContext().sslPeerCertificate?.fingerprint256 === own;
+  const ownFingerprint = fingerprintOf(tls);
+  return (call) => call.getAuthContext().sslPeerCertificate?.fingerprint256 === ownFingerprint;
 };
 
 /** The same rule for HTTPS between an enterprise's pods. A server must call `isOwn` itself. */
 export const ownHttps = (tls: TlsFiles) => {
   const identity = { cert: tls.certificatePem, key: tls.keyPem };
-  const own = fingerprintOf(tls);
-  const isOwn = (peer: { readonly fingerprint256?: string }): boolean => peer.fingerprint256 === own;
+  const ownFingerprint = fingerprintOf(tls);
+  const isOwn = (peer: { readonly fingerprint256?: string }): boolean => peer.fingerprint256 === ownFingerprint;
   return {
     isOwn,
     server: { ...identity, requestCert: true, rejectUnauthorized: false },
@@ -115,7 +116,7 @@ export const tlsKeyDigest = (certificate: X509Certificate): string =>
 
 /** Caches verified certificates, because every call on a connection is checked. */
 const issued = new BoundedMap<string, true>(4096);
-const issuedOnce = (
+const issuedByCached = (
   { raw, fingerprint256 }: { readonly raw: Buffer; readonly fingerprint256: string },
   authority: string,
 ): boolean => {

@@ -18,6 +18,7 @@ const op =
   (...opcode: Code) =>
   (...operands: readonly Code[]): Code => [...operands.flat(), ...opcode];
 const simd = (opcode: number) => op(SIMD, ...unsigned(opcode));
+/** Builds a load or a store. The 0 after the opcode is its alignment hint. */
 const access =
   (...opcode: Code) =>
   (address: Code, offset = 0, value: Code = []): Code => [...address, ...value, ...opcode, 0, ...unsigned(offset)];
@@ -86,7 +87,7 @@ export const f64x2 = {
   max: simd(0xf7),
 };
 
-/** Every function takes so many 32-bit integers, so that any can be called from a list. */
+/** The number of 32-bit parameters. All functions have as many, so any can be called indirectly. */
 export const PARAMETERS = 5;
 export interface WasmFunction {
   /** The types of the locals that follow the parameters. */
@@ -97,13 +98,18 @@ export interface WasmFunction {
 const section = (id: number, ...items: readonly Code[]): Code => [id, ...sized(encodeVector(items))];
 const name = (text: string): Code => sized(Buffer.from(text));
 
-/** The module imports `joiner.memory`, and exports each function. Indices follow their order. */
+/**
+ * Encodes a module. The module imports `joiner.memory`, and exports each function. Indices follow
+ * their order.
+ */
 export const assemble = (functions: Readonly<Record<string, WasmFunction>>): Uint8Array => {
   const entries = Object.entries(functions);
   const code = ({ locals, body }: WasmFunction): Code =>
     sized([...encodeVector(locals.map((type) => [1, type])), ...body.flat(), END]);
   return Uint8Array.from(
     [
+      // The magic number and the version, then the sections: type (1), import (2), function (3),
+      // table (4), export (7), element (9) and code (10).
       [0x00, 0x61, 0x73, 0x6d, 1, 0, 0, 0],
       section(1, [0x60, ...sized(Array.from({ length: PARAMETERS }, () => I32)), 0]),
       section(2, [...name('joiner'), ...name('memory'), 2, 0, 0]),

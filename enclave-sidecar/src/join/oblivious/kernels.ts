@@ -56,6 +56,7 @@ const offsets = (bytes: number, step: number): number[] => Array.from({ length: 
 /** Vectors in one round of a loop over registers. */
 const UNROLLED = 4;
 type Lanes = (b: Code, c: Code, d: Code) => Code;
+/** Repeats `each` for every vector of 16 bytes in a register. */
 const overRegisters = (each: (at: (local: number) => Code, offset: number) => Code): Code =>
   sweep(
     X,
@@ -71,7 +72,7 @@ const elementwise = (lanes: Lanes): WasmFunction => ({
   body: [overRegisters((at, offset) => v128.store(at(A), offset, lanesAt(lanes, at, offset)))],
 });
 const asFlag = (mask: Code): Code => v128.and(mask, f64x2.of(1));
-const cut = (a: Code, b: Code): Code => f64x2.trunc(f64x2.mul(a, b));
+const truncatedProduct = (a: Code, b: Code): Code => f64x2.trunc(f64x2.mul(a, b));
 
 const ARITHMETIC = {
   add: elementwise((b, c) => f64x2.add(b, c)),
@@ -87,7 +88,7 @@ const ARITHMETIC = {
   clamp: elementwise((b, c, d) => f64x2.trunc(f64x2.min(d, f64x2.max(c, b)))),
   root: elementwise((b) => f64x2.sqrt(b)),
   /** B times C, cut to a whole number. */
-  scale: elementwise((b, c) => cut(b, c)),
+  scale: elementwise((b, c) => truncatedProduct(b, c)),
   addSquare: elementwise((b, c) => f64x2.add(c, f64x2.mul(b, b))),
   /** Adds every B times C, each cut to a whole number, to the two doubles at address A. */
   tally: {
@@ -95,7 +96,7 @@ const ARITHMETIC = {
     body: [
       overRegisters((at, offset) => {
         const sum = Y + offset / 16;
-        return set(sum, f64x2.add(get(sum), lanesAt(cut, at, offset)));
+        return set(sum, f64x2.add(get(sum), lanesAt(truncatedProduct, at, offset)));
       }),
       v128.store(
         get(A),
@@ -106,7 +107,7 @@ const ARITHMETIC = {
   },
 } satisfies Record<string, WasmFunction>;
 
-/** These fill a register from the linked rows at address E. */
+/** The kernels that fill a register from the linked rows at address E. */
 const readers = (stride: number) => {
   const overRows = (...body: readonly Code[]): Code =>
     sweep(X, 8, i32.of(REGISTER_BYTES), ...body, advance(E, i32.of(stride)));
@@ -146,7 +147,7 @@ export type Kernel = keyof typeof ARITHMETIC | keyof ReturnType<typeof readers>;
 export const KERNELS: readonly string[] = Object.keys({ ...ARITHMETIC, ...readers(0) });
 const MERGE = KERNELS.length;
 
-/** These take whole runs of rows. */
+/** The functions that work on whole runs of rows, which are `stride` bytes apart. */
 const movers = (stride: number) => {
   const bytesOf = (rows: Code): Code => i32.mul(rows, i32.of(stride));
   const high = (row: number) => i64.load(get(row));
@@ -163,7 +164,7 @@ const movers = (stride: number) => {
       v128.store(get(b), offset, v128.xor(get(Z), get(W))),
     ]);
   const mergeAt = (address: Code, rows: Code): Code => call(MERGE, address, rows, ZERO, ZERO, ZERO);
-  const half = i32.shiftRight(i32.of(-(2 ** 31)), i32.leadingZeros(i32.sub(get(B), i32.of(1))));
+  const powerOfTwoBelowB = i32.shiftRight(i32.of(-(2 ** 31)), i32.leadingZeros(i32.sub(get(B), i32.of(1))));
   return {
     /**
      * Sorts the B rows at address A, which first descend and then ascend. This is Batcher's bitonic
@@ -173,7 +174,7 @@ const movers = (stride: number) => {
       locals: [V128, V128, V128, V128],
       body: [
         returnIf(i32.below(get(B), i32.of(2))),
-        set(C, half),
+        set(C, powerOfTwoBelowB),
         set(D, get(A)),
         set(E, i32.add(get(A), bytesOf(get(C)))),
         sweep(

@@ -48,19 +48,21 @@ export class ObliviousJoin implements Disposable {
     this.#rowBytes = sides.map(({ fields }) => joinRowBytes(fields));
     const capacities = sides.map(rangeCapacity);
     let { end } = program;
-    const take = (bytes: number): number => {
+    // Lay out the memory behind the program's. Each allocation is aligned to 64 bytes.
+    const allocate = (bytes: number): number => {
       const address = end + (-end & 63);
       end = address + bytes;
       return address;
     };
-    const steps = take(program.steps.byteLength);
-    const numbers = take(8 * program.outputs);
-    this.#disorder = take(8);
-    const inboxes = capacities.map((rows, side) => ({ at: take(rows * this.#rowBytes[side]!), end }));
+    const steps = allocate(program.steps.byteLength);
+    const numbers = allocate(8 * program.outputs);
+    this.#disorder = allocate(8);
+    const inboxes = capacities.map((rows, side) => ({ at: allocate(rows * this.#rowBytes[side]!), end }));
     // The last batch runs on into rows of zeros, which add nothing.
-    const rows = take((sum(capacities) + BATCH) * this.#stride);
+    const rows = allocate((sum(capacities) + BATCH) * this.#stride);
     this.#starts = [0, ...capacities].map((_, side) => rows + sum(capacities.slice(0, side)) * this.#stride);
 
+    // Create the memory, and load the program's steps and constants into it.
     requireRoom(end);
     const memory = memoryOf(end);
     this.#kernels = start(joinerModule(this.#stride), memory) as Movers;
@@ -109,7 +111,7 @@ export class ObliviousJoin implements Disposable {
     return [...totals, ...noise.slice(totals.length)];
   }
 
-  /** A warm pod's process serves other tasks afterwards. */
+  /** Wipes the memory. A warm pod's process serves other tasks afterwards. */
   [Symbol.dispose](): void {
     this.#memory.fill(0);
   }

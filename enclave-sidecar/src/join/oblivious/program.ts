@@ -44,6 +44,7 @@ class Steps {
     this.end = TOTAL_BYTES * outputs;
   }
 
+  /** Reserves memory, and returns its address. */
   take(bytes: number): number {
     return (this.end += bytes) - bytes;
   }
@@ -71,6 +72,7 @@ class Steps {
   }
 }
 
+/** Adds the steps that evaluate the circuit, and returns each gate's value. */
 const valuesOf = (steps: Steps, gates: readonly Gate[]): readonly Value[] => {
   const values: Value[] = [];
   const valueOf = (gate: Gate): Value => {
@@ -87,7 +89,7 @@ const valuesOf = (steps: Steps, gates: readonly Gate[]): readonly Value[] => {
   return values;
 };
 
-interface Tallied {
+interface TallyInput {
   readonly steps: Steps;
   readonly vectors: readonly (readonly Value[])[];
   /** Where each of the statement's vectors begins in the output. */
@@ -96,7 +98,8 @@ interface Tallied {
   readonly person: Value;
 }
 
-const tallySums = ({ sums, scaledDown }: SumsStatement, { steps, vectors, offsets, person }: Tallied): void => {
+/** Adds the steps that clip each person's vectors, sum them, and count who was clipped. */
+const tallySums = ({ sums, scaledDown }: SumsStatement, { steps, vectors, offsets, person }: TallyInput): void => {
   const full = steps.constant(FULL_FACTOR);
   const scaled = sums.map(({ length }, s) => {
     const units = unitsOf(length);
@@ -127,7 +130,8 @@ const tallySums = ({ sums, scaledDown }: SumsStatement, { steps, vectors, offset
   }
 };
 
-const tallyNorms = ({ histograms }: NormsStatement, { steps, vectors, offsets, person }: Tallied): void => {
+/** Adds the steps that count people in a histogram by the length of their vector. */
+const tallyNorms = ({ histograms }: NormsStatement, { steps, vectors, offsets, person }: TallyInput): void => {
   for (const [h, { edges }] of histograms.entries()) {
     const length = steps.value('root', steps.squaredLength(vectors[h]!));
     const bounds = [0, ...edges.map((edge) => Number(parseDecimal(edge)) / Number(DECIMAL_ONE))];
@@ -147,8 +151,12 @@ export interface Program {
   readonly end: number;
 }
 
-/** A register that is free again is reused first, so that most steps work within the cache. */
-const allocated = (steps: Steps): Omit<Program, 'outputs'> => {
+/**
+ * Assigns a register to each value, and encodes the steps. A register that is free again is reused
+ * first, so that most steps work within the cache.
+ */
+const allocateRegisters = (steps: Steps): Omit<Program, 'outputs'> => {
+  // Align the registers to 64 bytes.
   steps.take(-steps.end & 63);
   const constants = Array.from(steps.constants, ([constant, value]) => ({
     address: (value.address = steps.take(REGISTER_BYTES)),
@@ -175,10 +183,10 @@ export const programOf = (plan: ResolvedJoin, circuit: Circuit): Program => {
   for (const [index, statement] of plan.statements.entries()) {
     const { vectors, clipped } = circuit.statements[index]!;
     const offsets = outputVectors(plan).flatMap((vector) => (vector.statement === index ? [vector.offset] : []));
-    const tallied = { steps, vectors: vectors.map((gates) => gates.map((gate) => values[gate]!)), offsets, person };
-    if (statement.kind === 'sums') tallySums(statement, tallied);
-    else tallyNorms(statement, tallied);
+    const tallyInput = { steps, vectors: vectors.map((gates) => gates.map((gate) => values[gate]!)), offsets, person };
+    if (statement.kind === 'sums') tallySums(statement, tallyInput);
+    else tallyNorms(statement, tallyInput);
     if (clipped !== undefined) steps.tally(offsets.at(-1)!, values[clipped]!, person);
   }
-  return { outputs, ...allocated(steps) };
+  return { outputs, ...allocateRegisters(steps) };
 };

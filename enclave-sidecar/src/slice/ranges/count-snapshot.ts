@@ -15,13 +15,13 @@ import { Tally } from './tally.ts';
 const PATIENCE_MS = 3_000;
 const CALL_TIMEOUT_MS = 30_000;
 
-const each = (ranges: readonly number[]): (() => Promise<number | undefined>) => {
-  const left = [...ranges];
-  return () => Promise.resolve(left.shift());
+const claimFromList = (ranges: readonly number[]): (() => Promise<number | undefined>) => {
+  const remaining = [...ranges];
+  return () => Promise.resolve(remaining.shift());
 };
 
-/** `own` is this enclave's attestation. Throws as `RangeCounter` does. */
-export const countSnapshot = async (counter: RangeCounter, own: Attestation): Promise<Tally> => {
+/** Returns the tally of all ranges. Throws as `RangeCounter` does. */
+export const countSnapshot = async (counter: RangeCounter, ownAttestation: Attestation): Promise<Tally> => {
   const { vault, opened } = counter;
   const { session, expected } = vault;
   const { snapshot } = opened;
@@ -38,6 +38,7 @@ export const countSnapshot = async (counter: RangeCounter, own: Attestation): Pr
       since = monotonic(session.clock);
     }
   };
+  /** Claims a range, and adds the helpers' sums in the reply. `heard` says if there were any. */
   const ask = async (waitMs: number, until?: AbortSignal): Promise<{ range?: number; heard: boolean }> => {
     const { sealKey } = session.keys;
     const request = { task: expected.task, snapshot: snapshot.commitment, lead: sealKey, sealKey, waitMs };
@@ -47,7 +48,7 @@ export const countSnapshot = async (counter: RangeCounter, own: Attestation): Pr
       until,
     );
     for (const sealed of sums) {
-      const sum = await openRangeSum(vault, own, snapshot, sealed);
+      const sum = await openRangeSum(vault, ownAttestation, snapshot, sealed);
       if (sum) tally.add(sum);
       else session.log.warn({ code: 'AttestationInvalid' }, 'a partial sum is not of a helper of this slice');
     }
@@ -55,14 +56,15 @@ export const countSnapshot = async (counter: RangeCounter, own: Attestation): Pr
   };
 
   // The rows of a join are too large to pass through the Vault, so it has no helpers.
-  if (snapshot.ranges.length === 1 || expected.plan.join) await count(each(tally.missing));
+  if (snapshot.ranges.length === 1 || expected.plan.join) await count(claimFromList(tally.missing));
   else await count(async (until) => (await ask(0, until)).range);
+  // Wait for the helpers' last sums. While none arrives, count their ranges here.
   for (let isPatient = true; tally.missing.length > 0;) {
     const { range, heard } = await ask(isPatient ? Math.ceil(PATIENCE_MS + 3 * slowestMs) : 0);
     isPatient = heard;
     // The ranges that were dealt first are the longest overdue.
     const next = range ?? (heard ? undefined : tally.missing[0]);
-    if (next !== undefined) await count(each([next]));
+    if (next !== undefined) await count(claimFromList([next]));
   }
   if (snapshot.ranges.length > 1)
     session.log.info({ ranges: snapshot.ranges.length, countedHere }, 'all ranges are counted');

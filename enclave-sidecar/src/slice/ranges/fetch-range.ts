@@ -22,27 +22,33 @@ type Take = (length: number) => AsyncIterable<Uint8Array>;
 
 /** Returns a function that takes the next so many bytes of a stream, or fewer at its end. */
 const reader = (next: () => Promise<Uint8Array | undefined>, first: Uint8Array = new Uint8Array()): Take => {
-  let rest = first;
+  let unread = first;
   return async function* (length) {
     for (let left = length; left > 0;) {
-      if (rest.length === 0) {
+      if (unread.length === 0) {
         const bytes = await next();
         if (!bytes) return;
-        rest = bytes;
+        unread = bytes;
       }
-      const part = rest.subarray(0, Math.min(left, rest.length));
-      rest = rest.subarray(part.length);
+      const part = unread.subarray(0, Math.min(left, unread.length));
+      unread = unread.subarray(part.length);
       left -= part.length;
       yield part;
     }
   };
 };
-/** A stream that was cut before its padding would show the size that the padding hides (B4). */
+/**
+ * Reads the padding to its end. A stream that was cut before its padding would show the size that
+ * the padding hides (B4).
+ */
 const skipPadding = async (take: Take, bytes: number): Promise<void> => {
   for await (const _ of take(paddedFileSize(bytes) - bytes + 1));
 };
 
-/** Node's `fetch` ends the process if a server closes its connection while the reader is behind. */
+/**
+ * Opens a URL as a stream. Node's `fetch` would end the process if a server closes its connection
+ * while the reader is behind.
+ */
 const download = async (url: string, signal: AbortSignal): Promise<Take> => {
   const response = await httpRequest(url, { signal, timeout: BUCKET_PATIENCE_MS });
   const chunks: AsyncIterator<Uint8Array, undefined> = response[Symbol.asyncIterator]();
@@ -85,7 +91,10 @@ export class RangeFetcher {
     this.#snapshot = snapshot;
   }
 
-  /** Throws as the calls of `VaultLink` do, and once `until` has aborted. */
+  /**
+   * Writes a range's decrypted segments into `folder`. Throws as the calls of `VaultLink` do, and
+   * once `until` has aborted.
+   */
   async fetch(range: number, folder: string, until: AbortSignal): Promise<readonly OpenedSegment[]> {
     const { segments } = this.#snapshot.ranges[range]!;
     const files = segments.map((segment, i) => ({ ...segment, path: join(folder, `${i}.parquet`) }));
@@ -120,6 +129,7 @@ export class RangeFetcher {
       const request = { task: expected.task, snapshot: commitment, range, takesUrls: this.#takesUrls };
       const stream: AsyncIterator<RangeChunk, undefined> = port.readRange(request, { signal })[Symbol.asyncIterator]();
       const { bytes, urls = [] } = (await stream.next()).value ?? {};
+      // The Vault's first chunk either begins the bytes, or gives URLs into its bucket.
       if (urls.length === 0 || !this.#takesUrls) {
         const take = reader(async () => (await stream.next()).value?.bytes, bytes);
         let total = 0;

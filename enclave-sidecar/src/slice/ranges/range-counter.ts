@@ -25,11 +25,15 @@ import type { ExactSum, RangeSum } from './tally.ts';
 /** The executor hands in at most so many bytes of a join's rows at once. */
 const MAX_ROUND_BYTES = 48 * 1024 * 1024;
 
-/** A module can take a third of a second for one subject, so the step is small. */
+/**
+ * Subject counts are padded in this step. It is small, because a module can take a third of a
+ * second for one subject.
+ */
 const SUBJECT_STEP = 16;
 /**
- * The subjects for which a module is held. Those who have revoked have no share of the band, and a
- * Vault can have outgrown its band. Their number must not show then (B4).
+ * Returns the number of subjects for which a module's time is padded. Subjects who have revoked
+ * have no share of the size band, and a Vault can have outgrown its band. The exact number must not
+ * show then (B4).
  */
 export const heldSubjects = (shareOfBand: number, subjects: number): number =>
   subjects <= shareOfBand ? shareOfBand : paddedCount(subjects, SUBJECT_STEP);
@@ -56,7 +60,7 @@ export class RangeCounter {
     this.#fetcher = new RangeFetcher(vault, opened.snapshot);
   }
 
-  /** Counts the ranges that `claim` gives until it gives none, and fetches each during the last. */
+  /** Counts the ranges that `claim` gives. It fetches the next range while it counts one. */
   async *ranges(claim: (until: AbortSignal) => Promise<number | undefined>): AsyncGenerator<RangeSum, void> {
     await this.#fetchProgram();
     const over = new AbortController();
@@ -81,7 +85,10 @@ export class RangeCounter {
     }
   }
 
-  /** The module and the model come from other parties, so they are checked before any record. */
+  /**
+   * Fetches the module and the model. They come from other parties, so they are checked before any
+   * record.
+   */
   async #fetchProgram(): Promise<void> {
     const { session, expected } = this.vault;
     if (!expected.plan.compute) return;
@@ -97,17 +104,18 @@ export class RangeCounter {
     const { from, below } = snapshot.ranges[range]!;
     const subjects = eligible.ids(from, below);
     if (this.vault.expected.plan.join) return { range, ...(await this.#joinRows(folder, segments, subjects)) };
-    // A module is held for the time of the whole band, spread over the ranges (B4).
-    const part = eligible.size === 0 ? 1 / snapshot.ranges.length : subjects.length / eligible.size;
-    return { range, ...(await this.#run(folder, segments, subjects, Math.ceil(this.#bandSubjects() * part))) };
+    // A module's time is padded to that of the whole band, spread over the ranges (B4).
+    const fraction = eligible.size === 0 ? 1 / snapshot.ranges.length : subjects.length / eligible.size;
+    return { range, ...(await this.#run(folder, segments, subjects, Math.ceil(this.#bandSubjects() * fraction))) };
   }
 
+  /** Computes the subjects' rows of a join, in as many rounds as their size needs. */
   async #joinRows(folder: ScratchFolder, segments: readonly OpenedSegment[], subjects: Uint32Array): Promise<ExactSum> {
     const { plan, vault } = this.vault.expected;
-    const most = Math.floor(MAX_ROUND_BYTES / joinRowBytes(fieldCount(plan, vault)));
+    const subjectsPerRound = Math.floor(MAX_ROUND_BYTES / joinRowBytes(fieldCount(plan, vault)));
     const rounds: ExactSum[] = [];
-    for (let from = 0; from === 0 || from < subjects.length; from += most)
-      rounds.push(await this.#run(folder, segments, subjects.subarray(from, from + most), 0));
+    for (let from = 0; from === 0 || from < subjects.length; from += subjectsPerRound)
+      rounds.push(await this.#run(folder, segments, subjects.subarray(from, from + subjectsPerRound), 0));
     const rows = rounds.map(({ features }) => features);
     const cells = addNumbers(rounds.map((round) => round.cells));
     return { ...rounds[0]!, subjects, cells, features: rows.length === 1 ? rows[0]! : Buffer.concat(rows) };
@@ -130,6 +138,7 @@ export class RangeCounter {
     return bandSubjects(taskPolicy(session), sizeBand);
   }
 
+  /** Hands the segments and the list of subjects to the executor, and returns its result. */
   async #run(
     folder: ScratchFolder,
     [first, ...later]: readonly OpenedSegment[],

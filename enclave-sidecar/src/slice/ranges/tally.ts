@@ -60,7 +60,10 @@ export class Tally {
     return SubjectSet.fromBytes(this.#counted.slice());
   }
 
-  /** Ignores a range that it has already. Throws EnclaveFault if the sum does not fit. */
+  /**
+   * Adds a range's sum. Ignores a range that it has already. Throws EnclaveFault if the sum does
+   * not fit.
+   */
   add(sum: RangeSum): void {
     if (this.#added.has(sum.range)) return;
     const bounds = this.#ranges[sum.range];
@@ -84,20 +87,21 @@ export class Tally {
     this.#apply(sum, -1n);
   }
 
+  /** Adds (`sign` 1) or subtracts (-1) a sum, and flips its subjects' bits in `#counted`. */
   #apply({ subjects, cells, program }: ExactSum, sign: bigint): void {
     if (cells.length !== this.#cells.length) throw unfit('has another number of cells than the plan');
     if (program !== (this.#program ??= program)) throw unfit('is of another executor than the others');
-    const needed = ((subjects.at(-1) ?? 0) >>> 3) + 1;
-    if (needed > this.#counted.length) {
-      const grown = new Uint8Array(Math.ceil(1.25 * needed));
+    const neededBytes = ((subjects.at(-1) ?? 0) >>> 3) + 1;
+    if (neededBytes > this.#counted.length) {
+      const grown = new Uint8Array(Math.ceil(1.25 * neededBytes));
       grown.set(this.#counted);
       this.#counted = grown;
     }
     const bits = this.#counted;
-    const before = Number(sign < 0n);
+    const expectedBit = Number(sign < 0n);
     for (let i = 0; i < subjects.length; i++) {
       const id = subjects[i]!;
-      if (((bits[id >>> 3]! >> (id & 7)) & 1) !== before) throw unfit('would count a subject other than once');
+      if (((bits[id >>> 3]! >> (id & 7)) & 1) !== expectedBit) throw unfit('would count a subject other than once');
       bits[id >>> 3]! ^= 1 << (id & 7);
     }
     cells.forEach((cell, i) => (this.#cells[i]! += sign * cell));

@@ -5,7 +5,7 @@ import type { Chunk } from '../parquet/footer.ts';
 import { PageReader } from '../parquet/pages.ts';
 import type { Conversion } from './conversions.ts';
 
-/** Its arrays must lie in the memory of the buffers. */
+/** A column to fill. Its arrays must lie in the same memory as the buffers. */
 export interface Target extends Omit<BatchColumn, 'column'> {
   /** Turns the source's number into this column's. Such a column is NULL where that gives 0. */
   readonly translation?: Int32Array;
@@ -39,7 +39,7 @@ export class ColumnCopier {
       values: (values) => convert(values, converted),
       codes: (codes, first) => {
         const end = 1 + rows.findLastIndex((row) => row < first + codes.length);
-        const from = [
+        const sourceArgs = [
           end - done,
           rows.byteOffset + 4 * done,
           codes.byteOffset - 4 * first,
@@ -47,11 +47,11 @@ export class ColumnCopier {
         ] as const;
         for (const target of targets) {
           const { width, numbers, known } = target;
-          const to = [numbers.byteOffset + width * (at + done), known.byteOffset + at + done] as const;
+          const targetArgs = [numbers.byteOffset + width * (at + done), known.byteOffset + at + done] as const;
           if (target.translation) {
             translation.set(target.translation);
-            loops.gatherThrough(...from, ...to, translation.byteOffset);
-          } else loops[width === 8 ? 'gatherWide' : 'gatherNarrow'](...from, ...to);
+            loops.gatherThrough(...sourceArgs, ...targetArgs, translation.byteOffset);
+          } else loops[width === 8 ? 'gatherWide' : 'gatherNarrow'](...sourceArgs, ...targetArgs);
         }
         done = end;
       },

@@ -7,7 +7,7 @@ import type { Decoding } from '../../kernel/columns.ts';
 import type { Values } from '../parquet/pages.ts';
 import { foldKey, INLINE_BYTES } from '../vectors.ts';
 
-/** It writes one or two numbers for each value. */
+/** Writes one or two int32 for each of a page's values. */
 export type Conversion = (values: Values, into: Int32Array) => void;
 
 const wholeIntegers: Conversion = ({ pairs }, into) => into.set(pairs);
@@ -25,7 +25,10 @@ const days: Conversion = ({ count, pairs }, into) => {
 
 const ones: Conversion = ({ count }, into) => void into.fill(1, 0, count);
 
-/** Parquet stores a UUID with its highest byte first. DuckDB flips the highest bit. */
+/**
+ * Copies the lower (0) or upper (1) half of each UUID. Parquet stores a UUID with its highest byte
+ * first. DuckDB flips the highest bit.
+ */
 const identifierHalves =
   (half: number): Conversion =>
   ({ pairs, page: { view } }, into) => {
@@ -43,6 +46,7 @@ const wordOf = (view: DataView, at: number, bytes: number): number => {
   return view.getInt32(at, true) & ~((-1 << shift) << shift);
 };
 
+/** Lays each key out as DuckDB's inline BLOB, with a long one hashed, and folds it to 64 bits. */
 const keyDigests: Conversion = ({ pairs, page }, into) => {
   const inline = new Int32Array(4);
   const inlineBytes = new Uint8Array(inline.buffer, 4);

@@ -28,7 +28,7 @@ const VALUE_NS = { integer: 25, day: 20, identifier: 40, hashGroup: Infinity, li
 const sumOf = <T>(items: readonly T[], nsOf: (item: T) => number): number =>
   items.reduce((sum, item) => sum + nsOf(item), 0);
 
-/** The lists of one column share its reading. Any other column is read for itself. */
+/** Returns one column for each read. All lists of a stored column share one read. */
 export const readingsOf = (columns: readonly ScanColumn[]): readonly ScanColumn[] => [
   ...new Map(columns.map((one) => [one.kind === 'listed' ? `${one.table} ${one.from}` : one, one])).values(),
 ];
@@ -39,11 +39,11 @@ export const directScanNs = (program: Program, { records, subjects }: RangeSizes
   const readings = readingsOf(columns);
   // Tables can share a row group. Each then reads its columns in the rows of the others too.
   const recordNs = tables.map((_, table) => {
-    const own = columns.filter((column) => column.table === table);
-    const stored = new Set(own.map(({ from }) => from));
+    const tableColumns = columns.filter((column) => column.table === table);
+    const stored = new Set(tableColumns.map(({ from }) => from));
     return (
       sumOf(readings, ({ from, kind }) => (stored.has(from) ? VALUE_NS[kind] : NS.otherColumn)) +
-      sumOf(own, ({ kind }) => (kind === 'listed' ? NS.list : 0))
+      sumOf(tableColumns, ({ kind }) => (kind === 'listed' ? NS.list : 0))
     );
   });
   const ownerNs = NS.record + (tables.length === 1 ? 0 : VALUE_NS.listed + NS.table * tables.length);

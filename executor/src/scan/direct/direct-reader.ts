@@ -18,7 +18,7 @@ import { listedSource, sourcesOf } from './sources.ts';
 
 const mostRows = (groups: readonly RowGroup[]): number => groups.reduce((most, { rows }) => Math.max(most, rows), 0);
 
-/** They are padded, so that the next range mostly fits into the same memory. */
+/** The buffers' sizes. They are padded, so that the next range mostly fits into the same memory. */
 export const bufferSizesOf = (program: Program, { footers, sizes }: ExecutionContext): BufferSizes => ({
   rows: paddedCount(mostRows([footers.eligible, ...footers.segments].flatMap(({ rowGroups }) => rowGroups)), 8_192),
   subjects: paddedSizes(sizes).subjects,
@@ -42,7 +42,7 @@ export class DirectReader implements RangeReader {
   readonly #buffers: Buffers;
   readonly #copier: ColumnCopier;
   readonly #sourcesByTable: readonly (readonly Source[])[];
-  /** They fill the buffers `people` and `tables`. */
+  /** The sources that fill the buffers `people` and `tables`. */
   readonly #subjects: Source;
   readonly #tables: Source | undefined;
 

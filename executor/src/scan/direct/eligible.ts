@@ -3,6 +3,7 @@ import type { Buffers } from '../parquet/buffers.ts';
 import type { Footer } from '../parquet/footer.ts';
 import { PageReader, type Values } from '../parquet/pages.ts';
 
+/** Whether the 64-bit numbers, given as pairs of a lower and an upper half, strictly ascend. */
 const ascends = (halves: Int32Array): boolean => {
   for (let at = 2; at < halves.length; at += 2) {
     const rise = halves[at + 1]! - halves[at - 1]! || (halves[at]! >>> 0) - (halves[at - 2]! >>> 0);
@@ -71,7 +72,7 @@ export class Eligible {
     }
   }
 
-  /** A Vault numbers its subjects in turn, and neighbours get neighbouring slots. */
+  /** The hash function. Subjects are numbered in turn, and neighbours get neighbouring slots. */
   #slotOf(low: number, high: number): number {
     return (low + Math.imul((low >> this.#bits) ^ high, 0x85ebca6b)) & (this.#heads.length - 1);
   }

@@ -11,25 +11,30 @@ import type { Source, Target } from './column-copier.ts';
 import { conversionOf } from './conversions.ts';
 import { TextIndex } from './text-index.ts';
 
-/** The answer follows from the plan, the columns' types and the writer's options (rule B4). */
+/**
+ * Whether the direct reader can decode all that the program reads. The answer follows from the
+ * plan, the columns' types and the writer's options (rule B4).
+ */
 export const canReadDirectly = (program: Program, { columns: types, footers }: ExecutionContext): boolean => {
   const columns = scannedColumns(program);
   const asNumbers = areKeysNumbers(program, types);
-  const owners = ['subject', ...(types.has(TABLE_COLUMN) ? [TABLE_COLUMN] : [])];
+  const ownerColumns = ['subject', ...(types.has(TABLE_COLUMN) ? [TABLE_COLUMN] : [])];
   // A trial has a file for each table, which lacks the columns of the others.
   const namesIn = (file: Footer): string[] => [
-    ...owners,
+    ...ownerColumns,
     ...columns.map(({ from }) => from).filter((name) => file.types.has(name)),
   ];
-  const holds = (file: Footer, name: string): boolean =>
+  const hasReadable = (file: Footer, name: string): boolean =>
     types.has(name) &&
     file.types.get(name) === types.get(name) &&
     file.rowGroups.every(({ chunks }) => isReadable(chunks.get(name)!));
   return (
     types.get('subject') === 'BIGINT' &&
     (types.get(TABLE_COLUMN) ?? 'VARCHAR') === 'VARCHAR' &&
-    holds(footers.eligible, 'subject') &&
-    footers.segments.every((file) => (file.removes ? ['subject'] : namesIn(file)).every((name) => holds(file, name))) &&
+    hasReadable(footers.eligible, 'subject') &&
+    footers.segments.every((file) =>
+      (file.removes ? ['subject'] : namesIn(file)).every((name) => hasReadable(file, name)),
+    ) &&
     columns.every((column) => {
       const type = types.get(column.from);
       return column.kind === 'listed' ? type === 'VARCHAR' : conversionOf(column, type, asNumbers) !== undefined;
@@ -37,7 +42,10 @@ export const canReadDirectly = (program: Program, { columns: types, footers }: E
   );
 };
 
-/** A stored text is searched once, however many lists the plan has for its column. */
+/**
+ * Returns one source for all lists of a stored column. A stored text is searched once, however many
+ * lists the plan has for its column.
+ */
 export const listedSource = (
   from: string,
   lists: readonly (Target & { readonly texts: readonly string[] })[],
@@ -51,7 +59,10 @@ export const listedSource = (
   return { from, convert: (values, into) => index.find(values, into), targets };
 };
 
-/** The columns must be those of one table, in a run that `canReadDirectly`. */
+/**
+ * Returns the sources that fill the columns. The columns must be those of one table, in a run that
+ * `canReadDirectly`.
+ */
 export const sourcesOf = (columns: readonly BatchColumn[], types: Columns, asNumbers: boolean): Source[] => {
   const lists = columns.flatMap(({ column, ...target }) =>
     column.kind === 'listed' ? [{ ...target, ...column }] : [],
@@ -64,5 +75,5 @@ export const sourcesOf = (columns: readonly BatchColumn[], types: Columns, asNum
       targets: [{ width, numbers, known, isAlwaysKnown: 'view' in column && column.view.kind === 'isPresent' }],
     }));
   const byColumn = Map.groupBy(lists, ({ from }) => from);
-  return [...Array.from(byColumn, ([from, own]) => listedSource(from, own)), ...others];
+  return [...Array.from(byColumn, ([from, columnLists]) => listedSource(from, columnLists)), ...others];
 };

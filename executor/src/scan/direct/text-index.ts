@@ -11,7 +11,7 @@ export class TextIndex {
   readonly #hashes: Int32Array;
   /** A hash table with linear probing. An empty slot is 0. */
   readonly #slots: Int32Array;
-  /** It is secret, so nobody can list texts that make the search for one value slow (rule B4). */
+  /** The hash's seed is secret, so nobody can list texts that make one search slow (rule B4). */
   readonly #seed = randomInt(2 ** 30);
 
   constructor(texts: readonly string[]) {

@@ -27,7 +27,7 @@ const reachingNs = ({ rows }: SizedFile): number => (rows <= CACHED_ROWS ? NS.in
 
 const isRanked = (column: ScanColumn): boolean => 'view' in column && column.view.kind === 'rank';
 
-/** `decodingNs` gives the time to decode one value into these columns. */
+/** The time of all lookups. `decodingNs` gives the time to decode one value into these columns. */
 export const lookupsNs = (
   lookups: readonly Lookup[],
   { records, batches }: { readonly records: number; readonly batches: number },

@@ -23,17 +23,18 @@ import { lookupsOf, type SizedFile } from './lookups.ts';
 /** Copies a vector as the scan does for its own columns. */
 type Copy = (vector: DuckDBVector, into: BatchColumn, at: number) => void;
 
-const ZERO = '0'.charCodeAt(0);
+const DIGIT_ZERO = '0'.charCodeAt(0);
 const ROW_NUMBER = `CAST(r.${ROW} AS INTEGER)`;
 
-/** A number beyond the table leads to row 0, so that none can fail a Task. */
+/** Returns `row`, or 0 if it lies beyond the table, so that no row number can fail a Task. */
 const within = (row: number, rows: number): number => row & -Number(row >>> 0 < rows);
 
-/** The scan writes nothing into a column for the records of other tables. */
+/** Marks the records of other tables as NULL, because the scan writes nothing for them. */
 const clearOthers = ({ column: { table }, known }: BatchColumn, groups: Int32Array, tables: number): void => {
   for (let i = 0; i < known.length; i++) known[i]! &= Number(groups[i]! % tables === table);
 };
 
+/** Copies each record's first row number into `rows`, with 0 for NULL. */
 const readStarts = ({ numbers, known }: BatchColumn, rows: Int32Array): void => {
   for (let i = 0; i < rows.length; i++) rows[i] = numbers[2 * i]! & -known[i]!;
 };
@@ -42,15 +43,19 @@ const follow = (rows: Int32Array, next: Int32Array): void => {
   for (let i = 0; i < rows.length; i++) rows[i] = next[within(rows[i]!, next.length)]!;
 };
 
+/** Sets the character '1' for each row in use. DuckDB casts `digits` to a string of bits. */
 const markUsed = (rows: Int32Array, digits: Uint8Array): void => {
-  for (let i = 0; i < rows.length; i++) digits[within(rows[i]!, digits.length)] = ZERO + 1;
+  for (let i = 0; i < rows.length; i++) digits[within(rows[i]!, digits.length)] = DIGIT_ZERO + 1;
 };
 
 const notePlaces = (rows: Int32Array, places: Int32Array, first: number): void => {
   for (let i = 0; i < rows.length; i++) places[rows[i]!] = first + i;
 };
 
-/** The column is the place in a list of the one value 1, as `sql/records.ts` asks for it. */
+/**
+ * Writes 1 for each record that has a linked row, and otherwise NULL. This equals the place in a
+ * list of the one value 1, which `sql/records.ts` asks for.
+ */
 const writeFound = (rows: Int32Array, { numbers, known }: BatchColumn): void => {
   for (let i = 0; i < rows.length; i++) numbers[i] = -rows[i]! >>> 31;
   known.set(numbers);
@@ -58,7 +63,10 @@ const writeFound = (rows: Int32Array, { numbers, known }: BatchColumn): void => 
 
 type Values = Pick<BatchColumn, 'numbers' | 'known'>;
 
-/** A value has one number or two, so its first and its last are all of them. */
+/**
+ * Gives each record the value at its place. A value has one number or two, so its first and its
+ * last are all of them.
+ */
 const gather = (places: Int32Array, from: Values, { width, numbers, known }: BatchColumn): void => {
   const last = width >> 3;
   for (let i = 0; i < places.length; i++) {
@@ -95,15 +103,15 @@ export class LinkFiller {
     this.#used = { numbers: new Int32Array(2 * places), known: new Uint8Array(places) };
   }
 
-  /** The scan has decoded so many records. */
+  /** Fills the linked columns of the batch's first `records` records. */
   async fill(records: number): Promise<void> {
     const rows = this.#ofRecords.subarray(0, records);
     // Record 0 must stay NULL.
     const groups = this.#batch.groups.subarray(1);
     const partOf = (column: ScanColumn): BatchColumn => {
       const { width, numbers, known } = this.#batch.columns.find((one) => one.column === column)!;
-      const own = numbers.subarray(width / 4, ((records + 1) * width) / 4);
-      return { column, width, numbers: own, known: known.subarray(1, records + 1) };
+      const recordNumbers = numbers.subarray(width / 4, ((records + 1) * width) / 4);
+      return { column, width, numbers: recordNumbers, known: known.subarray(1, records + 1) };
     };
     const lookups = lookupsOf(this.#program);
     const tables = this.#program.tables.length;
@@ -134,7 +142,7 @@ export class LinkFiller {
   /** Steps 2 to 4. They overwrite `rows`. */
   async #decode(file: SizedFile, rows: Int32Array, targets: readonly BatchColumn[]): Promise<void> {
     const { database, files, columns: types } = this.#execution;
-    const digits = this.#digits.subarray(0, file.rows).fill(ZERO);
+    const digits = this.#digits.subarray(0, file.rows).fill(DIGIT_ZERO);
     markUsed(rows, digits);
     // A row that the file lacks keeps place 0.
     const places = this.#ofRows.subarray(0, file.rows).fill(0);

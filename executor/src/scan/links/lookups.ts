@@ -21,10 +21,12 @@ export interface Lookup {
   readonly columns: readonly ScanColumn[];
 }
 
-const added = new WeakMap<Program, readonly Lookup[]>();
+const lookupsByProgram = new WeakMap<Program, readonly Lookup[]>();
 
-/** A program has none if its linked columns lie in the segments. */
-export const lookupsOf = (program: Program): readonly Lookup[] => added.get(program) ?? [];
+/**
+ * Returns the lookups that `addLookups` made. Linked columns that lie in the segments need none.
+ */
+export const lookupsOf = (program: Program): readonly Lookup[] => lookupsByProgram.get(program) ?? [];
 
 /** Adds the row numbers to the program's columns. `sizes` has all of the plan's files. */
 export const addLookups = (program: Program, plan: Plan, sizes: ReadonlyMap<string, LinkedSize>): void => {
@@ -38,5 +40,5 @@ export const addLookups = (program: Program, plan: Plan, sizes: ReadonlyMap<stri
     const start = program.placeOf({ kind: 'integer', table, from: rowField(path.steps[0]!) }).column;
     return { start, hops: hopFiles(path).map(sized), values: file && sized(file), columns };
   });
-  added.set(program, lookups);
+  lookupsByProgram.set(program, lookups);
 };

@@ -44,7 +44,7 @@ export const bufferBytes = (sizes: BufferSizes): number =>
 export const asBytes = ({ buffer, byteOffset, byteLength }: Int32Array): Uint8Array =>
   new Uint8Array(buffer, byteOffset, byteLength);
 
-/** The arrays may hold anything. */
+/** Lays the arrays out at the end of the memory. They are not cleared. */
 export const buffersIn = (memory: Memory, sizes: BufferSizes): Buffers => {
   let start = memory.buffer.byteLength;
   const arrays = Object.fromEntries(

@@ -1,6 +1,6 @@
 /** Reads bytes in order, and never beyond their end. */
 
-/** No message has a value of the file. */
+/** A file is not valid Parquet. The message never quotes a value of the file. */
 export class MalformedParquet extends Error {}
 
 export const check: (holds: boolean, problem: string) => asserts holds = (holds, problem) => {
@@ -20,7 +20,7 @@ const withSlack = (bytes: Uint8Array): Uint8Array => {
 
 export class Cursor {
   readonly bytes: Uint8Array;
-  /** It includes the slack, which may hold anything. */
+  /** A view of the bytes and of the slack behind them, which may hold anything. */
   readonly view: DataView;
   #at = 0;
 

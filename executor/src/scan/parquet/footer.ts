@@ -46,7 +46,9 @@ export interface Footer {
   readonly rowGroups: readonly RowGroup[];
 }
 
-/** Segments lie in memory-backed scratch, so a read never waits. */
+/**
+ * Fills `into` from the file. It is synchronous, because reads of memory-backed scratch never wait.
+ */
 export const readAt = (path: string, offset: number, into: Uint8Array): Cursor => {
   check(offset >= 0, 'the file is too short');
   const file = openSync(path, 'r');

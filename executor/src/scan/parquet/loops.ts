@@ -40,7 +40,10 @@ const builderOf = (routine: Routine) => {
 };
 type Builder = ReturnType<typeof builderOf>;
 
-/** `codes` has a code for each row, and `entries` a number for each code. Code 0 is NULL. */
+/**
+ * Copies the numbers of the listed `rows`. `codes` has a code for each row, and `entries` a number
+ * for each code. Code 0 is NULL.
+ */
 const gather =
   (width: Width) =>
   ({ each, get, set }: Builder, rows: Word, codes: Word, entries: Word, numbers: Word, known: Word): void =>
@@ -53,7 +56,9 @@ const gather =
 const LOOPS = {
   ascend: ({ each, set }: Builder, into: Word, first: Word): void => each((i) => set(into, i, add(first, i))),
 
-  /** It adds `offset` to each code. `results` gets the stored codes' sum and maximum. */
+  /**
+   * Unpacks codes of `bits` bits, and adds `offset`. `results` gets their stored sum and maximum.
+   */
   unpack: (
     { each, get, set, variable }: Builder,
     packed: Word,
@@ -76,7 +81,10 @@ const LOOPS = {
     set(results, 1, maximum.get());
   },
 
-  /** It goes on from the integer before `into`. `least` has a word to add to each delta. */
+  /**
+   * Adds up packed deltas, starting from the integer before `into`. `least` is the address of a
+   * word to add to each delta.
+   */
   addDeltas: ({ each, get, set, variable }: Builder, packed: Word, bits: Word, least: Word, into: Word): void => {
     const base = get(least, 0, 8);
     const value = variable(get(into, -1, 8));

@@ -30,7 +30,7 @@ const DECODERS: Readonly<Record<StoredType, Readonly<Record<number, Decode>>>> =
   UUID: { [ENCODING.plain]: (cursor, into) => readPlainTexts(cursor, into, UUID_BYTES) },
 };
 
-/** The writer's options decide this, and no value does. */
+/** Whether `PageReader` supports the chunk. The writer's options decide this, and no value does. */
 export const isReadable = ({ codec, rows }: Chunk): boolean =>
   rows <= MAX_ROWS && (codec === CODEC.none || codec === CODEC.zstd);
 
@@ -79,7 +79,10 @@ export class PageReader {
     this.#buffers = buffers;
   }
 
-  /** The chunk must be readable. Throws MalformedParquet. */
+  /**
+   * Passes each page's values and codes to the visitor. The chunk must be readable. Throws
+   * MalformedParquet.
+   */
   read(chunk: Chunk, visitor: PageVisitor): void {
     const buffers = this.#buffers;
     check(chunk.rows <= buffers.codes.length, 'a row group has too many rows');
@@ -108,6 +111,7 @@ export class PageReader {
           buffers.loops.ascend(present, codes.byteOffset, 1);
         } else if (present > 0)
           readCodes(page, codes, buffers, { bits: page.byte(), limit: dictionarySize, offset: 1 });
+        // A page stores no codes for NULLs, so insert a 0 for each.
         const levels = buffers.levels.subarray(0, count);
         if (present < count) buffers.loops.spread(count, codes.byteOffset, levels.byteOffset);
         visitor.codes(present < count ? levels : codes, first);

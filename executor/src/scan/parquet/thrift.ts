@@ -44,6 +44,8 @@ export class Struct {
 
   constructor(cursor: Cursor, depth = 0) {
     for (let field = 0, head = cursor.byte(); head !== 0; head = cursor.byte()) {
+      // The lower four bits are the type. The upper four add to the last field's ID, or are 0 if
+      // the ID follows.
       const type = head & 15;
       field = head >> 4 === 0 ? signed(cursor.varint()) : field + (head >> 4);
       // A boolean field has its value in its type, and nothing here needs one.

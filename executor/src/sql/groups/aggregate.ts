@@ -46,13 +46,16 @@ interface Grouping {
 
 const valuesIn = ({ columns }: Row, names: readonly string[]): Value[] => names.map((name) => columns.get(name)!);
 
-/** Each key has the values of its range, and NULL. Rows that don't exist make one more group. */
+/**
+ * An upper bound on the number of groups. Each key has the values of its range, and NULL. Rows that
+ * don't exist make one more group.
+ */
 const mostGroups = ({ rows, at }: Frame, keys: readonly string[]): Size =>
   rows.atMost(
     1 + valuesIn(at(0), keys).reduce((groups, { low, high }) => Math.min(2 ** 32, groups * Number(high - low + 2n)), 1),
   );
 
-/** Rows that don't exist come last, as one group. */
+/** The keys that sort rows into groups. Rows that don't exist come last, as one group. */
 const sortKeys = (row: Row, keys: readonly string[]): Whole[] => [
   flagKey(not(row.exists)),
   ...valuesIn(row, keys)
@@ -62,14 +65,14 @@ const sortKeys = (row: Row, keys: readonly string[]): Whole[] => [
 
 const oneRow = (row: Row): Frame => ({ rows: ONE_ROW, at: () => row });
 
-/** The groups have only the keys that are `kept`. */
+/** Groups the rows with the kernel's folds. The groups have only the keys that are `kept`. */
 const foldedGroups = (person: Person, input: Frame, { keys, aggregates }: Grouping, kept: readonly string[]): Frame => {
   if (keys.length === 0) return oneRow(groupedTotals(person, input, ONE_PLACE, [], aggregates)(0));
   const places = placesByKeys(person, input.rows, (index) => sortKeys(input.at(index), keys));
   const groupAt = groupedTotals(person, input, places, kept, aggregates);
   const groups = rowArray(person, mostGroups(input, keys), groupAt(0));
   const count = person.variable(0);
-  // The next group overwrites an empty place.
+  // Compact the groups: the next group overwrites an empty place.
   person.loop(places.count, (place) => {
     const group = groupAt(place);
     const index = count.get();
@@ -105,7 +108,7 @@ const sortedGroups = (person: Person, input: Frame, { keys, aggregates }: Groupi
 
   const exists = runningAny(person);
   const live = runningAny(person);
-  const take = (index: Word, continues: Word): Row => {
+  const addToGroup = (index: Word, continues: Word): Row => {
     const row = input.at(index);
     for (const { running, valueIn } of parts) running.add(valueIn(row, index), continues);
     exists.add(row.exists, continues);
@@ -123,7 +126,7 @@ const sortedGroups = (person: Person, input: Frame, { keys, aggregates }: Groupi
   });
 
   if (keys.length === 0) {
-    person.loop(input.rows, (index) => void take(index, 1));
+    person.loop(input.rows, (index) => void addToGroup(index, 1));
     return oneRow(groupOf(sample));
   }
   const sorted = sortRows(person, input.rows, (index) => sortKeys(input.at(index), keys));
@@ -132,14 +135,14 @@ const sortedGroups = (person: Person, input: Frame, { keys, aggregates }: Groupi
   person.loop(input.rows, (position) => {
     const starts = sorted.startsRun(position);
     group.set(word.add(group.get(), starts));
-    groups.set(group.get(), groupOf(take(sorted.rowAt(position), not(starts))));
+    groups.set(group.get(), groupOf(addToGroup(sorted.rowAt(position), not(starts))));
   });
   return groups;
 };
 
 /**
- * The groups come in the ascending order of their keys, unless one is a free text or a key. `kept`
- * are the keys that are read later.
+ * Compiles GROUP BY. The groups come in the ascending order of their keys, unless one is a free
+ * text or a key. `kept` are the keys that are read later.
  */
 export const compileAggregate = (person: Person, input: Frame, grouping: Grouping, kept = grouping.keys): Frame => {
   const { keys, aggregates } = grouping;

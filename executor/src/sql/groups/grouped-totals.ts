@@ -23,6 +23,7 @@ export const MAX_FOLDED_COLUMNS = 4;
 /** Keys of so many bits are their own places. Each place costs every person some steps. */
 const MAX_PLACE_BITS = 4;
 
+/** Places each row by its packed keys if they are short, and otherwise by its rank among them. */
 export const placesByKeys = (person: Person, rows: Size, keysAt: (row: Word) => readonly Whole[]): Places => {
   const { bits } = packed(keysAt(0));
   if (bits > MAX_PLACE_BITS) return { count: rows, of: sortRows(person, rows, keysAt).ranks() };

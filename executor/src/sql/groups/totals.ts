@@ -49,7 +49,8 @@ export const commonValue = (person: Person, like: Value, places: Size): Total =>
 export const total = (person: Person, fn: Reduction, like: Value, places: Size | number = 1): Total => {
   const range = resultRange(fn, like);
   const words = wordsIn(range);
-  // The least and the greatest value are each the farthest from the other end of the range.
+  // A fold has only `sum` and `max`, and begins at 0. So the least and the greatest value are each
+  // found as the greatest distance from the other end of the range.
   const origin = resized(literal({ sum: 0n, min: range.high, max: range.low }[fn]).words, words);
   const distanceOf = (number: Integer): Integer => {
     if (fn === 'sum') return number;

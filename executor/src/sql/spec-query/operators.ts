@@ -39,7 +39,7 @@ export const queryOperators =
       const cellsByCode = ['', ...code.texts!].map((text) => text.split(',').filter(Boolean));
       const overlap = cellsByCode.reduce((most, { length }) => Math.max(most, length), 0);
       for (let turn = 0; turn < overlap; turn++) {
-        const cells = cellsByCode.map((own) => BigInt(own[turn] ?? spare));
+        const cells = cellsByCode.map((cellsOfCode) => BigInt(cellsOfCode[turn] ?? spare));
         const cell = word.select(live, word.lookup(cells, wordOf(code)), spare);
         counts.add([1], cell);
         for (const [i, total] of totals.entries()) total.add(compileExpression(columns, measured[i]!).words, cell);

@@ -69,7 +69,9 @@ export const poolSize = (
   { waiting, ready, waitedMs, stillMs, served, behindShort, patienceMs, soonMs }: PoolBacklog,
   most: number,
 ): number => {
+  // At the rate so far, all waiting tasks get a place within `soonMs`.
   if (stillMs < STALLED_MS && waiting * waitedMs < served * soonMs) return size;
+  // Each pod takes longer than `CONGESTED_MS` for a short slice.
   if (behindShort && ready * waitedMs > served * CONGESTED_MS) return size;
   const isLate = stillMs >= STALLED_MS || waitedMs >= patienceMs;
   if (ready < size || (waitedMs < SCALE_UP_AFTER_MS && !isLate)) return size;

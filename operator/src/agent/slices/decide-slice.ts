@@ -100,7 +100,7 @@ export const waitingStatus = (input: SliceInput, now: number): SliceStatus => {
 export const refusedStatus = (input: SliceInput, now: number, refusal: Diagnosis, made: number): SliceStatus =>
   statusOf(input, now, { state: 'Pending', ...refusal }, made);
 
-/** A review without a Vault replays a join. */
+/** Returns the Slice's running review. A review without a Vault replays a join. */
 const reviewOf = ({ slice: { metadata, spec }, enterprise, record }: SliceInput) =>
   record && reviewAt(record, spec.vault === undefined ? enterprise : `${metadata.namespace}/${spec.vault}`);
 

@@ -69,7 +69,10 @@ export const sliceSpec = (record: TaskRecord, role: SliceSpec['role'], vault: st
   deadline: new Date(role === 'review' ? record.deadline : record.finalDeadline).toISOString(),
 });
 
-/** The agent's Deployment owns the Slice, so `helm uninstall` during a task leaves none behind. */
+/**
+ * Builds a Slice. The agent's Deployment owns the Slice, so `helm uninstall` during a task leaves
+ * none behind.
+ */
 export const sliceObject = (
   namespace: string,
   record: TaskRecord,
@@ -105,7 +108,7 @@ export interface SlicePodOptions {
   readonly holdsManyRows?: boolean;
 }
 
-/** With `helper`, the pod is that helper of the slice. */
+/** Builds the pod of one attempt. With `helper`, the pod is the slice's helper of that number. */
 export const slicePod = (slice: Slice, attempt: number, options: SlicePodOptions, helper?: number): Pod => {
   const { config, subjects, holdsManyRows = false } = options;
   const { role, vault, taskUid } = slice.spec;
@@ -149,15 +152,15 @@ interface PodAssignment {
   /** Undefined for a warm pod, which receives its tasks later. */
   readonly task: string | undefined;
 }
-export const slicePodSpec = (part: PodAssignment, options: SlicePodOptions): NonNullable<Pod['spec']> => {
+export const slicePodSpec = (assignment: PodAssignment, options: SlicePodOptions): NonNullable<Pod['spec']> => {
   const { config, simulated } = options;
-  const sidecar = sidecarContainer(part, options);
+  const sidecar = sidecarContainer(assignment, options);
   const affinity = config.placement?.affinity ?? {};
-  const executors = part.vault === undefined ? [] : [executorContainer(part, config)];
+  const executors = assignment.vault === undefined ? [] : [executorContainer(assignment, config)];
   return {
     automountServiceAccountToken: false,
     enableServiceLinks: false,
-    restartPolicy: part.task === undefined ? 'Never' : 'OnFailure',
+    restartPolicy: assignment.task === undefined ? 'Never' : 'OnFailure',
     terminationGracePeriodSeconds: 10,
     // Kata's policy names the user, and one policy serves all enterprises.
     securityContext: podSecurity(config.isOpenShift && simulated)!,
@@ -165,11 +168,11 @@ export const slicePodSpec = (part: PodAssignment, options: SlicePodOptions): Non
     affinity: {
       ...affinity,
       ...(!(simulated && config.anyNode) && teeAffinity(affinity)),
-      ...(part.role === 'helper' && apartFromTask(affinity, part.task!)),
+      ...(assignment.role === 'helper' && apartFromTask(affinity, assignment.task!)),
     },
     ...(config.runtimeClass && { runtimeClassName: config.runtimeClass }),
     ...(config.guest && { resources: guestSize([sidecar, ...executors]) }),
-    ...(part.vault !== undefined
+    ...(assignment.vault !== undefined
       ? { initContainers: [{ ...sidecar, restartPolicy: 'Always' }], containers: executors }
       : { containers: [sidecar] }),
     volumes: [
@@ -183,7 +186,7 @@ export const slicePodSpec = (part: PodAssignment, options: SlicePodOptions): Non
   };
 };
 
-/** A mirror changes the names in a pod's spec, so this annotation keeps the agent's. */
+/** An annotation with the image names that the agent chose. A mirror changes those in the spec. */
 const IMAGES = 'scp.symphony.foundation/images';
 export const enclaveAnnotations = ({ guest, images }: AgentConfig): Record<string, string> => ({
   ...guest,
@@ -194,7 +197,7 @@ export const enclaveAnnotations = ({ guest, images }: AgentConfig): Record<strin
 export const hasOtherImages = ({ metadata }: Pod, config: AgentConfig): boolean =>
   metadata.annotations?.[IMAGES] !== enclaveAnnotations(config)[IMAGES];
 
-/** Returns undefined for an aggregator, and for a pod that is no enclave. */
+/** Returns the name of the pod's Vault. An aggregator and a pod that is no enclave have none. */
 export const vaultOfEnclave = ({ spec }: Pod): string | undefined =>
   spec?.initContainers
     ?.flatMap(({ env }) => env ?? [])

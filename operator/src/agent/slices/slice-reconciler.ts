@@ -61,19 +61,20 @@ export const reconcileTask = async (
   if ((record.state !== 'dispatched' && record.state !== 'challenged') || !record.envelope) return;
   const role = record.state === 'challenged' ? 'review' : 'slice';
   const existing = slices.of(record.uid);
-  const ours = record.parts
+  const dueVaults = record.parts
     .filter((p) => p.vault.startsWith(`${config.namespace}/`) && ['reserved', 'ready', 'released'].includes(p.state))
     .filter((p) => (role === 'slice' ? isSliceDue(record, p.vault) : runningReview(record, p.vault)))
     .map((p) => p.vault.slice(config.namespace.length + 1));
-  for (const vault of ours)
+  for (const vault of dueVaults)
     if (!existing.has(sliceName(record, vault, role)))
       await cluster.apply(sliceObject(config.namespace, record, role, vault, owner), { signal });
-  const [own, isWanted] =
+  // The Slice without a Vault: the aggregator, or in a review the replay of a joiner.
+  const [enterpriseRole, isWanted] =
     role === 'review'
       ? ([role, reviewAt(record, enterprise) !== undefined] as const)
       : (['aggregator', mayAggregate(record, enterprise)] as const);
-  if (isWanted && !existing.has(sliceName(record, undefined, own)))
-    await cluster.apply(sliceObject(config.namespace, record, own, undefined, owner), { signal });
+  if (isWanted && !existing.has(sliceName(record, undefined, enterpriseRole)))
+    await cluster.apply(sliceObject(config.namespace, record, enterpriseRole, undefined, owner), { signal });
 };
 
 /** The number of pods created for a slice, and the earliest wall-clock time for the next. */
@@ -92,6 +93,7 @@ export class SliceReconciler {
     this.#statusWriter = new SliceStatusWriter(context);
   }
 
+  /** Gathers the Slice's pods and task, carries out `decideSlice`, and reports the status. */
   async reconcile(slice: Slice, signal: AbortSignal): Promise<Requeue> {
     const { cluster, tasks, enterprise, now, configAt, warm } = this.#context;
     if (slice.metadata.deletionTimestamp) return {};
@@ -130,18 +132,18 @@ export class SliceReconciler {
     if (decision.pod === 'create') {
       // Retries use a dedicated pod, whose status shows the cause if it fails again.
       const mayBeWarm = decision.attempt === 1 && !isReview && !options.holdsManyRows && config === configAt(undefined);
-      const taken = mayBeWarm ? await warm.take(slice, signal) : undefined;
-      if (taken === 'waiting')
+      const warmPod = mayBeWarm ? await warm.take(slice, signal) : undefined;
+      if (warmPod === 'waiting')
         return { requeueAfterMs: (await this.#statusWriter.report(slice, waitingStatus(input, now()))) ?? RECHECK_MS };
       const refusal =
-        !taken && (await this.#create(slicePod(slice, decision.attempt, options), signal).catch(whyNotAdmitted));
+        !warmPod && (await this.#create(slicePod(slice, decision.attempt, options), signal).catch(whyNotAdmitted));
       if (refusal) {
         await this.#statusWriter.report(slice, refusedStatus(input, now(), refusal, decision.attempt - 1));
         return { requeueAfterMs: RECHECK_MS };
       }
       this.#recordAttempt(uid, decision.attempt);
       await tendHelpers();
-      if (taken) return { requeueAfterMs: STATUS_DELAY_MS };
+      if (warmPod) return { requeueAfterMs: STATUS_DELAY_MS };
     } else await tendHelpers();
     if (decision.pod === 'delete') {
       await warm.leave(slice, pod && isWarm(pod) ? pod : undefined, signal);
@@ -153,8 +155,8 @@ export class SliceReconciler {
       await cluster.delete(kinds.refOf(slice, kinds.scpKind('Slice')), { uid, signal });
       return {};
     }
-    const newsAfterMs = await this.#statusWriter.report(slice, decision.status);
-    return { requeueAfterMs: Math.min(newsAfterMs ?? RECHECK_MS, decision.requeueAfterMs ?? RECHECK_MS) };
+    const statusDueMs = await this.#statusWriter.report(slice, decision.status);
+    return { requeueAfterMs: Math.min(statusDueMs ?? RECHECK_MS, decision.requeueAfterMs ?? RECHECK_MS) };
   }
 
   #podOptions({ spec }: Slice, record: TaskRecord | undefined): SlicePodOptions {
@@ -169,6 +171,7 @@ export class SliceReconciler {
     };
   }
 
+  /** Creates the missing helper pods, or deletes all of them if they are not needed. */
   async #tendHelpers(
     slice: Slice,
     areNeeded: boolean,
@@ -217,7 +220,7 @@ export class SliceReconciler {
 /** Returns whether the slice has a dedicated pod, or will get one after a failure. */
 const hasLeftQueue = (decision: SliceDecision, pod: Pod | undefined): boolean =>
   decision.pod === 'create' ? decision.attempt > 1 : decision.pod === 'keep' && !(pod && isWarm(pod));
-/** A warm pod is only ever used for the first attempt. */
+/** Reads the attempt from the pod's name. A warm pod is only ever used for the first attempt. */
 const attemptOf = (pod: Pod): number => (isWarm(pod) ? 1 : Number(/-(\d+)$/.exec(pod.metadata.name)?.[1] ?? 0));
 const deletePod = async (cluster: Pick<Cluster, 'delete'>, pod: Pod, signal: AbortSignal): Promise<void> => {
   if (pod.metadata.deletionTimestamp) return;

@@ -17,7 +17,7 @@ export interface SliceSize {
 
 const MIB = 1024 ** 2;
 const SIDECAR_BYTES = 256 * MIB;
-/** The sidecar needs this to select the best part of an audience, which takes the most. */
+/** The sidecar's peak memory per subject, reached when it selects the best part of an audience. */
 const SIDECAR_BYTES_PER_SUBJECT = 48;
 /** A pod asks for a whole core and the executor's memory from this many subjects on. */
 const SUBJECTS_PER_CORE = 2 ** 20;

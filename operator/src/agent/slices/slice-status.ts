@@ -46,7 +46,7 @@ export class SliceStatusWriter {
   async report(slice: Slice, status: SliceStatus): Promise<number | undefined> {
     const uid = slice.metadata.uid!;
     if (sameJson(slice.status, status)) return this.forget(uid);
-    const ordinary = NORMAL_REASONS.has(status.reason ?? '');
+    const isNormal = NORMAL_REASONS.has(status.reason ?? '');
     const word = statusKey(status);
     const now = this.#context.now();
     const known = this.#waiting.get(uid);
@@ -54,11 +54,11 @@ export class SliceStatusWriter {
     this.#waiting.set(uid, { word, since });
     const dueAt =
       since + Math.max(STATUS_DELAY_MS, Math.min(BACKLOG_DELAY.mostMs, this.#waiting.size * BACKLOG_DELAY.eachMs));
-    if (ordinary && now < dueAt) return dueAt - now;
+    if (isNormal && now < dueAt) return dueAt - now;
     await this.#context.cluster.applyStatus(statusPatch('Slice', slice, status)).catch(ignoring('NotFound'));
     const reason = status.reason ?? 'Unknown';
     const note = status.message ?? '';
-    if (!ordinary && slice.status?.reason !== status.reason)
+    if (!isNormal && slice.status?.reason !== status.reason)
       this.#context.events.record({ regarding: identityOf(slice), type: 'Warning', reason, action: 'Reconcile', note });
     return this.forget(uid);
   }

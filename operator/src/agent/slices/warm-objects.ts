@@ -27,7 +27,7 @@ export interface WarmPodOptions extends Omit<SlicePodOptions, 'holdsManyRows'> {
   /** A suffix that makes the pod's name unique. */
   readonly mark: string;
 }
-/** The agent's Deployment owns the pod, as it owns Slices. */
+/** Builds a warm pod. The agent's Deployment owns the pod, as it owns Slices. */
 export const warmPod = (options: WarmPodOptions): Pod => {
   const { vault, subjects, config, trustDigest, owner, mark } = options;
   const role = vault === undefined ? 'aggregator' : 'slice';

@@ -16,7 +16,7 @@ const MAX_SHORT_SUBJECTS = 2 ** 17;
 /** One slice computes, while the masters decide the attestation of the next. */
 const MAX_SHORT_AT_ONCE = 2;
 
-/** `vault` is `namespace/name`, or undefined for an aggregator. */
+/** Classifies a task's load. `vault` is `namespace/name`, or undefined for an aggregator. */
 export const loadOf = (record: TaskRecord | undefined, vault: string | undefined, policy: Policy): TaskLoad => {
   const part = record?.parts.find((one) => one.vault === vault);
   if (record?.state !== 'dispatched' || (part?.state !== 'reserved' && part?.state !== 'ready')) return 'none';
@@ -43,12 +43,12 @@ export const assignPlaces = <P>(
   const filling = pods.map(({ pod, places, tasks }) => ({ pod, places, loads: tasks.map(load) }));
   const assigned = new Map<string, P>();
   for (const task of line) {
-    const own = load(task);
+    const taskLoad = load(task);
     const [emptiest] = filling
-      .filter(({ places, loads }) => loads.length < places && fitTogether([...loads, own]))
+      .filter(({ places, loads }) => loads.length < places && fitTogether([...loads, taskLoad]))
       .toSorted((a, b) => a.loads.length - b.loads.length);
     if (!emptiest) break;
-    emptiest.loads.push(own);
+    emptiest.loads.push(taskLoad);
     assigned.set(task, emptiest.pod);
   }
   return assigned;

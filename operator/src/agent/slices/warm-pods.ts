@@ -120,9 +120,9 @@ export class WarmPods {
     }
     const since = this.#context.line(vault).find(({ task }) => task === taskUid)?.since;
     if (since !== undefined && config.warm.least > 0) {
-      const oneStarts =
+      const isPodStarting =
         this.#isOpen(vault) && now() >= demand.notBefore && now() - since < Math.min(patienceMs, STARTS_WITHIN_MS);
-      if (oneStarts || this.#usablePods(vault).length > 0) return 'waiting';
+      if (isPodStarting || this.#usablePods(vault).length > 0) return 'waiting';
     }
     this.passOver(slice);
     return undefined;
@@ -205,6 +205,7 @@ export class WarmPods {
   #usablePods(vault: string | undefined): Pod[] {
     return this.#podsOf(vault).filter((pod) => !isPodFinished(pod) && isReady(pod) && this.#isCurrent(pod, vault));
   }
+  /** Wakes the reconcilers of the tasks for which a place is free. */
   #callNext(vault: string | undefined): void {
     for (const task of this.#nextAssignments(vault).keys()) this.#context.onNews(task);
   }
@@ -226,6 +227,7 @@ export class WarmPods {
     const { cold } = this.#demandOf(vault);
     return this.#context.line(vault).filter(({ task }) => !served.has(task) && !cold.has(task));
   }
+  /** Updates the pool's target size from its queue. */
   #resize(vault: string | undefined): void {
     const { now, patienceMs, executionMs, config } = this.#context;
     const demand = this.#demandOf(vault);
@@ -235,7 +237,7 @@ export class WarmPods {
     const [first] = line;
     if (!first) demand.size = Math.min(demand.size, config.warm.most);
     else if (this.#nextAssignments(vault).size === 0) {
-      const times = {
+      const backlog = {
         waitedMs: now() - first.since,
         stillMs: now() - Math.max(demand.movedAt.at(-1) ?? 0, first.since),
         served: demand.movedAt.filter((at) => at >= first.since).length,
@@ -245,16 +247,16 @@ export class WarmPods {
       };
       demand.size = poolSize(
         demand.size,
-        { ...times, waiting: line.length, ready: this.#usablePods(vault).length },
+        { ...backlog, waiting: line.length, ready: this.#usablePods(vault).length },
         config.warm.most,
       );
     }
   }
   #podsOf(vault: string | undefined): Pod[] {
-    const shown = new Map(this.#context.pods().map((pod) => [pod.metadata.name, pod]));
-    for (const name of this.#made.keys()) if (shown.has(name) || this.#removed.has(name)) this.#made.delete(name);
-    const all = [...shown.values(), ...this.#made.values()];
-    return all.filter((pod) => isWarmFor(pod, vault) && !this.#removed.has(pod.metadata.name));
+    const watched = new Map(this.#context.pods().map((pod) => [pod.metadata.name, pod]));
+    for (const name of this.#made.keys()) if (watched.has(name) || this.#removed.has(name)) this.#made.delete(name);
+    const knownPods = [...watched.values(), ...this.#made.values()];
+    return knownPods.filter((pod) => isWarmFor(pod, vault) && !this.#removed.has(pod.metadata.name));
   }
   /** Drops all state about pods that no longer exist. */
   #forget(): void {
@@ -265,6 +267,7 @@ export class WarmPods {
   #make(vault: string | undefined, mark: string): Pod {
     return warmPod({ ...this.#context, vault, subjects: this.#context.subjectsOf?.(vault), mark });
   }
+  /** Returns the digest of the pool's current pod template. */
   #template(vault: string | undefined): string | undefined {
     const { config } = this.#context;
     if (config !== this.#templatesOf) this.#templates.clear();
@@ -273,10 +276,11 @@ export class WarmPods {
     if (!this.#templates.has(key)) this.#templates.set(key, templateOf(this.#make(vault, '')));
     return this.#templates.get(key);
   }
+  /** Whether the pool can get tasks: its Vault is registered, or the enterprise aggregates. */
   #isOpen(vault: string | undefined): boolean {
     if (vault === undefined) return this.#context.aggregates;
-    const found = this.#context.vaults().find(({ metadata }) => metadata.name === vault);
-    return found?.status?.registeredAtHeight !== undefined && found.metadata.deletionTimestamp === undefined;
+    const resource = this.#context.vaults().find(({ metadata }) => metadata.name === vault);
+    return resource?.status?.registeredAtHeight !== undefined && resource.metadata.deletionTimestamp === undefined;
   }
 
   async #discoverTasks(pod: Pod, signal: AbortSignal): Promise<void> {

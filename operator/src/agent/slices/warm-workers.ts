@@ -21,7 +21,9 @@ export interface WorkerPort {
   close(): void;
 }
 
-/** A pod that misses these is removed with all its tasks, so they allow for a crowded node. */
+/**
+ * Call timeouts. A pod that misses one goes with all its tasks, so they allow for a crowded node.
+ */
 const SERVE_MS = 15_000;
 const LEAVE_MS = 15_000;
 
@@ -56,7 +58,9 @@ export class WarmWorkers {
     return this.#workers.get(pod.metadata.name)?.tasks.get(task);
   }
 
-  /** Gives the pod a task, or asks for its tasks with an empty one. Returns whether it has it. */
+  /**
+   * Gives the pod a task, and returns whether it took it. An empty task only asks for its tasks.
+   */
   async serve(pod: Pod, task: string, signal: AbortSignal): Promise<boolean> {
     const worker = this.#workerOf(pod);
     if (task !== '') worker.tasks.set(task, undefined); // Reserve the place before the pod replies.

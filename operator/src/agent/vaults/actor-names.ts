@@ -38,7 +38,10 @@ const namesIn = ({ enterprise, actors, quotas, rules = [], approvals = [] }: Vau
 export const pendingNames = ({ spec }: Vault, named: NamedActors): string[] =>
   namesIn(spec).filter((name) => !named.some((entry) => entry.name === name));
 
-/** Keeps what the status says. A new name is left out while no master gives a valid answer. */
+/**
+ * Resolves the manifest's names, and keeps those that the status has resolved already. A new name
+ * is left out while no master gives a valid answer.
+ */
 export const namedActors = async (
   directory: ActorDirectory,
   { spec, status }: Vault,
@@ -58,7 +61,10 @@ export const namedActors = async (
   return (await Promise.all(namesIn(spec).map(entryOf))).flat();
 };
 
-/** Leaves out the entries whose names mean nobody, and follows new keys. */
+/**
+ * Returns the Vault with addresses in place of names. It leaves out the entries whose names mean
+ * nobody, and follows new keys.
+ */
 export const withAddresses = (vault: Vault, named: NamedActors): Vault => {
   const addressOf = (actor: string): string | undefined =>
     isActorName(actor) ? named.find(({ name }) => name === actor)?.address : actor;

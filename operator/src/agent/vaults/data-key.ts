@@ -21,6 +21,7 @@ const neededKeys = new Map<string, { readonly pod: string | undefined; readonly 
 export const noteNeededKey = ({ metadata }: Vault, pod: Pod, id = ''): void =>
   void neededKeys.set(metadata.name, { pod: pod.metadata.uid, id });
 
+/** Whether the Secret lacks the key that the running pod has said it needs. */
 const isOverwritten = ({ data = {} }: Secret, { metadata }: Vault, pod: Pod | undefined): boolean => {
   const needed = neededKeys.get(metadata.name);
   if (!pod || !needed?.id || needed.pod !== pod.metadata.uid) return false;
@@ -39,14 +40,14 @@ export const ensureDataKey = async (
 ): Promise<Diagnosis | undefined> => {
   const { cluster } = context;
   const wanted = vaultDataKey(vault, randomBytes(32).toString('hex'));
-  const found = await cluster.get<Secret>(kinds.refOf(wanted), { signal });
+  const existing = await cluster.get<Secret>(kinds.refOf(wanted), { signal });
   const { name, namespace } = vault.metadata;
   const secret = wanted.metadata.name;
   const recover = `Do not restart the Vault. Run: kubectl symphony vault recover-key ${name} -n ${namespace}`;
-  if (found) {
-    await disownDataKey(context, vault, found, signal);
+  if (existing) {
+    await disownDataKey(context, vault, existing, signal);
     const message = `Secret ${secret} no longer has the key that opens this Vault. ${recover}`;
-    return isOverwritten(found, vault, pod) ? { reason: 'DataKeyMissing', message } : undefined;
+    return isOverwritten(existing, vault, pod) ? { reason: 'DataKeyMissing', message } : undefined;
   }
   const claim = await existingClaim(cluster, vault, signal);
   // Unlike apply, create lets neither a retry nor a second agent replace a key in use.
@@ -66,7 +67,10 @@ export const ensureDataKey = async (
   };
 };
 
-/** A pod that started before the manifest named a KMS still depends on the Secret. */
+/**
+ * Whether a KMS alone protects the data key. A pod that started before the manifest named a KMS
+ * still depends on the Secret.
+ */
 const usesKms = ({ spec }: Vault, pod: Pod | undefined): boolean => {
   const mounted = pod?.spec?.volumes?.find(({ name }) => name === 'data-key')?.secret;
   return spec.encryption?.kms !== undefined && (mounted === undefined || mounted.optional === true);
@@ -82,10 +86,10 @@ const disownDataKey = async (
   key: Secret,
   signal: AbortSignal,
 ): Promise<void> => {
-  const released = withoutVaultOwner(key);
-  if (!released) return;
+  const disowned = withoutVaultOwner(key);
+  if (!disowned) return;
   try {
-    await cluster.replace(released, { signal });
+    await cluster.replace(disowned, { signal });
   } catch (thrown) {
     // Some clusters, such as OpenShift, require delete permission to change owners.
     if (!isApiError(thrown, 'Forbidden')) throw thrown;

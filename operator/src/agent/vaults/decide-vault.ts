@@ -112,7 +112,9 @@ const isLoading = ({ reason }: VaultHealth): boolean => reason === 'Importing' |
 const lacksSources = ({ vault, health }: Pick<VaultInput, 'vault' | 'health'>): boolean =>
   health?.sources !== undefined && health.sources.digest !== sourcesDigest(vault);
 
-/** A Vault that has not seen its changed sources yet is as far as one that loads them. */
+/**
+ * Returns the health, with the reason Importing if the Vault has yet to see its changed sources.
+ */
 const awaitingSources = ({ vault, health }: VaultInput): VaultHealth | undefined =>
   health && lacksSources({ vault, health }) && (health.ready || isLoading(health))
     ? { ...health, reason: 'Importing', message: 'The changed sources reach the Vault within about a minute.' }
@@ -123,7 +125,8 @@ export const decideVault = (given: VaultInput, now: number): VaultDecision => {
   const input = { ...given, health: awaitingSources(given), unenforced };
   const { vault, health, certified } = input;
   const offer = health && offerOf(input, health, sealedRules(input), health.tables?.unsupplied);
-  // A Vault stays Ready while only the news for its submitters are on their way.
+  // Ignore changes of the sealed rules and the unsupplied columns. They only inform submitters, so
+  // a Vault stays Ready while they are being registered.
   const registered =
     health !== undefined &&
     offerOf(input, health, certified?.rules, unsuppliedOf(certified)).revision === certified?.revision;
@@ -137,7 +140,7 @@ export const decideVault = (given: VaultInput, now: number): VaultDecision => {
   const backupTime = lastBackupTime(backups);
   const lastRestore = health ? health.lastRestore : vault.status?.lastRestore;
   const sources = health?.sources?.sources ?? vault.status?.sources ?? [];
-  const said = [
+  const newConditions = [
     ready,
     copied,
     restorableCondition(backups),
@@ -155,10 +158,10 @@ export const decideVault = (given: VaultInput, now: number): VaultDecision => {
   ];
   // Drop the conditions that do not apply any more.
   const before = (vault.status?.conditions as Condition[] | undefined)?.filter((c) =>
-    said.some(({ type }) => type === c.type),
+    newConditions.some(({ type }) => type === c.type),
   );
-  const conditions = said.reduce<Condition[]>(
-    (all, next) => setCondition(all, { ...next, observedGeneration }, now),
+  const conditions = newConditions.reduce<Condition[]>(
+    (merged, next) => setCondition(merged, { ...next, observedGeneration }, now),
     before ?? [],
   );
   return {
@@ -309,6 +312,7 @@ export const isNormalReason = (reason: string): boolean => NORMAL_REASONS.has(re
 type VaultFinding = Diagnosis & { readonly state: NonNullable<VaultStatus['state']> };
 const degraded = (reason: string, message: string): VaultFinding => ({ state: 'Degraded', reason, message });
 
+/** Returns the Vault's state, and the reason of its condition Ready. The first match wins. */
 const diagnoseVault = (input: JudgedInput, registered: boolean): VaultFinding => {
   const { vault, enterprise, pod, health, refusal, certified, unenforced } = input;
   if (vault.spec.enterprise !== enterprise)
@@ -322,8 +326,8 @@ const diagnoseVault = (input: JudgedInput, registered: boolean): VaultFinding =>
     const trouble = diagnosePod(pod) ?? lastTermination(pod) ?? input.unapplied;
     // Volumes and nodes can take a while to become available.
     const isStuck = trouble !== undefined && trouble.reason !== 'Unschedulable';
-    const found = trouble ?? { reason: 'Starting', message: whySilent(vault, pod) };
-    return { state: certified || isStuck ? 'Degraded' : 'Provisioning', ...found };
+    const diagnosis = trouble ?? { reason: 'Starting', message: whySilent(vault, pod) };
+    return { state: certified || isStuck ? 'Degraded' : 'Provisioning', ...diagnosis };
   }
   if (!health.ready)
     return {
@@ -358,6 +362,8 @@ const diagnoseVault = (input: JudgedInput, registered: boolean): VaultFinding =>
 };
 
 /**
+ * Builds the offer that registers the Vault with the masters.
+ *
  * The revision is the manifest's generation, so an older manifest cannot overwrite a newer one. An
  * offer takes the next revision if it differs for another reason:
  * - the Vault was removed, or recreated under the same name;

@@ -41,7 +41,7 @@ const STOPS_ROLLOUT = ['ObjectRefused', 'DataKeyMissing'];
 
 const notApplied = (message: string): Diagnosis => ({ reason: 'ManifestNotApplied', message: message.slice(0, 1024) });
 
-/** The spec that the Vault gets lacks the entries with these names. */
+/** Reports unresolved actor names. The spec that the Vault gets lacks their entries. */
 const awaitedNames = ({ pendingNames = [] }: EnforcementFacts): Diagnosis | undefined => {
   const message = `No master has said whom these names mean, so their entries have no effect. Check the masters, or write addresses: ${pendingNames.join(', ')}.`;
   return pendingNames.length > 0 ? notApplied(message) : undefined;
@@ -71,11 +71,15 @@ export const whyNotEnforced = (facts: EnforcementFacts, report: EnforcementRepor
       };
   }
   const { namespace, name } = vault.metadata;
-  const look = `kubectl -n ${namespace} describe statefulset ${vaultObjectName(name)}`;
-  if (report.specProblem) return notApplied(`Submitters are told: ${report.specProblem}. ${refused ?? `See: ${look}`}`);
+  const describeCommand = `kubectl -n ${namespace} describe statefulset ${vaultObjectName(name)}`;
+  if (report.specProblem)
+    return notApplied(`Submitters are told: ${report.specProblem}. ${refused ?? `See: ${describeCommand}`}`);
   if (refused) {
     const meanwhile = report.specDigest ? 'serves Tasks under its present rules' : 'takes no Task';
     return notApplied(`The Vault has not restarted for its changed manifest, and ${meanwhile}. ${refused}`);
   }
-  return { reason: 'ApplyingManifest', message: `The Vault is taking up its manifest. If it stays so: ${look}` };
+  return {
+    reason: 'ApplyingManifest',
+    message: `The Vault is taking up its manifest. If it stays so: ${describeCommand}`,
+  };
 };

@@ -9,7 +9,9 @@ import type { Diagnosis } from '../pod-diagnosis.ts';
 
 type RuledTable = NonNullable<SubmitterRule['tables']>[number];
 
-/** A query can also name attributes that SQL does not show as columns. */
+/**
+ * The column names that a rule may use. A query can also name attributes that SQL does not show.
+ */
 const namesIn = (table: Table, catalogue: Catalogue, { metadata, spec }: Vault): string[] => {
   const lineage = lineageOf(catalogue, table.name);
   const attributes = [...catalogue.queryAttributes, ...catalogue.canonicalAttributes];
@@ -36,10 +38,13 @@ const tableProblem = ({ name, columns = [] }: RuledTable, catalogue: Catalogue, 
   return unknown && `${name} has no column ${unknown}. ${advice(unknown, known, `describe ${name}`)}`;
 };
 
-/** A catalogue can be large, and a Vault is reconciled every few seconds. */
+/** Caches the catalogue. It can be large, and a Vault is reconciled every few seconds. */
 let lastRead: { readonly version: string; readonly catalogue: Catalogue } | undefined;
 
-/** Says nothing while no master answers. `version` is the semantic version in force. */
+/**
+ * Diagnoses the first unknown name in the Vault's rules. Returns undefined if there is none, or if
+ * no master answers. `version` is the semantic version in force.
+ */
 export const unknownRuleName = async (
   masters: Pick<MastersPort, 'getLeaf'>,
   version: string | undefined,

@@ -11,9 +11,12 @@ import { sameJson } from '../../kube/same-json.ts';
 import type { Diagnosis } from '../pod-diagnosis.ts';
 import { tcp } from '../pod-parts.ts';
 
-/** The agent copies no other entries, whichever Secret a manifest names. */
+/** The keys that the agent copies. It copies no others, whichever Secret a manifest names. */
 const ENTRIES = ['username', 'password', 'token', 'ca.crt'];
-/** Without this label, whoever may write a Vault could have any password sent to their host. */
+/**
+ * A Secret must carry this label to be copied. Otherwise whoever may write a Vault could have any
+ * password sent to their host.
+ */
 const OPT_IN = 'scp.symphony.foundation/source';
 export const sourceSecretName = (vaultObject: string): string => `${vaultObject}-sources`;
 
@@ -35,7 +38,7 @@ export const ensureSourceSecret = async (
   metadata: Secret['metadata'],
   signal: AbortSignal,
 ): Promise<Diagnosis | undefined> => {
-  const { namespace, name: own } = metadata;
+  const { namespace, name: mountedName } = metadata;
   const get = (name: string) => cluster.get<Secret>({ kind: kinds.Secret, namespace: namespace!, name }, { signal });
   const data: Record<string, string> = {};
   const { sources } = VaultSpec.parse(spec);
@@ -46,15 +49,15 @@ export const ensureSourceSecret = async (
     for (const [entry, value] of Object.entries(secret.data ?? {}))
       if (ENTRIES.includes(entry)) data[`${name}.${entry}`] = value;
   }
-  const found = await get(own);
+  const mounted = await get(mountedName);
   const wanted: Secret = { apiVersion: 'v1', kind: 'Secret', metadata, type: 'Opaque', data };
-  if (!found && names.size > 0) await cluster.create(wanted, { signal });
-  if (found && found.metadata.labels?.['app.kubernetes.io/managed-by'] !== 'scs-agent') {
-    const message = `The agent needs the name ${own} for a Secret of its own. Give yours another name.`;
+  if (!mounted && names.size > 0) await cluster.create(wanted, { signal });
+  if (mounted && mounted.metadata.labels?.['app.kubernetes.io/managed-by'] !== 'scs-agent') {
+    const message = `The agent needs the name ${mountedName} for a Secret of its own. Give yours another name.`;
     return names.size === 0 ? undefined : { reason: 'ObjectRefused', message };
   }
-  if (found && !sameJson(found.data ?? {}, data))
-    await cluster.replace({ ...wanted, metadata: found.metadata }, { signal });
+  if (mounted && !sameJson(mounted.data ?? {}, data))
+    await cluster.replace({ ...wanted, metadata: mounted.metadata }, { signal });
   const lacking = [...names].find(
     (name) => !(`${name}.token` in data || (`${name}.username` in data && `${name}.password` in data)),
   );

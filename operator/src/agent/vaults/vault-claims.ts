@@ -16,7 +16,11 @@ type ClaimPurpose = keyof OwnClaims;
 const VOLUMES = ['data', 'journal', 'backup'] as const;
 type VolumePurpose = (typeof VOLUMES)[number];
 
-/** The Vault's file holds the journal too, so a claim of the same size never fills first. */
+/**
+ * The default size of a claim. Backups get room for `keep` + 1 copies of the data volume. The
+ * journal gets that volume's size: the Vault's file holds the journal too, so the copy never fills
+ * first.
+ */
 const defaultSize = ({ storage, backup }: VaultSpec, purpose: ClaimPurpose): string =>
   purpose === 'backup' && backup
     ? storage.size.replace(/[0-9.]+/, (number) => String(Math.ceil(Number(number) * (backup.keep + 1))))
@@ -136,8 +140,9 @@ const growClaim = async (
     if (!isApiError(thrown, ...REFUSALS)) throw thrown;
     return { reason: 'ResizeRefused', message: `${gap} Kubernetes refuses to enlarge it: ${thrown.message}` };
   }
-  const said = status?.conditions?.flatMap(({ message }) => message ?? []).join(' ');
-  const progress = said || `It is being enlarged. If it stays so: kubectl -n ${namespace} describe pvc ${name}`;
+  const conditionMessages = status?.conditions?.flatMap(({ message }) => message ?? []).join(' ');
+  const progress =
+    conditionMessages || `It is being enlarged. If it stays so: kubectl -n ${namespace} describe pvc ${name}`;
   return { reason: 'ResizePending', message: `${gap} ${progress}` };
 };
 

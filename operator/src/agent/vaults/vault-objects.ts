@@ -142,7 +142,7 @@ const extraVolumesOf = ({ journal, backup, cloudSecret, importVolumeClaim, recei
     claimName !== undefined && { persistentVolumeClaim: { claimName, ...more } };
   const secret = (secretName: string | undefined, more?: { optional: true }) =>
     secretName !== undefined && { secret: { secretName, defaultMode: 0o440, ...more } };
-  const all: readonly ExtraVolume[] = [
+  const candidates: readonly ExtraVolume[] = [
     // This path is outside the data mount, so that a backup of the data never includes it (B8).
     ['journal', 'SCS_JOURNAL', '/var/lib/scs-journal', claim(journalClaim)],
     ['former-journal', 'SCS_FORMER_JOURNAL', '/var/lib/scs-former-journal', claim(formerClaim)],
@@ -151,7 +151,7 @@ const extraVolumesOf = ({ journal, backup, cloudSecret, importVolumeClaim, recei
     ['cloud', 'SCS_CLOUD', '/etc/scs/cloud', secret(cloudSecret), READ_ONLY],
     ['receipts', 'SCS_RECEIPTS', '/etc/scs/receipts', secret(receipts?.digestSecret, { optional: true }), READ_ONLY],
   ];
-  const used = all.flatMap(([name, variable, path, source, access]) =>
+  const used = candidates.flatMap(([name, variable, path, source, access]) =>
     source ? [{ name, variable, path, source, access }] : [],
   );
   return {
@@ -176,8 +176,9 @@ type PodSetting =
   | 'vaultRequestPercent';
 
 /**
- * A change of `trustDigest` restarts the Vault, which reads the list of masters and its
- * certificate only at startup (P5).
+ * Builds the Vault's StatefulSet. `installed` is the claim template that it has already, which
+ * can't change. A change of `trustDigest` restarts the Vault, which reads the list of masters and
+ * its certificate only at startup (P5).
  */
 export const vaultStatefulSet = (
   vault: Vault,
@@ -189,7 +190,7 @@ export const vaultStatefulSet = (
   const spec = VaultSpec.parse(vault.spec);
   const { storage, resources } = spec;
   const requestMiB = Math.ceil((resources.memoryMiB * config.vaultRequestPercent) / 100);
-  const places = extraVolumesOf(spec, own);
+  const extraVolumes = extraVolumesOf(spec, own);
   const restoreRequest = vault.metadata.annotations?.[RESTORE_REQUEST];
   const rights = rightsParts(spec, config.sponsor);
   const activation = activationParts(spec);
@@ -233,7 +234,7 @@ export const vaultStatefulSet = (
                 { name: 'SCS_DATA_KEY', value: '/etc/scs/data-key/key' },
                 // A statement takes a thread, so with Node's four, reads could stall the writer.
                 { name: 'UV_THREADPOOL_SIZE', value: '16' },
-                ...places.env,
+                ...extraVolumes.env,
                 ...rights.env,
                 ...activation.env,
                 ...proxyEnv(config),
@@ -256,7 +257,7 @@ export const vaultStatefulSet = (
                 { name: 'sources', mountPath: '/etc/scs/sources', readOnly: true },
                 { name: 'data', mountPath: '/var/lib/scs' },
                 { name: 'tmp', mountPath: '/tmp' },
-                ...places.mounts,
+                ...extraVolumes.mounts,
                 ...rights.mounts,
                 ...activation.mounts,
                 ...authorities.mounts,
@@ -277,7 +278,7 @@ export const vaultStatefulSet = (
             },
             { name: 'sources', secret: { secretName: sourceSecretName(name), defaultMode: 0o440, optional: true } },
             memoryVolume('tmp', `${resources.scratchMiB}Mi`),
-            ...places.volumes,
+            ...extraVolumes.volumes,
             ...rights.volumes,
             ...activation.volumes,
             ...authorities.volumes,
@@ -298,8 +299,10 @@ export const vaultStatefulSet = (
   };
 };
 
-/** Masters in another cluster may be exposed on other ports. */
-/** A master behind the proxy needs no rule, which would open its port at any address. */
+/**
+ * Allows egress to the masters' ports, which may differ if they are in another cluster. A master
+ * behind the proxy needs no rule, which would open its port at any address.
+ */
 const mastersEgress = (masters: readonly string[], proxy: AgentConfig['proxy']): object[] => {
   const direct = masters
     .map((address) => parseHostPort(address))

@@ -70,7 +70,10 @@ export interface VaultContext {
 }
 const NOT_READY_MS = 2_000;
 const READY_MS = 30_000;
-/** Owners and submitters wait for each other's news. */
+/**
+ * The shorter recheck interval of a Vault that approves statements or awaits tables. Owners and
+ * submitters then wait for each other.
+ */
 const APPROVING_MS = 5_000;
 /** Under earlier protocol versions, a new Vault starts even if its rules have unknown names. */
 const STRICT_RULES_FROM = 6;
@@ -97,24 +100,24 @@ export const reconcileVault = async (
   const health = isOurs ? await declareSpec(context, vault, signal) : undefined;
   if (pod && health) noteNeededKey(vault, pod, health.wrappingKeyId);
   let unapplied = isOurs && pod ? await ensureObjects(context, vault, pod, signal) : undefined;
-  const known = await certifiedVault(context, key, signal);
-  const misnamed = await unknownRuleName(context.masters, known.semanticVersion, written, signal);
-  const isStrict = (known.protocolVersion ?? 0) >= STRICT_RULES_FROM && !pod;
-  const ahead =
-    isOurs && known.mastersReachable && (!known.certified || known.certified.removedAt !== undefined)
+  const mastersView = await certifiedVault(context, key, signal);
+  const misnamed = await unknownRuleName(context.masters, mastersView.semanticVersion, written, signal);
+  const isStrict = (mastersView.protocolVersion ?? 0) >= STRICT_RULES_FROM && !pod;
+  const refusalAhead =
+    isOurs && mastersView.mastersReachable && (!mastersView.certified || mastersView.certified.removedAt !== undefined)
       ? ((await predictRegistrationFailure(context, vault, signal)) ?? (isStrict ? misnamed : undefined))
       : undefined;
   // Do not start a Vault that cannot be registered.
-  if (isOurs && !pod && !ahead) unapplied = await ensureObjects(context, vault, pod, signal);
+  if (isOurs && !pod && !refusalAhead) unapplied = await ensureObjects(context, vault, pod, signal);
   const decision = decideVault(
     {
       vault,
       enterprise: enterprise.address,
       pod,
       health,
-      ...known,
+      ...mastersView,
       refusal: refusals.get(key),
-      refusalAhead: ahead,
+      refusalAhead,
       pendingNames: pendingNames(written, actors),
       unapplied: unapplied ?? (health && (unknownActors(actors) ?? misnamed)),
       enclaves: await context.guard?.troubleOf(vault.metadata.name, signal),
@@ -126,7 +129,7 @@ export const reconcileVault = async (
     },
     context.now(),
   );
-  if (decision.register && !known.mastersReadOnly) await register(context, decision.register, refusals, signal);
+  if (decision.register && !mastersView.mastersReadOnly) await register(context, decision.register, refusals, signal);
   await writeStatus(context, vault, { ...decision.status, ...(actors.length > 0 && { actors }) });
   if (decision.status.state !== 'Ready') return { requeueAfterMs: NOT_READY_MS };
   const approves = vault.spec.rules?.some(({ statements }) => statements === 'approved');
@@ -139,7 +142,7 @@ const declareSpec = (context: VaultContext, vault: Vault, signal: AbortSignal): 
   return context.healthOf(vaultAddress(config.namespace, vault.metadata.name), declared, signal);
 };
 
-/** Reads the answer from the pod or, if there is none, predicts it for the next pod. */
+/** Whether the pod mounts a journal claim or, if there is no pod, whether the next one will. */
 const hasJournalClaim = ({ spec }: Vault, pod: Pod | undefined, byDefault: boolean): boolean =>
   pod ? pod.spec?.volumes?.some(({ name }) => name === 'journal') === true : byDefault || spec.journal !== undefined;
 
@@ -158,12 +161,12 @@ const ensureObjects = async (
   const { cluster, config, trustDigest, guard } = context;
   const vault = withAllowedRights(asked, config);
   try {
-    const withoutKey = await ensureDataKey(context, vault, pod, signal);
+    const keyProblem = await ensureDataKey(context, vault, pod, signal);
     // The running pod may hold the last copy of the key, so nothing may replace it.
-    if (withoutKey) return withoutKey;
+    if (keyProblem) return keyProblem;
     await relabel(cluster, vault, config.inherited, signal);
     const secret = metadataOf(vault, sourceSecretName(vaultObjectName(vault.metadata.name)));
-    const withoutPassword = await ensureSourceSecret(cluster, vault, secret, signal);
+    const passwordProblem = await ensureSourceSecret(cluster, vault, secret, signal);
     await cluster.apply(vaultConfigMap(vault, publicKeyOf(context.enterprise.seed)), { signal });
     await cluster.apply(vaultService(vault), { signal });
     await ensureRightsService(context, vault, signal);
@@ -181,9 +184,11 @@ const ensureObjects = async (
       const { uid, resourceVersion } = pod.metadata;
       await cluster.delete(kinds.refOf(pod, kinds.Pod), { uid, resourceVersion, signal });
     }
-    const ofReaders = await ensureReaders(context, vault, signal);
-    const ofPod = guard && (await diagnoseStatefulPod(cluster, guard, { wanted, stored: set }, signal));
-    return (await missingSecret(cluster, vault, pod, signal)) ?? ofPod ?? refused ?? withoutPassword ?? ofReaders;
+    const readersProblem = await ensureReaders(context, vault, signal);
+    const podProblem = guard && (await diagnoseStatefulPod(cluster, guard, { wanted, stored: set }, signal));
+    return (
+      (await missingSecret(cluster, vault, pod, signal)) ?? podProblem ?? refused ?? passwordProblem ?? readersProblem
+    );
   } catch (thrown) {
     if (!isApiError(thrown, ...REFUSALS)) throw thrown;
     const advice = ['Forbidden', 'Internal'].includes(thrown.code)
@@ -196,7 +201,10 @@ const ensureObjects = async (
   }
 };
 
-/** The agent may not delete StatefulSets, so it scales an unneeded one to zero. */
+/**
+ * Applies the readers' StatefulSet. The agent may not delete StatefulSets, so it scales an unneeded
+ * one to zero.
+ */
 const ensureReaders = async (
   context: VaultContext,
   vault: Vault,
@@ -282,6 +290,7 @@ const register = async (
 
 const WARNED_CONDITIONS = ['ManifestApplied', 'EnclavesStart', 'SubmittersServed', 'TablesAccepted', 'ColumnsSupplied'];
 
+/** Writes the status if it has changed, and records an event for each notable change. */
 const writeStatus = async ({ cluster, events }: VaultContext, vault: Vault, status: VaultStatus): Promise<void> => {
   const before = vault.status;
   if (sameJson(before, status)) return;

@@ -25,12 +25,16 @@ const MAX_BLOB_BYTES = { slice: 256 * 1024 + 32 * MAX_OUTPUT_VALUES, result: 600
 const MAX_RESULTS = 16;
 /** Limits concurrent copies per peer. Nobody waits for a slow peer, so there is no backpressure. */
 const MAX_COPYING = 32;
-/** The aggregator learns of a set when the slices do, so it may ask before they have uploaded. */
+/**
+ * How long a read waits for a missing blob. The aggregator learns of a set when the slices do, so
+ * it may ask before they have uploaded.
+ */
 const AWAITED_MS = 500;
 
 type BlobName =
   | { readonly kind: 'slice'; readonly vault: string; readonly mailbox: string; readonly isOfJoin: boolean }
   | { readonly kind: 'result'; readonly digest: string };
+/** Parses `slice/NAMESPACE/VAULT/MAILBOX`, with `/PART` for a join, or `result/DIGEST`. */
 const parseName = (name: string): BlobName | undefined => {
   const slice = /^slice\/([a-z0-9-]{1,63}\/[a-z0-9.-]{1,63})\/([0-9a-f]{64})(?:\/(key|digest|0|[1-9]\d?))?$/.exec(name);
   if (slice) {
@@ -43,7 +47,10 @@ const parseName = (name: string): BlobName | undefined => {
 
 const maxBytesOf = (name: BlobName): number =>
   name.kind === 'slice' && name.isOfJoin ? MAX_JOIN_BLOB_BYTES : MAX_BLOB_BYTES[name.kind];
-/** The rows of a join are sent again when a challenge replays it. */
+/**
+ * Whether the task accepts this kind of blob in its state. The rows of a join are sent again when a
+ * challenge replays it.
+ */
 const takesBlob = ({ state, plan }: TaskRecord, name: BlobName): boolean =>
   name.kind === 'slice' && name.isOfJoin
     ? plan?.join !== undefined && (state === 'dispatched' || state === 'challenged')
@@ -145,7 +152,10 @@ export class Blobs {
     }
   }
 
-  /** A Vault has at most two mailboxes: the current one, and one that we may not know yet. */
+  /**
+   * Stores a blob unless it exists. A Vault has at most two mailboxes: the current one, and one
+   * that we may not know yet.
+   */
   #keep(record: TaskRecord, parsed: BlobName, blob: StoredBlob): void {
     const { task, name } = blob;
     if (this.#disk.blob(task, name)) return;

@@ -24,7 +24,7 @@ const isIncoming = (call: object): call is Incoming => 'stream' in call && 'inco
 
 /** Returns an interceptor that ends only the call that exceeds its caller's limit. */
 export const limitBufferedBytes = (authorities: Authorities): ServerInterceptor => {
-  const held = new Map<string, number>();
+  const bytesByCaller = new Map<string, number>();
   const callers = new WeakMap<
     object,
     { readonly caller: string; readonly auth: ReturnType<ServerInterceptingCall['getAuthContext']> }
@@ -38,14 +38,15 @@ export const limitBufferedBytes = (authorities: Authorities): ServerInterceptor 
       auth: call.getAuthContext(),
     };
     callers.set(connection, { caller, auth });
-    let own = 0;
+    let callBytes = 0;
     let isRead = false;
+    /** Sets the bytes that this call holds, and returns its caller's total. */
     const hold = (bytes: number): number => {
-      const all = (held.get(caller) ?? 0) + bytes - own;
-      own = bytes;
-      if (all > 0) held.set(caller, all);
-      else held.delete(caller);
-      return all;
+      const callerBytes = (bytesByCaller.get(caller) ?? 0) + bytes - callBytes;
+      callBytes = bytes;
+      if (callerBytes > 0) bytesByCaller.set(caller, callerBytes);
+      else bytesByCaller.delete(caller);
+      return callerBytes;
     };
     // A request stream pauses until each message is read. A unary request is held to the end.
     if (requestStream) stream.on('resume', () => (isRead = true));
@@ -53,7 +54,7 @@ export const limitBufferedBytes = (authorities: Authorities): ServerInterceptor 
       if (hold(bytes) > MAX_BYTES) stream.close(constants.NGHTTP2_ENHANCE_YOUR_CALM);
     };
     stream.on('data', (piece: Buffer) => {
-      const before = isRead ? 0 : own;
+      const before = isRead ? 0 : callBytes;
       isRead = false;
       holdOrEnd(before + piece.length + CHUNK_OVERHEAD_BYTES);
     });
@@ -62,7 +63,7 @@ export const limitBufferedBytes = (authorities: Authorities): ServerInterceptor 
       start: (next) => (incomingEncoding === 'identity' ? next() : call.sendStatus(COMPRESSION_UNSUPPORTED)),
       sendMessage: (message, next) => {
         next(message);
-        if (!responseStream) holdOrEnd(own + stream.writableLength); // Streaming handlers apply backpressure themselves.
+        if (!responseStream) holdOrEnd(callBytes + stream.writableLength); // Streaming handlers apply backpressure themselves.
       },
     });
     bounded.getAuthContext = () => auth; // Cache the connection's certificate, which grpc-js would parse again for each call.

@@ -10,16 +10,16 @@ export const inFlightLimiter = (
 ): ((caller: string, bytes: number) => (() => void) | undefined) => {
   const held = new Map<string, InFlightQuota>();
   return (caller, bytes) => {
-    const now = held.get(caller) ?? { calls: 0, bytes: 0 };
-    if (now.calls >= quota.calls || now.bytes + bytes > quota.bytes) return undefined;
-    held.set(caller, { calls: now.calls + 1, bytes: now.bytes + bytes });
-    let back = false;
+    const usage = held.get(caller) ?? { calls: 0, bytes: 0 };
+    if (usage.calls >= quota.calls || usage.bytes + bytes > quota.bytes) return undefined;
+    held.set(caller, { calls: usage.calls + 1, bytes: usage.bytes + bytes });
+    let isReleased = false;
     return () => {
-      const then = held.get(caller);
-      if (back || !then) return;
-      back = true;
-      if (then.calls === 1) held.delete(caller);
-      else held.set(caller, { calls: then.calls - 1, bytes: then.bytes - bytes });
+      const usageAtRelease = held.get(caller);
+      if (isReleased || !usageAtRelease) return;
+      isReleased = true;
+      if (usageAtRelease.calls === 1) held.delete(caller);
+      else held.set(caller, { calls: usageAtRelease.calls - 1, bytes: usageAtRelease.bytes - bytes });
     };
   };
 };

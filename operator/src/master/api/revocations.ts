@@ -14,7 +14,7 @@ export const REVOKED = 'the enterprise has revoked this certificate';
 export class Revocations {
   readonly #state: () => State;
   readonly #identityOfStream = new Map<Stream, string>();
-  /** Every call is checked, and parsing a certificate is slow. */
+  /** Caches the keys' digests. Every call is checked, and parsing a certificate is slow. */
   readonly #keyOfFingerprint = new BoundedMap<string, string>(4096);
 
   constructor(state: () => State) {
@@ -32,7 +32,9 @@ export class Revocations {
     return revoked.includes(key);
   }
 
-  /** A watch can stay open for months, so a check at its start is not enough. */
+  /**
+   * Registers a stream for `endRevokedStreams`. A watch can stay open for months after its check.
+   */
   track(stream: Stream, identity: string): void {
     this.#identityOfStream.set(stream, identity);
     stream.once('close', () => this.#identityOfStream.delete(stream));

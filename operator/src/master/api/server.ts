@@ -97,7 +97,7 @@ export const mastersService = (
     const record = uid === undefined ? undefined : view.state().get('task', uid);
     if (enterprise && record && !involvesEnterprise(record, enterprise)) throw denied('you have no part in that task');
   };
-  const room = inFlightLimiter(CALLER_QUOTA);
+  const reserveQuota = inFlightLimiter(CALLER_QUOTA);
   return implement(Masters, context, (identity) => identity, {
     submit: async ({ command: bytes }, identity) => {
       const command = parseSubmittedCommand(bytes);
@@ -105,16 +105,17 @@ export const mastersService = (
       if (caller && !speaksFor(caller, command, (uid) => tasks.record(uid)))
         throw denied('that is for another enterprise to say');
       if (isAlone()) return { code: 'Unavailable', message: 'this master hears no other' };
-      const putBack = room(identity, bytes.length);
-      if (!putBack) throw resourceExhausted('too many commands of yours wait already');
+      const releaseQuota = reserveQuota(identity, bytes.length);
+      if (!releaseQuota) throw resourceExhausted('too many commands of yours wait already');
       try {
         const decision = await proposeOrAccuse(log, command);
-        // Under Kata's policy an enclave has no log, and this names the measurement to allow.
+        // Log the refusal, which names the measurement to allow. Under Kata's policy an enclave has
+        // no log.
         if (!decision.ok && decision.code === 'AttestationInvalid')
           context.logger.warn({ caller: identity, code: decision.code }, decision.message);
         return decision.ok ? { height: decision.height } : { code: decision.code, message: decision.message };
       } finally {
-        putBack();
+        releaseQuota();
       }
     },
     getLeaf: async ({ key, reading = {}, known }, identity) => {

@@ -33,7 +33,10 @@ const MAX_STREAMS_PER_CALLER = 4_096;
 
 const MAX_NAMED_VAULTS = 64;
 
-/** Sums up what every reader of a wide task acts on. The deadline moves with each Vault's step. */
+/**
+ * A digest of what every reader of a wide task acts on. It leaves out the deadline, which moves
+ * with each Vault's step.
+ */
 const stageOf = (record: TaskRecord): string => {
   const { parts: _, leftOut: _l, survivors, maskSet, reviews: _r, deadline: _d, ...head } = record;
   const set = [survivors?.length ?? 0, maskSet?.number ?? 0, maskSet?.stage ?? ''];
@@ -140,6 +143,7 @@ export class TaskStreams {
     for (const stream of dirty) this.#pump(stream);
   }
 
+  /** Writes the stream's pending tasks until its buffer is full. */
   #pump(stream: Stream): void {
     const { call, pending } = stream;
     if (call.destroyed || call.writableEnded) return;

@@ -87,13 +87,14 @@ export class ChallengeReconciler {
     if (verb === 'create') return this.#create(first);
     const object = this.#informers.get(first)?.get(first, second);
     if (!object) return undefined;
-    const found = this.#nextStep(object);
-    if ('type' in found) return verb === 'present' && !(await this.#options.log.propose(found)).ok ? RETRY : undefined;
+    const statusOrCommand = this.#nextStep(object);
+    if ('type' in statusOrCommand)
+      return verb === 'present' && !(await this.#options.log.propose(statusOrCommand)).ok ? RETRY : undefined;
     // The challenge may have become invalid while it waited, and no block would announce that.
     if (verb === 'present' && !object.status?.state) this.#enqueue(`show/${first}/${second}`);
     const { cluster, genesis, genesisDigest } = this.#options;
-    if (verb === 'show' && !sameStatus(object.status, found, genesisDigest, committeeOf(genesis)))
-      await writeStatus(cluster, 'Challenge', object, found);
+    if (verb === 'show' && !sameStatus(object.status, statusOrCommand, genesisDigest, committeeOf(genesis)))
+      await writeStatus(cluster, 'Challenge', object, statusOrCommand);
     return undefined;
   }
 

@@ -1,5 +1,5 @@
 /**
- * The part of a master's archive that holds what the state has forgotten (rule T9, ADR 0085). A
+ * The part of a master's archive that holds what the state has forgotten (rule T9, ADR 0085). An
  * archive batch is stored with its block, and becomes a file afterwards. The file is read back
  * before the stored bytes go, so a crash at any point only repeats a step.
  */
@@ -76,8 +76,8 @@ export class ArchiveBatches {
     this.#add(batch, encodeArchiveBatch(batch));
   }
   /**
-   * The checks of a newer archive batch come first, because a new master has all older ones to work
-   * off.
+   * Indexes an archive batch, and queues the checks of its tasks. The checks of a newer archive
+   * batch come first, because a new master has all older ones to work off.
    */
   #add(batch: ArchiveBatch, unfiled?: Uint8Array): void {
     this.#options.file.transaction(false, () => {
@@ -101,8 +101,8 @@ export class ArchiveBatches {
   async #write(id: ArchiveBatchId, content: Uint8Array): Promise<void> {
     const { store } = this.#options;
     await store.put(batchFileName(id), content);
-    const back = await store.get(batchFileName(id));
-    if (!back || !equalBytes(back, content))
+    const readBack = await store.get(batchFileName(id));
+    if (!readBack || !equalBytes(readBack, content))
       throw new ArchiveError('ArchiveDamaged', `${batchFileName(id)} is another right after it was written`);
   }
 
@@ -135,17 +135,17 @@ export class ArchiveBatches {
    * with ArchiveError if a file is gone or damaged, and with the store's errors.
    */
   async recall(view: CertifiedView, items: Iterable<string>): Promise<CertifiedView> {
-    const found = new Map<string, { readonly entry: ArchivedEntry; readonly certificate: Certificate }>();
+    const recalledByKey = new Map<string, { readonly entry: ArchivedEntry; readonly certificate: Certificate }>();
     const live = view.state();
     for (const item of items) {
       const id = live.map.has(item) ? undefined : this.#index.holding(item);
       if (!id) continue;
       const { certificate, items: held } = await this.#open(id);
-      for (const entry of held.get(item) ?? []) found.set(entry.key, { entry, certificate });
+      for (const entry of held.get(item) ?? []) recalledByKey.set(entry.key, { entry, certificate });
     }
-    const state = found.values().reduce((all, { entry }) => all.putRaw(entry.key, entry.value), live);
+    const state = recalledByKey.values().reduce((merged, { entry }) => merged.putRaw(entry.key, entry.value), live);
     const leaf = (key: string): CertifiedLeaf | undefined => {
-      const recalled = found.get(key);
+      const recalled = recalledByKey.get(key);
       return recalled ? certifiedLeafOf(recalled.entry, recalled.certificate) : view.leaf(key);
     };
     return { state: () => state, leaf };

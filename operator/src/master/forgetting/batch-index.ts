@@ -26,7 +26,7 @@ const SCHEMA = `
   CREATE TABLE IF NOT EXISTS folded (item INTEGER NOT NULL, fold INTEGER NOT NULL, PRIMARY KEY (item, fold)) STRICT, WITHOUT ROWID;
 `;
 const idOf = (row: Row): ArchiveBatchId => ({ number: Number(integerOf(row, 'number')), root: textOf(row, 'root') });
-/** Nobody chooses the name of an item, so 64 bits tell them apart. */
+/** An item's key in the index. Nobody chooses the name of an item, so 64 bits tell them apart. */
 const hashOf = (item: string): bigint => new DataView(sha3(utf8(item)).buffer).getBigInt64(0);
 
 export class BatchIndex {

@@ -28,7 +28,10 @@ const EVERY_MS = 2_000;
 const PATIENCE_MS = 3_600_000;
 const KEYS_PER_TURN = 200;
 
-/** A parent goes before its rounds, a batch's tasks stay together, and batches go after them. */
+/**
+ * The order in which items are forgotten. A parent goes before its rounds, a batch's tasks stay
+ * together, and batches go after them.
+ */
 const rankOf = (state: State, item: string): number => {
   if (!item.startsWith('task/')) return Number.MAX_SAFE_INTEGER;
   const { training, batch } = state.head(item.slice('task/'.length))!;
@@ -94,15 +97,15 @@ export class BatchProposer {
   /** Returns false if a proposal failed. Settlements stay while they have an object. */
   async #forgetAll({ ranks }: FinishedItems, time: number, signal: AbortSignal): Promise<boolean> {
     const { log, genesis } = this.#options;
-    let left = [...ranks]
+    let remaining = [...ranks]
       .toSorted(([, a], [, b]) => a - b)
       .map(([item]) => item)
       .filter((item) => !isSettlementShown(log.state(), item));
     while (!signal.aborted) {
-      const command = nextArchiveBatch(left, { genesis, state: log.state(), time });
+      const command = nextArchiveBatch(remaining, { genesis, state: log.state(), time });
       if (!command) return true;
       if (!(await log.propose(command)).ok) break;
-      left = left.slice(left.indexOf(command.items.at(-1)!) + 1);
+      remaining = remaining.slice(remaining.indexOf(command.items.at(-1)!) + 1);
     }
     return false;
   }

@@ -47,7 +47,7 @@ const PAUSE_MS = { busy: 25, idle: 1_000 } as const;
 const LATER_MS = 60_000;
 
 const resultFile = (uid: string): string => `${uid}.sealed`;
-/** The caller checks the bytes against the record. */
+/** Reads a sealed result from the archive. The caller must check it against the record. */
 export const archivedResult = (results: ArchiveStore, uid: string): Promise<Uint8Array | undefined> =>
   results.get(resultFile(uid));
 
@@ -78,9 +78,9 @@ export class ForgottenTasks {
     const { archiveBatches, clock } = this.#options;
     const check = archiveBatches.checks.take(clock.now());
     if (!check) return false;
-    const again = await this.#check(check.uid);
+    const nextCheckAt = await this.#check(check.uid);
     check.done();
-    if (again !== undefined) archiveBatches.checks.add([check.uid], again);
+    if (nextCheckAt !== undefined) archiveBatches.checks.add([check.uid], nextCheckAt);
     return true;
   }
 
@@ -96,20 +96,21 @@ export class ForgottenTasks {
     const view = await archiveBatches.recall(log, [item]);
     const record = view.state().get('task', uid);
     if (!record || !namespaces.includes(record.namespace)) return undefined;
-    const [own, parent] = await Promise.all([
+    const [taskObject, parent] = await Promise.all([
       this.#read(record.namespace, record.name, uid),
       record.spec.round && this.#read(record.namespace, signedName(record.name, record.spec), record.spec.round.of),
     ]);
     if (!isForgotten) {
       // Somebody has set `status.forgotten`, and so hidden the Task from the masters' caches.
-      if (own?.status?.forgotten) await this.#reconciler(log, [own, parent], this.#options.blobs, false).reconcile(uid);
+      if (taskObject?.status?.forgotten)
+        await this.#reconciler(log, [taskObject, parent], this.#options.blobs, false).reconcile(uid);
       return undefined;
     }
-    const isKept = (own ?? parent) !== undefined && !(own && (await this.#expire(own, record)));
+    const isKept = (taskObject ?? parent) !== undefined && !(taskObject && (await this.#expire(taskObject, record)));
     if (isKept) {
       const sealed = await this.#archiveResult(record);
       const blobs = { find: () => Promise.resolve(sealed) };
-      await this.#reconciler(await this.#withBatch(view, record), [own, parent], blobs, true).reconcile(uid);
+      await this.#reconciler(await this.#withBatch(view, record), [taskObject, parent], blobs, true).reconcile(uid);
     } else if (record.sealedResult !== undefined) await results.drop(resultFile(uid));
     disk.dropBlobs(uid);
     return isKept && expiryOf(record) < Infinity ? Math.max(expiryOf(record), clock.now() + LATER_MS) : undefined;
@@ -120,7 +121,10 @@ export class ForgottenTasks {
     return object?.metadata.uid === uid && !isLeftToSigner(object) ? object : undefined;
   }
 
-  /** Every master may delete by the log's time, because two of them have certified it. */
+  /**
+   * Deletes the Task if its time to live has ended, and returns whether it did. Every master may
+   * delete by the log's time, because two of them have certified it.
+   */
   async #expire(object: TaskObject, record: TaskRecord): Promise<boolean> {
     const { log, cluster } = this.#options;
     if (expiryOf(record) > log.state().must('meta').time) return false;
@@ -132,27 +136,31 @@ export class ForgottenTasks {
   async #archiveResult({ uid, namespace, name, sealedResult }: TaskRecord): Promise<Uint8Array | undefined> {
     const { results, blobs, cluster } = this.#options;
     if (sealedResult === undefined) return undefined;
-    const ifRight = (bytes: Uint8Array | undefined) =>
+    const ifDigestMatches = (bytes: Uint8Array | undefined) =>
       bytes && blobDigest(bytes) === sealedResult ? bytes : undefined;
     const delivered = async (): Promise<Uint8Array> => {
       const map = await cluster.get<ResultConfigMap>({ kind: ConfigMap, namespace, name: resultName(name) });
       return Buffer.from(map?.binaryData?.['result.sealed'] ?? '', 'base64');
     };
-    const archived = ifRight(await archivedResult(results, uid));
+    const archived = ifDigestMatches(await archivedResult(results, uid));
     if (archived) return archived;
-    const sealed = ifRight(await blobs.find(uid, `result/${sealedResult}`)) ?? ifRight(await delivered());
+    const sealed =
+      ifDigestMatches(await blobs.find(uid, `result/${sealedResult}`)) ?? ifDigestMatches(await delivered());
     if (!sealed) throw new Error(`neither a master nor the cluster gave the result of Task ${namespace}/${name}`);
     await results.put(resultFile(uid), sealed);
     return sealed;
   }
 
-  /** A task's proof needs its batch, all tasks of that batch, and the installments before it. */
+  /**
+   * Recalls from the archive all that proves a task's settlement. A task's proof needs its batch,
+   * all tasks of that batch, and the installments before it.
+   */
   async #withBatch(view: CertifiedView, { batch, parts }: TaskRecord): Promise<CertifiedView> {
     const { archiveBatches } = this.#options;
     if (batch === undefined) return view;
     const credits = MAX_TRANSFERS - 1;
-    const earlier = parts.length < credits - MASTERS ? 0 : Math.ceil(parts.length / credits) + 1;
-    const batches = Array.from({ length: 1 + earlier }, (_, back) => `settlement/${batch - BigInt(back)}`);
+    const earlierBatches = parts.length < credits - MASTERS ? 0 : Math.ceil(parts.length / credits) + 1;
+    const batches = Array.from({ length: 1 + earlierBatches }, (_, back) => `settlement/${batch - BigInt(back)}`);
     const withRecord = await archiveBatches.recall(view, batches);
     const { tasks } = withRecord.state().must('settlement', String(batch));
     return archiveBatches.recall(

@@ -202,8 +202,8 @@ export class AnchoredLog extends ReplicaLog implements Log, PeerHandlers {
   }
   #isIdle(): boolean {
     const wasDue = monotonic(this.#options.clock) - this.#dueAt <= PAUSE_MS.idle;
-    const isLast = this.#syncState() === 'level' && this.#peerMonitor.ahead(this.height()).length === 0;
-    return !wasDue && isLast && this.#commands.size() === 0;
+    const isUpToDate = this.#syncState() === 'level' && this.#peerMonitor.ahead(this.height()).length === 0;
+    return !wasDue && isUpToDate && this.#commands.size() === 0;
   }
   wake(): void {
     this.#woken.abort(WOKEN);
@@ -269,8 +269,8 @@ export class AnchoredLog extends ReplicaLog implements Log, PeerHandlers {
     const now = monotonic(this.#options.clock);
     if (dueMs >= FORWARD_INTERVAL_MS && now - this.#forwardedAt >= FORWARD_INTERVAL_MS) {
       this.#forwardedAt = now;
-      const called = this.#commands.withCallers().map(({ command }) => command);
-      this.#peerMonitor.forward([...called, ...due].slice(0, MAX_FORWARDED));
+      const withCallers = this.#commands.withCallers().map(({ command }) => command);
+      this.#peerMonitor.forward([...withCallers, ...due].slice(0, MAX_FORWARDED));
     }
     if (
       this.#mayPropose(this.#options.index) &&
@@ -306,7 +306,10 @@ export class AnchoredLog extends ReplicaLog implements Log, PeerHandlers {
     this.#dueAt = now;
     return now - this.#dueSince;
   }
-  /** Each master in the turn order waits one timeout longer. Calling this marks work as pending. */
+  /**
+   * Whether the master's turn to propose has come. Each master in the turn order waits one timeout
+   * longer. Calling this marks work as pending.
+   */
   #mayPropose(master: number): boolean {
     const patienceMs = Math.max(TURN_TIMEOUT.ms, TURN_TIMEOUT.anchorings * this.#watch.typicalAnchoringMs());
     return this.#dueForMs() >= proposerOrderAt(this.#recentBlocks, this.height() + 1n).indexOf(master) * patienceMs;
@@ -335,8 +338,8 @@ export class AnchoredLog extends ReplicaLog implements Log, PeerHandlers {
     this.#votes.prune();
     this.#snapshots.dropIdle();
     this.#watch.ask(this.height());
-    const called = this.#commands.withCallers().slice(0, MAX_REVALIDATED);
-    this.#rejectInvalid(called.map(({ command }) => command));
+    const withCallers = this.#commands.withCallers().slice(0, MAX_REVALIDATED);
+    this.#rejectInvalid(withCallers.map(({ command }) => command));
     this.wake();
   }
   /** Fails the callers of commands that the rules reject in the current state. */
@@ -348,9 +351,10 @@ export class AnchoredLog extends ReplicaLog implements Log, PeerHandlers {
     }
   }
   #logCondition(): void {
-    const now = this.condition() ?? this.warning();
-    if (now && now.code !== this.#loggedCode) this.#options.logger.warn({ code: now.code }, now.message);
-    this.#loggedCode = now?.code;
+    const current = this.condition() ?? this.warning();
+    if (current && current.code !== this.#loggedCode)
+      this.#options.logger.warn({ code: current.code }, current.message);
+    this.#loggedCode = current?.code;
   }
   #trackStanding(): void {
     const before = this.#standing;
@@ -361,7 +365,10 @@ export class AnchoredLog extends ReplicaLog implements Log, PeerHandlers {
   #ownCode(): string {
     return (this.condition() ?? this.warning())?.code ?? (this.isCurrent() ? '' : 'MasterBehind');
   }
-  /** The peers' heights alone count only while the register is away, as they may lag too. */
+  /**
+   * How many blocks this master is behind, or undefined if that is unknown. The peers' heights
+   * alone count only while the register is away, as they may lag too.
+   */
   #lag(): number | undefined {
     const hearsPeer = this.#peerMonitor.hasHeard() && !this.#peerMonitor.allUnreachable();
     const syncState = this.#syncState();
@@ -372,9 +379,9 @@ export class AnchoredLog extends ReplicaLog implements Log, PeerHandlers {
     return Math.max(0, ...heights.map((height) => Number(height - this.height())));
   }
   #trackPrimary(): void {
-    const is = this.isPrimary();
-    if (is && !this.#wasPrimary) this.#options.onPrimary?.();
-    this.#wasPrimary = is;
+    const isPrimary = this.isPrimary();
+    if (isPrimary && !this.#wasPrimary) this.#options.onPrimary?.();
+    this.#wasPrimary = isPrimary;
   }
 
   // The port `Log`.
@@ -399,8 +406,8 @@ export class AnchoredLog extends ReplicaLog implements Log, PeerHandlers {
    * Rejects an invalid command at once, unless this master may lack a block that the caller saw.
    */
   #take(command: Command): void {
-    const isLast = this.#peerMonitor.ahead(this.height()).length === 0 && this.#syncState() === 'level';
-    if (isLast) this.#rejectInvalid([command]);
+    const isUpToDate = this.#peerMonitor.ahead(this.height()).length === 0 && this.#syncState() === 'level';
+    if (isUpToDate) this.#rejectInvalid([command]);
     if (!this.#commands.has(command)) return;
     this.#peerMonitor.forwardSoon(command);
     this.wake();

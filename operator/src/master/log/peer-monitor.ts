@@ -102,16 +102,16 @@ export class PeerMonitor {
       void this.#options.clock.sleep(BATCH_MS).then(() => this.forward(this.#outbox.splice(0)));
   }
   forward(commands: readonly Command[]): void {
-    let some: Uint8Array[] = [];
+    let batch: Uint8Array[] = [];
     let size = 0;
     const send = (): void => {
-      const message = some;
+      const message = batch;
       if (message.length > 0) for (const peer of this.#options.peers) void peer.bring(message).catch(() => {}); // A failure is harmless, because waiting commands are forwarded again.
-      [some, size] = [[], 0];
+      [batch, size] = [[], 0];
     };
     for (const bytes of commands.map(bytesOfCommand)) {
-      if (some.length >= MAX_MESSAGE.commands || size + bytes.length > MAX_MESSAGE.bytes) send();
-      some.push(bytes);
+      if (batch.length >= MAX_MESSAGE.commands || size + bytes.length > MAX_MESSAGE.bytes) send();
+      batch.push(bytes);
       size += bytes.length;
     }
     send();

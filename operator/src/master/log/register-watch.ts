@@ -87,6 +87,7 @@ export class RegisterWatch {
     };
     this.#asked.abort(WOKEN);
   }
+  /** The height that the chain node last showed. */
   #shown(): bigint {
     return this.#reading?.head?.height ?? 0n;
   }
@@ -121,13 +122,14 @@ export class RegisterWatch {
       if (this.#mayRest()) this.#restedAt = monotonic(clock);
       else await this.poll();
       this.#trackLag();
-      const soon = Math.min(MAX_POLL_MS, Math.max(MIN_POLL_MS, this.#usualMs / POLLS_PER_ANCHORING));
+      const fastPollMs = Math.min(MAX_POLL_MS, Math.max(MIN_POLL_MS, this.#usualMs / POLLS_PER_ANCHORING));
       const isDue =
         this.#open.size > 0 || (this.#shown() < this.#heard.height && monotonic(clock) - this.#heard.at < QUIET_MS);
-      await clock.sleep(isDue ? soon : QUIET_MS, AbortSignal.any([signal, this.#asked.signal]));
+      await clock.sleep(isDue ? fastPollMs : QUIET_MS, AbortSignal.any([signal, this.#asked.signal]));
       if (this.#asked.signal.aborted) this.#asked = new AbortController();
     }
   }
+  /** Whether a poll can be skipped: the group is idle, in sync, and was polled recently. */
   #mayRest(): boolean {
     const { isIdle, decided, clock } = this.#options;
     const isLevel = this.#open.size === 0 && this.#shown() === decided() && this.#shown() >= this.#heard.height;
@@ -166,6 +168,7 @@ export class RegisterWatch {
         await (block.parent === '' ? register.begin(block) : register.anchor(block));
         this.#unpaid = undefined;
         await this.poll();
+        // Keep an exponential moving average of the anchoring time.
         if (this.#reading?.head?.block === block.block) this.#usualMs += (monotonic(clock) - began - this.#usualMs) / 8;
       } catch (thrown) {
         if (thrown instanceof ChainError && thrown.fault.code === 'GasInsufficient')

@@ -228,16 +228,18 @@ export class Replica {
     this.#options.disk.forgetFetched();
   }
 
+  /** Compares a certificate of a decided height with the stored one, and halts on a fork. */
   #compare(certificate: Certificate): 'known' {
     const stored = this.#options.disk.block(certificate.head.height);
     if (!stored || sameHead(stored.certificate.head, certificate.head)) return 'known';
-    const twice = certificate.votes.find((v) => stored.certificate.votes.some((s) => s.master === v.master));
+    const doubleVote = certificate.votes.find((v) => stored.certificate.votes.some((s) => s.master === v.master));
     const proof = encodeCanonical({ first: stored.certificate, second: certificate });
-    if (twice) this.#options.disk.storeOffence({ master: twice.master, height: certificate.head.height, proof });
+    if (doubleVote)
+      this.#options.disk.storeOffence({ master: doubleVote.master, height: certificate.head.height, proof });
     throw this.#halt(
       new ReplicaError(
         'Fork',
-        `two certificates at height ${certificate.head.height}: master ${twice?.master ?? '?'} signed twice`,
+        `two certificates at height ${certificate.head.height}: master ${doubleVote?.master ?? '?'} signed twice`,
       ),
     );
   }

@@ -39,26 +39,28 @@ export const voteFor = async (o: VotingOptions, anchored: AnchoredBlock): Promis
   const vote = votes.cast(evaluation.evaluated);
   // Send the vote even if it completes the certificate here, because peers may need it.
   const asked = peers.map(async (peer) => {
-    const known = await sendVote(peer, head, vote);
-    if (known?.vote) votes.add(head, known.vote);
-    const theirs = known?.certificate;
+    const reply = await sendVote(peer, head, vote);
+    if (reply?.vote) votes.add(head, reply.vote);
+    const theirs = reply?.certificate;
     if (theirs?.head.block === head.block && votes.verifyCertificate(theirs)) decide(theirs);
   });
   let allAnswered = false;
-  const all = Promise.all(asked).then(() => void (allAnswered = true));
+  const allReplies = Promise.all(asked).then(() => void (allAnswered = true));
   for (;;) {
     const next = votes.next();
     decide(votes.certificate(head));
     if (isDecided()) return { kind: 'decided' };
     if (allAnswered) return { kind: 'lacking' };
-    await Promise.race([all, next]); // A silent peer must not delay the other two masters.
+    await Promise.race([allReplies, next]); // A silent peer must not delay the other two masters.
   }
 };
 /** Returns undefined if the peer is unreachable. */
 const sendVote = (peer: Peer, head: Head, vote: CertificateVote): Promise<VoteReply | undefined> =>
   peer.vote(head, vote).catch(() => undefined);
 
-/** Both signers have the block on disk, and at least one of them is honest. */
+/**
+ * Gets the block's bytes from disk or a peer. Both signers have them, and one at least is honest.
+ */
 const fetchBody = async (
   { disk, peers }: VotingOptions,
   { block, height, expires }: AnchoredBlock,

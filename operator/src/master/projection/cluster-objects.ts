@@ -116,9 +116,9 @@ const enterpriseStakeStatus = (state: ProjectionSources['state'], address: strin
 };
 
 const actor = ({ genesis, state, leaf }: ProjectionSources, name: string): DesiredObject | undefined => {
-  const start = `0x${name.slice(-8)}`;
-  const alike = actorsIn(state, genesis).filter((a) => a.address.startsWith(start));
-  const record = alike.map((a) => state.must('actor', a.address)).find((a) => actorName(a) === name);
+  const addressPrefix = `0x${name.slice(-8)}`;
+  const candidates = actorsIn(state, genesis).filter((a) => a.address.startsWith(addressPrefix));
+  const record = candidates.map((a) => state.must('actor', a.address)).find((a) => actorName(a) === name);
   if (!record) return undefined;
   const { address, publicKey, role, enterprise, kubernetesUsers } = record;
   return {
@@ -162,9 +162,13 @@ const domain = ({ genesis, state, leaf }: ProjectionSources, name: string): Desi
  * Returns an attribute's lifecycle state under the current semantic version, with the proof of its
  * certified definition (S1).
  */
-const attributeStatus = ({ state, leaf }: ProjectionSources, key: string, life: string): DesiredObject['status'] => ({
+const attributeStatus = (
+  { state, leaf }: ProjectionSources,
+  key: string,
+  lifecycle: string,
+): DesiredObject['status'] => ({
   observedGeneration: 1,
-  state: life,
+  state: lifecycle,
   semanticVersion: state.must('meta').semanticVersion,
   ...proofField(leaf(key)),
 });
@@ -186,14 +190,14 @@ const ownAttribute = ({ state, leaf }: ProjectionSources, objectName: string): D
   const found = state
     .get('own', vault)
     ?.attributes.find(({ definition }) => ownObjectName(vault, definition.name) === objectName);
-  const life = found && stateIn(found, state.must('meta').epoch);
+  const lifecycle = found && stateIn(found, state.must('meta').epoch);
   const isRemoved = state.get('vault', vault)?.removedAt !== undefined;
-  const derived = found && life && !isRemoved && deriveOwnAttribute(vault, found.definition, life);
+  const derived = found && lifecycle && !isRemoved && deriveOwnAttribute(vault, found.definition, lifecycle);
   if (!derived || typeof derived === 'string') return undefined;
   const { state: _state, derivation, ...rest } = derived.attribute;
   return {
     spec: { ...rest, vault, derivation: { ...flatRule(derivation), from: found!.definition.local } },
-    status: { observedGeneration: 1, state: life!, ...proofField(leaf(`own/${vault}`)) },
+    status: { observedGeneration: 1, state: lifecycle!, ...proofField(leaf(`own/${vault}`)) },
   };
 };
 const queryAttribute = (sources: ProjectionSources, name: string): DesiredObject | undefined => {
@@ -221,18 +225,20 @@ export const clusterKinds = Object.keys(builders) as readonly ClusterKind[];
 export const desiredObject = (sources: ProjectionSources, kind: ClusterKind, name: string): DesiredObject | undefined =>
   builders[kind](sources, name);
 
-const numbers = (from: number, to: number): number[] =>
+const inclusiveRange = (from: number, to: number): number[] =>
   Array.from({ length: Math.max(0, to - from + 1) }, (_, i) => from + i);
 
 const policyNames = (from: number, state: State) =>
-  numbers(from, state.must('meta').policyVersion).map((n) => ['PolicyVersion', `v${n}`] as const);
+  inclusiveRange(from, state.must('meta').policyVersion).map((n) => ['PolicyVersion', `v${n}`] as const);
 
 /** Returns the names of all objects that should exist. */
 export const desiredNames = ({ genesis, state }: ProjectionSources): ObjectNames => {
   const { epoch: current } = state.must('meta');
   return [
     ...policyNames(genesis.policy.version, state),
-    ...numbers(Math.max(0, current - MAX_SHOWN.epochs + 1), current).map((n) => ['Epoch', `epoch-${n}`] as const),
+    ...inclusiveRange(Math.max(0, current - MAX_SHOWN.epochs + 1), current).map(
+      (n) => ['Epoch', `epoch-${n}`] as const,
+    ),
     ...settlementNames(state).map((name) => ['Settlement', name] as const),
     ...actorsIn(state, genesis).map((a) => ['Actor', actorName(state.must('actor', a.address))] as const),
     ...catalogueNames(state),
@@ -269,11 +275,11 @@ export const objectsOfKey = (key: string, { state }: Pick<ProjectionSources, 'st
   if (kind === 'own') return ownNamesOf(state, name);
   if (kind === 'settlement') return [['Settlement', `settlement-${name}`]];
   const holder = kind === 'bond' ? name.replace(/^enterprise\//, '') : name;
-  const held = ['actor', 'credit', 'conduct', 'bond'].includes(kind) && state.get('actor', holder);
+  const actorRecord = ['actor', 'credit', 'conduct', 'bond'].includes(kind) && state.get('actor', holder);
   // Objects under the actor's former names must be deleted.
-  if (held)
-    return [held.name, ...(held.formerNames ?? [])].map(
-      (called) => ['Actor', actorName({ ...held, name: called })] as const,
+  if (actorRecord)
+    return [actorRecord.name, ...(actorRecord.formerNames ?? [])].map(
+      (displayName) => ['Actor', actorName({ ...actorRecord, name: displayName })] as const,
     );
   if (kind === 'odometer') {
     // A Vault has one account per usage, and each of its domains shows it (B1).

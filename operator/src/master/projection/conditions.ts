@@ -14,14 +14,14 @@ export interface ConditionReason {
   readonly reason: string;
   readonly message: string;
 }
-const list = (names: readonly string[]): string =>
+const shortList = (names: readonly string[]): string =>
   names.length > 5 ? `${names.slice(0, 5).join(', ')} and ${names.length - 5} more` : names.join(', ');
 
 const waitingToDispatch = ({ parts }: TaskRecord): ConditionReason => {
   const asked = parts.filter((p) => p.state === 'asked').map((p) => p.vault);
   return {
     reason: 'WaitingForVaults',
-    message: `${parts.length - asked.length} of ${parts.length} Vaults have answered${asked.length > 0 ? `; waiting for ${list(asked)}` : ''}.`,
+    message: `${parts.length - asked.length} of ${parts.length} Vaults have answered${asked.length > 0 ? `; waiting for ${shortList(asked)}` : ''}.`,
   };
 };
 /** Returns undefined unless a Vault has put the task's statement before its owners. */
@@ -30,7 +30,7 @@ export const waitingForOwners = (record: TaskRecord): ConditionReason | undefine
   if (awaited.length === 0) return undefined;
   return {
     reason: 'WaitingForOwners',
-    message: `Waiting for the owners of ${list(awaited)} to approve it, until ${rfc3339(record.deadline)}. It holds ${record.chainless ? '' : 'no fee and '}no budget meanwhile.`,
+    message: `Waiting for the owners of ${shortList(awaited)} to approve it, until ${rfc3339(record.deadline)}. It holds ${record.chainless ? '' : 'no fee and '}no budget meanwhile.`,
   };
 };
 const waitingToResolve = (record: TaskRecord): ConditionReason =>
@@ -49,17 +49,17 @@ const waitingForEvidence = (record: TaskRecord): ConditionReason => {
     return aggregatorEnclave
       ? {
           reason: 'WaitingForAggregate',
-          message: `Output of ${list(survivors)} is released; waiting for the aggregate by ${who}.`,
+          message: `Output of ${shortList(survivors)} is released; waiting for the aggregate by ${who}.`,
         }
       : { reason: 'WaitingForAggregator', message: `Waiting for an attested aggregator of ${who}.` };
   const starting = parts.filter((p) => p.state === 'reserved').map((p) => p.vault);
   if (starting.length > 0)
     return {
       reason: 'WaitingForEnclaves',
-      message: `No attested enclave yet for ${list(starting)}: see kubectl get slices in their namespaces.${hasStarted(record) ? '' : ' Nothing is spent until a slice runs.'}`,
+      message: `No attested enclave yet for ${shortList(starting)}: see kubectl get slices in their namespaces.${hasStarted(record) ? '' : ' Nothing is spent until a slice runs.'}`,
     };
   const running = parts.filter((p) => p.state === 'ready').map((p) => p.vault);
-  return { reason: 'WaitingForReleases', message: `Slices run; waiting for the output of ${list(running)}.` };
+  return { reason: 'WaitingForReleases', message: `Slices run; waiting for the output of ${shortList(running)}.` };
 };
 const waitingForSettlement = (record: TaskRecord): ConditionReason => {
   if (isParent(record)) return waitingForRounds(record);

@@ -39,11 +39,15 @@ const rowOf = (state: State, domain: string, policy: Policy, { vault, serves, lo
 };
 const listedIn = ({ actors = [], programs = [], matching }: DomainSlotRow): number =>
   actors.length + programs.length + Object.values(matching ?? {}).flat().length;
+/** Drops the lists of submitters, programs and partners if together they are too long. */
 const withinSize = (rows: readonly DomainSlotRow[]): readonly DomainSlotRow[] =>
   rows.reduce((sum, row) => sum + listedIn(row), 0) <= MAX_LISTED
     ? rows
     : rows.map(({ actors: _actors, programs: _programs, matching: _matching, ...row }) => row);
-/** Fields have their own limit, so that a wide table does not hide who may ask. */
+/**
+ * Drops the fields if there are too many. Fields have their own limit, so that a wide table does
+ * not hide who may ask.
+ */
 const withFewFields = (rows: readonly DomainSlotRow[]): readonly DomainSlotRow[] =>
   rows.flatMap(({ fields = [] }) => fields).length <= MAX_LISTED
     ? rows
@@ -54,6 +58,7 @@ const withFewUnsupplied = (rows: readonly DomainSlotRow[], domain: string): read
     : rows.map((row) => (row.unsupplied ? { ...row, unsupplied: [wholeTable(domain)] } : row));
 /** The sealed rules of all slots have at most this many characters together. */
 const MAX_SEALED = 400_000;
+/** Keeps the rows' sealed rules until their total exceeds `MAX_SEALED`, and drops the rest. */
 const withRulesThatFit = (rows: readonly DomainSlotRow[]): readonly DomainSlotRow[] => {
   let length = 0;
   return rows.map(({ rules, ...row }) => {

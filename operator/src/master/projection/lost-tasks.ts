@@ -14,7 +14,10 @@ interface Group {
   readonly genesisDigest: string;
 }
 
-/** Takes a Task that the log lacks. One master can write a status, but can't forge its proof. */
+/**
+ * Whether a Task that the log lacks has a final status with a valid proof. One master can write a
+ * status, but can't forge its proof.
+ */
 export const hasEndedInLostBlock = ({ metadata, status }: TaskObject, { genesis, genesisDigest }: Group): boolean => {
   const { state, proof } = status ?? {};
   if (genesis.chain || !state || !isTerminal(state) || proof?.key !== `task/${metadata.uid}`) return false;

@@ -15,7 +15,10 @@ type OdometerRow = NonNullable<DomainStatus['odometers']>[number];
 const usagesOf = ({ domains }: VaultRecord, domain: string): readonly Usage[] =>
   [...new Set(domains.flatMap(({ name, usages }) => (name === domain ? usages : [])))].toSorted();
 
-/** Returns the actors against whose share a taker's use counts, itself among them. */
+/**
+ * Given an actor that has used budget, lists the actors whose share that counts against, itself
+ * included.
+ */
 type Allies = (taker: string) => readonly string[];
 const alliesIn = (state: State, genesis: Genesis): Allies => {
   if (!has(state, 'lastingShares')) return (taker) => [taker];
@@ -28,9 +31,9 @@ const alliesIn = (state: State, genesis: Genesis): Allies => {
   };
 };
 
-const rowOf = (state: State, key: OdometerKey, part: bigint, policy: Policy, alliesOf: Allies): OdometerRow => {
+const rowOf = (state: State, key: OdometerKey, vaultShare: bigint, policy: Policy, alliesOf: Allies): OdometerRow => {
   const { vault, usage } = key;
-  const { limit, reserved, spent, byActor, share, replenishEvery } = odometerOf(state, key, part, policy);
+  const { limit, reserved, spent, byActor, share, replenishEvery } = odometerOf(state, key, vaultShare, policy);
   const takers = Object.keys(byActor)
     .filter((actor) => byActor[actor]! > 0n)
     .toSorted();
@@ -56,13 +59,13 @@ export const odometersOf = (
   { name: domain, overlapBound }: Domain,
   policy: Policy,
 ): readonly OdometerRow[] => {
-  const parts = new Map(usages.map((usage) => [usage, budgetShareOfVault(state, usage, overlapBound, policy)]));
+  const vaultShares = new Map(usages.map((usage) => [usage, budgetShareOfVault(state, usage, overlapBound, policy)]));
   const alliesOf = alliesIn(state, genesis);
   let bytes = 0;
   return (state.get('index', offeringIndex(domain)) ?? [])
     .map((name) => state.must('vault', name))
     .flatMap((offer) => usagesOf(offer, domain).map((usage) => ({ vault: offer.vault, usage, domain })))
     .slice(0, MAX_ROWS)
-    .map((key) => rowOf(state, key, parts.get(key.usage)!, policy, alliesOf))
+    .map((key) => rowOf(state, key, vaultShares.get(key.usage)!, policy, alliesOf))
     .filter((row) => (bytes += JSON.stringify(row).length) <= MAX_BYTES);
 };

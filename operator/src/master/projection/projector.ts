@@ -44,6 +44,7 @@ export interface ProjectorOptions extends Omit<TaskReconcilerOptions, 'genesis' 
   /** How long a follower waits before it checks an object. */
   readonly followMs?: number;
 }
+/** The key `patrol` stands for a tick of the resync queue. */
 type ProjectionKey = 'patrol' | `task/${string}` | `object/${string}/${string}`;
 
 /** Counters that many tasks change are written at most this often. */
@@ -150,8 +151,8 @@ export class Projector {
   taskChanged({ type, object, old }: Change<TaskObject>): void {
     if (object.metadata.uid === undefined) return;
     const key = `task/${object.metadata.uid}` as const;
-    const isAsBefore = type === 'modified' && old.metadata.resourceVersion === object.metadata.resourceVersion;
-    if (isAsBefore && this.#resync.has(key)) return;
+    const isResync = type === 'modified' && old.metadata.resourceVersion === object.metadata.resourceVersion;
+    if (isResync && this.#resync.has(key)) return;
     if (this.#isUpToDate(object, key)) this.#failoverDelay.markWritten(key);
     this.#addTask(object.metadata.uid);
   }
@@ -207,9 +208,10 @@ export class Projector {
   #add(key: ProjectionKey): void {
     this.#queue.addAfter(key, this.#delay(0));
   }
-  #delay(ownMs: number): number {
+  /** The delay before a write. The primary waits `primaryMs`, or longer under a backlog. */
+  #delay(primaryMs: number): number {
     if (!this.#options.log.isPrimary()) return this.#followMs * (1 + this.#random());
-    return this.#backlog.size() > 0 ? BACKLOG_FACTOR * ownMs : ownMs;
+    return this.#backlog.size() > 0 ? BACKLOG_FACTOR * primaryMs : primaryMs;
   }
 
   #sources(): ProjectionSources {
@@ -220,7 +222,10 @@ export class Projector {
   #taskOf(key: ProjectionKey): TaskObject | undefined {
     return key.startsWith('task/') ? this.#options.tasks().byUid(key.slice('task/'.length)) : undefined;
   }
-  /** If all masters lack blocks, a new Task must still learn that the group is read-only. */
+  /**
+   * Whether this master may write the key's object. Normally it must have caught up. If all masters
+   * lack blocks, a new Task must still learn that the group is read-only.
+   */
   #mayPublish(key: ProjectionKey): boolean {
     const { isCurrent, isReadOnly, log } = this.#options;
     if (isCurrent()) return true;
@@ -231,13 +236,13 @@ export class Projector {
   async #reconcile(key: ProjectionKey): Promise<Requeue | void> {
     if (!this.#mayPublish(key)) return void this.#postponed.add(key);
     if (key === 'patrol') return this.#resyncTick();
-    const putOffMs = key.startsWith('task/') ? this.#failoverDelay.deferMs(key, this.#options.log.isPrimary()) : 0;
-    if (putOffMs > 0 && !this.#isUrgent(key.slice('task/'.length))) return { requeueAfterMs: putOffMs };
+    const deferredMs = key.startsWith('task/') ? this.#failoverDelay.deferMs(key, this.#options.log.isPrimary()) : 0;
+    if (deferredMs > 0 && !this.#isUrgent(key.slice('task/'.length))) return { requeueAfterMs: deferredMs };
     if (!this.#options.log.isPrimary() && this.#failoverDelay.shouldLeaveToPrimary(key))
       return { requeueAfterMs: this.#delay(0) };
-    const again = await this.#reconcileKey(key);
+    const requeue = await this.#reconcileKey(key);
     this.#failoverDelay.markWritten(key);
-    return again;
+    return requeue;
   }
   #reconcileKey(key: ProjectionKey): Promise<Requeue | void> {
     if (key.startsWith('task/')) return this.#reconcileTask(key.slice('task/'.length));
@@ -253,10 +258,13 @@ export class Projector {
     if (object && archiveBatches.mayHaveForgotten(object.metadata, log.state()))
       return archiveBatches.checks.add([uid], clock.now());
     if (object && hasEndedInLostBlock(object, this.#options)) return undefined;
-    const again = await this.#taskReconciler.reconcile(uid);
+    const requeue = await this.#taskReconciler.reconcile(uid);
     const finished = log.state().map.isEvicted(key) && tasks().byUid(uid) && log.state().get('task', uid);
-    if (!finished || expiryOf(finished) <= clock.now()) return again;
-    this.#resync.set(key, { lookAt: clock.now() + (again?.requeueAfterMs ?? Infinity), expiresAt: expiryOf(finished) });
+    if (!finished || expiryOf(finished) <= clock.now()) return requeue;
+    this.#resync.set(key, {
+      lookAt: clock.now() + (requeue?.requeueAfterMs ?? Infinity),
+      expiresAt: expiryOf(finished),
+    });
     this.#queue.addAfter('patrol', RESYNC_TICK_MS);
   }
   #resyncTick(): Requeue {

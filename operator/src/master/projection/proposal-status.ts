@@ -35,7 +35,7 @@ const refused = (problem: string): ProposalStatusFields => ({
 const OPEN = 'it needs a yes from two masters';
 
 const messageOf = (
-  { state: stands, proposal, problem, epoch }: ProposalRecord,
+  { state: proposalState, proposal, problem, epoch }: ProposalRecord,
   { state }: ProjectionSources,
 ): string => {
   const accepted = proposalNames(state, 'accepted');
@@ -47,19 +47,19 @@ const messageOf = (
     rejected: 'two masters voted no',
     refused: `at the end of the epoch it could not be made: ${problem}`,
     lapsed: 'it found no majority in two weeks',
-  }[stands];
+  }[proposalState];
 };
 
-const statusOfRecord = (record: ProposalRecord, at: ProposalInputs): ProposalStatusFields => {
-  const outcome = isPending(record) ? simulateProposal(at.state, record.proposal, at) : record.difference;
-  const votes = isPending(record) ? countedVotes(record.votes, at) : record.votes;
+const statusOfRecord = (record: ProposalRecord, inputs: ProposalInputs): ProposalStatusFields => {
+  const outcome = isPending(record) ? simulateProposal(inputs.state, record.proposal, inputs) : record.difference;
+  const votes = isPending(record) ? countedVotes(record.votes, inputs) : record.votes;
   const yes = votes.filter(({ approve }) => approve).length;
-  const leaf = at.leaf(`proposal/${record.proposal.name}`);
+  const leaf = inputs.leaf(`proposal/${record.proposal.name}`);
   const proof = leaf && shortProofOf(leaf);
   return {
     state: record.state,
     message: truncate(
-      typeof outcome === 'string' ? `as things stand it can't be made: ${outcome}` : messageOf(record, at),
+      typeof outcome === 'string' ? `as things stand it can't be made: ${outcome}` : messageOf(record, inputs),
     ),
     difference: shownLines(typeof outcome === 'string' ? record.difference : outcome),
     tally: `${yes} yes, ${votes.length - yes} no`,
@@ -69,30 +69,33 @@ const statusOfRecord = (record: ProposalRecord, at: ProposalInputs): ProposalSta
     ...(proof && { proof }),
   };
 };
-const currentStatus = (proposal: Proposal, at: ProposalInputs): ProposalStatusFields => {
-  const record = at.state.get('proposal', proposal.name);
+const currentStatus = (proposal: Proposal, inputs: ProposalInputs): ProposalStatusFields => {
+  const record = inputs.state.get('proposal', proposal.name);
   if (record)
-    return isCanonicallyEqual(record.proposal, proposal) ? statusOfRecord(record, at) : refused(nameTaken(proposal));
-  const outcome = simulateProposal(at.state, proposal, at);
+    return isCanonicallyEqual(record.proposal, proposal)
+      ? statusOfRecord(record, inputs)
+      : refused(nameTaken(proposal));
+  const outcome = simulateProposal(inputs.state, proposal, inputs);
   return typeof outcome === 'string'
     ? refused(outcome)
     : { ...UNVOTED, state: 'open', message: OPEN, difference: shownLines(outcome) };
 };
 
+/** Returns the first uncounted vote that the rules accept (`bring`), or else a status (`show`). */
 export const decideProposalStep = (
   name: string,
   spec: ProposalSpec,
-  at: ProposalInputs,
+  inputs: ProposalInputs,
 ): { readonly bring: Command } | { readonly show: ProposalStatusFields } => {
   const proposal = readProposal({ ...spec, name });
   if (typeof proposal === 'string') return { show: refused(proposal) };
-  const shown = currentStatus(proposal, at);
+  const shown = currentStatus(proposal, inputs);
   const uncounted: ProposalStatusFields['uncounted'] = [];
   for (const { key, approve, expiry, signature } of spec.votes ?? []) {
     const statement = Ballot.safeParse({ proposal, key, approve, expiry }).data;
     if (!statement || shown.votes.some((vote) => vote.key === key && vote.approve === approve)) continue;
     const bring = { type: 'proposal.vote', statement, signature } as const;
-    const applied = apply(at.state, bring, at);
+    const applied = apply(inputs.state, bring, inputs);
     if (applied.ok) return { bring };
     uncounted.push({ key, message: truncate(applied.fault.message) });
   }

@@ -24,7 +24,7 @@ export const withShownTimes = (wanted: TaskStatus, shown: TaskStatus | undefined
 
 export class ReleaseTimes {
   readonly #blockAt: BlockSource;
-  /** One block decides the releases of many Vaults and tasks. */
+  /** Caches the blocks' times, because one block decides the releases of many Vaults and tasks. */
   readonly #byHeight = new BoundedMap<bigint, string | undefined>(1_024);
 
   constructor(blockAt: BlockSource) {

@@ -79,9 +79,9 @@ interface ResultCheck {
 /** The API server refuses to create a result's ConfigMap. */
 class ResultRefused extends Error {}
 
-const resultRefused = ({ namespace }: TaskRecord, said: string): ConditionReason => ({
+const resultRefused = ({ namespace }: TaskRecord, apiMessage: string): ConditionReason => ({
   reason: 'ResultRefused',
-  message: `The result is ready, but namespace ${namespace} refuses its ConfigMap. Change the quota or policy, and the masters deliver it within a minute. The API server said: ${said}`,
+  message: `The result is ready, but namespace ${namespace} refuses its ConfigMap. Change the quota or policy, and the masters deliver it within a minute. The API server said: ${apiMessage}`,
 });
 
 const versionOf = (maps: readonly (ResultConfigMap | undefined)[]): string =>
@@ -102,7 +102,10 @@ export class TaskReconciler {
     this.#releaseTimes = new ReleaseTimes(options.blockAt);
   }
 
-  /** The next reconcile reads the result, unless it knows this version. A deletion has none. */
+  /**
+   * Notes a change of a result's ConfigMap. The next reconcile reads the result, unless it has
+   * checked this version already. A deletion has no version.
+   */
   resultChanged(uid: string, version = 'unknown'): void {
     this.#resultChanges.set(uid, [...(this.#resultChanges.get(uid) ?? []), version]);
   }
@@ -136,8 +139,12 @@ export class TaskReconciler {
       if (thrown instanceof ResultRefused && !record.rejection) obstacle = resultRefused(record, thrown.message);
       throw thrown;
     } finally {
-      const told = obstacle ? withObstacle(status, obstacle) : status;
-      await this.#reconcileStatus(object, record, this.#options.forgotten ? { ...told, forgotten: true } : told);
+      const shownStatus = obstacle ? withObstacle(status, obstacle) : status;
+      await this.#reconcileStatus(
+        object,
+        record,
+        this.#options.forgotten ? { ...shownStatus, forgotten: true } : shownStatus,
+      );
     }
     const roundsMs = await this.#resultsOfDeletedRounds(object, record);
     const startMs = await this.#rounds.start(object, record);
@@ -152,7 +159,7 @@ export class TaskReconciler {
     return parent?.metadata.deletionTimestamp === undefined ? parent : undefined;
   }
 
-  /** A training needs every round's result, even after the round's Task is deleted. */
+  /** Reconciles the results of rounds whose Tasks are deleted, since a training needs them all. */
   #resultsOfDeletedRounds(parent: TaskObject, { training }: TaskRecord): Promise<(number | undefined)[]> {
     const { log, tasks } = this.#options;
     const deleted =
@@ -202,13 +209,13 @@ export class TaskReconciler {
     this.#reportedCounts.set(uid, history.length);
     for (const { state, height, reason } of history.slice(reported)) {
       if (TRANSIENT_STATES.has(state) && state !== status.state) continue;
-      const bad = state === 'rejected' || state === 'timed_out';
+      const hasFailed = state === 'rejected' || state === 'timed_out';
       this.#options.events.record({
         regarding: { ...object, apiVersion: API_VERSION, kind: 'Task' },
-        type: bad || state === 'challenged' ? 'Warning' : 'Normal',
+        type: hasFailed || state === 'challenged' ? 'Warning' : 'Normal',
         reason: reason ?? state.replace(/(?:^|_)(.)/g, (_, letter: string) => letter.toUpperCase()),
         action: 'Decide',
-        note: bad ? (status.message ?? state) : `${state} at height ${height}`,
+        note: hasFailed ? (status.message ?? state) : `${state} at height ${height}`,
       });
     }
   }
@@ -221,18 +228,20 @@ export class TaskReconciler {
     if (!record.sealedResult) return undefined;
     const digest = log.state().map.digestOf(`task/${record.uid}`);
     const lastCheck = this.#resultChecks.get(record.uid);
-    const known = lastCheck?.record === digest ? lastCheck?.version.split(',') : undefined;
-    if (known && changes.every((version) => known.includes(version))) return undefined;
+    const checkedVersions = lastCheck?.record === digest ? lastCheck?.version.split(',') : undefined;
+    if (checkedVersions && changes.every((version) => checkedVersions.includes(version))) return undefined;
     this.#resultChecks.delete(record.uid);
     const { namespace, name } = record;
     const found = await cluster.get<ResultConfigMap>({ kind: ConfigMap, namespace, name: resultName(name) });
     const pages = await readPages(cluster, record, found);
-    const all = [found, ...pages.map((page) => page.found)];
-    const isAsBefore = found !== undefined && lastCheck?.record === digest && lastCheck?.version === versionOf(all);
-    const right = isAsBefore ? all : await this.#repairResult(object, record, found, pages);
-    if (right === 'raced') return RECHECK_MS.raced;
-    if (right === undefined || right === 'lacking') return this.#isOld(record) ? RECHECK_MS.old : RECHECK_MS.fresh;
-    this.#resultChecks.set(record.uid, { record: digest, version: versionOf(right) });
+    const configMaps = [found, ...pages.map((page) => page.found)];
+    const isUnchanged =
+      found !== undefined && lastCheck?.record === digest && lastCheck?.version === versionOf(configMaps);
+    const repaired = isUnchanged ? configMaps : await this.#repairResult(object, record, found, pages);
+    if (repaired === 'raced') return RECHECK_MS.raced;
+    if (repaired === undefined || repaired === 'lacking')
+      return this.#isOld(record) ? RECHECK_MS.old : RECHECK_MS.fresh;
+    this.#resultChecks.set(record.uid, { record: digest, version: versionOf(repaired) });
     return undefined;
   }
 
@@ -250,9 +259,9 @@ export class TaskReconciler {
     foundPages: readonly FoundPage[],
   ): Promise<readonly (ResultConfigMap | undefined)[] | undefined | 'lacking' | 'raced'> {
     const { cluster, log, blobs, blockAt, genesis, committee } = this.#options;
-    const had = found && withPagedFiles(found, foundPages);
+    const existing = found && withPagedFiles(found, foundPages);
     const sealed = await blobs.find(record.uid, `result/${record.sealedResult}`);
-    const evidence = sealed && (evidenceInConfigMap(record, had) ?? (await evidenceInLog(record, blockAt)));
+    const evidence = sealed && (evidenceInConfigMap(record, existing) ?? (await evidenceInLog(record, blockAt)));
     // A block may have forgotten the task meanwhile, and its leaves with it.
     if (!sealed || evidence === undefined || !log.state().map.has(`task/${record.uid}`)) return 'lacking';
     if (found && !isOwnedByMasters(found, record.uid)) return this.#reportNameTaken(object);
@@ -260,7 +269,7 @@ export class TaskReconciler {
     const parent = this.#parentOf(record);
     const lacksParent = (map: ResultConfigMap) =>
       parent && !map.metadata.ownerReferences?.some(({ uid }) => uid === parent.metadata.uid);
-    if (had && !lacksParent(had) && sameFiles(had, wanted, genesis, committee))
+    if (existing && !lacksParent(existing) && sameFiles(existing, wanted, genesis, committee))
       return [found, ...foundPages.map((page) => page.found)];
     const write = (files: ResultFiles, before: ResultConfigMap | undefined, name?: string) => {
       const map = resultConfigMap(object, record, files, before, parent, name);
@@ -274,8 +283,8 @@ export class TaskReconciler {
       for (const page of pages) {
         const known = foundPages.find(({ file, number }) => file === page.file && number === page.number);
         const before = known ? known.found : await readPage(cluster, record, page);
-        const isRight = before && !lacksParent(before) && sameJson(before.binaryData, page.files.binaryData);
-        written.push(isRight ? before : await write(page.files, before, pageName(record.uid, page)));
+        const isUpToDate = before && !lacksParent(before) && sameJson(before.binaryData, page.files.binaryData);
+        written.push(isUpToDate ? before : await write(page.files, before, pageName(record.uid, page)));
       }
       return [await write(files, found), ...written];
     } catch (thrown) {
@@ -302,8 +311,8 @@ export class TaskReconciler {
   async #expire(object: TaskObject, record: TaskRecord): Promise<number | undefined> {
     const { log, cluster, clock } = this.#options;
     if (expiryOf(record) === Infinity || !isTerminal(record.state) || !log.isPrimary()) return undefined;
-    const left = expiryOf(record) - clock.now();
-    if (left > 0) return left;
+    const leftMs = expiryOf(record) - clock.now();
+    if (leftMs > 0) return leftMs;
     const { namespace, name } = record;
     await cluster.delete({ kind: scpKind('Task'), namespace, name }, { uid: object.metadata.uid ?? record.uid });
     return undefined;

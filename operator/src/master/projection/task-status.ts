@@ -51,13 +51,13 @@ const freed = (record: TaskRecord): bigint | undefined => {
   return wasRejectedAtAdmission(record) ? 0n : record.maxFee - record.charge; // Nothing was locked.
 };
 const feeOf = (record: TaskRecord): NonNullable<TaskStatus['fee']> => {
-  const left = freed(record);
+  const freedFee = freed(record);
   return {
     maximum: formatSym(record.maxFee),
     locked: formatSym(record.locked),
     ...(record.quote !== undefined && { quoted: formatSym(record.quote) }),
     ...(record.charge !== undefined && { charged: formatSym(record.charge) }),
-    ...(left !== undefined && { freed: formatSym(left) }),
+    ...(freedFee !== undefined && { freed: formatSym(freedFee) }),
   };
 };
 const settlementOf = ({ batch, transaction }: TaskRecord): TaskStatus['settlement'] => {
@@ -75,10 +75,10 @@ const suppressionOf = ({ minimumResultCardinality, overlapBound }: Plan): TaskSt
  */
 const resultOf = (record: TaskRecord): TaskStatus['result'] => {
   if (isParent(record) && record.rejection) return undefined;
-  const of = isParent(record) ? finalRound(record) : record;
+  const source = isParent(record) ? finalRound(record) : record;
   const provisional = isParent(record) ? record.state !== 'completed' && !record.profile : record.readyAt === undefined;
-  if (of?.sealedResult === undefined) return undefined;
-  const result = { configMap: resultName(of.name), digest: of.sealedResult, provisional };
+  if (source?.sealedResult === undefined) return undefined;
+  const result = { configMap: resultName(source.name), digest: source.sealedResult, provisional };
   return record.rejection ? { ...result, invalid: true } : result;
 };
 /** A finished parent shows the total charge of its rounds. */

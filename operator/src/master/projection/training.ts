@@ -58,12 +58,12 @@ const stops: Readonly<Record<StopRule, string>> = {
   Budget: 'The privacy budget or the fee did not cover another round',
   Deadline: 'The deadline passed before the last round was verified',
 };
-const freeStops = { ...stops, Budget: 'The privacy budget did not cover another round' };
+const chainlessStops = { ...stops, Budget: 'The privacy budget did not cover another round' };
 /** Returns why no more rounds follow, or undefined if no stop rule has fired. */
 export const stopReason = ({ training, chainless }: TaskRecord) =>
   training?.stoppedBy && {
     reason: `StoppedBy${training.stoppedBy}`,
-    message: `${(chainless ? freeStops : stops)[training.stoppedBy]}. The model is that of round ${verifiedRounds(training)} of ${training.quotes.length}.`,
+    message: `${(chainless ? chainlessStops : stops)[training.stoppedBy]}. The model is that of round ${verifiedRounds(training)} of ${training.quotes.length}.`,
   };
 
 const MAX_NAMED = 5;
@@ -102,7 +102,7 @@ export const waitingForRounds = (parent: ParentTask) => {
 export const parentStageMessage = (record: TaskRecord, state: TaskState): string | undefined => {
   const { training, chainless } = record;
   if (!training) return undefined;
-  const said: { readonly [S in TaskState]?: string | undefined } = {
+  const messages: { readonly [S in TaskState]?: string | undefined } = {
     resolving: `The training has a plan of ${training.quotes.length} rounds at most.`,
     dispatched: chainless
       ? 'Its rounds run one after the other.'
@@ -110,5 +110,5 @@ export const parentStageMessage = (record: TaskRecord, state: TaskState): string
     awaiting_settlement: stopReason(record)?.message,
     completed: chainless ? 'Every round is completed.' : 'Every round is settled.',
   };
-  return said[state];
+  return messages[state];
 };

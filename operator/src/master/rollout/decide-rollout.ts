@@ -28,19 +28,20 @@ export const hasMajority = (pods: Pods): boolean =>
   pods.filter((pod) => pod?.readyForMs !== undefined).length >= QUORUM;
 
 export const decideRollout = (pods: Pods, { hasRestarted, hadMajority }: RolloutHistory): RolloutStep => {
-  const all = [...pods.keys()];
-  const outdated = all.filter((i) => pods[i]?.isOutdated === true && !pods[i].isLeaving);
-  const unready = all.filter((i) => pods[i]?.readyForMs === undefined);
-  const away = all.filter((i) => (pods[i]?.readyForMs ?? -1) < SETTLE_MS);
+  const indices = [...pods.keys()];
+  const outdated = indices.filter((i) => pods[i]?.isOutdated === true && !pods[i].isLeaving);
+  const unready = indices.filter((i) => pods[i]?.readyForMs === undefined);
+  const unsettled = indices.filter((i) => (pods[i]?.readyForMs ?? -1) < SETTLE_MS);
   if (outdated.length === 0) {
-    const awaited = hasRestarted ? away : unready;
+    const awaited = hasRestarted ? unsettled : unready;
     return awaited.length > 0 ? { kind: 'wait', masters: awaited } : { kind: 'done' };
   }
   // A group without a majority has nothing to lose, and the upgrade may be its repair. If the
   // majority was lost on the way, the upgrade may be the cause, so one master must run it well.
-  const isProven = all.some((i) => !outdated.includes(i) && !away.includes(i));
+  const isProven = indices.some((i) => !outdated.includes(i) && !unsettled.includes(i));
   const isRepair = !hasMajority(pods) && (!hadMajority || isProven);
-  // Otherwise the one master that is away may go first. A rollback fixes a bad upgrade that way.
-  const master = outdated.find((i) => (isRepair ? unready.includes(i) : away.every((other) => other === i)));
-  return master === undefined ? { kind: 'wait', masters: away } : { kind: 'restart', master };
+  // Otherwise the one master that has not settled may go first. A rollback fixes a bad upgrade that
+  // way.
+  const master = outdated.find((i) => (isRepair ? unready.includes(i) : unsettled.every((other) => other === i)));
+  return master === undefined ? { kind: 'wait', masters: unsettled } : { kind: 'restart', master };
 };

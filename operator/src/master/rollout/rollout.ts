@@ -44,12 +44,15 @@ const stateOf = ({ metadata, status }: Pod, revision: string, now: number): Mast
   };
 };
 
-/** Throws ApiError. The kubelet then starts it again, and it goes on where the pods stand. */
+/**
+ * Restarts the masters until all are up to date and ready. Throws ApiError, after which the kubelet
+ * starts the program again, and it continues from the pods' state.
+ */
 export const rollOut = async (context: RolloutContext): Promise<void> => {
   const { cluster, namespace, clock, log } = context;
   const refOf = (master: number) => ({ kind: kinds.Pod, namespace, name: `${MASTERS[master]}-0` });
   const history = { hasRestarted: false, hadMajority: false };
-  let saidAt = clock.now();
+  let loggedAt = clock.now();
   for (; ; await clock.sleep(LOOK_EVERY_MS)) {
     const revisions = await revisionsOf(context);
     if (!revisions) continue;
@@ -62,9 +65,9 @@ export const rollOut = async (context: RolloutContext): Promise<void> => {
       log.info({ master: step.master }, 'restarting');
       await cluster.delete(refOf(step.master), { uid: pods[step.master]!.metadata.uid! });
       history.hasRestarted = true;
-      saidAt = clock.now();
-    } else if (clock.now() - saidAt >= COMPLAIN_EVERY_MS) {
-      saidAt = clock.now();
+      loggedAt = clock.now();
+    } else if (clock.now() - loggedAt >= COMPLAIN_EVERY_MS) {
+      loggedAt = clock.now();
       log.warn({ masters: step.masters }, 'not ready, so no other is restarted; kubectl symphony masters says why');
     }
   }

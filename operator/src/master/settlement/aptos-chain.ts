@@ -199,7 +199,9 @@ export class AptosChain implements Chain {
     const [next] = await this.#view('settlement::next_number', [], version);
     return parseAptosInteger(next);
   }
-  /** Works for any version. It returns 0 before the contracts existed, where a view would fail. */
+  /**
+   * The next batch number at any version. It is 0 before the contracts existed, where a view fails.
+   */
   async #nextNumberThen(version: bigint): Promise<bigint> {
     const found = await this.#node.resource(this.#contract, `${this.#contract}::settlement::Settlements`, version);
     return found === undefined ? 0n : parseAptosInteger(found['next']);
@@ -214,7 +216,7 @@ export class AptosChain implements Chain {
   }
 }
 
-/** Only the contract itself emits its event. */
+/** Whether the transaction settled that batch. Only the contract itself can emit its event. */
 const settles = (transaction: TransactionResponse, contract: string, number: bigint): boolean =>
   'events' in transaction &&
   transaction.events.some(

@@ -68,15 +68,18 @@ export class AptosEconomy {
     const [, pot] = await this.#node.view('treasury::totals', [], ledgerVersion);
     const [promised] = await this.#node.view('dividends::promised', [], ledgerVersion);
     const bonded: Record<string, bigint> = {};
-    const note = (holders: readonly string[], [answer]: readonly MoveValue[]): void => {
+    const recordBonds = (holders: readonly string[], [answer]: readonly MoveValue[]): void => {
       const amounts = parseAptosIntegers(answer);
       for (const [i, holder] of holders.entries()) bonded[holder] = requirePresent(amounts[i]);
     };
-    note(masters, await this.#node.view('staking::masters_standing', [listOf(masters)], ledgerVersion));
+    recordBonds(masters, await this.#node.view('staking::masters_standing', [listOf(masters)], ledgerVersion));
     for (let from = 0; from < enterprises.length; from += ADDRESSES_PER_VIEW) {
       const asked = enterprises.slice(from, from + ADDRESSES_PER_VIEW);
       const owners = new MoveVector(asked.map((a) => AccountAddress.from(a)));
-      note(asked, await this.#node.view('staking::standing', [new U8(stakeRoles.enterprise), owners], ledgerVersion));
+      recordBonds(
+        asked,
+        await this.#node.view('staking::standing', [new U8(stakeRoles.enterprise), owners], ledgerVersion),
+      );
     }
     const landed: Record<LeafKind, bigint> = { 'node-rewards': 0n, dividends: 0n, slash: 0n, governance: 0n };
     for (const kind of leafKinds) landed[kind] = await this.#landed(kind, open[kind], ledgerVersion);
@@ -108,6 +111,7 @@ export class AptosEconomy {
     return true;
   }
 
+  /** Returns the last of the consecutive landed leaves from `from` on, or `from` - 1. */
   async #landed(kind: LeafKind, { from, to }: { from: bigint; to: bigint }, version: bigint): Promise<bigint> {
     let number = from;
     while (number < to && (await this.#isDone(kind, number, version))) number += 1n;

@@ -67,11 +67,20 @@ export class AptosRegister implements OrderRegister {
   }
 
   anchor({ height, parent, block, expires, signatures }: AnchoredBlock): Promise<void> {
-    const of = [new U64(height), MoveVector.U8(fromHex(parent)), MoveVector.U8(fromHex(block)), new U64(expires)];
-    return this.#send('anchor', anchorAbi, [...of, ...signed(signatures)]);
+    const blockArguments = [
+      new U64(height),
+      MoveVector.U8(fromHex(parent)),
+      MoveVector.U8(fromHex(block)),
+      new U64(expires),
+    ];
+    return this.#send('anchor', anchorAbi, [...blockArguments, ...signatureArguments(signatures)]);
   }
   begin({ height, block, signatures }: AnchoredBlock): Promise<void> {
-    return this.#send('begin', beginAbi, [new U64(height), MoveVector.U8(fromHex(block)), ...signed(signatures)]);
+    return this.#send('begin', beginAbi, [
+      new U64(height),
+      MoveVector.U8(fromHex(block)),
+      ...signatureArguments(signatures),
+    ]);
   }
 
   /**
@@ -85,7 +94,7 @@ export class AptosRegister implements OrderRegister {
   }
 }
 
-const signed = (signatures: readonly AnchorSignature[]): EntryArgument[] => [
+const signatureArguments = (signatures: readonly AnchorSignature[]): EntryArgument[] => [
   MoveVector.U8(Uint8Array.from(signatures.map(({ master }) => master))),
   new MoveVector(signatures.map(({ signature }) => MoveVector.U8(fromHex(signature)))),
 ];

@@ -144,18 +144,18 @@ export class AptosSender {
       });
       if (!simulated) throw invalidAnswerError('simulation');
       // This is the most that the account can pay and the chain allows.
-      const most = parseAptosInteger(simulated.max_gas_amount);
+      const maxGas = parseAptosInteger(simulated.max_gas_amount);
       if (simulated.success) {
         const wanted = (parseAptosInteger(simulated.gas_used) * this.#marginPercent) / 100n + 1n;
-        return { gasUnitPrice, maxGasAmount: Number(wanted < most ? wanted : most) };
+        return { gasUnitPrice, maxGasAmount: Number(wanted < maxGas ? wanted : maxGas) };
       }
       const fault = this.#faultOf(call, simulated.vm_status);
       if (fault.code !== 'OutOfGas') return { fault };
       const price = BigInt(gasUnitPrice);
-      if ((await this.#node.balance(this.#address)) / price <= most)
-        return { fault: { code: 'GasInsufficient', account: this.#address, needed: (most + 1n) * price } };
+      if ((await this.#node.balance(this.#address)) / price <= maxGas)
+        return { fault: { code: 'GasInsufficient', account: this.#address, needed: (maxGas + 1n) * price } };
       if (doublings === MAX_DOUBLINGS)
-        return { fault: { code: 'TransactionTooLarge', detail: `more than ${most} gas units at ${price}` } };
+        return { fault: { code: 'TransactionTooLarge', detail: `more than ${maxGas} gas units at ${price}` } };
       gasUnitPrice *= 2;
     }
   }
@@ -167,29 +167,32 @@ export class AptosSender {
     try {
       await this.#node.sdk.transaction.submit.simple({ transaction, senderAuthenticator });
     } catch (error) {
-      const known = asChainError(error, { account: this.#address });
-      if (known.fault.code !== 'ChainUnavailable') throw known;
-      return this.#committed(hash, known);
+      const chainError = asChainError(error, { account: this.#address });
+      if (chainError.fault.code !== 'ChainUnavailable') throw chainError;
+      return this.#committed(hash, chainError);
     }
     return this.#committed(hash);
   }
 
-  async #committed(hash: string, doubt?: ChainError): Promise<CommittedTransactionResponse> {
-    const timeoutSecs = doubt === undefined ? this.#commitTimeoutSeconds : Math.min(2, this.#commitTimeoutSeconds);
+  /** Waits for the commit. After a `submitError` it waits only briefly, and then throws that. */
+  async #committed(hash: string, submitError?: ChainError): Promise<CommittedTransactionResponse> {
+    const timeoutSecs =
+      submitError === undefined ? this.#commitTimeoutSeconds : Math.min(2, this.#commitTimeoutSeconds);
     try {
       return await this.#node.sdk.waitForTransaction({
         transactionHash: hash,
         options: { timeoutSecs, checkSuccess: false },
       });
     } catch (error) {
-      if (doubt !== undefined) throw doubt;
-      const known = asChainError(error, { account: this.#address });
-      if (known.fault.code === 'ChainUnavailable')
+      if (submitError !== undefined) throw submitError;
+      const chainError = asChainError(error, { account: this.#address });
+      if (chainError.fault.code === 'ChainUnavailable')
         throw new ChainError({ code: 'TransactionPending', txHash: hash }, { cause: error });
-      throw known;
+      throw chainError;
     }
   }
 
+  /** Records a committed transaction's cost, adjusts the gas margin, and returns its result. */
   #settled(call: EntryCall, done: CommittedTransactionResponse): SendResult {
     if ('gas_unit_price' in done) {
       const cost = parseAptosInteger(done.gas_used) * parseAptosInteger(done.gas_unit_price);

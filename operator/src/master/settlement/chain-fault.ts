@@ -17,25 +17,25 @@ interface FaultDetails extends CallAddresses {
   /** The node's message, truncated. */
   readonly detail: string;
 }
-type FaultMapper = (asked: FaultDetails) => ChainFault;
+type FaultMapper = (details: FaultDetails) => ChainFault;
 /** A retry rebuilds the transaction with a current sequence number, price and expiry. */
-const wait: FaultMapper = ({ detail }) => ({ code: 'ChainUnavailable', detail });
-const fund: FaultMapper = ({ account = '' }) => ({ code: 'GasInsufficient', account });
+const unavailable: FaultMapper = ({ detail }) => ({ code: 'ChainUnavailable', detail });
+const gasInsufficient: FaultMapper = ({ account = '' }) => ({ code: 'GasInsufficient', account });
 const tooLarge: FaultMapper = ({ detail }) => ({ code: 'TransactionTooLarge', detail });
 const refused: FaultMapper = ({ detail }) => ({ code: 'NodeRefuses', detail });
 const missing: FaultMapper = ({ contract = '' }) => ({ code: 'ContractMissing', contract });
-const odd: FaultMapper = ({ detail }) => ({ code: 'ChainMisbehaves', detail });
+const misbehaves: FaultMapper = ({ detail }) => ({ code: 'ChainMisbehaves', detail });
 
 /** VM statuses from validation, simulation or execution. */
 const vmStatuses: Readonly<Record<string, FaultMapper>> = {
-  SEQUENCE_NUMBER_TOO_OLD: wait,
-  SEQUENCE_NUMBER_TOO_NEW: wait,
-  TRANSACTION_EXPIRED: wait,
-  GAS_UNIT_PRICE_BELOW_MIN_BOUND: wait,
+  SEQUENCE_NUMBER_TOO_OLD: unavailable,
+  SEQUENCE_NUMBER_TOO_NEW: unavailable,
+  TRANSACTION_EXPIRED: unavailable,
+  GAS_UNIT_PRICE_BELOW_MIN_BOUND: unavailable,
   OUT_OF_GAS: ({ detail }) => ({ code: 'OutOfGas', detail }),
-  INSUFFICIENT_BALANCE_FOR_TRANSACTION_FEE: fund,
-  MAX_GAS_UNITS_BELOW_MIN_TRANSACTION_GAS_UNITS: fund,
-  SENDING_ACCOUNT_DOES_NOT_EXIST: fund,
+  INSUFFICIENT_BALANCE_FOR_TRANSACTION_FEE: gasInsufficient,
+  MAX_GAS_UNITS_BELOW_MIN_TRANSACTION_GAS_UNITS: gasInsufficient,
+  SENDING_ACCOUNT_DOES_NOT_EXIST: gasInsufficient,
   INVALID_AUTH_KEY: ({ account = '' }) => ({ code: 'GasKeyChanged', account }),
   EXCEEDED_MAX_TRANSACTION_SIZE: tooLarge,
   EXECUTION_LIMIT_REACHED: tooLarge,
@@ -47,20 +47,25 @@ const vmStatuses: Readonly<Record<string, FaultMapper>> = {
   FUNCTION_RESOLUTION_FAILURE: missing,
 };
 const errorCodes: Readonly<Record<string, FaultMapper>> = {
-  mempool_is_full: wait,
-  sequence_number_too_old: wait,
+  mempool_is_full: unavailable,
+  sequence_number_too_old: unavailable,
   invalid_transaction_update: ({ account = '' }) => ({ code: 'AccountBusy', account }),
-  version_not_found: wait,
-  version_pruned: wait,
-  block_not_found: wait,
-  block_pruned: wait,
-  transaction_not_found: wait,
-  account_not_found: fund,
+  version_not_found: unavailable,
+  version_pruned: unavailable,
+  block_not_found: unavailable,
+  block_pruned: unavailable,
+  transaction_not_found: unavailable,
+  account_not_found: gasInsufficient,
   module_not_found: missing,
   rejected_by_filter: refused,
   api_disabled: refused,
 };
-const httpStatuses: Readonly<Record<number, FaultMapper>> = { 401: refused, 403: refused, 408: wait, 429: wait };
+const httpStatuses: Readonly<Record<number, FaultMapper>> = {
+  401: refused,
+  403: refused,
+  408: unavailable,
+  429: unavailable,
+};
 
 const shorten = (text: string): string => (text.length > 400 ? `${text.slice(0, 400)}...` : text);
 
@@ -78,7 +83,7 @@ const abortOf = (text: string, detail: string): ChainFault | undefined => {
 /** Returns the fault of a transaction that failed in execution or simulation. */
 export const faultOfStatus = (vmStatus: string, concerned: CallAddresses): ChainFault => {
   const detail = shorten(vmStatus);
-  return abortOf(vmStatus, detail) ?? (vmMeaning(vmStatus) ?? odd)({ ...concerned, detail });
+  return abortOf(vmStatus, detail) ?? (vmMeaning(vmStatus) ?? misbehaves)({ ...concerned, detail });
 };
 
 /** Returns the reply's `error_code`, which is empty if a proxy answered. */
@@ -86,22 +91,22 @@ export const errorCodeOf = (data: unknown): string =>
   typeof data === 'object' && data !== null && 'error_code' in data ? String(data.error_code) : '';
 
 const faultOfApi = ({ status, data }: AptosApiError, concerned: CallAddresses): ChainFault => {
-  const told: unknown = data;
-  const text = typeof told === 'object' && told !== null ? JSON.stringify(told) : String(told);
-  const asked = { ...concerned, detail: `HTTP ${status}: ${shorten(text)}` };
-  if (status >= 500) return wait(asked);
-  const meaning = errorCodes[errorCodeOf(told)] ?? httpStatuses[status];
-  return meaning?.(asked) ?? abortOf(text, shorten(text)) ?? (vmMeaning(text) ?? odd)(asked);
+  const body: unknown = data;
+  const text = typeof body === 'object' && body !== null ? JSON.stringify(body) : String(body);
+  const details = { ...concerned, detail: `HTTP ${status}: ${shorten(text)}` };
+  if (status >= 500) return unavailable(details);
+  const meaning = errorCodes[errorCodeOf(body)] ?? httpStatuses[status];
+  return meaning?.(details) ?? abortOf(text, shorten(text)) ?? (vmMeaning(text) ?? misbehaves)(details);
 };
 
 /** Detects the SDK's wait timeout, for which it exports no class. */
 const isSdkTimeout = (error: unknown): error is Error => error instanceof Error && 'lastSubmittedTransaction' in error;
 
 const faultOf = (error: unknown, concerned: CallAddresses): ChainFault => {
-  if (error instanceof TransportError || error instanceof RateLimited) return wait({ detail: error.message });
-  if (isSdkTimeout(error)) return wait({ detail: shorten(error.message) });
+  if (error instanceof TransportError || error instanceof RateLimited) return unavailable({ detail: error.message });
+  if (isSdkTimeout(error)) return unavailable({ detail: shorten(error.message) });
   if (error instanceof AptosApiError) return faultOfApi(error, concerned);
-  return odd({ detail: shorten(error instanceof Error ? error.message : 'no error') });
+  return misbehaves({ detail: shorten(error instanceof Error ? error.message : 'no error') });
 };
 
 /** Converts any error to a ChainError. An answer that the SDK cannot parse is the node's fault. */

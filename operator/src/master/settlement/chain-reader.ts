@@ -45,11 +45,11 @@ const ASKED_EVERY_MS = 2_000;
 export const IDLE_MS = { escrows: 120_000, economy: 360_000, decided: 3_600_000 } as const;
 
 /** Truncates a reading to fit one command. The next reading reports the rest. */
-const firstPart = (all: Observed): Observed => {
-  const { economy, escrows } = all;
-  if (escrows.length <= MAX_REPORTED && (economy?.bonds.length ?? 0) <= MAX_REPORTED) return all;
-  const some = economy && { economy: { ...economy, bonds: economy.bonds.slice(0, MAX_REPORTED) } };
-  return { ...all, escrows: escrows.slice(0, MAX_REPORTED), settled: [], ...some, partial: true };
+const firstPart = (fullReading: Observed): Observed => {
+  const { economy, escrows } = fullReading;
+  if (escrows.length <= MAX_REPORTED && (economy?.bonds.length ?? 0) <= MAX_REPORTED) return fullReading;
+  const cutEconomy = economy && { economy: { ...economy, bonds: economy.bonds.slice(0, MAX_REPORTED) } };
+  return { ...fullReading, escrows: escrows.slice(0, MAX_REPORTED), settled: [], ...cutEconomy, partial: true };
 };
 
 export class ChainReader {

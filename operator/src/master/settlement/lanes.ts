@@ -32,9 +32,9 @@ export interface LanesOptions {
   readonly onLanded: (what: string) => void;
 }
 
-const later = (a: bigint, b: bigint): bigint => (a > b ? a : b);
+const maxOf = (a: bigint, b: bigint): bigint => (a > b ? a : b);
 
-/** The item reports its landing, so that the chain is read again. */
+/** Builds a work item that reports its landing, so that the chain is read again. */
 const reported = (o: LanesOptions, what: string, land: () => Promise<void>): ChainWorkItem => ({
   what,
   run: () => land().then(() => o.onLanded(what)),
@@ -51,7 +51,7 @@ const numberedLane = (
   return {
     next: (state) => {
       const { landed, next } = bounds(state);
-      const number = later(landed, done) + 1n;
+      const number = maxOf(landed, done) + 1n;
       const leaf = number < next ? o.log.leaf(keyOf(number)) : undefined;
       if (!leaf) return undefined;
       return reported(o, keyOf(number), async () => {
@@ -99,14 +99,14 @@ const committees = (o: LanesOptions): SettlementLane => {
 
 /** Mints once per epoch (K7). The amount depends on the chain's time, not on the frequency. */
 const minting = (o: LanesOptions): SettlementLane => {
-  let tried = 0;
+  let lastMintedEpoch = 0;
   return {
     next: (state) => {
       const { epoch } = state.must('meta');
-      if (Math.max(economyIn(state).mintedEpoch, tried) >= epoch) return undefined;
+      if (Math.max(economyIn(state).mintedEpoch, lastMintedEpoch) >= epoch) return undefined;
       return reported(o, `mint/${epoch}`, async () => {
         await o.chain.mintDue();
-        tried = epoch;
+        lastMintedEpoch = epoch;
       });
     },
   };
@@ -136,18 +136,18 @@ export const rollOvers = (chain: Pick<Chain, 'rollOver'>): SettlementLane => {
 
 /** Every master submits its own proofs. They need no vote, and no other may have them (G4). */
 const accusations = (o: LanesOptions): SettlementLane => {
-  const brought = new Set<string>();
+  const submitted = new Set<string>();
   const nameOf = ({ master, votes }: Equivocation): string => `equivocation/${votes[0].head.generation}/${master}`;
   return {
     byAll: true,
     next: () => {
-      const proof = o.offences().find((p) => !brought.has(nameOf(p)));
+      const proof = o.offences().find((p) => !submitted.has(nameOf(p)));
       if (!proof) return undefined;
       return {
         what: nameOf(proof),
         run: async () => {
           await o.chain.report(proof);
-          brought.add(nameOf(proof));
+          submitted.add(nameOf(proof));
         },
       };
     },

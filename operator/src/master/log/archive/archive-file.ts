@@ -49,6 +49,7 @@ export const firstHeightOf = (name: string): bigint => BigInt(name.slice(0, 16))
 const nameOf = (first: bigint, content: Uint8Array): string =>
   `${String(first).padStart(16, '0')}-${createHash('sha256').update(content).digest('hex')}.blocks.gz`;
 
+/** Concatenates the parts, each behind its length as a big-endian 32-bit number. */
 export const framed = (parts: readonly Uint8Array[]): Buffer =>
   Buffer.concat(
     parts.flatMap((part) => {
@@ -81,12 +82,17 @@ export const verifyBlockChain = (
   let parent = '';
   for (const { height, bytes, certificate } of blocks) {
     const block = positionOf(bytes);
-    const own = digest('block', bytes);
+    const blockHash = digest('block', bytes);
     const follows = before === undefined || (block.parent === before.digest && height === before.height + 1n);
-    if (!follows || block.height !== height || certificate.head.height !== height || certificate.head.block !== own)
+    if (
+      !follows ||
+      block.height !== height ||
+      certificate.head.height !== height ||
+      certificate.head.block !== blockHash
+    )
       throw new ArchiveError('ArchiveDamaged', `block ${height} does not follow or is not the one that was certified`);
     if (before === undefined) parent = block.parent;
-    before = { height, digest: own };
+    before = { height, digest: blockHash };
   }
   return { parent, head: before?.digest ?? '' };
 };
@@ -134,18 +140,18 @@ export const unpackFile = async (
     throw new ArchiveError('ArchiveDamaged', `${name} does not unpack`, cause);
   });
   return orArchiveDamaged(name, () => {
-    const [about, ...parts] = [...unframed(plain)];
-    const said = decodeCanonicalAs((value) => header.parse(value), about ?? new Uint8Array());
-    if (nameOf(said.first, content) !== name) throw new RangeError('it is not what its name says');
-    if (said.genesis !== genesis) throw new RangeError('it is of another group');
+    const [headerBytes, ...parts] = [...unframed(plain)];
+    const declared = decodeCanonicalAs((value) => header.parse(value), headerBytes ?? new Uint8Array());
+    if (nameOf(declared.first, content) !== name) throw new RangeError('it is not what its name says');
+    if (declared.genesis !== genesis) throw new RangeError('it is of another group');
     const blocks: StoredBlock[] = [];
     for (let i = 0; i + 1 < parts.length; i += 2) {
       const certificate = decodeCanonical(parts[i + 1]!) as Certificate;
-      blocks.push({ height: said.first + BigInt(i / 2), bytes: Uint8Array.from(parts[i]!), certificate });
+      blocks.push({ height: declared.first + BigInt(i / 2), bytes: Uint8Array.from(parts[i]!), certificate });
     }
     const { parent, head } = verifyBlockChain(blocks);
-    if (blocks.at(-1)?.height !== said.last || parent !== said.parent)
+    if (blocks.at(-1)?.height !== declared.last || parent !== declared.parent)
       throw new RangeError('it does not hold what its header says');
-    return { range: { first: said.first, last: said.last, name, size: content.length, parent, head }, blocks };
+    return { range: { first: declared.first, last: declared.last, name, size: content.length, parent, head }, blocks };
   });
 };

@@ -91,8 +91,8 @@ export class Archive {
     const { genesis, store } = this.#options;
     const { range, content } = await packFile(genesis, blocks);
     await store.put(range.name, content);
-    const back = await store.get(range.name); // Read it back before the live rows are dropped.
-    if (!back || Buffer.compare(back, content) !== 0)
+    const readBack = await store.get(range.name); // Read it back before the live rows are dropped.
+    if (!readBack || Buffer.compare(readBack, content) !== 0)
       throw new ArchiveError('ArchiveDamaged', `${range.name} is another right after it was written`);
     this.#index.add(range);
   }
@@ -195,9 +195,9 @@ export class Archive {
     const file = content && (await unpackFile(genesis, name, content).catch(asUnreadable));
     if (!file || this.#certificateProblem(file.blocks)) return 'unreadable';
     const { first, last } = file.range;
-    const lacked = this.holes(disk.last()?.height ?? 0n).some((hole) => hole.first <= first && last <= hole.last);
-    if (lacked) this.#index.add(file.range);
-    return lacked ? 'adopted' : 'useless';
+    const fillsHole = this.holes(disk.last()?.height ?? 0n).some((hole) => hole.first <= first && last <= hole.last);
+    if (fillsHole) this.#index.add(file.range);
+    return fillsHole ? 'adopted' : 'useless';
   }
 
   /**

@@ -136,24 +136,28 @@ export class BlockProposer {
     return true;
   }
 
+  /** Signs the block, and asks both peers at once for the second signature. */
   async #collect(evaluated: EvaluatedBlock, triedMs: number): Promise<ProposalOutcome> {
     const { signing, peers, clock, chainTime } = this.#options;
     const { block, bytes } = evaluated;
-    const holds = Math.min(VALIDITY_SECONDS.most, Math.max(VALIDITY_SECONDS.least, Math.ceil(triedMs / 1_000)));
-    const statement = signing.statement(block, BigInt(Math.floor(chainTime()) + holds));
+    const validitySeconds = Math.min(
+      VALIDITY_SECONDS.most,
+      Math.max(VALIDITY_SECONDS.least, Math.ceil(triedMs / 1_000)),
+    );
+    const statement = signing.statement(block, BigInt(Math.floor(chainTime()) + validitySeconds));
     const own = signing.sign(evaluated, statement);
-    const first = Promise.withResolvers<ProposalOutcome>();
+    const firstOutcome = Promise.withResolvers<ProposalOutcome>();
     const until = monotonic(clock) + OFFERED_MS;
     let isSettled = false;
     const settle = (outcome: ProposalOutcome): void => {
       isSettled = true;
-      first.resolve(outcome);
+      firstOutcome.resolve(outcome);
     };
     const shouldRetry = (): boolean => !isSettled && !this.#options.isOver() && monotonic(clock) < until;
     const asked = peers.map((peer) => this.#ask(peer, { block, bytes, statement, own }, settle, shouldRetry));
     void Promise.all(asked).then(() => settle('refused'));
     void clock.sleep(OFFERED_MS).then(() => settle('refused')); // A silent peer must not delay the next attempt.
-    return first.promise;
+    return firstOutcome.promise;
   }
   async #ask(
     peer: Peer,
@@ -173,8 +177,8 @@ export class BlockProposer {
         onSigned({ ...statement, signatures: [own, signed].toSorted((a, b) => a.master - b.master) });
         return settle('signed');
       }
-      const isDoubt = answer.code !== UNAVAILABLE || tries >= MAX_UNAVAILABLE_TRIES;
-      if (isDoubt && this.#leaveOut(block, answer)) return settle('refused');
+      const blamesCommand = answer.code !== UNAVAILABLE || tries >= MAX_UNAVAILABLE_TRIES;
+      if (blamesCommand && this.#leaveOut(block, answer)) return settle('refused');
       return shouldRetry() ? AGAIN : undefined;
     });
   }

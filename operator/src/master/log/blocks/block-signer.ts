@@ -96,16 +96,16 @@ export class BlockSigner {
     const { replica, committee, onSigned } = this.#options;
     const misfit = this.#checkStatement(from, statement, bytes) ?? (await this.#checkTiming(from, statement));
     if (misfit) return misfit;
-    const makers = { master: from, signature };
-    if (!verifyAnchorSignature(committee.keys, 'anchor', statement, makers))
+    const proposerSignature = { master: from, signature };
+    if (!verifyAnchorSignature(committee.keys, 'anchor', statement, proposerSignature))
       return decline('BadSignature', 'the proposal is not signed by you');
     const verdict = await validateBlock(this.#options, bytes, arrived);
     if (!verdict.ok) return decline(verdict.code, verdict.message, verdict.command);
     if (replica.parent() !== statement.parent) return decline('AlreadyDecided', 'another block was decided meanwhile');
-    const own = this.sign(verdict.evaluated, statement);
+    const ownSignature = this.sign(verdict.evaluated, statement);
     this.#open.set(from, [...this.#openOf(from), statement]);
-    onSigned({ ...statement, signatures: [makers, own].toSorted((a, b) => a.master - b.master) });
-    return { ok: true, signature: own.signature };
+    onSigned({ ...statement, signatures: [proposerSignature, ownSignature].toSorted((a, b) => a.master - b.master) });
+    return { ok: true, signature: ownSignature.signature };
   }
   #openOf(from: number): { readonly height: bigint; readonly expires: bigint }[] {
     const now = BigInt(Math.floor(this.#options.chainTime()));
@@ -118,14 +118,18 @@ export class BlockSigner {
   #checkStatement(from: number, statement: AnchorStatement, bytes: Uint8Array): SignResult | undefined {
     const block = unlessMalformed(() => decodeBlock(bytes));
     if (!block) return decline('BlockMalformed', 'the proposal is not a block');
-    const own = this.statement(block, statement.expires);
-    const isSame = (Object.keys(own) as (keyof AnchorStatement)[]).every((key) => own[key] === statement[key]);
+    const expected = this.statement(block, statement.expires);
+    const isSame = (Object.keys(expected) as (keyof AnchorStatement)[]).every(
+      (key) => expected[key] === statement[key],
+    );
     if (!isSame || block.proposer !== from)
       return decline('StatementMisfit', 'what you signed is not said of this block');
-    const left = Number(statement.expires) - this.#options.chainTime();
-    if (left > VALIDITY_SECONDS.most + MIN_REMAINING_SECONDS)
+    const secondsLeft = Number(statement.expires) - this.#options.chainTime();
+    if (secondsLeft > VALIDITY_SECONDS.most + MIN_REMAINING_SECONDS)
       return decline('StatementMisfit', 'it would hold for too long');
-    return left < MIN_REMAINING_SECONDS ? decline('StatementMisfit', 'it would not hold for long enough') : undefined;
+    return secondsLeft < MIN_REMAINING_SECONDS
+      ? decline('StatementMisfit', 'it would not hold for long enough')
+      : undefined;
   }
   async #checkTiming(from: number, { height, parent }: AnchorStatement): Promise<SignResult | undefined> {
     const { replica, mayPropose } = this.#options;
@@ -140,14 +144,14 @@ export class BlockSigner {
 
   /** A generation's first block is fixed by the genesis file, so it only needs to match. */
   async #begin(from: number, { statement, signature }: BlockProposal): Promise<SignResult> {
-    const own = this.beginning();
-    if (!own || (await this.#options.place()) !== 'to-begin')
+    const expected = this.beginning();
+    if (!expected || (await this.#options.place()) !== 'to-begin')
       return decline('Behind', 'this master does not begin an order');
-    const isSame = own.height === statement.height && own.block === statement.block;
-    const makers = { master: from, signature };
-    if (!isSame || !verifyAnchorSignature(this.#options.committee.keys, 'begin', own, makers))
+    const isSame = expected.height === statement.height && expected.block === statement.block;
+    const proposerSignature = { master: from, signature };
+    if (!isSame || !verifyAnchorSignature(this.#options.committee.keys, 'begin', expected, proposerSignature))
       return decline('StatementMisfit', 'it begins elsewhere');
-    return { ok: true, signature: signAnchor(this.#options.seed, this.#options.index, 'begin', own).signature };
+    return { ok: true, signature: signAnchor(this.#options.seed, this.#options.index, 'begin', expected).signature };
   }
   /** Returns the statement that begins this generation, if this master is at that block. */
   beginning(): AnchorStatement | undefined {

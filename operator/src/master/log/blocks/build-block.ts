@@ -40,7 +40,7 @@ const resolvesJoin = (state: State, command: Command): boolean =>
 export const buildBlock = ({ rules, state, base, commands, refused }: BuildInput): Block | undefined => {
   const chosen: Command[] = [];
   const seen = new Set<string>();
-  let at = state;
+  let current = state;
   let bytes = 0;
   let hasJoin = false;
   /** Returns false when the block is full. */
@@ -54,31 +54,32 @@ export const buildBlock = ({ rules, state, base, commands, refused }: BuildInput
       return true;
     }
     if (chosen.length >= MAX_COMMANDS || bytes + size > MAX_BYTES) return false;
-    const isJoin = resolvesJoin(at, command);
+    const isJoin = resolvesJoin(current, command);
     if (isJoin && hasJoin) return true;
     const id = commandId(command);
     if (seen.has(id)) return true;
     seen.add(id);
-    const applied = rules.apply(at, command, base);
+    const applied = rules.apply(current, command, base);
     if (applied.ok) {
-      at = applied.state;
+      current = applied.state;
       bytes += size;
       chosen.push(command);
       hasJoin ||= isJoin;
-    } else if (at === state || !rules.apply(state, command, base).ok) refused(command, applied.fault);
+    } else if (current === state || !rules.apply(state, command, base).ok) refused(command, applied.fault);
     return true;
   };
-  const addAll = (some: readonly Command[]): boolean => {
+  /** Returns true if it added a command and the block is not full. */
+  const addAll = (batch: readonly Command[]): boolean => {
     const before = chosen.length;
-    return some.every(add) && chosen.length > before;
+    return batch.every(add) && chosen.length > before;
   };
   const due = rules.next(state, base.time);
   // Evidence goes first, because no master signs a tick that expires a task with evidence (T5).
-  const first = due.some(({ type }) => type === 'tick') ? commands.filter(evidenceFor) : [];
+  const evidence = due.some(({ type }) => type === 'tick') ? commands.filter(evidenceFor) : [];
   // Only the first command of a block may forget (T9), so other archive batches wait for a later
   // block.
   const forgetting = commands.filter(forgets).slice(0, 1);
-  let goesOn = addAll([...forgetting, ...first, ...due, ...commands.filter((command) => !forgets(command))]);
-  while (goesOn) goesOn = addAll(rules.next(at, base.time));
+  let hasGrown = addAll([...forgetting, ...evidence, ...due, ...commands.filter((command) => !forgets(command))]);
+  while (hasGrown) hasGrown = addAll(rules.next(current, base.time));
   return chosen.length === 0 ? undefined : { ...base, commands: chosen };
 };

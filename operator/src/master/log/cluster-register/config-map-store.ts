@@ -39,15 +39,15 @@ export class ConfigMapStore implements SlotStore {
   async read(): Promise<StoredSlots> {
     const { cluster, namespace, generation, clock } = this.#options;
     const name = `scs-register-${generation}`;
-    const found = await cluster.get<ConfigMap>({ kind: ConfigMapKind, namespace, name }, ONCE);
-    if (!found) throw new Error(`the ConfigMap ${namespace}/${name} is missing`);
-    if (monotonic(clock) - this.#guardedAt >= PROBE_EVERY_MS) await this.#probe(found);
-    return { slots: found.data ?? {}, replace: (slots) => this.#replace(found, slots) };
+    const configMap = await cluster.get<ConfigMap>({ kind: ConfigMapKind, namespace, name }, ONCE);
+    if (!configMap) throw new Error(`the ConfigMap ${namespace}/${name} is missing`);
+    if (monotonic(clock) - this.#guardedAt >= PROBE_EVERY_MS) await this.#probe(configMap);
+    return { slots: configMap.data ?? {}, replace: (slots) => this.#replace(configMap, slots) };
   }
 
-  async #replace(found: ConfigMap, data: Slots): Promise<boolean> {
+  async #replace(configMap: ConfigMap, data: Slots): Promise<boolean> {
     try {
-      await this.#options.cluster.replace({ ...found, data }, ONCE);
+      await this.#options.cluster.replace({ ...configMap, data }, ONCE);
       return true;
     } catch (thrown) {
       if (isApiError(thrown, 'Conflict')) return false;
@@ -57,28 +57,28 @@ export class ConfigMapStore implements SlotStore {
   }
 
   /** Tries a legal write, and the two with which a liar could fork the log, as dry runs. */
-  async #probe(found: ConfigMap): Promise<void> {
+  async #probe(configMap: ConfigMap): Promise<void> {
     const { index, clock } = this.#options;
     const other = (index + 1) % MASTERS;
     // A liar must not guess the text, or its own slot could make the first write a legal one.
     const text = crypto.randomUUID();
-    const legal = withSlot(found.data ?? {}, index, text);
+    const legal = withSlot(configMap.data ?? {}, index, text);
     await Promise.all([
-      this.#dryRun(found, legal).catch(throwAsRefusal),
-      this.#requireDenial(found, { ...legal, [slotKey(other)]: text }),
-      this.#requireDenial(found, { ...legal, writers: `${index}${other}` }),
+      this.#dryRun(configMap, legal).catch(throwAsRefusal),
+      this.#requireDenial(configMap, { ...legal, [slotKey(other)]: text }),
+      this.#requireDenial(configMap, { ...legal, writers: `${index}${other}` }),
     ]);
     this.#guardedAt = monotonic(clock);
   }
 
-  #dryRun(found: ConfigMap, data: Slots): Promise<ConfigMap> {
-    return this.#options.cluster.replace({ ...found, data }, { ...ONCE, dryRun: true });
+  #dryRun(configMap: ConfigMap, data: Slots): Promise<ConfigMap> {
+    return this.#options.cluster.replace({ ...configMap, data }, { ...ONCE, dryRun: true });
   }
 
   /** Only a denial by the policy proves anything, so a conflict fails this reading too. */
-  async #requireDenial(found: ConfigMap, data: Slots): Promise<void> {
+  async #requireDenial(configMap: ConfigMap, data: Slots): Promise<void> {
     try {
-      await this.#dryRun(found, data);
+      await this.#dryRun(configMap, data);
     } catch (thrown) {
       if (isApiError(thrown, 'Forbidden') && thrown.message.includes(`ValidatingAdmissionPolicy '${POLICY}'`)) return;
       throwAsRefusal(thrown);

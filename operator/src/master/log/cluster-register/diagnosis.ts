@@ -54,13 +54,13 @@ export class RegisterDiagnosis {
 
   #difference(tip: LogTip): MasterCondition | undefined {
     const head = this.#head;
-    const shown = head?.height ?? this.#committee.base?.height ?? 0n;
-    if (shown > tip.height)
+    const registerHeight = head?.height ?? this.#committee.base?.height ?? 0n;
+    if (registerHeight > tip.height)
       return conditionOf(
         'LogBehind',
-        `The register is at block ${shown}. This master's log ends at ${tip.height}, and no other master gives it the rest.`,
+        `The register is at block ${registerHeight}. This master's log ends at ${tip.height}, and no other master gives it the rest.`,
       );
-    if (shown === tip.height && (!head || head.block === tip.block)) return undefined;
+    if (registerHeight === tip.height && (!head || head.block === tip.block)) return undefined;
     return conditionOf('RegisterBehind', `The register has lost block ${tip.height}, which is decided.`);
   }
 }

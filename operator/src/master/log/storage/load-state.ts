@@ -7,15 +7,15 @@ import { FinishedRecords } from './finished-records.ts';
 
 const ENTRIES_PER_STEP = 500;
 
-/** Returns undefined if an entry is too damaged to decode. */
+/** Builds the state, and yields between steps. Returns undefined if an entry can't be decoded. */
 function* loading(disk: Disk): Generator<void, State | undefined> {
-  const shelf = new FinishedRecords(disk);
+  const finishedRecords = new FinishedRecords(disk);
   let map = MerkleMap.empty;
   let entries = 0;
   for (const [key, value] of disk.entries()) {
     map = map.set(key, value);
     try {
-      shelf.evictLoaded(map, key);
+      finishedRecords.evictLoaded(map, key);
     } catch {
       return undefined;
     }

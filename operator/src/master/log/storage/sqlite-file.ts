@@ -12,6 +12,9 @@ const faults: Readonly<Record<number, DiskErrorCode>> = {
   14: 'DiskFailed',
   26: 'DiskCorrupt',
 };
+/**
+ * Runs `work`, and turns SQLite's errors into DiskErrors. Their lowest byte is the primary code.
+ */
 export const guarded = <T>(file: string, work: () => T): T => {
   try {
     return work();
@@ -69,7 +72,10 @@ export class SqliteFile {
     });
   }
 
-  /** After a failed write or sync, the kernel may drop the data, so all later writes fail too. */
+  /**
+   * Runs a write. After a failed write or sync, the kernel may drop the data, so all later writes
+   * fail too.
+   */
   #written(work: () => void): void {
     if (this.#failed) throw this.#failed;
     try {

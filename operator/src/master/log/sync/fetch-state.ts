@@ -18,25 +18,25 @@ export interface WantedState {
 export const fetchState = async (
   peer: Pick<Peer, 'part'>,
   { height, stateRoot }: WantedState,
-  have: MerkleMap,
-  shelf: FinishedRecords,
+  localMap: MerkleMap,
+  finishedRecords: FinishedRecords,
 ): Promise<MerkleMap> => {
   const wanted = [{ prefix: '', hash: stateRoot }];
-  let map = have;
+  let map = localMap;
   const fetchNext = async ({ prefix, hash }: { prefix: string; hash: string }): Promise<void> => {
     const part = await peer.part(height, prefix);
     if (!part) throw new Error(`the state after block ${height} is no longer there`);
     if (!isPartOf(hash, prefix, part)) throw new Error(`what came is no part of the state after block ${height}`);
     if (part.kind === 'entries') {
       map = withPart(map, prefix, part.entries);
-      shelf.evictFetched(map, part.entries);
+      finishedRecords.evictFetched(map, part.entries);
     } else wanted.push({ prefix: `${prefix}1`, hash: part.right }, { prefix: `${prefix}0`, hash: part.left });
   };
   while (wanted.length > 0) {
-    const some = wanted.splice(-PARALLEL_PARTS);
-    for (const { prefix, hash } of some) if (hash === EMPTY_PART) map = withPart(map, prefix, []);
+    const batch = wanted.splice(-PARALLEL_PARTS);
+    for (const { prefix, hash } of batch) if (hash === EMPTY_PART) map = withPart(map, prefix, []);
     await Promise.all(
-      some.filter(({ prefix, hash }) => hash !== EMPTY_PART && hex(map.hashAt(prefix)) !== hash).map(fetchNext),
+      batch.filter(({ prefix, hash }) => hash !== EMPTY_PART && hex(map.hashAt(prefix)) !== hash).map(fetchNext),
     );
   }
   return map;

@@ -70,7 +70,10 @@ const settlementFile = (record: TaskRecord, state: State, found: readonly Uint8A
   return fromUtf8(encodeCanonical({ index, count, path: path.map(hex) }));
 };
 
-/** Besides its Vaults' enterprises, a task has a debit, the masters and its aggregator. */
+/**
+ * A task with fewer Vaults fits into one batch. Besides the transfers to its Vaults' enterprises,
+ * it has a debit, and transfers to the masters and its aggregator.
+ */
 const MIN_VAULTS_FOR_INSTALLMENTS = MAX_TRANSFERS - 1 - MASTERS;
 /** Returns the batches that paid a part of the task's charge before its last one (P1). */
 const installmentFiles = (record: TaskRecord, log: Pick<Log, 'leaf' | 'state'>): Record<string, string> => {
@@ -130,7 +133,7 @@ export const resultFiles = (
     MAX_LARGE_FILES_BYTES - sealed.length - (task?.value.length ?? 0) - (record.wide ? WIDE_FILES_BYTES : 0),
   );
   const policy = log.leaf(`policy/${record.policyVersion}`);
-  const own = record.plan?.vault === undefined ? undefined : log.leaf(`own/${record.plan.vault}`);
+  const ownAttributes = record.plan?.vault === undefined ? undefined : log.leaf(`own/${record.plan.vault}`);
   return {
     binaryData: { 'result.sealed': Buffer.from(sealed).toString('base64') },
     data: {
@@ -143,7 +146,7 @@ export const resultFiles = (
       ...(settlement && { 'settlement.json': settlement }),
       ...(catalogue !== undefined && { 'catalogue.json': catalogue }),
       ...(policy && { 'policy.leaf': leafFile(policy) }),
-      ...(own && { 'own.leaf': leafFile(own) }),
+      ...(ownAttributes && { 'own.leaf': leafFile(ownAttributes) }),
       ...(succession !== undefined && { 'succession.json': succession }),
       provisional: String(record.readyAt === undefined),
     },
@@ -200,11 +203,13 @@ export const isOwnedByMasters = (
   ownerReferences?.some((owner) => owner.uid === uid) === true ||
   managedFields?.some(({ manager }) => manager === MASTER_MANAGER) === true;
 
-const isLeaf = (text: string, wanted: string, genesis: string, committee: Committee): boolean => {
+const isEquivalentLeaf = (text: string, wanted: string, genesis: string, committee: Committee): boolean => {
   try {
     const found = decodeCanonical(utf8(text)) as CertifiedLeaf;
-    const mine = decodeCanonical(utf8(wanted)) as CertifiedLeaf;
-    return found.key === mine.key && found.value === mine.value && leafFault(found, genesis, committee) === undefined;
+    const expected = decodeCanonical(utf8(wanted)) as CertifiedLeaf;
+    return (
+      found.key === expected.key && found.value === expected.value && leafFault(found, genesis, committee) === undefined
+    );
   } catch {
     return false; // An unreadable file is written again.
   }
@@ -218,6 +223,6 @@ export const sameFiles = (found: ResultFiles, wanted: ResultFiles, genesis: stri
   if (Object.keys(found.binaryData ?? {}).join() !== 'result.sealed') return false;
   if (found.binaryData?.['result.sealed'] !== wanted.binaryData?.['result.sealed']) return false;
   return Object.entries(want).every(([name, text]) =>
-    name.endsWith('.leaf') ? isLeaf(have[name] ?? '', text, genesis, committee) : have[name] === text,
+    name.endsWith('.leaf') ? isEquivalentLeaf(have[name] ?? '', text, genesis, committee) : have[name] === text,
   );
 };

@@ -38,7 +38,7 @@ const textOf = (pages: readonly FoundPage[]): string => {
 export const withPagedFiles = (result: ResultConfigMap, pages: readonly FoundPage[]): ResultConfigMap => {
   if (pages.length === 0) return result;
   const { [PAGE_INDEX]: _, ...data } = result.data ?? {};
-  for (const [file, own] of Map.groupBy(pages, (page) => page.file)) data[file] = textOf(own);
+  for (const [file, filePages] of Map.groupBy(pages, (page) => page.file)) data[file] = textOf(filePages);
   return { ...result, data };
 };
 
