@@ -42,10 +42,12 @@ export const linkDuckDb = (folder: string): void => {
 };
 
 const MAX_SHEBANG_LENGTH = 127;
-/** Exported for its test. */
+/**
+ * Returns a shebang that names `interpreter`, or the PATH's Node if no shebang can hold that path.
+ */
 export const shebangFor = (interpreter: string | undefined): string => {
-  const own = `#!${interpreter ?? ''}`;
-  return interpreter && !/\s/.test(own) && own.length <= MAX_SHEBANG_LENGTH ? own : '#!/usr/bin/env node';
+  const shebang = `#!${interpreter ?? ''}`;
+  return interpreter && !/\s/.test(shebang) && shebang.length <= MAX_SHEBANG_LENGTH ? shebang : '#!/usr/bin/env node';
 };
 
 if (import.meta.main) {

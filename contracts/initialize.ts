@@ -171,7 +171,10 @@ export const initializeScs = async (input: {
   return hash;
 };
 
-/** Registers up to release 6 lack `initialize`, and exist from their publishing on. */
+/**
+ * Whether the register's resource exists. Registers up to release 6 lack `initialize`, and exist
+ * from their publishing on.
+ */
 const registerExists = (aptos: Aptos, register: string): Promise<boolean> =>
   aptos.getAccountResource({ accountAddress: register, resourceType: `${register}::order::Order` }).then(
     () => true,

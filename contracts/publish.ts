@@ -49,12 +49,12 @@ const isPublished = async (
   compiled: CompiledPackage,
   addresses: NamedAddresses,
 ): Promise<boolean> => {
-  const found = await Promise.all(compiled.modules.map(({ name }) => publishedModule(aptos, contract, name)));
-  if (found.every((bytecode) => bytecode === undefined)) return false;
-  const other = compiled.modules.find(
-    ({ bytecode }, i) => found[i] !== hexOf(bytecode) && !isReleasedRegister(found[i] ?? '', addresses),
+  const onChain = await Promise.all(compiled.modules.map(({ name }) => publishedModule(aptos, contract, name)));
+  if (onChain.every((bytecode) => bytecode === undefined)) return false;
+  const differing = compiled.modules.find(
+    ({ bytecode }, i) => onChain[i] !== hexOf(bytecode) && !isReleasedRegister(onChain[i] ?? '', addresses),
   );
-  if (other !== undefined) throw new ContractsError({ code: 'CodeDiffers', contract, module: other.name });
+  if (differing !== undefined) throw new ContractsError({ code: 'CodeDiffers', contract, module: differing.name });
   return true;
 };
 
@@ -70,10 +70,10 @@ export const publishScs = async (input: {
 }): Promise<{ contract: string; published?: string; initialized?: string }> => {
   const { aptos, publisher } = input;
   const contract = publisher.accountAddress.toStringLong();
-  const first = await publishOnce(input, 'scs', { scs: contract });
+  const contractsHash = await publishOnce(input, 'scs', { scs: contract });
   const initialized = await initializeScs(input);
-  const second = await publishRegister({ aptos, publisher, contract });
-  const published = first ?? second;
+  const registerHash = await publishRegister({ aptos, publisher, contract });
+  const published = contractsHash ?? registerHash;
   return {
     contract,
     ...(published === undefined ? {} : { published }),

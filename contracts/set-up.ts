@@ -42,9 +42,9 @@ export const setUp = async (input: {
   );
   readOwnWrites(aptos, console.error);
   if (devnet) await fundOnDevnet(aptos, genesis);
-  const what = { aptos, publisher, genesis: contractGenesisOf(genesis) };
-  if (devnet) return publishScs(what);
-  const initialized = await initializeScs(what);
+  const publication = { aptos, publisher, genesis: contractGenesisOf(genesis) };
+  if (devnet) return publishScs(publication);
+  const initialized = await initializeScs(publication);
   if (await publishedModule(aptos, contract, 'order'))
     await startOrder(aptos, publisher, { contract, register: contract });
   return { contract, ...(initialized !== undefined && { initialized }) };
@@ -60,16 +60,16 @@ const main = async (): Promise<void> => {
   const { values } = parseArgs({
     options: { genesis: text, keys: text, 'chain-url': text, devnet: { type: 'boolean', default: false } },
   });
-  const done = await setUp({
+  const outcome = await setUp({
     genesis: decodeGenesisFile(readFileSync(required(values.genesis, 'genesis'))),
     publisherKey: readFileSync(join(required(values.keys, 'keys'), 'account.key'), 'utf8').trim(),
     chainUrl: required(values['chain-url'], 'chain-url').replace(/\/$/, ''),
     devnet: values.devnet,
     apiKey: process.env['SCS_CHAIN_API_KEY'],
   });
-  console.log(`contract     ${done.contract}`);
-  console.log(`published    ${done.published ?? 'was already'}`);
-  console.log(`initialised  ${done.initialized ?? 'was already'}`);
+  console.log(`contract     ${outcome.contract}`);
+  console.log(`published    ${outcome.published ?? 'was already'}`);
+  console.log(`initialised  ${outcome.initialized ?? 'was already'}`);
 };
 
 if (import.meta.main)

@@ -19,7 +19,7 @@ const API = join(import.meta.dirname, '../../packages/client/src/api');
 const ESTIMATES = join(import.meta.dirname, '../../packages/statistics/src/estimates.ts');
 const HEADING_AND_IMPORTS = /^\/\*\*.*\*\/\n(import type \{[^}]*\} from '[^']+';\n)*/;
 
-/** These files hold only types and import only each other, so they join into one. */
+/** Concatenates the library's type files, which hold only types and import only each other. */
 const libraryTypes = (): string =>
   [ESTIMATES, ...readdirSync(API).map((name) => join(API, name))]
     .toSorted()
@@ -35,7 +35,10 @@ export const libraryManifest = {
   engines: { node: `^${OLDEST_NODE} || >=22.3` },
 };
 
-/** The library has no package that the plugin lacks, so the plugin's licence files cover it. */
+/**
+ * Returns the library's code and types by file name. The library has no package that the plugin
+ * lacks, so the plugin's licence files cover it.
+ */
 export const libraryFiles = async (): Promise<Readonly<Record<string, string>>> => ({
   'index.mjs': await bundleModule('packages/client/src/index.ts'),
   'index.d.mts': libraryTypes() + DECLARATIONS,

@@ -13,6 +13,7 @@ import { OLDEST_NODE, olderNodePrelude } from './older-node-prelude.ts';
 /** CommonJS packages inside the bundle still call require for Node's own modules. */
 const REQUIRE = `import { createRequire as scsRequire } from 'node:module';
 const require = scsRequire(import.meta.url);`;
+/** Defines `require` without `import.meta`, so it works in an ES module and in CommonJS. */
 const REQUIRE_ANYWHERE = "const require = process.getBuiltinModule('node:module').createRequire(process.execPath);\n";
 
 const options = {
@@ -33,24 +34,36 @@ const options = {
 } satisfies BuildOptions;
 
 export interface Bundle {
-  /** It has no shebang. */
+  /** The bundled code, without a shebang. */
   readonly code: string;
   readonly metafile: Metafile;
 }
 
-/** `start` must run before the code of `files`. The metafile also lists the packages within it. */
-const compile = async (more: BuildOptions): Promise<{ start: string; files: OutputFile[]; metafile: Metafile }> => {
+/**
+ * Runs esbuild. `start` is the prelude for older Nodes, and must run before the code of `files`.
+ * The metafile also lists the files of the prelude and of the lazily loaded packages.
+ */
+const compile = async (
+  overrides: BuildOptions,
+): Promise<{ start: string; files: OutputFile[]; metafile: Metafile }> => {
   const olderNode = await olderNodePrelude();
-  const late: Metafile['outputs'] = { 'older Node': olderNode.output };
+  const nestedOutputs: Metafile['outputs'] = { 'older Node': olderNode.output };
   const { outputFiles, metafile } = await build({
     ...options,
-    ...more,
+    ...overrides,
     format: 'esm',
     write: false,
     metafile: true,
-    plugins: [latePackages(options, late), namedApiMethods, builtPage, embeddedEngine, foundDuckDb, ...options.plugins],
+    plugins: [
+      latePackages(options, nestedOutputs),
+      namedApiMethods,
+      builtPage,
+      embeddedEngine,
+      foundDuckDb,
+      ...options.plugins,
+    ],
   });
-  const outputs = Object.fromEntries(Object.entries(late).toSorted(([a], [b]) => (a < b ? -1 : 1)));
+  const outputs = Object.fromEntries(Object.entries(nestedOutputs).toSorted(([a], [b]) => (a < b ? -1 : 1)));
   return {
     start: olderNode.code,
     files: outputFiles,

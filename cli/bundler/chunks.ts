@@ -13,7 +13,10 @@ import { OLDEST_NODE } from './older-node-prelude.ts';
 /** The name of the chunk with which the program starts. */
 export const FIRST_CHUNK = 'main';
 
-/** Chunks import each other without cycles, so a chunk is complete before another one gets it. */
+/**
+ * The code that unpacks and runs a chunk at its first import. Chunks import each other without
+ * cycles, so a chunk is complete before another one gets it.
+ */
 const LOADER = `
 const scsLoaded = new Map();
 const scsLoad = (name) => {
@@ -31,7 +34,10 @@ scsLoad.evaluate = scsCache.evaluate;
 scsLoad('./${FIRST_CHUNK}.js');
 `;
 
-/** Only CommonJS can be run from memory on Node 20 and in a single executable. */
+/**
+ * Converts a chunk to CommonJS. Only CommonJS can be run from memory on Node 20 and in a single
+ * executable.
+ */
 const commonJsOf = async ({ text }: OutputFile, wrapsCommonJs: boolean): Promise<string> => {
   const { code } = await transform(text.replace(/^#!.*\n/, ''), {
     format: 'cjs',
@@ -44,6 +50,7 @@ const commonJsOf = async ({ text }: OutputFile, wrapsCommonJs: boolean): Promise
   return `'use strict';${code}${wrapsCommonJs ? 'module.exports=module.exports.default;' : ''}`;
 };
 
+/** Returns code-cache.ts as a script that defines `scsCache`. */
 const codeCache = async (): Promise<string> => {
   const source = readFileSync(join(import.meta.dirname, 'code-cache.ts'));
   const { code } = await transform(source, {
@@ -58,7 +65,10 @@ const codeCache = async (): Promise<string> => {
 const compressed = (code: string): string =>
   zstdCompressSync(code, { params: { [constants.ZSTD_c_compressionLevel]: 9 } }).toString('base64');
 
-/** The result needs `require` for Node's own modules, and Zstandard. */
+/**
+ * Returns one script with all chunks and their loader. The script needs Zstandard, and `require`
+ * for Node's own modules.
+ */
 export const packChunks = async (files: readonly OutputFile[], { inputs, outputs }: Metafile): Promise<string> => {
   const wrappers = Object.entries(outputs)
     .filter(([, { entryPoint = '' }]) => inputs[entryPoint]?.format === 'cjs')
@@ -69,14 +79,18 @@ export const packChunks = async (files: readonly OutputFile[], { inputs, outputs
       code: await commonJsOf(file, wrappers.includes(basename(file.path))),
     })),
   );
-  // Embedded files are compressed already, and their chunk often needs only one of them.
-  const bytes: string[] = [];
+  // Move embedded files out of the chunks. Embedded files are compressed already, and their chunk
+  // often needs only one of them.
+  const embeddedFiles: string[] = [];
   const packed = chunks.map(({ name, code }) => {
-    const lean = code.replaceAll(LONG_BASE64, (_, text: string) => `scsBytes[${bytes.push(text) - 1}]()`);
-    const wrapped = `(function(module,require,scsBytes){${lean}\n})`;
+    const withoutFiles = code.replaceAll(
+      LONG_BASE64,
+      (_, text: string) => `scsBytes[${embeddedFiles.push(text) - 1}]()`,
+    );
+    const wrapped = `(function(module,require,scsBytes){${withoutFiles}\n})`;
     return `"./${name}":()=>["${hash('sha256', wrapped)}",${inComment(compressed(wrapped))}]`;
   });
   return `${await codeCache()}
-const scsBytes = [${bytes.map((text) => `()=>${inComment(text)}`).join(',\n')}];
+const scsBytes = [${embeddedFiles.map((text) => `()=>${inComment(text)}`).join(',\n')}];
 const scsChunks = {${packed.join(',\n')}};${LOADER}`;
 };

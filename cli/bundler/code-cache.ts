@@ -15,7 +15,10 @@ const MIN_CHARACTERS = 50_000;
 const CHECKSUM_BYTES = 4;
 const MAX_AGE_MS = 30 * 86_400_000;
 
-/** Every command works without the cache, so a full or read-only disk is no error. */
+/**
+ * Returns undefined if `work` throws. Every command works without the cache, so a full or read-only
+ * disk is no error.
+ */
 const attempt = <T>(work: () => T): T | undefined => {
   try {
     return work();
@@ -24,12 +27,16 @@ const attempt = <T>(work: () => T): T | undefined => {
   }
 };
 
-/** The code runs beside the user's keys, so nobody else may have been able to write it. */
+/**
+ * Whether the user owns `path`, and nobody else can write it. The cached code runs beside the
+ * user's keys.
+ */
 const isPrivate = (path: string): boolean => {
   const { uid, mode } = statSync(path);
   return uid === process.getuid?.() && (mode & 0o022) === 0;
 };
 
+/** Returns the cache file for `digest`, or undefined if the cache folder is not private. */
 const pathOf = (digest: string): string | undefined => {
   const cache = resolve(process.env['XDG_CACHE_HOME'] || join(homedir(), '.cache'));
   const folder = join(cache, 'symphony-scs-plugin');
@@ -39,13 +46,17 @@ const pathOf = (digest: string): string | undefined => {
   return isPrivate(folder) ? join(folder, `${digest}-${process.version}-${cachedDataVersionTag()}`) : undefined;
 };
 
-/** V8 does not notice damaged bytecode, and would run it. */
+/**
+ * Returns the cached bytecode if its checksum fits. V8 does not notice damaged bytecode, and would
+ * run it.
+ */
 const read = (path: string): Buffer | undefined => {
   const file = readFileSync(path);
   const bytecode = file.subarray(CHECKSUM_BYTES);
   return file.readUInt32BE() === crc32(bytecode) ? bytecode : undefined;
 };
 
+/** Writes a cache file atomically, and deletes the expired ones. */
 const write = (path: string, bytecode: Buffer): void => {
   const checksum = Buffer.alloc(CHECKSUM_BYTES);
   checksum.writeUInt32BE(crc32(bytecode));
@@ -59,7 +70,7 @@ const write = (path: string, bytecode: Buffer): void => {
 };
 
 const unsaved = new Map<string, Script>();
-// At the end, a script also has the functions that were compiled on their first call.
+// Save at exit, when a script also has the functions that were compiled on their first call.
 process.once('exit', () => {
   for (const [path, script] of unsaved) attempt(() => write(path, script.createCachedData()));
 });

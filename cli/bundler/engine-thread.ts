@@ -20,7 +20,8 @@ const handedFiles: Plugin = {
     })),
 };
 
-const embedded = async (): Promise<string> => {
+/** Returns the source of a module that carries the engine, and replaces start-engine-thread.ts. */
+const embeddingModule = async (): Promise<string> => {
   const { outputFiles } = await build({
     absWorkingDir: join(import.meta.dirname, '../..'),
     entryPoints: [ENGINE_MAIN],
@@ -51,7 +52,7 @@ export const embeddedEngine: Plugin = {
   name: 'engine',
   setup: (bundle) =>
     bundle.onLoad({ filter: /\/start-engine-thread\.ts$/ }, async () => ({
-      contents: await embedded(),
+      contents: await embeddingModule(),
       resolveDir: import.meta.dirname,
     })),
 };

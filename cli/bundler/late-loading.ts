@@ -1,6 +1,6 @@
 /**
- * Keeps what few commands need from slowing the start of all (ADR 0066). Node parses all code that
- * is imported, and it passes over a comment fastest.
+ * Loads rarely needed packages lazily, so that they don't slow every command's start (ADR 0066).
+ * Node parses all code that is imported, and it passes over a comment fastest.
  */
 import { hash } from 'node:crypto';
 import { globSync, readFileSync } from 'node:fs';
@@ -26,8 +26,9 @@ const LATE_PACKAGES = [
 ];
 
 /**
- * The bundler copies a module's own properties at once, so its exports lie on the prototype. Only
- * the plugin's `require` has `evaluate`, which keeps compiled code.
+ * Returns a module that unpacks and runs `code` when one of its exports is first read. The bundler
+ * copies a module's own properties at once, so its exports lie on the prototype. Only the plugin's
+ * `require` has `evaluate`, which keeps compiled code.
  */
 const unpackedOnUse = (name: string, code: Uint8Array): string => `
   let real;
@@ -71,6 +72,7 @@ export const latePackages = (options: BuildOptions, outputs: Metafile['outputs']
   },
 });
 
+/** Matches a whole method of the generated Kubernetes client, and captures its name. */
 const API_METHOD =
   /^ {4}(?:async )?((?:connect|create|delete|list|patch|read|replace)[A-Z]\w*?)(?:WithHttpInfo)?\(.*\n(?: {8}.*\n)* {4}\}\n/gm;
 
@@ -98,6 +100,7 @@ export const namedApiMethods: Plugin = {
   },
 };
 
+/** Matches `Buffer.from("...", "base64")` with 1,000 characters or more, and captures them. */
 export const LONG_BASE64 = /Buffer\.from\(\s*"([A-Za-z0-9+/=]{1000}[^"]*)",\s*"base64"\s*\)/g;
 
 /** An expression for these bytes. They lie in a comment, which its function reads back. */

@@ -8,9 +8,11 @@ import { UsageError } from '@scs/client/errors';
 import { run } from './commands/run.ts';
 import { terminalLines } from './shell/terminal.ts';
 
-// V8 takes a gigabyte to optimize PostgreSQL's WebAssembly, and more time than a report gets back.
+// Tune V8 for the commands that load PostgreSQL. V8 would take a gigabyte to optimize its
+// WebAssembly, and more time than a report gets back.
 if (['sql', 'try', 'fit', 'study', 'console', 'rpc'].includes(process.argv[2] ?? '')) {
-  // Node's own modules come compiled, but V8 rejects that code once a flag has changed.
+  // Load these before the flags change. Node's own modules come compiled, but V8 rejects that code
+  // once a flag has changed.
   for (const name of ['assert', 'child_process', 'crypto', 'fs/promises', 'http2', 'https', 'stream/web'])
     process.getBuiltinModule(name);
   setFlagsFromString('--no-wasm-dynamic-tiering --no-wasm-tier-up');
@@ -33,7 +35,8 @@ process.stdout.on('error', (cause: NodeJS.ErrnoException) => {
   if (cause.code !== 'EPIPE') throw cause;
   process.exit(0);
 });
-// Node would print the line of source, which in the bundle has hundreds of kilobytes.
+// Print only the stack. Node would print the line of source, which in the bundle has hundreds of
+// kilobytes.
 process.on('uncaughtException', (cause) => {
   process.stderr.write(`${cause instanceof Error ? cause.stack : String(cause)}\n`);
   process.exit(70);
@@ -43,13 +46,14 @@ console.info = () => undefined;
 const abort = new AbortController();
 process.once('SIGINT', () => abort.abort());
 process.once('SIGTERM', () => abort.abort());
-// DuckDB can't be interrupted while it plans a statement, and `process.exit` would wait for it.
-// These commands leave nothing behind if they are killed.
+// Kill the process a second after an interrupt. DuckDB can't be interrupted while it plans a
+// statement, and `process.exit` would wait for it. These commands leave nothing behind if they are
+// killed.
 if (['try', 'table', 'import'].includes(process.argv[2] ?? '') || process.argv.includes('--data'))
   abort.signal.addEventListener('abort', () => {
     setTimeout(() => process.removeAllListeners('SIGINT').kill(process.pid, 'SIGINT'), 1000);
   });
-/** Ctrl-C and Ctrl-D give the empty answer. */
+/** Prompts for one line. Ctrl-C and Ctrl-D give the empty answer. */
 const ask = async (question: string): Promise<string> => {
   using terminal = createInterface({ input: process.stdin, output: process.stderr, prompt: question });
   terminal.prompt();

@@ -27,6 +27,7 @@ export const watched = (below: Overlay['read']): WatchedState => {
 
 const PER_VM_GAS = 1_000;
 const PAGE_BYTES = 4_096;
+/** Aptos' prices, in its internal gas. */
 const APTOS = {
   transaction: { base: 27_600_000, perByte: 11_580, freeBytes: 600 },
   read: { base: 3_023_850, perByte: 1_510 },
@@ -46,6 +47,7 @@ const kindOf = (key: string) => splitKey(bytesOf(key))?.kind;
 /** The VM's internal entries are not state on Aptos. */
 export const isState = (key: string): boolean => ['module', 'resource', 'tableItem'].includes(kindOf(key) ?? '');
 
+/** Replaces the VM's storage charges in a call's gas with Aptos' own prices. */
 export const aptosGas = (
   { reads, writes }: WatchedState,
   call: { readonly vmGas: bigint; readonly bytes: number; readonly events: readonly RawEvent[] },

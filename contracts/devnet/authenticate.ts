@@ -42,6 +42,7 @@ const maxSecondarySigners = 16;
 const addressesBytes = (addresses: readonly AccountAddress[]): Uint8Array =>
   bcsVector(addresses.map((a) => a.toUint8Array()));
 
+/** The DER header that turns a raw Ed25519 public key into a SubjectPublicKeyInfo. */
 const spkiPrefix = Buffer.from('302a300506032b6570032100', 'hex');
 /** Caches parsed keys, because parsing costs as much as verifying and senders repeat. */
 const parsedKeys = new Map<string, KeyObject>();
@@ -93,17 +94,18 @@ const publicKeyOf = (authenticator: AccountAuthenticator): { authKey: () => { to
   throw invalidInput('The devnet verifies single keys, multi keys and multi Ed25519 only');
 };
 
+/** Lists each signer with the messages that it may have signed. A fee payer comes last. */
 const claims = (tx: SignedTransaction): readonly SignatureClaim[] => {
   const { authenticator } = tx;
   const raw = concat(rawPrefix, tx.rawBytes);
-  const one = (account: AccountAuthenticator): SignatureClaim[] => [
+  const singleClaim = (account: AccountAuthenticator): SignatureClaim[] => [
     { address: tx.sender, authenticator: account, messages: [raw] },
   ];
   if (authenticator instanceof TransactionAuthenticatorEd25519)
-    return one(new AccountAuthenticatorEd25519(authenticator.public_key, authenticator.signature));
+    return singleClaim(new AccountAuthenticatorEd25519(authenticator.public_key, authenticator.signature));
   if (authenticator instanceof TransactionAuthenticatorMultiEd25519)
-    return one(new AccountAuthenticatorMultiEd25519(authenticator.public_key, authenticator.signature));
-  if (authenticator instanceof TransactionAuthenticatorSingleSender) return one(authenticator.sender);
+    return singleClaim(new AccountAuthenticatorMultiEd25519(authenticator.public_key, authenticator.signature));
+  if (authenticator instanceof TransactionAuthenticatorSingleSender) return singleClaim(authenticator.sender);
   if (!(
     authenticator instanceof TransactionAuthenticatorMultiAgent ||
     authenticator instanceof TransactionAuthenticatorFeePayer
@@ -114,7 +116,7 @@ const claims = (tx: SignedTransaction): readonly SignatureClaim[] => {
     throw invalidTransaction('INVALID_SIGNATURE');
   const withData = (variant: Uint8Array, tail: Uint8Array): Uint8Array =>
     concat(withDataPrefix, variant, tx.rawBytes, addressesBytes(addresses), tail);
-  const everyone = (messages: readonly Uint8Array[]): SignatureClaim[] => [
+  const senderClaims = (messages: readonly Uint8Array[]): SignatureClaim[] => [
     { address: tx.sender, authenticator: authenticator.sender, messages },
     ...secondary.map((account, i): SignatureClaim => ({
       address: addresses[i]?.toUint8Array() ?? zeroAddress,
@@ -123,13 +125,13 @@ const claims = (tx: SignedTransaction): readonly SignatureClaim[] => {
     })),
   ];
   if (authenticator instanceof TransactionAuthenticatorMultiAgent)
-    return everyone([withData(multiAgentVariant, new Uint8Array())]);
+    return senderClaims([withData(multiAgentVariant, new Uint8Array())]);
   // Senders may sign with the zero address as payer. The payer signs with its own address.
   const payer = authenticator.fee_payer.address.toUint8Array();
-  const named = withData(feePayerVariant, payer);
+  const messageWithPayer = withData(feePayerVariant, payer);
   return [
-    ...everyone([named, withData(feePayerVariant, zeroAddress)]),
-    { address: payer, authenticator: authenticator.fee_payer.authenticator, messages: [named] },
+    ...senderClaims([messageWithPayer, withData(feePayerVariant, zeroAddress)]),
+    { address: payer, authenticator: authenticator.fee_payer.authenticator, messages: [messageWithPayer] },
   ];
 };
 
@@ -152,9 +154,9 @@ const signerOf = (claim: SignatureClaim): TransactionSigner => {
  * Verifies every signature and returns the signers. The caller must check that the keys belong to
  * the accounts. Throws `DevnetApiError` (INVALID_SIGNATURE).
  */
-export const authenticate = (tx: SignedTransaction): Signers => split(tx, claims(tx).map(signerOf));
+export const authenticate = (tx: SignedTransaction): Signers => splitSigners(tx, claims(tx).map(signerOf));
 
-const split = (tx: SignedTransaction, signers: readonly TransactionSigner[]): Signers => {
+const splitSigners = (tx: SignedTransaction, signers: readonly TransactionSigner[]): Signers => {
   const sponsored = tx.authenticator instanceof TransactionAuthenticatorFeePayer;
   const senders = sponsored ? signers.slice(0, -1) : signers;
   const payer = sponsored ? signers.at(-1) : signers[0];
@@ -165,5 +167,5 @@ const split = (tx: SignedTransaction, signers: readonly TransactionSigner[]): Si
 /** Returns the signers for a simulation, without verifying signatures or keys. */
 export const claimedSigners = (tx: SignedTransaction): Signers => {
   const signers = claims(tx).map(({ address }): TransactionSigner => ({ address, authenticationKey: address }));
-  return split(tx, signers);
+  return splitSigners(tx, signers);
 };

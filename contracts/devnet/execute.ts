@@ -66,7 +66,7 @@ const checkOutput = (writes: Overlay['writes'], events: readonly RawEvent[]): Vm
   return sizes.reduce((a, b) => a + b, 0) > limits.maxEventsBytes ? writeLimit('too many bytes of events') : undefined;
 };
 
-/** No gas price and no higher `max_gas_amount` lifts these limits. */
+/** Enforces Aptos' limits on execution and IO. No gas price or `max_gas_amount` lifts them. */
 const checkWork = ({ execution, io }: AptosGas): VmFailure | undefined => {
   const reached = (status: string, share: number): VmFailure | undefined =>
     share > 1
@@ -80,6 +80,7 @@ const checkWork = ({ execution, io }: AptosGas): VmFailure | undefined => {
 
 const unitsOf = (vmGas: bigint): bigint => (vmGas + limits.vmGasPerUnit - 1n) / limits.vmGasPerUnit;
 
+/** Prices new entries and added bytes. A new entry's key counts among its bytes. */
 export const storageFee = (writes: Overlay['writes'], read: Read): bigint => {
   let fee = 0n;
   for (const [key, value] of writes) {
@@ -92,7 +93,10 @@ export const storageFee = (writes: Overlay['writes'], read: Read): bigint => {
   return fee;
 };
 
-/** Advances the sequence number and charges the fee, even for a failed transaction. */
+/**
+ * Advances the sequence number and charges the fee, even for a failed transaction. Returns false,
+ * and changes nothing, if the payer lacks the fee.
+ */
 const settle = (top: Overlay, tx: SignedTransaction, payer: Uint8Array, fee: bigint): boolean => {
   const gas = readGas(top.read, payer);
   if (gas < fee) return false;
@@ -124,18 +128,18 @@ export const execute = (
   const top = watched(read);
   const senders = signers.senders.map((s) => s.address);
   const { outcome, gasUsed } = vm.execute(top, env, senders, callForVm(tx.call), tx.maxGasAmount * limits.vmGasPerUnit);
-  const wrong = outcome.ok
+  const callFailure = outcome.ok
     ? (checkOutput(top.writes, outcome.value) ??
       checkWork(aptosGas(top, { vmGas: gasUsed, bytes: tx.rawBytes.length, events: outcome.value })))
     : parseVmError(outcome.error);
-  const storage = wrong === undefined ? storageFee(top.writes, read) : 0n;
-  const needed = unitsOf(gasUsed) + (storage + tx.gasUnitPrice - 1n) / tx.gasUnitPrice;
-  const failure = wrong ?? (needed > tx.maxGasAmount ? outOfGas : undefined);
-  const units = needed > tx.maxGasAmount ? tx.maxGasAmount : needed;
+  const storage = callFailure === undefined ? storageFee(top.writes, read) : 0n;
+  const neededUnits = unitsOf(gasUsed) + (storage + tx.gasUnitPrice - 1n) / tx.gasUnitPrice;
+  const failure = callFailure ?? (neededUnits > tx.maxGasAmount ? outOfGas : undefined);
+  const units = neededUnits > tx.maxGasAmount ? tx.maxGasAmount : neededUnits;
   const fee = units * tx.gasUnitPrice;
   if (failure === undefined && outcome.ok && settle(top, tx, signers.payer.address, fee))
     return { failure, events: outcome.value, gasUsed: units, writes: top.writes };
-  const bare = overlay(read);
-  settle(bare, tx, signers.payer.address, fee);
-  return { failure: failure ?? feeGone, events: [], gasUsed: units, writes: bare.writes };
+  const feeOnly = overlay(read);
+  settle(feeOnly, tx, signers.payer.address, fee);
+  return { failure: failure ?? feeGone, events: [], gasUsed: units, writes: feeOnly.writes };
 };

@@ -22,7 +22,8 @@ export type Mempool = {
   readonly size: () => number;
 };
 
-const full = (): DevnetApiError => new DevnetApiError(503, 'mempool_is_full', 'The mempool is full: try again later');
+const mempoolFullError = (): DevnetApiError =>
+  new DevnetApiError(503, 'mempool_is_full', 'The mempool is full: try again later');
 
 export const openMempool = (): Mempool => {
   const bySender = new Map<string, Map<bigint, PendingTransaction>>();
@@ -46,7 +47,8 @@ export const openMempool = (): Mempool => {
         'invalid_transaction_update',
         `Another transaction of this account waits with sequence number ${tx.sequenceNumber}`,
       );
-    if (byHash.size >= limits.mempoolTransactions || queue.size >= limits.mempoolTransactionsPerSender) throw full();
+    if (byHash.size >= limits.mempoolTransactions || queue.size >= limits.mempoolTransactionsPerSender)
+      throw mempoolFullError();
     queue.set(tx.sequenceNumber, pending);
     bySender.set(keyOf(tx.sender), queue);
     byHash.set(keyOf(tx.hash), pending);
@@ -56,18 +58,18 @@ export const openMempool = (): Mempool => {
     remove,
     find: (hash) => byHash.get(keyOf(hash)),
     ready: (nextSequence, limit) => {
-      const found: PendingTransaction[] = [];
+      const selected: PendingTransaction[] = [];
       for (const queue of bySender.values()) {
         const first = queue.values().next().value;
         if (first === undefined) continue;
-        for (let next = nextSequence(first.tx.sender); found.length < limit; next += 1n) {
+        for (let next = nextSequence(first.tx.sender); selected.length < limit; next += 1n) {
           const pending = queue.get(next);
           if (pending === undefined) break;
-          found.push(pending);
+          selected.push(pending);
         }
-        if (found.length >= limit) break;
+        if (selected.length >= limit) break;
       }
-      return found;
+      return selected;
     },
     expired: (nowSecs) => [...byHash.values()].filter((p) => p.tx.expirationSecs <= nowSecs),
     following: (sender, next) => {

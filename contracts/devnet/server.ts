@@ -52,8 +52,8 @@ const timeTravelRoutes: readonly Route[] = [
   },
 ];
 
-type Compiled = { readonly route: Route; readonly pattern: RegExp; readonly names: readonly string[] };
-const compile = (prefix: string, routes: readonly Route[]): Compiled[] =>
+type CompiledRoute = { readonly route: Route; readonly pattern: RegExp; readonly names: readonly string[] };
+const compile = (prefix: string, routes: readonly Route[]): CompiledRoute[] =>
   routes.map((route) => {
     const names = [...route.path.matchAll(/:(\w+)/g)].map((m) => m[1] ?? '');
     const path = route.path === '/' ? '/?' : route.path.replace(/:\w+/g, '([^/]+)');
@@ -130,7 +130,7 @@ const withoutIndexer = (): ApiResponse => {
 
 const answer = async (
   chain: DevnetChain,
-  routes: readonly Compiled[],
+  routes: readonly CompiledRoute[],
   request: IncomingMessage,
 ): Promise<ApiResponse> => {
   const raw = request.url ?? '/';
@@ -161,9 +161,12 @@ export const serve = async (chain: DevnetChain, options: ServerOptions = {}): Pr
     ...tableRoutes,
     ...(options.timeTravel === true ? timeTravelRoutes : []),
   ];
-  const unserved = (route: Route): Route =>
+  const unlessIndexerMissing = (route: Route): Route =>
     route.indexed && !options.indexer ? { ...route, handle: withoutIndexer } : route;
-  const routes = [...compile('/v1', api.map(unserved)), ...(options.faucet === false ? [] : compile('', faucetRoutes))];
+  const routes = [
+    ...compile('/v1', api.map(unlessIndexerMissing)),
+    ...(options.faucet === false ? [] : compile('', faucetRoutes)),
+  ];
   const server = http.createServer(
     { requestTimeout: requestTimeoutMs, headersTimeout: requestTimeoutMs, keepAliveTimeout: 30_000 },
     (request, response) => {

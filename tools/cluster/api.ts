@@ -90,18 +90,18 @@ export const until = async <T>(
   }: { timeoutMs: number; everyMs?: number; failed?: () => string | undefined },
 ): Promise<T> => {
   const deadline = Date.now() + limitMs;
-  let last = '';
+  let lastError = '';
   for (;;) {
     checkInterrupt();
     try {
       const value = await check();
       if (value !== undefined) return value;
     } catch (error) {
-      last = error instanceof Error ? error.message : String(error);
+      lastError = error instanceof Error ? error.message : String(error);
     }
     const reason = failed();
     if (reason !== undefined) throw new Error(`${what}: ${reason}`);
-    if (Date.now() > deadline) throw new Error(`${what}: not after ${Math.round(limitMs / 1000)} s. ${last}`);
+    if (Date.now() > deadline) throw new Error(`${what}: not after ${Math.round(limitMs / 1000)} s. ${lastError}`);
     await delay(everyMs);
   }
 };

@@ -28,11 +28,13 @@ export type ApiserverOptions = {
   etcdPort: number;
   pki: string;
   /**
-   * Nodes and pods exist: Node authorizer, kubelet credentials, endpoints of the Service
-   * `kubernetes`.
+   * Whether the cluster has nodes. They need the Node authorizer, kubelet credentials, and the
+   * endpoints of the Service `kubernetes`.
    */
   nodes: boolean;
-  /** Off where no controller makes service accounts, or no pod could be created. */
+  /**
+   * Turn this off if no controller makes service accounts, because no pod could then be created.
+   */
   serviceAccounts: boolean;
   isOldest?: boolean;
   maxTokenHours?: number | undefined;

@@ -30,7 +30,7 @@ export const controlPlaneStates = (name: string): ProgramState[] => {
   });
 };
 
-const runs = (name: string): boolean => {
+const isRunning = (name: string): boolean => {
   const states = controlPlaneStates(name);
   return states.length > 0 && states.every(({ running }) => running);
 };
@@ -40,7 +40,7 @@ export const controlPlaneUp = async ({ name }: { name: string }): Promise<{ kube
   const folder = stateFolder(name);
   const kubeconfig = join(folder, 'kubeconfig');
   return withLock(`${folder}.lock`, async () => {
-    if (runs(name)) {
+    if (isRunning(name)) {
       say(`control plane "${name}" is running already (${folder})`);
       return { kubeconfig };
     }
@@ -65,7 +65,7 @@ export const controlPlaneUp = async ({ name }: { name: string }): Promise<{ kube
   });
 };
 
-/** Stops it; with `purge` its folder goes too. */
+/** Stops a control plane. `purge` also removes its folder. */
 export const controlPlaneDown = async ({ name, purge = false }: { name: string; purge?: boolean }): Promise<void> => {
   const folder = stateFolder(name);
   await withLock(`${folder}.lock`, async () => {

@@ -52,7 +52,10 @@ export type ControlPlane = {
   folder: string;
   /** Writes a kubeconfig for another user and returns its path. */
   user(name: string, groups?: readonly string[]): string;
-  /** The garbage collector looks for new kinds at its start, and then only every 30 s. */
+  /**
+   * Restarts kube-controller-manager. The garbage collector looks for new kinds at its start, and
+   * then only every 30 s.
+   */
   restartControllers(): Promise<void>;
   /** Stops everything and removes the folder. */
   stop(): Promise<void>;
@@ -197,13 +200,13 @@ export const runControlPlane = async (
       maxTokenHours: options.maxTokenHours,
     }),
   });
-  const dead = (): string | undefined =>
+  const exitReason = (): string | undefined =>
     [etcd, apiserver]
       .filter((record) => !isAlive(record))
       .map(({ name }) => `${name} ended:\n${logTail(folder, name)}`)[0];
   const api = apiOf({ server, authority: pki.authority.certificate, credential: { token: pki.token } });
   try {
-    await ready(api, dead);
+    await apiServerReady(api, exitReason);
     if (options.controllerManager === true)
       await controllersReady(
         layout,
@@ -226,8 +229,8 @@ export const writeSchedulerFiles = (folder: string, pki: Pki, context: string, s
   writeFileSync(join(folder, 'scheduler.yaml'), schedulerConfig(folder, rate));
 };
 
-const ready = async (api: Api, dead: () => string | undefined): Promise<void> => {
-  const wait = { timeoutMs: readyMs, failed: dead };
+const apiServerReady = async (api: Api, exitReason: () => string | undefined): Promise<void> => {
+  const wait = { timeoutMs: readyMs, failed: exitReason };
   await until(
     'API server ready',
     async () => ((await api.send('GET', '/readyz')).status === 200 ? true : undefined),
@@ -236,7 +239,9 @@ const ready = async (api: Api, dead: () => string | undefined): Promise<void> =>
   await until('namespace default', () => api.get('/api/v1/namespaces/default'), wait);
 };
 
-/** Local volumes need no attaching, yet that controller would look ten times a second. */
+/**
+ * All controllers but the one that attaches volumes, which would poll ten times a second in vain.
+ */
 const CONTROLLERS = ['*', '-persistentvolume-attach-detach-controller'];
 const controllerManager = (tools: Tools, layout: ControlPlaneLayout, pki: Pki, rate: Rate): DaemonSpec => {
   const kubeconfig = join(layout.folder, 'controller-manager.kubeconfig');

@@ -43,8 +43,8 @@ export const identify = (name: string, pid: number): ProcessRecord => ({
 });
 
 /**
- * No proxy settings, no Go or Kubernetes variables of the caller's: components talk to addresses of
- * this machine only.
+ * Returns an environment without the caller's proxy, Go and Kubernetes variables. The components
+ * talk only to this machine.
  */
 const plainEnvironment = (): NodeJS.ProcessEnv => ({
   PATH: `${process.env['PATH'] ?? ''}:/usr/sbin:/usr/bin:/sbin:/bin`,

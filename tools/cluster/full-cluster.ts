@@ -49,7 +49,7 @@ const clusterOf = (name: string): Cluster => ({
 /**
  * Programs of a full cluster in the order of their start; they are stopped in the reverse order.
  */
-const order = [
+const startOrder = [
   'etcd',
   'kube-apiserver',
   'kube-controller-manager',
@@ -67,13 +67,13 @@ export const isRunning = (name: string): boolean => {
       .filter(isAlive)
       .map((record) => record.name),
   );
-  return order.every((program) => alive.has(program));
+  return startOrder.every((program) => alive.has(program));
 };
 
 /** The state of each program: running, or stopped. */
 export const programStates = (name: string): { program: string; running: boolean; pid?: number }[] => {
   const records = new Map(recordedProcesses(stateFolder(name)).map((record) => [record.name, record]));
-  return order.map((program) => {
+  return startOrder.map((program) => {
     const record = records.get(program);
     return record !== undefined && isAlive(record)
       ? { program, running: true, pid: record.pid }
@@ -183,12 +183,12 @@ export const stopProgram = async (name: string, program: string): Promise<void> 
 export const startProgram = async (name: string, program: string): Promise<void> => {
   const folder = stateFolder(name);
   const tools = await ensureComponents(components);
-  const found = [...firstNodePrograms(folder, tools), containerdProgram(folder)].find(
+  const spec = [...firstNodePrograms(folder, tools), containerdProgram(folder)].find(
     (candidate) => candidate.name === program,
   );
-  if (found === undefined) throw new Error(`${program} is no program of the node`);
-  if (program === 'kubelet') return startKubelet(folder, found);
-  const record = await startDaemon(folder, found, false);
+  if (spec === undefined) throw new Error(`${program} is no program of the node`);
+  if (program === 'kubelet') return startKubelet(folder, spec);
+  const record = await startDaemon(folder, spec, false);
   if (program === 'containerd') await containerdReady(folder, record);
 };
 
@@ -218,17 +218,18 @@ type NetworkFacts = { forwardingBefore?: string; network?: string };
 const takeDown = async (folder: string): Promise<void> => {
   if (!existsSync(folder)) return;
   const records = recordedProcesses(folder);
-  const last = ['kube-apiserver', 'etcd'];
-  for (const name of [...order].toReversed().filter((program) => !last.includes(program))) {
-    const record = records.find((found) => found.name === name);
+  const stoppedLast = ['kube-apiserver', 'etcd'];
+  for (const name of [...startOrder].toReversed().filter((program) => !stoppedLast.includes(program))) {
+    const record = records.find((candidate) => candidate.name === name);
     if (record !== undefined) await stopProcess(folder, record, 5_000);
   }
   await stopControlPlane(folder);
   await removeLeftovers(folder);
-  const facts = join(folder, 'cluster.json');
-  if (!existsSync(facts)) return;
-  const { forwardingBefore, network = currentNetwork() } = JSON.parse(readFileSync(facts, 'utf8')) as NetworkFacts;
-  // Another namespace ends with its processes. The interface in this one is then another cluster's.
+  const factsFile = join(folder, 'cluster.json');
+  if (!existsSync(factsFile)) return;
+  const { forwardingBefore, network = currentNetwork() } = JSON.parse(readFileSync(factsFile, 'utf8')) as NetworkFacts;
+  // Remove the network only from the namespace that made it. Another namespace ends with its
+  // processes, and the interface in this one then belongs to another cluster.
   if (network === currentNetwork()) await removeNetwork(forwardingBefore);
-  rmSync(facts);
+  rmSync(factsFile);
 };

@@ -26,20 +26,21 @@ const parentOf = (pid: number): number => {
 
 /** The shims that serve our containerd, and all that runs under them. */
 export const containerProcesses = (folder: string): number[] => {
-  const all = processes();
+  const pids = processes();
   const socket = containerdSocket(folder);
-  const found = new Set(
-    all.filter((pid) => {
+  const descendants = new Set(
+    pids.filter((pid) => {
       const words = readProc(pid, 'cmdline').split('\0');
       return (words[0] ?? '').includes('containerd-shim') && words.includes(socket);
     }),
   );
-  const parents = new Map(all.map((pid) => [pid, parentOf(pid)]));
-  for (let before = -1; before !== found.size;) {
-    before = found.size;
-    for (const [pid, parent] of parents) if (found.has(parent)) found.add(pid);
+  const parents = new Map(pids.map((pid) => [pid, parentOf(pid)]));
+  // Add children until the set stops growing.
+  for (let before = -1; before !== descendants.size;) {
+    before = descendants.size;
+    for (const [pid, parent] of parents) if (descendants.has(parent)) descendants.add(pid);
   }
-  return [...found];
+  return [...descendants];
 };
 
 const kill = (pid: number): void => {
@@ -113,7 +114,7 @@ const removeCgroup = (folder: string): void => {
 };
 
 /** Clusters share these folders, so another one may add or remove a file at any moment. */
-const despiteOthers = (work: () => void): void => {
+const ignoringRaces = (work: () => void): void => {
   try {
     work();
   } catch (error) {
@@ -128,11 +129,11 @@ const removeLogLinks = (folder: string): void => {
   if (!existsSync(links)) return;
   for (const name of readdirSync(links)) {
     const link = join(links, name);
-    despiteOthers(() => {
+    ignoringRaces(() => {
       if (lstatSync(link).isSymbolicLink() && readlinkSync(link).startsWith(`${folder}/`)) unlinkSync(link);
     });
   }
-  despiteOthers(() => rmdirSync(links));
+  ignoringRaces(() => rmdirSync(links));
 };
 
 /** Removes the network plugins' cached results that name a network namespace in our folder. */
@@ -141,7 +142,7 @@ const removeNetworkResults = (folder: string): void => {
   if (!existsSync(results)) return;
   for (const name of readdirSync(results)) {
     const file = join(results, name);
-    despiteOthers(() => {
+    ignoringRaces(() => {
       if (readFileSync(file, 'utf8').includes(`${folder}/`)) unlinkSync(file);
     });
   }

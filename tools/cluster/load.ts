@@ -20,7 +20,7 @@ export const importArchives = async (folder: string, files: readonly string[]): 
   for (const file of files) await run('ctr', [...ctr(folder), 'images', 'import', file]);
 };
 
-const loaded = async (folder: string): Promise<Map<string, string>> => {
+const loadedImages = async (folder: string): Promise<Map<string, string>> => {
   const lines = (await run('ctr', [...ctr(folder), 'images', 'list'])).split('\n').slice(1);
   return new Map(lines.map((line) => line.split(/\s+/)).map(([ref = '', , digest = '']) => [ref, digest]));
 };
@@ -30,8 +30,8 @@ const loaded = async (folder: string): Promise<Map<string, string>> => {
  * the references that were imported.
  */
 export const importImages = async (folder: string, images: readonly Image[]): Promise<string[]> => {
-  const there = await loaded(folder);
-  const wanted = images.filter(({ ref, digest }) => there.get(ref) !== digest);
+  const digestByRef = await loadedImages(folder);
+  const wanted = images.filter(({ ref, digest }) => digestByRef.get(ref) !== digest);
   if (wanted.length === 0) return [];
   const present = new Set(
     (await run('ctr', [...ctr(folder), 'content', 'list', '--quiet'])).split('\n').filter((line) => line !== ''),

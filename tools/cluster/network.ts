@@ -10,7 +10,7 @@ import { tryRun, run } from '../scripts/host/run.ts';
 const interfaceName = 'scs0';
 /** The nftables table that masquerades pod traffic leaving the machine. */
 const tableName = 'scs-cluster';
-const forwarding = '/proc/sys/net/ipv4/ip_forward';
+const forwardingFile = '/proc/sys/net/ipv4/ip_forward';
 
 const table = `table ip ${tableName} {
   chain postrouting {
@@ -24,7 +24,7 @@ const table = `table ip ${tableName} {
  * A fallback route. Without it, packets to a deleted pod would leave the machine, and another host
  * might answer.
  */
-const nowhere = ['unreachable', podRange, 'metric', '4294967295'];
+const unreachableRoute = ['unreachable', podRange, 'metric', '4294967295'];
 
 /**
  * The kernel removes a dead pod's interface only after a delay. Until then its route remains, and
@@ -51,9 +51,9 @@ export const makeNetwork = async (): Promise<string> => {
   await run('ip', ['address', 'replace', `${nodeAddress}/32`, 'dev', interfaceName]);
   await run('ip', ['link', 'set', interfaceName, 'up']);
   await removePodInterfaces();
-  await run('ip', ['route', 'replace', ...nowhere]);
-  const before = readFileSync(forwarding, 'utf8').trim();
-  writeFileSync(forwarding, '1\n');
+  await run('ip', ['route', 'replace', ...unreachableRoute]);
+  const before = readFileSync(forwardingFile, 'utf8').trim();
+  writeFileSync(forwardingFile, '1\n');
   await tryRun('nft', ['delete', 'table', 'ip', tableName]);
   await run('nft', ['-f', '-'], { input: table });
   await openFirewall();
@@ -85,7 +85,7 @@ export const healPods = async (): Promise<void> => void (await tryRun('nft', ['d
 /** Removes anything that `makeNetwork` and kube-proxy created. */
 export const removeNetwork = async (forwardingBefore: string | undefined): Promise<void> => {
   await removePodInterfaces();
-  await tryRun('ip', ['route', 'delete', ...nowhere]);
+  await tryRun('ip', ['route', 'delete', ...unreachableRoute]);
   await tryRun('ip', ['link', 'delete', interfaceName]);
   for (const [family, name] of [
     ['ip', tableName],
@@ -96,5 +96,5 @@ export const removeNetwork = async (forwardingBefore: string | undefined): Promi
     await tryRun('nft', ['delete', 'table', family, name]);
   }
   await closeFirewall();
-  if (forwardingBefore === '0') writeFileSync(forwarding, '0\n');
+  if (forwardingBefore === '0') writeFileSync(forwardingFile, '0\n');
 };

@@ -7,7 +7,9 @@ import { runsOldest } from './tools/version.ts';
 
 export type NodeIdentity = { name: string; address: string; podRange: string; firstPod: string };
 export const firstNode: NodeIdentity = { name: 'scs-node', address: nodeAddress, podRange, firstPod: '10.244.1.1' };
-/** It takes the upper half of the pods' addresses, and needs a network namespace of its own. */
+/**
+ * The second node takes the upper half of the pods' addresses, and needs its own network namespace.
+ */
 export const secondNode: NodeIdentity = {
   name: 'scs-node-2',
   address: '10.244.128.1',
@@ -34,8 +36,8 @@ export type NodePaths = {
 export const containerdSocket = (folder: string): string => `${folder}/containerd/containerd.sock`;
 
 /**
- * Own root, state, socket and plugin folders, so that nothing else on the machine is touched.
- * Format 2 is read by containerd 1.6 to 2.x.
+ * Gives containerd its own root, state, socket and plugin folders, so that nothing else on the
+ * machine is touched. containerd 1.6 to 2.x read format 2.
  */
 export const containerdConfig = ({ folder, plugins, snapshotter }: NodePaths): string => `version = 2
 root = "${folder}/containerd/root"

@@ -47,13 +47,15 @@ const delegateControllers = (root: string): void => {
     if (available.includes(controller)) writeFileSync(join(root, 'cgroup.subtree_control'), `+${controller}`);
 };
 
-/** With cgroup v1, all of the node's pods together would else get the CPU time of one process. */
+/**
+ * Raises the cgroup's CPU shares. With cgroup v1, all pods would otherwise weigh as one process.
+ */
 const weighLikeKubepods = (folder: string): void => {
   const shares = join('/sys/fs/cgroup/cpu', cgroupOf(folder), 'cpu.shares');
   if (existsSync(shares)) writeFileSync(shares, String(1024 * availableParallelism()));
 };
 
-/** overlayfs where the file system below can carry it, else plain copies. */
+/** Chooses overlayfs if a trial mount works in this folder, and otherwise plain copies. */
 const snapshotterFor = async (folder: string): Promise<NodePaths['snapshotter']> => {
   const trial = join(folder, 'overlay-trial');
   const part = (name: string): string => join(trial, name);
@@ -93,6 +95,7 @@ export const containerdReady = (folder: string, record: ProcessRecord): Promise<
     { timeoutMs: 120_000, failed: () => endOf(folder, record) },
   );
 
+/** Returns the end of a program's log if it has exited, and otherwise undefined. */
 export const endOf = (folder: string, record: ProcessRecord): string | undefined =>
   isAlive(record) ? undefined : `${record.name} ended:\n${logTail(folder, record.name)}`;
 
@@ -123,12 +126,12 @@ const kubeletStarts = 10;
 export const startKubelet = async (folder: string, program: DaemonSpec): Promise<void> => {
   for (let starts = 1; ; starts += 1) {
     const record = await startDaemon(folder, program, false);
-    const found = await until(
+    const outcome = await until(
       'kubelet healthy',
       async () => (isAlive(record) ? ((await answers(kubeletHealth)) ? 'healthy' : undefined) : 'ended'),
       { timeoutMs: 60_000, everyMs: 200 },
     );
-    if (found === 'healthy') return;
+    if (outcome === 'healthy') return;
     if (starts === kubeletStarts) throw new Error(endOf(folder, record));
   }
 };

@@ -10,7 +10,7 @@ import { until } from './api.ts';
 import { freePorts } from './ports.ts';
 import { ensureUnpacked, librariesIn, starts } from './tools/unpack.ts';
 
-/** PostgreSQL does not run as root. */
+/** The user nobody, because PostgreSQL does not run as root. */
 const USER = process.getuid?.() === 0 ? { uid: 65_534, gid: 65_534 } : undefined;
 
 interface Programs {
@@ -27,8 +27,8 @@ export const postgresProgram = (root: string, name: string): string | undefined 
 
 /** Takes the machine's server if it starts, and otherwise Debian's from the tool cache. */
 const programsFor = async (folder: string): Promise<Programs> => {
-  const own = postgresProgram('/', 'postgres');
-  if (own !== undefined && (await starts(own))) return { bin: dirname(own), environment: {} };
+  const installed = postgresProgram('/', 'postgres');
+  if (installed !== undefined && (await starts(installed))) return { bin: dirname(installed), environment: {} };
   const cached = await ensureUnpacked('postgresql');
   // No other user can read root's cache, so the server gets a copy.
   const root = USER ? join(folder, 'programs') : cached;

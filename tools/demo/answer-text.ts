@@ -80,9 +80,9 @@ const costOf = ({ name, purpose, vaults, price, privacyLoss }: Task): string =>
 
 /** `compared` has the numbers of each statement. */
 export const answerText = (answer: PrintedAnswer, compared: readonly (readonly ComparedNumber[])[]): string => {
-  const all = compared.flat();
+  const allNumbers = compared.flat();
   const summary = [
-    `${all.filter(holdsTruth).length} of ${all.length} confidence intervals hold the truth. In the long run, 95 of 100 should.`,
+    `${allNumbers.filter(holdsTruth).length} of ${allNumbers.length} confidence intervals hold the truth. In the long run, 95 of 100 should.`,
     ...answer.tasks.map(costOf),
     ...(answer.tasks.some(({ provisional }) => provisional) ? ['The answer can still be challenged.'] : []),
   ];

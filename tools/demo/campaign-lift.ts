@@ -38,7 +38,10 @@ const install = async ({ kubectl, kubeconfig, group, images }: DemoScenario): Pr
   await installEnterprise(kubeconfig, group, images, CLUB);
 };
 
-/** A change of the catalogue takes effect with the next epoch, which the masters begin at once. */
+/**
+ * Votes the catalogue change in. A change of the catalogue takes effect with the next epoch, which
+ * the masters begin at once.
+ */
 const approveJoins = async (scenario: DemoScenario): Promise<string> => {
   const decided = await decide(scenario, 'campaigns', 'Brands measure their campaigns.', '-f', CATALOGUE_CHANGE);
   await decide(scenario, 'campaigns-now', 'The club need not wait.', '--close-epoch');

@@ -67,7 +67,7 @@ export const namedCluster = async (context: string, folder: string): Promise<Clu
 /** Creates a user through the cluster's certificate signing, as an administrator would. */
 const certifiedUser = async (kubectl: string, kubeconfig: string, user: string, folder: string): Promise<string> => {
   const env = { ...process.env, KUBECONFIG: kubeconfig };
-  const at = (suffix: string) => join(folder, `user-${user}.${suffix}`);
+  const userFile = (suffix: string) => join(folder, `user-${user}.${suffix}`);
   await run('openssl', [
     'req',
     '-new',
@@ -79,9 +79,9 @@ const certifiedUser = async (kubectl: string, kubeconfig: string, user: string, 
     '-subj',
     `/CN=${user}`,
     '-keyout',
-    at('key'),
+    userFile('key'),
     '-out',
-    at('csr'),
+    userFile('csr'),
   ]);
   // Kubernetes removes an issued request after an hour.
   const name = `scs-demo-${user}-${randomUUID()}`;
@@ -92,7 +92,7 @@ const certifiedUser = async (kubectl: string, kubeconfig: string, user: string, 
     spec: {
       signerName: 'kubernetes.io/kube-apiserver-client',
       usages: ['client auth'],
-      request: readFileSync(at('csr')).toString('base64'),
+      request: readFileSync(userFile('csr')).toString('base64'),
     },
   };
   await run(kubectl, ['apply', '-f', '-'], { env, input: JSON.stringify(request) });
@@ -110,24 +110,24 @@ const certifiedUser = async (kubectl: string, kubeconfig: string, user: string, 
     ],
     { env },
   );
-  writeFileSync(at('crt'), Buffer.from(certificate, 'base64'));
-  const mine = at('kubeconfig');
-  writeFileSync(mine, readFileSync(kubeconfig), { mode: 0o600 });
-  const own = { ...process.env, KUBECONFIG: mine };
+  writeFileSync(userFile('crt'), Buffer.from(certificate, 'base64'));
+  const userConfig = userFile('kubeconfig');
+  writeFileSync(userConfig, readFileSync(kubeconfig), { mode: 0o600 });
+  const userEnv = { ...process.env, KUBECONFIG: userConfig };
   await run(
     kubectl,
     [
       'config',
       'set-credentials',
       user,
-      `--client-certificate=${at('crt')}`,
-      `--client-key=${at('key')}`,
+      `--client-certificate=${userFile('crt')}`,
+      `--client-key=${userFile('key')}`,
       '--embed-certs',
     ],
-    { env: own },
+    { env: userEnv },
   );
-  await run(kubectl, ['config', 'set-context', '--current', `--user=${user}`], { env: own });
-  return mine;
+  await run(kubectl, ['config', 'set-context', '--current', `--user=${user}`], { env: userEnv });
+  return userConfig;
 };
 
 export const IMAGES: Images = {

@@ -90,16 +90,19 @@ export const existingGroup = (name: string): DemoGroup | undefined => {
   return existsSync(genesisFile) ? groupOf(folder, genesisFile) : undefined;
 };
 
-/** The runner of the plugin's tests would load all commands first, which takes seconds. */
+/**
+ * Runs the plugin in this process. The runner of the plugin's tests would load all commands first,
+ * which takes seconds.
+ */
 const inProcess = async (args: readonly string[], environment: NodeJS.ProcessEnv): Promise<RunResult> => {
-  const set = Object.entries(environment).filter((entry): entry is [string, string] => entry[1] !== undefined);
+  const variables = Object.entries(environment).filter((entry): entry is [string, string] => entry[1] !== undefined);
   const printed = { stdout: '', stderr: '' };
   const now = new Date();
   const code = await run(args, {
     out: (line) => void (printed.stdout += `${line}\n`),
     outBytes: (bytes) => void (printed.stdout += Buffer.from(bytes).toString('latin1')),
     err: (line) => void (printed.stderr += `${line}\n`),
-    environment: Object.fromEntries(set),
+    environment: Object.fromEntries(variables),
     now: () => now,
     signal: new AbortController().signal,
     input: () => Promise.resolve(''),
@@ -149,7 +152,10 @@ export const withEnterprises = (text: string, change: (all: readonly Founder[]) 
   return stringify({ ...group, enterprises: change(group.enterprises) });
 };
 
-/** Returns undefined for a modified tree or a copy without git, whose images match no commit. */
+/**
+ * Returns the checkout's commit. Returns undefined for a modified tree or a copy without git, whose
+ * images match no commit.
+ */
 const cleanCommit = async (): Promise<string | undefined> => {
   if (!existsSync(join(repository, '.git'))) return undefined;
   const status = await tryRun('git', [

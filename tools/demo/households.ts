@@ -47,9 +47,9 @@ export const households = (data: DemoData, enterprise: Enterprise, shiftDays = 0
              count(DISTINCT ago) FILTER (half AND coupon = 'campaign') AS redemptions,
              count(*) FILTER (ago BETWEEN -183 AND 0 AND coupon = 'campaign') AS label
       FROM purchase GROUP BY subject ORDER BY subject`);
-    return reader.getRowObjects().map((found) => ({
-      subject: String(found['subject']),
-      row: [...features, { name: 'label', most: 1 }].map(({ name, most }) => Math.min(Number(found[name]), most)),
-      usages: found['usages']?.toString().split(',') ?? [],
+    return reader.getRowObjects().map((record) => ({
+      subject: String(record['subject']),
+      row: [...features, { name: 'label', most: 1 }].map(({ name, most }) => Math.min(Number(record[name]), most)),
+      usages: record['usages']?.toString().split(',') ?? [],
     }));
   });

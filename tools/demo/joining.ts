@@ -135,7 +135,8 @@ const ask = async (scenario: JoiningScenario, name: string, question: TaskManife
 };
 
 /**
- * The task `during` ran while the vote took effect. `after` has its result but is not settled yet.
+ * Has the newcomer apply, be voted in and answer. The task `during` ran while the vote took effect.
+ * `after` has its result but is not settled yet.
  */
 export const joinByVote = async (
   scenario: JoiningScenario,
@@ -176,8 +177,8 @@ export const leaveInOrder = async (scenario: JoiningScenario, task: Task, say: S
   say(`\n$ kubectl symphony group leave\n${await asNewcomer(scenario, 'leave')}`);
   const ended = await followToEnd(scenario, task.metadata.name, 300_000);
   await decide(scenario, `farewell-${NEWCOMER}`, 'Its tasks have ended.', '--close-epoch');
-  const own = `--field-selector=spec.address=${group.addressOf(ENTERPRISE)}`;
-  await kubectl('wait', 'actors', own, '--for=jsonpath={.status.state}=left', '--timeout=300s');
+  const selector = `--field-selector=spec.address=${group.addressOf(ENTERPRISE)}`;
+  await kubectl('wait', 'actors', selector, '--for=jsonpath={.status.state}=left', '--timeout=300s');
   say(`\n$ kubectl get actors\n${(await kubectl('get', 'actors')).trimEnd()}`);
   await kubectl('delete', 'namespace', NEWCOMER, '--wait=false');
   return ended;

@@ -12,7 +12,7 @@ import { fundAll, submittersOf, type DemoScenario } from './scenario.ts';
 import { PAGE_SECRET, RETAILER } from './stories/page-address.ts';
 import { NAMESPACES, openSystem, SYSTEM } from './system.ts';
 
-/** Benchmarks install other groups on the same cluster. */
+/** Whether the cluster runs this group. Benchmarks install other groups on the same cluster. */
 const runsGroup = async (kubectl: Kubectl, group: DemoGroup): Promise<boolean> => {
   const genesis = await kubectl.attempt(
     'get',
@@ -33,7 +33,10 @@ export const assertNoDemo = async (): Promise<void> => {
     throw new Error("This would replace the demo that is running. If you don't need it, run make clean-cluster first.");
 };
 
-/** A tour's votes can't be cast twice. Its first change is the page's certificate. */
+/**
+ * Whether the demo has its answer and no tour has begun, whose first change is the page's
+ * certificate. A tour's votes can't be cast twice.
+ */
 const awaitsTour = async (kubectl: Kubectl, group: DemoGroup): Promise<boolean> => {
   const [isOurGroup, report, tour] = await Promise.all([
     runsGroup(kubectl, group),

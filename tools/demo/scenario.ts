@@ -90,30 +90,32 @@ export const setUp = async <Data>(
   context: string | undefined,
   script: ScenarioScript<Data>,
 ): Promise<DemoScenario<Data>> => {
-  const named = context === undefined ? undefined : await namedCluster(context, groupFolder(name));
-  if (named || script.clusterName === undefined) await assertReplaceable(named);
+  const userCluster = context === undefined ? undefined : await namedCluster(context, groupFolder(name));
+  if (userCluster || script.clusterName === undefined) await assertReplaceable(userCluster);
   // Each step starts as soon as it can, to keep all cores busy.
-  const starting = named ?? embeddedCluster(true, script.clusterName);
+  const starting = userCluster ?? embeddedCluster(true, script.clusterName);
   const building = step('images of the programs, without Docker', () => buildImages(script.unusedImages));
-  const keying = building.then(({ measurement }) =>
+  const makingGroup = building.then(({ measurement }) =>
     step('kubectl symphony group new: keys, genesis, Secrets and values', () =>
       makeGroup(name, measurement, true, script.files),
     ),
   );
   // A core is idle while the other images load and Helm installs.
-  const buildingSigner = script.withSigner ? keying.then(() => step("the signer's image", buildSigner)) : undefined;
+  const buildingSigner = script.withSigner
+    ? makingGroup.then(() => step("the signer's image", buildSigner))
+    : undefined;
   const preparing = step(script.records, script.prepare);
   const installing = Promise.all([starting, building]).then(async ([cluster, { images }]) => {
     const isForMasters = ({ ref }: Image): boolean => ref === IMAGES.master || ref === IMAGES.devnet;
     await Promise.all([
       step("the masters' images into the cluster", () => cluster.load(images.filter(isForMasters))),
-      keying.then((group) => openNamespaces(cluster, group, named !== undefined)),
+      makingGroup.then((group) => openNamespaces(cluster, group, userCluster !== undefined)),
     ]);
     const loading = step('the other images into the cluster', () =>
       cluster.load(images.filter((image) => !isForMasters(image))),
     );
     const [scenario] = await Promise.all([
-      keying.then((group) => install(cluster, group, script, preparing, loading, buildingSigner)),
+      makingGroup.then((group) => install(cluster, group, script, preparing, loading, buildingSigner)),
       loading,
     ]);
     return scenario;
@@ -127,10 +129,10 @@ export const setUp = async <Data>(
   return scenario;
 };
 
-const assertReplaceable = async (named: ClusterUnderTest | undefined): Promise<void> => {
-  if (!named && !isRunning(defaultName)) return;
-  const kubectl = await kubectlOf(named?.kubeconfig ?? kubeconfigPath());
-  await (named ? assertNamesFree(kubectl, NAMESPACES) : assertOnlyDemo(kubectl));
+const assertReplaceable = async (userCluster: ClusterUnderTest | undefined): Promise<void> => {
+  if (!userCluster && !isRunning(defaultName)) return;
+  const kubectl = await kubectlOf(userCluster?.kubeconfig ?? kubeconfigPath());
+  await (userCluster ? assertNamesFree(kubectl, NAMESPACES) : assertOnlyDemo(kubectl));
   await assertOnlyDemoVaults(kubectl);
 };
 
@@ -278,9 +280,7 @@ export const manifestFile = async (
   await writeFile(file, stringify({ ...manifest, metadata: { ...manifest.metadata, name } }));
   return file;
 };
-/**
- * Signs with `keys` and creates as Kubernetes user `as`. Resolves with exit code and both streams.
- */
+/** Signs and creates a Task as the submitter `as`. Resolves with the exit code and both streams. */
 export const submit = async (scenario: Stage, name: string, manifest: TaskManifest, as: Submitter = 'roastery') => {
   const file = await manifestFile(scenario, name, manifest);
   return scenario.group.symphonyAs(
@@ -292,7 +292,7 @@ export const submit = async (scenario: Stage, name: string, manifest: TaskManife
     scenario.group.keys(`submitter-${as}`),
   );
 };
-/** Signed, as text for kubectl apply. */
+/** Returns the signed manifest, as text for kubectl apply. */
 export const signedManifest = async (
   scenario: Stage,
   name: string,

@@ -18,7 +18,10 @@ import { NAMESPACES, TEE_LABEL } from './system.ts';
 import { TOUR } from './tour.ts';
 import { purchaseView } from './truth.ts';
 
-/** Each cluster has its own keys, so a demo on one leaves the demo on another usable. */
+/**
+ * Names the demo's group. Each cluster has its own keys, so a demo on one leaves the demo on
+ * another usable.
+ */
 const groupOf = (context: string | undefined): string => (context ? `demo-${encodeURIComponent(context)}` : 'demo');
 
 const announceChanges = (context: string): void => {

@@ -37,7 +37,7 @@ export const installSigner = async (kubectl: Kubectl, group: DemoGroup): Promise
   await kubectl('rollout', 'status', '-n', ROASTERY, `deployment/${SIGNER}`, '--timeout=400s');
 };
 
-/** Unlike `kubectl wait`, this throws as soon as the Task stalls. */
+/** Waits for a Task's answer. Unlike `kubectl wait`, this throws as soon as the Task stalls. */
 export const untilAnswered = ({ tasks }: Pick<DemoSystem, 'tasks'>, name: string): Promise<Task> => {
   const answered = async (): Promise<Task | undefined> => {
     const task = tasks.get(ROASTERY, name);
@@ -52,6 +52,9 @@ export const untilAnswered = ({ tasks }: Pick<DemoSystem, 'tasks'>, name: string
 export const readAnswer = (kubectl: Kubectl, name: string, file: 'result.json' | 'result.csv'): Promise<string> =>
   kubectl('get', 'secret', `${name}-result`, '-n', ROASTERY, `-o=go-template={{index .data "${file}" | base64decode}}`);
 
-/** The signed Task that answers an applied one has the history, the fee and the proof. */
+/**
+ * Returns the name of the signed Task that answers an applied one. That Task has the history, the
+ * fee and the proof.
+ */
 export const signedNameOf = (kubectl: Kubectl, name: string): Promise<string> =>
   kubectl('get', 'task', name, '-n', ROASTERY, '-o=jsonpath={.status.signer.task}');

@@ -81,7 +81,10 @@ export const namespaceObject = (name: string) => ({
 const writtenFor = ({ folder }: DemoGroup, party: string, file: string): string =>
   party === SYSTEM ? join(folder, file) : join(folder, 'enterprises', party, file);
 
-/** Each namespace gets the demo's label as it is made, so that a later demo may replace it. */
+/**
+ * Applies the parties' namespaces and Secrets. Each namespace gets the demo's label as it is made,
+ * so that a later demo may replace it.
+ */
 export const applySecrets = async (
   kubectl: Kubectl,
   group: DemoGroup,
@@ -101,7 +104,7 @@ export const installMasters = (
   kubeconfig: string,
   group: DemoGroup,
   images: Images,
-  more: readonly string[] = [],
+  helmArguments: readonly string[] = [],
 ): Promise<void> =>
   helm(
     kubeconfig,
@@ -118,7 +121,7 @@ export const installMasters = (
     'masters.storage=1Gi,devnet.storage=1Gi',
     '--set',
     `image.master=${images.master},image.devnet=${images.devnet}`,
-    ...more,
+    ...helmArguments,
   );
 
 export const installEnterprise = (
@@ -126,7 +129,7 @@ export const installEnterprise = (
   group: DemoGroup,
   images: Images,
   name: string,
-  more: readonly string[] = [],
+  helmArguments: readonly string[] = [],
 ): Promise<void> =>
   helm(
     kubeconfig,
@@ -142,7 +145,7 @@ export const installEnterprise = (
     `--set-file=genesis=${group.genesisFile}`,
     '--set',
     `image.agent=${images.agent},image.vault=${images.vault},image.sidecar=${images.sidecar},image.executor=${images.executor},image.reader=${images.reader}`,
-    ...more,
+    ...helmArguments,
   );
 
 export const uninstall = (kubeconfig: string, release: string, namespace: string): Promise<void> =>
@@ -218,7 +221,10 @@ export const importFile = async (
   });
 };
 
-/** On timeout, the error shows the namespace's pods and latest events. */
+/**
+ * Waits until a pod's first container has started. On timeout, the error shows the namespace's pods
+ * and latest events.
+ */
 export const waitForPod = (kubectl: Kubectl, namespace: string, pod: string, timeoutMs = 400_000): Promise<string> =>
   until(
     `pod ${namespace}/${pod} to run`,

@@ -76,7 +76,10 @@ export const joinedTables: TruthTables = (data, usage = 'analytics') => {
     WHERE "Member" IN ${consentingSql([club.consents], usage)} AND "Member" IN ${consentingSql([club.consents], 'matching')}`;
 };
 
-/** Noise decides which rows pass a final LIMIT or HAVING, so the truth needs all of them. */
+/**
+ * Drops a final LIMIT or HAVING. Noise decides which rows pass a final LIMIT or HAVING, so the
+ * truth needs all of them.
+ */
 const withAllRows = (sql: string): string => sql.replace(/\s(LIMIT \d+|HAVING [^\n]+ ORDER BY [^\n]+)$/, '');
 
 export const cellName = (values: readonly unknown[]): string =>
@@ -97,7 +100,7 @@ export const compareOnTables = (creation: string, answers: readonly SqlAnswer[])
             const number = row[column];
             const exact = truth.get(cell)?.[i];
             if (typeof number !== 'object' || number === null) return [];
-            // An open interval would hold any truth.
+            // Prefer the unbiased interval, because an open one would hold any truth.
             return [
               { ...number, ...number.unbiased, cell, column, truth: exact === undefined ? undefined : Number(exact) },
             ];

@@ -12,6 +12,7 @@ import { imageNames, imageSpec } from './specs.ts';
 
 const repository = resolve(import.meta.dirname, '../..');
 
+/** Returns a file's path in `folder`, and creates its parent folders. */
 const placed = (folder: string, path: string): string => {
   const target = join(folder, path);
   mkdirSync(dirname(target), { recursive: true });

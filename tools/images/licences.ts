@@ -21,6 +21,7 @@ const OPEN_SOURCE: Readonly<Record<string, RegExp>> = {
 /** These licences restrict use, and quote an open one for a later date or as their base. */
 const RESTRICTED =
   /innovation-enabling|business source license|commons clause|elastic license|server side public license|functional source license|polyform/;
+/** Matches an SPDX expression that names only open-source licences. */
 const OPEN_FIELD = /^\(?((MIT|ISC|Apache-2\.0|BSD-[23]-Clause|0BSD|Unlicense|LGPL-3\.0-or-later)( AND | OR |\)?$))+$/;
 
 /** Returns the names of a package's files with licences and notices, sorted. */

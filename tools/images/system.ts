@@ -50,7 +50,7 @@ const gather = async (architecture: Architecture): Promise<readonly TarEntry[]> 
   const { sysroot, loader } = PLATFORMS[architecture];
   const node = PLATFORMS[architecture].node();
   const prefix = await fetchLibraries(architecture);
-  const taken = (from: string, to: string, mode: number, names: readonly string[]): TarEntry[] =>
+  const copied = (from: string, to: string, mode: number, names: readonly string[]): TarEntry[] =>
     names.map((name) => ({ path: `${to}/${name}`, mode, file: join(prefix, from, name) }));
   const certificates = await run(join(OUR_NODE, 'bin/node'), ['--print', "tls.rootCertificates.join('\\n')"], {
     env: {},
@@ -59,11 +59,11 @@ const gather = async (architecture: Architecture): Promise<readonly TarEntry[]> 
     { path: 'usr/local/bin/node', mode: 0o755, file: join(node, 'bin/node') },
     { path: 'usr/share/licenses/node/LICENSE', mode: 0o644, file: join(node, 'LICENSE') },
     { path: 'etc/ssl/certs/ca-certificates.crt', mode: 0o644, bytes: Buffer.from(certificates) },
-    ...taken(`${sysroot}/lib64`, loader.folder, 0o755, [loader.name]),
-    ...taken(`${sysroot}/lib64`, 'lib64', 0o755, GLIBC),
-    ...taken('lib', 'lib64', 0o755, ['libgcc_s.so.1', 'libstdc++.so.6']),
-    ...taken(`${sysroot}/usr/share/licenses/glibc`, 'usr/share/licenses/glibc', 0o644, ['COPYING.LIB', 'LICENSES']),
-    ...taken('share/licenses/gcc-libs', 'usr/share/licenses/gcc', 0o644, ['RUNTIME.LIBRARY.EXCEPTION']),
+    ...copied(`${sysroot}/lib64`, loader.folder, 0o755, [loader.name]),
+    ...copied(`${sysroot}/lib64`, 'lib64', 0o755, GLIBC),
+    ...copied('lib', 'lib64', 0o755, ['libgcc_s.so.1', 'libstdc++.so.6']),
+    ...copied(`${sysroot}/usr/share/licenses/glibc`, 'usr/share/licenses/glibc', 0o644, ['COPYING.LIB', 'LICENSES']),
+    ...copied('share/licenses/gcc-libs', 'usr/share/licenses/gcc', 0o644, ['RUNTIME.LIBRARY.EXCEPTION']),
   ];
 };
 
@@ -75,6 +75,7 @@ export const runtimeFiles = (architecture: Architecture): Promise<readonly TarEn
 export const runtimeComponents = (architecture: Architecture): Component[] => [
   PLATFORMS[architecture].component(),
   ...[
+    // Each URL of the lock ends in SUBDIR/NAME-VERSION-BUILD.conda#sha256:DIGEST.
     ...readFileSync(lockOf(architecture), 'utf8').matchAll(/([^/]+)\/([^/]+)-([^-/]+)-([^-/]+)\.conda#sha256:(\w+)/g),
   ].map(([, subdir, name = '', version = '', build, sha256 = '']) => ({
     name,

@@ -35,7 +35,8 @@ const fetched = (name: keyof typeof pins): string => fetchPackage(name, pins[nam
 export const fetchedAsLocked = (name: string): string => fetchPackage(name, lockedPin(name), toolsFolder());
 
 /**
- * Runs in a separate process, because postject blocks the event loop and never frees its memory.
+ * The script that puts the code into Node's executable. Runs in a separate process, because
+ * postject blocks the event loop and never frees its memory.
  */
 const INJECT = `require(process.argv[1]).inject('node', 'NODE_SEA_BLOB', fs.readFileSync('blob'), {
   sentinelFuse: 'NODE_SEA_FUSE_fce680ab2cc467b6e072b8b5df1996b2', machoSegmentName: 'NODE_SEA' })`;

@@ -25,7 +25,7 @@ const ALSO_ON_ARM = ['scs-master', 'scs-agent', 'scs-signer', 'scs-plugin'];
 
 const ARM_DUCKDB = `${DUCKDB_LOADER}-linux-arm64`;
 
-/** npm has installed only this machine's DuckDB. */
+/** Adds DuckDB for ARM to an image. npm has installed only this machine's DuckDB. */
 const withArmDuckDb = (spec: ImageSpec): ImageSpec => {
   const folder = fetchedAsLocked(ARM_DUCKDB);
   const files = readdirSync(folder).map((file) => ({
@@ -62,8 +62,8 @@ const sourcesOfFiles = async (name: string): Promise<Component[]> => {
 };
 
 /**
- * The commit appears only in the archive's index, so an image keeps its digest while its content is
- * unchanged.
+ * Builds an image and writes its archive. The commit appears only in the archive's index, so an
+ * image keeps its digest while its content is unchanged.
  */
 export const releaseImage = async (out: string, name: string, commit: string | undefined): Promise<Artefact> => {
   const spec = { ...(await imageSpec(name)), ref: `scs.local/${name}:${version}` };

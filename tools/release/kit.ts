@@ -10,6 +10,7 @@ import { textEntry } from '../images/oci/tar.ts';
 import { folderEntries, version, writeArtefact, type Artefact } from './artefact.ts';
 import type { Template } from './compiled-contracts.ts';
 
+/** Splits each module's bytecode where the publisher's address must be filled in. */
 const template = (compiled: CompiledPackage): Template => {
   const modules = compiled.modules.map(({ name, bytecode }) => ({
     name,

@@ -100,8 +100,8 @@ export const writeRecords = async (
 ): Promise<void> => {
   const subjects = [...artefacts, await writeArtefact(out, 'sbom.cdx.json', json(billOfMaterials(artefacts)))];
   const statement = json(provenance(subjects, build));
-  const all = [...subjects, await writeArtefact(out, 'provenance.intoto.json', statement)];
-  const sums = all.map(({ path, sha256 }) => `${sha256}  ${path}\n`).join('');
+  const summed = [...subjects, await writeArtefact(out, 'provenance.intoto.json', statement)];
+  const sums = summed.map(({ path, sha256 }) => `${sha256}  ${path}\n`).join('');
   writeFileSync(join(out, 'SHA256SUMS'), sums);
   if (key === undefined) return;
   writeFileSync(join(out, 'SHA256SUMS.sig'), sign(null, Buffer.from(sums), key));

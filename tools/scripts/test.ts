@@ -64,21 +64,21 @@ const STAGES: Readonly<Record<string, Stage>> = {
 /** The budgets of these and of the checks add up to 20 minutes. */
 const TESTS = ['unit and contracts', 'integration', 'e2e'];
 
-const column = (seconds: number): string => `${seconds.toFixed(1).padStart(7)} s`;
+const secondsText = (seconds: number): string => `${seconds.toFixed(1).padStart(7)} s`;
 
 const slowestOf = (files: readonly string[]): string[] =>
   Object.entries(readTimes().files)
     .filter(([file]) => files.includes(file))
     .slice(0, 10)
-    .map(([file, { seconds }]) => `${column(seconds)}  ${file}`);
+    .map(([file, { seconds }]) => `${secondsText(seconds)}  ${file}`);
 
 const besideBudget = (name: string, seconds: number, budgetSeconds: number): string => {
-  if (LONG_RUN) return `${column(seconds)}  ${name}`;
+  if (LONG_RUN) return `${secondsText(seconds)}  ${name}`;
   const warning = seconds > budgetSeconds ? '  (warning: over its budget)' : '';
-  return `${column(seconds)} of ${String(budgetSeconds).padStart(4)} s  ${name}${warning}`;
+  return `${secondsText(seconds)} of ${String(budgetSeconds).padStart(4)} s  ${name}${warning}`;
 };
 
-const counted = ({ passed, failed, skipped }: Outcome): string =>
+const outcomeText = ({ passed, failed, skipped }: Outcome): string =>
   `${passed} passed, ${failed} failed, ${skipped} skipped`;
 
 const named = process.argv.slice(2);
@@ -104,7 +104,7 @@ for (const { name, run, budgetSeconds } of stages) {
   const began = Date.now();
   const outcome = await run();
   const seconds = secondsSince(began);
-  say(`==> ${name}: ${counted(outcome)} in ${seconds.toFixed(1)} s`);
+  say(`==> ${name}: ${outcomeText(outcome)} in ${seconds.toFixed(1)} s`);
   outcomes.push(outcome);
   timeLines.push(besideBudget(name, seconds, budgetSeconds));
   recordTimes({ stages: { [name]: seconds } });
@@ -121,5 +121,5 @@ for (const failure of failures) say(`\n${failure}`);
 if (failures.length > 0) say(`\nIn short:\n${failures.flatMap((failure) => failure.split('\n', 2)).join('\n')}`);
 for (const notice of notices) say(`\n${notice}`);
 say(`\n${isInterrupted() ? 'Interrupted' : 'Done'} after ${secondsSince(start).toFixed(1)} s.`);
-say(counted(total));
+say(outcomeText(total));
 process.exitCode = isInterrupted() ? 130 : total.failed > 0 || total.passed + total.skipped === 0 ? 1 : 0;

@@ -4,7 +4,9 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 
 let draws = 0;
+/** Uniform in [0, 1), and the same on every run. */
 const random = (): number => hash('sha256', String(draws++), 'buffer').readUInt32LE() / 2 ** 32;
+/** A standard normal draw, by the Box-Muller transform. */
 const normal = (): number => Math.sqrt(-2 * Math.log(1 - random())) * Math.cos(2 * Math.PI * random());
 /** Earlier items come more often. */
 const pick = <T>(items: readonly T[]): T => items[Math.floor(random() ** 1.5 * items.length)]!;

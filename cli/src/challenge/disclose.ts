@@ -1,6 +1,6 @@
 /**
- * The submitter checks the proof of a sum first. Only a wrong result is disclosed, and only on
- * request.
+ * Discloses a challenged result to the masters. The submitter checks the proof of the sum first.
+ * Only a wrong result is disclosed, and only on request.
  */
 import type { Genesis } from '@scs/protocol/governance';
 import { wasDispatched } from '@scs/protocol/task';

@@ -8,8 +8,8 @@ import { relayedError } from '@scs/client/core';
 import { apiCaller, kubeConfig } from '@scs/client/cluster';
 import type { Invocation } from '../shell/command.ts';
 
-const Shown = z.object({ status: ChallengeStatus });
-const LOOK_MS = 250;
+const ChallengeWithStatus = z.object({ status: ChallengeStatus });
+const POLL_MS = 250;
 /** A progress line is printed after this many polls without a change. */
 const MAX_QUIET_POLLS = 60;
 
@@ -23,23 +23,24 @@ export const submitChallenge = async (invocation: Invocation, body: Challenge, t
   const config = kubeConfig(invocation);
   const objects = config.makeApiClient(CustomObjectsApi);
   const kind = { group: GROUP, version: VERSION, plural: 'challenges', namespace };
-  const ask = (call: () => Promise<unknown>) => apiCaller(signal, config)(`challenge ${namespace}/${name}`, call);
-  await ask(() => objects.createNamespacedCustomObject({ ...kind, body, fieldManager: 'kubectl-symphony' }));
+  const callApi = (call: () => Promise<unknown>) => apiCaller(signal, config)(`challenge ${namespace}/${name}`, call);
+  await callApi(() => objects.createNamespacedCustomObject({ ...kind, body, fieldManager: 'kubectl-symphony' }));
   out(`challenge/${name} created`);
-  for (let told = 0, quiet = 1; ; quiet++) {
+  for (let printedSteps = 0, quietPolls = 1; ; quietPolls++) {
     const history =
-      Shown.safeParse(await ask(() => objects.getNamespacedCustomObject({ ...kind, name }))).data?.status.history ?? [];
-    for (const { state, reason, message } of history.slice(told)) {
+      ChallengeWithStatus.safeParse(await callApi(() => objects.getNamespacedCustomObject({ ...kind, name }))).data
+        ?.status.history ?? [];
+    for (const { state, reason, message } of history.slice(printedSteps)) {
       if (state === 'refused') throw relayedError(reason, `${message} No bond was taken.`);
       out(`${state.padEnd(24)}${message}`);
       if (hasClosed(state)) return;
-      [told, quiet] = [told + 1, 1];
+      [printedSteps, quietPolls] = [printedSteps + 1, 1];
     }
-    if (told > 0 && !toEnd) return;
-    if (quiet % MAX_QUIET_POLLS === 0)
+    if (printedSteps > 0 && !toEnd) return;
+    if (quietPolls % MAX_QUIET_POLLS === 0)
       err(
         `Still ${history.at(-1)?.state ?? 'waiting for the masters'}. The challenge goes on if you stop this command.`,
       );
-    await sleep(LOOK_MS, signal);
+    await sleep(POLL_MS, signal);
   }
 };

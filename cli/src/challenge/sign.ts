@@ -13,7 +13,7 @@ import { disclosureOf } from './disclose.ts';
 import type { Invocation } from '../shell/command.ts';
 import { keysOf } from '../shell/options.ts';
 
-/** The texts are as the user typed them. */
+/** The options of `challenge`, as the user typed them. */
 export interface Objection {
   readonly reason: string;
   readonly target?: string | undefined;
@@ -25,7 +25,7 @@ export interface Objection {
 }
 
 const ChallengeRequest = ChallengeSpec.pick({ target: true, vault: true, round: true, reason: true, maxBond: true });
-const USAGE: Readonly<Record<string, string>> = {
+const USAGE_BY_FIELD: Readonly<Record<string, string>> = {
   target: `--target takes ${challengeTargets.join(', ')}.`,
   vault: '--vault takes NAMESPACE/NAME, as kubectl symphony status shows it.',
   round: '--round takes the number of a round, from 1.',
@@ -43,7 +43,7 @@ const parseChallengeRequest = (objection: Objection) => {
     ...(round && { round: Number(round) }),
     ...(maxBond && { maxBond }),
   });
-  if (!data) throw new UsageError(USAGE[String(error.issues[0]?.path[0])] ?? error.message);
+  if (!data) throw new UsageError(USAGE_BY_FIELD[String(error.issues[0]?.path[0])] ?? error.message);
   if ((target === 'slice') !== (vault !== undefined))
     throw new UsageError('--target slice and --vault NAMESPACE/NAME go together.');
   return data;
@@ -75,6 +75,10 @@ const waitForResult = async (
   }
 };
 
+/**
+ * Returns the `disclosure` field of the Challenge's spec, if the challenger holds the result key
+ * and the proof of the sum fails. Throws ScsError for a challenge that is sure to lose.
+ */
 const disclosureFor = async (
   invocation: Invocation,
   kube: KubeAccess,
@@ -99,17 +103,17 @@ const disclosureFor = async (
   return disclosure && { disclosure };
 };
 
-/** Waits for the result of the Task `name`. Throws ScsError. */
+/** Waits for the result of the Task `name`, and returns the signed Challenge. Throws ScsError. */
 export const signChallenge = async (invocation: Invocation, name: string, objection: Objection): Promise<Challenge> => {
-  const asked = parseChallengeRequest(objection);
+  const request = parseChallengeRequest(objection);
   const keys = keysOf(invocation);
   const seed = await readSeed(keys, 'actor.key');
   const { address } = await readPublicFile(keys);
   const kube = connect(invocation);
   const genesis = await withCurrentMasters(invocation, (await findGenesis(invocation, () => kube)).genesis);
-  const task = await waitForResult(invocation, kube, name, asked.round);
+  const task = await waitForResult(invocation, kube, name, request.round);
   const nonce = randomBytes(8).toString('hex');
-  const terms = { task: name, taskUid: task.metadata.uid ?? '', ...asked, challenger: address, nonce };
+  const terms = { task: name, taskUid: task.metadata.uid ?? '', ...request, challenger: address, nonce };
   const spec = { ...terms, ...(await disclosureFor(invocation, kube, task, terms, genesis, objection.disclose)) };
   const metadata = { namespace: kube.namespace, name: objection.name ?? `${name}-${nonce.slice(0, 5)}` };
   const signature = signStatement(

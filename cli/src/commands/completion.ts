@@ -10,7 +10,7 @@ import { defineCommand, type CliCommand } from '../shell/command.ts';
 import { completer, quoted } from '../shell/completer.ts';
 import { loadAll, type ListedCommand } from '../shell/listed-command.ts';
 
-const shells = new Map<string, (folder: string) => string>([
+const setupByShell = new Map<string, (folder: string) => string>([
   ['bash', (folder) => `export PATH="$PATH":${folder}\nsource <(kubectl completion bash)`],
   [
     'zsh',
@@ -21,7 +21,7 @@ const shells = new Map<string, (folder: string) => string>([
 ]);
 
 /** Several shells may start at once, so the file is written atomically. */
-const install = async (folder: string, script: string): Promise<void> => {
+const installCompleter = async (folder: string, script: string): Promise<void> => {
   const file = join(folder, 'kubectl_complete-symphony');
   await mkdir(folder, { recursive: true });
   await writeFile(`${file}.${process.pid}`, `${script}\n`, { mode: 0o755 });
@@ -40,10 +40,10 @@ and prints the lines that turn it on. Bash needs the package bash-completion. Pu
     options: {},
     arguments: 1,
     run: async ({ positionals: [shell = ''], variable, out }) => {
-      const lines = shells.get(shell);
+      const lines = setupByShell.get(shell);
       if (!lines) throw new UsageError('Which shell? Give bash, zsh or fish.');
       const folder = join(variable('XDG_DATA_HOME') ?? join(homedir(), '.local/share'), 'symphony-scs');
-      await install(folder, completer(await loadAll(commands))).catch((cause: Error) => {
+      await installCompleter(folder, completer(await loadAll(commands))).catch((cause: Error) => {
         throw new ScsError(
           'FileUnwritable',
           `${folder} can't be written, so set XDG_DATA_HOME to another folder: ${cause.message}`,

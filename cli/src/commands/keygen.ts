@@ -15,7 +15,7 @@ import { defineCommand, type Invocation } from '../shell/command.ts';
 
 const kinds: readonly string[] = PublicFile.shape.kind.options;
 
-const make = async (
+const generateKeys = async (
   kind: string | undefined,
   name: string | undefined,
   invocation: Invocation<'simulated-root' | 'enterprise'>,
@@ -62,7 +62,7 @@ Writes FOLDER/<kind>-<name>/ with secrets (mode 0600) and public.json, the only 
          kubectl symphony keygen agent --enterprise keys/enterprise-acme --out keys`,
   arguments: 2,
   run: async (invocation) => {
-    const content = await make(invocation.positionals[0], invocation.positionals[1], invocation);
+    const content = await generateKeys(invocation.positionals[0], invocation.positionals[1], invocation);
     const { kind, name, address, publicKey } = content.public;
     const folder = join(invocation.required('out'), keyFolderName(content.public));
     await writeKeyFolder(folder, content);

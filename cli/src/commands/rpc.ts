@@ -32,10 +32,11 @@ const errorOf = (cause: unknown): object => {
   return { code: 'PluginFailed', message: cause instanceof Error ? cause.stack : String(cause) };
 };
 
+/** Answers the calls of one Python client, and owns its connection and temporary folders. */
 class Calls implements Disposable {
   readonly #invocation: Invocation;
   readonly #folders = new DisposableStack();
-  /** The next reply takes them along. */
+  /** Warnings and notes collect here until the next reply carries them. */
   readonly #warnings: string[] = [];
   readonly #notes: Note[] = [];
   #client: Client | undefined;
@@ -67,13 +68,13 @@ class Calls implements Disposable {
     err = this.#warn,
   ): Promise<unknown> {
     const { outBytes, now } = this.#invocation;
-    // Standard input and output carry the calls.
+    // Standard input and output carry the calls, so the trial gets neither.
     const io = { out: err, err, outBytes, now, signal, environment: process.env, input: () => Promise.resolve('') };
     const calls = await import('../rpc/trial-calls.ts');
     return calls[name]({ params, io, open: this.#open, onNotes: (notes) => this.#notes.push(...notes) });
   }
 
-  /** The library checks its arguments. */
+  /** Runs one call. The casts are safe because the library checks its arguments. */
   async #resultOf({ method, params }: Request, signal: AbortSignal): Promise<unknown> {
     const [first, options] = params;
     switch (method) {
@@ -110,7 +111,7 @@ class Calls implements Disposable {
     }
   }
 
-  /** Never throws. */
+  /** Runs a call, and prints its result or error as one line. Never throws. */
   async answer(request: Request, signal: AbortSignal): Promise<void> {
     const outcome = await this.#resultOf(request, signal).then(
       (result) => ({ result }),

@@ -23,9 +23,9 @@ const viewOf = async (invocation: Invocation, vault: string): Promise<VaultView>
     nameOf,
     semanticVersion: semanticVersion(group.catalogue),
     log: async (query) => {
-      const found: ShownUse[] = [];
-      await readLog(invocation, vault, group, query, (use) => found.push(use));
-      return found;
+      const uses: ShownUse[] = [];
+      await readLog(invocation, vault, group, query, (use) => uses.push(use));
+      return uses;
     },
     review: (request) => reviewRequest(request, group.catalogue),
     card: (request) => requestCard(request, nameOf(request.submitter), group.policy, invocation.now().getTime()),
@@ -36,6 +36,7 @@ const viewOf = async (invocation: Invocation, vault: string): Promise<VaultView>
   };
 };
 
+/** Runs a command in the Vault, and returns its output. */
 const printedBy = async (invocation: Invocation, vault: string, args: readonly string[]): Promise<string> => {
   let printed = '';
   const read = async (output: NodeJS.ReadableStream) => void (printed = await text(output));

@@ -1,7 +1,9 @@
 import { ScsError } from '@scs/client/core';
 import type { HealthStatus } from '@scs/console/api';
 
-/** A check that can't be made is a finding too, so that the others are still shown. */
+/**
+ * Runs a check, and turns its ScsError into a finding, so that the other checks are still shown.
+ */
 export const attempt = (
   name: string,
   check: () => Promise<readonly HealthStatus[]>,

@@ -9,14 +9,20 @@ import type { RenderedChart } from './rendered-chart.ts';
 
 type Verdict = Omit<HealthStatus, 'name'>;
 
-/** Custom resources have field selectors from 1.31, and a guest's pod has one size from 1.34. */
+/**
+ * Returns the oldest Kubernetes 1.x that the chart runs on. Custom resources have field selectors
+ * from 1.31, and a guest's pod has one size from 1.34.
+ */
 const oldestMinorVersion = (chart: RenderedChart | undefined): number =>
   chart?.genesis.enclave.kind === 'hardware' && chart.workloads[0]?.kind === 'Deployment' ? 34 : 31;
 const IS_DEFAULT_CLASS = 'storageclass.kubernetes.io/is-default-class';
 /** The API server notes times in whole seconds, and a request takes some time to reach it. */
 const CLOCK_RESOLUTION_MS = 2_000;
 
-/** A kubelet writes its own time into its Lease, and the API server notes when that arrived. */
+/**
+ * Returns how far a node's clock is from the API server's, or NaN if that is unknown. A kubelet
+ * writes its own time into its Lease, and the API server notes when that arrived.
+ */
 const clockOffsetMs = ({ metadata, spec }: V1Lease): number => {
   const arrived = metadata?.managedFields?.find(({ manager }) => manager === 'kubelet')?.time;
   return Math.abs(new Date(spec?.renewTime ?? NaN).getTime() - new Date(arrived ?? NaN).getTime());
@@ -24,23 +30,23 @@ const clockOffsetMs = ({ metadata, spec }: V1Lease): number => {
 
 export const clusterFindings = async (invocation: Invocation, chart?: RenderedChart): Promise<HealthStatus[]> => {
   const config = kubeConfig(invocation);
-  const ask = apiCaller(invocation.signal, config);
+  const callApi = apiCaller(invocation.signal, config);
 
   const version = async (): Promise<Verdict> => {
-    const { gitVersion } = await ask('its version', () => config.makeApiClient(VersionApi).getCode());
+    const { gitVersion } = await callApi('its version', () => config.makeApiClient(VersionApi).getCode());
     const oldest = oldestMinorVersion(chart);
     return Number(gitVersion.split('.')[1]) >= oldest
       ? { mood: 'good', message: `Kubernetes is at ${gitVersion}.` }
       : { mood: 'bad', message: `Kubernetes is at ${gitVersion}. Upgrade it to 1.${oldest} or later.` };
   };
   const storage = async (): Promise<Verdict> => {
-    const { items } = await ask('the storage classes', () => config.makeApiClient(StorageV1Api).listStorageClass());
+    const { items } = await callApi('the storage classes', () => config.makeApiClient(StorageV1Api).listStorageClass());
     const claim = chart?.workloads[0]?.spec?.volumeClaimTemplates?.[0];
     const wanted = claim?.spec?.storageClassName;
-    const found = items.find(({ metadata }) =>
+    const storageClass = items.find(({ metadata }) =>
       wanted ? metadata?.name === wanted : metadata?.annotations?.[IS_DEFAULT_CLASS] === 'true',
     );
-    if (found) return { mood: 'good', message: `The storage class ${found.metadata?.name} exists.` };
+    if (storageClass) return { mood: 'good', message: `The storage class ${storageClass.metadata?.name} exists.` };
     const lack = wanted ? `There is no storage class ${wanted}.` : 'There is no default storage class.';
     const field = claim ? 'masters.storageClassName' : "each Vault's spec.storage.storageClassName";
     const names = items.map(({ metadata }) => metadata?.name).join(', ') || 'none';
@@ -48,18 +54,19 @@ export const clusterFindings = async (invocation: Invocation, chart?: RenderedCh
   };
   const clocks = async (): Promise<Verdict> => {
     const list = () => config.makeApiClient(CoordinationV1Api).listNamespacedLease({ namespace: 'kube-node-lease' });
-    const leases = (await ask("the nodes' leases", list)).items.filter((lease) => clockOffsetMs(lease) >= 0);
+    const leases = (await callApi("the nodes' leases", list)).items.filter((lease) => clockOffsetMs(lease) >= 0);
     if (leases.length === 0) return { mood: 'waiting', message: 'No node has told its time.' };
     const limitMs = CLOCK_RESOLUTION_MS + (chart?.genesis.policy.windows.clockBoundMs ?? 0);
-    const off = leases
+    const skewed = leases
       .filter((lease) => clockOffsetMs(lease) > limitMs)
       .map((lease) => `${lease.metadata?.name} by ${Math.round(clockOffsetMs(lease) / 1000)} s`);
-    const agree = `The nodes are within ${limitMs / 1000} s of the API server. Smaller errors don't show here.`;
-    return off.length === 0
-      ? { mood: 'good', message: agree }
-      : { mood: 'bad', message: `Nodes differ from the API server: ${off.join(', ')}. Run NTP on them.` };
+    const agreement = `The nodes are within ${limitMs / 1000} s of the API server. Smaller errors don't show here.`;
+    return skewed.length === 0
+      ? { mood: 'good', message: agreement }
+      : { mood: 'bad', message: `Nodes differ from the API server: ${skewed.join(', ')}. Run NTP on them.` };
   };
-  // An unreachable cluster ends the command here, with one message.
+  // The version check is outside `attempt`, so an unreachable cluster ends the command there, with
+  // one message.
   return [
     { name: 'version', ...(await version()) },
     ...(await attempt('storage', async () => [{ name: 'storage', ...(await storage()) }], 'waiting')),

@@ -25,38 +25,38 @@ export const examine = async (
   const config = kubeConfig(invocation);
   const kube = connect(invocation);
   const core = config.makeApiClient(CoreV1Api);
-  const ask = apiCaller(invocation.signal, config);
-  const ours = { namespace, labelSelector: 'app.kubernetes.io/part-of=symphony' };
+  const callApi = apiCaller(invocation.signal, config);
+  const selector = { namespace, labelSelector: 'app.kubernetes.io/part-of=symphony' };
   const [accounts, pods, claims, events] = await Promise.all([
-    ask(`the service accounts of ${namespace}`, () => core.listNamespacedServiceAccount(ours)),
-    ask(`the pods of ${namespace}`, () => core.listNamespacedPod(ours)),
-    ask(`the claims of ${namespace}`, () => core.listNamespacedPersistentVolumeClaim({ namespace })),
-    ask(`the events of ${namespace}`, () => core.listNamespacedEvent({ namespace, fieldSelector: 'type=Warning' })),
+    callApi(`the service accounts of ${namespace}`, () => core.listNamespacedServiceAccount(selector)),
+    callApi(`the pods of ${namespace}`, () => core.listNamespacedPod(selector)),
+    callApi(`the claims of ${namespace}`, () => core.listNamespacedPersistentVolumeClaim({ namespace })),
+    callApi(`the events of ${namespace}`, () => core.listNamespacedEvent({ namespace, fieldSelector: 'type=Warning' })),
   ]);
   const names = new Set(accounts.items.map(({ metadata }) => metadata?.name));
-  const has = { masters: names.has('scs-master-0'), agent: names.has('scs-agent') };
-  if (!has.masters && !has.agent) return undefined;
+  const installed = { masters: names.has('scs-master-0'), agent: names.has('scs-agent') };
+  if (!installed.masters && !installed.agent) return undefined;
 
-  const genesis = async (): Promise<readonly HealthStatus[]> => {
-    // $SCS_GENESIS would hide the one that is installed.
-    const here = { ...withTexts(invocation, { 'system-namespace': namespace }), variable: () => undefined };
-    const { name, enclave, profile } = (await findGenesis(here, () => kube)).genesis;
+  const genesisFindings = async (): Promise<readonly HealthStatus[]> => {
+    // Ignore the environment, because $SCS_GENESIS would hide the installed genesis.
+    const inNamespace = { ...withTexts(invocation, { 'system-namespace': namespace }), variable: () => undefined };
+    const { name, enclave, profile } = (await findGenesis(inNamespace, () => kube)).genesis;
     if (profile) return [{ name: 'genesis', mood: 'good', message: `${name} is a pilot, and needs no enclaves.` }];
     return enclave.kind === 'simulated'
       ? [{ name: 'genesis', mood: 'waiting', message: `The enclaves of ${name} are simulated, and protect nothing.` }]
       : [{ name: 'genesis', mood: 'good', message: `The enclaves of ${name} run on hardware.` }];
   };
-  const masters = async (): Promise<readonly HealthStatus[]> => {
-    const figures = await findMasters(kube, [namespace], invocation.err);
-    return [...groupStanding(figures), ...settlementAlarms(figures)];
+  const masterFindings = async (): Promise<readonly HealthStatus[]> => {
+    const metrics = await findMasters(kube, [namespace], invocation.err);
+    return [...groupStanding(metrics), ...settlementAlarms(metrics)];
   };
-  const vaults = async (): Promise<readonly HealthStatus[]> => {
+  const vaultFindings = async (): Promise<readonly HealthStatus[]> => {
     const list = () =>
       config
         .makeApiClient(CustomObjectsApi)
         .listNamespacedCustomObject({ group: GROUP, version: VERSION, plural: 'vaults', namespace });
-    const { items } = z.object({ items: z.array(ShownVault) }).parse(await ask(`the Vaults of ${namespace}`, list));
-    const readVolume = (name: string) => ask(`PersistentVolume ${name}`, () => core.readPersistentVolume({ name }));
+    const { items } = z.object({ items: z.array(ShownVault) }).parse(await callApi(`the Vaults of ${namespace}`, list));
+    const readVolume = (name: string) => callApi(`PersistentVolume ${name}`, () => core.readPersistentVolume({ name }));
     const findings = items.map(async (vault) => [
       vaultStanding(vault, invocation.now().getTime()),
       backupStanding(`${namespace}/${vault.metadata.name} backup`, vault.status),
@@ -71,10 +71,10 @@ export const examine = async (
   };
   const isAnyRunning = pods.items.some(({ status }) => status?.phase === 'Running');
   return [
-    ...(await attempt('genesis', genesis)),
-    ...workloadFindings(workloads, has),
-    ...(has.masters ? await loadBalancerFindings(invocation, namespace) : []),
-    ...(has.masters && isAnyRunning ? await attempt('masters', masters) : []),
-    ...(has.agent ? await attempt('Vaults', vaults) : []),
+    ...(await attempt('genesis', genesisFindings)),
+    ...workloadFindings(workloads, installed),
+    ...(installed.masters ? await loadBalancerFindings(invocation, namespace) : []),
+    ...(installed.masters && isAnyRunning ? await attempt('masters', masterFindings) : []),
+    ...(installed.agent ? await attempt('Vaults', vaultFindings) : []),
   ];
 };

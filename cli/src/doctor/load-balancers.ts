@@ -10,7 +10,10 @@ const name = 'load balancers';
 /** A cloud makes a load balancer within this time. */
 const PROVISIONING_MS = 5 * 60_000;
 
-/** Before an installation, only another Service can show that the cluster makes load balancers. */
+/**
+ * Checks whether the cluster can make load balancers. Before an installation, only another Service
+ * can show that the cluster makes load balancers.
+ */
 export const loadBalancerSupport = (invocation: Invocation): Promise<readonly HealthStatus[]> => {
   const check = async (): Promise<HealthStatus[]> => {
     const config = kubeConfig(invocation);
@@ -23,6 +26,7 @@ export const loadBalancerSupport = (invocation: Invocation): Promise<readonly He
   return attempt(name, check, 'waiting');
 };
 
+/** Checks that the installed masters' load balancers have addresses. */
 export const loadBalancerFindings = (invocation: Invocation, namespace: string): Promise<readonly HealthStatus[]> => {
   const isOverdue = ({ metadata }: V1Service): boolean =>
     invocation.now().getTime() - new Date(metadata?.creationTimestamp ?? 0).getTime() > PROVISIONING_MS;

@@ -16,7 +16,10 @@ const PROBE_LABELS = {
 const podSpecOf = ({ spec }: V1StatefulSet): V1PodSpec => spec!.template.spec!;
 const isTrustedCa = ({ name }: { readonly name: string }): boolean => name === 'ca';
 
-const copyOf = (workload: V1StatefulSet, change: Partial<V1Container>): V1PodSpec => {
+/**
+ * Returns a workload's pod without its account, health probes and volumes, except the trusted CAs.
+ */
+const copyOf = (workload: V1StatefulSet, overrides: Partial<V1Container>): V1PodSpec => {
   const { serviceAccountName: _, containers, volumes = [], ...pod } = podSpecOf(workload);
   const { startupProbe: _s, livenessProbe: _l, readinessProbe: _r, volumeMounts = [], ...container } = containers[0]!;
   return {
@@ -30,12 +33,16 @@ const copyOf = (workload: V1StatefulSet, change: Partial<V1Container>): V1PodSpe
         ...container,
         volumeMounts: volumeMounts.filter(isTrustedCa),
         terminationMessagePolicy: 'FallbackToLogsOnError',
-        ...change,
+        ...overrides,
       },
     ],
   };
 };
 
+/**
+ * Returns the probe pods and their NetworkPolicies, labelled with the id `run`. A connected probe
+ * has the chart's egress rules, and an isolated probe has none.
+ */
 export const probeObjects = ({ genesis, workloads, policy, devnet }: RenderedChart, run: string) => {
   const first = workloads[0]!;
   const labelsOf = (mode: string) => ({ [RUN_LABEL]: run, 'app.kubernetes.io/component': mode });
@@ -55,6 +62,7 @@ export const probeObjects = ({ genesis, workloads, policy, devnet }: RenderedCha
 
   // The devnet starts only with the masters, so nobody can ask it yet.
   const chain = devnet || !genesis.chain ? [] : [String(genesis.chain.chainId)];
+  // An agent's probe expects the masters' authorities, and a master's probe the chain's id.
   const expected = first.kind === 'Deployment' ? genesis.masters.map(({ tlsAuthority }) => tlsAuthority) : chain;
   const otherImages = (podSpecOf(first).containers[0]!.env ?? [])
     .filter(({ name }) => /^SCS_IMAGE_(VAULT|SIDECAR|EXECUTOR)$/.test(name))

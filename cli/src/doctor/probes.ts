@@ -11,6 +11,7 @@ import { PROBE_SECONDS, probeObjects, RUN_LABEL } from './probe-objects.ts';
 import type { RenderedChart } from './rendered-chart.ts';
 import { troubleOf } from './workloads.ts';
 
+/** A probe's termination message: the problem of each check, or an empty text if it passed. */
 const Problems = z.record(z.string(), z.string());
 /** The next step after a failed check, by the first word of its name. */
 const ADVICE: Readonly<Record<string, string>> = {
@@ -43,7 +44,10 @@ const podFindings = (pod: V1Pod, events: readonly CoreV1Event[]): HealthStatus[]
   return [{ name: 'image', mood: 'good', message: `${image} runs.` }, ...Object.entries(problems).map(checkFinding)];
 };
 
-/** Throws ScsError if the API server refuses a pod. */
+/**
+ * Runs the probe pods, and returns their distinct findings. Throws ScsError if the API server
+ * refuses a pod.
+ */
 export const probeFindings = async (
   invocation: Invocation,
   namespace: string,
@@ -52,28 +56,31 @@ export const probeFindings = async (
   const config = kubeConfig(invocation);
   const core = config.makeApiClient(CoreV1Api);
   const networking = config.makeApiClient(NetworkingV1Api);
-  const ask = apiCaller(invocation.signal, config);
-  const run = randomUUID();
-  const ours = { namespace, labelSelector: `${RUN_LABEL}=${run}` };
-  const { policies, pods } = probeObjects(chart, run);
-  const what = `the probes in ${namespace}`;
+  const callApi = apiCaller(invocation.signal, config);
+  const runId = randomUUID();
+  const selector = { namespace, labelSelector: `${RUN_LABEL}=${runId}` };
+  const { policies, pods } = probeObjects(chart, runId);
+  const probesText = `the probes in ${namespace}`;
 
   const endedPods = async (): Promise<readonly V1Pod[]> => {
     for (let seconds = 0; ; seconds++) {
-      const { items } = await ask(what, () => core.listNamespacedPod(ours));
-      if (items.length < pods.length) throw new ScsError('Refused', `One of ${what} was deleted. Try again.`);
-      const open = items.filter((pod) => !isOver(pod));
-      if (open.length === 0 || seconds === PROBE_SECONDS) return items;
-      const why = troubleOf(open[0]!, { events: [] }) ?? '';
-      if (seconds % 10 === 0) invocation.err(`Waiting for ${open.length} of ${what}. ${why}`.trim());
+      const { items } = await callApi(probesText, () => core.listNamespacedPod(selector));
+      if (items.length < pods.length) throw new ScsError('Refused', `One of ${probesText} was deleted. Try again.`);
+      const unfinished = items.filter((pod) => !isOver(pod));
+      if (unfinished.length === 0 || seconds === PROBE_SECONDS) return items;
+      const why = troubleOf(unfinished[0]!, { events: [] }) ?? '';
+      if (seconds % 10 === 0) invocation.err(`Waiting for ${unfinished.length} of ${probesText}. ${why}`.trim());
       await sleep(1000, invocation.signal);
     }
   };
   try {
-    for (const body of policies) await ask(what, () => networking.createNamespacedNetworkPolicy({ namespace, body }));
-    for (const body of pods) await ask(what, () => core.createNamespacedPod({ namespace, body }));
+    for (const body of policies)
+      await callApi(probesText, () => networking.createNamespacedNetworkPolicy({ namespace, body }));
+    for (const body of pods) await callApi(probesText, () => core.createNamespacedPod({ namespace, body }));
     const ended = await endedPods();
-    const events = await ask(what, () => core.listNamespacedEvent({ namespace, fieldSelector: 'type=Warning' }));
+    const events = await callApi(probesText, () =>
+      core.listNamespacedEvent({ namespace, fieldSelector: 'type=Warning' }),
+    );
     const findings = ended.flatMap((pod) => podFindings(pod, events.items));
     const distinct = new Map(findings.map((finding) => [finding.name + finding.message, finding]));
     return [...distinct].toSorted(([a], [b]) => a.localeCompare(b)).map(([, finding]) => finding);
@@ -81,9 +88,12 @@ export const probeFindings = async (
     if (!(cause instanceof ScsError) || cause.code !== 'NotFound') throw cause;
     throw new ScsError('NotFound', `They need their namespace. Run: kubectl create namespace ${namespace}`);
   } finally {
-    // The user's interrupt must not stop this.
-    await apiCaller(new AbortController().signal, config)(what, () =>
-      Promise.all([core.deleteCollectionNamespacedPod(ours), networking.deleteCollectionNamespacedNetworkPolicy(ours)]),
+    // Clean up with a fresh signal, so that the user's interrupt does not stop the deletion.
+    await apiCaller(new AbortController().signal, config)(probesText, () =>
+      Promise.all([
+        core.deleteCollectionNamespacedPod(selector),
+        networking.deleteCollectionNamespacedNetworkPolicy(selector),
+      ]),
     ).catch(() => invocation.err(`Probes may be left: kubectl delete pods,netpol -n ${namespace} -l ${RUN_LABEL}`));
   }
 };

@@ -9,7 +9,7 @@ import type { ManifestText } from '../shell/manifest-file.ts';
 
 export interface RenderedChart {
   readonly genesis: Genesis;
-  /** The three masters, or the agent, whose Deployment has the fields that are read. */
+  /** The masters' three StatefulSets, or the agent's Deployment, which shares the fields in use. */
   readonly workloads: readonly V1StatefulSet[];
   /** Their NetworkPolicy, unless the values turn it off. */
   readonly policy: V1NetworkPolicy | undefined;
@@ -17,7 +17,7 @@ export interface RenderedChart {
   readonly hasLoadBalancers: boolean;
 }
 
-/** Throws UsageError. */
+/** Throws UsageError unless the text is a rendered chart of SCS. */
 export const readRenderedChart = ({ file, yaml }: ManifestText): RenderedChart => {
   try {
     const objects = parseAllDocuments(yaml).map((document) => document.toJS() as KubernetesObject | null);

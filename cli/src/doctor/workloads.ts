@@ -15,25 +15,25 @@ const isReady = ({ status }: V1Pod): boolean =>
 const lastWarning = ({ events }: Pick<Workloads, 'events'>, uid: string | undefined): string | undefined =>
   events.findLast(({ involvedObject }) => involvedObject.uid === uid)?.message;
 
-/** Returns undefined if Kubernetes knows of nothing that keeps the pod from running. */
-export const troubleOf = (pod: V1Pod, all: Pick<Workloads, 'events'>): string | undefined => {
+/** Returns Kubernetes' reason why a pod does not run, or undefined if it knows of none. */
+export const troubleOf = (pod: V1Pod, workloads: Pick<Workloads, 'events'>): string | undefined => {
   const { conditions = [], initContainerStatuses = [], containerStatuses = [] } = pod.status ?? {};
   const unscheduled = conditions.find(({ type, status }) => type === 'PodScheduled' && status === 'False');
-  const said = [...initContainerStatuses, ...containerStatuses]
+  const containerProblems = [...initContainerStatuses, ...containerStatuses]
     .filter(({ ready }) => !ready)
     .map(({ state, lastState }) => {
       const ended = state?.terminated ?? lastState?.terminated;
       if (!ended?.exitCode) return state?.waiting?.message;
       return ended.message?.trim() || `It ended with exit code ${ended.exitCode} (${ended.reason}).`;
     });
-  return unscheduled?.message ?? said.find(Boolean) ?? lastWarning(all, pod.metadata?.uid);
+  return unscheduled?.message ?? containerProblems.find(Boolean) ?? lastWarning(workloads, pod.metadata?.uid);
 };
 
-const podFindings = (all: Workloads): readonly HealthStatus[] =>
-  all.pods.flatMap((pod): HealthStatus[] => {
+const podFindings = (workloads: Workloads): readonly HealthStatus[] =>
+  workloads.pods.flatMap((pod): HealthStatus[] => {
     if (isReady(pod) || pod.status?.phase === 'Succeeded' || pod.metadata?.deletionTimestamp) return [];
     const name = `pod/${pod.metadata?.name}`;
-    const trouble = troubleOf(pod, all);
+    const trouble = troubleOf(pod, workloads);
     if (programOf(pod) === 'scs-rollout' && pod.status?.containerStatuses?.every(({ state }) => state?.running))
       return [{ name, mood: 'waiting', message: 'It waits until all masters are up to date and ready.' }];
     // Slices come and go with their tasks, which report what became of them.
@@ -41,17 +41,20 @@ const podFindings = (all: Workloads): readonly HealthStatus[] =>
     return [{ name, mood: 'bad', message: trouble ?? `It is not ready. See kubectl describe ${name}, and its log.` }];
   });
 
-const claimFindings = (all: Workloads): readonly HealthStatus[] =>
-  all.claims
+const claimFindings = (workloads: Workloads): readonly HealthStatus[] =>
+  workloads.claims
     .filter(({ metadata, status }) => status?.phase !== 'Bound' && /^\w+-(scs|vault)-/.test(metadata?.name ?? ''))
     .map(({ metadata }) => ({
       name: `pvc/${metadata?.name}`,
       mood: 'bad',
-      message: lastWarning(all, metadata?.uid) ?? 'It has no volume. See kubectl get storageclass.',
+      message: lastWarning(workloads, metadata?.uid) ?? 'It has no volume. See kubectl get storageclass.',
     }));
 
-/** Pod Security, a quota or OpenShift may refuse a pod, and only its controller hears of that. */
-const missing = (controller: string, { events }: Workloads): HealthStatus => ({
+/**
+ * Reports a controller that has no pod. Pod Security, a quota or OpenShift may refuse a pod, and
+ * only its controller hears of that.
+ */
+const missingPodFinding = (controller: string, { events }: Workloads): HealthStatus => ({
   name: controller,
   mood: 'bad',
   message:
@@ -60,8 +63,8 @@ const missing = (controller: string, { events }: Workloads): HealthStatus => ({
     )?.message ?? 'It has no pod.',
 });
 
-const masterFindings = (all: Workloads): readonly HealthStatus[] => {
-  const masters = all.pods.filter((pod) => programOf(pod) === 'scs-master');
+const masterFindings = (workloads: Workloads): readonly HealthStatus[] => {
+  const masters = workloads.pods.filter((pod) => programOf(pod) === 'scs-master');
   const nodes = masters.flatMap(({ spec }) => spec?.nodeName ?? []);
   const warnings = [
     new Set(nodes).size < nodes.length && 'Two masters share a node, and the group stops if it fails.',
@@ -71,22 +74,24 @@ const masterFindings = (all: Workloads): readonly HealthStatus[] => {
   return [
     ...['scs-master-0', 'scs-master-1', 'scs-master-2']
       .filter((name) => !masters.some(({ metadata }) => metadata?.name === `${name}-0`))
-      .map((name) => missing(name, all)),
+      .map((name) => missingPodFinding(name, workloads)),
     ...warnings.flatMap((message): HealthStatus[] => (message ? [{ name: 'masters', mood: 'waiting', message }] : [])),
   ];
 };
 
 export const workloadFindings = (
-  all: Workloads,
-  has: { readonly masters: boolean; readonly agent: boolean },
+  workloads: Workloads,
+  installed: { readonly masters: boolean; readonly agent: boolean },
 ): readonly HealthStatus[] => {
   const findings = [
-    ...(has.masters ? masterFindings(all) : []),
-    ...(has.agent && !all.pods.some((pod) => programOf(pod) === 'scs-agent') ? [missing('scs-agent', all)] : []),
-    ...podFindings(all),
-    ...claimFindings(all),
+    ...(installed.masters ? masterFindings(workloads) : []),
+    ...(installed.agent && !workloads.pods.some((pod) => programOf(pod) === 'scs-agent')
+      ? [missingPodFinding('scs-agent', workloads)]
+      : []),
+    ...podFindings(workloads),
+    ...claimFindings(workloads),
   ];
-  const ready = all.pods.filter(isReady).length;
+  const ready = workloads.pods.filter(isReady).length;
   return ready === 0
     ? findings
     : [{ name: 'pods', mood: 'good', message: `${ready} ${ready === 1 ? 'is' : 'are'} ready.` }, ...findings];

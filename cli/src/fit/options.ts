@@ -69,7 +69,7 @@ const expectationOf = (text: string): [name: string, value: string] => {
   return [text.slice(0, at).trim(), text.slice(at + 1)];
 };
 
-/** Throws UsageError. */
+/** Parses the kind of the fit and its options. Throws UsageError. */
 export const fitOptions = (invocation: FitInvocation): FitOptions => {
   const { positionals, text } = invocation;
   const kind = fitKinds.find((name) => name === positionals[0]);
@@ -98,6 +98,6 @@ export const fitOptions = (invocation: FitInvocation): FitOptions => {
   };
 };
 
-/** The statement follows the kind of the fit. Throws ScsError. */
+/** Reads the statement, which is the argument after the kind, or `-f`. Throws ScsError. */
 export const fitStatement = (invocation: FitInvocation): Promise<SqlSource> =>
   sourceOption({ ...invocation, positionals: invocation.positionals.slice(1) }, 'fit');

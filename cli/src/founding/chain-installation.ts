@@ -3,6 +3,7 @@ import { SYSTEM_NAMESPACE, type GroupFile } from './group-file.ts';
 
 const SECRET = 'scs-chain-urls';
 
+/** A URL with a user, or with more path than /v1, may hold a provider's API key. */
 const mayHoldKey = (url: string): boolean => !/^https?:\/\/[^/@]+\/v1$/.test(url);
 /** The chart can't read a Secret's ports, and opens only this one. */
 const isOnPort443 = (url: string): boolean => url.startsWith('https:') && URL.canParse(url) && new URL(url).port === '';

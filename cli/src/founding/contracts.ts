@@ -12,7 +12,7 @@ import { SEATS } from './group-file.ts';
 
 /** This pays for the largest batch, and is well above the level of the alert GasLow. */
 export const APT_PER_MASTER = 5;
-/** Publishing itself takes less than one. */
+/** The masters' gas, and 1 APT for publishing, which takes less than that. */
 export const FUNDS_TO_PUBLISH = `${SEATS.length * APT_PER_MASTER + 1} APT`;
 
 /** `aptos move build-publish-payload` writes this, and the kit has the same for the devnet. */
@@ -20,13 +20,19 @@ const Payload = z
   .object({ args: z.tuple([z.object({ value: z.string() }), z.object({ value: z.array(z.string()) })]) })
   .transform(({ args: [metadata, modules] }) => ({ metadataBytes: metadata.value, moduleBytecode: modules.value }));
 
-/** A branch of the framework moves on and breaks older CLIs. This is `mainnet` of 2026-08-13. */
+/**
+ * The pinned Aptos CLI and framework commit, which is `mainnet` of 2026-08-13. A branch would move
+ * on and break older CLIs.
+ */
 export const APTOS = { cli: '9.6.0', framework: '05d9f57ad0db10bd67f3d43b8d035b6ef3324494' };
 
 const codeIn = (payload: string, name: PackageName) =>
   parseYamlWithSchema(Payload, payload, `The package ${name}`, 'ContractInvalid');
 
-/** Aptos takes only the metadata of its own compiler. `aptos` runs its CLI. */
+/**
+ * Builds a package with the Aptos CLI, which `aptos` runs. Aptos takes only the metadata of its own
+ * compiler.
+ */
 export const buildForAptos = async (
   aptos: (args: readonly string[]) => Promise<string>,
   sources: string,
@@ -55,7 +61,10 @@ export const buildForAptos = async (
   }
 };
 
-/** Throws ScsError. */
+/**
+ * Returns a package's code for the genesis' address: precompiled for the devnet, and otherwise
+ * built here. Throws ScsError.
+ */
 export const packageCode = async (
   invocation: Invocation<'release'>,
   name: PackageName,

@@ -14,6 +14,7 @@ export const SYSTEM_NAMESPACE = 'scs';
 export const CHAIN_IDS = { mainnet: 1, testnet: 2, devnet: 4 } as const;
 
 const COMMON_PRIVACY = { deltaExponent: 6, vaultsPerPerson: 3, minimumResultCardinality: 20 };
+/** The presets of `policy.privacy`. Shares are in basis points. */
 const PRIVACY = {
   study: {
     ...COMMON_PRIVACY,
@@ -125,7 +126,7 @@ const privacyOf = ({ privacy, vaultsPerPerson }: GroupFile['policy']): object =>
   return { ...preset, vaultsPerPerson, maxEpsilonPerTask: Math.floor(1000 * preset.maxEpsilonPerTask * scale) / 1000 };
 };
 
-/** The file's own values go before the preset's. */
+/** Returns the consumer preset's fees and economy, overridden by the file's own values. */
 const consumerTermsOf = ({ fees, economy }: GroupFile['policy']): object => ({
   fees: { ...CONSUMER_FEES, ...fees },
   economy: {
@@ -148,6 +149,7 @@ const chainConfigOf = (
   ...terms,
 });
 
+/** Expands a group's file into a genesis config. `keys` gives an identity's key folder. */
 const configOf = (group: GroupFile, keys: (identity: string) => string): object => {
   const { profile } = group;
   const { vaultsPerPerson: _overlap, ...policy } = group.policy;

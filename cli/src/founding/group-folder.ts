@@ -31,7 +31,10 @@ const Values = z.object({ image: z.object({ registry: z.string().optional() }).o
 
 const unwritable = (path: string) => (cause: Error) => Promise.reject(fileWriteError(cause, path));
 
-/** Only its owner can read the file, and an interruption leaves the old one or the new one. */
+/**
+ * Writes a file atomically. Only its owner can read the file, and an interruption leaves the old
+ * one or the new one.
+ */
 export const writePrivate = async (path: string, content: string | Uint8Array): Promise<void> => {
   const partial = `${path}.partial`;
   await mkdir(dirname(path), { recursive: true, mode: 0o700 })
@@ -85,16 +88,18 @@ export class GroupFolder {
     return parseYamlWithSchema(Values, await readText(file, 'Helm values'), file, 'GroupInvalid').image?.registry;
   }
 
-  /** Writes what kubectl applies and what Helm takes. */
+  /** Writes secrets.yaml for kubectl and values.yaml for Helm. */
   async writeInstallation({ text }: Invocation<'registry'>, objects: readonly object[], values: object): Promise<void> {
     const registry = text('registry') ?? (await this.#earlierRegistry());
     const heading = '# kubectl symphony writes this file again. Give Helm your own values in a second one.';
-    const all = printYaml({ ...(registry && { image: { registry } }), ...values });
+    const valuesText = printYaml({ ...(registry && { image: { registry } }), ...values });
     await writePrivate(this.at('secrets.yaml'), manifestText(objects));
-    await writePrivate(this.at('values.yaml'), `${heading}\n${all}\n`);
+    await writePrivate(this.at('values.yaml'), `${heading}\n${valuesText}\n`);
   }
 
-  /** Settings that exist are kept, because the user may have added to them. */
+  /**
+   * Writes the settings and .gitignore. An existing file is kept, as the user may have edited it.
+   */
   async writeSettings(settings: Omit<GroupSettings, 'genesis'>): Promise<void> {
     const files = {
       '.gitignore': `keys/\nkubeconfig*\nsecrets.yaml*\n*.invitation*\n${settings['chain-url'] ? `${SETTINGS_FILE}*\n` : ''}`,
@@ -104,6 +109,7 @@ export class GroupFolder {
       if (!existsSync(this.at(name))) await writePrivate(this.at(name), text);
   }
 
+  /** Makes this folder the plugin's default group. */
   async remember(invocation: Invocation): Promise<void> {
     const pointer = groupPointer(invocation);
     if (pointer === undefined) return invocation.err('Warning: $HOME is not set, so the group is not remembered.');
@@ -115,15 +121,16 @@ export class GroupFolder {
 
   /** Returns the key folders of `count` masters of this genesis. Throws ScsError. */
   async masterKeys({ masters }: Genesis, count: number): Promise<string[]> {
-    const found: string[] = [];
+    const keyFolders: string[] = [];
     for (const [i, seat] of SEATS.entries()) {
       const folder = this.at('keys', `master-${seat}`);
-      if (existsSync(folder) && (await readPublicFile(folder)).publicKey === masters[i]?.publicKey) found.push(folder);
+      if (existsSync(folder) && (await readPublicFile(folder)).publicKey === masters[i]?.publicKey)
+        keyFolders.push(folder);
     }
-    if (found.length >= count) return found.slice(0, count);
+    if (keyFolders.length >= count) return keyFolders.slice(0, count);
     throw new ScsError(
       'KeysMissing',
-      `${this.at('keys')} has ${found.length} of the masters' keys, and this needs ${count}. Choose the operator's folder: kubectl symphony group use FOLDER.`,
+      `${this.at('keys')} has ${keyFolders.length} of the masters' keys, and this needs ${count}. Choose the operator's folder: kubectl symphony group use FOLDER.`,
     );
   }
 }
@@ -135,7 +142,7 @@ export const OPERATOR_OPTIONS = {
   kubeconfig: { value: 'FILE', help: 'kubeconfig file' },
 } satisfies Options;
 
-/** The operator's keys lie beside its genesis file. Throws ScsError. */
+/** Returns the genesis and its folder, which also has the operator's keys. Throws ScsError. */
 export const operatorsGroup = async (invocation: Invocation): Promise<{ folder: GroupFolder; genesis: Genesis }> => {
   const file = genesisFileOf(invocation);
   if (!file) throw new ScsError('GenesisMissing', 'Which group? Run kubectl symphony group use FOLDER.');

@@ -56,23 +56,24 @@ const economyOf = (config: NonNullable<GenesisConfig['policy']['economy']>): Non
 
 /** Merges the launch measurements of the file and of the command line. Throws ScsError. */
 const measurementsOf = (config: GenesisConfig['policy'], more: readonly string[]): string[] => {
-  const all = [...config.enclave.measurements, ...more].map((measurement) => measurement.toLowerCase());
-  if (all.length === 0)
+  const merged = [...config.enclave.measurements, ...more].map((measurement) => measurement.toLowerCase());
+  if (merged.length === 0)
     throw invalidGenesis(
       'policy.enclave.measurements is empty: give --measurement HEX, once for each sidecar image that is allowed.',
     );
-  const wrong = all.findIndex((measurement) => !/^[0-9a-f]{96}$/.test(measurement));
-  if (wrong >= 0)
+  const invalidIndex = merged.findIndex((measurement) => !/^[0-9a-f]{96}$/.test(measurement));
+  if (invalidIndex >= 0)
     throw invalidGenesis(
-      `policy.enclave.measurements[${wrong}] is no launch measurement, which has 96 hex digits: ${all[wrong]}.`,
+      `policy.enclave.measurements[${invalidIndex}] is no launch measurement, which has 96 hex digits: ${merged[invalidIndex]}.`,
     );
-  return [...new Set(all)];
+  return [...new Set(merged)];
 };
 
 type AmdFirmware = Pick<Policy['enclave'], 'minimumTcb' | 'amdProcessors'>;
 
 /**
- * Firmware with a known vulnerability still attests successfully, so the policy must exclude it.
+ * Returns the policy's limits on AMD firmware. Firmware with a known vulnerability still attests
+ * successfully, so the policy must exclude it.
  */
 const amdFirmwareOf = ({ protocolVersion, policy }: GenesisConfig, enclave: Genesis['enclave']): AmdFirmware => {
   const trustsAmd = enclave.kind === 'hardware' && !enclave.roots.every(isIntelRoot);
@@ -86,7 +87,7 @@ const amdFirmwareOf = ({ protocolVersion, policy }: GenesisConfig, enclave: Gene
   return { minimumTcb };
 };
 
-/** Older protocol versions would reject every enclave that needs these settings. */
+/** Refuses enclave settings that the protocol version lacks: it would reject such enclaves. */
 const checkVersion = ({ protocolVersion, policy, enterprises }: GenesisConfig): void => {
   const { tdx, minimumTurinTcb, azure, amdRevocationLists } = policy.enclave;
   if (!versionHas(protocolVersion, 'azureAndRevocations') && (azure || amdRevocationLists.length > 0))
@@ -98,18 +99,22 @@ const checkVersion = ({ protocolVersion, policy, enterprises }: GenesisConfig): 
     throw invalidGenesis(`tdx, minimumTurinTcb and clouds need protocolVersion: ${INTRODUCED_IN.moreHardware}.`);
 };
 
-/** The file of a group that began with an earlier version must still give its genesis. */
+/**
+ * The protocol version from which Milan needs `allowMilan`. The file of a group that began with an
+ * earlier version must still give its genesis.
+ */
 const MILAN_ON_REQUEST_FROM = 6;
-const checkMilan = ({ protocolVersion, enclave: asked }: GenesisConfig, enclave: Genesis['enclave']): void => {
+const checkMilan = ({ protocolVersion, enclave: configured }: GenesisConfig, enclave: Genesis['enclave']): void => {
   if (
-    asked.kind === 'hardware' &&
-    !asked.allowMilan &&
+    configured.kind === 'hardware' &&
+    !configured.allowMilan &&
     protocolVersion >= MILAN_ON_REQUEST_FROM &&
     trustsMilan(enclave)
   )
     throw invalidGenesis(`${MILAN_IS_BROKEN} Leave it out, or accept that with enclave.allowMilan: true.`);
 };
 
+/** Checks that source commits name allowed builds, and that --allow fits the kind of enclave. */
 const checkSources = (
   { enclave: { measurements, hostData, sources = {} } }: Policy,
   more: AllowedBuilds,
@@ -128,7 +133,7 @@ const checkSources = (
     );
 };
 
-/** Throws ScsError. */
+/** Completes the privacy policy with the limits that follow from a yearly one. Throws ScsError. */
 export const privacyOf = (privacy: GenesisConfig['policy']['privacy']): Policy['privacy'] => {
   const { yearlyLimit, subjectLimitMicroRho, replenishEpochs, deltaExponent } = privacy;
   if (yearlyLimit) {
@@ -145,7 +150,7 @@ const policyOf = (
   config: GenesisConfig['policy'],
   measurements: readonly string[],
   amdFirmware: AmdFirmware,
-  ofInitdata: readonly string[],
+  initdataDigests: readonly string[],
   amdRevoked: string[],
 ): Policy => ({
   version: 1,
@@ -177,8 +182,8 @@ const policyOf = (
     ...(config.enclave.tdx && { tdx: config.enclave.tdx }),
     ...(config.enclave.azure && { azure: config.enclave.azure }),
     ...(amdRevoked.length > 0 && { amdRevoked }),
-    ...((config.enclave.hostData || ofInitdata.length > 0) && {
-      hostData: [...new Set([...(config.enclave.hostData ?? []), ...ofInitdata])],
+    ...((config.enclave.hostData || initdataDigests.length > 0) && {
+      hostData: [...new Set([...(config.enclave.hostData ?? []), ...initdataDigests])],
     }),
   },
 });
@@ -187,30 +192,39 @@ const policyOf = (
  * Reads a public key file. A key of the wrong kind fails here, rather than when the group starts.
  */
 const readKeyOfKind = async (path: string, kind: PublicFile['kind'], what: string): Promise<PublicFile> => {
-  const found = await readPublicFile(path);
-  if (found.kind !== kind)
+  const publicFile = await readPublicFile(path);
+  if (publicFile.kind !== kind)
     throw invalidGenesis(
-      `${what} names ${path}, the key of ${kindWithArticle(found.kind)}; it must be that of ${kindWithArticle(kind)}.`,
+      `${what} names ${path}, the key of ${kindWithArticle(publicFile.kind)}; it must be that of ${kindWithArticle(kind)}.`,
     );
-  if (kind === 'master' || kind === 'enterprise') checkAuthority(found, path);
-  return found;
+  if (kind === 'master' || kind === 'enterprise') checkAuthority(publicFile, path);
+  return publicFile;
 };
 const readKeysOfKind = (paths: readonly string[], kind: PublicFile['kind'], what: string): Promise<PublicFile[]> =>
   Promise.all(paths.map((path) => readKeyOfKind(path, kind, what)));
 
 /** A repeated key would count one vote twice, or give one account two allocations. */
 const checkNoDuplicates = (values: readonly string[], what: string): void => {
-  const twice = values.find((value, i) => values.indexOf(value) !== i);
-  if (twice !== undefined) throw invalidGenesis(`${what} is given twice: ${twice}. Each identity needs its own.`);
+  const duplicate = values.find((value, i) => values.indexOf(value) !== i);
+  if (duplicate !== undefined)
+    throw invalidGenesis(`${what} is given twice: ${duplicate}. Each identity needs its own.`);
 };
 
-const enclaveOf = async ({ enclave }: GenesisConfig, at: (path: string) => string): Promise<Genesis['enclave']> =>
+const enclaveOf = async (
+  { enclave }: GenesisConfig,
+  resolvePath: (path: string) => string,
+): Promise<Genesis['enclave']> =>
   enclave.kind === 'simulated'
-    ? { kind: 'simulated', root: (await readKeyOfKind(at(enclave.root), 'simulated-root', 'enclave.root')).publicKey }
+    ? {
+        kind: 'simulated',
+        root: (await readKeyOfKind(resolvePath(enclave.root), 'simulated-root', 'enclave.root')).publicKey,
+      }
     : {
         kind: 'hardware',
         roots: await Promise.all(
-          enclave.roots.map(async (path) => vendorRoot(await readText(at(path), 'a vendor root certificate'), path)),
+          enclave.roots.map(async (path) =>
+            vendorRoot(await readText(resolvePath(path), 'a vendor root certificate'), path),
+          ),
         ),
       };
 
@@ -221,26 +235,37 @@ const actorOf = ({ address, publicKey, name }: PublicFile, allocation: bigint) =
   allocation,
   state: 'active' as const,
 });
-const actorsOf = async ({ enterprises, submitters }: GenesisConfig, at: (path: string) => string) => [
+const actorsOf = async ({ enterprises, submitters }: GenesisConfig, resolvePath: (path: string) => string) => [
   ...(await Promise.all(
     enterprises.map(
-      async ({ keys, agent, namespace, contributesCompute, kubernetesUsers, allocation, chips: own, clouds }) => {
-        const chips = clouds ? [...(own ?? []), ...clouds] : own;
-        const key = await readKeyOfKind(at(keys), 'enterprise', 'enterprises');
+      async ({
+        keys,
+        agent,
+        namespace,
+        contributesCompute,
+        kubernetesUsers,
+        allocation,
+        chips: listedChips,
+        clouds,
+      }) => {
+        const chips = clouds ? [...(listedChips ?? []), ...clouds] : listedChips;
+        const key = await readKeyOfKind(resolvePath(keys), 'enterprise', 'enterprises');
         const enterprise = { namespace, tlsAuthority: key.tlsAuthority, contributesCompute, ...(chips && { chips }) };
         const agentKey =
-          agent === undefined ? {} : { agentKey: (await readKeyOfKind(at(agent), 'agent', 'enterprises')).publicKey };
+          agent === undefined
+            ? {}
+            : { agentKey: (await readKeyOfKind(resolvePath(agent), 'agent', 'enterprises')).publicKey };
         return { ...actorOf(key, allocation), role: 'enterprise' as const, ...agentKey, kubernetesUsers, enterprise };
       },
     ),
   )),
   ...(await Promise.all(
     submitters.map(async ({ keys, kubernetesUsers, allocation, affiliation }) => ({
-      ...actorOf(await readKeyOfKind(at(keys), 'submitter', 'submitters'), allocation),
+      ...actorOf(await readKeyOfKind(resolvePath(keys), 'submitter', 'submitters'), allocation),
       role: 'submitter' as const,
       kubernetesUsers,
       ...(affiliation !== undefined && {
-        affiliation: (await readKeyOfKind(at(affiliation), 'enterprise', 'submitters')).address,
+        affiliation: (await readKeyOfKind(resolvePath(affiliation), 'enterprise', 'submitters')).address,
       }),
     })),
   )),
@@ -270,12 +295,12 @@ export const buildGenesis = async (
   now: Date,
   warn: (line: string) => void,
 ): Promise<Genesis> => {
-  const at = (path: string) => resolve(dirname(file), path);
+  const resolvePath = (path: string) => resolve(dirname(file), path);
   const [masters, recovery, publisher, actors] = await Promise.all([
-    readKeysOfKind(config.masters.map(at), 'master', 'masters'),
-    readKeysOfKind(config.recoveryKeys.map(at), 'recovery', 'recoveryKeys'),
-    config.chain && readKeyOfKind(at(config.chain.publisher), 'publisher', 'chain.publisher'),
-    actorsOf(config, at),
+    readKeysOfKind(config.masters.map(resolvePath), 'master', 'masters'),
+    readKeysOfKind(config.recoveryKeys.map(resolvePath), 'recovery', 'recoveryKeys'),
+    config.chain && readKeyOfKind(resolvePath(config.chain.publisher), 'publisher', 'chain.publisher'),
+    actorsOf(config, resolvePath),
   ]);
   checkNoDuplicates(
     [
@@ -293,20 +318,23 @@ export const buildGenesis = async (
       throw invalidGenesis(`masters[${index}] is ${master.name}: list them in the order of their index.`);
   });
   checkVersion(config);
-  const enclave = await enclaveOf(config, at);
+  const enclave = await enclaveOf(config, resolvePath);
   checkMilan(config, enclave);
-  const ofInitdata = await Promise.all(config.policy.enclave.initdata.map(at).map(hostDataOf));
+  const initdataDigests = await Promise.all(config.policy.enclave.initdata.map(resolvePath).map(hostDataOf));
   const policy = policyOf(
     config.policy,
     [...measurements, ...(more.allow ?? []).map(({ measurement }) => measurement)],
     amdFirmwareOf(config, enclave),
-    [...ofInitdata, ...(more.allowHostData ?? []).map(({ hostData }) => hostData)],
-    await readAmdRevocations(config.policy.enclave.amdRevocationLists.map(at), 'roots' in enclave ? enclave.roots : []),
+    [...initdataDigests, ...(more.allowHostData ?? []).map(({ hostData }) => hostData)],
+    await readAmdRevocations(
+      config.policy.enclave.amdRevocationLists.map(resolvePath),
+      'roots' in enclave ? enclave.roots : [],
+    ),
   );
   checkSources(policy, more, enclave);
   const aboveCeiling = ceilingProblem(policy);
   if (aboveCeiling) throw invalidGenesis(`policy.${aboveCeiling}.`);
-  const tables = await readText(at(config.catalogue), 'YAML');
+  const tables = await readText(resolvePath(config.catalogue), 'YAML');
   const genesis = {
     protocolVersion: config.protocolVersion,
     name: config.name,

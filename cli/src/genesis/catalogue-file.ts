@@ -42,6 +42,7 @@ interface Entry<T> {
   /** Undefined if the entry does not match its schema. */
   readonly value: T | undefined;
 }
+/** Parses each item of the top-level list `list` on its own, and keeps its name and line. */
 const entriesOf = <T>({ value, places }: ParsedYaml, list: string, schema: z.ZodType<T>): readonly Entry<T>[] =>
   (z.object({ [list]: z.array(z.unknown()) }).safeParse(value).data?.[list] ?? []).map((item, i) => ({
     name: NameOfEntry.safeParse(item).data,
@@ -104,7 +105,10 @@ const expandTransitions = (change: CatalogueChange): readonly CatalogueChange[] 
   ];
 };
 
-/** The rules would complain about a move of the other table's column, and not name that table. */
+/**
+ * Reports new columns whose names are taken. The rules would complain about a move of the other
+ * table's column instead, and not name that table.
+ */
 const takenNames = (base: Catalogue, changes: readonly CatalogueChange[]): readonly CatalogueFault[] =>
   changes.flatMap((change) => {
     if (change.kind !== 'addQuery') return [];
@@ -186,8 +190,9 @@ const afterVotes = async (genesis: Genesis, files: readonly string[], adapt?: Ta
 };
 
 /**
- * Returns what votes on the files of `--catalogue` make of the genesis. It asks no cluster, so only
- * the caller can know that the group `isOlder` than the files' settings. Throws ScsError.
+ * Applies the files of `--catalogue` to the genesis' catalogue, as votes would. No cluster is
+ * asked, so the caller sets `isOlder` if the group's protocol version lacks the files' settings.
+ * Throws ScsError.
  */
 export const votedCatalogue = async (
   { texts, err }: Invocation<'catalogue'>,
@@ -198,17 +203,21 @@ export const votedCatalogue = async (
   if (versionHas(genesis.protocolVersion, 'declaredTypes')) return afterVotes(genesis, files);
   const adapt = await olderTables();
   if (isOlder) return afterVotes(genesis, files, adapt);
-  const [written, older] = await Promise.allSettled([afterVotes(genesis, files), afterVotes(genesis, files, adapt)]);
-  // The masters can have accepted only a valid outcome.
-  if (written.status === 'rejected') {
-    if (older.status === 'rejected') throw written.reason;
-    return older.value;
+  const [asWritten, asAdapted] = await Promise.allSettled([
+    afterVotes(genesis, files),
+    afterVotes(genesis, files, adapt),
+  ]);
+  // The version at the votes is unknown, so both readings were tried. The masters can have accepted
+  // only a valid one.
+  if (asWritten.status === 'rejected') {
+    if (asAdapted.status === 'rejected') throw asWritten.reason;
+    return asAdapted.value;
   }
-  if (older.status === 'fulfilled' && semanticVersion(older.value) !== semanticVersion(written.value))
+  if (asAdapted.status === 'fulfilled' && semanticVersion(asAdapted.value) !== semanticVersion(asWritten.value))
     err(
-      `Warning: these files have settings of protocol version ${INTRODUCED_IN.declaredTypes}. If the votes came before it, they left those out, and the semantic version is ${semanticVersion(older.value)}.`,
+      `Warning: these files have settings of protocol version ${INTRODUCED_IN.declaredTypes}. If the votes came before it, they left those out, and the semantic version is ${semanticVersion(asAdapted.value)}.`,
     );
-  return written.value;
+  return asWritten.value;
 };
 
 /**

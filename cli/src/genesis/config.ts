@@ -14,6 +14,7 @@ const hexBytes = (count: number, what: string) =>
     .string()
     .toLowerCase()
     .regex(new RegExp(`^[0-9a-f]{${2 * count}}$`), `${what} is written as ${2 * count} hex digits`);
+/** A chip's id: 16 hex digits for Turin, 32 for TDX, and otherwise 128. */
 const Chip = z
   .string()
   .toLowerCase()
@@ -48,10 +49,10 @@ const amdProcessor = z.string().transform((text, context) => {
 const amount = decimal((text): bigint => parseSym(text));
 const epsilon = decimal((text): bigint => parseEpsilon(text));
 const MILLISECONDS = { ms: 1, s: 1000, m: 60_000, h: 3_600_000, d: 86_400_000 };
-const WINDOW = 'a window is written as 300ms, 5s, 10m, 2h or 7d';
+const WINDOW_FORMAT_ERROR = 'a window is written as 300ms, 5s, 10m, 2h or 7d';
 const windowMs = z
-  .string(WINDOW)
-  .regex(/^\d{1,9}(ms|s|m|h|d)$/, WINDOW)
+  .string(WINDOW_FORMAT_ERROR)
+  .regex(/^\d{1,9}(ms|s|m|h|d)$/, WINDOW_FORMAT_ERROR)
   .transform(milliseconds);
 
 /**

@@ -8,20 +8,22 @@ import { noYearlyLimitWarning, type Genesis } from '@scs/protocol/governance';
 import { shareProblem } from '@scs/protocol/rules';
 import { MILAN_IS_BROKEN, trustsMilan } from './certificates.ts';
 
-const HARDWARE = 'The genesis asks for hardware enclaves, but';
+const HARDWARE_PREFIX = 'The genesis asks for hardware enclaves, but';
 
 /** Predicts which enclaves `attestationFault` will reject (A2, A5). */
 const refusedEnclaves = ({ enclave, policy, actors }: Genesis): readonly string[] => {
   if (enclave.kind !== 'hardware') return [];
-  const without = actors.filter((actor) => actor.enterprise && !actor.enterprise.chips?.length).map(({ name }) => name);
+  const withoutChips = actors
+    .filter((actor) => actor.enterprise && !actor.enterprise.chips?.length)
+    .map(({ name }) => name);
   return [
     ...(policy.enclave.hostData
       ? []
-      : [`${HARDWARE} policy.enclave.hostData lists no HOST_DATA: every enclave will be refused.`]),
-    ...(without.length === 0
+      : [`${HARDWARE_PREFIX} policy.enclave.hostData lists no HOST_DATA: every enclave will be refused.`]),
+    ...(withoutChips.length === 0
       ? []
       : [
-          `${HARDWARE} lists no chips of ${without.join(', ')}: every enclave there will be refused. Add their CHIP_IDs to enterprises[].chips.`,
+          `${HARDWARE_PREFIX} lists no chips of ${withoutChips.join(', ')}: every enclave there will be refused. Add their CHIP_IDs to enterprises[].chips.`,
         ]),
   ];
 };
@@ -37,10 +39,10 @@ export const catalogueWarnings = ({ queryAttributes }: Catalogue): readonly stri
     for (const bucket of derivation.buckets)
       for (const value of new Set(bucket.values)) groups.set(value, [...(groups.get(value) ?? []), bucket.name]);
     return [...groups]
-      .filter(([, within]) => within.length > 1)
+      .filter(([, groupNames]) => groupNames.length > 1)
       .map(
-        ([value, within]) =>
-          `Attribute ${name} of the catalogue lists the value "${value}" in several groups: ${within.join(', ')}. If a comma cut a longer value in two, put that value in quotes.`,
+        ([value, groupNames]) =>
+          `Attribute ${name} of the catalogue lists the value "${value}" in several groups: ${groupNames.join(', ')}. If a comma cut a longer value in two, put that value in quotes.`,
       );
   });
 
@@ -55,13 +57,16 @@ const oldProtocol = ({ protocolVersion }: Genesis): readonly string[] => {
   ];
 };
 
-/** Before `lastingShares`, a submitter gets its share again in each epoch (B2, B4). */
+/**
+ * Warns if one submitter can spend the whole budget. Before `lastingShares`, a submitter gets its
+ * share again in each epoch (B2, B4).
+ */
 const greedySubmitter = ({ policy: { privacy }, actors, protocolVersion }: Genesis): readonly string[] => {
   if (actors.filter(({ role }) => role === 'submitter').length < 2) return [];
-  const shares = versionHas(protocolVersion, 'lastingShares') ? 1 : (privacy.replenishEpochs ?? Infinity);
-  if (privacy.actorShareBasisPoints * shares < 10_000) return [];
+  const sharesPerPeriod = versionHas(protocolVersion, 'lastingShares') ? 1 : (privacy.replenishEpochs ?? Infinity);
+  if (privacy.actorShareBasisPoints * sharesPerPeriod < 10_000) return [];
   const advice =
-    shares === 1
+    sharesPerPeriod === 1
       ? 'Set policy.privacy.actorShareBasisPoints below 10000.'
       : `From protocolVersion: ${INTRODUCED_IN.lastingShares} on, its share lasts as long as the budget.`;
   return [`One submitter can use up everybody's privacy budget before it comes back. ${advice}`];

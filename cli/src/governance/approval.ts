@@ -31,13 +31,15 @@ type Approved = Extract<Command, { type: (typeof approvableTypes)[number] }>;
 const PLACEHOLDER_APPROVALS = [0, 1].map((master) => ({ master, signature: '0'.repeat(128) }));
 
 /**
- * A seat's numbers may exceed JSON's range, so they use the canonical encoding's form, such as
- * "#1".
+ * Turns the generation of a seat's statement into a bigint. A seat's numbers may exceed JSON's
+ * range, so they use the canonical encoding's form, such as "#1".
  */
 const withGeneration = (content: ApprovalFile): ApprovalFile => {
   if (content.type !== 'master.replace' && content.type !== 'replacement.withdraw') return content;
-  const text = z.object({ terms: z.looseObject({ generation: z.string().regex(/^#(?:0|[1-9]\d{0,17})$/) }) }).loose();
-  const { success, data } = text.safeParse(content.statement);
+  const withTextGeneration = z
+    .object({ terms: z.looseObject({ generation: z.string().regex(/^#(?:0|[1-9]\d{0,17})$/) }) })
+    .loose();
+  const { success, data } = withTextGeneration.safeParse(content.statement);
   if (!success) return content;
   const generation = BigInt(data.terms.generation.slice(1));
   return { ...content, statement: { ...data, terms: { ...data.terms, generation } } };
@@ -49,9 +51,9 @@ export const printApproval = (file: ApprovalFile): string =>
 export const readApproval = (content: unknown, file: string): ApprovalFile => {
   const invalid = (error: z.ZodError): ScsError =>
     new ScsError('ApprovalInvalid', `${file} is nothing that masters approve:\n${z.prettifyError(error)}`);
-  const shaped = ApprovalFile.safeParse(content);
-  if (!shaped.success) throw invalid(shaped.error);
-  const approval = withGeneration(shaped.data);
+  const parsed = ApprovalFile.safeParse(content);
+  if (!parsed.success) throw invalid(parsed.error);
+  const approval = withGeneration(parsed.data);
   const { error } = Command.safeParse({ ...approval, approvals: PLACEHOLDER_APPROVALS });
   if (error) throw invalid(error);
   return approval;
@@ -82,7 +84,7 @@ export const withApproval = (file: ApprovalFile, genesis: Genesis, seed: string)
   return { ...file, approvals: [...file.approvals, { master, signature }].toSorted((a, b) => a.master - b.master) };
 };
 
-/** Throws ScsError if the file lacks approvals. */
+/** Returns the approved command. Throws ScsError if the file lacks approvals. */
 export const commandOf = (file: ApprovalFile, genesis: Genesis): Approved => {
   checkApprovals(file, genesis);
   if (file.approvals.length < 2)

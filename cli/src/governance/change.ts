@@ -84,7 +84,10 @@ const nextCatalogue = async (
   const staged = accepted.flatMap(catalogueChangesIn);
   return { catalogue: tryChanges(catalogue, staged).catalogue, isCurrent };
 };
-/** A canonical attribute is no column, even if it is directly queryable. */
+/**
+ * Lists the domains that get a directly queryable attribute, but have no column in SQL. A canonical
+ * attribute is no column, even if it is directly queryable.
+ */
 const addedWithoutColumns = (base: Catalogue, changes: readonly CatalogueChange[]): readonly string[] => {
   const { catalogue } = tryChanges(base, changes);
   const domains = changes.flatMap((change) =>
@@ -134,13 +137,14 @@ const fromFile = async (invocation: Invocation<'file', 'close-epoch'>): Promise<
   return { change: { kind: 'master', terms: { ...terms, generation: Number(terms.generation) }, signature } };
 };
 
-/** Throws UsageError and ScsError. */
+/** Returns the one change that the options describe. Throws UsageError and ScsError. */
 export const changeOf = async (invocation: InvocationOf<typeof CHANGE_OPTIONS>): Promise<ProposedChange> => {
   const usage = invocation.text('replenish');
   const version = invocation.text('protocol');
-  const filed = invocation.text('file') !== undefined && (await fromFile(invocation));
+  const fileChange = invocation.text('file') !== undefined && (await fromFile(invocation));
   const policy = policyChange(invocation);
   const closeEpoch = invocation.flag('close-epoch');
+  // --protocol and --close-epoch count as changes of their own only where they join no other.
   const changes = [
     policy && {
       ...policy,
@@ -150,10 +154,10 @@ export const changeOf = async (invocation: InvocationOf<typeof CHANGE_OPTIONS>):
     usage !== undefined && { kind: 'replenish', usage },
     version !== undefined && !policy && { kind: 'protocol', version: Number(version) },
     invocation.text('dismiss') !== undefined && { kind: 'dismiss', enterprise: invocation.text('dismiss') },
-    closeEpoch && !policy && !(filed && isCatalogueChange(filed.change)) && { kind: 'closeEpoch' },
-    filed,
+    closeEpoch && !policy && !(fileChange && isCatalogueChange(fileChange.change)) && { kind: 'closeEpoch' },
+    fileChange,
   ].filter((change) => change !== false);
   if (changes.length !== 1)
     throw new UsageError(`A proposal makes one kind of change:\n${optionsHelp(CHANGE_OPTIONS)}`);
-  return filed || { change: changes[0] };
+  return fileChange || { change: changes[0] };
 };

@@ -22,17 +22,18 @@ export interface Members {
 const ActorList = z.object({
   items: z.array(z.object({ spec: ActorSpec, status: ActorStatus.pick({ successor: true }).optional() })),
 });
+/** Lists the founders, and then those who joined later if a cluster shows them. */
 export const membersOf = async (invocation: Invocation, { actors: founders }: Genesis): Promise<Members> => {
   const list = () =>
     requestClusterObject(withShortTimeout(invocation), 'the actors', ActorList, (api) =>
       api.listClusterCustomObject({ group: GROUP, version: VERSION, plural: 'actors' }),
     );
   const listed = isOffline(invocation) ? undefined : await tryCluster(invocation, list);
-  const shown = (listed?.items ?? []).map(({ spec, status }) => ({ ...spec, ...status, name: spec.displayName }));
-  const successors = new Map(shown.map(({ address, successor }) => [address, successor]));
-  const later = shown.filter(({ address }) => !founders.some((founder) => founder.address === address));
-  const first = founders.map((founder) => ({ ...founder, successor: successors.get(founder.address) }));
-  return { all: [...first, ...later], isCurrent: shown.length > 0 };
+  const inCluster = (listed?.items ?? []).map(({ spec, status }) => ({ ...spec, ...status, name: spec.displayName }));
+  const successors = new Map(inCluster.map(({ address, successor }) => [address, successor]));
+  const newcomers = inCluster.filter(({ address }) => !founders.some((founder) => founder.address === address));
+  const founding = founders.map((founder) => ({ ...founder, successor: successors.get(founder.address) }));
+  return { all: [...founding, ...newcomers], isCurrent: inCluster.length > 0 };
 };
 
 /** Lists a submitter's earlier addresses, the oldest first. */

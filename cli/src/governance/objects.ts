@@ -48,11 +48,11 @@ export const listProposals = async (invocation: Invocation): Promise<readonly Pr
 
 /** Waits until the masters have processed the object's current generation. */
 const waitUntilProcessed = async (invocation: Invocation, name: string): Promise<ProcessedProposal> => {
-  for (let looks = 0; looks < POLL_LIMITS.most; looks++) {
+  for (let polls = 0; polls < POLL_LIMITS.most; polls++) {
     await sleep(LOOK_MS, invocation.signal);
-    const found = await getProposal(invocation, name);
-    if (found.status?.observedGeneration === found.metadata.generation) return { ...found, status: found.status };
-    if (looks === POLL_LIMITS.quiet) invocation.err(`Waiting for the masters to look at proposal ${name} ...`);
+    const object = await getProposal(invocation, name);
+    if (object.status?.observedGeneration === object.metadata.generation) return { ...object, status: object.status };
+    if (polls === POLL_LIMITS.quiet) invocation.err(`Waiting for the masters to look at proposal ${name} ...`);
   }
   throw new ScsError(
     'MastersUnavailable',
@@ -63,17 +63,17 @@ const waitUntilProcessed = async (invocation: Invocation, name: string): Promise
 /** Creates the Proposal. If the masters reject it, it is deleted so that its name stays free. */
 export const openProposal = async (invocation: Invocation, proposal: Proposal): Promise<ProcessedProposal> => {
   const { name } = proposal;
-  const written = { ...KIND, body: manifestOf(proposal), fieldManager: 'kubectl-symphony' };
-  await request(invocation, name, (api) => api.createClusterCustomObject(written));
-  const found = await waitUntilProcessed(invocation, name);
-  if (found.status.state !== 'refused') return found;
+  const parameters = { ...KIND, body: manifestOf(proposal), fieldManager: 'kubectl-symphony' };
+  await request(invocation, name, (api) => api.createClusterCustomObject(parameters));
+  const object = await waitUntilProcessed(invocation, name);
+  if (object.status.state !== 'refused') return object;
   // An applicant may lack permission to delete it, and must still see the reason.
   await Promise.allSettled([
     requestClusterObject(invocation, `proposal ${name}`, z.unknown(), (api) =>
       api.deleteClusterCustomObject({ ...KIND, name }),
     ),
   ]);
-  throw new ScsError('ProposalRefused', `The masters refuse proposal ${name}: ${found.status.message}.`);
+  throw new ScsError('ProposalRefused', `The masters refuse proposal ${name}: ${object.status.message}.`);
 };
 
 /** Adds a vote, and keeps the existing votes of the other `masters`. */
@@ -84,13 +84,13 @@ export const addVote = async (
   masters: readonly string[],
 ): Promise<ProcessedProposal> => {
   for (let tries = 1; ; tries++) {
-    const found = await getProposal(invocation, name);
-    const others = masters.flatMap((key) =>
-      key === vote.key ? [] : (found.spec.votes?.findLast((other) => other.key === key) ?? []),
+    const object = await getProposal(invocation, name);
+    const otherVotes = masters.flatMap((key) =>
+      key === vote.key ? [] : (object.spec.votes?.findLast((other) => other.key === key) ?? []),
     );
-    const written = { ...KIND, name, body: { ...found, spec: { ...found.spec, votes: [...others, vote] } } };
+    const parameters = { ...KIND, name, body: { ...object, spec: { ...object.spec, votes: [...otherVotes, vote] } } };
     try {
-      await request(invocation, name, (api) => api.replaceClusterCustomObject(written));
+      await request(invocation, name, (api) => api.replaceClusterCustomObject(parameters));
       return await waitUntilProcessed(invocation, name);
     } catch (cause) {
       // A 409 means that somebody else wrote the object in between.
@@ -99,12 +99,15 @@ export const addVote = async (
   }
 };
 
-/** Finds the proposal of an earlier run, or opens it. One that has failed keeps its name. */
+/**
+ * Finds the proposal of an earlier run, or opens it. A failed proposal keeps its name, so each
+ * attempt gets a numbered one.
+ */
 export const ensureProposal = async (invocation: Invocation, proposal: Proposal): Promise<ProposalObject> => {
   for (let attempt = 1; ; attempt++) {
     const name = `${proposal.name}-${attempt}`;
-    const known = await getProposal(invocation, name).catch(ignoring('NotFound'));
-    if (['rejected', 'refused', 'lapsed'].includes(known?.status?.state ?? '')) continue;
-    return known ?? openProposal(invocation, { ...proposal, name });
+    const existing = await getProposal(invocation, name).catch(ignoring('NotFound'));
+    if (['rejected', 'refused', 'lapsed'].includes(existing?.status?.state ?? '')) continue;
+    return existing ?? openProposal(invocation, { ...proposal, name });
   }
 };

@@ -7,15 +7,20 @@ import { parseTableFile, tableFileText } from '@scs/client/tables';
 import { alignColumns } from '@scs/runtime';
 import type { ProposalObject } from './objects.ts';
 
+/** Returns the object's proposal, or a text that says why it is invalid. */
 export const proposalIn = ({ metadata: { name }, spec }: ProposalObject): Proposal | string =>
   readProposal({ ...spec, name });
 export const proposalDigest = (proposal: Proposal): string => blobDigest(encodeCanonical(proposal));
 
-/** Any proposer controls this text, and it is printed on a master's terminal. */
+/**
+ * Replaces control characters. Any proposer controls this text, and it is printed on a master's
+ * terminal.
+ */
 const printable = (text: string): string => text.replaceAll(/[\p{Cc}\p{Cf}]/gu, '?');
 const field = (name: string, lines: readonly string[]): readonly string[] =>
   lines.map((line, i) => `${(i === 0 ? name : '').padEnd(10)}${printable(line)}`);
-const said = ({ status }: ProposalObject, approve: boolean): string =>
+/** Lists the masters who voted yes, or no. */
+const votersText = ({ status }: ProposalObject, approve: boolean): string =>
   status?.votes.flatMap((vote) => (vote.approve === approve ? [vote.master] : [])).join(',') || '-';
 
 /** Until a master has seen a proposal, it has only the default status, of generation 0. */
@@ -25,8 +30,15 @@ const stateOf = ({ status }: ProposalObject): string =>
 export const proposalTable = (objects: readonly ProposalObject[]): readonly string[] =>
   alignColumns([
     ['NAME', 'KIND', 'STATE', 'YES FROM', 'NO FROM', 'REASON'],
-    ...objects.map((o) =>
-      [o.metadata.name, o.spec.change.kind, stateOf(o), said(o, true), said(o, false), o.spec.reason].map(printable),
+    ...objects.map((object) =>
+      [
+        object.metadata.name,
+        object.spec.change.kind,
+        stateOf(object),
+        votersText(object, true),
+        votersText(object, false),
+        object.spec.reason,
+      ].map(printable),
     ),
   ]);
 

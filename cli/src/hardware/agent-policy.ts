@@ -18,13 +18,17 @@ const UNSAFE_RULE =
 /** These checks hold for any initdata, also that of earlier releases. Throws ScsError. */
 export const checkAnyPolicy = (text: string, path: string): void => {
   if (!text.includes('package agent_policy')) throw refusal(`${path} holds no policy of Kata's agent. ${ADVICE}`);
-  const door = UNSAFE_RULE.exec(text)?.[1];
-  if (door) throw refusal(`${path} says "default ${door} := true", with which the host can read the enclave.`);
+  const unsafeRule = UNSAFE_RULE.exec(text)?.[1];
+  if (unsafeRule)
+    throw refusal(`${path} says "default ${unsafeRule} := true", with which the host can read the enclave.`);
   if (text.match(/(^|\})package agent_policy/gm)?.[1] !== undefined)
     throw refusal(`${path} holds several policies, which no guest can parse. ${ADVICE}`);
 };
 
-/** The rules name no version. The fix of GHSA-fmg6-v47x-52wr brought both of these lines. */
+/**
+ * Refuses rules from before Kata 4.1.0. They name no version, so this looks for either of two lines
+ * that the fix of GHSA-fmg6-v47x-52wr brought.
+ */
 export const checkKataVersion = (rules: string, path: string): void => {
   if (!/p_mount\.source != ""|root_path == i_storage\.mount_point/.test(rules))
     throw refusal(
@@ -34,15 +38,16 @@ export const checkKataVersion = (rules: string, path: string): void => {
 
 /** Finds the usual damage: a log line before the policy, and a file that was cut or edited. */
 const syntaxProblem = (text: string): string | undefined => {
+  // Blank out strings and comments, and keep the line breaks.
   const code = text.replaceAll(/"(?:\\.|[^"\\\n])*"|`[^`]*`|#.*/g, (part) => part.replaceAll(/[^\n]/g, ' '));
   const lineAt = (index: number): number => code.slice(0, index).split('\n').length;
   if (!/^\s*package agent_policy\b/.test(code)) return `line ${lineAt(code.search(/\S/))} comes before its package`;
-  const open: number[] = [];
-  for (const { 0: sign, index } of code.matchAll(/[()[\]{}"`]/g))
-    if ('([{'.includes(sign)) open.push(index);
-    else if (!['()', '[]', '{}'].includes(code[open.pop() ?? -1] + sign))
-      return `line ${lineAt(index)} has a stray ${sign}`;
-  return open.length > 0 ? `the bracket in line ${lineAt(open[0]!)} is never closed` : undefined;
+  const openBrackets: number[] = [];
+  for (const { 0: delimiter, index } of code.matchAll(/[()[\]{}"`]/g))
+    if ('([{'.includes(delimiter)) openBrackets.push(index);
+    else if (!['()', '[]', '{}'].includes(code[openBrackets.pop() ?? -1] + delimiter))
+      return `line ${lineAt(index)} has a stray ${delimiter}`;
+  return openBrackets.length > 0 ? `the bracket in line ${lineAt(openBrackets[0]!)} is never closed` : undefined;
 };
 
 const strings = z.array(z.string());
@@ -74,10 +79,14 @@ const matches = (pattern: string, text: string): boolean => {
     return false; // Rust knows more syntax, and the settings that we write use none of it.
   }
 };
-const isOpen = ({ request_defaults: defaults }: PolicyData, variable: string): boolean =>
+/** Whether the policy lets the host set `variable`, which is written as NAME=VALUE. */
+const hostMaySet = ({ request_defaults: defaults }: PolicyData, variable: string): boolean =>
   defaults.CreateContainerRequest.allow_env_regex.some((pattern) => matches(pattern, variable));
 
-/** Kata holds every container against these, also the one that only keeps the pod open. */
+/**
+ * Lists why the policy would deny our pods' annotations and names. Kata checks these for every
+ * container, also the pause container.
+ */
 const podProblems = ({ OCI: { Annotations: annotations } }: Container): readonly (string | false)[] => [
   ...Object.keys(GUEST_ANNOTATIONS).map((key) => !(key in annotations) && `it lacks the annotation ${key}`),
   !['shoppers-warm-7', 'x-0b5e7c1a-aggregator-1'].every((name) =>
@@ -95,19 +104,20 @@ const containerProblems = (name: ContainerName, data: PolicyData): readonly (str
     (Process.User.UID !== GUEST_USER || Process.User.GID !== GUEST_USER) && `${name} does not run as ${GUEST_USER}`,
     ...Object.entries({ ...fixed, ...(name === 'enclave-sidecar' && OPEN_VARIABLES) })
       .map(([variable, value]) => `${variable}=${value}`)
-      .map((pair) => !Process.Env.includes(pair) && !isOpen(data, pair) && `${name} may not have ${pair}`),
+      .map((pair) => !Process.Env.includes(pair) && !hostMaySet(data, pair) && `${name} may not have ${pair}`),
     ...Object.keys(mounts).map(
       (path) => !Mounts.some(({ destination }) => destination === path) && `${name} may not mount ${path}`,
     ),
   ];
 };
 
-const doors = (data: PolicyData): readonly (string | false)[] => {
+/** Lists the ways in which the policy lets the host run its own code in the guest. */
+const hostAccessProblems = (data: PolicyData): readonly (string | false)[] => {
   const { allowed_commands: commands, regex } = data.request_defaults.ExecProcessRequest;
   return [
     [commands, regex, ...data.containers.map((one) => one.exec_commands)].some(({ length }) => length > 0) &&
       'it allows exec',
-    ...['NODE_OPTIONS', 'LD_PRELOAD'].map((name) => isOpen(data, `${name}=x`) && `the host may set ${name}`),
+    ...['NODE_OPTIONS', 'LD_PRELOAD'].map((name) => hostMaySet(data, `${name}=x`) && `the host may set ${name}`),
   ];
 };
 
@@ -122,13 +132,13 @@ export const judgePolicy = (text: string, path: string, images: readonly string[
   checkKataVersion(rules, path);
   const data = parseJsonAs(PolicyData, json ?? '');
   if (!data) throw refusal(`${path} does not end with the policy_data of genpolicy. ${ADVICE}`);
-  const listed = (problems: readonly (string | false)[]): string =>
+  const joinProblems = (problems: readonly (string | false)[]): string =>
     [...new Set(problems.filter(Boolean))].join(';\n  ');
-  const open = listed(doors(data));
-  if (open) throw refusal(`Under ${path} the host can read the enclave: ${open}.`);
+  const hostAccess = joinProblems(hostAccessProblems(data));
+  if (hostAccess) throw refusal(`Under ${path} the host can read the enclave: ${hostAccess}.`);
   const hasReader = images.some((image) => image.includes(`/${GUEST_CONTAINERS.reader.image}`));
   const names: readonly ContainerName[] = ['enclave-sidecar', 'executor', ...(hasReader ? (['reader'] as const) : [])];
-  const denied = listed([
+  const denied = joinProblems([
     ...data.containers.flatMap(podProblems),
     ...names.flatMap((name) => containerProblems(name, data)),
   ]);

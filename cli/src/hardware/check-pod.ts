@@ -9,7 +9,7 @@ import { readInitdata } from './initdata.ts';
 const VARIABLES = { 'enclave-sidecar': { SCS_ROLE: 'check' }, executor: { SCS_WARM: 'true' } };
 const HAS_EVIDENCE = { readinessProbe: { httpGet: { path: '/evidence', port: 8080 }, periodSeconds: 3 } };
 
-/** A peer pod with such initdata would only time out, or be blocked by its policy. */
+/** Refuses initdata with which a peer pod would only time out, or be blocked by its policy. */
 const checkForPeerPods = (text: string, path: string): void => {
   const annotations = text.includes('policy_data :=') ? Object.keys(PEER_POD_ANNOTATIONS) : [];
   const lacking = ['aa.toml', ...annotations].find((name) => !text.includes(`"${name}"`));

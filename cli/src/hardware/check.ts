@@ -12,17 +12,19 @@ import { amdListIn, serialsIn } from './amd-revocations.ts';
 import { downloadsFor } from './downloads.ts';
 
 type Finding = readonly [check: string, problem: string | undefined];
-const unless = (holds: boolean | undefined, problem: string): string | undefined => (holds ? undefined : problem);
+const problemUnless = (holds: boolean | undefined, problem: string): string | undefined =>
+  holds ? undefined : problem;
 
-const ofGroup = (guest: Guest, { policy: { enclave }, actors }: Genesis): readonly Finding[] => {
+/** Checks a guest against the genesis' policy and registered chips. */
+const groupFindings = (guest: Guest, { policy: { enclave }, actors }: Genesis): readonly Finding[] => {
   const isMeasured = enclave.measurements.includes(guest.measurement);
   const hasInitdata = listedHostData(guest, enclave.hostData) !== undefined;
   const isRegistered = actors.some(({ enterprise }) => enterprise?.chips?.includes(guest.chip ?? ''));
   return [
     ...(guest.paravisor ? [['paravisor', paravisorProblem(guest, enclave)] as const] : []),
-    ['measured', unless(isMeasured, 'policy.enclave.measurements lacks this measurement')],
-    ['initdata', unless(hasInitdata, 'no file of policy.enclave.initdata gives this host data')],
-    ['registered', unless(isRegistered, `no enterprise lists it in ${guest.cloud ? 'clouds' : 'chips'}`)],
+    ['measured', problemUnless(isMeasured, 'policy.enclave.measurements lacks this measurement')],
+    ['initdata', problemUnless(hasInitdata, 'no file of policy.enclave.initdata gives this host data')],
+    ['registered', problemUnless(isRegistered, `no enterprise lists it in ${guest.cloud ? 'clouds' : 'chips'}`)],
   ];
 };
 
@@ -63,56 +65,62 @@ export const checkMachine = async (path: string, invocation: Invocation<'collate
     );
   const guest = guestOf(attestation, { from: time, until: time });
   if (typeof guest === 'string') throw new ScsError('AttestationInvalid', `${path}: ${guest}.`);
+  // Run the checks. Without a genesis, the folder's self-signed certificates are the roots.
   const roots =
     genesis?.enclave.roots ??
     files
       .flatMap(certificatesIn)
       .filter((one) => issuedBy(one, one))
       .map(String);
-  const genuine =
+  const genuineProblem =
     roots.length === 0
       ? `${folder} holds no root certificate of the maker`
       : guest.genuine({ kind: 'hardware', roots });
   const policy = genesis?.policy.enclave ?? { minimumTcb: 0n };
-  const upToDate = guest.upToDate(policy);
-  const lists = attestation.kind === 'sev-snp' ? files.flatMap((file) => amdListIn(file, roots) ?? []) : [];
-  const amdRevoked = serialsIn(lists);
+  const firmwareProblem = guest.upToDate(policy);
+  const revocationLists = attestation.kind === 'sev-snp' ? files.flatMap((file) => amdListIn(file, roots) ?? []) : [];
+  const amdRevoked = serialsIn(revocationLists);
   const findings: readonly Finding[] = [
-    ['genuine', genuine],
+    ['genuine', genuineProblem],
     // AMD doesn't rate firmware versions, so this check needs a policy.
-    ...(genesis || attestation.kind === 'tdx' ? [['up to date', upToDate] as const] : []),
-    ...(lists.length > 0 ? [['not revoked', guest.upToDate({ minimumTcb: 0n, amdRevoked })] as const] : []),
+    ...(genesis || attestation.kind === 'tdx' ? [['up to date', firmwareProblem] as const] : []),
+    ...(revocationLists.length > 0 ? [['not revoked', guest.upToDate({ minimumTcb: 0n, amdRevoked })] as const] : []),
     ['isolated', guest.isolated(policy)],
-    ...(genesis ? ofGroup(guest, genesis) : []),
+    ...(genesis ? groupFindings(guest, genesis) : []),
   ];
 
-  const line = (name: string, value: string): void => out(`${name.padEnd(13)}${value}`);
-  line('machine', guest.technology);
-  line(guest.cloud ? 'cloud' : 'chip', guest.cloud ?? guest.chip?.replace(/(0{16})+$/, '') ?? 'masked by the host');
-  line('tcb', guest.tcb);
-  if (guest.processor) line('processor', guest.processor);
-  line('measurement', guest.measurement);
-  if (guest.paravisor) line('paravisor', guest.paravisor.measurement);
-  line(guest.paravisor ? 'PCR 8' : 'host data', guest.hostData);
-  line('report data', guest.reportData);
-  line('roots', genesisFile ?? `those in ${folder}; give --genesis to check against a group`);
+  // Print the machine's values and the findings.
+  const printField = (name: string, value: string): void => out(`${name.padEnd(13)}${value}`);
+  printField('machine', guest.technology);
+  printField(
+    guest.cloud ? 'cloud' : 'chip',
+    guest.cloud ?? guest.chip?.replace(/(0{16})+$/, '') ?? 'masked by the host',
+  );
+  printField('tcb', guest.tcb);
+  if (guest.processor) printField('processor', guest.processor);
+  printField('measurement', guest.measurement);
+  if (guest.paravisor) printField('paravisor', guest.paravisor.measurement);
+  printField(guest.paravisor ? 'PCR 8' : 'host data', guest.hostData);
+  printField('report data', guest.reportData);
+  printField('roots', genesisFile ?? `those in ${folder}; give --genesis to check against a group`);
   out('');
-  for (const [check, problem] of findings) line(check, problem === undefined ? 'yes' : `NO: ${problem}`);
+  for (const [check, problem] of findings) printField(check, problem === undefined ? 'yes' : `NO: ${problem}`);
+  // Add advice on the protocol version, revocations and missing collateral.
   const isExtended = typeof guestOf(attestation, { from: time, until: time }, false) === 'string';
   if (isExtended && genesis && !versionHas(genesis.protocolVersion, 'extendedQuotes'))
     out(
       `\nThe masters accept this quote only once they have activated protocol version ${INTRODUCED_IN.extendedQuotes}.`,
     );
-  const known = genesis?.policy.enclave.amdRevoked ?? [];
-  if (genesis && amdRevoked.some((serial) => !known.includes(serial))) {
-    const all = [...new Set([...known, ...amdRevoked])].join(',');
+  const knownRevoked = genesis?.policy.enclave.amdRevoked ?? [];
+  if (genesis && amdRevoked.some((serial) => !knownRevoked.includes(serial))) {
+    const allRevoked = [...new Set([...knownRevoked, ...amdRevoked])].join(',');
     out(
-      `\nAMD has revoked keys that the genesis accepts. Unless a vote has set it, propose:\n  enclave.amdRevoked=${all}`,
+      `\nAMD has revoked keys that the genesis accepts. Unless a vote has set it, propose:\n  enclave.amdRevoked=${allRevoked}`,
     );
   }
-  const lacksList = attestation.kind === 'sev-snp' && !lists.some(({ valid }) => valid.until > time);
+  const lacksList = attestation.kind === 'sev-snp' && !revocationLists.some(({ valid }) => valid.until > time);
   if (lacksList) out(`\n${folder} holds no current revocation list of AMD.`);
-  if (roots.length === 0 || lacksList || /collateral|expired/.test(`${genuine} ${upToDate}`))
+  if (roots.length === 0 || lacksList || /collateral|expired/.test(`${genuineProblem} ${firmwareProblem}`))
     out(`\nTo fetch this machine's collateral, run in ${folder}:\n  ${downloadsFor(attestation).join('\n  ')}`);
   if (findings.some(([, problem]) => problem !== undefined))
     throw new ScsError('AttestationInvalid', 'The masters would refuse this enclave.');

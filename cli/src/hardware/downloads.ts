@@ -19,7 +19,10 @@ const AMD = 'https://kdsintf.amd.com';
 const INTEL = 'https://api.trustedservices.intel.com';
 const curl = (file: string, url: string): string => `curl -fsS -o ${file} '${url}'`;
 
-/** A report of version 2 does not distinguish Milan from Genoa. */
+/**
+ * Returns AMD's product names that may fit a report. A report of version 2 does not distinguish
+ * Milan from Genoa.
+ */
 const productsOf = (report: SnpReport): readonly string[] => {
   if (isTurin(report)) return [isVenice(report) ? 'Venice' : 'Turin'];
   if (report.version === 2) return ['Milan', 'Genoa'];
@@ -32,10 +35,13 @@ const fromAmd = (report: SnpReport, product: string): readonly string[] => {
       curl(`${product}-vlek.crl`, `${AMD}/vlek/v1/${product}/crl`),
     ];
   const { chipId, reportedTcb } = report;
-  const [id, bytes] = isTurin(report)
+  // Each component's security patch level (SPL) is one byte of the TCB, at these offsets.
+  const [id, byteOffsets] = isTurin(report)
     ? [chipId.slice(0, 16), { fmc: 0n, bl: 1n, tee: 2n, snp: 3n, ucode: 7n }]
     : [chipId, { bl: 0n, tee: 1n, snp: 6n, ucode: 7n }];
-  const levels = Object.entries(bytes).map(([name, byte]) => `${name}SPL=${(reportedTcb >> (8n * byte)) & 0xffn}`);
+  const levels = Object.entries(byteOffsets).map(
+    ([name, offset]) => `${name}SPL=${(reportedTcb >> (8n * offset)) & 0xffn}`,
+  );
   return [
     curl(`${product}.pem`, `${AMD}/vcek/v1/${product}/cert_chain`),
     curl(`${product}.crl`, `${AMD}/vcek/v1/${product}/crl`),

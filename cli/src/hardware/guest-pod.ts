@@ -54,7 +54,7 @@ export const OPEN_VARIABLES = {
   https_proxy: 'http://proxy.example:3128',
   no_proxy: '.svc,10.0.0.0/8',
 };
-/** These must read alike in Rust and in JavaScript. */
+/** The variables that the host may set. The patterns must mean the same in Rust and JavaScript. */
 export const OPEN_PATTERNS = [
   `^(${Object.keys(OPEN_VARIABLES).join('|')})=[-A-Za-z0-9_.:,/\\[\\]]+$`,
   '^https_proxy=http://[-A-Za-z0-9_.~%:]+@[-A-Za-z0-9_.:/]+$',
@@ -83,18 +83,21 @@ export const guestContainer = (name: ContainerName, image: string, env: Readonly
   })),
 });
 
-/** The volumes are optional, so that such a pod starts before there is a group. */
+/**
+ * Returns a pod with these containers. The volumes are optional, so that such a pod starts before
+ * there is a group.
+ */
 export const guestPod = (
   name: string,
   containers: readonly object[],
   annotations: object = { ...GUEST_ANNOTATIONS, ...PEER_POD_ANNOTATIONS },
-  more: object = {},
+  extraSpec: object = {},
 ) => ({
   apiVersion: 'v1',
   kind: 'Pod',
   metadata: { name, annotations },
   spec: {
-    ...more,
+    ...extraSpec,
     automountServiceAccountToken: false,
     enableServiceLinks: false,
     securityContext: {

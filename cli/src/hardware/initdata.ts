@@ -10,7 +10,10 @@ import { pemsIn } from '@scs/protocol/attestation';
 import type { Invocation } from '../shell/command.ts';
 import { checkAnyPolicy, judgePolicy, refusal } from './agent-policy.ts';
 
-/** The guest compares the reference as it is written, after it has filled in a missing registry. */
+/**
+ * Matches REGISTRY/NAME[:TAG]@sha256:DIGEST. The guest compares the reference as it is written,
+ * after it has filled in a missing registry.
+ */
 const BY_DIGEST = /^[a-z0-9-]+[.:][a-z0-9.:-]+\/[a-z0-9._/-]+(:[\w.-]+)?@sha256:[0-9a-f]{64}$/;
 /** The way to a private registry. Images are pinned by digest, so neither needs to be trusted. */
 interface RegistryAccess {
@@ -33,15 +36,15 @@ const accessLines = ({ authorities, proxy }: RegistryAccess): string => {
 const AGENT_SETTINGS = `"aa.toml" = '''\n'''\n`;
 
 /**
- * Kata's generated policy ignores which image a guest pulls, so the guest's image puller gets an
- * allowlist too. Throws ScsError.
+ * Returns the initdata's TOML. Kata's generated policy ignores which image a guest pulls, so the
+ * guest's image puller gets an allowlist too. Throws ScsError.
  */
 const initdataOf = (policy: string, path: string, images: readonly string[], access: RegistryAccess): string => {
   checkAnyPolicy(policy, path);
   if (policy.includes("'''"))
     throw refusal(`${path} has three apostrophes in a row, which would end its text in TOML.`);
-  const loose = images.find((image) => !BY_DIGEST.test(image));
-  if (loose !== undefined) throw refusal(`${loose} pins no image. Write it as REGISTRY/NAME@sha256:DIGEST.`);
+  const unpinned = images.find((image) => !BY_DIGEST.test(image));
+  if (unpinned !== undefined) throw refusal(`${unpinned} pins no image. Write it as REGISTRY/NAME@sha256:DIGEST.`);
   // This requires no signature in addition to the digest.
   const docker = Object.fromEntries(images.toSorted().map((image) => [image, [{ type: 'insecureAcceptAnything' }]]));
   return `version = "0.1.0"
@@ -62,7 +65,7 @@ ${policy.trimEnd()}
 ${AGENT_SETTINGS}`;
 };
 
-/** Reads `--policy` and the options of a private registry. Throws ScsError. */
+/** Writes initdata from `--policy` and the options of a private registry. Throws ScsError. */
 export const writeInitdata = async (
   file: string,
   images: readonly string[],
@@ -80,21 +83,28 @@ export const writeInitdata = async (
 };
 
 /**
- * Accepts only a file that this module or release 4's generates byte for byte, because any other
- * could allow more images. Throws ScsError.
+ * Returns the digest of an initdata file and the images that it allows. Accepts only a file that
+ * this module or release 4's generates byte for byte, because any other could allow more images.
+ * Throws ScsError.
  */
 export const readInitdata = async (
   path: string,
 ): Promise<{ readonly hostData: string; readonly images: readonly string[] }> => {
   const hostData = await hostDataOf(path);
-  const [, puller = '', , policy] = (await readText(path, 'initdata in TOML')).split("'''\n");
-  const images = puller.split('"').filter((word) => BY_DIGEST.test(word));
+  const [, pullerConfig = '', , policy] = (await readText(path, 'initdata in TOML')).split("'''\n");
+  const images = pullerConfig.split('"').filter((word) => BY_DIGEST.test(word));
   const access = {
-    authorities: pemsIn(puller.replaceAll('\\n', '\n')),
-    proxy: /^https_proxy = "(.*)"$/m.exec(puller)?.[1],
+    authorities: pemsIn(pullerConfig.replaceAll('\\n', '\n')),
+    proxy: /^https_proxy = "(.*)"$/m.exec(pullerConfig)?.[1],
   };
-  const own = policy && images.length > 0 ? initdataOf(policy, path, images, access) : undefined;
-  if (!own || ![own, own.slice(0, -AGENT_SETTINGS.length)].some((text) => hash('sha256', text, 'hex') === hostData))
+  // Generate the file again from its parts, and compare the digests.
+  const regenerated = policy && images.length > 0 ? initdataOf(policy, path, images, access) : undefined;
+  if (
+    !regenerated ||
+    ![regenerated, regenerated.slice(0, -AGENT_SETTINGS.length)].some(
+      (text) => hash('sha256', text, 'hex') === hostData,
+    )
+  )
     throw refusal(`${path} is not as this plugin writes initdata, so the plugin can't tell which images it allows.`);
   return { hostData, images };
 };

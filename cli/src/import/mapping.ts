@@ -16,7 +16,10 @@ const Entry = z.looseObject({
   postgres: z.object({ query: z.string() }).optional(),
 });
 export interface GivenMapping {
-  /** The Vault checks the mapping, because it may know fields that this plugin doesn't. */
+  /**
+   * The mapping as JSON. The Vault checks the mapping, because it may know fields that this plugin
+   * doesn't.
+   */
   readonly json: string;
   readonly domain: string | undefined;
   readonly isOfConsents: boolean;
@@ -28,6 +31,7 @@ export interface GivenMapping {
  * `spec.sources`, or the output of a check. Throws ScsError.
  */
 export const readMapping = async (given: string): Promise<GivenMapping> => {
+  // A leading bracket or a colon before a space marks YAML, not a file's name.
   const isInline = /^\s*[{[]|:\s/.test(given);
   const where = isInline ? '--mapping' : given;
   const { value } = parseYaml(
@@ -44,7 +48,8 @@ export const readMapping = async (given: string): Promise<GivenMapping> => {
   return { json, domain, isOfConsents: consents !== undefined, query: entry.postgres?.query };
 };
 
-const checked = <S extends z.ZodType>(schema: S, { json }: GivenMapping, given: string): z.infer<S> => {
+/** Parses a mapping by `schema`, and refuses unknown fields. */
+const parseStrictly = <S extends z.ZodType>(schema: S, { json }: GivenMapping, given: string): z.infer<S> => {
   const value: unknown = JSON.parse(json);
   const parsed = parseWithSchema(schema, value, `The mapping ${given}`, 'MappingInvalid');
   const [unknown] = unknownFields(value, parsed);
@@ -65,19 +70,21 @@ export interface GivenSource {
 }
 /** Reads a whole mapping, which a Vault would take as it is. Throws ScsError. */
 export const readSource = async (given: string, isOfConsents: boolean): Promise<GivenSource> => {
-  const read = await readMapping(given);
-  const { domain, query } = read;
-  if (read.json === '{}') return { domain, query };
-  if (read.isOfConsents || (isOfConsents && domain === undefined))
-    return { domain, consents: checked(ConsentMapping, read, given) };
-  return { domain, query, mapping: checked(Mapping, read, given) };
+  const loaded = await readMapping(given);
+  const { domain, query } = loaded;
+  if (loaded.json === '{}') return { domain, query };
+  if (loaded.isOfConsents || (isOfConsents && domain === undefined))
+    return { domain, consents: parseStrictly(ConsentMapping, loaded, given) };
+  return { domain, query, mapping: parseStrictly(Mapping, loaded, given) };
 };
 
-/** Reads the settings that replace a guess. A default is none. Throws ScsError. */
+/** Reads the settings that replace a guess: only written fields, no defaults. Throws ScsError. */
 export const readSettings = async (given: string): Promise<Partial<Mapping>> => {
-  const read = await readMapping(given);
-  const written = Fields.parse(JSON.parse(read.json));
-  return Object.fromEntries(Object.entries(checked(Mapping, read, given)).filter(([field]) => field in written));
+  const loaded = await readMapping(given);
+  const written = Fields.parse(JSON.parse(loaded.json));
+  return Object.fromEntries(
+    Object.entries(parseStrictly(Mapping, loaded, given)).filter(([field]) => field in written),
+  );
 };
 
 export const MAPPING_OPTIONS = {

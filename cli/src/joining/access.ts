@@ -33,11 +33,12 @@ export const binding = (
 
 const labelsOf = (name: string) => ({ [MEMBER_LABEL]: name });
 
+/** Returns a member's service account, invitation Secret, role and bindings. */
 const objectsOf = (name: string, tasksNamespace: string | undefined): object[] => {
   const secrets = secretNames(name);
   const labels = labelsOf(name);
-  const own = { name, namespace: MEMBERS_NAMESPACE, labels };
-  const elsewhere = { name: `scs-member-${name}`, labels };
+  const accountMetadata = { name, namespace: MEMBERS_NAMESPACE, labels };
+  const bindingMetadata = { name: `scs-member-${name}`, labels };
   const subjects = [{ kind: 'ServiceAccount', name, namespace: MEMBERS_NAMESPACE }];
   const onSecret = (secret: string, ...verbs: string[]) => ({
     apiGroups: [''],
@@ -47,24 +48,24 @@ const objectsOf = (name: string, tasksNamespace: string | undefined): object[] =
   });
   return [
     namespaceObject(MEMBERS_NAMESPACE),
-    { apiVersion: 'v1', kind: 'ServiceAccount', metadata: own },
-    { apiVersion: 'v1', kind: 'Secret', metadata: { ...own, name: secrets.invitation } },
+    { apiVersion: 'v1', kind: 'ServiceAccount', metadata: accountMetadata },
+    { apiVersion: 'v1', kind: 'Secret', metadata: { ...accountMetadata, name: secrets.invitation } },
     {
       apiVersion: `${RBAC}/v1`,
       kind: 'Role',
-      metadata: own,
+      metadata: accountMetadata,
       rules: [onSecret(secrets.token, 'get'), onSecret(secrets.invitation, 'get', 'delete')],
     },
-    binding(own, name, subjects, 'Role'),
-    binding(elsewhere, 'scs-applicant', subjects),
-    ...(tasksNamespace ? [binding({ ...elsewhere, namespace: tasksNamespace }, 'scs-submitter', subjects)] : []),
+    binding(accountMetadata, name, subjects, 'Role'),
+    binding(bindingMetadata, 'scs-applicant', subjects),
+    ...(tasksNamespace ? [binding({ ...bindingMetadata, namespace: tasksNamespace }, 'scs-submitter', subjects)] : []),
   ];
 };
 
 /** Ends all tokens of that name. Throws ScsError. */
 export const endAccess = async (invocation: Invocation, name: string): Promise<void> => {
-  const own = ['--all-namespaces', `--selector=${MEMBER_LABEL}=${name}`];
-  await kubectl(invocation, ['delete', 'secrets,serviceaccounts,rolebindings', ...own]);
+  const selector = ['--all-namespaces', `--selector=${MEMBER_LABEL}=${name}`];
+  await kubectl(invocation, ['delete', 'secrets,serviceaccounts,rolebindings', ...selector]);
 };
 
 /** Ends the earlier tokens of that name, and returns the invitation's. Throws ScsError. */

@@ -51,8 +51,9 @@ export const kubeconfigOf = (
 });
 
 /**
- * Returns the digest that operator and member compare. That of the genesis outlasts a replacement,
- * so it would also fit an older file, in which a retired key still is a master's.
+ * Returns the digest that operator and member compare. After a master's replacement it also covers
+ * the current keys. The genesis' digest alone would also fit an older file, in which a retired key
+ * still is a master's.
  */
 export const invitationDigest = (genesis: Genesis): string => {
   const { keys, former = [] } = committeeOf(genesis);
@@ -74,6 +75,7 @@ export const invitationText = (invitation: Invitation, genesis: Genesis, masterS
   return `${JSON.stringify({ ...invitation, signature }, null, 2)}\n`;
 };
 
+/** Parses an invitation. Returns undefined unless a master of its genesis has signed it. */
 const verified = (text: string): { invitation: Invitation; genesis: Genesis } | undefined => {
   try {
     const { signature, ...invitation } = Signed.parse(JSON.parse(text));

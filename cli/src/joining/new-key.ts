@@ -17,7 +17,10 @@ import { actorCalled } from './objects.ts';
 export const acceptKeyCommand = (name: string, address: string): string =>
   `kubectl symphony vault accept-key VAULT -n NAMESPACE ${name}=${address}`;
 
-/** A second run finds the same proposal. Throws ScsError. */
+/**
+ * Proposes the signer's key as the submitter's new one. A second run finds the same proposal.
+ * Throws ScsError.
+ */
 export const proposeNewKey = async (
   invocation: Invocation,
   { name, seed, genesis }: { readonly name: string; readonly seed: string; readonly genesis: Genesis },
@@ -56,8 +59,10 @@ export interface PermittingVault {
 /** Lists the addresses that a Vault serves, each with the manifest's word for it. */
 export const servedKeys = ({ spec, status }: PermittingVault): { listedAs: string; address: string }[] =>
   permittedActors(spec).flatMap((listedAs) => {
-    const first = listedAs.startsWith('0x') ? listedAs : status?.actors?.find(({ name }) => name === listedAs)?.address;
-    return first === undefined ? [] : [{ listedAs, address: currentAddress(first, spec.keyChanges) }];
+    const listedAddress = listedAs.startsWith('0x')
+      ? listedAs
+      : status?.actors?.find(({ name }) => name === listedAs)?.address;
+    return listedAddress === undefined ? [] : [{ listedAs, address: currentAddress(listedAddress, spec.keyChanges) }];
   });
 
 /**
@@ -80,17 +85,17 @@ export const missingKeyChanges = (
     );
   const former = new Set(formerAddressesOf(member, members).map((address) => currentAddress(address, keyChanges)));
   former.delete(to);
-  const passing = servedKeys(vault).filter(({ address }) => former.has(address));
-  const isOfOthers =
-    new Set(passing.map(({ address }) => address)).size > 1 ||
-    passing.some(({ listedAs }) => !listedAs.startsWith('0x') && listedAs !== name);
-  if (isOfOthers)
+  const inherited = servedKeys(vault).filter(({ address }) => former.has(address));
+  const affectsOthers =
+    new Set(inherited.map(({ address }) => address)).size > 1 ||
+    inherited.some(({ listedAs }) => !listedAs.startsWith('0x') && listedAs !== name);
+  if (affectsOthers)
     throw new ScsError(
       'WrongKey',
-      `The new key of ${name} would take over the access of ${passing.map(({ listedAs }) => listedAs).join(' and ')}, so nothing was changed. If these are all ${name}'s, keep one in the manifest. Otherwise tell the other owners.`,
+      `The new key of ${name} would take over the access of ${inherited.map(({ listedAs }) => listedAs).join(' and ')}, so nothing was changed. If these are all ${name}'s, keep one in the manifest. Otherwise tell the other owners.`,
     );
-  const [listed] = passing;
-  if (listed && given !== undefined && !passing.some(({ listedAs }) => listedAs === given))
+  const [listed] = inherited;
+  if (listed && given !== undefined && !inherited.some(({ listedAs }) => listedAs === given))
     throw new ScsError(
       'WrongKey',
       `Only the masters say that ${listed.listedAs} in your manifest is ${given}, so nothing was changed. If your own records agree, give ${listed.listedAs}=${to}.`,

@@ -17,15 +17,16 @@ import { kubeConfig, requestClusterObject } from '@scs/client/cluster';
 import type { Invocation } from '../shell/command.ts';
 import { LOOK_MS, POLL_LIMITS } from '../shell/polling.ts';
 
+/** Polls `look` until it gives a value. `what` completes "Waiting for the masters to ...". */
 export const waitFor = async <T>(
   invocation: Invocation,
   what: string,
   look: () => Promise<T | undefined>,
 ): Promise<T> => {
-  for (let looks = 0; looks < POLL_LIMITS.most; looks++) {
+  for (let polls = 0; polls < POLL_LIMITS.most; polls++) {
     const found = await look();
     if (found !== undefined) return found;
-    if (looks === POLL_LIMITS.quiet) invocation.err(`Waiting for the masters to ${what} ...`);
+    if (polls === POLL_LIMITS.quiet) invocation.err(`Waiting for the masters to ${what} ...`);
     await sleep(LOOK_MS, invocation.signal);
   }
   throw new ScsError(
@@ -55,7 +56,7 @@ const listActors = (invocation: Invocation, filter: { fieldSelector?: string } =
     api.listClusterCustomObject({ group: GROUP, version: VERSION, plural: 'actors', ...filter }),
   );
 
-/** Leaves out a key that was replaced. */
+/** Finds the actor of this name. A key that was replaced is left out. */
 export const actorCalled = async (invocation: Invocation, name: string): Promise<Actor | undefined> =>
   (await listActors(invocation)).items.find(({ spec, status }) => spec.displayName === name && !status?.successor);
 
@@ -71,10 +72,10 @@ export const waitForActor = (
   invocation: Invocation,
   address: string,
   what: string,
-  holds: (now: ActorStanding) => boolean,
+  holds: (standing: ActorStanding) => boolean,
 ): Promise<ActorStanding> =>
   waitFor(invocation, what, () =>
-    readActorStanding(invocation, address).then((now) => (now && holds(now) ? now : undefined)),
+    readActorStanding(invocation, address).then((standing) => (standing && holds(standing) ? standing : undefined)),
   );
 
 const KIND = { group: GROUP, version: VERSION, plural: 'registrations' };

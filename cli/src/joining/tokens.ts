@@ -136,12 +136,15 @@ export class AccountTokens {
     }
   }
 
-  /** The timer runs before the token exists, so no interruption leaves a token without an end. */
+  /**
+   * Fills a Secret with a token that a timer Job ends after `hours`. The timer runs before the
+   * token exists, so no interruption leaves a token without an end.
+   */
   async #timed(secret: string, hours: number): Promise<Token | undefined> {
     this.#invocation.err(`This cluster grants only short tokens, so a Job will end the Secret ${secret} instead.`);
     const timer = await this.#startTimer(hours);
     if (!timer) return undefined;
-    // A Secret's type can't change.
+    // Delete the Secret first, because its type can't change.
     await this.#kubectl(['delete', `secret/${secret}`, '--ignore-not-found']);
     await this.#writeSecret(secret, FILLED_BY_CLUSTER, [{ apiVersion: 'batch/v1', kind: 'Job', ...timer.metadata }]);
     const field = 'jsonpath={.data.token}';

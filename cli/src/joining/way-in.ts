@@ -38,7 +38,10 @@ const balancedMasters = async (invocation: Invocation): Promise<readonly string[
   throw new ScsError('MastersUnavailable', `The masters' load balancers got no addresses. ${WITHOUT_BALANCERS}`);
 };
 
-/** Throws ScsError. */
+/**
+ * Returns the masters' addresses: from --masters, the public domain, the load balancers, or else
+ * the cluster's own Services. Throws ScsError.
+ */
 export const mastersOf = async (invocation: Invocation<'masters'>): Promise<readonly string[]> => {
   if (invocation.text('masters')) return addressesOf(invocation);
   const services = await servicesOf(invocation);
@@ -67,7 +70,10 @@ const problemOf = (request: Promise<unknown>): Promise<ScsError | undefined> =>
     },
   );
 
-/** The request has no credentials, so even a refusal shows that the handshake works. */
+/**
+ * Returns why the server can't be reached, if it can't. The request has no credentials, so even a
+ * refusal shows that the handshake works.
+ */
 const handshakeProblem = async ({ signal }: Invocation, cluster: ApiServer): Promise<string | undefined> => {
   const config = new Kubeconfig(kubeconfigOf({ name: 'probe', namespace: 'default', cluster }), undefined);
   const version = () => config.makeApiClient(VersionApi).getCode();
@@ -79,18 +85,21 @@ const handshakeProblem = async ({ signal }: Invocation, cluster: ApiServer): Pro
 const candidatesOf = async (
   invocation: Invocation<'server' | 'server-ca'>,
 ): Promise<{ all: ApiServer[]; likeliest: ApiServer }> => {
-  const own = kubeConfig(invocation).getCurrentCluster()!;
+  const operatorCluster = kubeConfig(invocation).getCurrentCluster()!;
   const services = await servicesOf(invocation).catch(ignoring('Forbidden'));
   const domain = publicDomainOf(services ?? []);
-  const server = invocation.text('server') ?? (domain ? `https://api.${domain}` : own.server);
-  const given = invocation.text('server-ca');
-  const file = given ?? own.caFile;
-  const authority = file ? await authorityIn(file) : own.caData;
+  const server = invocation.text('server') ?? (domain ? `https://api.${domain}` : operatorCluster.server);
+  const givenCaFile = invocation.text('server-ca');
+  const file = givenCaFile ?? operatorCluster.caFile;
+  const authority = file ? await authorityIn(file) : operatorCluster.caData;
   const byOwnName = { server, ...(authority && { 'certificate-authority-data': authority }) };
-  const byInnerName = { ...byOwnName, 'tls-server-name': domain ? INNER_NAME : (own.tlsServerName ?? INNER_NAME) };
-  if (given) return { all: [byOwnName, byInnerName], likeliest: byOwnName };
-  if (server !== own.server) return { all: [byOwnName, byInnerName, { server }], likeliest: byInnerName };
-  const asOperator = own.tlsServerName ? byInnerName : byOwnName;
+  const byInnerName = {
+    ...byOwnName,
+    'tls-server-name': domain ? INNER_NAME : (operatorCluster.tlsServerName ?? INNER_NAME),
+  };
+  if (givenCaFile) return { all: [byOwnName, byInnerName], likeliest: byOwnName };
+  if (server !== operatorCluster.server) return { all: [byOwnName, byInnerName, { server }], likeliest: byInnerName };
+  const asOperator = operatorCluster.tlsServerName ? byInnerName : byOwnName;
   return { all: [asOperator], likeliest: asOperator };
 };
 
@@ -108,18 +117,21 @@ export const distrustOf = (server: string, problems: readonly string[]): string 
     : `A member would not trust ${server}. ${advice}`;
 };
 
-/** Throws ScsError if the server answers with a certificate that a member would refuse. */
+/**
+ * Returns the invitation's entry for the API server, and whether this machine reached it. Throws
+ * ScsError if the server answers with a certificate that a member would refuse.
+ */
 export const apiServerOf = async (
   invocation: Invocation<'server' | 'server-ca'>,
 ): Promise<{ cluster: ApiServer; isReached: boolean }> => {
-  const { all, likeliest } = await candidatesOf(invocation);
+  const { all: candidates, likeliest } = await candidatesOf(invocation);
   const { server } = likeliest;
   parseWithSchema(Invitation.pick({ cluster: true }), { cluster: likeliest }, 'The invitation', 'InvitationInvalid');
   if (/^https:\/\/(localhost|127\.|\[::1\])/.test(server))
     invocation.err(`Warning: only this machine reaches ${server}. For a member elsewhere, give --server URL.`);
   invocation.err(`Trying ${server} as the member would ...`);
-  const problems = await Promise.all(all.map((cluster) => handshakeProblem(invocation, cluster)));
-  const cluster = all[problems.indexOf(undefined)];
+  const problems = await Promise.all(candidates.map((cluster) => handshakeProblem(invocation, cluster)));
+  const cluster = candidates[problems.indexOf(undefined)];
   if (cluster) return { cluster, isReached: true };
   const distrust = distrustOf(
     server,
@@ -143,12 +155,12 @@ export const tryInvitation = async (
   const reading = kube.secret(MEMBERS_NAMESPACE, secretNames(invitation.name).invitation);
   const problem = await problemOf(reading);
   if (!problem && (await reading)) return;
-  const [pauseMs, ...later] = pausesMs;
+  const [pauseMs, ...laterPausesMs] = pausesMs;
   if (pauseMs === undefined)
     throw new ScsError(
       'InvitationUnusable',
       `${invitation.cluster.server} does not take the invitation's token (${problem?.code ?? 'NotFound'}), so no file was written. A front end must pass service accounts' tokens on; in Rancher, turn on JWT Authentication. Or give the API server's own address by --server, and its authority by --server-ca.`,
     );
   await sleep(pauseMs, invocation.signal);
-  return tryInvitation(invocation, invitation, later);
+  return tryInvitation(invocation, invitation, laterPausesMs);
 };

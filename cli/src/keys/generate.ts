@@ -13,7 +13,7 @@ export const keyFolderName = ({ kind, name }: PublicFile): string =>
   ['master', 'publisher', 'simulated-root'].includes(kind) ? name : `${kind}-${name}`;
 
 const CERTIFICATE_YEARS = 10;
-/** Another machine's clock may be behind. */
+/** Backdates a certificate by a day, because another machine's clock may be behind. */
 const validFrom = (now: Date): Date => new Date(now.getTime() - 86_400_000);
 const newSeed = (): string => randomBytes(32).toString('hex');
 const publicOf = (kind: PublicFile['kind'], name: string, seed: string): PublicFile => ({
@@ -47,13 +47,13 @@ export const masterKeys = async (index: number, now: Date) => {
 };
 
 export const enterpriseKeys = async (name: string, now: Date, chip: string | undefined) => {
-  const actor = newSeed();
-  const identity = publicOf('enterprise', name, actor);
-  const { authority, tls } = await tlsOf(actor, enterpriseIdentity(identity.address), now);
+  const actorSeed = newSeed();
+  const identity = publicOf('enterprise', name, actorSeed);
+  const { authority, tls } = await tlsOf(actorSeed, enterpriseIdentity(identity.address), now);
   return {
     public: { ...identity, tlsAuthority: authority },
     secrets: {
-      'actor.key': actor,
+      'actor.key': actorSeed,
       'tls.key': tls.keyPem,
       ...(chip && { 'chip.json': chip }),
     },
@@ -66,7 +66,7 @@ export const agentKeys = async (name: string | undefined, now: Date, folder: str
   const enterprise = await readPublicFile(folder);
   if (enterprise.kind !== 'enterprise' || !enterprise.tlsAuthority)
     throw new ScsError('KeyFolderKind', `${folder} is not the key folder of an enterprise.`);
-  const own = newSeed();
+  const agentSeed = newSeed();
   const authority = { certificatePem: enterprise.tlsAuthority };
   const tls = await issueCertificate(
     authority,
@@ -77,9 +77,9 @@ export const agentKeys = async (name: string | undefined, now: Date, folder: str
   );
   const chip = join(folder, 'chip.json');
   return {
-    public: publicOf('agent', nameOf(name ?? enterprise.name), own),
+    public: publicOf('agent', nameOf(name ?? enterprise.name), agentSeed),
     secrets: {
-      'agent.key': own,
+      'agent.key': agentSeed,
       'tls.key': tls.keyPem,
       ...(existsSync(chip) && { 'chip.json': await readText(chip, 'a chip') }),
     },
@@ -96,13 +96,14 @@ export const simulatedChip = (rootSeed: string): string => {
 };
 
 export const submitterKeys = (kind: 'submitter' | 'producer', name: string) => {
-  const actor = newSeed();
-  const result = generateKeyPairSync('x25519');
-  const resultKey = result.publicKey.export({ format: 'der', type: 'spki' }).subarray(-32).toString('hex');
-  const resultSeed = result.privateKey.export({ format: 'der', type: 'pkcs8' }).subarray(-32).toString('hex');
+  const actorSeed = newSeed();
+  const resultPair = generateKeyPairSync('x25519');
+  // The raw key is the last 32 bytes of its DER encoding.
+  const resultKey = resultPair.publicKey.export({ format: 'der', type: 'spki' }).subarray(-32).toString('hex');
+  const resultSeed = resultPair.privateKey.export({ format: 'der', type: 'pkcs8' }).subarray(-32).toString('hex');
   return {
-    public: { ...publicOf(kind, name, actor), resultKey },
-    secrets: { 'actor.key': actor, 'result.key': resultSeed },
+    public: { ...publicOf(kind, name, actorSeed), resultKey },
+    secrets: { 'actor.key': actorSeed, 'result.key': resultSeed },
   };
 };
 

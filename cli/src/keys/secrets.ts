@@ -30,13 +30,18 @@ export const secretsOf = async (folder: string, namespace: string): Promise<obje
       'KeyFolderKind',
       `${folder} belongs to ${kindWithArticle(kind)}; only masters and enterprises have Secrets in a cluster.`,
     );
-  const found = await Promise.all(layout.map(async (secret) => ({ ...secret, data: await contents(folder, secret) })));
-  return found.flatMap(({ name, data }) =>
+  const secrets = await Promise.all(
+    layout.map(async (secret) => ({ ...secret, data: await contents(folder, secret) })),
+  );
+  return secrets.flatMap(({ name, data }) =>
     data ? [{ apiVersion: 'v1', kind: 'Secret', metadata: { name, namespace }, type: 'Opaque', data }] : [],
   );
 };
 
-/** All files are read before anything is printed, because kubectl would apply a partial Secret. */
+/**
+ * Reads a Secret's files as base64. All files are read before anything is printed, because kubectl
+ * would apply a partial Secret.
+ */
 const contents = (folder: string, { files, optional }: SecretLayout): Promise<Record<string, string> | undefined> => {
   const read = async (file: string): Promise<[string, string]> => {
     const text = await readText(join(folder, file), 'a key file');

@@ -44,8 +44,8 @@ export interface Wallet {
 }
 
 /**
- * Errors (UsageError or ScsError) name the source that was tried. The cluster is asked only for a
- * Secret.
+ * Opens the wallet of the first source that is given. Errors (UsageError or ScsError) name the
+ * source that was tried. The cluster is asked only for a Secret.
  */
 export const openWallet = async (invocation: Invocation<'wallet-secret'>): Promise<Wallet> => {
   const folder = invocation.text('keys');
@@ -58,8 +58,8 @@ export const openWallet = async (invocation: Invocation<'wallet-secret'>): Promi
   if (key && keys)
     throw new ScsError('WalletAmbiguous', '$SCS_WALLET_KEY and $SCS_KEYS name two wallets. Unset one, or give --keys.');
   if (key) return fromSeed(seedOf(key, '$SCS_WALLET_KEY'));
-  const found = keysIfGiven(invocation);
-  if (found) return fromFolder(found);
+  const defaultFolder = keysIfGiven(invocation);
+  if (defaultFolder) return fromFolder(defaultFolder);
   throw new ScsError(
     'KeysMissing',
     'Which account? Give --keys FOLDER (made by kubectl symphony keygen), --wallet-secret [NAMESPACE/]NAME, or set SCS_KEYS or SCS_WALLET_KEY.',
@@ -81,18 +81,18 @@ const fromFolder = async (folder: string): Promise<Wallet> => {
       'KeyFolderKind',
       `${folder} holds the key of ${kindWithArticle(kind)}, which has no account on chain.`,
     );
-  const own = kind === 'master' ? gasAddress : address;
-  if (!own) throw new ScsError('KeyFileInvalid', `${join(folder, 'public.json')} names no gasAddress.`);
+  const account = kind === 'master' ? gasAddress : address;
+  if (!account) throw new ScsError('KeyFileInvalid', `${join(folder, 'public.json')} names no gasAddress.`);
   const seed = async (): Promise<string> => {
-    const found = await readSeed(folder, accountKeys[kind]);
-    if (addressOf(publicKeyOf(found)) !== own)
+    const accountSeed = await readSeed(folder, accountKeys[kind]);
+    if (addressOf(publicKeyOf(accountSeed)) !== account)
       throw new ScsError(
         'KeyMismatch',
-        `${join(folder, accountKeys[kind])} is not the key of ${own}, which public.json beside it names.`,
+        `${join(folder, accountKeys[kind])} is not the key of ${account}, which public.json beside it names.`,
       );
-    return found;
+    return accountSeed;
   };
-  return { address: own, kind, folder, seed };
+  return { address: account, kind, folder, seed };
 };
 
 const fromSeed = (seed: string): Wallet => ({
@@ -100,14 +100,15 @@ const fromSeed = (seed: string): Wallet => ({
   seed: () => Promise.resolve(seed),
 });
 
+/** Matches [NAMESPACE/]NAME[:KEY]. The parts are groups 1, 3 and 5. */
 const SECRET =
   /^(?:([a-z0-9]([-a-z0-9]{0,61}[a-z0-9])?)\/)?([a-z0-9]([-a-z0-9.]{0,251}[a-z0-9])?)(?::([-._a-zA-Z0-9]{1,253}))?$/;
-const fromSecret = async (word: string, kube: KubeAccess): Promise<Wallet> => {
-  const [, namespace = kube.namespace, , name = '', , key = 'actor.key'] = SECRET.exec(word) ?? [];
-  if (!name) throw new UsageError(`--wallet-secret takes [NAMESPACE/]NAME[:KEY], not ${word}.`);
-  const found = await kube.secret(namespace, name);
-  if (!found) throw new ScsError('WalletMissing', `There is no Secret ${namespace}/${name}.`);
-  const bytes = found[key];
+const fromSecret = async (reference: string, kube: KubeAccess): Promise<Wallet> => {
+  const [, namespace = kube.namespace, , name = '', , key = 'actor.key'] = SECRET.exec(reference) ?? [];
+  if (!name) throw new UsageError(`--wallet-secret takes [NAMESPACE/]NAME[:KEY], not ${reference}.`);
+  const secretData = await kube.secret(namespace, name);
+  if (!secretData) throw new ScsError('WalletMissing', `There is no Secret ${namespace}/${name}.`);
+  const bytes = secretData[key];
   if (!bytes)
     throw new ScsError(
       'WalletMissing',
@@ -116,7 +117,7 @@ const fromSecret = async (word: string, kube: KubeAccess): Promise<Wallet> => {
   return fromSeed(seedOf(Buffer.from(bytes).toString('utf8'), `${key} of Secret ${namespace}/${name}`));
 };
 
-/** The text is secret, so no message includes it. */
+/** Parses a seed. The text is secret, so no message includes it. */
 const seedOf = (text: string, where: string): string => {
   const seed = /^(?:ed25519-priv-)?(?:0x)?([0-9a-f]{64})$/i.exec(text.trim())?.[1];
   if (!seed) throw new ScsError('KeyFileInvalid', `${where} is not a key: expected 64 hex digits.`);

@@ -21,7 +21,7 @@ export const addressesOf = (invocation: Invocation<'masters'>): readonly string[
   return addresses;
 };
 
-/** Throws UsageError and ScsError. */
+/** Reads --masters and the TLS files, and sets gRPC's proxy variables. Throws ScsError. */
 export const masterEndpoints = async (
   invocation: Invocation<'masters'>,
 ): Promise<{ readonly addresses: readonly string[]; readonly tls: TlsFiles }> => {

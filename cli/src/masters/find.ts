@@ -8,27 +8,31 @@ const HEALTH_PORT = 8080;
 const POLICY_ADVICE =
   "If the masters' pods are ready, a NetworkPolicy may keep the API server from them: set the chart's networkPolicy.apiServerFrom.";
 
-type Group = readonly MasterMetricValues[];
+type GroupMetrics = readonly MasterMetricValues[];
 /**
  * Reads the metrics of the masters in a namespace. A master that doesn't answer is part of the
  * group's status. Missing pods, missing permissions and an unreachable API server say nothing about
  * the group, so they give an error.
  */
-const mastersIn = async (kube: KubeAccess, namespace: string, err: Invocation['err']): Promise<Group | ScsError> => {
-  const ask = (index: number): Promise<string | ScsError | undefined> =>
+const mastersIn = async (
+  kube: KubeAccess,
+  namespace: string,
+  err: Invocation['err'],
+): Promise<GroupMetrics | ScsError> => {
+  const readMetrics = (index: number): Promise<string | ScsError | undefined> =>
     kube.getFromPod(namespace, `scs-master-${index}-0`, HEALTH_PORT, 'metrics').catch((cause: unknown) => {
       if (cause instanceof ScsError) return cause;
       throw cause;
     });
-  const answers = await Promise.all([0, 1, 2].map(ask));
+  const answers = await Promise.all([0, 1, 2].map(readMetrics));
   const problems = answers.filter((answer) => answer instanceof ScsError);
   const forbidden = problems.find(({ code }) => code === 'Forbidden');
   if (forbidden) return forbidden;
-  const [silent] = problems;
+  const [firstProblem] = problems;
   // An enforced NetworkPolicy drops the calls or refuses them, except on the API server's own node.
-  if (silent && problems.length === answers.length && problems.every(({ code }) => code === 'ClusterUnreachable'))
-    return new ScsError(silent.code, `${silent.message} ${POLICY_ADVICE}`);
-  if (silent) err(POLICY_ADVICE);
+  if (firstProblem && problems.length === answers.length && problems.every(({ code }) => code === 'ClusterUnreachable'))
+    return new ScsError(firstProblem.code, `${firstProblem.message} ${POLICY_ADVICE}`);
+  if (firstProblem) err(POLICY_ADVICE);
   if (answers.every((answer) => answer === undefined))
     return new ScsError(
       'NotFound',
@@ -46,12 +50,12 @@ export const findMasters = async (
   kube: KubeAccess,
   namespaces: readonly string[],
   err: Invocation['err'],
-): Promise<Group> => {
+): Promise<GroupMetrics> => {
   const problems: ScsError[] = [];
   for (const namespace of namespaces) {
-    const found = await mastersIn(kube, namespace, err);
-    if (!(found instanceof ScsError)) return found;
-    problems.push(found);
+    const outcome = await mastersIn(kube, namespace, err);
+    if (!(outcome instanceof ScsError)) return outcome;
+    problems.push(outcome);
   }
   throw problems[0]!;
 };

@@ -8,7 +8,7 @@ const PUBLIC_DOMAIN = 'scp.symphony.foundation/public-domain';
 export const WITHOUT_BALANCERS =
   'On k3s, set masters.loadBalancers.ports={7444,7445,7446}. In a cluster without load balancers, turn them off, and set publicDomain or give --masters to invite.';
 
-/** The API server sorts them by name, and so by seat. Throws ScsError. */
+/** Lists the masters' Services, sorted by name and so by seat. Throws ScsError. */
 export const mastersServices = async (invocation: Invocation, namespace: string): Promise<V1Service[]> => {
   const config = kubeConfig(invocation);
   const list = () => config.makeApiClient(CoreV1Api).listNamespacedService({ namespace });

@@ -32,40 +32,40 @@ export interface GroupSummary {
 }
 
 const AWAY = 'MasterAway';
-const masterNow = (figures: MasterMetricValues, master: number): MasterSummary => {
-  if (!figures) return { master, condition: AWAY, primary: false };
-  const halted = figures.get('scs_log_halted') === 1;
+const summarizeMaster = (metrics: MasterMetricValues, master: number): MasterSummary => {
+  if (!metrics) return { master, condition: AWAY, primary: false };
+  const halted = metrics.get('scs_log_halted') === 1;
   // A master that has not read its state yet serves only the metrics of its process.
-  const ifRunning = figures.has('scs_log_height') ? 'fine' : 'Starting';
+  const ifRunning = metrics.has('scs_log_height') ? 'fine' : 'Starting';
   return {
     master,
-    condition: labelOf(figures, 'scs_agreement_condition', 'code') ?? (halted ? 'MasterHalted' : ifRunning),
-    primary: figures.get('scs_log_primary') === 1,
-    ...figure(figures, 'height', 'scs_log_height'),
-    ...figure(figures, 'liveFrom', 'scs_log_live_from'),
-    ...figure(figures, 'archiveBytes', 'scs_archive_bytes'),
-    ...figure(figures, 'chainHeight', 'scs_register_height'),
-    ...(figures.has('scs_agreement_turn') && { proposes: figures.get('scs_agreement_turn') === master }),
-    ...counterSummaryOf(figures),
+    condition: labelOf(metrics, 'scs_agreement_condition', 'code') ?? (halted ? 'MasterHalted' : ifRunning),
+    primary: metrics.get('scs_log_primary') === 1,
+    ...figure(metrics, 'height', 'scs_log_height'),
+    ...figure(metrics, 'liveFrom', 'scs_log_live_from'),
+    ...figure(metrics, 'archiveBytes', 'scs_archive_bytes'),
+    ...figure(metrics, 'chainHeight', 'scs_register_height'),
+    ...(metrics.has('scs_agreement_turn') && { proposes: metrics.get('scs_agreement_turn') === master }),
+    ...counterSummaryOf(metrics),
   };
 };
 
 /** The three are read at slightly different moments, so a few blocks of difference mean nothing. */
 const MAX_LAG_BLOCKS = 20;
-const withLag = (now: MasterSummary, all: readonly MasterSummary[]): MasterSummary => {
-  const newest = Math.max(now.chainHeight ?? 0, ...all.map(({ height = 0 }) => height));
-  const behind = newest - (now.height ?? newest);
+const withLag = (summary: MasterSummary, summaries: readonly MasterSummary[]): MasterSummary => {
+  const newest = Math.max(summary.chainHeight ?? 0, ...summaries.map(({ height = 0 }) => height));
+  const behind = newest - (summary.height ?? newest);
   return behind > MAX_LAG_BLOCKS
-    ? { ...now, behind, condition: now.condition === 'fine' ? 'MasterBehind' : now.condition }
-    : now;
+    ? { ...summary, behind, condition: summary.condition === 'fine' ? 'MasterBehind' : summary.condition }
+    : summary;
 };
 const lagNote = ({ master, behind }: MasterSummary): readonly string[] =>
   behind ? [`Master ${master} is ${behind} blocks behind.`] : [];
 
 /** Describes a master that lacks blocks. It fetches them itself if another master has them (X1). */
-const missingBlocksNotes = (figures: MasterMetricValues, index: number): readonly string[] => {
+const missingBlocksNotes = (metrics: MasterMetricValues, index: number): readonly string[] => {
   const lacks = (metric: string, what: string): string[] => {
-    const missing = figures?.get(metric) ?? 0;
+    const missing = metrics?.get(metric) ?? 0;
     return missing > 0
       ? [
           `Master ${index} lacks ${missing} ${what} and asks the others. See ArchiveIncomplete in docs/troubleshooting.md.`,
@@ -77,39 +77,43 @@ const missingBlocksNotes = (figures: MasterMetricValues, index: number): readonl
     ...lacks('scs_archive_missing_folds', 'files of forgotten records'),
   ];
 };
+/** Indexed by the number of masters that are fine. */
 const VERDICTS = [
   'Fewer than two take part: the group is read-only.',
   'Fewer than two take part: the group is read-only.',
   'Two of three take part: one more lost, and nothing is decided.',
   'One of three may fail.',
 ];
-/** Masters that don't answer here may still work together, unless one says that it is alone. */
+/**
+ * Says whether the group can decide. Masters that don't answer here may still work together, unless
+ * one says that it is alone.
+ */
 const verdictOn = (masters: readonly MasterSummary[]): string => {
   const count = (wanted: string): number => masters.filter(({ condition }) => condition === wanted).length;
   const fine = count('fine');
   const isUnknown = fine < 2 && count(AWAY) > 1 && count('PeersAway') === 0;
   return isUnknown ? 'Fewer than two answer, so it is not known whether the group decides.' : (VERDICTS[fine] ?? '');
 };
-const TWICE =
+const VOTED_TWICE_NOTE =
   'There is proof that a master voted for two blocks at one height. See MasterVotedTwice in docs/troubleshooting.md.';
 
 /** Takes the metrics of masters 0, 1 and 2. */
-export const summarizeGroup = (figures: readonly MasterMetricValues[]): GroupSummary => {
-  const masters = figures.map(masterNow).map((master, _, all) => withLag(master, all));
+export const summarizeGroup = (metrics: readonly MasterMetricValues[]): GroupSummary => {
+  const masters = metrics.map(summarizeMaster).map((master, _, summaries) => withLag(master, summaries));
   const conditions = new Set(masters.map(({ condition }) => condition));
   conditions.delete('fine');
   const runbooks = [...conditions].map((code) => `${code}: see docs/troubleshooting.md#${code.toLowerCase()}`);
-  const proven = figures.some((of) => (of?.get('scs_offences') ?? 0) > 0);
+  const hasOffence = metrics.some((masterMetrics) => (masterMetrics?.get('scs_offences') ?? 0) > 0);
   return {
     masters,
-    ...(figures.some((of) => of?.get('scs_log_chainless') === 1) && { chainless: true }),
+    ...(metrics.some((masterMetrics) => masterMetrics?.get('scs_log_chainless') === 1) && { chainless: true }),
     notes: [
       verdictOn(masters),
       ...runbooks,
-      ...admissionProblems(figures).map(({ reason, message }) => `${reason}: ${message}`),
+      ...admissionProblems(metrics).map(({ reason, message }) => `${reason}: ${message}`),
       ...masters.flatMap(lagNote),
-      ...figures.flatMap(missingBlocksNotes),
-      ...(proven ? [TWICE] : []),
+      ...metrics.flatMap(missingBlocksNotes),
+      ...(hasOffence ? [VOTED_TWICE_NOTE] : []),
     ],
   };
 };
@@ -117,8 +121,17 @@ export const summarizeGroup = (figures: readonly MasterMetricValues[]): GroupSum
 const COLUMNS = ['master', 'height', 'chain', 'live from', 'archive', 'role', 'condition'] as const;
 const mebibytes = (bytes: number | undefined): string =>
   bytes === undefined ? '-' : `${(bytes / 1024 / 1024).toFixed(1)} MiB`;
-const cellsOf = (now: MasterSummary): readonly string[] => {
-  const { master, height = '-', chainHeight = '-', liveFrom = '-', archiveBytes, proposes, primary, condition } = now;
+const cellsOf = (summary: MasterSummary): readonly string[] => {
+  const {
+    master,
+    height = '-',
+    chainHeight = '-',
+    liveFrom = '-',
+    archiveBytes,
+    proposes,
+    primary,
+    condition,
+  } = summary;
   if (condition === AWAY) return [String(master), 'does not answer', ''];
   const role = [...(proposes ? ['proposes'] : []), ...(primary ? ['writes'] : [])].join(', ');
   return [master, height, chainHeight, liveFrom, mebibytes(archiveBytes), role, condition].map(String);

@@ -37,7 +37,7 @@ export const readDividendFile = async (path: string, address: string): Promise<D
   const text = await readText(path, 'a file of dividend proofs from the Vault');
   if (text.length > MAX_FILE_CHARS)
     throw new ScsError('DividendFileInvalid', `${path} is above 32 MiB: no Vault writes such a file.`);
-  const proofs = parsed(text, path);
+  const proofs = parseProofs(text, path);
   if (proofs.account !== address)
     throw new ScsError(
       'DividendsOfAnother',
@@ -45,7 +45,7 @@ export const readDividendFile = async (path: string, address: string): Promise<D
     );
   return proofs;
 };
-const parsed = (text: string, path: string): DividendProofs => {
+const parseProofs = (text: string, path: string): DividendProofs => {
   try {
     return parseDividendProofs(JSON.parse(text));
   } catch (cause) {

@@ -45,7 +45,7 @@ export const requiredUrl = (invocation: Invocation): string => {
     throw new ScsError('ChainUrlInvalid', `${url} is not a URL. Give the fullnode's REST API, ending in /v1.`);
   return url;
 };
-/** In a group without a chain, asking for a node's URL would lead nowhere. */
+/** Returns the node's URL. A group without a chain is reported as that, not as a missing URL. */
 const groupsUrl = async (invocation: Invocation): Promise<string> => {
   const genesis = chainUrlOf(invocation) ? undefined : await tryFindGenesis(invocation);
   if (genesis && !genesis.chain) throw noChainError();
@@ -100,7 +100,10 @@ export interface OpenedMoney {
   readonly wallet: Wallet;
   readonly genesis: () => Promise<Genesis>;
 }
-/** The cluster is asked only for a Secret, or for the genesis if no file is named. */
+/**
+ * Opens the wallet and the chain. The cluster is asked only for a Secret, or for the genesis if no
+ * file is named.
+ */
 export const openMoney = async (invocation: Invocation<'wallet-secret' | 'contract'>): Promise<OpenedMoney> => {
   const wallet = await openWallet(invocation);
   const { ledger, found } = await openLedger(invocation);

@@ -98,7 +98,7 @@ export const toSettlementOutput = (sources: SettlementSources): SettlementOutput
     }),
     ...(object && {
       masters: {
-        ...mastersSay(object),
+        ...mastersFields(object),
         certified: proof?.problem === undefined,
         ...(proof?.problem && { problem: proof.problem }),
       },
@@ -108,7 +108,7 @@ export const toSettlementOutput = (sources: SettlementSources): SettlementOutput
   };
 };
 
-const mastersSay = ({ spec, status }: SettlementObject) => ({
+const mastersFields = ({ spec, status }: SettlementObject) => ({
   state: status?.state ?? 'unknown',
   epoch: spec.epoch,
   taskCount: spec.taskCount,
@@ -142,18 +142,24 @@ const differences = ({ chain, object }: SettlementSources): string[] => {
   ];
 };
 
-export const settlementLines = ({ batch, chain, masters, tasks, differences: found }: SettlementOutput): string[] => [
+export const settlementLines = ({
+  batch,
+  chain,
+  masters,
+  tasks,
+  differences: differing,
+}: SettlementOutput): string[] => [
   ...alignColumns([
     ['batch', batch],
     ...(!chain ? [] : chain.settled ? chainRows(chain) : [['chain', 'not accepted yet']]),
     ...(masters ? mastersRows(masters) : []),
-    ...(found.length > 0 ? [['DIFFER', found.join(', ')]] : []),
+    ...(differing.length > 0 ? [['DIFFER', differing.join(', ')]] : []),
   ]),
   ...(tasks.length === 0
     ? []
     : alignColumns([
         ['TASK', 'UID', 'STATE', 'CHARGED'],
-        ...tasks.map((t) => [t.task ?? '-', t.uid, t.state ?? '-', t.charged ?? '-']),
+        ...tasks.map((row) => [row.task ?? '-', row.uid, row.state ?? '-', row.charged ?? '-']),
       ])),
 ];
 const chainRows = (chain: NonNullable<SettlementOutput['chain']>): string[][] => [

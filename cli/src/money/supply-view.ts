@@ -42,34 +42,34 @@ export const readSupply = async (ledger: Ledger): Promise<SupplyBalances> => {
   const point = await ledger.check();
   const ask = async (name: string) => [name, (await ledger.view(name, [], point)).map(parseChainInteger)] as const;
   const answers = new Map(await Promise.all(VIEWS.map(ask)));
-  const at = (view: (typeof VIEWS)[number], i: number): bigint => answers.get(view)?.[i] ?? 0n;
+  const returnValue = (view: (typeof VIEWS)[number], i: number): bigint => answers.get(view)?.[i] ?? 0n;
   return {
     point,
-    total: at('settlement::supply', 0),
-    genesis: at('inflation::schedule', 1),
-    minted: at('inflation::schedule', 2),
-    due: at('inflation::due', 0),
+    total: returnValue('settlement::supply', 0),
+    genesis: returnValue('inflation::schedule', 1),
+    minted: returnValue('inflation::schedule', 2),
+    due: returnValue('inflation::due', 0),
     held: {
-      escrow: at('settlement::supply', 1),
-      rewards: at('settlement::supply', 2),
-      reserve: at('settlement::supply', 3),
-      dividends: at('settlement::supply', 4),
-      staking: at('settlement::supply', 5),
-      bootstrap: at('settlement::supply', 6),
+      escrow: returnValue('settlement::supply', 1),
+      rewards: returnValue('settlement::supply', 2),
+      reserve: returnValue('settlement::supply', 3),
+      dividends: returnValue('settlement::supply', 4),
+      staking: returnValue('settlement::supply', 5),
+      bootstrap: returnValue('settlement::supply', 6),
     },
     stored: {
-      escrow: at('escrow::stored', 0),
-      staking: at('staking::stored', 0),
-      rewards: at('rewards::stored', 0),
-      reserve: at('treasury::stored', 0),
-      dividends: at('treasury::stored', 1),
-      bootstrap: at('inflation::stored', 0),
+      escrow: returnValue('escrow::stored', 0),
+      staking: returnValue('staking::stored', 0),
+      rewards: returnValue('rewards::stored', 0),
+      reserve: returnValue('treasury::stored', 0),
+      dividends: returnValue('treasury::stored', 1),
+      bootstrap: returnValue('inflation::stored', 0),
     },
-    debts: at('treasury::totals', 4),
-    owedToRewards: at('treasury::totals', 2),
-    owedToDividends: at('treasury::totals', 3),
-    claimable: at('rewards::totals', 1),
-    promised: at('dividends::promised', 0),
+    debts: returnValue('treasury::totals', 4),
+    owedToRewards: returnValue('treasury::totals', 2),
+    owedToDividends: returnValue('treasury::totals', 3),
+    claimable: returnValue('rewards::totals', 1),
+    promised: returnValue('dividends::promised', 0),
   };
 };
 
@@ -95,50 +95,60 @@ const sumOf = (amounts: readonly bigint[]): bigint => amounts.reduce((sum, n) =>
  * Runs the checks of rule K9. The accounts' own holdings are taken as the remainder, because
  * counting them would mean asking every account.
  */
-export const supplyChecks = (r: SupplyBalances, genesis: Genesis | undefined): SupplyOutput['checks'] => {
-  const agreed =
+export const supplyChecks = (balances: SupplyBalances, genesis: Genesis | undefined): SupplyOutput['checks'] => {
+  const allotted =
     genesis && sumOf(allocationsOf(genesis).map(({ amount }) => amount)) + chainOf(genesis).treasuryReserve;
-  const inContracts = sumOf(purses.map((purse) => r.held[purse]));
-  const short = purses.filter((purse) => r.stored[purse] < r.held[purse]);
-  const line = (name: string, holds: boolean, says: string) => ({ name, holds, says });
+  const inContracts = sumOf(purses.map((purse) => balances.held[purse]));
+  const underfunded = purses.filter((purse) => balances.stored[purse] < balances.held[purse]);
+  const check = (name: string, holds: boolean, says: string) => ({ name, holds, says });
   return [
-    ...(genesis ? [line('genesis', r.genesis === agreed, 'the genesis supply is what the genesis file allots')] : []),
-    line('minted', r.total === r.genesis + r.minted, 'total = genesis + minted; nothing else ever mints or burns'),
-    line(
+    ...(genesis
+      ? [check('genesis', balances.genesis === allotted, 'the genesis supply is what the genesis file allots')]
+      : []),
+    check(
+      'minted',
+      balances.total === balances.genesis + balances.minted,
+      'total = genesis + minted; nothing else ever mints or burns',
+    ),
+    check(
       'parts',
-      inContracts <= r.total,
+      inContracts <= balances.total,
       'escrow, staking, rewards, treasury and bootstrap pot are no more than the total',
     ),
-    line(
+    check(
       'stores',
-      short.length === 0,
-      `every purse holds at least what is accounted for${short.length > 0 ? `: not ${short.join(', ')}` : ''}`,
+      underfunded.length === 0,
+      `every purse holds at least what is accounted for${underfunded.length > 0 ? `: not ${underfunded.join(', ')}` : ''}`,
     ),
-    line(
+    check(
       'rewards',
-      r.claimable === r.held.rewards + r.owedToRewards,
+      balances.claimable === balances.held.rewards + balances.owedToRewards,
       'claimable rewards = funded + owed by the treasury',
     ),
-    line('dividends', r.promised <= r.held.dividends, 'published roots promise no more than the dividend pot holds'),
+    check(
+      'dividends',
+      balances.promised <= balances.held.dividends,
+      'published roots promise no more than the dividend pot holds',
+    ),
   ];
 };
 
-export const toSupplyOutput = (r: SupplyBalances, genesis: Genesis | undefined): SupplyOutput => {
-  const parts = Object.fromEntries(purses.map((purse) => [purse, formatSym(r.held[purse])])) as Record<
+export const toSupplyOutput = (balances: SupplyBalances, genesis: Genesis | undefined): SupplyOutput => {
+  const parts = Object.fromEntries(purses.map((purse) => [purse, formatSym(balances.held[purse])])) as Record<
     SupplyPool,
     string
   >;
   return {
-    ledgerVersion: `${r.point.version}`,
-    time: formatChainTime(r.point.seconds),
-    total: formatSym(r.total),
-    genesis: formatSym(r.genesis),
-    minted: formatSym(r.minted),
-    due: formatSym(r.due),
-    parts: { accounts: formatSym(r.total - sumOf(purses.map((purse) => r.held[purse]))), ...parts },
-    debts: formatSym(r.debts),
-    owed: { rewards: formatSym(r.owedToRewards), dividends: formatSym(r.owedToDividends) },
-    checks: supplyChecks(r, genesis),
+    ledgerVersion: `${balances.point.version}`,
+    time: formatChainTime(balances.point.seconds),
+    total: formatSym(balances.total),
+    genesis: formatSym(balances.genesis),
+    minted: formatSym(balances.minted),
+    due: formatSym(balances.due),
+    parts: { accounts: formatSym(balances.total - sumOf(purses.map((purse) => balances.held[purse]))), ...parts },
+    debts: formatSym(balances.debts),
+    owed: { rewards: formatSym(balances.owedToRewards), dividends: formatSym(balances.owedToDividends) },
+    checks: supplyChecks(balances, genesis),
   };
 };
 
@@ -151,17 +161,20 @@ const labels: Readonly<Record<SupplyPool | 'accounts', string>> = {
   dividends: 'dividend pot',
   bootstrap: 'bootstrap pot',
 };
-export const supplyLines = (s: SupplyOutput): string[] => [
+export const supplyLines = (output: SupplyOutput): string[] => [
   ...alignColumns([
-    ['supply', `${s.total} SYM at ledger version ${s.ledgerVersion}, ${s.time}`],
-    ['genesis', `${s.genesis} SYM`],
-    ['minted', `${s.minted} SYM; ${s.due} more are due and not minted`],
+    ['supply', `${output.total} SYM at ledger version ${output.ledgerVersion}, ${output.time}`],
+    ['genesis', `${output.genesis} SYM`],
+    ['minted', `${output.minted} SYM; ${output.due} more are due and not minted`],
     ...(Object.keys(labels) as (SupplyPool | 'accounts')[]).map((part) => [
       `  ${labels[part]}`,
-      `${s.parts[part]} SYM`,
+      `${output.parts[part]} SYM`,
     ]),
-    ['debts', `${s.debts} SYM of submitters: receivables, no part of the supply`],
-    ['owed', `${s.owed.rewards} SYM to rewards, ${s.owed.dividends} to the dividend pot: met by what comes in next`],
+    ['debts', `${output.debts} SYM of submitters: receivables, no part of the supply`],
+    [
+      'owed',
+      `${output.owed.rewards} SYM to rewards, ${output.owed.dividends} to the dividend pot: met by what comes in next`,
+    ],
   ]),
-  ...alignColumns(s.checks.map(({ name, holds, says }) => [holds ? 'ok' : 'FAIL', name, says])),
+  ...alignColumns(output.checks.map(({ name, holds, says }) => [holds ? 'ok' : 'FAIL', name, says])),
 ];

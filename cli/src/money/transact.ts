@@ -30,7 +30,7 @@ export interface TransactOutcome {
   readonly account: AccountOutput;
 }
 
-const shown = ({ call, hash, gasUnits, gasPrice, happenings }: CallOutcome): TransactionOutput => ({
+const toTransactionOutput = ({ call, hash, gasUnits, gasPrice, happenings }: CallOutcome): TransactionOutput => ({
   call,
   ...(hash !== undefined && { hash }),
   gas: { units: `${gasUnits}`, price: `${gasPrice}`, fee: formatSym(gasUnits * gasPrice) },
@@ -40,7 +40,7 @@ const shown = ({ call, hash, gasUnits, gasPrice, happenings }: CallOutcome): Tra
 const outcomeLines = ({ dryRun, transactions, account }: TransactOutcome): string[] => [
   ...transactions.flatMap(({ call, hash, gas, happened }) =>
     alignColumns([
-      ...happened.map((h) => [dryRun ? 'would' : 'done', describeAccountEvent(h)]),
+      ...happened.map((event) => [dryRun ? 'would' : 'done', describeAccountEvent(event)]),
       ['call', call],
       ['transaction', hash ?? 'none: a dry run changes nothing'],
       ['gas', `${gas.units} units, ${gas.fee} of the chain's own coin`],
@@ -51,8 +51,9 @@ const outcomeLines = ({ dryRun, transactions, account }: TransactOutcome): strin
 ];
 
 /**
- * `callsFor` may read the chain first. All calls are simulated before the first is sent, so that a
- * rejection leaves nothing half done. A call must therefore not depend on an earlier call's effect.
+ * Sends the calls that `callsFor` returns. `callsFor` may read the chain first. All calls are
+ * simulated before the first is sent, so that a rejection leaves nothing half done. A call must
+ * therefore not depend on an earlier call's effect.
  */
 export const transact = async (
   invocation: Invocation<'wallet-secret' | 'contract' | 'output', 'dry-run'>,
@@ -71,5 +72,9 @@ export const transact = async (
     receipts.length = 0;
     for (const call of calls) receipts.push(await ledger.call(seed, call));
   }
-  print({ dryRun, transactions: receipts.map(shown), account: await readAccount(ledger, wallet.address) });
+  print({
+    dryRun,
+    transactions: receipts.map(toTransactionOutput),
+    account: await readAccount(ledger, wallet.address),
+  });
 };

@@ -7,6 +7,7 @@ import { ScsError } from '@scs/client/core';
 /** The records of each subject. */
 export type SampleRecords = ReadonlyMap<string, readonly (readonly number[])[]>;
 
+/** Reads a cell as a program sees it: a 32-bit integer, a day's number, or MISSING if empty. */
 const numberOf = (text: string): number | undefined => {
   if (text === '') return MISSING;
   if (!/^-?\d+$/.test(text)) return dayNumber(text);
@@ -24,24 +25,24 @@ export const readSample = (text: string, file: string, inputs: readonly string[]
   };
   const wanted = ['subject', ...inputs];
   const checkHeader = (names: readonly string[]): readonly string[] => {
-    const odd = wanted.find((name) => names.filter((column) => column === name).length !== 1);
-    return odd === undefined
+    const missingOrRepeated = wanted.find((name) => names.filter((column) => column === name).length !== 1);
+    return missingOrRepeated === undefined
       ? names
-      : invalid(`the first line must name the column ${odd} once, as in ${wanted.join(',')}`);
+      : invalid(`the first line must name the column ${missingOrRepeated} once, as in ${wanted.join(',')}`);
   };
   const subjects = new Map<string, number[][]>();
   const addRecord = (header: readonly string[], cells: readonly string[], line: number): void => {
     if (cells.length !== header.length)
       invalid(`line ${line} has ${cells.length} cells and the header has ${header.length}`);
-    const cell = (name: string): string => cells[header.indexOf(name)]!;
-    const subject = cell('subject') || invalid(`line ${line} has no subject`);
-    const odd = (name: string): never =>
+    const cellOf = (name: string): string => cells[header.indexOf(name)]!;
+    const subject = cellOf('subject') || invalid(`line ${line} has no subject`);
+    const refuseCell = (name: string): never =>
       invalid(
-        `line ${line}, column ${name}: ${JSON.stringify(cell(name).slice(0, 40))} is neither a 32-bit integer nor a day such as 2017-03-02. ` +
+        `line ${line}, column ${name}: ${JSON.stringify(cellOf(name).slice(0, 40))} is neither a 32-bit integer nor a day such as 2017-03-02. ` +
           'Write a bucket as its number, which kubectl symphony resolve shows',
       );
     if (!subjects.has(subject)) subjects.set(subject, []);
-    subjects.get(subject)!.push(inputs.map((name) => numberOf(cell(name)) ?? odd(name)));
+    subjects.get(subject)!.push(inputs.map((name) => numberOf(cellOf(name)) ?? refuseCell(name)));
   };
   try {
     let header: readonly string[] | undefined;

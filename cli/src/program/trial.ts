@@ -12,7 +12,7 @@ import type { Compute, Program } from '@scs/protocol/resources';
 import { ScsError } from '@scs/client/core';
 import type { SampleRecords } from './sample.ts';
 
-interface Tried {
+interface SubjectRun {
   readonly subject: string;
   readonly records: number;
   readonly fuel: number;
@@ -22,7 +22,7 @@ interface Tried {
   readonly failure?: string;
 }
 export interface ProgramTrial {
-  readonly subjects: readonly Tried[];
+  readonly subjects: readonly SubjectRun[];
   /** For a vector, its sum before noise. */
   readonly sum?: readonly number[];
 }
@@ -39,23 +39,23 @@ const clippedSum = (rows: readonly (readonly number[])[], bound: number): number
   return sum.total().map(Number);
 };
 
-/** Throws ScsError for a module that a slice would refuse. */
+/** Runs the program for each subject. Throws ScsError for a module that a slice would refuse. */
 export const tryProgram = (
   module: Uint8Array,
   program: Program,
-  asked: Compute['output'],
+  outputSpec: Compute['output'],
   sample: SampleRecords,
 ): ProgramTrial => {
-  const shape = shapeOf(program, asked);
+  const shape = shapeOf(program, outputSpec);
   const problem = moduleProblem(module, shape, program.parameters);
   if (problem !== undefined) throw new ScsError('ProgramRefused', problem);
   const sandbox = new Sandbox(module, shape, program.parameters);
-  const bound = asked.vector?.bound;
-  const subjects = Array.from(sample, ([subject, records]): Tried => {
-    const seen = records.slice(0, program.mostRecords);
-    const { fuel, failure, ...given } = sandbox.run(seen.flat(), seen.length);
+  const bound = outputSpec.vector?.bound;
+  const subjects = Array.from(sample, ([subject, records]): SubjectRun => {
+    const kept = records.slice(0, program.mostRecords);
+    const { fuel, failure, ...returned } = sandbox.run(kept.flat(), kept.length);
     const row = new Int32Array(shape.outputs);
-    writeRow(given, row);
+    writeRow(returned, row);
     const output = [...row];
     const clipping = bound !== undefined && euclideanNorm(row) > bound && { clipped: clippedSum([output], bound) };
     return { subject, records: records.length, fuel, output, ...clipping, ...(failure !== undefined && { failure }) };
@@ -65,13 +65,15 @@ export const tryProgram = (
 };
 
 const MAX_SHOWN = 20;
-const listed = (items: readonly (number | string)[]): string =>
+const shortList = (items: readonly (number | string)[]): string =>
   [...items.slice(0, 12), ...(items.length > 12 ? ['...'] : [])].join(', ');
-const outcomeOf = ({ output, clipped, failure }: Tried): string =>
-  failure === undefined ? `${listed(output)}${clipped ? ` (clipped to ${listed(clipped)})` : ''}` : `zeros: ${failure}`;
+const outcomeOf = ({ output, clipped, failure }: SubjectRun): string =>
+  failure === undefined
+    ? `${shortList(output)}${clipped ? ` (clipped to ${shortList(clipped)})` : ''}`
+    : `zeros: ${failure}`;
 
-/** Subjects for whom the program failed come first. */
-const table = (subjects: readonly Tried[]): string[] => {
+/** Formats a row for each subject. Subjects for whom the program failed come first. */
+const table = (subjects: readonly SubjectRun[]): string[] => {
   const shown = subjects.toSorted((a, b) => Number(!a.failure) - Number(!b.failure)).slice(0, MAX_SHOWN);
   const width = Math.max(7, ...shown.map(({ subject }) => subject.length));
   const line = (subject: string, records: string, fuel: string, output: string): string =>
@@ -88,18 +90,19 @@ export const trialLines = (
   program: Program,
   { vector }: Compute['output'],
 ): string[] => {
-  const among = (is: (one: Tried) => unknown): string => `${subjects.filter(is).length} of ${subjects.length} subjects`;
+  const shareText = (matches: (one: SubjectRun) => unknown): string =>
+    `${subjects.filter(matches).length} of ${subjects.length} subjects`;
   const costliest = subjects.reduce((a, b) => (b.fuel > a.fuel ? b : a));
-  const named = sum?.map((value, i) => (vector?.names ? `${vector.names[i]} ${value}` : value));
+  const namedSums = sum?.map((value, i) => (vector?.names ? `${vector.names[i]} ${value}` : value));
   return [
     ...table(subjects),
     '',
     `fuel      at most ${costliest.fuel} of ${program.fuel}, for ${costliest.subject}`,
-    `cut       ${among(({ records }) => records > program.mostRecords)} to ${program.mostRecords} records`,
-    ...(named
+    `cut       ${shareText(({ records }) => records > program.mostRecords)} to ${program.mostRecords} records`,
+    ...(namedSums
       ? [
-          `clipped   ${among(({ clipped }) => clipped)} to length ${vector?.bound}`,
-          `sum       ${listed(named)}, before noise`,
+          `clipped   ${shareText(({ clipped }) => clipped)} to length ${vector?.bound}`,
+          `sum       ${shortList(namedSums)}, before noise`,
         ]
       : []),
     `time      ${Math.ceil(programMs(program, 1_000_000) / 1000)} s for a million subjects, by the declared fuel and pages`,

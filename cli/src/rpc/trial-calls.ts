@@ -33,7 +33,10 @@ const Frames = z.object({
   types: byName(byName(z.enum(['float', 'text']))),
 });
 
-/** The hooks take no progress lines, because Python would show them as warnings, after the wait. */
+/**
+ * Splits a call into flags, lookups and hooks. The hooks take no progress lines, because Python
+ * would show them as warnings, after the wait.
+ */
 const inputsOf = ({ params: [frames, ...flags], open, onNotes }: TrialCall) => {
   const { lookups, types: typesByFile } = Frames.parse(frames);
   // A frame has its own missing values, so a text such as null is a value.
@@ -43,27 +46,27 @@ const inputsOf = ({ params: [frames, ...flags], open, onNotes }: TrialCall) => {
 
 export const report = async (call: TrialCall): Promise<unknown> => {
   const { flags, lookups, hooks } = inputsOf(call);
-  const given = await invocationOf({ words: ['try'], options: TRY_OPTIONS, arguments: 1 }, flags, call.io);
-  // A group's studies must work where DuckDB is not installed.
+  const invocation = await invocationOf({ words: ['try'], options: TRY_OPTIONS, arguments: 1 }, flags, call.io);
+  // Imported here, because a group's studies must work where DuckDB is not installed.
   const { tryReport } = await import('../try/run.ts');
-  const answer = await tryReport(given, lookups, hooks);
+  const answer = await tryReport(invocation, lookups, hooks);
   call.onNotes([...answer.warnings, ...answer.tables.flatMap(({ notes }) => notes)]);
-  return JSON.parse(answerJson(answer, given.now()));
+  return JSON.parse(answerJson(answer, invocation.now()));
 };
 
 export const fit = async (call: TrialCall): Promise<unknown> => {
   const { flags, lookups, hooks } = inputsOf(call);
-  const given = await invocationOf({ words: ['fit'], options: FIT_OPTIONS, arguments: 2 }, flags, call.io);
-  const options = fitOptions(given);
-  const outcome = await fitFiles(given, { ...(await fitStatement(given)), lookups }, options, hooks);
+  const invocation = await invocationOf({ words: ['fit'], options: FIT_OPTIONS, arguments: 2 }, flags, call.io);
+  const options = fitOptions(invocation);
+  const outcome = await fitFiles(invocation, { ...(await fitStatement(invocation)), lookups }, options, hooks);
   if ('quote' in outcome) return fitExplanationOf(outcome.quote);
   call.onNotes(fitWarnings(outcome.answer));
-  return JSON.parse(fitJson(outcome.answer, given.now()));
+  return JSON.parse(fitJson(outcome.answer, invocation.now()));
 };
 
 export const study = async (call: TrialCall): Promise<unknown> => {
   const { flags, hooks } = inputsOf(call);
-  const given = await invocationOf({ words: ['study'], options: STUDY_OPTIONS }, flags, call.io);
-  const outcome = await runStudy(given, hooks);
-  return 'quote' in outcome ? studyExplanation(outcome.quote) : JSON.parse(studyJson(outcome.result, given.now()));
+  const invocation = await invocationOf({ words: ['study'], options: STUDY_OPTIONS }, flags, call.io);
+  const outcome = await runStudy(invocation, hooks);
+  return 'quote' in outcome ? studyExplanation(outcome.quote) : JSON.parse(studyJson(outcome.result, invocation.now()));
 };

@@ -25,7 +25,10 @@ export interface ProcessIo {
   readonly terminal?: Terminal;
 }
 
-/** The client reads these of any command. Where one is not declared, its other sources count. */
+/**
+ * The options that the client library may read of any command. If a command does not declare one,
+ * its other sources count, such as the environment.
+ */
 type ClientText = SettingName;
 type ClientFlag = Parameters<Settings['flag']>[0];
 
@@ -139,25 +142,25 @@ export const printable = (line: string): string => line.replace(/(?![\n\t])[\p{C
 export const invocationOf = async (
   command: NamedCommand,
   args: readonly string[],
-  around: ProcessIo,
+  processIo: ProcessIo,
 ): Promise<Invocation<string, string>> => {
   const { values, positionals } = await parse(command, args);
   const surplus = positionals[command.arguments ?? 0];
-  if (surplus !== undefined) wrong(command, `Unexpected argument '${surplus}'.`);
-  const given = (name: string) => {
+  if (surplus !== undefined) refuseUsage(command, `Unexpected argument '${surplus}'.`);
+  const valuesOf = (name: string) => {
     const option = command.options[name];
     return option ? [values[name], option.formerly && values[option.formerly]].flat() : [];
   };
-  const texts = (name: string): string[] => given(name).filter((value) => typeof value === 'string');
+  const texts = (name: string): string[] => valuesOf(name).filter((value) => typeof value === 'string');
   const text = (name: string): string | undefined => texts(name).at(-1);
-  const { environment, ...io } = around;
+  const { environment, ...io } = processIo;
   return {
     ...io,
     positionals,
-    flag: (name) => given(name).includes(true),
+    flag: (name) => valuesOf(name).includes(true),
     text,
     texts,
-    required: (name) => text(name) ?? wrong(command, `--${name} is required.`),
+    required: (name) => text(name) ?? refuseUsage(command, `--${name} is required.`),
     variable: (name) => environment[name] || undefined,
   };
 };
@@ -166,31 +169,35 @@ export const invocationOf = async (
 export const invoke = async (
   command: CliCommand & NamedCommand,
   args: readonly string[],
-  around: ProcessIo,
-): Promise<void> => command.run(await invocationOf(command, args, around));
+  processIo: ProcessIo,
+): Promise<void> => command.run(await invocationOf(command, args, processIo));
 
 const parse = async (command: NamedCommand, args: readonly string[]) => {
   const options = parserOptions(command.options);
   try {
     // An argument that begins with a SQL comment is no option. A space in front tells the parser
     // so.
-    const plain = args.map((arg) => (/^--(\s|[^=\n]*\n)/.test(arg) ? ` ${arg}` : arg));
-    return parseArgs({ args: plain, options, allowPositionals: true, strict: true });
+    const escaped = args.map((arg) => (/^--(\s|[^=\n]*\n)/.test(arg) ? ` ${arg}` : arg));
+    return parseArgs({ args: escaped, options, allowPositionals: true, strict: true });
   } catch (cause) {
     if (!(cause instanceof TypeError)) throw cause;
     const unknown = /^Unknown option '--([^']+)'/.exec(cause.message)?.[1];
     const { nearestWord } = await import('./suggestion.ts');
-    const meant = unknown && nearestWord(unknown, Object.keys(options));
-    if (meant) return wrong(command, `Unknown option '--${unknown}'. Did you mean --${meant}?`);
-    return wrong(command, `${cause.message.split('. To specify')[0]!.replace(/\.?\n.*$/s, '')}.`);
+    const suggestion = unknown && nearestWord(unknown, Object.keys(options));
+    if (suggestion) return refuseUsage(command, `Unknown option '--${unknown}'. Did you mean --${suggestion}?`);
+    // Keep the first line of Node's message, without its advice.
+    return refuseUsage(command, `${cause.message.split('. To specify')[0]!.replace(/\.?\n.*$/s, '')}.`);
   }
 };
 
-const wrong = (command: NamedCommand, problem: string): never => {
+const refuseUsage = (command: NamedCommand, problem: string): never => {
   throw new UsageError(`${problem} See kubectl symphony ${command.words.join(' ')} --help.`);
 };
 
-/** An interrupt makes the reading of files fail in many ways, and none of them is news. */
+/**
+ * Wraps a command so that it reports no error after an interrupt, which makes the reading of files
+ * fail in many ways.
+ */
 export const quietIfInterrupted =
   <Given extends Invocation>(run: (invocation: Given) => Promise<void>) =>
   (invocation: Given): Promise<void> =>

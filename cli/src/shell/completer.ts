@@ -13,32 +13,39 @@ const wordsAfter = (commands: readonly LoadedCommand[], start: readonly string[]
   const below = commands.filter(
     ({ words }) => words.length > start.length && start.every((word, i) => words[i] === word),
   );
-  return [...Map.groupBy(below, ({ words }) => words[start.length]!)].map(([word, of]) => {
-    const whole = of.find(({ words }) => words.length === start.length + 1);
-    return `${word}\t${whole?.summary ?? [...new Set(of.map(({ words }) => words[start.length + 1]))].join(', ')}`;
+  return [...Map.groupBy(below, ({ words }) => words[start.length]!)].map(([word, subcommands]) => {
+    const exact = subcommands.find(({ words }) => words.length === start.length + 1);
+    return `${word}\t${exact?.summary ?? [...new Set(subcommands.map(({ words }) => words[start.length + 1]))].join(', ')}`;
   });
 };
 
 /**
- * The first line of a command's usage names its argument: a task, a Vault, or a choice like
- * `bash|zsh`.
+ * Returns the shell line that completes a command's argument. The first line of a command's usage
+ * names its argument: a task, a Vault, or a choice like `bash|zsh`.
  */
-const argumentsOf = (commands: readonly LoadedCommand[], { words, usage, arguments: most }: LoadedCommand): string => {
-  const taken = usage.split(/\s+/)[2 + words.length] ?? '';
-  if (taken.includes('task/')) return 'objects tasks.scp.symphony.foundation task/';
+const argumentsOf = (
+  commands: readonly LoadedCommand[],
+  { words, usage, arguments: maxArguments }: LoadedCommand,
+): string => {
+  const firstArgument = usage.split(/\s+/)[2 + words.length] ?? '';
+  if (firstArgument.includes('task/')) return 'objects tasks.scp.symphony.foundation task/';
   if (words[0] === 'vault') return 'objects vaults.scp.symphony.foundation';
-  const choices = [...(/^[a-z-]+(\|[a-z-]+)+$/.test(taken) ? taken.split('|') : []), ...wordsAfter(commands, words)];
-  return choices.length === 0 && most ? 'files' : offer(choices);
+  const choices = [
+    ...(/^[a-z-]+(\|[a-z-]+)+$/.test(firstArgument) ? firstArgument.split('|') : []),
+    ...wordsAfter(commands, words),
+  ];
+  return choices.length === 0 && maxArguments ? 'files' : offer(choices);
 };
 
+/** Returns a command's branch of the script's `case` statement. */
 const caseOf = (commands: readonly LoadedCommand[], command: LoadedCommand): string => {
   const options = Object.entries(command.options);
-  const valued = options.flatMap(([name, { value, short }]) =>
+  const flagsWithValue = options.flatMap(([name, { value, short }]) =>
     value ? [`--${name}`, ...(short ? [`-${short}`] : [])] : [],
   );
   const patterns = spellingsOf(command).map((words) => `'${words.join(' ')} '*`);
   return `  ${patterns.join('|')})
-    case $previous in ${['--', ...valued].join('|')}) files ;; esac
+    case $previous in ${['--', ...flagsWithValue].join('|')}) files ;; esac
     case $current in -*) ${offer([...options.map(([name]) => `--${name}`), '--help'])} ;; esac
     ${argumentsOf(commands, command)} ;;`;
 };

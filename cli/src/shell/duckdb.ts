@@ -21,7 +21,10 @@ const dataFolder = (): string =>
 const unavailable = (message: string): ScsError => new ScsError('DuckDbUnavailable', message);
 const firstLineOf = (cause: unknown): string => (cause instanceof Error ? cause.message : '').replace(/\n.*/s, '');
 
-/** Several commands may start at once, so the folder appears atomically. */
+/**
+ * Unpacks the executable's assets. Several commands may start at once, so the folder appears
+ * atomically.
+ */
 const unpackAssets = (folder: string): void => {
   mkdirSync(dirname(folder), { recursive: true });
   const draft = mkdtempSync(`${folder}-`);
@@ -34,7 +37,7 @@ const unpackAssets = (folder: string): void => {
   }
 };
 
-/** An executable carries the library, but the system loads one only from a file. */
+/** Loads the library that a single executable carries. The system needs it unpacked into a file. */
 const fromExecutable = (): unknown => {
   const folder = join(dataFolder(), `duckdb-${VERSION}-${process.platform}-${process.arch}`);
   try {
@@ -55,7 +58,7 @@ const versionFrom = (require: NodeJS.Require): string | undefined => {
   }
 };
 
-/** npm installs the package with the plugin. A copy of the file finds it in the data folder. */
+/** Loads the npm package from beside the plugin, or else from the data folder. */
 const fromPackage = (): unknown => {
   const places = [realpathSync(process.argv[1] ?? '.'), `${dataFolder()}/`].map((at) => createRequire(at));
   let problem = 'which is not installed with the plugin';

@@ -25,6 +25,7 @@ type ExportName<Name extends string> = Name extends `${infer First} ${infer Rest
     ? `${First}${Capitalize<Rest>}`
     : Name;
 
+/** Lists the command `name`, whose module is loaded on first use. */
 export const listed = <Name extends string>(
   name: Name,
   loadModule: () => Promise<Record<ExportName<NoInfer<Name>>, CliCommand>>,
@@ -33,12 +34,13 @@ export const listed = <Name extends string>(
   const exported = name.replaceAll(/[ -](.)/g, (_, letter: string) => letter.toUpperCase()) as ExportName<Name>;
   return { words: name.split(' '), summary, load: async () => (await loadModule())[exported] };
 };
+/** Like `listed`, for a command that the default help shows. */
 export const common: typeof listed = (name, loadModule, summary) => ({
   ...listed(name, loadModule, summary),
   common: true,
 });
 
-/** Puts commands under a noun. They were released without it. */
+/** Puts commands under a word such as `group`. Their released spelling without it keeps working. */
 export const movedUnder = (noun: string, commands: readonly ListedCommand[]): ListedCommand[] =>
   commands.map((command) => ({
     ...command,

@@ -12,7 +12,7 @@ const HEADINGS: Readonly<Record<string, readonly string[]>> = {
 };
 
 /** A help with at most so many options needs no headings. */
-const FEW = 12;
+const MAX_UNGROUPED = 12;
 
 interface Group<Entry> {
   readonly heading?: string;
@@ -20,11 +20,11 @@ interface Group<Entry> {
 }
 
 /** The command's own options come first, with any that would stand alone under a heading. */
-export const groupedOptions = <Entry extends readonly [string, unknown]>(all: readonly Entry[]): Group<Entry>[] => {
-  if (all.length <= FEW) return [{ members: all }];
+export const groupedOptions = <Entry extends readonly [string, unknown]>(options: readonly Entry[]): Group<Entry>[] => {
+  if (options.length <= MAX_UNGROUPED) return [{ members: options }];
   const groups = Object.entries(HEADINGS)
-    .map(([heading, names]) => ({ heading, members: all.filter(([name]) => names.includes(name)) }))
+    .map(([heading, names]) => ({ heading, members: options.filter(([name]) => names.includes(name)) }))
     .filter(({ members }) => members.length > 1);
-  const own = all.filter((entry) => !groups.some(({ members }) => members.includes(entry)));
-  return [{ heading: 'Options', members: own }, ...groups];
+  const ungrouped = options.filter((entry) => !groups.some(({ members }) => members.includes(entry)));
+  return [{ heading: 'Options', members: ungrouped }, ...groups];
 };

@@ -1,4 +1,4 @@
-/** This option stands apart from the others, so that `version` loads neither zod nor YAML. */
+/** Reads the option -o. It has its own file, so that `version` loads neither zod nor YAML. */
 import { UsageError } from '@scs/client/errors';
 import type { Invocation } from './command.ts';
 

@@ -15,12 +15,13 @@ const FOREIGN_COMMANDS = new Map(
 );
 const letters = (word: string): string => word.split('').toSorted().join('');
 
+/** Prefers a word with the same letters, then one that begins as typed, and then the nearest. */
 export const nearestWord = (typed: string, known: readonly string[]): string | undefined =>
   known.find((word) => letters(word) === letters(typed)) ??
   known.find((word) => typed.length > 2 && word.startsWith(typed)) ??
   nearestName(typed, known);
 
-/** `commands` has the words of each command. */
+/** Suggests a command for the first two arguments. `commands` has the words of each command. */
 export const nearestCommand = (
   [first = '', second = '']: readonly string[],
   commands: readonly (readonly string[])[],

@@ -23,14 +23,18 @@ export const parseFullCommit = (text: string): string => {
 
 const isHostData = (value: string): boolean => value.length === 64;
 
-/** Throws UsageError. */
+/** Splits the values into measurements and host data, by their length. Throws UsageError. */
 export const parseAllowOption = (texts: readonly string[]): AllowedBuilds => {
-  const given = texts.map((text) => {
+  const entries = texts.map((text) => {
     const [value = '', ...commit] = text.toLowerCase().split('=');
     return { value, named: commit.length > 0 && { source: parseFullCommit(commit.join('=')) } };
   });
-  const allow = given.flatMap(({ value, named }) => (isHostData(value) ? [] : [{ measurement: value, ...named }]));
-  const allowHostData = given.flatMap(({ value, named }) => (isHostData(value) ? [{ hostData: value, ...named }] : []));
+  const allow = entries.flatMap(({ value, named: sourceField }) =>
+    isHostData(value) ? [] : [{ measurement: value, ...sourceField }],
+  );
+  const allowHostData = entries.flatMap(({ value, named: sourceField }) =>
+    isHostData(value) ? [{ hostData: value, ...sourceField }] : [],
+  );
   return { ...(allow.length > 0 && { allow }), ...(allowHostData.length > 0 && { allowHostData }) };
 };
 

@@ -20,7 +20,10 @@ export interface EnclaveImage {
 }
 
 const PROGRAM = 'app/main.mjs';
-/** The layers of Node and of native libraries are larger. The manifest's digest covers them. */
+/**
+ * Larger files are skipped: the layers of Node and native libraries. The manifest's digest covers
+ * them.
+ */
 const MAX_READ_BYTES = 32 * 1024 ** 2;
 const Descriptor = z.object({ digest: z.string().regex(/^sha256:[0-9a-f]{64}$/) });
 const REVISION = 'org.opencontainers.image.revision';
@@ -32,6 +35,7 @@ const archiveOf = (release: string, name: string): string => join(release, 'imag
 const invalid = (file: string, why: string): ScsError =>
   new ScsError('ImageInvalid', `${file} is not an image as make images writes it: ${why}.`);
 
+/** Reads a tar archive's files of up to MAX_READ_BYTES, by name. */
 const smallFiles = async (tar: Readable, file: string): Promise<ReadonlyMap<string, Buffer>> => {
   const files = new Map<string, Buffer>();
   const entries = extract();
@@ -51,7 +55,8 @@ const smallFiles = async (tar: Readable, file: string): Promise<ReadonlyMap<stri
   }
 };
 
-const open = async (file: string, name: string) => {
+/** Opens an OCI archive. Each blob is checked against its digest when it is read. */
+const openArchive = async (file: string, name: string) => {
   const files = await smallFiles(createReadStream(file, { highWaterMark: 1024 ** 2 }), file);
   const blob = (digest: string): Buffer => {
     const bytes = files.get(`blobs/${digest.replace(':', '/')}`);
@@ -59,11 +64,11 @@ const open = async (file: string, name: string) => {
       throw invalid(file, `its part ${digest} is missing or altered`);
     return bytes;
   };
-  const read = <T>(schema: z.ZodType<T>, json: Buffer | undefined, otherwise: string): T => {
+  const read = <T>(schema: z.ZodType<T>, json: Buffer | undefined, problem: string): T => {
     try {
       return schema.parse(JSON.parse(String(json)));
     } catch {
-      throw invalid(file, otherwise);
+      throw invalid(file, problem);
     }
   };
   const [{ digest, annotations }] = read(
@@ -80,18 +85,18 @@ export const simulatedSidecar = async (
   release: string,
 ): Promise<{ readonly image: EnclaveImage; readonly measurement: string }> => {
   const file = archiveOf(release, SIDECAR);
-  const { image, lastLayer } = await open(file, SIDECAR);
+  const { image, lastLayer } = await openArchive(file, SIDECAR);
   const program = (await smallFiles(Readable.from([lastLayer()]), file)).get(PROGRAM);
   if (!program) throw invalid(file, `its last layer has no ${PROGRAM}`);
   return { image, measurement: hash('sha384', program) };
 };
 
-/** The reader's image may be absent. Throws ScsError. */
+/** Reads a release's enclave images. The reader's image may be absent. Throws ScsError. */
 export const enclaveImages = async (release: string): Promise<readonly EnclaveImage[]> => {
   const images: EnclaveImage[] = [];
   for (const name of ENCLAVE_IMAGES) {
     const file = archiveOf(release, name);
-    if (name !== READER || existsSync(file)) images.push((await open(file, name)).image);
+    if (name !== READER || existsSync(file)) images.push((await openArchive(file, name)).image);
   }
   return images;
 };

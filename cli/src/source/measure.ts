@@ -10,10 +10,11 @@ import { enclaveImages, foreignImage, referencesOf, refersTo, simulatedSidecar, 
 
 interface Measured {
   readonly images: readonly EnclaveImage[];
-  readonly field: keyof typeof WORDS;
+  readonly field: keyof typeof TEXTS;
   readonly value: string;
 }
-const WORDS = {
+/** The label and the closing caveat for each kind of value. */
+const TEXTS = {
   measurement: [
     'measurement',
     "This is for simulated enclaves, and covers the sidecar's program alone. For hardware, see --help.",
@@ -24,16 +25,20 @@ const WORDS = {
   ],
 } as const;
 
+/**
+ * Returns the host data of the initdata that is given or written, or else the simulated
+ * measurement.
+ */
 const measured = async (
   release: string,
   invocation: Invocation<'initdata' | 'out' | 'registry' | 'policy' | 'registry-ca' | 'registry-proxy'>,
 ): Promise<Measured> => {
   const { text, required } = invocation;
-  const given = text('initdata');
+  const givenInitdata = text('initdata');
   const writes = (['policy', 'registry', 'out'] as const).some((option) => text(option) !== undefined);
-  if (writes && given !== undefined)
+  if (writes && givenInitdata !== undefined)
     throw new UsageError('Give --initdata to check a file, or --policy, --registry and --out to write one.');
-  const file = writes ? required('out') : given;
+  const file = writes ? required('out') : givenInitdata;
   if (file === undefined) {
     const { image, measurement } = await simulatedSidecar(release);
     return { images: [image], field: 'measurement', value: measurement };
@@ -59,16 +64,16 @@ export const measureRelease = async (
   const { out, err } = invocation;
   const format = formatOf(invocation, ['text', 'value', 'json']);
   const { images, field, value } = await measured(release, invocation);
-  const [named, ...others] = new Set(images.map((image) => image.commit));
-  const commit = others.length === 0 ? named : undefined;
+  const [firstCommit, ...otherCommits] = new Set(images.map((image) => image.commit));
+  const commit = otherCommits.length === 0 ? firstCommit : undefined;
   if (!commit)
     err('Warning: the images do not all name one commit. Build them together, in a git checkout without changes.');
   const allow = commit ? `${value}=${commit}` : value;
   if (format === 'value') return out(allow);
   if (format === 'json') return out(JSON.stringify({ images, [field]: value, commit, allow }, null, 2));
-  const [label, limit] = WORDS[field];
+  const [label, caveat] = TEXTS[field];
   for (const { name, digest } of images) out(`image        ${name}@${digest}`);
   out(`${label.padEnd(12)} ${value}`);
   if (commit) out(`commit       ${commit}, as the archives say`);
-  out(`\nGive this to genesis build or to propose:\n  --allow ${allow}\n${limit}`);
+  out(`\nGive this to genesis build or to propose:\n  --allow ${allow}\n${caveat}`);
 };

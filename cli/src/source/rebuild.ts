@@ -15,7 +15,7 @@ import { readInitdata } from '../hardware/initdata.ts';
 import { parseFullCommit } from './allowed.ts';
 import { ENCLAVE_IMAGES, enclaveImages, foreignImage, simulatedSidecar } from './images.ts';
 
-type Around = Pick<Invocation<'initdata'>, 'err' | 'signal' | 'texts'>;
+type RebuildContext = Pick<Invocation<'initdata'>, 'err' | 'signal' | 'texts'>;
 /**
  * The build must not see the user's keys, and an outer git or make would point it at other folders.
  */
@@ -29,7 +29,7 @@ const run = async (
   program: string,
   args: readonly string[],
   otherwise: string,
-  { err, signal }: Around,
+  { err, signal }: RebuildContext,
 ): Promise<void> => {
   const env = Object.fromEntries(Object.entries(process.env).filter(([name]) => !HIDDEN_VARIABLES.test(name)));
   const child = spawn(program, args, { env, signal, stdio: ['ignore', 'pipe', 'pipe'] });
@@ -46,7 +46,10 @@ const run = async (
   if (child.exitCode !== 0) throw new ScsError('RebuildFailed', otherwise);
 };
 
-/** `pinned` has the images that the attested initdata allows. It is undefined in simulation. */
+/**
+ * Says how the rebuilt release differs from the attested build, if it does. `pinned` has the images
+ * that the attested initdata allows. It is undefined in simulation.
+ */
 const difference = async (
   release: string,
   { commit, value }: AttestedBuild,
@@ -62,20 +65,25 @@ const difference = async (
     : `commit ${commit} gives the measurement ${measurement}, but an enclave attested ${value}`;
 };
 
-const pinnedBy = async (hostData: string, { texts }: Around): Promise<readonly string[]> => {
+/** Returns the images that the --initdata file with this digest allows. */
+const pinnedBy = async (hostData: string, { texts }: RebuildContext): Promise<readonly string[]> => {
   const found = (await Promise.all(texts('initdata').map(readInitdata))).find((one) => one.hostData === hostData);
   if (!found)
     throw new ScsError('InitdataMissing', `Give --initdata FILE: the group's initdata whose SHA-256 is ${hostData}.`);
   return found.images;
 };
 
-const rebuild = async (build: AttestedBuild, repository: string, around: Around): Promise<string | undefined> => {
+const rebuild = async (
+  build: AttestedBuild,
+  repository: string,
+  context: RebuildContext,
+): Promise<string | undefined> => {
   const commit = parseFullCommit(build.commit ?? '');
-  const pinned = build.field === 'host data' ? await pinnedBy(build.value, around) : undefined;
+  const pinned = build.field === 'host data' ? await pinnedBy(build.value, context) : undefined;
   const names = pinned ? ENCLAVE_IMAGES.join(' ') : ENCLAVE_IMAGES[0];
   const folder = await mkdtemp(join(tmpdir(), 'scs-rebuild-'));
   try {
-    around.err(`Building ${names} from commit ${commit}, in ${folder}`);
+    context.err(`Building ${names} from commit ${commit}, in ${folder}`);
     // A clone has only the commits of branches and tags. A fetch by hash could also get a
     // stranger's commit from a fork.
     const clone = ['clone', '--quiet', '--no-local', '--no-checkout', '--config=core.autocrlf=false'];
@@ -83,12 +91,12 @@ const rebuild = async (build: AttestedBuild, repository: string, around: Around)
       'git',
       [...clone, '--', repository, folder],
       "git can't clone the repository that --rebuild names.",
-      around,
+      context,
     );
     const checkOut = ['-C', folder, 'switch', '--quiet', '--detach', commit];
-    await run('git', checkOut, `No branch or tag of that repository has commit ${commit}.`, around);
+    await run('git', checkOut, `No branch or tag of that repository has commit ${commit}.`, context);
     const make = ['--no-print-directory', '-C', folder, 'images', `IMAGES=${names}`, 'DIST=dist'];
-    await run('make', make, `make images fails in commit ${commit}, so nothing was compared.`, around);
+    await run('make', make, `make images fails in commit ${commit}, so nothing was compared.`, context);
     return await difference(join(folder, 'dist'), build, pinned);
   } finally {
     await rm(folder, { recursive: true, force: true, maxRetries: 5 });
@@ -102,9 +110,9 @@ const rebuild = async (build: AttestedBuild, repository: string, around: Around)
 export const rebuildProblem = async (
   builds: readonly AttestedBuild[],
   repository: string,
-  around: Around,
+  context: RebuildContext,
 ): Promise<string | undefined> => {
   let problem = missingCommitProblem(builds);
-  for (const build of builds) problem ??= await rebuild(build, repository, around);
+  for (const build of builds) problem ??= await rebuild(build, repository, context);
   return problem;
 };

@@ -15,7 +15,7 @@ interface CatalogueInUse extends Pick<RulesInForce, 'catalogue' | 'isCurrent'> {
   readonly policy?: Policy;
 }
 
-/** Throws ScsError. */
+/** Returns the catalogue of --catalogue, or else the rules in force. Throws ScsError. */
 export const catalogueInUse = async (invocation: Invocation<'catalogue'>): Promise<CatalogueInUse> => {
   const inForce = async () =>
     rulesInForce(invocation, (await findGenesis(invocation, () => connect(invocation))).genesis);

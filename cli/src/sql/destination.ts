@@ -19,7 +19,7 @@ const notWritten = (name: string, cause: unknown, advice = ''): ScsError =>
     `${name} can't be written: ${(cause instanceof Error ? cause.message || cause.name : String(cause)).replace(/\.$/, '')}. ${advice}The answer is stored, so asking again is free.`,
   );
 
-const file = async (name: string): Promise<Destination> => {
+const fileDestination = async (name: string): Promise<Destination> => {
   const [folder, existing] = await Promise.all([dirname(name), name].map((path) => stat(path).catch(() => undefined)));
   if (!folder?.isDirectory())
     throw new ScsError(
@@ -43,7 +43,7 @@ const file = async (name: string): Promise<Destination> => {
   };
 };
 
-const object = (name: string, { variable, signal }: Invocation): Destination => {
+const s3Destination = (name: string, { variable, signal }: Invocation): Destination => {
   const [, bucket, key] = /^s3:\/\/([^/]+)\/(.*[^/])$/.exec(name) ?? [];
   if (!bucket || !key) throw new UsageError('--out takes a file, or an object such as s3://BUCKET/report.csv.');
   return {
@@ -76,5 +76,5 @@ export const destinationOption = async (
 ): Promise<Destination | undefined> => {
   const name = invocation.text('out')?.replaceAll('{today}', today);
   if (name === undefined) return undefined;
-  return name === '' || /^\w+:\/\//.test(name) ? object(name, invocation) : file(name);
+  return name === '' || /^\w+:\/\//.test(name) ? s3Destination(name, invocation) : fileDestination(name);
 };

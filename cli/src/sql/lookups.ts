@@ -36,10 +36,11 @@ const readLookup = async (name: string, path: string): Promise<LookupRows> => {
   }
 };
 
-type Given<Name extends string> = Pick<Invocation<Name>, 'texts'>;
+type RepeatedOption<Name extends string> = Pick<Invocation<Name>, 'texts'>;
 
+/** Reads the file of each NAME=FILE value of `option`, and returns the contents by name. */
 const namedFiles = async <Name extends string, T>(
-  { texts }: Given<NoInfer<Name>>,
+  { texts }: RepeatedOption<NoInfer<Name>>,
   option: Name,
   example: string,
   read: (name: string, path: string) => Promise<T>,
@@ -55,9 +56,9 @@ const namedFiles = async <Name extends string, T>(
 };
 
 /** Throws UsageError. */
-export const lookupsOption = (given: Given<'lookup'>): Promise<ReadonlyMap<string, LookupRows>> =>
-  namedFiles(given, 'lookup', 'a CSV file, such as codes=codes.csv', readLookup);
+export const lookupsOption = (invocation: RepeatedOption<'lookup'>): Promise<ReadonlyMap<string, LookupRows>> =>
+  namedFiles(invocation, 'lookup', 'a CSV file, such as codes=codes.csv', readLookup);
 
 /** Throws ScsError. */
-export const modelsOption = (given: Given<'model'>): Promise<SqlSource['models']> =>
-  namedFiles(given, 'model', "a model's file, such as churn=model.json", async (_, path) => readFittedModel(path));
+export const modelsOption = (invocation: RepeatedOption<'model'>): Promise<SqlSource['models']> =>
+  namedFiles(invocation, 'model', "a model's file, such as churn=model.json", async (_, path) => readFittedModel(path));

@@ -49,7 +49,7 @@ interface ResultFile {
   readonly content: string;
 }
 
-/** The report's code is large, and only a folder needs it. */
+/** Returns the report's files and results.json. The report's code is large, so it loads lazily. */
 export const resultFiles = async (result: StudyResult, now: Date): Promise<ResultFile[]> => {
   const { reportFiles } = await import('@scs/study-report');
   return [...reportFiles(result, now), { name: 'results.json', content: `${studyJson(result, now)}\n` }];
@@ -63,7 +63,7 @@ export const readRecord = async (folder: string): Promise<FolderRecord> => {
 
 const proofPath = (folder: string, task: string): string => join(folder, TASKS, `${task}.json`);
 
-/** Leaves out the Tasks that have no file. Throws ScsError. */
+/** Reads the saved proofs of `tasks`. Leaves out the Tasks that have no file. Throws ScsError. */
 export const proofsIn = async (folder: string, tasks: readonly string[]): Promise<SavedRuns['proofs']> => {
   const proofs = new Map<string, TaskProof>();
   for (const task of tasks.filter((one) => existsSync(proofPath(folder, one))))
@@ -74,10 +74,10 @@ export const proofsIn = async (folder: string, tasks: readonly string[]): Promis
 export const tasksSavedIn = async (folder: string): Promise<string[]> =>
   (await readdir(join(folder, TASKS)).catch(() => [])).flatMap((name) => /^(\w[\w.-]*)\.json$/.exec(name)?.[1] ?? []);
 
-const writing = <T>(path: string, work: Promise<T>): Promise<T> =>
+const withWriteError = <T>(path: string, work: Promise<T>): Promise<T> =>
   work.catch((cause: unknown) => Promise.reject(fileWriteError(cause, path)));
 
-/** Its methods throw ScsError. */
+/** Writes one study's results. All methods throw ScsError. */
 export class ResultsFolder {
   readonly #path: string;
   readonly #record: FolderRecord;
@@ -87,19 +87,22 @@ export class ResultsFolder {
     this.#record = record;
   }
 
-  /** A rehearsal's truth must never lie among results that are passed on. Writes nothing. */
+  /**
+   * Checks that the folder is empty or fits this run, and writes nothing. A rehearsal's exact
+   * answers must never lie among results that are passed on.
+   */
   static async open(path: string, file: StudyFile, isRehearsal: boolean): Promise<ResultsFolder> {
     const { name } = file.spec;
-    const taken = (holds: string) =>
+    const occupiedError = (holds: string) =>
       new ScsError('FileExists', `${path} holds ${holds}. Choose another folder for --out.`);
-    const entries = existsSync(path) ? await writing(path, readdir(path)) : [];
+    const entries = existsSync(path) ? await withWriteError(path, readdir(path)) : [];
     if (entries.length === 0)
       return new ResultsFolder(path, { ...(isRehearsal && { notPrivate: true }), name, files: [] });
-    if (!entries.includes(RECORD)) throw taken('other files');
+    if (!entries.includes(RECORD)) throw occupiedError('other files');
     const record = await readRecord(path);
-    if (record.notPrivate && !isRehearsal) throw taken('a rehearsal, which is not private');
-    if (!record.notPrivate && isRehearsal) throw taken("a group's results");
-    if (record.study && record.name !== name) throw taken(`the study ${record.name}`);
+    if (record.notPrivate && !isRehearsal) throw occupiedError('a rehearsal, which is not private');
+    if (!record.notPrivate && isRehearsal) throw occupiedError("a group's results");
+    if (record.study && record.name !== name) throw occupiedError(`the study ${record.name}`);
     return new ResultsFolder(path, { ...record, name });
   }
 
@@ -115,7 +118,7 @@ export class ResultsFolder {
 
   /** Shows before anything is paid that the folder can be written. */
   async create(): Promise<void> {
-    await writing(this.#path, mkdir(this.#path, { recursive: true }));
+    await withWriteError(this.#path, mkdir(this.#path, { recursive: true }));
     await this.#putRecord(this.#record);
   }
 
@@ -124,12 +127,15 @@ export class ResultsFolder {
     await this.#replace(await resultFiles(result, now));
   }
 
-  /** The proofs of replaced steps stay, because nothing could bring them back. */
+  /**
+   * Writes a finished study's proofs and files. The proofs of replaced steps stay, because nothing
+   * could bring them back.
+   */
   async write({ result, record, proofs }: FinishedStudy, keys: string, oldKeys?: readonly string[]): Promise<void> {
-    await writing(this.#path, mkdir(join(this.#path, TASKS), { recursive: true }));
+    await withWriteError(this.#path, mkdir(join(this.#path, TASKS), { recursive: true }));
     for (const [task, proof] of proofs) {
-      const opener = await folderFor(proof.task, { keys, oldKeys });
-      await saveResult(proofPath(this.#path, task), await withPrinted(proof, opener));
+      const keyFolder = await folderFor(proof.task, { keys, oldKeys });
+      await saveResult(proofPath(this.#path, task), await withPrinted(proof, keyFolder));
     }
     const files = await resultFiles(result, new Date(record.time));
     await this.#replace([...files, { name: STUDY_COPY, content: result.file.text }], record);
@@ -138,7 +144,7 @@ export class ResultsFolder {
   async #replace(files: readonly ResultFile[], study?: StudyRecord): Promise<void> {
     const names = files.map(({ name }) => name);
     for (const stale of this.#record.files.filter((name) => !names.includes(name)))
-      await writing(stale, rm(join(this.#path, stale), { force: true }));
+      await withWriteError(stale, rm(join(this.#path, stale), { force: true }));
     await this.#putRecord({ ...this.#record, release: VERSION, files: names, study });
     for (const file of files) await this.#put(file);
   }
@@ -149,7 +155,7 @@ export class ResultsFolder {
 
   async #put({ name, content }: ResultFile): Promise<void> {
     const path = join(this.#path, name);
-    await writing(path, writeFile(`${path}.part`, content));
-    await writing(path, rename(`${path}.part`, path));
+    await withWriteError(path, writeFile(`${path}.part`, content));
+    await withWriteError(path, rename(`${path}.part`, path));
   }
 }

@@ -16,7 +16,7 @@ import { ResultsFolder } from './folder.ts';
 import type { TrialHooks } from '../try/hooks.ts';
 import type { STUDY_OPTIONS } from './options.ts';
 
-type Given = InvocationOf<typeof STUDY_OPTIONS>;
+type StudyInvocation = InvocationOf<typeof STUDY_OPTIONS>;
 
 const FILE_OPTIONS = ['policy', 'runs', 'subject', 'identifier', 'catalogue', 'encoding', 'sheet', 'mapping'] as const;
 const PROGRESS_MS = 5000;
@@ -31,11 +31,11 @@ export type StudyOutcome =
   | { readonly quote: StudyQuote }
   | { readonly result: StudyResult; readonly report: string | undefined };
 
-const warn = ({ err }: Given, quote: StudyQuote): void => {
+const warn = ({ err }: StudyInvocation, quote: StudyQuote): void => {
   for (const warning of quoteWarnings(quote)) err(warning);
 };
 
-/** A trial loads only the tables and columns that these texts name. */
+/** Returns all SQL of a study. A trial loads only the tables and columns that these texts name. */
 const textsOf = ({ spec: { cohort, steps } }: StudyFile): string[] => [
   cohort.sql,
   ...Object.values(cohort.criteria).map((condition) => `SELECT ${condition}`),
@@ -45,10 +45,10 @@ const textsOf = ({ spec: { cohort, steps } }: StudyFile): string[] => [
   }),
 ];
 
-const rehearse = async (invocation: Given, request: Request, hooks: TrialHooks): Promise<StudyOutcome> => {
+const rehearse = async (invocation: StudyInvocation, request: Request, hooks: TrialHooks): Promise<StudyOutcome> => {
   const { signal, now } = invocation;
   const runs = runsOption(invocation);
-  // Help and a group's studies must work where DuckDB is not installed.
+  // Imported here, because help and a group's studies must work where DuckDB is not installed.
   const { Rehearsal, studyPolicy } = await import('@scs/trial');
   const policy = await (await import('../try/policy.ts')).policyOption(invocation);
   const { openFiles } = await import('../try/open.ts');
@@ -64,10 +64,10 @@ const rehearse = async (invocation: Given, request: Request, hooks: TrialHooks):
   const quote = await rehearsal.quote(request.file);
   if (invocation.flag('explain')) return { quote };
   warn(invocation, quote);
-  let saidAt = 0;
+  let lastProgressMs = 0;
   const onProgress = (step: string, done: number): void => {
-    if (done > 0 && (!runs || now().getTime() - saidAt < PROGRESS_MS)) return;
-    saidAt = now().getTime();
+    if (done > 0 && (!runs || now().getTime() - lastProgressMs < PROGRESS_MS)) return;
+    lastProgressMs = now().getTime();
     hooks.progress?.(`Rehearsing ${step}${done > 0 ? `: run ${done} of ${runs}` : ''}.`);
   };
   const result = await rehearsal.run(quote, { runs, signal, onProgress, fileNotes });
@@ -75,10 +75,10 @@ const rehearse = async (invocation: Given, request: Request, hooks: TrialHooks):
   return { result, report: request.folder?.report };
 };
 
-const askGroup = async (invocation: Given, request: Request): Promise<StudyOutcome> => {
+const askGroup = async (invocation: StudyInvocation, request: Request): Promise<StudyOutcome> => {
   const { file, folder } = request;
-  const ofFiles = FILE_OPTIONS.find(invocation.text);
-  if (ofFiles) throw new UsageError(`--${ofFiles} is about files. Give them with --data.`);
+  const fileOption = FILE_OPTIONS.find(invocation.text);
+  if (fileOption) throw new UsageError(`--${fileOption} is about files. Give them with --data.`);
   const maxFee = option(invocation, 'max-fee', 'an amount of SYM, such as 12.5', (text) => formatSym(parseSym(text)));
   const oldKeys = invocation.texts('old-keys');
   const options = { maxFee, oldKeys, saved: await folder?.savedRuns(), onProgress: progressPrinter(invocation) };
@@ -106,7 +106,7 @@ const askGroup = async (invocation: Given, request: Request): Promise<StudyOutco
 };
 
 /** Throws ScsError. */
-export const runStudy = async (invocation: Given, hooks: TrialHooks): Promise<StudyOutcome> => {
+export const runStudy = async (invocation: StudyInvocation, hooks: TrialHooks): Promise<StudyOutcome> => {
   const path = invocation.required('file');
   const file =
     path === '-'

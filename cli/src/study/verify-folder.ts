@@ -29,22 +29,28 @@ import { estimatesProblem } from './stored-estimates.ts';
 
 const invalid = (message: string): ScsError => new ScsError('SavedResultInvalid', message);
 
-/** A fit has hundreds of checks, so those of one name make one line. A failure names its Task. */
-const merged = (byTask: ReadonlyMap<string, VerifiedProof>): ProofCheck[] => {
-  const all = [...byTask].flatMap(([task, { checks }]) =>
+/**
+ * Merges the checks of all Tasks. A fit has hundreds of checks, so those of one name make one line.
+ * A failure names its Task.
+ */
+const mergedChecks = (byTask: ReadonlyMap<string, VerifiedProof>): ProofCheck[] => {
+  const taskChecks = [...byTask].flatMap(([task, { checks }]) =>
     checks.map(({ round: _round, ...check }) => ({
       ...check,
       task,
       problem: check.problem && `task/${task}: ${check.problem}`,
     })),
   );
-  return [...Map.groupBy(all, ({ name }) => name).values()].map((same) => {
+  return [...Map.groupBy(taskChecks, ({ name }) => name).values()].map((sameName) => {
     const { task: _task, ...worst } =
-      same.find(({ problem }) => problem) ?? same.find(({ skipped }) => skipped) ?? same[0]!;
-    const isAlike = same.every(({ proves }) => proves === worst.proves);
+      sameName.find(({ problem }) => problem) ?? sameName.find(({ skipped }) => skipped) ?? sameName[0]!;
+    const isAlike = sameName.every(({ proves }) => proves === worst.proves);
     return isAlike
       ? worst
-      : { ...worst, proves: `holds in all ${new Set(same.map(({ task }) => task)).size} Tasks that have this check` };
+      : {
+          ...worst,
+          proves: `holds in all ${new Set(sameName.map(({ task }) => task)).size} Tasks that have this check`,
+        };
   });
 };
 
@@ -68,7 +74,7 @@ const stepChecks = (study: PlannedStudy, { runs, proofs }: SavedRuns): ProofChec
     }
   });
 
-const FILES = {
+const FILES_CHECK = {
   name: 'files',
   basis: 'recomputation',
   proves: 'the report, its tables and its figures follow from the proven results and the record',
@@ -78,8 +84,10 @@ const differingFiles = async (
   folder: string,
   files: Awaited<ReturnType<typeof resultFiles>>,
 ): Promise<string | undefined> => {
-  const found = await Promise.all(files.map(({ name }) => readFile(join(folder, name), 'utf8').catch(() => undefined)));
-  const differing = files.filter(({ content }, i) => content !== found[i]).map(({ name }) => name);
+  const stored = await Promise.all(
+    files.map(({ name }) => readFile(join(folder, name), 'utf8').catch(() => undefined)),
+  );
+  const differing = files.filter(({ content }, i) => content !== stored[i]).map(({ name }) => name);
   return differing.length === 0 ? undefined : `changed or missing: ${differing.join(', ')}`;
 };
 
@@ -94,7 +102,7 @@ const checksOfRelease7 = async (folder: string, release: string, recomputed: str
       problem: estimatesProblem(parseJsonAs(z.unknown(), stored), JSON.parse(recomputed)),
     },
     {
-      ...FILES,
+      ...FILES_CHECK,
       name: 'report',
       skipped: `NOT compared: report.html, the CSV and SVG files, and the intervals, p-values, spending and texts in results.json. That needs release ${release} of the plugin, or running the study again, which is free`,
     },
@@ -115,21 +123,23 @@ export const verifyFolder = async (
   const saved = { runs, proofs: await proofsIn(folder, [...unlisted, ...listed]) };
   const newest = [...saved.proofs.keys()].at(-1);
   if (!record || newest === undefined) throw invalid(`${folder} holds no results. Run the study again.`);
+  // Verify each Task's proof.
   const byTask = new Map<string, VerifiedProof>();
   const keys = keysIfGiven(settings);
   for (const [task, proof] of saved.proofs) {
-    const opener = keys && (await folderFor(proof.task, { keys, oldKeys }));
-    byTask.set(task, await verifyProof(withTexts(settings, { keys: opener }), () => Promise.resolve(proof)));
+    const keyFolder = keys && (await folderFor(proof.task, { keys, oldKeys }));
+    byTask.set(task, await verifyProof(withTexts(settings, { keys: keyFolder }), () => Promise.resolve(proof)));
   }
-  const verified = { ...byTask.get(newest)!, checks: merged(byTask) };
+  const verified = { ...byTask.get(newest)!, checks: mergedChecks(byTask) };
   // Only a text whose proofs hold is worth planning.
   if (failedChecks(verified.checks).length > 0) return verified;
   const isRelease7 = release.startsWith('0.7.') && runs.every(isOfRelease7);
   if (release !== VERSION && !isRelease7) {
     const skipped = `steps, numbers and the privacy loss are NOT checked, which needs release ${release} of the plugin`;
-    return { ...verified, checks: [...verified.checks, { ...FILES, skipped }] };
+    return { ...verified, checks: [...verified.checks, { ...FILES_CHECK, skipped }] };
   }
 
+  // Plan the study again, and check that each step's Task asked that plan.
   const catalogue = catalogueOf(saved.proofs.get(newest)!.bundle, verified.genesis);
   if (!catalogue) throw invalid(`The catalogue of task/${newest} is not in this genesis or its proof.`);
   const path = join(folder, STUDY_COPY);
@@ -141,16 +151,18 @@ export const verifyFolder = async (
   const ofSteps = stepChecks(study, saved);
   const withFiles = (outcome: Partial<ProofCheck>, ofTotal: readonly ProofCheck[] = []): VerifiedProof => ({
     ...verified,
-    checks: [...verified.checks, ...ofSteps, { ...FILES, ...outcome }, ...ofTotal],
+    checks: [...verified.checks, ...ofSteps, { ...FILES_CHECK, ...outcome }, ...ofTotal],
   });
   if (failedChecks(ofSteps).length > 0) return withFiles({ skipped: 'a step failed its check' });
-  const used = study.steps
+  // Check the total privacy loss.
+  const usedProofs = study.steps
     .flatMap((step) => runsAnswering(study, step, runs))
     .map(({ task }) => saved.proofs.get(task)!);
-  const ofTotal = totalChecks(record, saved.proofs, provenUnits(study, verified.genesis, used));
+  const ofTotal = totalChecks(record, saved.proofs, provenUnits(study, verified.genesis, usedProofs));
   if (failedChecks(ofTotal).length > 0) return withFiles({ skipped: 'the total failed its check' }, ofTotal);
   if (keys === undefined)
     return withFiles({ skipped: "no --keys given, so the report's numbers are NOT checked" }, ofTotal);
+  // Open the results, compute the report again, and compare the files.
   const result = await resultOfRuns(study, record, {
     keys,
     oldKeys,

@@ -24,23 +24,23 @@ const stepsOf = ({ history = [], training }: Task['status'] = {}): (readonly [ke
  */
 export const followTaskToEnd = async (invocation: Invocation, read: () => Promise<Task>): Promise<void> => {
   const start = invocation.now().getTime();
-  const shown = new Set<string>();
+  const printed = new Set<string>();
   while (!invocation.signal.aborted) {
     const task = await read().catch((cause: unknown) => {
-      if (shown.size === 0 || !(cause instanceof ScsError) || cause.code !== 'NotFound') throw cause;
+      if (printed.size === 0 || !(cause instanceof ScsError) || cause.code !== 'NotFound') throw cause;
       throw new ScsError('NotFound', 'Somebody deleted the task. kubectl symphony status task/NAME says what it cost.');
     });
     const { status } = task;
-    for (const [key, step] of stepsOf(status).filter(([known]) => !shown.has(known))) {
+    for (const [key, step] of stepsOf(status).filter(([known]) => !printed.has(known))) {
       const elapsed = ((invocation.now().getTime() - start) / 1000).toFixed(1).padStart(6);
       invocation.out(`${elapsed} s  ${step}`);
-      shown.add(key);
+      printed.add(key);
     }
     const isPaused = waitsForOwners(task) || status?.reason === 'WaitingForReturn';
     const note = isPaused ? status?.message : coverageWarning(coverageOfStatus(status));
-    if (note && !shown.has(note)) {
+    if (note && !printed.has(note)) {
       invocation.out(note);
-      shown.add(note);
+      printed.add(note);
     }
     if (status?.state && ENDED.has(status.state)) {
       if (status.state !== 'completed')
@@ -61,14 +61,14 @@ export const followUnsignedTask = async (
   { out, signal }: Invocation,
   read: () => Promise<Task | UnsignedTask>,
 ): Promise<void> => {
-  let shown = '';
+  let lastMessage = '';
   while (!signal.aborted) {
     const task = await read();
     if ('spec' in task) throw new ScsError('NotFound', 'Somebody replaced the task with a signed one.');
     if (task.state === 'stalled') throw relayedError(task.reason, task.message);
-    if (task.message !== shown) out(task.message);
+    if (task.message !== lastMessage) out(task.message);
     if (task.state === 'answered') return;
-    shown = task.message;
+    lastMessage = task.message;
     await sleep(POLL_MS, signal);
   }
   throw new ScsError('Interrupted', 'Stopped watching; the task goes on.');

@@ -19,15 +19,15 @@ interface TemplateValues {
 
 const groupsOf = ({ derivation }: QueryAttribute): readonly string[] => groupNames(derivation);
 const isDay = ({ derivation }: QueryAttribute): boolean => derivation.kind === 'aggregate' && derivation.unit === 'day';
-const listed = (groups: readonly string[]): string =>
+const yamlItems = (groups: readonly string[]): string =>
   groups.map((group) => (/^\w+$/.test(group) ? printYaml(group) : JSON.stringify(group))).join(', ');
 
-const useOf = (attribute: QueryAttribute): string => {
+const usageHint = (attribute: QueryAttribute): string => {
   if (isDay(attribute)) return `from and until, at least ${attribute.granularity.minimumDays ?? 1} days apart`;
   if (attribute.measure) return `a number to measure, from ${attribute.measure.low} to ${attribute.measure.high}`;
   const groups = groupsOf(attribute);
   if (groups.length === 0) return 'for SQL alone';
-  return `in: [${listed(groups.slice(0, SHOWN_GROUPS))}${groups.length > SHOWN_GROUPS ? ', ...' : ''}]${attribute.groupable ? ', or groupBy' : ''}`;
+  return `in: [${yamlItems(groups.slice(0, SHOWN_GROUPS))}${groups.length > SHOWN_GROUPS ? ', ...' : ''}]${attribute.groupable ? ', or groupBy' : ''}`;
 };
 
 const templateValuesOf = (
@@ -41,18 +41,25 @@ const templateValuesOf = (
       throw new ScsError('UnknownAttribute', `Domain ${domain} has no ${what}. Choose another with --table.`);
     return found;
   };
-  const groupBy = attributes?.find((of) => of.groupable && groupsOf(of).length > 0);
-  const apart = attributes?.find(
-    (of) => groupsOf(of).length > 0 && of.domain === domain && of.derivation.from !== groupBy?.derivation.from,
+  const groupBy = attributes?.find((attribute) => attribute.groupable && groupsOf(attribute).length > 0);
+  // The condition prefers an attribute that has another source than the grouping.
+  const independent = attributes?.find(
+    (attribute) =>
+      groupsOf(attribute).length > 0 &&
+      attribute.domain === domain &&
+      attribute.derivation.from !== groupBy?.derivation.from,
   );
   const dayAgo = (days: number): string => new Date(now.getTime() - days * DAY_MS).toISOString().slice(0, 10);
   return {
     domain,
     groupBy: attributes ? groupBy?.name : 'ATTRIBUTE',
     condition: () => {
-      const on = apart ?? groupBy ?? find('attribute with groups', (of) => groupsOf(of).length > 0);
-      const groups = on ? listed(groupsOf(on).slice(0, on.granularity.minimumBuckets ?? 1)) : 'GROUP';
-      return `{ attribute: ${on?.name ?? 'ATTRIBUTE'}, in: [${groups}] }`;
+      const filtered =
+        independent ?? groupBy ?? find('attribute with groups', (attribute) => groupsOf(attribute).length > 0);
+      const groups = filtered
+        ? yamlItems(groupsOf(filtered).slice(0, filtered.granularity.minimumBuckets ?? 1))
+        : 'GROUP';
+      return `{ attribute: ${filtered?.name ?? 'ATTRIBUTE'}, in: [${groups}] }`;
     },
     number: () => find('number to measure', ({ measure }) => measure !== undefined)?.name ?? 'NUMBER',
     period: (ago) => {
@@ -67,11 +74,11 @@ const selection = ({ condition }: TemplateValues): string[] => [
   'where: # all of these must hold',
   `  - ${condition()}`,
 ];
-const query = (words: TemplateValues): string[] => [
-  ...selection(words),
-  ...(words.groupBy === undefined
+const query = (values: TemplateValues): string[] => [
+  ...selection(values),
+  ...(values.groupBy === undefined
     ? []
-    : [`groupBy: ${words.groupBy} # one cell for each group; leave it out for one number`]),
+    : [`groupBy: ${values.groupBy} # one cell for each group; leave it out for one number`]),
 ];
 const AUDIENCE = 'audience: { expiresSeconds: 604800 } # each Vault keeps who they are for a week';
 
@@ -81,24 +88,24 @@ export const starters = {
     asks: 'How much does a person who matches have on average?',
     class: 'query',
     usage: 'analytics',
-    body: (words: TemplateValues) => [
-      ...query(words),
+    body: (values: TemplateValues) => [
+      ...query(values),
       'measures: # mean, sum or quantile; a low clipAt lowers the noise',
-      `  - { kind: mean, attribute: ${words.number()} }`,
+      `  - { kind: mean, attribute: ${values.number()} }`,
     ],
   },
   audience: {
     asks: 'Who should get an offer? You learn how many, and the Vaults keep who.',
     class: 'query',
     usage: 'marketing',
-    body: (words: TemplateValues) => [...query(words), AUDIENCE],
+    body: (values: TemplateValues) => [...query(values), AUDIENCE],
   },
   eligibility: {
     asks: 'Who meets a rule over all of their records?',
     class: 'compute',
     usage: 'marketing',
-    body: (words: TemplateValues) => [
-      ...selection(words),
+    body: (values: TemplateValues) => [
+      ...selection(values),
       'features: # numbers computed for each person, cut off at "most"',
       '  - { name: records, kind: count, most: 50 }',
       'rule: # all of these must hold',
@@ -141,9 +148,10 @@ export interface Starter {
   readonly now: Date;
 }
 
+/** Returns the wanted domain with its active attributes, or else the domain with the most. */
 const domainIn = (catalogue: Catalogue, wanted: string | undefined) => {
   const askable = catalogue.queryAttributes.filter(({ state, crossDomain }) => state === 'active' && !crossDomain);
-  const concrete = catalogue.domains
+  const leafDomains = catalogue.domains
     .filter((domain) => !isWithoutPeople(domain))
     .filter(({ name }) => !catalogue.domains.some(({ parent }) => parent === name))
     .map(({ name }) => ({
@@ -151,20 +159,24 @@ const domainIn = (catalogue: Catalogue, wanted: string | undefined) => {
       attributes: askable.filter(({ domain }) => lineageOf(catalogue, name).includes(domain)),
     }))
     .toSorted((a, b) => b.attributes.length - a.attributes.length);
-  const found = concrete.find(({ name }) => wanted === undefined || name === wanted);
+  const found = leafDomains.find(({ name }) => wanted === undefined || name === wanted);
   if (!found)
-    throw new ScsError('UnknownDomain', `--table takes one of ${concrete.map(({ name }) => name).join(', ')}.`);
+    throw new ScsError('UnknownDomain', `--table takes one of ${leafDomains.map(({ name }) => name).join(', ')}.`);
   return found;
 };
 
-const aligned = (line: string): string => line.replace(/^( .*?) # /, (_all, field: string) => `${field.padEnd(34)} # `);
+const alignComment = (line: string): string =>
+  line.replace(/^( .*?) # /, (_all, field: string) => `${field.padEnd(34)} # `);
 
-/** Throws ScsError if the catalogue lacks an attribute that this kind of task needs. */
+/**
+ * Returns the manifest's text. Throws ScsError if the catalogue lacks an attribute that this kind
+ * of task needs.
+ */
 export const starterTask = (given: Starter): string => {
   const { kind, name, namespace, domain: wanted, catalogue, minimum, maxEpsilon = 1, now } = given;
   const starter = starters[kind];
   const domain = catalogue && domainIn(catalogue, wanted);
-  const words = templateValuesOf(domain?.name ?? wanted ?? 'DOMAIN', domain?.attributes, now);
+  const values = templateValuesOf(domain?.name ?? wanted ?? 'DOMAIN', domain?.attributes, now);
   const [epsilon, maxFee] = starter.class === 'train' ? [1, '30'] : [0.5, '10'];
   return [
     `# ${starter.asks}`,
@@ -177,8 +189,8 @@ export const starterTask = (given: Starter): string => {
     `  class: ${starter.class}`,
     `  usage: ${starter.usage} # only people who consented to this take part`,
     `  ${starter.class}:`,
-    `    domain: ${words.domain}`,
-    ...starter.body(words).map((line) => `    ${line}`),
+    `    domain: ${values.domain}`,
+    ...starter.body(values).map((line) => `    ${line}`),
     '  privacy:',
     `    epsilon: "${Math.min(epsilon, maxEpsilon)}" # in each Vault; a larger one gives less noise, and spends more budget`,
     `    minimumResultCardinality: ${minimum} # cells with fewer people are left out`,
@@ -186,11 +198,11 @@ export const starterTask = (given: Starter): string => {
     '    quorum: all # or a number, to accept a result that lacks some Vaults',
     given.isFree ? '  maxFee: "0"' : `  maxFee: "${maxFee}" # the most that you pay, in SYM`,
     ...(domain ? ['', `# The attributes of ${domain.name}:`] : []),
-    ...(domain?.attributes ?? []).flatMap((of) => [
-      `#   ${of.name}: ${of.description.replaceAll(/\s+/g, ' ')}`,
-      `#     ${useOf(of)}`,
+    ...(domain?.attributes ?? []).flatMap((attribute) => [
+      `#   ${attribute.name}: ${attribute.description.replaceAll(/\s+/g, ' ')}`,
+      `#     ${usageHint(attribute)}`,
     ]),
   ]
-    .map(aligned)
+    .map(alignComment)
     .join('\n');
 };

@@ -9,16 +9,19 @@ export interface ListedTask {
 
 const admittedAt = ({ status }: Task): number | undefined => status?.history?.[0] && Date.parse(status.history[0].time);
 
-/** A round whose training was deleted is listed at the top level. */
+/**
+ * Groups the rounds under their trainings. A round whose training was deleted is listed at the top
+ * level.
+ */
 export const taskTree = (tasks: readonly Task[]): ListedTask[] => {
   const uids = new Set(tasks.map(({ metadata }) => metadata.uid));
-  const below = Map.groupBy(tasks, ({ spec: { round } }) => (round && uids.has(round.of) ? round.of : null));
-  const place = (task: Task): number => task.spec.round?.number ?? 0;
-  return (below.get(null) ?? [])
+  const byParent = Map.groupBy(tasks, ({ spec: { round } }) => (round && uids.has(round.of) ? round.of : null));
+  const roundNumber = (task: Task): number => task.spec.round?.number ?? 0;
+  return (byParent.get(null) ?? [])
     .toSorted((a, b) => (admittedAt(a) ?? Number.MAX_VALUE) - (admittedAt(b) ?? Number.MAX_VALUE))
     .map((task) => ({
       task,
-      rounds: (below.get(task.metadata.uid ?? '') ?? []).toSorted((a, b) => place(a) - place(b)),
+      rounds: (byParent.get(task.metadata.uid ?? '') ?? []).toSorted((a, b) => roundNumber(a) - roundNumber(b)),
     }));
 };
 
@@ -27,11 +30,12 @@ const UNITS = [
   ['h', 3_600],
   ['m', 60],
 ] as const;
+/** Formats a task's age in the largest unit of which it has at least two. */
 const ageOf = (task: Task, now: Date): string => {
   const since = admittedAt(task);
   if (since === undefined) return '-';
   const seconds = Math.max(0, (now.getTime() - since) / 1000);
-  const [unit, size] = UNITS.find(([, each]) => seconds >= 2 * each) ?? ['s', 1];
+  const [unit, size] = UNITS.find(([, unitSeconds]) => seconds >= 2 * unitSeconds) ?? ['s', 1];
   return `${Math.floor(seconds / size)}${unit}`;
 };
 

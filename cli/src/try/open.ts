@@ -48,16 +48,22 @@ const ABOUT_ROWS = new Set<NoteCode>([
   'computed-unread',
 ]);
 
-/** A heading and its name in SQL differ in case, spaces and punctuation. */
+/**
+ * Keeps only letters and digits, in lower case. A heading and its name in SQL differ in case,
+ * spaces and punctuation.
+ */
 const folded = (text: string): string => text.toLowerCase().replaceAll(/[^\p{L}\p{N}]/gu, '');
 
 /** Leaves out the notes on columns that the statement does not ask. */
 const notesFor = ({ notes, files }: FileRecords, statement: string | undefined): readonly Note[] => {
+  // A star, as in SELECT * or t.*, may ask any column.
   if (statement === undefined || /(select|[.,])\s*\*/i.test(statement)) return notes;
-  const named = folded([statement, ...files.map(({ subject }) => subject)].join());
+  const foldedStatement = folded([statement, ...files.map(({ subject }) => subject)].join());
   // A note that has both a heading and its name in SQL makes each stand for the other.
   const spellings = notes.map(({ about }) => about.columns ?? []);
-  const asked = new Set(spellings.filter((names) => names.some((name) => named.includes(folded(name)))).flat());
+  const asked = new Set(
+    spellings.filter((names) => names.some((name) => foldedStatement.includes(folded(name)))).flat(),
+  );
   return notes.filter(
     ({ code, about: { columns } }) => !columns || ABOUT_ROWS.has(code) || columns.some((name) => asked.has(name)),
   );
@@ -69,30 +75,30 @@ const peopleText = (records: FileRecords, isGuess: boolean): string => {
   return `people by ${subjects}${isGuess ? ' (a guess; see --subject)' : ''}: ${vaults.join(', ')}`;
 };
 
-/** A user who has yet to write a statement needs the names of the tables. */
+/** Says in one line what was read. Without a statement, it also names the tables to ask. */
 const briefReadLine = (records: FileRecords, hasStatement: boolean): string => {
   const { files, notes } = records;
-  const size = files.reduce((sum, { rows }) => sum + rows, 0);
+  const rowCount = files.reduce((sum, { rows }) => sum + rows, 0);
   const tables = hasStatement ? '' : ` in ${[...new Set(files.map(({ table }) => table))].join(', ')}`;
   const isGuess = notes.some(({ code }) => code === 'person-guessed' || code === 'people-guessed');
-  return `Read ${formatNumber(size)} ${size === 1 ? 'row' : 'rows'}${tables}, and ${peopleText(records, isGuess)}.`;
+  return `Read ${formatNumber(rowCount)} ${rowCount === 1 ? 'row' : 'rows'}${tables}, and ${peopleText(records, isGuess)}.`;
 };
 
 const readNote = (records: FileRecords, hasStatement: boolean): Note => {
   const { files, notes } = records;
   const tables = Map.groupBy(files, ({ table }) => table);
-  const rest = Object.entries({
+  const otherFiles = Object.entries({
     'Match rates': records.rates,
     'Not needed': records.unneeded,
     'Not data': records.documents,
   }).flatMap(([what, names]) => (names.length > 0 ? ` ${what}: ${names.join(', ')}.` : []));
-  // A statement may call the only table by any name.
-  const sizes = [...tables].map(([table, own]) => {
-    const size = own.reduce((sum, { rows }) => sum + rows, 0);
-    return `${formatNumber(size)} ${size === 1 ? 'row' : 'rows'}${hasStatement && tables.size === 1 && rest.length === 0 ? '' : ` in table ${table}`}`;
+  // Name the tables, unless there is just one: a statement may call that by any name.
+  const sizes = [...tables].map(([table, tableFiles]) => {
+    const rowCount = tableFiles.reduce((sum, { rows }) => sum + rows, 0);
+    return `${formatNumber(rowCount)} ${rowCount === 1 ? 'row' : 'rows'}${hasStatement && tables.size === 1 && otherFiles.length === 0 ? '' : ` in table ${table}`}`;
   });
   const isGuess = notes.some(({ code }) => code === 'person-guessed');
-  const text = `Read ${sizes.join(', ')}, and ${peopleText(records, isGuess)}.${rest.join('')}`;
+  const text = `Read ${sizes.join(', ')}, and ${peopleText(records, isGuess)}.${otherFiles.join('')}`;
   return noteOf(isGuess ? 'person-guessed' : 'files-read', text);
 };
 
@@ -113,15 +119,18 @@ export const openFiles = async (
   optimiseKernelsEagerly();
   const records = await open({ ...reading, data: texts('data'), catalogue, statement, signal });
   const notes = notesFor(records, statement).filter(({ code }) => code !== 'person-guessed');
-  const read = readNote(records, statement !== undefined);
-  onNotes?.([read, ...notes]);
-  err(isBrief ? briefReadLine(records, statement !== undefined) : read.text);
-  const shown = isBrief ? briefNotes(notes) : notes;
-  for (const line of [...shown.map((note) => `Note: ${note.text}`), ...mappingAdvice(shown)]) err(line);
+  const summary = readNote(records, statement !== undefined);
+  onNotes?.([summary, ...notes]);
+  err(isBrief ? briefReadLine(records, statement !== undefined) : summary.text);
+  const printedNotes = isBrief ? briefNotes(notes) : notes;
+  for (const line of [...printedNotes.map((note) => `Note: ${note.text}`), ...mappingAdvice(printedNotes)]) err(line);
   return records;
 };
 
-/** Without files, it makes up dummy data. The caller closes the records. Throws ScsError. */
+/**
+ * Opens the files of `--data`, or makes up dummy data. The caller closes the records. Throws
+ * ScsError.
+ */
 export const openRecords = async (
   invocation: Invocation<'data' | 'subject' | 'identifier' | 'catalogue' | 'encoding' | 'sheet' | 'mapping'>,
   statement: string | undefined,
@@ -130,8 +139,8 @@ export const openRecords = async (
   const { text, texts, now, signal } = invocation;
   if (texts('data').length > 0) return { records: await openFiles(invocation, statement, hooks) };
   const catalogue = await describedTables(invocation);
-  const ofFiles = (['subject', 'identifier', 'encoding', 'sheet', 'mapping'] as const).find(text);
-  if (ofFiles) throw new UsageError(`--${ofFiles} is about files. Give them with --data.`);
+  const fileOption = (['subject', 'identifier', 'encoding', 'sheet', 'mapping'] as const).find(text);
+  if (fileOption) throw new UsageError(`--${fileOption} is about files. Give them with --data.`);
   const rules = catalogue ? { catalogue, policy: undefined } : await groupRules(invocation);
   return { records: dummyRecords(rules.catalogue, now, signal), policy: rules.policy };
 };

@@ -11,7 +11,10 @@ const CHOICES = "--policy takes production, study, or the file of a policy's pro
 const SHIPPED = { production: productionPolicy, study: studyPolicy };
 const ShippedName = z.enum(['production', 'study']);
 
-/** A proposal changes the policy for production. A text says why the file gives no policy. */
+/**
+ * Returns a file's policy, or a text that says why it has none. A proposal is applied to the
+ * production policy.
+ */
 const policyInFile = async (file: string): Promise<Policy | string> => {
   const text = await readText(file, 'YAML').catch((cause: unknown) => {
     throw cause instanceof ScsError ? new UsageError(`${cause.message} ${CHOICES}`) : cause;

@@ -6,14 +6,14 @@ import type { Trial } from '@scs/trial';
 import type { Invocation, Terminal } from '../shell/command.ts';
 
 const HELP = 'End a statement with a semicolon. \\d describes the tables, \\d NAME one of them, and \\q ends.';
-const LEAVING = /^(\\q|quit|exit);?$/i;
+const QUIT_COMMAND = /^(\\q|quit|exit);?$/i;
 
 const describe = async (trial: Trial, name: string): Promise<string> => {
   const tables = await trial.tables();
-  const all = tables.map(({ table }) => table);
-  const found = name === '' ? undefined : findTable(name, all);
-  if (typeof found === 'string') return found;
-  const wanted = tables.filter(({ table }) => !found || table === found);
+  const definitions = tables.map(({ table }) => table);
+  const match = name === '' ? undefined : findTable(name, definitions);
+  if (typeof match === 'string') return match;
+  const wanted = tables.filter(({ table }) => !match || table === match);
   return wanted.map((table) => describeLines(table).join('\n')).join('\n\n');
 };
 
@@ -26,16 +26,17 @@ export const runPrompt = async (
 ): Promise<void> => {
   err(trial.warning.text);
   err(HELP);
-  let typed = '';
-  for await (const line of terminal(() => (typed === '' ? 'try> ' : '...> '))) {
-    const command = typed === '' || line.startsWith('\\') ? line.trim() : '';
-    if (LEAVING.test(command)) return;
+  let pending = '';
+  for await (const line of terminal(() => (pending === '' ? 'try> ' : '...> '))) {
+    // Inside an unfinished statement, only a line that begins with a backslash is a command.
+    const command = pending === '' || line.startsWith('\\') ? line.trim() : '';
+    if (QUIT_COMMAND.test(command)) return;
     if (/^\\d\b/.test(command)) out(await describe(trial, command.slice(2).replace(';', '').trim()));
     else if (/^(\\|help;?$)/i.test(command)) err(HELP);
-    else if (typed !== '' || command !== '') typed += `${line}\n`;
-    if (!typed.trimEnd().endsWith(';')) continue;
-    const text = typed;
-    typed = '';
+    else if (pending !== '' || command !== '') pending += `${line}\n`;
+    if (!pending.trimEnd().endsWith(';')) continue;
+    const text = pending;
+    pending = '';
     await answer(text).catch((cause: unknown) => {
       if (signal.aborted || !(cause instanceof ScsError)) throw cause;
       err(`${cause.message} (${cause.code})`);

@@ -16,7 +16,7 @@ import { runPrompt } from './prompt.ts';
 import type { TrialHooks } from './hooks.ts';
 import { isBrief, printerOf } from '../sql/notes-option.ts';
 
-/** Undefined where the user will type. */
+/** Returns the statements to answer, or undefined if the user will type them. */
 const sourceOf = async (invocation: Invocation<'file' | 'lookup', 'console'>): Promise<SqlSource | undefined> => {
   const { positionals, text, flag, terminal } = invocation;
   const isGiven = positionals.length > 0 || text('file') !== undefined;
@@ -29,9 +29,9 @@ const sourceOf = async (invocation: Invocation<'file' | 'lookup', 'console'>): P
   return flag('console') || terminal ? undefined : { text: await invocation.input(), name: 'Standard input' };
 };
 
-type Given = InvocationOf<typeof TRY_OPTIONS>;
+type TryInvocation = InvocationOf<typeof TRY_OPTIONS>;
 
-const trialOptions = (invocation: Given, hooks: TrialHooks): TrialOptions => {
+const trialOptions = (invocation: TryInvocation, hooks: TrialHooks): TrialOptions => {
   const { err, signal } = invocation;
   return {
     ...askOptions(lacking(invocation, 'quorum', 'max-fee', 'name', 'fresh')),
@@ -39,14 +39,15 @@ const trialOptions = (invocation: Given, hooks: TrialHooks): TrialOptions => {
     signal,
     onQuote: ({ preparation: { report }, warnings }) => {
       if (report.today) err(`current_date is ${report.today}.`);
-      const shown = hooks.isBrief ? briefNotes(warnings) : warnings;
+      const printedWarnings = hooks.isBrief ? briefNotes(warnings) : warnings;
       // A trial spends nothing, so it does not matter how long the budget would last.
-      for (const { code, text } of shown) if (code !== 'budget-pace') err(`Warning: ${text}`);
+      for (const { code, text } of printedWarnings) if (code !== 'budget-pace') err(`Warning: ${text}`);
     },
   };
 };
 
-const openTrial = async (invocation: Given, source: SqlSource | undefined, hooks: TrialHooks) => {
+/** Opens the records and a trial on them. Disposing of the result closes the records. */
+const openTrial = async (invocation: TryInvocation, source: SqlSource | undefined, hooks: TrialHooks) => {
   const policy = await policyOption(invocation);
   // PostgreSQL starts here while DuckDB reads in its threads. A failure shows at its first use.
   loadPostgres().catch(() => undefined);
@@ -59,7 +60,7 @@ const openTrial = async (invocation: Given, source: SqlSource | undefined, hooks
 
 /** Answers the statements that the arguments give. Throws ScsError. */
 export const tryReport = async (
-  invocation: Given,
+  invocation: TryInvocation,
   lookups: SqlSource['lookups'],
   hooks: TrialHooks,
 ): Promise<PrintableAnswer> => {
@@ -69,7 +70,7 @@ export const tryReport = async (
   return await opened.trial.ask({ ...source, lookups }, options);
 };
 
-const run = async (invocation: Given): Promise<void> => {
+const run = async (invocation: TryInvocation): Promise<void> => {
   const { terminal } = invocation;
   const format = formatOf(invocation, FORMATS);
   const fileNotes: Note[] = [];

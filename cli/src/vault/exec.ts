@@ -19,22 +19,23 @@ export interface VaultCall {
 }
 
 /**
- * kubectl's standard error has the Vault's `Code: message` if the command ran, and otherwise
- * kubectl's own error.
+ * Turns a failed exec into an error. kubectl's standard error has the Vault's `Code: message` if
+ * the command ran, and otherwise kubectl's own error.
  */
 export const failureOf = (vault: string, stderr: string): ScsError => {
   const [, code, message] =
     /^(?!Warning:)([A-Z]\w+): (.*?)\.?\ncommand terminated with exit code \d+$/ms.exec(stderr) ?? [];
-  const unknown = message && unknownUsageIn(message);
-  if (unknown)
-    return new ScsError('VaultTooOld', `Vault ${vault} is older than this plugin: ${unknown}. Upgrade its chart.`);
+  const unknownUsage = message && unknownUsageIn(message);
+  if (unknownUsage)
+    return new ScsError('VaultTooOld', `Vault ${vault} is older than this plugin: ${unknownUsage}. Upgrade its chart.`);
   if (code !== undefined) return relayedError(code, `Vault ${vault}: ${message}.`);
+  // 137 and 143 are the exit codes of SIGKILL and SIGTERM.
   if (/exit code 1(37|43)$/.test(stderr.trim()))
     return new ScsError(
       'VaultStopped',
       `Vault ${vault} was stopped before the command was done; see kubectl describe pod vault-${vault}-0. Run the same command again; an import is stored whole or not at all, and never twice.`,
     );
-  const said = stderr.trim().split('\n').at(-1);
+  const lastLine = stderr.trim().split('\n').at(-1);
   if (stderr.includes('(NotFound)'))
     return new ScsError(
       'NotFound',
@@ -43,11 +44,11 @@ export const failureOf = (vault: string, stderr: string): ScsError => {
   if (/forbidden/i.test(stderr))
     return new ScsError(
       'Forbidden',
-      `This needs the rights to get pods and to create pods/exec in the Vault's namespace. ${said}`,
+      `This needs the rights to get pods and to create pods/exec in the Vault's namespace. ${lastLine}`,
     );
   return new ScsError(
     'VaultUnreachable',
-    `Vault ${vault} did not answer; see kubectl describe vault ${vault}. kubectl says: ${said}`,
+    `Vault ${vault} did not answer; see kubectl describe vault ${vault}. kubectl says: ${lastLine}`,
   );
 };
 

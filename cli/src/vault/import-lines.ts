@@ -37,12 +37,15 @@ const MAX_LISTED = 100;
 const counted = (count: string | number, noun: string): string =>
   `${BigInt(count).toLocaleString('en')} ${noun}${Number(count) === 1 ? '' : 's'}`;
 
-const inSeconds = (time: string): string => time.replace(/\.\d+/, '');
+const withoutFraction = (time: string): string => time.replace(/\.\d+/, '');
 
 const qualityLines = (producers: z.infer<typeof Report>['producers']): string[] => {
-  const records = producers.reduce((sum, of) => sum + of.records, 0);
+  const records = producers.reduce((sum, producer) => sum + producer.records, 0);
   if (records === 0) return [];
-  const percent = Math.floor(producers.reduce((sum, of) => sum + of.records * of.completeness, 0) / records / 100);
+  // The mean completeness, weighted by records. The report gives it in basis points.
+  const percent = Math.floor(
+    producers.reduce((sum, producer) => sum + producer.records * producer.completeness, 0) / records / 100,
+  );
   const whose =
     producers.length < MAX_LISTED ? counted(producers.length, 'producer') : `the ${MAX_LISTED} largest producers`;
   return [`held: ${counted(records, 'record')} of ${whose}, ${percent} % complete`];
@@ -62,12 +65,12 @@ export const missingAdvice = (printed: readonly unknown[]): string[] =>
 type Report = z.infer<typeof Report>;
 const lostLines = ({ time, domain, file, source }: Report, { id, waived }: NonNullable<Report['lost']>): string[] => {
   const what = time
-    ? `${inSeconds(time)}  ${domain}  ${file || '(standard input)'}`
+    ? `${withoutFraction(time)}  ${domain}  ${file || '(standard input)'}`
     : `${domain}  (an earlier release noted no name or time)`;
   return [
     `${waived ? 'lost' : 'MISSING'} ${id}  ${what}`,
     ...(source ? [`  source: ${source}`] : []),
-    ...(waived ? [`  waived: ${inSeconds(waived)}`] : []),
+    ...(waived ? [`  waived: ${withoutFraction(waived)}`] : []),
   ];
 };
 
@@ -76,15 +79,16 @@ export const importLines = (printed: unknown): string[] => {
   if (report.lost) return lostLines(report, report.lost);
   const { id, time, kind, domain, file, rows, stored, duplicates, replaced, deleted, takenBack } = report;
   return [
-    `${id ? `import ${id}  ` : ''}${inSeconds(time)}  ${domain || kind}  ${file || '(standard input)'}`,
+    `${id ? `import ${id}  ` : ''}${withoutFraction(time)}  ${domain || kind}  ${file || '(standard input)'}`,
     ...[
       `stored: ${BigInt(stored).toLocaleString('en')} of ${counted(rows, 'row')}, ${counted(duplicates, 'duplicate')}`,
       ...Object.entries({ replaced, deleted }).flatMap(([what, count]) =>
         count === '0' ? [] : `${what}: ${counted(count, 'earlier record')}`,
       ),
-      ...(takenBack ? [`taken back: ${inSeconds(takenBack)}`] : []),
+      ...(takenBack ? [`taken back: ${withoutFraction(takenBack)}`] : []),
       ...report.unmatched.map(
-        (of) => `not mapped: ${of.column} in ${counted(of.rows, 'row')}, first in row ${of.firstRow} (${of.reason})`,
+        (unmatched) =>
+          `not mapped: ${unmatched.column} in ${counted(unmatched.rows, 'row')}, first in row ${unmatched.firstRow} (${unmatched.reason})`,
       ),
       ...[...report.notes, ...report.findings.map(findingLine)].map((note) => `note: ${note}`),
       ...qualityLines(report.producers),

@@ -34,22 +34,22 @@ export const fileInput = async ({ text, piped }: Invocation<'file' | 'name'>): P
     if (!piped) throw new UsageError('Which file? Give -f FILE.');
     return { args: [], open: piped };
   }
-  const [found] = await Promise.all([stat(path), access(path, constants.R_OK)]).catch((cause: Error) => {
+  const [stats] = await Promise.all([stat(path), access(path, constants.R_OK)]).catch((cause: Error) => {
     throw new ScsError('FileUnreadable', `${path} can't be read: ${cause.message}`);
   });
-  if (found.isDirectory())
+  if (stats.isDirectory())
     throw new ScsError('FileUnreadable', `${path} is a folder. Give one file, or name the folder in spec.sources.`);
-  if (found.isFile() && found.size === 0) throw new ScsError('FileUnreadable', `${path} is empty.`);
+  if (stats.isFile() && stats.size === 0) throw new ScsError('FileUnreadable', `${path} is empty.`);
   return {
     args: [
       ...(text('name') === undefined ? [`--name=${basename(path)}`] : []),
-      ...(found.isFile() ? [`--bytes=${found.size}`] : []),
+      ...(stats.isFile() ? [`--bytes=${stats.size}`] : []),
     ],
     open: () => createReadStream(path),
-    ...(found.isFile() && { file: { path, bytes: found.size } }),
+    ...(stats.isFile() && { file: { path, bytes: stats.size } }),
   };
 };
 
-export async function* concatInputs(sent: readonly VaultCommandInput[]): AsyncGenerator<Uint8Array> {
-  for (const { open } of sent) yield* open();
+export async function* concatInputs(inputs: readonly VaultCommandInput[]): AsyncGenerator<Uint8Array> {
+  for (const { open } of inputs) yield* open();
 }

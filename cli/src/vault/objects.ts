@@ -28,17 +28,17 @@ export interface VaultObjects {
   readonly deleteDataClaim: () => Promise<void>;
 }
 
-const absent = ignoring('NotFound');
-const merge = setHeaderOptions('Content-Type', PatchStrategy.MergePatch);
+const ignoreNotFound = ignoring('NotFound');
+const asMergePatch = setHeaderOptions('Content-Type', PatchStrategy.MergePatch);
 
 const keySecretOf = (
   core: CoreV1Api,
-  ask: ReturnType<typeof apiCaller>,
+  callApi: ReturnType<typeof apiCaller>,
   namespace: string,
   vault: string,
 ): KeySecret => {
   const name = `vault-${vault}-data-key`;
-  const what = `Secret ${namespace}/${name}`;
+  const label = `Secret ${namespace}/${name}`;
   // Owners select what to back up or delete by the labels that the agent gives.
   const labels = {
     'app.kubernetes.io/name': 'scs-vault',
@@ -49,14 +49,16 @@ const keySecretOf = (
   return {
     name,
     read: async () => {
-      const found = await ask(what, () => core.readNamespacedSecret({ namespace, name })).catch(absent);
-      if (!found) return undefined;
-      return Object.fromEntries(Object.entries(found.data ?? {}).map(([entry, value]) => [entry, atob(value).trim()]));
+      const secret = await callApi(label, () => core.readNamespacedSecret({ namespace, name })).catch(ignoreNotFound);
+      if (!secret) return undefined;
+      return Object.fromEntries(Object.entries(secret.data ?? {}).map(([entry, value]) => [entry, atob(value).trim()]));
     },
     create: (stringData) =>
-      ask(what, () => core.createNamespacedSecret({ namespace, body: { metadata: { name, labels }, stringData } })),
+      callApi(label, () =>
+        core.createNamespacedSecret({ namespace, body: { metadata: { name, labels }, stringData } }),
+      ),
     patch: (stringData) =>
-      ask(what, () => core.patchNamespacedSecret({ namespace, name, body: { stringData } }, merge)),
+      callApi(label, () => core.patchNamespacedSecret({ namespace, name, body: { stringData } }, asMergePatch)),
   };
 };
 
@@ -66,28 +68,29 @@ export const vaultObjects = (invocation: Invocation, name: string): VaultObjects
     invocation.text('namespace') ?? config.getContextObject(config.getCurrentContext())?.namespace ?? 'default';
   const objects = config.makeApiClient(CustomObjectsApi);
   const core = config.makeApiClient(CoreV1Api);
-  const ask = apiCaller(invocation.signal, config);
+  const callApi = apiCaller(invocation.signal, config);
   const vault = { group: GROUP, version: VERSION, plural: 'vaults', namespace, name };
-  const what = `Vault ${namespace}/${name}`;
+  const label = `Vault ${namespace}/${name}`;
   const pod = `vault-${name}-0`;
   const claim = `data-vault-${name}-0`;
   const patch = async (body: object): Promise<void> => {
-    await ask(what, () => objects.patchNamespacedCustomObject({ ...vault, body }, merge));
+    await callApi(label, () => objects.patchNamespacedCustomObject({ ...vault, body }, asMergePatch));
   };
   return {
     namespace,
-    keySecret: keySecretOf(core, ask, namespace, name),
+    keySecret: keySecretOf(core, callApi, namespace, name),
     vault: async () => {
-      const { status } = VaultObject.parse(await ask(what, () => objects.getNamespacedCustomObject(vault)));
+      const { status } = VaultObject.parse(await callApi(label, () => objects.getNamespacedCustomObject(vault)));
       return { status: status && currentVaultStatus(status, invocation.now().getTime()) };
     },
-    pod: () => ask(`pod ${namespace}/${pod}`, () => core.readNamespacedPod({ namespace, name: pod })).catch(absent),
+    pod: () =>
+      callApi(`pod ${namespace}/${pod}`, () => core.readNamespacedPod({ namespace, name: pod })).catch(ignoreNotFound),
     annotate: (annotations) => patch({ metadata: { annotations } }),
     patchSpec: (spec) => patch({ spec }),
     deleteDataClaim: async () => {
-      await ask(`claim ${namespace}/${claim}`, () =>
+      await callApi(`claim ${namespace}/${claim}`, () =>
         core.deleteNamespacedPersistentVolumeClaim({ namespace, name: claim }),
-      ).catch(absent);
+      ).catch(ignoreNotFound);
     },
   };
 };

@@ -22,11 +22,11 @@ const served = async (invocation: Invocation, vault: string, verb: string): Prom
   return Answer.parse(answer).served;
 };
 
-/** Throws ScsError. */
+/** Returns the Vault's catalogue, or the masters' if the Vault is too old. Throws ScsError. */
 export const catalogueOfVault = async (invocation: Invocation, vault: string, genesis: Genesis): Promise<Catalogue> => {
   // Release 7 has only the second verb, which fails while no master answers.
-  const own = (await served(invocation, vault, 'catalogue')) ?? (await served(invocation, vault, 'tables'));
-  if (own) return own;
+  const catalogue = (await served(invocation, vault, 'catalogue')) ?? (await served(invocation, vault, 'tables'));
+  if (catalogue) return catalogue;
   invocation.err(
     `Warning: Vault ${vault} is too old to show its tables, so this goes by the masters'. Upgrade its chart.`,
   );

@@ -15,7 +15,10 @@ export interface RequestView {
 }
 
 const PRELIMINARY = 'this plan only finds values that the statement needs; its answer takes another approval';
-/** A text can depend on the day or take long, so the next look at it may end differently. */
+/**
+ * Advice for a text that was not shown. Planning can depend on the day or take long, so the next
+ * attempt may end differently.
+ */
 const PLAN_ONLY = 'add --plan-only, or the approval may allow all of a text that you have not seen';
 
 const timeText = (time: number): string => `${new Date(time).toISOString().slice(0, 16)}Z`;
@@ -32,7 +35,10 @@ const stateText = (request: ReviewedRequest, now: Date): string => {
   return `${state} on ${timeText(state === 'expired' ? deadline : decidedAt)}`;
 };
 
-/** The Task that asks often only finds bounds, so its loss stands beside the most there can be. */
+/**
+ * Returns the privacy loss and the earnings. The requesting Task often only finds bounds, so the
+ * most that the submitter can spend is shown too.
+ */
 const costFacts = ({ cost, share, usage }: ReviewedRequest, policy: Policy | undefined): Fact[] => {
   if (!cost) return [];
   const lossText = (amount: string): string => {
@@ -40,13 +46,13 @@ const costFacts = ({ cost, share, usage }: ReviewedRequest, policy: Policy | und
     const ofVault = `${percentText(microRho, BigInt(cost.limit))} of this Vault's budget for ${usage}`;
     if (!policy) return ofVault;
     const { deltaExponent, actorShareBasisPoints } = policy.privacy;
-    const ofOwn = percentText(microRho, (BigInt(cost.limit) * BigInt(actorShareBasisPoints)) / 10_000n);
+    const ofSubmitter = percentText(microRho, (BigInt(cost.limit) * BigInt(actorShareBasisPoints)) / 10_000n);
     const loss = personLossText(privacyLoss({ microRho, vaults: 1 }, deltaExponent), 1);
-    return `${ofOwn} of the submitter's budget, which is ${ofVault}; ${loss}`;
+    return `${ofSubmitter} of the submitter's budget, which is ${ofVault}; ${loss}`;
   };
-  const most = share === undefined ? [] : [`all its Tasks, until budgets come back: up to ${lossText(share)}`];
+  const maximumLines = share === undefined ? [] : [`all its Tasks, until budgets come back: up to ${lossText(share)}`];
   return [
-    ['privacy loss', [`that Task: ${lossText(cost.microRho)}`, ...most]],
+    ['privacy loss', [`that Task: ${lossText(cost.microRho)}`, ...maximumLines]],
     ['earnings', policy && !needsCoins(policy) ? [] : [`${cost.earnings} SYM for that Task`]],
   ];
 };

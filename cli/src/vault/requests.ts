@@ -18,7 +18,7 @@ const requestsFrom = async (
   return lines.map((line) => StatementRequest.parse(JSON.parse(line)));
 };
 
-/** Returns all of them, the oldest first. Like all functions here, it throws ScsError. */
+/** Returns all requests, the oldest first. Like all functions here, it throws ScsError. */
 export const listRequests = (invocation: Invocation, vault: string): Promise<StatementRequest[]> =>
   requestsFrom(invocation, vault, ['requests']);
 
@@ -44,6 +44,7 @@ export const stillAllowing = (declined: StatementRequest, requests: readonly Sta
     .filter(({ state, submitter }) => state === 'approved' && submitter === declined.submitter)
     .flatMap(patternsOf);
   const allowing = patternsOf(declined).flatMap((statement) => {
+    // If no approval covers the statement alone but they do together, all of them are named.
     const alone = approvals.filter((approval) => isCovered(statement, [approval]));
     return alone.length === 0 && isCovered(statement, approvals) ? approvals : alone;
   });

@@ -19,18 +19,19 @@ export const mayBeStarting = (error: unknown): error is ScsError =>
  */
 export const awaitContainer = async (invocation: Invocation, name: string, failure: ScsError): Promise<void> => {
   const { vaultObjects } = await import('./objects.ts');
-  const look = async () => {
+  const poll = async () => {
     const objects = vaultObjects(invocation, name);
     return { ...(await objects.vault()), pod: await objects.pod() };
   };
-  let told = '';
+  let lastLine = '';
   for (let polls = 0; polls < MAX_POLLS; polls++) {
-    const { status, pod } = await look().catch(() => Promise.reject(failure));
-    if (pod?.status?.containerStatuses?.some((of) => of.name === 'vault' && of.state?.running)) return;
+    const { status, pod } = await poll().catch(() => Promise.reject(failure));
+    if (pod?.status?.containerStatuses?.some((container) => container.name === 'vault' && container.state?.running))
+      return;
     const why = status?.conditions?.find(({ type }) => type === 'Ready')?.message;
     const line = `Waiting for Vault ${name} to start. ${why ?? ''}`.trimEnd();
-    if (line !== told) invocation.err(line);
-    told = line;
+    if (line !== lastLine) invocation.err(line);
+    lastLine = line;
     await sleep(POLL_MS, undefined, { signal: invocation.signal }).catch(() => {
       throw new ScsError('Interrupted', 'Interrupted. Nothing was sent.');
     });
@@ -41,7 +42,10 @@ export const awaitContainer = async (invocation: Invocation, name: string, failu
 const REGISTRATION_POLL_MS = 500;
 const MAX_REGISTRATION_POLLS = 240;
 
-/** A Vault that loads its sources may take hours, and a degraded one needs its owner. */
+/**
+ * Whether a short wait will see the Vault registered. A Vault that loads its sources may take
+ * hours, and a degraded one needs its owner.
+ */
 export const isAboutToRegister = (status: VaultStatus | undefined): boolean =>
   status?.registeredAtHeight === undefined &&
   (status?.state === 'Provisioning' ||
@@ -54,9 +58,9 @@ export const isAboutToRegister = (status: VaultStatus | undefined): boolean =>
  */
 export const awaitRegistration = async (invocation: Invocation, name: string): Promise<void> => {
   const { vaultObjects } = await import('./objects.ts');
-  const look = async () => (await vaultObjects(invocation, name).vault()).status;
+  const poll = async () => (await vaultObjects(invocation, name).vault()).status;
   for (let polls = 0; polls < MAX_REGISTRATION_POLLS && !invocation.signal.aborted; polls++) {
-    if (!isAboutToRegister(await look().catch(() => undefined))) return;
+    if (!isAboutToRegister(await poll().catch(() => undefined))) return;
     if (polls === 0) invocation.err(`Waiting for the masters to register Vault ${name}.`);
     await sleep(REGISTRATION_POLL_MS);
   }

@@ -20,7 +20,7 @@ export interface StudyReview {
   readonly facts: readonly Fact[];
 }
 
-interface Reviewing extends Pick<RulesInForce, 'catalogue' | 'policy'> {
+interface ReviewContext extends Pick<RulesInForce, 'catalogue' | 'policy'> {
   readonly genesis: Genesis;
   readonly vault: string;
   readonly submitter: string;
@@ -29,7 +29,7 @@ interface Reviewing extends Pick<RulesInForce, 'catalogue' | 'policy'> {
 const IN_A_PILOT =
   "in this pilot, other noised sums over a regression's rows, if the aggregator's host chooses a round's model";
 
-const limitsOf = (genesis: Genesis): string[] => {
+const caveatsOf = (genesis: Genesis): string[] => {
   if (isPilot(genesis)) return [PILOT_CAVEAT];
   return genesis.enclave.kind === 'hardware' ? [] : ["This group's enclaves are simulated, and protect nothing."];
 };
@@ -51,14 +51,14 @@ export const studyForOwners = (planned: PlannedStudy, context: QuoteContext, gen
     if (kind !== 'fit') return releasedLines(templateOf(approved)!, approved);
     return isPilot(genesis) && spec.kind !== 'survival' ? IN_A_PILOT : [];
   });
-  return studyToApprove(planned, context, { allows: [...new Set(allows)], limits: limitsOf(genesis) });
+  return studyToApprove(planned, context, { allows: [...new Set(allows)], limits: caveatsOf(genesis) });
 };
 
-/** Approves nothing. Throws ScsError. */
+/** Plans a study, and returns its page and the decision that would approve it. Throws ScsError. */
 export const reviewStudy = async (
   invocation: Invocation,
   { text, name }: SqlSource,
-  reviewing: Reviewing,
+  reviewing: ReviewContext,
 ): Promise<StudyReview> => {
   const { catalogue, policy, genesis, vault, submitter } = reviewing;
   const file = readStudy(text, name);

@@ -16,31 +16,34 @@ type Definition = Catalogue[keyof Catalogue][number];
 type Properties = Readonly<Record<string, unknown>>;
 
 const byName = (definitions: readonly Definition[]): ReadonlyMap<string, Definition> => {
-  const named = new Map(definitions.map((one) => [fullName(one), one]));
+  const named = new Map(definitions.map((definition) => [fullName(definition), definition]));
   if (named.size === definitions.length) return named;
   throw new ScsError('CatalogueInvalid', "The group's tables define a name twice. Tell the group's operator.");
 };
 
-const propertyLines = (old: Properties | undefined, now: Properties): string[] =>
-  Object.keys({ ...old, ...now })
-    .filter((key) => !isDeepStrictEqual(old?.[key], now[key]))
-    .map((key) => `${key}: ${(old ? [old, now] : [now]).map((of) => JSON.stringify(of[key]) ?? 'none').join(' -> ')}`);
+const propertyLines = (old: Properties | undefined, updated: Properties): string[] =>
+  Object.keys({ ...old, ...updated })
+    .filter((key) => !isDeepStrictEqual(old?.[key], updated[key]))
+    .map(
+      (key) =>
+        `${key}: ${(old ? [old, updated] : [updated]).map((properties) => JSON.stringify(properties[key]) ?? 'none').join(' -> ')}`,
+    );
 
 const changedDefinitions = (before: Catalogue, after: Catalogue) =>
   LAYERS.flatMap(([kind, layer]) => {
     const old = byName(before[layer]);
-    const now = byName(after[layer]);
-    return [...new Map([...old, ...now])]
-      .filter(([name]) => !isDeepStrictEqual(old.get(name), now.get(name)))
-      .map(([name, one]) => ({
-        table: 'domain' in one ? one.domain : name,
-        line: now.has(name)
-          ? `${old.has(name) ? 'changed' : 'new'} ${kind} ${name} { ${propertyLines(old.get(name), one).join(', ')} }`
+    const updated = byName(after[layer]);
+    return [...new Map([...old, ...updated])]
+      .filter(([name]) => !isDeepStrictEqual(old.get(name), updated.get(name)))
+      .map(([name, definition]) => ({
+        table: 'domain' in definition ? definition.domain : name,
+        line: updated.has(name)
+          ? `${old.has(name) ? 'changed' : 'new'} ${kind} ${name} { ${propertyLines(old.get(name), definition).join(', ')} }`
           : `removed ${kind} ${name}`,
       }));
   });
 
-/** Throws ScsError. */
+/** Returns the change in words, and then as exact definitions. Throws ScsError. */
 export const tableChangeLines = (before: Catalogue, after: Catalogue): string[] => {
   const changed = changedDefinitions(before, after);
   const sentences = after.domains

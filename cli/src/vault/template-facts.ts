@@ -1,4 +1,6 @@
-/** Tells an owner what an approval allows, from the template that the Vault holds Tasks against. */
+/**
+ * Tells an owner what an approval allows, from the template that the Vault checks Tasks against.
+ */
 import { quoteLiteral } from '@scs/protocol/core';
 import {
   comparedColumns,
@@ -21,12 +23,13 @@ const comparisonText = ({ column, op, constants }: Template['open'][number]): st
 const lineIf = (holds: boolean, line: string): string[] => (holds ? [line] : []);
 const releasesOf = ({ pieces }: Template) => pieces.flatMap(({ release }) => release ?? []);
 
+/** Lists the kinds of numbers that a submitter can obtain under this template. */
 export const releasedLines = (
   template: Template,
   { isTextChecked }: Pick<StatementRequest, 'isTextChecked'>,
 ): string[] => {
   const releases = releasesOf(template);
-  const odd = releases.flatMap((release) => release.sums.flatMap((sum) => oddBounds(sum, release)));
+  const offGridBounds = releases.flatMap((release) => release.sums.flatMap((sum) => oddBounds(sum, release)));
   const searched = template.pieces.flatMap((piece) => piece.searched ?? []).flatMap(({ reads }) => reads);
   const clipsTogether = releases.some(({ sums }) => sums.some(({ sharedFactor }) => sharedFactor !== undefined));
   return [
@@ -43,7 +46,7 @@ export const releasedLines = (
       releases.length > 0,
       `those counts only at round bounds, at a range's end and at ${STEPS_PER_DOUBLING} steps per doubling`,
     ),
-    ...lineIf(odd.length > 0, `also at the plan's own bounds: ${[...new Set(odd)].join(', ')}`),
+    ...lineIf(offGridBounds.length > 0, `also at the plan's own bounds: ${[...new Set(offGridBounds)].join(', ')}`),
     ...lineIf(
       releases.some(({ sums, cells }) => sums.length > (cells > 1 ? 1 : 2)),
       'one such count over several sums of a statement, which shows how many are high in both',
@@ -59,11 +62,12 @@ export const releasedLines = (
   ];
 };
 
+/** Lists which constants, groups and bins a submitter may change. */
 const holeLines = (template: Template): string[] => {
   const bins = releasesOf(template).flatMap(({ sums }) => sums.map((sum) => template.binsOf(sum)));
   return [
-    ...template.open.map((one) => `${comparisonText(one)} may change`),
-    ...template.fixed.map((one) => `${comparisonText(one)} stays as it is`),
+    ...template.open.map((comparison) => `${comparisonText(comparison)} may change`),
+    ...template.fixed.map((comparison) => `${comparisonText(comparison)} stays as it is`),
     ...template.openGroups.map(
       (column) => `the groups by ${column} may change, which shows how many people are in two`,
     ),
@@ -72,7 +76,7 @@ const holeLines = (template: Template): string[] => {
   ];
 };
 
-/** Before an approval, it says what each possible parameter would open. */
+/** Says what a request allows. Before its approval, every compared column counts as a parameter. */
 export const templateFacts = (request: StatementRequest): Fact[] => {
   const isApproved = request.state === 'approved';
   const parameters = isApproved ? request.parameters : comparedColumns(request).map((column) => ({ column }));

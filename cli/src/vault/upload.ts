@@ -14,6 +14,7 @@ import { eachLine, type Reached } from './verb.ts';
  */
 const RESUMED_FROM_BYTES = 1024 ** 2;
 
+/** Sends the input. For a large file, the Vault first answers with the offset to resume from. */
 const send = async (whole: VaultCommandInput, vault: Reached, print: (line: string) => void): Promise<void> => {
   const { file } = whole;
   if (!file || file.bytes < RESUMED_FROM_BYTES) return vault.call([whole], eachLine(print));
@@ -21,19 +22,19 @@ const send = async (whole: VaultCommandInput, vault: Reached, print: (line: stri
   const hash = createHash('sha256');
   for await (const chunk of whole.open()) hash.update(chunk);
   const start = Promise.withResolvers<number>();
-  const rest = {
+  const remainder = {
     args: [...whole.args, `--digest=${hash.digest('hex')}`],
     async *open(): AsyncGenerator<Uint8Array> {
       yield* createReadStream(file.path, { start: await start.promise });
     },
   };
   const read = eachLine((line) => {
-    const [, held] = /^resume at (\d+)$/.exec(line) ?? [];
-    if (held === undefined) print(line);
-    else start.resolve(Number(held));
+    const [, offset] = /^resume at (\d+)$/.exec(line) ?? [];
+    if (offset === undefined) print(line);
+    else start.resolve(Number(offset));
   });
   // A Vault of release 4 takes only whole files.
-  await vault.call([rest], read).catch(onErrorCode('VaultTooOld', () => vault.call([whole], eachLine(print))));
+  await vault.call([remainder], read).catch(onErrorCode('VaultTooOld', () => vault.call([whole], eachLine(print))));
 };
 
 /** `args` go to the Vault beside the command's own. */
@@ -50,7 +51,7 @@ export const sendImport = async (
     invocation.out(line);
   };
   const sent = send(whole, vault, print).catch(async (error: unknown) => {
-    // Standard input can't be read a second time.
+    // Retry once if the Vault is starting. Standard input can't be read a second time.
     if (hasBegun || !whole.file || !mayBeStarting(error)) throw error;
     await awaitContainer(invocation, vault.name, error);
     return send(whole, vault, print);

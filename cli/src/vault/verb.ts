@@ -13,13 +13,14 @@ import { VAULT_OPTIONS } from '../shell/options.ts';
 import { execInVault, type VaultCall } from './exec.ts';
 import { concatInputs, type VaultCommandInput } from './input.ts';
 
+/** A Vault in which a verb can be run. */
 export interface Reached {
   readonly name: string;
   /**
    * Runs the verb with the options given. Prints the Vault's lines as they come, unless `read`
    * takes them.
    */
-  readonly call: (sent?: readonly VaultCommandInput[], read?: VaultCall['read']) => Promise<void>;
+  readonly call: (inputs?: readonly VaultCommandInput[], read?: VaultCall['read']) => Promise<void>;
   /** Runs the verb, and returns the Vault's lines. */
   readonly lines: () => Promise<readonly string[]>;
 }
@@ -33,7 +34,7 @@ interface Verb<O> {
 }
 
 /** Options that the plugin reads itself. The others go to the Vault as they are. */
-const OWN = new Set(['file', 'mapping', 'subject', 'output', 'yes']);
+const PLUGIN_OPTIONS = new Set(['file', 'mapping', 'subject', 'output', 'yes']);
 
 export const vaultName = (word: string | undefined): string => {
   const name = word?.replace(/^vaults?\//, '');
@@ -51,11 +52,11 @@ export const eachLine =
 
 const reach = (invocation: Invocation, args: readonly string[]): Reached => {
   const name = vaultName(invocation.positionals[0]);
-  const call: Reached['call'] = (sent = [], read = eachLine(invocation.out)) =>
+  const call: Reached['call'] = (inputs = [], read = eachLine(invocation.out)) =>
     execInVault(invocation, {
       vault: name,
-      args: [...args, ...sent.flatMap((part) => part.args)],
-      input: sent.length > 0 ? concatInputs(sent) : undefined,
+      args: [...args, ...inputs.flatMap((part) => part.args)],
+      input: inputs.length > 0 ? concatInputs(inputs) : undefined,
       read,
     });
   const lines: Reached['lines'] = async () => {
@@ -74,15 +75,15 @@ export const vaultCommand = <O extends Options = Record<never, never>>({
   options,
   run,
 }: Verb<O>): CliCommand => {
-  const passed = Object.entries<Option>(options ?? {}).filter(([name]) => !OWN.has(name));
+  const forwarded = Object.entries<Option>(options ?? {}).filter(([name]) => !PLUGIN_OPTIONS.has(name));
   return withHelp({
-    usage: usage.map((rest) => `kubectl symphony vault ${verb} NAME -n NAMESPACE ${rest}`.trimEnd()).join('\n'),
+    usage: usage.map((form) => `kubectl symphony vault ${verb} NAME -n NAMESPACE ${form}`.trimEnd()).join('\n'),
     about,
     options: { ...options, ...VAULT_OPTIONS },
     arguments: 1,
     run: (invocation) => {
-      // A Vault of any release knows an option by its first name.
-      const args = passed.flatMap(([name, { formerly = name }]) => {
+      // Forward each option under its original name, which a Vault of any release knows.
+      const args = forwarded.flatMap(([name, { formerly = name }]) => {
         const value = invocation.text(name);
         if (value !== undefined) return `--${formerly}=${value}`;
         return invocation.flag(name) ? `--${formerly}` : [];

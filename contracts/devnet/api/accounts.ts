@@ -69,6 +69,7 @@ const modules = (chain: DevnetChain, request: ApiRequest): ApiResponse => {
   const { read } = readerOf(chain, request);
   const address = addressParam(request);
   const { rows, headers } = page(chain, request, 'module');
+  // A key has 32 bytes of address and one of kind before the name.
   const names = rows.map(({ key }) => new BcsReader(key.subarray(33)).string());
   return {
     headers,

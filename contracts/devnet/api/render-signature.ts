@@ -77,7 +77,7 @@ type WithSecondary = {
   readonly secondary_signer_addresses: readonly AccountAddress[];
   readonly secondary_signers: readonly AccountAuthenticator[];
 };
-const everyone = ({
+const sendersJson = ({
   sender,
   secondary_signer_addresses: addresses,
   secondary_signers: signers,
@@ -95,11 +95,11 @@ export const renderSignature = (authenticator: TransactionAuthenticator): Signat
   if (authenticator instanceof TransactionAuthenticatorSingleSender)
     return { ...ofAccount(authenticator.sender), type: 'single_sender' };
   if (authenticator instanceof TransactionAuthenticatorMultiAgent)
-    return { type: 'multi_agent_signature', ...everyone(authenticator) };
+    return { type: 'multi_agent_signature', ...sendersJson(authenticator) };
   if (authenticator instanceof TransactionAuthenticatorFeePayer)
     return {
       type: 'fee_payer_signature',
-      ...everyone(authenticator),
+      ...sendersJson(authenticator),
       fee_payer_address: addressText(authenticator.fee_payer.address.toUint8Array()),
       fee_payer_signer: ofAccount(authenticator.fee_payer.authenticator),
     };

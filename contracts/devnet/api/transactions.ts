@@ -29,18 +29,18 @@ const submit = (chain: DevnetChain, request: ApiRequest): ApiResponse => {
 
 const simulate = (chain: DevnetChain, request: ApiRequest): ApiResponse => {
   requireBcs(request);
-  const asked = (name: string): boolean => request.query.get(name) === 'true';
-  const estimate = { maxGasAmount: asked('estimate_max_gas_amount'), gasUnitPrice: asked('estimate_gas_unit_price') };
+  const isSet = (name: string): boolean => request.query.get(name) === 'true';
+  const estimate = { maxGasAmount: isSet('estimate_max_gas_amount'), gasUnitPrice: isSet('estimate_gas_unit_price') };
   return { json: [chain.simulate(request.body, estimate)] };
 };
 
-const found = (chain: DevnetChain, hash: Uint8Array): unknown => {
+const findTransaction = (chain: DevnetChain, hash: Uint8Array): unknown => {
   const stored = chain.store.transaction({ hash });
   return stored === undefined ? chain.pending(hash) : renderStored(chain, stored);
 };
 
 const byHash = (chain: DevnetChain, hash: Uint8Array): ApiResponse => {
-  const json = found(chain, hash);
+  const json = findTransaction(chain, hash);
   if (json === undefined)
     throw notFound('transaction_not_found', `Transaction not found by Transaction hash(${hex(hash)})`);
   return { json };

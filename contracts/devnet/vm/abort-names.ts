@@ -11,12 +11,13 @@ const Registry = bcs.struct('PackageRegistry', { packages: bcs.vector(PackageMet
 const registryType = structType('0x1::code::PackageRegistry');
 const maxSourceBytes = 1024 * 1024;
 const cachedRegistries = 100;
-const constant = /((?:^[ \t]*\/\/\/.*\n)*)^[ \t]*const (E\w*): u64 = (0x[0-9a-fA-F]+|\d+);/gm;
+/** Matches an abort constant, and captures its doc comment, name and value. */
+const abortConstant = /((?:^[ \t]*\/\/\/.*\n)*)^[ \t]*const (E\w*): u64 = (0x[0-9a-fA-F]+|\d+);/gm;
 
 type Names = ReadonlyMap<string, AbortName>;
 
 const namesIn = (source: string): [bigint, AbortName][] =>
-  [...source.matchAll(constant)].map((m) => {
+  [...source.matchAll(abortConstant)].map((m) => {
     const description = (m[1] ?? '')
       .replace(/^[ \t]*\/\/\/ ?/gm, '')
       .trim()

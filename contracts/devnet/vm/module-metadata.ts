@@ -29,45 +29,48 @@ export const mapMetadata = (module: Uint8Array, change: (entry: Entry) => Entry)
   const start = reader.bytes(HEADER_BYTES);
   const tables = reader.vector(() => ({ kind: reader.u8(), offset: reader.uleb128(), length: reader.uleb128() }));
   const content = reader.bytes(reader.remaining);
-  const found = tables.find(({ kind }) => kind === METADATA_TABLE);
-  if (found === undefined) return module;
-  const old = new BcsReader(content.subarray(found.offset, found.offset + found.length));
+  const metadataTable = tables.find(({ kind }) => kind === METADATA_TABLE);
+  if (metadataTable === undefined) return module;
+  const entryReader = new BcsReader(
+    content.subarray(metadataTable.offset, metadataTable.offset + metadataTable.length),
+  );
   const entries: Uint8Array[] = [];
-  while (old.remaining > 0) {
-    const [key, value] = change([keyOf(old.lengthPrefixed()), old.lengthPrefixed()]);
+  while (entryReader.remaining > 0) {
+    const [key, value] = change([keyOf(entryReader.lengthPrefixed()), entryReader.lengthPrefixed()]);
     entries.push(bcsBytes(Buffer.from(key)), bcsBytes(value));
   }
   const changed = concat(...entries);
-  const grown = changed.length - found.length;
+  const addedBytes = changed.length - metadataTable.length;
+  // The tables after the metadata move by the bytes that it gained.
   const headers = tables.map(({ kind, offset, length }) =>
     concat(
       Uint8Array.of(kind),
-      uleb128(offset > found.offset ? offset + grown : offset),
+      uleb128(offset > metadataTable.offset ? offset + addedBytes : offset),
       uleb128(kind === METADATA_TABLE ? changed.length : length),
     ),
   );
   return concat(
     start,
     bcsVector(headers),
-    content.subarray(0, found.offset),
+    content.subarray(0, metadataTable.offset),
     changed,
-    content.subarray(found.offset + found.length),
+    content.subarray(metadataTable.offset + metadataTable.length),
   );
 };
 
 const forVm = (module: Uint8Array): Uint8Array =>
   mapMetadata(module, ([key, value]) => {
     if (key !== APTOS_KEY) return [key, value];
-    const known = (all: ReadonlyMap<string, readonly { kind: number; args: string[] }[]>) =>
+    const knownOnly = (attributesByName: ReadonlyMap<string, readonly { kind: number; args: string[] }[]>) =>
       new Map(
-        [...all]
+        [...attributesByName]
           .map(([name, list]) => [name, list.filter(({ kind }) => KNOWN_KINDS.has(kind))] as const)
           .filter(([, list]) => list.length > 0),
       );
     const { errors, structs, functions } = ModuleMetadata.parse(value);
     return [
       VM_KEY,
-      ModuleMetadata.serialize({ errors, structs: known(structs), functions: known(functions) }).toBytes(),
+      ModuleMetadata.serialize({ errors, structs: knownOnly(structs), functions: knownOnly(functions) }).toBytes(),
     ];
   });
 

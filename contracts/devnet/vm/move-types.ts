@@ -16,7 +16,8 @@ export type MoveType =
   | { readonly kind: 'parameter'; readonly index: number };
 
 const primitives = ['bool', 'u8', 'u16', 'u32', 'u64', 'u128', 'u256', 'address', 'signer'] as const;
-export const isPrimitive = (name: string | undefined): name is Primitive => primitives.some((one) => one === name);
+export const isPrimitive = (name: string | undefined): name is Primitive =>
+  primitives.some((parseOne) => parseOne === name);
 const identifier = /^[A-Za-z_][A-Za-z0-9_]{0,127}$/;
 
 /** Checks a module, struct or function name. The VM ends the process on an invalid one. */
@@ -35,47 +36,47 @@ const tokens = (text: string): string[] => text.match(/::|[<>,&]|[^\s<>,&:]+/g) 
 /** Parses one complete type and drops a reference's `&`. Throws `MoveTypeError`. */
 export const parseType = (text: string): MoveType => {
   if (text.length > maxTypeLength) throw new MoveTypeError('The type is too long');
-  const all = tokens(text);
-  let at = 0;
+  const tokenList = tokens(text);
+  let position = 0;
   const expect = (token: string): void => {
-    if (all[at++] !== token) throw new MoveTypeError(`Not a Move type: ${text}`);
+    if (tokenList[position++] !== token) throw new MoveTypeError(`Not a Move type: ${text}`);
   };
-  const list = (depth: number): MoveType[] => {
+  const parseArguments = (depth: number): MoveType[] => {
     const items: MoveType[] = [];
-    if (all[at] !== '<') return items;
-    at += 1;
+    if (tokenList[position] !== '<') return items;
+    position += 1;
     for (;;) {
-      items.push(one(depth + 1));
-      if (all[at] === ',') at += 1;
+      items.push(parseOne(depth + 1));
+      if (tokenList[position] === ',') position += 1;
       else break;
     }
     expect('>');
     return items;
   };
-  const struct = (address: string, depth: number): StructType => {
+  const parseStruct = (address: string, depth: number): StructType => {
     const bytes = addressBytes(address);
     expect('::');
-    const module = all[at++] ?? '';
+    const module = tokenList[position++] ?? '';
     expect('::');
-    const name = all[at++] ?? '';
+    const name = tokenList[position++] ?? '';
     if (bytes === undefined || !isIdentifier(module) || !isIdentifier(name))
       throw new MoveTypeError(`Not a Move type: ${text}`);
-    return { kind: 'struct', address: addressText(bytes), module, name, args: list(depth) };
+    return { kind: 'struct', address: addressText(bytes), module, name, args: parseArguments(depth) };
   };
-  const one = (depth: number): MoveType => {
+  const parseOne = (depth: number): MoveType => {
     if (depth > maxTypeDepth) throw new MoveTypeError('The type is nested too deep');
-    while (all[at] === '&' || all[at] === 'mut') at += 1;
-    const head = all[at++] ?? '';
+    while (tokenList[position] === '&' || tokenList[position] === 'mut') position += 1;
+    const head = tokenList[position++] ?? '';
     if (isPrimitive(head)) return { kind: 'primitive', name: head };
     const parameter = /^T(\d{1,2})$/.exec(head)?.[1];
-    if (parameter !== undefined && all[at] !== '::') return { kind: 'parameter', index: Number(parameter) };
-    if (head !== 'vector') return struct(head, depth);
-    const [of, ...more] = list(depth);
+    if (parameter !== undefined && tokenList[position] !== '::') return { kind: 'parameter', index: Number(parameter) };
+    if (head !== 'vector') return parseStruct(head, depth);
+    const [of, ...more] = parseArguments(depth);
     if (of === undefined || more.length > 0) throw new MoveTypeError(`Not a Move type: ${text}`);
     return { kind: 'vector', of };
   };
-  const type = one(0);
-  if (at !== all.length) throw new MoveTypeError(`Not a Move type: ${text}`);
+  const type = parseOne(0);
+  if (position !== tokenList.length) throw new MoveTypeError(`Not a Move type: ${text}`);
   return type;
 };
 

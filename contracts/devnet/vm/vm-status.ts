@@ -8,30 +8,33 @@ export type VmFailure =
   | { readonly kind: 'discarded'; readonly status: string }
   | { readonly kind: 'failure'; readonly status: string; readonly place: string; readonly detail: string };
 
-const abort = /^VM aborted: location=([0-9a-f]{64})::(\w+), code=(\d+)/;
-const status = /status (\w+) of type \w+(?: with message ([^\n]*))?/;
-const place = /location=([0-9a-f]{64})::(\w+), function=\d+, code_offset=(\d+)\s*$/;
+const abortPattern = /^VM aborted: location=([0-9a-f]{64})::(\w+), code=(\d+)/;
+const statusPattern = /status (\w+) of type \w+(?: with message ([^\n]*))?/;
+const placePattern = /location=([0-9a-f]{64})::(\w+), function=\d+, code_offset=(\d+)\s*$/;
 
-const short = (digits: string): string => addressText(Buffer.from(digits, 'hex'));
+const shortAddress = (digits: string): string => addressText(Buffer.from(digits, 'hex'));
 
 export const parseVmError = (text: string): VmFailure => {
-  const aborted = abort.exec(text);
+  const aborted = abortPattern.exec(text);
   if (aborted !== null)
     return {
       kind: 'abort',
-      address: short(aborted[1] ?? ''),
+      address: shortAddress(aborted[1] ?? ''),
       module: aborted[2] ?? '',
       code: BigInt(aborted[3] ?? '0'),
     };
-  const found = status.exec(text);
-  if (found?.[1] === 'OUT_OF_GAS') return { kind: 'out-of-gas' };
-  const at = place.exec(text);
-  const where = at === null ? '' : ` in ${short(at[1] ?? '')}::${at[2]} at code offset ${at[3]}`;
+  const statusMatch = statusPattern.exec(text);
+  if (statusMatch?.[1] === 'OUT_OF_GAS') return { kind: 'out-of-gas' };
+  const placeMatch = placePattern.exec(text);
+  const where =
+    placeMatch === null
+      ? ''
+      : ` in ${shortAddress(placeMatch[1] ?? '')}::${placeMatch[2]} at code offset ${placeMatch[3]}`;
   return {
     kind: 'failure',
-    status: found?.[1] ?? 'UNKNOWN_STATUS',
+    status: statusMatch?.[1] ?? 'UNKNOWN_STATUS',
     place: where,
-    detail: found?.[2] ?? text.split('\n')[0] ?? '',
+    detail: statusMatch?.[2] ?? text.split('\n')[0] ?? '',
   };
 };
 

@@ -246,22 +246,23 @@ export const openVm = (): Vm => {
     },
     execute: (access, env, senders, fn, gas) =>
       metered(gas, (left) => {
-        const e = environmentBytes(env);
-        const s = bcsVector(senders);
-        const f = callBytes(fn);
+        const encodedEnv = environmentBytes(env);
+        const encodedSenders = bcsVector(senders);
+        const encodedCall = callBytes(fn);
         return call(
           access,
-          (error) => native.execute(vm, left, db, api, lend(e), lend(s), lend(f), error),
+          (error) =>
+            native.execute(vm, left, db, api, lend(encodedEnv), lend(encodedSenders), lend(encodedCall), error),
           (bytes) => Events.parse(bytes),
         );
       }),
     view: (access, env, fn, gas) =>
       metered(gas, (left) => {
-        const e = environmentBytes(env);
-        const f = callBytes(fn);
+        const encodedEnv = environmentBytes(env);
+        const encodedCall = callBytes(fn);
         return call(
           access,
-          (error) => native.view(vm, left, db, api, lend(e), lend(f), error),
+          (error) => native.view(vm, left, db, api, lend(encodedEnv), lend(encodedCall), error),
           (bytes) => ViewOutput.parse(bytes).ret,
         );
       }),

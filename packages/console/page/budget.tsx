@@ -23,15 +23,15 @@ export const Budget = ({ tasks }: { readonly tasks: TaskListState }) => {
   const { value, problem } = useApi('budget', undefined, { everyMs: 5000, version: newest?.version });
   if (problem) return <p class="own-budget quiet">The budget is not known.</p>;
   // The purpose of the last question is most likely that of the next.
-  const shown = value?.usages.find(({ usage }) => usage === (newest?.usage ?? 'analytics')) ?? value?.usages[0];
-  const [tightest] = shown?.vaults ?? [];
-  if (!value || !shown || !tightest) return null;
+  const featured = value?.usages.find(({ usage }) => usage === (newest?.usage ?? 'analytics')) ?? value?.usages[0];
+  const [tightest] = featured?.vaults ?? [];
+  if (!value || !featured || !tightest) return null;
   return (
     <details class="own-budget">
       <summary>
         <meter min={0} max={100} value={tightest.percent} aria-hidden="true" />
         <span>
-          <b>{tightest.percent} %</b> of your budget left for {shown.usage}
+          <b>{tightest.percent} %</b> of your budget left for {featured.usage}
         </span>
         <span class="quiet">
           Back {returnText(value.returnsAt)}

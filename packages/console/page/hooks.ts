@@ -1,7 +1,10 @@
 /** State that several screens keep in the same way. */
 import { useEffect, useLayoutEffect, useState } from 'preact/hooks';
 
-/** A link with a new token belongs to another run of the plugin, so it reloads the page. */
+/**
+ * Follows the URL's fragment. A link with a new token belongs to another run of the plugin, so it
+ * reloads the page.
+ */
 export const useHash = (): string => {
   const [hash, setHash] = useState(location.hash);
   useEffect(() => {

@@ -11,7 +11,7 @@ interface SumsProps {
   readonly named: (label: string) => string;
 }
 const Sums = ({ title, sums, named }: SumsProps) => {
-  const most = Math.max(...sums.map(({ amount }) => Number(amount)));
+  const largest = Math.max(...sums.map(({ amount }) => Number(amount)));
   return (
     <div class="stack">
       <h3>{title}</h3>
@@ -19,7 +19,7 @@ const Sums = ({ title, sums, named }: SumsProps) => {
       {sums.map(({ label, amount, tasks }) => (
         <Meter
           label={named(label)}
-          share={Number(amount) / (most || 1)}
+          share={Number(amount) / (largest || 1)}
           text={`${sym(amount)} · ${formatCount(tasks, 'task')}`}
         />
       ))}

@@ -47,7 +47,7 @@ export const Card = ({ title, beside, children }: Titled) => (
 );
 
 interface FoldedProps extends Pick<Titled, 'title' | 'children'> {
-  /** It is shown beside the title, so that few need to unfold. */
+  /** A summary beside the title, so that few readers need to unfold the section. */
   readonly hint?: string | undefined;
   readonly onToggle?: (isOpen: boolean) => void;
 }
@@ -62,8 +62,8 @@ export const Folded = ({ title, hint, onToggle, children }: FoldedProps) => (
   </section>
 );
 
-export const Paragraphs = ({ of, class: look }: { readonly of: readonly string[]; readonly class?: string }) =>
-  of.map((text) => <p class={look}>{text}</p>);
+export const Paragraphs = ({ of, class: className }: { readonly of: readonly string[]; readonly class?: string }) =>
+  of.map((text) => <p class={className}>{text}</p>);
 
 export const Waiting = ({ children }: { readonly children: ComponentChildren }) => (
   <p class="row quiet" role="status">
@@ -111,7 +111,7 @@ export const StatusLine = ({ of: { name, mood, message, reason }, href, children
     </div>
   </li>
 );
-export const statusLines = (all: readonly HealthStatus[]) => all.map((one) => <StatusLine of={one} />);
+export const statusLines = (statuses: readonly HealthStatus[]) => statuses.map((one) => <StatusLine of={one} />);
 
 export const toneOfState = (state: string): StatusTone =>
   state === 'completed' ? 'good' : state === 'rejected' || state === 'timed_out' ? 'bad' : 'waiting';
@@ -158,25 +158,25 @@ export const FactList = ({ rows }: { readonly rows: TableRows }) => (
   </dl>
 );
 
-const PAGE = 50;
-/** Returns the first items of a long list, and a button that shows more. Paper gets all. */
-export const usePagedItems = <T,>(items: readonly T[], atFirst = PAGE) => {
-  const [shown, setShown] = useState(atFirst);
+const PAGE_SIZE = 50;
+/** Returns the first items of a long list, and a button that shows more. Printing shows all. */
+export const usePagedItems = <T,>(items: readonly T[], atFirst = PAGE_SIZE) => {
+  const [shownCount, setShownCount] = useState(atFirst);
   useEffect(() => {
     const expand = () => {
-      setShown(Infinity);
-      addEventListener('afterprint', () => setShown(shown), { once: true });
+      setShownCount(Infinity);
+      addEventListener('afterprint', () => setShownCount(shownCount), { once: true });
     };
     addEventListener('beforeprint', expand);
     return () => removeEventListener('beforeprint', expand);
-  }, [shown]);
-  const more = items.length > shown && (
-    <button onClick={() => setShown(shown * 2)}>Show more ({number(items.length - shown)} left)</button>
+  }, [shownCount]);
+  const moreButton = items.length > shownCount && (
+    <button onClick={() => setShownCount(shownCount * 2)}>Show more ({number(items.length - shownCount)} left)</button>
   );
-  return [items.slice(0, shown), more] as const;
+  return [items.slice(0, shownCount), moreButton] as const;
 };
 export const Grid = ({ table: [head = [], ...rows] }: { readonly table: TableRows }) => {
-  const [first, more] = usePagedItems(rows);
+  const [visibleRows, moreButton] = usePagedItems(rows);
   return (
     <>
       <table>
@@ -188,7 +188,7 @@ export const Grid = ({ table: [head = [], ...rows] }: { readonly table: TableRow
           </tr>
         </thead>
         <tbody>
-          {first.map((row) => (
+          {visibleRows.map((row) => (
             <tr>
               {row.map((cell) => (
                 <td>{cell}</td>
@@ -197,7 +197,7 @@ export const Grid = ({ table: [head = [], ...rows] }: { readonly table: TableRow
           ))}
         </tbody>
       </table>
-      {more}
+      {moreButton}
     </>
   );
 };

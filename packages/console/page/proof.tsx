@@ -9,14 +9,14 @@ import { ProblemNotice } from './trouble.tsx';
 const SIMULATED =
   'But the enclaves are simulated: whoever runs their machines could read the data and forge the parts of this result, and these checks would not show it.';
 
-const countOf = (checks: ProofView['checks']): string => {
+const tallyText = (checks: ProofView['checks']): string => {
   const { good = [], bad = [], idle = [] } = Object.groupBy(checks, ({ mood }) => mood);
   if (bad.length > 0)
     return `${bad.length} of ${formatCount(checks.length, 'check')} failed. Do not rely on this result.`;
   return `${good.length} of ${formatCount(checks.length, 'check')} hold${idle.length > 0 ? `; ${idle.length} could not be made` : ''}.`;
 };
 export const verdictOf = ({ checks, simulated, pilot }: ProofView, caveat = 'The enclaves are simulated.'): string =>
-  `${countOf(checks)}${simulated ? ` ${pilot ?? caveat}` : ''}`;
+  `${tallyText(checks)}${simulated ? ` ${pilot ?? caveat}` : ''}`;
 const hasFailed = (checks: ProofView['checks']): boolean => checks.some(({ mood }) => mood === 'bad');
 
 export const CheckList = (proof: ProofView) => {
@@ -28,10 +28,10 @@ export const CheckList = (proof: ProofView) => {
       </p>
       {!pinned && <p class="quiet">This trusts the cluster's genesis. Pin it with --genesis FILE.</p>}
       <ProblemNotice problem={problem} />
-      {[...Map.groupBy(checks, ({ round }) => round)].map(([round, own]) => {
+      {[...Map.groupBy(checks, ({ round }) => round)].map(([round, roundChecks]) => {
         const list = (
           <ol class="lines checks">
-            {own.map((check) => (
+            {roundChecks.map((check) => (
               <StatusLine of={check}>
                 <span class="basis quiet">by {check.basis}</span>
               </StatusLine>
@@ -41,9 +41,9 @@ export const CheckList = (proof: ProofView) => {
         return round === undefined ? (
           list
         ) : (
-          <details open={hasFailed(own)}>
+          <details open={hasFailed(roundChecks)}>
             <summary>
-              Round {round}: {countOf(own)}
+              Round {round}: {tallyText(roundChecks)}
             </summary>
             {list}
           </details>
@@ -66,7 +66,7 @@ const Checks = ({ named, version }: ProofProps) => (
   </LoadedView>
 );
 
-/** The checks run each time that it is unfolded. */
+/** The folded section on a proof. The checks run each time that it is unfolded. */
 export const Proof = (props: ProofProps) => {
   const [isOpen, setOpen] = useState(false);
   return (

@@ -10,6 +10,7 @@ type Api = ConsoleApi & OwnerApi;
 export type ApiOutput<Name extends keyof Api> = ReturnType<Api[Name]>;
 type Input<Name extends keyof Api> = Parameters<Api[Name]>[0];
 
+/** Moves the token from the link into storage, and out of the address bar. */
 const takeToken = (): void => {
   const token = /^#token=([0-9a-f]+)$/.exec(location.hash)?.[1];
   if (!token) return;
@@ -116,6 +117,7 @@ export const defaultNamespace = ({ session: { namespace }, tasks }: Around) =>
       }
     : { namespace, isSettled: true };
 
+/** Keeps the list of tasks current by polling for changes. Each step returns its pause in ms. */
 export const useTasks = (): TaskListState => {
   const [tasks, setTasks] = useState<TaskListState>({ rows: [], listed: false });
   useEffect(() => {

@@ -39,17 +39,17 @@ const Row = ({ lead, charged }: Question) => (
 );
 
 const Rows = ({ questions }: { readonly questions: readonly Question[] }) => {
-  const [first, more] = usePagedItems(questions);
+  const [visible, moreButton] = usePagedItems(questions);
   return (
     <>
       <ul class="tasks">
-        {first.map((question) => (
+        {visible.map((question) => (
           <li key={question.lead.uid}>
             <Row {...question} />
           </li>
         ))}
       </ul>
-      {more}
+      {moreButton}
     </>
   );
 };
@@ -58,7 +58,7 @@ export const TaskList = ({ tasks: { rows, listed, problem } }: { readonly tasks:
   const [search, setSearch] = useState('');
   const [filter, setFilter] = useState<keyof typeof FILTERS>('All');
   const questions = useMemo(() => questionsOf(rows), [rows]);
-  const texts = useMemo(
+  const searchTexts = useMemo(
     () =>
       questions.map(({ lead: { namespace, name, title, about, state, incomplete = '', note = '' } }) =>
         `${namespace}/${name} ${title} ${about} ${humanize(state)} ${incomplete} ${note}`.toLowerCase(),
@@ -66,10 +66,10 @@ export const TaskList = ({ tasks: { rows, listed, problem } }: { readonly tasks:
     [questions],
   );
   const words = humanize(search).toLowerCase().split(' ');
-  const found = questions.filter(
+  const matching = questions.filter(
     ({ lead }, i) =>
       (filter === 'All' || toneOfState(lead.state) === FILTERS[filter]) &&
-      words.every((word) => texts[i]?.includes(word)),
+      words.every((word) => searchTexts[i]?.includes(word)),
   );
   return (
     <>
@@ -83,7 +83,7 @@ export const TaskList = ({ tasks: { rows, listed, problem } }: { readonly tasks:
       >
         <span role="status">
           {rows.length > 0 &&
-            `${found.length < questions.length ? `${number(found.length)} of ` : ''}${formatCount(questions.length, 'question')}`}
+            `${matching.length < questions.length ? `${number(matching.length)} of ` : ''}${formatCount(questions.length, 'question')}`}
         </span>
       </Heading>
       <ProblemNotice problem={problem} />
@@ -105,8 +105,8 @@ export const TaskList = ({ tasks: { rows, listed, problem } }: { readonly tasks:
         </div>
       )}
       {!listed && !problem && <Waiting>Reading the tasks…</Waiting>}
-      {found.length > 0 ? (
-        <Rows key={search + filter} questions={found} />
+      {matching.length > 0 ? (
+        <Rows key={search + filter} questions={matching} />
       ) : (
         listed && (
           <p class="card empty">

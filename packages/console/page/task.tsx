@@ -65,9 +65,9 @@ interface FeeProps {
 }
 const Fee = ({ task: { row, fee }, question }: FeeProps) => {
   const { tasks = [], charged = row.charged } = question?.tasks.some(({ prepares }) => prepares) ? question : {};
-  const spread = tasks.length > 1 ? `, for ${formatCount(tasks.length, 'Task')}` : '';
+  const taskCountText = tasks.length > 1 ? `, for ${formatCount(tasks.length, 'Task')}` : '';
   const hasMoney = useHasMoney();
-  const hint = charged ? `${sym(charged)}${spread}` : 'Not charged';
+  const hint = charged ? `${sym(charged)}${taskCountText}` : 'Not charged';
   return (
     <Folded title={hasMoney ? 'Fee' : 'Tasks'} hint={hasMoney ? hint : row.name}>
       {tasks.length > 1 && (
@@ -91,30 +91,30 @@ const AskAgain = ({ spec, chosen: vaults, row: { namespace } }: TaskView) => {
 };
 
 export const TaskPage = ({ named, session, tasks }: Around & { readonly named: TaskName }) => {
-  const listed = tasks.rows.find(({ name, namespace }) => name === named.name && namespace === named.namespace);
+  const listedRow = tasks.rows.find(({ name, namespace }) => name === named.name && namespace === named.namespace);
   const task = useApi('task', named, {
-    version: [listed?.version, tasks.problem?.code],
-    everyMs: listed ? 30_000 : 2000,
+    version: [listedRow?.version, tasks.problem?.code],
+    everyMs: listedRow ? 30_000 : 2000,
   });
   const question = useMemo(
-    () => questionsOf(tasks.rows).find((one) => listed && one.tasks.includes(listed)),
+    () => questionsOf(tasks.rows).find((one) => listedRow && one.tasks.includes(listedRow)),
     [tasks.rows],
   );
-  const shown = task.value?.row ?? listed;
-  const lead = question?.lead === listed ? undefined : question?.lead;
+  const headingRow = task.value?.row ?? listedRow;
+  const lead = question?.lead === listedRow ? undefined : question?.lead;
   return (
     <>
       <Heading
-        title={shown?.title ?? named.name}
+        title={headingRow?.title ?? named.name}
         beside={
           <div class="row">
-            <span role="status">{shown && <StateBadge state={shown.state} />}</span>
+            <span role="status">{headingRow && <StateBadge state={headingRow.state} />}</span>
             {task.value && task.value.plan === undefined && <AskAgain {...task.value} />}
             {task.value?.result && <PrintButton />}
           </div>
         }
       >
-        {shown && `Asked on ${formatMinute(shown.created)}, for ${shown.usage}.`}{' '}
+        {headingRow && `Asked on ${formatMinute(headingRow.created)}, for ${headingRow.usage}.`}{' '}
         {lead && (
           <>
             This Task is a step of <a href={linkTo(lead)}>{lead.title}</a>.

@@ -6,7 +6,7 @@ const WITHOUT_CLUSTER = 'Submitted tasks are not lost. With --genesis you can st
 const WITHOUT_CHAIN =
   'Asking, watching and results still work, and so does each check of a proof but the one on the chain.';
 export const NOT_LOADED = 'This part of the page did not arrive. Reload the page.';
-const KNOWN: Readonly<Record<string, readonly [title: string, stillWorks?: string]>> = {
+const KNOWN_PROBLEMS: Readonly<Record<string, readonly [title: string, stillWorks?: string]>> = {
   ClusterUnreachable: ['The cluster does not answer', `The console keeps trying. ${WITHOUT_CLUSTER}`],
   KubeconfigMissing: ['No cluster is named', WITHOUT_CLUSTER],
   NotInstalled: ['SCS is not in this cluster'],
@@ -27,7 +27,7 @@ const titleOf = (code: string): string => code.replace(/\B[A-Z]/g, (letter) => `
 
 export const ProblemNotice = ({ problem }: { readonly problem: ApiProblem | undefined }) => {
   if (!problem) return null;
-  const [title, stillWorks] = KNOWN[problem.code] ?? [titleOf(problem.code)];
+  const [title, stillWorks] = KNOWN_PROBLEMS[problem.code] ?? [titleOf(problem.code)];
   return (
     <div class="trouble" role="alert">
       <strong>{title}</strong>
@@ -45,6 +45,7 @@ const runbooks = fetch('/runbooks.json')
 /** Renders the subset of Markdown that the runbooks use. */
 const Block = ({ text }: { readonly text: string }) => {
   if (/^( {4}|\||```)/.test(text)) return <pre>{text}</pre>;
+  // Drop the links' targets. After the split, each odd piece is code or bold.
   const pieces = text.replace(/\[([^\]]+)\]\([^)]+\)/g, '$1').split(/(`[^`]+`|\*\*[^*]+\*\*)/);
   const marked = (piece: string) =>
     piece.startsWith('`') ? <code>{piece.slice(1, -1)}</code> : <b>{piece.slice(2, -2)}</b>;
@@ -53,7 +54,7 @@ const Block = ({ text }: { readonly text: string }) => {
 
 export const Runbook = ({ reason = '' }: { readonly reason: string | undefined }) => {
   const [text, setText] = useState<string>();
-  useEffect(() => void runbooks.then((all) => setText(all?.get(reason))), [reason]);
+  useEffect(() => void runbooks.then((byReason) => setText(byReason?.get(reason))), [reason]);
   return text === undefined ? null : (
     <details class="runbook">
       <summary>Runbook: {reason}</summary>

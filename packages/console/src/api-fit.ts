@@ -2,7 +2,7 @@
 
 export type FitKind = 'linear' | 'logistic' | 'trees' | 'survival' | 'cox' | 'poisson';
 
-/** The fields that its kind does not use are ignored. */
+/** The model to fit, and its columns. Fields that the kind does not use are ignored. */
 export interface FitChoice {
   readonly kind: FitKind;
   readonly label?: string | undefined;
@@ -12,7 +12,7 @@ export interface FitChoice {
   readonly until?: number | undefined;
 }
 
-/** Its first row is the header. */
+/** Rows of text. The first is the header. */
 export type TextTable = readonly (readonly string[])[];
 
 export interface FitForecastView {
@@ -23,7 +23,7 @@ export interface FitForecastView {
 }
 
 export interface CurveView {
-  /** Only a study's rehearsal has it. */
+  /** The exact curve, which only a study's rehearsal has. */
   readonly withoutNoise?: readonly { readonly time: number; readonly value: number }[] | undefined;
   readonly group: string | null;
   readonly points: readonly {
@@ -42,7 +42,7 @@ export interface EffectsView {
   readonly effects: readonly {
     readonly term: string;
     readonly text: string;
-    /** An unbounded interval has none. */
+    /** The estimate and its interval. Absent if the interval is unbounded. */
     readonly span?: { readonly value: number; readonly low: number; readonly high: number } | undefined;
   }[];
 }

@@ -15,7 +15,7 @@ export interface ColumnView {
 }
 export interface TableView extends Pick<ColumnView, 'name' | 'sqlName' | 'description'> {
   readonly columns: readonly ColumnView[];
-  /** Absent if no cluster shows them. */
+  /** The Vaults that serve the table. Absent if no cluster shows them. */
   readonly vaults?: readonly { readonly vault: string; readonly period?: string | undefined }[] | undefined;
   /** Your own rule in each Vault that has one for you. */
   readonly rules?: readonly { readonly vault: string; readonly lines: readonly string[] }[] | undefined;
@@ -89,7 +89,7 @@ export interface NoisedNumber {
   readonly mostlyNoise?: boolean;
   /** Whether the number may be biased. */
   readonly noiseOnly?: boolean;
-  /** Only a trial knows it. */
+  /** The exact value, which only a trial knows. */
   readonly truth?: number | null | undefined;
 }
 export type AnswerValue = string | number | boolean | null | NoisedNumber;
@@ -116,7 +116,7 @@ export interface AnswerTable {
   readonly allNotes?: readonly string[];
 }
 export interface AnswerView {
-  /** They are shown above the numbers and in each saved picture. */
+  /** Warnings are shown above the numbers and in each saved picture. */
   readonly warnings: readonly string[];
   /** The index of the warning that says not to trust a fit. */
   readonly verdict?: number;

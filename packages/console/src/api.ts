@@ -72,7 +72,7 @@ export interface QuestionEstimate {
   readonly budget: ApiReply<BudgetView>;
 }
 export interface Preview {
-  /** It includes name and maxFee, so submitting it twice creates only one task. */
+  /** The question with its name and maxFee, so that submitting it twice creates only one task. */
   readonly question: ConsoleQuestion;
   readonly yaml: string;
   readonly outlook: ApiReply<QuestionEstimate>;
@@ -161,7 +161,7 @@ export interface ChartSeries extends Unit {
 }
 export type ModelFormat = 'onnx' | 'json' | 'model';
 export interface ResultView {
-  /** They are shown above the numbers and in each saved picture. */
+  /** Warnings are shown above the numbers and in each saved picture. */
   readonly warnings: readonly string[];
   /** For `spec.query` and `spec.compute`. */
   readonly privacyLoss?: string | undefined;
@@ -173,7 +173,7 @@ export interface ResultView {
     readonly formats: readonly ModelFormat[];
     readonly facts: TableRows;
     readonly warnings: readonly string[];
-    /** Those of a logistic model. */
+    /** The weights of a logistic model. */
     readonly weights?: AnswerTable;
     readonly tables: readonly { readonly title: string; readonly table: TableRows }[];
   };

@@ -20,7 +20,7 @@ export const billOf = ({ metadata, spec, status }: Task) => ({
 export type Bill = ReturnType<typeof billOf>;
 
 export const totalOf = (amounts: readonly bigint[]): string => formatSym(amounts.reduce((a, b) => a + b, 0n));
-/** The sums are sorted by label. */
+/** Sums the amounts for each label, and sorts the sums by label. */
 export const sumsBy = <T>(
   items: readonly T[],
   labelOf: (item: T) => string,
@@ -30,8 +30,8 @@ export const sumsBy = <T>(
     .map(([label, group]) => ({ label, amount: totalOf(group.map(amountOf)), tasks: group.length }))
     .toSorted((a, b) => a.label.localeCompare(b.label));
 
-export const spendingOf = (bills: readonly Bill[], me: string): ReturnType<ConsoleApi['spending']> => {
-  const mine = bills.filter(({ submitter }) => submitter === me);
+export const spendingOf = (bills: readonly Bill[], address: string): ReturnType<ConsoleApi['spending']> => {
+  const mine = bills.filter(({ submitter }) => submitter === address);
   const paid = mine.filter(({ charged }) => charged > 0n);
   return {
     locked: totalOf(mine.map(({ locked }) => locked)),

@@ -13,14 +13,17 @@ export const returnOf = ({ genesis: { policy }, epoch }: ConsoleGroupView): stri
 
 type VaultBudget = OwnBudget['usages'][number]['vaults'][number];
 
-/** The shares are those of a quote. A Vault with several tables counts with the tightest. */
+/**
+ * Returns the percentage left in each Vault, least first, as a quote computes it. A Vault with
+ * several tables counts with the tightest.
+ */
 const vaultsFor = (usage: Usage, { genesis, domains }: ConsoleGroupView, submitter: string): VaultBudget[] => {
   const { policy, catalogue } = genesis;
-  const all = tablesOf(catalogue).flatMap(({ name, overlapBound }) => {
+  const perTable = tablesOf(catalogue).flatMap(({ name, overlapBound }) => {
     const limit = vaultLimit(policy, usage, overlapBound);
     const share = (limit * BigInt(policy.privacy.actorShareBasisPoints)) / 10_000n;
-    const shown = domains.find(({ spec }) => spec.name === name)?.status.odometers ?? [];
-    const odometers = tightestOdometers([shown], usage, { limit, share }, submitter);
+    const published = domains.find(({ spec }) => spec.name === name)?.status.odometers ?? [];
+    const odometers = tightestOdometers([published], usage, { limit, share }, submitter);
     return estimateBudget(odometers, { usage, microRho: 1n }, 1, submitter).vaults.map(
       ({ vault, left, replenishEvery }) => ({
         vault,
@@ -29,13 +32,13 @@ const vaultsFor = (usage: Usage, { genesis, domains }: ConsoleGroupView, submitt
       }),
     );
   });
-  const rising = all.toSorted((a, b) => a.percent - b.percent);
-  return [...Map.groupBy(rising, ({ vault }) => vault).values()].flatMap((same) => same.slice(0, 1));
+  const ascending = perTable.toSorted((a, b) => a.percent - b.percent);
+  return [...Map.groupBy(ascending, ({ vault }) => vault).values()].flatMap((ofVault) => ofVault.slice(0, 1));
 };
 
-export const budgetView = (now: ConsoleGroupView, submitter: string): OwnBudget => ({
+export const budgetView = (group: ConsoleGroupView, submitter: string): OwnBudget => ({
   usages: usages
-    .map((usage) => ({ usage, vaults: vaultsFor(usage, now, submitter) }))
+    .map((usage) => ({ usage, vaults: vaultsFor(usage, group, submitter) }))
     .filter(({ vaults }) => vaults.length > 0),
-  returnsAt: returnOf(now),
+  returnsAt: returnOf(group),
 });

@@ -10,7 +10,7 @@ import { Named, request } from './requests.ts';
 import type { ConsoleSources } from './sources.ts';
 import type { GroupAccess } from './group-access.ts';
 
-const Shown = z.object({
+const ChallengeObject = z.object({
   metadata: z.object({ name: z.string() }),
   spec: z.object({ taskUid: ChallengeSpec.shape.taskUid, reason: ChallengeSpec.shape.reason }),
   status: ChallengeStatus.default({}),
@@ -35,18 +35,18 @@ const STEPS: Readonly<Record<NonNullable<ChallengeStatus['state']>, string>> = {
 const UNSEEN: HealthStatus = { name: 'Submitted', mood: 'waiting', message: 'Waiting for the masters.' };
 
 export const challengesOf = async (sources: ConsoleSources, { name, namespace }: TaskName): Promise<ChallengesView> => {
-  const [{ metadata, status }, all, { policy }] = await Promise.all([
+  const [{ metadata, status }, objects, { policy }] = await Promise.all([
     sources.kube.task(name, namespace),
-    sources.list('challenges', Shown, namespace),
+    sources.list('challenges', ChallengeObject, namespace),
     sources.session.rules(),
   ]);
   const charge = status?.fee?.charged ?? status?.fee?.quoted;
-  const points = BigInt(challengePolicy(policy).bondBasisPoints);
+  const bondBasisPoints = BigInt(challengePolicy(policy).bondBasisPoints);
   return {
-    bond: charge && formatSym((parseSym(charge) * points) / 10_000n || 1n),
-    challenges: all
+    bond: charge && formatSym((parseSym(charge) * bondBasisPoints) / 10_000n || 1n),
+    challenges: objects
       .filter(({ spec }) => spec.taskUid === metadata.uid)
-      .map(({ metadata: own, spec, status: { history = [] } }) => {
+      .map(({ metadata: challengeMetadata, spec, status: { history = [] } }) => {
         const closed = history.some(({ state }) => state === 'refused' || hasClosed(state));
         const steps = history.map(({ state, reason, message }, i): HealthStatus => {
           const isUnderWay = !closed && i === history.length - 1;
@@ -57,12 +57,19 @@ export const challengesOf = async (sources: ConsoleSources, { name, namespace }:
             message,
           };
         });
-        return { name: own.name, reason: spec.reason, closed, steps: steps.length > 0 ? steps : [UNSEEN] };
+        return {
+          name: challengeMetadata.name,
+          reason: spec.reason,
+          closed,
+          steps: steps.length > 0 ? steps : [UNSEEN],
+        };
       }),
   };
 };
 
-/** The API server takes a name once, so a repeated request bonds nothing more. */
+/**
+ * Opens a challenge. The API server takes a name once, so a repeated request bonds nothing more.
+ */
 export const challengeOnce = async (group: GroupAccess, input: unknown): Promise<TaskName> => {
   const { id, reason, vault, maxBond, disclose, ...task } = request(Objection, input);
   const name = `${task.name.slice(0, 200)}-${id}`;

@@ -22,7 +22,7 @@ import { TaskFeed } from './task-feed.ts';
 import { viewOf } from './task-view.ts';
 import type { GroupAccess } from './group-access.ts';
 
-const named = (input: unknown) => request(Named, input);
+const parseTaskName = (input: unknown) => request(Named, input);
 const After = z.object({ since: z.int().min(0) });
 const ModelFile = Named.extend({ format: z.enum(['onnx', 'json', 'model']) });
 
@@ -39,7 +39,7 @@ const routesOf = (
   feed: TaskFeed,
   { questions, access }: ConsoleOptions,
 ): RoutesOf<ConsoleApi> => {
-  const now = cachedFor(3000, () => readGroupState(sources));
+  const groupState = cachedFor(3000, () => readGroupState(sources));
   const actor = () => sources.toReply(() => sources.actor());
   return {
     session: async () => ({
@@ -53,28 +53,28 @@ const routesOf = (
     rights: async () => ({ health: await seesHealth(sources, access) }),
     ...sqlRoutes(sources, questions),
     budget: async () => {
-      const [group, { address }] = await Promise.all([now(), sources.actor()]);
+      const [group, { address }] = await Promise.all([groupState(), sources.actor()]);
       if (group.problem) throw relayedError(group.problem.code, group.problem.message);
       return budgetView(group, address);
     },
-    choices: async () => choicesOf(await now()),
-    preview: async (input) => previewOf(sources, await now(), input),
+    choices: async () => choicesOf(await groupState()),
+    preview: async (input) => previewOf(sources, await groupState(), input),
     submit: (input) => submitOnce(sources, input),
     tasks: async (input) => feed.since(request(After, input).since),
     task: async (input) => {
-      const { name, namespace } = named(input);
+      const { name, namespace } = parseTaskName(input);
       return viewOf(await sources.kube.task(name, namespace), valueOf(await actor())?.address);
     },
-    result: (input) => openResultView(sources, named(input)),
-    csv: async (input) => (await resultFile(sources, named(input), 'csv')).toString(),
+    result: (input) => openResultView(sources, parseTaskName(input)),
+    csv: async (input) => (await resultFile(sources, parseTaskName(input), 'csv')).toString(),
     model: async (input) => {
       const { format, ...task } = request(ModelFile, input);
       return (await resultFile(sources, task, format)).toString('base64');
     },
-    challenges: (input) => challengesOf(sources, named(input)),
+    challenges: (input) => challengesOf(sources, parseTaskName(input)),
     challenge: (input) => challengeOnce(access, input),
-    proof: (input) => proofView(sources, named(input)),
-    sealed: (input) => sealedResult(sources, named(input)),
+    proof: (input) => proofView(sources, parseTaskName(input)),
+    sealed: (input) => sealedResult(sources, parseTaskName(input)),
     account: async () => access.account((await access.openChain(sources.kube)).ledger, (await sources.actor()).address),
     spending: async () => spendingOf(await feed.bills(), (await sources.actor()).address),
     earnings: () => earningsOf(sources, access, () => feed.bills()),

@@ -31,8 +31,9 @@ const ofBill = (bill: Bill, actors: readonly z.infer<typeof ActorSpec>[]): Use =
 };
 
 /**
- * The head of a wide task tells who was paid, unless the task failed or was challenged. Only then
- * are its parts read, which may take a mebibyte.
+ * Reads enough of a task's record to tell who was paid. The head of a wide task tells who was paid,
+ * unless the task failed or was challenged. Only then are its parts read, which may take a
+ * mebibyte.
  */
 export const readPaidTask = async (
   uid: string,
@@ -41,18 +42,19 @@ export const readPaidTask = async (
   const leaf = await leafOf(`task/${uid}`);
   const record = leaf && taskOfLeaf(leaf);
   if (!record?.wide || (record.evidence !== undefined && record.windowEnd === undefined)) return record;
-  const whole = await leafOf(`task/${uid}`, { vaults: ['*'] });
-  return whole && taskOfLeaf(whole);
+  const fullLeaf = await leafOf(`task/${uid}`, { vaults: ['*'] });
+  return fullLeaf && taskOfLeaf(fullLeaf);
 };
 
 /**
- * An enterprise can rarely read the submitters' Tasks, but the masters give it the records of the
- * tasks that it took part in.
+ * Reads the latest settled tasks from the masters. An enterprise can rarely read the submitters'
+ * Tasks, but the masters give it the records of the tasks that it took part in.
  */
 const fromMasters = async (sources: ConsoleSources, endpoints: MasterEndpoints): Promise<Use[]> => {
   const genesis = await sources.genesis();
   const settlements = await sources.list('settlements', z.object({ spec: SettlementSpec }));
   const batches = settlements.map(({ spec }) => spec).filter(({ kind, tasksRoot }) => kind === 'batch' && tasksRoot);
+  // A record that the masters deny to this enterprise is skipped at once.
   let denied = new AbortController();
   const onFault = (_master: number, code: string) => code === 'PERMISSION_DENIED' && denied.abort();
   const masters = createMasters({
@@ -98,21 +100,21 @@ export const earningsOf = async (
   { masterEndpoints }: GroupAccess,
   bills: () => Promise<Bill[]>,
 ): Promise<Earnings> => {
-  const [me, { genesis }, objects] = await Promise.all([
+  const [enterprise, { genesis }, objects] = await Promise.all([
     sources.actor(),
     readGroupState(sources),
     sources.list('actors', z.object({ spec: ActorSpec })),
   ]);
   const actors = objects.map(({ spec }) => spec);
   const certified = masterEndpoints !== undefined;
-  const all = certified
+  const allUses = certified
     ? await fromMasters(sources, await masterEndpoints())
     : (await bills()).filter(({ settled }) => settled).map((bill) => ofBill(bill, actors));
-  const uses = all.filter(({ who }) => who.executors.includes(me.address));
+  const uses = allUses.filter(({ who }) => who.executors.includes(enterprise.address));
   const { shares } = genesis.policy.fees;
   const earned = ({ charged, who, record }: Use): bigint => {
     const { credits } = record ? feeSplitOf(record, shares, genesis) : splitFee(charged, shares, who);
-    return credits.find(({ account }) => account === me.address)?.amount ?? 0n;
+    return credits.find(({ account }) => account === enterprise.address)?.amount ?? 0n;
   };
   const userOf = ({ submitter, usage }: Use) =>
     `${actors.find((a) => a.address === submitter)?.displayName ?? submitter}, for ${usage}`;

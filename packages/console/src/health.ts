@@ -13,15 +13,15 @@ import { valueOf, type ConsoleSources } from './sources.ts';
 import type { GroupAccess } from './group-access.ts';
 import { ShownVault } from './shown-vault.ts';
 
-/** The screen is for those who run masters or Vaults: they may read the figures of either. */
+/** Whether the user gets the health screen, by the right to read masters' metrics or Vaults. */
 export const seesHealth = async ({ config, settings, kube }: ConsoleSources, group: GroupAccess): Promise<boolean> => {
-  const ask = apiCaller(settings.signal, config);
+  const callApi = apiCaller(settings.signal, config);
   const may = async (resourceAttributes: V1ResourceAttributes): Promise<boolean> => {
     const review = () =>
       config
         .makeApiClient(AuthorizationV1Api)
         .createSelfSubjectAccessReview({ body: { spec: { resourceAttributes } } });
-    return (await ask('your rights', review)).status?.allowed === true;
+    return (await callApi('your rights', review)).status?.allowed === true;
   };
   const rights = await Promise.all([
     may({ verb: 'get', resource: 'pods', subresource: 'proxy', namespace: group.systemNamespace }),
@@ -43,10 +43,11 @@ const PLACES = {
   Gone: { mood: 'idle', message: 'It was removed, or has left a domain.' },
 } as const;
 /**
- * The masters' view of a Vault is public. The Vault's own conditions need permission to read it.
+ * Returns each Vault's health, preferring bad news. The masters' view of a Vault is public. The
+ * Vault's own conditions need permission to read it.
  */
 export const vaultsHealth = async (sources: ConsoleSources, group: GroupAccess): Promise<HealthStatus[]> => {
-  const [domains, own] = await Promise.all([
+  const [domains, readableVaults] = await Promise.all([
     sources.list('domains', ShownDomain),
     sources.toReply(() => sources.readWidestScope((namespace) => sources.list('vaults', ShownVault, namespace))),
   ]);
@@ -54,19 +55,19 @@ export const vaultsHealth = async (sources: ConsoleSources, group: GroupAccess):
     .flatMap(({ status }) => status.places ?? [])
     .map(({ vault, state }): HealthStatus => ({ name: vault, ...PLACES[state] }));
   const byName = Map.groupBy(
-    [...(valueOf(own) ?? []).map((vault) => group.vaultHealth(vault)), ...places],
+    [...(valueOf(readableVaults) ?? []).map((vault) => group.vaultHealth(vault)), ...places],
     ({ name }) => name,
   );
-  return [...byName.values()].map((said) => said.find(({ mood }) => mood === 'bad') ?? said[0]!);
+  return [...byName.values()].map((statuses) => statuses.find(({ mood }) => mood === 'bad') ?? statuses[0]!);
 };
 
 const SHOWN_SETTLED = 4;
 export const settlementHealth = async (sources: ConsoleSources, group: GroupAccess): Promise<HealthStatus[]> => {
-  const [all, alarms] = await Promise.all([
+  const [settlements, alarms] = await Promise.all([
     sources.list('settlements', z.object({ spec: SettlementSpec, status: SettlementStatus.default({}) })),
     sources.toReply(() => group.settlementAlarms(sources.kube)),
   ]);
-  const newest = all
+  const newest = settlements
     .toSorted((a, b) => b.spec.epoch - a.spec.epoch || b.spec.number - a.spec.number)
     .map(({ spec: { kind, number, taskCount }, status: { state, distributed = '0' } }): HealthStatus => {
       const name = `${kind === 'batch' ? 'Batch' : kind} ${number}`;

@@ -13,15 +13,15 @@ const FRESH_MS = 3000;
 
 /** If the cluster is unreadable, the last known rules stand in and `problem` says why. */
 export const readGroupState = async (sources: ConsoleSources) => {
-  const [{ genesis: first, policy, catalogue }, shown] = await Promise.all([
+  const [{ genesis: founding, policy, catalogue }, objects] = await Promise.all([
     sources.session.rules(FRESH_MS),
     sources.toReply(() =>
       Promise.all([sources.list('domains', ShownDomain), sources.list('epochs', z.object({ spec: EpochSpec }))]),
     ),
   ]);
-  const [domains = [], epochs = []] = valueOf(shown) ?? [];
-  const genesis: Genesis = { ...first, policy, catalogue };
+  const [domains = [], epochs = []] = valueOf(objects) ?? [];
+  const genesis: Genesis = { ...founding, policy, catalogue };
   const epoch = epochs.map(({ spec }) => spec).toSorted((a, b) => b.number - a.number)[0];
-  return { genesis, domains, epoch, problem: problemOf(shown) };
+  return { genesis, domains, epoch, problem: problemOf(objects) };
 };
 export type ConsoleGroupView = Awaited<ReturnType<typeof readGroupState>>;

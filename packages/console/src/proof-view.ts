@@ -17,21 +17,23 @@ export const sealedResult = async (sources: ConsoleSources, named: TaskName): Pr
 
 /** If the chain is unreachable, all other checks still run. */
 export const proofView = async (sources: ConsoleSources, named: TaskName): Promise<ProofView> => {
-  const whole = await sources.toReply(() => sources.session.verify(named.name, named));
+  const withChain = await sources.toReply(() => sources.session.verify(named.name, named));
   const withoutChain = () => new Session(withTexts(sources.settings, { 'chain-url': '' })).verify(named.name, named);
-  const { found, genesis, checks } = valueOf(whole) ?? (await withoutChain());
-  const away = problemOf(whole);
+  const { found, genesis, checks } = valueOf(withChain) ?? (await withoutChain());
+  const chainProblem = problemOf(withChain);
   return {
     pinned: found.pinned,
     simulated: genesis.enclave.kind === 'simulated',
     ...(isPilot(genesis) && { pilot: PILOT_CAVEAT }),
-    problem: away,
+    problem: chainProblem,
     checks: checks.map(({ name, basis, round, proves, problem, skipped }) => ({
       name,
       basis,
       round,
       mood: problem !== undefined ? 'bad' : skipped !== undefined ? 'idle' : 'good',
-      message: problem ?? (away && skipped && basis === 'chain' ? 'the chain could not be asked' : (skipped ?? proves)),
+      message:
+        problem ??
+        (chainProblem && skipped && basis === 'chain' ? 'the chain could not be asked' : (skipped ?? proves)),
     })),
   };
 };

@@ -37,7 +37,7 @@ const cardView = (card: ModelCard): NonNullable<ResultView['card']> => {
   return { formats, facts, warnings, tables: [{ title: 'What it learned', table: modelRows(card) }, ...reach] };
 };
 
-/** Throws ScsError if this console lacks the key to the task's result. */
+/** Returns a task's spec. Throws ScsError if this console lacks the key to its result. */
 const ownSpec = async (sources: ConsoleSources, { name, namespace }: TaskName): Promise<TaskSpec> => {
   const [{ spec }, actor] = await Promise.all([
     sources.kube.task(name, namespace),

@@ -53,6 +53,7 @@ const refused = (status: number, code: string, message: string): Answer =>
   replied(status, { problem: { code, message } });
 const sha256 = (text: string): Buffer => createHash('sha256').update(text).digest();
 
+/** Serves the page's files to anybody on this host. A route also needs the origin and the token. */
 const answer = async (
   { files, routes }: ConsoleServerOptions,
   token: string,
@@ -88,22 +89,22 @@ const answer = async (
 };
 
 /**
- * The link has the token in its fragment, which browsers never send. Throws ScsError if the port is
- * taken.
+ * Starts the server. The link has the token in its fragment, which browsers never send. Throws
+ * ScsError if the port is taken.
  */
 export const serve = async (
-  served: ConsoleServerOptions,
+  options: ConsoleServerOptions,
 ): Promise<{ readonly link: string; readonly close: () => Promise<void> }> => {
   const token = randomBytes(24).toString('hex');
   const server = createServer((request, response) => {
-    void answer(served, token, request)
+    void answer(options, token, request)
       .catch((cause: unknown) => {
-        served.onDefect(cause);
+        options.onDefect(cause);
         return refused(500, 'Defect', 'The plugin failed. Its terminal has the details.');
       })
       .then(({ status, headers, body }) => response.writeHead(status, { ...HEADERS, ...headers }).end(body));
   });
-  const port = await listen(server, { host: '127.0.0.1', port: served.port }).catch((cause: unknown) => {
+  const port = await listen(server, { host: '127.0.0.1', port: options.port }).catch((cause: unknown) => {
     throw new ScsError('PortTaken', `The console can't listen: ${describeCause(cause)}. Give another --port, or none.`);
   });
   return { link: `http://127.0.0.1:${port}/#token=${token}`, close: () => close(server) };

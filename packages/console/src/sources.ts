@@ -26,20 +26,21 @@ const Page = z.object({
   items: z.array(z.unknown()),
 });
 
+/** How long a caller waits for a new value before it gets the stale one. */
 const PATIENCE_MS = 300;
 /**
  * Caches a value for `ms`. On a slow connection, the stale value is served until the new one
  * arrives.
  */
-export const cachedFor = <T>(ms: number, ask: () => Promise<T>): (() => Promise<T>) => {
+export const cachedFor = <T>(ms: number, load: () => Promise<T>): (() => Promise<T>) => {
   let last: { readonly at: number; readonly answer: T } | undefined;
-  let asked: Promise<T> | undefined;
+  let loading: Promise<T> | undefined;
   return async () => {
     if (last && Date.now() - last.at <= ms) return last.answer;
-    asked ??= ask()
+    loading ??= load()
       .then((answer) => (last = { at: Date.now(), answer }).answer)
-      .finally(() => (asked = undefined));
-    return last ? Promise.race([asked, setTimeout(PATIENCE_MS, last.answer)]) : asked;
+      .finally(() => (loading = undefined));
+    return last ? Promise.race([loading, setTimeout(PATIENCE_MS, last.answer)]) : loading;
   };
 };
 
@@ -51,7 +52,10 @@ const expiryOf = (config: Kubeconfig): Date | undefined => {
     return undefined; // The user authenticates in another way.
   }
 };
-/** An API server reports an expired certificate only as "unauthorized". */
+/**
+ * Turns an error into the page's problem, and detects expired certificates. An API server reports
+ * an expired certificate only as "unauthorized".
+ */
 const diagnoseAuthError = (error: ScsError, config: Kubeconfig, now: Date): ApiProblem => {
   const { code, message } = error;
   if (code === 'ClusterUnreachable' && message.includes('certificate has expired'))
@@ -100,7 +104,7 @@ export class ConsoleSources {
     withCurrentMasters(this.settings, (await findGenesis(this.settings, () => this.kube)).genesis),
   );
 
-  /** The page must open without a genesis too, so this is false then. */
+  /** Whether the group has no chain. False without a genesis, so that the page still opens. */
   async isChainless(): Promise<boolean> {
     const genesis = valueOf(await this.toReply(() => tryFindGenesis(this.settings)));
     return genesis !== undefined && !genesis.chain;
@@ -124,13 +128,13 @@ export class ConsoleSources {
   async *pages(plural: string, namespace?: string): AsyncGenerator<z.infer<typeof Page>> {
     const objects = this.config.makeApiClient(CustomObjectsApi);
     const ask = apiCaller(this.settings.signal, this.config);
-    let next: string | undefined;
+    let continueToken: string | undefined;
     do {
       const asked = {
         group: GROUP,
         version: VERSION,
         plural,
-        ...(next ? { limit: 500, _continue: next } : { limit: 200 }),
+        ...(continueToken ? { limit: 500, _continue: continueToken } : { limit: 200 }),
       };
       const list = () =>
         namespace
@@ -138,15 +142,15 @@ export class ConsoleSources {
           : objects.listClusterCustomObject(asked);
       const page = Page.parse(await ask(`the ${plural}`, list));
       yield page;
-      next = page.metadata.continue;
-    } while (next);
+      continueToken = page.metadata.continue;
+    } while (continueToken);
   }
   /** Objects that don't match the schema are skipped. */
   async list<T>(plural: string, schema: z.ZodType<T>, namespace?: string): Promise<T[]> {
-    const found: T[] = [];
+    const objects: T[] = [];
     for await (const { items } of this.pages(plural, namespace))
-      found.push(...items.flatMap((item) => schema.safeParse(item).data ?? []));
-    return found;
+      objects.push(...items.flatMap((item) => schema.safeParse(item).data ?? []));
+    return objects;
   }
   /**
    * Reads the namespace of `-n`; without it, all namespaces if the user may, and otherwise the

@@ -64,17 +64,18 @@ export class TaskFeed {
   }
 
   async #follow(namespace: string | undefined): Promise<void> {
-    const gone = new Set(this.#tasks.keys());
+    const unseen = new Set(this.#tasks.keys());
     let version: string | undefined;
     for await (const page of this.#sources.pages('tasks', namespace)) {
-      for (const task of tasksFrom(page).tasks) gone.delete(this.#put(task));
+      for (const task of tasksFrom(page).tasks) unseen.delete(this.#put(task));
       version = page.metadata.resourceVersion;
     }
-    for (const uid of gone) this.#delete(uid);
+    for (const uid of unseen) this.#delete(uid);
     this.#listed = true;
     this.#problem = undefined;
     this.#firstList.resolve();
     const { signal } = this.#sources.settings;
+    // The sleep keeps a watch that ends at once from being restarted in a tight loop.
     while (version !== undefined && !signal.aborted)
       [version] = await Promise.all([this.#watch(namespace, version), sleep(RETRY_MS, signal)]);
   }
@@ -87,7 +88,7 @@ export class TaskFeed {
     const { config, settings } = this.#sources;
     const ended = Promise.withResolvers<unknown>();
     let version: string | undefined = from;
-    const hear = (type: string, object: unknown): void => {
+    const onEvent = (type: string, object: unknown): void => {
       version = Versioned.safeParse(object).data?.metadata.resourceVersion;
       for (const task of tasksFrom({ items: [object] }).tasks)
         if (type === 'DELETED') this.#delete(task.metadata.uid ?? '');
@@ -96,7 +97,7 @@ export class TaskFeed {
     const path = `/apis/${GROUP}/${VERSION}${namespace ? `/namespaces/${namespace}` : ''}/tasks`;
     const query = { resourceVersion: from, timeoutSeconds: WATCH_SECONDS, allowWatchBookmarks: true };
     settings.signal.addEventListener('abort', ended.resolve);
-    const watch = new Watch(config).watch(path, query, hear, ended.resolve).catch(ended.resolve);
+    const watch = new Watch(config).watch(path, query, onEvent, ended.resolve).catch(ended.resolve);
     const fault = await ended.promise;
     settings.signal.removeEventListener('abort', ended.resolve);
     void watch.then((open) => open?.abort());

@@ -14,8 +14,9 @@ import { capitalizeFirst, firstComment, titleOfColumns } from './titles.ts';
 export const describeQuestion = (spec: TaskSpec): string => {
   const { kind, where, groupBy } = describeTask(spec);
   const buckets = where.flatMap((predicate) => predicate.in ?? []);
-  const of = buckets.length > 0 ? ` for ${buckets.slice(0, 3).join(', ')}${buckets.length > 3 ? ' and more' : ''}` : '';
-  return `${kind}${of}${groupBy ? ` by ${groupBy}` : ''}`.replaceAll('_', ' ');
+  const bucketText =
+    buckets.length > 0 ? ` for ${buckets.slice(0, 3).join(', ')}${buckets.length > 3 ? ' and more' : ''}` : '';
+  return `${kind}${bucketText}${groupBy ? ` by ${groupBy}` : ''}`.replaceAll('_', ' ');
 };
 
 const MAX_ABOUT = 90;
@@ -23,14 +24,20 @@ const shortened = (line: string): string => (line.length > MAX_ABOUT ? `${line.s
 /** Returns the comment that the text begins with, or else its beginning. */
 const describeSql = (sql: string): string => shortened(firstComment(sql) ?? sql.trim().replaceAll(/\s+/g, ' '));
 
-/** The masters never compare the SQL text with the plan, so only its own submitter sees it. */
-const foreignPlanOf = ({ sql, sqlPlan = '', submitter }: TaskSpec, me: string | undefined) =>
-  sql === undefined || submitter === me ? undefined : describePlan(sqlPlan);
+/**
+ * Describes the plan of another submitter's SQL. The masters never compare the SQL text with the
+ * plan, so only its own submitter sees it.
+ */
+const foreignPlanOf = ({ sql, sqlPlan = '', submitter }: TaskSpec, ownAddress: string | undefined) =>
+  sql === undefined || submitter === ownAddress ? undefined : describePlan(sqlPlan);
 
-const aboutOf = (spec: TaskSpec, me: string | undefined): string =>
-  spec.sql === undefined ? describeQuestion(spec) : (foreignPlanOf(spec, me)?.summary ?? describeSql(spec.sql));
+const aboutOf = (spec: TaskSpec, ownAddress: string | undefined): string =>
+  spec.sql === undefined ? describeQuestion(spec) : (foreignPlanOf(spec, ownAddress)?.summary ?? describeSql(spec.sql));
 
-/** A report is named by a comment that stands above all of it, or else by its statements. */
+/**
+ * Titles a Task by its fit or its statements. Returns undefined where the caller's default applies,
+ * such as a comment above the whole report.
+ */
 const titleOfOwnSql = ({ metadata, spec }: Task): string | undefined => {
   if (spec.fit)
     return spec.round
@@ -47,18 +54,21 @@ const titleOfOwnSql = ({ metadata, spec }: Task): string | undefined => {
   );
 };
 
-/** Reverses the naming of packages/client/src/sql/asking/cluster-runner.ts. */
+/**
+ * For a Task that finds bounds or keys, returns the name of the Task that it prepares. This
+ * reverses the naming of packages/client/src/sql/asking/cluster-runner.ts.
+ */
 const preparedBy = ({ metadata, spec }: Task): string | undefined => {
   const [, name, suffix] = /^(.+)-([0-9a-f]{8})-(?:bounds|keys|sketch)$/.exec(metadata.name) ?? [];
   if (spec.sql === undefined) return undefined;
   return name === 'sql' ? `sql-${suffix}` : name;
 };
 
-export const rowOf = (task: Task, me: string | undefined): TaskRow => {
+export const rowOf = (task: Task, ownAddress: string | undefined): TaskRow => {
   const { metadata, spec, status } = task;
   const { namespace = '', name, uid = '', resourceVersion: version = '', creationTimestamp: created = '' } = metadata;
-  const about = spec.round ? `round ${spec.round.number}` : aboutOf(spec, me);
-  const isOwnSql = spec.sql !== undefined && spec.submitter === me;
+  const about = spec.round ? `round ${spec.round.number}` : aboutOf(spec, ownAddress);
+  const isOwnSql = spec.sql !== undefined && spec.submitter === ownAddress;
   return {
     namespace,
     name,
@@ -69,7 +79,7 @@ export const rowOf = (task: Task, me: string | undefined): TaskRow => {
     title: (isOwnSql ? titleOfOwnSql(task) : undefined) ?? capitalizeFirst(about),
     usage: spec.usage,
     state: status?.state ?? 'submitted',
-    mine: spec.submitter === me,
+    mine: spec.submitter === ownAddress,
     note: status?.state === 'completed' ? undefined : (taskSummary(task).waitingFor ?? status?.reason),
     incomplete: coverageNote(coverageOfStatus(status)),
     charged: status?.fee?.charged,
@@ -80,13 +90,13 @@ export const rowOf = (task: Task, me: string | undefined): TaskRow => {
 
 const stepsOf = (task: Task): TaskView['steps'] => {
   const { conditions, waitingFor, deadline, message, reason } = taskSummary(task);
-  const found = STAGES.map((type) => conditions.find((condition) => condition.type === type));
-  const next = found.findIndex((condition) => condition?.status !== 'True');
+  const stageConditions = STAGES.map((type) => conditions.find((condition) => condition.type === type));
+  const firstUnmet = stageConditions.findIndex((condition) => condition?.status !== 'True');
   return STAGES.map((name, i) => {
-    const condition = found[i];
+    const condition = stageConditions[i];
     if (condition?.status === 'True')
       return { name, mood: 'good', message: condition.message, at: condition.lastTransitionTime };
-    if (i !== next) return { name, mood: 'idle', message: '' };
+    if (i !== firstUnmet) return { name, mood: 'idle', message: '' };
     return waitingFor === undefined
       ? { name: `Not ${name.toLowerCase()}`, mood: 'bad', message: message ?? '', reason }
       : { name, mood: 'waiting', message: waitingFor, reason: condition?.reason, until: deadline };
@@ -100,12 +110,12 @@ const MOODS: Readonly<Record<string, StatusTone>> = {
   refused: 'bad',
   failed: 'bad',
 };
-export const viewOf = (task: Task, me: string | undefined): TaskView => {
+export const viewOf = (task: Task, ownAddress: string | undefined): TaskView => {
   const { apiVersion, kind, metadata, spec, status = {} } = task;
   const { authorization: _authorization, module: _module, ...terms } = spec;
-  const plan = foreignPlanOf(spec, me);
+  const plan = foreignPlanOf(spec, ownAddress);
   return {
-    row: rowOf(task, me),
+    row: rowOf(task, ownAddress),
     incomplete: coverageWarning(coverageOfStatus(status)),
     steps: stepsOf(task),
     vaults: (status.vaults ?? []).map(({ vault, state, reason, message }) => ({

@@ -36,7 +36,7 @@ export const runTrialConsole = async (
     },
   };
   const actor = { value: { name: 'Trial', kind: 'submitter' } };
-  const around: RoutesOf<Pick<ConsoleApi, 'session' | 'rights' | 'tasks'>> = {
+  const fixedRoutes: RoutesOf<Pick<ConsoleApi, 'session' | 'rights' | 'tasks'>> = {
     session: async () => ({ context: 'this machine', namespace: 'trial', actor, usages, trial: trial.warning.text }),
     rights: async () => ({ health: false }),
     tasks: async () => ({ revision: 0, changed: [], deleted: [], listed: true }),
@@ -44,7 +44,7 @@ export const runTrialConsole = async (
   settings.err(trial.warning.text);
   return showPage(sources, {
     port: 0,
-    routes: { ...sqlRoutes(sources), ...around },
+    routes: { ...sqlRoutes(sources), ...fixedRoutes },
     power: 'shows the truth about your files',
     run: async () => signal.aborted || once(signal, 'abort'),
   });

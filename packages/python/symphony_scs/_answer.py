@@ -25,7 +25,7 @@ OPEN_ENDS = {"low": -math.inf, "high": math.inf}
 
 @dataclass(frozen=True)
 class NoisedColumn:
-    """`parts` has the names of the columns that belong to it, by low, high, truth and coverage."""
+    """A noised column. `parts` maps "low", "high", "truth" and "coverage" to their columns."""
 
     name: str
     unit: str | None
@@ -75,6 +75,7 @@ class Answer(pd.DataFrame):
         return axes
 
     def _picture(self) -> str:
+        """Returns the charts as an HTML image, or "" if there is nothing or too much to draw."""
         from matplotlib.figure import Figure
 
         from ._chart import time_key
@@ -120,12 +121,14 @@ def _is_biased(cell: Any) -> bool:
 
 
 def _part_of(cell: Any, part: str) -> Any:
+    """Returns one field of a noised cell. An open end of its interval becomes infinite."""
     if not isinstance(cell, dict):
         return cell
     return OPEN_ENDS.get(part) if cell.get(part) is None else cell[part]
 
 
 def _answer_of(statement: dict[str, Any], warnings: Sequence[str]) -> Answer:
+    """Builds the frame: each key, and each noised column followed by its parts."""
     taken = {column["name"] for column in statement["columns"]}
     series: dict[str, pd.Series[Any]] = {}
     noised: list[NoisedColumn] = []
@@ -168,7 +171,7 @@ def _answer_of(statement: dict[str, Any], warnings: Sequence[str]) -> Answer:
 def answers_of(
     report: Mapping[str, Any], warnings: Sequence[str] = (), is_warning: Callable[[str], bool] = bool
 ) -> list[Answer]:
-    """Raises each note as a warning."""
+    """Returns an answer for each statement, and warns of the notes that `is_warning` accepts."""
     answers = [_answer_of(statement, [*warnings, *report["warnings"]]) for statement in report["statements"]]
     warn(note for answer in answers for note in answer.notes if is_warning(note))
     return answers

@@ -35,7 +35,7 @@ class _TaskOptions(TypedDict, total=False):
 
 
 class Options(_TaskOptions, total=False):
-    """Each means what the flag of `kubectl symphony sql` means. `budget` is in percent."""
+    """The flags of `kubectl symphony sql` as keywords. `budget` is in percent."""
 
     within: float | str
     questions: int
@@ -43,7 +43,7 @@ class Options(_TaskOptions, total=False):
 
 
 class FitOptions(ModelOptions, _TaskOptions):
-    """Each means what the flag of `kubectl symphony fit` means. `budget` is in percent."""
+    """The flags of `kubectl symphony fit` as keywords. `budget` is in percent."""
 
 
 @dataclass(frozen=True)
@@ -88,7 +88,7 @@ def lookup_rows(lookups: Mapping[str, pd.DataFrame]) -> dict[str, object]:
 
 
 def _library_options(options: Mapping[str, Any]) -> dict[str, object]:
-    """The library refuses an option that it does not know."""
+    """Converts options to the library's camelCase. The library refuses unknown ones."""
     given = {name: value for name, value in options.items() if value is not None}
     given |= {name: amount_text(given[name]) for name in ("epsilon", "max_fee") if name in given}
     if "lookups" in given:
@@ -102,7 +102,7 @@ def _explanation(explained: dict[str, Any], errors: pd.DataFrame) -> Explanation
 
 
 class Client:
-    """`connect` makes one. Its methods raise ScsError, and Ctrl-C stops only their waiting."""
+    """A connection from `connect`. Methods raise ScsError, and Ctrl-C stops only their waiting."""
 
     def __init__(self, plugin: Plugin) -> None:
         self._plugin = plugin
@@ -121,7 +121,7 @@ class Client:
         return answers_of(*self._plugin.call("ask", sql, _library_options(options)))
 
     def explain(self, sql: str, **options: Unpack[Options]) -> Explanation:
-        """Pays nothing. It warns if asking would fail."""
+        """Gives the price and the expected errors for free. It warns if asking would fail."""
         explained = self._call("explain", sql, _library_options(options))
         statements = explained["statements"]
         warn(warning for part in (explained, *statements) for warning in part["warnings"])
@@ -141,7 +141,7 @@ class Client:
         return fit_of(fitted)
 
     def explain_fit(self, kind: FitKind, sql: str, **options: Unpack[FitOptions]) -> Explanation:
-        """Pays nothing. Its errors are the half widths of the intervals, by the number of people."""
+        """Gives the price, and the intervals' half widths by the number of people, for free."""
         explained = self._call("explainFit", sql, {**_library_options(options), "kind": kind})
         warn(explained["warnings"])
         errors = [

@@ -11,7 +11,7 @@ FitKind = Literal["linear", "logistic", "trees", "survival", "cox", "poisson"]
 
 
 class ModelOptions(TypedDict, total=False):
-    """Each means what the flag of `kubectl symphony fit` means."""
+    """The flags of `kubectl symphony fit` that describe the model, as keywords."""
 
     formula: str
     label: str
@@ -27,7 +27,7 @@ class ModelOptions(TypedDict, total=False):
 
 @dataclass(frozen=True, eq=False)
 class Fit:
-    """Intervals and p-values hold both sampling and noise. An open end is infinite."""
+    """A fitted model. Intervals and p-values cover sampling and noise. An open end is infinite."""
 
     trusted: bool
     problems: tuple[str, ...]
@@ -40,7 +40,7 @@ class Fit:
     model: dict[str, Any] | None = field(repr=False)
     """The content of the model's file."""
     without_noise: "Fit | None" = field(repr=False)
-    """Only a trial has it."""
+    """The same fit without noise, which only a trial has."""
     task_names: tuple[str, ...]
     json: Mapping[str, Any] = field(repr=False)
     """The fields of `fit -o json`."""
@@ -79,6 +79,7 @@ def _number(value: float | None, if_null: float = math.inf) -> float:
 
 
 def _columns(name: str, estimate: Mapping[str, Any] | None) -> dict[str, float]:
+    """Returns an estimate as NAME, NAME_low and NAME_high, or nothing if it is absent."""
     if estimate is None:
         return {}
     return {

@@ -15,6 +15,7 @@ from ._errors import UsageError
 from ._notes import Note
 
 Vault = pd.DataFrame | Mapping[str, pd.DataFrame] | FilePath
+# Texts that a reader of CSV would take for a number or a boolean.
 LITERAL = r"(?i:[-+]?\d*\.?\d*(?:e\d+)?|true|false)"
 
 
@@ -30,6 +31,7 @@ class Frames:
     _names: dict[str, str] = field(default_factory=dict)
 
     def path_of(self, vault: Vault, number: int) -> str:
+        """Returns the path of a Vault's data. Frames are first written to a folder as CSV."""
         if isinstance(vault, str | os.PathLike):
             return os.fspath(vault)
         if not isinstance(vault, pd.DataFrame | Mapping):
@@ -56,7 +58,7 @@ class Frames:
         return message
 
     def _write(self, frame: pd.DataFrame, path: str) -> None:
-        """An index counts as a column if it has a name."""
+        """Writes a frame as CSV. An index counts as a column if it has a name."""
         levels = [name for name in frame.index.names if name and name not in frame.columns]
         frame = frame.reset_index(levels) if levels else frame
         types = self.types[path] = {}
@@ -64,8 +66,10 @@ class Frames:
         (pd.concat(columns, axis=1) if columns else frame).to_csv(path, index=False)
 
     def _plain(self, name: str, values: "pd.Series[Any]", types: dict[str, str]) -> "pd.Series[Any]":
+        """Converts a column to values that CSV can hold, and records its type in `types`."""
         if isinstance(dtype := values.dtype, pd.CategoricalDtype):
             labels = [str(label) for label in dtype.categories]
+            # Booleans, numbers, durations and times ("biufmM") sort by value in SQL.
             if dtype.ordered and dtype.categories.dtype.kind not in "biufmM" and labels != sorted(labels):
                 self.orders[name.lower()] = pd.CategoricalDtype(labels, ordered=True)
                 self._note(name, "is ordered, but SQL compares and sorts it by the alphabet.")

@@ -16,7 +16,7 @@ from ._plugin import Plugin
 
 
 def _version_of(vault: object) -> object:
-    """Changes when a frame does. The plugin watches paths itself."""
+    """Returns a fingerprint of a Vault's frames. A path has none: the plugin watches it."""
     if isinstance(vault, Mapping):
         return [(name, _version_of(frame)) for name, frame in vault.items()]
     if not isinstance(vault, pd.DataFrame):

@@ -15,12 +15,12 @@ class Note(NamedTuple):
 
 
 def _may_ask(sql: str, column: str) -> bool:
-    """A heading of several words has another name in SQL, so it counts as asked."""
+    """Whether `sql` may name the column. A heading of several words has another name there, so it counts."""
     return not re.fullmatch(r"\w+", column) or column.lower() in re.findall(r"\w+", sql.lower())
 
 
 def quiet_texts(notes: Iterable[Note], sql: str) -> set[str]:
-    """Notes that every trial has are no warnings, and neither is the type of a column that is not asked."""
+    """Returns the texts not to warn of: routine notes, and the types of columns not asked."""
 
     def is_quiet(note: Note) -> bool:
         if note.code in COLUMN_TYPES:

@@ -21,7 +21,7 @@ SHOWN_ERROR_BYTES = 2000
 
 
 def plugin_command() -> list[str]:
-    """$SCS_PLUGIN names another plugin than the package's own, such as that of a checkout."""
+    """Returns the command of the package's plugin, or $SCS_PLUGIN, such as a checkout's."""
     if command := os.environ.get("SCS_PLUGIN"):
         return shlex.split(command)
     plugin = Path(__file__).parent / "plugin/kubectl-symphony.mjs"
@@ -31,7 +31,7 @@ def plugin_command() -> list[str]:
 
 
 def _plain(value: object) -> object:
-    """JSON has neither paths nor the numbers of NumPy."""
+    """Converts a path or a NumPy number for JSON."""
     if isinstance(value, os.PathLike):
         return os.fspath(value)
     if hasattr(value, "item"):
@@ -40,7 +40,7 @@ def _plain(value: object) -> object:
 
 
 def _forward(pipe: int, last: bytearray) -> None:
-    """A credential plugin asks to sign in on standard error, and a notebook shows only sys.stderr."""
+    """Copies `pipe` to sys.stderr, where a notebook shows sign-in prompts. `last` keeps its end."""
     decoder = codecs.getincrementaldecoder("utf-8")(errors="replace")
     while chunk := os.read(pipe, SHOWN_ERROR_BYTES):
         last[:] = (last + chunk)[-SHOWN_ERROR_BYTES:]
@@ -50,7 +50,7 @@ def _forward(pipe: int, last: bytearray) -> None:
 
 
 def _stop(process: "subprocess.Popen[str]") -> None:
-    """The plugin removes its temporary files and ends when its input does."""
+    """Closes the plugin's input, on which it removes its files and ends. Kills it if it hangs."""
     with contextlib.suppress(BrokenPipeError), process:
         try:
             process.communicate(timeout=STOP_SECONDS)
@@ -93,7 +93,7 @@ class Plugin:
         return reply.get("result"), reply["warnings"]
 
     def reply_to(self, method: str, *params: object) -> Any:
-        """The reply to a trial also has its notes, with their codes. Raises ScsError."""
+        """Returns the whole reply, which has a trial's notes with their codes. Raises ScsError."""
         with self._lock:
             if not self.close.alive:
                 raise UsageError("Usage", "This client is closed. Connect again.")

@@ -20,7 +20,7 @@ KEYS = ["variable", "level", "group", "statistic"]
 
 
 class StudyOptions(TypedDict, total=False):
-    """Each means what the flag of `kubectl symphony study` means."""
+    """The flags of `kubectl symphony study` as keywords."""
 
     keys: FilePath
     genesis: FilePath
@@ -54,7 +54,7 @@ class Study:
 
 
 def read_numbers(path: Path) -> pd.DataFrame:
-    """Takes the guard against spreadsheet formulas off the texts."""
+    """Reads a step's CSV, without the apostrophes that guard against spreadsheet formulas."""
     table = pd.read_csv(path, dtype=dict.fromkeys(KEYS, str), keep_default_na=False, na_values=[""])
     for key in KEYS:
         table[key] = table[key].fillna("").str.replace(r"(^|[;\t\r\n])'(\x22*[=+\-@\t\r])", r"\1\2", regex=True)
@@ -97,6 +97,7 @@ def explanation_of(explained: dict[str, Any]) -> Explanation:
 
 
 def _in_group(file: FilePath, mode: str, options: Mapping[str, Any]) -> Any:
+    """Runs `study` against the group. `mode` is the flag --explain or --out."""
     known = StudyOptions.__annotations__
     if unknown := [name for name in options if name not in known]:
         raise UsageError("Usage", f"A study has no option {unknown[0]}. It has {', '.join(known)}.")

@@ -19,7 +19,7 @@ from ._study import Study, explanation_of, study_of
 
 
 class TrialOptions(TypedDict, total=False):
-    """Each means what the flag of `kubectl symphony try` means. `budget` is in percent."""
+    """The flags of `kubectl symphony try` as keywords. `budget` is in percent."""
 
     budget: float
     epsilon: Amount
@@ -33,7 +33,7 @@ class TrialOptions(TypedDict, total=False):
 
 
 class TrialFitOptions(ModelOptions, total=False):
-    """Each means what the flag of `kubectl symphony fit` means. `budget` is in percent."""
+    """The flags of `kubectl symphony fit` as keywords. `budget` is in percent."""
 
     budget: float
     epsilon: Amount
@@ -43,6 +43,7 @@ class TrialFitOptions(ModelOptions, total=False):
 
 
 def _flags(options: Mapping[str, Any], known: Collection[str]) -> Iterator[str]:
+    """Spells keyword options as the plugin's flags. Raises UsageError for an unknown one."""
     for name, value in options.items():
         if name not in known:
             raise UsageError("Usage", f"A trial has no option {name}. It has {', '.join(known)}.")
@@ -60,7 +61,7 @@ def _flags(options: Mapping[str, Any], known: Collection[str]) -> Iterator[str]:
 
 @dataclass(frozen=True, eq=False)
 class Trial:
-    """`trial` makes one. It loads its records once, and keeps them until `close` or its own end."""
+    """Made by `trial`. It loads its records once, and keeps them until closed or collected."""
 
     _vaults: Sequence[Vault] = field(repr=False)
     _flags: Sequence[str]
@@ -77,7 +78,7 @@ class Trial:
         self.close()
 
     def ask(self, sql: str, **options: Unpack[TrialOptions]) -> Answer:
-        """The answer also has NAME_truth for each noised column, and with `runs` NAME_coverage."""
+        """Asks one statement. A noised column also gets NAME_truth, and with `runs` NAME_coverage."""
         return only_answer(self.report(sql, **options))
 
     def report(self, sql: str, **options: Unpack[TrialOptions]) -> list[Answer]:

@@ -28,16 +28,16 @@ const TEXT = 'text/plain; charset=utf-8';
 const METRICS = 'text/plain; version=0.0.4; charset=utf-8';
 type Reply = readonly [status: number, body: string, type?: string];
 
-const lines = (troubles: readonly string[]): Reply =>
-  troubles.length === 0 ? [200, 'ok\n'] : [503, `${troubles.join('\n')}\n`];
+const probeReply = (problems: readonly string[]): Reply =>
+  problems.length === 0 ? [200, 'ok\n'] : [503, `${problems.join('\n')}\n`];
 
 /** Rejects if the address is in use. */
 export const serveHealth = async (pages: HealthPages, { logger, ...address }: HealthOptions): Promise<HealthServer> => {
   const answer = async ({ method, url = '/' }: http.IncomingMessage): Promise<Reply> => {
     if (method !== 'GET') return [405, 'only GET\n'];
     const path = url.split('?')[0];
-    if (path === '/livez') return lines(pages.stuck());
-    if (path === '/readyz') return lines(pages.unready());
+    if (path === '/livez') return probeReply(pages.stuck());
+    if (path === '/readyz') return probeReply(pages.unready());
     return path === '/metrics' ? [200, await pages.metrics(), METRICS] : [404, 'not found\n'];
   };
   // An import would evaluate every export, and one of them loads a whole HTTP client.

@@ -2,24 +2,28 @@
 import { BlockList, isIP } from 'node:net';
 
 type Environment = Readonly<Record<string, string | undefined>>;
-const read = (environment: Environment, name: string): string =>
+const readVariable = (environment: Environment, name: string): string =>
   environment[name] || environment[name.toLowerCase()] || '';
 const hostOf = ({ hostname }: URL): string => hostname.replace(/^\[|\]$/g, '');
 const familyOf = (address: string) => (isIP(address) === 6 ? 'ipv6' : 'ipv4');
 
 const isInRange = (address: string, range: string): boolean => {
   const [start = '', bits = ''] = range.split('/');
-  const most = isIP(start) === 6 ? 128 : 32;
-  if (!isIP(start) || !/^\d*$/.test(bits) || Number(bits) > most) return false;
+  const addressBits = isIP(start) === 6 ? 128 : 32;
+  if (!isIP(start) || !/^\d*$/.test(bits) || Number(bits) > addressBits) return false;
   const list = new BlockList();
-  list.addSubnet(start, bits ? Number(bits) : most, familyOf(start));
+  list.addSubnet(start, bits ? Number(bits) : addressBits, familyOf(start));
   return list.check(address, familyOf(address));
 };
 
-/** `example.com` covers that host and those below it; `.example.com` only those below it. */
+/**
+ * Whether an entry of NO_PROXY matches. `example.com` covers that host and those below it;
+ * `.example.com` only those below it.
+ */
 const covers = (entry: string, host: string, port: string): boolean => {
-  const [, name = entry, only = port] = /^\[(.+)\](?::(\d+))?$/.exec(entry) ?? /^([^:]+):(\d+)$/.exec(entry) ?? [];
-  if (only !== port || name === '') return false;
+  // Split off a port, from [IPV6]:PORT or HOST:PORT.
+  const [, name = entry, entryPort = port] = /^\[(.+)\](?::(\d+))?$/.exec(entry) ?? /^([^:]+):(\d+)$/.exec(entry) ?? [];
+  if (entryPort !== port || name === '') return false;
   if (name === '*') return true;
   if (isIP(host)) return isInRange(host, name);
   return host === name || host.endsWith(`.${name.replace(/^\*?\./, '')}`);
@@ -28,10 +32,10 @@ const covers = (entry: string, host: string, port: string): boolean => {
 /** Returns the proxy's URL, or undefined for a direct connection. Loopback is always direct. */
 export const proxyFor = (url: URL, environment: Environment): string | undefined => {
   const isTls = url.protocol === 'https:';
-  const proxy = read(environment, isTls ? 'HTTPS_PROXY' : 'HTTP_PROXY');
+  const proxy = readVariable(environment, isTls ? 'HTTPS_PROXY' : 'HTTP_PROXY');
   const host = hostOf(url);
   const port = url.port || (isTls ? '443' : '80');
-  const direct = ['localhost', '127.0.0.0/8', '::1', ...read(environment, 'NO_PROXY').toLowerCase().split(',')];
+  const direct = ['localhost', '127.0.0.0/8', '::1', ...readVariable(environment, 'NO_PROXY').toLowerCase().split(',')];
   if (!proxy || direct.some((entry) => covers(entry.trim(), host, port))) return undefined;
   return proxy.includes('://') ? proxy : `http://${proxy}`;
 };
@@ -45,7 +49,7 @@ export const agentProxy = (): { readonly proxyEnv?: NodeJS.ProcessEnv } =>
  * variables with which it reaches these addresses as kubectl would. The user's own come first.
  */
 export const grpcProxyVariables = (addresses: readonly string[], environment: Environment): Environment => {
-  if (!read(environment, 'HTTPS_PROXY') || environment['grpc_proxy'] || environment['no_grpc_proxy']) return {};
+  if (!readVariable(environment, 'HTTPS_PROXY') || environment['grpc_proxy'] || environment['no_grpc_proxy']) return {};
   const urls = addresses.map((address) => new URL(`https://${address}`));
   const proxy = urls.map((url) => proxyFor(url, environment)).find(Boolean);
   const direct = urls.filter((url) => !proxyFor(url, environment)).map(hostOf);

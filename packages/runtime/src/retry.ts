@@ -7,7 +7,7 @@ export interface RetryOptions {
   /** The pause after so many attempts, such as `backoffMs` gives. */
   readonly delayMs: (attempts: number) => number;
   readonly clock?: Pick<Clock, 'sleep'>;
-  /** It ends a pause early. The attempt decides what an abort means, so it must look at it too. */
+  /** Ends a pause early. The attempt must check the signal too, and decides what an abort means. */
   readonly signal?: AbortSignal | undefined;
 }
 

@@ -18,6 +18,7 @@ const validityMs = 365 * 24 * 3600 * 1000;
 const backdateMs = 3600 * 1000;
 const ecdsaWithSha256 = sequence(oid('1.2.840.10045.4.3.2'));
 
+/** Encodes a distinguished name: an O (2.5.4.10) for each group, and the CN (2.5.4.3). */
 const nameOf = (subject: Subject): Buffer =>
   sequence(
     ...(subject.groups ?? []).map((group) => setOf(sequence(oid('2.5.4.10'), utf8(group)))),
@@ -27,6 +28,7 @@ const nameOf = (subject: Subject): Buffer =>
 const extension = (id: string, critical: boolean, value: Buffer): Buffer =>
   sequence(oid(id), ...(critical ? [yes] : []), octets(value));
 
+/** Encodes a subject alternative name: an iPAddress (tag 0x87) or a dNSName (0x82). */
 const alternative = (host: string): Buffer => {
   const version = isIP(host);
   if (version === 6) throw new Error(`IPv6 is not used here: ${host}`);
@@ -38,10 +40,13 @@ const alternative = (host: string): Buffer => {
 type Kind = { authority: true } | { authority: false; hosts: readonly string[] };
 
 const extensionsOf = (kind: Kind): Buffer[] => {
+  // basicConstraints says CA, and keyUsage has keyCertSign and cRLSign.
   if (kind.authority)
     return [extension('2.5.29.19', true, sequence(yes)), extension('2.5.29.15', true, bits(Buffer.from([0x06]), 1))];
+  // serverAuth and clientAuth, or only clientAuth.
   const usage = kind.hosts.length > 0 ? ['1.3.6.1.5.5.7.3.1', '1.3.6.1.5.5.7.3.2'] : ['1.3.6.1.5.5.7.3.2'];
   return [
+    // keyUsage (digitalSignature), extendedKeyUsage and subjectAltName.
     extension('2.5.29.15', true, bits(Buffer.from([0x80]), 7)),
     extension('2.5.29.37', false, sequence(...usage.map(oid))),
     ...(kind.hosts.length > 0 ? [extension('2.5.29.17', false, sequence(...kind.hosts.map(alternative)))] : []),
@@ -58,6 +63,7 @@ const build = (subject: Subject, kind: Kind, issuer?: Certificate): Certificate 
   const issuerName = issuer === undefined ? nameOf(subject) : nameOf({ user: commonName(issuer) });
   const serial = randomBytes(15);
   const body = sequence(
+    // Version 3 is written as 2. The serial's leading 1 keeps it positive.
     explicit(0, integer(Buffer.from([2]))),
     integer(Buffer.concat([Buffer.from([1]), serial])),
     ecdsaWithSha256,

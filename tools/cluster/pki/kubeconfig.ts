@@ -8,7 +8,7 @@ export type Credential = { token: string } | Certificate;
 export type Access = { server: string; authority: string; credential: Credential };
 
 const base64 = (text: string): string => Buffer.from(text, 'utf8').toString('base64');
-const plain = (text: string): string => Buffer.from(text, 'base64').toString('utf8');
+const fromBase64 = (text: string): string => Buffer.from(text, 'base64').toString('utf8');
 
 /** A kubeconfig with one context; certificates are embedded, so that the file can be moved. */
 export const kubeconfigText = (name: string, user: string, access: Access): string =>
@@ -32,7 +32,7 @@ export const kubeconfigText = (name: string, user: string, access: Access): stri
     ],
   });
 
-const first = (parsed: unknown, list: string, item: string): Record<string, unknown> => {
+const firstEntry = (parsed: unknown, list: string, item: string): Record<string, unknown> => {
   const entries = isRecord(parsed) ? parsed[list] : undefined;
   const [entry]: unknown[] = Array.isArray(entries) ? entries : [];
   const value = isRecord(entry) ? entry[item] : undefined;
@@ -49,14 +49,17 @@ const textAt = (value: Record<string, unknown>, field: string): string => {
 /** Reads a kubeconfig that `kubeconfigText` wrote. Throws on another shape. */
 export const readAccess = (file: string): Access => {
   const parsed: unknown = parse(readFileSync(file, 'utf8'));
-  const cluster = first(parsed, 'clusters', 'cluster');
-  const user = first(parsed, 'users', 'user');
+  const cluster = firstEntry(parsed, 'clusters', 'cluster');
+  const user = firstEntry(parsed, 'users', 'user');
   return {
     server: textAt(cluster, 'server'),
-    authority: plain(textAt(cluster, 'certificate-authority-data')),
+    authority: fromBase64(textAt(cluster, 'certificate-authority-data')),
     credential:
       'token' in user
         ? { token: textAt(user, 'token') }
-        : { certificate: plain(textAt(user, 'client-certificate-data')), key: plain(textAt(user, 'client-key-data')) },
+        : {
+            certificate: fromBase64(textAt(user, 'client-certificate-data')),
+            key: fromBase64(textAt(user, 'client-key-data')),
+          },
   };
 };

@@ -32,19 +32,22 @@ export interface Internet extends Disposable {
   fix(): Promise<void>;
 }
 
+/**
+ * Joins `outside` and `inside` through a NAT firewall, over a link that wire.py can delay or cut.
+ */
 export const connect = async (outside: Namespace, inside: Namespace): Promise<Internet> => {
   const firewall = await Namespace.make();
   const ends = [outside.pid, firewall.pid].map(String);
   const wire = firewall.start(['python3', join(import.meta.dirname, 'wire.py'), ...ends], ['pipe', 'pipe', 'inherit']);
-  const answer = async (): Promise<void> => {
+  const acknowledged = async (): Promise<void> => {
     await once(wire.stdout!, 'readable');
     if (wire.stdout!.read() === null) throw new Error('wire.py has ended');
   };
-  const tell = (line: string): Promise<void> => {
+  const commandWire = (line: string): Promise<void> => {
     wire.stdin!.write(`${line}\n`);
-    return answer();
+    return acknowledged();
   };
-  await answer();
+  await acknowledged();
   let host = 1;
   await outside.ip(`address add ${publicAddress}/32 dev wire`, 'link set wire up', 'route add default dev wire');
   await outside.run('nft', API_SERVER);
@@ -67,14 +70,14 @@ export const connect = async (outside: Namespace, inside: Namespace): Promise<In
     closeOutbound: async () => {
       await firewall.run('nft', 'add rule ip firewall forward drop');
     },
-    delay: (milliseconds) => tell(String(milliseconds)),
-    cut: () => tell('cut'),
+    delay: (milliseconds) => commandWire(String(milliseconds)),
+    cut: () => commandWire('cut'),
     fix: async () => {
       await firewall.ip(
         `address add ${natAddress(host + 1)} dev wire`,
         `address delete ${natAddress(host++)} dev wire`,
       );
-      await tell('0');
+      await commandWire('0');
     },
     [Symbol.dispose]: () => firewall[Symbol.dispose](),
   };

@@ -3,7 +3,7 @@ import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { ensureUnpacked, librariesIn } from '../tools/unpack.ts';
 
-/** It has characters that a URL must encode. */
+/** This password has characters that a URL must encode. */
 const PASSWORD = 'p@ss:w/rd#1';
 /** `openssl passwd -apr1 -salt scs` gives this for the password. */
 const PASSWORD_HASH = '$apr1$scs$TONi.QgCw5w19ESl6Weeh1';
@@ -21,7 +21,7 @@ export const haproxyCommand = async (configuration: string): Promise<string[]> =
 };
 
 export interface SquidOptions {
-  /** It gets the configuration and the logs. */
+  /** The folder for the configuration and the logs. */
   readonly folder: string;
   readonly listen: string;
   /** Squid opens tunnels only to the group's names and this port. It alone knows their address. */

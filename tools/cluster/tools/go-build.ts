@@ -41,8 +41,8 @@ const goCache = (): string => join(cacheFolder(), 'go-build');
 const moduleCache = (): string => join(cacheFolder(), 'go-modules');
 
 /**
- * Static binaries, sums checked against the committed go.sum, no settings from the machine's Go
- * flags; caches of our own, so that they can be removed.
+ * Builds static binaries, checks sums against the committed go.sum, and ignores the machine's Go
+ * flags. The caches are our own, so that they can be removed.
  */
 const goEnvironment = (): NodeJS.ProcessEnv => ({
   ...process.env,

@@ -33,17 +33,17 @@ export const minorOf = (text: string): number => Number(/v1\.(\d+)\./.exec(text)
 const fromMachine = async (names: readonly Component[]): Promise<Map<string, string> | undefined> => {
   const assets = process.env['KUBEBUILDER_ASSETS'];
   const folders = [...(assets === undefined ? [] : [assets]), ...pathFolders()];
-  const found = new Map<string, string>();
+  const paths = new Map<string, string>();
   for (const name of names) {
     const file = findIn(folders, name);
     if (file === undefined) return undefined;
-    found.set(name, file);
+    paths.set(name, file);
   }
   const versions = new Set<number>();
-  for (const [name, file] of found)
+  for (const [name, file] of paths)
     if (name !== 'etcd') versions.add(minorOf((await tryRun(file, ['--version'])).stdout));
   const [only] = versions;
-  return versions.size === 1 && only !== undefined && only >= oldestMinor ? found : undefined;
+  return versions.size === 1 && only !== undefined && only >= oldestMinor ? paths : undefined;
 };
 
 export type Tools = { path(name: Component): string };
@@ -73,11 +73,11 @@ const oldestComponents = async (): Promise<Tools> => {
 /** The components asked for: from the machine, else from conda-forge. */
 export const ensureComponents = async (names: readonly Component[]): Promise<Tools> => {
   if (runsOldest()) return oldestComponents();
-  const found = (await fromMachine(names)) ?? new Map<string, string>();
-  if (found.size === 0) for (const name of names) found.set(name, await fromCondaForge(name));
+  const paths = (await fromMachine(names)) ?? new Map<string, string>();
+  if (paths.size === 0) for (const name of names) paths.set(name, await fromCondaForge(name));
   return {
     path: (name) => {
-      const file = found.get(name);
+      const file = paths.get(name);
       if (file === undefined) throw new Error(`${name} was not asked for`);
       return file;
     },
@@ -136,6 +136,8 @@ export const ensureSeaweed = async (): Promise<string> => {
   return join(await withLock(installLock(), () => installPackages('SeaweedFS (75 MB, once)', lock)), 'bin', 'weed');
 };
 
-/** It evaluates the charts' alerts in tests. The Prometheus of conda-forge lacks it. */
+/**
+ * Path of promtool, which evaluates the charts' alerts in tests. conda-forge's Prometheus lacks it.
+ */
 export const ensurePromtool = async (): Promise<string> =>
   findIn(pathFolders(), 'promtool') ?? join(await ensureUnpacked('prometheus'), 'usr/bin/promtool');

@@ -24,7 +24,9 @@ Acquire::Languages "none";
 #clear APT::Update::Post-Invoke-Success;
 `;
 
-/** The C library works only with its own loader, and programs name the machine's. */
+/**
+ * Leaves out libc6. The C library works only with its own loader, and programs name the machine's.
+ */
 const isNeeded = (file: string): boolean => file.endsWith('.deb') && !file.startsWith('libc6_');
 
 /** Unpacks the packages and all that they depend on into the folder `root`. */
@@ -64,7 +66,10 @@ export const librariesIn = (root: string): string =>
     .map((folder) => join(root, folder))
     .join(':');
 
-/** A program may be there and lack a part, as Debian's psql does without a client package. */
+/**
+ * Whether a program runs. A program may be there and lack a part, as Debian's psql does without a
+ * client package.
+ */
 export const starts = (program: string): Promise<boolean> =>
   tryRun(program, ['--version']).then(
     ({ code }) => code === 0,

@@ -26,7 +26,10 @@ const othersReceipts = (): string[] => [
   ),
 ];
 
-/** A file that lacked a column would make the Vault report that column as not supplied. */
+/**
+ * Returns Ann's CSV with all columns. A file that lacked a column would make the Vault report that
+ * column as not supplied.
+ */
 const annsPurchases = (account: string): string[] => [
   'subject,producer,purchase.day,purchase.basket,purchase.commodity,purchase.department,purchase.brand,purchase.quantity,' +
     'purchase.cents,purchase.coupon,household.age,household.income,household.size,person.email',

@@ -23,7 +23,7 @@ import { AUTHORITY_FILE, OTHERS_AT_LUCKIN, prepareStories, today } from './prepa
 import { readTutorial } from './tutorial.ts';
 
 export const PAGES = ['docs/start/receipt.md', 'docs/start/coupon.md', 'docs/start/model.md'];
-const SHORTENED = `The tour shortens five periods. Those of the preset consumer are in brackets.
+const SHORTENED_PERIODS = `The tour shortens five periods. Those of the preset consumer are in brackets.
 An epoch lasts 10 minutes or until a vote (a day). Each epoch pays out (91 days) and renews budgets (a quarter).
 A result can be challenged for 8 seconds (an hour), and then waits 6 seconds for its settlement (10 minutes).`;
 const Z_95 = 1.96;
@@ -44,6 +44,7 @@ const price = (cents = 0): string => (cents / 100).toFixed(2);
 const resultOf = async <T>(scenario: DemoScenario, task: string): Promise<T> =>
   JSON.parse(await asRoastery(scenario, 'result', `task/${task}`, '-o', 'json')) as T;
 
+/** Waits until the reward of Ann's receipt has `field`. */
 const rewardWith = (ann: Person, field: 'score' | 'amount'): Promise<Receipt['reward']> => {
   const look = async () => {
     const reward = ReceiptList.parse(await ann.get('/v1/receipts')).receipts[0]?.reward;
@@ -144,7 +145,7 @@ const runAsAdministrator = async ({ group, kubeconfig }: DemoScenario, script: s
   await run('sh', ['-e', '-c', script], { cwd: group.folder, env });
 };
 
-const tell = async (stage: Stage, page: string): Promise<void> => {
+const playTutorial = async (stage: Stage, page: string): Promise<void> => {
   const tutorial = readTutorial(page);
   title(`${tutorial.heading} (${page} has the commands)`);
   for (const { heading, script } of tutorial.steps) {
@@ -158,13 +159,13 @@ const tell = async (stage: Stage, page: string): Promise<void> => {
 
 export const showStories = async (scenario: DemoScenario): Promise<void> => {
   title('Three stories about Ann, who shops at alder');
-  say(SHORTENED);
+  say(SHORTENED_PERIODS);
   await step("the reader's image, and a sponsor who pays people's gas", () => prepareStories(scenario));
   const forwarding = new AbortController();
   let ann: Promise<Person> | undefined;
   const stage = { scenario, ann: () => (ann ??= signIn(scenario, forwarding.signal)) };
   try {
-    for (const page of PAGES) await tell(stage, page);
+    for (const page of PAGES) await playTutorial(stage, page);
   } finally {
     forwarding.abort();
   }

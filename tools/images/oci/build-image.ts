@@ -61,7 +61,10 @@ export const ENTRYPOINT = [
   '/app/main.mjs',
 ];
 
-/** Only undeclared globals are replaced, so a module keeps its own `__dirname`. */
+/**
+ * Gives bundled CommonJS `require`, `__filename` and `__dirname`. Only undeclared globals are
+ * replaced, so a module keeps its own.
+ */
 const banner = `import { createRequire as scsCreateRequire } from 'node:module';
 import { fileURLToPath as scsFileURLToPath } from 'node:url';
 const require = scsCreateRequire(import.meta.url);
@@ -71,13 +74,15 @@ const scsBundleFolder = scsFileURLToPath(new URL('.', import.meta.url));`;
 const packageName = (item: string | { name: string }): string => (typeof item === 'string' ? item : item.name);
 
 const replacing = (instead: Readonly<Record<string, string>>): Plugin => {
-  const places = new Map(Object.entries(instead).map(([from, to]) => [join(repository, from), join(repository, to)]));
-  for (const file of places.keys()) if (!existsSync(file)) throw new Error(`there is no ${file} to replace`);
+  const substitutes = new Map(
+    Object.entries(instead).map(([from, to]) => [join(repository, from), join(repository, to)]),
+  );
+  for (const file of substitutes.keys()) if (!existsSync(file)) throw new Error(`there is no ${file} to replace`);
   return {
     name: 'instead',
     setup: (build) => {
       build.onResolve({ filter: /^\.{1,2}\// }, ({ path, importer }) => {
-        const to = places.get(resolve(dirname(importer), path));
+        const to = substitutes.get(resolve(dirname(importer), path));
         return to === undefined || to === importer ? undefined : { path: to };
       });
     },
@@ -127,19 +132,21 @@ export const bundleTogether = async (
 
 /** Throws with the bundler's messages. */
 export const bundleWithPackages = async (spec: ImageSpec): Promise<Bundled> => {
-  const own = await spec.bundle?.();
-  return own ? { program: Buffer.from(own.code), packages: own.packages } : (await bundleTogether([spec], spec))[0]!;
+  const customBundle = await spec.bundle?.();
+  return customBundle
+    ? { program: Buffer.from(customBundle.code), packages: customBundle.packages }
+    : (await bundleTogether([spec], spec))[0]!;
 };
 
 export const bundleProgram = async (spec: ImageSpec): Promise<Buffer> => (await bundleWithPackages(spec)).program;
 
 /** The folder of an installed package, wherever npm put it. */
 const packageFolder = (name: string): string => {
-  const looked = createRequire(join(repository, 'package.json')).resolve.paths(name) ?? [];
+  const searchPaths = createRequire(join(repository, 'package.json')).resolve.paths(name) ?? [];
   const workspaces = ['contracts', 'vault', 'executor', 'operator', 'enclave-sidecar', 'cli', 'test'].map((folder) =>
     join(repository, folder, 'node_modules'),
   );
-  const folder = [...workspaces, ...looked]
+  const folder = [...workspaces, ...searchPaths]
     .map((root) => join(root, name))
     .find((candidate) => existsSync(join(candidate, 'package.json')));
   if (folder === undefined) throw new Error(`package ${name} is not installed`);
@@ -158,10 +165,10 @@ const filesUnder = (folder: string, at: string): TarEntry[] =>
 /** The files of an installed package, by their paths in an image. */
 export const packageEntries = (item: string | { name: string; only: RegExp }): TarEntry[] => {
   const root = `app/node_modules/${packageName(item)}`;
-  const all = filesUnder(packageFolder(packageName(item)), root);
+  const entries = filesUnder(packageFolder(packageName(item)), root);
   return typeof item === 'string'
-    ? all
-    : all.filter(({ path }) => path === `${root}/package.json` || item.only.test(path.slice(root.length + 1)));
+    ? entries
+    : entries.filter(({ path }) => path === `${root}/package.json` || item.only.test(path.slice(root.length + 1)));
 };
 
 const isBinary = (entry: TarEntry): entry is TarEntry & { file: string } =>

@@ -72,16 +72,16 @@ export async function* tarOf(entries: readonly TarEntry[]): AsyncGenerator<Uint8
  * Sorts entries by path and adds each parent folder before its content. Throws on duplicate paths.
  */
 export const withParentFolders = (entries: readonly TarEntry[]): TarEntry[] => {
-  const all = new Map<string, TarEntry>();
+  const byPath = new Map<string, TarEntry>();
   for (const entry of entries) {
-    if (all.has(entry.path)) throw new Error(`two entries for ${entry.path}`);
-    all.set(entry.path, entry);
+    if (byPath.has(entry.path)) throw new Error(`two entries for ${entry.path}`);
+    byPath.set(entry.path, entry);
   }
   for (const { path } of entries) {
     for (let at = path.indexOf('/'); at > 0; at = path.indexOf('/', at + 1)) {
       const folder = path.slice(0, at);
-      if (!all.has(folder)) all.set(folder, { path: folder, mode: 0o755, folder: true });
+      if (!byPath.has(folder)) byPath.set(folder, { path: folder, mode: 0o755, folder: true });
     }
   }
-  return [...all.values()].toSorted((a, b) => (a.path < b.path ? -1 : 1));
+  return [...byPath.values()].toSorted((a, b) => (a.path < b.path ? -1 : 1));
 };

@@ -54,10 +54,10 @@ const root = () => {
 /** The kubelet exits on a line without six fields. Docker Desktop on WSL2 makes one. */
 const mounts = () => {
   const lines = fs.existsSync('/proc/mounts') ? fs.readFileSync('/proc/mounts', 'utf8').trim().split('\n') : [];
-  const odd = lines.map((line) => line.trim().split(/ +/)).find((fields) => fields.length > 6);
-  if (odd === undefined) return undefined;
+  const malformed = lines.map((line) => line.trim().split(/ +/)).find((fields) => fields.length > 6);
+  if (malformed === undefined) return undefined;
   return (
-    `The embedded cluster's kubelet can't read the line of ${odd[1]} in /proc/mounts, as with Docker Desktop on WSL2. ` +
+    `The embedded cluster's kubelet can't read the line of ${malformed[1]} in /proc/mounts, as with Docker Desktop on WSL2. ` +
     'Unmount it, or run the demo on a kind cluster: make demo CONTEXT=kind-NAME.'
   );
 };

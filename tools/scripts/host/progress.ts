@@ -18,11 +18,11 @@ let ticks: NodeJS.Timeout | undefined;
 let latest: Running | undefined;
 
 /** Shortens a step's title for later lines. */
-const short = (title: string): string => title.replace(/[:,(].*| in(to)? \/.*/, '').trim();
+const shortTitle = (title: string): string => title.replace(/[:,(].*| in(to)? \/.*/, '').trim();
 
 const tick = (): void => {
   const steps = [...running].map(({ title, start }) =>
-    running.size === 1 ? seconds(start) : `${short(title)} ${seconds(start)}`,
+    running.size === 1 ? seconds(start) : `${shortTitle(title)} ${seconds(start)}`,
   );
   process.stderr.write(process.stderr.isTTY ? `\r\u001b[K    ${steps.join(', ')}` : `    ... ${steps.join(', ')}\n`);
 };
@@ -32,20 +32,20 @@ const tick = (): void => {
  * every ten seconds otherwise. Steps may run concurrently.
  */
 export const step = async <T>(title: string, work: () => Promise<T>): Promise<T> => {
-  const own: Running = { title, start: Date.now() };
+  const current: Running = { title, start: Date.now() };
   const terminal = process.stderr.isTTY;
   const clear = terminal ? '\r\u001b[K' : '';
   say(`${clear}==> ${title}`);
-  running.add(own);
-  latest = own;
+  running.add(current);
+  latest = current;
   ticks ??= setInterval(tick, terminal ? 1000 : tickMs);
   try {
     const result = await work();
-    say(`${clear}    done in ${seconds(own.start)}${latest === own ? '' : `: ${short(title)}`}`);
-    latest = own;
+    say(`${clear}    done in ${seconds(current.start)}${latest === current ? '' : `: ${shortTitle(title)}`}`);
+    latest = current;
     return result;
   } finally {
-    running.delete(own);
+    running.delete(current);
     if (running.size === 0) {
       clearInterval(ticks);
       ticks = undefined;

@@ -20,7 +20,7 @@ const flagsOf = ({ options }: LoadedCommand): Flag[] =>
 const commonFlagsOf = (commands: readonly LoadedCommand[]): CommonFlags => {
   const flags = commands.flatMap(flagsOf);
   const uses = [...Map.groupBy(flags, (flag) => flag.join(' ')).values()];
-  const frequent = uses.filter((same) => same.length >= COMMON_FROM);
+  const frequent = uses.filter((occurrences) => occurrences.length >= COMMON_FROM);
   // Where a flag has two texts, the later entry of a Map wins.
   return new Map(frequent.toSorted((a, b) => a.length - b.length).flat());
 };
@@ -39,7 +39,7 @@ const textBlocks = (text: string | undefined): string[] =>
 
 const commandSection = (command: LoadedCommand, common: CommonFlags): string[] => {
   const summary = withFullStop(command.summary.replace(/^./, (first) => first.toUpperCase()));
-  const own = flagsOf(command).filter(([flag, meaning]) => common.get(flag) !== meaning);
+  const specific = flagsOf(command).filter(([flag, meaning]) => common.get(flag) !== meaning);
   const shared = flagsOf(command).filter(([flag, meaning]) => common.get(flag) === meaning);
   const names = shared.map(([flag]) => code(flag.replace(/^-\w, /, '').replace(/ .*/, '')));
   const example = EXAMPLES[nameOf(command)];
@@ -48,7 +48,7 @@ const commandSection = (command: LoadedCommand, common: CommonFlags): string[] =
     prose(summary),
     codeBlock('text', command.usage),
     ...textBlocks(command.about),
-    ...(own.length > 0 ? [flagTable(own)] : []),
+    ...(specific.length > 0 ? [flagTable(specific)] : []),
     ...textBlocks(command.footer),
     ...(example ? ['For example:', codeBlock('sh', example)] : []),
     ...(command.formerly ?? []).map((spelling) => `The older spelling ${code(spelling)} still works.`),

@@ -1,4 +1,4 @@
-/** Turns docs/error-codes.yaml into a page and a type, and holds it against the source. */
+/** Turns docs/error-codes.yaml into a page and a type, and checks it against the source. */
 import { globSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { parse } from 'yaml';
@@ -66,14 +66,19 @@ export const readSources = (): Map<string, string> => {
   return new Map(files.map((file) => [file, read(file)]));
 };
 
-/** The compiler can't check codes that pass through a string, such as the reasons of conditions. */
+/**
+ * Lists the codes that are missing, repeated or unused. The compiler can't check codes that pass
+ * through a string, such as the reasons of conditions.
+ */
 export const tableProblems = (table: ErrorTable, sources: ReadonlyMap<string, string>): string[] => {
   const listed = [...codesOf(table), ...table.notCodes];
   const words = new Set(sources.values().flatMap((source) => source.match(/\b[A-Z]\w+/g) ?? []));
   const unlisted = [...sources].flatMap(([file, source]) => {
-    const rest = source.replaceAll(NO_CODE, '');
-    const found = new Set(CODE_PATTERNS.flatMap((pattern) => [...rest.matchAll(pattern)].map((match) => match[1]!)));
-    return [...found].filter((name) => !listed.includes(name)).map((name) => `${name} of ${file} is not listed`);
+    const withoutLookalikes = source.replaceAll(NO_CODE, '');
+    const usedCodes = new Set(
+      CODE_PATTERNS.flatMap((pattern) => [...withoutLookalikes.matchAll(pattern)].map((match) => match[1]!)),
+    );
+    return [...usedCodes].filter((name) => !listed.includes(name)).map((name) => `${name} of ${file} is not listed`);
   });
   return [
     ...unlisted,

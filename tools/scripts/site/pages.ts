@@ -12,9 +12,12 @@ const SHOWN_AS_IT_IS = /\.(md|png|svg)$/;
 const linksIn = (page: string, text: string): string[] =>
   [...text.matchAll(CODE_OR_LINK)].flatMap(([, , path]) => (path ? join(dirname(page), path) : []));
 
-/** A browser would download most source files, so they get the ending of a text. */
+/**
+ * Appends .txt to a source file's name, so that a browser shows the file and does not download it.
+ */
 const nameOnSite = (file: string): string => (SHOWN_AS_IT_IS.test(file) ? file : `${file}.txt`);
 
+/** Writes mdBook's SUMMARY.md: the index's sections with their pages, and then all other pages. */
 const summaryOf = (pages: ReadonlyMap<string, string>): string => {
   const unlisted = new Set(pages.keys()).difference(new Set([HOME, INDEX]));
   const entry = (page: string, indent = ''): string[] => {
@@ -48,6 +51,7 @@ export const siteSources = (repository: string): Map<string, string | Buffer> =>
       reached.add(file);
       return `[${label}](${relative(dirname(page), nameOnSite(file))}${anchor})`;
     });
+  // The set grows while it is walked, as each page's links are found.
   for (const file of reached) {
     const content = readFileSync(join(repository, file));
     if (file.endsWith('.md')) pages.set(file, relinked(file, content.toString()));

@@ -1,5 +1,6 @@
 import { hash } from 'node:crypto';
 
+/** Draws `size` keys in a random order that depends only on the seed. */
 export const sampleOf = (keys: readonly string[], size: number, seed: string): string[] =>
   keys
     .map((key) => ({ key, rank: hash('sha256', `${seed} ${key}`) }))

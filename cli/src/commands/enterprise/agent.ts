@@ -10,7 +10,10 @@ import { connect, findGenesis } from '@scs/client/cluster';
 import { defineCommand } from '../../shell/command.ts';
 import { GENESIS_OPTIONS, keysOf, KUBE_OPTIONS } from '../../shell/options.ts';
 
-/** Throws ScsError unless the file has a certificate of this enterprise's pods. */
+/**
+ * Returns the digest of a certificate's key. Throws ScsError unless the file has a certificate of
+ * this enterprise's pods.
+ */
 const tlsKeyIn = async (file: string, enterprise: string): Promise<string> => {
   const certificatePem = await readText(file, 'a certificate');
   try {
@@ -24,8 +27,8 @@ const tlsKeyIn = async (file: string, enterprise: string): Promise<string> => {
 
 const revokedKeys = async (files: readonly string[], enterprise: string, newAgent: string): Promise<string[]> => {
   const revoked = await Promise.all(files.map((file) => tlsKeyIn(file, enterprise)));
-  const next = join(newAgent, 'tls.crt');
-  if (revoked.length > 0 && existsSync(next) && revoked.includes(await tlsKeyIn(next, enterprise)))
+  const newCertificate = join(newAgent, 'tls.crt');
+  if (revoked.length > 0 && existsSync(newCertificate) && revoked.includes(await tlsKeyIn(newCertificate, enterprise)))
     throw new UsageError("That would revoke the new agent's own certificate. Make another agent with keygen agent.");
   return revoked;
 };

@@ -36,7 +36,7 @@ const OPTIONS = {
   ...GENESIS_OPTIONS,
   ...KUBE_OPTIONS,
 } satisfies Options;
-type Given = InvocationOf<typeof OPTIONS>;
+type CheckInvocation = InvocationOf<typeof OPTIONS>;
 
 const NEW_TABLE =
   'For a new table, run kubectl symphony table new NAME --from FILE, and give what it prints to --catalogue.';
@@ -49,7 +49,9 @@ const assertKnown = (catalogue: Catalogue, domain: string): void => {
       `The catalogue has no domain ${domain}. It has ${domains.join(', ')}. ${NEW_TABLE}`,
     );
 };
-/** A family of tables holds no records itself. */
+/**
+ * Returns the tables' names. A family of tables is left out, because it holds no records itself.
+ */
 const tablesOf = ({ domains }: Catalogue): readonly string[] =>
   domains.map(({ name }) => name).filter((name) => !domains.some(({ parent }) => parent === name));
 
@@ -58,7 +60,7 @@ const onlyFile = ([file, ...more]: readonly string[]): string => {
   return file;
 };
 
-const fileOf = ({ positionals, text, texts, out, err, signal }: Given) => ({
+const fileOf = ({ positionals, text, texts, out, err, signal }: CheckInvocation) => ({
   path: onlyFile([...positionals, ...texts('check').slice(-1)]),
   encoding: text('encoding'),
   say: out,
@@ -66,18 +68,19 @@ const fileOf = ({ positionals, text, texts, out, err, signal }: Given) => ({
   signal,
 });
 
-const checkRecords = async (invocation: Given, source: GivenSource | undefined): Promise<void> => {
+const checkRecords = async (invocation: CheckInvocation, source: GivenSource | undefined): Promise<void> => {
   const file = fileOf(invocation);
-  const named = source?.domain ?? invocation.text('table');
-  const unnamed = new UsageError(`Which table is the file for? Give --table TABLE. ${NEW_TABLE}`);
-  if ((named ?? invocation.text('catalogue')) === undefined) throw unnamed;
+  const namedTable = source?.domain ?? invocation.text('table');
+  const tableMissing = new UsageError(`Which table is the file for? Give --table TABLE. ${NEW_TABLE}`);
+  if ((namedTable ?? invocation.text('catalogue')) === undefined) throw tableMissing;
   const rules = await catalogueInUse(invocation);
   const { checkDatabase, checkRecordFile, isDatabaseUrl } = await import('@scs/trial');
   const isDatabase = isDatabaseUrl(file.path);
   const tables = tablesOf(rules.catalogue);
-  const domains = [named ?? (isDatabase ? tables : tableOfFile(file.path, tables)) ?? []].flat();
-  const [domain, second] = domains;
-  if (domain === undefined) throw unnamed;
+  // Without a named table, a database is checked for all tables, and a file by its name.
+  const domains = [namedTable ?? (isDatabase ? tables : tableOfFile(file.path, tables)) ?? []].flat();
+  const [domain, secondDomain] = domains;
+  if (domain === undefined) throw tableMissing;
   const subject = invocation.text('subject');
   const isJson = formatOf(invocation, ['text', 'json']) === 'json';
   const printJson = (result: DryRunResult & { mapping: Mapping }): void => {
@@ -87,16 +90,17 @@ const checkRecords = async (invocation: Given, source: GivenSource | undefined):
   withCatalogueHint(rules, () => assertKnown(rules.catalogue, domain));
   const settings = await Promise.all(invocation.texts('mapping').map(readSettings));
   const preset = { ...settings.reduce(mergedSettings, {}), ...(subject !== undefined && { subject }) };
-  if (second && (isJson || source || Object.keys(preset).length > 0))
+  if (secondDomain && (isJson || source || Object.keys(preset).length > 0))
     throw new UsageError('--subject, --mapping, --source and --output are for one table. Give --table TABLE.');
   const check = { domain, mapping: source?.mapping, preset, ...(isJson && { onResult: printJson }) };
-  const said = isJson ? { ...file, say: invocation.err } : file;
-  if (!isDatabase) return checkRecordFile(said, rules.catalogue, check);
+  // With JSON on standard output, the report for people goes to standard error.
+  const input = isJson ? { ...file, say: invocation.err } : file;
+  if (!isDatabase) return checkRecordFile(input, rules.catalogue, check);
   const checks = domains.map((one) => ({ ...check, domain: one }));
-  return checkDatabase(said, rules.catalogue, checks, source?.query);
+  return checkDatabase(input, rules.catalogue, checks, source?.query);
 };
 
-const checkConsents = async (invocation: Given, source: GivenSource | undefined): Promise<void> => {
+const checkConsents = async (invocation: CheckInvocation, source: GivenSource | undefined): Promise<void> => {
   const { checkConsentFile, isDatabaseUrl } = await import('@scs/trial');
   const file = fileOf(invocation);
   if (isDatabaseUrl(file.path)) throw new UsageError("Consents are checked as a file. Export them by psql's \\copy.");
@@ -116,15 +120,15 @@ exit code is 1 if a Vault would refuse the file.`,
   run: quietIfInterrupted(async (invocation) => {
     const given = invocation.text('source');
     const source = given === undefined ? undefined : await readSource(given, invocation.flag('consents'));
-    const ofConsents = invocation.flag('consents') || source?.consents !== undefined;
-    if (ofConsents && (source?.domain ?? invocation.text('table')) !== undefined)
+    const isConsentFile = invocation.flag('consents') || source?.consents !== undefined;
+    if (isConsentFile && (source?.domain ?? invocation.text('table')) !== undefined)
       throw new UsageError('What is in the file? Give either a domain or consents.');
-    if (ofConsents && (invocation.text('subject') !== undefined || invocation.text('output') !== 'text'))
+    if (isConsentFile && (invocation.text('subject') !== undefined || invocation.text('output') !== 'text'))
       throw new UsageError('--subject and --output are for a file of records.');
-    if (invocation.texts('mapping').length > 0 && (ofConsents || source))
+    if (invocation.texts('mapping').length > 0 && (isConsentFile || source))
       throw new UsageError(
         '--mapping guides the proposal for a file of records. Give a whole mapping to --source alone.',
       );
-    await (ofConsents ? checkConsents : checkRecords)(invocation, source);
+    await (isConsentFile ? checkConsents : checkRecords)(invocation, source);
   }),
 });

@@ -16,7 +16,8 @@ const VaultObject = z.object({
   status: VaultStatus.pick({ actors: true }).optional(),
 });
 
-const namedKey = (name: string, address: string | undefined, member: Member | undefined): Member => {
+/** Returns `member` if its new key has the address that the owner typed. Throws ScsError. */
+const confirmedMember = (name: string, address: string | undefined, member: Member | undefined): Member => {
   if (!member)
     throw new ScsError(
       'ActorUnknown',
@@ -45,10 +46,11 @@ suspension. Get the address from the analyst in person or by telephone. Without 
     const say = onlyPrints ? invocation.err : out;
     const name = vaultName(positionals[0]);
     const members = await membersBesideVault(invocation);
-    const object = [`vaults.${GROUP}`, name, ...forwardedArguments(invocation, ['namespace'])];
-    const vault = VaultObject.parse(JSON.parse(await kubectl(invocation, ['get', ...object, '--output=json'])));
+    const vaultArguments = [`vaults.${GROUP}`, name, ...forwardedArguments(invocation, ['namespace'])];
+    const vault = VaultObject.parse(JSON.parse(await kubectl(invocation, ['get', ...vaultArguments, '--output=json'])));
     const served = servedKeys(vault).map(({ address }) => address);
     const successors = new Set(members.map(({ successor }) => successor));
+    // The current key of each submitter who has changed its key.
     const renewed = members.filter(({ address, successor }) => successors.has(address) && !successor);
     const isServed = (member: Member): boolean =>
       [member.address, ...formerAddressesOf(member, members)].some((address) => served.includes(address));
@@ -60,8 +62,8 @@ suspension. Get the address from the analyst in person or by telephone. Without 
       return;
     }
     const [given = '', address] = positionals[1].split('=');
-    const meant = renewed.find((one) => one.name === given || formerAddressesOf(one, members).includes(given));
-    const member = namedKey(given, address, meant);
+    const namedMember = renewed.find((one) => one.name === given || formerAddressesOf(one, members).includes(given));
+    const member = confirmedMember(given, address, namedMember);
     const added = missingKeyChanges(vault, member, members, given);
     if (added.length === 0 && !onlyPrints) return out(`Vault ${name} has accepted this key already.`);
     const keyChanges = [...(vault.spec.keyChanges ?? []), ...added];
@@ -69,7 +71,7 @@ suspension. Get the address from the analyst in person or by telephone. Without 
       say("This has accepted nothing. Put these lines into the spec of the Vault's manifest, and apply that.");
     else {
       const patch = JSON.stringify({ metadata: vault.metadata, spec: { keyChanges } });
-      await kubectl(invocation, ['patch', ...object, '--type=merge', `--patch=${patch}`]);
+      await kubectl(invocation, ['patch', ...vaultArguments, '--type=merge', `--patch=${patch}`]);
       out(
         `Vault ${name} restarts with the new key of ${member.name}. If you keep its manifest in a file, add this to spec:`,
       );

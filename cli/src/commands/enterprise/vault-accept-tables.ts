@@ -25,7 +25,10 @@ const readTables = async (invocation: Invocation, vault: string): Promise<VaultT
   return VaultTables.parse(answer);
 };
 
-/** An import that came before the restart would not read the new columns. */
+/**
+ * Waits until the Vault serves `version`. An import that came before the restart would not read the
+ * new columns.
+ */
 const untilServed = async (invocation: Invocation, vault: string, version: string): Promise<VaultTables> => {
   invocation.err(`Waiting for Vault ${vault} to restart with these tables.`);
   for (let polls = 0; polls < MAX_POLLS && !invocation.signal.aborted; polls++) {
@@ -39,6 +42,7 @@ const untilServed = async (invocation: Invocation, vault: string, version: strin
   );
 };
 
+/** Returns the value of --digest, if given. Throws ScsError if it differs from `version`. */
 const checkedDigest = (invocation: Invocation<'digest'>, version: string): string | undefined => {
   const expected = invocation.text('digest')?.toLowerCase();
   if (expected === undefined || expected === version) return expected;
@@ -48,7 +52,10 @@ const checkedDigest = (invocation: Invocation<'digest'>, version: string): strin
   );
 };
 
-/** Only the Vault has the tables that it accepted last, so this compares with the genesis. */
+/**
+ * Prints the changes and the manifest's line, for --print. Only the Vault has the tables that it
+ * accepted last, so this compares with the genesis.
+ */
 const printVersion = async (invocation: Invocation<'digest' | 'catalogue'>, vault: string): Promise<void> => {
   const { out, err } = invocation;
   const { genesis, catalogue, isCurrent } = await votedRules(invocation);

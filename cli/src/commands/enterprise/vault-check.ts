@@ -23,10 +23,14 @@ const VaultObject = z.object({
 
 const unreadable = (problem: string): ScsError => new ScsError('ManifestInvalid', problem);
 
-/** Refuses a file in which kubectl could find entries that this check does not see. */
+/**
+ * Parses the Vaults of a YAML file. Refuses a file in which kubectl could find entries that this
+ * check does not see.
+ */
 const vaultsIn = (text: string, file: string) => {
-  const hidden = text.split('\n').findIndex((line) => /[\u0085\u2028\u2029]/.test(line));
-  if (hidden >= 0) throw unreadable(`${file} has an invisible line break in line ${hidden + 1}. Remove it.`);
+  const hiddenBreakLine = text.split('\n').findIndex((line) => /[\u0085\u2028\u2029]/.test(line));
+  if (hiddenBreakLine >= 0)
+    throw unreadable(`${file} has an invisible line break in line ${hiddenBreakLine + 1}. Remove it.`);
   const documents = parseYamlDocuments(text, file, 'ManifestInvalid');
   if (documents.some(({ value }) => AnyList.safeParse(value).success))
     throw unreadable(`${file} holds a List. Give its objects as documents, separated by ---.`);
@@ -38,6 +42,7 @@ const vaultsIn = (text: string, file: string) => {
   }));
 };
 
+/** Returns the policy after the change that `file` proposes. */
 const votedPolicy = async (before: Policy, file: string): Promise<Policy> => {
   const change = parseYamlWithSchema(Change.options[0], await readText(file, 'a proposal'), file, 'PolicyInvalid');
   const policy = changedPolicy(before, change);
@@ -45,7 +50,7 @@ const votedPolicy = async (before: Policy, file: string): Promise<Policy> => {
   return policy;
 };
 
-const groupOf = async (invocation: Invocation<'catalogue' | 'policy'>): Promise<GroupRules> => {
+const groupRulesOf = async (invocation: Invocation<'catalogue' | 'policy'>): Promise<GroupRules> => {
   const rules = await votedRules(invocation);
   let { policy } = rules;
   for (const file of invocation.texts('policy')) policy = await votedPolicy(policy, file);
@@ -70,7 +75,7 @@ It prints what each entry allows. With --genesis it needs no cluster, so a pull 
     const read = async (file: string) =>
       file === '-' ? vaultsIn(await invocation.input(), 'The input') : vaultsIn(await readText(file, 'YAML'), file);
     const vaults = (await Promise.all(invocation.texts('file').map(read))).flat();
-    const group = await groupOf(invocation);
+    const group = await groupRulesOf(invocation);
     const failed: string[] = [];
     for (const { metadata, spec, placeOf } of vaults) {
       const { approvals = [] } = spec;

@@ -17,8 +17,12 @@ const limitOption = (invocation: Invocation<'limit'>): number | undefined => {
   return text === undefined ? undefined : Number(text);
 };
 
-/** Each format prints a line as it comes, because a log can be longer than the memory. */
+/**
+ * Returns a printer of uses. Each format prints a line as it comes, because a log can be longer
+ * than the memory.
+ */
 const printerOf = (format: 'text' | 'csv' | 'json', { out }: Invocation, linesOf: (use: ShownUse) => string[]) => {
+  // JSON lags one use behind, because the final use takes no comma.
   let last: ShownUse | undefined;
   return {
     print: (use: ShownUse): void => {

@@ -13,26 +13,27 @@ import { GENESIS_OPTIONS, VAULT_OPTIONS } from '../../shell/options.ts';
 import { formerAddressesOf, membersOf, type Member, type Members } from '../../governance/members.ts';
 import { catalogueChangesIn, listProposals } from '../../governance/objects.ts';
 
-/** A name that two founders share, or that a manifest can't hold, gives way to the address. */
+/** Returns the member's name for a manifest, or its address if the name is shared or invalid. */
 const referenceTo = ({ name, address }: Member, { all }: Members): string =>
   all.filter((other) => other.name === name).length === 1 && ActorReference.safeParse(name).success ? name : address;
 
 const enterpriseOf = ({ text }: Invocation<'enterprise'>, namespace: string, members: Members): string => {
   const given = text('enterprise');
   if (given !== undefined) return given;
-  const [owner, rival] = members.all.filter(({ enterprise }) => enterprise?.namespace === namespace);
-  if (owner && !rival) return referenceTo(owner, members);
+  const [owner, secondOwner] = members.all.filter(({ enterprise }) => enterprise?.namespace === namespace);
+  if (owner && !secondOwner) return referenceTo(owner, members);
   const namespaces = members.all.flatMap(({ enterprise }) => enterprise?.namespace ?? []);
   throw new UsageError(
     `No single enterprise is known to have the namespace ${namespace}. Give -n with one of ${namespaces.join(', ')}, or --enterprise NAME.`,
   );
 };
 
+/** Turns a value of --allow into an entry of `spec.actors`. */
 const submitterOf = ({ err }: Invocation, given: string, members: Members): string => {
   const submitters = members.all.filter(({ role, successor }) => role !== 'producer' && !successor);
-  const [found, namesake] = submitters.filter(({ name, address }) => given === name || given === address);
+  const [submitter, namesake] = submitters.filter(({ name, address }) => given === name || given === address);
   if (namesake) throw new UsageError(`Several actors are called ${given}. Give --allow an address.`);
-  if (found) return given === found.address ? given : referenceTo(found, members);
+  if (submitter) return given === submitter.address ? given : referenceTo(submitter, members);
   const nearest = nearestName(
     given,
     submitters.map(({ name }) => name),
@@ -44,6 +45,7 @@ const submitterOf = ({ err }: Invocation, given: string, members: Members): stri
   return given;
 };
 
+/** Checks that a table was given by the right flag, and with the table that names its people. */
 const checkOffer = ({ texts }: Invocation<'disclose'>, domain: Domain, wanted: readonly string[]): void => {
   const { name } = domain;
   if (isWithoutPeople(domain) !== texts('disclose').includes(name))
@@ -57,19 +59,22 @@ const checkOffer = ({ texts }: Invocation<'disclose'>, domain: Domain, wanted: r
     throw new UsageError(`The rows of ${name} find their person in ${parent}. Give --table ${parent} too.`);
 };
 
-/** A table counts from its vote on, because the Vault waits for the epoch's end by itself. */
+/**
+ * Checks that the wanted tables exist and can be offered. A table counts from its vote on, because
+ * the Vault waits for the epoch's end by itself.
+ */
 const checkTables = async (
   invocation: Invocation<'disclose'>,
   wanted: readonly string[],
   rules: RulesInForce,
 ): Promise<void> => {
-  const lacking = wanted.filter((name) => !rules.catalogue.domains.some((domain) => domain.name === name));
-  const proposals = lacking.length > 0 && rules.isCurrent ? await listProposals(invocation) : [];
+  const notInForce = wanted.filter((name) => !rules.catalogue.domains.some((domain) => domain.name === name));
+  const proposals = notInForce.length > 0 && rules.isCurrent ? await listProposals(invocation) : [];
   const voted = proposals
     .filter(({ status }) => status?.state === 'accepted' || status?.state === 'enacted')
     .flatMap(catalogueChangesIn);
   const { domains } = tryChanges(rules.catalogue, voted).catalogue;
-  const missing = lacking.find((name) => !domains.some((domain) => domain.name === name));
+  const missing = notInForce.find((name) => !domains.some((domain) => domain.name === name));
   for (const domain of domains.filter(({ name }) => wanted.includes(name))) checkOffer(invocation, domain, wanted);
   if (missing === undefined) return;
   const names = tablesOf(rules.catalogue).map(({ name }) => name);

@@ -17,18 +17,18 @@ It takes the key from the running Vault, so earlier backups still open. You need
     if (!KEY.test(key))
       throw new ScsError('VaultUnreachable', `The answer of Vault ${vault.name} was cut short. Run the command again.`);
     const secret = vaultObjects(invocation, vault.name).keySecret;
-    const found = await secret.read();
-    if (ENTRIES.some((entry) => found?.[entry] === key))
+    const stored = await secret.read();
+    if (ENTRIES.some((entry) => stored?.[entry] === key))
       return invocation.out(`Secret ${secret.name} has the key of Vault ${vault.name}. Nothing was changed.`);
     // Another key may open backups or another volume, so none is overwritten.
-    const free = ENTRIES.find((entry) => !KEY.test(found?.[entry] ?? ''));
-    if (free === undefined)
+    const freeEntry = ENTRIES.find((entry) => !KEY.test(stored?.[entry] ?? ''));
+    if (freeEntry === undefined)
       throw new ScsError(
         'KeyRefused',
         `Secret ${secret.name} holds two other keys. Save a copy of it, delete it, and run this command again.`,
       );
-    await (found ? secret.patch({ [free]: key }) : secret.create({ key }));
-    invocation.out(`The key of Vault ${vault.name} is back in Secret ${secret.name}, as "${free}".`);
+    await (stored ? secret.patch({ [freeEntry]: key }) : secret.create({ key }));
+    invocation.out(`The key of Vault ${vault.name} is back in Secret ${secret.name}, as "${freeEntry}".`);
     invocation.out('The Vault may restart now. Keep a copy of that Secret outside the cluster.');
   },
 });

@@ -23,6 +23,7 @@ import { factLines, requestLines } from '../../vault/request-lines.ts';
 import { approveRequest, decide, listRequests, stillAllowing } from '../../vault/requests.ts';
 import { vaultName } from '../../vault/verb.ts';
 
+/** Reads the group's rules and members, and adds functions that print an actor and a request. */
 const groupOf = async (given: Invocation, vault: string) => {
   const invocation = besideVault(given);
   const { genesis } = await findGenesis(invocation, () => connect(invocation));
@@ -41,12 +42,12 @@ const groupOf = async (given: Invocation, vault: string) => {
 };
 type Group = Awaited<ReturnType<typeof groupOf>>;
 
-const numberOf = (word: string | undefined): number => {
-  if (word !== undefined && /^[1-9]\d{0,8}$/.test(word)) return Number(word);
+const parseRequestNumber = (numberText: string | undefined): number => {
+  if (numberText !== undefined && /^[1-9]\d{0,8}$/.test(numberText)) return Number(numberText);
   throw new UsageError('Which request? Give its NUMBER, as kubectl symphony vault requests lists it.');
 };
 
-const numbered = (requests: readonly StatementRequest[], number: number): StatementRequest => {
+const findRequest = (requests: readonly StatementRequest[], number: number): StatementRequest => {
   const request = requests.find((one) => one.number === number);
   if (request) return request;
   throw new ScsError('RequestUnknown', `There is no request ${number}. See kubectl symphony vault requests --all.`);
@@ -90,7 +91,10 @@ const showStudy = async (invocation: Invocation<'for'>, vault: string, file: str
   invocation.err(`This has approved nothing. vault approve does, with the same options and --digest ${review.digest}`);
 };
 
-/** The file, the tables or the policy may have changed since the owner read the page. */
+/**
+ * Has the owner confirm a study's page, by --digest or at the terminal. The file, the tables or the
+ * policy may have changed since the owner read the page.
+ */
 const confirmStudy = async (invocation: Invocation<'digest'>, digest: string, page: string): Promise<void> => {
   const expected = invocation.text('digest')?.toLowerCase();
   if (expected === digest) return;
@@ -114,8 +118,9 @@ const fileToApprove = async (invocation: Invocation<FileOption>, file: string) =
   if (!usage) throw new UsageError(`--usage takes ${usages.join(', ')}.`);
   const text = await textOf(invocation, file);
   const isStudy = /\.(ya?ml|json)$/i.test(file) || isStudyText(text);
-  const idle = (['usage', 'parameter', 'lookup', 'today'] as const).find(invocation.text);
-  if (isStudy && idle) throw new UsageError(`A study is approved as its file is. Leave out --${idle}.`);
+  const sqlOnlyOption = (['usage', 'parameter', 'lookup', 'today'] as const).find(invocation.text);
+  if (isStudy && sqlOnlyOption)
+    throw new UsageError(`A study is approved as its file is. Leave out --${sqlOnlyOption}.`);
   if (!isStudy && invocation.text('digest') !== undefined) throw new UsageError(DIGEST_NEEDS_STUDY);
   const source = { text, name: file, lookups: await lookupsOption(invocation) };
   return { isStudy, source, usage, parameters: invocation.texts('parameter').map(parseParameter) };
@@ -133,7 +138,10 @@ const approveFile = async (invocation: Invocation<FileOption>, vault: string, fi
   return decide(invocation, vault, { kind: 'add', submitter, usage, parameters, planned });
 };
 
-/** It plans with the group's tables. The Vault refuses the entry if its own differ. */
+/**
+ * Prints a file's entry for `spec.approvals`. The entry is planned with the group's tables, and the
+ * Vault refuses it if its own tables differ.
+ */
 const printFile = async (given: Invocation<FileOption | 'catalogue'>, vault: string, file: string): Promise<void> => {
   if (given.text('digest') !== undefined) throw new UsageError('--print approves nothing. Leave out --digest.');
   const actor = given.required('for');
@@ -186,7 +194,7 @@ A text is shown only if this machine's planner finds that it is what would run. 
   arguments: 2,
   run: async (invocation) => {
     const format = formatOf(invocation, ['text', 'json']);
-    const [name, word] = invocation.positionals;
+    const [name, numberText] = invocation.positionals;
     const vault = vaultName(name);
     const file = invocation.text('file');
     if (file !== undefined) return showStudy(invocation, vault, file, format);
@@ -198,14 +206,15 @@ A text is shown only if this machine's planner finds that it is what would run. 
     const now = invocation.now().getTime();
     const listed = requests.filter((request) => invocation.flag('all') || stateAt(request, now) === 'waiting');
     const reviewed: ReviewedRequest[] = [];
-    for (const request of word === undefined ? listed : [numbered(requests, numberOf(word))])
+    for (const request of numberText === undefined ? listed : [findRequest(requests, parseRequestNumber(numberText))])
       reviewed.push(await reviewRequest(request, catalogue));
-    const plain = reviewed.map(({ sql: _claimed, sqlPlan: _asked, planned: _planned, ...request }) => ({
+    const requestsJson = reviewed.map(({ sql: _claimed, sqlPlan: _asked, planned: _planned, ...request }) => ({
       ...request,
       state: stateAt(request, now),
     }));
-    if (format === 'json') invocation.out(JSON.stringify(plain, null, 2));
-    else if (reviewed.length > 0) invocation.out(reviewed.map((one) => linesOf(one, word !== undefined)).join('\n\n'));
+    if (format === 'json') invocation.out(JSON.stringify(requestsJson, null, 2));
+    else if (reviewed.length > 0)
+      invocation.out(reviewed.map((one) => linesOf(one, numberText !== undefined)).join('\n\n'));
     else invocation.err(`No request waits in Vault ${vault}.`);
   },
 });
@@ -242,10 +251,10 @@ For a study, it shows the page and asks. The Vault then holds all steps within t
   },
   arguments: 2,
   run: async (invocation) => {
-    const [name, word] = invocation.positionals;
+    const [name, numberText] = invocation.positionals;
     const vault = vaultName(name);
     const file = invocation.text('file');
-    if ([word !== undefined, file !== undefined, invocation.flag('renew')].filter(Boolean).length !== 1)
+    if ([numberText !== undefined, file !== undefined, invocation.flag('renew')].filter(Boolean).length !== 1)
       throw new UsageError("Give a request's NUMBER, or -f FILE, or --renew.");
     if (file === undefined && (invocation.text('for') ?? invocation.text('usage')) !== undefined)
       throw new UsageError('--for and --usage go with -f. A request has its own submitter and usage.');
@@ -260,12 +269,12 @@ For a study, it shows the page and asks. The Vault then holds all steps within t
     if (invocation.flag('renew')) return renewAll(invocation, vault, group);
     const approveNumber = async (): Promise<StatementRequest> => {
       const reviewed = await reviewRequest(
-        numbered(await listRequests(invocation, vault), numberOf(word)),
+        findRequest(await listRequests(invocation, vault), parseRequestNumber(numberText)),
         group.catalogue,
       );
       const { planned: _ofText, ...planOnly } = reviewed;
-      const seen = invocation.flag('plan-only') ? planOnly : reviewed;
-      return approveRequest(invocation, vault, seen, invocation.texts('parameter').map(parseParameter));
+      const toApprove = invocation.flag('plan-only') ? planOnly : reviewed;
+      return approveRequest(invocation, vault, toApprove, invocation.texts('parameter').map(parseParameter));
     };
     const approved = await (file === undefined ? approveNumber() : approveFile(invocation, vault, file, group));
     invocation.out(group.linesOf(await reviewRequest(approved, group.catalogue)));
@@ -284,9 +293,9 @@ export const vaultDecline = defineCommand({
   },
   arguments: 2,
   run: async (invocation) => {
-    const [name, word] = invocation.positionals;
+    const [name, numberText] = invocation.positionals;
     const vault = vaultName(name);
-    const number = numberOf(word);
+    const number = parseRequestNumber(numberText);
     const declined = await decide(invocation, vault, {
       kind: 'decline',
       number,

@@ -10,44 +10,47 @@ import { confirmLoss } from '../../shell/confirm.ts';
 import { vaultObjects, type VaultObjects } from '../../vault/objects.ts';
 import { vaultCommand } from '../../vault/verb.ts';
 
-const WHICH = /^(latest|none|\d{8}T\d{6}Z)$/;
+const BACKUP_CHOICE = /^(latest|none|\d{8}T\d{6}Z)$/;
 const POLL_MS = 1_000;
 /** A progress line is printed after at most this many polls. */
 const MAX_SILENT_POLLS = 15;
 
-/** The Vault reports a failure as `Code: sentence`. */
-const failure = (name: string, words: string): ScsError => {
-  const [, code = 'RestoreFailed', message = words] = /^([A-Z]\w+): (.*?)\.?$/s.exec(words.trim()) ?? [];
+/** Turns a failure, which the Vault reports as `Code: sentence`, into an error. */
+const restoreError = (name: string, report: string): ScsError => {
+  const [, code = 'RestoreFailed', message = report] = /^([A-Z]\w+): (.*?)\.?$/s.exec(report.trim()) ?? [];
   return relayedError(code, `Vault ${name} was not restored: ${message}.`);
 };
 
-/** Returns the lines that tell of the finished restore. */
+/**
+ * Polls until the restore ends, and returns the lines that report it. Throws ScsError if it fails.
+ */
 const follow = async (
   { err, signal }: Invocation,
   objects: VaultObjects,
   name: string,
   request: string,
 ): Promise<string[]> => {
-  let shown = '';
-  let silent = 0;
+  let lastLine = '';
+  let silentPolls = 0;
   for (;;) {
     const [{ status }, pod] = await Promise.all([objects.vault(), objects.pod()]);
     const outcome = status?.lastRestore?.request === request ? status.lastRestore : undefined;
-    if (outcome?.error !== undefined) throw failure(name, `${outcome.error}. It goes on with the data that it had`);
+    if (outcome?.error !== undefined)
+      throw restoreError(name, `${outcome.error}. It goes on with the data that it had`);
     if (outcome) return restoredLines(name, outcome.backup, status);
-    const isOurs = pod?.metadata?.annotations?.[RESTORE_REQUEST] === request;
-    const container = isOurs ? pod.status?.containerStatuses?.[0] : undefined;
+    const isRestorePod = pod?.metadata?.annotations?.[RESTORE_REQUEST] === request;
+    const container = isRestorePod ? pod.status?.containerStatuses?.[0] : undefined;
     const ended = container?.state?.terminated ?? container?.lastState?.terminated;
-    if (ended?.message) throw failure(name, ended.message);
+    if (ended?.message) throw restoreError(name, ended.message);
     const ready = status?.conditions?.find(({ type }) => type === 'Ready')?.message ?? '';
     let line = 'waiting for the agent to start the Vault again';
-    if (isOurs)
+    if (isRestorePod)
       line = container?.state?.running
         ? 'reading any backup, and replaying the journal'
         : `waiting for the Vault's pod. ${ready}`;
-    if (line !== shown || ++silent >= MAX_SILENT_POLLS) {
+    if (line !== lastLine || ++silentPolls >= MAX_SILENT_POLLS) {
       err(line);
-      [shown, silent] = [line, 0];
+      [lastLine, silentPolls] = [line, 0];
     }
     await sleep(POLL_MS, undefined, { signal }).catch(() => {
       throw new ScsError(
@@ -70,22 +73,22 @@ const chosenBackup = (name: string, status: VaultStatus, given: string | undefin
   const { reason, message } = restorable;
   const hasNoBackup = reason === 'BackupNotConfigured' || reason === 'BackupMissing';
   const ready = condition('Ready');
-  const which = given ?? (hasNoBackup && ready?.reason === 'VolumeEmpty' ? NO_BACKUP : 'latest');
-  if (which === NO_BACKUP && ready?.status === 'True')
+  const backup = given ?? (hasNoBackup && ready?.reason === 'VolumeEmpty' ? NO_BACKUP : 'latest');
+  if (backup === NO_BACKUP && ready?.status === 'True')
     throw new UsageError(`Vault ${name} works, and a restore without a backup would drop every record.`);
-  if (which === NO_BACKUP && (hasNoBackup || restorable.status !== 'False')) return which;
+  if (backup === NO_BACKUP && (hasNoBackup || restorable.status !== 'False')) return backup;
   // The Vault handles a journal fault itself, unless its volume would be deleted by then.
   const isRefused = newVolume
     ? restorable.status !== 'True'
     : restorable.status === 'False' && !reason.startsWith('Journal');
-  if (!isRefused) return which;
+  if (!isRefused) return backup;
   const instead = hasNoBackup ? ` If its volume is lost, --backup ${NO_BACKUP} restores all but the records.` : '';
   throw relayedError(reason, `Vault ${name} can't be restored.${instead} ${message}`);
 };
 
-const sourceText = (which: string, { lastBackupTime }: VaultStatus): string => {
-  if (which === NO_BACKUP) return 'its journal alone';
-  if (which !== 'latest') return `backup ${which}`;
+const sourceText = (backup: string, { lastBackupTime }: VaultStatus): string => {
+  if (backup === NO_BACKUP) return 'its journal alone';
+  if (backup !== 'latest') return `backup ${backup}`;
   return lastBackupTime ? `its last backup, of ${lastBackupTime}` : 'its last backup';
 };
 
@@ -99,31 +102,31 @@ const restoredLines = (name: string, id: string, { conditions = [] }: VaultStatu
 
 const run = async (invocation: Invocation<'backup', 'new-volume' | 'yes'>, name: string): Promise<void> => {
   const given = invocation.text('backup');
-  if (given !== undefined && !WHICH.test(given))
+  if (given !== undefined && !BACKUP_CHOICE.test(given))
     throw new UsageError(`${given} is not a backup's id, such as 20260102T120000Z. "vault backups" lists them.`);
   const objects = vaultObjects(invocation, name);
   const { status = {} } = await objects.vault();
   const newVolume = invocation.flag('new-volume');
-  const which = chosenBackup(name, status, given, newVolume);
+  const backup = chosenBackup(name, status, given, newVolume);
   const dropped =
-    which === NO_BACKUP
+    backup === NO_BACKUP
       ? 'All its records must be imported again.'
       : 'Records and documents that came later are dropped.';
   const lost = newVolume ? `Its volume is deleted first, for good. ${dropped}` : dropped;
   const danger =
-    which === NO_BACKUP
+    backup === NO_BACKUP
       ? 'A restore without a backup brings back no records'
       : 'A restore drops the records that came after the backup';
   await confirmLoss(
     invocation,
     danger,
-    `Restore Vault ${name} from ${sourceText(which, status)}? ${lost}`,
+    `Restore Vault ${name} from ${sourceText(backup, status)}? ${lost}`,
     'Nothing was restored.',
   );
   const request = randomUUID();
   // The claim is deleted once the pod ends, which the request triggers.
   if (newVolume) await objects.deleteDataClaim();
-  await objects.annotate({ [RESTORE_REQUEST]: request, [RESTORE_BACKUP]: which });
+  await objects.annotate({ [RESTORE_REQUEST]: request, [RESTORE_BACKUP]: backup });
   try {
     for (const line of await follow(invocation, objects, name, request)) invocation.out(line);
   } finally {

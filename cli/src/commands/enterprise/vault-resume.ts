@@ -29,15 +29,15 @@ Without --submitter, this shows those Tasks and changes nothing.`,
     if (incidents.length === 0)
       return out(`Vault ${vault} has not suspended ${resumed ? nameOf(resumed) : 'anybody'}.`);
     if (resumed) return out(`Vault ${vault} serves ${nameOf(resumed)} again.`);
-    for (const [submitter, own] of Map.groupBy(incidents, (incident) => incident.submitter)) {
+    for (const [submitter, ofSubmitter] of Map.groupBy(incidents, (incident) => incident.submitter)) {
       out(`${nameOf(submitter)} is suspended for these Tasks:\n`);
-      for (const task of new Set(own.map((incident) => incident.task)))
+      for (const task of new Set(ofSubmitter.map((incident) => incident.task)))
         await readLog(invocation, vault, view, { task }, (use) =>
           out(`${useLines(use, view.policy, true).join('\n')}\n`),
         );
-      const where = `${vault} -n ${view.namespace} --submitter ${submitter}`;
-      out(`See whether its Tasks single out a person:\n  kubectl symphony vault log ${where}`);
-      out(`If none does, end the suspension:\n  kubectl symphony vault resume ${where}`);
+      const vaultArguments = `${vault} -n ${view.namespace} --submitter ${submitter}`;
+      out(`See whether its Tasks single out a person:\n  kubectl symphony vault log ${vaultArguments}`);
+      out(`If none does, end the suspension:\n  kubectl symphony vault resume ${vaultArguments}`);
     }
   },
 });

@@ -11,6 +11,7 @@ import { eachLine, vaultCommand } from '../../vault/verb.ts';
 
 const BACKUP_ID = /^\d{8}T\d{6}Z$/;
 
+/** Defines a command that prints the lines with which the Vault answers `verb`. */
 const listing = (verb: string, about: string): CliCommand =>
   vaultCommand({
     verb,

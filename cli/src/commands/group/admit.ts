@@ -30,14 +30,20 @@ const enactor = async (invocation: Invocation): Promise<(open: readonly Proposal
   };
 };
 
-interface Pending {
+interface PendingProposal {
   readonly proposal: Proposal;
   readonly isOpen: boolean;
   readonly difference: readonly string[];
 }
 
-/** Any applicant can open a proposal under any name, so only its content counts. */
-const findPending = async (invocation: Invocation, fits: (change: Change) => boolean): Promise<Pending | undefined> => {
+/**
+ * Finds an accepted proposal whose change `fits`, or else an open one. Any applicant can open a
+ * proposal under any name, so only its content counts.
+ */
+const findPending = async (
+  invocation: Invocation,
+  fits: (change: Change) => boolean,
+): Promise<PendingProposal | undefined> => {
   const pending = (await listProposals(invocation)).flatMap((object) => {
     const proposal = proposalIn(object);
     const { state, difference = [], observedGeneration } = object.status ?? {};
@@ -48,24 +54,27 @@ const findPending = async (invocation: Invocation, fits: (change: Change) => boo
   return pending.find(({ isOpen }) => !isOpen) ?? pending[0];
 };
 
-type Application = Pending & { readonly name: string; readonly address: string };
+type Application = PendingProposal & { readonly name: string; readonly address: string };
 
-/** Anybody can propose a key for any submitter, so the operator must name the address. */
+/**
+ * Returns a submitter's application for a new key, or undefined if there is nothing to admit.
+ * Anybody can propose a key for any submitter, so the operator must name the address.
+ */
 const keyApplication = async (
   invocation: Invocation,
   { spec, status }: Actor,
   address: string | undefined,
 ): Promise<Application | undefined> => {
   const name = spec.displayName;
-  const found = await findPending(
+  const pending = await findPending(
     invocation,
     (change) =>
       change.kind === 'submitterKey' &&
       change.submitter === spec.address &&
       (address === undefined || addressOf(change.publicKey) === address),
   );
-  if (found && address) return { ...found, name, address };
-  if (found)
+  if (pending && address) return { ...pending, name, address };
+  if (pending)
     invocation.err(
       `Warning: a new key of ${name} waits. To admit it, ask ${name} for its address, and give ${name}=ADDRESS.`,
     );
@@ -76,7 +85,7 @@ const keyApplication = async (
   );
 };
 
-/** Returns undefined for a member. */
+/** Returns the pending application of `name`, or undefined if it is a member already. */
 const applicationOf = async (
   invocation: Invocation,
   name: string,
@@ -85,14 +94,14 @@ const applicationOf = async (
   const actor = await actorCalled(invocation, name);
   if (actor?.spec.role === 'submitter') return keyApplication(invocation, actor, address);
   if (actor?.status?.state === 'active') return undefined;
-  const found = await findPending(
+  const pending = await findPending(
     invocation,
     (change) =>
       change.kind === 'admit' &&
       change.enterprise === actor?.spec.address &&
       change.application === actor.status?.statements,
   );
-  if (!actor || !found)
+  if (!actor || !pending)
     throw new ScsError(
       'ActorUnknown',
       `${name} has no open application, so nobody was admitted. It must run kubectl symphony join first.`,
@@ -102,7 +111,7 @@ const applicationOf = async (
       'NameTaken',
       `The name ${name} belongs to ${actor.spec.address}, so nobody was admitted. Invite your applicant under another name.`,
     );
-  return { ...found, name, address: actor.spec.address };
+  return { ...pending, name, address: actor.spec.address };
 };
 
 export const admit = defineCommand({
@@ -116,16 +125,17 @@ A submitter's new key is admitted only with its address.`,
   arguments: Infinity,
   run: async (invocation) => {
     const { out, err } = invocation;
-    const named = invocation.positionals.map((argument) => argument.split('='));
-    if (named.length === 0)
+    const namesAndAddresses = invocation.positionals.map((argument) => argument.split('='));
+    if (namesAndAddresses.length === 0)
       throw new UsageError('Whom? Give the names; kubectl symphony group proposals lists who has applied.');
     const enact = await enactor(invocation);
     const found = await Promise.all(
-      named.map(([name = '', address]) => applicationOf(invocation, name, address?.toLowerCase())),
+      namesAndAddresses.map(([name = '', address]) => applicationOf(invocation, name, address?.toLowerCase())),
     );
+    // A name that was given twice is admitted once.
     const applications = [...new Map(found.flatMap((one) => (one ? [[one.name, one]] : []))).values()];
     for (const { difference } of applications) out(difference.join('\n  '));
-    if (named.some(([, address], i) => found[i] && address === undefined)) {
+    if (namesAndAddresses.some(([, address], i) => found[i] && address === undefined)) {
       await confirm(invocation, 'Are these the addresses that the applicants told you?', 'Nobody was admitted.');
       if (!invocation.ask) err('Warning: nobody has compared these addresses. In a script, give NAME=ADDRESS.');
     }
@@ -141,7 +151,7 @@ A submitter's new key is admitted only with its address.`,
           'show the old key',
           ({ successor }) => successor !== undefined,
         );
-    for (const name of new Set(named.map(([first]) => first))) out(`${name} is a member.`);
+    for (const name of new Set(namesAndAddresses.map(([first]) => first))) out(`${name} is a member.`);
     for (const { name, proposal } of applications)
       if (proposal.change.kind === 'submitterKey')
         out(`Each owner gets the address from ${name}, and runs: ${acceptKeyCommand(name, 'ADDRESS')}`);
@@ -150,11 +160,11 @@ A submitter's new key is admitted only with its address.`,
 
 /** Returns the proposal that still needs votes. An interrupted run may have left one. */
 const openDismissal = async (invocation: Invocation, { spec }: Actor): Promise<Proposal[]> => {
-  const known = await findPending(
+  const pending = await findPending(
     invocation,
     (change) => change.kind === 'dismiss' && change.enterprise === spec.address,
   );
-  if (known) return known.isOpen ? [known.proposal] : [];
+  if (pending) return pending.isOpen ? [pending.proposal] : [];
   const proposal: Proposal = {
     name: `dismiss-${invocation.now().getTime()}`,
     reason: `The operator dismisses ${spec.displayName}.`,

@@ -14,7 +14,10 @@ import { chipOf, CLUSTER_OPTIONS, signerOf, type Signer } from './joining.ts';
 type Actor = Records['actor'];
 const VALIDITY_MS = 30 * 60_000;
 
-/** The key signs the whole list, so the entries that stay must not come from one master's word. */
+/**
+ * Reads the signer's actor record, and checks its certificate. The key signs the whole list, so the
+ * entries that stay must not come from one master's word.
+ */
 const certifiedActor = async (invocation: Invocation, { address, name, genesis }: Signer): Promise<Actor> => {
   const proof = (await readActorStanding(invocation, address))?.proof;
   if (proof?.key !== `actor/${address}`)
@@ -23,7 +26,10 @@ const certifiedActor = async (invocation: Invocation, { address, name, genesis }
   return decodeRecord('actor', proof.value);
 };
 
-/** Returns undefined if nothing changes. A mistyped removal must not look like a success. */
+/**
+ * Returns the edited list, or undefined if nothing changes. Throws for the removal of an entry that
+ * is not listed, because a typing error must not look like a success.
+ */
 const edited = (listed: readonly string[], added: readonly string[], removed: readonly string[]) => {
   const unknown = removed.find((entry) => !listed.includes(entry));
   if (unknown !== undefined)
@@ -38,8 +44,8 @@ const amendUsers = async (
   actor: Actor,
   users: string[],
 ) => {
-  const covered = invocation.texts('remove-user').find((user) => isListedUser(users, user));
-  if (covered) invocation.err(`Warning: an entry that ends in * still lets ${covered} submit.`);
+  const stillAllowed = invocation.texts('remove-user').find((user) => isListedUser(users, user));
+  if (stillAllowed) invocation.err(`Warning: an entry that ends in * still lets ${stillAllowed} submit.`);
   const statement = {
     actor: actor.address,
     number: (actor.signed?.number ?? 0) + 1,

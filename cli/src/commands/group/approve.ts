@@ -58,6 +58,7 @@ export const decide = defineCommand({
   run: async (invocation) => {
     const { content, file, genesis } = await readFile(invocation);
     const command = commandToDecide(content, file, genesis);
+    // Give up once two masters refuse the certificate, because no majority is left.
     const denying = new Set<number>();
     const denied = new AbortController();
     const masters = createMasters({

@@ -42,8 +42,8 @@ then try the images, DNS, the masters and the chain, under the chart's NetworkPo
     const format = formatOf(invocation, ['text', 'json']);
     const namespace = invocation.text('namespace') ?? 'scs';
     const check = invocation.text('file') === undefined ? examine : beforeInstalling;
-    const found = await check(invocation, namespace);
-    const findings = (found ?? (await clusterFindings(invocation))).map(({ mood, ...finding }) => ({
+    const chartFindings = await check(invocation, namespace);
+    const findings = (chartFindings ?? (await clusterFindings(invocation))).map(({ mood, ...finding }) => ({
       verdict: VERDICTS[mood],
       ...finding,
     }));
@@ -54,16 +54,16 @@ then try the images, DNS, the masters and the chain, under the chart's NetworkPo
         const code = verdict !== 'ok' && reason ? ` (${reason})` : '';
         invocation.out(`${verdict.padEnd(7)}${name.padEnd(width + 2)}${message.replaceAll(/\s+/g, ' ')}${code}`);
       }
-    if (!found)
+    if (!chartFindings)
       throw new ScsError(
         'NotFound',
         `Neither chart of SCS is installed in namespace ${namespace}. Name another by -n NAMESPACE. To try images and connections before you install, give the output of helm template by -f.`,
       );
-    const { length } = findings.filter(({ verdict }) => verdict === 'wrong');
-    if (length > 0)
+    const { length: wrongCount } = findings.filter(({ verdict }) => verdict === 'wrong');
+    if (wrongCount > 0)
       throw new ScsError(
         'InstallationUnhealthy',
-        `${length === 1 ? 'One thing is' : `${length} things are`} wrong. docs/troubleshooting.md explains the codes.`,
+        `${wrongCount === 1 ? 'One thing is' : `${wrongCount} things are`} wrong. docs/troubleshooting.md explains the codes.`,
       );
   },
 });

@@ -29,6 +29,7 @@ import { secretsOf } from '../../keys/secrets.ts';
 
 const AWAIT_MASTERS = `kubectl -n ${SYSTEM_NAMESPACE} wait statefulset --all --for=jsonpath={.status.readyReplicas}=1 --timeout=10m`;
 
+/** Returns the enclave builds of --allow. A simulation defaults to the release's own sidecar. */
 const allowedBuilds = async (
   { texts, required }: Invocation<'allow' | 'release'>,
   { profile }: GroupFile,
@@ -57,13 +58,13 @@ const ensureAllKeys = async (folder: GroupFolder, group: GroupFile, now: Date): 
 };
 
 const permanentChoices = ({ name, profile, chain }: GroupFile, genesis: Genesis): string => {
-  const people = 2 ** Math.max(...economyOf(genesis.policy).dividends.subjectBits);
+  const maxPeople = 2 ** Math.max(...economyOf(genesis.policy).dividends.subjectBits);
   const caveats = { mainnet: '', testnet: ', whose reset would end the group', devnet: ', which is for tests only' };
   return `No vote can change these choices:
   - the name ${name}, and the profile ${profile}
   - the chain: ${chain ? chain.network + caveats[chain.network] : "none, so only the masters' cluster records their decisions"}
   - the three recovery keys
-  - at most ${people.toLocaleString('en')} people in a Vault
+  - at most ${maxPeople.toLocaleString('en')} people in a Vault
   - ${isPilot(genesis) ? 'the yearly loss below, which no vote can raise' : 'who gets the first SYM, and the delay of withdrawals'}\n`;
 };
 
@@ -76,17 +77,17 @@ const ensureGenesis = async (
 ): Promise<Genesis> => {
   const file = invocation.required('file');
   const allowed = await allowedBuilds(invocation, group);
-  const earlier = await folder.genesis();
+  const existing = await folder.genesis();
   await ensureAllKeys(folder, group, invocation.now());
   const genesis = await buildGenesis(
     config,
     file,
     [],
     allowed,
-    earlier ? new Date(earlier.time) : invocation.now(),
+    existing ? new Date(existing.time) : invocation.now(),
     invocation.err,
   );
-  if (earlier && genesisDigest(earlier) !== genesisDigest(genesis))
+  if (existing && genesisDigest(existing) !== genesisDigest(genesis))
     throw new ScsError(
       'WrongGenesis',
       `${folder.at(GENESIS_FILE)} was made from other choices, keys or images. If it is installed, change the group by a proposal. Otherwise delete that file, and run this again.`,
@@ -100,12 +101,13 @@ const ensureGenesis = async (
   for (const line of overlapLines(genesis)) invocation.out(line);
   printGenesis(genesis, invocation);
   for (const warning of payoutWarnings(genesis.policy)) invocation.err(warning);
-  if (earlier) return earlier;
+  if (existing) return existing;
   await confirm(invocation, 'Found this group?', 'Nothing was made.');
   await writePrivate(folder.at(GENESIS_FILE), encodeGenesis(genesis));
   return genesis;
 };
 
+/** Writes the Secrets and Helm values for the masters, and for each founding enterprise. */
 const writeInstallations = async (
   invocation: Invocation<'registry'>,
   folder: GroupFolder,
@@ -113,7 +115,7 @@ const writeInstallations = async (
   { actors }: Genesis,
 ) => {
   const { submitterNamespaces } = group;
-  const common = {
+  const sharedValues = {
     ...(group.profile === 'simulation' && { simulation: true }),
     genesis: await readText(folder.at(GENESIS_FILE), 'a genesis'),
   };
@@ -129,13 +131,17 @@ const writeInstallations = async (
     submitterNamespaces,
     masters: { loadBalancers: { enabled: group.loadBalancers } },
     ...chain.values,
-    ...common,
+    ...sharedValues,
   });
   for (const { name, enterprise } of actors) {
     if (!enterprise) continue;
     const secrets = await secretsOf(folder.at('keys', `agent-${name}`), enterprise.namespace);
-    const own = new GroupFolder(folder.at('enterprises', name));
-    await own.writeInstallation(invocation, [namespaceObject(enterprise.namespace), ...secrets], common);
+    const enterpriseFolder = new GroupFolder(folder.at('enterprises', name));
+    await enterpriseFolder.writeInstallation(
+      invocation,
+      [namespaceObject(enterprise.namespace), ...secrets],
+      sharedValues,
+    );
   }
 };
 

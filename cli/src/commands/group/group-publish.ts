@@ -25,21 +25,24 @@ import { forwardPort, kubectl } from '../../shell/programs.ts';
 
 const OCTAS_PER_MASTER = APT_PER_MASTER * 100_000_000;
 
-const openDevnet = async (invocation: Invocation, namespace: string) => {
+const openDevnet = async (invocation: Invocation, namespaceFlag: string) => {
   invocation.err('Waiting for the devnet to start ...');
-  await kubectl(invocation, ['rollout', 'status', 'statefulset/scs-devnet', namespace, '--timeout=10m']);
-  return forwardPort(invocation, ['service/scs-devnet', ':8080', namespace]);
+  await kubectl(invocation, ['rollout', 'status', 'statefulset/scs-devnet', namespaceFlag, '--timeout=10m']);
+  return forwardPort(invocation, ['service/scs-devnet', ':8080', namespaceFlag]);
 };
 
-const awaitMasters = async (invocation: Invocation, namespace: string): Promise<void> => {
+const awaitMasters = async (invocation: Invocation, namespaceFlag: string): Promise<void> => {
   invocation.err('Waiting for the masters. If this takes minutes, kubectl symphony doctor says why ...');
   const pods = SEATS.map((seat) => `pod/scs-master-${seat}-0`);
-  await kubectl(invocation, ['wait', ...pods, namespace, '--for=condition=Ready', '--timeout=10m']);
+  await kubectl(invocation, ['wait', ...pods, namespaceFlag, '--for=condition=Ready', '--timeout=10m']);
   invocation.out('The masters are ready. Invite the members next: kubectl symphony group invite NAME.');
 };
 
 const DEVNET_GIT_HASH = 'devnet-not-aptos';
 
+/**
+ * Publishes the missing packages, initializes the contracts, and funds masters that have no gas.
+ */
 const publish = async (
   invocation: Invocation<'release'>,
   ledger: Ledger,
@@ -56,7 +59,7 @@ const publish = async (
   const unfunded = [];
   for (const { rewardAddress } of genesis.masters)
     if ((await ledger.gasBalance(rewardAddress)) === 0n) unfunded.push(rewardAddress);
-  // A build may fail, so nobody is asked for coins before both have passed.
+  // Build all packages first: a build may fail, and nobody is asked for coins before that shows.
   const missing = [];
   for (const { name, module } of PACKAGES)
     if (!(await publishedModule(aptos, contract, module)))
@@ -104,9 +107,9 @@ A second run does only what is missing.`,
       );
     const asksCluster = invocation.text('chain-url') === undefined;
     if (asksCluster) await installedGenesis(invocation, genesis);
-    const namespace = `--namespace=${invocation.required('system-namespace')}`;
+    const namespaceFlag = `--namespace=${invocation.required('system-namespace')}`;
     const isInCluster = chainId === CHAIN_IDS.devnet && !chainUrlOf(invocation);
-    using devnet = isInCluster ? await openDevnet(invocation, namespace) : undefined;
+    using devnet = isInCluster ? await openDevnet(invocation, namespaceFlag) : undefined;
     const ledger = new Ledger(devnet ? `http://${devnet.address}/v1` : requiredUrl(invocation), genesis, invocation);
     await publish(invocation, ledger, publisher, genesis).catch((cause: unknown) => {
       if (!(cause instanceof ContractsError)) throw toChainError('the contracts', cause, contract);
@@ -116,6 +119,6 @@ A second run does only what is missing.`,
       );
     });
     invocation.out(`The contracts of ${genesis.name} are at ${contract}.`);
-    if (asksCluster) await awaitMasters(invocation, namespace);
+    if (asksCluster) await awaitMasters(invocation, namespaceFlag);
   },
 });

@@ -1,4 +1,6 @@
-/** `invite` and `admit` are the operator's two steps for a new member (rules N3, N4). */
+/**
+ * `invite` writes a new member's invitation. The operator's next step is `admit` (rules N3, N4).
+ */
 import { DAY_MS } from '@scs/protocol/core';
 import { Registration } from '@scs/protocol/governance';
 import { decodeGenesisFile } from '@scs/protocol/log';
@@ -19,7 +21,10 @@ const daysOf = ({ required }: Invocation<'days'>): number | 'unlimited' => {
   throw new UsageError('--days takes 1 to 9999, or unlimited.');
 };
 
-/** The masters serve the namespaces in which the chart has bound their role. */
+/**
+ * Chooses and checks the new member's namespace. The masters serve the namespaces in which the
+ * chart has bound their role.
+ */
 const namespaceOf = async (invocation: Invocation<never, 'submitter'>, name: string): Promise<string> => {
   const bindings = ['rolebindings', '--all-namespaces', '--field-selector=metadata.name=scs-master-tasks'];
   const listed = await kubectl(invocation, ['get', ...bindings, '--output=jsonpath={.items[*].metadata.namespace}']);
@@ -73,15 +78,15 @@ and works until the member joins, for at most three days. Another invitation of 
       throw new UsageError("Give the member's name: at most 63 lowercase letters, digits and dashes.");
     const days = daysOf(invocation);
     const { folder, genesis } = await operatorsGroup(invocation);
-    const installed = await installedGenesis(invocation, genesis);
-    const [master] = await folder.masterKeys(decodeGenesisFile(installed), 1);
+    const genesisFile = await installedGenesis(invocation, genesis);
+    const [master] = await folder.masterKeys(decodeGenesisFile(genesisFile), 1);
     const seed = await readSeed(master!, 'durable.key');
     const role = invocation.flag('submitter') ? 'submitter' : 'enterprise';
-    const holder = (await actorCalled(invocation, name))?.spec;
-    if (holder && !(invocation.flag('renew') && holder.role === role))
+    const nameHolder = (await actorCalled(invocation, name))?.spec;
+    if (nameHolder && !(invocation.flag('renew') && nameHolder.role === role))
       throw new ScsError(
         'NameTaken',
-        `The name ${name} belongs to ${holder.role} ${holder.address}. Choose another. To replace that member's access, give --renew${holder.role === 'submitter' ? ' --submitter' : ''}.`,
+        `The name ${name} belongs to ${nameHolder.role} ${nameHolder.address}. Choose another. To replace that member's access, give --renew${nameHolder.role === 'submitter' ? ' --submitter' : ''}.`,
       );
     const chainUrl = invocation.text('chain-url');
     const needsChip = role === 'enterprise' && genesis.enclave.kind === 'simulated';
@@ -95,7 +100,7 @@ and works until the member joins, for at most three days. Another invitation of 
       ...(chainUrl && { chainUrl }),
       cluster,
       ...(needsChip && { chip: simulatedChip(await readSeed(folder.at('keys', 'simulated-root'), 'root.key')) }),
-      genesis: Buffer.from(installed).toString(),
+      genesis: Buffer.from(genesisFile).toString(),
     };
     const terms = parseWithSchema(
       Invitation.omit({ token: true, expires: true }),
@@ -108,11 +113,11 @@ and works until the member joins, for at most three days. Another invitation of 
     const file = invocation.text('out') ?? `${name}.invitation`;
     await writePrivate(file, invitationText({ ...terms, ...access }, genesis, seed));
     invocation.out(`${file} invites ${role} ${name} until ${access.expires}. Hand it over privately.
-Tell ${name} this digest in another way: ${invitationDigest(decodeGenesisFile(installed))}`);
+Tell ${name} this digest in another way: ${invitationDigest(decodeGenesisFile(genesisFile))}`);
     if (access.accessEnds === undefined) return;
     invocation.out(`Its access to this cluster ends at ${access.accessEnds}. To extend that, invite it with --renew.`);
-    const granted = Math.round((Date.parse(access.accessEnds) - invocation.now().getTime()) / DAY_MS);
-    if (granted !== days)
+    const grantedDays = Math.round((Date.parse(access.accessEnds) - invocation.now().getTime()) / DAY_MS);
+    if (grantedDays !== days)
       invocation.err(`Warning: this cluster grants no token for ${days} days. Invite again with --days unlimited.`);
   },
 });

@@ -53,12 +53,13 @@ export const CLUSTER_OPTIONS = {
   kubeconfig: { value: 'FILE', help: 'kubeconfig file' },
 } satisfies Options;
 
+/** Reads a key folder's public file. Throws ScsError unless the folder is of one of `kinds`. */
 const folderOf = async (folder: string, ...kinds: PublicFile['kind'][]): Promise<PublicFile> => {
-  const found = await readPublicFile(folder);
-  if (kinds.includes(found.kind)) return found;
+  const publicFile = await readPublicFile(folder);
+  if (kinds.includes(publicFile.kind)) return publicFile;
   throw new ScsError(
     'KeyFolderKind',
-    `${folder} belongs to ${kindWithArticle(found.kind)}, and this needs ${kinds.map(kindWithArticle).join(' or ')}.`,
+    `${folder} belongs to ${kindWithArticle(publicFile.kind)}, and this needs ${kinds.map(kindWithArticle).join(' or ')}.`,
   );
 };
 
@@ -67,10 +68,10 @@ export interface Signer extends PublicFile {
   readonly genesis: Genesis;
 }
 export const signerOf = async (invocation: Invocation, ...kinds: PublicFile['kind'][]): Promise<Signer> => {
-  const own = await folderOf(keysOf(invocation), ...kinds);
+  const publicFile = await folderOf(keysOf(invocation), ...kinds);
   const { genesis } = await findGenesis(invocation, () => connect(invocation));
   return {
-    ...own,
+    ...publicFile,
     genesis,
     seed: await readSeed(keysOf(invocation), 'actor.key'),
   };
@@ -81,7 +82,10 @@ const renamed = (signer: Signer, { text }: Invocation<'name'>): Signer => ({
   name: text('name') ?? signer.name,
 });
 
-/** Signatures are deterministic, so the same terms with the last number lead to the same object. */
+/**
+ * Registers the signer, unless its last statement has these terms already. Signatures are
+ * deterministic, so the same terms with the last number lead to the same object.
+ */
 const ensureRegistered = async (invocation: Invocation, signer: Signer, terms: object): Promise<ActorStanding> => {
   const { publicKey, kind: role, name, address, seed, genesis } = signer;
   const signed = (number: number) => {
@@ -90,9 +94,10 @@ const ensureRegistered = async (invocation: Invocation, signer: Signer, terms: o
     return { register, signature: signStatement(seed, 'actor.register', genesisDigest(genesis), register) };
   };
   const standing = await readActorStanding(invocation, address);
-  const last = standing?.state === 'left' ? undefined : standing?.statements;
-  if (standing && last && (await statusOf(invocation, signed(last)))?.state === 'Decided') return standing;
-  // The masters would reject it now, and then accept it unexpectedly once the enterprise has left.
+  const lastNumber = standing?.state === 'left' ? undefined : standing?.statements;
+  if (standing && lastNumber && (await statusOf(invocation, signed(lastNumber)))?.state === 'Decided') return standing;
+  // Send nothing for a member. The masters would reject the registration now, and then accept it
+  // unexpectedly once the enterprise has left.
   if (standing?.state === 'active' || standing?.state === 'leaving')
     throw new ScsError(
       'RegistrationInvalid',
@@ -106,7 +111,10 @@ const openLedger = async (invocation: Invocation): Promise<Ledger> =>
 const bondOf = async (ledger: Ledger, address: string): Promise<Bond> =>
   readBond(ledger, stakeRoles.enterprise, address, await ledger.check());
 
-/** A group that was founded before version 6 may still compare names exactly. */
+/**
+ * Returns the Kubernetes user names to register for the caller. A group that was founded before
+ * version 6 may still compare names exactly.
+ */
 const ownUserNames = async (invocation: Invocation, { protocolVersion }: Genesis): Promise<string[]> => {
   const user = await currentUserName(invocation);
   const lasting = lastingUserName(user);
@@ -161,11 +169,11 @@ const chipsOf = ({ texts }: Invocation<'chip' | 'cloud'>): string[] => [
   ...texts('cloud').map(cloudAsChip),
 ];
 const stakeWanted = async (invocation: Invocation<'stake'>, genesis: Genesis): Promise<bigint> => {
-  const least = economyOf((await certifiedPolicy(invocation, genesis)).policy).stakes.enterprise;
+  const minimumStake = economyOf((await certifiedPolicy(invocation, genesis)).policy).stakes.enterprise;
   const given = invocation.text('stake');
-  if (given !== undefined && parseAmountArgument(given) < least)
-    throw new ScsError('AmountInvalid', `The policy asks for a stake of ${sym(least)}.`);
-  return given === undefined ? least : parseAmountArgument(given);
+  if (given !== undefined && parseAmountArgument(given) < minimumStake)
+    throw new ScsError('AmountInvalid', `The policy asks for a stake of ${sym(minimumStake)}.`);
+  return given === undefined ? minimumStake : parseAmountArgument(given);
 };
 const bondUpTo = async (
   invocation: Invocation,
@@ -175,17 +183,20 @@ const bondUpTo = async (
 ): Promise<void> => {
   const missing = wanted - (await bondOf(ledger, address)).bonded;
   if (missing > 0n) await ledger.call(seed, { name: 'staking::stake', args: [stakeRoles.enterprise, missing] });
-  const seen = await waitForActor(
+  const standing = await waitForActor(
     invocation,
     address,
     'read the stake from the chain',
     ({ bonded = '0' }) => parseSym(bonded) >= wanted,
   );
-  invocation.out(`${name} has bonded ${seen.bonded} SYM.`);
+  invocation.out(`${name} has bonded ${standing.bonded} SYM.`);
 };
 
-/** Returns the proposal, unless the enterprise was voted in already. */
-const apply = async (
+/**
+ * Registers an enterprise, bonds its stake, and proposes its admission. Returns the proposal,
+ * unless the enterprise was voted in already.
+ */
+const applyForMembership = async (
   invocation: Invocation<'agent' | 'user' | 'proposal' | 'reason' | 'chip' | 'cloud' | 'name' | 'stake', 'compute'>,
 ): Promise<ProposalObject | undefined> => {
   const namespace = invocation.text('namespace');
@@ -258,11 +269,14 @@ namespace and --compute then hold for good, and "group amend" changes its users 
     // A wrong chip must show before an invitation is used up.
     chipsOf(invocation);
     if (invocation.text('invitation'))
-      return acceptInvitation(lacking(invocation, 'affiliation'), { submitter: registerKey, enterprise: apply });
+      return acceptInvitation(lacking(invocation, 'affiliation'), {
+        submitter: registerKey,
+        enterprise: applyForMembership,
+      });
     if (invocation.flag('new-key')) throw new UsageError('Without an invitation, use register --new-key.');
     const namespace = invocation.required('namespace');
     invocation.required('agent');
-    const proposal = await apply(invocation);
+    const proposal = await applyForMembership(invocation);
     if (proposal)
       invocation.out(
         `\n${proposalLines(proposal).join('\n')}\n\nInstall chart scs-enterprise in namespace ${namespace} next. Its agent waits for the vote.`,
@@ -270,16 +284,19 @@ namespace and --compute then hold for good, and "group amend" changes its users 
   },
 });
 
-/** The contract allows one request at a time, so an earlier one is merged into this one. */
+/**
+ * Requests the unbonding of the whole stake. The contract allows one request at a time, so an
+ * earlier one is merged into this one.
+ */
 const unbondAll = async ({ out }: Invocation, ledger: Ledger, { address, seed }: Signer): Promise<void> => {
   const role = stakeRoles.enterprise;
   const { bonded, unbonding } = await bondOf(ledger, address);
   if (bonded > 0n && unbonding > 0n) await ledger.call(seed, { name: 'staking::cancel_unbond', args: [role] });
   if (bonded > 0n) await ledger.call(seed, { name: 'staking::request_unbond', args: [role, bonded + unbonding] });
-  const now = await bondOf(ledger, address);
-  if (now.unbonding > 0n)
+  const bondAfter = await bondOf(ledger, address);
+  if (bondAfter.unbonding > 0n)
     out(
-      `Its stake of ${sym(now.unbonding)} unbonds. Collect it after ${formatChainTime(now.ripensAt)}: kubectl symphony account unstake.`,
+      `Its stake of ${sym(bondAfter.unbonding)} unbonds. Collect it after ${formatChainTime(bondAfter.ripensAt)}: kubectl symphony account unstake.`,
     );
 };
 

@@ -23,8 +23,8 @@ of themselves; "verify" and "masters replay" check what they decided. Conditions
     const kube = connect(invocation);
     const namespaces =
       invocation.text('namespace') === undefined ? [...new Set([SYSTEM, kube.namespace])] : [kube.namespace];
-    const now = summarizeGroup(await findMasters(kube, namespaces, invocation.err));
-    if (format === 'json') invocation.out(JSON.stringify(now, null, 2));
-    else for (const line of groupLines(now)) invocation.out(line);
+    const summary = summarizeGroup(await findMasters(kube, namespaces, invocation.err));
+    if (format === 'json') invocation.out(JSON.stringify(summary, null, 2));
+    else for (const line of groupLines(summary)) invocation.out(line);
   },
 });

@@ -26,11 +26,12 @@ const nameOf = ({ positionals: [word] }: Invocation): string => {
   if (!word) throw new UsageError("Give the proposal's name.");
   return word.replace(/^proposals?\//, '');
 };
+/** Throws ScsError if the parser returned a problem's text in place of a proposal. */
 const validProposal = (proposal: Proposal | string): Proposal => {
   if (typeof proposal === 'string') throw new ScsError('ProposalInvalid', `That is no proposal: ${proposal}.`);
   return proposal;
 };
-const show = ({ out }: Invocation, object: ProposalObject): void => out(proposalLines(object).join('\n'));
+const printProposal = ({ out }: Invocation, object: ProposalObject): void => out(proposalLines(object).join('\n'));
 
 /** Checks the key at once, and returns a function that votes with it. */
 export const voter = async (
@@ -48,10 +49,10 @@ export const voter = async (
   return async (proposal, approve) => {
     const terms = { key, approve, expiry: invocation.now().getTime() + VOTE_VALIDITY_MS };
     const signature = signStatement(seed, 'proposal.vote', genesisDigest(genesis), { proposal, ...terms });
-    const found = await addVote(invocation, proposal.name, { ...terms, signature }, masters);
-    if (found.status.votes.some((counted) => counted.key === key && counted.approve === approve)) return found;
+    const object = await addVote(invocation, proposal.name, { ...terms, signature }, masters);
+    if (object.status.votes.some((counted) => counted.key === key && counted.approve === approve)) return object;
     const why =
-      found.status.uncounted.find((refused) => refused.key === key)?.message ??
+      object.status.uncounted.find((refused) => refused.key === key)?.message ??
       'the object changed meanwhile; read it again';
     throw new ScsError('VoteRefused', `The masters do not count the vote: ${why}.`);
   };
@@ -97,7 +98,7 @@ have voted yes, it applies at the end of the epoch. For example:
     const opened = await openProposal(invocation, proposal).catch(async (error: unknown) => {
       throw await withFaultsOfFile(error, checkFile);
     });
-    show(invocation, castVote ? await castVote(proposal, true) : opened);
+    printProposal(invocation, castVote ? await castVote(proposal, true) : opened);
   },
 });
 
@@ -119,16 +120,16 @@ ends, a yes can become a no. A no stands.`,
     if (verdict !== 'yes' && verdict !== 'no')
       throw new UsageError(`Say yes or no: kubectl symphony group vote ${name} yes.`);
     const castVote = await voter(invocation);
-    const found = await getProposal(invocation, name);
-    const proposal = validProposal(proposalIn(found));
+    const object = await getProposal(invocation, name);
+    const proposal = validProposal(proposalIn(object));
     if (digest !== undefined && digest !== proposalDigest(proposal))
       throw new ScsError(
         'ProposalChanged',
         `Proposal ${name} is not the text with that digest, so nothing was signed. Read it again.`,
       );
-    if (found.status?.state === 'refused')
-      throw new ScsError('ProposalRefused', `The masters refuse proposal ${name}: ${found.status.message}.`);
-    show(invocation, await castVote(proposal, verdict === 'yes'));
+    if (object.status?.state === 'refused')
+      throw new ScsError('ProposalRefused', `The masters refuse proposal ${name}: ${object.status.message}.`);
+    printProposal(invocation, await castVote(proposal, verdict === 'yes'));
   },
 });
 
@@ -141,20 +142,20 @@ export const proposals = defineCommand({
   arguments: 1,
   run: async (invocation) => {
     const format = formatOf(invocation, ['text', 'json']);
-    const one = invocation.positionals.length > 0 ? await getProposal(invocation, nameOf(invocation)) : undefined;
-    const all = one ? [one] : await listProposals(invocation);
-    const json = all.map(({ metadata: { name }, spec: { reason, change }, status }) => ({
+    const named = invocation.positionals.length > 0 ? await getProposal(invocation, nameOf(invocation)) : undefined;
+    const objects = named ? [named] : await listProposals(invocation);
+    const json = objects.map(({ metadata: { name }, spec: { reason, change }, status }) => ({
       name,
       reason,
       change,
       ...status,
     }));
-    if (format === 'json') invocation.out(JSON.stringify(one ? json[0] : json, undefined, 2));
-    else if (one) show(invocation, one);
+    if (format === 'json') invocation.out(JSON.stringify(named ? json[0] : json, undefined, 2));
+    else if (named) printProposal(invocation, named);
     else
       invocation.out(
-        all.length > 0
-          ? proposalTable(all).join('\n')
+        objects.length > 0
+          ? proposalTable(objects).join('\n')
           : 'There are no proposals. kubectl symphony group propose makes one.',
       );
   },

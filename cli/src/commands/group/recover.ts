@@ -37,7 +37,7 @@ import { VERSION } from '../../shell/version.ts';
 const FILE_OPTION = {
   file: { short: 'f', value: 'FILE', help: 'the recovery: what recover claim wrote' },
 } satisfies Options;
-const fileOf = async (invocation: Invocation<'file'>) => {
+const readRecoveryFile = async (invocation: Invocation<'file'>) => {
   const file = invocation.required('file');
   return { file, link: readLink(await readText(file, 'a recovery file'), file) };
 };
@@ -57,7 +57,10 @@ const statusAt = async (ledger: Ledger): Promise<RecoveryStatus> => {
   return recoveryStatus(ledger);
 };
 
-/** Only a group without a chain can go back to an old backup. */
+/**
+ * Returns the warning about decisions that a recovery loses. Only a group without a chain can go
+ * back to an old backup.
+ */
 const lossAbove = (height: bigint): string => `If the masters had decided anything after block ${height}, it is lost:
   - Repeat all later votes, admissions and dismissals, and all changes of keys. Until then, former members and keys count.
   - No Vault gets budget back. The masters may show more than is left, and Vaults refuse a question that exceeds it.`;
@@ -80,9 +83,9 @@ furthest.`,
     const out = invocation.required('out');
     const { genesis } = await findGenesis(invocation, () => connect(invocation));
     const status = genesis.chain ? await statusAt((await openChain(invocation)).ledger) : statusWithoutChain(genesis);
-    const last = await lastLine(log);
+    const lastBlock = await lastLine(log);
     const replaced = await Promise.all(invocation.texts('replace').map(newMaster));
-    const link = newClaim(genesis, status, certificateOfLine(last, genesis).head, replaced);
+    const link = newClaim(genesis, status, certificateOfLine(lastBlock, genesis).head, replaced);
     await writeOutput(out, writeLink(link));
     const { generation, height, keys } = link.claim;
     invocation.out(`${out}: generation ${generation} begins above height ${height}, with masters`);
@@ -105,7 +108,7 @@ Adds its signature to the file.`,
     ...KUBE_OPTIONS,
   },
   run: async (invocation) => {
-    const { file, link } = await fileOf(invocation);
+    const { file, link } = await readRecoveryFile(invocation);
     const { genesis } = await findGenesis(invocation, () => connect(invocation));
     for (const line of claimLines(genesis, link)) invocation.out(line);
     if (!genesis.chain) invocation.out(lossAbove(link.claim.height));
@@ -128,7 +131,7 @@ export const recoverOpen = defineCommand({
     ...TRANSACTION_OPTIONS,
   },
   run: async (invocation) => {
-    const { link } = await fileOf(invocation);
+    const { link } = await readRecoveryFile(invocation);
     return transact(invocation, async ({ genesis }) => [openCall(await genesis(), link)]);
   },
 });
@@ -145,9 +148,9 @@ a certificate of a higher block ends it. The account only pays gas.`,
     ...TRANSACTION_OPTIONS,
   },
   run: async (invocation) => {
-    const last = await lastLine(invocation.required('log'));
+    const lastBlock = await lastLine(invocation.required('log'));
     return transact(invocation, async ({ genesis, ledger }) => [
-      cancelCall(certificateOfLine(last, await genesis()), await recoveryStatus(ledger)),
+      cancelCall(certificateOfLine(lastBlock, await genesis()), await recoveryStatus(ledger)),
     ]);
   },
 });
@@ -158,12 +161,12 @@ export const recoverComplete = defineCommand({
   run: (invocation) => transact(invocation, () => Promise.resolve([{ name: 'recovery::complete', args: [] }])),
 });
 
-interface ShownStatus {
+interface StatusOutput {
   readonly generation: string;
   readonly highest: string;
   readonly pending: { readonly generation: string; readonly height: string; readonly ripensAt: string } | null;
 }
-const statusLines = ({ generation, highest, pending }: ShownStatus): string[] => {
+const statusLines = ({ generation, highest, pending }: StatusOutput): string[] => {
   const recovery =
     pending &&
     `to generation ${pending.generation} above height ${pending.height}, can be completed from ${pending.ripensAt}`;
@@ -180,31 +183,32 @@ export const recoverStatus = defineCommand({
     const print = printerOf(invocation, statusLines);
     const { ledger } = await openLedger(invocation);
     const { generation, highest, pending } = await recoveryStatus(ledger);
-    const shown = pending && {
+    const pendingOutput = pending && {
       generation: `${pending.generation}`,
       height: `${pending.height}`,
       ripensAt: new Date(Number(pending.ripensAt) * 1000).toISOString(),
     };
-    print({ generation: `${generation}`, highest: `${highest}`, pending: shown ?? null });
+    print({ generation: `${generation}`, highest: `${highest}`, pending: pendingOutput ?? null });
   },
 });
 
+/** Reads the recovery's status. Two chain nodes must agree on it, unless --one-node is given. */
 const statusAtTwoNodes = async (
   invocation: Invocation<'second-url' | 'contract', 'one-node'>,
 ): Promise<RecoveryStatus> => {
-  const second = invocation.text('second-url');
-  if (!second && !invocation.flag('one-node'))
+  const secondUrl = invocation.text('second-url');
+  if (!secondUrl && !invocation.flag('one-node'))
     throw new UsageError(
       'Which second node? One alone may lie to you: give --second-url URL, or --one-node where there is no other.',
     );
-  if (second && second === chainUrlOf(invocation))
+  if (secondUrl && secondUrl === chainUrlOf(invocation))
     throw new UsageError('--second-url names the same node as --chain-url.');
   const { ledger, found } = await openChain(invocation);
   const status = await statusAt(ledger);
-  if (!second) return status;
+  if (!secondUrl) return status;
   // Only the first node gets the API key.
-  const other = new Ledger(second, found.genesis, { signal: invocation.signal, err: invocation.err });
-  return requireSameStatus(status, await statusAt(other));
+  const secondLedger = new Ledger(secondUrl, found.genesis, { signal: invocation.signal, err: invocation.err });
+  return requireSameStatus(status, await statusAt(secondLedger));
 };
 
 const stepsWithoutChain = (file: string, namespace: string): string => `Start the new generation:
@@ -229,15 +233,15 @@ The group keeps its digest; give the new file to both charts (--set-file genesis
   },
   run: async (invocation) => {
     const out = invocation.required('out');
-    const { link } = await fileOf(invocation);
+    const { link } = await readRecoveryFile(invocation);
     const path = genesisFileOf(invocation);
     if (!path) throw new ScsError('GenesisMissing', 'Which genesis goes on? Give --genesis FILE or set SCS_GENESIS.');
     const genesis = await loadGenesis(path);
     const { first, links } = successionOf(genesis);
-    const all = genesis.chain
+    const extendedLinks = genesis.chain
       ? appendCompletedRecovery(first, links, link, await statusAtTwoNodes(invocation))
       : appendRecovery(first, links, link);
-    await writeOutput(out, encodeGenesisFile(first, all));
+    await writeOutput(out, encodeGenesisFile(first, extendedLinks));
     invocation.out(`${out}: generation ${link.claim.generation}, above height ${link.claim.height}`);
     if (genesis.chain) return;
     invocation.out(lossAbove(link.claim.height));

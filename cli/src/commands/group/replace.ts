@@ -77,21 +77,21 @@ The group keeps its digest; give the new file to both charts (--set-file genesis
   run: async (invocation) => {
     const out = invocation.required('out');
     const { genesis } = await findGenesis(invocation, () => connect(invocation));
-    const now = await fetchSuccession({ ...(await masterEndpoints(invocation)), genesis }).catch(
+    const latestGenesis = await fetchSuccession({ ...(await masterEndpoints(invocation)), genesis }).catch(
       (cause: unknown): never => {
         if (cause instanceof SuccessionForked) throw new ScsError(cause.code, `Stop: ${cause.message}.`);
         if (!(cause instanceof MastersUnavailable)) throw cause;
         throw new ScsError('MastersUnavailable', 'No master answers there. Check --masters, and that they run.');
       },
     );
-    if (!now)
+    if (!latestGenesis)
       throw new ScsError(
         'NotHandedOver',
         'No master knows of a later generation than this file. It begins at the end of the epoch in which the replacement was decided.',
       );
-    const { first, links } = successionOf(now);
+    const { first, links } = successionOf(latestGenesis);
     await writeOutput(out, encodeGenesisFile(first, links));
-    const { generation, base, keys } = committeeOf(now);
+    const { generation, base, keys } = committeeOf(latestGenesis);
     invocation.out(`${out}: generation ${generation} begins above height ${base?.height ?? 0n}, with masters`);
     for (const key of keys) invocation.out(`  ${key}`);
   },

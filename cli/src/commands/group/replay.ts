@@ -49,10 +49,12 @@ A replay can begin at a certified state instead of the genesis. --save writes on
   },
   run: async (invocation) => {
     const format = formatOf(invocation, ['text', 'json']);
-    const found = await findGenesis(invocation, () => connect(invocation));
-    const replayed = await replayAll(invocation, found);
+    const foundGenesis = await findGenesis(invocation, () => connect(invocation));
+    const replayed = await replayAll(invocation, foundGenesis);
     await save(invocation.text('save'), replayed);
-    for (const line of format === 'json' ? [JSON.stringify(summary(replayed, found))] : text(replayed, found))
+    for (const line of format === 'json'
+      ? [JSON.stringify(summary(replayed, foundGenesis))]
+      : summaryLines(replayed, foundGenesis))
       invocation.out(line);
   },
 });
@@ -62,30 +64,33 @@ interface Group {
   readonly genesisDigest: string;
 }
 
-/** Reads a state's file and checks it. The group then has the masters after that state. */
+/** Reads and checks a certified state. Updates `group.genesis` to the masters after that state. */
 const startAt = async (invocation: Invocation, file: string, group: Group): Promise<Replayed> => {
   const invalid = (why: string) => new ScsError('StateInvalid', `${file} is no certified state: ${why}.`);
-  let read: CertifiedState | undefined;
-  let number = 0;
+  let certified: CertifiedState | undefined;
+  let lineNumber = 0;
   for await (const line of logLines(chunksOf(file, 'state'))) {
-    number += 1;
-    read = withStateLine(read, line);
-    if (!read) throw invalid(`line ${number} is not as replay --save or "main.mjs state" writes it`);
-    if (number % PROGRESS_ENTRIES === 0) invocation.err(`... ${number} entries`);
+    lineNumber += 1;
+    certified = withStateLine(certified, line);
+    if (!certified) throw invalid(`line ${lineNumber} is not as replay --save or "main.mjs state" writes it`);
+    if (lineNumber % PROGRESS_ENTRIES === 0) invocation.err(`... ${lineNumber} entries`);
     invocation.signal.throwIfAborted();
   }
-  if (!read) throw invalid('it is empty');
-  const { genesis, generation } = read.certificate.head;
+  if (!certified) throw invalid('it is empty');
+  const { genesis, generation } = certified.certificate.head;
   if (genesis === group.genesisDigest && generation > committeeOf(group.genesis).generation)
     group.genesis = await withMastersOf(invocation, group.genesis, generation);
-  const problem = stateProblem(read, group.genesisDigest, committeeOf(group.genesis));
+  const problem = stateProblem(certified, group.genesisDigest, committeeOf(group.genesis));
   if (problem !== undefined) throw invalid(problem);
-  const at = { ...read, blocks: 0n, commands: 0n };
-  group.genesis = afterHandover(group.genesis, at);
-  return at;
+  const replayed = { ...certified, blocks: 0n, commands: 0n };
+  group.genesis = afterHandover(group.genesis, replayed);
+  return replayed;
 };
 
-/** The file may be the one that the replay began with, so it is replaced only when it is whole. */
+/**
+ * Writes the last state, for --save. The file may be the one that the replay began with, so it is
+ * replaced only when it is whole.
+ */
 const save = async (file: string | undefined, { state, certificate }: Replayed): Promise<void> => {
   if (file === undefined || !certificate) return;
   try {
@@ -104,35 +109,39 @@ const heightOf = ({ state }: Replayed): bigint => state.must('meta').height;
 const replayAll = async (invocation: Invocation<'from' | 'file'>, { genesis }: FoundGenesis): Promise<Replayed> => {
   const group = { genesis, genesisDigest: genesisDigest(genesis) };
   const from = invocation.text('from');
-  let at = from === undefined ? replayStart(genesis) : await startAt(invocation, from, group);
+  let replayed = from === undefined ? replayStart(genesis) : await startAt(invocation, from, group);
   let skipped = 0n;
   for await (const line of logLines(chunksOf(invocation.text('file'), 'log'))) {
-    if (at.blocks === 0n && (loggedHeight(line) ?? Infinity) <= heightOf(at)) {
+    // Skip the blocks that the starting state already includes.
+    if (replayed.blocks === 0n && (loggedHeight(line) ?? Infinity) <= heightOf(replayed)) {
       if (++skipped % PROGRESS_BLOCKS === 0n) invocation.err(`... ${skipped} blocks skipped`);
       invocation.signal.throwIfAborted();
       continue;
     }
-    let step = replayNext(at, line, group);
+    let step = replayNext(replayed, line, group);
     // A recovery leaves no trace in the log before it, so its link has to come from the cluster.
     if (!step.ok && step.fault.generation !== undefined) {
       group.genesis = await withMastersOf(invocation, group.genesis, step.fault.generation);
-      step = replayNext(at, line, group);
+      step = replayNext(replayed, line, group);
     }
     if (!step.ok && step.fault.code === 'LogMalformed' && isCutOff(line))
       throw new ScsError(
         'LogCutOff',
-        `The log breaks off within a line, after block ${heightOf(at)}. Its copy was probably interrupted. Write it into a file again, and give that with -f.`,
+        `The log breaks off within a line, after block ${heightOf(replayed)}. Its copy was probably interrupted. Write it into a file again, and give that with -f.`,
       );
     if (!step.ok)
-      throw new ScsError('ReplayFailed', `Block ${heightOf(at) + 1n}: ${step.fault.code}: ${step.fault.message}.`);
-    at = step.replayed;
-    group.genesis = afterHandover(group.genesis, at);
-    if (at.blocks % PROGRESS_BLOCKS === 0n) invocation.err(`... ${at.blocks} blocks`);
+      throw new ScsError(
+        'ReplayFailed',
+        `Block ${heightOf(replayed) + 1n}: ${step.fault.code}: ${step.fault.message}.`,
+      );
+    replayed = step.replayed;
+    group.genesis = afterHandover(group.genesis, replayed);
+    if (replayed.blocks % PROGRESS_BLOCKS === 0n) invocation.err(`... ${replayed.blocks} blocks`);
     invocation.signal.throwIfAborted();
   }
-  if (at.blocks === 0n && from === undefined)
+  if (replayed.blocks === 0n && from === undefined)
     throw new ScsError('LogEmpty', 'There is no block in it. Give the log with --file, or on standard input.');
-  return at;
+  return replayed;
 };
 
 const chunksOf = (file: string | undefined, what: 'log' | 'state'): AsyncIterable<Uint8Array> => {
@@ -152,10 +161,10 @@ const summary = ({ state, blocks, commands }: Replayed, { source, pinned }: Foun
   time: new Date(state.must('meta').time).toISOString(),
   stateRoot: hex(state.root()),
 });
-const text = (replayed: Replayed, found: FoundGenesis): string[] => {
-  const { from, height, blocks, commands, time, stateRoot } = summary(replayed, found);
+const summaryLines = (replayed: Replayed, foundGenesis: FoundGenesis): string[] => {
+  const { from, height, blocks, commands, time, stateRoot } = summary(replayed, foundGenesis);
   return [
-    `genesis from ${found.source}${found.pinned ? '' : ': believed as the API server gives it; pin it with --genesis FILE'}`,
+    `genesis from ${foundGenesis.source}${foundGenesis.pinned ? '' : ': believed as the API server gives it; pin it with --genesis FILE'}`,
     ...(from > 0 ? [`begun at the certified state of height ${from}: the blocks up to it were not replayed`] : []),
     `ok  ${blocks} blocks with ${commands} commands, the last of ${time}: each certified by two masters, each gives the certified state`,
     `state root ${stateRoot} at height ${height}`,

@@ -38,38 +38,43 @@ const OPTIONS = {
   'min-people': { value: 'N', help: `list only the values that so many people have (default ${MINIMUM_PEOPLE})` },
   ...MAPPING_OPTIONS,
 } satisfies Options;
-type Given = InvocationOf<typeof OPTIONS>;
+type TableInvocation = InvocationOf<typeof OPTIONS>;
 
 const nameOf = ({ positionals: [name] }: Invocation): string => {
   if (name === undefined) throw new UsageError('Name the table, as in kubectl symphony table new patient --from FILE.');
-  const fit = name
+  const validName = name
     .split('.')
     .map((part) => asciiNameOf(part) || 'patient')
     .join('.');
-  if (fit !== name) throw new UsageError(`A table's name has lowercase letters, digits and _. Write ${fit}.`);
+  if (validName !== name)
+    throw new UsageError(`A table's name has lowercase letters, digits and _. Write ${validName}.`);
   return name;
 };
 
-const minimumPeopleOf = ({ text }: Given): number => {
+const minimumPeopleOf = ({ text }: TableInvocation): number => {
   const people = Number(text('min-people') ?? MINIMUM_PEOPLE);
   if (Number.isInteger(people) && people >= 2) return people;
   throw new UsageError('--min-people takes a whole number from 2 on.');
 };
 
+/** Returns a line with the range or the values that a column's definition makes public, if any. */
 const publicLines = ({ name, derivation: rule, common }: ColumnDefinition): readonly string[] => {
   if (rule.kind === 'number' && rule.range) return [`  ${name}: from ${rule.range.low} to ${rule.range.high}`];
   const values = rule.kind === 'values' || rule.kind === 'listedNumbers' ? rule.values : common;
   if (!values) return [];
-  const more = values.length - SHOWN_VALUES;
+  const hiddenCount = values.length - SHOWN_VALUES;
   return [
     `  ${name}: ${values
       .slice(0, SHOWN_VALUES)
       .map((value) => value || "''")
-      .join(', ')}${more > 0 ? `, and ${more} more` : ''}`,
+      .join(', ')}${hiddenCount > 0 ? `, and ${hiddenCount} more` : ''}`,
   ];
 };
 
-/** Empty if an import needs to be told nothing but the subject's column. */
+/**
+ * Returns advice with a file's mapping, without its defaults. Empty if an import needs to be told
+ * nothing but the subject's column.
+ */
 const mappingLines = (path: string, { producerColumn, unmatched, attributes, ...rest }: Mapping): readonly string[] => {
   const mapping = {
     ...rest,
@@ -94,18 +99,23 @@ interface MappedTable {
   readonly postgres: PostgresSource | undefined;
 }
 
-/** Each database has its own Secret, and is one Vault's. */
+/**
+ * Returns advice on importing the files and databases. Each database has its own Secret, and is one
+ * Vault's.
+ */
 const importLines = async (tables: readonly MappedTable[]): Promise<string[]> => {
   const { sourceAdvice } = await import('@scs/trial');
-  return [...Map.groupBy(tables, ({ postgres }) => postgres?.secret).values()].flatMap((own) => {
-    const source = own[0]?.postgres;
-    if (!source) return own.flatMap(({ path, mapping }) => mappingLines(path, mapping));
-    const entries = own.flatMap((one) => sourceLines({ ...one, name: one.path, format: 'parquet' }, one.mapping));
+  return [...Map.groupBy(tables, ({ postgres }) => postgres?.secret).values()].flatMap((sourceTables) => {
+    const source = sourceTables[0]?.postgres;
+    if (!source) return sourceTables.flatMap(({ path, mapping }) => mappingLines(path, mapping));
+    const entries = sourceTables.flatMap((one) =>
+      sourceLines({ ...one, name: one.path, format: 'parquet' }, one.mapping),
+    );
     return [
       '',
       `To read database ${source.database}, give its Vault these spec.sources:`,
       ...entries.map((line) => `  ${line}`),
-      ...(own.length > MAX_SOURCES
+      ...(sourceTables.length > MAX_SOURCES
         ? [`A Vault has at most ${MAX_SOURCES} sources. Choose tables by ?tables=A,B.`]
         : []),
       ...sourceAdvice(source),
@@ -113,7 +123,7 @@ const importLines = async (tables: readonly MappedTable[]): Promise<string[]> =>
   });
 };
 
-const inferredTables = async (invocation: Given, minimumPeople: number) => {
+const inferredTables = async (invocation: TableInvocation, minimumPeople: number) => {
   const { text, texts, positionals, signal } = invocation;
   const paths = texts('from');
   const { inferFromFiles, inferFromFolders, isDatabaseUrl } = await import('@scs/trial');
@@ -149,15 +159,16 @@ A database's enum lists all its labels.`,
   arguments: 1,
   run: quietIfInterrupted(async (invocation) => {
     const minimumPeople = minimumPeopleOf(invocation);
-    const { tables, notes: ofDatabase } = await inferredTables(invocation, minimumPeople);
+    const { tables, notes: databaseNotes } = await inferredTables(invocation, minimumPeople);
     const definitions = tables.map(({ definition }) => definition);
     const description = tableFileText(definitions);
+    // Called for its check: a description that the group would refuse is not printed.
     withTableFile(description, 'The inferred description', 'CatalogueInvalid');
     invocation.out(description.trimEnd());
-    const ofTable = (name: string, lines: readonly string[]) =>
+    const underTableName = (name: string, lines: readonly string[]) =>
       tables.length > 1 && lines.length > 0 ? [`${name}:`, ...lines] : lines;
-    const notes = tables.flatMap((table) => ofTable(table.definition.name, textsOf(table.notes)));
-    const published = definitions.flatMap(({ name, columns }) => ofTable(name, columns.flatMap(publicLines)));
+    const notes = tables.flatMap((table) => underTableName(table.definition.name, textsOf(table.notes)));
+    const published = definitions.flatMap(({ name, columns }) => underTableName(name, columns.flatMap(publicLines)));
     const exempt = [
       ...(definitions.some(isWithoutPeople) ? ['the tables without people'] : []),
       ...(definitions.some(({ columns }) => columns.some(({ sqlType }) => sqlType === 'enum')) ? ['enums'] : []),
@@ -180,7 +191,7 @@ A database's enum lists all its labels.`,
       `At least ${minimumPeople} people have each listed value${except}, and ranges are rounded outward.`,
       'They come from your records without noise. Remove or widen what nobody else should know.',
       ...(await importLines(mapped)),
-      ...(ofDatabase.length > 0 ? ['', ...textsOf(ofDatabase)] : []),
+      ...(databaseNotes.length > 0 ? ['', ...textsOf(databaseNotes)] : []),
     ];
     for (const line of lines) invocation.err(line);
   }),

@@ -24,15 +24,15 @@ that is added up from the tasks of one namespace, where -n, --context, --kubecon
   options: MONEY_OPTIONS,
   arguments: 1,
   run: async (invocation) => {
-    const print = printerOf<AccountOutput & { locked: LockedFees | undefined }>(invocation, (of) =>
-      accountLines(of, lockedText(of.locked)),
+    const print = printerOf<AccountOutput & { locked: LockedFees | undefined }>(invocation, (output) =>
+      accountLines(output, lockedText(output.locked)),
     );
-    const shown = await onChain(invocation);
+    const balances = await onChain(invocation);
     const locked = hasClusterOption(invocation)
       ? await tryCluster(invocation, async (kube) =>
-          lockedBy(await kube.tasks(kube.namespace), shown.account, kube.namespace),
+          lockedBy(await kube.tasks(kube.namespace), balances.account, kube.namespace),
         )
       : undefined;
-    print({ ...shown, locked });
+    print({ ...balances, locked });
   },
 });

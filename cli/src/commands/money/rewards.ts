@@ -8,7 +8,8 @@ import { readRewards, readRewardsOutput, rewardLines } from '../../money/reward-
 import { transact, TRANSACTION_OPTIONS } from '../../money/transact.ts';
 import { printerOf } from '../../shell/output.ts';
 
-const judged = async (
+/** Checks each claim of the --dividends file against the chain. Undefined without that flag. */
+const assessedClaims = async (
   invocation: Invocation<'dividends'>,
   ledger: Ledger,
   address: string,
@@ -28,23 +29,26 @@ export const rewards = defineCommand({
   run: async (invocation) => {
     const print = printerOf(invocation, rewardLines);
     const { ledger, wallet } = await openMoney(invocation);
-    print(await readRewardsOutput(ledger, wallet.address, await judged(invocation, ledger, wallet.address)));
+    print(await readRewardsOutput(ledger, wallet.address, await assessedClaims(invocation, ledger, wallet.address)));
   },
 });
 
-/** Throws ScsError if there is nothing to claim, because a failing transaction still costs gas. */
+/**
+ * Returns the contract calls that collect rewards and dividends. Throws ScsError if there is
+ * nothing to claim, because a failing transaction still costs gas.
+ */
 const claimCalls = async (
   invocation: Invocation<'dividends'>,
   ledger: Ledger,
   address: string,
 ): Promise<ContractCall[]> => {
   const { claimable, funded } = await readRewards(ledger, address);
-  const claims = await judged(invocation, ledger, address);
-  const misfit = claims?.find(({ state }) => state === 'proof does not fit' || state === 'above the total');
-  if (misfit)
+  const claims = await assessedClaims(invocation, ledger, address);
+  const invalid = claims?.find(({ state }) => state === 'proof does not fit' || state === 'above the total');
+  if (invalid)
     throw new ScsError(
       'DividendProofInvalid',
-      `The proof of leaf ${misfit.claim.index} under root ${misfit.claim.number}: ${misfit.state}. Fetch the file again from the Vault; nothing was claimed.`,
+      `The proof of leaf ${invalid.claim.index} under root ${invalid.claim.number}: ${invalid.state}. Fetch the file again from the Vault; nothing was claimed.`,
     );
   const calls = [
     ...(funded > 0n ? [{ name: 'rewards::claim', args: [] }] : []),

@@ -14,6 +14,7 @@ import {
 } from '../../money/settlement-view.ts';
 import { printerOf } from '../../shell/output.ts';
 
+/** Reads the batch from the chain: null if it is not there, undefined if no node is configured. */
 const onChain = async (invocation: Invocation<'contract'>, number: bigint): Promise<SettlementSources['chain']> => {
   if (!chainUrlOf(invocation)) return undefined;
   const { ledger } = await openLedger(invocation);
@@ -45,9 +46,9 @@ are shown of the tasks in the namespace (-n).`,
   },
   arguments: 1,
   run: async (invocation) => {
-    const [word] = invocation.positionals;
-    if (!word) throw new UsageError('Which batch? kubectl symphony group settlement NUMBER.');
-    const number = batchNumberOf(word);
+    const [numberText] = invocation.positionals;
+    if (!numberText) throw new UsageError('Which batch? kubectl symphony group settlement NUMBER.');
+    const number = batchNumberOf(numberText);
     const print = printerOf(invocation, settlementLines);
     const genesis = invocation.flag('chain-only')
       ? undefined
@@ -59,9 +60,9 @@ are shown of the tasks in the namespace (-n).`,
         'BatchUnknown',
         `There is no batch ${number}: ${chain === null ? 'the chain has not accepted it' : 'no --chain-url was given'}, and the cluster shows none.`,
       );
-    const shown = toSettlementOutput({ number, genesis, chain, ...cluster });
-    print(shown);
-    if (shown.differences.length > 0)
-      throw new ScsError('SettlementDiffers', `Chain and masters differ: ${shown.differences.join(', ')}.`);
+    const output = toSettlementOutput({ number, genesis, chain, ...cluster });
+    print(output);
+    if (output.differences.length > 0)
+      throw new ScsError('SettlementDiffers', `Chain and masters differ: ${output.differences.join(', ')}.`);
   },
 });

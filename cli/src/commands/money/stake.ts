@@ -26,7 +26,10 @@ const roleOf = (invocation: Invocation<'role'>, { kind }: Wallet): StakeRole => 
   throw new ScsError('RoleMissing', `As what? Give --role ${Object.keys(stakeRoles).join(', --role ')}.`);
 };
 
-/** The master signs with its durable key, so that nobody can bond for it without its consent. */
+/**
+ * Returns the call that bonds a master's stake. The master signs with its durable key, so that
+ * nobody can bond for it without its consent.
+ */
 const masterCall = async (
   invocation: Invocation<'master-keys'>,
   wallet: Wallet,

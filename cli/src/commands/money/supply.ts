@@ -13,13 +13,13 @@ of a genesis, the first supply is compared with nothing, and its line is left ou
   run: async (invocation) => {
     const print = printerOf(invocation, supplyLines);
     const { ledger, found } = await openLedger(invocation);
-    const shown = toSupplyOutput(await readSupply(ledger), found?.genesis);
-    print(shown);
-    const failed = shown.checks.filter(({ holds }) => !holds);
+    const output = toSupplyOutput(await readSupply(ledger), found?.genesis);
+    print(output);
+    const failed = output.checks.filter(({ holds }) => !holds);
     if (failed.length > 0)
       throw new ScsError(
         'SupplyInconsistent',
-        `${failed.length} of ${shown.checks.length} checks failed: ${failed.map((c) => c.name).join(', ')}.`,
+        `${failed.length} of ${output.checks.length} checks failed: ${failed.map((c) => c.name).join(', ')}.`,
       );
   },
 });

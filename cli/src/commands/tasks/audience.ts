@@ -56,7 +56,7 @@ const DEFAULT_DAYS = 7;
 const MAX_DAYS = 90;
 const DAY_SECONDS = 86_400;
 const VALID_SECONDS = 900;
-/** It stands in until the price is known. */
+/** A placeholder for `maxFee` until the price is known. */
 const ANY_FEE = '1000000000';
 
 const OPTIONS = {
@@ -78,12 +78,12 @@ const OPTIONS = {
   ...GENESIS_OPTIONS,
   ...KUBE_OPTIONS,
 } satisfies Options;
-type Given = InvocationOf<typeof OPTIONS>;
+type AudienceInvocation = InvocationOf<typeof OPTIONS>;
 
-const askingOf = (invocation: Given): AskOptions =>
+const askOptionsOf = (invocation: AudienceInvocation): AskOptions =>
   askOptions(lacking(invocation, 'usage', 'within', 'questions', 'bound', 'minimum', 'fresh'));
 
-const audienceOption = (invocation: Given): Audience => {
+const audienceOption = (invocation: AudienceInvocation): Audience => {
   const days = option(invocation, 'days', `a whole number up to ${MAX_DAYS}`, whole(MAX_DAYS)) ?? DEFAULT_DAYS;
   const best = option(invocation, 'best', 'a share above 0 and below 100%, such as 10%', (text, problem) => {
     const percent = Number(/^(\d{1,2}(?:\.\d{1,4})?)%$/.exec(text)?.[1] ?? 0);
@@ -101,9 +101,9 @@ const epsilonOfBudget = (percent: number, { tables }: PlannedAudience, policy: P
   return formatEpsilon(epsilon < maxEpsilonPerTask ? epsilon : maxEpsilonPerTask);
 };
 
-/** The spec as far as it follows without the Vaults. */
-const plannedSpec = async (invocation: Given, { catalogue, policy }: Genesis): Promise<TaskSpec> => {
-  const { budget = DEFAULT_BUDGET_PERCENT, epsilon, vaults: chosen, maxFee = ANY_FEE } = askingOf(invocation);
+/** Plans the statement, and returns the Task's spec with a provisional quorum and fee. */
+const plannedSpec = async (invocation: AudienceInvocation, { catalogue, policy }: Genesis): Promise<TaskSpec> => {
+  const { budget = DEFAULT_BUDGET_PERCENT, epsilon, vaults: chosen, maxFee = ANY_FEE } = askOptionsOf(invocation);
   const audience = audienceOption(invocation);
   const source = {
     ...(await sourceOption(invocation, 'audience')),
@@ -134,19 +134,23 @@ const plannedSpec = async (invocation: Given, { catalogue, policy }: Genesis): P
 };
 
 /** Sets the quorum and the fee by the Vaults that take the Task. Throws ScsError. */
-const quoted = async (invocation: Given, planned: TaskSpec, rules: Genesis) => {
-  const options = askingOf(invocation);
-  const rough = resolveTask(planned, rules, undefined);
-  const vaults = isOffline(invocation) ? undefined : await fetchAvailability(invocation, planned, rough);
+const quoted = async (invocation: AudienceInvocation, planned: TaskSpec, rules: Genesis) => {
+  const options = askOptionsOf(invocation);
+  const withoutVaults = resolveTask(planned, rules, undefined);
+  const vaults = isOffline(invocation) ? undefined : await fetchAvailability(invocation, planned, withoutVaults);
   const quorum = options.quorum ?? (vaults ? quorumOfAll(vaults) : vaultsByGenesis(rules, planned));
-  if (vaults) checkQuorum(vaults, quorum, rough.plan);
-  const resolved = vaults ? withAvailability(rough, vaults, quorum) : { ...rough, quorum };
+  if (vaults) checkQuorum(vaults, quorum, withoutVaults.plan);
+  const resolved = vaults ? withAvailability(withoutVaults, vaults, quorum) : { ...withoutVaults, quorum };
   const maxFee = options.maxFee === undefined ? (resolved.price ?? resolved.quotes.at(-1)!).amount : resolved.maxFee;
   return { spec: { ...withQuorum(planned, quorum), maxFee: formatSym(maxFee) }, resolved: { ...resolved, maxFee } };
 };
 
-/** Returns the name of the new Task. */
-const create = async (invocation: Given, { resultKey: _placeholder, ...spec }: TaskSpec, genesis: Genesis) => {
+/** Signs and creates the Task, and returns its name. */
+const create = async (
+  invocation: AudienceInvocation,
+  { resultKey: _placeholder, ...spec }: TaskSpec,
+  genesis: Genesis,
+) => {
   const kube = connect(invocation);
   const metadata = { name: `audience-${randomBytes(4).toString('hex')}` };
   const task = await signTask({
@@ -163,14 +167,17 @@ const create = async (invocation: Given, { resultKey: _placeholder, ...spec }: T
   return task.metadata.name;
 };
 
-/** A session advises asking again after an interruption, which would pay for a second audience. */
+/**
+ * Waits for the answer. After an interruption, this replaces the session's advice to ask again,
+ * which would pay for a second audience.
+ */
 const answerOf = (invocation: Invocation, name: string): Promise<PrintableAnswer> =>
   new Session(invocation).open(name, { onProgress: progressPrinter(invocation) }).catch((cause: unknown) => {
     if (!(cause instanceof ScsError) || cause.code !== 'Interrupted') throw cause;
     throw new ScsError(cause.code, `Stopped waiting. The Task goes on: kubectl symphony result task/${name} shows it.`);
   });
 
-const run = async (invocation: Given): Promise<void> => {
+const run = async (invocation: AudienceInvocation): Promise<void> => {
   const explains = invocation.flag('explain');
   const format = formatOf(invocation, FORMATS);
   if (explains && format === 'csv') throw new UsageError('--explain takes -o text or json.');

@@ -100,7 +100,7 @@ kubectl symphony new cohort > cohort.sql
       );
     const genesis = await tryFindGenesis(invocation);
     const rules = genesis && (await rulesInForce(invocation, genesis));
-    const base = async () => {
+    const baseCatalogue = async () => {
       if (!rules)
         throw new ScsError(
           'GenesisMissing',
@@ -108,7 +108,7 @@ kubectl symphony new cohort > cohort.sql
         );
       return rules.catalogue;
     };
-    const catalogue = (await catalogueOption(invocation, base)) ?? rules?.catalogue;
+    const catalogue = (await catalogueOption(invocation, baseCatalogue)) ?? rules?.catalogue;
     const minimum = rules?.policy.privacy.minimumResultCardinality ?? 20;
     const starter = {
       kind,

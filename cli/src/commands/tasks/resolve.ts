@@ -64,13 +64,14 @@ catalogue and policy are those of that file.`,
       : await fetchLongestDeadline(invocation, genesis);
     const keys = invocation.text('keys');
     const submitter = keys === undefined ? undefined : (await readPublicFile(keys)).address;
+    // Complete the manifest with placeholders, and plan its SQL if it has any.
     const written = completeSpec(
       manifest,
       { ...PLACEHOLDER_SUBMITTER, ...(submitter && { submitter }), ...(deadlineSeconds && { deadlineSeconds }) },
       file,
     );
     const { name, namespace } = manifest.metadata;
-    const about = {
+    const toPlan = {
       spec: written,
       file,
       name,
@@ -78,16 +79,17 @@ catalogue and policy are those of that file.`,
       asksAll: asksAllVaults(manifest.spec),
       models: modelsOfManifest(manifest.spec, file),
     };
-    const { spec, sql } = await planManifest(invocation, about, genesis, 'stand-in', options);
+    const { spec, sql } = await planManifest(invocation, toPlan, genesis, 'stand-in', options);
     const planned = await resolveSpec(invocation, spec, genesis, options);
-    const asks = !invocation.text('vaults') && !isOffline(invocation);
-    const vaults = asks ? await fetchAvailability(invocation, spec, planned) : undefined;
+    // Where the cluster shows the Vaults, let them decide the quorum and the price.
+    const asksCluster = !invocation.text('vaults') && !isOffline(invocation);
+    const vaults = asksCluster ? await fetchAvailability(invocation, spec, planned) : undefined;
     const quorum = asksAllVaults(manifest.spec) ? vaults && quorumOfAll(vaults) : spec.coordination.quorum;
     if (vaults && quorum) checkQuorum(vaults, quorum, planned.plan);
     const resolved = vaults && quorum ? withAvailability(planned, vaults, quorum) : { ...planned, quorum };
-    const counted = withQuorum(spec, quorum ?? resolved.expected.vaults);
+    const specWithQuorum = withQuorum(spec, quorum ?? resolved.expected.vaults);
     const budget = invocation.flag('budget')
-      ? await budgetOf(connect(invocation), counted, resolved, vaults)
+      ? await budgetOf(connect(invocation), specWithQuorum, resolved, vaults)
       : undefined;
     if (format === 'json') {
       const explained = sql && { sql: explainJson(sql.preparation, sql.quoteContext) };

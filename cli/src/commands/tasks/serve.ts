@@ -37,9 +37,9 @@ const OPTIONS = {
   ...GENESIS_OPTIONS,
   ...KUBE_OPTIONS,
 } satisfies Options;
-type Given = InvocationOf<typeof OPTIONS>;
+type ServeInvocation = InvocationOf<typeof OPTIONS>;
 
-const run = async (invocation: Given): Promise<void> => {
+const run = async (invocation: ServeInvocation): Promise<void> => {
   const port = portOf(invocation);
   const caps = {
     fee: option(invocation, 'cap', 'an amount of SYM, such as 50', parseSym) ?? 0n,
@@ -48,10 +48,10 @@ const run = async (invocation: Given): Promise<void> => {
   const { budget, questions } = askOptions(
     lacking(invocation, 'epsilon', 'bound', 'today', 'max-fee', 'name', 'fresh'),
   );
-  const most = budget ?? (questions === undefined ? DEFAULT_BUDGET_PERCENT : 0);
-  if (most > caps.budget)
+  const percentPerQuestion = budget ?? (questions === undefined ? DEFAULT_BUDGET_PERCENT : 0);
+  if (percentPerQuestion > caps.budget)
     throw new UsageError(
-      `One question may take ${most}%, which is above the cap of ${caps.budget}%. Give a smaller --budget, give --questions, or raise --cap-budget.`,
+      `One question may take ${percentPerQuestion}%, which is above the cap of ${caps.budget}%. Give a smaller --budget, give --questions, or raise --cap-budget.`,
     );
   const { runServer } = await import('@scs/pg-server');
   await runServer(invocation, {

@@ -12,13 +12,13 @@ import { followTaskToEnd, followUnsignedTask } from '../../task/follow-task.ts';
 import { KUBE_OPTIONS } from '../../shell/options.ts';
 import { listRows, listTable, taskTree } from '../../task/task-list.ts';
 
-/** If the task was deleted while it ran, the error says what it cost. */
+/** Reads a Task. If the task was deleted while it ran, the error says what it cost. */
 const readTask = (invocation: Invocation, kube: KubeAccess, name: string): Promise<Task> =>
   kube.task(name).catch(
     onErrorCode('NotFound', async (cause) => {
-      const last = await tryCluster(invocation, (cluster) => cluster.cancellation(name));
-      if (!last) throw cause;
-      throw new ScsError('NotFound', `There is no task ${kube.namespace}/${name} any more. ${last.message}`);
+      const cancellation = await tryCluster(invocation, (cluster) => cluster.cancellation(name));
+      if (!cancellation) throw cause;
+      throw new ScsError('NotFound', `There is no task ${kube.namespace}/${name} any more. ${cancellation.message}`);
     }),
   );
 
@@ -43,6 +43,7 @@ const showTask = async (invocation: Invocation<'output', 'watch'>, name: string)
 /** Each poll lists all tasks, so a long list is polled less often. */
 const pauseMs = (tasks: number): number => 1_000 + 5 * tasks;
 
+/** Polls the tasks until the command is interrupted, and prints each row that changed. */
 const watchList = async ({ out, now, signal }: Invocation, kube: KubeAccess, first: readonly Task[]): Promise<void> => {
   let rows = listRows(taskTree(first), now());
   for (;;) {
@@ -65,7 +66,7 @@ const showList = async (invocation: Invocation<'output', 'watch'>): Promise<void
   const tree = taskTree(tasks);
   const lines = () => (tasks.length === 0 ? [] : alignColumns(listTable(listRows(tree, invocation.now()))));
   const print = printerOf(invocation, lines);
-  print(tree.map(({ task, rounds }) => ({ ...taskSummary(task), rounds: rounds.map((of) => taskSummary(of)) })));
+  print(tree.map(({ task, rounds }) => ({ ...taskSummary(task), rounds: rounds.map((round) => taskSummary(round)) })));
   if (tasks.length === 0)
     invocation.err(`There are no signed tasks in namespace ${kube.namespace}. kubectl symphony new count writes one.`);
   if (tasks.length >= MAX_TASKS) invocation.err(`Only the first ${tasks.length} tasks by name are shown.`);

@@ -24,9 +24,9 @@ export const tables = defineCommand({
     const format = formatOf(invocation, ['text', 'json']);
     const inUse = await catalogueInUse(invocation);
     const { catalogue } = inUse;
-    const shown = await Promise.all(tablesOf(catalogue).map((table) => withVaults(invocation, table, inUse)));
+    const served = await Promise.all(tablesOf(catalogue).map((table) => withVaults(invocation, table, inUse)));
     invocation.out(
-      format === 'json' ? JSON.stringify({ tables: shown.map(tableJson) }, null, 2) : tablesLines(shown).join('\n'),
+      format === 'json' ? JSON.stringify({ tables: served.map(tableJson) }, null, 2) : tablesLines(served).join('\n'),
     );
   },
 });
@@ -47,7 +47,7 @@ together with it, and each Vault with its size band and the period that it cover
     const { catalogue } = inUse;
     const table = findTable(name, tablesOf(catalogue));
     if (typeof table === 'string') throw new ScsError('SqlUnknownName', table);
-    const shown = await withVaults(invocation, table, inUse);
-    invocation.out(format === 'json' ? JSON.stringify(tableJson(shown), null, 2) : describeLines(shown).join('\n'));
+    const served = await withVaults(invocation, table, inUse);
+    invocation.out(format === 'json' ? JSON.stringify(tableJson(served), null, 2) : describeLines(served).join('\n'));
   },
 });

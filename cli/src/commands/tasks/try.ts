@@ -13,7 +13,7 @@ Without --data it makes up dummy rows, for the tables of --catalogue or else of 
 A question spends what an error of ${DEFAULT_ERROR_PERCENT}% takes, and at most ${DEFAULT_BUDGET_PERCENT}% of your budget.`,
   options: TRY_OPTIONS,
   arguments: 1,
-  // Help and completion must work where DuckDB is not installed.
+  // Imported here, because help and completion must work where DuckDB is not installed.
   run: async (invocation) => (await import('../../try/run.ts')).runTry(invocation),
 });
 export { tryCommand as try };

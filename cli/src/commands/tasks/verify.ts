@@ -36,7 +36,7 @@ In a study's folder it checks every step, and computes the report again. Exit co
   },
   arguments: 1,
   run: async (invocation) => {
-    const find = proofLoader(invocation);
+    const loadProof = proofLoader(invocation);
     const format = formatOf(invocation, ['text', 'json']);
     const repository = invocation.text('rebuild');
     if (repository === '') throw new UsageError('--rebuild takes a git repository: a folder or a URL.');
@@ -49,24 +49,26 @@ In a study's folder it checks every step, and computes the report again. Exit co
       ? await (await import('../../study/verify-folder.ts')).verifyFolder(invocation, path, oldKeys)
       : await verifyProof(
           invocation,
-          find,
+          loadProof,
           repository === undefined
             ? undefined
             : async (builds) =>
                 (await import('../../source/rebuild.ts')).rebuildProblem(builds, repository, invocation),
         );
-    const from = generationOf(found.genesis);
-    const to = generationOf(genesis);
+    const knownGeneration = generationOf(found.genesis);
+    const latestGeneration = generationOf(genesis);
     const source =
-      to > from ? `${found.source}, followed from generation ${from} to generation ${to} of the masters` : found.source;
-    const shown = {
+      latestGeneration > knownGeneration
+        ? `${found.source}, followed from generation ${knownGeneration} to generation ${latestGeneration} of the masters`
+        : found.source;
+    const output = {
       genesis: found.source,
       pinned: found.pinned,
       profile: genesis.profile,
-      generation: Number(to),
+      generation: Number(latestGeneration),
       checks,
     };
-    if (format === 'json') invocation.out(JSON.stringify(shown, null, 2));
+    if (format === 'json') invocation.out(JSON.stringify(output, null, 2));
     else invocation.out([...formatChecks(checks, { ...found, source }), ...pilotSentences(genesis)].join('\n'));
     const problems = failedChecks(checks);
     if (problems.length > 0)
@@ -84,7 +86,8 @@ In a study's folder it checks every step, and computes the report again. Exit co
   },
 });
 
-const namesOf = (checks: readonly ProofCheck[]): string => [...new Set(checks.map((c) => c.name))].join(', ');
+const namesOf = (checks: readonly ProofCheck[]): string => [...new Set(checks.map((check) => check.name))].join(', ');
+/** Returns a heading if this check begins another round of a training. */
 const headingOf = ({ round }: ProofCheck, before: ProofCheck | undefined): string[] =>
   round === before?.round ? [] : [round === undefined ? 'the training' : `round ${round}`];
 const statusMarkOf = ({ problem, skipped }: ProofCheck): string =>
@@ -92,27 +95,29 @@ const statusMarkOf = ({ problem, skipped }: ProofCheck): string =>
 
 /** Formats one line per check, followed by the limits of the proof. */
 const formatChecks = (
-  all: readonly ProofCheck[],
+  allChecks: readonly ProofCheck[],
   { source, pinned }: Pick<FoundGenesis, 'source' | 'pinned'>,
 ): string[] => {
-  const checks = all.filter((c) => c.name !== SOURCE);
-  const width = Math.max(...checks.map((c) => c.name.length));
-  const free = passedChecks(checks).filter((c) => c.basis !== 'attestation');
-  const resting = passedChecks(checks).filter((c) => c.basis === 'attestation');
+  const checks = allChecks.filter((check) => check.name !== SOURCE);
+  const width = Math.max(...checks.map((check) => check.name.length));
+  const independent = passedChecks(checks).filter((check) => check.basis !== 'attestation');
+  const attested = passedChecks(checks).filter((check) => check.basis === 'attestation');
   return [
     `genesis from ${source}${pinned ? '' : ': believed as the API server gives it; pin it with --genesis FILE'}`,
-    ...checks.flatMap((c, i) => [
-      ...headingOf(c, checks[i - 1]),
-      `${statusMarkOf(c)} ${c.name.padEnd(width)}  ${c.basis.padEnd(13)}  ${c.problem ?? c.skipped ?? c.proves}`,
+    ...checks.flatMap((check, i) => [
+      ...headingOf(check, checks[i - 1]),
+      `${statusMarkOf(check)} ${check.name.padEnd(width)}  ${check.basis.padEnd(13)}  ${check.problem ?? check.skipped ?? check.proves}`,
     ]),
-    ...(resting.length === 0
+    ...(attested.length === 0
       ? []
       : [
-          `Without trusting any enclave hold: ${namesOf(free)}.`,
-          `On attestation alone rest: ${namesOf(resting)}. Certificates are two masters' word: they hold though one of the three lies.`,
+          `Without trusting any enclave hold: ${namesOf(independent)}.`,
+          `On attestation alone rest: ${namesOf(attested)}. Certificates are two masters' word: they hold though one of the three lies.`,
         ]),
-    ...all
-      .filter((c) => c.name === SOURCE)
-      .map((c) => (c.problem ? `FAIL ${SOURCE}  ${c.problem}.` : `Source: ${c.skipped ?? c.proves}.`)),
+    ...allChecks
+      .filter((check) => check.name === SOURCE)
+      .map((check) =>
+        check.problem ? `FAIL ${SOURCE}  ${check.problem}.` : `Source: ${check.skipped ?? check.proves}.`,
+      ),
   ];
 };

@@ -6,10 +6,12 @@ import { needsRuns, openingLines, spendingText, type ShownUse } from '@scs/conso
 const row = (name: string, values: readonly string[]): string[] =>
   values.map((value, i) => `  ${(i === 0 ? name : '').padEnd(11)}${value}`);
 
-const readLines = ({ tables, columns }: ShownUse): string[] =>
+const tablesReadLines = ({ tables, columns }: ShownUse): string[] =>
   tables.map((table) => {
-    const own = columns?.filter((name) => name.startsWith(`${table}.`)).map((name) => name.slice(table.length + 1));
-    return own?.length ? `${table}: ${own.join(', ')}` : table;
+    const columnNames = columns
+      ?.filter((name) => name.startsWith(`${table}.`))
+      .map((name) => name.slice(table.length + 1));
+    return columnNames?.length ? `${table}: ${columnNames.join(', ')}` : table;
   });
 
 const costText = (use: ShownUse, policy: Policy): string => {
@@ -32,7 +34,7 @@ export const useLines = (use: ShownUse, policy: Policy, showsPlan: boolean): str
     `${when}  ${submitter}  ${outcome}  ${task ?? uid}`,
     ...row('statement', statement?.split('\n') ?? []),
     ...row('runs', runs !== null && (needsRuns(use) || showsPlan) ? [runs, ...(showsPlan ? plan : [])] : []),
-    ...row('reads', readLines(use)),
+    ...row('reads', tablesReadLines(use)),
     ...row('partners', partners.length > 0 ? [partners.join(', ')] : []),
     ...row('cost', [costText(use, policy)]),
     ...row('reason', code === null ? [] : [reason === null ? code : `${reason} (${code})`]),

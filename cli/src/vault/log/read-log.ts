@@ -16,11 +16,11 @@ import type { Invocation } from '../../shell/command.ts';
 import { execInVault } from '../exec.ts';
 import { catalogueOfVault } from '../own-catalogue.ts';
 
-/** The facts by which an owner reads a Vault's log and requests. */
+/** The group's rules and members, which are needed to read a Vault's log and requests. */
 export interface OwnersView {
   readonly namespace: string;
   readonly genesis: Genesis;
-  /** The Vault's own, whatever the masters show. */
+  /** The catalogue that the Vault serves, whatever the masters show. */
   readonly catalogue: Catalogue;
   readonly policy: Policy;
   readonly members: readonly Member[];
@@ -39,14 +39,17 @@ export const ownersView = async (given: Invocation, vault: string): Promise<Owne
   return { namespace: kube.namespace, genesis, catalogue, policy, members: members.all };
 };
 
-/** Asks only the cluster, so it works while the Vault is down. */
+/** Lists the group's members. Only the cluster is asked, so this works while the Vault is down. */
 export const membersBesideVault = async (given: Invocation): Promise<readonly Member[]> => {
   const invocation = besideVault(given);
   const { genesis } = await findGenesis(invocation, () => connect(invocation));
   return (await membersOf(invocation, genesis)).all;
 };
 
-/** Actors choose their names, so a name that two of them have gets the start of the address. */
+/**
+ * Returns a function from an address to its name. Actors choose their names, so a name that two of
+ * them have gets the start of the address.
+ */
 export const namesOf = (members: readonly Member[]): ((address: string) => string) => {
   const namesakes = Map.groupBy(members, ({ name }) => name);
   const names = new Map(
@@ -58,6 +61,7 @@ export const namesOf = (members: readonly Member[]): ((address: string) => strin
   return (address) => names.get(address) ?? inOneLine(address);
 };
 
+/** Resolves an actor's name to its address. An address or undefined is returned as it is. */
 export const addressOf = <Given extends string | undefined>(
   given: Given,
   members: readonly Member[],
@@ -76,8 +80,8 @@ const describe = async (use: ListedUse, catalogue: Catalogue): Promise<Described
   if (sqlPlan === undefined)
     return { statement: null, runs: terms === undefined ? null : markQuoted(`${task}: ${terms}`), plan: [] };
   // The review compares only the text with the plan, so the rest of a request may be anything.
-  const rest = { number: 1, state: 'approved', time: 0, class: 'query', usage: 'analytics' } as const;
-  const request = { ...rest, submitter: use.submitter, parameters: [], tables: [], reads: [], partners: [] };
+  const placeholders = { number: 1, state: 'approved', time: 0, class: 'query', usage: 'analytics' } as const;
+  const request = { ...placeholders, submitter: use.submitter, parameters: [], tables: [], reads: [], partners: [] };
   const { statement = null } = await reviewRequest({ ...request, sql, sqlPlan, terms }, catalogue);
   const { summary, lines } = describePlan(sqlPlan);
   const runs = terms === undefined ? summary : `${task}: ${summary}, for ${useOfRows(terms)}`;
@@ -85,22 +89,25 @@ const describe = async (use: ListedUse, catalogue: Catalogue): Promise<Described
 };
 
 const MAX_DESCRIBED = 2000;
-const described = new Map<string, Described>();
-/** Planning a text is most of a line's cost, and reports are asked again and again. */
+const descriptionCache = new Map<string, Described>();
+/**
+ * Caches `describe`. Planning a text is most of a line's cost, and reports are asked again and
+ * again.
+ */
 const describeOnce = async (use: ListedUse, catalogue: Catalogue, version: string): Promise<Described> => {
   const key = hash('sha256', JSON.stringify([version, use.sql, use.sqlPlan, use.terms, use.class, use.round]));
-  const found = described.get(key) ?? (await describe(use, catalogue));
-  if (described.size >= MAX_DESCRIBED) described.clear();
-  described.set(key, found);
-  return found;
+  const description = descriptionCache.get(key) ?? (await describe(use, catalogue));
+  if (descriptionCache.size >= MAX_DESCRIBED) descriptionCache.clear();
+  descriptionCache.set(key, description);
+  return description;
 };
 
-const safe = (text: string | undefined): string | null => (text === undefined ? null : inOneLine(text));
+const oneLineOrNull = (text: string | undefined): string | null => (text === undefined ? null : inOneLine(text));
 
 const endingOf = ({ outcome, code, reason, request }: ListedUse) => ({
   outcome: request?.state === 'declined' ? 'declined' : outcome,
-  code: safe(code),
-  reason: safe(request ? (request.reason ?? `request ${request.number} is ${request.state}`) : reason),
+  code: oneLineOrNull(code),
+  reason: oneLineOrNull(request ? (request.reason ?? `request ${request.number} is ${request.state}`) : reason),
   request: request?.number ?? null,
 });
 
@@ -114,10 +121,14 @@ const incidentEnding = ({ code, state }: Incident) => ({
   reason: `the slice ${code === CPU_OVERRUN ? 'overran' : 'failed'} while it read records, ${CONSEQUENCES[state]}`,
 });
 
+/** Returns a use's cost in percent of a budget, which is `share` of the Vault's limit. */
 const percentOf = ({ microRho, limit }: ListedUse, share: number): number | null =>
   Number(limit) > 0 ? Number(((100 * Number(microRho)) / (share * Number(limit))).toPrecision(3)) : null;
 
-/** Lying masters may certify any text, and none may keep an owner from reading the log. */
+/**
+ * Prints SQL, and never throws. Lying masters may certify any text, and none may keep an owner from
+ * reading the log.
+ */
 const certifiedSql = (sql: string, printer: SqlPrinter): string => {
   try {
     return printer.statement(sql);
@@ -142,18 +153,18 @@ const differencesOf = async ({ difference }: ListedUse, catalogue: Catalogue): P
 const shownUse = (
   use: ListedUse,
   submitter: string,
-  what: Described,
+  description: Described,
   differences: readonly string[],
   { privacy }: Policy,
 ): ShownUse => ({
   time: use.time === 0 ? null : new Date(use.time).toISOString(),
   uid: inOneLine(use.uid),
-  task: safe(use.task),
+  task: oneLineOrNull(use.task),
   submitter,
   address: inOneLine(use.submitter),
-  class: safe(use.class),
+  class: oneLineOrNull(use.class),
   usage: inOneLine(use.usage),
-  ...what,
+  ...description,
   tables: use.tables.map(inOneLine),
   columns: use.reads?.map(({ table, column }) => inOneLine(`${table}.${column}`)) ?? null,
   partners: (use.partners ?? []).map(inOneLine),
@@ -184,23 +195,27 @@ export const readLog = async (
     return problem === undefined ? { verified: 'ok' } : { verified: 'failed', problem: inOneLine(problem) };
   };
   const version = semanticVersion(catalogue);
-  let rest = query;
+  let remaining = query;
   const read = async (output: Readable): Promise<void> => {
     for await (const line of createInterface({ input: output })) {
       const use = ListedUse.parse(JSON.parse(line));
-      const what = await describeOnce(use, catalogue, version);
-      const shown = shownUse(use, nameOf(use.submitter), what, await differencesOf(use, catalogue), policy);
+      const description = await describeOnce(use, catalogue, version);
+      const shown = shownUse(use, nameOf(use.submitter), description, await differencesOf(use, catalogue), policy);
       take(query.verify ? { ...shown, ...verdictOf(use) } : shown);
-      rest = { ...rest, after: { time: use.time, uid: use.uid }, limit: rest.limit && rest.limit - 1 };
+      remaining = {
+        ...remaining,
+        after: { time: use.time, uid: use.uid },
+        limit: remaining.limit && remaining.limit - 1,
+      };
     }
   };
   // After a broken connection, reading goes on for as long as each attempt brings a line.
-  while (rest.limit !== 0) {
-    const asked = rest;
+  while (remaining.limit !== 0) {
+    const attempted = remaining;
     try {
-      return await execInVault(invocation, { vault, args: ['log', `--query=${JSON.stringify(asked)}`], read });
+      return await execInVault(invocation, { vault, args: ['log', `--query=${JSON.stringify(attempted)}`], read });
     } catch (error) {
-      if (!(error instanceof ScsError) || error.code !== 'VaultUnreachable' || rest === asked) throw error;
+      if (!(error instanceof ScsError) || error.code !== 'VaultUnreachable' || remaining === attempted) throw error;
     }
   }
 };

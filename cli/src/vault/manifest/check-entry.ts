@@ -14,17 +14,18 @@ const statedPlan = (entry: ApprovalEntry): EntryPlan => {
   }
 };
 
-const enforcedOf = (plan: EntryPlan) => ('steps' in plan ? [plan.name, plan.steps] : plan.sqlPlan);
+const enforcedPart = (plan: EntryPlan) => ('steps' in plan ? [plan.name, plan.steps] : plan.sqlPlan);
 
-const difference = (stated: EntryPlan, own: EntryPlan): string | undefined => {
-  const changed = Object.keys(own.catalogue).filter(
-    (table) => table in stated.catalogue && stated.catalogue[table] !== own.catalogue[table],
+/** Says how an entry's stated plan differs from the plan of its text, if it does. */
+const difference = (stated: EntryPlan, recomputed: EntryPlan): string | undefined => {
+  const changed = Object.keys(recomputed.catalogue).filter(
+    (table) => table in stated.catalogue && stated.catalogue[table] !== recomputed.catalogue[table],
   );
   if (changed.length > 0)
     return `It was planned with another definition of ${changed.join(', ')}. Give --catalogue if the group has changed its tables, or else print the entry again.`;
-  if (!isDeepStrictEqual(enforcedOf(stated), enforcedOf(own)))
+  if (!isDeepStrictEqual(enforcedPart(stated), enforcedPart(recomputed)))
     return 'Its plan is not the plan of its text, so it may allow something else. Replace it with the output of vault approve --print.';
-  if (isDeepStrictEqual(stated, own)) return undefined;
+  if (isDeepStrictEqual(stated, recomputed)) return undefined;
   return 'Its total or its page does not follow from its text. Give --policy if the group has changed its policy, or else print the entry again.';
 };
 

@@ -53,8 +53,8 @@ const planStatements = async (entry: EntryText, name: string, group: GroupRules)
     tables: [],
     reads: [],
   };
-  const unfit = parameterProblem(request);
-  if (unfit !== undefined) throw invalidEntry(`A parameter has no effect: ${unfit}.`);
+  const problem = parameterProblem(request);
+  if (problem !== undefined) throw invalidEntry(`A parameter has no effect: ${problem}.`);
   const reviewed = await reviewRequest(request, group.catalogue);
   if (reviewed.statement === undefined) throw invalidEntry(`The text can't be shown, because ${reviewed.problem}.`);
   return {
@@ -67,6 +67,6 @@ const planStatements = async (entry: EntryText, name: string, group: GroupRules)
   };
 };
 
-/** Messages call the text `name`. Throws ScsError. */
+/** Plans an entry's statements or study. `name` names the text in errors. Throws ScsError. */
 export const planEntry = (entry: EntryText, name: string, group: GroupRules): Promise<PlannedEntry> =>
   entry.study === undefined ? planStatements(entry, name, group) : planStudy(entry, entry.study, name, group);

@@ -17,7 +17,7 @@ import { factLines } from '../request-lines.ts';
 import { entryYaml } from './entry-yaml.ts';
 import { invalidEntry, planEntry, type GroupRules } from './plan-entry.ts';
 
-/** Git and editors change a file's line ends, and YAML prints only such a text as a block. */
+/** Normalizes line ends, which git and editors change, so that YAML prints the text as a block. */
 export const asBlock = (text: string): string => `${text.replaceAll(/\r\n?/g, '\n').trimEnd()}\n`;
 
 /** Makes a name from words and the name of a file, as in institute-weekly-report. */
@@ -27,10 +27,14 @@ export const entryName = (actor: string, file: string): string => {
   return words?.join('-') ?? 'report';
 };
 
+/** Two made-up sets of Vaults. If a study plans alike for both, its Vaults don't matter. */
 const SOME_VAULTS = ['a/a', 'b/b'];
 const OTHER_VAULTS = ['c/c', 'd/d'];
 
-/** Asks the cluster only if the study's plans depend on its Vaults. Throws ScsError. */
+/**
+ * Returns a study's entry without its plan. Asks the cluster only if the study's plans depend on
+ * its Vaults. Throws ScsError.
+ */
 export const studyEntry = async (
   invocation: Invocation,
   source: SqlSource,

@@ -11,7 +11,7 @@ export const VOTED_TABLES_OPTION = {
   },
 } satisfies Options;
 
-/** Throws ScsError. */
+/** Returns the rules in force, with the tables of --catalogue if that is given. Throws ScsError. */
 export const votedRules = async (given: Invocation<'catalogue'>): Promise<GroupRules & RulesInForce> => {
   const invocation = besideVault(given);
   const { genesis } = await findGenesis(invocation, () => connect(invocation));

@@ -38,13 +38,15 @@ const stacked = (rows: readonly Row[], neutral: number, width: number): Layout =
   return { rowPx: 44, marginLeft: 16, marginRight: 20, marks };
 };
 
+/** The candidates for ticks, roundest first. */
 const ROUND_RATIOS = [
   1, 10, 0.1, 100, 0.01, 2, 0.5, 5, 0.2, 20, 0.05, 3, 1.5, 0.7, 0.8, 1.2, 0.9, 1.1, 0.95, 1.05, 0.99, 1.01,
 ];
 
 /** Takes the roundest ratios that have room. Plot's own ticks may leave out 1. */
-const ratioTicks = (least: number, most: number, px: number): number[] => {
-  const gap = (36 * Math.log(most / least)) / px;
+const ratioTicks = (least: number, most: number, axisPx: number): number[] => {
+  // Ticks need 36 pixels between them, which is this distance on the log scale.
+  const gap = (36 * Math.log(most / least)) / axisPx;
   const ticks: number[] = [];
   for (const ratio of ROUND_RATIOS.filter((one) => one >= least && one <= most))
     if (ticks.every((tick) => Math.abs(Math.log(ratio / tick)) >= gap)) ticks.push(ratio);
@@ -60,8 +62,8 @@ export const effectsPlot = ({ measure, effects }: EffectsView, width: number): P
   const columns = inColumns(rows, neutral);
   const hasRoom = width - columns.marginLeft - columns.marginRight >= LEAST_AXIS_PX;
   const { rowPx, marks, marginLeft, marginRight } = hasRoom ? columns : stacked(rows, neutral, width);
-  const px = width - marginLeft - marginRight - 32;
-  const ticks = neutral === 1 ? ratioTicks(least, most, px) : [];
+  const axisPx = width - marginLeft - marginRight - 32;
+  const ticks = neutral === 1 ? ratioTicks(least, most, axisPx) : [];
   return {
     height: rowPx * rows.length + 56,
     marginTop: 10,
@@ -75,7 +77,7 @@ export const effectsPlot = ({ measure, effects }: EffectsView, width: number): P
       label: `${measure}, for one unit of each feature`,
       labelAnchor: 'center',
       labelArrow: 'none',
-      ticks: ticks.length > 1 ? ticks : px / 90,
+      ticks: ticks.length > 1 ? ticks : axisPx / 90,
       tickFormat: ',.9~g',
     },
     y: { type: 'band', domain: rows.map(({ row }) => row), axis: null, padding: 0 },

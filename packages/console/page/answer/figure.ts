@@ -21,7 +21,7 @@ export interface Figure {
   readonly key: Dimension;
   readonly group: Dimension | undefined;
   readonly points: readonly Point[];
-  /** They say how to read the chart, and what it leaves out. */
+  /** The notes say how to read the chart, and what it leaves out. */
   readonly notes: readonly string[];
 }
 export interface Dimension {
@@ -39,14 +39,19 @@ const MAX_BARS = 40;
 const MAX_BINS = 60;
 const PERIOD = /^\d{4}-(0[1-9]|1[0-2])(-\d\d)?$/;
 
-/** Orders "under $5" before "$5 to $20", and labels without a number last. */
+/**
+ * Returns a band's sort key. Orders "under $5" before "$5 to $20", and labels without a number
+ * last.
+ */
 const bandStart = (label: string): number => {
   const [, digits, scale = ''] = /(\d[\d,]*(?:\.\d+)?)([km]\b)?/i.exec(label) ?? [];
   if (digits === undefined) return Infinity;
+  // In "10 to 20k", the suffix applies to both numbers.
   const [, shared = ''] = /\d([km])\b/i.exec(label) ?? [];
   const size = Number(digits.replaceAll(',', '')) * ({ k: 1e3, m: 1e6 }[(scale || shared).toLowerCase()] ?? 1);
   return /^(under|below|less|up.to|<)/i.test(label) ? -Number.MAX_VALUE / (2 + size) : size;
 };
+/** Matches a band's label, such as "5 to 20", "under 5", "65+" or "7". */
 const BAND =
   /\d\D{0,2}(\bto\b|_to_|-|–)\D{0,2}\d|^(under|below|less|up.to|over|above|more|[<>≤≥]).*\d|\d\w?(\+| (and|or) (over|more))$|^\d+$/i;
 const areBands = (labels: readonly string[]): boolean =>
@@ -61,13 +66,14 @@ const dimensionOf = (table: AnswerTable, index: number): Dimension => {
     typeof value === 'number' ? value : isTime && typeof value === 'string' ? Date.parse(value) : undefined;
   const ofRows = values.map((value) => ({ label: write(value), place: placeOf(value) }));
   const places = new Map(ofRows.map(({ label, place }) => [label, place]));
-  const found = [...places.keys()];
-  const scale = column.type === 'number' ? 'number' : isTime ? 'time' : areBands(found) ? 'bands' : 'names';
+  const distinct = [...places.keys()];
+  const scale = column.type === 'number' ? 'number' : isTime ? 'time' : areBands(distinct) ? 'bands' : 'names';
   const rank = (label: string): number => (scale === 'bands' ? bandStart(label) : (places.get(label) ?? Infinity));
-  const labels = scale === 'names' ? found : found.toSorted((a, b) => Math.sign(rank(a) - rank(b)) || 0);
+  const labels = scale === 'names' ? distinct : distinct.toSorted((a, b) => Math.sign(rank(a) - rank(b)) || 0);
   return { column, scale, labels, ofRows };
 };
 
+/** Combines dimensions into one, whose labels list the parts. */
 const joined = (parts: readonly Dimension[], rows: number): Dimension => {
   const ofRows = Array.from({ length: rows }, (_, row) => ({
     label: parts.map((part) => part.ofRows[row]!.label).join(', ') || `row ${row + 1}`,
@@ -81,23 +87,25 @@ const joined = (parts: readonly Dimension[], rows: number): Dimension => {
 /** Returns one or two dimensions that tell all rows apart. Time comes first, or else the longer. */
 const dimensionsOf = (table: AnswerTable): readonly [Dimension, Dimension?] => {
   const rows = table.rows.length;
-  const all = table.columns
+  const varying = table.columns
     .flatMap(({ noised }, i) => (noised ? [] : [dimensionOf(table, i)]))
     .filter(({ labels }) => labels.length > 1);
-  const together = joined(all, rows);
-  if (together.labels.length < rows || all.length === 0) {
-    const ofRows = together.ofRows.map(({ label }, i) => ({
-      label: all.length === 0 ? label : `${i + 1}. ${label}`,
+  const combined = joined(varying, rows);
+  // If the keys don't tell the rows apart, number the rows.
+  if (combined.labels.length < rows || varying.length === 0) {
+    const ofRows = combined.ofRows.map(({ label }, i) => ({
+      label: varying.length === 0 ? label : `${i + 1}. ${label}`,
       place: undefined,
     }));
-    return [{ ...together, ofRows, labels: ofRows.map(({ label }) => label) }];
+    return [{ ...combined, ofRows, labels: ofRows.map(({ label }) => label) }];
   }
   const key =
-    all.findLast(({ scale }) => scale === 'time') ?? all.toSorted((a, b) => b.labels.length - a.labels.length)[0]!;
-  const others = all.filter((other) => other !== key);
+    varying.findLast(({ scale }) => scale === 'time') ??
+    varying.toSorted((a, b) => b.labels.length - a.labels.length)[0]!;
+  const others = varying.filter((other) => other !== key);
   if (others.length === 0) return [key];
   // A column that only repeats the key, such as its name, is no second dimension.
-  if (key.labels.length === rows) return [key.scale === 'time' ? key : together];
+  if (key.labels.length === rows) return [key.scale === 'time' ? key : combined];
   return [key, others.length === 1 ? others[0]! : joined(others, rows)];
 };
 
@@ -113,8 +121,8 @@ export const kindsOf = (table: AnswerTable, measure: number): ChartKind[] => {
     const bars = when(group.labels.length <= MAX_GROUPS && table.rows.length <= MAX_BARS, 'Bars');
     return group.scale === 'time' ? ['Heat map', ...lines] : [...lines, ...bars, 'Heat map'];
   }
-  const counts = column.unit === 'people' || column.unit === 'rows';
-  const hasBins = counts && (scale === 'bands' || (isAxis && scale === 'number')) && labels.length <= MAX_BINS;
+  const isCount = column.unit === 'people' || column.unit === 'rows';
+  const hasBins = isCount && (scale === 'bands' || (isAxis && scale === 'number')) && labels.length <= MAX_BINS;
   return [
     ...when(hasBins, 'Histogram'),
     ...when(isAxis, 'Line'),
@@ -169,6 +177,7 @@ const isSortedBySize = (points: readonly Point[]): boolean => {
 };
 
 export const NOISE_NOTE = "* Mostly noise: the interval can't tell this number from zero.";
+/** Returns the notes that explain a chart's intervals and symbols. */
 const readingOf = (kind: ChartKind, measure: AnswerColumn, points: readonly Point[]): string[] => {
   const numbers = points.flatMap(({ number }) => number ?? []);
   const errors = numbers.flatMap(({ value, low, high, mostlyNoise }) =>
@@ -190,13 +199,14 @@ const readingOf = (kind: ChartKind, measure: AnswerColumn, points: readonly Poin
   ].filter((note) => note !== false);
 };
 
+/** Orders and trims a table's rows for a chart of the measure in column `index`. */
 export const figureOf = (table: AnswerTable, index: number, kind: ChartKind): Figure => {
   const [allKeys, allGroups] = dimensionsOf(table);
   const measure = table.columns[index]!;
   const write = numberWriter(table, index);
-  const shortly = (number: NoisedNumber): string =>
+  const valueText = (number: NoisedNumber): string =>
     drawnValue({ number }) === undefined ? 'unbounded' : `${write.value(number)}${number.mostlyNoise ? ' *' : ''}`;
-  const all = table.rows.map(({ values: { [index]: value }, suppressed = false }, row): Point => {
+  const allPoints = table.rows.map(({ values: { [index]: value }, suppressed = false }, row): Point => {
     const number = isNoised(value) ? value : undefined;
     return {
       key: allKeys.ofRows[row]!.label,
@@ -204,29 +214,29 @@ export const figureOf = (table: AnswerTable, index: number, kind: ChartKind): Fi
       place: allKeys.ofRows[row]!.place,
       number,
       suppressed,
-      text: number ? shortly(number) : suppressed ? 'too few to show' : NO_VALUE,
+      text: number ? valueText(number) : suppressed ? 'too few to show' : NO_VALUE,
       interval: number ? write.interval(number) : '',
     };
   });
   // Bars keep an order by size that the statement asked for.
-  const isRanking = kind === 'Bars' && !allGroups && isSortedBySize(all);
-  const asRows = isRanking ? { ...allKeys, labels: all.map(({ key }) => key) } : allKeys;
-  const ordered = allKeys.scale === 'names' && !hasOwnOrder(table.sql) ? bySize(allKeys, all) : asRows;
-  const most = kind === 'Line' ? Infinity : kind === 'Bars' || allKeys.scale === 'names' ? MAX_BARS : 2 * MAX_BINS;
-  const key = largest(ordered, all, most);
-  const group = allGroups && largest(allGroups, all, MAX_BARS);
+  const isRanking = kind === 'Bars' && !allGroups && isSortedBySize(allPoints);
+  const asRows = isRanking ? { ...allKeys, labels: allPoints.map(({ key }) => key) } : allKeys;
+  const ordered = allKeys.scale === 'names' && !hasOwnOrder(table.sql) ? bySize(allKeys, allPoints) : asRows;
+  const maxKeys = kind === 'Line' ? Infinity : kind === 'Bars' || allKeys.scale === 'names' ? MAX_BARS : 2 * MAX_BINS;
+  const key = largest(ordered, allPoints, maxKeys);
+  const group = allGroups && largest(allGroups, allPoints, MAX_BARS);
   const keys = new Set(key.labels);
   const groups = new Set(group?.labels ?? ['']);
-  const points = all.filter(
+  const points = allPoints.filter(
     (point) => keys.has(point.key) && groups.has(point.group) && (kind !== 'Line' || point.place !== undefined),
   );
   const which = kind === 'Line' ? 'those whose key is not NULL' : 'the largest';
-  const cut = `The chart shows ${points.length} of ${all.length} rows, ${which}. The table has all.`;
-  const notes = [...readingOf(kind, measure, points), ...(points.length < all.length ? [cut] : [])];
+  const omissionNote = `The chart shows ${points.length} of ${allPoints.length} rows, ${which}. The table has all.`;
+  const notes = [...readingOf(kind, measure, points), ...(points.length < allPoints.length ? [omissionNote] : [])];
   return { kind, measure, key, group, points, notes };
 };
 
-/** A number that noise leaves unbounded says nothing, so no chart gives it a place. */
+/** Returns the value to draw, or undefined for a number that noise leaves unbounded. */
 export const drawnValue = ({ number }: Pick<Point, 'number'>): number | undefined =>
   number?.low === null && number.high === null && (number.mostlyNoise || !number.noiseOnly) ? undefined : number?.value;
 
@@ -250,6 +260,7 @@ export const runsOf = (points: readonly Point[]): Point[][] => {
     let last = -Infinity;
     for (const point of line.toSorted((a, b) => a.place! - b.place!)) {
       if (!point.number || point.number.low === null || point.number.high === null) continue;
+      // The factor allows for periods of unequal length, such as months.
       if (point.place! - last > 1.5 * step) runs.push([]);
       runs.at(-1)!.push(point);
       last = point.place!;

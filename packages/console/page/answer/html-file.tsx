@@ -24,7 +24,7 @@ interface TaskProof {
   readonly sealed: string;
 }
 
-/** A file has no switch between columns, so each gets its chart. */
+/** One table of the saved file. It has no switch between columns, so each measure gets a chart. */
 const Tile = ({ table, title, draw }: { readonly table: AnswerTable; readonly title: string; readonly draw: Draw }) => {
   const figures = table.columns.flatMap((column, i) => {
     const [kind] = isMeasure(column) ? kindsOf(table, i) : [];
@@ -79,8 +79,8 @@ const SavedAnswer = ({ answer: { warnings, verdict, tables, origin, costs }, tit
     </div>
     <Warnings warnings={warnings} verdict={verdict} />
     <div class="report-tiles">
-      {titlesOf(tables).map((own, i) => (
-        <Tile table={tables[i]!} title={own} draw={draw} />
+      {titlesOf(tables).map((tableTitle, i) => (
+        <Tile table={tables[i]!} title={tableTitle} draw={draw} />
       ))}
     </div>
     <div>

@@ -10,6 +10,7 @@ const LETTER_PX = 7.5;
 /** Estimates the widest text, since a chart is laid out before it is in the document. */
 export const widthOf = (texts: readonly string[]): number =>
   Math.max(0, ...texts.map((text) => LETTER_PX * (text.length + 0.16 * (text.match(/[A-Z]/g)?.length ?? 0))));
+/** Shortens a label with an ellipsis to fit `px` pixels. */
 export const cut = (label: string, px: number): string => {
   const width = widthOf([label]);
   return width > px ? `${label.slice(0, Math.floor((label.length * px) / width) - 1)}…` : label;
@@ -34,7 +35,10 @@ const LINE: Plot.SymbolImplementation = {
     pen.lineTo(7, 0);
   },
 };
-/** Plot's own legend needs inline styles, which the page's policy forbids and a PNG would lack. */
+/**
+ * Draws a title and swatches in wrapping rows, and returns the marks and their height. Plot's own
+ * legend needs inline styles, which the page's policy forbids and a PNG would lack.
+ */
 export const legend = (title: string, swatches: readonly Swatch[], width: number, marginLeft: number) => {
   let x = widthOf([title]) + 24;
   let y = 0;
@@ -47,7 +51,7 @@ export const legend = (title: string, swatches: readonly Swatch[], width: number
   const height = y + 34;
   const at = (left: number, top: number) =>
     ({ frameAnchor: 'top-left', dx: left - marginLeft, dy: top + 10 - height }) as const;
-  const word = (text: string, left: number, top: number, fontWeight = 400) =>
+  const textMark = (text: string, left: number, top: number, fontWeight = 400) =>
     Plot.text([text], { ...at(left, top), lineAnchor: 'middle', fontWeight });
   const marks = placed.flatMap(({ label, x: left, y: top, dashes, ...paint }) => [
     dashes
@@ -59,9 +63,9 @@ export const legend = (title: string, swatches: readonly Swatch[], width: number
           strokeDasharray: dashes,
         })
       : Plot.dot([0], { ...at(left + 6, top), ...paint, symbol: 'square', r: 6 }),
-    word(label, left + 17, top),
+    textMark(label, left + 17, top),
   ]);
-  return { height, marks: [word(cut(title, width), 0, 0, 600), ...marks] };
+  return { height, marks: [textMark(cut(title, width), 0, 0, 600), ...marks] };
 };
 export const groupLegend = (figure: Figure, width: number, marginLeft: number) =>
   legend(
@@ -87,7 +91,7 @@ export const valueAxis = ({ points, measure }: Figure, ticks: number) =>
     tickFormat: (value: number) => shortText(value, measure, Math.max(...extentOf(points).map(Math.abs))),
   }) satisfies Plot.ScaleOptions;
 
-/** An open end runs to the edge of the chart, as a dashed line. */
+/** Draws the confidence intervals. An open end runs to the edge of the chart, as a dashed line. */
 export const whiskers = (
   figure: Figure,
   points: readonly Point[],
@@ -112,22 +116,26 @@ export const whiskers = (
   ];
 };
 
-/** Labels that would touch are thinned out if they have an order, and slanted otherwise. */
+/**
+ * Returns an axis of labels, and the margin that it needs. Labels that would touch are thinned out
+ * if they have an order, and slanted otherwise.
+ */
 export const bandAxis = ({ labels, scale, column }: Figure['key'], px: number) => {
-  const room = px / labels.length;
+  const pxPerLabel = px / labels.length;
   const short = (label: string): string => cut(label, 130);
   const longest = widthOf(labels.map(short)) + 8;
-  const isSlanted = longest > room && scale !== 'time' && scale !== 'number';
-  const every = Math.ceil((isSlanted ? 14 : longest) / room);
+  const isSlanted = longest > pxPerLabel && scale !== 'time' && scale !== 'number';
+  const stride = Math.ceil((isSlanted ? 14 : longest) / pxPerLabel);
   const options = {
     type: 'band',
     domain: labels,
-    ticks: labels.filter((_, i) => i % every === 0),
+    ticks: labels.filter((_, i) => i % stride === 0),
     tickFormat: short,
     tickRotate: isSlanted ? -45 : 0,
-    tickSize: every > 1 ? 4 : 0,
+    tickSize: stride > 1 ? 4 : 0,
     label: headingOf(column),
     labelAnchor: 'center',
   } satisfies Plot.ScaleOptions & { tickRotate: number };
+  // A label at 45 degrees takes about 0.72 of its length in height.
   return { options, margin: isSlanted ? 0.72 * longest + 36 : 46 };
 };

@@ -17,6 +17,7 @@ import {
 } from './plot-parts.ts';
 import { headingOf, shortText } from './values.ts';
 
+/** A line with at most this many keys gets a dot at each. */
 const MAX_DOTS = 60;
 const tipValue = (point: Point): number => drawnValue(point) ?? 0;
 
@@ -29,21 +30,21 @@ const bars = (figure: Figure, width: number): Plot.PlotOptions => {
   const y = (point: Point): number =>
     middle(point.key) + (groups.indexOf(point.group) - (groups.length - 1) / 2) * (barPx + 2);
   const labelOf = (label: string): string => cut(label, width / 3);
-  const shown = points.filter(({ number }) => number);
+  const withNumbers = points.filter(({ number }) => number);
   const marginLeft = widthOf(key.labels.map(labelOf)) + 16;
-  const marginRight = widthOf(shown.map(({ text }) => text)) + 24;
-  const top = groupLegend(figure, width, marginLeft);
+  const marginRight = widthOf(withNumbers.map(({ text }) => text)) + 24;
+  const header = groupLegend(figure, width, marginLeft);
   return {
-    height: top.height + key.labels.length * keyPx + 26,
-    marginTop: top.height,
+    height: header.height + key.labels.length * keyPx + 26,
+    marginTop: header.height,
     marginBottom: 26,
     marginLeft,
     marginRight,
     x: valueAxis(figure, Math.max(2, (width - marginLeft - marginRight) / 110)),
     y: { domain: [key.labels.length * keyPx, 0], axis: null },
     marks: [
-      top.marks,
-      Plot.rect(shown, {
+      header.marks,
+      Plot.rect(withNumbers, {
         x1: 0,
         x2: drawnValue,
         y1: (point: Point) => y(point) - barPx / 2,
@@ -53,9 +54,9 @@ const bars = (figure: Figure, width: number): Plot.PlotOptions => {
         r: 3,
       }),
       Plot.ruleX([0], { strokeOpacity: 0.3 }),
-      whiskers(figure, shown, 'x', y),
+      whiskers(figure, withNumbers, 'x', y),
       Plot.text(key.labels, { y: middle, text: labelOf, frameAnchor: 'left', textAnchor: 'end', dx: -8 }),
-      Plot.text(shown, { y, text: 'text', frameAnchor: 'right', dx: marginRight - 2, fontWeight: 600 }),
+      Plot.text(withNumbers, { y, text: 'text', frameAnchor: 'right', dx: marginRight - 2, fontWeight: 600 }),
       Plot.text(
         points.filter(({ number }) => !number),
         { y, text: 'text', frameAnchor: 'left', dx: 8, fillOpacity: 0.65 },
@@ -67,22 +68,22 @@ const bars = (figure: Figure, width: number): Plot.PlotOptions => {
 
 const histogram = (figure: Figure, width: number): Plot.PlotOptions => {
   const { points } = figure;
-  const top = groupLegend(figure, width, 56);
+  const header = groupLegend(figure, width, 56);
   const axis = bandAxis(figure.key, width - 64);
   const x = ({ key }: Point): string => key;
-  const fits = widthOf(points.map(({ number, text }) => (number ? text : ''))) + 6 < (width - 64) / points.length;
+  const valuesFit = widthOf(points.map(({ number, text }) => (number ? text : ''))) + 6 < (width - 64) / points.length;
   const label = ({ number, suppressed, text }: Point): string =>
-    suppressed ? '×' : fits && number ? text : number?.mostlyNoise ? '*' : '';
+    suppressed ? '×' : valuesFit && number ? text : number?.mostlyNoise ? '*' : '';
   return {
-    height: top.height + 260 + axis.margin,
-    marginTop: top.height,
+    height: header.height + 260 + axis.margin,
+    marginTop: header.height,
     marginBottom: axis.margin,
     marginLeft: 56,
     marginRight: 8,
     x: { ...axis.options, padding: 0.04 },
     y: { ...valueAxis(figure, 5), insetTop: 16 },
     marks: [
-      top.marks,
+      header.marks,
       Plot.barY(points, { x, y1: 0, y2: drawnValue, fill: colourOf(figure), fillOpacity: opacityOf, ry2: 3 }),
       Plot.ruleY([0], { strokeOpacity: 0.3 }),
       whiskers(figure, points, 'y', x),
@@ -100,14 +101,14 @@ const histogram = (figure: Figure, width: number): Plot.PlotOptions => {
 
 const line = (figure: Figure, width: number): Plot.PlotOptions => {
   const { points, key } = figure;
-  const top = groupLegend(figure, width, 56);
+  const header = groupLegend(figure, width, 56);
   const colour = colourOf(figure);
   const runs = runsOf(points);
   const x = ({ place }: Point): number => place!;
   const isSparse = key.labels.length <= MAX_DOTS;
-  const joined = runs.filter(({ length }) => length > 1).flatMap((run, z) => run.map((point) => ({ ...point, z })));
-  const alone = runs.filter(({ length }) => length === 1).flat();
-  const dots = isSparse ? points.filter(({ number }) => number) : [...alone, ...points.filter(isOpen)];
+  const connected = runs.filter(({ length }) => length > 1).flatMap((run, z) => run.map((point) => ({ ...point, z })));
+  const isolated = runs.filter(({ length }) => length === 1).flat();
+  const dots = isSparse ? points.filter(({ number }) => number) : [...isolated, ...points.filter(isOpen)];
   const first = points.reduce((a, b) => (x(b) < x(a) ? b : a));
   const last = points.reduce((a, b) => (x(b) > x(a) ? b : a));
   // Thousands of suppressed cells need only as many crosses as have room.
@@ -118,8 +119,8 @@ const line = (figure: Figure, width: number): Plot.PlotOptions => {
   const interval = { x, y1: ({ number }: Point) => number!.low, y2: ({ number }: Point) => number!.high };
   const edges = isSparse ? {} : { shapeRendering: 'crispEdges' };
   return {
-    height: top.height + 320,
-    marginTop: top.height,
+    height: header.height + 320,
+    marginTop: header.height,
     marginBottom: key.scale === 'time' ? 40 : 46,
     marginLeft: 56,
     marginRight: 20,
@@ -138,10 +139,10 @@ const line = (figure: Figure, width: number): Plot.PlotOptions => {
     // The crosses have a strip of their own, because on the axis they would read as zeros.
     y: { ...valueAxis(figure, 5), insetBottom: crosses.size > 0 ? 24 : 0 },
     marks: [
-      top.marks,
+      header.marks,
       Plot.ruleY([0], { strokeOpacity: 0.3 }),
-      Plot.areaY(joined, { ...interval, z: 'z', fill: colour, fillOpacity: 0.22, ...edges }),
-      Plot.line(joined, {
+      Plot.areaY(connected, { ...interval, z: 'z', fill: colour, fillOpacity: 0.22, ...edges }),
+      Plot.line(connected, {
         x,
         y: drawnValue,
         z: 'z',
@@ -150,7 +151,7 @@ const line = (figure: Figure, width: number): Plot.PlotOptions => {
         strokeLinejoin: 'bevel',
         ...edges,
       }),
-      Plot.ruleX(alone, {
+      Plot.ruleX(isolated, {
         ...interval,
         stroke: colour,
         strokeOpacity: 0.22,
@@ -197,16 +198,16 @@ const heatMap = (figure: Figure, width: number): Plot.PlotOptions => {
   const labelOf = (label: string): string => cut(label, width / 3);
   const marginLeft = widthOf(rows.labels.map(labelOf)) + 36;
   const swatches = steps.map((step) => ({ label: shortText(step, measure), ...paint(step) }));
-  const top = legend(headingOf(measure), swatches, width, marginLeft);
+  const header = legend(headingOf(measure), swatches, width, marginLeft);
   const axis = bandAxis(columns, width - marginLeft);
-  const fits =
+  const valuesFit =
     widthOf(points.filter(isClear).map(({ text }) => text)) + 6 < (width - marginLeft) / columns.labels.length;
   const label = (point: Point): string =>
-    point.suppressed ? '×' : point.number?.mostlyNoise ? '*' : fits ? point.text : '';
+    point.suppressed ? '×' : point.number?.mostlyNoise ? '*' : valuesFit ? point.text : '';
   const at = { x: across, y: down };
   return {
-    height: top.height + rows.labels.length * (rows.labels.length > 12 ? 22 : 34) + axis.margin,
-    marginTop: top.height,
+    height: header.height + rows.labels.length * (rows.labels.length > 12 ? 22 : 34) + axis.margin,
+    marginTop: header.height,
     marginBottom: axis.margin,
     marginLeft,
     marginRight: 4,
@@ -220,7 +221,7 @@ const heatMap = (figure: Figure, width: number): Plot.PlotOptions => {
       label: headingOf(rows.column),
     },
     marks: [
-      top.marks,
+      header.marks,
       Plot.cell(
         points.filter((point) => !isClear(point)),
         { ...at, stroke: 'currentColor', strokeOpacity: 0.12, inset: 0.5, r: 3 },

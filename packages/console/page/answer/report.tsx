@@ -7,7 +7,7 @@ import { Paragraphs } from '../parts.tsx';
 import { TableCard, tileClassOf } from './table-card.tsx';
 import { IfMoney } from '../has-money.ts';
 
-/** A title that comes twice gets a number. */
+/** Returns each table's title. A repeated title gets the table's number. */
 export const titlesOf = (tables: readonly AnswerTable[]): string[] =>
   tables
     .map(({ title, columns }) => title ?? titleOfColumns(columns))

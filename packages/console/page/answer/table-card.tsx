@@ -1,4 +1,4 @@
-/** One table of an answer: the chart that fits it, its rows, and its notes. Paper gets all. */
+/** One table of an answer: its chart, its rows and its notes. A printout has all three. */
 import { useLayoutEffect, useMemo, useRef, useState } from 'preact/hooks';
 import type { AnswerTable } from '../../src/api-sql.ts';
 import { download } from '../download.ts';
@@ -9,7 +9,7 @@ import type { Drawing } from './drawing.ts';
 import { figureOf, kindsOf, NOISE_NOTE, type ChartKind } from './figure.ts';
 import { headingOf, isMeasure, isNoised, keyWriter, numberWriter } from './values.ts';
 
-const MAX_LISTED_GAPS = 12;
+const MAX_LISTED_SUPPRESSED = 12;
 const charts = import('./chart.ts').catch(() => undefined);
 
 export const savePng = async (
@@ -27,20 +27,20 @@ export const Chart = ({ figure, label }: { readonly figure: Drawing; readonly la
   useLayoutEffect(() => {
     const element = frame.current!;
     let width = 0;
-    let isShown = true;
-    const fit = async () => {
+    let isMounted = true;
+    const redraw = async () => {
       const loaded = await charts;
-      if (!isShown || element.clientWidth === width || element.clientWidth === 0) return;
+      if (!isMounted || element.clientWidth === width || element.clientWidth === 0) return;
       width = element.clientWidth;
       element.replaceChildren(loaded?.draw(figure, width) ?? NOT_LOADED);
     };
     // Drawing within the observer's call would change the size that it reports.
-    const sizes = new ResizeObserver(() => setTimeout(fit));
-    sizes.observe(element);
-    void fit();
+    const observer = new ResizeObserver(() => setTimeout(redraw));
+    observer.observe(element);
+    void redraw();
     return () => {
-      isShown = false;
-      sizes.disconnect();
+      isMounted = false;
+      observer.disconnect();
     };
   }, [figure]);
   return <div ref={frame} class="chart" role="img" aria-label={label} />;
@@ -61,11 +61,11 @@ interface NumbersProps {
 }
 const Rows = ({ table, title, isWhole }: NumbersProps) => {
   const { columns } = table;
-  const shown = table.rows.filter(({ suppressed }) => !suppressed);
-  const hidden = table.rows.length - shown.length;
+  const unsuppressed = table.rows.filter(({ suppressed }) => !suppressed);
+  const suppressedCount = table.rows.length - unsuppressed.length;
   // Many suppressed rows would bury the numbers.
-  const hidesGaps = hidden > Math.max(MAX_LISTED_GAPS, shown.length);
-  const [rows, more] = usePagedItems(hidesGaps ? shown : table.rows, isWhole ? Infinity : undefined);
+  const hidesSuppressed = suppressedCount > Math.max(MAX_LISTED_SUPPRESSED, unsuppressed.length);
+  const [rows, moreButton] = usePagedItems(hidesSuppressed ? unsuppressed : table.rows, isWhole ? Infinity : undefined);
   const writers = useWriters(table);
   const hasInterval = useMemo(
     () => columns.map((_, i) => table.rows.some(({ values: { [i]: one } }) => isNoised(one) && one.low !== undefined)),
@@ -112,8 +112,8 @@ const Rows = ({ table, title, isWhole }: NumbersProps) => {
           </tbody>
         </table>
       </div>
-      {more}
-      {hidesGaps && <p class="quiet">The {number(hidden)} suppressed rows are not listed.</p>}
+      {moreButton}
+      {hidesSuppressed && <p class="quiet">The {number(suppressedCount)} suppressed rows are not listed.</p>}
     </>
   );
 };

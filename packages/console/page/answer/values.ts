@@ -7,21 +7,22 @@ export const isNoised = (value: AnswerValue | undefined): value is NoisedNumber 
 export const isMeasure = ({ noised, type }: AnswerColumn): boolean => noised && type === 'number';
 
 const formats = new Map<string, Intl.NumberFormat>();
-const written = (value: number, { currency }: Unit, options: Intl.NumberFormatOptions): string => {
+/** Formats a number. Money comes in hundredths, and is written in whole units with its sign. */
+const formatValue = (value: number, { currency }: Unit, options: Intl.NumberFormatOptions): string => {
   const key = JSON.stringify(options);
   if (!formats.has(key)) formats.set(key, new Intl.NumberFormat('en', { signDisplay: 'negative', ...options }));
   const text = formats.get(key)!.format(currency === undefined ? value : value / 100);
   return text.replace(/^-?/, (sign) => `${sign && '−'}${currency ?? ''}`);
 };
-/** Three significant digits, as on an axis: 1.25M. */
+/** Writes up to four significant digits, as on an axis: 1.25M. `largest` decides the notation. */
 export const shortText = (value: number, unit: Unit, largest = value): string =>
-  written(value, unit, {
+  formatValue(value, unit, {
     notation: Math.abs(largest) >= (unit.currency === undefined ? 1e4 : 1e6) ? 'compact' : 'standard',
     maximumSignificantDigits: 4,
   });
 /** An expected error is rounded up, so that it never looks smaller than it is. */
 export const errorText = (halfWidth: number, unit: Unit): string =>
-  `±${written(halfWidth, unit, { maximumSignificantDigits: 2, roundingMode: 'ceil', ...centsOf(halfWidth, unit) })}${
+  `±${formatValue(halfWidth, unit, { maximumSignificantDigits: 2, roundingMode: 'ceil', ...centsOf(halfWidth, unit) })}${
     unit.currency || !unit.unit ? '' : ` ${unitText(unit)}`
   }`;
 const centsOf = (value: number, { currency }: Unit): Intl.NumberFormatOptions =>
@@ -33,7 +34,10 @@ const centsOf = (value: number, { currency }: Unit): Intl.NumberFormatOptions =>
 const unitText = ({ unit, currency }: Unit): string | undefined =>
   currency === undefined ? unit : currency || `× 100 ${unit}`;
 const CURRENCY_WORDS: Readonly<Record<string, string>> = { $: 'dollars', '€': 'euros' };
-/** Money has its sign in each number, and is no longer in the cents that a name may speak of. */
+/**
+ * Returns a column's heading with its unit. Money is shown in whole units with its sign, so "cents"
+ * in its name is replaced.
+ */
 export const headingOf = (column: AnswerColumn): string => {
   const name = humanize(column.name);
   const unit = unitText(column);
@@ -50,14 +54,15 @@ export interface NumberWriter {
   readonly interval: (number: NoisedNumber) => string;
   readonly truth: (number: NoisedNumber) => string;
 }
+/** Returns the formatters for a column's noised numbers. Intervals are rounded outward. */
 export const numberWriter = ({ columns, rows }: AnswerTable, index: number): NumberWriter => {
   const column = columns[index]!;
-  const hasCents = rows.some(({ values: { [index]: one } }) => {
-    return isNoised(one) && one.low !== null && one.high !== null && (one.high ?? 0) - (one.low ?? 0) < WIDE_CENTS;
+  const hasCents = rows.some(({ values: { [index]: cell } }) => {
+    return isNoised(cell) && cell.low !== null && cell.high !== null && (cell.high ?? 0) - (cell.low ?? 0) < WIDE_CENTS;
   });
   const write = (value: number, { decimals }: NoisedNumber, rounding: 'halfExpand' | 'floor' | 'ceil'): string => {
     const digits = column.currency === undefined ? decimals : hasCents ? 2 : 0;
-    return written(value, column, {
+    return formatValue(value, column, {
       minimumFractionDigits: digits ?? 0,
       maximumFractionDigits: digits ?? 2,
       roundingMode: rounding,
@@ -81,20 +86,20 @@ const DAY = /^\d{4}-\d\d-\d\d$/;
 const MONTHS = ['Jan', 'Feb', 'Mar', 'Apr', 'May', 'Jun', 'Jul', 'Aug', 'Sep', 'Oct', 'Nov', 'Dec'];
 export const NO_VALUE = '(no value)';
 /**
- * Days that all begin a month are written as months. Underscores become spaces, unless two values
- * could then look alike.
+ * Returns the formatter for a column of keys. Days that all begin a month are written as months.
+ * Underscores become spaces, unless two values could then look alike.
  */
 export const keyWriter = ({ columns, rows }: AnswerTable, index: number): ((value: AnswerValue) => string) => {
   const column = columns[index]!;
-  const days = rows.flatMap(({ values: { [index]: one } }) => (typeof one === 'string' ? [one] : []));
-  const areDays = column.type === 'date' && days.every((day) => DAY.test(day));
-  const areMonths = new Set(days).size > 1 && days.every((day) => day.endsWith('-01'));
-  const areNames = days.every((text) => /^[a-z\d_]*$/.test(text));
+  const texts = rows.flatMap(({ values: { [index]: cell } }) => (typeof cell === 'string' ? [cell] : []));
+  const areDays = column.type === 'date' && texts.every((day) => DAY.test(day));
+  const areMonths = new Set(texts).size > 1 && texts.every((day) => day.endsWith('-01'));
+  const areNames = texts.every((text) => /^[a-z\d_]*$/.test(text));
   return (value) => {
     if (value === null) return NO_VALUE;
     if (typeof value === 'string' && areNames) return humanize(value);
     if (typeof value === 'number' && column.currency !== undefined)
-      return written(value, column, { minimumFractionDigits: 2, trailingZeroDisplay: 'stripIfInteger' });
+      return formatValue(value, column, { minimumFractionDigits: 2, trailingZeroDisplay: 'stripIfInteger' });
     if (typeof value !== 'string' || !areDays) return String(isNoised(value) ? value.value : value);
     const [year, month, day] = value.split('-').map(Number);
     return `${areMonths ? '' : `${day} `}${MONTHS[month! - 1]} ${year}`;

@@ -14,7 +14,9 @@ export const lastPeriod = (months: number, day: string): Period => {
   return { first: dayOf(startOf(end - months)), last: dayOf(startOf(end) - DAY_MS) };
 };
 
-/** They end with the last day that a Vault says it covers, and yesterday at the latest. */
+/**
+ * Returns the preset periods. None ends after yesterday, or after the last day that a Vault covers.
+ */
 export const presetsFor = (tables: readonly TableView[]): ReadonlyMap<string, Period> => {
   const covered = tables.flatMap(({ vaults = [] }) => vaults.flatMap(({ period }) => period?.slice(-10) ?? []));
   const yesterday = dayOf(Date.now() - DAY_MS);

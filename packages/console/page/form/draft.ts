@@ -9,7 +9,7 @@ export const TEMPLATES = [
   { name: 'Eligibility', asks: 'Who did it often enough?', usage: 'marketing' },
   { name: 'Propensity model', asks: 'Who is likely to?', usage: 'training' },
 ] as const;
-/** These are asked as a report, which keeps no audience and trains no model. */
+/** Whether the template is asked as an SQL report, which keeps no audience and trains no model. */
 export const asksInSql = ({ template }: QuestionDraft): boolean => template === 'Count' || template === 'Average';
 type Template = (typeof TEMPLATES)[number];
 
@@ -50,20 +50,22 @@ export const draftOf = (
 ): QuestionDraft => {
   const bucketed = attributes.filter(({ kind }) => kind === 'buckets');
   const topic = bucketed.find(({ groupable }) => !groupable) ?? bucketed[0];
-  const about = topic ? [conditionOn(topic)] : [];
-  const learns = template === 'Propensity model';
+  const topicConditions = topic ? [conditionOn(topic)] : [];
+  const trainsModel = template === 'Propensity model';
   return {
     template,
     domain,
     usage,
     where:
-      learns && topic ? [{ attribute: topic.name, in: topic.buckets.slice(topic.finest, topic.finest + 8) }] : about,
-    label: learns ? about : [],
+      trainsModel && topic
+        ? [{ attribute: topic.name, in: topic.buckets.slice(topic.finest, topic.finest + 8) }]
+        : topicConditions,
+    label: trainsModel ? topicConditions : [],
     groupBy: attributes.find((attribute) => attribute.groupable && attribute !== topic)?.name ?? '',
     measured: attributes.find(({ kind }) => kind === 'number')?.name ?? '',
-    records: learns ? '30' : '3',
+    records: trainsModel ? '30' : '3',
     keepDays: '7',
-    epsilon: String(Math.min(learns ? 1 : 0.5, Number(maxEpsilon), maxStarterEpsilon)),
+    epsilon: String(Math.min(trainsModel ? 1 : 0.5, Number(maxEpsilon), maxStarterEpsilon)),
     minimum: String(minimum),
     vaults: '',
     namespace: '',
@@ -84,6 +86,7 @@ const featuresOf = ({ where, records }: QuestionDraft) => {
   );
 };
 
+/** Returns the class of the Task, and its `query`, `compute` or `train` field. */
 const workOf = (draft: QuestionDraft): object => {
   const { template, domain, where, groupBy } = draft;
   const query = { domain, where, ...(groupBy && { groupBy }) };
@@ -120,10 +123,11 @@ export const specOf = (draft: QuestionDraft): object => ({
 
 /** Describes the input that the form still lacks, if any. */
 export const missingInputOf = (draft: QuestionDraft): string | undefined => {
-  const open = [...draft.where, ...draft.label].find(({ in: buckets, from, until }) =>
+  const incomplete = [...draft.where, ...draft.label].find(({ in: buckets, from, until }) =>
     buckets ? buckets.length === 0 : !from || !until,
   );
-  if (open) return `Choose ${open.in ? 'a value' : 'both days'} for ${open.attribute}, or remove that condition.`;
+  if (incomplete)
+    return `Choose ${incomplete.in ? 'a value' : 'both days'} for ${incomplete.attribute}, or remove that condition.`;
   if (draft.template === 'Average' && !draft.measured) return 'This domain has no number to average.';
   if (draft.template === 'Propensity model' && (draft.label.length === 0 || featuresOf(draft).length === 0))
     return 'Choose what to predict, and a value to learn from.';
@@ -171,11 +175,13 @@ export const draftOfSpec = (spec: object, namespace: string, vaults = ''): Quest
       features.flatMap(({ where = [] }) => where),
       ({ attribute }) => attribute,
     ).values(),
-  ].map((same): DraftCondition => (same[0]!.in ? { ...same[0]!, in: same.flatMap((one) => one.in ?? []) } : same[0]!));
+  ].map((conditions): DraftCondition =>
+    conditions[0]!.in ? { ...conditions[0]!, in: conditions.flatMap((one) => one.in ?? []) } : conditions[0]!,
+  );
   const audience = query?.audience ?? compute?.output?.audience;
-  const asks = query?.audience ? 'Audience' : query?.measures?.length ? 'Average' : 'Count';
+  const queryTemplate = query?.audience ? 'Audience' : query?.measures?.length ? 'Average' : 'Count';
   const draft: QuestionDraft = {
-    template: train ? 'Propensity model' : compute ? 'Eligibility' : asks,
+    template: train ? 'Propensity model' : compute ? 'Eligibility' : queryTemplate,
     domain: work.domain,
     usage,
     where: train ? learnsFrom : (work.where ?? []),

@@ -60,32 +60,42 @@ interface ConditionsProps {
   readonly chosen: readonly DraftCondition[];
   readonly change: (to: readonly DraftCondition[]) => void;
 }
-/** The buttons that add and remove a condition stay in place, so the focus is never lost. */
+/**
+ * Edits a list of conditions. The buttons that add and remove a condition stay in place, so the
+ * focus is never lost.
+ */
 const Conditions = ({ title, attributes, chosen, change }: ConditionsProps) => {
   const usable = attributes.filter(({ kind }) => kind !== 'number');
-  const on = ({ name }: AttributeChoice) => chosen.find(({ attribute }) => attribute === name);
+  const conditionFor = ({ name }: AttributeChoice) => chosen.find(({ attribute }) => attribute === name);
   // Keep the catalogue's order, so that the same question gets the same name.
-  const put = (of: AttributeChoice, to?: DraftCondition) =>
-    change(usable.flatMap((other) => (other === of ? to : on(other)) ?? []));
+  const setCondition = (choice: AttributeChoice, to?: DraftCondition) =>
+    change(usable.flatMap((other) => (other === choice ? to : conditionFor(other)) ?? []));
   return (
     <div class="stack close" role="group" aria-label={title}>
       <h3>{title}</h3>
       <div class="row">
-        {usable.map((of) => (
+        {usable.map((choice) => (
           <button
             class="adds"
-            aria-pressed={on(of) !== undefined}
-            onClick={() => put(of, on(of) ? undefined : conditionOn(of))}
+            aria-pressed={conditionFor(choice) !== undefined}
+            onClick={() => setCondition(choice, conditionFor(choice) ? undefined : conditionOn(choice))}
           >
-            <span aria-hidden="true">{on(of) ? '×' : '+'} </span>
-            {capitalizeFirst(humanize(of.name))}
+            <span aria-hidden="true">{conditionFor(choice) ? '×' : '+'} </span>
+            {capitalizeFirst(humanize(choice.name))}
           </button>
         ))}
       </div>
-      {usable.map((of) => {
-        const condition = on(of);
+      {usable.map((choice) => {
+        const condition = conditionFor(choice);
         return (
-          condition && <ConditionFields key={of.name} of={of} condition={condition} change={(to) => put(of, to)} />
+          condition && (
+            <ConditionFields
+              key={choice.name}
+              of={choice}
+              condition={condition}
+              change={(to) => setCondition(choice, to)}
+            />
+          )
         );
       })}
     </div>
@@ -112,24 +122,24 @@ export const Form = ({ draft, domain: { attributes, description }, choices, defa
       </select>
     </label>
   );
-  const typed = (key: TypedField) => ({
+  const inputProps = (key: TypedField) => ({
     value: draft[key],
     onInput: ({ currentTarget }: { currentTarget: HTMLInputElement }) => change({ [key]: currentTarget.value }),
   });
-  const whole = (label: string, key: TypedField) => (
+  const integerField = (label: string, key: TypedField) => (
     <label class="field">
       {label}
-      <input type="number" min={1} placeholder={key === 'quorum' ? 'all' : ''} {...typed(key)} />
+      <input type="number" min={1} placeholder={key === 'quorum' ? 'all' : ''} {...inputProps(key)} />
     </label>
   );
-  const text = (label: string, key: TypedField) => (
+  const textField = (label: string, key: TypedField) => (
     <label class="field">
       {label}
-      <input type="text" placeholder={defaults[key]} {...typed(key)} />
+      <input type="text" placeholder={defaults[key]} {...inputProps(key)} />
     </label>
   );
   const names = (fits: (attribute: AttributeChoice) => boolean) => attributes.filter(fits).map(({ name }) => name);
-  const learns = template === 'Propensity model';
+  const trainsModel = template === 'Propensity model';
   return (
     <>
       <Card title="Question">
@@ -146,7 +156,7 @@ export const Form = ({ draft, domain: { attributes, description }, choices, defa
             {description} Only subjects who consent to {draft.usage} take part.
           </p>
         </div>
-        {learns && (
+        {trainsModel && (
           <Conditions
             title="Predict who has a record with"
             attributes={attributes}
@@ -155,7 +165,7 @@ export const Form = ({ draft, domain: { attributes, description }, choices, defa
           />
         )}
         <Conditions
-          title={learns ? 'Learn from how often they had each of' : 'Conditions'}
+          title={trainsModel ? 'Learn from how often they had each of' : 'Conditions'}
           attributes={attributes}
           chosen={draft.where}
           change={(where) => change({ where })}
@@ -167,13 +177,13 @@ export const Form = ({ draft, domain: { attributes, description }, choices, defa
               'measured',
               names(({ kind }) => kind === 'number'),
             )}
-          {template === 'Eligibility' && whole('Matching records, at least', 'records')}
-          {learns && whole('Count records up to', 'records')}
-          {!learns &&
+          {template === 'Eligibility' && integerField('Matching records, at least', 'records')}
+          {trainsModel && integerField('Count records up to', 'records')}
+          {!trainsModel &&
             template !== 'Eligibility' &&
             select('Group by', 'groupBy', ['', ...names(({ groupable }) => groupable)])}
           {(template === 'Audience' || template === 'Eligibility') &&
-            whole('Days that Vaults keep the audience', 'keepDays')}
+            integerField('Days that Vaults keep the audience', 'keepDays')}
         </div>
       </Card>
       {!asksInSql(draft) && (
@@ -181,7 +191,7 @@ export const Form = ({ draft, domain: { attributes, description }, choices, defa
           <div>
             <label class="field">
               Epsilon {draft.epsilon} in each Vault
-              <input type="range" min={0.01} step={0.01} max={choices.maxEpsilon} {...typed('epsilon')} />
+              <input type="range" min={0.01} step={0.01} max={choices.maxEpsilon} {...inputProps('epsilon')} />
             </label>
             <p class="spread quiet">
               <span>More private, cheaper</span>
@@ -191,12 +201,12 @@ export const Form = ({ draft, domain: { attributes, description }, choices, defa
           <details>
             <summary>Name, namespace and limits</summary>
             <div class="fields">
-              {text('Name', 'name')}
-              {text('Namespace', 'namespace')}
-              <IfMoney>{text('Highest fee, in SYM', 'maxFee')}</IfMoney>
-              {text('Vaults, if not all', 'vaults')}
-              {whole('Fewest Vaults', 'quorum')}
-              {whole('Smallest group', 'minimum')}
+              {textField('Name', 'name')}
+              {textField('Namespace', 'namespace')}
+              <IfMoney>{textField('Highest fee, in SYM', 'maxFee')}</IfMoney>
+              {textField('Vaults, if not all', 'vaults')}
+              {integerField('Fewest Vaults', 'quorum')}
+              {integerField('Smallest group', 'minimum')}
             </div>
           </details>
         </Card>

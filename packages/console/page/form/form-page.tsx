@@ -69,6 +69,7 @@ const Expected = ({ quotes, noise, privacyLoss, quorum, suppressedBelow, warning
   </>
 );
 
+/** After these errors, a submitted question may or may not have arrived. */
 const UNCERTAIN = new Set(['ConsoleAway', 'ClusterUnreachable']);
 interface SubmitProps {
   readonly question: ConsoleQuestion;
@@ -79,10 +80,10 @@ interface SubmitProps {
 const Submit = ({ question, ready, tasks, rename }: SubmitProps) => {
   const [sending, setSending] = useState(false);
   const [problem, setProblem] = useState<ApiProblem>();
-  const taken = (name: string) => tasks.rows.some((row) => row.name === name && row.namespace === question.namespace);
+  const isTaken = (name: string) => tasks.rows.some((row) => row.name === name && row.namespace === question.namespace);
   const freeName = (n = 2): string => {
     const name = `${question.name.replace(/-\d{1,3}$/, '')}-${n}`;
-    return taken(name) ? freeName(n + 1) : name;
+    return isTaken(name) ? freeName(n + 1) : name;
   };
   const submit = async () => {
     if (sending || !ready) return;
@@ -92,7 +93,7 @@ const Submit = ({ question, ready, tasks, rename }: SubmitProps) => {
     setProblem(reply.problem);
     setSending(false);
   };
-  if (taken(question.name) && !sending)
+  if (isTaken(question.name) && !sending)
     return (
       <div class="stack close">
         <p role="status">
@@ -134,6 +135,7 @@ const Composer = ({ choices, first, session, tasks }: ComposerProps) => {
       const isUsed = tasks.rows.some(({ name }) => name === last.name);
       const changed = { ...last, ...(isUsed && { name: '' }), ...to };
       const template = TEMPLATES.find(({ name }) => name === changed.template) ?? TEMPLATES[0];
+      // Another template or domain starts again from its default question.
       return (to.template ?? to.domain)
         ? { ...draftOf(template, domainOf(changed.domain), choices), namespace: last.namespace }
         : changed;
@@ -146,8 +148,8 @@ const Composer = ({ choices, first, session, tasks }: ComposerProps) => {
     { namespace, name: draft.name, maxFee: draft.maxFee, spec: specOf(isSql ? { ...draft, quorum: '' } : draft) },
     { delayMs: 60, everyMs: 15_000 },
   );
-  const gap = missingInputOf(draft);
-  const problem = gap ? { code: 'ManifestInvalid', message: gap } : preview.problem;
+  const missingInput = missingInputOf(draft);
+  const problem = missingInput ? { code: 'ManifestInvalid', message: missingInput } : preview.problem;
   const ready = !preview.pending && (draft.namespace !== '' || guess.isSettled);
   const sql = problem ? undefined : preview.value?.sql;
   const fields = (

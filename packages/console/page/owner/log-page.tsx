@@ -12,10 +12,10 @@ import { Badge, stateText } from './badge.tsx';
 import { useHasMoney } from '../has-money.ts';
 
 const NO_FILTER: LogFilter = { since: '', until: '', submitter: '', outcome: '', column: '' };
-const PAGE = 50;
+const PAGE_SIZE = 50;
 const MAX_SHOWN = 1600;
 
-/** The terms of a Task without SQL are too long for a line. */
+/** Sums up a Task without SQL, whose terms are too long for a line. */
 const gistOf = ({ class: kind, columns, tables }: ShownUse): string => {
   const read = columns?.length ? columns.map((column) => column.split('.').at(-1)) : tables;
   return `${capitalizeFirst(kind ?? 'task')}: reads ${read.join(', ')}`;
@@ -95,7 +95,7 @@ interface FiltersProps {
 }
 const Filters = ({ filter, outcomes, onChange }: FiltersProps) => {
   const submitters = useApi('owner/submitters').value ?? [];
-  const bound = (name: keyof LogFilter) => ({
+  const inputProps = (name: keyof LogFilter) => ({
     value: filter[name],
     onInput: (event: { readonly currentTarget: { readonly value: string } }) =>
       onChange({ ...filter, [name]: event.currentTarget.value }),
@@ -104,7 +104,7 @@ const Filters = ({ filter, outcomes, onChange }: FiltersProps) => {
     <div class="filters">
       <label class="field">
         Submitter
-        <select {...bound('submitter')}>
+        <select {...inputProps('submitter')}>
           <option value="">Any</option>
           {submitters.map(({ name, address }) => (
             <option value={address}>{name}</option>
@@ -113,7 +113,7 @@ const Filters = ({ filter, outcomes, onChange }: FiltersProps) => {
       </label>
       <label class="field">
         Outcome
-        <select {...bound('outcome')}>
+        <select {...inputProps('outcome')}>
           <option value="">Any</option>
           {outcomes.map((outcome) => (
             <option value={outcome}>{stateText(outcome)}</option>
@@ -122,22 +122,22 @@ const Filters = ({ filter, outcomes, onChange }: FiltersProps) => {
       </label>
       <label class="field">
         From (UTC)
-        <input type="date" {...bound('since')} />
+        <input type="date" {...inputProps('since')} />
       </label>
       <label class="field">
         To (UTC)
-        <input type="date" {...bound('until')} />
+        <input type="date" {...inputProps('until')} />
       </label>
       <label class="field">
         Reads the column
-        <input type="text" placeholder="Any" {...bound('column')} />
+        <input type="text" placeholder="Any" {...inputProps('column')} />
       </label>
     </div>
   );
 };
 
 export const LogPage = ({ session }: { readonly session: ApiOutput<'owner/session'> }) => {
-  const [{ filter, limit }, setPage] = useState({ filter: NO_FILTER, limit: PAGE });
+  const [{ filter, limit }, setPage] = useState({ filter: NO_FILTER, limit: PAGE_SIZE });
   const [problem, setProblem] = useState<ApiProblem>();
   const [isSaving, setSaving] = useState(false);
   const log = useApi('owner/log', { filter, limit }, { everyMs: 60_000, delayMs: 300 });
@@ -163,7 +163,7 @@ export const LogPage = ({ session }: { readonly session: ApiOutput<'owner/sessio
       <Filters
         filter={filter}
         outcomes={session.outcomes}
-        onChange={(next) => setPage({ filter: next, limit: PAGE })}
+        onChange={(next) => setPage({ filter: next, limit: PAGE_SIZE })}
       />
       <ProblemNotice problem={problem} />
       <LoadedView loaded={log} doing="Reading the log">

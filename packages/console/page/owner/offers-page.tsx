@@ -85,12 +85,12 @@ export const OffersPage = () => {
         An audience's members find its offer on their page, while they consent to marketing. No name leaves the Vault.
       </Heading>
       <LoadedView loaded={audiences} doing="Asking the Vault">
-        {(all) => (
+        {(cards) => (
           <>
-            {all.length === 0 && (
+            {cards.length === 0 && (
               <p class="card empty">The Vault keeps no audience. One appears here when a submitter has selected it.</p>
             )}
-            {all.map((audience) => (
+            {cards.map((audience) => (
               <Audience key={JSON.stringify(audience)} audience={audience} onChanged={() => setChanges((n) => n + 1)} />
             ))}
           </>

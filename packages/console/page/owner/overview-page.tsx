@@ -8,7 +8,10 @@ import { ProblemNotice } from '../trouble.tsx';
 import { MonthChart } from './month-chart.tsx';
 import { IfMoney, useHasMoney } from '../has-money.ts';
 
-/** Rounding never shows less as used, or more as left, than there is. */
+/**
+ * Formats a percentage to one decimal, after dropping floating-point error. Callers round so that
+ * it never shows less as used, or more as left, than there is.
+ */
 const percent = (value: number, round: (n: number) => number): string =>
   `${number(round(Math.round(value * 1e4) / 1e3) / 10)} %`;
 
@@ -90,10 +93,10 @@ const Earnings = ({ overview }: { readonly overview: Overview }) => (
 
 const Consents = ({ overview: { consents, months } }: { readonly overview: Overview }) => {
   const [chosen, choose] = useState<string>();
-  const shown = consents.find(({ usage }) => usage === chosen) ?? consents[0];
-  const total = (what: 'granted' | 'revoked') => number(shown?.months.reduce((sum, one) => sum + one[what], 0) ?? 0);
-  const choice = shown && (
-    <select aria-label="Usage" value={shown.usage} onChange={(event) => choose(event.currentTarget.value)}>
+  const selected = consents.find(({ usage }) => usage === chosen) ?? consents[0];
+  const total = (what: 'granted' | 'revoked') => number(selected?.months.reduce((sum, one) => sum + one[what], 0) ?? 0);
+  const choice = selected && (
+    <select aria-label="Usage" value={selected.usage} onChange={(event) => choose(event.currentTarget.value)}>
       {consents.map(({ usage }) => (
         <option value={usage}>{capitalizeFirst(usage)}</option>
       ))}
@@ -101,11 +104,11 @@ const Consents = ({ overview: { consents, months } }: { readonly overview: Overv
   );
   return (
     <Card title="People who consent" beside={choice}>
-      {shown ? (
+      {selected ? (
         <>
           <MonthChart
-            label={`Consents to ${shown.usage}`}
-            columns={shown.months.map(({ people, granted, revoked }, i) => ({
+            label={`Consents to ${selected.usage}`}
+            columns={selected.months.map(({ people, granted, revoked }, i) => ({
               month: months[i] ?? '',
               value: people,
               text: `${number(people)} consent; ${number(granted)} granted, ${number(revoked)} revoked`,

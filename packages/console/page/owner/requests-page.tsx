@@ -9,12 +9,12 @@ import { Badge } from './badge.tsx';
 import { StudyReview } from './study-review.tsx';
 import { useSend } from './use-send.ts';
 
-interface Deciding {
+interface DecisionProps {
   readonly request: RequestCard;
   readonly onDecided: () => void;
 }
 
-const Statement = ({ request: { statement, problem, plan, facts, isStudy } }: Pick<Deciding, 'request'>) => (
+const Statement = ({ request: { statement, problem, plan, facts, isStudy } }: Pick<DecisionProps, 'request'>) => (
   <>
     {statement !== undefined && <pre class="statement">{statement}</pre>}
     {problem !== undefined && <p class="trouble">The submitter's text is not shown, because {problem}.</p>}
@@ -26,17 +26,19 @@ const Statement = ({ request: { statement, problem, plan, facts, isStudy } }: Pi
   </>
 );
 
-const Decision = ({ request: { number, state, parameters }, onDecided }: Deciding) => {
-  const [open, setOpen] = useState<readonly string[]>([]);
+const Decision = ({ request: { number, state, parameters }, onDecided }: DecisionProps) => {
+  const [openColumns, setOpenColumns] = useState<readonly string[]>([]);
   const [reason, setReason] = useState<string>();
   const { send, isSent, problem } = useSend(onDecided);
-  const approve = () => void send(() => callApi('owner/approve', { number, parameters: open }));
+  const approve = () => void send(() => callApi('owner/approve', { number, parameters: openColumns }));
   const decline = (event: Event) => {
     event.preventDefault();
     void send(() => callApi('owner/decline', { number, reason: reason ?? '' }));
   };
   const toggle = (column: string) =>
-    setOpen(open.includes(column) ? open.filter((one) => one !== column) : [...open, column]);
+    setOpenColumns(
+      openColumns.includes(column) ? openColumns.filter((one) => one !== column) : [...openColumns, column],
+    );
   const verb = state === 'approved' ? 'Withdraw' : 'Decline';
   return (
     <div class="stack close decision">
@@ -45,7 +47,7 @@ const Decision = ({ request: { number, state, parameters }, onDecided }: Decidin
         <>
           {parameters.map((column) => (
             <label class="row">
-              <input type="checkbox" checked={open.includes(column)} onChange={() => toggle(column)} />
+              <input type="checkbox" checked={openColumns.includes(column)} onChange={() => toggle(column)} />
               <span>
                 Also with other values for <code>{column}</code>
               </span>
@@ -90,7 +92,7 @@ const Decision = ({ request: { number, state, parameters }, onDecided }: Decidin
   );
 };
 
-const Decided = ({ request, onDecided }: Deciding) => (
+const Decided = ({ request, onDecided }: DecisionProps) => (
   <li>
     <details class="entry">
       <summary>
@@ -116,10 +118,10 @@ export const RequestsPage = ({ requests, onDecided }: RequestsPageProps) => (
   <>
     <Heading title="Requests">A new statement of a submitter whose rule asks for approval waits here.</Heading>
     <LoadedView loaded={requests} doing="Asking the Vault">
-      {(all) => {
+      {(cards) => {
         // A new request comes last, so that no button moves under the pointer.
-        const waiting = all.filter(({ state }) => state === 'waiting').toReversed();
-        const decided = all.filter(({ state }) => state !== 'waiting');
+        const waiting = cards.filter(({ state }) => state === 'waiting').toReversed();
+        const decided = cards.filter(({ state }) => state !== 'waiting');
         return (
           <>
             {waiting.length === 0 && <p class="card empty">No request waits.</p>}

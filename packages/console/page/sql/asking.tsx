@@ -21,6 +21,7 @@ interface AskingOptions {
   readonly isOutdated?: boolean | undefined;
 }
 
+/** Keeps a quote of the typed question, and follows the last asked one until it has an outcome. */
 export const useAsking = (around: Around, { typed, asked, change, isOutdated = false }: AskingOptions) => {
   const { namespace, isSettled } = defaultNamespace(around);
   const question = { ...typed, namespace: typed.namespace.trim() || namespace };
@@ -138,7 +139,8 @@ const Outcome = ({ asking: { question, progress, outcome }, isCurrent, tiled }: 
   );
 };
 
-const gistOf = ({ sql, fit }: SqlQuestion): string =>
+/** A key that tells whether an answer still belongs to the typed question. */
+const questionKey = ({ sql, fit }: SqlQuestion): string =>
   JSON.stringify([sql, fit?.kind, fit?.label, fit?.time, fit?.event, fit?.by, fit?.until]);
 
 export const Answer = ({ asker, tiled = false }: { readonly asker: Asker; readonly tiled?: boolean }) => {
@@ -146,7 +148,12 @@ export const Answer = ({ asker, tiled = false }: { readonly asker: Asker; readon
   return (
     <div ref={answerFrame} class="stack outcome">
       {last && (
-        <Outcome key={asked} asking={last} isCurrent={gistOf(last.question) === gistOf(question)} tiled={tiled} />
+        <Outcome
+          key={asked}
+          asking={last}
+          isCurrent={questionKey(last.question) === questionKey(question)}
+          tiled={tiled}
+        />
       )}
     </div>
   );

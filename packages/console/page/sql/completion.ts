@@ -31,15 +31,17 @@ export const typeOf = ({ type, unit }: ColumnView): string => (unit === undefine
 
 const COMMENT_OR_LITERAL = /--.*|\/\*[^]*?(?:\*\/|$)|'(?:[^']|'')*'?/g;
 const CLOSED_LITERAL = /^'(?:[^']|'')*'$/;
+/** Captures the column in a text that ends in `column =` or inside `column IN (`. */
 const COMPARED = /(\w+)"?\s*(?:=|<>|!=|\s(?:NOT\s+)?IN\s*\((?:\s*'(?:[^']|'')*'\s*,)*)\s*$/i;
 /** Patterns that end at the cursor see only this much, so that a long report stays quick. */
-const REACH = 1000;
+const LOOKBEHIND_CHARS = 1000;
 
+/** Returns the columns of the tables that the text names, or of all tables if it names none. */
 const columnsIn = (text: string, tables: readonly TableView[]): ColumnView[] => {
   const words = new Set(text.toLowerCase().match(/\w+/g));
   const named = tables.filter(({ name }) => words.has(name.split('.').at(-1)!));
-  const all = (named.length > 0 ? named : tables).flatMap(({ columns }) => columns);
-  return [...new Map(all.map((column) => [column.name, column])).values()];
+  const candidates = (named.length > 0 ? named : tables).flatMap(({ columns }) => columns);
+  return [...new Map(candidates.map((column) => [column.name, column])).values()];
 };
 
 /** Without `explicit`, keywords and columns are offered only once a word is begun. */
@@ -49,23 +51,27 @@ export const suggestionsAt = (
   tables: readonly TableView[],
   explicit = false,
 ): Suggestions | undefined => {
+  // Suggest nothing in a comment, or right after a closed literal.
   const last = [...text.slice(0, cursor).matchAll(COMMENT_OR_LITERAL)].at(-1);
-  const touched = last && last.index + last[0].length === cursor ? last[0] : undefined;
-  if (touched !== undefined && (!touched.startsWith("'") || CLOSED_LITERAL.test(touched))) return undefined;
-  const near = text.slice(Math.max(0, cursor - REACH), cursor);
-  const word = touched ?? /\w*$/.exec(near)![0];
+  const commentOrLiteral = last && last.index + last[0].length === cursor ? last[0] : undefined;
+  if (commentOrLiteral !== undefined && (!commentOrLiteral.startsWith("'") || CLOSED_LITERAL.test(commentOrLiteral)))
+    return undefined;
+  const recentText = text.slice(Math.max(0, cursor - LOOKBEHIND_CHARS), cursor);
+  const word = commentOrLiteral ?? /\w*$/.exec(recentText)![0];
   const from = cursor - word.length;
-  const before = near.slice(0, near.length - word.length);
+  const before = recentText.slice(0, recentText.length - word.length);
   const columns = columnsIn(text, tables);
 
+  // After a comparison, suggest the column's values.
   const compared = COMPARED.exec(before)?.[1]?.toLowerCase();
   const values = columns.find(({ name }) => name === compared)?.values;
-  if (values && (touched !== undefined || word === '')) {
+  if (values && (commentOrLiteral !== undefined || word === '')) {
     const options = values.map((value): Suggestion => ({ label: literalOf(value), sortText: value, type: 'value' }));
-    return { from, to: touched !== undefined && text[cursor] === "'" ? cursor + 1 : cursor, options };
+    return { from, to: commentOrLiteral !== undefined && text[cursor] === "'" ? cursor + 1 : cursor, options };
   }
-  if (touched !== undefined) return undefined;
+  if (commentOrLiteral !== undefined) return undefined;
 
+  // After FROM or JOIN, suggest tables. The FROM of extract or IS DISTINCT FROM takes none.
   const schema = /\b(?:FROM|JOIN)\s+([\w.]*)$/i.exec(before)?.[1];
   if (schema !== undefined && !/\b(?:extract\s*\(\s*\w+|DISTINCT)\s+FROM\s+$/i.test(before)) {
     const options = tables.map(({ sqlName, description }): Suggestion => ({
@@ -75,6 +81,7 @@ export const suggestionsAt = (
     }));
     return { from: from - schema.length, to: cursor, options };
   }
+  // Otherwise suggest columns and keywords, except in a number or an alias.
   if ((word === '' && !explicit) || /^\d/.test(word) || /\bAS\s+$/i.test(before)) return undefined;
   const options = columns.map((column): Suggestion => ({
     label: column.sqlName,

@@ -31,7 +31,9 @@ const starterOf = (tables: readonly TableView[]): string => {
 
 export const firstDraft = (tables: readonly TableView[]): SqlDraft => ({ ...EMPTY, sql: starterOf(tables) });
 
-/** The editor counts a line's end as one sign, and the places of refusals must agree with it. */
+/**
+ * Normalizes line ends. The editor counts one character for each, and so must refusals' positions.
+ */
 export const withPlainLines = (sql: string): string => sql.replaceAll(/\r\n?/g, '\n');
 
 export const openInEditor = (question: Pick<SqlQuestion, 'sql' | 'usage' | 'namespace' | 'vaults' | 'fit'>): void => {

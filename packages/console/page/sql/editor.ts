@@ -60,7 +60,10 @@ const theme = EditorView.theme({
   '.cm-completionMatchedText': { fontWeight: '700', textDecoration: 'none' },
 });
 
-/** Chromium would copy the colour of the selected text into a style, which the CSP refuses. */
+/**
+ * Replaces a selection with typed text. Chromium would copy the colour of the selected text into a
+ * style, which the CSP refuses.
+ */
 const typingOverSelection = EditorView.domEventHandlers({
   beforeinput: ({ inputType, data }, view) => {
     if (inputType !== 'insertText' || data === null || view.state.selection.main.empty) return false;
@@ -106,16 +109,16 @@ export const mountEditor = (host: HTMLElement, { text, tables, onChange, onAsk }
     replace: (insert) => view.dispatch({ changes: { from: 0, to: view.state.doc.length, insert } }),
     insert: (word) => {
       const { from } = view.state.selection.main;
-      const touches = /[\w'"]/.test(view.state.sliceDoc(Math.max(0, from - 1), from));
-      view.dispatch(view.state.replaceSelection(touches ? ` ${word}` : word));
+      const needsSpace = /[\w'"]/.test(view.state.sliceDoc(Math.max(0, from - 1), from));
+      view.dispatch(view.state.replaceSelection(needsSpace ? ` ${word}` : word));
       view.focus();
     },
     mark: (refusal) => {
-      const whole = view.state.doc.toString();
+      const content = view.state.doc.toString();
       const marks = (refusal ? [refusal] : []).map(({ position, message }) => {
-        // A refusal at the end of the text marks the last sign, because nothing else could be seen.
-        const from = Math.max(0, Math.min(position, whole.trimEnd().length - 1));
-        return { from, to: endOfToken(whole, from), severity: 'error', message } as const;
+        // A refusal at the end of the text marks the last character, so that the mark is visible.
+        const from = Math.max(0, Math.min(position, content.trimEnd().length - 1));
+        return { from, to: endOfToken(content, from), severity: 'error', message } as const;
       });
       view.dispatch(setDiagnostics(view.state, marks));
     },

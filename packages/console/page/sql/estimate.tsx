@@ -8,7 +8,7 @@ import { Figure } from '../parts.tsx';
 import type { SqlSettings } from './draft.ts';
 import { useHasMoney } from '../has-money.ts';
 
-const MAX_OPEN = 2;
+const MAX_UNFOLDED_STATEMENTS = 2;
 
 const expectedText = (error: ExpectedError): string => {
   const { from, halfWidth, timesBound, percent } = error;
@@ -21,7 +21,7 @@ const expectedText = (error: ExpectedError): string => {
 };
 
 const Errors = ({ statements, suppressedBelow }: SqlEstimate) => (
-  <details open={statements.length <= MAX_OPEN}>
+  <details open={statements.length <= MAX_UNFOLDED_STATEMENTS}>
     <summary>Error in each cell, in 95 of 100 cases</summary>
     {statements.map(({ title, cells, errors }, i) => (
       <div>
@@ -31,12 +31,12 @@ const Errors = ({ statements, suppressedBelow }: SqlEstimate) => (
           </p>
         )}
         <dl>
-          {[...Map.groupBy(errors, ({ column }) => column)].map(([column, own]) => (
+          {[...Map.groupBy(errors, ({ column }) => column)].map(([column, columnErrors]) => (
             <>
               <dt>
                 <code>{column}</code>
               </dt>
-              <dd>{own.map(expectedText).join(', and ')}</dd>
+              <dd>{columnErrors.map(expectedText).join(', and ')}</dd>
             </>
           ))}
         </dl>

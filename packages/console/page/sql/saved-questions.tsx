@@ -16,29 +16,30 @@ interface SavedProps {
 export const SavedQuestionsCard = ({ current, open, onSaved }: SavedProps) => {
   const [changes, setChanges] = useState(0);
   const saved = useApi('saved', undefined, { version: changes });
-  const [typed, setTyped] = useState<string>();
+  const [typedName, setTypedName] = useState<string>();
   const [problem, setProblem] = useState<ApiProblem>();
   const [deleting, setDeleting] = useState<string>();
-  const name = (typed ?? current.name).trim();
+  const name = (typedName ?? current.name).trim();
   const isTaken = problem?.code === 'AlreadyExists';
   const isSaved = saved.value?.questions.some((one) => one.name === name && one.sql.trim() === current.sql.trim());
-  const show = (reply: ApiReply<SavedQuestions>): boolean => {
+  const applyReply = (reply: ApiReply<SavedQuestions>): boolean => {
     setProblem('problem' in reply ? reply.problem : undefined);
     setChanges((count) => count + 1);
     return 'value' in reply;
   };
   const save = async (event: Event) => {
     event.preventDefault();
-    if (show(await callApi('save', { name, sql: current.sql, replace: isTaken || name === current.name })))
+    if (applyReply(await callApi('save', { name, sql: current.sql, replace: isTaken || name === current.name })))
       onSaved(name);
   };
   const rename = (to: string | undefined) => {
-    setTyped(to);
+    setTypedName(to);
     setProblem(undefined);
   };
+  // The first click asks for confirmation, and the second deletes.
   const forget = async (question: SavedQuestion) => {
     setDeleting(deleting === question.name ? undefined : question.name);
-    if (deleting === question.name) show(await callApi('forget', { name: question.name }));
+    if (deleting === question.name) applyReply(await callApi('forget', { name: question.name }));
   };
   return (
     <Card title="Saved questions">
@@ -48,7 +49,7 @@ export const SavedQuestionsCard = ({ current, open, onSaved }: SavedProps) => {
           aria-label="Name of the question"
           placeholder="Name this question"
           required
-          value={typed ?? current.name}
+          value={typedName ?? current.name}
           onInput={(event) => rename(event.currentTarget.value)}
         />
         <button aria-live="polite">{isTaken ? 'Replace' : isSaved ? 'Saved' : 'Save'}</button>

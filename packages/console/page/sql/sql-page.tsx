@@ -15,7 +15,9 @@ import { JoinStartersCard } from './join-starters.tsx';
 import { SavedQuestionsCard } from './saved-questions.tsx';
 import { TableBrowser } from './table-browser.tsx';
 
-/** The editor keeps its own text, and always calls the newest options. */
+/**
+ * Loads and mounts the editor. The editor keeps its own text, and always calls the newest options.
+ */
 const useEditor = (options: EditorOptions) => {
   const host = useRef<HTMLDivElement>(null);
   const newest = useRef(options);

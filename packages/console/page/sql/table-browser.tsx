@@ -13,7 +13,7 @@ interface ColumnDetailsProps {
   readonly insert: Insert;
 }
 const ColumnDetails = ({ column, values, insert }: ColumnDetailsProps) => {
-  const [first, more] = usePagedItems(values);
+  const [visibleValues, moreButton] = usePagedItems(values);
   return (
     <div class="stack close">
       <p class="quiet">
@@ -21,12 +21,12 @@ const ColumnDetails = ({ column, values, insert }: ColumnDetailsProps) => {
       </p>
       <div class="row words">
         <button onClick={() => insert(column.sqlName)}>Insert {column.name}</button>
-        {first.map((value) => (
+        {visibleValues.map((value) => (
           <button class="literal" onClick={() => insert(literalOf(value))}>
             {value}
           </button>
         ))}
-        {more}
+        {moreButton}
       </div>
     </div>
   );
@@ -39,10 +39,10 @@ interface ColumnProps {
 }
 const Column = ({ column, search, insert }: ColumnProps) => {
   const [isOpen, setOpen] = useState(false);
-  const has = (text: string): boolean => text.toLowerCase().includes(search);
-  const found = search === '' ? [] : (column.values ?? []).filter(has);
-  if (found.length === 0 && !has(`${column.name} ${column.description}`)) return null;
-  const isShown = isOpen || found.length > 0;
+  const matches = (text: string): boolean => text.toLowerCase().includes(search);
+  const matchingValues = search === '' ? [] : (column.values ?? []).filter(matches);
+  if (matchingValues.length === 0 && !matches(`${column.name} ${column.description}`)) return null;
+  const isShown = isOpen || matchingValues.length > 0;
   return (
     <li>
       <button class="entry" aria-expanded={isShown} onClick={() => setOpen(!isOpen)}>
@@ -50,7 +50,11 @@ const Column = ({ column, search, insert }: ColumnProps) => {
         <span class="quiet">{column.values ? formatCount(column.values.length, 'value') : typeOf(column)}</span>
       </button>
       {isShown && (
-        <ColumnDetails column={column} values={found.length > 0 ? found : (column.values ?? [])} insert={insert} />
+        <ColumnDetails
+          column={column}
+          values={matchingValues.length > 0 ? matchingValues : (column.values ?? [])}
+          insert={insert}
+        />
       )}
     </li>
   );

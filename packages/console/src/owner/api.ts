@@ -22,7 +22,7 @@ export interface RequestCard {
 }
 
 export interface StudyPage extends Pick<RequestCard, 'facts'> {
-  /** An approval names it, and so is of exactly this page. */
+  /** The id of this review. An approval names it, and so applies to exactly this page. */
   readonly review: string;
   readonly heading: string;
 }

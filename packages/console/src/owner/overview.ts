@@ -10,24 +10,28 @@ type Odometer = NonNullable<z.infer<typeof DomainStatus>['odometers']>[number];
 type NameOf = (address: string) => string;
 
 const budgetOf = (odometer: Odometer, { submitters }: VaultSummary, nameOf: NameOf): UsageBudget => {
-  const percent = (microRho: string): number => (100 * Number(microRho)) / (Number(odometer.limit) || Infinity);
-  const used = percent(odometer.spent) + percent(odometer.reserved);
-  const ofOwn = (ofVault: number): number => (100 * ofVault) / (percent(odometer.actorShare) || Infinity);
+  const vaultPercent = (microRho: string): number => (100 * Number(microRho)) / (Number(odometer.limit) || Infinity);
+  const used = vaultPercent(odometer.spent) + vaultPercent(odometer.reserved);
+  const asSubmitterPercent = (ofVault: number): number =>
+    (100 * ofVault) / (vaultPercent(odometer.actorShare) || Infinity);
   const addresses = new Set([
     ...submitters.map(({ address }) => address),
     ...odometer.actors.map(({ actor }) => actor),
   ]);
   const rows = [...addresses].map((address) => {
-    const taken = percent(odometer.actors.find(({ actor }) => actor === address)?.taken ?? '0');
+    const taken = vaultPercent(odometer.actors.find(({ actor }) => actor === address)?.taken ?? '0');
     const permitted = submitters.find((one) => one.address === address);
-    const share = permitted ? Math.min(percent(odometer.actorShare), permitted.budgetPercent ?? 100) : 0;
+    const share = permitted ? Math.min(vaultPercent(odometer.actorShare), permitted.budgetPercent ?? 100) : 0;
     const left = Math.max(0, Math.min(share - taken, 100 - used));
-    return { name: nameOf(address), used: ofOwn(taken), left: ofOwn(left) };
+    return { name: nameOf(address), used: asSubmitterPercent(taken), left: asSubmitterPercent(left) };
   });
   return { usage: odometer.usage, used, submitters: rows.toSorted((a, b) => b.used - a.used) };
 };
 
-/** Each table shows the Vault's account for a usage, against its own limit. The tightest counts. */
+/**
+ * Returns one budget for each usage, most used first. Each table shows the Vault's account for a
+ * usage, against its own limit. The tightest counts.
+ */
 export const budgetsOf = (summary: VaultSummary, odometers: readonly Odometer[], nameOf: NameOf): UsageBudget[] =>
   [...new Set(summary.tables.flatMap(({ usages }) => usages))]
     .flatMap((usage) =>
@@ -61,8 +65,8 @@ const sourceHealth = ({
 }: SourceStatus): HealthStatus => {
   const trouble = message ?? late ?? differs;
   if (overdueTime !== undefined) {
-    const stop = `From ${minuteOf(overdueTime)} until these consents are read, the Vault takes no new Task.`;
-    return { name, mood: 'bad', message: message === undefined ? stop : `${stop} ${message}` };
+    const stopNotice = `From ${minuteOf(overdueTime)} until these consents are read, the Vault takes no new Task.`;
+    return { name, mood: 'bad', message: message === undefined ? stopNotice : `${stopNotice} ${message}` };
   }
   if (trouble !== undefined) return { name, mood: 'bad', message: trouble };
   if (state !== 'Current')
@@ -91,7 +95,12 @@ export const overviewOf = (
     earned: earnedBy(uses),
     earnedByMonth: months.map((month) => earnedBy(uses.filter((use) => use.month === month))),
     submitters: [...Map.groupBy(uses, ({ submitter }) => submitter)]
-      .map(([address, own]) => ({ name: nameOf(address), address, uses: countOf(own), earned: earnedBy(own) }))
+      .map(([address, submitterUses]) => ({
+        name: nameOf(address),
+        address,
+        uses: countOf(submitterUses),
+        earned: earnedBy(submitterUses),
+      }))
       .toSorted((a, b) => Number(b.earned) - Number(a.earned)),
     consents: consentsOf(summary, months),
     sources: sources.map(sourceHealth),

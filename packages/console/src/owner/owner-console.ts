@@ -57,14 +57,16 @@ const routesOf = (sources: ConsoleSources, vault: VaultAccess): RoutesOf<OwnerAp
   const { settings } = sources;
   const view = cachedFor(60_000, () => vault.view());
   const now = (): number => settings.now().getTime();
-  const lines = async (query: UseQuery): Promise<ShownUse[]> => (await view()).log(query);
-  /** An approval is of the review that the page was given, and a text is planned only once. */
+  const readLog = async (query: UseQuery): Promise<ShownUse[]> => (await view()).log(query);
+  /**
+   * The last review of each request. An approval applies to it, and a text is planned only once.
+   */
   const reviews = new Map<number, { readonly of: string; readonly reviewed: ReviewedRequest }>();
   const review = async (asked: StatementRequest): Promise<ReviewedRequest> => {
     const group = await view();
     const of = JSON.stringify([asked, group.semanticVersion]);
-    const known = reviews.get(asked.number);
-    const reviewed = known?.of === of ? known.reviewed : await group.review(asked);
+    const cached = reviews.get(asked.number);
+    const reviewed = cached?.of === of ? cached.reviewed : await group.review(asked);
     reviews.set(asked.number, { of, reviewed });
     return reviewed;
   };
@@ -91,19 +93,21 @@ const routesOf = (sources: ConsoleSources, vault: VaultAccess): RoutesOf<OwnerAp
         .map(({ address }) => ({ address, name: nameOf(address) }));
     },
     'owner/requests': async () => {
-      const [group, all] = await Promise.all([view(), vault.requests()]);
+      const [group, requests] = await Promise.all([view(), vault.requests()]);
       const isOpen = ({ state, deadline = 0 }: StatementRequest) =>
         state === 'approved' || (state === 'waiting' && deadline > now());
       const cards = [];
-      for (const one of all.filter((asked, i) => isOpen(asked) || i >= all.length - SHOWN_DECIDED).toReversed())
+      for (const one of requests
+        .filter((asked, i) => isOpen(asked) || i >= requests.length - SHOWN_DECIDED)
+        .toReversed())
         cards.push(group.card(await review(one)));
       return cards;
     },
     'owner/approve': async (input) => {
       const { number, parameters } = request(Approval, input);
-      const shown = reviews.get(number)?.reviewed;
-      if (!shown) throw new ScsError('RequestUnknown', `This page was not shown request ${number}. Reload it.`);
-      await vault.approve(shown, parameters);
+      const reviewed = reviews.get(number)?.reviewed;
+      if (!reviewed) throw new ScsError('RequestUnknown', `This page was not shown request ${number}. Reload it.`);
+      await vault.approve(reviewed, parameters);
       return null;
     },
     'owner/review-study': async (input) => {
@@ -140,10 +144,10 @@ const routesOf = (sources: ConsoleSources, vault: VaultAccess): RoutesOf<OwnerAp
     },
     'owner/log': (input) => {
       const { filter, limit } = request(LogPage, input);
-      return lines({ ...queryOf(filter), limit });
+      return readLog({ ...queryOf(filter), limit });
     },
     'owner/csv': async (input) => {
-      const uses = await lines({ ...queryOf(request(Filter, input)), limit: MAX_CSV_LINES + 1 });
+      const uses = await readLog({ ...queryOf(request(Filter, input)), limit: MAX_CSV_LINES + 1 });
       if (uses.length <= MAX_CSV_LINES) return vault.csv(uses);
       const command = `kubectl symphony vault log ${vault.name} -n ${sources.kube.namespace} -o csv`;
       throw new ScsError(
@@ -152,7 +156,7 @@ const routesOf = (sources: ConsoleSources, vault: VaultAccess): RoutesOf<OwnerAp
       );
     },
     'owner/verify': async (input) => {
-      const [use] = await lines({ task: request(OneUse, input).uid, limit: 1, verify: 'lines' });
+      const [use] = await readLog({ task: request(OneUse, input).uid, limit: 1, verify: 'lines' });
       return use ?? { verified: 'failed', problem: 'the log no longer has this line' };
     },
   };

@@ -46,7 +46,10 @@ export interface ShownUse {
 export const openingLines = ({ openings }: ShownUse): string[] =>
   openings.map(({ time, by }) => `${time.slice(0, 19)}Z by a ${by}`);
 
-/** The statement of a fit or an audience only selects rows. `runs` then says what they are for. */
+/**
+ * Whether to show `runs`. The statement of a fit or an audience only selects rows. `runs` then says
+ * what they are for.
+ */
 export const needsRuns = ({ statement, runs, class: kind }: ShownUse): boolean =>
   statement === null || runs?.startsWith(`${kind}`) === true;
 

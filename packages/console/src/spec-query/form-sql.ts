@@ -1,4 +1,4 @@
-/** Writes the form's question in SQL. Counts and averages are asked so. */
+/** Writes the form's question in SQL. Counts and averages are also asked as that SQL. */
 import { quoteLiteral } from '@scs/protocol/core';
 import type { TaskSpec } from '@scs/protocol/resources';
 import type { Preview } from '../api.ts';
@@ -7,7 +7,7 @@ import { capitalizeFirst, humanize } from '../titles.ts';
 type Conditions = NonNullable<TaskSpec['query']>['where'];
 type Quoter = (name: string) => string;
 
-const AUDIENCE = 'SQL counts these people, but the Vaults keep no audience of them.';
+const AUDIENCE_NOTE = 'SQL counts these people, but the Vaults keep no audience of them.';
 
 const sourceLines = (domain: string, where: Conditions, quoted: Quoter): string[] => [
   `FROM ${quoted(domain)}`,
@@ -38,7 +38,7 @@ export const sqlOfQuestion = (
   if (compute?.features?.length === 1 && rule?.atLeast !== undefined && otherRules.length === 0) {
     const source = sourceLines(compute.domain, compute.where ?? [], quoted);
     const inner = ['SELECT subject', ...source, `GROUP BY subject HAVING count(*) >= ${rule.atLeast}`];
-    return { text: perSubject(inner, ['SELECT count(*) AS people FROM person']), note: AUDIENCE };
+    return { text: perSubject(inner, ['SELECT count(*) AS people FROM person']), note: AUDIENCE_NOTE };
   }
   const [measure, ...otherMeasures] = query?.measures ?? [];
   if (!query || otherMeasures.length > 0 || (measure && measure.kind !== 'mean')) return undefined;
@@ -51,7 +51,7 @@ export const sqlOfQuestion = (
       ...source,
       ...groupBy,
     ].join('\n');
-    return { text, ...(query.audience && { note: AUDIENCE }) };
+    return { text, ...(query.audience && { note: AUDIENCE_NOTE }) };
   }
   const total = `sum(${quoted(measure.attribute)}) AS total`;
   const inner = [`SELECT subject, ${key}${total}`, ...source, key ? 'GROUP BY 1, 2' : 'GROUP BY 1'];

@@ -16,34 +16,38 @@ const noiseOf = ({ expected, forecast }: ResolvedTask): QuestionEstimate['noise'
 };
 
 /**
- * With `all`, the quorum is the number of Vaults that accept the task. Throws ScsError with the
- * masters' message.
+ * Estimates a question. With `asksAll`, the quorum is the number of Vaults that accept the task.
+ * Throws ScsError with the masters' message.
  */
-export const estimateQuestion = (written: TaskSpec, all: boolean, now: ConsoleGroupView): QuestionEstimate => {
-  const { genesis, domains } = now;
+export const estimateQuestion = (written: TaskSpec, asksAll: boolean, group: ConsoleGroupView): QuestionEstimate => {
+  const { genesis, domains } = group;
   const planned = resolveTask(written, genesis, undefined);
-  const shown = domainsRead(planned.plan).map(
+  const domainStatuses = domainsRead(planned.plan).map(
     (name) => domains.find((domain) => domain.spec.name === name)?.status ?? {},
   );
-  const odometers = shown.map((status) => status.odometers ?? []);
-  const places = shown.map((status) => status.places ?? []);
+  const odometers = domainStatuses.map((status) => status.odometers ?? []);
+  const places = domainStatuses.map((status) => status.places ?? []);
   const vaults = availabilityOf(
     vaultRequirementsOf(written, planned.plan),
     places,
     budgetFrom(odometers, written, planned),
   );
-  const ofAll = vaults ? quorumOfAll(vaults) : vaultsByGenesis(genesis, written);
-  const quorum = all ? ofAll : written.coordination.quorum;
+  const fullQuorum = vaults ? quorumOfAll(vaults) : vaultsByGenesis(genesis, written);
+  const quorum = asksAll ? fullQuorum : written.coordination.quorum;
   const spec = withQuorum(written, quorum);
-  const room = budgetFrom(odometers, spec, planned, vaults);
+  const budgetLeft = budgetFrom(odometers, spec, planned, vaults);
   const sizeBands = vaults && vaults.asked.length >= quorum ? vaults.asked.map(({ sizeBand }) => sizeBand) : undefined;
   const priced = resolveTask(spec, genesis, sizeBands);
   const resolved = vaults ? withAvailability(priced, vaults, quorum) : priced;
   const { privacyLoss, vaults: answering } = resolved.expected;
   const budget: BudgetView = {
-    tasks: Number(room.tasks),
-    vaults: room.vaults.map(({ vault, left }) => ({ vault, left: Number(left), limit: Number(room.actorShare) })),
-    returnsAt: returnOf(now),
+    tasks: Number(budgetLeft.tasks),
+    vaults: budgetLeft.vaults.map(({ vault, left }) => ({
+      vault,
+      left: Number(left),
+      limit: Number(budgetLeft.actorShare),
+    })),
+    returnsAt: returnOf(group),
   };
   return {
     quotes: resolved.quotes.map(({ amount, over }) => ({
@@ -55,6 +59,6 @@ export const estimateQuestion = (written: TaskSpec, all: boolean, now: ConsoleGr
     quorum,
     suppressedBelow: resolved.suppression.below,
     warnings: textsOf(resolved.warnings),
-    budget: now.problem ? { problem: now.problem } : { value: budget },
+    budget: group.problem ? { problem: group.problem } : { value: budget },
   };
 };

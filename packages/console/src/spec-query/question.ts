@@ -23,26 +23,34 @@ import { estimateQuestion } from './question-estimate.ts';
 import { valueOf, type ConsoleSources } from '../sources.ts';
 import { describeQuestion } from '../task-view.ts';
 
-const WHAT = 'The question';
+const SOURCE_NAME = 'The question';
 const VALID_SECONDS = 900;
+/** A placeholder for `maxFee` until the price is known. */
 const ANY_FEE = '999999999';
 /** The schema drops `file`, so a page can't make the plugin read one. */
 const Terms = TaskTerms.omit({ submitter: true, resultKey: true, maxFee: true });
-const Asked = z.object({
+const QuestionInput = z.object({
   namespace: z.string().max(63),
   name: z.string().max(253),
   maxFee: z.string().max(21),
   spec: Terms,
 });
 const Draft = z.looseObject({ spec: z.looseObject({}) });
-const parse = <T>(schema: z.ZodType<T>, input: unknown): T => parseWithSchema(schema, input, WHAT, 'ManifestInvalid');
+const parse = <T>(schema: z.ZodType<T>, input: unknown): T =>
+  parseWithSchema(schema, input, SOURCE_NAME, 'ManifestInvalid');
 
-/** The deadline depends only on the policy, so it is left out. */
+/**
+ * Identifies a question of one submitter. The deadline depends only on the policy, so it is left
+ * out.
+ */
 const fingerprint = (spec: TaskSpec): string =>
   createHash('sha256')
     .update(JSON.stringify([spec.submitter, Terms.parse({ ...spec, deadlineSeconds: undefined })]))
     .digest('hex');
-/** The name is short enough to be extended for a training's rounds. */
+/**
+ * Derives a Task's name from its spec. The name is short enough to be extended for a training's
+ * rounds.
+ */
 const nameOf = (spec: TaskSpec): string =>
   `${describeQuestion(spec).replace(' for ', ' ').slice(0, 30)} ${fingerprint(spec).slice(0, 6)}`
     .toLowerCase()
@@ -50,14 +58,14 @@ const nameOf = (spec: TaskSpec): string =>
 const yamlOf = ({ namespace, name, maxFee, spec }: ConsoleQuestion): string =>
   printYaml({ apiVersion: API_VERSION, kind: 'Task', metadata: { name, namespace }, spec: { ...spec, maxFee } });
 
-export const previewOf = async (sources: ConsoleSources, now: ConsoleGroupView, input: unknown): Promise<Preview> => {
+export const previewOf = async (sources: ConsoleSources, group: ConsoleGroupView, input: unknown): Promise<Preview> => {
   const draft = parse(Draft, input);
-  const all = asksAllVaults(draft.spec);
+  const asksAll = asksAllVaults(draft.spec);
   const terms = {
-    ...(!now.problem && { deadlineSeconds: longestDeadline(now.genesis.policy) }),
-    ...withChoiceParsed(all ? withQuorum(draft.spec, 1) : draft.spec, '"Vaults"'),
+    ...(!group.problem && { deadlineSeconds: longestDeadline(group.genesis.policy) }),
+    ...withChoiceParsed(asksAll ? withQuorum(draft.spec, 1) : draft.spec, '"Vaults"'),
   };
-  const asked = parse(Asked, { ...draft, spec: terms });
+  const asked = parse(QuestionInput, { ...draft, spec: terms });
   const submitter = valueOf(await sources.toReply(() => sources.actor()))?.address ?? PLACEHOLDER_SUBMITTER.submitter;
   const spec = parse(TaskTerms, {
     ...PLACEHOLDER_SUBMITTER,
@@ -65,8 +73,10 @@ export const previewOf = async (sources: ConsoleSources, now: ConsoleGroupView, 
     submitter,
     maxFee: asked.maxFee || ANY_FEE,
   });
-  const estimate = await sources.toReply(() => estimateQuestion(spec, all, now));
-  const quorum = all ? (valueOf(estimate)?.quorum ?? vaultsByGenesis(now.genesis, spec)) : spec.coordination.quorum;
+  const estimate = await sources.toReply(() => estimateQuestion(spec, asksAll, group));
+  const quorum = asksAll
+    ? (valueOf(estimate)?.quorum ?? vaultsByGenesis(group.genesis, spec))
+    : spec.coordination.quorum;
   const question = {
     ...asked,
     spec: withQuorum(asked.spec, quorum),
@@ -74,17 +84,17 @@ export const previewOf = async (sources: ConsoleSources, now: ConsoleGroupView, 
     maxFee: asked.maxFee || (valueOf(estimate)?.quotes.at(-1)?.amount ?? '0'),
   };
   // A copy of the manifest may be used later with other Vaults, so it keeps `quorum: all`.
-  const shown = all ? { ...question, spec: withQuorum(question.spec, 'all') } : question;
+  const forManifest = asksAll ? { ...question, spec: withQuorum(question.spec, 'all') } : question;
   return {
     question,
-    yaml: yamlOf(shown),
+    yaml: yamlOf(forManifest),
     outlook: estimate,
     sql: sqlOfQuestion(spec, await nameQuoter()),
   };
 };
 
 export const submitOnce = async (sources: ConsoleSources, input: unknown): Promise<TaskName> => {
-  const question = parse(Asked, input);
+  const question = parse(QuestionInput, input);
   const { namespace, name } = question;
   const { settings, kube } = sources;
   const signing = {
@@ -93,7 +103,7 @@ export const submitOnce = async (sources: ConsoleSources, input: unknown): Promi
     now: settings.now(),
     validSeconds: VALID_SECONDS,
   };
-  const task = await signTask({ ...signing, yaml: yamlOf(question), file: WHAT, namespace });
+  const task = await signTask({ ...signing, yaml: yamlOf(question), file: SOURCE_NAME, namespace });
   try {
     await kube.createTask(task, false);
   } catch (cause) {

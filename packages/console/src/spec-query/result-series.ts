@@ -10,7 +10,7 @@ import type { ModelCard } from '@scs/client/results';
 import type { ChartPoint, ChartSeries, ResultView } from '../api.ts';
 import type { UnitReader } from '../sql/sql-view.ts';
 
-interface Printed extends Pick<ResultFacts, 'privacyLoss'> {
+interface PrintedResult extends Pick<ResultFacts, 'privacyLoss'> {
   readonly halfWidth95: number;
   readonly cells: readonly {
     label: string;
@@ -30,7 +30,7 @@ const noiseNote = (width: number): string =>
   `Noise moves each number by ±${width.toLocaleString('en-US')} at most, in 95 of 100 cases.`;
 const numberOf = (text: string | undefined): number | undefined => (text === undefined ? undefined : Number(text));
 
-const counts = ({ cells, halfWidth95: width }: Printed): ChartSeries => ({
+const counts = ({ cells, halfWidth95: width }: PrintedResult): ChartSeries => ({
   title: 'Subjects',
   unit: 'people',
   note: noiseNote(width),
@@ -48,19 +48,19 @@ const quantileSeries = (hasInterval: boolean): Pick<ChartSeries, 'range' | 'note
         note: "The interval is in steps of the attribute's grid.",
       }
     : { note: 'This result holds no interval: noise may have chosen any step of the grid with a rank nearby.' };
-const measures = ({ cells }: Printed, unitOf: UnitReader): ChartSeries[] =>
-  (cells.find((cell) => cell.measures)?.measures ?? []).map(({ measure, label: meaning, unit, note }, place) => ({
+const measures = ({ cells }: PrintedResult, unitOf: UnitReader): ChartSeries[] =>
+  (cells.find((cell) => cell.measures)?.measures ?? []).map(({ measure, label: meaning, unit, note }, index) => ({
     title: meaning ? `${meaning}: ${measure.split(' of ')[0]}` : measure,
     ...unitOf(unit),
     ...(measure.startsWith('quantile')
       ? quantileSeries(note === undefined)
       : { range: INTERVAL, note: `Computed with ${note}${unit ? `, in ${unit}` : ''}.` }),
-    points: cells.map(({ label, measures: shown }): ChartPoint => {
-      const { value, from, to, below } = shown?.[place] ?? {};
+    points: cells.map(({ label, measures: cellMeasures }): ChartPoint => {
+      const { value, from, to, below } = cellMeasures?.[index] ?? {};
       return { label, value: numberOf(value), from: numberOf(from), to: numberOf(to ?? below) };
     }),
   }));
-const sums = ({ vector }: Printed): ChartSeries[] => {
+const sums = ({ vector }: PrintedResult): ChartSeries[] => {
   if (!vector?.values) return [];
   const { values, names, intervals, note, halfWidth95: width } = vector;
   const points = values.map((value, i) => ({
@@ -73,7 +73,7 @@ const sums = ({ vector }: Printed): ChartSeries[] => {
 
 /** `json` is what `result -o json` prints for `spec.query` or `spec.compute`. */
 export const querySeries = (json: string, unitOf: UnitReader): Pick<ResultView, 'series' | 'privacyLoss'> => {
-  const printed = JSON.parse(json) as Printed;
+  const printed = JSON.parse(json) as PrintedResult;
   const { privacyLoss: loss } = printed;
   return {
     privacyLoss: loss && personLossText(loss, loss.vaults),

@@ -19,7 +19,10 @@ const datesOf = ({ columns }: Table): string[] =>
 const dateOf = (table: Table, { column }: Choice): string | undefined =>
   datesOf(table).find((name) => name === column) ?? datesOf(table)[0];
 
-/** The period ends before the next day, so that it holds the last day's timestamps too. */
+/**
+ * Returns the period's condition. The period ends before the next day, so that it holds the last
+ * day's timestamps too.
+ */
 const conditionOf = (column: string, { first, last }: Choice): string | undefined => {
   const lastDay = parseDay(last);
   const ends = [
@@ -34,7 +37,10 @@ const periodText = ({ first, last }: Choice): string => {
   return first ? `from ${first}` : last ? `until ${last}` : 'all time';
 };
 
-/** The period is written in before planning, because a series may take its days from it. */
+/**
+ * Adds the period's condition to each table that has a date. The period is written in before
+ * planning, because a series may take its days from it.
+ */
 const withinPeriod = async (planner: Planner, sql: string, choice: Choice): Promise<string> => {
   const [postgres, quoted] = await Promise.all([loadPostgres(), nameQuoter()]);
   const catalogue = (await planner.catalogueFor?.(sql)) ?? (await planner.rules()).catalogue;
@@ -46,8 +52,9 @@ const withinPeriod = async (planner: Planner, sql: string, choice: Choice): Prom
 };
 
 /**
- * Every statement gets a title, so that none takes the dashboard's own. The title says if the
- * period does not apply, because the statement's tables have no date.
+ * Returns a question's statements as text. Every statement gets a title, so that none takes the
+ * dashboard's own. The title says if the period does not apply, because the statement's tables have
+ * no date.
  */
 const statementsOf = async (planner: Planner, name: string, report: Report, choice: Choice): Promise<string> => {
   const postgres = await loadPostgres();
@@ -65,7 +72,10 @@ const refusalOf = (error: unknown): string => {
   return error instanceof SqlError ? error.reason : error.message;
 };
 
-/** A question that is refused, alone or beside the earlier ones, is left out. Throws ScsError. */
+/**
+ * Builds the dashboard's report. A question that is refused, alone or beside the earlier ones, is
+ * left out. Throws ScsError.
+ */
 export const dashboardOf = async (
   planner: Planner,
   saved: readonly SavedQuestion[],
@@ -88,18 +98,19 @@ export const dashboardOf = async (
       leftOut.push({ name, why: refusalOf(error) });
     }
 
-  const refusalTo = (some: typeof parts): Promise<string | undefined> =>
-    plan(reportOf(some.map(({ text }) => text))).then(() => undefined, refusalOf);
+  const refusalTo = (candidates: typeof parts): Promise<string | undefined> =>
+    plan(reportOf(candidates.map(({ text }) => text))).then(() => undefined, refusalOf);
+  // If the whole report is refused, add the questions one by one to find those that fit.
   const fitTogether = parts.length === 0 || (await refusalTo(parts)) === undefined;
-  const taken = fitTogether ? parts : [];
+  const included = fitTogether ? parts : [];
   for (const part of fitTogether ? [] : parts) {
-    const why = await refusalTo([...taken, part]);
-    if (why === undefined) taken.push(part);
+    const why = await refusalTo([...included, part]);
+    if (why === undefined) included.push(part);
     else leftOut.push({ name: part.name, why });
   }
-  const tables = taken.flatMap((part) => part.tables);
+  const tables = included.flatMap((part) => part.tables);
   return {
-    sql: taken.length > 0 ? reportOf(taken.map(({ text }) => text)) : '',
+    sql: included.length > 0 ? reportOf(included.map(({ text }) => text)) : '',
     leftOut,
     dates: [...new Set(tables.flatMap(datesOf))],
     filtered: [...new Set(tables.flatMap((table) => dateOf(table, choice) ?? []))],

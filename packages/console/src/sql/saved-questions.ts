@@ -50,6 +50,7 @@ export const savedQuestions = async (folder: string): Promise<SavedQuestions> =>
   return { folder, questions, unreadable };
 };
 
+/** Runs a change of the folder, and returns its questions afterwards. */
 const changing = async (folder: string, change: () => Promise<void>): Promise<SavedQuestions> => {
   await change().catch((cause: unknown) => {
     if (cause instanceof ScsError || !(cause instanceof Error && 'code' in cause)) throw cause;
@@ -68,11 +69,11 @@ export const saveQuestion = (folder: string, input: unknown): Promise<SavedQuest
     const text = `${sql.trimEnd()}\n`;
     await mkdir(folder, { recursive: true, mode: 0o700 });
     // A full disk must not cost the earlier text, so a replacement is written beside it first.
-    const first = replace ? join(folder, `.${randomUUID()}`) : path;
-    await writeFile(first, text, { flag: 'wx' }).catch((cause: unknown) => {
+    const writtenPath = replace ? join(folder, `.${randomUUID()}`) : path;
+    await writeFile(writtenPath, text, { flag: 'wx' }).catch((cause: unknown) => {
       throw isErrno(cause, 'EEXIST') ? new ScsError('AlreadyExists', `Another question is saved as ${name}.`) : cause;
     });
-    if (replace) await rename(first, path);
+    if (replace) await rename(writtenPath, path);
   });
 
 export const forgetQuestion = (folder: string, input: unknown): Promise<SavedQuestions> =>

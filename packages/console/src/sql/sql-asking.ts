@@ -51,16 +51,16 @@ const Question = z.object({
   fresh: z.boolean(),
   fit: FitSpec.pick({ kind: true, label: true, time: true, event: true, by: true, until: true }).optional(),
 });
-const Which = z.object({ id: z.string().max(64) });
-const Paid = Question.extend({ ...Which.shape, maxFee: z.string().regex(/^\d{1,10}(\.\d{1,8})?$/) });
+const AskingId = z.object({ id: z.string().max(64) });
+const PaidQuestion = Question.extend({ ...AskingId.shape, maxFee: z.string().regex(/^\d{1,10}(\.\d{1,8})?$/) });
 const KEPT_ANSWERS = 20;
 
 /** Takes "2.5", "±1,000" and "5 %". A comma that might be a decimal point is refused. */
-const numberOf = (text: string, most: number, problem: string): number | undefined => {
+const numberOf = (text: string, maximum: number, problem: string): number | undefined => {
   const bare = text.replace(/^\s*±|%\s*$/, '').trim();
   if (bare === '') return undefined;
   const number = /^(\d*\.?\d+|[1-9]\d{0,2}(,\d{3})+)$/.test(bare) ? Number(bare.replaceAll(',', '')) : 0;
-  if (number > 0 && number <= most) return number;
+  if (number > 0 && number <= maximum) return number;
   throw new UsageError(problem);
 };
 const accuracyOf = (text: string): QuoteOptions['within'] => {
@@ -76,6 +76,7 @@ const optionsOf = ({ budget, within, questions, quorum, ...plain }: z.infer<type
   fresh: plain.fresh,
   budget: numberOf(budget, 100, 'The budget is a percentage above 0 and up to 100, such as 2.5.'),
   within: accuracyOf(within),
+  // Replacing the point makes `numberOf` refuse a fraction.
   questions: numberOf(questions.replace('.', 'x'), 1_000_000, '"Questions to come" is a whole number, such as 200.'),
   quorum: numberOf(quorum.replace(/^all$/, '').replace('.', 'x'), 1000, '"Fewest Vaults" is a whole number, or all.'),
 });
@@ -101,13 +102,16 @@ export const rowColumns = (sources: SqlSources, input: unknown): Promise<string[
     throw error;
   });
 
-/** A refusal needs no cluster, so it comes before any problem with one. */
+/**
+ * Returns a question's estimate or its refusal. A refusal needs no cluster, so it comes before any
+ * problem with one.
+ */
 export const quoteOf = async (sources: SqlSources, input: unknown): Promise<ReturnType<SqlApi['quote']>> => {
   const { session, fitter } = sources;
   const question = request(Question, input);
   try {
     if (question.fit) {
-      // Columns can be chosen only from a statement that holds, so its refusal comes first.
+      // Columns can be chosen only from a valid statement, so its refusal comes first.
       await rowColumnsOf(sources, sourceOf(question));
       const options = fitOptionsOf(question.fit, optionsOf(question));
       return { estimate: fitEstimateView(await fitter.quoteFit(sourceOf(question), options)) };
@@ -121,6 +125,7 @@ export const quoteOf = async (sources: SqlSources, input: unknown): Promise<Retu
   }
 };
 
+/** The questions under way and the latest answers, by the page's id. Each id is asked once. */
 export class Askings {
   readonly #sources: SqlSources;
   readonly #byId = new Map<string, Asking>();
@@ -130,11 +135,11 @@ export class Askings {
   }
 
   find(input: unknown): Asking | null {
-    return this.#byId.get(request(Which, input).id) ?? null;
+    return this.#byId.get(request(AskingId, input).id) ?? null;
   }
 
   begin(input: unknown): Asking {
-    const { id, maxFee, ...question } = request(Paid, input);
+    const { id, maxFee, ...question } = request(PaidQuestion, input);
     if (!this.#byId.has(id)) {
       const options = { ...optionsOf(question), maxFee };
       const ended = [...this.#byId].filter(([, { outcome }]) => outcome);
@@ -148,12 +153,15 @@ export class Askings {
   async #run(id: string, question: SqlQuestion, options: QuoteOptions): Promise<void> {
     const { session, fitter, settings } = this.#sources;
     const source = sourceOf(question);
-    const followed: QuoteOptions = { ...options, onProgress: (progress) => this.#byId.set(id, { question, progress }) };
+    const withProgress: QuoteOptions = {
+      ...options,
+      onProgress: (progress) => this.#byId.set(id, { question, progress }),
+    };
     const outcome = await this.#sources.toReply(async () => {
       try {
         if (question.fit)
-          return fitAnswerView(await fitter.fit(source, fitOptionsOf(question.fit, followed)), settings);
-        const answer = await session.ask(source, followed);
+          return fitAnswerView(await fitter.fit(source, fitOptionsOf(question.fit, withProgress)), settings);
+        const answer = await session.ask(source, withProgress);
         return answerView(answer, (await session.rules()).catalogue, settings.now());
       } catch (cause) {
         if (cause instanceof ScsError) throw cause;

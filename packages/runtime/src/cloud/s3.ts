@@ -150,14 +150,14 @@ export class S3Bucket implements Bucket {
       throw cloudError(error, { permission, on: this.#name });
     }
   }
-  #read(what: GetObjectCommandInput, limit: number): Promise<Uint8Array<ArrayBuffer>> {
+  #read(input: GetObjectCommandInput, limit: number): Promise<Uint8Array<ArrayBuffer>> {
     return this.#withCloudErrors('s3:GetObject', async () => {
-      for (let reading = 1; ; reading++) {
-        const { Body } = await this.#client.send(new GetObjectCommand(what));
+      for (let attempt = 1; ; attempt++) {
+        const { Body } = await this.#client.send(new GetObjectCommand(input));
         try {
           return await readWholeBody(Body, limit);
         } catch (error) {
-          if (reading === MAX_READ_ATTEMPTS || error instanceof CloudError) throw error;
+          if (attempt === MAX_READ_ATTEMPTS || error instanceof CloudError) throw error;
         }
       }
     });

@@ -53,7 +53,10 @@ const atLoad = await reach.atLoad();
 const tests: TestReach[] = [];
 for (const file of target.tests) tests.push(...(await reach.of(file)));
 
-/** A constant may matter to any test that uses its file, or is named after it. */
+/**
+ * Returns the tests for a mutant that runs at load. A constant may matter to any test that uses its
+ * file, or is named after it.
+ */
 const testsOfConstants = remembered((file: string): TestReach[] => {
   const ofFile = mutants.filter((other) => other.file === file);
   const hasOnlyConstants = ofFile.every((other) => atLoad.has(other.key));
@@ -66,6 +69,7 @@ const testsOf = ({ key, file }: Mutant): TestReach[] =>
 
 const affordsNewProcess = Number(values.limit) >= PROCESS_START_SECONDS;
 const killersBySource = new Map(target.sources.map((file): [string, string[]] => [file, []]));
+/** Runs the tests that reach a mutant, until one fails or the time limit is spent. */
 const judge = async (mutant: Mutant): Promise<Verdict> => {
   const inNewProcess = atLoad.has(mutant.key);
   if (inNewProcess && !affordsNewProcess) return 'not tried';
@@ -81,7 +85,8 @@ const judge = async (mutant: Mutant): Promise<Verdict> => {
     if (kill) return 'killed';
   }
   if (affordable.length < batches.length || !affordsNewProcess) return 'survived so far';
-  // A cache in the kept worker may have answered in the mutant's place.
+  // Try once more in a new process. A cache in the kept worker may have answered in the mutant's
+  // place.
   const { file, testIds, cpuSeconds: expectedSeconds } = batches[0]!;
   const kill = await tryToKill(runner, { file, testIds, mutant: mutant.id, inNewProcess: true, expectedSeconds });
   return kill ? 'killed' : 'survived';

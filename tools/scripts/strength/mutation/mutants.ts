@@ -49,6 +49,7 @@ const giveArrowABlock = ({ node }: BabelPath): void => {
   node.body = block;
 };
 
+/** Replaces Stryker's calls for activation and coverage by the state in state.ts. */
 const withOwnSwitches = (code: string): string =>
   `import { mutation } from '${import.meta.resolve('./state.ts')}';\n${code}`
     .replaceAll(/stryMutAct_9fa48\("(\d+)"\)/g, '(mutation.active === $1 && mutation.hit())')
@@ -58,12 +59,12 @@ const shorten = (code: string): string => code.replaceAll(/\s+/g, ' ').replace(/
 
 const mutantsOf = (
   { name: file, content }: Source,
-  all: readonly StrykerMutant[],
+  strykerMutants: readonly StrykerMutant[],
   refusals: RefusalMutants,
 ): Mutant[] => {
   const lines = content.split('\n');
   const changes: string[] = [];
-  return all.flatMap(({ id, fileName, mutatorName, replacement, location: { start, end } }) => {
+  return strykerMutants.flatMap(({ id, fileName, mutatorName, replacement, location: { start, end } }) => {
     if (fileName !== file) return [];
     const upToEnd = [...lines.slice(start.line, end.line), lines[end.line]!.slice(0, end.column)].join('\n');
     const original = upToEnd.slice(start.column);
@@ -93,8 +94,8 @@ export const instrument = async (names: readonly string[]): Promise<Mutant[]> =>
   };
   const { files, mutants } = await new Instrumenter(NO_LOG).instrument(sources, options);
   for (const { name, content } of files) writeFileSync(name, withOwnSwitches(content));
-  const all = sources.flatMap((source) => mutantsOf(source, mutants, refusals));
-  const missing = refusals.size - all.filter((mutant) => mutant.switchesRefusalOff).length;
+  const kept = sources.flatMap((source) => mutantsOf(source, mutants, refusals));
+  const missing = refusals.size - kept.filter((mutant) => mutant.switchesRefusalOff).length;
   if (missing > 0) throw new Error(`Stryker made no mutant for ${missing} reasons to refuse.`);
-  return all;
+  return kept;
 };

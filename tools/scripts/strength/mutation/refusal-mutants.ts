@@ -30,7 +30,7 @@ const addSwitch = (node: BabelPath['node'], off: boolean | undefined): void => {
   Object.assign(node, { type: 'ConditionalExpression', test, consequent, alternate });
 };
 
-/** Babel's first line is 1, and Stryker's is 0. */
+/** Returns a key for a mutant. Babel's first line is 1, and Stryker's is 0. */
 const nameOf = (file: string, { start, end }: Location, firstLine: number, replacement: string): string =>
   [file, start.line - firstLine, start.column, end.line - firstLine, end.column, replacement].join();
 

@@ -23,6 +23,10 @@ export interface SyntaxNode {
 /** An expression, and the value with which it refuses nothing. */
 export type Reason = readonly [node: SyntaxNode, off: boolean | undefined];
 
+/**
+ * The forms in which this project's statements and expressions refuse: a throw, a call of a helper,
+ * a failure's value, a code, a sentence, or a final state.
+ */
 const REFUSALS = [
   /^throw (?!error;|new Unprepared)/,
   /^(return )?(\w*([fF]ault|[rR]efus|Unknown)\w*|forbids|\w+edBefore)\(/,
@@ -67,6 +71,7 @@ export const reasonsToRefuse = (program: object, source: string): Reason[] => {
     const goesOnChecking = /^return \w+Refusal\(/.test(text(last));
     if ((refuses(last) && !goesOnChecking) || passesOn) return split(test, false);
     const block = nodes.map(statementsOf).find((statements) => statements.includes(node))!;
+    // An early exit before a final refusal is switched off by making its test true.
     const skipsRefusal = /^(return|continue)\b/.test(text(last)) && refuses(block.at(-1)!);
     if (skipsRefusal) return split(test, true);
     return RETURNS_NOTHING.test(text(last)) ? split(test, false) : [];
