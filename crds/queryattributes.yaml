@@ -237,6 +237,9 @@ spec:
                 key:
                   description: Whether each value belongs to one person.
                   type: boolean
+                long:
+                  description: Whether some values are longer than the part that SQL sees.
+                  type: boolean
                 measure:
                   description: Public bounds of sums, means and quantiles (B7); for numbers.
                   type: object

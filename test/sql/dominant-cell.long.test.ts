@@ -15,6 +15,7 @@ import { aPolicy } from '@scs/protocol/testing/genesis.ts';
 import type { LocalGroup, LocalRunner } from '@scs/trial';
 import { compared, coverageOf, type Compared } from './coverage.ts';
 import { groupOf, snapshotOf } from './purchases.ts';
+import { serveSnapshot } from './serve/served.ts';
 import { multiplied, Submitter } from './spending.ts';
 
 const SMALL = ['DELI', 'FLORAL', 'MEAT', 'PASTRY', 'SEAFOOD'];
@@ -83,6 +84,21 @@ test.each([SPEND, SPEND.replace('sum(spend)', 'count(*)')])(
     expect(coverageOf(second)).toBeGreaterThan(0.85);
   },
 );
+
+test('a client of serve gets the cells without their weights', async () => {
+  await using ending = new AsyncDisposableStack();
+  const { connect, requests } = await serveSnapshot(ending, catalogue, multiplied(snapshot, 10));
+  const client = await connect();
+  await client.query("SET scs.budget = '1%'; SET scs.fresh = on");
+  await client.rows(SPEND);
+  const cells = new Map((await client.rows(SPEND)) as [string, string][]);
+  expect(JSON.stringify(requests.at(-1)!.plan)).toContain('multiply');
+  const [truth] = await group.truth(plan(SPEND), postgres);
+  for (const department of SMALL) {
+    const [, sum] = truth!.rows.find(([key]) => key!.text === department)!;
+    expect(Math.abs(Number(cells.get(department)) / Number(sum!.text) - 1)).toBeLessThan(0.3);
+  }
+});
 
 test('under an approval, neither a stored table nor a stored histogram brings weights', async () => {
   const runner = aRunner();

@@ -55,19 +55,6 @@ const FROZEN: Readonly<Record<string, readonly string[]>> = {
   'upload.ts': ['resume at'],
 };
 
-/** These printers fit advice to their reader. A missed phrase changes only words. */
-const REWORDED: Readonly<Record<string, readonly string[]>> = {
-  'file.ts': [
-    'give more --rounds',
-    'Give more --rounds',
-    'a larger --budget',
-    'or give --bound',
-    'or ask for a partial answer',
-  ],
-  'plan-report.ts': ['on its'],
-  'sql-view.ts': ['larger --budget'],
-};
-
 test('no program outside legacy/ decides by a sentence of ours: use a code or a field', () => {
   const files = execFileSync('git', ['ls-files', '*.ts', '*.tsx', '*.py'], { cwd: ROOT, encoding: 'utf8' })
     .trim()
@@ -76,7 +63,7 @@ test('no program outside legacy/ decides by a sentence of ours: use a code or a 
   const matches = ownMatchesIn(new Map(files.map((file) => [file, readFileSync(join(ROOT, file), 'utf8')])));
   const unknown = matches.filter(
     ({ file, phrase }) =>
-      !file.includes('/legacy/') && ![FOREIGN, FROZEN, REWORDED].some((list) => list[basename(file)]?.includes(phrase)),
+      !file.includes('/legacy/') && ![FOREIGN, FROZEN].some((list) => list[basename(file)]?.includes(phrase)),
   );
   expect(unknown.map(({ file, phrase }) => `${file}: ${phrase}`)).toEqual([]);
 });

@@ -4,8 +4,8 @@ import { isOffline } from '@scs/client/cluster';
 import { UsageError } from '@scs/client/errors';
 import type { FitQuote, FitAnswer } from '@scs/client/fit';
 import type { SqlSource } from '@scs/client/planner';
-import { Session } from '@scs/client/sql';
-import type { Invocation } from '../shell/command.ts';
+import { briefText, Session } from '@scs/client/sql';
+import { isBrief } from '../sql/notes-option.ts';
 import { progressPrinter, runsOption } from '../sql/options.ts';
 import type { TrialHooks } from '../try/hooks.ts';
 import type { FitInvocation } from './options.ts';
@@ -13,9 +13,10 @@ import type { FitInvocation } from './options.ts';
 /** `--explain` gives a quote. */
 export type FitOutcome = { readonly quote: FitQuote } | { readonly answer: FitAnswer };
 
-const warn = ({ err }: Invocation, { planned, warnings }: FitQuote): void => {
+const warn = (invocation: FitInvocation, { planned, warnings }: FitQuote): void => {
+  const { err } = invocation;
   if (planned.today) err(`current_date is ${planned.today}.`);
-  for (const warning of warnings) err(`Warning: ${warning.text}`);
+  for (const warning of warnings) err(`Warning: ${isBrief(invocation) ? briefText(warning) : warning.text}`);
 };
 
 const PROGRESS_MS = 5000;

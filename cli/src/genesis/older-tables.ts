@@ -9,7 +9,7 @@ import { groupHas, rulesInForce, tryFindGenesis } from '@scs/client/cluster';
 import { parseTableFile, type TableAdapter } from '@scs/client/tables';
 import type { Invocation } from '../shell/command.ts';
 
-const NEW_SETTINGS = [...DECLARED_KEYS, 'common', 'period', 'key'] as const;
+const NEW_SETTINGS = [...DECLARED_KEYS, 'common', 'long', 'period', 'key'] as const;
 const MAX_NAMED_COLUMNS = 8;
 
 const olderColumn = (given: ColumnDefinition): ColumnDefinition => {

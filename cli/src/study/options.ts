@@ -4,12 +4,14 @@ import { outputOption, type Options } from '../shell/command.ts';
 import { GENESIS_OPTIONS, KUBE_OPTIONS } from '../shell/options.ts';
 import { TASK_OPTIONS } from '../sql/options.ts';
 import { TRY_OPTIONS } from '../try/options.ts';
+import { NOTES_OPTION } from '../sql/notes-option.ts';
 
 export const STUDY_OPTIONS = {
   file: { short: 'f', value: 'FILE', help: 'the study; - reads standard input' },
   explain: { help: "spend nothing: show each step's budget and expected precision, and what would stop it" },
   out: { value: 'FOLDER', help: 'write the report, its tables and figures, and the proofs there' },
   output: outputOption('text or json'),
+  ...NOTES_OPTION,
   data: { value: 'PATH', help: 'rehearse on files of this machine, beside the truth; one Vault, repeatable' },
   policy: { value: 'POLICY', help: 'with --data: study (default), production, or a file, as for try' },
   runs: { value: 'N', help: 'with --data: rehearse N times, and count how often each effect keeps its conclusion' },

@@ -154,8 +154,10 @@ export const testSqlAnswers = (results: SavedResults, names: readonly string[]):
 /** These are the results of `spec.query`, of `spec.compute` and of audiences. */
 export const testQueryAnswers = (results: SavedResults, names: readonly string[]): void => {
   const { released, printed, openInLibrary } = results;
-  test.each(names)('%s keeps its JSON and CSV, byte for byte', async (name) => {
-    expect(await printed(name, 'json')).toBe(released(`${name}.json`));
+  test.each(names)('%s keeps its JSON and CSV, byte for byte, and only adds the notes', async (name) => {
+    const json = await printed(name, 'json');
+    expect(json.replace(/,\n {2}"allNotes": \[\n.*?\n {2}\]/s, '')).toBe(released(`${name}.json`));
+    expect(JSON.parse(json).allNotes).toContainEqual(expect.objectContaining({ code: 'noise-size', severity: 'info' }));
     expect(await printed(name, 'csv')).toBe(released(`${name}.csv`));
   });
 

@@ -16,6 +16,15 @@ export class ConnectionFailure extends ScsError {
   }
 }
 
+/** Too few Vaults can answer, but some can. A study takes no partial answer. */
+export class PartialQuorum extends ScsError {
+  readonly inStudy: string;
+  constructor(fault: string, answering: number) {
+    super('QuorumUnreachable', `${fault} Wait, or ask for a partial answer with a quorum of ${answering} (--quorum).`);
+    this.inStudy = `${fault} Wait.`;
+  }
+}
+
 /** For a command that has made the kubeconfig itself. */
 export const withoutKubeconfigAdvice = (error: ScsError): string =>
   error instanceof ConnectionFailure ? error.problem : error.message;

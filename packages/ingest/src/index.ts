@@ -84,7 +84,7 @@ export {
   type WrittenColumn,
 } from './guess/readings.ts';
 export { mergedSettings, settingText, toYamlFlow, type MappingPreset, type Spelling } from './guess/settings.ts';
-export { isCurrencyName, mayBeMoney } from './remarks.ts';
+export { isCurrencyName } from './remarks.ts';
 export { FALSE_WORDS, isAmount, isFlag, MARKERS, normalizeName, TRUE_WORDS } from './spelling.ts';
 export {
   conversionAdvice,

@@ -1,4 +1,5 @@
 /** Says where an import looks for values that may not mean what is stored. */
+import { mayBeMoney, namesCurrency } from '@scs/protocol/catalogue';
 import { cellReader } from './cells.ts';
 import { foldColumnName } from './column-names.ts';
 import { type FileColumn, type ImportField, movesEveryOffset } from './fields.ts';
@@ -37,18 +38,7 @@ export const withDecimalMark = (field: ImportField, cells: readonly string[]): I
   return byComma! > byPoint! ? { ...field, decimal: 'comma' } : field;
 };
 
-const CURRENCY_NAME =
-  /^(.*currency|(.*[_.])?(ccy|curr|währung|waehrung|wahrung|devise|moneda|moeda|valuta))(_?iso)?(_?(code|cd|id))?$/;
-export const isCurrencyName = (name: string): boolean =>
-  CURRENCY_NAME.test(foldColumnName(name)) && !/concurrency/i.test(name);
-
-const MONEY =
-  /amount|amt|price|total|cost|revenue|sales|spend|paid|fee|tax|gross|(^|_)net|value|balance|refund|cents|betrag|preis|umsatz/;
-const NOT_MONEY =
-  /(^|_)(usd|eur|gbp|jpy|chf|converted|qty|quantity|count|items|units|weight|kg|grams|rate|rating|score|pct|percent|age|id)(_|$)/;
-/** Whether a number may be money in the row's own currency. `amount_usd` is converted already. */
-export const mayBeMoney = (name: string, hasPlaces: boolean): boolean =>
-  (hasPlaces || MONEY.test(name)) && !NOT_MONEY.test(name);
+export const isCurrencyName = (heading: string): boolean => namesCurrency(foldColumnName(heading));
 
 /** Returns the columns that seem to name the currency of an amount that is read. */
 export const currencyColumns = <C extends FileColumn>(fields: readonly ImportField[], columns: readonly C[]): C[] =>

@@ -49,7 +49,7 @@ const shortText = ({ report }: Question): string => report.source.text.replaceAl
 type ReleasedAnswer = Parameters<PostProcessor>[1][number];
 
 /** Leaves out the Task's other tables. Each field of the answer itself can change its numbers. */
-export const forEngineThread = ({ release: { task, threshold, plan }, ...answer }: ReleasedAnswer) => ({
+const forEngineThread = ({ release: { task, threshold, plan }, ...answer }: ReleasedAnswer) => ({
   ...answer,
   release: { task, threshold, plan },
 });
@@ -160,7 +160,7 @@ export class Answerer {
           for (const one of question.notices) notify(one);
           if (quote.isStored) return;
           isPaid = true;
-          beforePayment = textsOf(quote.warnings).map(warning);
+          beforePayment = textsOf(quote.warnings).map(inSettings).map(warning);
           for (const one of [notice(priceNote(quote)), ...beforePayment]) notify(one);
           this.#terminal.err(`${priceNote(quote)} ${shortText(question)}`);
         },

@@ -19,6 +19,7 @@ import { relationsIn, withColumnsLinkedIn } from './algebra/tables-read.ts';
 import { PostgresError, type Postgres } from './postgres/postgres.ts';
 import { identifierIn, matchingBy, reportJoin, tablesOfSides } from './bind/join-identifier.ts';
 import { withDeclaredMeaning } from './bind/declared/statement.ts';
+import { columnWarnings } from './bind/column-warnings.ts';
 import { tablesNamedIn } from './bind/links.ts';
 import { tablesTogether } from './bind/several-tables.ts';
 import type { Over } from './assemble/assemble.ts';
@@ -113,6 +114,7 @@ const planIn = (parsed: ParsedStatement, base: Base, report: Context['report']):
   const { postgres } = context;
   checkEventsApply(context);
   const over = overOfStatement(context);
+  const ofColumns = columnWarnings(parsed.select, base.tables);
   const statement = {
     text: parsed.text,
     title: parsed.title,
@@ -122,9 +124,9 @@ const planIn = (parsed: ParsedStatement, base: Base, report: Context['report']):
     postProcessing: postProcessingOf(select, postgres),
     unlimitedPostProcessing: postProcessingOf(unlimited, postgres),
     aggregatesChosenRows: context.selection.isAggregated,
-    warnings: distinctNotes(context.warnings),
+    warnings: distinctNotes([...context.warnings, ...ofColumns]),
     preliminary: [...questions.open.values()],
-    notes: distinctNotes(questions.notes),
+    notes: distinctNotes([...questions.notes, ...ofColumns]),
     mayBeBiased: questions.mayBeBiased,
   };
   if (blocks.length > 0) checkAggregates(statement.aggregates, over, base.tables, parsed.text);
@@ -145,7 +147,9 @@ export const refusalInJoin = (refusal: Refusal, { name }: Identifier): Refusal =
     return new Refusal(code, `${message} Outside of that subquery, ${instead}`, location);
   if (isUnknownColumn(refusal, 'subject'))
     return new Refusal(code, `This statement matches people by ${name}, so ${instead}`, location);
-  return new Refusal(code, message.replaceAll(/(?<!on its )\bsubject\b/g, name), location);
+  // Such a table is joined within its Vault, where the subject stays.
+  if (detail?.kind === 'lacksIdentifier') return refusal;
+  return new Refusal(code, message.replaceAll(/\bsubject\b/g, name), location);
 };
 
 const planJoin = (parsed: ParsedStatement, base: Base, identifier: Identifier) => {

@@ -18,7 +18,7 @@ export type RefusalCode =
 /** Marks the refusals that a later phase recovers from, or has better advice for. */
 type RefusalDetail =
   | { readonly kind: 'unknownColumn'; readonly column: string }
-  | { readonly kind: 'subjectLeavesVault' | 'tooCorrelated' | 'joinedKey' };
+  | { readonly kind: 'subjectLeavesVault' | 'lacksIdentifier' | 'tooCorrelated' | 'joinedKey' };
 
 /** The planner throws it. `located` turns it into the error that a user reads. */
 export class Refusal extends Error {

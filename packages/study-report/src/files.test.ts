@@ -205,7 +205,7 @@ test('a fit that stopped has its warning, and no estimate', () => {
     }));
   expect(textsIn(filesOf({ ...study, steps }), 'article > p, li, section > p')).toEqual([
     'This step gave no result that can be trusted.',
-    'Too few.',
+    'Too few people have a value in every column. Loosen the conditions.',
     ...steps.map(() => 'This step gave no estimates.'),
   ]);
 });
@@ -261,8 +261,10 @@ test.each(['</title><img id=x>', '" id="x', '&lt; & <!--', '=1+1', '@a,=1\n=2', 
   },
 );
 
-test('every file, and the JSON, has notes as sentences', () => {
-  const json = studyJson(study, new Date(0));
+test('every file, and the JSON outside of allNotes, has notes as sentences', () => {
+  const { allNotes, ...released } = JSON.parse(studyJson(study, new Date(0)));
+  expect(allNotes).toContainEqual(expect.objectContaining({ code: 'incomplete-result', step: 'adjusted' }));
+  const json = JSON.stringify(released);
   expect(json).toContain('did not answer.');
   for (const text of [json, ...Object.values(files), ...Object.values(rehearsed)])
     expect(text).not.toMatch(/"severity"|\[object /);

@@ -1,6 +1,7 @@
 /** Turns a finished study into its report, and the CSV and SVG files that lie beside it. */
 import { distinctNotes, textsOf } from '@scs/protocol/core';
-import type { StepResult, StudyResult } from '@scs/client/study';
+import { briefNotes } from '@scs/client/sql';
+import { briefWarningsOf, type StepResult, type StudyResult } from '@scs/client/study';
 import { baselineSection } from './baseline.ts';
 import { comparisonSection } from './comparison.ts';
 import { withWarnings } from './csv.ts';
@@ -43,14 +44,12 @@ const reported = (step: StepResult, study: StudyResult, now: Date): ReportedStep
     step,
     exhibits: section.exhibits.map((exhibit) => ({ ...exhibit, notes: [...subgroupNotes(step), ...exhibit.notes] })),
     findings: findings && { ...findings, notes: [...subgroupNotes(step), ...findings.notes] },
-    warnings: distinctNotes(step.warnings, study.warnings),
+    warnings: distinctNotes(briefWarningsOf(step), briefNotes(study.warnings, { tool: 'study' })),
   };
 };
 
-const stepFiles = (
-  { step, exhibits, findings, csv, warnings: own }: ReportedStep,
-  study: StudyResult,
-): ReportFile[] => {
+const stepFiles = ({ step, exhibits, findings, csv }: ReportedStep, study: StudyResult): ReportFile[] => {
+  const own = distinctNotes(step.warnings, study.warnings);
   const warnings = [...(study.rehearsal ? [`${REHEARSAL_MARK}.`] : []), ...textsOf([...study.warnings, ...own])];
   const chart = step.kind === 'comparison' && findings && chartOf(findings);
   const pictures = [...exhibits, ...(chart ? [chart] : [])]
@@ -72,7 +71,10 @@ export const reportFiles = (result: StudyResult, now: Date): ReportFile[] => {
     warnings: result.warnings.filter(({ code }) => code !== 'study-rehearsal'),
   };
   return [
-    { name: 'report.html', content: reportPage(study, steps, now) },
+    {
+      name: 'report.html',
+      content: reportPage({ ...study, warnings: briefNotes(study.warnings, { tool: 'study' }) }, steps, now),
+    },
     ...steps.flatMap((step) => stepFiles(step, study)),
   ];
 };

@@ -69,7 +69,7 @@ const chartsOf = (table: AnswerTable, general: readonly string[]): Picture[] =>
 
 export const statementSection = (answer: PrintableAnswer, catalogue: Catalogue, now: Date): Section => {
   const general = textsOf(unsampledNote(answer));
-  const { tables } = answerView(answer, catalogue, now);
+  const { tables } = answerView(answer, catalogue, now, 'study');
   return {
     exhibits: tables.flatMap((table) => [...chartsOf(table, general), tableOf(table, general)]),
     methods: [METHOD],

@@ -1,5 +1,5 @@
 /** Explains an interval that missed the truth: what clipping took, and which bound would do. */
-import { noteOf, type Note } from '@scs/protocol/core';
+import { noteOf, withAdvice, type Note } from '@scs/protocol/core';
 import { assemble, overOf, type Report } from '@scs/client/planner';
 import { loadPostgres } from '@scs/client/postgres';
 import { ignoring } from '@scs/client/core';
@@ -107,13 +107,9 @@ export const missNotes = async (asked: Asked, index: number, compared: Statement
     const options = await boundOptions(asked, index, column);
     const remedy =
       options && ` ${options} would keep ${100 * (1 - NOTABLE_LOSS)} % of what people add, with more noise.`;
-    notes.push(
-      noteOf(
-        'interval-missed',
-        `An interval missed. Clipping moved ${number} by ${Math.round(100 * share)} %, from ${formatRoughly(truth)} to ${formatRoughly(clipped)}.${remedy}`,
-        { columns: [column.name] },
-      ),
-    );
+    const fault = `An interval missed. Clipping moved ${number} by ${Math.round(100 * share)} %, from ${formatRoughly(truth)} to ${formatRoughly(clipped)}.`;
+    const note = noteOf('interval-missed', `${fault}${remedy}`, { columns: [column.name] });
+    notes.push(options ? withAdvice(note, fault, { setting: 'bound', flags: options }) : note);
   }
   return notes;
 };

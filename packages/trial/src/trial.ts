@@ -7,7 +7,7 @@
  */
 import { randomUUID } from 'node:crypto';
 import { setImmediate } from 'node:timers/promises';
-import { noteOf, type Note } from '@scs/protocol/core';
+import { noteOf, type Note, type NoteCode } from '@scs/protocol/core';
 import { ignoring } from '@scs/client/core';
 import type { Catalogue } from '@scs/protocol/catalogue';
 import type { Policy } from '@scs/protocol/governance';
@@ -123,6 +123,9 @@ const truthsOf = async (
   return truths;
 };
 
+/** The planner goes by the catalogue for these. A trial on files looks at the asked rows. */
+const SEEN_IN_ROWS = new Set<NoteCode>(['currencies-listed', 'pattern-on-long-text']);
+
 const comesFirst = ({ code }: Note): boolean => code === 'differs-from-database';
 
 /** Noise can make a run fail, as by a bound that puts the accuracy out of reach. */
@@ -200,11 +203,16 @@ export class Trial {
     return { report, catalogue, vaults, renamed };
   }
 
+  #withoutGuesses(notes: readonly Note[]): Note[] {
+    return notes.filter(({ code }) => this.#records.isDummy || !SEEN_IN_ROWS.has(code));
+  }
+
   async #quoted({ report, catalogue, vaults }: Planned, options: QuoteOptions): Promise<Quote> {
     const offers = offersOf(vaults, catalogue, this.#policy);
     const context = await reportQuoteContext(report, this.#policy, termsOf(options, undefined, report), offers);
     const quote = await quoteOf(report, options, withCellLosses(context), this.#now());
-    return { ...quote, obstacle: quote.obstacle ?? tooFewPeople(vaults, quote) };
+    const warnings = this.#withoutGuesses(quote.warnings);
+    return { ...quote, warnings, obstacle: quote.obstacle ?? tooFewPeople(vaults, quote) };
   }
 
   /** The price and the errors that a group would quote. Throws ScsError. */
@@ -307,7 +315,7 @@ export class Trial {
           ...table,
           result: comparison.result,
           notes: [
-            ...table.notes,
+            ...this.#withoutGuesses(table.notes),
             ...truths[i]!.notes.filter((note) => !comesFirst(note)),
             ...misses[i]!,
             ...advice,

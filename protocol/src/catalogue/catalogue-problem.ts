@@ -126,6 +126,7 @@ const derivationProblems = function* (
   if (groupable && !canBeGroupable(derivation)) yield `kind ${kind} can't be grouped by`;
   if (measure && !(kind === 'aggregate' && derivation.unit === 'number')) yield 'only numbers are measured';
   if (attribute.common && kind !== 'text') yield 'only a free text has common values';
+  if (attribute.long && kind !== 'text') yield 'only a free text can be long';
   if (attribute.period && source.type !== 'date') yield 'only a date has a period';
   if (attribute.key && kind !== 'text' && source.type !== 'integer') yield 'only a free text or an integer takes key';
 };

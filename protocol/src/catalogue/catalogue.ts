@@ -247,13 +247,15 @@ export const QueryAttribute = z.strictObject({
   /** Vaults refuse a row in which it would be NULL. Neither privacy nor cost may rely on that. */
   nullable: z.literal(false).exactOptional(),
   ...DeclaredType.shape,
-  // Only planners read the next three hints, so privacy does not depend on them.
+  // Only planners read the next four hints, so privacy does not depend on them.
   /** The values of a free text that are cells without a search. The commonest comes first. */
   common: z.array(z.string().min(1).max(64)).min(1).max(MAX_COMMON_VALUES).exactOptional(),
   /** A date stands for its period, and SQL sees that period's first day. */
   period: z.enum(columnPeriods).exactOptional(),
   /** Each value of this free text or integer belongs to one person, as an invoice's number does. */
   key: z.literal(true).exactOptional(),
+  /** Some values of this free text are longer than the part that SQL sees. */
+  long: z.literal(true).exactOptional(),
   /** Only numbers have bounds. */
   measure: MeasureBounds.optional(),
   /** Shown beside a number, such as "cents". */

@@ -58,5 +58,6 @@ export {
   ROOT_DOMAIN,
   TableDefinition,
 } from './tables/definition.ts';
+export { mayBeMoney, namesCurrency } from './tables/money-names.ts';
 export { connectionDifference, tableDifference } from './tables/difference.ts';
 export { DECLARED_KEYS, DeclaredType, isNumberType } from './declared-type.ts';

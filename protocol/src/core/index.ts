@@ -46,13 +46,17 @@ export { moveAbort } from './move-abort.ts';
 export { nearestName } from './nearest-name.ts';
 export { isNoteCode, type NoteCode } from './note-codes.ts';
 export {
+  type Advice,
+  advisingNote,
   distinctNotes,
+  MORE_BUDGET,
   type Note,
   noteOf,
   type NoteSeverity,
   type NoteSubject,
   prefixedNote,
   textsOf,
+  withAdvice,
 } from './notes.ts';
 export {
   FIRST_PROTOCOL,

@@ -23,12 +23,31 @@ export interface NoteSubject {
   readonly sites?: readonly string[];
 }
 
+/** Tools differ in how they take settings, so each printer words these remedies itself. */
+export type SettingRemedy =
+  /** `share` is such as '26%'. Without it, any larger budget helps. */
+  | { readonly setting: 'budget'; readonly share?: string }
+  /** `flags` are those of a command, such as `--bound "sum(spend)=900"`. */
+  | { readonly setting: 'bound'; readonly flags: string };
+
+/** A warning at a glance: what is wrong, and the one thing to do about it. */
+export interface Advice {
+  readonly fault: string;
+  readonly remedy: string | SettingRemedy;
+}
+
+export const MORE_BUDGET: SettingRemedy = { setting: 'budget' };
+
 export interface Note {
   readonly code: NoteCode;
   readonly severity: NoteSeverity;
   readonly about: NoteSubject;
-  /** For people. Unlike the other fields, it may quote an answer or a record. */
+  /** For people. Unlike the fields above, it may quote an answer or a record. */
   readonly text: string;
+  /** Replaces the text in a brief answer. */
+  readonly advice?: Advice;
+  /** Replaces the text in a study, where renaming its flags would not do. */
+  readonly inStudy?: string;
 }
 
 export const noteOf = (code: NoteCode, text: string, about: NoteSubject = {}): Note => ({
@@ -38,6 +57,18 @@ export const noteOf = (code: NoteCode, text: string, about: NoteSubject = {}): N
   text,
 });
 
+export const withAdvice = (note: Note, fault: string, remedy: Advice['remedy']): Note => ({
+  ...note,
+  advice: { fault, remedy },
+});
+
+/** Its text is the fault with all `remedies`. A brief answer gives only `remedy`. */
+export const advisingNote = (
+  code: NoteCode,
+  { fault, remedies, remedy }: Advice & { readonly remedies: string },
+  about: NoteSubject = {},
+): Note => withAdvice(noteOf(code, `${fault} ${remedies}`, about), fault, remedy);
+
 /** The sentences that a printer shows, and that released formats hold. */
 export const textsOf = (notes: readonly Note[]): string[] => notes.map(({ text }) => text);
 
@@ -46,6 +77,8 @@ export const prefixedNote = (prefix: string, note: Note, about: NoteSubject = {}
   ...note,
   about: { ...note.about, ...about },
   text: `${prefix}${note.text}`,
+  ...(note.advice && { advice: { ...note.advice, fault: `${prefix}${note.advice.fault}` } }),
+  ...(note.inStudy !== undefined && { inStudy: `${prefix}${note.inStudy}` }),
 });
 
 /**

@@ -190,7 +190,7 @@ export const INTRODUCED_IN = {
   amdProcessors: 8,
   /** A TDX quote can have a body of type 4. */
   extendedQuotes: 8,
-  /** A column may name its common values, the period of its dates, or that it is a key. */
+  /** A column may name its common values, the period of its dates, or that it is long or a key. */
   columnHints: 8,
   /** A weighted fit can measure each term's bias, and spare a label that is mostly zero. */
   revisedFits: 8,

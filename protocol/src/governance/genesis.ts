@@ -183,7 +183,9 @@ export const Genesis = GenesisFields.refine(
     ),
     needs('tables', 'the catalogue has the types, names or joins of table files', (one) => needsTables(one.catalogue)),
     needs('rowLimits', 'a table has maxRows', ({ catalogue }) => catalogue.domains.some(({ maxRows }) => maxRows)),
-    needs('columnHints', 'a column has common, period or key', (one) => one.catalogue.queryAttributes.some(hasHints)),
+    needs('columnHints', 'a column has common, long, period or key', (one) =>
+      one.catalogue.queryAttributes.some(hasHints),
+    ),
     needs('bridges', 'a link has maxMatches', ({ catalogue }) => catalogue.domains.some(isBridge)),
     needs('links', 'a table has subject, key or links, or a name beyond ASCII', (one) => needsLinks(one.catalogue)),
   )

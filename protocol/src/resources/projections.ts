@@ -414,6 +414,7 @@ export const QueryAttributeSpec = z.object({
   common: z.array(z.string().max(64)).max(250).optional().describe('The values of a free text that need no search.'),
   period: z.string().max(16).optional().describe('The period that each date stands for, such as month.'),
   key: z.boolean().optional().describe('Whether each value belongs to one person.'),
+  long: z.boolean().optional().describe('Whether some values are longer than the part that SQL sees.'),
   measure: z
     .object({
       low: z.int().describe("Least that a subject's total counts."),

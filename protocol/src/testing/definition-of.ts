@@ -30,6 +30,7 @@ const columnOf = (attribute: QueryAttribute, from: string): ColumnDefinition => 
     ...(attribute.common && { common: attribute.common }),
     ...(attribute.period && { period: attribute.period }),
     ...(attribute.key && { key: attribute.key }),
+    ...(attribute.long && { long: attribute.long }),
     ...(measure && { measure }),
     ...(unit !== undefined && { unit }),
     ...(description !== '' && { description }),

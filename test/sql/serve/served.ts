@@ -5,7 +5,6 @@
 import { setFlagsFromString } from 'node:v8';
 import pg from 'pg';
 import { plannedRequests } from '@scs/client/internal/sql/asking/tasks.ts';
-import type { TestSnapshot } from '@scs/executor/internal/sql/testing/run-on-rows.ts';
 import type { Catalogue } from '@scs/protocol/catalogue';
 import { parseSym } from '@scs/protocol/core';
 import { tablesOf } from '@scs/protocol/sql';
@@ -74,7 +73,7 @@ const sessionOf = (catalogue: Catalogue, vaults: LocalRunner, caps: Caps): Askin
 export const serveSnapshot = async (
   ending: AsyncDisposableStack,
   catalogue: Catalogue,
-  snapshot: TestSnapshot,
+  snapshot: Parameters<typeof groupOf>[1],
   limits: Partial<Limits> = {},
 ) => {
   // The plugin sets these too. Optimizing PGlite would take longer than the tests.

@@ -58,7 +58,7 @@ With --keys it is opened, and an answer to SQL keeps its printed numbers.`,
     if (incomplete) invocation.err(incomplete);
     if (path !== undefined) await save(invocation, path, await withPrinted(proof, keys));
     if (keys === undefined) return;
-    await printResult(printerOf(invocation), proof, {
+    await printResult(printerOf(invocation, 'result'), proof, {
       format,
       keys,
       findGenesis: () => genesisFor(invocation),

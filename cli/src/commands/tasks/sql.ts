@@ -3,6 +3,7 @@ import { distinctNotes } from '@scs/protocol/core';
 import { UsageError, withTexts } from '@scs/client/core';
 import { isOffline, tryCluster } from '@scs/client/cluster';
 import {
+  briefText,
   checkCost,
   checkVaults,
   DEFAULT_BUDGET_PERCENT,
@@ -32,7 +33,7 @@ import {
   TASK_OPTIONS,
   todayOption,
 } from '../../sql/options.ts';
-import { NOTES_OPTION, printerOf } from '../../sql/notes-option.ts';
+import { isBrief, NOTES_OPTION, printerOf } from '../../sql/notes-option.ts';
 
 const OPTIONS = {
   file: { short: 'f', value: 'FILE', help: 'statements, separated by semicolons; - reads standard input' },
@@ -127,7 +128,8 @@ const run = async (invocation: Given): Promise<void> => {
   const destination = await destinationOption(invocation, today);
   const onQuote = ({ preparation: { report }, warnings }: Quote): void => {
     if (report.today) invocation.err(`current_date is ${report.today}.`);
-    for (const warning of warnings) invocation.err(`Warning: ${warning.text}`);
+    for (const warning of warnings)
+      invocation.err(`Warning: ${isBrief(invocation) ? briefText(warning) : warning.text}`);
   };
   const onProgress = progressPrinter(invocation);
   const answer = await new Session(invocation).ask(source, {

@@ -70,6 +70,10 @@ test("a misspelt value in a subgroup is named before the run, and in the step's 
   const { out, err } = await study(withSteps(step), ...DATA, '-o', 'json');
   expect(err).toMatch(/Warning for some: .*matches nothing/);
   expect(JSON.parse(out).steps[0].warnings).toContainEqual(expect.stringContaining('matches nothing'));
+  expect(JSON.parse(out).allNotes).toMatchObject([
+    { code: 'study-rehearsal' },
+    { code: 'value-matches-nothing', step: 'some', about: { columns: ['sex'] } },
+  ]);
 });
 
 test("--runs judges the exposure's interaction, as the summary shows it", async () => {

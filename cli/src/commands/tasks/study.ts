@@ -2,6 +2,7 @@
 import { studyExplainLines, studyExplanation, studyJson, studyText } from '@scs/client/study';
 import { defineCommand } from '../../shell/command.ts';
 import { formatOf } from '../../shell/options.ts';
+import { isBrief } from '../../sql/notes-option.ts';
 import { STUDY_OPTIONS } from '../../study/options.ts';
 import { runStudy } from '../../study/run.ts';
 
@@ -15,7 +16,8 @@ Running it again pays only for the steps that are unfinished or changed. kubectl
   run: async (invocation) => {
     const format = formatOf(invocation, ['text', 'json']);
     const { out, err, now } = invocation;
-    const outcome = await runStudy(invocation, { progress: err });
+    const style = { isBrief: isBrief(invocation) };
+    const outcome = await runStudy(invocation, { progress: err, ...style });
     if ('quote' in outcome) {
       const { quote } = outcome;
       return out(
@@ -23,7 +25,7 @@ Running it again pays only for the steps that are unfinished or changed. kubectl
       );
     }
     const { result, report } = outcome;
-    out(format === 'json' ? studyJson(result, now()) : studyText(result, now()));
+    out(format === 'json' ? studyJson(result, now()) : studyText(result, now(), style));
     if (report !== undefined) err(`The report is ${report}`);
   },
 });

@@ -35,7 +35,7 @@ const SUMS_OF_RISK = 2;
 /**
  * The parts of a mean's budget, beside 1 for the sum that gives its estimate. Squares only set the
  * interval's width. Beside winsorised sums, those of the whole range are a check and a fallback.
- * docs/design/studies.md has the widths and the coverage under these parts.
+ * docs/reference/benchmarks.md has the widths and the coverage under these parts.
  */
 const PARTS = { leastCount: 0.2, squares: 0.2, fallbackSum: 0.15, fallbackSquares: 0.03 };
 

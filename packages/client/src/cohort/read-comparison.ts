@@ -11,13 +11,12 @@ import {
   standsOut,
   type ComparedGroup,
   type Comparison,
-  type Estimate,
   type Noised,
   type Quotient,
   type ScoreInterval,
 } from '@scs/statistics/cohort';
 import { mapped } from '@scs/statistics/fit';
-import { formatNumber, total, Z95 } from '@scs/statistics/numbers';
+import { formatNumber, isHiddenByNoise, total, Z95 } from '@scs/statistics/numbers';
 import type { AnsweredStatement } from '../sql/asking/stored/reuse.ts';
 import { rangeText, type Group } from './columns.ts';
 import { meanOf, type Measure } from './measures.ts';
@@ -69,23 +68,19 @@ const armOf = ({ measure: { measure }, per }: ComparisonDesign, group: Group, qu
   };
 };
 
-/** Noise that widens an interval by a quarter lowers a power of 80 % to 61 %. */
-const HARMFUL_WIDENING = 1.25;
-
-const includesZero = ({ low, high }: Estimate): boolean => low <= 0 && high >= 0;
-
-/** Whether a difference is inconclusive, and noise is a likely reason. */
-const isHiddenByNoise = (noised: Estimate, plain: Estimate): boolean => {
-  const isMuchWider = noised.high - noised.low > HARMFUL_WIDENING * (plain.high - plain.low);
-  return includesZero(noised) && (isMuchWider || !includesZero(plain));
-};
-
 export const inconclusiveNote = (terms: readonly string[], remedy = 'Give this step a larger budget.'): Note =>
   noteOf(
     'noise-inconclusive',
     `The result for ${terms.join(' and ')} is inconclusive, and privacy noise may hide a real effect. ${remedy}`,
     { terms },
   );
+
+/** A mean within this part of its range's end suggests many zeros, as a campaign's revenue has. */
+const NEAR_END = 0.01;
+
+/** Expectations set no limits on such an outcome, so they would not lower its noise. */
+const seemsLongTailed = ({ values: { low, high } }: RowColumn, { estimate }: ComparedGroup): boolean =>
+  estimate !== null && Math.min(estimate.value - low, high - estimate.value) < NEAR_END * (high - low);
 
 const noiseWarnings = ({ measure, outcome, isExpected }: ComparisonDesign, pairs: readonly Pair[]): Note[] => {
   const hidden = pairs.filter(([reference, other]) => {
@@ -95,7 +90,8 @@ const noiseWarnings = ({ measure, outcome, isExpected }: ComparisonDesign, pairs
   });
   if (hidden.length === 0) return [];
   const names = hidden.map(([reference, other]) => `"${other.shown.label}" against "${reference.shown.label}"`);
-  if (isExpected || measure.measure !== 'mean') return [inconclusiveNote(names)];
+  if (isExpected || measure.measure !== 'mean' || seemsLongTailed(outcome, hidden[0]![0].shown))
+    return [inconclusiveNote(names)];
   return [inconclusiveNote(names, `Describe ${outcome.name} under cohort.expect, as a rehearsal prints it.`)];
 };
 

@@ -50,7 +50,8 @@ export type { ReleasedTask, TaskRequest, TaskRunner } from '../sql/asking/runner
 export { uncheckedWarning, withPlanForText } from '../sql/foreign-answer.ts';
 export { answerCsv, textField } from '../sql/output/csv.ts';
 export { explainJson, explainLines, explanationOf, manifestLines } from '../sql/output/explain.ts';
-export { briefNotes, briefNotesOf } from '../sql/output/brief-notes.ts';
+export { briefNotes, briefNotesOf, briefText } from '../sql/output/brief-notes.ts';
+export { messageIn, type Tool } from '../sql/output/tools.ts';
 export { clippingIn, clippingOfFit } from '../sql/output/closing-line.ts';
 export { answerJson } from '../sql/output/json.ts';
 export { guessedWarning, taskNotes } from '../sql/output/notes.ts';

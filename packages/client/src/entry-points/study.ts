@@ -5,7 +5,7 @@ export { cohortContext } from '../study/budget.ts';
 export { costOfOrders, quoteWarnings, studyExplainLines, studyExplanation } from '../study/explain.ts';
 export { failingAt, isStudyText, readStudy, type StudyFile } from '../study/file.ts';
 export { GroupStudy, type FinishedStudy, type SavedRuns } from '../study/in-group.ts';
-export { studyJson, studyText } from '../study/output.ts';
+export { briefWarningsOf, studyJson, studyText } from '../study/output.ts';
 export { studyToApprove } from '../study/owners-page.ts';
 export { planCohort, planSteps, type PlannedStudy } from '../study/plan.ts';
 export { provenUnits, runProblem, totalChecks } from '../study/proven.ts';

@@ -5,10 +5,11 @@ import type { Estimate, FitStatistics, Weighting } from '@scs/statistics/estimat
 import { formatRoughly } from '@scs/statistics/numbers';
 import type { FitNumbers, ModelStatistics } from '@scs/statistics/fit';
 import type { PlainFit } from '../api/fit.ts';
-import { answerOf } from '../sql/output/json.ts';
+import { answerOf, plainNote } from '../sql/output/json.ts';
 import type { PrintableAnswer } from '../sql/output/printable-answer.ts';
 import { briefNotes } from '../sql/output/brief-notes.ts';
 import { taskNotes } from '../sql/output/notes.ts';
+import type { Tool } from '../sql/output/tools.ts';
 
 export interface FitAnswer
   extends Pick<PrintableAnswer, 'warnings' | 'tasks' | 'trial' | 'fileNotes'>, Pick<PlainFit, 'runs'> {
@@ -123,22 +124,24 @@ export const fitWarnings = ({ warnings, statistics: { problems, cautions = [] } 
   ...cautions,
 ];
 
-export const allNotesOfFit = (answer: FitAnswer, now: Date): Note[] => [
-  ...(answer.fileNotes ?? []),
-  ...fitWarnings(answer),
-  ...answer.notes,
-  ...taskNotes({ ...answer, tables: [] }, now),
-];
+export const allNotesOfFit = (answer: FitAnswer, now: Date): Note[] =>
+  [
+    ...(answer.fileNotes ?? []),
+    ...fitWarnings(answer),
+    ...answer.notes,
+    ...taskNotes({ ...answer, tables: [] }, now),
+  ].map(plainNote);
 
 /** As `fitWarnings`, with problems and cautions in short words. The verdict stays in front. */
-export const briefFitWarnings = (answer: FitAnswer): Note[] => {
+export const briefFitWarnings = (answer: FitAnswer, tool?: Tool): Note[] => {
   const { statistics } = answer;
-  const problems = briefNotes(statistics.problems);
-  const cautions = briefNotes(statistics.cautions ?? []);
+  const problems = briefNotes(statistics.problems, { tool });
+  const cautions = briefNotes(statistics.cautions ?? [], { tool });
   return fitWarnings({ ...answer, statistics: { ...statistics, problems, cautions } });
 };
 
-const plainStatistics = (statistics: ModelStatistics): FitStatistics => {
+const plainStatistics = (given: ModelStatistics): FitStatistics => {
+  const { hiddenByNoise: _, ...statistics } = given;
   const { problems, cautions } = statistics;
   const numbers: FitNumbers = statistics;
   return { ...numbers, problems: textsOf(problems), ...(cautions && { cautions: textsOf(cautions) }) };

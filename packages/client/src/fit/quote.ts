@@ -1,6 +1,15 @@
 /** A fit's Task and price, and the reason why fitting would fail or be of no use. */
 import type { Catalogue } from '@scs/protocol/catalogue';
-import { explain, formatEpsilon, formatSym, noteOf, parseEpsilon, rhoOfEpsilon, type Note } from '@scs/protocol/core';
+import {
+  advisingNote,
+  explain,
+  formatEpsilon,
+  formatSym,
+  MORE_BUDGET,
+  parseEpsilon,
+  rhoOfEpsilon,
+  type Note,
+} from '@scs/protocol/core';
 import type { Plan } from '@scs/protocol/plan';
 import { privacyLoss } from '@scs/protocol/privacy';
 import type { TaskSpec } from '@scs/protocol/resources';
@@ -78,10 +87,11 @@ const resolvedPlan = (spec: TaskSpec, { policy }: QuoteContext, catalogue: Catal
 };
 
 export const tooFewWarning = (needed: number, most: number): Note =>
-  noteOf(
-    'too-few-people',
-    `At this budget the fit needs about ${formatNumber(needed)} people, and there are at most ${formatNumber(most)}. Expect much noise. Fewer columns help, and so does a larger --budget, up to the limit of one Task.`,
-  );
+  advisingNote('too-few-people', {
+    fault: `At this budget the fit needs about ${formatNumber(needed)} people, and there are at most ${formatNumber(most)}.`,
+    remedies: 'Expect much noise. Fewer columns help, and so does a larger --budget, up to the limit of one Task.',
+    remedy: MORE_BUDGET,
+  });
 
 /** With less than this part of the people that it needs, a fit is mostly noise. */
 const HOPELESS = 0.1;

@@ -9,14 +9,14 @@ import type { Printer } from './printer.ts';
 export const FORMATS = ['text', 'csv', 'json'] as const;
 
 export const printAnswer = (
-  { out, err, now, onNotes, isBrief = false }: Printer,
+  { out, err, now, onNotes, isBrief, tool }: Printer,
   format: (typeof FORMATS)[number],
   answer: PrintableAnswer,
 ): void => {
   const notes = [...answer.warnings, ...answer.tables.flatMap((table) => table.notes), ...taskNotes(answer, now())];
   onNotes?.(notes);
   if (format === 'json') return out(answerJson(answer, now()));
-  if (format === 'text') return out(answerLines(answer, now(), { isBrief }).join('\n'));
+  if (format === 'text') return out(answerLines(answer, now(), { isBrief, tool }).join('\n'));
   // A sentence above the header would break the programs that read CSV.
   for (const { text } of notes) err(text);
   out(answerCsv(answer));

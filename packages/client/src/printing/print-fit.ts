@@ -31,13 +31,13 @@ export const fitJson = (answer: FitAnswer, now: Date): string =>
 
 /** Throws ScsError. */
 export const printFit = (
-  { out, outBytes, err, now, onNotes, isBrief = false }: Printer,
+  { out, outBytes, err, now, onNotes, isBrief, tool }: Printer,
   format: FitFormat,
   answer: FitAnswer,
 ): void => {
   checkFitFormat(answer.fit, format);
   onNotes?.(allNotesOfFit(answer, now()));
-  if (format === 'text') return out(fitLines(answer, now(), { isBrief }).join('\n'));
+  if (format === 'text') return out(fitLines(answer, now(), { isBrief, tool }).join('\n'));
   if (format === 'json') return out(fitJson(answer, now()));
   for (const warning of textsOf(fitWarnings(answer))) err(warning);
   if (format === 'csv') return out(fitCsv(answer));

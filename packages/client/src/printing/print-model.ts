@@ -1,5 +1,5 @@
 /** Prints a training's result. */
-import { noteOf } from '@scs/protocol/core';
+import { noteOf, type Note } from '@scs/protocol/core';
 import { coverageWarning, unansweredWarning, type TaskResult } from '@scs/protocol/task';
 import { hasLearner, trainingOf } from '@scs/protocol/plan';
 import { ScsError } from '../errors.ts';
@@ -68,17 +68,20 @@ export const showModel = (
   proof: TaskProof,
   opened: TaskResult,
   { item, shiftDays }: ScoringOptions,
+  caveats: readonly Note[] = [],
 ): void => {
   const trained = trainedOf(proof, opened);
   const card = modelCardOf(trained);
   const findings = modelCardOf({ ...trained, unconfirmed: undefined }).warnings;
-  printer.onNotes?.([
+  const allNotes = [
     ...incompleteNotes(card.coverage),
     ...unconfirmedNotes(trained.unconfirmed),
     ...findings.map(({ message }) => noteOf('training-finding', message)),
-  ]);
+    ...caveats,
+  ];
+  printer.onNotes?.(allNotes);
   if (format === 'text') return printer.out(cardLines(card).join('\n'));
-  if (format === 'json') return printer.out(JSON.stringify(card, null, 2));
+  if (format === 'json') return printer.out(JSON.stringify({ ...card, allNotes }, null, 2));
   const incomplete = coverageWarning(card.coverage);
   if (incomplete) printer.err(incomplete);
   if (format === 'onnx') printer.outBytes(onnxOf({ ...trained.training, parameters: trained.state.parameters }, card));

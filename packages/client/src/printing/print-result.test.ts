@@ -23,10 +23,12 @@ test.each([
   [5, 'search-keys', 'json'],
   [5, 'lookalike', 'model'],
   [5, 'fit-linear', 'model'],
-] as const)("the file of release %i's %s as %s is what that release printed", async (release, name, format) =>
-  expect(`${await printed(release, name, format)}\n`).toBe(
-    readFileSync(recordedFile(release, `released/${name}.${format}`), 'utf8'),
-  ),
+] as const)(
+  "the file of release %i's %s as %s is what that release printed, beside allNotes",
+  async (release, name, format) =>
+    expect(`${await printed(release, name, format)}\n`.replace(/,\n {2}"allNotes": \[\n.*?\n {2}\]/s, '')).toBe(
+      readFileSync(recordedFile(release, `released/${name}.${format}`), 'utf8'),
+    ),
 );
 
 test('the Tasks before an answer show what they found', async () => {

@@ -57,14 +57,13 @@ export const printResult = async (printer: Printer, proof: TaskProof, options: R
     return printAnswer(printer, format, queryAnswer(task, record, opened, catalogue));
   }
   if (format === 'csv') throw new UsageError('A model is no table. Use -o text, json, model or onnx.');
-  showModel(printer, format, proof, opened, options);
   if (record && isPilot(record)) {
-    printer.onNotes?.([OF_PILOT]);
-    printer.err(OF_PILOT.text);
-  } else if (task.status?.result?.provisional) {
-    printer.onNotes?.([PROVISIONAL]);
-    if (format === 'text') printer.out(PROVISIONAL.text);
+    showModel(printer, format, proof, opened, options, [OF_PILOT]);
+    return printer.err(OF_PILOT.text);
   }
+  const isProvisional = task.status?.result?.provisional;
+  showModel(printer, format, proof, opened, options, isProvisional ? [PROVISIONAL] : []);
+  if (isProvisional && format === 'text') printer.out(PROVISIONAL.text);
 };
 
 /** Returns what `printResult` prints, and throws as it does. */

@@ -1,5 +1,5 @@
 /** The warnings that precede the numbers of `spec.query` and `spec.compute` in every format. */
-import { noteOf, type Note } from '@scs/protocol/core';
+import { noteOf, withAdvice, type Note } from '@scs/protocol/core';
 import type { TaskResult } from '@scs/protocol/task';
 import type { ResultFacts } from '../result/facts.ts';
 import { displayCount, displayMeasure, measureName } from './measures.ts';
@@ -22,11 +22,14 @@ const noiseWarning = (result: TaskResult, { plan }: ResultFacts): Note | undefin
   const names = [...ofCells, ...ofVector];
   if (names.length === 0) return undefined;
   const more = names.length > MAX_NAMED_NUMBERS ? ` and ${names.length - MAX_NAMED_NUMBERS} more` : '';
-  const advice =
-    ofVector.length > 0 && result.vector!.length > 1
-      ? 'All numbers of a vector get the noise that its largest needs: ask for small ones in a task of their own.'
-      : 'Raise epsilon, lower the bounds, or ask about more people.';
-  return noteOf('mostly-noise', `Mostly noise: ${names.slice(0, MAX_NAMED_NUMBERS).join(', ')}${more}. ${advice}`);
+  const fault = `Mostly noise: ${names.slice(0, MAX_NAMED_NUMBERS).join(', ')}${more}.`;
+  if (ofVector.length > 0 && result.vector!.length > 1)
+    return noteOf(
+      'mostly-noise',
+      `${fault} All numbers of a vector get the noise that its largest needs: ask for small ones in a task of their own.`,
+    );
+  const note = noteOf('mostly-noise', `${fault} Raise epsilon, lower the bounds, or ask about more people.`);
+  return withAdvice(note, fault, 'Ask again with a larger epsilon.');
 };
 
 export const resultWarnings = (result: TaskResult, facts: ResultFacts): Note[] =>

@@ -6,6 +6,8 @@ import * as z from 'zod';
 import { distinctNotes, noteOf, type Note } from '@scs/protocol/core';
 import { isPilot } from '@scs/protocol/governance';
 import { withKeysOf, type Report } from '@scs/planner';
+import { mainTerms } from '@scs/statistics/fit';
+import { inconclusiveNote } from '../cohort/read-comparison.ts';
 import { ScsError } from '../errors.ts';
 import { fitWarnings, type FitAnswer } from '../fit/answer.ts';
 import { fitOfProof } from '../fit/task-fit.ts';
@@ -17,9 +19,10 @@ import type { ReportAnswer } from '../sql/asking/report-answer.ts';
 import { MILLION } from '../sql/asking/request.ts';
 import { OF_PILOT, PROVISIONAL } from '../result/notes.ts';
 import type { PrintableAnswer } from '../sql/output/printable-answer.ts';
+import { noteInStudy } from '../sql/output/tools.ts';
 import { answerOfTask, presentationOfTask } from '../sql/task-answer.ts';
 import { BudgetUnits, spendingOf } from './budget.ts';
-import { errorAt, percentOf, percentText, noteWithFields } from './file.ts';
+import { errorAt, percentOf, percentText } from './file.ts';
 import { requireFolderFor, type KeyFolders } from './old-keys.ts';
 import { printedCohort, sitesAsked, type PlannedStep, type PlannedStudy } from './plan.ts';
 import { asAnswered } from './release-7.ts';
@@ -96,8 +99,8 @@ export const openStep = async (
 
 const advisingFields = (statistics: FitAnswer['statistics']): FitAnswer['statistics'] => ({
   ...statistics,
-  problems: statistics.problems.map(noteWithFields),
-  ...(statistics.cautions && { cautions: statistics.cautions.map(noteWithFields) }),
+  problems: statistics.problems.map(noteInStudy),
+  ...(statistics.cautions && { cautions: statistics.cautions.map(noteInStudy) }),
 });
 
 const fitInStudy = (answer: FitAnswer): FitAnswer => ({
@@ -108,8 +111,8 @@ const fitInStudy = (answer: FitAnswer): FitAnswer => ({
 
 const statementInStudy = (answer: PrintableAnswer): PrintableAnswer => ({
   ...answer,
-  warnings: answer.warnings.map(noteWithFields),
-  tables: answer.tables.map((table) => ({ ...table, notes: table.notes.map(noteWithFields) })),
+  warnings: answer.warnings.map(noteInStudy),
+  tables: answer.tables.map((table) => ({ ...table, notes: table.notes.map(noteInStudy) })),
 });
 
 /** A study has fields where `sql` and `fit` have flags. */
@@ -118,14 +121,26 @@ const inStudy = (given: StepAnswer): StepAnswer => {
   return given.kind === 'sql' ? { ...given, answer: statementInStudy(given.answer) } : given;
 };
 
+/** A rehearsal judges this by its fit without noise, which a group lacks. */
+const inconclusiveWarnings = ({ fit, statistics, withoutNoise }: FitAnswer): Note[] => {
+  const { trusted, coefficients, hiddenByNoise = [] } = statistics;
+  if (withoutNoise || !trusted) return [];
+  const terms = coefficients.map(({ term }) => term);
+  const hidden = mainTerms(fit.columns ?? [], terms).filter((term) => hiddenByNoise.includes(term));
+  return hidden.length > 0 ? [inconclusiveNote(hidden)] : [];
+};
+
 export const stepResult = (
   { name, title, where, source, warnings: planned }: PlannedStep,
   given: StepAnswer,
   { warnings, ...paid }: Pick<StepResult, 'spent' | 'tasks' | 'warnings'>,
 ): StepResult => {
   const answered = inStudy(given);
-  const own = answered.kind === 'fit' ? fitWarnings(answered.answer) : answered.answer.warnings;
-  const all = distinctNotes([...warnings.map(noteWithFields), ...own, ...planned]);
+  const own =
+    answered.kind === 'fit'
+      ? [...fitWarnings(answered.answer), ...inconclusiveWarnings(answered.answer)]
+      : answered.answer.warnings;
+  const all = distinctNotes([...warnings.map(noteInStudy), ...own, ...planned]);
   return { name, title, where, sql: source.text, ...paid, warnings: all, ...answered };
 };
 

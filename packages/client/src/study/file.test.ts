@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { MAX_STUDY_STEPS } from '@scs/protocol/rules';
-import { UsageError } from '../errors.ts';
-import { errorAt, isStudyText, readStudy, withFields } from './file.ts';
+import { PartialQuorum, ScsError, UsageError } from '../errors.ts';
+import { errorAt, isStudyText, readStudy } from './file.ts';
 import { studyJsonSchema } from './schema.ts';
 
 const SPEC = {
@@ -53,14 +53,12 @@ test('a formula becomes one line, and a reference a text', () => {
 });
 
 test.each([
-  ['Give more --rounds, or give more --rounds.', 'Raise the field rounds, or raise the field rounds.'],
-  ['Wait, or give --bound.', 'Wait.'],
-  ['--bound "a=1" --bound "b=2" --bound "c=3" helps.', "A limit on each person's total, stated with least(), helps."],
-  ['Give a larger --budget.', 'Give a larger budget.'],
-  ['Set option by, not --bytes.', 'Set the field by, not --bytes.'],
-  ['It is wide. Narrow it with --clip now. Or wait.', 'It is wide. Or wait.'],
-  ['Wait, or ask for a partial answer with --quorum 2.', 'Wait.'],
-])('in a study, "%s" reads "%s"', (advice, text) => expect(withFields(advice)).toBe(text));
+  [new ScsError('Usage', 'Set option by, not --bytes.'), 'Set the field by, not --bytes.'],
+  [new ScsError('Usage', 'It is wide. Narrow it with --clip now. Or wait.'), 'It is wide. Or wait.'],
+  [new PartialQuorum('One is away.', 2), 'One is away. Wait.'],
+])('in a study, "%s" reads "%s"', (cause, text) =>
+  expect(errorAt(readStudy(JSON.stringify(SPEC), 'a'), ['name'], cause).message).toBe(`a, line 1, name: ${text}`),
+);
 
 test.each([
   ['name: a\nsteps:', true],

@@ -1,11 +1,11 @@
 /** Reads a study's file, and leads every refusal back to its line. */
 import { hash } from 'node:crypto';
-import type { Note } from '@scs/protocol/core';
 import { SqlError } from '@scs/planner';
 import { MAX_STUDY_LENGTH } from '@scs/protocol/resources';
 import { SpecError } from '../cohort/columns.ts';
-import { ScsError } from '../errors.ts';
+import { PartialQuorum, ScsError } from '../errors.ts';
 import { parseWithSchema, parseYaml, type YamlPositions } from '../files/yaml-file.ts';
+import { messageIn } from '../sql/output/tools.ts';
 import { StudySpec } from './schema.ts';
 
 export interface StudyFile {
@@ -38,29 +38,19 @@ const lineInBlock = (file: StudyFile, path: Path, before: string): number => {
   return line;
 };
 
-/** Advice that was written for `sql` and `fit` names their flags. A study has fields for these. */
-export const withFields = (message: string): string =>
-  message
-    .replaceAll('give more --rounds', 'raise --rounds')
-    .replaceAll('Give more --rounds', 'Raise --rounds')
-    .replaceAll(', or give --bound', '')
-    .replaceAll(/--bound "[^"]*"( --bound "[^"]*")*/g, "A limit on each person's total, stated with least(),")
-    .replaceAll('a larger --budget', 'a larger budget')
-    .replaceAll(/(?:--|option )(until|rounds|risks|expect|formula|vaults|usage|budget|by|time)\b/g, 'the field $1')
-    .replaceAll(/(?<=\.) [^.]*(--clip|set --quorum)[^.]*\./g, '')
-    .replace(/, or ask for a partial answer[^.]*/, '');
-
-export const noteWithFields = (note: Note): Note => ({ ...note, text: withFields(note.text) });
+const reasonOf = (cause: ScsError): string => {
+  if (cause instanceof PartialQuorum) return cause.inStudy;
+  return messageIn('study', cause instanceof SqlError ? cause.reason : cause.message);
+};
 
 /** `before` is the part of the field's text that comes before the cause. */
 export const errorAt = (file: StudyFile, path: Path, cause: ScsError, before?: string): ScsError => {
   const full = cause instanceof SpecError ? [...path, ...cause.path] : path;
   const line = before === undefined ? lineOf(file, full) : lineInBlock(file, full, before);
-  const reason = withFields(cause instanceof SqlError ? cause.reason : cause.message);
   const field = full.filter((key) => typeof key === 'string').join('.');
   return new ScsError(
     cause.code === 'Usage' ? 'StudyInvalid' : cause.code,
-    `${file.name}, line ${line}, ${field}: ${reason}`,
+    `${file.name}, line ${line}, ${field}: ${reasonOf(cause)}`,
   );
 };
 

@@ -5,15 +5,18 @@ import type { Estimate } from '@scs/statistics/cohort';
 import { formatNumber } from '@scs/statistics/numbers';
 import type { Expectations } from '../cohort/expected.ts';
 import { cohortText } from '../cohort/text.ts';
-import { fitWarnings, plainFit } from '../fit/answer.ts';
+import { briefFitWarnings, fitWarnings, plainFit } from '../fit/answer.ts';
 import { fitLines } from '../fit/output/text.ts';
 import { inOneLine } from '../permissions/own-rules.ts';
-import { answerOf } from '../sql/output/json.ts';
-import { answerLines, tableLines } from '../sql/output/text.ts';
+import { briefNotes } from '../sql/output/brief-notes.ts';
+import { answerOf, plainNote } from '../sql/output/json.ts';
+import { answerLines, tableLines, type TextStyle } from '../sql/output/text.ts';
 import { percentText } from './file.ts';
 import type { Flow, Repeats, StepResult, StudyResult } from './result.ts';
 
 type PrintedStudy = Pick<StudyResult, 'title' | 'warnings' | 'steps' | 'rehearsal' | 'spent'>;
+
+const IN_STUDY = { tool: 'study' } as const;
 
 const countsOf = ({ assessed, stages, included }: Flow): (Estimate | null)[] => [
   assessed,
@@ -39,23 +42,32 @@ const flowLines = (flow: Flow, truth: Flow | undefined): string[] => {
   ]);
 };
 
-const answerText = (step: StepResult, now: Date): string => {
-  const warnings = textsOf(step.warnings);
-  if (step.kind === 'sql') return answerLines({ ...step.answer, tasks: [] }, now).join('\n');
-  if (step.kind === 'fit') {
-    // The study's own last line says what all steps cost.
-    const further = distinctNotes(step.warnings, fitWarnings(step.answer));
-    return [...textsOf(further), ...fitLines(step.answer, now, { showsCost: false })].join('\n');
-  }
-  if (step.kind === 'flow') return [...warnings, ...flowLines(step.answer, step.truth)].join('\n');
-  return [...warnings, ...cohortText(step.answer, step.truth)].join('\n');
+/** A step's warnings, each with one remedy. A fit's verdict stays in front of its problems. */
+export const briefWarningsOf = (step: StepResult): Note[] => {
+  if (step.kind !== 'fit') return briefNotes(step.warnings, IN_STUDY);
+  const ofModel = { ...step.answer, warnings: [] };
+  const warnings = briefNotes(distinctNotes(step.warnings, fitWarnings(ofModel)), IN_STUDY);
+  return briefFitWarnings({ ...ofModel, warnings }, 'study');
 };
 
-const stepText = (step: StepResult, now: Date): string => {
+const shownTexts = (notes: readonly Note[], { isBrief }: TextStyle): string[] =>
+  textsOf(isBrief ? briefNotes(notes, IN_STUDY) : notes);
+
+const answerText = (step: StepResult, now: Date, style: TextStyle): string => {
+  if (step.kind === 'sql') return answerLines({ ...step.answer, tasks: [] }, now, style).join('\n');
+  if (step.kind === 'fit') {
+    const further = distinctNotes(step.warnings, fitWarnings(step.answer));
+    return [...shownTexts(further, style), ...fitLines(step.answer, now, style)].join('\n');
+  }
+  const lines = step.kind === 'flow' ? flowLines(step.answer, step.truth) : cohortText(step.answer, step.truth);
+  return [...shownTexts(step.warnings, style), ...lines].join('\n');
+};
+
+const stepText = (step: StepResult, now: Date, style: TextStyle): string => {
   const { title, name, where, spent } = step;
   const heading = `## ${title} (${name}, ${percentText(spent.percent)})`;
   const subgroup = where === undefined ? [] : [`Only people with ${where}.`];
-  return [...[heading, ...subgroup].map(inOneLine), answerText(step, now)].join('\n');
+  return [...[heading, ...subgroup].map(inOneLine), answerText(step, now, style)].join('\n');
 };
 
 const repeatsText = ({ runs, effects, allKept }: Repeats): string =>
@@ -89,14 +101,15 @@ const spentText = ({ rehearsal, spent: { percent, privacyLoss, runs } }: Printed
   return `${opening} ${percentText(percent)} of your budget: at most ${lossText(privacyLoss)} for a person.${included}`;
 };
 
-export const studyText = (result: PrintedStudy, now: Date): string => {
+export const studyText = (result: PrintedStudy, now: Date, { isBrief = false } = {}): string => {
+  const style = { ...IN_STUDY, isBrief };
   const { title, warnings, steps, rehearsal } = result;
   return [
-    [`# ${inOneLine(title)}`, ...textsOf(warnings)].join('\n'),
-    ...steps.map((step) => stepText(step, now)),
+    [`# ${inOneLine(title)}`, ...shownTexts(warnings, style)].join('\n'),
+    ...steps.map((step) => stepText(step, now, style)),
     ...(rehearsal?.repeats ? [repeatsText(rehearsal.repeats)] : []),
     ...(rehearsal?.expect ? [expectText(rehearsal.expect)] : []),
-    spentText(result),
+    `${spentText(result)}${isBrief ? ' See --notes.' : ''}`,
   ].join('\n\n');
 };
 
@@ -112,9 +125,22 @@ const plainStep = (step: StepResult, now: Date): object => {
   return { ...plain, answer: withTexts(step.answer), truth: step.truth && withTexts(step.truth) };
 };
 
+const notesOfAnswer = (step: StepResult): readonly Note[] => {
+  if (step.kind === 'sql') return step.answer.tables.flatMap(({ notes }) => notes);
+  return step.kind === 'fit' ? step.answer.notes : [];
+};
+
+const allNotesOfStudy = ({ warnings, steps }: StudyResult): object[] => [
+  ...warnings.map(plainNote),
+  ...steps.flatMap((step) =>
+    distinctNotes([...step.warnings, ...notesOfAnswer(step)]).map((note) => ({ ...plainNote(note), step: step.name })),
+  ),
+];
+
 /** The open end of an interval is null. */
 export const studyJson = (result: StudyResult, now: Date): string => {
   const { warnings, rehearsal, name, title, purpose, file, vaults, spent, steps } = result;
   const plain = { warnings: textsOf(warnings), rehearsal, name, title, purpose, digest: file.digest, vaults, spent };
-  return JSON.stringify({ ...plain, steps: steps.map((step) => plainStep(step, now)) }, null, 2);
+  const allNotes = allNotesOfStudy(result);
+  return JSON.stringify({ ...plain, steps: steps.map((step) => plainStep(step, now)), allNotes }, null, 2);
 };

@@ -12,7 +12,8 @@ import { epsilonFor, MILLION } from '../sql/asking/request.ts';
 import { plannedRequests } from '../sql/asking/tasks.ts';
 import { inMicroRho, inPercent, unitsOf, type BudgetUnits } from './budget.ts';
 import { cohortPeople, ownExpectations, statesExpectations, subgroupNeed } from './expectations.ts';
-import { errorAt, failingAt, noteWithFields, percentOf, percentText, withFields, type StudyFile } from './file.ts';
+import { messageIn, noteInStudy } from '../sql/output/tools.ts';
+import { errorAt, failingAt, percentOf, percentText, type StudyFile } from './file.ts';
 import { lostSitesObstacle, type LostSites } from './lost-sites.ts';
 import { sitesAsked, type PlannedStep, type PlannedStudy } from './plan.ts';
 import { fitPrecision, sqlPrecision } from './precision.ts';
@@ -199,9 +200,9 @@ const orderFor = async (standing: Standing, step: PlannedStep, note: RunNote, qu
     price: cost.price,
     tasks,
     precision,
-    assumes: assumes && withFields(assumes),
+    assumes: assumes && messageIn('study', assumes),
     // The study as a whole is held against the approvals, and against the budget that is left.
-    warnings: warnings.filter(({ code }) => code !== 'approval-lacking').map(noteWithFields),
+    warnings: warnings.filter(({ code }) => code !== 'approval-lacking').map(noteInStudy),
     obstacle: obstacle?.code === 'BudgetExhausted' ? undefined : obstacle,
   };
 };

@@ -108,6 +108,7 @@ export const readColumn = (name: string, item: Item): ColumnDefinition | Identif
       ...optional(settings, 'common', textsOf),
       ...optional(settings, 'period', (period) => wordOf(period, 'period', columnPeriods)),
       ...(isTrue(settings, 'key') && { key: true }),
+      ...(isTrue(settings, 'long') && { long: true }),
       ...optional(settings, 'measure', measureOf),
       ...optional(settings, 'unit', (unit) => textOf(unit, 'unit: mg/dl')),
     };

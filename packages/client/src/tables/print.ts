@@ -108,6 +108,7 @@ const columnLine = (column: ColumnDefinition): string => {
     textEntry('timeZone', column.timeZone),
     ['period', column.period],
     ['key', column.key],
+    ['long', column.long],
     ['common', column.common && texts(column.common)],
     textEntry('unit', unit),
     ['measure', measure && measureText(measure)],

@@ -161,7 +161,7 @@ const typed: Reader = (item, settings, from) => {
     case 'timestamp':
       return { rule: { kind: type, from }, keys: ['finest'] };
     case 'text':
-      return { rule: { kind: type, from }, keys: ['groupable', 'common', 'key'] };
+      return { rule: { kind: type, from }, keys: ['groupable', 'common', 'key', 'long'] };
     case 'key':
       return { rule: { kind: type, from }, keys: [] };
   }

@@ -18,7 +18,7 @@ import { briefNotes, clippingOfFit } from '@scs/client/sql';
 import type { ConsoleSettings } from '../settings.ts';
 import type { CurveView, EffectsView, FitView, TextTable } from '../api-fit.ts';
 import type { AnswerView, SqlEstimate } from '../api-sql.ts';
-import { costView, notesView, originOf, withFieldNames } from './sql-view.ts';
+import { costView, notesView, originOf, warningTexts, withFieldNames } from './sql-view.ts';
 
 const rowsOf = (columns: readonly { readonly cells: readonly string[] }[]): TextTable =>
   columns[0]?.cells.map((_, row) => columns.map(({ cells }) => cells[row] ?? '')) ?? [];
@@ -29,7 +29,7 @@ export const fitEstimateView = (quote: FitQuote): SqlEstimate => {
   return {
     ...costView({ ...quote, isStored, cost: isStored ? { ...cost, price: 0n, rho: 0 } : cost }),
     findsBounds: false,
-    statements: [{ cells: 0, errors: [], warnings: textsOf(warnings).map(withFieldNames) }],
+    statements: [{ cells: 0, errors: [], warnings: warningTexts(warnings) }],
     forecast: {
       peopleNeeded: peopleNeededText(forecast),
       intervals: rowsOf(forecastColumns(forecast)),
@@ -85,7 +85,7 @@ export const fitAnswerView = (answer: FitAnswer, settings: Pick<ConsoleSettings,
   const { fit, statistics, notes, tasks } = answer;
   const curves = curvesOf(answer);
   const shown = statistics.people ? notes : [];
-  const warnings = briefFitWarnings(answer);
+  const warnings = briefFitWarnings(answer, 'console');
   const verdict = warnings.findIndex(({ severity }) => severity === 'critical');
   return {
     warnings: textsOf(warnings).map(withFieldNames),
@@ -96,7 +96,7 @@ export const fitAnswerView = (answer: FitAnswer, settings: Pick<ConsoleSettings,
       summary: summaryLines(answer, 'Fitted'),
       figure: curves.length > 0 ? { time: fit.time ?? '', curves } : effectsOf(answer),
       tables: fitTables(answer).map(({ title, columns, below }) => ({ title, rows: rowsOf(columns), below })),
-      ...notesView(briefNotes(shown), clippingOfFit(shown), [
+      ...notesView(briefNotes(shown, { tool: 'console' }), clippingOfFit(shown), [
         ...distinctNotes(fitWarnings(answer), warnings),
         ...shown,
       ]),

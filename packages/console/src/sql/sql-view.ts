@@ -6,6 +6,8 @@ import { ScsError } from '@scs/client/core';
 import {
   boundLines,
   briefNotesOf,
+  briefText,
+  messageIn,
   clippingIn,
   CLIPPED_COLUMN,
   showsClipped,
@@ -32,6 +34,7 @@ import {
   type ResultColumn,
   type ResultValue,
   type ShownTable,
+  type Tool,
 } from '@scs/client/sql';
 import type {
   AnswerRow,
@@ -117,17 +120,10 @@ export const joinStarterViews = (
   });
 
 /** The library's messages name the command's flags, and the page has fields for them. */
-export const withFieldNames = (message: string): string =>
-  message
-    .replace('larger --budget', 'larger budget')
-    .replace('--budget ', 'a budget of ')
-    .replace('--questions', '"Questions to come"')
-    .replace('--within ', 'an accuracy of ')
-    .replace('--vaults', '"Vaults"')
-    .replace('--quorum', '"Fewest Vaults"')
-    .replace('--by', '"A curve for each"')
-    .replace('--until', '"Until"')
-    .replace('--usage', '"Purpose"');
+export const withFieldNames = (message: string): string => messageIn('console', message);
+
+export const warningTexts = (warnings: readonly Note[]): string[] =>
+  warnings.map((note) => briefText(note, { tool: 'console' }));
 
 type Priced = Pick<Quote, 'quoteContext' | 'cost' | 'obstacle' | 'isStored'>;
 type CostView = Omit<SqlEstimate, 'findsBounds' | 'statements'>;
@@ -144,7 +140,7 @@ export const costView = ({ quoteContext, cost, obstacle, isStored }: Priced): Co
 export const estimateView = (quote: Quote, catalogue: Catalogue): SqlEstimate => {
   const { preparation, quoteContext } = quote;
   const pace = quote.warnings.filter(({ code }) => code === 'budget-pace');
-  const general = [...textsOf(leftOutWarnings(quoteContext)), ...textsOf(pace).map(withFieldNames)];
+  const general = [...leftOutWarnings(quoteContext), ...pace];
   const { tables } = preparation.report;
   const unitOf = unitsIn(catalogue, ...tables.map(({ name }) => name));
   return {
@@ -153,7 +149,7 @@ export const estimateView = (quote: Quote, catalogue: Catalogue): SqlEstimate =>
     statements: forecastIn(preparation, quoteContext).map(({ statement, cells, columns, warnings }, i) => ({
       title: statement.title,
       cells,
-      warnings: [...(i === 0 ? general : []), ...textsOf(warnings)],
+      warnings: warningTexts([...(i === 0 ? general : []), ...warnings]),
       errors: columns.flatMap(({ name, isSum, sums }) =>
         sums.map(({ label, unit, halfWidth, timesBound, percent }) => ({
           column: name,
@@ -220,7 +216,7 @@ export const notesView = (
 ): Pick<AnswerTable, 'notes' | 'criticalNotes' | 'allNotes'> => {
   const criticalNotes = brief.flatMap(({ severity }, i) => (severity === 'critical' ? [i] : []));
   return {
-    notes: [...textsOf(brief).map(withFieldNames), ...clipping],
+    notes: [...textsOf(brief), ...clipping],
     allNotes: textsOf(all).map(withFieldNames),
     ...(criticalNotes.length > 0 && { criticalNotes }),
   };
@@ -245,11 +241,16 @@ const withClipped = (result: PrintableTable['result']): PrintableTable['result']
   };
 };
 
-export const answerView = (answer: PrintableAnswer, catalogue: Catalogue, now: Date): AnswerView => {
+export const answerView = (
+  answer: PrintableAnswer,
+  catalogue: Catalogue,
+  now: Date,
+  tool: Tool = 'console',
+): AnswerView => {
   const answering = answer.tables.flatMap(({ tasks }) => tasks);
   const unitOf = unitsIn(catalogue, ...answering.flatMap(({ domains }) => domains));
   return {
-    warnings: textsOf(answer.warnings),
+    warnings: warningTexts(answer.warnings),
     tables: answer.tables.map((table) => {
       const { title, sql, notes } = table;
       const result = withClipped(table.result);
@@ -272,7 +273,7 @@ export const answerView = (answer: PrintableAnswer, catalogue: Catalogue, now: D
           ...unitOf(column.unit),
         })),
         rows: rowsOf({ ...table, result }),
-        ...notesView([...before, ...briefNotesOf(table), ...after], clippingIn([table]), [
+        ...notesView([...before, ...briefNotesOf(table, tool), ...after], clippingIn([table]), [
           ...before,
           ...notes,
           ...bounds,

@@ -81,7 +81,9 @@ export const tablesOfSides = (statements: readonly JoinedStatement[]): (readonly
     const first = sorted.find(({ identifiers }) => identifiers?.some((one) => one.column === column));
     if (first) return [first, ...sorted.filter((table) => table !== first)];
     const message = `People are matched by ${column} here, and ${identifiersText(side[0]!)}. Join it on its subject to a table of its Vault that has ${column}.`;
-    throw new Refusal('SqlUnsupported', message, reads.find(({ table }) => table === side[0])?.location);
+    throw new Refusal('SqlUnsupported', message, reads.find(({ table }) => table === side[0])?.location, {
+      kind: 'lacksIdentifier',
+    });
   });
 };
 

@@ -162,7 +162,7 @@ const joinedTable = (
   const hasIdentifier = table.identifiers?.some((one) => one.column === identifier.column);
   if (!hasIdentifier && !hasSubject) {
     const message = `People are matched by ${identifier.column} here, and ${identifiersText(table)}${table.identifiers ? ` (${table.identifiers.map((one) => one.column).join(', ')})` : ''}. Governance can give both tables one identifier. Or join it on its subject to a table of its Vault that has one.`;
-    throw new Refusal('SqlUnsupported', message, range);
+    throw new Refusal('SqlUnsupported', message, range, { kind: 'lacksIdentifier' });
   }
   const { events, ...vaults } = given;
   const choice = vaultChoiceText(vaults) === '' ? undefined : vaults;

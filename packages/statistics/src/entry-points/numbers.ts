@@ -11,3 +11,4 @@ export {
 export { formatNumber, formatRoughly, formatRounded } from '../numbers/number-text.ts';
 export { roundDown, roundUp } from '../numbers/rounding.ts';
 export { total } from '../numbers/total.ts';
+export { isHiddenByNoise } from '../numbers/inconclusive.ts';

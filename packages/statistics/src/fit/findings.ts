@@ -22,4 +22,6 @@ export interface FitFindings extends Partial<Omit<FitNumbers, 'trusted'>> {
   /** Each is a reason not to trust the fit. */
   readonly problems: readonly Note[];
   readonly cautions?: readonly Note[];
+  /** The terms that are inconclusive, probably because of the noise. */
+  readonly hiddenByNoise?: readonly string[];
 }

@@ -11,7 +11,7 @@ import type { FitFindings, FitNumbers, FitOutcome } from './findings.ts';
 import { survivalFindings } from './survival.ts';
 import { treeFindings } from './trees.ts';
 
-export interface ModelStatistics extends FitNumbers, Pick<FitFindings, 'problems' | 'cautions'> {
+export interface ModelStatistics extends FitNumbers, Pick<FitFindings, 'problems' | 'cautions' | 'hiddenByNoise'> {
   readonly model?: FittedModel;
 }
 

@@ -1,5 +1,5 @@
 /** Survival curves by group, and their comparison. */
-import { noteOf, type Note } from '@scs/protocol/core';
+import { advisingNote, MORE_BUDGET, noteOf, type Note } from '@scs/protocol/core';
 import {
   range,
   stepsOf,
@@ -41,9 +41,13 @@ const timeProblems = (
     `Many events fall into one step of ${time.step}. End the follow-up earlier with --until, for shorter steps.`,
     { columns: [time.name] },
   );
-  const early = noteOf(
+  const early = advisingNote(
     'negative-times',
-    `About ${formatNumber(negative)} people have a negative ${time.name}, and are left out. Check how it is computed, or leave them out with WHERE.`,
+    {
+      fault: `About ${formatNumber(negative)} people have a negative ${time.name}, and are left out.`,
+      remedies: 'Check how it is computed, or leave them out with WHERE.',
+      remedy: 'Check how it is computed.',
+    },
     { columns: [time.name] },
   );
   return [
@@ -101,9 +105,13 @@ export const survivalFindings = ({ columns, training, state, threshold, hasLegac
     .filter((group) => !compared.includes(group))
     .map((group) => {
       const whose = by ? ` with ${by.name} = ${nameOf(group)}` : '';
-      return noteOf(
+      return advisingNote(
         'faint-curve',
-        `Too few ${shown.includes(group) ? 'events' : 'people'}${whose} stand out from the noise. Widen the statement, or raise the budget.`,
+        {
+          fault: `Too few ${shown.includes(group) ? 'events' : 'people'}${whose} stand out from the noise.`,
+          remedies: 'Widen the statement, or raise the budget.',
+          remedy: MORE_BUDGET,
+        },
         { columns: by ? [by.name] : [] },
       );
     });

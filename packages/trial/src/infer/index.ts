@@ -11,14 +11,19 @@ import {
   isCurrencyName,
   isDeletionName,
   isPresent,
-  mayBeMoney,
   problemOf,
   rowsOf,
   settingText,
   sqlNameOf,
   type Habits,
 } from '@scs/ingest';
-import { groupNames, isWithoutPeople, type IdentifierDefinition, type TableDefinition } from '@scs/protocol/catalogue';
+import {
+  mayBeMoney,
+  groupNames,
+  isWithoutPeople,
+  type IdentifierDefinition,
+  type TableDefinition,
+} from '@scs/protocol/catalogue';
 import { Mapping } from '@scs/protocol/resources';
 import { withFormatErrors, type Profiled, type SourceFile, type Sql } from '@scs/ingest/staging';
 import { Mentions } from '../names/mentions.ts';

@@ -18,7 +18,7 @@ export interface InferredColumn {
   /** A column without a rule is left out. */
   readonly rule?: DerivationRule;
   readonly declared?: DeclaredType;
-  readonly hints?: Pick<ColumnDefinition, 'common' | 'period' | 'key'>;
+  readonly hints?: Pick<ColumnDefinition, 'common' | 'long' | 'period' | 'key'>;
   /** There is one for each file. */
   readonly spellings?: readonly Spelling[];
   /** Each continues the sentence "column x ...". */

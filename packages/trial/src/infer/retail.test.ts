@@ -77,6 +77,7 @@ test.each([
   const { codes, said } = await ask(statement);
   expect(said.includes('amount in several currencies (JPY, USD)'), said).toBe(isMixed);
   expect(codes).not.toContain('units-not-compared');
+  expect(codes).not.toContain('currencies-listed');
 });
 
 test('a pattern that misses the end of a long text names the cause', async () => {
@@ -90,13 +91,14 @@ test('a proposal has the hints, and no rare value', async () => {
   const text = tableFileText([table!.definition]);
   const hints = withTableFile(text, 'inferred', 'Invalid').queryAttributes.map((one) => [
     one.name,
-    one.common ?? one.period ?? one.key,
+    one.common ?? one.period ?? one.key ?? one.long,
   ]);
   expect(Object.fromEntries(hints)).toEqual({
     invoiceno: true,
     receipt_no: true,
     name: true,
     beleg: true,
+    page: true,
     invoice_month: 'month',
     product: ['tea', 'cake'],
   });

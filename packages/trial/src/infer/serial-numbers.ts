@@ -1,6 +1,7 @@
 /** Recognizes the numbers of invoices and orders by their values, whatever their heading. */
+import { mayBeMoney } from '@scs/protocol/catalogue';
 import { noteOf } from '@scs/protocol/core';
-import { isPersonHeading, isPresent, mayBeMoney, wordsOf } from '@scs/ingest';
+import { isPersonHeading, isPresent, wordsOf } from '@scs/ingest';
 import type { Evidence, InferredColumn } from './inferred-column.ts';
 import { QUANTITY_WORD } from './numbers.ts';
 import { personalByContent, personalByHeading } from './personal.ts';

@@ -112,7 +112,7 @@ export const withCutNote = ({ name, heading, longest }: Evidence, inferred: Infe
     'text-cut',
     `has up to ${longest} characters, and a pattern or comparison sees only the first ${MAX_TEXT_CHARACTERS}; to search all of it, give the mapping computed: ${computed}`,
   );
-  return { ...inferred, notes: [...inferred.notes, note] };
+  return { ...inferred, hints: { ...inferred.hints, long: true }, notes: [...inferred.notes, note] };
 };
 
 /** `reason` says why the column has no other type. */

@@ -1,9 +1,10 @@
 /** Warns of a statement that reads amounts of several currencies as if they were of one. */
 import type { SelectStmt } from 'libpg-query';
-import { noteOf, quoteIdentifier, type Note } from '@scs/protocol/core';
+import { mayBeMoney } from '@scs/protocol/catalogue';
+import { advisingNote, quoteIdentifier, type Note } from '@scs/protocol/core';
 import type { Postgres } from '@scs/client/postgres';
 import { as, findAll, fromItems, lastName } from '@scs/client/syntax-tree';
-import { formatColumnNames, isCurrencyName, mayBeMoney, printable } from '@scs/ingest';
+import { formatColumnNames, isCurrencyName, printable } from '@scs/ingest';
 import type { Sql } from '@scs/ingest/staging';
 import { inDuckDb } from '../plain/engines.ts';
 import type { Pool } from '../plain/pool.ts';
@@ -76,6 +77,12 @@ export const currencyNotes = async (
   const codes = rows?.[0]?.[0]?.split(',').toSorted();
   if (!codes) return [];
   const { column, currency } = amount;
-  const text = `The asked rows have ${column} in several currencies (${formatColumnNames(codes)}), which this answer and its truth treat as one. Add GROUP BY ${currency.name}, keep one in WHERE, or convert them with CASE.`;
-  return [noteOf('several-currencies', printable(text), { columns: [column, currency.name] })];
+  const advice = {
+    fault: printable(
+      `The asked rows have ${column} in several currencies (${formatColumnNames(codes)}), which this answer and its truth treat as one.`,
+    ),
+    remedies: `Add GROUP BY ${currency.name}, keep one in WHERE, or convert them with CASE.`,
+    remedy: `Add GROUP BY ${currency.name}.`,
+  };
+  return [advisingNote('several-currencies', advice, { columns: [column, currency.name] })];
 };

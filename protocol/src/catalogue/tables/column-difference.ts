@@ -60,6 +60,7 @@ export const changesOfColumn = (column: QueryAttribute, before: QueryAttribute):
     ),
     ...(column.period === before.period ? [] : [`period: ${before.period ?? 'day'} -> ${column.period ?? 'day'}`]),
     ...(column.key === before.key ? [] : [column.key ? 'becomes a key' : 'is no longer a key']),
+    ...(column.long === before.long ? [] : [column.long ? 'has long values' : 'no longer has long values']),
     ...(column.groupable && !before.groupable ? ['can be grouped by'] : []),
   ];
 };

@@ -24,6 +24,7 @@ export const ColumnDefinition = QueryAttribute.pick({ name: true, derivation: tr
     common: QueryAttribute.shape.common,
     period: QueryAttribute.shape.period,
     key: QueryAttribute.shape.key,
+    long: QueryAttribute.shape.long,
     description: description.exactOptional(),
   },
 );

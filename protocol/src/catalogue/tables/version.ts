@@ -62,8 +62,8 @@ export const isBridge = ({ links = [] }: Pick<Domain, 'links'>): boolean => link
 export const changeNeedsBridges = (change: CatalogueChange): boolean =>
   change.kind === 'addDomain' ? isBridge(change.domain) : change.kind === 'setTable' && isBridge(change.table);
 
-export const hasHints = ({ common, period, key }: Pick<QueryAttribute, 'common' | 'period' | 'key'>): boolean =>
-  (common ?? period ?? key) !== undefined;
+export const hasHints = (column: Pick<QueryAttribute, 'common' | 'long' | 'period' | 'key'>): boolean =>
+  (column.common ?? column.long ?? column.period ?? column.key) !== undefined;
 
 export const changeNeedsHints = (change: CatalogueChange): boolean =>
   change.kind === 'addQuery'

@@ -118,7 +118,7 @@ export const stageCatalogue = (
   if (changes.some(changeNeedsDeclaredTypes) && !has(draft, 'declaredTypes'))
     return featureInactiveFault('a column with sqlType, collation, timeZone or "" in its list', 'declaredTypes');
   if (changes.some(changeNeedsHints) && !has(draft, 'columnHints'))
-    return featureInactiveFault('a column with common, period or key', 'columnHints');
+    return featureInactiveFault('a column with common, long, period or key', 'columnHints');
   if (changes.some(changeNeedsBridges) && !has(draft, 'bridges'))
     return featureInactiveFault('a link with maxMatches', 'bridges');
   if (changes.some(changeNeedsNotNull) && !has(draft, 'notNull'))

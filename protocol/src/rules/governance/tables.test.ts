@@ -154,7 +154,7 @@ test.each<[Partial<ColumnDefinition>, ColumnDefinition['derivation'], string]>([
   const old = new World(aGenesis({ protocolVersion: 7 }));
   expect(old.faultOf(aCatalogueChange(old, [change(hint)]))).toBe('ProtocolVersionOld');
   const genesis = Genesis.safeParse({ ...old.genesis, catalogue: catalogueInForce(world.state) });
-  expect(genesis.error?.message).toContain('common, period or key');
+  expect(genesis.error?.message).toContain('common, long, period or key');
 });
 
 test('X4, G5: maxMatches needs version 7, and voters read it', () => {

@@ -6,7 +6,7 @@ import { formatRoughly, roundDown } from '@scs/statistics/numbers';
 import { briefNotes } from '../../sql/output/brief-notes.ts';
 import { clippingOfFit, closingLines } from '../../sql/output/closing-line.ts';
 import { taskNotes } from '../../sql/output/notes.ts';
-import { tableLines, type TextColumn } from '../../sql/output/text.ts';
+import { tableLines, type TextColumn, type TextStyle } from '../../sql/output/text.ts';
 import { briefFitWarnings, fitWarnings, type FitAnswer } from '../answer.ts';
 import { curveChart } from './curve-chart.ts';
 import { countText, effectText, estimateText, estimateTexts, markText, pText } from './figures.ts';
@@ -186,14 +186,16 @@ export const summaryLines = ({ statistics, withoutNoise }: FitAnswer, opening: s
   ];
 };
 
-export const fitLines = (answer: FitAnswer, now: Date, { showsCost = true, isBrief = false } = {}): string[] => {
+export const fitLines = (answer: FitAnswer, now: Date, { isBrief, tool }: TextStyle = {}): string[] => {
   const { fit, statistics, notes } = answer;
   const withoutTables = { ...answer, tables: [] };
-  const cost = isBrief
-    ? closingLines(withoutTables, clippingOfFit(notes), now)
-    : textsOf(taskNotes(withoutTables, now));
+  const cost = tool === 'study' ? [] : textsOf(taskNotes(withoutTables, now));
   const sections = [
-    textsOf(isBrief ? briefFitWarnings({ ...answer, warnings: briefNotes(answer.warnings) }) : fitWarnings(answer)),
+    textsOf(
+      isBrief
+        ? briefFitWarnings({ ...answer, warnings: briefNotes(answer.warnings, { tool }) }, tool)
+        : fitWarnings(answer),
+    ),
     summaryLines(answer, `${fitTitle(fit, statistics.lookalike !== undefined)},`),
     statistics.curves.length > 0 ? curveChart(statistics.curves, fit.time ?? '') : [],
     ...fitTables(answer).map(({ title, columns, below }) => [
@@ -201,8 +203,8 @@ export const fitLines = (answer: FitAnswer, now: Date, { showsCost = true, isBri
       ...tableLines(columns),
       ...below,
     ]),
-    statistics.people ? textsOf(isBrief ? briefNotes(notes) : notes).map((note) => `- ${note}`) : [],
-    showsCost ? cost : [],
+    statistics.people ? textsOf(isBrief ? briefNotes(notes, { tool }) : notes).map((note) => `- ${note}`) : [],
+    isBrief ? closingLines(withoutTables, clippingOfFit(notes), now, tool) : cost,
   ];
   return sections.filter((lines) => lines.length > 0).flatMap((lines, i) => (i === 0 ? lines : ['', ...lines]));
 };

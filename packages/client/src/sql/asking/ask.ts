@@ -15,6 +15,7 @@ import {
   type PrintableStatement,
   type StatementResult,
 } from '@scs/statistics/answer';
+import { total } from '@scs/statistics/numbers';
 import { preliminariesOf, type Report } from '@scs/planner';
 import { loadPostgres, type Postgres } from '@scs/planner/postgres';
 import { ScsError } from '../../errors.ts';
@@ -31,6 +32,7 @@ import {
 } from './preparation.ts';
 import { presentedStatement } from './present.ts';
 import { reportAnswer, type ReportAnswer } from './report-answer.ts';
+import { rhoFor } from './request.ts';
 import type { ReleasedTask, TaskRequest, TaskRunner } from './runner.ts';
 import { answerIn, histogramsIn, type AnsweredStatement, type ReleasedAnswer } from './stored/reuse.ts';
 import { plannedRequests, requestFor } from './tasks.ts';
@@ -126,6 +128,8 @@ export const ask = async (
       answers,
     };
   });
+  const allPaid = release ? [...paid, release] : paid;
+  const spentRho = total(allPaid.map(({ epsilon }) => rhoFor(epsilon)));
   const statements: AnsweredStatement[] = [];
   for (const [i, { statement, answers }] of answered.entries()) {
     const result =
@@ -133,7 +137,7 @@ export const ask = async (
         ? await engine(statement, answers)
         : statementResult(statement, answers, engine, answered);
     const one = { statement, answers, result };
-    statements.push({ ...one, missedTarget: missedTarget(bounded, report.statements[i]!, one) });
+    statements.push({ ...one, missedTarget: missedTarget(bounded, report.statements[i]!, one, spentRho) });
   }
-  return reportAnswer(statements, release ? [...paid, release] : paid);
+  return reportAnswer(statements, allPaid);
 };

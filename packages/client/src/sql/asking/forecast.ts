@@ -1,5 +1,5 @@
 /** The error that each column of a statement will have, before anything is paid. */
-import { distinctNotes, noteOf, type Note } from '@scs/protocol/core';
+import { advisingNote, distinctNotes, MORE_BUDGET, noteOf, type Note } from '@scs/protocol/core';
 import { Z95 } from '@scs/statistics/numbers';
 import { withoutMiddles } from '@scs/planner/formats';
 import {
@@ -68,9 +68,13 @@ const warningsOf = (budget: AggregateBudget, preparation: Preparation, populatio
   const weight = aggregate.sums[0]!.maxNorm <= 1 ? 1 : cells ** 0.25;
   const filled = Math.floor((people * weight) / threshold);
   const warnings = drowned.map(({ sum }) =>
-    noteOf(
+    advisingNote(
       'noise-expected',
-      `Noise will probably drown ${sum.label}, with ${peopleText} over ${cellsText(cells)}. Use fewer cells or more budget.`,
+      {
+        fault: `Noise will probably drown ${sum.label}, with ${peopleText} over ${cellsText(cells)}.`,
+        remedies: 'Use fewer cells or more budget.',
+        remedy: MORE_BUDGET,
+      },
       { columns: [sum.label] },
     ),
   );

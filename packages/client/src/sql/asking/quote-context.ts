@@ -16,7 +16,7 @@ import {
 } from '@scs/protocol/sql';
 import { missingText } from '@scs/protocol/task';
 import { resolvedPlan, sentencesOf } from '@scs/planner';
-import { ScsError } from '../../errors.ts';
+import { PartialQuorum, ScsError } from '../../errors.ts';
 import type { KubeAccess } from '../../kube/client.ts';
 import type { PublishedSlot } from '../../kube/objects.ts';
 import { estimateBudget, tightestOdometers } from '../../task/budget-estimate.ts';
@@ -249,8 +249,7 @@ const joinerProblem = ({ plan }: TaskRequest, { joinedTables = [], terms }: Quot
   }
 };
 
-const quorumAdvice = (answering: number, missing: readonly { readonly reason: string }[], terms: Terms): string => {
-  if (answering > 0) return `Wait, or ask for a partial answer with a quorum of ${answering} (--quorum).`;
+const quorumAdvice = (missing: readonly { readonly reason: string }[], terms: Terms): string => {
   if (missing.some(({ reason }) => reason === 'ActorNotPermitted'))
     return 'Ask the owners to list you in spec.actors. If you have changed your key, they run vault accept-key instead.';
   return terms.class
@@ -268,11 +267,9 @@ export const spendingObstacle = (
   const answering = vaults.length;
   if (availability && answering < quorum) {
     const missing = availability.unable;
-    const instead = quorumAdvice(answering, missing, terms);
-    return new ScsError(
-      'QuorumUnreachable',
-      `${answering} Vaults can answer, and ${quorum} must${missing.length > 0 ? `: ${missingText(missing)}` : ''}. ${instead}`,
-    );
+    const fault = `${answering} Vaults can answer, and ${quorum} must${missing.length > 0 ? `: ${missingText(missing)}` : ''}.`;
+    if (answering > 0) return new PartialQuorum(fault, answering);
+    return new ScsError('QuorumUnreachable', `${fault} ${quorumAdvice(missing, terms)}`);
   }
   if (rho > leftRho) {
     const left = Math.floor((1000 * leftRho) / quoteContext.epochRho) / 10;

@@ -1,5 +1,4 @@
 /** Gathers answered statements and their Tasks into the form that is printed. */
-import { noteOf } from '@scs/protocol/core';
 import { isJoin, searchesKeys, tablesIn } from '@scs/protocol/sql';
 import { plainSum, type PrintableAggregate } from '@scs/statistics/answer';
 import { withoutFindings } from '@scs/planner';
@@ -60,7 +59,7 @@ const printableTable = (answered: AnsweredStatement, paid: readonly ReleasedTask
     groupBy: groupByOf(answered),
     bounds: statement.aggregates.flatMap((aggregate, i) => boundsOf(aggregate, answers[i]!)),
     intervalsCover: intervalsCover(statement),
-    notes: statementNotes(answered).concat(answered.missedTarget ? noteOf('target-missed', answered.missedTarget) : []),
+    notes: statementNotes(answered).concat(answered.missedTarget ?? []),
     tasks: releasesOf([answered]).map((release) => printableTask(release, paid)),
   };
 };

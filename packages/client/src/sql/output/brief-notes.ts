@@ -2,11 +2,12 @@
  * Decides which notes a reader sees by default, and in which words. A code without a rule shows in
  * its own words, unless its severity is `info`. So a new warning is never lost.
  */
-import { distinctNotes, type Note, type NoteCode } from '@scs/protocol/core';
+import { distinctNotes, MORE_BUDGET, type Advice, type Note, type NoteCode } from '@scs/protocol/core';
 import { OTHER_KEY } from '@scs/planner/formats';
 import type { StatementResult } from '@scs/statistics/answer';
 import { suppressedCells } from './notes.ts';
 import type { PrintableTable } from './printable-answer.ts';
+import { messageIn, remedyIn, type Tool } from './tools.ts';
 
 interface Subject {
   /** The note's terms or columns, as a list. Empty if it names none. */
@@ -19,21 +20,34 @@ interface Rule {
   readonly shows?: boolean;
   /** It is left out beside any of these, which say more. */
   readonly unless?: readonly NoteCode[];
-  /** The fault and one remedy. Where a function gives undefined, the note keeps its own words. */
-  readonly words?: string | ((subject: Subject) => string | undefined);
+  /** For a note that has none of its own. Without any, it keeps its text. */
+  readonly advice?: (subject: Subject) => Partial<Advice> | undefined;
 }
 
 const SHOWN: Rule = { shows: true };
 const HIDDEN: Rule = { shows: false };
-const naming = (sentence: (names: string) => string): Rule => ({
-  words: ({ names }) => (names === '' ? undefined : sentence(names)),
+const saying = (fault: string, remedy: Advice['remedy']): Rule => ({ advice: () => ({ fault, remedy }) });
+const naming = (fault: (names: string) => string, remedy: Advice['remedy']): Rule => ({
+  advice: ({ names }) => (names === '' ? undefined : { fault: fault(names), remedy }),
+});
+/** For a code whose notes have another cause when they name a column. */
+const unlessNamed = (fault: string, remedy: Advice['remedy']): Rule => ({
+  advice: ({ names }) => (names === '' ? { fault, remedy } : undefined),
 });
 
-const suppressedWords = ({ names, result }: Subject): string | undefined => {
-  if (!result || result.cells === 1) return undefined;
+const COARSER = 'Group more coarsely.';
+const LOOSER = 'Loosen the conditions.';
+const NAME_VALUE = 'To see one, name it with WHERE ... IN (...).';
+const NARROWER = 'Narrow its limits in the cohort.';
+
+const suppressionAdvice = ({ names, result }: Subject): Partial<Advice> | undefined => {
+  if (!result) return undefined;
   const why = result.hasFaintCells ? 'too small for the noise' : 'too few people';
   const totals = names === '' ? '' : ' Totals and ranks omit them.';
-  return `${suppressedCells(result)}: ${why}.${totals} Group more coarsely.`;
+  const fault = `${suppressedCells(result)}: ${why}.${totals}`;
+  if (result.cells === 1) return { fault, remedy: LOOSER };
+  // Coarser groups have their cell for NULL too.
+  return result.suppressed.every((keys) => keys.includes(null)) ? { fault } : { fault, remedy: COARSER };
 };
 
 const RULES: Partial<Record<NoteCode, Rule>> = {
@@ -60,54 +74,94 @@ const RULES: Partial<Record<NoteCode, Rule>> = {
   'reference-values': SHOWN,
   'reserved-word': SHOWN,
 
-  'bound-guessed': naming((sums) => `${sums} may be far too low, because its bound is a guess. Ask with more budget.`),
-  'cells-searched': {
-    // With a column, the note is about the names of keys, and has another remedy.
-    words: ({ names }) =>
-      names === ''
-        ? 'A private search chose the groups. Other rows are left out, also of totals. To choose yourself, use WHERE.'
-        : undefined,
-  },
-  'cells-suppressed': { unless: ['all-suppressed'], words: suppressedWords },
-  'all-suppressed': { words: 'All is suppressed: too few people are in each cell. Ask about larger groups.' },
+  'all-suppressed': saying('All is suppressed: too few people are in each cell.', 'Ask about larger groups.'),
+  'bound-guessed': naming((sums) => `${sums} may be far too low, because its bound is a guess.`, MORE_BUDGET),
+  'cells-searched': unlessNamed(
+    'A private search chose the groups. Other rows are left out, also of totals.',
+    'To choose yourself, use WHERE.',
+  ),
+  'cells-suppressed': { unless: ['all-suppressed'], advice: suppressionAdvice },
   'clipping-uneven': naming(
-    (columns) =>
-      `May be biased: ${columns}, in groups of large contributors. Ask for a marked group alone, with WHERE.`,
+    (columns) => `May be biased: ${columns}, in groups of large contributors.`,
+    'Ask for a marked group alone, with WHERE.',
   ),
-  'common-values-only': { words: `Rare values count as ${OTHER_KEY}. To see one, name it with WHERE ... IN (...).` },
-  'distinct-lower-limit': { words: 'A distinct count is a lower limit: it misses the values that few people have.' },
-  'keys-searched': {
-    words: `Values that the private search missed count as ${OTHER_KEY}. To see one, name it with WHERE ... IN (...).`,
+  'column-withheld': naming((columns) => `${columns} is withheld, because it needs suppressed cells.`, COARSER),
+  'common-values-only': saying(`Rare values count as ${OTHER_KEY}.`, NAME_VALUE),
+  'distinct-lower-limit': {
+    advice: () => ({ fault: 'A distinct count is a lower limit: it misses the values that few people have.' }),
   },
-  'more-budget': { shows: true, unless: ['target-missed'], words: 'For less noise, try --budget 50%.' },
-  'no-keys-found': {
-    words: `No value was common enough to be found, so all count as ${OTHER_KEY}. Name some with WHERE ... IN (...).`,
+  'keys-searched': saying(`Values that the private search missed count as ${OTHER_KEY}.`, NAME_VALUE),
+  'more-budget': {
+    shows: true,
+    unless: ['target-missed'],
+    advice: () => ({ remedy: { setting: 'budget', share: '50%' } }),
   },
-  'no-test-of-association': {
-    words: 'These intervals leave out sampling, so they are no test of an association. A linear fit gives one.',
+  'no-keys-found': saying(`No value was common enough to be found, so all count as ${OTHER_KEY}.`, NAME_VALUE),
+  'no-test-of-association': saying(
+    'These intervals leave out sampling, so they are no test of an association.',
+    'A linear fit gives one.',
+  ),
+  'rival-suppressed': {
+    unless: ['top-list-uncertain'],
+    ...saying('Some ranks are unknown, because a suppressed cell may come first.', COARSER),
   },
 
+  'constant-feature': naming((term) => `${term} varies no more than the noise does.`, 'Remove it.'),
+  'constant-label': naming(
+    (label) => `${label} varies too little for the noise, or follows from the features.`,
+    'Check how it is computed.',
+  ),
   'effect-hidden': naming(
-    (terms) => `Noise or other features hide the effect of ${terms}. Remove a rare or redundant feature.`,
+    (terms) => `Noise or other features hide the effect of ${terms}.`,
+    'Remove a rare or redundant feature.',
   ),
+  'fit-suppressed': unlessNamed('Too few people have a value in every column.', LOOSER),
   'long-tailed-label': { unless: ['term-biased'] },
-  'skewed-feature': naming(
-    (terms) => `Far values of ${terms} count less, so slopes can differ from a plain fit's. Use bands, with CASE.`,
+  'many-residuals-clipped': naming((label) => `Many residuals of ${label} were clipped.`, 'Fit its logarithm.'),
+  'no-clear-difference': naming(
+    (label) => `Noise and chance may explain how the people with ${label} differ.`,
+    'Select other features.',
   ),
+  'not-converged': saying(
+    'The coefficients still moved in the last round.',
+    'Remove a feature that gives the label away.',
+  ),
+  'skewed-feature': naming(
+    (terms) => `Far values of ${terms} count less, so slopes can differ from a plain fit's.`,
+    'Use bands, with CASE.',
+  ),
+  'term-without-interval': naming(
+    (terms) => `There is no interval for ${terms}, and the model may not adjust for it.`,
+    'Merge it with another, with CASE.',
+  ),
+
+  'noisy-deviation': naming((name) => `The standard deviation of ${name} is mostly noise.`, NARROWER),
+  'rough-median': naming((name) => `Most values of ${name} lie in one bin, so its quartiles are rough.`, NARROWER),
 };
 
-/** `result` is the answer to the SQL statement that the notes are about, if there is one. */
-export const briefNotes = (notes: readonly Note[], result?: StatementResult): Note[] => {
+interface Reading {
+  readonly tool?: Tool | undefined;
+  /** The answer to the SQL statement that the notes are about, if there is one. */
+  readonly result?: StatementResult | undefined;
+}
+
+/** The fault and its one remedy. */
+export const briefText = (note: Note, { tool = 'command', result }: Reading = {}): string => {
+  const names = (note.about.terms ?? note.about.columns ?? []).join(', ');
+  const advice = note.advice ?? RULES[note.code]?.advice?.({ names, result });
+  if (!advice) return messageIn(tool, note.text);
+  const { fault, remedy } = advice;
+  return [fault, remedy && remedyIn(tool, remedy)].filter(Boolean).join(' ');
+};
+
+export const briefNotes = (notes: readonly Note[], reading: Reading = {}): Note[] => {
   const codes = new Set(notes.map(({ code }) => code));
-  const brief = notes.flatMap((note) => {
-    const { shows = note.severity !== 'info', unless = [], words } = RULES[note.code] ?? {};
-    if (!shows || unless.some((code) => codes.has(code))) return [];
-    const names = (note.about.terms ?? note.about.columns ?? []).join(', ');
-    const text = typeof words === 'function' ? words({ names, result }) : words;
-    return [{ ...note, text: text ?? note.text }];
+  const shown = notes.filter((note) => {
+    const { shows = note.severity !== 'info', unless = [] } = RULES[note.code] ?? {};
+    return shows && !unless.some((code) => codes.has(code));
   });
-  return distinctNotes(brief);
+  return distinctNotes(shown.map((note) => ({ ...note, text: briefText(note, reading) })));
 };
 
-export const briefNotesOf = ({ notes, sql, result }: PrintableTable): Note[] =>
-  briefNotes(notes, sql === '' ? undefined : result);
+export const briefNotesOf = ({ notes, sql, result }: PrintableTable, tool?: Tool): Note[] =>
+  briefNotes(notes, { tool, result: sql === '' ? undefined : result });

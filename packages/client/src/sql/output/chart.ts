@@ -28,16 +28,19 @@ const bars = (series: Series, [low, high]: readonly [number, number], height: nu
 
 /**
  * The first noised column over time: as bars, or as one line for each group. Empty if the result is
- * no series.
+ * no series. `trimsEnds` leaves out the periods before its first row and after its last.
  */
-export const chartLines = (table: PrintableTable): string[] => {
+export const chartLines = (table: PrintableTable, { trimsEnds = false } = {}): string[] => {
   const { groupBy = [], result } = table;
   const { columns, rows } = result;
   const day = seriesColumn(table);
   const measure = columns.findIndex((column) => column.noised && isNumberColumn(column));
   if (day === undefined || measure < 0) return [];
   const days = groupBy.find(({ key }) => key === columns[day]!.key)?.values ?? [];
-  const periods = days.filter((cell) => cell !== null).map(String);
+  const all = days.filter((cell) => cell !== null).map(String);
+  const shownDays = new Set(rows.map((row) => row[day]!.text?.slice(0, 10)));
+  const isShown = (period: string): boolean => shownDays.has(period);
+  const periods = trimsEnds ? all.slice(all.findIndex(isShown), all.findLastIndex(isShown) + 1) : all;
   const groups = Map.groupBy(rows, (row) =>
     columns
       .flatMap((column, i) =>

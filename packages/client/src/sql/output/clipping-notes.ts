@@ -1,5 +1,5 @@
 /** The sentences that say what clipping did to an answer, and how much (ADR 0096). */
-import { noteOf, type Note, type NoteCode } from '@scs/protocol/core';
+import { MORE_BUDGET, noteOf, withAdvice, type Note, type NoteCode } from '@scs/protocol/core';
 import type { AddedBack, NoEstimate, People, StatementResult } from '@scs/statistics/answer';
 import { formatNumber } from '@scs/statistics/numbers';
 
@@ -19,13 +19,11 @@ export const biasNotes = ({ scaling, scaledDown, columns }: StatementResult): No
   const reasons = (scaling?.withoutEstimate ?? []).map((reason) => REASONS[reason]);
   if (reasons.length === 0) return [];
   const who = scaledDown ? peopleText(scaledDown).toLowerCase() : 'some people';
-  return [
-    noteOf(
-      'clipping-uncorrected',
-      `May be biased: ${who} were clipped, and nothing is added back for them. ${reasons.join(' ')}`,
-      { columns: columns.filter(({ noiseOnly }) => noiseOnly).map(({ name }) => name) },
-    ),
-  ];
+  const fault = `May be biased: ${who} were clipped, and nothing is added back for them.`;
+  const note = noteOf('clipping-uncorrected', `${fault} ${reasons.join(' ')}`, {
+    columns: columns.filter(({ noiseOnly }) => noiseOnly).map(({ name }) => name),
+  });
+  return [scaling?.withoutEstimate.includes('guessed') ? withAdvice(note, fault, MORE_BUDGET) : note];
 };
 
 /** One note for all numbers that are marked by themselves. */

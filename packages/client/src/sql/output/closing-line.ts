@@ -4,6 +4,7 @@ import { briefNotes } from './brief-notes.ts';
 import { percentRange } from './clipping-notes.ts';
 import { deedText, taskNote, taskNotes } from './notes.ts';
 import type { PrintableAnswer, PrintableTable, PrintableTask } from './printable-answer.ts';
+import type { Tool } from './tools.ts';
 
 const MAX_NAMED_COLUMNS = 2;
 const ABOUT_OUTLIERS = new Set<NoteCode>(['hidden-outliers', 'bound-far-below-limit']);
@@ -65,7 +66,14 @@ const costSentences = ({ trial, tasks }: PrintableAnswer, now: Date): string[] =
 };
 
 /** The warnings about the group, if any, and then the line itself. */
-export const closingLines = (answer: PrintableAnswer, clipping: readonly string[], now: Date): string[] => {
+export const closingLines = (
+  answer: PrintableAnswer,
+  clipping: readonly string[],
+  now: Date,
+  tool?: Tool,
+): string[] => {
+  // A study's last line has the cost of all its steps.
+  if (tool === 'study') return clipping.length > 0 ? [clipping.join(' ')] : [];
   const notes = taskNotes(answer, now);
   const provisional = notes.some(({ code }) => code === 'provisional-result') ? ['Provisional.'] : [];
   return [

@@ -1,5 +1,5 @@
 /** An answer as plain objects. In JSON, the open end of an interval is null. */
-import { formatEpsilon, textsOf } from '@scs/protocol/core';
+import { formatEpsilon, textsOf, type Note } from '@scs/protocol/core';
 import type { ResultColumn, ResultValue } from '@scs/statistics/answer';
 import type { AnsweringTask, CodedNote, PlainAnswer, Row, Statement } from '../../api/answer.ts';
 import { boundPhrase } from './bounds.ts';
@@ -87,13 +87,17 @@ export const answerOf = ({ warnings, tables, tasks }: PrintableAnswer, now: Date
   tasks: tasks.map((task) => taskJson(task, now)),
 });
 
+/** The fields of a note that JSON has. */
+export const plainNote = ({ code, severity, about, text }: Note): Note => ({ code, severity, about, text });
+
 export const allNotesOf = (answer: PrintableAnswer, now: Date): CodedNote[] => [
-  ...(answer.fileNotes ?? []),
-  ...answer.warnings,
-  ...answer.tables.flatMap(({ notes }, statement) => notes.map((note) => ({ ...note, statement }))),
+  ...[...(answer.fileNotes ?? []), ...answer.warnings].map(plainNote),
+  ...answer.tables.flatMap(({ notes }, statement) => notes.map((note) => ({ ...plainNote(note), statement }))),
   ...taskNotes(answer, now),
 ];
 
-export const answerJson = (answer: PrintableAnswer, now: Date): string =>
-  answer.files?.json() ??
-  JSON.stringify({ trial: answer.trial, ...answerOf(answer, now), allNotes: allNotesOf(answer, now) }, null, 2);
+export const answerJson = (answer: PrintableAnswer, now: Date): string => {
+  const { files, trial } = answer;
+  const fields = files ? (JSON.parse(files.json()) as object) : { trial, ...answerOf(answer, now) };
+  return JSON.stringify({ ...fields, allNotes: allNotesOf(answer, now) }, null, 2);
+};

@@ -1,6 +1,6 @@
 /** The sentences beside an answer: what is missing from it, what is biased, and what it cost. */
 import { identifierName } from '@scs/protocol/catalogue';
-import { distinctNotes, noteOf, type Note } from '@scs/protocol/core';
+import { distinctNotes, noteOf, withAdvice, type Note } from '@scs/protocol/core';
 import { isJoin, MAX_CARRIED_GROUPS } from '@scs/protocol/sql';
 import { personLossText } from '@scs/protocol/privacy';
 import { isPilot } from '@scs/protocol/governance';
@@ -66,8 +66,7 @@ export const carriedText = ({ aggregates }: PrintableStatement): string | undefi
 export const clippingNote = ({ statement, answers, result: { clipped, scaling } }: AnsweredStatement): Note[] => {
   if (!clipped || !scaling?.isClipped) return [];
   const { domain, limit } = statement.aggregates.flatMap((one) => one.clipped?.partials ?? [])[0]!;
-  const more =
-    limit < MAX_CARRIED_GROUPS ? `, or write ${domain}(events => ${Math.min(2 * limit, MAX_CARRIED_GROUPS)})` : '';
+  const wider = limit < MAX_CARRIED_GROUPS && `${domain}(events => ${Math.min(2 * limit, MAX_CARRIED_GROUPS)})`;
   const room = answers.some(({ release }) => isJoin(release.plan)) ? 'carries' : 'is joined with';
   if (clipped.interval.low <= 0)
     return [
@@ -77,13 +76,9 @@ export const clippingNote = ({ statement, answers, result: { clipped, scaling } 
         { table: domain },
       ),
     ];
-  return [
-    noteOf(
-      'join-clipped',
-      `May be biased: ${peopleText(clipped).toLowerCase()} had more than a row ${room}, which is ${carriedText(statement)} in each Vault. Narrow WHERE${more}.`,
-      { table: domain },
-    ),
-  ];
+  const fault = `May be biased: ${peopleText(clipped).toLowerCase()} had more than a row ${room}, which is ${carriedText(statement)} in each Vault.`;
+  const note = noteOf('join-clipped', `${fault} Narrow WHERE${wider ? `, or write ${wider}` : ''}.`, { table: domain });
+  return [wider ? withAdvice(note, fault, `Write ${wider}.`) : note];
 };
 
 /** The name in SQL of the identifier by which the result's people were matched, if they were. */

@@ -1,22 +1,33 @@
 /** The sentences about ranks and top lists that can't be trusted (ADR 0098). */
-import { noteOf, type Note } from '@scs/protocol/core';
+import { MORE_BUDGET, noteOf, withAdvice, type Advice, type Note } from '@scs/protocol/core';
 import type { StatementResult } from '@scs/statistics/answer';
 import { plainText } from './values.ts';
 
 const MAX_NAMED_ROWS = 6;
 
-const causeOf = (ranking: StatementResult['ranking']): string => {
-  if (ranking?.hasClippedRival) return 'A group whose people were clipped may come first. The whole table marks it.';
-  return ranking?.hasHiddenRival
-    ? 'A suppressed cell may come first. Leave rare values out with WHERE, or group more coarsely.'
-    : 'Other rows are too close to tell apart. More budget would help.';
+const COARSER = 'Group more coarsely.';
+
+const causeOf = (ranking: StatementResult['ranking']): { why: string; remedy: Advice['remedy'] } => {
+  if (ranking?.hasClippedRival)
+    return {
+      why: 'A group whose people were clipped may come first. The whole table marks it.',
+      remedy: 'Leave out LIMIT, to see the groups that may be biased.',
+    };
+  if (ranking?.hasHiddenRival)
+    return {
+      why: 'A suppressed cell may come first. Leave rare values out with WHERE, or group more coarsely.',
+      remedy: COARSER,
+    };
+  return { why: 'Other rows are too close to tell apart. More budget would help.', remedy: MORE_BUDGET };
 };
+
+const HIDDEN_RIVAL = 'The top list is uncertain: a suppressed cell may belong in it.';
 
 const topListNote = ({ columns, rows, ranking }: StatementResult): Note[] => {
   const uncertain = ranking?.uncertainRows ?? [];
   if (uncertain.length === 0)
     return ranking?.hasHiddenRival
-      ? [noteOf('top-list-uncertain', 'The top list is uncertain: a suppressed cell may belong in it.')]
+      ? [withAdvice(noteOf('top-list-uncertain', HIDDEN_RIVAL), HIDDEN_RIVAL, COARSER)]
       : [];
   const names = uncertain.map((row) =>
     columns
@@ -25,8 +36,9 @@ const topListNote = ({ columns, rows, ranking }: StatementResult): Note[] => {
   );
   const which = names.length <= MAX_NAMED_ROWS && names.every(Boolean) ? ` (${names.join('; ')})` : '';
   const subject = rows.length === 1 ? 'its row' : `${uncertain.length} of its ${rows.length} rows`;
-  const why = causeOf(ranking);
-  return [noteOf('top-list-uncertain', `The top list is uncertain: ${subject} may not belong in it${which}. ${why}`)];
+  const { why, remedy } = causeOf(ranking);
+  const fault = `The top list is uncertain: ${subject} may not belong in it${which}.`;
+  return [withAdvice(noteOf('top-list-uncertain', `${fault} ${why}`), fault, remedy)];
 };
 
 const REASONS = { rival: 'a rival is suppressed', noise: 'the cell is mostly noise' };

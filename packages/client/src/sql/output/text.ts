@@ -10,6 +10,7 @@ import { chartLines } from './chart.ts';
 import { clippingIn, closingLines } from './closing-line.ts';
 import { taskNotes } from './notes.ts';
 import type { PrintableAnswer, PrintableTable, PrintableTrial } from './printable-answer.ts';
+import type { Tool } from './tools.ts';
 import {
   clippedFigures,
   figuresOf,
@@ -17,9 +18,17 @@ import {
   mayBeBiased,
   plainText,
   shownRows,
+  withFoldedEnds,
   type Figures,
   type ShownRow,
 } from './values.ts';
+
+export interface TextStyle {
+  /** Shows only the warnings that could change a decision, and one closing line. */
+  readonly isBrief?: boolean | undefined;
+  /** The tool in which their remedies must work. */
+  readonly tool?: Tool | undefined;
+}
 
 export interface TextColumn {
   readonly cells: readonly string[];
@@ -134,16 +143,21 @@ const linesOf = (
   table: PrintableTable,
   trial: PrintableTrial | undefined,
   said: Set<string>,
-  isBrief: boolean,
+  { isBrief = false, tool }: TextStyle,
 ): string[] => {
   const { columns } = table.result;
-  const rows = shownRows(table);
-  const chart = chartLines(table);
+  const rows = isBrief ? withFoldedEnds(table) : shownRows(table);
+  const chart = chartLines(table, { trimsEnds: isBrief });
   const hasMarks = rows.some(({ values }) => values.some(isMarked));
-  const unbounded = columns.filter((column) => column.noised && !isNumberColumn(column)).map(({ name }) => name);
+  const warnedOf = isBrief
+    ? table.notes.flatMap(({ code, about }) => (code === 'noised-text' ? about.columns : []))
+    : [];
+  const unbounded = columns
+    .filter((column) => column.noised && !isNumberColumn(column) && !warnedOf.includes(column.name))
+    .map(({ name }) => name);
   const withClipped = columns.map((_, i) => showsClipped(table.result, i));
   const isNew = (line: string): boolean => !said.has(line);
-  const shown = isBrief ? briefNotesOf(table) : table.notes;
+  const shown = isBrief ? briefNotesOf(table, tool) : table.notes;
   // In a brief answer, the remedy for the marks stands on their line.
   const remedies = isBrief && hasMarks ? shown.filter(({ code }) => code === 'more-budget') : [];
   const before = [
@@ -172,16 +186,17 @@ const linesOf = (
   ];
 };
 
-export const answerLines = (answer: PrintableAnswer, now: Date, { isBrief = false } = {}): string[] => {
+export const answerLines = (answer: PrintableAnswer, now: Date, style: TextStyle = {}): string[] => {
+  const { isBrief, tool } = style;
   const { warnings, tables } = answer;
   const said = new Set<string>();
   const sections = [
-    textsOf(isBrief ? briefNotes(warnings) : warnings),
+    textsOf(isBrief ? briefNotes(warnings, { tool }) : warnings),
     ...tables.map((table) => [
       ...(tables.length > 1 ? [headingOf({ title: table.title, text: table.sql })] : []),
-      ...linesOf(table, answer.trial, said, isBrief),
+      ...linesOf(table, answer.trial, said, style),
     ]),
-    isBrief ? closingLines(answer, clippingIn(tables), now) : textsOf(taskNotes(answer, now)),
+    isBrief ? closingLines(answer, clippingIn(tables), now, tool) : textsOf(taskNotes(answer, now)),
   ];
   return sections.filter((lines) => lines.length > 0).flatMap((lines, i) => (i === 0 ? lines : ['', ...lines]));
 };

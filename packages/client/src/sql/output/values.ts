@@ -90,3 +90,26 @@ export const shownRows = (table: PrintableTable): ShownRow[] => {
   });
   return inOrder(shown).every((row, i) => row === shown[i]) ? inOrder([...shown, ...suppressed.map(gap)]) : shown;
 };
+
+/** As `shownRows`, with one row for the suppressed periods at each end of a series. */
+export const withFoldedEnds = (table: PrintableTable): ShownRow[] => {
+  const rows = shownRows(table);
+  const day = seriesColumn(table);
+  if (day === undefined) return rows;
+  const dated = rows.filter(({ values }) => values[day]!.text !== null);
+  if (!dated.some(({ suppressed }) => suppressed)) return rows;
+  const undated = rows.slice(dated.length);
+  const folded = (gaps: readonly ShownRow[], label: string): readonly ShownRow[] =>
+    gaps.length > 1
+      ? [{ values: gaps[0]!.values.with(day, { text: `${gaps.length} ${label}` }), suppressed: true }]
+      : gaps;
+  const first = dated.findIndex(({ suppressed }) => !suppressed);
+  if (first < 0) return [...folded(dated, 'periods'), ...undated];
+  const end = dated.findLastIndex(({ suppressed }) => !suppressed) + 1;
+  return [
+    ...folded(dated.slice(0, first), 'earlier'),
+    ...dated.slice(first, end),
+    ...folded(dated.slice(end), 'later'),
+    ...undated,
+  ];
+};

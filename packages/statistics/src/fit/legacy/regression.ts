@@ -7,12 +7,8 @@ import { Z95 } from '../../numbers/gaussian.ts';
 import { extentOf, featureTerms, INTERCEPT, termName, termsOfColumn } from '../terms.ts';
 import { countedPeople, mapped } from '../estimates.ts';
 import type { FitFindings, FitOutcome } from '../findings.ts';
+import { NOT_CONVERGED } from '../not-converged.ts';
 import { inferenceOf, type Inference } from './inference.ts';
-
-const NOT_CONVERGED = noteOf(
-  'not-converged',
-  'The coefficients still moved in the last round. A feature may separate the labels completely: remove it, or else give more --rounds.',
-);
 
 export const inferenceProblems = ({ hidden, hasConverged }: Inference, terms: readonly ModelTerm[]): Note[] => {
   const named = terms.map(termName).filter((_, i) => hidden.some((direction) => direction.includes(i + 1)));

@@ -1,5 +1,5 @@
 /** A weighted fit's table, in the units of its columns. */
-import { noteOf, type Note } from '@scs/protocol/core';
+import { advisingNote, MORE_BUDGET, noteOf, withAdvice, type Advice, type Note } from '@scs/protocol/core';
 import {
   hessianSignalToNoise,
   decodeModel,
@@ -14,23 +14,20 @@ import {
 } from '@scs/protocol/plan';
 import type { Coefficient, JointTest } from '../../estimates.ts';
 import { Z95 } from '../../numbers/gaussian.ts';
+import { isHiddenByNoise } from '../../numbers/inconclusive.ts';
 import { formatNumber } from '../../numbers/number-text.ts';
 import { around, chiSquareTail, countedPeople, noisedCount, sum } from '../estimates.ts';
 import type { FitFindings, FitOutcome } from '../findings.ts';
+import { NOT_CONVERGED } from '../not-converged.ts';
 import { lifeTableProblems } from '../survival.ts';
 import { biasOf, mappedWithMark, pValueOf, withBias, type Bias } from './bias.ts';
-import { lastStepOf } from './covariance.ts';
+import { lastStepOf, type LastStep } from './covariance.ts';
 import { adjustedRisks } from './risks.ts';
 import { lacksInterval, termsOf, type Term } from './terms.ts';
 import { allowanceOf, isMostlyClipped, weightingOf, type Allowance } from './weighting.ts';
 
 const isCategory = ({ factors }: Term): boolean => factors.some((factor) => 'value' in factor);
 const namesOf = (terms: readonly Term[]): string => terms.map(({ name }) => name).join(', ');
-
-const NOT_CONVERGED = noteOf(
-  'not-converged',
-  'The coefficients still moved in the last round. A feature may separate the labels completely: remove it, or else give more --rounds.',
-);
 
 /** Beside rare categories, this share of the terms may be categories without an interval. */
 const MAX_SHARE_WITHOUT_INTERVAL = 1 / 3;
@@ -97,7 +94,7 @@ const biasOfAllowance = (
   return share * Math.abs(value) > Z95 * standardError ? { below: 0, above: 0 } : undefined;
 };
 
-const adviceOn = (kind: string, marked: readonly Term[]) => {
+const adviceOn = (kind: string, marked: readonly Term[]): { cause: string; remedy: Advice['remedy'] } => {
   if (kind === 'cox' && marked.some(({ isRare }) => isRare))
     return {
       cause: 'people at a very high risk count only for a short time',
@@ -107,16 +104,24 @@ const adviceOn = (kind: string, marked: readonly Term[]) => {
     return { cause: "a small group's large values were clipped", remedy: 'Fit the logarithm of the label.' };
   return {
     cause: 'much depends on a few unusual people, whom the noise must hide',
-    remedy: 'Give the fit a larger --budget.',
+    remedy: MORE_BUDGET,
   };
 };
 
 const biasWarnings = ({ training }: FitOutcome, marked: readonly Term[]): Note[] => {
   if (marked.length === 0) return [];
   const { cause, remedy } = adviceOn(training.kind, marked);
-  const text = `${namesOf(marked)} may be biased, because ${cause}. ${remedy}`;
-  return [noteOf('term-biased', text, { terms: marked.map(({ name }) => name) })];
+  const fault = `${namesOf(marked)} may be biased, because ${cause}.`;
+  const text = `${fault} ${typeof remedy === 'string' ? remedy : 'Give the fit a larger --budget.'}`;
+  return [withAdvice(noteOf('term-biased', text, { terms: marked.map(({ name }) => name) }), fault, remedy)];
 };
+
+const termsHiddenByNoise = (terms: readonly Term[], errors: readonly number[], last: LastStep): string[] =>
+  terms.flatMap(({ name, value, direction }, i) => {
+    const error = errors[i]!;
+    const sampling = Math.sqrt(Math.max(0, error ** 2 - last.noiseAlong(direction) ** 2));
+    return isHiddenByNoise(around(value, error), around(value, sampling)) ? name : [];
+  });
 
 /** Wald's tests. A term without an interval is left out, and so is its degree of freedom. */
 const jointTests = (terms: readonly Term[], covariance: Symmetric, marked: readonly Term[]): JointTest[] => {
@@ -159,10 +164,12 @@ const stoppedProblem = (signalToNoise: number, coefficients: number, terms: numb
   const lack = (SAFETY_FACTOR * LEAST_SIGNAL_TO_NOISE) / signalToNoise;
   const fewer = Math.floor(terms - coefficients * (1 - 1 / lack));
   const orFewer = fewer > 0 ? `, or at most ${fewer} of its ${terms} terms` : '';
-  return noteOf(
-    'stopped-for-noise',
-    `Noise would hide the effects, so the fit stopped after two rounds, and most of its budget is unspent. It needs about ${formatNumber(Math.ceil(lack))} times the people, or ${formatNumber(Math.ceil(lack ** 2))} times the budget${orFewer}.`,
-  );
+  const people = `It needs about ${formatNumber(Math.ceil(lack))} times the people`;
+  return advisingNote('stopped-for-noise', {
+    fault: 'Noise would hide the effects, so the fit stopped after two rounds, and most of its budget is unspent.',
+    remedies: `${people}, or ${formatNumber(Math.ceil(lack ** 2))} times the budget${orFewer}.`,
+    remedy: fewer > 0 ? `Keep at most ${fewer} of its ${terms} terms.` : `${people}.`,
+  });
 };
 
 export const weightedFindings = (outcome: FitOutcome): FitFindings => {
@@ -210,6 +217,7 @@ export const weightedFindings = (outcome: FitOutcome): FitFindings => {
       coefficientOf(term, errors[i]!, training.kind, allowance(term.factors), biases[i]),
     ),
     covariance,
+    hiddenByNoise: termsHiddenByNoise(terms, errors, last),
     jointTests: jointTests(terms, covariance, marked),
     weighting: weighted.weighting,
     ...(sums.risks && hasConverged && { risks: adjustedRisks(outcome, model, sums, last, biasOfExposure) }),

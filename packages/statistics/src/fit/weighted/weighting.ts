@@ -4,7 +4,7 @@
  * The constants are empirical. tools/bench/fits/adjusted.ts lists the models that set them, and
  * measures the coverage on others.
  */
-import { noteOf, type Note } from '@scs/protocol/core';
+import { advisingNote, MORE_BUDGET, noteOf, type Note } from '@scs/protocol/core';
 import {
   hasUnitWeights,
   fitSizeOf,
@@ -157,20 +157,25 @@ export const weightingOf = (outcome: FitOutcome, model: WeightedModel, sums: Wei
   if (!residuals || !clipping) return { weighting, cautions, problems };
   if (mayClip(outcome, model, sums) && hasLongTail(outcome, model, residuals, people))
     cautions.push(
-      noteOf(
+      advisingNote(
         'long-tailed-label',
-        `${label.column} has a long tail, and residuals were clipped at ${formatRoughly(clipping.limit)}. The intervals are for the clipped label, and effects on its mean can lie outside them. ${outcome.training.kind === 'ols' ? 'fit poisson, or a logarithm of the label,' : 'A larger budget'} would be safer.`,
+        {
+          fault: `${label.column} has a long tail, and residuals were clipped at ${formatRoughly(clipping.limit)}. The intervals are for the clipped label, and effects on its mean can lie outside them.`,
+          remedies: `${outcome.training.kind === 'ols' ? 'fit poisson, or a logarithm of the label,' : 'A larger budget'} would be safer.`,
+          remedy: outcome.training.kind === 'ols' ? 'Fit its logarithm.' : MORE_BUDGET,
+        },
         { columns: [label.column] },
       ),
     );
   if (clipping.clipped.low > MOST_CLIPPED)
-    problems.push(
-      noteOf(
+    problems.push({
+      ...noteOf(
         'many-residuals-clipped',
         `Many residuals of ${label.column} were clipped. Give more --rounds, or fit its logarithm.`,
         { columns: [label.column] },
       ),
-    );
+      inStudy: `Many residuals of ${label.column} were clipped. Raise the field rounds, or fit its logarithm.`,
+    });
   // Nearly all residuals of a sparse label are tiny beside its limit.
   const leastResiduals = isSparse(outcome, sums) ? 0 : CLEAR_DEVIATIONS * residuals.noise;
   if (residuals.values[0]! <= leastResiduals || model.scales.at(-1)! < LEAST_SPREAD)

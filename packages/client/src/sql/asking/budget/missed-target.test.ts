@@ -60,8 +60,23 @@ test.each([
   const { preparation } = await knowing(100);
   const rows = [[{ text: '100', interval: { low, high }, mayBeBiased }], [{ text: null }]];
   expect(
-    missedTarget(preparation, preparation.report.statements[0]!, stub({ result: { rows, suppressed: [], cells: 2 } })),
+    missedTarget(
+      preparation,
+      preparation.report.statements[0]!,
+      stub({ result: { rows, suppressed: [], cells: 2 } }),
+      0,
+    )?.text,
   ).toEqual(note);
+});
+
+test('half the error takes four times all that was spent, the searches included', async () => {
+  const { preparation } = await knowing(100);
+  const result = { rows: [[{ text: '100', interval: { low: 90, high: 110 } }]], suppressed: [], cells: 1 };
+  const spent = 0.11 * preparation.pricing!.epochRho;
+  expect(missedTarget(preparation, preparation.report.statements[0]!, stub({ result }), spent)?.advice).toEqual({
+    fault: 'The error is about 10%, and the target is 5%.',
+    remedy: { setting: 'budget', share: '44%' },
+  });
 });
 
 test.each([

@@ -2,6 +2,7 @@
  * Says by how much an answer misses its target error, and what would meet it. Refuses a question
  * whose limit can't buy a useful answer, or the accuracy that it must have.
  */
+import { noteOf, withAdvice, type Advice, type Note } from '@scs/protocol/core';
 import { populationOf, type StatementResult } from '@scs/statistics/answer';
 import { roundUp, total, Z95 } from '@scs/statistics/numbers';
 import { sizedAs, type PlannedStatement } from '@scs/planner';
@@ -38,8 +39,8 @@ interface Miss {
   readonly lasting?: number;
 }
 
-/** `missOf` gives the error 0 where it is not known. */
-const worstMiss = (preparation: Preparation, missOf: (budget: AggregateBudget) => Miss): string | undefined => {
+/** `missOf` gives the error 0 where it is not known. `spentRho` is that of all paid Tasks. */
+const worstMiss = (preparation: Preparation, spentRho: number, missOf: (budget: AggregateBudget) => Miss) => {
   const { pricing, report } = preparation;
   if (!pricing) return undefined;
   const settledFor = pricing.error * (pricing.pacing && !pricing.isRequired ? PACING.stillUseful : 1);
@@ -54,17 +55,28 @@ const worstMiss = (preparation: Preparation, missOf: (budget: AggregateBudget) =
   const factor = Math.max(lasting / pricing.error, TARGET_ERROR.missed);
   const { share } = sharesOf(report.statements).find(({ aggregate }) => aggregate.key === budget.aggregate.key)!;
   const forAnswer = scaledSums(budget).length > 0 ? 1 - BOUND_SEARCH.share : 1;
-  const needed = roundedUp((factor ** 2 * budget.rho) / share / forAnswer / pricing.epochRho);
+  // Searches for keys and cells take their share of a larger budget too.
+  const wholeRho = Math.max(budget.rho / share / forAnswer, spentRho);
+  const needed = roundedUp((factor ** 2 * wholeRho) / pricing.epochRho);
   const people = `${roundedUp(factor)} times the people`;
   const isInReach = needed <= Math.min(1, pricing.taskRho / pricing.epochRho);
-  const remedy = isInReach ? `--budget ${percent(needed)}, or ${people}` : `${people}, as no budget is enough`;
-  return `about ${percent(error)}. The target of ${percent(pricing.error)} takes ${lasting < error ? 'at least' : 'about'} ${remedy}`;
+  const ways = isInReach ? `--budget ${percent(needed)}, or ${people}` : `${people}, as no budget is enough`;
+  const remedy: Advice['remedy'] = isInReach
+    ? { setting: 'budget', share: percent(needed) }
+    : `Ask about groups with at least ${people}.`;
+  return {
+    text: `about ${percent(error)}. The target of ${percent(pricing.error)} takes ${lasting < error ? 'at least' : 'about'} ${ways}`,
+    fault: `The error is about ${percent(error)}, and the target is ${percent(pricing.error)}.`,
+    remedy,
+  };
 };
 
 /** The warning for a quote, where earlier Tasks show that the limit is too low. */
 export const expectedMiss = (preparation: Preparation): string | undefined => {
-  const miss = worstMiss(preparation, ({ aggregate, rho }) => ({ error: errorAt(aggregate, rho, preparation) ?? 0 }));
-  return miss && `The error will be ${miss}.`;
+  const miss = worstMiss(preparation, 0, ({ aggregate, rho }) => ({
+    error: errorAt(aggregate, rho, preparation) ?? 0,
+  }));
+  return miss && `The error will be ${miss.text}.`;
 };
 
 /** The half width of a column's intervals over its typical cell. An open side does not count. */
@@ -90,9 +102,10 @@ export const missedTarget = (
   preparation: Preparation,
   { aggregates, columns }: PlannedStatement,
   { answers, result }: AnsweredStatement,
-): string | undefined => {
+  spentRho: number,
+): Note | undefined => {
   if (result.rows.flat().some(({ mayBeBiased }) => mayBeBiased)) return undefined;
-  const miss = worstMiss(preparation, (budget) => {
+  const miss = worstMiss(preparation, spentRho, (budget) => {
     const index = aggregates.findIndex(({ key }) => key === budget.aggregate.key);
     const aggregate = aggregates[index];
     if (!aggregate || result.suppressed.length === result.cells) return { error: 0 };
@@ -109,7 +122,7 @@ export const missedTarget = (
     if (ofSums >= error) return { error: ofSums };
     return { error, lasting: scaledSums(budget).length > 0 ? worstPrinted(TARGET_ERROR.mostSkew) : error };
   });
-  return miss && `The error is ${miss}.`;
+  return miss && withAdvice(noteOf('target-missed', `The error is ${miss.text}.`), miss.fault, miss.remedy);
 };
 
 const OTHER_WAYS = 'coarser cells or a longer period';

@@ -1,4 +1,5 @@
 /** Finds answers and bounds in the submitter's earlier Tasks, so that asking again is free. */
+import type { Note } from '@scs/protocol/core';
 import { noiseDraws } from '@scs/protocol/plan';
 import { isJoin, readAnswers, type ReportPlan, type SumsStatement } from '@scs/protocol/sql';
 import { Z95 } from '@scs/statistics/numbers';
@@ -32,7 +33,7 @@ export interface AnsweredStatement {
   readonly answers: readonly ReleasedAnswer[];
   readonly result: StatementResult;
   /** Set if it was paid for just now, and its error is above the target. */
-  readonly missedTarget?: string | undefined;
+  readonly missedTarget?: Note | undefined;
 }
 
 /** A report, and the earlier Tasks that may help to answer it. The newest comes first. */

@@ -1,0 +1,76 @@
+/**
+ * Warns of two mistakes that nobody can see in a group's answer: a sum over several currencies, and
+ * a pattern on a text that is cut. It goes by the columns' own names, and follows no alias.
+ */
+import type { A_Expr, SelectStmt } from 'libpg-query';
+import { mayBeMoney, namesCurrency } from '@scs/protocol/catalogue';
+import { noteOf, type Note } from '@scs/protocol/core';
+import { MAX_TEXT_CHARACTERS, type Table, type TableColumn } from '@scs/protocol/sql';
+import { as, findAll, functionName, lastName } from '../postgres/syntax-tree.ts';
+import { tablesNamedIn } from './links.ts';
+
+const OF_AMOUNTS = /^(sum|avg|percentile_\w+|sample_\w+)$/;
+const LIKE_OPERATOR = /^!?~~\*?$/;
+/** Such a pattern reads only a text's beginning. */
+const PREFIX = /^[^%]*%?$/;
+
+const mentions = (tree: unknown, { name }: TableColumn): number =>
+  findAll('ColumnRef', tree).filter(({ fields }) => lastName(fields) === name).length;
+
+const hasCurrencies = ({ name, values, attribute }: TableColumn): boolean => {
+  const codes = (values ?? attribute.common ?? []).filter(Boolean).map((code) => code.toUpperCase());
+  return namesCurrency(name) && new Set(codes).size > 1;
+};
+
+const keepsSeveral = ({ kind, name, rexpr }: A_Expr): boolean =>
+  lastName(name) === '<>' || (kind === 'AEXPR_IN' && (as('List', rexpr)?.items?.length ?? 0) > 1);
+
+/** Any use counts, except a condition that leaves several currencies. */
+const heeds = (select: SelectStmt, currency: TableColumn): boolean => {
+  const wheres = [select, ...findAll('SelectStmt', select)].map(({ whereClause }) => whereClause);
+  const loose = [findAll('NullTest', wheres), findAll('A_Expr', wheres).filter(keepsSeveral)];
+  const joinedOn = findAll('JoinExpr', select).flatMap(({ usingClause = [] }) => usingClause);
+  return (
+    mentions(select, currency) > mentions(loose, currency) || joinedOn.some((one) => lastName([one]) === currency.name)
+  );
+};
+
+/** A column in the condition of a CASE only chooses what is added. */
+const isAddedUp = (tree: unknown, column: TableColumn): boolean => {
+  const conditions = findAll('CaseWhen', tree).map(({ expr }) => expr);
+  return mentions(tree, column) > mentions(conditions, column);
+};
+
+const currencyWarnings = (select: SelectStmt, columns: readonly TableColumn[]): Note[] => {
+  const currencies = columns.filter(hasCurrencies);
+  const [currency] = currencies;
+  if (!currency || currencies.some((one) => heeds(select, one))) return [];
+  const added = findAll('FuncCall', select)
+    .filter((call) => OF_AMOUNTS.test(functionName(call)))
+    .map(({ args, agg_order: order }) => [args, order]);
+  const amount = columns.find((one) => mayBeMoney(one.name, Boolean(one.places)) && isAddedUp(added, one));
+  if (!amount) return [];
+  const text = `${amount.name} may be in several currencies, which this treats as one. Add GROUP BY ${currency.name}.`;
+  return [noteOf('currencies-listed', text, { columns: [amount.name, currency.name] })];
+};
+
+const readsWholeText = ({ name, rexpr }: A_Expr): boolean =>
+  LIKE_OPERATOR.test(lastName(name)) && findAll('A_Const', rexpr).some(({ sval }) => !PREFIX.test(sval?.sval ?? ''));
+
+const patternWarnings = (select: SelectStmt, columns: readonly TableColumn[]): Note[] => {
+  const patterns = findAll('A_Expr', select).filter(readsWholeText);
+  return columns
+    .filter((column) => column.attribute.long && mentions(patterns, column) > 0)
+    .map(({ name }) =>
+      noteOf(
+        'pattern-on-long-text',
+        `A pattern sees only the first ${MAX_TEXT_CHARACTERS} characters of ${name}, and some have more. Ask its owners for a computed column.`,
+        { columns: [name] },
+      ),
+    );
+};
+
+export const columnWarnings = (select: SelectStmt, tables: readonly Table[]): Note[] => {
+  const columns = tablesNamedIn(select, tables).flatMap((table) => table.columns);
+  return [...currencyWarnings(select, columns), ...patternWarnings(select, columns)];
+};
