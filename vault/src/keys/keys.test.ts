@@ -4,7 +4,7 @@
  */
 import { mkdir, readdir, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { EncryptCommand, KMSClient } from '@aws-sdk/client-kms';
+import { CreateAliasCommand, EncryptCommand, KMSClient } from '@aws-sdk/client-kms';
 import { afterAll, afterEach, beforeAll, beforeEach, expect, test } from 'vitest';
 import { wrappingKeyIdOf } from '@scs/protocol/resources';
 import { LONG_RUN } from '@scs/protocol/testing/long-run.ts';
@@ -93,6 +93,15 @@ test('keys that were wrapped by version 0.1.0 unwrap: by a Secret, and by a KMS 
     new EncryptCommand({ KeyId: keyId, Plaintext, EncryptionContext: { 'scs:vault': 'enterprise-a/main' } }),
   );
   expect(await kms(keyId).unwrap(CiphertextBlob!)).toEqual({ dataKey: Uint8Array.from(Plaintext), current: true });
+});
+
+test('an alias of another KMS key is not taken for the key that wrapped', async () => {
+  const client = new KMSClient(clientSettings(access, { service: 'kms', region: REGION, endpoint: moto.endpoint }));
+  for (const AliasName of ['alias/first', 'alias/second'])
+    await client.send(new CreateAliasCommand({ AliasName, TargetKeyId: await moto.key() }));
+  const wrapped = await kms('alias/first').wrap(new Uint8Array(32));
+  expect(await kms('alias/first').unwrap(wrapped)).toMatchObject({ current: true });
+  expect(await kms('alias/second').unwrap(wrapped)).toMatchObject({ current: false });
 });
 
 test('a KMS that is away passes; a key that is not there waits for a person', async () => {

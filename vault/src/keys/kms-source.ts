@@ -40,12 +40,19 @@ export class KmsSource implements KeySource {
     return this.#withKeyErrors('kms:Decrypt', async () => {
       const command = new DecryptCommand({ CiphertextBlob: wrapped, EncryptionContext: this.#context });
       const { Plaintext, KeyId = '' } = await this.#client.send(command);
-      const keyId = this.#keyId;
-      return {
-        dataKey: bytesOf(Plaintext),
-        current: KeyId === keyId || KeyId.endsWith(`/${keyId}`) || keyId.includes('alias/'),
-      };
+      return { dataKey: bytesOf(Plaintext), current: await this.#namesKey(KeyId) };
     });
+  }
+
+  /** Returns whether the configured ID or alias stands for the key with this ARN. */
+  async #namesKey(arn: string): Promise<boolean> {
+    const KeyId = this.#keyId;
+    if (!KeyId.includes('alias/')) return arn === KeyId || arn.endsWith(`/${KeyId}`);
+    // Encrypt answers with the ARN of an alias' key. DescribeKey would need another permission.
+    const probe = new EncryptCommand({ KeyId, Plaintext: Uint8Array.of(0), EncryptionContext: this.#context });
+    // A failure must not keep the Vault closed. The attempt to wrap again reports it.
+    const answer = await this.#client.send(probe).catch(() => undefined);
+    return answer?.KeyId === arn;
   }
 
   async #withKeyErrors<T>(permission: string, work: () => Promise<T>): Promise<T> {
