@@ -67,22 +67,24 @@ const Fields = z.looseObject({});
 const Members = z.array(z.looseObject({ name: Name })).default([]);
 const NodeUrl = z.string().regex(/^https?:\/\/\S+\/v1$/, "a node's URL ends in /v1");
 
+export const GroupPolicy = z.looseObject({
+  privacy: z.union(
+    [z.enum(['study', 'production', 'consumer']), Fields],
+    'Give study, production, consumer, or your own limits',
+  ),
+  vaultsPerPerson: z.int().min(1).max(1000).optional(),
+  fees: Fields.optional(),
+  economy: z.looseObject({ dividends: Fields.optional(), quality: Fields.optional() }).optional(),
+  windows: Fields.optional(),
+  settlement: Fields.optional(),
+});
+
 const GroupFile = z
   .strictObject({
     name: Name,
     profile: z.enum(['pilot', 'hardware', 'simulation']),
     catalogue: z.string(),
-    policy: z.looseObject({
-      privacy: z.union(
-        [z.enum(['study', 'production', 'consumer']), Fields],
-        'Give study, production, consumer, or your own limits',
-      ),
-      vaultsPerPerson: z.int().min(1).max(1000).optional(),
-      fees: Fields.optional(),
-      economy: z.looseObject({ dividends: Fields.optional(), quality: Fields.optional() }).optional(),
-      windows: Fields.optional(),
-      settlement: Fields.optional(),
-    }),
+    policy: GroupPolicy,
     chain: noneOr(
       z.looseObject({
         network: z.enum(['mainnet', 'testnet', 'devnet']),
@@ -117,7 +119,8 @@ const GroupFile = z
   });
 export type GroupFile = z.infer<typeof GroupFile>;
 
-const privacyOf = ({ privacy, vaultsPerPerson }: GroupFile['policy']): object => {
+/** Returns a group's privacy limits as a genesis config has them, with a preset written out. */
+export const privacyConfigOf = ({ privacy, vaultsPerPerson }: GroupFile['policy']): object => {
   if (typeof privacy !== 'string') return { ...privacy, ...(vaultsPerPerson && { vaultsPerPerson }) };
   const preset = PRIVACY[privacy];
   if (vaultsPerPerson === undefined) return preset;
@@ -177,7 +180,7 @@ const configOf = (group: GroupFile, keys: (identity: string) => string): object 
       epoch: { length: '1d' },
       enclave: {},
       ...policy,
-      privacy: privacyOf(group.policy),
+      privacy: privacyConfigOf(group.policy),
       fees: { query: isPilot ? NO_FEES : FEES, shares: SHARES, ...policy.fees },
       ...(policy.privacy === 'consumer' && consumerTermsOf(group.policy)),
       windows: { ...WINDOWS, ...policy.windows },

@@ -2,6 +2,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, expect, test } from 'vitest';
+import { parseEpsilon } from '@scs/protocol/core';
 import { policyOption } from './policy.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'scs-policy-test-'));
@@ -16,6 +17,17 @@ test.each([
 ])('the policy %s is that of examples/%s', async (name, file) =>
   expect(await privacyUnder(name)).toEqual(await privacyUnder(join(import.meta.dirname, '../../../examples', file))),
 );
+
+test.each([
+  ['{ privacy: consumer }', 3, '0.12'],
+  ['{ privacy: production, vaultsPerPerson: 12 }', 12, '0.075'],
+])("a group's policy %s gives the limits that group new would", async (policy, vaultsPerPerson, epsilon) => {
+  writeFileSync(join(folder, 'group.yaml'), `policy: ${policy}`);
+  expect(await privacyUnder(join(folder, 'group.yaml'))).toMatchObject({
+    vaultsPerPerson,
+    maxEpsilonPerTask: parseEpsilon(epsilon),
+  });
+});
 
 test('a misspelt name gets the choices', () => expect(privacyUnder('studdy')).rejects.toThrow('production, study, or'));
 

@@ -23,13 +23,17 @@ const policyInFile = async (file: string): Promise<Policy | string> => {
   const { kind, policy } = read(z.looseObject({}).catch({}));
   if (kind === 'policy') return changedPolicy(productionPolicy(), read(Change.options[0]));
   if (policy === undefined) throw new UsageError(`${file} holds no policy. ${CHOICES}`);
-  const named = z.object({ privacy: ShippedName }).safeParse(policy);
-  if (named.success) return SHIPPED[named.data.privacy]();
+  const { GroupPolicy, privacyConfigOf } = await import('../founding/group-file.ts');
   const { GenesisConfig } = await import('../genesis/config.ts');
   const { privacyOf } = await import('../genesis/build.ts');
   const { fees, privacy } = GenesisConfig.shape.policy.shape;
+  const ofGroup = read(z.object({ policy: GroupPolicy })).policy;
+  if (typeof ofGroup.privacy === 'string') {
+    const shipped = ofGroup.privacy === 'study' ? studyPolicy() : productionPolicy();
+    return { ...shipped, privacy: privacyOf(privacy.parse(privacyConfigOf(ofGroup))) };
+  }
   const given = read(z.object({ policy: z.object({ fees: fees.exactOptional(), privacy }) })).policy;
-  return { ...productionPolicy(), ...given, privacy: privacyOf(given.privacy) };
+  return { ...productionPolicy(), ...given, privacy: privacyOf(privacy.parse(privacyConfigOf(ofGroup))) };
 };
 
 /** Throws ScsError, also for a limit that the masters would refuse. */
