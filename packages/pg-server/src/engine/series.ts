@@ -10,7 +10,7 @@ import { as, columnNode, conjuncts, findAll, functionName, rewrite, walk } from 
 import type { Postgres } from '@scs/client/postgres';
 import { notice, warning, type Notice } from '../wire/errors.ts';
 import type { Period } from './calls.ts';
-import { placeOf } from './catalogue.ts';
+import { personColumns, placeOf } from './catalogue.ts';
 import {
   columnsNamedIn,
   groups,
@@ -137,7 +137,7 @@ export const adaptSeries = (
   const notices = groupings.flatMap((grouping) => {
     const layers = layersOf(grouping);
     const readsTable = as('RangeVar', onlySource(layers.at(-1)!))?.relname === placeOf(table).relation;
-    const people = ['subject', ...(table.identifiers ?? []).map(({ name }) => name)];
+    const people = [...personColumns(table), ...(table.identifiers ?? []).map(({ name }) => name)];
     const staysWithPerson = columnsNamedIn(grouping.groupClause).some((name) => people.includes(name));
     if (!readsTable || staysWithPerson || layers.slice(1).some(groups)) return [];
     return table.columns
