@@ -25,6 +25,8 @@ const UNRELATED: readonly JournalKind[] = [
   'undo',
   'subject-key',
   'document',
+  'attachment',
+  'verdicts',
   'cohort',
   'reserve',
   'open',
@@ -40,6 +42,9 @@ const UNRELATED: readonly JournalKind[] = [
   'replenish',
   'batch',
   'activate',
+  'offer',
+  'payout-account',
+  'accruals',
   'dividends',
 ];
 const MAX_DECISIONS_IN_WRITER = 256;
