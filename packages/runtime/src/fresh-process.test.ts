@@ -107,3 +107,12 @@ test('ends when stopped', async () => {
   stop.abort();
   expect(await ended).toBe(0);
 });
+
+test('no process starts after an abort that comes while files are removed', async () => {
+  const stop = new AbortController();
+  const processes = new FreshProcesses({
+    start: () => expect.unreachable(),
+    tidy: () => Promise.resolve(stop.abort()),
+  });
+  expect(await processes.run(stop.signal)).toBe(0);
+});

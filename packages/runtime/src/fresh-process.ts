@@ -91,8 +91,10 @@ export class FreshProcesses {
     signal.addEventListener('abort', () => this.#process?.stop(), { once: true });
     while (!signal.aborted) {
       await this.#ports.tidy();
+      if (signal.aborted) break;
       this.#process = this.#ports.start();
-      [this.#task, this.#left] = ['', false];
+      this.#task = '';
+      this.#left = false;
       this.#next.resolve();
       this.#next = Promise.withResolvers();
       const code = await this.#process.ended;

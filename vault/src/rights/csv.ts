@@ -4,10 +4,10 @@
  */
 import { withoutFormulas } from '@scs/runtime';
 
-/** Quotes a value, and escapes formulas in all but whole numbers. */
+/** Quotes a value, and escapes formulas in all but numbers. */
 const cell = (value: string | null): string => {
   if (value === null) return '';
-  const safe = /^-?\d+$/.test(value) ? value : withoutFormulas(value);
+  const safe = /^-?\d+(\.\d+)?$/.test(value) ? value : withoutFormulas(value);
   return `"${safe.replaceAll('"', '""')}"`;
 };
 

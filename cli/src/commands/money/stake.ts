@@ -16,7 +16,7 @@ const ROLE_OPTION = {
   role: { value: 'ROLE', help: 'master, enterprise or producer; what the key folder says unless given' },
 } satisfies Options;
 
-const isRole = (word: string | undefined): word is StakeRole => word !== undefined && word in stakeRoles;
+const isRole = (word: string | undefined): word is StakeRole => word !== undefined && Object.hasOwn(stakeRoles, word);
 const roleOf = (invocation: Invocation<'role'>, { kind }: Wallet): StakeRole => {
   const given = invocation.text('role');
   if (given !== undefined && !isRole(given))
