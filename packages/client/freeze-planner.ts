@@ -22,7 +22,10 @@ const EXPORTS = `
   export { planReport } from './planner/report.ts';
   export { PostgresError } from './postgres.ts';`;
 
-/** The caller hands PostgreSQL to the planner, and no message of zod is shown. */
+/**
+ * Keeps PostgreSQL and zod's translations out of the bundle. The caller hands PostgreSQL to the
+ * planner, and no message of zod is shown.
+ */
 const withoutUnusedParts: Esbuild.Plugin = {
   name: 'without unused parts',
   setup: (bundle) => {

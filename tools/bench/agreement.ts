@@ -173,17 +173,19 @@ export const withGroup = async (work: (group: Group) => Promise<BenchReport>): P
   }
 };
 
-export const agreement = (single: number, many: number): Promise<BenchReport> =>
+export const agreement = (sequential: number, concurrent: number): Promise<BenchReport> =>
   withGroup(async ({ devnet, genesis, start }) => {
-    const bare = await bareAnchors(devnet, genesis, single);
+    const bare = await bareAnchors(devnet, genesis, sequential);
     const gas = await lastGas(devnet);
     const { logs, decide } = await start();
-    const one: number[] = [];
-    for (let i = 0; i < single; i += 1) one.push(await timed(() => decide(`one ${i}`)));
-    const before = logs[0]!.height();
-    const all = await timed(() => Promise.all(Array.from({ length: many }, (_, i) => decide(`many ${i}`))));
-    const blocks = Number(logs[0]!.height() - before);
-    const mainnet = median(one) - median(bare) + MAINNET_FINALITY_MS + MAINNET_POLL_MS;
+    const sequentialMs: number[] = [];
+    for (let i = 0; i < sequential; i += 1) sequentialMs.push(await timed(() => decide(`one ${i}`)));
+    const heightBefore = logs[0]!.height();
+    const concurrentMs = await timed(() =>
+      Promise.all(Array.from({ length: concurrent }, (_, i) => decide(`many ${i}`))),
+    );
+    const blocks = Number(logs[0]!.height() - heightBefore);
+    const mainnet = median(sequentialMs) - median(bare) + MAINNET_FINALITY_MS + MAINNET_POLL_MS;
     const row = (what: string, took: readonly number[]): string[] => [
       what,
       digits(median(took)),
@@ -200,14 +202,22 @@ export const agreement = (single: number, many: number): Promise<BenchReport> =>
         {
           head: ['one command after the other', 'ms, median', 'ms, 90 %', 'a second'],
           rows: [
-            row('decided', one),
+            row('decided', sequentialMs),
             row('bare transaction', bare),
             ['decided on Aptos mainnet, computed', digits(mainnet), '', perSecond(1, mainnet)],
           ],
         },
         {
           head: ['at once', 'commands', 'blocks', 'seconds', 'a second'],
-          rows: [['decided', `${many}`, `${blocks}`, digits(all / 1_000), perSecond(many, all)]],
+          rows: [
+            [
+              'decided',
+              `${concurrent}`,
+              `${blocks}`,
+              digits(concurrentMs / 1_000),
+              perSecond(concurrent, concurrentMs),
+            ],
+          ],
         },
       ],
     };

@@ -38,7 +38,7 @@ const numbersOf = (option: string, text: string): number[] => {
   throw new Error(`--${option} takes numbers such as ${example}`);
 };
 
-/** A field of one number takes the last of a list. */
+/** Applies the command line's options to a size. A field of one number takes the last of a list. */
 export const resized = (size: Size, options: Readonly<Partial<Record<string, string>>>): Size =>
   Object.fromEntries(
     Object.entries(size).map(([field, usual]) => {

@@ -17,6 +17,7 @@ const HOUR = 3_600_000;
 /** The idle stretch ends before the hourly reading, which is counted apart. */
 const IDLE_MS = HOUR - 60_000;
 
+/** Counts the HTTP requests that this process starts during `work`. */
 const callsOf = async (work: () => Promise<unknown>): Promise<number> => {
   let count = 0;
   const counted = (): void => void (count += 1);

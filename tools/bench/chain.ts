@@ -25,7 +25,7 @@ import { digits, perSecond, times } from './figures.ts';
 import { processorMs } from './machine.ts';
 import type { BenchReport, BenchTable } from './report.ts';
 
-const MOST = MAX_TRANSFERS / 2;
+const MAX_ESCROWS = MAX_TRANSFERS / 2;
 const ALLOCATION = 1_000_000_000n;
 const votes = { generation: 0, height: 7, masters: [0, 2] };
 
@@ -35,9 +35,9 @@ const timed = <T>(run: () => T): { readonly result: T; readonly ms: number } => 
   return { result, ms: processorMs() - start };
 };
 
-const named = (kind: string, i: number): string => `0x${digestOf(`bench ${kind} ${i}`)}`;
-const submitters = Array.from({ length: MOST }, (_, i) => named('submitter', i)).toSorted();
-const workers = Array.from({ length: MOST }, (_, i) => named('worker', i)).toSorted();
+const addressOf = (kind: string, i: number): string => `0x${digestOf(`bench ${kind} ${i}`)}`;
+const submitters = Array.from({ length: MAX_ESCROWS }, (_, i) => addressOf('submitter', i)).toSorted();
+const workers = Array.from({ length: MAX_ESCROWS }, (_, i) => addressOf('worker', i)).toSorted();
 
 interface Shape {
   readonly tasks: number;
@@ -63,7 +63,7 @@ interface Cost {
   readonly gas: number;
   readonly bytes: number;
 }
-/** Through the SDK and the chain, so that Aptos' limits hold. Throws when the transaction fails. */
+/** Sends a transaction through the SDK, so that Aptos' limits hold. Throws if it fails. */
 const send = async (aptos: Aptos, signer: Account, data: InputEntryFunctionData, gasUnitPrice = 100): Promise<Cost> => {
   const transaction = await aptos.transaction.build.simple({
     sender: signer.accountAddress,
@@ -128,7 +128,7 @@ const shapes = (tasks: number): Shape[] => [
   { tasks: 100, escrows: 1 },
   { tasks, escrows: 1 },
   { tasks, escrows: 16 },
-  { tasks, escrows: MOST },
+  { tasks, escrows: MAX_ESCROWS },
 ];
 const settlementTable = async (
   devnet: TestDevnet,
@@ -148,7 +148,7 @@ const settlementTable = async (
     });
   // The first of each touches accounts that are new, which costs more, once.
   await transfer();
-  await settle(aptos, signer, contract, 1n, { tasks: MOST, escrows: MOST }, 200);
+  await settle(aptos, signer, contract, 1n, { tasks: MAX_ESCROWS, escrows: MAX_ESCROWS }, 200);
   const bare = await transfer();
   const rows: string[][] = [['bare transfer of SYM', '1', '-', ...costs(bare, 1, bare)]];
   let number = 2n;
@@ -180,7 +180,7 @@ const costs = (cost: Cost, tasks: number, bare: Cost): string[] => [
 ];
 
 const sharesOf = (count: number): Transfer[] =>
-  Array.from({ length: count }, (_, i) => ({ account: submitters[i % MOST]!, amount: BigInt(1 + (i % 3)) }));
+  Array.from({ length: count }, (_, i) => ({ account: submitters[i % MAX_ESCROWS]!, amount: BigInt(1 + (i % 3)) }));
 const treeRow = (count: number): string[] => {
   const shares = sharesOf(count);
   const node = Buffer.alloc(65, 1);
@@ -207,7 +207,7 @@ const treeRow = (count: number): string[] => {
  * signatures of accounts, no disk.
  */
 const claimRows = (vm: VmContracts, next: bigint, claims: number, leaves: number, roots: number): string[][] => {
-  const must = (outcome: string | undefined): void => {
+  const assertNoAbort = (outcome: string | undefined): void => {
     if (outcome !== undefined) throw new Error(`a claim of the benchmark aborted: ${outcome}`);
   };
   const shares = sharesOf(leaves);
@@ -223,14 +223,22 @@ const claimRows = (vm: VmContracts, next: bigint, claims: number, leaves: number
     dividends: pot,
     treasury: 0n,
   };
-  must(vm.step({ kind: 'settle', votes, batch }));
+  assertNoAbort(vm.step({ kind: 'settle', votes, batch }));
   for (const { root } of trees)
-    must(vm.step({ kind: 'publish_dividends', votes, number: root.number, total: root.total, terms: root, shares }));
-  // `who` 0 is the publisher; a leaf's owner is submitter i modulo MOST.
+    assertNoAbort(
+      vm.step({ kind: 'publish_dividends', votes, number: root.number, total: root.total, terms: root, shares }),
+    );
+  // `who` 0 is the publisher; a leaf's owner is submitter i modulo MAX_ESCROWS.
   const claim = (i: number, from: readonly number[]): void =>
-    must(vm.step({ kind: 'claim_dividends', who: 1 + (i % MOST), claims: from.map((tree) => trees[tree]!.claim(i)) }));
-  const warm = 50;
-  for (let i = 0; i < warm; i++) claim(leaves - 1 - i, [0]);
+    assertNoAbort(
+      vm.step({
+        kind: 'claim_dividends',
+        who: 1 + (i % MAX_ESCROWS),
+        claims: from.map((tree) => trees[tree]!.claim(i)),
+      }),
+    );
+  const warmUpClaims = 50;
+  for (let i = 0; i < warmUpClaims; i++) claim(leaves - 1 - i, [0]);
   const single = timed(() => {
     for (let i = 0; i < claims; i++) claim(i, [0]);
   });
@@ -240,10 +248,10 @@ const claimRows = (vm: VmContracts, next: bigint, claims: number, leaves: number
     for (let i = 0; i < calls; i++) claim(i, others);
   });
   const views = timed(() => {
-    for (let i = 0; i < claims; i++) vm.view('sym', 'balance', fromHex(submitters[i % MOST]!.slice(2)));
+    for (let i = 0; i < claims; i++) vm.view('sym', 'balance', fromHex(submitters[i % MAX_ESCROWS]!.slice(2)));
   });
   const fund = timed(() => {
-    for (let i = 0; i < claims; i++) must(vm.step({ kind: 'fund', who: 1 + (i % MOST), amount: 1n }));
+    for (let i = 0; i < claims; i++) assertNoAbort(vm.step({ kind: 'fund', who: 1 + (i % MAX_ESCROWS), amount: 1n }));
   });
   const beside = (ms: number): string => times(ms / claims, fund.ms / claims);
   return [

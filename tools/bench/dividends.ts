@@ -20,6 +20,7 @@ import { measureTiming, type Timing } from './vault/measure.ts';
 const TASKS = 10;
 const SHARE = 10n ** 9n;
 const PROOFS = 200;
+/** The depth of the tree that the proofs are checked against. */
 const BITS = 21;
 
 const accountOf = (i: number): string => `0x${hash('sha256', String(i), 'hex')}`;
@@ -60,6 +61,7 @@ const mastersWithPot = (vault: string) => {
 const timeProofs = async (vault: Dividends, producers: number, root: unknown): Promise<readonly Timing[]> => {
   const timings: Timing[] = [];
   for (let i = 0; i < PROOFS; i++) {
+    // A prime stride spreads the proofs over the tree.
     const account = accountOf((i * 7919) % producers);
     const proves = async (): Promise<void> => {
       const { index, amount, path } = (await vault.earnedBy(account)).claims[0]!;

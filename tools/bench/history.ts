@@ -48,7 +48,7 @@ const idleRequests = async (count: number): Promise<readonly [none: number, many
   return [none, await idleHour()];
 };
 
-/** As many as one question labels, together with the first Task. */
+/** These copies and the first Task are as many Tasks as one question labels. */
 const UNLABELLED = LABELLED_AT_ONCE.most - 1;
 
 /** Adds the same report for each earlier day. The older ones have the labels that questions set. */
@@ -73,8 +73,8 @@ const addHistory = async (system: ConsoleSystem, count: number): Promise<void> =
 const startsOfSql = async (count: number, runs: number) => {
   await using ending = new AsyncDisposableStack();
   const system = await startSystem(ending);
-  const shown = (): Promise<string> => system.command(['describe', 'purchase']);
-  await until('the Vaults are shown', async () => (await shown()).split('/shoppers').length > 3);
+  const description = (): Promise<string> => system.command(['describe', 'purchase']);
+  await until('the Vaults are shown', async () => (await description()).split('/shoppers').length > 3);
   await system.command(['sql', QUESTION, ...TERMS, '--name', 'first']);
   await system.settled('first');
   // The masters would reject the copies. Without them, only a stored answer can be printed.
@@ -82,22 +82,22 @@ const startsOfSql = async (count: number, runs: number) => {
   await Promise.all([0, 1, 2].map((master) => system.group.stopMaster(master)));
   const env = { SCS_GENESIS: system.at('genesis.bin'), SCS_KEYS: system.at('roastery') };
   const args = [system.at('kubectl-symphony'), 'sql', QUESTION, ...TERMS, '-n', 'roastery'];
-  const once = async (): Promise<number> => {
+  const timeOnce = async (): Promise<number> => {
     const start = performance.now();
     await run(process.execPath, [...args, '--kubeconfig', system.kubeconfig], { env });
     return performance.now() - start;
   };
-  const typical = async (): Promise<number> => {
+  const medianMs = async (): Promise<number> => {
     const times: number[] = [];
-    while (times.length < runs) times.push(await once());
+    while (times.length < runs) times.push(await timeOnce());
     return median(times);
   };
 
-  await step('a first question, which is not counted', once);
-  const none = await typical();
+  await step('a first question, which is not counted', timeOnce);
+  const none = await medianMs();
   await step(`${digits(count)} copies`, () => addHistory(system, count));
-  const first = await once();
-  return { none, first, many: await typical() };
+  const first = await timeOnce();
+  return { none, first, many: await medianMs() };
 };
 
 export const history = async (count: number, runs: number): Promise<BenchReport> => {
@@ -106,10 +106,10 @@ export const history = async (count: number, runs: number): Promise<BenchReport>
   const [etcd] = /[\d.]+/.exec(
     await run((await ensureComponents(['etcd', 'kube-apiserver'])).path('etcd'), ['--version']),
   )!;
-  const row = (name: string, shown: (value: number) => string, none: number, many: number): string[] => [
+  const row = (name: string, format: (value: number) => string, none: number, many: number): string[] => [
     name,
-    shown(none),
-    shown(many),
+    format(none),
+    format(many),
     (many / none).toFixed(2),
   ];
   return {

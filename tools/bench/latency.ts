@@ -29,7 +29,7 @@ import { watched, type Watched } from './watched.ts';
 const EPSILON = '0.02';
 const JOBS = 3;
 const IDLE_MS = 15_000;
-/** The demo's refusals use up the budget of the campaign's own. */
+/** The demo's refusals use up the budget of the campaign's own usage, so this takes another. */
 export const USAGE = 'analytics';
 
 interface Stage {
@@ -38,7 +38,7 @@ interface Stage {
   readonly group: DemoGroup;
   readonly stop: () => void;
 }
-/** With `attach`, the demo that already runs; else a demo's cluster made again. */
+/** Uses the running demo with `attach`, and otherwise sets up a new one. */
 export const stageOf = async (attach: boolean): Promise<Stage> => {
   if (!attach) {
     await assertNoDemo();
@@ -100,7 +100,10 @@ const ask = async (tasks: Tasks, { group, submitter }: Stage, signed: TaskObject
   );
 };
 
-/** Each running task locks its `maxFee`, so the demo's escrow is too small for many. */
+/**
+ * Adds to the escrow. Each running task locks its `maxFee`, so the demo's escrow is too small for
+ * many.
+ */
 const fund = async ({ kubeconfig, group }: Stage, tasks: number): Promise<void> => {
   const { chainUrl, stop } = await openSystem(kubeconfig, group);
   const where = ['--keys', group.keys('submitter-roastery'), '--chain-url', `${chainUrl}/v1`];
@@ -178,29 +181,29 @@ const stateRows = (runs: readonly Measured[]): string[][] =>
 export const latency = async (runs: number, bursts: readonly number[], attach: boolean): Promise<BenchReport> => {
   const image = await buildNodeImage();
   const stage = await stageOf(attach);
-  const mark = Date.now().toString(36);
+  const runId = Date.now().toString(36);
   try {
     await using submitter = await watched<TaskObject>(stage.submitter, scpKind('Task'), 'roastery');
     await using admin = await watched<JobObject>(stage.kubeconfig, Job, 'default');
     await loadImages([image]);
     await fund(stage, Math.max(...bursts) + 2 * runs);
-    await step('a first task, which is not counted', () => oneTask(submitter, stage, `bench-${mark}-first`));
+    await step('a first task, which is not counted', () => oneTask(submitter, stage, `bench-${runId}-first`));
     const asked: { readonly settled: Promise<Measured> }[] = [];
     const jobs: number[] = [];
     for (let i = 0; i < runs; i++)
-      asked.push(await step(`task ${i + 1} of ${runs}`, () => oneTask(submitter, stage, `bench-${mark}-${i}`)));
+      asked.push(await step(`task ${i + 1} of ${runs}`, () => oneTask(submitter, stage, `bench-${runId}-${i}`)));
     for (let i = 0; i < JOBS; i++)
-      jobs.push(await step(`bare Job ${i + 1} of ${JOBS}`, () => oneJob(admin, `bench-${mark}-${i}`, image.ref)));
+      jobs.push(await step(`bare Job ${i + 1} of ${JOBS}`, () => oneJob(admin, `bench-${runId}-${i}`, image.ref)));
     const tasks = await step('their settlement', () => Promise.all(asked.map(({ settled }) => settled)));
     const together = [];
     for (const count of bursts) {
-      const names = Array.from({ length: count }, (_, i) => `bench-${mark}-${count}-at-once-${i}`);
+      const names = Array.from({ length: count }, (_, i) => `bench-${runId}-${count}-at-once-${i}`);
       together.push({ count, ...(await step(`${count} tasks at once`, () => atOnce(submitter, stage, names))) });
     }
     const idle = await step('the idle system', () => clusterTimeOf(() => setTimeout(IDLE_MS)));
     const opened = tasks.map(({ openedMs }) => openedMs);
     const kubectl = await kubectlOf(stage.kubeconfig);
-    for (let i = 0; i < JOBS; i++) await kubectl('delete', 'job', '-n', 'default', `bench-${mark}-${i}`);
+    for (let i = 0; i < JOBS; i++) await kubectl('delete', 'job', '-n', 'default', `bench-${runId}-${i}`);
     const task = median(tasks.map(({ ms }) => ms));
     const job = median(jobs);
     const spread = (values: readonly number[]): string =>
@@ -248,18 +251,18 @@ export const burst = async (count: number, runs: number, attach: boolean): Promi
   try {
     await using tasks = await watched<TaskObject>(stage.submitter, scpKind('Task'), 'roastery');
     const measure = async (length: number): Promise<ClusterTime> => {
-      const mark = Date.now().toString(36);
-      const names = Array.from({ length }, (_, i) => `burst-${mark}-${i}`);
+      const runId = Date.now().toString(36);
+      const names = Array.from({ length }, (_, i) => `burst-${runId}-${i}`);
       return (await atOnce(tasks, stage, names)).time;
     };
     await fund(stage, count * runs + 1);
     await step('a first task, which is not counted', () => measure(1));
-    const all = new Map(PROGRAMS.map((program) => [program, 0]));
+    const totalTime = new Map(PROGRAMS.map((program) => [program, 0]));
     for (let run = 1; run <= runs; run++)
       for (const [program, ms] of await step(`burst ${run} of ${runs}`, () => measure(count)))
-        all.set(program, all.get(program)! + ms);
-    const { head, rows } = timeTable([[`each of ${count} tasks at once`, all, count * runs]]);
-    const ownMs = all.values().reduce((sum, ms) => sum + ms) / (count * runs);
+        totalTime.set(program, totalTime.get(program)! + ms);
+    const { head, rows } = timeTable([[`each of ${count} tasks at once`, totalTime, count * runs]]);
+    const ownMs = totalTime.values().reduce((sum, ms) => sum + ms) / (count * runs);
     const otherMs = Number(process.env['OTHER_TASK_MS']);
     const compared = [
       ['the other release', milliseconds(otherMs)],

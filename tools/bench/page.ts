@@ -23,13 +23,17 @@ const cellsOf = (line: string): string[] =>
     .slice(1, -1)
     .map((cell) => cell.trim());
 
+/** Parses the Markdown tables in a text. */
 const tablesOf = (text: string): BenchTable[] =>
   (text.match(/(?:^\|.*\n?)+/gm) ?? []).map((table) => {
     const [head = [], , ...rows] = table.trim().split('\n').map(cellsOf);
     return { head, rows };
   });
 
-/** A heading may end in a measured remark in brackets, which differs from run to run. */
+/**
+ * Finds a column by its title. A heading may end in a measured remark in brackets, which differs
+ * from run to run.
+ */
 const columnOf = ({ head }: BenchTable, title: string): number =>
   head.findIndex((heading) => heading === title || heading.startsWith(`${title} (`));
 
@@ -47,6 +51,7 @@ const captionOf = (name: string, block: string): string => {
   return wrapped(`\`node tools/bench/main.ts ${name}\` on ${machine ?? 'an unknown machine'}${load}.${age}`);
 };
 
+/** Rewrites each part of the page between `<!-- table: NAME -->` and `<!-- end -->`. */
 export const withFigures = (page: string, results: string): string =>
   page.replaceAll(/<!-- table: (\S+) -->\n([^]*?)<!-- end -->/g, (_, name: string, shown: string) => {
     const block = blockOf(results, name);

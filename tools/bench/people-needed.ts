@@ -145,15 +145,15 @@ const panelOf = (widths: readonly Widths[], { field, title, unit, ticks }: (type
       Plot.text([title], { frameAnchor: 'top-left', dy: -44, fontWeight: 600 }),
       Plot.text([unit], { frameAnchor: 'top-left', dy: -27 }),
       ...LINES.flatMap(({ budget, fill, dashes }) => {
-        const own = bounded.filter((one) => one.budget === budget);
-        const line = Plot.line(own, {
+        const points = bounded.filter((one) => one.budget === budget);
+        const line = Plot.line(points, {
           x: 'people',
           y: field,
           stroke: fill,
           strokeDasharray: dashes,
           strokeWidth: budget ? 2 : 1,
         });
-        return budget ? [line, Plot.dot(own, { x: 'people', y: field, fill, r: 2.5 })] : [line];
+        return budget ? [line, Plot.dot(points, { x: 'people', y: field, fill, r: 2.5 })] : [line];
       }),
     ],
   });

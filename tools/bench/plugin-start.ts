@@ -19,12 +19,18 @@ const PATIENT = `i AS id, 'p' || i || '@example.org' AS email, ['F', 'M'][1 + i 
 const DUCKDB = `require('@duckdb/node-api').DuckDBInstance.create(':memory:', { threads: '2' })
   .then((instance) => instance.connect())
   .then((connection) => connection.runAndReadAll(process.argv[1]))`;
-/** Linux counts in steps of 10 ms, and a bare Node takes only a few. */
+/**
+ * The baseline of Node is the mean of this many starts. Linux counts in steps of 10 ms, and a bare
+ * Node takes only a few.
+ */
 const BARE_REPEATS = 12;
 
 const childrenMs = (): number => statOf(readFileSync('/proc/self/stat', 'utf8')).childrenMs;
 
-/** The plugin keeps its compiled code below `home`. Node's own cache is off, as it is for users. */
+/**
+ * Returns the mean CPU time of running Node with `args`. The plugin keeps its compiled code below
+ * `home`. Node's own cache is off, as it is for users.
+ */
 const processorMs = (args: readonly string[], home: string, repeats = 1): number => {
   const before = childrenMs();
   for (let i = 0; i < repeats; i++)
@@ -39,8 +45,11 @@ export const pluginStart = async (records: number, runs: number): Promise<BenchR
   const inDuckDb = (sql: string): number => processorMs(['-e', DUCKDB, sql], folder.path);
   inDuckDb(`COPY (SELECT ${PATIENT} FROM range(${records}) t(i)) TO '${file}'`);
   linkDuckDb(folder.path);
-  const other = process.env['OTHER_PLUGIN'];
-  const plugins = [await buildPlugin(join(folder.path, 'kubectl-symphony')), ...(other ? [resolve(other)] : [])];
+  const otherPlugin = process.env['OTHER_PLUGIN'];
+  const plugins = [
+    await buildPlugin(join(folder.path, 'kubectl-symphony')),
+    ...(otherPlugin ? [resolve(otherPlugin)] : []),
+  ];
   const builds = plugins.map((plugin) => ({ plugin, home: newHome() }));
   for (const { plugin, home } of builds) for (const args of [CHECK, README_TRY]) processorMs([plugin, ...args], home);
 
@@ -56,7 +65,7 @@ export const pluginStart = async (records: number, runs: number): Promise<BenchR
     }));
     const bareMs = median(rounds.map((round) => round.bareMs));
     const ms = builds.map((_, i) => median(rounds.map((round) => round.ms[i]!)));
-    const ratios = ms.map((own) => `${digits(own / bareMs)} x`);
+    const ratios = ms.map((buildMs) => `${digits(buildMs / bareMs)} x`);
     return [name, milliseconds(ms[0]!), `${bare}, ${milliseconds(bareMs)}`, ...ratios];
   };
   const rows = [
@@ -72,6 +81,6 @@ export const pluginStart = async (records: number, runs: number): Promise<BenchR
     work: [
       `The median of ${runs} runs of each command, in turn with its baseline. \`sql --check\` plans two statements over the demo's catalogue. The large file has eight columns and one row for each person. Bare DuckDB reads it into a table, and answers exactly.`,
     ],
-    tables: [{ head: ['command', 'CPU time', 'baseline', 'times', ...(other ? ['the other build'] : [])], rows }],
+    tables: [{ head: ['command', 'CPU time', 'baseline', 'times', ...(otherPlugin ? ['the other build'] : [])], rows }],
   };
 };

@@ -22,7 +22,10 @@ interface Run {
   readonly output: string;
 }
 
-/** The Vault opens no slice until all processes wait, and stores no output, so the task stays. */
+/**
+ * Times the task's slice on `count` pods. The Vault opens no slice until all processes wait, and
+ * stores no output, so the task stays.
+ */
 const runWith = async (vault: ServingVault, task: string, count: number): Promise<Run> => {
   const { store } = vault.context;
   const refresh = store.refresh.bind(store);
@@ -38,10 +41,11 @@ const runWith = async (vault: ServingVault, task: string, count: number): Promis
   const helpers = Array.from({ length: count - 1 }, () =>
     cleanup.use(new PodOfProcesses(vault, task, 'helper').startExecutor()),
   );
-  const all = [lead, ...helpers];
-  const failed = Promise.race(all.map((pod) => pod.failed));
-  const usages = () => all.flatMap(({ processes }) => processes.map(({ pid }) => usageOf(pid!)));
+  const allPods = [lead, ...helpers];
+  const failed = Promise.race(allPods.map((pod) => pod.failed));
+  const usages = () => allPods.flatMap(({ processes }) => processes.map(({ pid }) => usageOf(pid!)));
   const used = (): number => usages().reduce((sum, { processor }) => sum + processor, 0);
+  // Wait until every pod has asked for the slice, and their CPU time has stopped growing.
   for (let before = 0; waiting < count || used() - before > 10 * count;) {
     before = used();
     await Promise.race([sleep(300), failed]);
@@ -74,7 +78,8 @@ export const pods = async (records: number, repeats: number, counts: readonly nu
     const task = await vault.dispatch(vault.world.submit(aTask().epsilon('0.1').named(`query-${repeat}`)));
     ranges = (await shop.store.snapshot((await shop.store.reservation(task))!.snapshot)).ranges.length;
     for (const count of counts) runs.get(count)!.push(await runWith(vault, task, count));
-    if (new Set([...runs.values()].map((own) => own[repeat]!.output)).size !== 1) throw new Error('the outputs differ');
+    if (new Set([...runs.values()].map((ofCount) => ofCount[repeat]!.output)).size !== 1)
+      throw new Error('the outputs differ');
   }
 
   const figure = (count: number, of: (run: Run) => number): number => median(runs.get(count)!.map(of));

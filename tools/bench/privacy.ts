@@ -40,7 +40,7 @@ interface Sample {
 }
 const Rows = z.array(z.object({ seconds: z.number(), histogram: z.array(z.tuple([z.number(), z.number()])) }));
 
-const theirs = async (count: number): Promise<readonly Sample[]> => {
+const openDpSamples = async (count: number): Promise<readonly Sample[]> => {
   const args = mechanisms.map(({ kind, scale }) => `${kind}:${scale}`);
   const text = await run(
     'env',
@@ -64,7 +64,8 @@ const draw = ({ kind, scale }: Mechanism, index: number): readonly bigint[] =>
         discreteLaplace(SEED, index * VECTOR + i, { numerator: BigInt(scale), denominator: 1n }),
       )
     : discreteGaussian(SEED, index, VECTOR, { numerator: BigInt(scale) ** 2n, denominator: 1n });
-const ours = (mechanism: Mechanism, count: number): Sample => {
+const ourSample = (mechanism: Mechanism, count: number): Sample => {
+  // Warm up with an index that the measured draws do not use.
   draw(mechanism, 1_000_000);
   const start = processorMs();
   const values = Array.from({ length: count / VECTOR }, (_, i) => draw(mechanism, i)).flat();
@@ -90,7 +91,7 @@ const fit = (sample: Sample, mechanism: Mechanism): string => {
   return digits(statistic / chiSquareLimit(freedom));
 };
 
-const million = (steps: number): readonly string[] => {
+const budgetWalkRow = (steps: number): readonly string[] => {
   const start = processorMs();
   walkBudget(steps, 2026);
   const ms = processorMs() - start;
@@ -121,8 +122,8 @@ const races = async (count: number): Promise<readonly string[]> => {
 /** Throws when something tells two data sets apart. */
 const neighbours = async (pairs: number): Promise<readonly string[]> => {
   const start = processorMs();
-  const told = await step(`${pairs} pairs of data sets`, () => leakAmong(pairs));
-  if (told !== undefined) throw new Error(`what leaves a Vault tells of one person: ${told}`);
+  const leak = await step(`${pairs} pairs of data sets`, () => leakAmong(pairs));
+  if (leak !== undefined) throw new Error(`what leaves a Vault tells of one person: ${leak}`);
   return [
     `${pairs.toLocaleString('en')} pairs of data sets that differ in one person, six whole tasks on each`,
     perSecond(pairs, processorMs() - start),
@@ -139,17 +140,17 @@ interface Size {
 }
 
 export const privacy = async ({ draws, steps, revocations, pairs, hasPeers }: Size): Promise<BenchReport> => {
-  const baseline = hasPeers ? await theirs(draws) : [];
+  const baseline = hasPeers ? await openDpSamples(draws) : [];
   const rows = mechanisms.map((mechanism, i) => {
-    const own = ours(mechanism, draws);
-    const other = baseline[i];
+    const ofScs = ourSample(mechanism, draws);
+    const ofOpenDp = baseline[i];
     return [
       `${mechanism.kind}, scale ${mechanism.scale}`,
-      perSecond(draws, own.ms),
-      other ? perSecond(draws, other.ms) : LEFT_OUT,
-      other ? times(own.ms, other.ms) : '',
-      fit(own, mechanism),
-      other ? fit(other, mechanism) : '',
+      perSecond(draws, ofScs.ms),
+      ofOpenDp ? perSecond(draws, ofOpenDp.ms) : LEFT_OUT,
+      ofOpenDp ? times(ofScs.ms, ofOpenDp.ms) : '',
+      fit(ofScs, mechanism),
+      ofOpenDp ? fit(ofOpenDp, mechanism) : '',
     ];
   });
   return {
@@ -161,7 +162,7 @@ export const privacy = async ({ draws, steps, revocations, pairs, hasPeers }: Si
     ],
     tables: [
       { head: ['sampler', 'ours', 'OpenDP', 'times', 'fit, ours', 'fit, OpenDP'], rows },
-      { head: ['budget (B5)', 'steps', 'outcome'], rows: [million(steps)] },
+      { head: ['budget (B5)', 'steps', 'outcome'], rows: [budgetWalkRow(steps)] },
       { head: ['revocation (C2)', 'races', 'outcome'], rows: [await races(revocations)] },
       { head: ['what leaves (B4)', 'pairs', 'outcome'], rows: [await neighbours(pairs)] },
     ],

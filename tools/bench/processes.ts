@@ -19,6 +19,7 @@ export const statOf = (stat: string): { readonly ownMs: number; readonly childre
   // The command's name stands in parentheses and may hold spaces; fields are counted behind it.
   const fields = stat.slice(stat.lastIndexOf(')') + 2).split(' ');
   const msFrom = (i: number): number => ((Number(fields[i]) + Number(fields[i + 1])) * 1000) / TICKS_PER_SECOND;
+  // These are utime with stime, and cutime with cstime: fields 14 to 17 in proc(5).
   return { ownMs: msFrom(11), childrenMs: msFrom(13) };
 };
 
@@ -36,15 +37,15 @@ export const usageOf = (pid: number): ProcessUsage => {
 export const usageByName = (
   processes: readonly { readonly name: string; readonly pid: number }[],
 ): ReadonlyMap<string, ProcessUsage> => {
-  const all = new Map<string, ProcessUsage>();
+  const totals = new Map<string, ProcessUsage>();
   for (const { name, pid } of processes) {
     const { resident, peak, processor } = usageOf(pid);
-    const before = all.get(name) ?? { resident: 0, peak: 0, processor: 0 };
-    all.set(name, {
+    const before = totals.get(name) ?? { resident: 0, peak: 0, processor: 0 };
+    totals.set(name, {
       resident: before.resident + resident,
       peak: before.peak + peak,
       processor: before.processor + processor,
     });
   }
-  return all;
+  return totals;
 };

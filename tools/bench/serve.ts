@@ -27,8 +27,8 @@ const repeated = async (count: number, work: () => Promise<unknown>): Promise<nu
 export const serve = async (few: number, many: number): Promise<BenchReport> => {
   await using ending = new AsyncDisposableStack();
   const system = await startSystem(ending);
-  const shown = async (): Promise<string> => system.command(['describe', 'purchase']);
-  await until('the Vaults are shown', async () => (await shown()).split('/shoppers').length > 3, 60_000);
+  const description = async (): Promise<string> => system.command(['describe', 'purchase']);
+  await until('the Vaults are shown', async () => (await description()).split('/shoppers').length > 3, 60_000);
   const env = { SCS_GENESIS: system.at('genesis.bin'), SCS_KEYS: system.at('roastery') };
   const flags = ['-n', 'roastery', '--kubeconfig', system.kubeconfig, '--budget', TERMS.budget, '--bound', TERMS.bound];
   const sql = (...args: string[]) =>
@@ -58,12 +58,12 @@ export const serve = async (few: number, many: number): Promise<BenchReport> => 
   const bareStored = await repeated(few, () => sql(BUYERS));
   const stored = await repeated(many, () => client.query(BUYERS));
   const [firstShares, ...shares] = await repeated(many + 1, () => client.query(SHARES));
-  const looks = await repeated(many, () => client.query('SELECT DISTINCT brand FROM retail.purchase'));
+  const filterLists = await repeated(many, () => client.query('SELECT DISTINCT brand FROM retail.purchase'));
   const together = await timed(() => Promise.all(clients.map((one) => one.query(BUYERS))));
   const memory = usageOf(server.pid);
 
   const endless = other.refusal('SELECT pg_sleep(3600)');
-  const beside = await repeated(many, () => client.query('SELECT 1'));
+  const besideEndless = await repeated(many, () => client.query('SELECT 1'));
   const withSpare = usageOf(server.pid);
   await client.query(`SELECT pg_cancel_backend(pid) FROM pg_stat_activity WHERE query LIKE 'SELECT pg_sleep%'`);
   await endless;
@@ -80,9 +80,9 @@ export const serve = async (few: number, many: number): Promise<BenchReport> => 
     row('a stored result', stored, bareStored),
     row('shares of a stored result, for the first time', [firstShares!]),
     row('the same shares again', shares),
-    row("a filter's list", looks),
+    row("a filter's list", filterLists),
     row(`a stored result on ${CONNECTIONS} connections at once, to the last`, [together]),
-    row('SELECT 1, while another statement computes without end', beside),
+    row('SELECT 1, while another statement computes without end', besideEndless),
   ];
   return {
     name: 'serve',

@@ -34,7 +34,7 @@ export const sources = async (rows: number): Promise<BenchReport> => {
   const places = { folder, secrets: join(folder, 'secrets'), extensions: await extensionsFolder() };
 
   let copies = 0;
-  const bare = (query: string): Promise<number> =>
+  const timeBareCopy = (query: string): Promise<number> =>
     timed(async () => {
       const instance = await DuckDBInstance.create(join(folder, `bare-${++copies}.db`), { threads: '2' });
       const address = `host=127.0.0.1 port=${server.port} dbname=postgres user=reader password=reader sslmode=require`;
@@ -69,13 +69,16 @@ export const sources = async (rows: number): Promise<BenchReport> => {
       return [what, milliseconds(ms), milliseconds(copyMs), milliseconds(bareMs), times(ms, bareMs)];
     };
   };
-  const whole = await aVault('whole');
-  const followed = await aVault('followed', 'changed');
-  const all = await bare(QUERY);
-  const measured = [await whole('all rows, without a key', all), await followed('all rows, with cursor and key', all)];
+  const importWhole = await aVault('whole');
+  const importByCursor = await aVault('followed', 'changed');
+  const bareAllMs = await timeBareCopy(QUERY);
+  const measured = [
+    await importWhole('all rows, without a key', bareAllMs),
+    await importByCursor('all rows, with cursor and key', bareAllMs),
+  ];
   await admin.query(salesSql(rows, rows / 10));
   const since = `${QUERY} WHERE changed > timestamptz '2020-01-01Z' + ${rows} * interval '1 second'`;
-  measured.push(await followed('then a tenth more, by the cursor', await bare(since)));
+  measured.push(await importByCursor('then a tenth more, by the cursor', await timeBareCopy(since)));
   return {
     name: 'sources',
     work: [

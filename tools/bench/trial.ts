@@ -16,6 +16,7 @@ const BARE = `import { DuckDBInstance } from '@duckdb/node-api';
 const connection = await (await DuckDBInstance.create()).connect();
 await connection.run('CREATE TABLE patient AS FROM read_csv($1)', [process.argv[2]]);
 console.log((await connection.runAndReadAll(${JSON.stringify(QUESTION)})).getRowsJson());`;
+/** Each measured process preloads this script, which writes its peak memory to a file on exit. */
 const PEAK = `process.on('exit', () => require('node:fs').writeFileSync(process.env.PEAK, String(process.resourceUsage().maxRSS)));`;
 
 const writePatients = async (path: string, rows: number, each: number): Promise<void> => {
@@ -39,29 +40,31 @@ const measure = (folder: string, args: readonly string[]): { ms: number; peakByt
 };
 
 export const trial = async (sizes: readonly number[], runs: number): Promise<BenchReport> => {
-  using made = mkdtempDisposableSync(join(tmpdir(), 'scs-bench-'));
-  const at = (name: string): string => join(made.path, name);
+  using folder = mkdtempDisposableSync(join(tmpdir(), 'scs-bench-'));
+  const at = (name: string): string => join(folder.path, name);
   symlinkSync(join(import.meta.dirname, '../../node_modules'), at('node_modules'));
   for (const [name, code] of Object.entries({ 'bare.mjs': BARE, 'peak.cjs': PEAK })) writeFileSync(at(name), code);
   const plugin = await buildPlugin(at('kubectl-symphony'));
   const file = at('patient.csv');
   const rows = [];
-  for (const { size, each } of sizes.flatMap((count) => ROWS_EACH.map((own) => ({ size: count, each: own })))) {
+  for (const { size, each } of sizes.flatMap((count) =>
+    ROWS_EACH.map((rowsEach) => ({ size: count, each: rowsEach })),
+  )) {
     await writePatients(file, size, each);
     const programs = [
       [at('bare.mjs'), file],
       [plugin, 'try', '--data', file, QUESTION],
     ];
-    const rounds = Array.from({ length: runs }, () => programs.map((args) => measure(made.path, args)));
-    const [bare = 0, own = 0] = programs.map((_, i) => median(rounds.map((round) => round[i]!.ms)));
+    const rounds = Array.from({ length: runs }, () => programs.map((args) => measure(folder.path, args)));
+    const [bareMs = 0, tryMs = 0] = programs.map((_, i) => median(rounds.map((round) => round[i]!.ms)));
     rows.push([
       size.toLocaleString('en-US'),
       String(each),
       mebibytes(statSync(file).size),
-      seconds(own),
+      seconds(tryMs),
       mebibytes(Math.max(...rounds.map((round) => round[1]!.peakBytes))),
-      seconds(bare),
-      times(own, bare),
+      seconds(bareMs),
+      times(tryMs, bareMs),
     ]);
   }
   return {

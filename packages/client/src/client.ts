@@ -1,4 +1,4 @@
-/** The library's face: it checks a program's options, and gives a session's answers as objects. */
+/** The library's client checks a program's options, and gives a session's answers as objects. */
 import * as z from 'zod';
 import { formatSym, parseSym, textsOf } from '@scs/protocol/core';
 import { usages } from '@scs/protocol/governance';
@@ -85,7 +85,10 @@ const FitSchema = AskFields.omit({ within: true, questions: true, bounds: true }
   })
   .check(hasOneBudget);
 
-/** A misspelt limit must not pass in silence, and JavaScript has no compiler to catch it. */
+/**
+ * Throws UsageError for an unknown or invalid option. A misspelt limit must not pass in silence,
+ * and JavaScript has no compiler to catch it.
+ */
 const checkOptions = <Options>(schema: z.ZodType, options: Options): Options => {
   const { error } = schema.safeParse(options);
   if (error) throw new UsageError(`The options are not valid:\n${z.prettifyError(error)}`);

@@ -37,7 +37,10 @@ export const rememberedFolder = (choice: GroupChoice): string | undefined => {
   return pointer && existsSync(pointer) ? readFileSync(pointer, 'utf8').trimEnd() : undefined;
 };
 
-/** A genesis that the user names may be another group's, so it turns all of this off. */
+/**
+ * Returns the remembered settings, with absolute paths. Returns none if the user names a genesis,
+ * which may be another group's.
+ */
 export const rememberedGroup = (choice: GroupChoice): Partial<GroupSettings> => {
   if (choice.text('genesis') ?? choice.variable('SCS_GENESIS')) return {};
   if (choice.group) return choice.group;

@@ -1,5 +1,5 @@
 /**
- * A submitter's standing with one group: it quotes, asks, opens and verifies. The commands, the
+ * A submitter's session with one group: it quotes, asks, opens and verifies. The commands, the
  * console, `serve` and the library all ask through it (ADR 0066). Its methods throw ScsError.
  */
 import { semanticVersion } from '@scs/protocol/catalogue';
@@ -99,6 +99,7 @@ export interface FitQuoteOptions extends FitOptions, Scope {
 /** A text, or a report that was planned under the session's rules. */
 export type Question = SqlSource | Report;
 
+/** The rules in force are cached for this long. */
 const RULES_MS = 60_000;
 /** A Task that is paid for under outdated rules would not be found again. */
 const RULES_BEFORE_PAYING_MS = 5_000;
@@ -136,7 +137,9 @@ export class Session {
     return this.#rules.rules;
   }
 
-  /** While the cluster is away, the rules that it showed last stand in, or else the genesis'. */
+  /**
+   * Reads the rules. While the cluster is unreachable, its last ones apply, or else the genesis'.
+   */
   async #readRules(): Promise<Rules> {
     const last = this.#lastCurrent;
     const settings = last ? { ...this.#settings, err: () => undefined } : this.#settings;
@@ -200,11 +203,15 @@ export class Session {
     };
   }
 
-  /** Pays nothing. It waits for an equal question that is under way in the cluster. */
+  /** Prices a question, and pays nothing. Waits for an equal question that is under way. */
   async quote(source: Question, options: QuoteOptions = {}): Promise<Quote> {
     return (await this.#quoted(await this.#planned(source, options), { ...options, waitForApproval: false })).quote;
   }
 
+  /**
+   * Returns the quote, a runner, the planned spending, and a list to which the runner adds each
+   * Task that it creates.
+   */
   async #quoted({ report, rules }: { report: Report; rules: Rules }, options: QuoteOptions) {
     if (!report.table)
       throw new ScsError('SqlUnknownName', 'The statement reads no table. kubectl symphony tables lists them.');
@@ -249,7 +256,10 @@ export class Session {
       : undefined;
   }
 
-  /** Questions that share an aggregate take turns, so that the later one finds it stored. */
+  /**
+   * Returns the stored answer, or pays for one. Questions that share an aggregate take turns, so
+   * that the later one finds it stored.
+   */
   async ask(source: Question, options: QuoteOptions = {}): Promise<ReportAnswer> {
     const engine = options.answer ?? (await loadPostgres());
     return this.#paying(source, options, (preparation, runner) => ask(preparation, runner, engine));
@@ -260,6 +270,10 @@ export class Session {
     return this.#paying(source, options, findBounds);
   }
 
+  /**
+   * Quotes the question, reserves its cost under the cap, and runs `work`. Starts over if the rules
+   * have changed since the question was planned.
+   */
   async #paying<T>(
     source: Question,
     options: QuoteOptions,
@@ -267,8 +281,8 @@ export class Session {
   ): Promise<T> {
     keysOf(this.#settings);
     const { report, rules } = await this.#planned(source, options);
-    const keys = distinctAggregates(report.statements).map(({ key }) => key);
-    const answer = await this.#turns.take(keys, this.#settingsIn(options).signal, async () => {
+    const aggregateKeys = distinctAggregates(report.statements).map(({ key }) => key);
+    const answer = await this.#turns.take(aggregateKeys, this.#settingsIn(options).signal, async () => {
       const { quote, runner, planned, created } = await this.#quoted({ report, rules }, options);
       const { preparation, quoteContext, isStored } = quote;
       if (!quoteContext.availability || !runner)
@@ -291,7 +305,7 @@ export class Session {
     return [{ ...source, lookups }, options, catalogue, postgres, todayOf(options.today, this.#settings.now())];
   }
 
-  /** Pays nothing. */
+  /** Prices a fit, and pays nothing. */
   async quoteFit(source: SqlSource, options: FitQuoteOptions): Promise<FitQuote> {
     const joined = planLookalike(...(await this.#fitInputs(source, options)));
     return joined ? quoteLookalike(this, joined, options) : this.#quoteTraining(source, options);
@@ -316,7 +330,10 @@ export class Session {
     return { ...quote, obstacle: this.#tally.obstacleTo(spendingAt(quote.cost, quote.quoteContext)) };
   }
 
-  /** Fits of one text take turns, so that the later one finds the earlier stored. */
+  /**
+   * Returns the stored fit, or pays for one. Fits of one text take turns, so that the later one
+   * finds the earlier stored.
+   */
   async fit(source: SqlSource, options: FitQuoteOptions): Promise<FitAnswer> {
     const settings = this.#settingsIn(options);
     keysOf(settings);

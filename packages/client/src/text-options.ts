@@ -13,13 +13,14 @@ export interface OptionTexts<Text extends string, Flag extends string = never> {
   readonly now: () => Date;
 }
 
+/** Parses a number above 0 and up to `most`, or throws `problem` as a UsageError. */
 const positive = (text: string, problem: string, most = Infinity): number => {
   const number = /^\d+(\.\d+)?$/.test(text) ? Number(text) : 0;
   if (number > 0 && number <= most) return number;
   throw new UsageError(problem);
 };
 
-/** Throws UsageError. */
+/** Parses each `--bound NAME=NUMBER`. The name may contain "=" itself. Throws UsageError. */
 export const boundsOption = (given: OptionTexts<'bound'>): Map<string, number> =>
   new Map(
     given.texts('bound').map((text) => {
@@ -31,7 +32,7 @@ export const boundsOption = (given: OptionTexts<'bound'>): Map<string, number> =
     }),
   );
 
-/** Throws UsageError. */
+/** Parses one option, if it is given. `takes` describes a valid value. Throws UsageError. */
 export const option = <Name extends string, T>(
   given: OptionTexts<NoInfer<Name>>,
   name: Name,
@@ -47,6 +48,7 @@ export const option = <Name extends string, T>(
   }
 };
 
+/** Returns a parser of the integers from 1 to `most`. */
 export const whole = (most: number) => (text: string, problem: string) =>
   positive(text.includes('.') ? '' : text, problem, most);
 
@@ -99,6 +101,7 @@ export const askOptions = (given: OptionTexts<AskOption, 'fresh'>): AskOptions =
     return formatEpsilon(parseEpsilon(text));
   });
   if (budget !== undefined && epsilon !== undefined) throw new UsageError('Give --budget or --epsilon, not both.');
+  // These two calls only validate. The options keep the texts.
   todayOption(given);
   vaultsOption(given.text('vaults'));
   return {

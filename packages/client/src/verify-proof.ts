@@ -40,6 +40,7 @@ export const verifyProof = async (
   return { found, genesis, checks: isPilot(genesis) ? checks.map(withoutAttestation) : checks };
 };
 
+/** Marks a check that rests on attestation as skipped, unless it has failed. */
 const withoutAttestation = (check: ProofCheck): ProofCheck =>
   (check.basis === 'attestation' || check.name === SOURCE) && check.problem === undefined
     ? { ...check, skipped: 'not proven in a pilot, where anybody can forge an attestation' }
@@ -98,6 +99,7 @@ const checksOf = async (
   return [...checks, rebuild ? sourceRebuilt(builds, genesis, await rebuild(builds)) : sourceNamed(builds, genesis)];
 };
 
+/** Asks the chain about the proof's batch, or returns the reason why it was not asked. */
 const chainFacts = async (
   settings: Settings,
   { bundle, task }: TaskProof,

@@ -12,7 +12,10 @@ const shareCell = (proportion: Proportion | null): Cell => {
   return { text, margin: marginText(percent, 1) };
 };
 
-/** The largest number gets three digits, or four among means from 100. All share its decimals. */
+/**
+ * Writes each group's "mean (SD)" or "median (IQR)", and the centre's interval. The largest number
+ * gets three digits, or four among means from 100. All share its decimals.
+ */
 const centreCells = (
   variable: Exclude<BaselineVariable, { kind: 'shares' }>,
 ): Record<'centre' | 'interval', Cell>[] => {
@@ -43,10 +46,10 @@ const SUMMARIES = { shares: 'n (%)', median: 'median (IQR)', mean: 'mean (SD)' }
 
 const variableRows = (variable: BaselineVariable, name: string, differences: readonly Cell[]): Row[] => {
   const label = `${name}, ${SUMMARIES[variable.kind]}`;
-  const first = (cells: readonly Cell[]): Row => ({ key: variable.name, label, cells: [...cells, ...differences] });
+  const headRow = (cells: readonly Cell[]): Row => ({ key: variable.name, label, cells: [...cells, ...differences] });
   if (variable.kind !== 'shares') {
     const groups = centreCells(variable);
-    const centres = first(groups.map(({ centre }) => centre));
+    const centres = headRow(groups.map(({ centre }) => centre));
     if (variable.kind === 'mean') return [centres];
     // A median can lie at an end of its bins, where a ± would double the interval.
     const cells = groups.map(({ interval }) => interval);
@@ -62,7 +65,7 @@ const variableRows = (variable: BaselineVariable, name: string, differences: rea
     cells: groups.map(shareCell),
   }));
   const isBoolean = levels.length === 1 && levels[0]!.label === 'true';
-  return isBoolean ? [first(levels[0]!.cells)] : [first(variable.differences.map(() => EMPTY)), ...levels];
+  return isBoolean ? [headRow(levels[0]!.cells)] : [headRow(variable.differences.map(() => EMPTY)), ...levels];
 };
 
 const missingRow = ({ name, missing = [] }: BaselineVariable): Row => ({

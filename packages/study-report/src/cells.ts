@@ -15,7 +15,7 @@ export const withMinus = (text: string): string => text.replaceAll('-', '−');
 export const numberText = (value: number, decimals = 0): string =>
   Number.isFinite(value) ? withMinus(formatRounded(value, decimals)) : 'unbounded';
 
-/** It reaches to the farther end of the interval. */
+/** Writes a margin such as "±12", which reaches to the farther end of the interval. */
 export const marginText = ({ value, low, high }: Estimate, decimals = 0): string => {
   const units = Math.max(value - low, high - value) * 10 ** decimals;
   if (!Number.isFinite(units)) return '(mostly noise)';

@@ -69,14 +69,14 @@ const findingsOf = (
   };
 };
 
-export const comparisonSection = (answer: Comparison, truth: Comparison | undefined, columns: Names): Section => {
-  const { labelOf, groupOf } = columns;
+export const comparisonSection = (answer: Comparison, truth: Comparison | undefined, names: Names): Section => {
+  const { labelOf, groupOf } = names;
   const { measure, unit, by, outcome, time } = answer;
-  const names = NAMES[measure];
+  const measureNames = NAMES[measure];
   const withUnit = (name: string): string => (unit && measure !== 'risk' ? `${name}, ${unit}` : name);
   const cellOf = (figure: Estimate | null): Cell =>
     intervalCell(figure && measure === 'risk' ? inPercent(figure) : figure);
-  const counted = (
+  const countColumns = (
     [
       ['people', 'People'],
       ['events', 'Events'],
@@ -86,18 +86,18 @@ export const comparisonSection = (answer: Comparison, truth: Comparison | undefi
   const groupRows = ({ groups }: Comparison): Row[] =>
     groups.map((group) => ({
       label: groupOf(by, group.value),
-      cells: [...counted.map(([field]) => marginCell(group[field])), cellOf(group.estimate)],
+      cells: [...countColumns.map(([field]) => marginCell(group[field])), cellOf(group.estimate)],
     }));
-  const blanks = counted.map(() => EMPTY);
+  const blanks = countColumns.map(() => EMPTY);
   const contrastRows = ({ contrasts }: Comparison): Row[] =>
     contrasts.flatMap(({ group, reference, difference, ratio, pValue }, i): Row[] => {
       const rows = [
         {
           key: `difference ${i}`,
-          label: withUnit(names.difference),
+          label: withUnit(measureNames.difference),
           cells: [...blanks, cellOf(difference), pCell(pValue)],
         },
-        { key: `ratio ${i}`, label: names.ratio, cells: [...blanks, intervalCell(ratio, true), EMPTY] },
+        { key: `ratio ${i}`, label: measureNames.ratio, cells: [...blanks, intervalCell(ratio, true), EMPTY] },
       ];
       if (contrasts.length === 1) return rows;
       const heading = { label: `${groupOf(by, group)} vs ${groupOf(by, reference)}`, cells: [] };
@@ -107,7 +107,12 @@ export const comparisonSection = (answer: Comparison, truth: Comparison | undefi
     leftOut ? [{ label: 'Left out for a missing value', cells: [marginCell(leftOut)] }] : [];
   const exhibit = {
     caption: `${labelOf(outcome)}: unadjusted ${measure}s by group (${labelOf(by)})`,
-    headings: ['Group', ...counted.map(([, heading]) => heading), `${withUnit(names.estimate)} (95 % CI)`, 'p'],
+    headings: [
+      'Group',
+      ...countColumns.map(([, heading]) => heading),
+      `${withUnit(measureNames.estimate)} (95 % CI)`,
+      'p',
+    ],
     rows: [
       ...rowsBesideTruth(groupRows, answer, truth),
       ...rowsBesideTruth(leftOutRows, answer, truth),
@@ -117,15 +122,15 @@ export const comparisonSection = (answer: Comparison, truth: Comparison | undefi
       ...(answer.groups.length === 2 ? ['The second group is compared with the first.'] : []),
       ...(answer.leftOut === null ? ['People with a missing value, if any, were too few to count.'] : []),
       ...winsorisedNotes(answer),
-      ...(time === undefined ? [] : [`Time at risk is the sum of “${columns.withUnit(time)}”.`]),
+      ...(time === undefined ? [] : [`Time at risk is the sum of “${names.withUnit(time)}”.`]),
       NOISE_AND_SAMPLING,
       MARGIN_NOTE,
     ],
   };
   return {
     exhibits: [exhibit],
-    findings: findingsOf(answer, truth, columns),
-    methods: [methodOf(answer, columns), ...answer.methods],
+    findings: findingsOf(answer, truth, names),
+    methods: [methodOf(answer, names), ...answer.methods],
     csv: longCsv(comparisonData, answer, truth),
   };
 };

@@ -40,13 +40,14 @@ export const longCsv = <Answer>(
   return [`variable,level,group,statistic,value,low,high${exact ? ',truth' : ''}`, ...rows].join('\n');
 };
 
-/** A line break within quotes ends no record. */
+/** Matches one record. A line break within quotes ends no record. */
 const RECORD = /(?:"[^"]*"|[^"\n]+)+/g;
 
-/** Each row gets the warnings, so that they go wherever it goes. */
+/** Adds the column study_warnings, so that a row keeps its warnings wherever it is copied. */
 export const withWarnings = (csv: string, warnings: readonly string[]): string => {
   const [header = '', ...records] = csv.match(RECORD) ?? [];
   const field = warnings.length > 0 ? textField(warnings.join(' ')) : '';
+  // The header's commas alone make an empty row, which carries the warnings of an empty table.
   const blank = header.replaceAll(/"[^"]*"|[^,]/g, '');
   const rows = records.length === 0 && field ? [blank] : records;
   return [`${header},study_warnings`, ...rows.map((row) => `${row},${field}`), ''].join('\n');

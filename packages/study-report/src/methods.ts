@@ -12,7 +12,7 @@ const superscript = (digits: string): string => digits.replaceAll(/\d/g, (digit)
 export const lossText = ({ epsilon, delta }: PrivacyLoss): string =>
   `ε = ${epsilon}, δ = ${delta === 0 ? 0 : `10⁻${superscript(String(Math.round(-Math.log10(delta))))}`}`;
 
-/** Rounds up to the unit in which a Vault counts. */
+/** Rounds up to a millionth, in which a Vault counts. The 1e-6 absorbs floating-point error. */
 export const rhoText = (rho: number): string => (Math.ceil(rho * 1e6 - 1e-6) / 1e6).toFixed(6);
 
 const setting = ({ vaults, usage, cohort, rehearsal }: StudyResult): string[] => {
@@ -84,8 +84,8 @@ export const methodsOf = (study: StudyResult, steps: readonly ReportedStep[]): [
       methods: [...privacy(study), 'Each analysis has its own noise, so counts differ between tables.'],
     },
   ];
-  return [...Map.groupBy(parts, ({ topic }) => topic)].map(([topic, own]) => [
+  return [...Map.groupBy(parts, ({ topic }) => topic)].map(([topic, ofTopic]) => [
     topic,
-    [...new Set(own.flatMap(({ methods }) => methods))].join(' '),
+    [...new Set(ofTopic.flatMap(({ methods }) => methods))].join(' '),
   ]);
 };

@@ -103,10 +103,10 @@ const results = (study: StudyResult, steps: readonly ReportedStep[]): Markup[] =
     exhibitElement(exhibit, study, `${kindOf(exhibit)} ${byKind.get(kindOf(exhibit))!.indexOf(exhibit) + 1}`);
   return steps.map((reported) => {
     const { step, warnings, lead, exhibits } = reported;
-    const above = warningsOfFindings(reported);
+    const shownWithFinding = warningsOfFindings(reported);
     return markup`<section id="step-${step.name}"><h3>${step.title}</h3>
-${above.length > 0 && markup`<p class="mark"><a href="#finding-${step.name}">Its finding has a warning.</a></p>`}
-${warningList(textsOf(distinctNotes(warnings, above)))}${lead && markup`<p>${lead}</p>`}
+${shownWithFinding.length > 0 && markup`<p class="mark"><a href="#finding-${step.name}">Its finding has a warning.</a></p>`}
+${warningList(textsOf(distinctNotes(warnings, shownWithFinding)))}${lead && markup`<p>${lead}</p>`}
 ${exhibits.length > 0 ? exhibits.map(numbered) : markup`<p>This step gave no estimates.</p>`}</section>\n`;
   });
 };
@@ -117,7 +117,10 @@ const sharedWarnings = ([first, ...others]: readonly ReportedStep[]): Note[] => 
   return first.warnings.filter((note) => others.every(({ warnings }) => distinctNotes([note], warnings).length === 0));
 };
 
-/** The file has prose too, so it is marked only if its SQL gives a reason. */
+/**
+ * Shows the SQL and the study's file. The file has prose too, so it is marked only if its SQL gives
+ * a reason.
+ */
 const sources = ({ definitions, file }: StudyResult): Markup => {
   const isMarked = definitions.some(([, sql]) => hasMarks(sql));
   return markup`<h3>The SQL that ran</h3>

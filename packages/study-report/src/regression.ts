@@ -31,7 +31,10 @@ const UNWEIGHTED =
   'Regressions were fitted to noised sums, and their intervals inverted a test that allows for the noise.';
 export const COMPLETE_CASES = 'People with a missing value in any variable of an analysis were left out of it.';
 
-/** Lists all possible names. One can't be split at its colon, since a value may have a colon. */
+/**
+ * Maps every possible term's name to its words, interactions included. A name can't simply be split
+ * at its colon, since a value may have a colon.
+ */
 const termsOf = ({ columns = [] }: Fit, { labelOf, withUnit, levelOf, versus }: Names): Map<string, Term> => {
   const simple = columns.flatMap(({ name: column, values: [reference = '', ...others] = [] }): Term[] => {
     const whole = {
@@ -68,7 +71,7 @@ const ratioOf = (one: Coefficient): Estimate | undefined => {
   return ratio && { ...ratio, ...(one.noiseOnly && { noiseOnly: true }) };
 };
 
-/** Only a number that may be biased gets the row. */
+/** The value of a CSV row noise_only. Only a number that may be biased gets that row. */
 const markOf = (estimate: Estimate | undefined): 1 | undefined => (estimate?.noiseOnly ? 1 : undefined);
 
 const regressionData = ({

@@ -19,8 +19,8 @@ const BANDS =
 const BY_PERIOD =
   'To check for proportional hazards, the unadjusted hazard ratio was also estimated in each half of the compared time.';
 
-const survivalData = ({ people: all, incomplete, curves, logRank }: FitNumbers): Datum[] => [
-  ...dataOf({}, { people: all, incomplete, log_rank_p: logRank?.p }),
+const survivalData = ({ people: allPeople, incomplete, curves, logRank }: FitNumbers): Datum[] => [
+  ...dataOf({}, { people: allPeople, incomplete, log_rank_p: logRank?.p }),
   ...curves.flatMap(
     ({ group, people, events, median, hazardRatio, hazardRatioByPeriod: periods, censoredEarly, points }) => [
       ...dataOf(
@@ -43,6 +43,7 @@ const survivalData = ({ people: all, incomplete, curves, logRank }: FitNumbers):
   ),
 ];
 
+/** The reference curve is the one whose hazard ratio has no uncertainty. */
 const isReference = ({ hazardRatio }: SurvivalCurve): boolean =>
   hazardRatio !== undefined && hazardRatio.low === hazardRatio.high;
 
@@ -97,13 +98,13 @@ export const survivalSection = (answer: FitAnswer, names: Names): Section => {
   const hasPeriods = curves.some(({ hazardRatioByPeriod }) => hazardRatioByPeriod);
   const hasCensored = curves.some(({ censoredEarly }) => censoredEarly);
   const end = formatRoughly(Number(answer.fit.columns?.[0]?.high));
-  const last = Math.min(...curves.map(({ points }) => points.length)) - 1;
+  const lastCommonPoint = Math.min(...curves.map(({ points }) => points.length)) - 1;
   const rowsOf = (from: FitNumbers): Row[] => {
     // The truth may have curves that the noise hides.
-    const same = curves.map(({ group }) => from.curves.find((one) => one.group === group));
+    const matchingCurves = curves.map(({ group }) => from.curves.find((one) => one.group === group));
     const row = (label: string, cellOf: (curve: SurvivalCurve) => Cell): Row => ({
       label,
-      cells: same.map((curve) => (curve ? cellOf(curve) : EMPTY)),
+      cells: matchingCurves.map((curve) => (curve ? cellOf(curve) : EMPTY)),
     });
     const periods = [
       row('First half', (curve) => periodCell(curve, 'early')),
@@ -113,15 +114,18 @@ export const survivalSection = (answer: FitAnswer, names: Names): Section => {
       row('Unadjusted hazard ratio (95 % CI)', ratioCell),
       { ...row('Compared until time', (curve) => ({ text: comparedUntil(curve) })), isIndented: true },
       ...(hasPeriods ? periods.map((one) => ({ ...one, isIndented: true })) : []),
-      row('Log-rank test of all curves, p', (curve) => (curve === same.at(-1) ? pCell(from.logRank?.p) : EMPTY)),
+      row('Log-rank test of all curves, p', (curve) =>
+        curve === matchingCurves.at(-1) ? pCell(from.logRank?.p) : EMPTY,
+      ),
     ];
     return [
       row('People', ({ people }) => marginCell(people)),
       row('Events', ({ events }) => marginCell(events)),
       ...(hasCensored ? [row(`Censored before time ${end}`, ({ censoredEarly }) => marginCell(censoredEarly))] : []),
       row('Median time (95 % CI)', ({ median }) => ({ text: medianText(median) })),
-      row(`Without the event at time ${formatRoughly(curves[0]!.points[last]!.time)}, % (95 % CI)`, ({ points }) =>
-        intervalCell(points[last] && inPercent(points[last])),
+      row(
+        `Without the event at time ${formatRoughly(curves[0]!.points[lastCommonPoint]!.time)}, % (95 % CI)`,
+        ({ points }) => intervalCell(points[lastCommonPoint] && inPercent(points[lastCommonPoint])),
       ),
       ...(curves.length > 1 ? compared : []),
     ];

@@ -16,7 +16,10 @@ export interface Svg {
   readonly content: Content;
 }
 
-/** Plot numbers its markers across all figures, but one study must always give the same bytes. */
+/**
+ * Renames the markers by a hash of the figure. Plot numbers its markers across all figures, but one
+ * study must always give the same bytes.
+ */
 const withStableIds = (source: string): string => {
   const pattern = /plot-marker-\d+(?=[^<>]*>)/g;
   const ids = [...new Set(source.match(pattern))];
@@ -34,7 +37,9 @@ export const plotted = (options: PlotOptions): Svg => {
 
 export const drawn = (drawing: Drawing): Svg => plotted(plotOptions(drawing, WIDTH));
 
-/** SVG wraps no text by itself. */
+/**
+ * Breaks a text into lines of about `px`, at spaces where possible. SVG wraps no text by itself.
+ */
 export const wrapped = (text: string, px: number): string[] => {
   const letters = Math.floor((px * text.length) / widthOf([text])) || 1;
   return text.match(new RegExp(String.raw`\S.{0,${letters - 1}}(?=\s|$)|\S{1,${letters}}`, 'gu')) ?? [];

@@ -11,6 +11,7 @@ type OutputVector = ReturnType<typeof outputVectors>[number];
 
 export const cellName = (cell: number): string => `c${cell}`;
 
+/** Returns a function that gives a plan's output without noise, in the executor's fixed point. */
 export const exactSumsOf = ({ people, cells }: Scenario): ((plan: Plan) => bigint[]) => {
   const vectorsOf = remembered((fn: string) => {
     const entries = new Float64Array(people.length * cells);

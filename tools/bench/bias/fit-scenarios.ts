@@ -28,6 +28,7 @@ interface Population {
 const DAYS = 30;
 const MAX_AMOUNT = 2000;
 const AMOUNT = [numeric('amount', 0, MAX_AMOUNT)];
+/** Rounds to one significant digit, so that many people share a row. */
 const amount = (value: number): PlainRow => [Math.min(Number(Math.round(value).toPrecision(1)), MAX_AMOUNT)];
 
 const logistic = ({ uniform, between }: Random, groupShare: number, oddsRatio: number): Population => {

@@ -30,6 +30,7 @@ const glm =
 const cox: NewtonStep = (cells, term) => {
   let score = 0;
   let information = 0;
+  // The sums of exp(predictor) * x^k over the people at risk, for k = 0, 1 and 2.
   const atRisk = [0, 0, 0];
   for (const tied of Map.groupBy(cells, ({ time }) => time).values()) {
     const dying = [0, 0, 0];
@@ -86,6 +87,7 @@ export const plainSlopes = (regression: Regression, rows: readonly PlainRow[], f
     moved = 0;
     for (const term of coefficients.keys()) {
       const full = STEPS[regression](cells, term) || 0;
+      // A full Newton step can overshoot, unless the model is linear.
       const step = regression === 'linear' ? full : Math.max(-0.5, Math.min(0.5, full));
       coefficients[term]! += step;
       for (const cell of cells) cell.predictor += step * cell.x[term]!;

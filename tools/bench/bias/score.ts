@@ -95,7 +95,7 @@ export const scoreTable = (title: string, scenarios: readonly Measured[]): Bench
       rowOf('all tame', tame),
       ...Array.from(
         Map.groupBy(visible, ({ kind }) => kind),
-        ([kind, own]) => rowOf(kind, own),
+        ([kind, ofKind]) => rowOf(kind, ofKind),
       ),
       rowOf('hidden', hidden),
     ],

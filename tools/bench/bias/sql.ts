@@ -56,7 +56,10 @@ columns:
     'Usage',
   );
 
-/** A draw that is refused as hopeless has no answer. */
+/**
+ * Asks the scenario's question under `draws` draws of noise. A draw that is refused as hopeless has
+ * no answer.
+ */
 export const answersTo = async (scenario: Scenario, seed: number, draws: number, given: Partial<Setting> = {}) => {
   const postgres = await loadPostgres();
   const catalogue = catalogueOf(scenario);

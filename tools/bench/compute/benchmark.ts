@@ -23,8 +23,8 @@ const SLICE = { memoryBytes: 512 * 1024 ** 2, threads: 1, timeoutMs: 600_000 };
 const DECLARED = { fuel: 1_000, pages: 1, mostRecords: RECORDS };
 
 /**
- * The rule, three times: spent over 100.00 after day 275, and bought product 7 at least three
- * times.
+ * The rule: spent over 100.00 after day 275, and bought product 7 at least three times. `BUILT_IN`
+ * and `MODULE` state the same rule.
  */
 const SQL = `SELECT count(*) FROM (SELECT subject FROM read_parquet($1) GROUP BY subject
   HAVING sum(cents) FILTER (day > 275) > 10000 AND count(*) FILTER (product = 7) >= 3)`;
@@ -63,7 +63,7 @@ const executed = async (program: PlanProgram, files: PlanInputs): Promise<number
   return Number(outcome.value.cells[0]);
 };
 
-/** The rule in bare DuckDB, and all records row by row. */
+/** Times the rule in bare DuckDB, and also returns all records row by row. */
 const bare = async ({ snapshot }: PlanInputs, subjects: number): Promise<readonly [Measured, Int32Array]> => {
   using database = await (await StartedDatabase.start()).lock([snapshot], SLICE);
   const parameters = [snapshot] as const;
@@ -129,18 +129,18 @@ export const compute = async (subjects: number, draws: number, hasPeers: boolean
   };
   const inputs = COLUMNS.map((column) => ({ kind: 'number' as const, column, low: 0, high: 5_000 }));
   const [sql, numbers] = await bare(files, subjects);
-  const whole = [
+  const endToEnd = [
     ['executor, built-in rule', await measured(() => executed(BUILT_IN, files))],
     ['executor, module', await measured(() => executed(aProgram(MODULE, inputs, DECLARED), files))],
     ['bare DuckDB, which only counts', sql],
   ] as const;
-  const alone: [string, Measured][] = [['our sandbox', await measured(() => sandboxed(numbers))]];
+  const moduleAlone: [string, Measured][] = [['our sandbox', await measured(() => sandboxed(numbers))]];
   if (hasPeers)
-    alone.push([
+    moduleAlone.push([
       `${WASMTIME.replace('==', ' ')}, looping within WebAssembly`,
       await underWasmtime(folder.path, numbers),
     ]);
-  for (const [name, { selected }] of [...whole, ...alone])
+  for (const [name, { selected }] of [...endToEnd, ...moduleAlone])
     if (selected !== sql.selected) throw new Error(`${name} selects ${selected} subjects, and SQL ${sql.selected}`);
   return {
     name: 'compute',
@@ -151,8 +151,8 @@ export const compute = async (subjects: number, draws: number, hasPeers: boolean
       ...(hasPeers ? [] : ['This run leaves out wasmtime.']),
     ],
     tables: [
-      table('from Parquet to the audience', whole),
-      table('the module alone, records in memory', alone),
+      table('from Parquet to the audience', endToEnd),
+      table('the module alone, records in memory', moduleAlone),
       await noise(draws),
     ],
   };

@@ -18,6 +18,7 @@ export interface AdjustedStudy {
   readonly select: string;
 }
 
+/** Rounds up to one of `digits` times a power of ten. Returns 0 unless the value is positive. */
 const roundedUp = (value: number, digits = [1, 1.5, 2, 3, 5, 10]): number => {
   const power = 10 ** Math.floor(Math.log10(value));
   return value > 0 ? Number((power * digits.find((digit) => digit * power >= value)!).toPrecision(2)) : 0;
@@ -45,11 +46,11 @@ const readStudy = async ({ file, kind, select }: AdjustedStudy) => {
   const names = result.columnNames();
   duckdb.closeSync();
   const columns = names.map((name, i): FitColumn => {
-    const own = cells.map((row) => row[i]);
-    const column = columnOf(name, own);
+    const columnCells = cells.map((row) => row[i]);
+    const column = columnOf(name, columnCells);
     if (kind === 'cox' && name === 't')
       return { ...column, step: String(roundedUp(Math.max(Number(column.high) / 60, 1), [1, 2, 5, 10])), whole: true };
-    return kind === 'poisson' && i === names.length - 1 && own.every(Number.isInteger)
+    return kind === 'poisson' && i === names.length - 1 && columnCells.every(Number.isInteger)
       ? { ...column, whole: true }
       : column;
   });
@@ -83,7 +84,10 @@ export type LoadedStudy = Awaited<ReturnType<typeof loadStudies>>[number];
 
 const median = (values: readonly number[]): number => Float64Array.from(values).toSorted()[values.length >> 1]!;
 
-/** A missing or unbounded interval is a miss. Shifts are in the peer's standard errors. */
+/**
+ * Fits bootstrap samples, and scores each term. A missing or unbounded interval is a miss. Shifts
+ * are in the peer's standard errors.
+ */
 export const resampledFits = async ({ design, rows, plain }: LoadedStudy, runs: number) => {
   const uniform = seededUniform(1);
   const fits: Awaited<ReturnType<typeof fitRows>>[] = [];
@@ -97,18 +101,19 @@ export const resampledFits = async ({ design, rows, plain }: LoadedStudy, runs: 
       ),
     );
   const terms = plain.map((truth, i) => {
-    const found = fits.map(({ coefficients }) => coefficients.at(i - plain.length));
-    const widths = found.map((one) => (one ? one.high - one.low : Infinity));
-    const bounded = found.flatMap((one, run) => (one && widths[run]! < Infinity ? one : []));
+    const estimates = fits.map(({ coefficients }) => coefficients.at(i - plain.length));
+    const widths = estimates.map((one) => (one ? one.high - one.low : Infinity));
+    const bounded = estimates.flatMap((one, run) => (one && widths[run]! < Infinity ? one : []));
     const centre = median(bounded.map(({ value }) => value));
     const holding = (value: number): number =>
       bounded.filter(({ low, high }) => low <= value && value <= high).length / runs;
     return {
-      term: found.find(Boolean)?.term ?? '',
+      term: estimates.find(Boolean)?.term ?? '',
       width: median(widths) / (truth.high - truth.low),
       bounded: bounded.length / runs,
       coverage: holding(truth.value),
       weightedCoverage: holding(centre),
+      // A 95 % interval is 3.92 standard errors wide.
       shift: (3.92 * (centre - truth.value)) / (truth.high - truth.low),
     };
   });

@@ -83,6 +83,7 @@ const studyRow = async ([set, about, kind]: Listed, study: LoadedStudy, runs: nu
   ];
 };
 
+/** Measures coverage and false findings on made-up people, for whom the model is correct. */
 const correctRow = async (kind: Parameters<typeof confounded>[0], runs: number): Promise<string[]> => {
   const { design, sample, slopes } = confounded(kind);
   const fits = [];
@@ -104,8 +105,8 @@ const correctRow = async (kind: Parameters<typeof confounded>[0], runs: number):
 /** `cases` is the most models of each table. */
 export const adjusted = async (runs: number, cases: number): Promise<BenchReport> => {
   const tables = [];
-  for (const [title, all] of Object.entries({ 'held out': HELD_OUT, 'tuned on': TUNED })) {
-    const studies = all.slice(0, cases);
+  for (const [title, models] of Object.entries({ 'held out': HELD_OUT, 'tuned on': TUNED })) {
+    const studies = models.slice(0, cases);
     const files: AdjustedStudy[] = [];
     for (const [set, , kind, select] of studies) files.push({ file: await publicDataSet(set), kind, select });
     const loaded = await step('statsmodels and lifelines fit the data sets', () => loadStudies(files));

@@ -19,7 +19,7 @@ const timesOf = ({
 }: Population): number[] =>
   time?.step ? [1, 2, 3, 4].map((fifths) => Math.round((stepsOf(time) * fifths) / 5) * Number(time.step)) : [];
 
-/** In the peers' order. */
+/** A fit's estimates, under the peers' names and in their order. */
 const numbersOf = (
   { coefficients, curves }: FitNumbers,
   times: readonly number[],
@@ -56,15 +56,16 @@ const sampledRows = async (
       ),
     );
   return namedNumbers(peer).map(([what, truths]) => {
-    const found = fits.map((fit) => numbersOf(fit, timesOf(population))[what]!);
-    const held = found.flatMap((numbers) =>
+    const estimatesByRun = fits.map((fit) => numbersOf(fit, timesOf(population))[what]!);
+    const held = estimatesByRun.flatMap((numbers) =>
       truths.flatMap(({ value }, i) =>
         widthOf(numbers[i]) < Infinity ? [numbers[i]!.low <= value && value <= numbers[i]!.high] : [],
       ),
     );
     const ratios = truths.map(
       (truth, i) =>
-        median(found.map((numbers) => widthOf(numbers[i]))) / (widthOf(truth) * Math.sqrt(rows.length / people)),
+        median(estimatesByRun.map((numbers) => widthOf(numbers[i]))) /
+        (widthOf(truth) * Math.sqrt(rows.length / people)),
     );
     return [
       `${name}: ${what}`,
@@ -104,13 +105,13 @@ interface Size {
 }
 
 export const fits = async ({ runs, people: sizes, generated }: Size): Promise<BenchReport> => {
-  const all = await populations(generated);
+  const allPopulations = await populations(generated);
   const peers = await step('statsmodels and lifelines fit the populations', () =>
-    peerFits(all.map((one) => ({ kind: one.design.training.kind, rows: one.rows, times: timesOf(one) }))),
+    peerFits(allPopulations.map((one) => ({ kind: one.design.training.kind, rows: one.rows, times: timesOf(one) }))),
   );
   const sampled: string[][] = [];
   const agreement: string[][] = [];
-  for (const [i, population] of all.entries()) {
+  for (const [i, population] of allPopulations.entries()) {
     agreement.push(...(await agreementRows(population, peers[i]!)));
     for (const people of sizes) {
       const isSlow = people > 10_000 && population.design.training.kind !== 'survival';

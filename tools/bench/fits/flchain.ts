@@ -63,7 +63,7 @@ const holds = ({ low, high }: Estimate, value: number): boolean => low <= value 
 const textOf = ({ value, low, high }: Estimate): string =>
   low > 0 && high < Infinity ? `${value.toFixed(3)} (${low.toFixed(3)} to ${high.toFixed(3)})` : 'unbounded';
 
-/** A missing or unbounded interval is a miss. */
+/** Compares one number's runs with lifelines. A missing or unbounded interval is a miss. */
 const comparedRow = (
   name: string,
   truth: Estimate,
@@ -71,16 +71,16 @@ const comparedRow = (
   pick: (fit: FitNumbers) => Estimate | undefined,
   isRatio = true,
 ): string[] => {
-  const all = drawn.map((fit) => pick(fit) ?? { value: truth.value, low: 0, high: Infinity });
+  const estimates = drawn.map((fit) => pick(fit) ?? { value: truth.value, low: 0, high: Infinity });
   const median = (key: 'value' | 'low' | 'high'): number =>
-    Float64Array.from(all, (one) => one[key]).toSorted()[all.length >> 1]!;
-  const held = all.filter((one) => one.low > 0 && one.high < Infinity && holds(one, truth.value));
+    Float64Array.from(estimates, (one) => one[key]).toSorted()[estimates.length >> 1]!;
+  const held = estimates.filter((one) => one.low > 0 && one.high < Infinity && holds(one, truth.value));
   return [
     name,
     textOf(truth),
     textOf(pick(exact)!),
     textOf({ value: median('value'), low: median('low'), high: median('high') }),
-    `${drawn.filter(({ trusted }) => trusted).length} of ${all.length}`,
+    `${drawn.filter(({ trusted }) => trusted).length} of ${estimates.length}`,
     String(held.length),
     isRatio ? String(held.filter((one) => !holds(one, 1)).length) : '',
   ];
@@ -144,8 +144,8 @@ export const flchain = async (runs: number, otherStudies: number): Promise<Bench
   const others: string[][] = [];
   for (const [name, columns] of OTHER_STUDIES.slice(0, otherStudies)) {
     const path = await publicDataSet(name);
-    using own = await inThreeVaults(path);
-    others.push(...(await hazardRows(name.split('/')[1]!, path, own, columns, Math.ceil(runs / 5))).rows);
+    using otherRecords = await inThreeVaults(path);
+    others.push(...(await hazardRows(name.split('/')[1]!, path, otherRecords, columns, Math.ceil(runs / 5))).rows);
   }
   return {
     name: 'flchain',

@@ -80,6 +80,7 @@ const stepOf = async (step: Step): Promise<StepReport> =>
     await run(process.execPath, [programIn(step.folder), JSON.stringify(step)], { timeoutMs: 600_000 }),
   ) as StepReport;
 
+/** Runs each role as a process. Returns CPU time and peak memory by role, and the answer. */
 const ours = async (settings: Omit<Step, 'role' | 'side'>) => {
   const roles: StepReport[][] = [];
   for (const role of ['executor', 'sidecar', 'joiner'] as const) {
@@ -120,13 +121,13 @@ export const joins = async (sizes: readonly number[], hasPeers: boolean): Promis
       process.stderr.write(`joining ${name}\n`);
       const { ms, peaks, numbers } = await ours({ folder: folder.path, people, perRange: PER_RANGE, days });
       assert.deepEqual(numbers, clear.numbers);
-      const all = ms.reduce((a, b) => a + b);
+      const totalMs = ms.reduce((a, b) => a + b);
       const beside = [
         seconds(clear.ms),
-        times(all, clear.ms),
+        times(totalMs, clear.ms),
         psi === undefined ? LEFT_OUT : seconds((psi * people) / PSI_PEOPLE),
       ];
-      timeRows.push([name, ...[...ms, all].map(seconds), ...beside]);
+      timeRows.push([name, ...[...ms, totalMs].map(seconds), ...beside]);
       memoryRows.push([name, ...peaks.map(mebibytes)]);
     }
   }

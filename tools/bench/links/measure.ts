@@ -71,7 +71,7 @@ const askTrial = async (records: TrialRecords, text: string, tasks: Tasks): Prom
   return ms;
 };
 
-const bring = async (store: VaultStore, table: string, file: string): Promise<void> => {
+const importCsv = async (store: VaultStore, table: string, file: string): Promise<void> => {
   const path = join(store.folders.incoming, 'rows.csv');
   await copyFile(file, path);
   await importRecords(store, table, { path, format: 'csv' }, () => undefined);
@@ -116,7 +116,10 @@ const rangeInputs = async function* (store: VaultStore, plan: Plan, people: numb
   }
 };
 
-/** The clock stands still, so the executor asks to wait for all of its padding. */
+/**
+ * Adds up the executors' CPU time and padding. The clock stands still, so the executor asks to wait
+ * for all of its padding.
+ */
 const runSlices = async (store: VaultStore, tasks: Tasks, people: number) => {
   const times = { padding: 0, executor: 0 };
   const machine = { now: () => 0, slowness: () => Promise.resolve(1) };
@@ -159,7 +162,7 @@ const measure = async (): Promise<LinkFigures> => {
   const disclosed = storedTables(catalogue).flatMap(({ name, withoutPeople }) => (withoutPeople ? name : []));
   const store = await openStore(path, { catalogue, domains, disclosed, memoryLimitBytes: VAULT_MEMORY_BYTES });
   stack.defer(() => store.close());
-  for (const file of files) await bring(store, file.table, file.path);
+  for (const file of files) await importCsv(store, file.table, file.path);
   await store.compact();
   const snapshotTimes = async (): Promise<number[]> => {
     const times = [];
@@ -170,7 +173,7 @@ const measure = async (): Promise<LinkFigures> => {
   const volume = await bytesBelow(join(path, 'data'));
   const slices: Pick<Times, 'padding' | 'executor'>[] = [];
   for (const { tasks } of asked) slices.push(await runSlices(store, tasks, records.vaults()[0]!.people));
-  await bring(store, 'lineitem', join(folder, 'later.csv'));
+  await importCsv(store, 'lineitem', join(folder, 'later.csv'));
   const afterImport = await snapshotTimes();
   await store.erase(erased);
   const afterErasure = await snapshotTimes();

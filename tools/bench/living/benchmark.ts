@@ -8,6 +8,7 @@ import type { QuestionFigures } from './question.ts';
 import type { SizeFigures } from './size.ts';
 import type { VolumeFigures } from './volume.ts';
 
+/** Runs a script of this folder in a process of its own, and parses the JSON that it prints. */
 const child = async <T>(script: string, ...sizes: readonly number[]): Promise<T> =>
   JSON.parse(
     await run(process.execPath, [join(import.meta.dirname, script), ...sizes.map(String)], {

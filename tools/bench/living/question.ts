@@ -26,7 +26,10 @@ const { store } = shop;
 const note = (line: string): void => void process.stderr.write(`${line}\n`);
 
 const acknowledgements: Record<string, number[]> = {};
-/** The wait of a revocation counts from when it was due, even if a busy Vault gets it later. */
+/**
+ * Revokes consents during `work`, and adds each wait to `waits`. The wait of a revocation counts
+ * from when it was due, even if a busy Vault gets it later.
+ */
 const timeRevocations = async <T>(waits: number[], work: () => Promise<T>): Promise<T> => {
   const done = new AbortController();
   const revoking = (async (): Promise<void> => {
@@ -85,11 +88,11 @@ const measure = async () => {
     await store.compact();
     await store.cleanUp();
   });
-  const all = [first, ...atRest, ...changing];
+  const allRuns = [first, ...atRest, ...changing];
   const peaks = {
     vault: process.resourceUsage().maxRSS * 1024,
-    sidecar: Math.max(...all.map(({ sidecarPeakBytes }) => sidecarPeakBytes)),
-    executor: Math.max(...all.map(({ executorPeakBytes }) => executorPeakBytes)),
+    sidecar: Math.max(...allRuns.map(({ sidecarPeakBytes }) => sidecarPeakBytes)),
+    executor: Math.max(...allRuns.map(({ executorPeakBytes }) => executorPeakBytes)),
   };
   return {
     records,

@@ -38,7 +38,10 @@ export interface Asked {
   readonly executorPeakBytes: number;
 }
 
-/** Resolves when the processes have loaded their code and wait, as in a warm pod. */
+/**
+ * Waits until the processes have loaded their code, as in a warm pod: they then use at most 10 ms
+ * of CPU time in 400 ms. Returns their CPU time so far.
+ */
 const untilIdle = async (children: readonly ChildProcess[]): Promise<number> => {
   const used = (): number => children.reduce((sum, { pid }) => sum + usageOf(pid!).processor, 0);
   for (let before = -1; ; await sleep(400)) {

@@ -99,7 +99,7 @@ export class Shop {
       (file) => importConsents(this.store, file, Date.now(), () => undefined),
     );
   }
-  /** Names a household that has not been named before. */
+  /** Returns another household each time. The prime stride scatters them over the Vault. */
   nextHousehold(): string {
     return `household-${(++this.#revoked * 7919) % this.households}`;
   }

@@ -34,13 +34,13 @@ export const memory = async (warming: number, more: number): Promise<BenchReport
     const [empty, warm, full] = await step(`${digits(warming + more)} finished tasks`, () =>
       readingsOf(folder, [warming, warming + more]),
     );
-    const [again] = await step('a start on that disk', () => readingsOf(folder, []));
-    if (!empty || !warm || !full || !again) throw new Error('the master ended before its last reading');
+    const [restarted] = await step('a start on that disk', () => readingsOf(folder, []));
+    if (!empty || !warm || !full || !restarted) throw new Error('the master ended before its last reading');
     const added = { used: full.used - warm.used, resident: full.resident - warm.resident, disk: full.disk - warm.disk };
     return {
       name: 'memory',
       work: [
-        `One process runs the parts of a master that keep something for each task: the state and its SQLite file, the index, blobs, streams, the cache of Task objects, and the projection of status and result. The tasks are copies of one settled query over three Vaults. Nothing is forgotten, no Task object is deleted and no nonce expires. The API server is a stand-in, and there is no agreement. The heap may take 512 MiB, half of the chart's limit. Memory is read after a garbage collection. A start on the full disk, with the list of all Tasks, takes ${seconds(again.processorMs)} of CPU time.`,
+        `One process runs the parts of a master that keep something for each task: the state and its SQLite file, the index, blobs, streams, the cache of Task objects, and the projection of status and result. The tasks are copies of one settled query over three Vaults. Nothing is forgotten, no Task object is deleted and no nonce expires. The API server is a stand-in, and there is no agreement. The heap may take 512 MiB, half of the chart's limit. Memory is read after a garbage collection. A start on the full disk, with the list of all Tasks, takes ${seconds(restarted.processorMs)} of CPU time.`,
       ],
       tables: [
         {
@@ -48,7 +48,7 @@ export const memory = async (warming: number, more: number): Promise<BenchReport
           rows: [
             ...[empty, warm, full].map((reading) => row(digits(reading.tasks), reading)),
             row(`added by the last ${digits(more)}`, added),
-            row('after a start', again),
+            row('after a start', restarted),
           ],
         },
       ],

@@ -16,7 +16,7 @@ export const BATCH = 100;
 export const world = World.ready();
 export const original = world.runTo(world.submit(aTask()), 'completed');
 
-/** Each is its task's name, too. */
+/** The uids of the tasks that the block at `height` settles. Each is its task's name, too. */
 export const uidsAt = (height: bigint): string[] =>
   Array.from({ length: BATCH }, (_, i) => `${height}-${i}`.padStart(36, '0'));
 

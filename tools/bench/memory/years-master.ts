@@ -44,28 +44,29 @@ export interface YearsSample {
 
 const [folder = '', retained = '', ...counts] = process.argv.slice(2);
 const BATCH = 100;
-/** Each batch takes this long, and has an epoch of its own every so many. */
+/** The clock advances by this much for each batch. */
 const BATCH_MS = 3_600_000;
 const BATCHES_PER_EPOCH = 10;
 const retentionMs = Math.ceil(Number(retained) / BATCH) * BATCH_MS;
 const world = World.ready(aGenesis({ policy: { ...aPolicy(), epoch: { ...aPolicy().epoch, retentionMs } } }));
-const first = world.runTo(world.submit(aTask().named('first')), 'completed');
-const envelope = world.state.map.get(envelopeKey(first.uid))!;
+const firstTask = world.runTo(world.submit(aTask().named('first')), 'completed');
+const envelope = world.state.map.get(envelopeKey(firstTask.uid))!;
 const batch = decodeBatch(world.state.map.get(batchKey(1n))!);
 
+/** Adds a settled batch of copies of the first task, and begins a new epoch when one is due. */
 const withCopies = (before: State, time: number): State => {
   const meta = before.must('meta');
   const { epoch, nextBatch: number } = meta;
-  const history = first.history.map((entry) => ({ ...entry, time }));
-  const record = fromUtf8(encodeCanonical({ ...first, epoch, history, batch: number }));
-  const tasks = Array.from({ length: BATCH }, (_, i) => `${number}-${i}`.padStart(first.uid.length, '0'));
+  const history = firstTask.history.map((entry) => ({ ...entry, time }));
+  const record = fromUtf8(encodeCanonical({ ...firstTask, epoch, history, batch: number }));
+  const tasks = Array.from({ length: BATCH }, (_, i) => `${number}-${i}`.padStart(firstTask.uid.length, '0'));
   let state = before
     .putRaw(batchKey(number), encodeBatch({ ...batch, number }))
     .put('settlement', String(number), { number, epoch, tasks, state: 'finalized' })
     .put('meta', '', { ...meta, nextBatch: number + 1n });
   for (const uid of tasks)
     state = state
-      .putRaw(`task/${uid}`, utf8(record.replaceAll(first.uid, uid)))
+      .putRaw(`task/${uid}`, utf8(record.replaceAll(firstTask.uid, uid)))
       .putRaw(envelopeKey(uid), envelope.slice());
   if (Number(number) % BATCHES_PER_EPOCH !== 1) return state;
   const open = state.must('epoch', String(epoch));
@@ -74,15 +75,15 @@ const withCopies = (before: State, time: number): State => {
     .put('epoch', String(epoch + 1), { ...open, number: epoch + 1, start: time })
     .put('meta', '', { ...state.must('meta'), epoch: epoch + 1 });
 };
-const real = rulesOf(world.genesis, world.genesisDigest);
+const realRules = rulesOf(world.genesis, world.genesisDigest);
 /** A block without commands adds a batch of copies. */
 const rules: Rules = {
-  ...real,
+  ...realRules,
   applyBlock: (state, block) =>
-    real.applyBlock(block.commands.length === 0 ? withCopies(state, block.time) : state, block),
+    realRules.applyBlock(block.commands.length === 0 ? withCopies(state, block.time) : state, block),
 };
 
-const { name, namespace, uid, spec } = first;
+const { name, namespace, uid, spec } = firstTask;
 const task = { apiVersion: API_VERSION, kind: 'Task', metadata: { name, namespace, uid }, spec };
 const objects = new Map<string, KubeObject>([[`Task/${name}`, task]]);
 const clock = fakeClock(world.time);
@@ -143,7 +144,7 @@ const verifyFirst = async (): Promise<number> => {
 if (counts.length === 0) await report(await verifyFirst());
 else {
   for (const block of world.blocks) log.decide(block);
-  disk.putBlob({ task: uid, name: `result/${first.sealedResult}`, bytes: utf8(`sealed result of ${uid}`) });
+  disk.putBlob({ task: uid, name: `result/${firstTask.sealedResult}`, bytes: utf8(`sealed result of ${uid}`) });
 }
 for (const count of counts) {
   while (tasksSoFar() < Number(count)) {

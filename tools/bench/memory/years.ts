@@ -30,15 +30,15 @@ export const years = async (tasks: number): Promise<BenchReport> => {
   const folder = mkdtempSync(join(tmpdir(), 'scs-bench-'));
   try {
     const [few, many] = await step(`${digits(tasks)} tasks`, () => samplesOf([folder, retained, early, tasks]));
-    const [again] = await step('a start on that disk', () => samplesOf([folder, retained]));
-    if (!few || !many || !again) throw new Error('the master ended before its last reading');
+    const [restarted] = await step('a start on that disk', () => samplesOf([folder, retained]));
+    if (!few || !many || !restarted) throw new Error('the master ended before its last reading');
     const added = { used: many.used - few.used, resident: many.resident - few.resident, file: many.file - few.file };
     return {
       name: 'years',
       work: [
         `One process runs a master's state, SQLite file, index of tasks and archive, and its code for forgetting: the rule, the archive batches, and the check of each forgotten task. The retention time covers about ${digits(retained)} tasks. The archive is a folder, whose size is left out. The heap may take 512 MiB, and memory is read after a garbage collection.`,
         `The first task, over three Vaults, goes through the real rules. All others are copies of its record and envelope, written straight into the state in batches of 100, without commands, nonces, results or Task objects. There is no agreement, and the API server is a stand-in.`,
-        `A new process reads the state in ${seconds(again.startMs)}, not counting the load of the program. It then writes the first task's status and result from the archive alone, and all ${again.checks} checks of \`verify\` that need no chain and no key pass.`,
+        `A new process reads the state in ${seconds(restarted.startMs)}, not counting the load of the program. It then writes the first task's status and result from the archive alone, and all ${restarted.checks} checks of \`verify\` that need no chain and no key pass.`,
       ],
       tables: [
         {
@@ -48,7 +48,7 @@ export const years = async (tasks: number): Promise<BenchReport> => {
               row(`${digits(sample.tasks)}, ${digits(sample.forgotten)} of them forgotten`, sample),
             ),
             row(`added by the last ${digits(many.tasks - few.tasks)}`, added),
-            row('after a start', again),
+            row('after a start', restarted),
           ],
         },
       ],

@@ -1,4 +1,4 @@
-/** Fills a Vault with people in bulk. Each gets a varied copy of the one receipt that it has. */
+/** Fills a Vault with people in bulk. Each gets a varied copy of the Vault's one receipt. */
 import { quoteLiteral } from '@scs/protocol/core';
 import { RECEIPT_DOMAIN } from '@scs/protocol/task';
 import { recordsTable } from '@scs/vault/internal/store/database/schema.ts';
@@ -19,8 +19,9 @@ const statementsFor = (people: number, range: string, task: Record<string, unkno
   const owner = `i * 104729 % ${people} + ${FIRST_ACCOUNT}`;
   const ageMs = `((${people} - i) * ${Math.floor(YEAR_MS / people)})`;
   const id = `(${String(task['id'])} - (${ageMs} << 20))`;
-  const own = `${owner} AS subject, ${id} AS id`;
+  const subjectAndId = `${owner} AS subject, ${id} AS id`;
   const digest = 'repeat(md5(i::VARCHAR), 2)';
+  // Each copy gets its own digest in place of the first one in the column's text.
   const varied = (column: string): string =>
     `${quoteLiteral(String(task[column])).replace(/[0-9a-f]{64}/, `' || ${digest} || '`)} AS ${column}`;
   const copies = (table: string, changes: string): string =>
@@ -29,9 +30,12 @@ const statementsFor = (people: number, range: string, task: Record<string, unkno
     `INSERT INTO accounts SELECT ${account}, ${digest} FROM ${range}`,
     `INSERT INTO subjects SELECT ${account}, ${name}, ${nameCodeSql(name)} FROM ${range}`,
     ...['personal', 'marketing'].map((usage) => copies('consents', `${account} AS id, '${usage}' AS usage`)),
-    copies('documents', `${own}, ${digest} AS document, time - ${ageMs} AS time, unhex(${digest}) AS key`),
-    copies('receipts', `${own}, ${digest} AS nonce, concat(purchase, i) AS purchase`),
-    copies('parse_tasks', `${own}, md5(i::VARCHAR) AS task, time - ${ageMs} AS time, 0 AS height, ${varied('bare')}`),
+    copies('documents', `${subjectAndId}, ${digest} AS document, time - ${ageMs} AS time, unhex(${digest}) AS key`),
+    copies('receipts', `${subjectAndId}, ${digest} AS nonce, concat(purchase, i) AS purchase`),
+    copies(
+      'parse_tasks',
+      `${subjectAndId}, md5(i::VARCHAR) AS task, time - ${ageMs} AS time, 0 AS height, ${varied('bare')}`,
+    ),
     copies(recordsTable(RECEIPT_DOMAIN), `${owner} AS subject, -${id} AS "import/id"`),
     `INSERT INTO attachments SELECT ${id}, ${owner}, ${id} FROM ${range}`,
     copies('journal', `i - ${people} AS sequence`),

@@ -32,6 +32,7 @@ const seenBy = async (engine: string, set: readonly LabelledReceipt[]): Promise<
 
 const percent = (part: number, whole: number): string => (whole === 0 ? '' : `${Math.round((100 * part) / whole)} %`);
 const letters = (text: string): string => foldText(text).replaceAll(/[^\p{L}\d]/gu, '');
+/** Counts the prices that both lists have, with repeats. */
 const inBoth = (found: readonly number[], truth: readonly number[]): number =>
   sumOf([...new Set(found)], (price) =>
     Math.min(...[found, truth].map((all) => all.filter((other) => other === price).length)),
@@ -49,20 +50,20 @@ const storedFigures = (
       ? [{ totals, records: recordsOf(fields, catalogue) }]
       : [];
   });
-  const right = kept.filter(({ totals, records }) =>
+  const withCorrectTotal = kept.filter(({ totals, records }) =>
     totals.includes(sumOf(records, (record) => Number(record['receipt.cents']))),
   );
   const withLines = kept.filter(({ records }) => records[0]!['receipt.item'] !== undefined);
-  return [`${right.length} of ${kept.length}`, percent(withLines.length, kept.length)];
+  return [`${withCorrectTotal.length} of ${kept.length}`, percent(withLines.length, kept.length)];
 };
 
-const figuresOf = (set: readonly LabelledReceipt[], seen: readonly OcrOutput[]): readonly string[] => {
+const figuresOf = (set: readonly LabelledReceipt[], outputs: readonly OcrOutput[]): readonly string[] => {
   const before = process.cpuUsage();
-  const readings = seen
+  const readings = outputs
     .map(({ pages }) => readingOf('jpeg', pages))
     .map((reading) => (reading.kind === 'receipt' ? reading : undefined));
-  const ms = process.cpuUsage(before).user / 1000 + sumOf(seen, ({ processorMs }) => processorMs);
-  const marks = (
+  const ms = process.cpuUsage(before).user / 1000 + sumOf(outputs, ({ processorMs }) => processorMs);
+  const scoresOf = (
     name: 'merchant' | 'date' | 'total' | 'tax',
     truths: (of: LabelledReceipt) => readonly (string | number)[],
   ) =>
@@ -78,20 +79,20 @@ const figuresOf = (set: readonly LabelledReceipt[], seen: readonly OcrOutput[]):
             },
           ];
     });
-  const dates = marks('date', (of) => of.dates);
-  const totals = marks('total', (of) => of.totals);
+  const dates = scoresOf('date', (of) => of.dates);
+  const totals = scoresOf('total', (of) => of.totals);
   const share = (some: typeof dates): string => percent(some.filter(({ right }) => right).length, some.length);
   const sure = [...dates, ...totals].filter((mark) => mark.sure);
   const priced = set.flatMap(({ prices }, i) =>
     prices.length > 0 ? [[readings[i]?.items.map(({ cents }) => cents) ?? [], prices] as const] : [],
   );
   return [
-    ...[dates, totals, marks('merchant', (of) => [of.merchant]), marks('tax', (of) => of.taxes)].map(share),
+    ...[dates, totals, scoresOf('merchant', (of) => [of.merchant]), scoresOf('tax', (of) => of.taxes)].map(share),
     percent(2 * sumOf(priced, (pair) => inBoth(...pair)), priced.flat(2).length),
     `${sure.filter(({ right }) => right).length} of ${sure.length}`,
     ...storedFigures(set, readings),
     digits((1000 * set.length) / ms, 2),
-    mebibytes(Math.max(...seen.map(({ peakBytes }) => peakBytes))),
+    mebibytes(Math.max(...outputs.map(({ peakBytes }) => peakBytes))),
   ];
 };
 
@@ -105,9 +106,9 @@ export const receipts = async (most: number): Promise<BenchReport> => {
     ...(WILDRECEIPT && { 'WildReceipt photos': wildReceipt(WILDRECEIPT) }),
   };
   const rows: string[][] = [];
-  for (const [name, all] of Object.entries(sets))
+  for (const [name, wholeSet] of Object.entries(sets))
     for (const engine of tesseract ? ['reader', 'tesseract'] : ['reader']) {
-      const set = all.slice(0, most);
+      const set = wholeSet.slice(0, most);
       const seen = await step(`${engine}: ${set.length} ${name}`, () => seenBy(engine, set));
       rows.push([engine === 'reader' ? `${set.length} ${name}` : 'the same by Tesseract', ...figuresOf(set, seen)]);
     }

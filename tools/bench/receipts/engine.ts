@@ -21,14 +21,14 @@ const byReader = async (models: Models, file: string): Promise<OcrOutput> => {
   return { pages, processorMs: (user + system) / 1000, peakBytes: process.resourceUsage().maxRSS * 1024 };
 };
 
-/** Node does not tell what a child has used. */
+/** Runs a command, and prints its status, CPU time and peak memory, which Node does not report. */
 const MEASURED = `import os, subprocess, sys
 _, status, used = os.wait4(subprocess.Popen(sys.argv[1:]).pid, 0)
 print(status, used.ru_utime + used.ru_stime, used.ru_maxrss, sep='\\t')`;
 
 /**
- * As one block of text, which keeps a label and its amount in one row; Sauvola's threshold copes
- * with shadows.
+ * Reads the picture as one block of text, which keeps a label and its amount in one row. Sauvola's
+ * threshold copes with shadows.
  */
 const byTesseract = (file: string): OcrOutput => {
   const command = ['tesseract', file, '-', '--psm', '6', '-c', 'thresholding_method=2', 'tsv'];
@@ -42,6 +42,8 @@ const byTesseract = (file: string): OcrOutput => {
     .map((row) => row.split('\t'));
   const [status, seconds = 0, kibibytes = 0] = table.pop()!.map(Number);
   if (status !== 0 || kibibytes === 0) throw new Error(`tesseract fails on ${file}: ${stderr}`);
+  // In Tesseract's TSV, level 4 is a line and 5 a word. Columns 1 to 4 identify the line, 6 to 9
+  // are the box, 10 is the confidence and 11 the text.
   const rows = Map.groupBy(
     table.filter(([level]) => level === '4' || level === '5'),
     (cells) => cells.slice(1, 5).join(),

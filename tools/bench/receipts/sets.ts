@@ -22,13 +22,13 @@ export interface LabelledReceipt {
 export const syntheticReceipts = async (count: number, photo: boolean): Promise<readonly LabelledReceipt[]> => {
   const folder = join(dataFolder(), 'receipts');
   mkdirSync(folder, { recursive: true });
-  const all: LabelledReceipt[] = [];
+  const receipts: LabelledReceipt[] = [];
   for (let i = 0; i < count; i++) {
     const seed = 1000 + (photo ? count : 0) + i;
     const { bytes, truth } = await aReceiptPicture(seed, photo);
     const file = join(folder, `${seed}.jpg`);
     writeFileSync(file, bytes);
-    all.push({
+    receipts.push({
       file,
       merchant: truth.merchant,
       dates: [truth.date],
@@ -37,14 +37,18 @@ export const syntheticReceipts = async (count: number, photo: boolean): Promise<
       prices: truth.items.map(({ cents }) => cents),
     });
   }
-  return all;
+  return receipts;
 };
 
+/** Reads the first amount with two decimals in a label, if it has one. */
 const centsIn = (label = ''): readonly number[] => {
   const digits = /[\d,.]*[.,]\d\d(?!\d)/.exec(label)?.[0];
   return digits === undefined ? [] : [Number(digits.replaceAll(/\D/g, ''))];
 };
-/** Labels are the printed text. They are read here without the reader's rules. */
+/**
+ * Returns the ISO dates that a printed date can mean, without using the reader's rules. A date such
+ * as 03/04/18 has two readings, unless `dayFirst` is set.
+ */
 const daysIn = (label = '', dayFirst = false): readonly string[] => {
   const month =
     'jan feb mar apr may jun jul aug sep oct nov dec'

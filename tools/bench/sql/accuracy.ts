@@ -64,7 +64,10 @@ const statementOf = ({ keys, value, where }: Question, groups = keys): string =>
 /** The value of each cell by its keys. A missing cell counts as zero. */
 type Cells = ReadonlyMap<string, number>;
 
-/** PostgreSQL and DuckDB print the start of a period differently after its day. */
+/**
+ * Joins a cell's keys, without any time of day. PostgreSQL and DuckDB print the start of a period
+ * differently after its day.
+ */
 const keyOf = (keys: readonly unknown[]): string => keys.map((key) => String(key).replace(/ 00:00:00.*/, '')).join('|');
 const cellsOf = (rows: readonly (readonly unknown[])[]): Cells =>
   new Map(rows.map((row) => [keyOf(row.slice(0, -1)), Number(row.at(-1))]));
@@ -93,7 +96,9 @@ interface Scenario {
   readonly hasPeers: boolean;
 }
 
-/** Every run starts without earlier Tasks, so it pays for its own bounds. */
+/**
+ * Measures the error of SCS. Every run starts without earlier Tasks, so it pays for its own bounds.
+ */
 const askScs = async (
   text: string,
   truth: Cells,

@@ -45,11 +45,11 @@ const percent = (share: number): string => `${(100 * share).toFixed(1)} %`;
 
 /** For each age group, its true top three are found, uncertain, absent with a note, or wrong. */
 const verdictsOf = ({ rows, ranking }: StatementResult, truth: StatementResult): string[] =>
-  [...Map.groupBy(truth.rows, ([age]) => age!.text)].map(([age, best]) => {
-    const own = [...rows.entries()].filter(([, row]) => row[0]!.text === age);
-    if (best.every((row) => own.some(([, shown]) => cellOf(shown) === cellOf(row)))) return 'found';
-    if (own.length === 0) return ranking?.hasHiddenRival ? 'absent' : 'wrong';
-    return own.some(([i]) => ranking?.uncertainRows?.includes(i)) ? 'uncertain' : 'wrong';
+  [...Map.groupBy(truth.rows, ([age]) => age!.text)].map(([age, trueTop]) => {
+    const rowsOfAge = [...rows.entries()].filter(([, row]) => row[0]!.text === age);
+    if (trueTop.every((row) => rowsOfAge.some(([, shown]) => cellOf(shown) === cellOf(row)))) return 'found';
+    if (rowsOfAge.length === 0) return ranking?.hasHiddenRival ? 'absent' : 'wrong';
+    return rowsOfAge.some(([i]) => ranking?.uncertainRows?.includes(i)) ? 'uncertain' : 'wrong';
   });
 
 export const sqlBreakdowns = async (runs: number): Promise<BenchReport> => {
@@ -71,22 +71,22 @@ export const sqlBreakdowns = async (runs: number): Promise<BenchReport> => {
     const request = { rho, maxRho: rho, fresh: true };
     const preparation = await prepare(report, request, group.settingOf(report), group.runner());
     const verdicts: string[][] = [];
-    const shown: string[] = [];
+    const shownCells: string[] = [];
     const numbers: Compared[] = [];
     for (let run = 0; run < runs; run++) {
       const [top, table] = (await ask(preparation, group.runner({ seed: `${rho} ${run}` }), postgres)).statements;
       verdicts.push(verdictsOf(top!.result, trueTop!));
-      shown.push(...table!.result.rows.map(cellOf));
+      shownCells.push(...table!.result.rows.map(cellOf));
       numbers.push(...compared(table!.result, trueTable!));
     }
     const ofGroups = (verdict: string): string =>
       percent(verdicts.flat().filter((one) => one === verdict).length / verdicts.flat().length);
     return [
       String(rho),
-      percent(verdicts.filter((own) => !own.includes('wrong')).length / runs),
+      percent(verdicts.filter((ofRun) => !ofRun.includes('wrong')).length / runs),
       ...['found', 'uncertain', 'absent'].map(ofGroups),
-      percent(shown.filter((cell) => crowded.includes(cell)).length / crowded.length / runs),
-      (shown.filter((cell) => (households.get(cell) ?? 0) <= FEW_HOUSEHOLDS).length / runs).toFixed(2),
+      percent(shownCells.filter((cell) => crowded.includes(cell)).length / crowded.length / runs),
+      (shownCells.filter((cell) => (households.get(cell) ?? 0) <= FEW_HOUSEHOLDS).length / runs).toFixed(2),
       percent(coverageOf(numbers)),
     ];
   };

@@ -42,16 +42,16 @@ const draws = await redraws(
 const salesIn = ({ rows }: StatementResult): number => total(rows.map((row) => Number(row[1]!.text)));
 const byBound = Map.groupBy(draws, ({ result }) => Math.round(result.columns[1]!.bounds![0]!.bound));
 console.log('bound | answers | clipping takes | mean error | median error | typical error | all months low | coverage');
-for (const [bound, own] of [...[...byBound].toSorted(([a], [b]) => a - b), ['all', draws] as const]) {
-  const errors = own.map(({ result, truth }) => salesIn(result) / salesIn(truth) - 1);
-  const months = own.map(({ result, truth }) => compared(result, truth));
+for (const [bound, answers] of [...[...byBound].toSorted(([a], [b]) => a - b), ['all', draws] as const]) {
+  const errors = answers.map(({ result, truth }) => salesIn(result) / salesIn(truth) - 1);
+  const months = answers.map(({ result, truth }) => compared(result, truth));
   const shares = [
-    1 - total(own.map(({ clipped, truth }) => salesIn(clipped) / salesIn(truth))) / own.length,
-    total(errors) / own.length,
-    errors.toSorted((a, b) => a - b)[own.length >> 1]!,
-    Math.hypot(...errors) / Math.sqrt(own.length),
-    months.filter((all) => all.every(({ value, truth }) => value < truth)).length / own.length,
+    1 - total(answers.map(({ clipped, truth }) => salesIn(clipped) / salesIn(truth))) / answers.length,
+    total(errors) / answers.length,
+    errors.toSorted((a, b) => a - b)[answers.length >> 1]!,
+    Math.hypot(...errors) / Math.sqrt(answers.length),
+    months.filter((ofAnswer) => ofAnswer.every(({ value, truth }) => value < truth)).length / answers.length,
     coverageOf(months.flat()),
   ];
-  console.log([bound, own.length, ...shares.map((share) => (100 * share).toFixed(1))].join(' | '));
+  console.log([bound, answers.length, ...shares.map((share) => (100 * share).toFixed(1))].join(' | '));
 }

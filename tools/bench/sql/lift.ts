@@ -46,7 +46,7 @@ for (const cap of [undefined, 50, 100, 200, 400]) {
   const figures = [
     liftIn(draws[0]!.truth),
     cap ?? quantilesOf(draws, ({ result }) => result.columns.at(-1)!.bounds![0]!.bound / 100)(0.5),
-    ...[lifts, clipped].map((all) => quantilesOf(all, ({ interval }) => interval!.high - interval!.low)(0.5)),
+    ...[lifts, clipped].map((values) => quantilesOf(values, ({ interval }) => interval!.high - interval!.low)(0.5)),
     clipped.filter(({ interval }) => interval!.low > 0).length / draws.length,
     clipped.filter(({ interval }, run) => isWithin(liftIn(draws[run]!.clipped), interval!)).length / draws.length,
   ];

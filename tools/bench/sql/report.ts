@@ -40,8 +40,8 @@ export const sqlReport = async (runs: number, attach: boolean): Promise<BenchRep
           await timed(twenty, `twenty-${mark}-${run}`),
         ]),
       );
-    const one = median(samples.map(([ms]) => ms));
-    const all = median(samples.map(([, ms]) => ms));
+    const oneMs = median(samples.map(([ms]) => ms));
+    const twentyMs = median(samples.map(([, ms]) => ms));
     return {
       name: 'sql-report',
       work: [
@@ -51,8 +51,8 @@ export const sqlReport = async (runs: number, attach: boolean): Promise<BenchRep
         {
           head: ['Task', 'apply to result', 'times'],
           rows: [
-            ['one statement', seconds(one), '1'],
-            ['twenty statements', seconds(all), times(all, one)],
+            ['one statement', seconds(oneMs), '1'],
+            ['twenty statements', seconds(twentyMs), times(twentyMs, oneMs)],
           ],
         },
       ],

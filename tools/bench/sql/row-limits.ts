@@ -108,17 +108,19 @@ console.log(
 for (const [name, one] of Object.entries(CASES).filter(([key]) => new RegExp(pattern).test(key))) {
   using folder = mkdtempDisposableSync(join(tmpdir(), 'row-limits-'));
   const data = sampleIn(folder.path, one, 1);
-  using own = await fileRecords({ data });
-  using other = await fileRecords({ data: sampleIn(folder.path, { ...one, people: one.people / 2 }, 2) });
+  using ownSample = await fileRecords({ data });
+  using otherSample = await fileRecords({ data: sampleIn(folder.path, { ...one, people: one.people / 2 }, 2) });
   // The limits are none, the table's own, and that of another sample of half as many people.
-  const proposed = [own, other].map(({ catalogue }) => catalogue.domains.find((domain) => domain.maxRows)?.maxRows);
+  const proposed = [ownSample, otherSample].map(
+    ({ catalogue }) => catalogue.domains.find((domain) => domain.maxRows)?.maxRows,
+  );
   const limits = kinds.split(',').map((kind) => proposed[['own', 'other'].indexOf(kind)]);
   for (const maxRows of new Set(limits)) {
-    const domains = own.catalogue.domains.map(({ maxRows: had, ...domain }) => ({
+    const domains = ownSample.catalogue.domains.map(({ maxRows: had, ...domain }) => ({
       ...domain,
       ...(had && maxRows && { maxRows }),
     }));
-    const records = { ...own, catalogue: { ...own.catalogue, domains } };
+    const records = { ...ownSample, catalogue: { ...ownSample.catalogue, domains } };
     const policy = one.isStudy ? studyPolicy() : productionPolicy();
     const draws = await redraws(records, policy, one.sql ?? COUNT, {}, Number(runs));
     console.log([name, maxRows ?? 'none', draws.length, ...figuresOf(draws)].join(' | '));

@@ -78,7 +78,7 @@ export const recipePlans = async (catalogue: Catalogue): Promise<readonly Plan[]
   return plans;
 };
 
-/** Call it after the last `planOf`. */
+/** Sets the executor's V8 flags. Call it after the last `planOf`. */
 export const compileAsASliceDoes = (): void => setFlagsFromString(EXECUTOR_V8_FLAGS);
 
 export const timed = async (work: () => Promise<unknown>): Promise<number> => {
@@ -87,7 +87,10 @@ export const timed = async (work: () => Promise<unknown>): Promise<number> => {
   return processorMs() - start;
 };
 
-/** An executor starts a database ahead of each range, and closes it after the answer. */
+/**
+ * Returns the plan's CPU time over all ranges. An executor starts a database ahead of each range,
+ * and closes it after the answer.
+ */
 export const inExecutor = async (plan: Plan, ranges: readonly PlanInputs[]): Promise<number> => {
   await freeRunMemory();
   let ms = 0;
@@ -146,9 +149,9 @@ const measure = async (
       grouped: await inBareDuckDb(groupingSql(grouping), data),
       plain: await inBareDuckDb(sql, data),
     });
-  const middle = (way: keyof (typeof samples)[number]): number => median(samples.map((sample) => sample[way]));
+  const medianOf = (way: keyof (typeof samples)[number]): number => median(samples.map((sample) => sample[way]));
   const label = `${question}. ${grouping.label}`;
-  return { label, executor: middle('executor'), grouped: middle('grouped'), plain: middle('plain') };
+  return { label, executor: medianOf('executor'), grouped: medianOf('grouped'), plain: medianOf('plain') };
 };
 
 const rowOf = ({ label, executor, grouped, plain }: Timing): string[] => [
@@ -191,7 +194,12 @@ export const sqlSpeed = async ({ records, runs, questions, hasPeers }: SpeedOpti
     if (hasPeers && question === 1) peers.push(await besideSmartNoise(timing, data, runs));
   }
   const total = (way: Exclude<keyof Timing, 'label'>): number => timings.reduce((sum, timing) => sum + timing[way], 0);
-  const all = { label: 'all together', executor: total('executor'), grouped: total('grouped'), plain: total('plain') };
+  const totals = {
+    label: 'all together',
+    executor: total('executor'),
+    grouped: total('grouped'),
+    plain: total('plain'),
+  };
   const within = timings.filter(({ executor, grouped }) => executor <= MAX_RATIO * grouped).length;
   return {
     name: 'sql-speed',
@@ -205,7 +213,7 @@ export const sqlSpeed = async ({ records, runs, questions, hasPeers }: SpeedOpti
     tables: [
       {
         head: ['question', 'executor', 'bare grouping', 'times the grouping', 'plain statement', 'times the statement'],
-        rows: [...timings, all].map(rowOf),
+        rows: [...timings, totals].map(rowOf),
       },
       ...peers,
     ],

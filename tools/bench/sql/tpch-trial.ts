@@ -13,10 +13,12 @@ import { generate, progress, rowsOf, VAULTS, type Rows } from './tpch.ts';
 const SPLIT_TABLES = ['customer', 'orders', 'lineitem'];
 const TABLES = [...SPLIT_TABLES, 'part', 'partsupp', 'supplier', 'nation', 'region'];
 const FLAGS = ['--subject=customer.c_custkey', '--policy=study', '--budget=50%', '--output=json'];
+/** The plugin preloads this script, which writes its CPU time to a file on exit. */
 const USAGE = `process.on('exit', () => require('node:fs').writeFileSync(process.env.USAGE, JSON.stringify(process.cpuUsage())));`;
 
 const msOf = ({ user, system }: NodeJS.CpuUsage): number => (user + system) / 1000;
 
+/** Runs the query in DuckDB on the CSV files, and returns its CPU time and rows. */
 const bare = async (data: readonly string[], query: string) => {
   using stack = new DisposableStack();
   const duckdb = await stack
@@ -41,8 +43,8 @@ const checkedRows = (json: string, expected: Rows): number => {
       .map((cells) => [cells.slice(0, -1).join(), cells.at(-1) as Estimate]),
   );
   const pairs = expected.flatMap((row) => {
-    const own = shown.get(row.slice(0, -1).join());
-    return own ? { truth: Number(own.truth), wanted: Number(row.at(-1)) } : [];
+    const estimate = shown.get(row.slice(0, -1).join());
+    return estimate ? { truth: Number(estimate.truth), wanted: Number(row.at(-1)) } : [];
   });
   const wrong = pairs.find(({ truth, wanted }) => !(Math.abs(truth - wanted) <= 1 + 1e-5 * Math.abs(wanted)));
   if (wrong) throw new Error(`try shows the truth ${wrong.truth}, and DuckDB has ${wrong.wanted}`);
@@ -69,12 +71,12 @@ export const tpchTrial = async (scale: number, runs: number, queries: readonly n
   const rows = [];
   for (const [number, query] of await rowsOf(duckdb, `FROM tpch_queries() WHERE query_nr IN (${queries.join()})`)) {
     progress(`Trying Q${number}`);
-    const plain = [];
-    while (plain.length < 3) plain.push(await bare(data, query!));
-    const best = plain.reduce((a, b) => (b.ms < a.ms ? b : a));
-    const own = Array.from({ length: runs }, () => tried(query!));
-    const ms = median(own.map((run) => run.ms));
-    const shown = `${checkedRows(own[0]!.json, best.rows)} of ${best.rows.length}`;
+    const bareRuns = [];
+    while (bareRuns.length < 3) bareRuns.push(await bare(data, query!));
+    const best = bareRuns.reduce((a, b) => (b.ms < a.ms ? b : a));
+    const trialRuns = Array.from({ length: runs }, () => tried(query!));
+    const ms = median(trialRuns.map((run) => run.ms));
+    const shown = `${checkedRows(trialRuns[0]!.json, best.rows)} of ${best.rows.length}`;
     rows.push([`Q${number}`, shown, seconds(ms), seconds(best.ms), times(ms, best.ms)]);
   }
   return {

@@ -21,7 +21,10 @@ export const rowsOf = async (duckdb: DuckDBConnection, sql: string) =>
 
 export const progress = (text: string): void => void process.stderr.write(`${text}\n`);
 
-/** Each Vault gets a third of the customers with their orders, and all other tables whole. */
+/**
+ * Writes TPC-H's tables as CSV files into each folder. Each Vault gets a third of the customers
+ * with their orders, and all other tables whole.
+ */
 export const generate = async (
   duckdb: DuckDBConnection,
   scale: number,

@@ -36,9 +36,11 @@ const timed = <T>(work: () => T): readonly [T, number] => {
   return [work(), processorMs() - start];
 };
 const random = (): string => randomBytes(32).toString('hex');
+/** Repeatable signed numbers of 20 bits, which two primes scatter. */
 const numbersOf = (slice: number, length: number): bigint[] =>
   Array.from({ length }, (_, i) => BigInt(((i * 7919 + slice * 104_729) % 2 ** 20) - 2 ** 19));
 
+/** Runs one masked sum, and returns the CPU time of each party. */
 const ours = async (length: number) => {
   const enclaves = await Promise.all(Array.from({ length: SLICES }, generateKeys));
   const outputs = enclaves.map((_, slice) => openingOf({ cells: numbersOf(slice, length), nonce: random() }));

@@ -71,7 +71,10 @@ const planFor = ({ isSql, privacy }: Design, count: number, submitter?: string):
   return withSharedNoise(plan, sharedNoiseOf(plan, { vaults, quorum: count, submitter }, policy));
 };
 
-/** More cells change no count's noise, and spare the samplers' fixed cost for each release. */
+/**
+ * Gives the plan `CELLS` cells. More cells change no count's noise, and spare the samplers' fixed
+ * cost for each release.
+ */
 const widened = (plan: Plan): Plan => {
   const cells = Array.from({ length: CELLS }, (_, i) => String(i));
   if (!plan.sql) return { ...plan, group: { cells: cells.map((label) => ({ label })) } };
@@ -110,7 +113,7 @@ const widestInterval = (most: number, submitter: string | undefined): string[] =
 export const noise = async (counts: readonly number[]): Promise<BenchReport> => {
   const most = counts.at(-1)!;
   const samplesOf = ({ samples }: Design, count: number): number => (count < 1000 ? 2000 : samples);
-  const shown = (error: number): string =>
+  const errorText = (error: number): string =>
     `±${error.toLocaleString('en', { maximumFractionDigits: error < 100 ? 1 : 0 })}`;
   return {
     name: 'noise',
@@ -124,7 +127,7 @@ export const noise = async (counts: readonly number[]): Promise<BenchReport> => 
         head: ['95 % error of a count', ...counts.map((count) => `${count.toLocaleString('en')} Vaults`)],
         rows: DESIGNS.map((design) => [
           design.title,
-          ...counts.map((count) => shown(measuredError(design, count, samplesOf(design, count)))),
+          ...counts.map((count) => errorText(measuredError(design, count, samplesOf(design, count)))),
         ]),
       },
       {

@@ -88,8 +88,8 @@ const overall = (outcomes: readonly Outcome[]): BenchTable => ({
  * `accepted`, by the clock.
  */
 const stays = (tasks: readonly TrackedTask[]): ReadonlyMap<string, number[]> => {
-  const all = new Map<string, number[]>();
-  const note = (state: string, ms: number): void => void all.set(state, [...(all.get(state) ?? []), ms]);
+  const byState = new Map<string, number[]>();
+  const note = (state: string, ms: number): void => void byState.set(state, [...(byState.get(state) ?? []), ms]);
   for (const { applied, history, ended } of tasks) {
     const at = history.map(({ time }) => Date.parse(time));
     note('create to accepted', at[0]! - applied);
@@ -98,7 +98,7 @@ const stays = (tasks: readonly TrackedTask[]): ReadonlyMap<string, number[]> => 
       note(next === undefined ? `${state}, until seen in the status` : state, (next ?? ended) - at[i]!);
     }
   }
-  return all;
+  return byState;
 };
 
 const states = (outcomes: readonly Outcome[]): BenchTable => {

@@ -24,7 +24,7 @@ const faucet = async (url: string, address: string): Promise<void> => {
   if (!answer.ok) throw new Error(`the faucet refused: ${await answer.text()}`);
 };
 
-/** `escrow`: SYM that the submitter pays in. */
+/** Funds the accounts, publishes the contracts, and deposits `escrow` SYM for the submitter. */
 export const settleBenchChain = async (
   url: string,
   { genesis, genesisDigest }: BenchGroup,

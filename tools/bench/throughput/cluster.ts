@@ -98,7 +98,10 @@ const namespaceObject = (name: string): object => ({
   metadata: { name, ...(name !== BARE && { labels: { 'pod-security.kubernetes.io/enforce': 'restricted' } }) },
 });
 
-/** Without pods it is only etcd and the API server. */
+/**
+ * Starts the control plane, and applies the charts' objects. Without pods it is only etcd and the
+ * API server.
+ */
 export const startBenchCluster = async (group: BenchGroup, hasPods = true): Promise<BenchCluster> => {
   const rate = { qps: 2000, burst: 4000 };
   const plane = await startControlPlane({ name: 'bench', controllerManager: hasPods, scheduler: hasPods, rate });

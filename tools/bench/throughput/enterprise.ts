@@ -21,8 +21,8 @@ import { forEachMailbox, isDispatched, runWhile, type EnclaveSession } from '../
 import { TaskView } from '../../../enclave-sidecar/src/task-view.ts';
 import { FakeEnclave, fakeReleaseStatement } from './enclave.ts';
 
-const AT_A_TIME = 64;
-const AGAIN_MS = 200;
+const CONCURRENCY = 64;
+const RETRY_MS = 200;
 const MAX_OVERTAKEN = 16;
 
 interface Progress {
@@ -47,12 +47,12 @@ export class BenchEnterprise {
   readonly #tasks = new Map<string, Progress>();
   /** Pods whose task has not been heard of yet. */
   readonly #early = new Map<string, Set<'slice' | 'aggregator'>>();
-  readonly #lane = new ConcurrencyLimiter(AT_A_TIME);
+  readonly #lane = new ConcurrencyLimiter(CONCURRENCY);
   /**
    * Aggregators wait for the others' outputs: in the same lane they could keep those from being
    * delivered.
    */
-  readonly #aggregations = new ConcurrencyLimiter(AT_A_TIME);
+  readonly #aggregations = new ConcurrencyLimiter(CONCURRENCY);
   /** A slice stays until its task ends, so deliveries must not wait for each other. */
   readonly #deliveries = new ConcurrencyLimiter(Infinity);
   readonly #stopping = new AbortController();
@@ -77,7 +77,10 @@ export class BenchEnterprise {
     if (!reply.ok && reply.code !== 'AlreadyDecided') throw new Error(`${this.vault}: ${reply.code}: ${reply.message}`);
   }
 
-  /** `running` names the pods that run at once, for an enterprise without an agent. */
+  /**
+   * Acts on the masters' stream of tasks until it is stopped. `running` names the pods that run at
+   * once, for an enterprise without an agent.
+   */
   async follow(running: readonly ('slice' | 'aggregator')[] = []): Promise<void> {
     for await (const leaf of this.#masters.watchTasks({ signal: this.#stopping.signal })) {
       const uid = leaf.key.slice('task/'.length);
@@ -121,6 +124,7 @@ export class BenchEnterprise {
       .join('\n');
   }
 
+  /** Starts each step that the task's record and its running pods call for. */
   #look(uid: string): void {
     const progress = this.#tasks.get(uid);
     if (!progress) return;
@@ -142,6 +146,7 @@ export class BenchEnterprise {
       this.#once(progress, 'aggregate', () => this.#aggregate(progress), this.#aggregations);
   }
 
+  /** Runs a step unless it has begun. A step that fails is tried again. */
   #once(progress: Progress, key: string, work: () => Promise<void>, lane = this.#lane): void {
     if (progress.begun.has(key)) return;
     progress.begun.add(key);
@@ -153,7 +158,7 @@ export class BenchEnterprise {
     setTimeout(() => {
       progress.begun.delete(key);
       this.#look(progress.record.uid);
-    }, AGAIN_MS).unref();
+    }, RETRY_MS).unref();
   }
   #count(code: string): void {
     this.faults.set(code, (this.faults.get(code) ?? 0) + 1);
@@ -164,8 +169,8 @@ export class BenchEnterprise {
     if (!reply.ok && reply.code !== 'AlreadyDecided') throw new Refused(reply.code);
   }
   /**
-   * A statement overtaken by a later one of the same Vault is signed again with the journal's
-   * present head, as Vaults do.
+   * Submits a Vault's statement with its journal's sequence number. A statement overtaken by a
+   * later one of the same Vault is signed again with the journal's present head, as Vaults do.
    */
   async #state(make: (sequence: bigint) => Command): Promise<void> {
     for (let tries = 1; ; tries++) {

@@ -64,13 +64,15 @@ export const shopsOf = ({ vaults = enterprises.length }: GroupShape): readonly s
 export const makeBenchGroup = async (folder: string, shape: GroupShape = {}): Promise<BenchGroup> => {
   const { length } = shopsOf(shape);
   const founded = aGenesis({ name: 'bench', time: Date.now(), policy: policy(shape.graceMs ?? HOUR) });
-  const tested = withPlaces(withShops(founded, length), enterprises.length + length);
-  const bare = {
-    ...tested,
-    chain: { ...chainOf(tested), escrowDelaySeconds: 5n * 3_600n, escrowWindowSeconds: 24n * 3_600n },
+  const withVaults = withPlaces(withShops(founded, length), enterprises.length + length);
+  const uncertified = {
+    ...withVaults,
+    chain: { ...chainOf(withVaults), escrowDelaySeconds: 5n * 3_600n, escrowWindowSeconds: 24n * 3_600n },
   };
-  const actors = bare.actors.map((actor) => (actor.enterprise ? actor : { ...actor, allocation: parseSym('100000') }));
-  const { genesis, identities: tls } = await certify({ ...bare, actors });
+  const actors = uncertified.actors.map((actor) =>
+    actor.enterprise ? actor : { ...actor, allocation: parseSym('100000') },
+  );
+  const { genesis, identities: tls } = await certify({ ...uncertified, actors });
   const genesisFile = join(folder, 'genesis.bin');
   writeFileSync(genesisFile, encodeGenesis(genesis));
   const masterKeys = (i: number) => join(folder, `master-${i}`);

@@ -55,7 +55,7 @@ export const runTasks = async (system: BenchSystem, count: number): Promise<Load
   const objects = await signedTasks(system.group, count);
   const applied = new Map<string, number>();
   const ended = new Map<string, { at: number; object: TaskObject }>();
-  let heard = Date.now();
+  let lastNewsAt = Date.now();
   const stopping = new AbortController();
   const informer = startInformer<TaskObject>({
     logger: console,
@@ -64,9 +64,9 @@ export const runTasks = async (system: BenchSystem, count: number): Promise<Load
     namespace: SUBMITTER,
     signal: stopping.signal,
     onChange: ({ object }) => {
-      heard = Date.now();
+      lastNewsAt = Date.now();
       if (!ENDED.has(object.status?.state) || ended.has(object.metadata.name)) return;
-      ended.set(object.metadata.name, { at: heard, object });
+      ended.set(object.metadata.name, { at: lastNewsAt, object });
     },
   });
   try {
@@ -84,11 +84,11 @@ export const runTasks = async (system: BenchSystem, count: number): Promise<Load
     const applying = Date.now() - start;
     const failed = (): string | undefined => {
       system.mustLive();
-      if (Date.now() - heard < STALLED_MS) return undefined;
+      if (Date.now() - lastNewsAt < STALLED_MS) return undefined;
       const stuck = system.enterprises.map((enterprise) => enterprise.unfinished()).join('\n');
       return `no news for ${STALLED_MS / 1000} s; ${stateCounts(informer.list())}\n${stuck}`;
     };
-    heard = Date.now();
+    lastNewsAt = Date.now();
     await until(`${count} tasks to end`, async () => (ended.size === count ? true : undefined), {
       timeoutMs: 3_600_000,
       failed,

@@ -68,7 +68,11 @@ const bundled = async (folder: string, image: string): Promise<string> => {
   writeFileSync(file, await bundleProgram(await imageSpec(image)));
   return file;
 };
-const own = (): NodeJS.ProcessEnv => ({ PATH: process.env['PATH'], HOME: process.env['HOME'], NODE_ENV: 'production' });
+const baseEnv = (): NodeJS.ProcessEnv => ({
+  PATH: process.env['PATH'],
+  HOME: process.env['HOME'],
+  NODE_ENV: 'production',
+});
 
 const startMaster = (
   base: BenchCluster,
@@ -84,7 +88,7 @@ const startMaster = (
       command: process.execPath,
       args: [program],
       env: {
-        ...own(),
+        ...baseEnv(),
         // To look inside: SCS_BENCH_NODE_OPTIONS='--cpu-prof --cpu-prof-dir=...' writes a profile
         // of each master and agent.
         NODE_OPTIONS: process.env['SCS_BENCH_NODE_OPTIONS'] ?? '',
@@ -121,7 +125,7 @@ const startAgent = (
       command: process.execPath,
       args: [program],
       env: {
-        ...own(),
+        ...baseEnv(),
         NODE_OPTIONS: process.env['SCS_BENCH_NODE_OPTIONS'] ?? '',
         KUBECONFIG: base.asServiceAccount(name, 'scs-agent'),
         SCS_NAMESPACE: name,
@@ -168,7 +172,7 @@ const followPods = (base: BenchCluster, enterprise: BenchEnterprise, signal: Abo
     },
   });
 
-/** Starts everything again; `escrow` in SYM. */
+/** Starts a new group, cluster and devnet. `escrow` is the submitter's deposit in SYM. */
 export const startBenchSystem = async (escrow: string, shape: GroupShape = {}): Promise<BenchSystem> => {
   const ports = await choosePorts();
   const hasAgents = shape.vaults === undefined;
@@ -183,17 +187,17 @@ export const startBenchSystem = async (escrow: string, shape: GroupShape = {}): 
   const { folder } = base.plane;
   const stopping = new AbortController();
   const clients: MastersPort[] = [];
-  const ours: ProcessRecord[] = [];
+  const daemons: ProcessRecord[] = [];
   const stop = async (): Promise<void> => {
     stopping.abort();
     for (const client of clients) client.close();
-    for (const record of ours.toReversed()) await stopProcess(folder, record, 3_000);
+    for (const record of daemons.toReversed()) await stopProcess(folder, record, 3_000);
     await base.stop();
     removeKeys();
     process.off('exit', removeKeys);
   };
   const mustLive = (): void => {
-    for (const record of ours)
+    for (const record of daemons)
       if (!isAlive(record)) throw new Error(`${record.name} ended:\n${logTail(folder, record.name)}`);
   };
   try {
@@ -211,14 +215,14 @@ export const startBenchSystem = async (escrow: string, shape: GroupShape = {}): 
         name: 'devnet',
         command: process.execPath,
         args: [join(repository, args[0]!), ...args.slice(1)],
-        env: own(),
+        env: baseEnv(),
       };
-      ours.push(await startDaemon(folder, command, true));
+      daemons.push(await startDaemon(folder, command, true));
       await settleBenchChain(`http://127.0.0.1:${ports.chain}`, group, escrow);
     });
     await step('three masters', async () => {
       const program = await bundled(folder, 'scs-master');
-      for (const i of [0, 1, 2]) ours.push(await startMaster(base, group, program, ports, i));
+      for (const i of [0, 1, 2]) daemons.push(await startMaster(base, group, program, ports, i));
       const ready = async (port: number): Promise<true | undefined> => {
         mustLive();
         return (await fetch(`http://127.0.0.1:${port}/readyz`)).ok ? true : undefined;
@@ -231,8 +235,9 @@ export const startBenchSystem = async (escrow: string, shape: GroupShape = {}): 
       clients.push(client);
       return new BenchEnterprise(name, client, group.genesis);
     };
-    const all = [...enterprises, ...shopsOf(shape)].map(playerOf);
-    const [players, shops] = hasAgents ? [all, []] : [[], all];
+    const allEnterprises = [...enterprises, ...shopsOf(shape)].map(playerOf);
+    // Players have a real agent and warm pods. Shops have neither, and act at once.
+    const [players, shops] = hasAgents ? [allEnterprises, []] : [[], allEnterprises];
     await Promise.all(shops.map((shop) => shop.register()));
     for (const shop of shops) void shop.follow(['slice', 'aggregator']);
     if (hasAgents)
@@ -241,7 +246,7 @@ export const startBenchSystem = async (escrow: string, shape: GroupShape = {}): 
         for (const player of players) {
           await player.register();
           await base.cluster.create(vaultObject(player.name));
-          ours.push(await startAgent(base, group, program, ports, player.name));
+          daemons.push(await startAgent(base, group, program, ports, player.name));
           void player.follow();
           await followPods(base, player, stopping.signal).hasSynced();
         }
@@ -250,12 +255,12 @@ export const startBenchSystem = async (escrow: string, shape: GroupShape = {}): 
       await step('warm pods', () =>
         Promise.all(players.map((player) => playWarmPods(base.cluster, group, player, stopping.signal))),
       );
-    stopping.signal.addEventListener('abort', () => all.forEach((player) => player.stop()));
+    stopping.signal.addEventListener('abort', () => allEnterprises.forEach((player) => player.stop()));
     return {
       ...base,
       group,
       chainUrl: `http://127.0.0.1:${ports.chain}/v1`,
-      enterprises: all,
+      enterprises: allEnterprises,
       mustLive,
       processes: () => [{ name: 'harness', pid: process.pid }, ...recordedProcesses(folder)],
       stop,

@@ -24,8 +24,8 @@ let addresses = 0;
 const nextAddress = (): string => `127.77.${Math.floor(++addresses / 200)}.${(addresses % 200) + 1}`;
 
 /**
- * The agent keeps pods warm for a registered Vault that has an object. It starts no Vault for it,
- * as it names no enterprise.
+ * A Vault object, so that the agent keeps pods warm for the registered Vault. The object names no
+ * real enterprise, so the agent starts no Vault pod.
  */
 export const vaultObject = (namespace: string) => ({
   apiVersion: API_VERSION,

@@ -49,16 +49,16 @@ export const timing = async ({ purchases, recipeRuns, hasVerdict, ...size }: Siz
     const statements = executor.channel ? KNOWN_STATEMENTS : size.statements;
     const { times, overruns } = await observe({ ...size, ...executor, records: RECORDS, statements });
     const shares = times.map(rightShare);
-    const told = shares.filter((share) => Math.abs(share - 0.5) > TELLING_DEVIATIONS * deviation).length;
+    const leaking = shares.filter((share) => Math.abs(share - 0.5) > TELLING_DEVIATIONS * deviation).length;
     const mean = shares.reduce((sum, share) => sum + share, 0) / shares.length;
     say(`    ${label}: ${shares.map(percent).join(', ')}`);
     const isBeyondChance = Math.abs(mean - 0.5) > (TELLING_DEVIATIONS * deviation) / Math.sqrt(shares.length);
-    if (hasVerdict && executor.isHeld && (told > 0 || isBeyondChance))
+    if (hasVerdict && executor.isHeld && (leaking > 0 || isBeyondChance))
       throw new Error(`The clock tells neighbouring data apart, with ${overruns} overruns.`);
-    if (hasVerdict && executor.channel && told === 0)
+    if (hasVerdict && executor.channel && leaking === 0)
       throw new Error(`The channel was not found: ${label}. Is the machine busy?`);
     const late = executor.isHeld ? `${overruns} of ${2 * size.runs * size.statements}` : '';
-    rows.push([label, `${told} of ${statements}`, percent(mean), percent(Math.max(...shares)), late]);
+    rows.push([label, `${leaking} of ${statements}`, percent(mean), percent(Math.max(...shares)), late]);
   }
   const waits = await recipeWaits(purchases, recipeRuns);
   return {

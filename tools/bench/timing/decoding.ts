@@ -144,7 +144,7 @@ const bytesForAThird = (program: Program, files: PlanInputs): number => {
   return bytesOf(program, { records: records / 3, people: subjects, recordsPerPerson: RECORD_CAP, isStreamed: true });
 };
 
-/** The padding is that of the reference machine. */
+/** Returns a scan's CPU time, its padding on the reference machine, and this machine's slowness. */
 const measure = async (files: PlanInputs, values: Case) => {
   const program = programOf(values);
   const memoryBytes = values.isSplit ? bytesForAThird(program, files) : LIMITS.memoryBytes;

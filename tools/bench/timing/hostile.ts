@@ -92,6 +92,7 @@ const windowOver = (input: number, value: Expression): Relation => ({
 });
 const COUNT_OF_X = [sum({ fn: 'count', value: column('x') })];
 
+/** Each function builds a plan that uses the hostile value in another part of a statement. */
 const PLACES = {
   'functions of text': (value) =>
     withNotes(planOf([NOTES, filter(0, call('like', call('lower', noteIf(value)), text('%1_2_3%')))])),
@@ -147,7 +148,10 @@ const keysOf = <K extends string>(table: Record<K, unknown>): fc.Arbitrary<K> =>
 const generated = fc.array(keysOf(STEPS), { minLength: 5, maxLength: 7 });
 const places = Object.keys(PLACES) as Hostile['place'][];
 
-/** They come first, and divide a number of 128 bits ten times. Each place follows in turn. */
+/**
+ * This many statements come first, and divide a number of 128 bits ten times. Generated ones
+ * follow, for each place in turn.
+ */
 export const KNOWN_STATEMENTS = 2;
 
 export const hostileStatements = (count: number): readonly Hostile[] => [

@@ -30,7 +30,9 @@ const grouped = (fn: Aggregate['fn']): Relation[] => {
   return [{ op: 'aggregate', input: 0, keys: ['spend'], aggregates }];
 };
 
-/** `left` is the last relation so far. */
+/**
+ * The relations of a self-join that brings the columns `names`. `left` is the last relation so far.
+ */
 const joined = (left: number, names: readonly string[], limit = 1): Relation[] => {
   const key = `key${left}`;
   const brought = Object.fromEntries(names.map((name, i) => [name, call('add', SPEND, integer(i))]));

@@ -22,6 +22,7 @@ const elapsed = async (work: () => ReturnType<typeof runPlan>): Promise<number> 
   return ms;
 };
 
+/** Returns the plan's elapsed time without timing padding, and then with it. */
 const waitsOf = async (runner: PlanRunner, plan: Plan, files: PlanInputs): Promise<readonly number[]> => {
   const started = Promise.resolve(await StartedDatabase.start());
   await runner.prepare();
@@ -45,8 +46,8 @@ export const recipeWaits = async (records: number, runs: number): Promise<{ work
   for (const [i, plan] of plans.entries()) {
     const samples: (readonly number[])[] = [];
     for (let run = 0; run < runs; run++) samples.push(await waitsOf(runner, plan, { snapshot, eligible }));
-    const middle = (way: number): number => median(samples.map((sample) => sample[way]!));
-    rows.push([`${i + 1}. ${GROUPINGS[i]!.label}`, middle(0), middle(1)]);
+    const medianOf = (way: number): number => median(samples.map((sample) => sample[way]!));
+    rows.push([`${i + 1}. ${GROUPINGS[i]!.label}`, medianOf(0), medianOf(1)]);
   }
   rows.push(rows.reduce(([, a, b], [, work, held]) => ['all together', a + work, b + held]));
   return {

@@ -54,7 +54,7 @@ const ours = (
   const ms = processorMs() - begun;
   return {
     name,
-    aucs: states.map((own) => own.map(({ parameters }, i) => exactAuc(plan, parameters, splits[i]!.unseen))),
+    aucs: states.map((bySplit) => bySplit.map(({ parameters }, i) => exactAuc(plan, parameters, splits[i]!.unseen))),
     rounds: plan.rounds,
     roundMs: ms / states.flat().reduce((sum, { rounds }) => sum + rounds, 0),
     bytes: MASKED_NUMBER_BYTES * Math.max(...range(plan.rounds).map((round) => roundOf(plan, round).length)),
@@ -79,7 +79,7 @@ const theirs = async (splits: readonly Split[]): Promise<Learned[]> => {
   );
   const { opacus, flower, ...cost } = Peers.parse(JSON.parse(printed));
   const learned = (name: string, { weights, seconds }: z.infer<typeof Peer>): Learned => {
-    const models = weights.map((own) => [0, ...own.map((weight) => Math.round(weight * ONE))]);
+    const models = weights.map((ofModel) => [0, ...ofModel.map((weight) => Math.round(weight * ONE))]);
     const aucs = budgets.map((_, e) =>
       splits.map(({ unseen }, i) => exactAuc(propensity, models[e * splits.length + i]!, unseen)),
     );
@@ -92,12 +92,15 @@ const mean = (values: readonly number[]): number => values.reduce((a, b) => a + 
 
 export const training = async (runs: number, hasPeers: boolean): Promise<BenchReport> => {
   const data = await step('the demo’s records', prepareData);
-  const all = await Promise.all(enterprises.map(async (name) => (await households(data, name)).map(({ row }) => row)));
+  const rowsByVault = await Promise.all(
+    enterprises.map(async (name) => (await households(data, name)).map(({ row }) => row)),
+  );
   const splits = range(runs).map((shift): Split => {
-    const part = (unseen: boolean) => all.map((rows) => rows.filter((_, i) => (i + shift) % 10 < 3 === unseen));
+    // Three rows in ten are held out, and `shift` moves which.
+    const part = (unseen: boolean) => rowsByVault.map((rows) => rows.filter((_, i) => (i + shift) % 10 < 3 === unseen));
     return { vaults: part(false), unseen: part(true).flat() };
   });
-  const found = [
+  const results = [
     ours('logistic, pooled', propensity, splits, (vaults) => [vaults.flat()]),
     ours('logistic, one Vault alone', propensity, splits, (vaults) => vaults.slice(0, 1)),
     ours('logistic, three Vaults', propensity, splits),
@@ -105,18 +108,20 @@ export const training = async (runs: number, hasPeers: boolean): Promise<BenchRe
     ours('trees, three Vaults', { ...propensity, kind: 'trees', rounds: 6 }, splits),
     ...(hasPeers ? await theirs(splits) : []),
   ];
-  const alone = propensity.features.map((_, only) => [
+  const singleFeatureModels = propensity.features.map((_, only) => [
     0,
     0,
     ...propensity.features.map((__, i) => (i === only ? ONE : 0)),
   ]);
   const best = Math.max(
-    ...alone.map((parameters) => mean(splits.map(({ unseen }) => exactAuc(propensity, parameters, unseen)))),
+    ...singleFeatureModels.map((parameters) =>
+      mean(splits.map(({ unseen }) => exactAuc(propensity, parameters, unseen))),
+    ),
   );
   return {
     name: 'training',
     work: [
-      `The model of examples/propensity on all ${digits(all.flat().length, 4)} households of The Complete Journey. Each of ${splits.length} splits trains on 70 % and takes the AUC of the other 30 %; the table has the mean and, in brackets, the worst. The best single feature gives ${best.toFixed(3)}.`,
+      `The model of examples/propensity on all ${digits(rowsByVault.flat().length, 4)} households of The Complete Journey. Each of ${splits.length} splits trains on 70 % and takes the AUC of the other 30 %; the table has the mean and, in brackets, the worst. The best single feature gives ${best.toFixed(3)}.`,
       `The peers (${PEERS.join(', ')}) get the same scaled rows and the same epsilon at delta 10^-6. Time is CPU time of all parties for sums, noise and step, without SQL, pods or settlement; Flower's includes its gRPC. Bytes are the numbers that one party sends in its largest round.`,
       ...(hasPeers ? [] : ['This run leaves out the peers, whose packages take 6 GB.']),
     ],
@@ -125,15 +130,15 @@ export const training = async (runs: number, hasPeers: boolean): Promise<BenchRe
         head: ['AUC at the epsilon of a Task', ...EPSILONS.map((epsilon) => epsilon ?? 'no noise')],
         rows: [
           ['the same as epsilon at delta 10^-6', ...budgets.map((microRho) => roundedUp(atDelta(microRho)))],
-          ...found.map(({ name, aucs }) => [
+          ...results.map(({ name, aucs }) => [
             name,
-            ...aucs.map((own) => `${mean(own).toFixed(3)} (${Math.min(...own).toFixed(2)})`),
+            ...aucs.map((bySplit) => `${mean(bySplit).toFixed(3)} (${Math.min(...bySplit).toFixed(2)})`),
           ]),
         ],
       },
       {
         head: ['cost', 'rounds', 'time a round', 'bytes a round'],
-        rows: found
+        rows: results
           .filter(({ name }) => name.includes('three'))
           .map(({ name, rounds, roundMs, bytes }) => [
             name,

@@ -23,6 +23,7 @@ interface Small {
   readonly spared: Readonly<Record<string, number>>;
   readonly fsyncMs: number;
 }
+/** Runs a script of this folder in a process of its own, and parses the JSON that it prints. */
 const child = async <T>(script: string, ...sizes: readonly number[]): Promise<T> =>
   JSON.parse(
     await run(process.execPath, [join(import.meta.dirname, script), ...sizes.map(String)], { timeoutMs: 3_600_000 }),
@@ -64,7 +65,7 @@ export const vault = async (smallTasks: number, sizes: readonly number[]): Promi
     times(wallMs / count, bare.wallMs / tasks),
     times(processorMs / count, bare.processorMs / tasks),
   ];
-  const spent = (of: (all: readonly number[]) => number): readonly string[] => [
+  const spent = (of: (values: readonly number[]) => number): readonly string[] => [
     `${digits(of(queries.whole.map(({ wallMs }) => wallMs)))} ms`,
     `${digits(of(queries.whole.map(({ processorMs }) => processorMs)))} ms`,
   ];
@@ -98,8 +99,8 @@ export const vault = async (smallTasks: number, sizes: readonly number[]): Promi
       {
         head: ['one query in 1,000 records, request to sealed output, without the masters', 'time', 'CPU time'],
         rows: [
-          ['median', ...spent((all) => median(all))],
-          ['90 %', ...spent((all) => quantile(all, 0.9))],
+          ['median', ...spent((values) => median(values))],
+          ['90 %', ...spent((values) => quantile(values, 0.9))],
           ...Object.entries(queries.steps).map(([name, { wallMs, processorMs }]) => [
             `of it, on average: ${name}`,
             `${digits(wallMs)} ms`,

@@ -50,14 +50,16 @@ const measure = async (): Promise<void> => {
   });
   const imported = await measureTiming(() => importRecords(store, DOMAIN, parquet(files.records), quiet));
   note('records imported');
-  const said = await measureTiming(() => importConsents(store, parquet(files.consents), Date.now(), quiet));
+  const consentsImported = await measureTiming(() => importConsents(store, parquet(files.consents), Date.now(), quiet));
   note('consents imported');
   importPeakBytes = peak();
   const bare = await BareDuckDb.open(join(folder, 'bare.db'), THREADS);
   const copied = await measureTiming(() => bare.run(`CREATE TABLE records AS FROM '${files.records}'`, 'CHECKPOINT'));
   pairs.push({ what: 'import records', count: records, vault: imported, bare: copied });
-  const heard = await measureTiming(() => bare.run(`CREATE TABLE consents AS FROM '${files.consents}'`, 'CHECKPOINT'));
-  pairs.push({ what: 'import consents', count: subjects, vault: said, bare: heard });
+  const consentsCopied = await measureTiming(() =>
+    bare.run(`CREATE TABLE consents AS FROM '${files.consents}'`, 'CHECKPOINT'),
+  );
+  pairs.push({ what: 'import consents', count: subjects, vault: consentsImported, bare: consentsCopied });
 
   await bare.run(
     'CREATE TABLE reserved (task VARCHAR, subject VARCHAR)',

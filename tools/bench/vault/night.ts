@@ -22,7 +22,7 @@ export interface NightTiming {
 }
 const [records = 0, rows = 0] = process.argv.slice(2).map(Number);
 const PEOPLE = records / 10;
-/** Corrections of old sales choose among every so many. */
+/** Only a sale whose number is a multiple of this is ever corrected. */
 const CORRECTABLE = 97;
 const RUNS = 2;
 const folder = await mkdtemp(join(tmpdir(), 'scs-night-bench-'));
@@ -39,9 +39,9 @@ const fileOf = async (select: string) => {
   await writer.run(`COPY (${select}) TO '${path}' (FORMAT parquet)`);
   return { path, format: 'parquet' } as const;
 };
-let next = 0;
+let nextSale = 0;
 let stores = 0;
-const nextSales = (count: number): string => salesSql(`range(${next}, ${(next += count)})`);
+const nextSales = (count: number): string => salesSql(`range(${nextSale}, ${(nextSale += count)})`);
 const open = (): Promise<VaultStore> =>
   openStore(join(folder, `vault-${++stores}`), {
     importFolder: folder,
@@ -55,8 +55,8 @@ const load = (store: VaultStore, file: Awaited<ReturnType<typeof fileOf>>, more:
 const CORRECTING = { key: 'receipt', changed: 'replace' } as const;
 /** Adds a row for each hundred, which corrects one of the last `among` sales. */
 const withCorrections = (among: number): string => {
-  const corrected = `(SELECT DISTINCT (${next} - 1 - (hash(n + ${next}) % ${among})::BIGINT) // ${CORRECTABLE} * ${CORRECTABLE} FROM range(${rows / 100}) r(n))`;
-  return `SELECT * REPLACE ('corrected at ${next}' AS "purchase.commodity") FROM (${salesSql(corrected)}) UNION ALL ${nextSales(rows)}`;
+  const corrected = `(SELECT DISTINCT (${nextSale} - 1 - (hash(n + ${nextSale}) % ${among})::BIGINT) // ${CORRECTABLE} * ${CORRECTABLE} FROM range(${rows / 100}) r(n))`;
+  return `SELECT * REPLACE ('corrected at ${nextSale}' AS "purchase.commodity") FROM (${salesSql(corrected)}) UNION ALL ${nextSales(rows)}`;
 };
 const NIGHTS: readonly (readonly [what: string, mapping: Partial<Mapping>, select: () => string])[] = [
   ['with keys', { key: 'receipt' }, () => nextSales(rows)],
@@ -88,13 +88,13 @@ const fill = async (store: VaultStore): Promise<void> => {
     '"household.age"',
   ];
   const key = `if(i % ${CORRECTABLE} = 0, ${shortHashSql(keyHashSql("'R-' || i"))}, hash(-i))`;
-  while (next < records)
+  while (nextSale < records)
     await store.write('import records', async (sql) => {
-      for (let night = 0; night < 30 && next < records; night++) {
-        const select = `SELECT 1 + hash(i) % ${PEOPLE}, 1, 0, ${key}, i >> 12, ${ATTRIBUTES} FROM range(${next}, ${(next += rows)}) t(i)`;
+      for (let night = 0; night < 30 && nextSale < records; night++) {
+        const select = `SELECT 1 + hash(i) % ${PEOPLE}, 1, 0, ${key}, i >> 12, ${ATTRIBUTES} FROM range(${nextSale}, ${(nextSale += rows)}) t(i)`;
         await insertRecords(sql, DOMAIN, columns, select, values);
       }
-      process.stderr.write(`${next.toLocaleString('en-US')} records are in the Vault\n`);
+      process.stderr.write(`${nextSale.toLocaleString('en-US')} records are in the Vault\n`);
     });
 };
 

@@ -41,8 +41,8 @@ const storeOf = async (name: string, records: number, subjects: number): Promise
 
 const AT_ONCE = 32;
 /**
- * Each reserved for all 100 subjects: one after the other, on disk before the next begins; and so
- * many at a time.
+ * Times reservations over 100 subjects: one by one, `AT_ONCE` at a time, and in bare DuckDB. It
+ * also times their commits.
  */
 const reservations = async (): Promise<{
   readonly vault: Timing;
@@ -108,40 +108,37 @@ const spared = async (): Promise<Readonly<Record<string, number>>> => {
   return statements;
 };
 
-/** Queries before those that count: a Vault runs for long. */
+/** This many queries run first and are not counted, because a real Vault is warm. */
 const WARM_UP = Math.min(tasks, 20);
 interface Queries {
   readonly whole: readonly Timing[];
   readonly steps: Readonly<Record<string, Timing>>;
 }
-/**
- * From the certified record to the sealed output in the Vault's file; the masters' part is timed
- * apart and taken out.
- */
+/** Times queries from the certified record to the stored output, without the masters' part. */
 const queries = async (count: number): Promise<Queries> => {
   const store = await storeOf('query-', 1000, 100);
   const { masters, context } = aGroup(store, genesis);
   const follower = new TaskFollower({ ...context, masters, log: silent });
-  let theirs = NOTHING;
-  const timed =
+  let ofMasters = NOTHING;
+  const countedAsMasters =
     <A extends readonly unknown[], R>(work: (...args: A) => Promise<R>) =>
     async (...args: A): Promise<R> => {
       let value: R;
-      theirs = plus(theirs, await measureTiming(async () => void (value = await work(...args))));
+      ofMasters = plus(ofMasters, await measureTiming(async () => void (value = await work(...args))));
       return value!;
     };
-  masters.submit = timed(masters.submit.bind(masters));
-  masters.getLeaf = timed(masters.getLeaf.bind(masters));
+  masters.submit = countedAsMasters(masters.submit.bind(masters));
+  masters.getLeaf = countedAsMasters(masters.getLeaf.bind(masters));
   const plans = new PlanRunner(2);
   const whole: Timing[] = [];
   const steps = new Map<string, Timing>();
-  const within = async <T>(name: string, work: () => Promise<T>): Promise<T> => {
-    const before = theirs;
+  const timeStep = async <T>(name: string, work: () => Promise<T>): Promise<T> => {
+    const before = ofMasters;
     let value: T;
-    const all = await measureTiming(async () => void (value = await work()));
-    const ours = minus(all, minus(theirs, before));
-    steps.set(name, plus(steps.get(name) ?? NOTHING, ours));
-    whole.push(plus(whole.pop()!, ours));
+    const elapsed = await measureTiming(async () => void (value = await work()));
+    const ofVault = minus(elapsed, minus(ofMasters, before));
+    steps.set(name, plus(steps.get(name) ?? NOTHING, ofVault));
+    whole.push(plus(whole.pop()!, ofVault));
     return value!;
   };
   for (let i = 0; i < WARM_UP + count; i++) {
@@ -154,17 +151,17 @@ const queries = async (count: number): Promise<Queries> => {
     // As in a pod: started while the Vault and the masters are at work.
     await plans.prepare();
     whole.push(NOTHING);
-    await within('answer: reserve', () => follower.reconcile(world.task(uid)));
+    await timeStep('answer: reserve', () => follower.reconcile(world.task(uid)));
     world.answer(uid, OTHERS);
     const enclave = await SliceEnclave.start(world.genesisDigest, `enclave-${i}`);
     world.block(enclave.ready(uid));
-    const opened = await within('open: seal snapshot and eligible', async () => {
+    const opened = await timeStep('open: seal snapshot and eligible', async () => {
       const slice = await openSlice(uid, enclave.sealKey, context);
       if (!slice.ok) throw new Error(slice.refusal.code);
       return enclave.receive(slice.parts, world.task(uid).envelope!);
     });
     const input = opened.input as SnapshotInput;
-    const cells = await within('run: the plan in DuckDB', async () => {
+    const cells = await timeStep('run: the plan in DuckDB', async () => {
       const files = await executorFiles(store, uid, opened, root);
       const done = await plans.run(input.plan, files, { memoryBytes: 256 * 1024 ** 2, timeoutMs: 60_000 });
       if (!done.ok) throw new Error(done.fault.code);
@@ -172,8 +169,8 @@ const queries = async (count: number): Promise<Queries> => {
     });
     // Let its DuckDB shut down, which would otherwise happen in a separate process.
     await setImmediate();
-    const { output: _, ...asked } = await within('noise, evidence, seal', () => enclave.compute(uid, input, cells));
-    await within('release: store, receipt, commit', async () => {
+    const { output: _, ...asked } = await timeStep('noise, evidence, seal', () => enclave.compute(uid, input, cells));
+    await timeStep('release: store, receipt, commit', async () => {
       const released = await storeAndRelease(asked, context);
       if (!released.ok) throw new Error(released.refusal.code);
     });

@@ -36,12 +36,19 @@ const completed = (system: BenchSystem, name: string): Promise<Task> => {
 /** Has the plugin verify the task on the chain, and holds a count against the slices' outputs. */
 const check = async (system: BenchSystem, { metadata, status }: Task, keys: string): Promise<void> => {
   assert.equal(status?.state, 'completed', status?.message ?? 'it ended otherwise');
-  const place = ['-n', SUBMITTER, '--kubeconfig', system.plane.user(SUBMITTER), '--genesis', system.group.genesisFile];
-  const asking = [`task/${metadata.name}`, ...place, '--keys', keys];
+  const groupFlags = [
+    '-n',
+    SUBMITTER,
+    '--kubeconfig',
+    system.plane.user(SUBMITTER),
+    '--genesis',
+    system.group.genesisFile,
+  ];
+  const asking = [`task/${metadata.name}`, ...groupFlags, '--keys', keys];
   const verified = await symphony(['verify', ...asking, '--chain-url', system.chainUrl]);
   assert.equal(verified.code, 0, verified.out + verified.err);
   const { out } = await symphony(['result', ...asking, '-o', 'json']);
-  const sum = system.enterprises.reduce((all, one) => all + (one.releasedCells(metadata.uid!)?.[0] ?? 0n), 0n);
+  const sum = system.enterprises.reduce((total, one) => total + (one.releasedCells(metadata.uid!)?.[0] ?? 0n), 0n);
   assert.equal(String((JSON.parse(out) as { cells: { count: unknown }[] }).cells[0]?.count), String(sum));
 };
 

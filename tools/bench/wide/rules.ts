@@ -77,10 +77,10 @@ const measure = async (folder: string, count: number, kind: Kind) => {
   const verifyMs = Number(await outputOf('verifier.ts', genesis, saved));
   const blocks = join(folder, 'blocks');
   writeFileSync(blocks, world.blocks.map((block) => fromUtf8(encodeBlock(block))).join('\n'));
-  const after = JSON.parse(await outputOf('master.ts', genesis, blocks)) as number[];
-  const reviewMs = after[reviewUntil - 1]! - after[reviewFrom - 1]!;
-  const masterMs = after.at(-1)! - after[first - 1]! - reviewMs;
-  const own = [...world.blocks.slice(first, reviewFrom), ...world.blocks.slice(reviewUntil)];
+  const msAfterBlock = JSON.parse(await outputOf('master.ts', genesis, blocks)) as number[];
+  const reviewMs = msAfterBlock[reviewUntil - 1]! - msAfterBlock[reviewFrom - 1]!;
+  const masterMs = msAfterBlock.at(-1)! - msAfterBlock[first - 1]! - reviewMs;
+  const taskBlocks = [...world.blocks.slice(first, reviewFrom), ...world.blocks.slice(reviewUntil)];
   const name = `${digits(count, 1)} ${kind}`;
   return {
     times: [
@@ -93,8 +93,8 @@ const measure = async (folder: string, count: number, kind: Kind) => {
     ],
     sizes: [
       name,
-      kibibytes(total(own.map((block) => encodeBlock(block).length))),
-      kibibytes(Math.max(...own.flatMap(({ commands }) => commands.map((one) => encodeCanonical(one).length)))),
+      kibibytes(total(taskBlocks.map((block) => encodeBlock(block).length))),
+      kibibytes(Math.max(...taskBlocks.flatMap(({ commands }) => commands.map((one) => encodeCanonical(one).length)))),
       kibibytes(read),
       kibibytes(JSON.stringify(published.task.status).length),
       `${kibibytes(total([...published.configMaps.values()].map(bytesOf)))} in ${published.configMaps.size}`,

@@ -17,6 +17,7 @@ export interface AccountEvent {
   readonly expiresAt?: string;
 }
 
+/** A role's index is its number in the staking contract. */
 const ROLES = ['master', 'enterprise', 'producer'];
 const u64 = z.string().regex(/^\d{1,20}$/);
 const sym = u64.transform((text) => formatSym(BigInt(text))).optional();
@@ -36,20 +37,20 @@ const Fields = z.object({
 /** Formats a chain time that is given in seconds. */
 export const formatChainTime = (seconds: bigint): string => new Date(Number(seconds) * 1000).toISOString();
 
-const sentences: Readonly<Record<string, (h: AccountEvent) => string>> = {
-  Deposited: (h) =>
-    `move ${h.amount} SYM into the escrow${h.repaid === '0' ? '' : `, of it ${h.repaid} to repay the debt`}`,
-  WithdrawalRequested: (h) =>
-    `ask ${h.amount} SYM back from the escrow: to be collected from ${h.ripensAt} until ${h.expiresAt}`,
+const sentences: Readonly<Record<string, (event: AccountEvent) => string>> = {
+  Deposited: (event) =>
+    `move ${event.amount} SYM into the escrow${event.repaid === '0' ? '' : `, of it ${event.repaid} to repay the debt`}`,
+  WithdrawalRequested: (event) =>
+    `ask ${event.amount} SYM back from the escrow: to be collected from ${event.ripensAt} until ${event.expiresAt}`,
   WithdrawalCancelled: () => 'end the withdrawal; its amount is lockable again',
-  Withdrawn: (h) => `pay ${h.amount} SYM out of the escrow`,
-  RewardClaimed: (h) => `pay ${h.amount} SYM of rewards`,
-  DividendClaimed: (h) =>
-    `pay ${h.amount} SYM of dividends${h.withheld === '0' ? '' : `; ${h.withheld} SYM go to the treasury, for want of a stake as producer`}`,
-  Staked: (h) => `bond ${h.amount} SYM as ${h.role}`,
-  UnbondRequested: (h) => `unbond ${h.amount} SYM as ${h.role}: to be collected from ${h.ripensAt}`,
-  UnbondCancelled: (h) => `bond again what was unbonding as ${h.role}, counted as from now`,
-  Unstaked: (h) => `pay out ${h.amount} SYM that were bonded as ${h.role}`,
+  Withdrawn: (event) => `pay ${event.amount} SYM out of the escrow`,
+  RewardClaimed: (event) => `pay ${event.amount} SYM of rewards`,
+  DividendClaimed: (event) =>
+    `pay ${event.amount} SYM of dividends${event.withheld === '0' ? '' : `; ${event.withheld} SYM go to the treasury, for want of a stake as producer`}`,
+  Staked: (event) => `bond ${event.amount} SYM as ${event.role}`,
+  UnbondRequested: (event) => `unbond ${event.amount} SYM as ${event.role}: to be collected from ${event.ripensAt}`,
+  UnbondCancelled: (event) => `bond again what was unbonding as ${event.role}, counted as from now`,
+  Unstaked: (event) => `pay out ${event.amount} SYM that were bonded as ${event.role}`,
 };
 
 /** Returns the events of `contract` that concern accounts, and ignores all others. */
@@ -60,8 +61,8 @@ export const accountEventsOf = (events: readonly ChainEvent[], contract: string)
     if (!event || !fields || !sentences[event] || withoutLeadingZeros(address) !== withoutLeadingZeros(contract))
       return [];
     const { role, amount, repaid, withheld, ripens_at: ripensAt, expires_at: expiresAt } = fields;
-    const found = { role, amount, repaid, withheld, ripensAt, expiresAt };
-    return [{ event, ...Object.fromEntries(Object.entries(found).filter(([, value]) => value !== undefined)) }];
+    const details = { role, amount, repaid, withheld, ripensAt, expiresAt };
+    return [{ event, ...Object.fromEntries(Object.entries(details).filter(([, value]) => value !== undefined)) }];
   });
 /** Nodes drop leading zeros of addresses in type names. */
 const withoutLeadingZeros = (address: string | undefined): string | undefined => address?.replace(/^0x0*/, '');

@@ -46,6 +46,7 @@ interface Owner extends Bond {
   readonly point: LedgerPoint;
 }
 
+/** Reads a dividend root and its terms for this owner. Undefined if it is not published. */
 const rootOf = async (ledger: Ledger, owner: Owner, number: bigint): Promise<Root | undefined> => {
   const [published] = await ledger.view('dividends::is_published', [number], owner.point);
   if (published !== true) return undefined;
@@ -53,12 +54,12 @@ const rootOf = async (ledger: Ledger, owner: Owner, number: bigint): Promise<Roo
     ledger.view('dividends::root', [number], owner.point),
     ledger.view('dividends::terms', [number], owner.point),
   ]);
-  const [least, since, expiresAt] = terms.map(parseChainInteger) as [bigint, bigint, bigint];
+  const [minimumBond, bondedBy, expiresAt] = terms.map(parseChainInteger) as [bigint, bigint, bigint];
   return {
     root: String(root).replace(/^0x/, ''),
     count: Number(parseChainInteger(count)),
     left: parseChainInteger(total) - parseChainInteger(paid),
-    full: !owner.expelled && owner.bonded >= least && (least === 0n || owner.since <= since),
+    full: !owner.expelled && owner.bonded >= minimumBond && (minimumBond === 0n || owner.since <= bondedBy),
     expired: owner.point.seconds >= expiresAt,
   };
 };
@@ -72,8 +73,13 @@ const stateOf = async (
   if (!root) return 'not published';
   const [claimed] = await ledger.view('dividends::is_claimed', [claim.number, BigInt(claim.index)], point);
   if (claimed === true) return 'claimed';
-  const led = rootFromPath(claim.index, root.count, dividendLeaf({ account, amount: claim.amount }), claim.path);
-  if (led === undefined || hex(led) !== root.root) return 'proof does not fit';
+  const computedRoot = rootFromPath(
+    claim.index,
+    root.count,
+    dividendLeaf({ account, amount: claim.amount }),
+    claim.path,
+  );
+  if (computedRoot === undefined || hex(computedRoot) !== root.root) return 'proof does not fit';
   if (claim.amount <= root.left) return 'claimable';
   return root.expired ? 'expired' : 'above the total';
 };
@@ -87,20 +93,23 @@ const inChunks = async <T, R>(items: readonly T[], each: (item: T) => Promise<R>
   return results;
 };
 
-/** Keeps the file's order. A leaf that is listed twice counts once. */
+/**
+ * Returns each claim's state and payout. Keeps the file's order. A leaf that is listed twice counts
+ * once.
+ */
 export const assessClaims = async (ledger: Ledger, { account, claims }: DividendProofs): Promise<AssessedClaim[]> => {
-  const once = [...new Map(claims.map((claim) => [`${claim.number}/${claim.index}`, claim])).values()];
-  const numbers = [...new Set(once.map(({ number }) => number))];
+  const distinct = [...new Map(claims.map((claim) => [`${claim.number}/${claim.index}`, claim])).values()];
+  const numbers = [...new Set(distinct.map(({ number }) => number))];
   const point = await ledger.check();
   const owner = { account, point, ...(await readBond(ledger, stakeRoles.producer, account, point)) };
   const roots = new Map(
     await inChunks(numbers, async (number) => [number, await rootOf(ledger, owner, number)] as const),
   );
-  return inChunks(once, async (claim) => {
+  return inChunks(distinct, async (claim) => {
     const root = roots.get(claim.number);
     const state = await stateOf(ledger, owner, claim, root);
-    const open = state === 'claimable' ? claim.amount : 0n;
-    return { claim, state, pays: root?.full ? open : open / 2n };
+    const claimable = state === 'claimable' ? claim.amount : 0n;
+    return { claim, state, pays: root?.full ? claimable : claimable / 2n };
   });
 };
 

@@ -70,8 +70,8 @@ const MAX_SPONSORED_GAS = 1_000_000;
  */
 const gasOptionsOf = ({ gas_used, max_gas_amount, gas_unit_price }: UserTransactionResponse): GasOptions => {
   const wanted = (parseChainInteger(gas_used) * 3n) / 2n;
-  const most = parseChainInteger(max_gas_amount);
-  return { maxGasAmount: Number(wanted < most ? wanted : most), gasUnitPrice: Number(gas_unit_price) };
+  const affordable = parseChainInteger(max_gas_amount);
+  return { maxGasAmount: Number(wanted < affordable ? wanted : affordable), gasUnitPrice: Number(gas_unit_price) };
 };
 
 /** The part of the timeout that may be spent in pauses that the node requests. */
@@ -80,14 +80,16 @@ type Caller = Partial<Pick<Settings, 'signal' | 'err' | 'variable'>> & { readonl
 
 const AFTER_HANG_UP_MS = 2_000;
 /**
- * A node or proxy may close a kept-alive connection just as it is reused. A transaction is never
- * sent twice, because it may have been committed.
+ * Whether a request failed by a connection reset, and is safe to repeat. A node or proxy may close
+ * a kept-alive connection just as it is reused. A transaction is never sent twice, because it may
+ * have been committed.
  */
 const canRetryRequest = ({ url }: { readonly url: string }, thrown: unknown): boolean => {
   const cause = thrown instanceof TransportError ? thrown.cause : undefined;
   return cause instanceof Error && 'code' in cause && cause.code === 'ECONNRESET' && !url.endsWith('/transactions');
 };
 
+/** Configures the SDK with a transport that uses the proxy and waits out rate limits. */
 const configOf = (fullnode: string, { signal, err, variable, clock = realClock }: Caller): AptosConfig => {
   const key = variable?.('SCS_CHAIN_API_KEY')?.trim();
   const config = new AptosConfig({ network: Network.CUSTOM, ...(key && { clientConfig: { API_KEY: key } }) });
@@ -115,6 +117,7 @@ const configOf = (fullnode: string, { signal, err, variable, clock = realClock }
 const NOT_FOUND = 404;
 const PRUNED = 410;
 
+/** Resolves to undefined if the request fails with this HTTP status. */
 const unlessStatus = <T>(status: number, asked: Promise<T>): Promise<T | undefined> =>
   asked.catch((cause: unknown) => {
     if (cause instanceof AptosApiError && cause.status === status) return undefined;
@@ -177,22 +180,22 @@ export class Ledger {
     return this.#ask('the settling transaction', async () => {
       const info = await this.#info();
       // The node goes on pruning meanwhile, and another behind its address may have kept less.
-      let pruned = -1n;
+      let newestPruned = -1n;
       const version = await firstVersion({
         happenedBy: async (at) => {
           const next = await unlessStatus(PRUNED, this.#nextBatch(at));
-          if (next === undefined && at > pruned) pruned = at;
+          if (next === undefined && at > newestPruned) newestPruned = at;
           return next !== undefined && next > number;
         },
         oldest: parseChainInteger(info.oldest_ledger_version),
         newest: parseChainInteger(info.ledger_version),
       });
-      if (version === undefined || version - 1n <= pruned) return undefined;
+      if (version === undefined || version - 1n <= newestPruned) return undefined;
       const found = await unlessStatus(PRUNED, this.aptos.getTransactionByVersion({ ledgerVersion: version }));
       return found && isUserTransactionResponse(found) ? { hash: found.hash, version: found.version } : undefined;
     });
   }
-  /** Returns 0 for a version from before the contracts were published. */
+  /** Returns the next batch's number at a version, or 0 before the contracts were published. */
   async #nextBatch(at: bigint): Promise<bigint> {
     const asked = this.aptos.getAccountResource<{ next: unknown }>({
       accountAddress: this.#contract,
@@ -339,6 +342,7 @@ export class Ledger {
     return `${address}::${module}::${fn}`;
   }
 
+  /** Runs a request with a timeout, and turns any failure into a ScsError that names `what`. */
   async #ask<T>(what: string, call: () => Promise<T>, address?: string): Promise<T> {
     try {
       return await Promise.race([call(), rejectOnTimeout(what, this.#signal)]);

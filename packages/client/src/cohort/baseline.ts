@@ -35,7 +35,7 @@ const MAX_NUMBERED_LEVELS = 6;
 /** So many sums need as much budget as a comparison of risks. */
 const SUMS_PER_WEIGHT = 5;
 
-/** Gives the reason if the column can't be shown. */
+/** Chooses shares or a median for a column, or returns the reason why it can't be shown. */
 const variableOf = (column: RowColumn, bins: number): Variable | string => {
   if (column.type === 'boolean') return sharesVariable(column, ['false', 'true']);
   const levels = levelsOf(column, isNumber(column.type) ? MAX_NUMBERED_LEVELS : MAX_LEVELS);
@@ -64,23 +64,26 @@ const variablesOf = ({ by, variables: chosen, means = [], bins = COARSE_BINS }: 
   return { variables, omissions };
 };
 
-/** Statements share the budget equally, so they get equally many sums. Each also counts people. */
+/**
+ * Splits the aggregates into as few statements as possible. Statements share the budget equally, so
+ * they get equally many sums. Each also counts people.
+ */
 const inStatements = (aggregates: readonly string[]): string[][] => {
   const count = Math.ceil(aggregates.length / (MAX_SUMS - 1));
   return [...Map.groupBy(aggregates, (_, i) => Math.floor((i * count) / aggregates.length)).values()];
 };
 
-/** Null if any statement suppresses the group. */
+/** Returns a group's sums and an estimator of its size, or null if any statement suppresses it. */
 const readGroup = (statements: readonly AnsweredStatement[], group: Group) => {
   const parts = statements.map((statement) => sumsIn(statement, group));
   if (!parts.every((part) => part !== null)) return null;
   const sums = parts.flatMap((part) => part.slice(1));
   // Each statement's count and each histogram's total measure the group's size independently.
-  const ofEverybody = [...parts.map((part) => part[0]!), ...sums.filter(({ edges }) => edges.length > 0)];
-  const sizes = ofEverybody.map(({ numbers }) => deltaMethod(numbers, total));
+  const sizeSums = [...parts.map((part) => part[0]!), ...sums.filter(({ edges }) => edges.length > 0)];
+  const sizes = sizeSums.map(({ numbers }) => deltaMethod(numbers, total));
   return {
     sums,
-    sizeWithout: (own?: ReleasedSum) => inverseVarianceMean(sizes.filter((_, i) => ofEverybody[i] !== own)),
+    sizeWithout: (excluded?: ReleasedSum) => inverseVarianceMean(sizes.filter((_, i) => sizeSums[i] !== excluded)),
   };
 };
 
@@ -122,18 +125,18 @@ const coarseWarning = ({ kind, column: { name } }: Variable): Note =>
         { columns: [name] },
       );
 
-/** Throws SpecError. */
+/** Returns the table's SQL, and the function that reads its answer. Throws SpecError. */
 export const planBaseline = (spec: BaselineSpec, cohort: Cohort): CohortAnalysis<BaselineTable> => {
   const by = spec.by === undefined ? undefined : columnNamed(cohort, spec.by, ['by']);
   if (!by && spec.reference !== undefined) throw new SpecError(['reference'], 'A reference needs groups. Add by.');
-  const named = by ? groupsOf(by, spec.reference) : [{ value: 'all', label: 'all' }];
+  const plannedGroups = by ? groupsOf(by, spec.reference) : [{ value: 'all', label: 'all' }];
   const { variables, omissions } = variablesOf(spec, cohort);
-  const all = variables.flatMap(({ aggregates }) => aggregates);
-  const parts = inStatements(all);
+  const allAggregates = variables.flatMap(({ aggregates }) => aggregates);
+  const byStatement = inStatements(allAggregates);
   const optional = variables.map(({ column }) => column);
-  const sumCount = all.length + parts.length;
+  const sumCount = allAggregates.length + byStatement.length;
   return {
-    sql: parts.map((aggregates) => groupedSql(cohort, { by, optional, aggregates })).join(';\n'),
+    sql: byStatement.map((aggregates) => groupedSql(cohort, { by, optional, aggregates })).join(';\n'),
     weight: Math.max(1, sumCount / SUMS_PER_WEIGHT),
     outputs: [
       by
@@ -142,19 +145,22 @@ export const planBaseline = (spec: BaselineSpec, cohort: Cohort): CohortAnalysis
       ...variables.map(({ output }) => output),
     ],
     warnings: omissions,
-    precision: ({ rho, draws, people = 1000 * named.length }) => {
+    precision: ({ rho, draws, people = 1000 * plannedGroups.length }) => {
       const noise = Z95 * unitNoise(rho / sumCount, draws);
-      const size = people / named.length;
+      const size = people / plannedGroups.length;
       return `counts ±${Math.ceil(noise)}, which is ±${formatRoughly((100 * noise) / size)} points in a group of ${formatRoughly(size)}`;
     },
     read: ({ statements }) => {
-      const read = named.map((group) => readGroup(statements, group));
-      const groups = named.map((group, i) => ({ ...group, people: read[i] ? countOf(read[i].sizeWithout()) : null }));
+      const groupSums = plannedGroups.map((group) => readGroup(statements, group));
+      const groups = plannedGroups.map((group, i) => ({
+        ...group,
+        people: groupSums[i] ? countOf(groupSums[i].sizeWithout()) : null,
+      }));
       const rows = variables.map((variable) =>
         variable.read(
-          inEach(read, ({ sums, sizeWithout }) => {
-            const own = variable.aggregates.map((aggregate) => sums[all.indexOf(aggregate)]!);
-            return { sums: own, size: sizeWithout(own[0]) };
+          inEach(groupSums, ({ sums, sizeWithout }) => {
+            const variableSums = variable.aggregates.map((aggregate) => sums[allAggregates.indexOf(aggregate)]!);
+            return { sums: variableSums, size: sizeWithout(variableSums[0]) };
           }),
         ),
       );

@@ -61,7 +61,7 @@ const labelOf = ({ name, type }: RowColumn, value: string): string => {
 /** A printed table has room for so many columns. */
 const MAX_GROUPS = 8;
 
-/** The reference comes first. */
+/** Returns a group for each value of `by`, with the reference first. Throws SpecError. */
 export const groupsOf = (by: RowColumn, reference: string | undefined): Group[] => {
   const levels = levelsOf(by, MAX_GROUPS) ?? [];
   if (levels.length < 2)
@@ -75,7 +75,10 @@ export const groupsOf = (by: RowColumn, reference: string | undefined): Group[] 
   return [...new Set([first, ...levels])].map((value) => ({ value, label: labelOf(by, value) }));
 };
 
-/** Only a statement that shows one row for each person has its bounds without an earlier Task. */
+/**
+ * Writes the cohort as a subquery, grouped by person if necessary. Only a statement that shows one
+ * row for each person has its bounds without an earlier Task.
+ */
 const rowsSql = ({ source, subject, isPerPerson }: Cohort, read: readonly RowColumn[]): string => {
   const rows = `(\n${source.text.trim().replace(/;$/, '')}\n) cohort`;
   if (isPerPerson) return rows;

@@ -13,7 +13,7 @@ export interface ExpectedMoments {
   readonly deviation: number;
 }
 
-/** As many as a baseline table shows. */
+/** A baseline table shows at most this many values of a column. */
 const MAX_LEVELS = 30;
 
 const textOf = (expected: Expectations, name: string): string =>
@@ -54,11 +54,12 @@ export const expectedShares = (column: RowColumn, values: readonly string[], exp
     return statedShare(expected, termName({ column: column.name, value })) ?? ofOnes;
   });
   const known = stated.filter((share) => share !== undefined);
-  const rest = Math.max(LEAST_SHARE, (1 - total(known)) / (values.length - known.length));
-  const shares = stated.map((share) => share ?? rest);
+  const defaultShare = Math.max(LEAST_SHARE, (1 - total(known)) / (values.length - known.length));
+  const shares = stated.map((share) => share ?? defaultShare);
   return shares.map((share) => share / total(shares));
 };
 
+/** Says what is wrong with the expectation for `name`, if anything is. */
 const problemOf = ({ columns }: Cohort, expected: Expectations, name: string): string | undefined => {
   if (columns.flatMap(levelNames).includes(name))
     return statedShare(expected, name) ? undefined : 'Give a share between 0 and 100%, such as 7%.';
@@ -80,7 +81,7 @@ export const checkExpectations = (cohort: Cohort, expected: Expectations = {}): 
   }
 };
 
-/** The mean of an amount that is mostly zero lies within a deviation of its range's end. */
+/** Whether the mean is within a deviation of an end of the range, as for mostly zero amounts. */
 export const isLongTailed = ({ mean, deviation }: ExpectedMoments, { low, high }: Interval): boolean =>
   deviation > Math.min(mean - low, high - mean);
 
@@ -103,7 +104,10 @@ export const weakestPair = ([reference = 1, ...others]: readonly number[]): [num
   Math.min(...others),
 ];
 
-/** The same for group sizes. The noise's variance falls as 1 / n^2, and sampling's as 1 / n. */
+/**
+ * How many times the budget of two equal groups these groups need. The noise's variance falls as 1
+ * / n^2, and sampling's as 1 / n.
+ */
 export const groupsNeed = (shares: readonly number[]): number => {
   const ratioOf = (a: number, b: number): number => (1 / a ** 2 + 1 / b ** 2) / (1 / a + 1 / b);
   return ratioOf(...weakestPair(shares)) / ratioOf(0.5, 0.5);

@@ -14,7 +14,7 @@ export interface Summand extends RowColumn {
   readonly keepsNulls?: boolean;
 }
 
-/** A distance from the middle of the range needs half of the noise that the value would. */
+/** Writes a value's distance from the middle of its range, which needs half of the noise. */
 const centredSql = ({ name, type, values, isWinsorised, keepsNulls }: Summand): string => {
   const column = quoteIdentifier(name);
   const indicator = keepsNulls ? `CASE WHEN ${column} THEN 1 ELSE 0 END` : `${column}::int`;
@@ -65,9 +65,9 @@ export const sumsIn = (
     .flatMap(({ measures }) => measures)
     .map(({ measure: { statistic, sums: indices, divisor = 1 } }) => {
       const { values, deviation } = sums[indices[0]!]!;
-      const size = values.length / cells.length;
+      const numbersPerCell = values.length / cells.length;
       const numbers = values
-        .slice(cell * size, (cell + 1) * size)
+        .slice(cell * numbersPerCell, (cell + 1) * numbersPerCell)
         .map((value) => ({ value: value! / divisor, deviation: deviation / divisor }));
       return { numbers, edges: statistic.kind === 'quantile' ? statistic.edges : [] };
     });

@@ -46,15 +46,18 @@ export interface Variable {
   readonly read: (groups: ByGroup<VariableSums>) => BaselineVariable & { readonly isCoarse?: boolean };
 }
 
+/** Maps each group's item, and keeps the null of a suppressed group. */
 export const inEach = <Item, Result>(groups: ByGroup<Item>, read: (item: Item) => Result | null): ByGroup<Result> =>
   groups.map((item) => (item === null ? null : read(item)));
 
-const fromFirst = <Item>([first, ...others]: ByGroup<Item>, difference: (a: Item, b: Item) => Estimate | null) => [
-  null,
-  ...inEach(others, (other) => (first ? difference(first, other) : null)),
-];
+/** Compares each group with the first one, whose own entry is null. */
+const differencesFromFirst = <Item>(
+  [first, ...others]: ByGroup<Item>,
+  difference: (a: Item, b: Item) => Estimate | null,
+) => [null, ...inEach(others, (other) => (first ? difference(first, other) : null))];
 
-const describedBy = ({ name, unit, values }: RowColumn, missing: ByGroup<Record<keyof Proportion, Noised>>) => ({
+/** The fields that all kinds of variable have: name, unit and missing values. */
+const commonFields = ({ name, unit, values }: RowColumn, missing: ByGroup<Record<keyof Proportion, Noised>>) => ({
   name,
   unit,
   hasMissing: values.nullable && missing.some((one) => one && standsOut(one.people)),
@@ -66,16 +69,20 @@ const describedBy = ({ name, unit, values }: RowColumn, missing: ByGroup<Record<
 /** A percentile is the aggregate that releases a histogram, whatever its fraction. */
 const histogramSql = (value: string): string => `percentile_disc(0.5) WITHIN GROUP (ORDER BY ${value})`;
 
+/** Reads each group's histogram, which is null if noise hides its people with a value. */
 const histogramsOf = (column: RowColumn, groups: ByGroup<VariableSums>, least: number) => {
-  const all = inEach(groups, ({ sums, size }) => new Histogram(sums[0]!, size, least));
-  const missing = inEach(all, (one) => one.missing());
-  const histograms = inEach(all, (one) => (standsOut(one.ofKnown(total)) ? one : null));
-  return { described: describedBy(column, missing), histograms };
+  const unfiltered = inEach(groups, ({ sums, size }) => new Histogram(sums[0]!, size, least));
+  const missing = inEach(unfiltered, (one) => one.missing());
+  const histograms = inEach(unfiltered, (one) => (standsOut(one.ofKnown(total)) ? one : null));
+  return { described: commonFields(column, missing), histograms };
 };
 
 const orNone = ({ values }: RowColumn): string => (values.nullable ? ', and without a value' : '');
 
-/** The levels are numbered from 1, and 0 stands for NULL. */
+/**
+ * A variable that is shown as the share of each level. The levels are numbered from 1, and 0 stands
+ * for NULL.
+ */
 export const sharesVariable = (column: RowColumn, levels: readonly string[]): Variable => {
   const cases = levels.map((level, i) => `WHEN ${levelSql(column, level)} THEN ${i + 1}`).join(' ');
   const sharesIn = (histogram: Histogram): Noised[] => levels.map((_, i) => histogram.shareAt(i + 1));
@@ -88,12 +95,15 @@ export const sharesVariable = (column: RowColumn, levels: readonly string[]): Va
     output: `${column.name}: the number of people with each of its ${levels.length} values${orNone(column)}`,
     read: (groups) => {
       const { described, histograms } = histogramsOf(column, groups, 1);
-      const all = levels.map((value, i) => ({ value, groups: inEach(histograms, (one) => one.proportionAt(i + 1)) }));
+      const proportions = levels.map((value, i) => ({
+        value,
+        groups: inEach(histograms, (one) => one.proportionAt(i + 1)),
+      }));
       return {
         kind: 'shares',
         ...described,
-        levels: column.type === 'boolean' ? all.slice(1) : all,
-        differences: fromFirst(inEach(histograms, sharesIn), (a, b) =>
+        levels: column.type === 'boolean' ? proportions.slice(1) : proportions,
+        differences: differencesFromFirst(inEach(histograms, sharesIn), (a, b) =>
           levels.length === 2 ? differenceOfShares(a[1]!, b[1]!) : differenceOfLevels(a, b),
         ),
       };
@@ -104,16 +114,18 @@ export const sharesVariable = (column: RowColumn, levels: readonly string[]): Va
 const quartilesOf = ({ values: { type, points } }: RowColumn, histogram: Histogram) => {
   const { numbers, edges } = histogram.released;
   const damped = histogram.damped();
-  const listed = (number: number): number => Number(points?.findLast((point) => Number(point) <= number) ?? number);
-  const at = (fraction: number): Estimate => {
+  const downToListedValue = (number: number): number =>
+    Number(points?.findLast((point) => Number(point) <= number) ?? number);
+  const quantileAt = (fraction: number): Estimate => {
     const statistic = { kind: 'quantile', fraction, edges, whole: type === 'integer' } as const;
     const interval = quantileInterval({ statistic, counts: valuesOf(numbers), deviation: numbers[0]!.deviation }, 0);
     const value = quantileEstimate({ statistic, counts: damped, deviation: 0 });
-    return { value: clamp(listed(value), interval), ...interval };
+    return { value: clamp(downToListedValue(value), interval), ...interval };
   };
-  return { median: at(0.5), lowerQuartile: at(0.25), upperQuartile: at(0.75) };
+  return { median: quantileAt(0.5), lowerQuartile: quantileAt(0.25), upperQuartile: quantileAt(0.75) };
 };
 
+/** The standardised difference of two groups, computed from the ranks of their bins. */
 const differenceOfRanks = (first: Histogram, second: Histogram): Estimate | null => {
   const { length } = first.inputs;
   // Both groups get the same weights, so that damping makes no difference of its own.
@@ -141,7 +153,9 @@ const isCoarse = ({ values: { type, points, low, high } }: RowColumn, histogram:
   return edges[bin + 1]! - edges[bin]! > widthOfOneValue;
 };
 
-/** A number below the range stands for NULL. */
+/**
+ * A variable that is shown by its median and quartiles. A number below the range stands for NULL.
+ */
 export const medianVariable = (column: RowColumn, bins: number): Variable => {
   const { low, nullable } = column.values;
   const name = quoteIdentifier(column.name);
@@ -158,14 +172,14 @@ export const medianVariable = (column: RowColumn, bins: number): Variable => {
         kind: 'median',
         ...described,
         groups: inEach(histograms, (one) => quartilesOf(column, one)),
-        differences: fromFirst(histograms, differenceOfRanks),
+        differences: differencesFromFirst(histograms, differenceOfRanks),
         isCoarse: histograms.some((one) => one && isCoarse(column, one)),
       };
     },
   };
 };
 
-/** Only a column that can be NULL has a count of its own. */
+/** The people with a value. Only a column that can be NULL has a count of its own. */
 const knownPeople = ({ sums: [_centredSum, _squares, count], size }: VariableSums): Noised => count?.numbers[0] ?? size;
 
 /** Within two deviations of its noise, a variance's 95 % interval reaches zero. */
@@ -202,12 +216,12 @@ export const meanVariable = (column: RowColumn): Variable => {
       }));
       return {
         kind: 'mean',
-        ...describedBy(column, missing),
+        ...commonFields(column, missing),
         groups: inEach(moments, ({ mean, variance }) => ({
           mean: estimateOf(mean, { low, high }),
           deviation: mapped(estimateOf(variance, { low: 0, high: maxVariance }), Math.sqrt),
         })),
-        differences: fromFirst(moments, differenceOfMeans),
+        differences: differencesFromFirst(moments, differenceOfMeans),
         isCoarse: moments.some((one) => one && isMostlyNoise(one.variance)),
       };
     },

@@ -22,7 +22,7 @@ const WORTHWHILE_PART = 0.6;
 const LEAST_ROOM_DEVIATIONS = 2;
 /** If less of the expected variance lies within the limits, the tails carry the mean. */
 const LEAST_VARIANCE_KEPT = 0.5;
-/** Noise alone parts an arm's two means so far once in 370 answers. */
+/** Noise alone puts an arm's two means this far apart once in 370 answers. */
 const DISAGREEING_DEVIATIONS = 3;
 /** Noise of half the standard error widens an interval by 12 %, which is worth no bias. */
 const SLIGHT_NOISE = 0.5;
@@ -33,7 +33,10 @@ export interface Winsorising {
   readonly expectedVariance: number;
 }
 
-/** Undefined without expectations, for a long tail, and where it would gain little. */
+/**
+ * Chooses limits around the expected mean. Undefined without expectations, for a long tail, and
+ * where it would gain little.
+ */
 export const winsorisingOf = (whole: RowColumn, expected: Expectations): Winsorising | undefined => {
   const { values } = whole;
   const moments = expectedMoments(whole, expected);
@@ -41,6 +44,7 @@ export const winsorisingOf = (whole: RowColumn, expected: Expectations): Winsori
   if (!moments || !people || isLongTailed(moments, values)) return undefined;
   const { mean, deviation } = moments;
   const reach = deviation * Math.max(LEAST_DEVIATIONS, Math.sqrt(people) / ROOT_PEOPLE_PER_DEVIATION);
+  // The limits are rounded outward, at the second significant digit of `reach`.
   const secondDigit = 10 ** (Math.floor(Math.log10(reach)) - 1);
   const step = values.type === 'integer' ? Math.max(1, secondDigit) : secondDigit;
   const low = Math.max(values.low, step * Math.floor((mean - reach) / step));
@@ -50,7 +54,10 @@ export const winsorisingOf = (whole: RowColumn, expected: Expectations): Winsori
   return { whole, limited, expectedVariance: deviation ** 2 };
 };
 
-/** An arm's sums are its people, the two of the whole range, and the two within the limits. */
+/**
+ * Picks the people and the winsorised sums. An arm's sums are its people, the two of the whole
+ * range, and the two within the limits.
+ */
 export const limitedSums = ([people, _sum, _squares, ...limited]: readonly Noised[]): Noised[] => [people!, ...limited];
 
 const momentsOf = (column: RowColumn, sums: readonly Noised[]): Moments => ({
@@ -61,6 +68,7 @@ const momentsOf = (column: RowColumn, sums: readonly Noised[]): Moments => ({
   ),
 });
 
+/** Whether an arm's mean has only slight noise even without winsorising. */
 export const isPreciseWithout = ({ whole, expectedVariance }: Winsorising, arm: readonly Noised[]): boolean =>
   momentsOf(whole, arm).mean.deviation <= SLIGHT_NOISE * Math.sqrt(expectedVariance / arm[0]!.value);
 

@@ -47,14 +47,16 @@ export const parseYamlDocuments = (text: string, file: string, code: ErrorCode):
   const lines = new LineCounter();
   // A lone CR ends a line in YAML, but not for this parser.
   const source = text.replace(/\r(?!\n)/g, '\n');
-  const all = [...parseAllDocuments(source, { merge: true, lineCounter: lines })];
-  const problem = all.flatMap(({ errors }) => errors)[0]?.message;
+  const parsed = [...parseAllDocuments(source, { merge: true, lineCounter: lines })];
+  const problem = parsed.flatMap(({ errors }) => errors)[0]?.message;
   if (problem) throw new ScsError(code, `${file} is not YAML: ${problem}${unusualSpaceHint(source)}`);
-  const documents = all.filter(({ contents }) => contents !== null && !(isScalar(contents) && contents.source === ''));
+  const documents = parsed.filter(
+    ({ contents }) => contents !== null && !(isScalar(contents) && contents.source === ''),
+  );
   try {
     return documents.map((document) => ({
       value: document.toJS({ maxAliasCount: 100 }) as unknown,
-      places: placesIn(document, lines),
+      places: positionsIn(document, lines),
     }));
   } catch (cause) {
     if (cause instanceof ReferenceError) throw new ScsError(code, `${file} is not YAML: ${cause.message}`);
@@ -86,7 +88,7 @@ const unusualSpaceHint = (text: string): string => {
 const lineAt = (lines: LineCounter, node: unknown): number =>
   lines.linePos(isNode(node) ? (node.range?.[0] ?? 0) : 0).line;
 
-const placesIn = (document: Document, lines: LineCounter): YamlPositions => {
+const positionsIn = (document: Document, lines: LineCounter): YamlPositions => {
   const nodeAt = (path: Path): Node | undefined => {
     let at: unknown = document.contents;
     for (const step of path) {
@@ -126,10 +128,10 @@ const ADVICE: readonly (readonly [RegExp, string])[] = [
 /** Adds advice where zod's own message doesn't say what to do. */
 const adviceOn = (issue: z.core.$ZodIssue, places: YamlPositions): string => {
   if (issue.code === 'unrecognized_keys') {
-    const rest = issue.keys.map((key) => places.keyOf(issue.path, key)).find((found) => found?.cutOff);
-    return rest === undefined
+    const cutOffKey = issue.keys.map((key) => places.keyOf(issue.path, key)).find((found) => found?.cutOff);
+    return cutOffKey === undefined
       ? ''
-      : `. Inside { } a comma ends a value, so "${rest.written}" became a key: put a text that has a comma in quotes, and write numbers without commas`;
+      : `. Inside { } a comma ends a value, so "${cutOffKey.written}" became a key: put a text that has a comma in quotes, and write numbers without commas`;
   }
   if (issue.code !== 'invalid_type') return '';
   return ADVICE.find(([message]) => message.test(issue.message))?.[1] ?? '';
@@ -153,7 +155,7 @@ const KINDS: Readonly<Record<string, string>> = {
   boolean: 'true or false',
 };
 /** Replaces zod's message "received undefined". */
-const missing: z.core.$ZodErrorMap = (issue) => {
+const missingFieldMessage: z.core.$ZodErrorMap = (issue) => {
   if (issue.input !== undefined) return undefined;
   if (issue.code === 'invalid_value') return `This field is missing: give ${issue.values.map(String).join(' or ')}`;
   return `This field is missing${issue.code === 'invalid_type' ? `: give ${KINDS[issue.expected] ?? `a ${issue.expected}`}` : ''}`;
@@ -169,7 +171,7 @@ export const parseWithSchema = <S extends z.ZodType>(
   code: ErrorCode,
   places?: YamlPositions,
 ): z.infer<S> => {
-  const parsed = schema.safeParse(value, { error: missing });
+  const parsed = schema.safeParse(value, { error: missingFieldMessage });
   if (parsed.success) return parsed.data;
   throw new ScsError(
     code,
@@ -186,7 +188,7 @@ export const parseAs = <T>(schema: z.ZodType<T>, value: unknown, code: ErrorCode
 
 /** Returns the faults of `parseWithSchema` as a list, for a caller that has more to add. */
 export const schemaFaults = (schema: z.ZodType, { value, places }: ParsedYaml): readonly string[] =>
-  schema.safeParse(value, { error: missing }).error?.issues.map((issue) => sentenceOn(issue, places)) ?? [];
+  schema.safeParse(value, { error: missingFieldMessage }).error?.issues.map((issue) => sentenceOn(issue, places)) ?? [];
 
 export const parseYamlWithSchema = <S extends z.ZodType>(
   schema: S,

@@ -17,7 +17,7 @@ export interface Stratum {
 const namesOf = ({ name, values }: FitColumn): string[] =>
   values?.map((value) => termName({ column: name, value })) ?? [name];
 
-/** Throws UsageError. */
+/** Throws UsageError if an expectation names something that the fit does not have. */
 const checkNames = ({ columns, training }: FitDesign, expected: Expectations): void => {
   const isRegression = training.kind !== 'survival' && training.kind !== 'trees';
   const known = ['people', ...columns.filter(({ step }) => isRegression && !step).flatMap(namesOf)];
@@ -49,17 +49,17 @@ const shareOf = (expected: Expectations, name: string): number | undefined => {
 /** Shares that were rounded may add up to this. */
 const ROUNDED_WHOLE = 1.03;
 
-/** The values without a share divide the rest equally. */
+/** The share of each listed value. The values without a share divide the rest equally. */
 const sharesOf = (column: FitColumn, expected: Expectations): number[] => {
   const given = namesOf(column).map((name) => shareOf(expected, name));
-  const taken = sum(given.map((share) => share ?? 0));
-  const open = given.filter((share) => share === undefined).length;
-  if (open > 0 ? taken >= 1 : Math.max(taken, 1 / taken) > ROUNDED_WHOLE)
-    throw new UsageError(`The expected shares of ${column.name} add up to ${Math.round(100 * taken)}%.`);
-  return given.map((share) => share ?? (1 - taken) / open);
+  const statedTotal = sum(given.map((share) => share ?? 0));
+  const unstatedCount = given.filter((share) => share === undefined).length;
+  if (unstatedCount > 0 ? statedTotal >= 1 : Math.max(statedTotal, 1 / statedTotal) > ROUNDED_WHOLE)
+    throw new UsageError(`The expected shares of ${column.name} add up to ${Math.round(100 * statedTotal)}%.`);
+  return given.map((share) => share ?? (1 - statedTotal) / unstatedCount);
 };
 
-/** Both are parts of the range. */
+/** A column's expected mean and deviation, as fractions of its range. Throws UsageError. */
 const momentsOf = ({ name, low, high }: FitColumn, expected: Expectations) => {
   const text = givenFor(expected, name);
   if (text === undefined) return { mean: 0.5, deviation: 1 / 6 };
@@ -72,9 +72,13 @@ const momentsOf = ({ name, low, high }: FitColumn, expected: Expectations) => {
   throw new UsageError(`--expect ${name} takes MEAN+-DEVIATION, and both must fit its range from ${low} to ${high}.`);
 };
 
+/** Converts a fraction of a range into an integer from 0 to `most`. */
 const partsOf = (value: number, most = RANGE_PARTS): number => Math.round(most * Math.min(Math.max(value, 0), 1));
 
-/** Each listed value gets at least one row, and the commonest gets those that are left. */
+/**
+ * Draws a listed column as indicators of all values but the first. Each listed value gets at least
+ * one row, and the commonest gets those that are left.
+ */
 const indicatorRows = (shares: readonly number[], seed: number): number[][] => {
   const commonest = shares.indexOf(Math.max(...shares));
   const others = shares.flatMap((share, i) =>
@@ -98,7 +102,7 @@ const featureRows = (columns: readonly FitColumn[], expected: Expectations): num
 };
 
 const USUAL_RISK = 0.2;
-/** These have a mean of 0, a variance of 1, and about the mean size of a normal draw. */
+/** Four equally likely values with mean 0, variance 1, and about a normal draw's mean size. */
 const QUARTERS = [-1.39, -0.26, 0.26, 1.39];
 /** Bands of a normal distribution, each with its mean and share, for a log-normal label. */
 const BANDS = [
@@ -113,7 +117,7 @@ const BANDS = [
 const isExpected = (column: FitColumn, expected: Expectations): boolean =>
   namesOf(column).some((name) => Object.hasOwn(expected, name));
 
-/** A few values of the label, as a row holds them. */
+/** Approximates the label's distribution by a few values, encoded as a row holds them. */
 const labelsOf = (
   column: FitColumn,
   most: number,
@@ -124,10 +128,12 @@ const labelsOf = (
   const { mean, deviation } = momentsOf(column, expected);
   if (mean + QUARTERS[0]! * deviation >= 0)
     return QUARTERS.map((draw) => [partsOf(mean + deviation * draw, most), 0.25]);
+  // A normal label would fall below its range here, so it is taken as log-normal.
   if (mean * most >= 1) {
     const spread = Math.sqrt(Math.log(1 + (deviation / mean) ** 2));
     return BANDS.map(([draw, share]) => [partsOf(mean * Math.exp(spread * draw - spread ** 2 / 2), most), share]);
   }
+  // A mean below one part needs a label that is either 0 or one high value.
   const high = Math.max(partsOf(mean + deviation ** 2 / mean, most), 1);
   const share = Math.min((mean * most) / high, 1);
   return [
@@ -136,6 +142,7 @@ const labelsOf = (
   ];
 };
 
+/** In each group, half have the event, evenly over the steps, and half are followed to the end. */
 const survivalRows = (columns: readonly FitColumn[]): number[][] => {
   const steps = stepsOf(columns[0]!);
   const groups = columns.length > 2 ? columns[1]!.values!.map((_, i) => [i]) : [[]];
@@ -147,7 +154,9 @@ const survivalRows = (columns: readonly FitColumn[]): number[][] => {
   );
 };
 
-/** No feature has an effect on the label. Throws UsageError. */
+/**
+ * Returns the rows that a forecast fits. No feature has an effect on the label. Throws UsageError.
+ */
 export const madeUpPeople = ({ columns, training }: FitDesign, expected: Expectations): Stratum[] => {
   if (training.kind === 'survival') return [{ share: 1, rows: survivalRows(columns) }];
   const isTimed = training.kind === 'cox';

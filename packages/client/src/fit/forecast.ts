@@ -47,7 +47,10 @@ export const subjectsNeededFor = (
 /** So many people make every fit precise, and its intervals then shrink by simple laws. */
 const MANY = 10_000_000;
 
-/** Where bounds widen as the people allow, no law says when noise doubles a width. */
+/**
+ * Finds by bisection, to within about 20 %, the people with whom noise doubles a width. Where
+ * bounds widen as the people allow, no law says when noise doubles a width.
+ */
 const searchedPeople = async (widening: (people: number) => Promise<number>): Promise<number> => {
   let enough = 100 * MANY;
   for (let factor = Math.sqrt(MANY); factor > 1.1; factor = Math.sqrt(factor))
@@ -58,7 +61,10 @@ const searchedPeople = async (widening: (people: number) => Promise<number>): Pr
 /** Real rounds find their basis and steps under noise, which about doubles its variance. */
 const UNDERSTATED_NOISE = 2;
 
-/** `sizes` are the numbers of people to foretell the intervals for. */
+/**
+ * Forecasts the intervals, and the people needed. `sizes` are the numbers of people to foretell the
+ * intervals for.
+ */
 export const forecastOf = async (
   design: FitDesign,
   noise: FitNoise,
@@ -67,6 +73,7 @@ export const forecastOf = async (
 ): Promise<FitForecast> => {
   const { training } = design;
   if (training.kind === 'trees') {
+    // This solves rho = epsilon^2 / 2, where rho is given in millionths.
     const epsilon = Math.sqrt(Number(noise.microRho) / 500_000);
     const peopleNeeded = subjectsNeededFor('trees', training.features.length, noiseDraws(noise), epsilon);
     return { peopleNeeded, forecasts: [], assumes: 'at least a tenth of the labels is true' };
@@ -77,18 +84,22 @@ export const forecastOf = async (
     (round, parameters) =>
       strata
         .map(({ share, rows }) => totalsOfRows(training, rows, (share * people) / rows.length)(round, parameters))
-        .reduce((all, own) => all.map((total, i) => total + own[i]!));
+        .reduce((totals, ofStratum) => totals.map((total, i) => total + ofStratum[i]!));
   const widthsFor = async (people: number, under: FitNoise) =>
     halfWidthsOf(design, await fitInProcess(design, under, totalsFor(people)));
-  const plain = [...(await widthsFor(MANY, withoutNoise(noise)))];
+  const noiselessWidths = [...(await widthsFor(MANY, withoutNoise(noise)))];
   const understated = training.weighted ? UNDERSTATED_NOISE : 1;
   const intervalsFor = async (people: number) => {
     const noised = await widthsFor(people, noise);
-    return plain.map(([of, width]) => {
-      const ofSampling = width * Math.sqrt(MANY / people);
-      const found = noised.get(of) ?? Infinity;
-      const ofNoise = found < Infinity ? Math.max(found ** 2 - ofSampling ** 2, 0) : 0;
-      return { of, halfWidth: Math.sqrt(found ** 2 + (understated - 1) * ofNoise), withoutNoise: ofSampling };
+    return noiselessWidths.map(([of, width]) => {
+      const samplingWidth = width * Math.sqrt(MANY / people);
+      const noisedWidth = noised.get(of) ?? Infinity;
+      const noiseVariance = noisedWidth < Infinity ? Math.max(noisedWidth ** 2 - samplingWidth ** 2, 0) : 0;
+      return {
+        of,
+        halfWidth: Math.sqrt(noisedWidth ** 2 + (understated - 1) * noiseVariance),
+        withoutNoise: samplingWidth,
+      };
     });
   };
   const widening = async (people: number): Promise<number> =>

@@ -28,13 +28,14 @@ const SUPPLY_CHANGED = noteOf(
 
 const LAST_VERSION_OF_LEGACY_CURVES = 6n;
 
+/** Returns a note if the rounds read different Vaults or columns. */
 const changeBetween = (rounds: readonly TaskRecord[], vaults: number): Note | undefined => {
   if (rounds.some(({ survivors = [] }) => survivors.length > vaults)) return VAULT_LEFT;
   const lacking = rounds.map((round) => coverageOf(round)?.unsupplied);
   return lacking.every((one) => isDeepStrictEqual(one, lacking[0])) ? undefined : SUPPLY_CHANGED;
 };
 
-/** Throws ScsError. */
+/** Computes a fit's statistics and privacy loss from its opened proof. Throws ScsError. */
 export const fitOfProof = (proof: TaskProof, { record, result }: OpenedProof, stored = false): FitAnswer => {
   const { fit, sql = '', round } = record?.spec ?? {};
   const plan = record?.plan;
@@ -46,8 +47,8 @@ export const fitOfProof = (proof: TaskProof, { record, result }: OpenedProof, st
   const coverage = coverageOfRounds(records);
   const vaults = Math.max(result.vaults, ...records.map(({ parts }) => parts.filter(({ release }) => release).length));
   const microRho = rhoOfEpsilon(plan.epsilon);
-  const charged = [...range(round.number), ...roundsSpentInVain(proof).map((number) => number - 1)];
-  const spent = total(charged.map((index) => roundRho(training, index, microRho)));
+  const chargedRounds = [...range(round.number), ...roundsSpentInVain(proof).map((number) => number - 1)];
+  const spentMicroRho = total(chargedRounds.map((index) => roundRho(training, index, microRho)));
   const threshold = plan.minimumResultCardinality * overlapBound;
   const noise = { vaults: result.vaults, noiseShares: result.noiseShares, microRho, threshold };
   const envelope = unlessMalformed(() => decodeEnvelope(fromHex(proof.bundle.envelope.value)));
@@ -69,7 +70,7 @@ export const fitOfProof = (proof: TaskProof, { record, result }: OpenedProof, st
       {
         ...taskFactsOf(proof.training?.parent ?? proof.task, record, result),
         coverage,
-        privacyLoss: { ...privacyLoss({ microRho: spent, vaults, overlapBound }), vaults },
+        privacyLoss: { ...privacyLoss({ microRho: spentMicroRho, vaults, overlapBound }), vaults },
         purpose: 'answer',
         stored,
         domains: tablesRead(plan),
@@ -78,6 +79,7 @@ export const fitOfProof = (proof: TaskProof, { record, result }: OpenedProof, st
   };
 };
 
+/** The fields in which two Tasks must agree to be the same fit. */
 const questionOf = ({ usage, sqlPlan, fit, privacy, coordination }: TrainingQuote['spec']) => [
   usage,
   sqlPlan,
@@ -95,13 +97,13 @@ const isUsable = ({ spec, status = {} }: Task, version: string): boolean =>
 
 /** Returns the newest of a submitter's Tasks that fits the same, with at least the same budget. */
 export const storedFit = (
-  own: readonly Task[],
+  ownTasks: readonly Task[],
   { spec, plan, quoteContext }: TrainingQuote,
   catalogue: Catalogue,
 ): Task | undefined => {
   const version = semanticVersion(catalogue);
   const admittedAt = ({ status }: Task): number => status?.history?.[0]?.height ?? Number.MAX_SAFE_INTEGER;
-  return own
+  return ownTasks
     .filter((task) => isDeepStrictEqual(questionOf(task.spec), questionOf(spec)) && isUsable(task, version))
     .filter((task) => task.spec.coordination.quorum >= spec.coordination.quorum)
     .filter((task) => !isSuppliedSince(task.status?.coverage, quoteContext.vaults))

@@ -26,7 +26,11 @@ const Listed = z.object({
   ),
 });
 
-/** An object's spec abridges its definition. The whole definition is the value of its proof. */
+/**
+ * Reads one kind of the catalogue's definitions, with the proofs of those that differ from the
+ * genesis. An object's spec abridges its definition. The whole definition is the value of its
+ * proof.
+ */
 const readLayer = async <T extends { readonly name: string }>(
   settings: Settings,
   plural: string,
@@ -53,7 +57,7 @@ const readLayer = async <T extends { readonly name: string }>(
   return { proofs, definitions, versions: items.flatMap(({ status }) => status?.semanticVersion ?? []) };
 };
 
-/** Throws ScsError. */
+/** Returns the catalogue of the genesis with all certified changes. Throws ScsError. */
 export const certifiedCatalogue = async (settings: Settings, genesis: Genesis): Promise<Catalogue> => {
   const { catalogue: first } = genesis;
   const layers = await Promise.all([
@@ -84,6 +88,7 @@ export interface RulesInForce extends Pick<Genesis, 'catalogue' | 'policy'> {
 /** These codes mean that there is no cluster to ask, which needs no warning. */
 const NO_GROUP: ReadonlySet<string> = new Set(['NotInstalled', 'KubeconfigMissing']);
 
+/** For `catch`: returns a ScsError as a value, unless the user has interrupted. */
 const asProblem =
   ({ signal }: Settings) =>
   (cause: unknown): ScsError => {
@@ -96,13 +101,14 @@ const readRules = async (
   genesis: Genesis,
   readCatalogue: typeof certifiedCatalogue,
 ): Promise<RulesInForce> => {
-  const first = { catalogue: genesis.catalogue, policy: genesis.policy, isCurrent: false };
-  if (isOffline(settings)) return first;
+  const genesisRules = { catalogue: genesis.catalogue, policy: genesis.policy, isCurrent: false };
+  if (isOffline(settings)) return genesisRules;
   // A cluster that the user did not name may be slow or unreachable.
-  const brief = hasGenesisOption(settings) && !hasClusterOption(settings) ? withShortTimeout(settings) : settings;
+  const requestSettings =
+    hasGenesisOption(settings) && !hasClusterOption(settings) ? withShortTimeout(settings) : settings;
   const [record, catalogue] = await Promise.all([
-    certifiedPolicy(brief, genesis).catch(asProblem(settings)),
-    readCatalogue(brief, genesis).catch(asProblem(settings)),
+    certifiedPolicy(requestSettings, genesis).catch(asProblem(settings)),
+    readCatalogue(requestSettings, genesis).catch(asProblem(settings)),
   ]);
   const noPolicy = record instanceof ScsError;
   const noCatalogue = catalogue instanceof ScsError;
@@ -113,8 +119,8 @@ const readRules = async (
     settings.err(`Warning: this goes by the ${noPolicy ? 'policy' : 'catalogue'} of the genesis.${also} ${why}`);
   }
   return {
-    catalogue: catalogue instanceof ScsError ? first.catalogue : catalogue,
-    policy: record instanceof ScsError ? first.policy : record.policy,
+    catalogue: catalogue instanceof ScsError ? genesisRules.catalogue : catalogue,
+    policy: record instanceof ScsError ? genesisRules.policy : record.policy,
     isCurrent: !noCatalogue,
   };
 };
@@ -128,7 +134,7 @@ export const policyInForce = async (settings: Settings, genesis: Genesis): Promi
   (await readRules(settings, genesis, () => Promise.resolve(genesis.catalogue))).policy;
 
 const UNKNOWN_NAME = /^(Unknown(Attribute|Domain)|(Attribute|Domain)Unknown)$/;
-/** A name that the genesis lacks may have been added since. */
+/** Runs `work`, and adds a hint if it fails on a name that may be newer than the genesis. */
 export const withCatalogueHint = <T>({ isCurrent }: Pick<RulesInForce, 'isCurrent'>, work: () => T): T => {
   try {
     return work();

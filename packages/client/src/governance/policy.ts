@@ -38,8 +38,8 @@ const shownVersions = (settings: Settings) =>
   );
 
 /**
- * Without `cluster`, this goes by the genesis. It needs no certificate, because the masters refuse
- * a Task that comes too early. Throws ScsError.
+ * Whether the group's protocol version has a feature. Without `cluster`, this goes by the genesis.
+ * It needs no certificate, because the masters refuse a Task that comes too early. Throws ScsError.
  */
 export const groupHas = async (
   cluster: Settings | undefined,

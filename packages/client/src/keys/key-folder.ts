@@ -83,8 +83,8 @@ export const readPublicFile = async (folder: string): Promise<PublicFile> => {
   return file;
 };
 
-/** A folder of another kind has other keys. */
-const otherFolder = async (folder: string, file: SecretFile, cause: unknown): Promise<never> => {
+/** Rethrows a read error. If a key folder lacks the file, the error names the folder's kind. */
+const throwReadError = async (folder: string, file: SecretFile, cause: unknown): Promise<never> => {
   if (!(cause instanceof ScsError) || cause.code !== 'FileMissing' || !existsSync(join(folder, 'public.json')))
     throw cause;
   const { kind } = await readPublicFile(folder);
@@ -98,7 +98,7 @@ const otherFolder = async (folder: string, file: SecretFile, cause: unknown): Pr
 export const readSeed = async (folder: string, file: SecretFile): Promise<string> => {
   const path = join(folder, file);
   const text = (
-    await readText(path, 'a secret key').catch((cause: unknown) => otherFolder(folder, file, cause))
+    await readText(path, 'a secret key').catch((cause: unknown) => throwReadError(folder, file, cause))
   ).trim();
   if (!/^[0-9a-f]{64}$/.test(text))
     throw new ScsError('KeyFileInvalid', `${path} is not a key: expected 64 hex digits.`);

@@ -80,12 +80,12 @@ export const connect = (settings: Settings): KubeAccess => {
   const objects = config.makeApiClient(CustomObjectsApi);
   const core = config.makeApiClient(CoreV1Api);
   const authentication = config.makeApiClient(AuthenticationV1Api);
-  const tasks = { group: GROUP, version: VERSION, plural: 'tasks' };
+  const taskResource = { group: GROUP, version: VERSION, plural: 'tasks' };
   const ask = callerFor(settings, config);
-  const find = <T>(what: string, call: () => Promise<T>, limitMs?: number): Promise<T | undefined> =>
+  const askOptional = <T>(what: string, call: () => Promise<T>, limitMs?: number): Promise<T | undefined> =>
     ask(what, call, limitMs).catch(ignoring('NotFound'));
   const clusterObject = (plural: string, name: string): Promise<unknown> =>
-    objects.getClusterCustomObject({ ...tasks, plural, name });
+    objects.getClusterCustomObject({ ...taskResource, plural, name });
   const eventsWith = async (fieldSelector: string, of = namespace): Promise<readonly TaskEvent[]> => {
     const about = { namespace: of, fieldSelector, limit: LIST_PAGE_SIZE };
     return eventsFrom(await ask(`the events of ${of}`, () => core.listNamespacedEvent(about)));
@@ -94,7 +94,7 @@ export const connect = (settings: Settings): KubeAccess => {
     namespace,
     task: (name, of = namespace) =>
       ask(`task ${of}/${name}`, async () =>
-        taskFrom(await objects.getNamespacedCustomObject({ ...tasks, namespace: of, name })),
+        taskFrom(await objects.getNamespacedCustomObject({ ...taskResource, namespace: of, name })),
       ).catch((cause: unknown) => {
         throw settings.text('namespace') === undefined ? withNamespaceHint(cause) : cause;
       }),
@@ -103,7 +103,13 @@ export const connect = (settings: Settings): KubeAccess => {
       const review = ask('your user name', () => authentication.createSelfSubjectReview({ body: {} }));
       const self = await review.catch(ignoring('Forbidden'));
       const body = withSubmitterAnnotation(task, self?.status?.userInfo?.username);
-      const request = { ...tasks, namespace: of, body, fieldManager: 'kubectl-symphony', fieldValidation: 'Strict' };
+      const request = {
+        ...taskResource,
+        namespace: of,
+        body,
+        fieldManager: 'kubectl-symphony',
+        fieldValidation: 'Strict',
+      };
       const { name } = task.metadata;
       let attempts = 0;
       return ask(`task ${of}/${name}`, async () => {
@@ -113,42 +119,45 @@ export const connect = (settings: Settings): KubeAccess => {
         } catch (cause) {
           // An attempt whose answer was lost may have created the Task.
           if (attempts === 1 || !(cause instanceof ApiException) || cause.code !== 409) throw cause;
-          return taskFrom(await objects.getNamespacedCustomObject({ ...tasks, namespace: of, name }));
+          return taskFrom(await objects.getNamespacedCustomObject({ ...taskResource, namespace: of, name }));
         }
       });
     },
     deleteTask: async ({ metadata: { name, namespace: of = namespace, uid = '' } }) => {
-      const request = { ...tasks, namespace: of, name, body: { preconditions: { uid } } };
-      await find(`task ${of}/${name}`, () => objects.deleteNamespacedCustomObject(request));
+      const request = { ...taskResource, namespace: of, name, body: { preconditions: { uid } } };
+      await askOptional(`task ${of}/${name}`, () => objects.deleteNamespacedCustomObject(request));
     },
     labelTask: async ({ metadata: { name, namespace: of = namespace, uid, labels } }, key, value) => {
+      // A JSON Pointer writes "/" as "~1" (RFC 6901).
       const change = labels
         ? { op: 'add', path: `/metadata/labels/${key.replace('/', '~1')}`, value }
         : { op: 'add', path: '/metadata/labels', value: { [key]: value } };
       const body = [{ op: 'test', path: '/metadata/uid', value: uid }, change];
-      const request = { ...tasks, namespace: of, name, body, fieldManager: 'kubectl-symphony' };
-      await find(`task ${of}/${name}`, () => objects.patchNamespacedCustomObject(request));
+      const request = { ...taskResource, namespace: of, name, body, fieldManager: 'kubectl-symphony' };
+      await askOptional(`task ${of}/${name}`, () => objects.patchNamespacedCustomObject(request));
     },
     configMap: async (of, name) => {
-      const found = await find(`ConfigMap ${of}/${name}`, () => core.readNamespacedConfigMap({ namespace: of, name }));
+      const found = await askOptional(`ConfigMap ${of}/${name}`, () =>
+        core.readNamespacedConfigMap({ namespace: of, name }),
+      );
       return found && configMapFiles(found);
     },
     secret: async (of, name) => {
-      const found = await find(`Secret ${of}/${name}`, () => core.readNamespacedSecret({ namespace: of, name }));
+      const found = await askOptional(`Secret ${of}/${name}`, () => core.readNamespacedSecret({ namespace: of, name }));
       return found && secretFiles(found);
     },
     getFromPod: (of, pod, port, path) =>
-      find(
+      askOptional(
         `pod ${of}/${pod}`,
         () => core.connectGetNamespacedPodProxyWithPath({ namespace: of, name: `${pod}:${port}`, path }),
         POD_PROXY_TIMEOUT_MS,
       ),
     settlement: async (name) => {
-      const found = await find(`Settlement ${name}`, () => clusterObject('settlements', name));
+      const found = await askOptional(`Settlement ${name}`, () => clusterObject('settlements', name));
       return found === undefined ? undefined : settlementFrom(found);
     },
     odometers: async (domain) => {
-      const found = await find(`Domain ${domain}`, () => clusterObject('domains', domain));
+      const found = await askOptional(`Domain ${domain}`, () => clusterObject('domains', domain));
       return found === undefined ? undefined : odometersFrom(found);
     },
     vaultSlots: async (name) => domainSlotsFrom(await ask(`Domain ${name}`, () => clusterObject('domains', name))),
@@ -159,23 +168,27 @@ export const connect = (settings: Settings): KubeAccess => {
     events: ({ metadata }) => eventsWith(`involvedObject.uid=${metadata.uid}`, metadata.namespace),
     tasks: async (of, most = MAX_TASKS, selection = {}) => {
       const found: Task[] = [];
-      let page: string | undefined;
+      let continueToken: string | undefined;
       do {
-        const asked = page === undefined ? { limit: LIST_PAGE_SIZE } : { limit: LIST_PAGE_SIZE, _continue: page };
+        const paging =
+          continueToken === undefined ? { limit: LIST_PAGE_SIZE } : { limit: LIST_PAGE_SIZE, _continue: continueToken };
         const listed = tasksFrom(
           await ask(`the tasks of ${of}`, () =>
-            objects.listNamespacedCustomObject({ ...tasks, namespace: of, ...selection, ...asked }),
+            objects.listNamespacedCustomObject({ ...taskResource, namespace: of, ...selection, ...paging }),
           ),
         );
         found.push(...listed.tasks);
-        page = listed.next;
-      } while (page && found.length < most);
+        continueToken = listed.next;
+      } while (continueToken && found.length < most);
       return found;
     },
   };
 };
 
-/** An API server that can't add the user name itself requires it, and accepts only the caller's. */
+/**
+ * Annotates the Task with the user's name. An API server that can't add the user name itself
+ * requires it, and accepts only the caller's.
+ */
 const withSubmitterAnnotation = (task: Task, user: string | undefined): Task => {
   const annotations = { ...(user && { [SUBMITTED_BY]: user }), ...task.metadata.annotations };
   return { ...task, metadata: { ...task.metadata, annotations } };

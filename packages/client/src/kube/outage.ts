@@ -18,7 +18,10 @@ interface OutageOptions extends Pick<Settings, 'signal' | 'now'> {
   readonly limitMs?: number | undefined;
 }
 
-/** The request must be safe to repeat. Throws ScsError. */
+/**
+ * Repeats a request until the API server answers, or `limitMs` has passed. The request must be safe
+ * to repeat. Throws ScsError.
+ */
 export const throughOutage = async <T>(request: () => Promise<T>, options: OutageOptions): Promise<T> => {
   const { signal, now, onOutage, limitMs = MAX_OUTAGE_MS } = options;
   const start = now().getTime();
@@ -43,7 +46,10 @@ export const throughOutage = async <T>(request: () => Promise<T>, options: Outag
   });
 };
 
-/** Nothing is repeated before the cluster's first answer, so a wrong kubeconfig fails at once. */
+/**
+ * Returns settings whose requests outlast an outage. Nothing is repeated before the cluster's first
+ * answer, so a wrong kubeconfig fails at once.
+ */
 export const withRetries = (settings: Settings): Settings => {
   const onOutage = () => settings.err('The API server does not answer. Trying again; running Tasks go on.');
   let hasAnswered = false;

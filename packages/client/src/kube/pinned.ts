@@ -2,7 +2,10 @@ import { rememberedGroup } from '../remembered-group.ts';
 import { withTexts, type Settings } from '../settings.ts';
 import { kubeConfig } from '../kubeconfig/kubeconfig.ts';
 
-/** `group use` or `kubectl config use-context` in another terminal does not move these settings. */
+/**
+ * Fixes the current group and context, so that `group use` or `kubectl config use-context` in
+ * another terminal does not change them.
+ */
 export const pinned = <S extends Settings>(settings: S): S => {
   const group = rememberedGroup(settings);
   const context = group.kubeconfig ? undefined : kubeConfig(settings).getCurrentContext();

@@ -28,14 +28,14 @@ const NO_SIGNER = {
 export const unsignedTaskFrom = (object: unknown): UnsignedTask | undefined => {
   const { data } = AnyTask.safeParse(object);
   if (!data || !isUnsigned(data.spec)) return undefined;
-  const { conditions = [], ...shown } = data.status;
+  const { conditions = [], ...signerAndFee } = data.status;
   const [ready, stalled] = ['Ready', 'Stalled'].map((wanted) => conditions.find(({ type }) => type === wanted));
   // Masters up to 0.7 judge a complete spec even without a signature, and write no Ready.
   if (!ready && TaskSpec.safeParse(data.spec).success) return undefined;
   const { reason, message } = ready && ready.reason !== NO_SIGNER.reason ? ready : NO_SIGNER;
   const unanswered = stalled?.status === 'True' ? 'stalled' : 'waiting';
   const task = `${data.metadata.namespace}/${data.metadata.name}`;
-  return { task, state: ready?.status === 'True' ? 'answered' : unanswered, reason, message, ...shown };
+  return { task, state: ready?.status === 'True' ? 'answered' : unanswered, reason, message, ...signerAndFee };
 };
 
 /** Somebody has asked for a signed Task, and the name is that of an unsigned one. */

@@ -66,7 +66,10 @@ const run = async (exec: Exec, cluster: ClusterEntry): Promise<Credential> => {
 const credentials = new Map<string, { readonly credential: Promise<Credential>; expiresAt: number }>();
 const keyOf = (exec: Exec, cluster: ClusterEntry): string => JSON.stringify([exec, cluster]);
 
-/** Throws ScsError. */
+/**
+ * Returns the cached credential. Runs the plugin if none is cached or it has expired. Throws
+ * ScsError.
+ */
 export const credentialOf = (exec: Exec, cluster: ClusterEntry): Promise<Credential> => {
   const known = credentials.get(keyOf(exec, cluster));
   if (known && Date.now() < known.expiresAt) return known.credential;

@@ -17,6 +17,7 @@ const list = <T extends z.ZodType>(item: T) =>
     .nullish()
     .transform((items) => items ?? []);
 
+/** The schema of a kubeconfig, which resolves relative paths against `folder`. */
 const schemaFor = (folder: string) => {
   const path = text.transform((value) => value && resolve(folder, value));
   const cluster = z.object({
@@ -88,7 +89,10 @@ const readOne = (path: string): KubeconfigFile => {
   }
 };
 
-/** Look names up by `find`, since the first file that has a name wins. Throws ScsError. */
+/**
+ * Concatenates the files' entries. Look names up by `find`, since the first file that has a name
+ * wins. Throws ScsError.
+ */
 export const readKubeconfigs = (paths: readonly string[]): KubeconfigFile => {
   const files = paths.map(readOne);
   return {

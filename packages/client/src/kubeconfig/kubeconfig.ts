@@ -54,6 +54,7 @@ export class Kubeconfig extends KubeConfig {
     this.#keepConnections();
   }
 
+  /** Loads a placeholder cluster, and keeps the problem for `signIn` to throw. */
   #lack(problem: ScsError): void {
     this.#problem = problem;
     this.loadFromClusterAndUser({ name: 'none', server: NO_CLUSTER, skipTLSVerify: false }, { name: 'none' });
@@ -82,6 +83,7 @@ export class Kubeconfig extends KubeConfig {
     if (!name || !context) return this.#lack(name ? unknownContext(name) : noContext());
     const cluster = file.clusters.find((one) => one.name === context.cluster)?.cluster;
     const user = file.users.find((one) => one.name === context.user)?.user ?? undefined;
+    // Add https:// where the scheme is missing, and drop a final slash.
     const server = cluster?.server?.replace(/^(?!\w+:\/\/)/, 'https://').replace(/\/$/, '');
     if (!cluster || !server || !URL.canParse(server))
       return this.#lack(
@@ -101,7 +103,10 @@ export class Kubeconfig extends KubeConfig {
     });
   }
 
-  /** By itself, client-node opens a TLS connection for every request. */
+  /**
+   * Patches client-node to reuse its dispatcher. By itself, client-node opens a TLS connection for
+   * every request.
+   */
   #keepConnections(): void {
     const create = (Reflect.get(this, 'createDispatcher') as CreateDispatcher).bind(this);
     const { 'as-groups': groups = [], 'as-uid': uid } = this.#entries?.user ?? {};

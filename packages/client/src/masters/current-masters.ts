@@ -31,8 +31,9 @@ export const latestGeneration = (genesis: Genesis, leaves: readonly (CertifiedLe
     .reduce((latest, generation) => (generation > latest ? generation : latest), generationOf(genesis));
 
 /**
- * Recovery keys can sign a claim that the masters then cancel on the chain. So a recovery counts
- * only if the chain shows exactly its masters as the current ones.
+ * Applies the next offered link if it is a completed recovery, or else returns undefined. Recovery
+ * keys can sign a claim that the masters then cancel on the chain. So a recovery counts only if the
+ * chain shows exactly its masters as the current ones.
  */
 const confirmedRecovery = async (
   settings: Settings,

@@ -28,7 +28,7 @@ import type { LoggedBlock } from '@scs/protocol/rules';
 import type { ContractCall, Ledger } from '../chain/ledger.ts';
 import { messageOf, ScsError } from '../errors.ts';
 
-const invalid = (why: string): never => {
+const throwInvalid = (why: string): never => {
   throw new ScsError('RecoveryInvalid', why);
 };
 const reason = (cause: unknown): string => messageOf(cause).slice(0, 300);
@@ -37,11 +37,12 @@ const reason = (cause: unknown): string => messageOf(cause).slice(0, 300);
 export const readLink = (text: string, from: string): RecoveryLink => {
   try {
     const [link] = decodeSuccession(new TextEncoder().encode(`[${text.trim()}]`));
-    return link && !isReplacement(link) ? link : invalid(`${from} holds no claim.`);
+    return link && !isReplacement(link) ? link : throwInvalid(`${from} holds no claim.`);
   } catch (cause) {
-    return invalid(`${from} is not a recovery file: ${reason(cause)}`);
+    return throwInvalid(`${from} is not a recovery file: ${reason(cause)}`);
   }
 };
+/** Encodes a link as a succession of one, without the list's brackets. */
 export const writeLink = (link: RecoveryLink): string =>
   `${new TextDecoder().decode(encodeSuccession([link])).slice(1, -1)}\n`;
 
@@ -54,10 +55,10 @@ export const certificateOfLine = (line: string, genesis: Genesis): LoggedBlock['
   try {
     ({ certificate } = decodeCanonical(new TextEncoder().encode(line)) as LoggedBlock);
     const fault = certificateFault(certificate, genesisDigest(genesis), committeeOf(genesis));
-    if (fault) invalid(`The last block of the log is not certified: ${fault.code}.`);
+    if (fault) throwInvalid(`The last block of the log is not certified: ${fault.code}.`);
   } catch (cause) {
     if (cause instanceof ScsError) throw cause;
-    return invalid('The last line is no block of a log. Give what main.mjs log printed.');
+    return throwInvalid('The last line is no block of a log. Give what main.mjs log printed.');
   }
   return certificate;
 };
@@ -70,13 +71,13 @@ export const cancelCall = (
   { head, votes }: LoggedBlock['certificate'],
   { pending, generation }: RecoveryStatus,
 ): ContractCall => {
-  if (!pending) return invalid('No recovery is under way: there is nothing to end.');
+  if (!pending) return throwInvalid('No recovery is under way: there is nothing to end.');
   if (head.generation !== generation)
-    return invalid(
+    return throwInvalid(
       `The block is of generation ${head.generation}, and the chain is in ${generation}: it proves nothing there.`,
     );
   if (head.height <= pending.height)
-    return invalid(
+    return throwInvalid(
       `The recovery starts above height ${pending.height}; a block at ${head.height} does not speak against it.`,
     );
   return {
@@ -109,8 +110,8 @@ export const claimLines = (genesis: Genesis, { claim, signatures, seats }: Recov
 };
 /** Throws ScsError unless both nodes report the same status, since a single node may lie or lag. */
 export const requireSameStatus = (one: RecoveryStatus, other: RecoveryStatus): RecoveryStatus => {
-  const told = ({ round, generation, keys }: RecoveryStatus): string => [round, generation, ...keys].join();
-  if (told(one) !== told(other))
+  const summaryOf = ({ round, generation, keys }: RecoveryStatus): string => [round, generation, ...keys].join();
+  if (summaryOf(one) !== summaryOf(other))
     throw new ScsError(
       'NodesDisagree',
       `One node is in generation ${one.generation} (claim ${one.round}), the other in ${other.generation} (claim ${other.round}), or they name other masters. Wait until both are up to date, or ask a third.`,
@@ -129,17 +130,17 @@ export interface RecoveryStatus {
   readonly highest: bigint;
 }
 export const recoveryStatus = async (ledger: Pick<Ledger, 'view'>): Promise<RecoveryStatus> => {
-  const whole = (value: unknown): bigint => BigInt(String(value));
+  const integerOf = (value: unknown): bigint => BigInt(String(value));
   const [round, isPending, next, height, ripensAt] = await ledger.view('recovery::pending', []);
   const [generation, keys] = await ledger.view('committee::current', []);
   const [highest] = await ledger.view('committee::highest', []);
   return {
-    round: whole(round),
-    generation: whole(generation),
+    round: integerOf(round),
+    generation: integerOf(generation),
     keys: Array.isArray(keys) ? keys.map((key) => String(key).replace(/^0x/, '')) : [],
-    highest: whole(highest),
+    highest: integerOf(highest),
     ...(isPending === true && {
-      pending: { generation: whole(next), height: whole(height), ripensAt: whole(ripensAt) },
+      pending: { generation: integerOf(next), height: integerOf(height), ripensAt: integerOf(ripensAt) },
     }),
   };
 };
@@ -169,11 +170,11 @@ export const newClaim = (
 ): RecoveryLink => {
   const { generation } = committeeOf(genesis);
   if (status.generation !== generation)
-    invalid(
+    throwInvalid(
       `The chain is in generation ${status.generation}, the genesis file in ${generation}. Take the file that the last recovery made.`,
     );
   if (head.height < status.highest)
-    invalid(`Height ${status.highest} was certified to the chain: nobody may start below it, at ${head.height}.`);
+    throwInvalid(`Height ${status.highest} was certified to the chain: nobody may start below it, at ${head.height}.`);
   const next = generation + 1n;
   const group = genesisDigest(genesis);
   const seats = replaced.map(({ master, seed, tlsAuthority, rewardAddress }): Seat =>
@@ -182,7 +183,7 @@ export const newClaim = (
   const keys = genesis.masters.map(
     ({ publicKey }, i) => seats.find(({ terms }) => terms.master === i)?.terms.publicKey ?? publicKey,
   );
-  if (new Set(keys).size !== 3) invalid('Two masters would have one key.');
+  if (new Set(keys).size !== 3) throwInvalid('Two masters would have one key.');
   const { height, stateRoot } = head;
   return {
     claim: { genesis: group, round: status.round + 1n, generation: next, height, stateRoot, keys },
@@ -192,17 +193,17 @@ export const newClaim = (
 };
 
 /**
- * Throws ScsError if the seed is not a recovery key of this genesis, or the claim is for another
- * genesis.
+ * Adds a recovery key's signature. Throws ScsError if the seed is not a recovery key of this
+ * genesis, or the claim is for another genesis.
  */
 export const signLink = (genesis: Genesis, link: RecoveryLink, seed: string): RecoveryLink => {
   const { claim, signatures } = link;
-  if (claim.genesis !== genesisDigest(genesis)) invalid('The claim is of another genesis.');
+  if (claim.genesis !== genesisDigest(genesis)) throwInvalid('The claim is of another genesis.');
   const key = genesis.recoveryKeys.indexOf(publicKeyOf(seed));
-  if (key < 0) invalid('The key is none of the recovery keys of this genesis.');
+  if (key < 0) throwInvalid('The key is none of the recovery keys of this genesis.');
   const others = signatures.filter((s) => s.key !== key);
-  const all = [...others, { key, signature: sign(seed, recoveryMessage(claim)) }];
-  return { ...link, signatures: all.toSorted((a, b) => a.key - b.key) };
+  const withNewSignature = [...others, { key, signature: sign(seed, recoveryMessage(claim)) }];
+  return { ...link, signatures: withNewSignature.toSorted((a, b) => a.key - b.key) };
 };
 
 const UNSIGNED = 'Two of the three recovery keys must sign the claim first: kubectl symphony masters recover sign.';
@@ -210,14 +211,14 @@ const UNSIGNED = 'Two of the three recovery keys must sign the claim first: kube
 /** The call that opens the recovery. Throws ScsError unless two recovery keys signed. */
 export const openCall = (genesis: Genesis, { claim, signatures }: RecoveryLink): ContractCall => {
   const message = recoveryMessage(claim);
-  const sound = signatures.filter((s) => verifySignature(genesis.recoveryKeys[s.key] ?? '', message, s.signature));
-  if (sound.length < 2) invalid(UNSIGNED);
+  const valid = signatures.filter((s) => verifySignature(genesis.recoveryKeys[s.key] ?? '', message, s.signature));
+  if (valid.length < 2) throwInvalid(UNSIGNED);
   return {
     name: 'recovery::open',
     args: [
       MoveVector.U8(encodeRecoveryClaim(claim)),
-      MoveVector.U8(sound.map((s) => s.key)),
-      new MoveVector(sound.map((s) => MoveVector.U8(fromHex(s.signature)))),
+      MoveVector.U8(valid.map((s) => s.key)),
+      new MoveVector(valid.map((s) => MoveVector.U8(fromHex(s.signature)))),
     ],
   };
 };
@@ -234,13 +235,13 @@ export const appendCompletedRecovery = (
 ): Succession => {
   const { generation, keys } = link.claim;
   if (status.generation !== generation || keys.some((key, i) => key !== status.keys[i]))
-    invalid(
+    throwInvalid(
       `The chain is in generation ${status.generation}, not yet in this recovery's: kubectl symphony masters recover status says what it waits for.`,
     );
   // An earlier claim, since replaced or cancelled, may have named the same masters at another
   // height.
   if (link.claim.round !== status.round)
-    invalid(
+    throwInvalid(
       `The chain's last claim is number ${status.round}, this file's ${link.claim.round}. Take the file of the claim that it completed.`,
     );
   return appendRecovery(first, links, link);
@@ -248,12 +249,12 @@ export const appendCompletedRecovery = (
 
 /** Appends the link. Throws ScsError unless the whole succession verifies. */
 export const appendRecovery = (first: Genesis, links: Succession, link: RecoveryLink): Succession => {
-  if (link.signatures.length < 2) invalid(UNSIGNED);
-  const all = [...links, link];
+  if (link.signatures.length < 2) throwInvalid(UNSIGNED);
+  const succession = [...links, link];
   try {
-    applySuccession(first, all);
+    applySuccession(first, succession);
   } catch (cause) {
-    return invalid(reason(cause));
+    return throwInvalid(reason(cause));
   }
-  return all;
+  return succession;
 };

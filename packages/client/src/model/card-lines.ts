@@ -49,18 +49,18 @@ export const factRows = (card: ModelCard): Rows => {
 };
 
 export const modelRows = ({ model, features }: ModelCard): Rows => {
-  const each = (say: (i: number) => string) => features.map(({ name }, i) => [name, say(i)]);
+  const rowPerFeature = (textAt: (i: number) => string) => features.map(({ name }, i) => [name, textAt(i)]);
   if (model.kind === 'logistic')
     return [
       ['feature', 'log-odds from 0 to its bound'],
-      ...each((i) => signed(model.weights[i]!)),
+      ...rowPerFeature((i) => signed(model.weights[i]!)),
       ['(intercept)', signed(model.intercept)],
     ];
   if (model.kind === 'trees') {
     const splits = model.trees.flatMap((tree) => tree.splits);
     return [
       ['feature', `splits in ${model.trees.length} trees`],
-      ...each((i) => `${splits.filter(({ feature }) => feature === i).length}`),
+      ...rowPerFeature((i) => `${splits.filter(({ feature }) => feature === i).length}`),
     ];
   }
   const strongest = (from: number): string[] =>
@@ -69,7 +69,7 @@ export const modelRows = ({ model, features }: ModelCard): Rows => {
       .filter(({ weight }) => weight > 0)
       .toSorted((a, b) => b.weight - a.weight)
       .map(({ name, weight }) => `${name} ${signed(weight)}`);
-  return [['item', 'speaks most for'], ...each((i) => strongest(i).slice(0, 3).join(', ') || 'nothing')];
+  return [['item', 'speaks most for'], ...rowPerFeature((i) => strongest(i).slice(0, 3).join(', ') || 'nothing')];
 };
 
 export const reachRows = ({ quality }: ModelCard): Rows =>

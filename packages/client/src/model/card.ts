@@ -70,15 +70,16 @@ const reachOf = ({ edges, no, yes }: NonNullable<ModelQuality['bands']>) =>
   edges
     .map((edge, i) => {
       const above = (counts: readonly number[]) => counts.slice(i + 1).reduce((a, b) => a + b, 0);
-      const without = Math.max(above(no), 0);
-      const having = Math.max(above(yes), 0);
+      const labelledNo = Math.max(above(no), 0);
+      const labelledYes = Math.max(above(yes), 0);
       return {
         chance: Number((1 / (1 + Math.exp(-edge / ONE))).toPrecision(3)),
-        subjects: without + having,
-        yes: having,
+        subjects: labelledNo + labelledYes,
+        yes: labelledYes,
       };
     })
     .toReversed();
+/** Converts the model's quality from thousandths into plain numbers. */
 const qualityOf = ({ metric, value, noise, baseline, after, bands }: ModelQuality) => ({
   metric,
   value: value / 1000,
@@ -96,8 +97,8 @@ const privacyOf = ({
   coverage,
   spentInVain = [],
 }: TrainingOutcome) => {
-  const charged = [...range(state.rounds), ...spentInVain.map((number) => number - 1)];
-  const microRho = total(charged.map((round) => roundRho(training, round, rhoOfEpsilon(epsilon))));
+  const chargedRounds = [...range(state.rounds), ...spentInVain.map((number) => number - 1)];
+  const microRho = total(chargedRounds.map((round) => roundRho(training, round, rhoOfEpsilon(epsilon))));
   const lossIn = (vaults: number) => privacyLoss({ microRho, vaults, overlapBound });
   const inOne = lossIn(1);
   const vaults = coverage?.total ?? overlapBound;

@@ -26,7 +26,9 @@ const parametersFor = (
   return towards;
 };
 
-/** Throws UsageError. */
+/**
+ * Moves the features' periods by `shiftDays`, and picks the weights of `item`. Throws UsageError.
+ */
 export const toScoringModel = (trained: TrainingOutcome, item: string | undefined, shiftDays = '0'): TrainedModel => {
   if (!/^-?\d{1,4}$/.test(shiftDays))
     throw new UsageError(`--shift-days takes a whole number of days up to 9999, not ${shiftDays}.`);

@@ -10,20 +10,20 @@ import { weightsOf, type Weights } from './weights.ts';
 
 /** The part of the graph from the tensor "bounded" to "score". */
 type Body = Pick<OnnxGraph, 'constants' | 'nodes'>;
-type Of<K> = Extract<Weights, { kind: K }>;
-const list = (values: readonly number[]): OnnxTensor => ({ shape: [values.length], values });
-const table = (rows: readonly (readonly number[])[]): OnnxTensor => ({
+type WeightsOfKind<K> = Extract<Weights, { kind: K }>;
+const vector = (values: readonly number[]): OnnxTensor => ({ shape: [values.length], values });
+const matrix = (rows: readonly (readonly number[])[]): OnnxTensor => ({
   shape: [rows.length, rows[0]!.length],
   values: rows.flat(),
 });
 
-const logistic = (features: readonly PlanFeature[], { intercept, weights }: Of<'logistic'>): Body => ({
+const logistic = (features: readonly PlanFeature[], { intercept, weights }: WeightsOfKind<'logistic'>): Body => ({
   constants: {
-    one: list([1]),
-    intercept: list([intercept]),
-    unit: list(features.map(({ most }) => most / unitsOf(most))),
-    linear_weights: table(features.map(({ scale, most }, i) => [scale === 'linear' ? weights[i]! / most : 0])),
-    log_weights: table(
+    one: vector([1]),
+    intercept: vector([intercept]),
+    unit: vector(features.map(({ most }) => most / unitsOf(most))),
+    linear_weights: matrix(features.map(({ scale, most }, i) => [scale === 'linear' ? weights[i]! / most : 0])),
+    log_weights: matrix(
       features.map(({ scale, most }, i) => [scale === 'log' ? weights[i]! / Math.log1p(unitsOf(most)) : 0]),
     ),
   },
@@ -36,15 +36,16 @@ const logistic = (features: readonly PlanFeature[], { intercept, weights }: Of<'
   ],
 });
 
-const forest = ({ intercept, trees }: Of<'trees'>): Body => ({
+/** Each split of a tree gives one bit of its leaf's index. The score adds up those leaves. */
+const forest = ({ intercept, trees }: WeightsOfKind<'trees'>): Body => ({
   constants: {
-    intercept: list([intercept]),
-    split_features: { ...table(trees.map(({ splits }) => splits.map(({ feature }) => feature))), element: 'int64' },
-    thresholds: table(trees.map(({ splits }) => splits.map(({ threshold }) => threshold))),
-    powers: list(trees[0]!.splits.map((_, i) => 2 ** i)),
-    first_leaves: list(trees.map(({ leaves }, i) => i * leaves.length)),
-    leaves: list(trees.flatMap(({ leaves }) => leaves)),
-    ones: table(trees.map(() => [1])),
+    intercept: vector([intercept]),
+    split_features: { ...matrix(trees.map(({ splits }) => splits.map(({ feature }) => feature))), element: 'int64' },
+    thresholds: matrix(trees.map(({ splits }) => splits.map(({ threshold }) => threshold))),
+    powers: vector(trees[0]!.splits.map((_, i) => 2 ** i)),
+    first_leaves: vector(trees.map(({ leaves }, i) => i * leaves.length)),
+    leaves: vector(trees.flatMap(({ leaves }) => leaves)),
+    ones: matrix(trees.map(() => [1])),
   },
   nodes: [
     ['compared', 'Gather', ['bounded', 'split_features'], { axis: 1 }],
@@ -69,7 +70,7 @@ const bodyOf = (model: PlanModel): Scoring => {
   const weights = weightsOf(model);
   if (weights.kind === 'items')
     return {
-      constants: { towards: table(weights.towards) },
+      constants: { towards: matrix(weights.towards) },
       nodes: [['score', 'Gemm', ['bounded', 'towards'], { transB: 1 }]],
       outputs: { score: model.features.length },
     };
@@ -81,7 +82,7 @@ export const onnxOf = (model: PlanModel, card: object): Uint8Array => {
   const graph: OnnxGraph = {
     inputs: { features: model.features.length },
     outputs,
-    constants: { zero: list([0]), most: list(model.features.map(({ most }) => most)), ...constants },
+    constants: { zero: vector([0]), most: vector(model.features.map(({ most }) => most)), ...constants },
     nodes: [['positive', 'Max', ['features', 'zero']], ['bounded', 'Min', ['positive', 'most']], ...nodes],
   };
   return onnxFile(model.kind, graph, {
@@ -90,7 +91,10 @@ export const onnxOf = (model: PlanModel, card: object): Uint8Array => {
   });
 };
 
-/** All nodes of a level share their split, and the first split gives the lowest bit of a leaf. */
+/**
+ * Flattens a nested tree into one split for each level. All nodes of a level share their split, and
+ * the first split gives the lowest bit of a leaf.
+ */
 const levelled = (tree: ModelTree): Tree => {
   if (typeof tree === 'number') return { splits: [], leaves: [tree] };
   const no = levelled(tree.no);
@@ -104,18 +108,21 @@ const levelled = (tree: ModelTree): Tree => {
 const fittedBody = (model: FittedModel): Scoring => {
   if (model.kind === 'trees') return withChance(forest({ ...model, trees: model.trees.map(levelled) }));
   const body: Body = {
-    constants: { intercept: list([model.intercept]), weights: table(model.coefficients.map((value) => [value])) },
+    constants: { intercept: vector([model.intercept]), weights: matrix(model.coefficients.map((value) => [value])) },
     nodes: [['score', 'Gemm', ['bounded', 'weights', 'intercept']]],
   };
   return model.kind === 'linear' ? { ...body, outputs: { score: 1 } } : withChance(body);
 };
 
-/** The input has a number for each term, so a listed column comes as its indicators. */
+/**
+ * Writes a fit's model as an ONNX file. The input has a number for each term, so a listed column
+ * comes as its indicators.
+ */
 export const fittedOnnx = (model: FittedModel, card: object): Uint8Array => {
   const { constants, nodes, outputs } = fittedBody(model);
   const extents = model.terms.map(extentOf);
-  const least = list(extents.map(({ low }) => low));
-  const most = list(extents.map(({ low, width }) => low + width));
+  const least = vector(extents.map(({ low }) => low));
+  const most = vector(extents.map(({ low, width }) => low + width));
   const graph: OnnxGraph = {
     inputs: { features: extents.length },
     outputs,

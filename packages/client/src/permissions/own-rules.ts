@@ -15,7 +15,10 @@ export interface RuledVault {
   readonly rules?: readonly SealedRule[] | undefined;
 }
 
-/** `keys` is the submitter's folder. It is read only if some Vault has rules. Throws ScsError. */
+/**
+ * Decrypts the rules that are sealed to this submitter. `keys` is the submitter's folder. It is
+ * read only if some Vault has rules. Throws ScsError.
+ */
 export const ownRulesIn = async (vaults: readonly RuledVault[], keys: string | undefined): Promise<OwnRule[]> => {
   const offered = vaults.flatMap(({ vault, rules = [] }) => rules.map((rule) => ({ vault, ...rule })));
   if (keys === undefined || offered.length === 0) return [];
@@ -30,7 +33,10 @@ export const ownRulesIn = async (vaults: readonly RuledVault[], keys: string | u
   return opened.flat();
 };
 
-/** Another party wrote the text, so it may neither begin a line nor steer a terminal. */
+/**
+ * Collapses white space and marks invisible characters. Another party wrote the text, so it may
+ * neither begin a line nor steer a terminal.
+ */
 export const inOneLine = (text: string): string => markInvisible(text.replaceAll(/[ \t\r\n]+/g, ' '));
 
 export const parameterText = ({ column, values, from, to }: Parameter): string => {
@@ -46,8 +52,9 @@ const statementLines = ({ rule, statements }: OwnRule): string[] => {
     `Only approved statements. A new one ${waitDays > 0 ? 'waits for the owners, at no cost' : 'is refused'}.`,
     ...(waiting > 0 ? [`Waiting for approval: ${waiting}.`] : []),
     ...statements.flatMap(({ title, parameters }) => {
-      const open = parameters.length > 0 ? `, with the parameters ${parameters.map(parameterText).join(' and ')}` : '';
-      return title === undefined ? [] : [`Approved${open}: ${title}`];
+      const withParameters =
+        parameters.length > 0 ? `, with the parameters ${parameters.map(parameterText).join(' and ')}` : '';
+      return title === undefined ? [] : [`Approved${withParameters}: ${title}`];
     }),
   ];
 };

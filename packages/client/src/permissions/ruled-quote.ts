@@ -79,7 +79,9 @@ const sharesLeft = async (
 const settingUnder = (rules: readonly OwnRule[], setting: Setting): Setting =>
   rules.some(({ rule }) => rule.statements === 'approved') ? { ...setting, needsApproval: true } : setting;
 
-/** Throws ScsError. */
+/**
+ * Returns the setting, with `needsApproval` if any Vault's rule demands approval. Throws ScsError.
+ */
 export const settingUnderRules = async (
   { vaults, setting }: QuoteContext,
   keys: string | undefined,
@@ -97,7 +99,10 @@ interface Asked extends Pick<Question, 'terms'> {
   readonly plan: () => ReportPlan | RowsPlan | undefined;
 }
 
-/** Throws ScsError. */
+/**
+ * Adds the effects of the Vaults' rules to a quote's context: refusals, missing approvals and lower
+ * budgets. It also warns of columns that are not supplied. Throws ScsError.
+ */
 export const withRulesOn = async (
   context: QuoteContext,
   { tables, plan: planOf, ...use }: Asked,
@@ -110,32 +115,33 @@ export const withRulesOn = async (
   const { usage, joined = [] } = terms;
   const time = now.getTime();
   const useAt = (vault: string) => useIn(plan, tables, joined.find((one) => one.vault === vault)?.domain);
-  const lacking = supplyWarnings(vaults, (vault) =>
+  const supplyNotes = supplyWarnings(vaults, (vault) =>
     useAt(vault).reads.map(({ table, column }) => `${table}.${column}`),
   );
   const refusals = rules.flatMap(({ vault, rule }) => {
     const refused = ruleRefusal(rule, { usage, time, ...useAt(vault) });
     return refused ? [{ vault, code: refused.code, sentence: `In ${vault}, ${refused.message}.` }] : [];
   });
-  const refusing = refusals.map(({ vault, sentence }) => noteOf('rule-refuses', sentence, { sites: [vault] }));
-  const approvals = rules
+  const refusalNotes = refusals.map(({ vault, sentence }) => noteOf('rule-refuses', sentence, { sites: [vault] }));
+  const approvalNotes = rules
     .filter(({ vault }) => refusals.every((refused) => refused.vault !== vault))
     .flatMap((own) => {
       const partners = joined.map(({ vault }) => vault).filter((vault) => vault !== own.vault);
       const text = approvalWarning(own, { ...use, usage, partners, sqlPlan: encodeSqlPlan(plan) }, time);
       return text === undefined ? [] : noteOf('approval-lacking', text, { sites: [own.vault] });
     });
+  // The quorum can do without this many Vaults, whether they refuse or have the least budget.
   const spare = vaults.length - quorum;
-  const [first] = refusals.length > spare ? refusals : [];
+  const [blockingRefusal] = refusals.length > spare ? refusals : [];
   const advice = 'kubectl symphony describe shows what you may ask. Ask the owners for more, or choose other Vaults.';
   const shares = (await sharesLeft(rules, tables, context, kube)).toSorted((a, b) => a - b);
   return {
     ...context,
     setting: settingUnder(rules, context.setting),
     leftRho: Math.min(context.leftRho, shares[spare] ?? Infinity),
-    ruleObstacle: first && new ScsError(first.code, [...textsOf(refusing), advice].join(' ')),
-    ruleWarnings: first ? [] : [...refusing, ...approvals, ...lacking],
-    lacksApproval: approvals.length > 0,
+    ruleObstacle: blockingRefusal && new ScsError(blockingRefusal.code, [...textsOf(refusalNotes), advice].join(' ')),
+    ruleWarnings: blockingRefusal ? [] : [...refusalNotes, ...approvalNotes, ...supplyNotes],
+    lacksApproval: approvalNotes.length > 0,
   };
 };
 

@@ -19,12 +19,13 @@ export const withOwnColumns = async (
   if (!places || keys === undefined || rules.length === 0) return shown;
   const { table } = shown;
   const { address } = await readPublicFile(keys);
-  const hasFreeVault = places.some(
+  const hasVaultWithoutRule = places.some(
     ({ vault, state, actors }) =>
       state !== 'Gone' && (actors?.includes(address) ?? true) && rules.every((own) => own.vault !== vault),
   );
   const isAllowed = ({ name }: { readonly name: string }): boolean =>
-    hasFreeVault || rules.some(({ rule }) => !hasEnded(rule, now.getTime()) && allowsColumn(rule, readOf(table, name)));
+    hasVaultWithoutRule ||
+    rules.some(({ rule }) => !hasEnded(rule, now.getTime()) && allowsColumn(rule, readOf(table, name)));
   const { columns, identifiers } = table;
   const forbidden = [...(identifiers ?? []), ...columns].filter((one) => !isAllowed(one)).map(({ name }) => name);
   return {

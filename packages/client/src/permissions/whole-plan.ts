@@ -39,7 +39,9 @@ const sizingStatements = ({ relation, dimensions, sums, block }: PrivateAggregat
   return [{ relation, statement: { kind: 'lengths', dimensions: [...dimensions], histograms } }];
 };
 
-/** It has all that any Task of the report reads and releases. Its bounds are stand-ins. */
+/**
+ * One plan with all that any Task of the report reads and releases. Its bounds are placeholders.
+ */
 export const wholePlan = (report: Report): ReportPlan | undefined => {
   const drafts = distinctAggregates(report.statements).flatMap((aggregate) => [
     sumsStatement(aggregate),
@@ -125,9 +127,12 @@ export const useOfRows = (terms: string): string => {
 
 type Checked = Pick<ReviewedRequest, 'statement' | 'problem' | 'planned'>;
 
-const checked = (request: StatementRequest, text: string, catalogue: Catalogue, postgres: Postgres): Checked => {
+/**
+ * Plans the text, and returns it for display if it covers the request's plan, or else a problem.
+ */
+const checkText = (request: StatementRequest, text: string, catalogue: Catalogue, postgres: Postgres): Checked => {
   const planned = plannedForApproval({ text, name: 'The text' }, request, catalogue, postgres);
-  const whole = planned && { ...request, ...planned, parameters: [], isTextChecked: true };
+  const requestOfText = planned && { ...request, ...planned, parameters: [], isTextChecked: true };
   // A Task that needed no approval may have clipped its values within their declared range.
   const isReplanned = (): boolean =>
     request.state === 'approved' &&
@@ -136,10 +141,10 @@ const checked = (request: StatementRequest, text: string, catalogue: Catalogue, 
       nextToAsk(planReport({ text, name: 'The text' }, catalogue, postgres)),
       tablesOf(catalogue),
     );
-  if (!whole || !(hasSumsOf(whole, request) || isReplanned()))
+  if (!requestOfText || !(hasSumsOf(requestOfText, request) || isReplanned()))
     return { problem: 'the plan asks for something that the text does not' };
   const isDecided = request.state === 'approved' || request.isTextChecked;
-  if (!isDecided && !isCovered(request, [{ ...whole, parts: partsOf(whole) }], tablesOf(catalogue)))
+  if (!isDecided && !isCovered(request, [{ ...requestOfText, parts: partsOf(requestOfText) }], tablesOf(catalogue)))
     return { problem: "the plan has the text's sums, but with weights, groups or bounds of its own" };
   const statements = new SqlPrinter(catalogue, postgres).statements(text);
   // The submitter chooses the findings, and they decide the plan as constants do.
@@ -152,11 +157,12 @@ const PLANNING_MS = 10_000;
 /** A PostgreSQL that was stopped in the middle of a statement can't be used again. */
 let wasStopped = false;
 
-const checkedInTime = async (request: StatementRequest, text: string, catalogue: Catalogue): Promise<Checked> => {
+const checkTextInTime = async (request: StatementRequest, text: string, catalogue: Catalogue): Promise<Checked> => {
   if (wasStopped) return { problem: 'another text took too long to plan; decline that one, and look again' };
   const postgres = await loadPostgres();
   try {
-    const check = (): Checked => checked(request, text, catalogue, postgres);
+    const check = (): Checked => checkText(request, text, catalogue, postgres);
+    // The new context serves only for its timeout, which can stop synchronous code.
     return runInNewContext('check()', { check }, { timeout: PLANNING_MS }) as Checked;
   } catch (error) {
     if (error instanceof SqlError) return { problem: inOneLine(`the text can't be planned: ${error.reason}`) };
@@ -179,7 +185,7 @@ export const reviewRequest = async (request: StatementRequest, catalogue: Catalo
       summary: `a Task of class ${request.class}, with exactly these terms`,
       plan: [markQuoted(terms)],
     };
-  const found = await checkedInTime(request, sql, catalogue);
-  const { summary, lines } = describePlan(approvalOf({ ...request, ...found }).sqlPlan ?? sqlPlan);
-  return { ...request, ...found, summary, plan: lines };
+  const review = await checkTextInTime(request, sql, catalogue);
+  const { summary, lines } = describePlan(approvalOf({ ...request, ...review }).sqlPlan ?? sqlPlan);
+  return { ...request, ...review, summary, plan: lines };
 };

@@ -15,6 +15,7 @@ import { printFit, type FitFormat } from './print-fit.ts';
 import type { Printer } from './printer.ts';
 import { FORMATS, printAnswer } from './print-answer.ts';
 
+/** Prints the histograms of a Task that only found contribution bounds. */
 const printNorms = ({ out }: Printer, format: string, release: ReleasedTask, labels: readonly string[]): void => {
   const histograms = histogramsByIndex(release).map((histogram, i) => ({ sum: labels[i], ...histogram }));
   if (format === 'json') return out(JSON.stringify({ histograms }, null, 2));
@@ -34,6 +35,7 @@ const printNorms = ({ out }: Printer, format: string, release: ReleasedTask, lab
   }
 };
 
+/** Prints the findings of a Task that only searched for the common values of free text. */
 const printKeys = ({ out }: Printer, format: string, release: ReleasedTask): void => {
   const searches = findingsIn(release).map(({ fingerprints, keys }) => (keys ? { keys } : { fingerprints }));
   if (format === 'json') return out(JSON.stringify({ searches }, null, 2));
@@ -53,7 +55,7 @@ const tableFormat = (given: FitFormat): (typeof FORMATS)[number] => {
   return format;
 };
 
-/** `findCatalogue` gives the one that the Task was resolved by. Throws ScsError. */
+/** `findCatalogue` gives the catalogue that the Task was resolved by. Throws ScsError. */
 export const printSqlResult = async (
   printer: Printer,
   given: FitFormat,

@@ -21,12 +21,16 @@ const proofOfSigned = async (settings: Settings, name: string): Promise<TaskProo
   }
 };
 
-/** Until there is an answer, the status may name a Task that only finds bounds. */
+/**
+ * Returns the proof of the signed Task that answered an unsigned one, if it can be read. Until
+ * there is an answer, the status may name a Task that only finds bounds.
+ */
 const proofOfUnsigned = async (settings: Settings, { task, state, signer }: UnsignedTask) => {
   if (state !== 'answered' || signer?.task === undefined) return undefined;
-  const there = signer.namespace === undefined ? settings : withTexts(settings, { namespace: signer.namespace });
+  const inSignerNamespace =
+    signer.namespace === undefined ? settings : withTexts(settings, { namespace: signer.namespace });
   // The masters may be in another cluster.
-  const proof = await proofOfSigned(there, signer.task).catch(ignoring('NotFound', 'Forbidden'));
+  const proof = await proofOfSigned(inSignerNamespace, signer.task).catch(ignoring('NotFound', 'Forbidden'));
   if (proof) settings.err(`The signer has answered ${task} with task/${signer.task}.`);
   return proof;
 };

@@ -24,7 +24,8 @@ const MAX_PROOF_READS = 23;
 /** The proof mostly follows within milliseconds. All waits together take about ten seconds. */
 const retryMs = (tries: number): number => Math.min(500, 25 * 2 ** tries);
 /**
- * The masters write the status before the proof, so the proof may briefly lag behind a transition.
+ * Reads a Task with its proof, and waits until both agree. The masters write the status before the
+ * proof, so the proof may briefly lag behind a transition.
  */
 export const readProof = (kube: KubeAccess, name: string, signal: AbortSignal): Promise<TaskProof> =>
   retry({ delayMs: retryMs, signal }, async (tries) => {
@@ -35,7 +36,10 @@ export const readProof = (kube: KubeAccess, name: string, signal: AbortSignal): 
     if (!isBehind(task, bundle) || tries === MAX_PROOF_READS) return { task, files, bundle };
     return AGAIN;
   });
-/** The parent also owns a round's result, so the result outlives the round's Task. */
+/**
+ * Reads the proof of one round of a training. The parent also owns a round's result, so the result
+ * outlives the round's Task.
+ */
 export const readRound = (kube: KubeAccess, parent: Task, name: string, signal: AbortSignal): Promise<TaskProof> =>
   retry({ delayMs: retryMs, signal }, async (tries) => {
     if (tries > MAX_PROOF_READS)
@@ -64,6 +68,7 @@ const readTraining = async (kube: KubeAccess, parent: Task, signal: AbortSignal)
     throw new ScsError('NoResult', `The round that holds the result of Task ${name} is gone.`);
   return { ...last, training: { parent, earlier } };
 };
+/** Whether the proof has yet to catch up with the Task's status. */
 const isBehind = ({ status }: Task, { task, batch, settlement }: ProofBundle): boolean => {
   const record = tryDecodeTaskRecord(task);
   // The pages of a wide task are written before its head. Otherwise the record's check reports it.

@@ -25,6 +25,7 @@ const readStored = async (kube: KubeAccess, name: string): Promise<StoredProof |
   return record?.name === name ? { task: taskOfRecord(record), files, bundle, record } : undefined;
 };
 
+/** Rebuilds a training's lost status from its rounds. The second argument is the last round. */
 const statusOfTraining = (rounds: readonly StoredProof[], { task, record }: StoredProof): TaskStatus => {
   const planned = trainingOf(record.plan?.compute)?.rounds;
   const charged = rounds.reduce((sum, { record: { charge = 0n } }) => sum + charge, 0n);
@@ -40,7 +41,10 @@ const statusOfTraining = (rounds: readonly StoredProof[], { task, record }: Stor
   };
 };
 
-/** Only the lost status could tell an early stop, or a repeated round, from a missing ConfigMap. */
+/**
+ * Reads all rounds after the first, and throws ScsError if one is missing. Only the lost status
+ * could tell an early stop, or a repeated round, from a missing ConfigMap.
+ */
 const withLaterRounds = async (kube: KubeAccess, parent: Task, first: StoredProof): Promise<TaskProof> => {
   const earlier: StoredProof[] = [];
   let last = first;
@@ -55,22 +59,23 @@ const withLaterRounds = async (kube: KubeAccess, parent: Task, first: StoredProo
   return { ...last, training: { parent: { ...parent, status: statusOfTraining([...earlier, last], last) }, earlier } };
 };
 
-/** Returns undefined unless the namespace has such a result. Throws ScsError. */
+/** Returns undefined unless the namespace has a restored result of this name. Throws ScsError. */
 export const readRestoredProof = async (kube: KubeAccess, name: string): Promise<TaskProof | undefined> => {
   const stored = (await readStored(kube, name)) ?? (await readStored(kube, roundName(name, 1)));
   if (!stored) return undefined;
   const { round, ...spec } = stored.record.spec;
   const uid = round?.of ?? stored.record.uid;
   if (round && stored.record.name === name) return undefined;
-  const found = await kube.task(name).catch(ignoring('NotFound'));
-  const isCopy = found?.metadata.uid !== uid && found?.spec.authorization?.signature === spec.authorization?.signature;
-  if (found && !isCopy) return undefined;
-  if (!found && spec.sql !== undefined)
+  const liveTask = await kube.task(name).catch(ignoring('NotFound'));
+  const isCopy =
+    liveTask?.metadata.uid !== uid && liveTask?.spec.authorization?.signature === spec.authorization?.signature;
+  if (liveTask && !isCopy) return undefined;
+  if (!liveTask && spec.sql !== undefined)
     throw new ScsError(
       'NotFound',
       `There is no task ${kube.namespace}/${name}, but its result is there. Restore the Task too: its annotations say how to read an answer to SQL.`,
     );
-  const metadata = { ...stored.task.metadata, name, uid, annotations: found?.metadata.annotations ?? {} };
-  const task = { ...stored.task, metadata, spec: found?.spec ?? spec };
+  const metadata = { ...stored.task.metadata, name, uid, annotations: liveTask?.metadata.annotations ?? {} };
+  const task = { ...stored.task, metadata, spec: liveTask?.spec ?? spec };
   return round ? withLaterRounds(kube, task, stored) : { ...stored, task };
 };

@@ -7,7 +7,7 @@ type Page = ApprovedStudy['page'];
 const MARKS = 'marks';
 const WITH_SQL = new Set(['cohort', 'criteria', 'outputs']);
 
-/** It has no line if nothing is marked. */
+/** The page's entry that explains marks. It is empty if none of the lines has a mark. */
 export const marksFact = (lines: readonly string[]): Page[number] => [
   MARKS,
   lines.some(hasMarks) ? [MARKS_EXPLAINED] : [],
@@ -15,7 +15,7 @@ export const marksFact = (lines: readonly string[]): Page[number] => [
 
 export const withMarksFact = (page: Page): Page => [...page, marksFact(page.flatMap(([, lines]) => lines))];
 
-/** A page of release 7 lacks that heading, and has its SQL as the submitter wrote it. */
+/** Marks the SQL on a page of release 7, which has it as the submitter wrote it. */
 export const storedPage = (page: Page): Page =>
   page.some(([heading]) => heading === MARKS)
     ? page

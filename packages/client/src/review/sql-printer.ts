@@ -8,6 +8,7 @@ import { asciiTwin, markBeyondAscii, markInvisible, markQuoted } from '@scs/plan
 type Statement = ReturnType<Postgres['parse']>[number];
 
 const SELECT = 'SELECT ';
+/** Matches a 'text' or a "name", in which a doubled quote stands for one. */
 const QUOTED = /'(?:[^']|'')*'|"(?:[^"]|"")*"/g;
 
 /** Its methods throw PostgresError for a text that does not parse. */
@@ -16,7 +17,7 @@ export class SqlPrinter {
   readonly #names: ReadonlySet<string>;
   readonly #values: ReadonlySet<string>;
 
-  /** The owner has accepted the catalogue's names and values, so they pass for no others. */
+  /** The owner has accepted the catalogue's names and values, so none counts as a lookalike. */
   constructor(catalogue: Catalogue, postgres: Postgres) {
     const tables = tablesOf(catalogue);
     const columns = tables.flatMap((table) => table.columns);
@@ -38,7 +39,10 @@ export class SqlPrinter {
     return this.statement(`${SELECT}(${text})`).slice(SELECT.length);
   }
 
-  /** No fault of the deparser may change what an owner reads, so its text is parsed again. */
+  /**
+   * Deparses a statement, or falls back to its tokens. No fault of the deparser may change what an
+   * owner reads, so its text is parsed again.
+   */
   #printed(statement: Statement, text: string): string {
     const { stmt, stmt_location: start = 0, stmt_len: length } = statement;
     const deparsed = this.#postgres.deparse(stmt!);
@@ -53,13 +57,17 @@ export class SqlPrinter {
     const words = tokens.map(({ start, end }, i) => {
       const space = i > 0 && start > tokens[i - 1]!.end ? ' ' : '';
       const word = bytes.toString('utf8', start, end);
+      // Only a token with a quote, a dollar sign or a non-ASCII character needs rewriting.
       if (!/['"$\P{ASCII}]/u.test(word)) return space + word;
       return space + this.#postgres.deparse(this.#postgres.parse(SELECT + word)[0]!.stmt!).slice(SELECT.length);
     });
     return words.join('');
   }
 
-  /** Both ways of printing put all that is not ASCII between quotes. */
+  /**
+   * Marks invisible and lookalike characters in quoted names and texts. Both ways of printing put
+   * all that is not ASCII between quotes.
+   */
   #marked(sql: string): string {
     const words = new Set(sql.match(/\w+/g));
     return sql.replaceAll(QUOTED, (quoted) => {

@@ -74,7 +74,9 @@ const shownValue = (text: string, interval: Interval, mostlyNoise = false): Resu
 const noisedValue = ({ value, from, to, below, mostlyNoise }: MeasureDisplay): ResultValue =>
   shownValue(value, { low: Number(from ?? -Infinity), high: Number(to ?? below ?? Infinity) }, mostlyNoise);
 
-/** As in SQL, a suppressed cell has no row, unless it is the only cell. */
+/**
+ * Makes a row of each cell. As in SQL, a suppressed cell has no row, unless it is the only cell.
+ */
 const tabulate = (key: ResultColumn | undefined, numbers: readonly ResultColumn[], cells: readonly Cell[]): Cells => {
   const shown = cells.length === 1 ? cells : cells.filter(({ values }) => values);
   const rowOf = (cell: Cell): ResultValue[] => [
@@ -153,7 +155,7 @@ const noiseNotes = (result: TaskResult): Note[] => {
 
 type Content = Pick<PrintableTable, 'title' | 'notes'> & Cells;
 
-const countsOf = (opened: Opened): Content => {
+const countsTable = (opened: Opened): Content => {
   const { spec, result, catalogue } = opened;
   const measures = result.measures ?? [];
   const valuesOf = (cell: TaskResult['cells'][number], count: bigint): ResultValue[] =>
@@ -217,7 +219,7 @@ const vectorNotes = ({ result, plan }: Opened, vector: Vector): Note[] => {
   ];
 };
 
-const sumsOf = (opened: Opened, vector: Vector): Content => {
+const sumsTable = (opened: Opened, vector: Vector): Content => {
   const sums = vectorSums(opened.result, opened.plan);
   const cells = Array.from({ length: vector.length }, (_, i): Cell => {
     const { value, low, high, mostlyNoise } = sums[i] ?? {};
@@ -247,7 +249,7 @@ export const queryAnswer = (
   const tasks: PrintableTask[] = [
     { ...taskFactsOf(task, record, result), purpose: 'answer', stored: false, domains: domain ? [domain] : [] },
   ];
-  const contents = [...(result.vector ? [sumsOf(opened, result.vector)] : []), countsOf(opened)];
+  const contents = [...(result.vector ? [sumsTable(opened, result.vector)] : []), countsTable(opened)];
   return {
     warnings: resultWarnings(result, facts),
     tables: contents.map((content) => ({ ...content, sql: '', bounds: [], tasks })),

@@ -56,7 +56,7 @@ const vectorRows = (result: TaskResult, plan: Plan | undefined): Row[] => {
 };
 
 export const resultCsv = (result: TaskResult, catalogue?: Catalogue, { plan, coverage }: ResultFacts = {}): string => {
-  const covered = [
+  const coverageFields = [
     result.vaults,
     coverage?.total,
     textField(coverage?.missing.map(({ vault }) => vault).join(' ') ?? ''),
@@ -70,7 +70,7 @@ export const resultCsv = (result: TaskResult, catalogue?: Catalogue, { plan, cov
       low,
       high,
       value === undefined,
-      ...covered,
+      ...coverageFields,
       ...[notes, ...unsupplied.fields].map(textField),
     ].join(',');
   };

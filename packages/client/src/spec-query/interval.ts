@@ -36,6 +36,7 @@ const EXACT_VAULTS = 12;
 const Z = 1.959964;
 
 const halfWidthByConvolution = (scale: number, vaults: number): number => {
+  // The tails beyond 24 scales have a probability below 1e-10.
   const one = laplace(scale, Math.ceil(24 * scale));
   let sum = one;
   for (let i = 1; i < vaults; i++) sum = convolve(sum, one);
@@ -95,7 +96,7 @@ export const countHalfWidth = (of: NoiseParameters): number =>
     ? sharedHalfWidth(1n, of)
     : noiseHalfWidth(of.cellsPerSubject, Number(epsilonShare(of)) / 1e6, of.vaults);
 
-/** The result is in the attribute's units. */
+/** The half width of a sum's interval, in the attribute's units. */
 export const sumHalfWidth = (measure: AdditiveMeasure, of: NoiseParameters): number => {
   if (of.noiseShares) return sharedHalfWidth(measureBound(measure), of);
   const { numerator, denominator } = measureScale(measure, of);

@@ -64,7 +64,10 @@ const sumMarks = (
   note: clippingOf(measure),
 });
 
-/** The value is not clamped, so that sums of several results can be added without bias. */
+/**
+ * Gives a sum its interval. The value is not clamped, so that sums of several results can be added
+ * without bias.
+ */
 const displaySum = (sum: bigint, measure: AdditiveMeasure, result: TaskResult): MeasureDisplay => {
   const width = BigInt(sumHalfWidth(measure, result));
   const reach = (sum < 0n ? -sum : sum) + width;
@@ -76,19 +79,19 @@ const displaySum = (sum: bigint, measure: AdditiveMeasure, result: TaskResult): 
 };
 
 /**
- * Assumes that the sum and the count each lie within their own interval. A mean always lies within
- * the clipping bounds of a subject's total.
+ * Gives a mean its interval. Assumes that the sum and the count each lie within their own interval.
+ * A mean always lies within the clipping bounds of a subject's total.
  */
 const displayMean = (sum: bigint, count: bigint, measure: AdditiveMeasure, result: TaskResult): MeasureDisplay => {
-  const width = BigInt(sumHalfWidth(measure, result));
-  const people = BigInt(countHalfWidth(result));
-  const low = sum - width;
-  const high = sum + width;
-  const fewest = count > people ? count - people : 1n;
-  const most = count + people;
+  const sumWidth = BigInt(sumHalfWidth(measure, result));
+  const countWidth = BigInt(countHalfWidth(result));
+  const low = sum - sumWidth;
+  const high = sum + sumWidth;
+  const fewestPeople = count > countWidth ? count - countWidth : 1n;
+  const mostPeople = count + countWidth;
   const noisy = [
-    Number(formatRatio(low, low < 0n ? fewest : most)),
-    Number(formatRatio(high, high < 0n ? most : fewest)),
+    Number(formatRatio(low, low < 0n ? fewestPeople : mostPeople)),
+    Number(formatRatio(high, high < 0n ? mostPeople : fewestPeople)),
   ] as const;
   const [from, to] = clampInterval(noisy, [measure.low, measure.high]);
   const value = Math.min(Math.max(Number(formatRatio(sum, count)), from), to);
@@ -96,14 +99,14 @@ const displayMean = (sum: bigint, count: bigint, measure: AdditiveMeasure, resul
     value: value.toFixed(2),
     from: from.toFixed(2),
     to: to.toFixed(2),
-    ...((count <= people || (from === measure.low && to === measure.high)) && { mostlyNoise: true }),
-    ...sumMarks(sum, width, measure),
+    ...((count <= countWidth || (from === measure.low && to === measure.high)) && { mostlyNoise: true }),
+    ...sumMarks(sum, sumWidth, measure),
   };
 };
 
 /**
- * Each total is rounded down to the grid. Results from before protocol version 4 have no `range`,
- * so only the error of their rank is known.
+ * Gives a quantile its interval. Each total is rounded down to the grid. Results from before
+ * protocol version 4 have no `range`, so only the error of their rank is known.
  */
 const displayQuantile = (
   [value, count]: readonly [bigint, bigint],

@@ -38,12 +38,12 @@ export const vectorSums = (result: TaskResult, plan?: Plan): VectorSum[] => {
   const { vector, cells } = result;
   if (!vector?.values) return [];
   const width = BigInt(vectorHalfWidth(vector, result));
-  const subjects = (cells[0]?.count ?? 0n) + COUNT_MARGIN * BigInt(countHalfWidth(result));
+  const subjectsAtMost = (cells[0]?.count ?? 0n) + COUNT_MARGIN * BigInt(countHalfWidth(result));
   const bounds = plan && featureBounds(plan);
   return vector.values.map((value, i): VectorSum => {
     const name = vector.names?.[i] ?? String(i);
     if (value === null) return { name, mostlyNoise: false };
-    const most = subjects * BigInt(Math.min(bounds?.[i] ?? vector.bound, vector.bound));
+    const most = subjectsAtMost * BigInt(Math.min(bounds?.[i] ?? vector.bound, vector.bound));
     const least = bounds ? 0n : -most;
     const [low, high] = clampInterval([value - width, value + width], [least, most]);
     const size = value < 0n && !bounds ? -value : value;

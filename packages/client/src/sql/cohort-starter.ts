@@ -89,8 +89,8 @@ export const cohortStarter = (tables: readonly Table[], domain: string | undefin
   // A mean takes the room of three medians, so means give way before any column does.
   const hasMeans = fitOneStatement([PEOPLE, ...columns.flatMap((column) => characteristicsOf(column, quoted, true))]);
   for (const column of columns) {
-    const own = characteristicsOf(column, quoted, hasMeans);
-    if (own.length > 0 && fitOneStatement([...rows, ...own])) rows.push(...own);
+    const columnRows = characteristicsOf(column, quoted, hasMeans);
+    if (columnRows.length > 0 && fitOneStatement([...rows, ...columnRows])) rows.push(...columnRows);
     else leftOut.push(column.name);
   }
   const { condition, headings } = groupsBy(by, quoted);

@@ -19,7 +19,10 @@ const isSignedWith = async ({ spec }: SignedTask, keys: string): Promise<boolean
   return own !== undefined && own.publicKey === spec.authorization?.publicKey;
 };
 
-/** `keys` is the reader's key folder. A Task without a presentation is planned again to be read. */
+/**
+ * Warns if another key signed the Task, and its text can't be shown to match its plan. `keys` is
+ * the reader's key folder. A Task without a presentation is planned again to be read.
+ */
 export const uncheckedWarning = async (
   task: SignedTask,
   keys: string,

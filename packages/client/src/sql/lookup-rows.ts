@@ -7,7 +7,7 @@ import { UsageError } from '../errors.ts';
 type Cell = string | null;
 type ColumnType = LookupRows['columns'][number]['type'];
 
-/** A number with a leading zero is a code. */
+/** Matches a decimal without leading zeros. A value such as 007 is a code, and stays a text. */
 const NUMBER = /^-?(0|[1-9]\d{0,17})(\.\d+)?$/;
 
 /** "ICD Code" is icd_code in a statement. */
@@ -18,6 +18,7 @@ const columnName = (name: string): string =>
     .trim()
     .replaceAll(' ', '_');
 
+/** Checks a lookup and types its columns. Where `typeOf` gives none, it is a date or a text. */
 const lookupOf = (
   name: string,
   names: readonly string[],
@@ -36,8 +37,8 @@ const lookupOf = (
     const type = cells.length === 0 ? 'text' : (typeOf(cells, i) ?? (isDate ? 'date' : 'text'));
     return { name: columnName(given) || `column${i + 1}`, type };
   });
-  const twice = columns.find((column, i) => columns.findIndex((other) => other.name === column.name) < i);
-  if (twice) throw new UsageError(`The lookup ${name} has two columns ${twice.name}. Rename one.`);
+  const duplicate = columns.find((column, i) => columns.findIndex((other) => other.name === column.name) < i);
+  if (duplicate) throw new UsageError(`The lookup ${name} has two columns ${duplicate.name}. Rename one.`);
   return { columns, rows };
 };
 

@@ -58,7 +58,7 @@ export const sealPrinted = (printed: Printed, resultSeed: string, sealedResult: 
   );
 };
 
-/** Throws ScsError. */
+/** Decrypts what `sealPrinted` wrote. Throws ScsError. */
 export const openPrinted = (text: string, resultSeed: string, sealedResult: Uint8Array): Printed => {
   const bytes = Buffer.from(text, 'base64');
   try {
@@ -89,6 +89,9 @@ const notesIn = ({ notes, noteKinds }: Printed[number]): Note[] =>
     return kind && isNoteCode(kind.code) ? noteOf(kind.code, text, kind.about) : storedNote(text);
   });
 
+/**
+ * Restores the saved numbers where this release computes others. Warns then, or if none are saved.
+ */
 export const asPrinted = <Answer extends PrintableAnswer>(answer: Answer, printed: Printed | undefined): Answer => {
   if (!printed) return { ...answer, warnings: [...answer.warnings, RECOMPUTED] };
   const current = printedOf(answer);

@@ -53,6 +53,7 @@ const HELD_OUT = /^(held|hold).?out$|^control$/i;
 const AMOUNT = /spend|amount|price|revenue|total|sales|cents|paid/;
 const WINDOW_DAYS = 14;
 
+/** Returns a name that the statement can't do without. Throws ScsError if the tables lack it. */
 type Need = (name: Exclude<keyof Names, 'retailers' | 'follows' | 'spend'>) => string;
 
 const overlap = (need: Need, { id, purchases, profile, retailers }: Names): string[] => {
@@ -134,7 +135,10 @@ const fitting = (columns: readonly TableColumn[], name: RegExp): readonly TableC
 const numbersIn = (table: Table): TableColumn[] => ofType(table, 'integer', 'decimal');
 const timesIn = (table: Table | undefined): TableColumn[] => (table ? ofType(table, 'date', 'timestamp') : []);
 
-/** Events are ordered within a day only if both tables tell the time. */
+/**
+ * Writes the condition that a purchase follows a contact within the window. Events are ordered
+ * within a day only if both tables tell the time.
+ */
 const windowOf =
   (...times: readonly (TableColumn | undefined)[]): Names['follows'] =>
   (purchase, contact) => {
@@ -170,7 +174,10 @@ const listsIn = (table: Table): TableColumn[] =>
 const armIn = (table: Table): TableColumn | undefined =>
   listsIn(table).find(({ values }) => values?.some((value) => HELD_OUT.test(value)));
 
-/** Campaigns are mostly listed by age, and a row keeps the purchases that follow the newest. */
+/**
+ * The column's last value besides its `otherwise`. Campaigns are mostly listed by age, and a row
+ * keeps the purchases that follow the newest.
+ */
 const lastListed = ({ values, attribute: { derivation } }: TableColumn): string =>
   values!.findLast((value) => !('otherwise' in derivation) || value !== derivation.otherwise) ?? values![0]!;
 
@@ -191,8 +198,8 @@ const meritsOf = ({ purchases, contacts }: Roles): number[] => [
 ];
 
 const byMerit = (a: Roles, b: Roles): number => {
-  const others = meritsOf(a);
-  const differences = meritsOf(b).map((merit, i) => merit - others[i]!);
+  const meritsOfA = meritsOf(a);
+  const differences = meritsOf(b).map((merit, i) => merit - meritsOfA[i]!);
   return differences.find((difference) => difference !== 0) ?? 0;
 };
 
@@ -224,7 +231,10 @@ const possibleRoles = (catalogue: Catalogue, tables: readonly OfferedTable[], do
 
 const plainName = (name: string): string => (/^[a-z_][a-z0-9_.]*$/.test(name) ? name : `"${name}"`);
 
-/** Throws ScsError if the tables lack what the question needs. */
+/**
+ * Guesses the columns' roles, and writes the question. Throws ScsError if the tables lack what the
+ * question needs.
+ */
 const starterWith = (kind: JoinStarter, roles: Roles, quoted: (name: string) => string): Starter => {
   const { table, vaults = [] } = roles.purchases;
   const { identifier } = roles;

@@ -22,13 +22,16 @@ import { replan, type Replanned } from './replanning.ts';
 export const foundBoundsOnly = ({ plan }: Pick<ReleasedTask, 'plan'>): boolean =>
   plan.statements.every((statement) => statement.kind === 'lengths' || searchesKeys(statement));
 
-/** A report without a presentation is one of release 4, or else it has lost its annotation. */
+/**
+ * Tries the planner of release 4 on a report first, and then the current one. A report without a
+ * presentation is one of release 4, or else it has lost its annotation.
+ */
 export const replanWithoutPresentation = async (spec: TaskSpec, catalogue: Catalogue): Promise<Replanned> => {
   if (spec.class !== 'query') return replan(spec, catalogue);
-  const released = await replanAsRelease4(spec, catalogue);
-  if (released.problem === undefined) return released;
+  const ofRelease4 = await replanAsRelease4(spec, catalogue);
+  if (ofRelease4.problem === undefined) return ofRelease4;
   const current = await replan(spec, catalogue);
-  return current.problem === undefined ? current : released;
+  return current.problem === undefined ? current : ofRelease4;
 };
 
 /**
@@ -57,7 +60,7 @@ export const presentationOfTask = async (
   );
 };
 
-/** Throws ScsError. */
+/** Computes each statement's rows from the Task's released numbers. Throws ScsError. */
 export const answerOfTask = async (presentation: Presentation, release: ReleasedTask): Promise<ReportAnswer> => {
   const postgres = readOnly(await loadPostgres());
   const released = answersByIndex(release);
@@ -92,7 +95,10 @@ export const answerOfProof = async (
   return asPrinted(answer, proof.printed ? openPrinted(proof.printed, seed, proof.bundle.sealed) : undefined);
 };
 
-/** The proof as it is saved. One that these keys don't open is still worth saving, as evidence. */
+/**
+ * Adds the encrypted printed numbers to a proof that is to be saved. A proof that these keys don't
+ * open is returned unchanged, because it is still evidence.
+ */
 export const withPrinted = async (proof: TaskProof, keys: string | undefined): Promise<TaskProof> => {
   const carried = presentationIn(proof.task);
   if (keys === undefined || carried.kind !== 'valid' || mayBeOlder(proof, carried.presentation)) return proof;

@@ -81,7 +81,7 @@ export const coverageNote = (coverage: Coverage | undefined): string | undefined
 export const taskSummary = (task: Task, events?: readonly TaskEvent[]): TaskSummary => {
   const status = task.status ?? {};
   const plan = status.suppression ?? embeddedRecord(status)?.plan;
-  const goes = deletedAt(task, status);
+  const deletionTime = deletedAt(task, status);
   const { state, reason, message, fee, aggregator, result, settlement } = status;
   const coverage = coverageOfStatus(status);
   return {
@@ -97,7 +97,7 @@ export const taskSummary = (task: Task, events?: readonly TaskEvent[]): TaskSumm
     ...(aggregator && { aggregator }),
     ...(result && { result }),
     ...(settlement && { settlement }),
-    ...(goes && { deletedAt: goes }),
+    ...(deletionTime && { deletedAt: deletionTime }),
     ...(plan && { suppression: suppressionOf(task.spec, plan) }),
     conditions: inOrder(status),
     history: status.history ?? [],
@@ -127,7 +127,9 @@ const elapsed = (since: string, time: string): string => {
 /** Puts the title beside the first line. */
 const titled = (name: string, values: readonly string[]): string[] =>
   values.map((value, i) => line(i === 0 ? name : '', value));
-/** Among the pending steps, only the next one has a useful message. */
+/**
+ * Returns a line for each stage. Among the pending steps, only the next one has a useful message.
+ */
 const stepLines = (conditions: Conditions, live: boolean): string[] => {
   const steps = STAGES.flatMap((type) => conditions.find((condition) => condition.type === type) ?? []);
   const next = steps.find(({ status }) => status !== 'True');
@@ -173,9 +175,11 @@ const MAX_VAULT_LINES = 20;
 /** A long list is cut to a count of each state, and the first Vaults with something to explain. */
 const vaultLines = (vaults: TaskSummary['vaults'], start: string): string[] => {
   const isShort = vaults.length <= MAX_VAULT_LINES;
-  const shown = isShort ? vaults : vaults.filter((v) => v.reason ?? v.message).slice(0, MAX_VAULT_LINES);
-  const width = Math.max(0, ...shown.map((v) => v.vault.length));
-  const counts = [...Map.groupBy(vaults, (v) => v.state)].map(([state, own]) => `${own.length} ${state}`);
+  const shown = isShort ? vaults : vaults.filter((entry) => entry.reason ?? entry.message).slice(0, MAX_VAULT_LINES);
+  const width = Math.max(0, ...shown.map((entry) => entry.vault.length));
+  const counts = [...Map.groupBy(vaults, (entry) => entry.state)].map(
+    ([state, inState]) => `${inState.length} ${state}`,
+  );
   return [
     ...(isShort ? [] : [line('Vaults', `${counts.join(', ')}; -o json lists them all`)]),
     ...shown.map(({ vault, state, reason, message, releasedAt }) => {
@@ -187,7 +191,7 @@ const vaultLines = (vaults: TaskSummary['vaults'], start: string): string[] => {
 };
 
 export const summaryLines = (summary: TaskSummary): string[] => {
-  const { task, state, reason, message, fee, result, settlement, deletedAt: goes, history } = summary;
+  const { task, state, reason, message, fee, result, settlement, deletedAt: deletionTime, history } = summary;
   const transaction = settlement?.transaction ? `, transaction ${settlement.transaction}` : '';
   const start = history[0]?.time ?? '';
   const incomplete = coverageWarning(summary.coverage);
@@ -204,7 +208,7 @@ export const summaryLines = (summary: TaskSummary): string[] => {
     ...roundLines(summary),
     ...optional('aggregator', summary.aggregator),
     ...(result ? titled('result', resultLines(task, result)) : []),
-    ...optional('deleted at', goes && `${goes}, its result too (spec.ttlSecondsAfterFinished)`),
+    ...optional('deleted at', deletionTime && `${deletionTime}, its result too (spec.ttlSecondsAfterFinished)`),
     ...optional('minimum', summary.suppression?.why),
     ...optional('settlement', settlement && `batch ${settlement.batch}${transaction}`),
     ...titled('plan', summary.plan ?? []),

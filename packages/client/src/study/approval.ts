@@ -12,11 +12,12 @@ const howToApprove = (vault: string): string => {
   return `Send the file to its owners, who run: kubectl symphony vault approve ${name} -n ${namespace} -f FILE --for SUBMITTER. An approval shows here within half a minute.`;
 };
 
+/** Says why one Vault would refuse: a withdrawn approval, an unapproved step, or the total. */
 const obstacleIn = (quote: StudyQuote, { vault, statements }: OwnRule, now: number): ScsError | undefined => {
   const { file } = quote.study;
   const { name, usage } = file.spec;
-  const plain = statements.filter(({ study }) => !study);
-  const own = statements.filter(({ study }) => study?.name === name);
+  const singleApprovals = statements.filter(({ study }) => !study);
+  const studyApprovals = statements.filter(({ study }) => study?.name === name);
   const asked = quote.steps.flatMap(({ step, orders }) =>
     orders
       .filter(({ context, obstacle }) => !obstacle && context.vaults.some((one) => one.vault === vault))
@@ -30,25 +31,26 @@ const obstacleIn = (quote: StudyQuote, { vault, statements }: OwnRule, now: numb
     asked
       .filter(({ questions }) => questions.every((one) => standingOf(one, patterns, now).state !== 'approved'))
       .map(({ order }) => order);
-  const counted = lackingAmong(plain);
-  if (counted.length === 0) return undefined;
-  const { state, reason = '', study } = own[0] ?? {};
+  // An order that is approved as a single statement needs no approval of the study.
+  const countedInTotal = lackingAmong(singleApprovals);
+  if (countedInTotal.length === 0) return undefined;
+  const { state, reason = '', study } = studyApprovals[0] ?? {};
   if (state === 'declined')
     return errorAt(
       file,
       ['name'],
       new ScsError('ApprovalDeclined', `${vault} has withdrawn its approval: ${inOneLine(reason)}`),
     );
-  const lacking = lackingAmong([...plain, ...own]).map(({ note }) => note.step);
+  const lacking = lackingAmong([...singleApprovals, ...studyApprovals]).map(({ note }) => note.step);
   if (!study || lacking.length > 0) {
     const what = study ? `${lacking.join(', ')} in this form` : 'this study';
     const refusal = new ScsError('StatementNotApproved', `${vault} has not approved ${what}. ${howToApprove(vault)}`);
     return errorAt(file, study ? ['steps', lacking[0]!] : ['name'], refusal);
   }
-  const needed = microRhoOf([...quote.runs.filter(({ site = vault }) => site === vault), ...counted]);
+  const needed = microRhoOf([...quote.runs.filter(({ site = vault }) => site === vault), ...countedInTotal]);
   if (needed <= Number(study.microRho)) return undefined;
-  const shown = (microRho: number): string => percentText(inPercent(microRho, unitsOf(quote.context)));
-  const message = `${vault} has approved a total of ${shown(Number(study.microRho))}, and the study needs ${shown(needed)}. ${howToApprove(vault)}`;
+  const asPercent = (microRho: number): string => percentText(inPercent(microRho, unitsOf(quote.context)));
+  const message = `${vault} has approved a total of ${asPercent(Number(study.microRho))}, and the study needs ${asPercent(needed)}. ${howToApprove(vault)}`;
   return errorAt(file, ['budget'], new ScsError('StudyExhausted', message));
 };
 

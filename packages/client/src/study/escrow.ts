@@ -14,7 +14,10 @@ interface Payment {
   readonly locked: bigint;
 }
 
-/** An analyst needs no node to ask, so the lack of one only warns. Throws if it is interrupted. */
+/**
+ * Returns an obstacle if the escrow is too small. An analyst needs no node of the chain to ask, so
+ * without one this only warns. Throws if it is interrupted.
+ */
 export const checkEscrow = async (
   ledger: Pick<Ledger, 'check' | 'view'> | undefined,
   { submitter, price, locked }: Payment,

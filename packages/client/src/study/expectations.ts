@@ -36,9 +36,9 @@ export const expectationsOf = ({ cohort: { people, expect } }: StudySpec, step: 
 
 /** A subgroup of half the people needs twice the budget. */
 export const subgroupNeed = (study: StudySpec, step: StepSpec): number => {
-  const all = cohortPeople(study);
-  const own = statedPeople(ownExpectations(step));
-  return all && own ? all / own : 1;
+  const inCohort = cohortPeople(study);
+  const inSubgroup = statedPeople(ownExpectations(step));
+  return inCohort && inSubgroup ? inCohort / inSubgroup : 1;
 };
 
 /** Keeps the figures that a regression's forecast takes, since it refuses any other. */

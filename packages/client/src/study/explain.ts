@@ -13,7 +13,10 @@ import { ordersOf, priceOf, type Order, type StudyQuote } from './quote.ts';
 import type { Spending } from './result.ts';
 import { microRhoOf } from './runs.ts';
 
-/** Where no cluster shows the Vaults, they have no names. */
+/**
+ * Counts the Vaults that the study asks or has asked. Where no cluster shows the Vaults, they have
+ * no names.
+ */
 const vaultCountOf = (quote: StudyQuote): number => {
   const asked = ordersOf(quote).map(({ context }) => context.vaults.map(({ vault }) => vault));
   return Math.max(1, new Set([...asked.flat(), ...vaultsIn(quote.runs)]).size, ...asked.map(({ length }) => length));
@@ -51,10 +54,10 @@ export const studyExplanation = (quote: StudyQuote) => {
 
 /** Each warning once, after the steps that it concerns. */
 export const quoteWarnings = (quote: StudyQuote): string[] => {
-  const all = studyExplanation(quote).steps.flatMap(({ name, warnings }) =>
+  const stepWarnings = studyExplanation(quote).steps.flatMap(({ name, warnings }) =>
     warnings.map((warning) => ({ name, warning })),
   );
-  const ofSteps = [...Map.groupBy(all, ({ warning }) => warning)].map(
+  const ofSteps = [...Map.groupBy(stepWarnings, ({ warning }) => warning)].map(
     ([warning, steps]) => `Warning for ${steps.map(({ name }) => name).join(', ')}: ${warning}`,
   );
   return [...textsOf(quote.warnings).map((warning) => `Warning: ${warning}`), ...ofSteps];

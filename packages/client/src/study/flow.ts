@@ -24,11 +24,11 @@ export const flowOf = (criteria: readonly Criterion[], { counts, deviation, thre
     if (shown.length === 0) return null;
     const value = shown.reduce((sum, count) => sum + count);
     const margin = Z95 * deviation * Math.sqrt(parts.length);
-    const hidden = (parts.length - shown.length) * threshold;
+    const mostSuppressed = (parts.length - shown.length) * threshold;
     return {
       value: Math.round(value),
       low: Math.max(0, Math.floor(value - margin)),
-      high: Math.ceil(value + margin + hidden),
+      high: Math.ceil(value + margin + mostSuppressed),
     };
   };
   const suppressed = noteOf(

@@ -68,8 +68,9 @@ export interface FinishedStudy extends Pick<SavedRuns, 'proofs'> {
 }
 
 /**
- * The flow chart comes first, because it shows an empty cohort cheaply. Fits come next, so that a
- * round that an outage repeats still fits into the approved total.
+ * A step's rank in the order of payment. The flow chart comes first, because it shows an empty
+ * cohort cheaply. Fits come next, so that a round that an outage repeats still fits into the
+ * approved total.
  */
 const turnOf = ({ step: { kind } }: StepQuote): number => (kind === 'flow' ? 0 : kind === 'fit' ? 1 : 2);
 
@@ -115,17 +116,17 @@ export class GroupStudy {
     const quote = await this.#quoted({ ...standing, runs });
     checkRunnable(quote);
     await this.#options.onQuote?.(quote);
-    const open = new Set(ordersOf(quote));
+    const unpaid = new Set(ordersOf(quote));
     for (const { step, orders } of quote.steps.toSorted((a, b) => turnOf(a) - turnOf(b))) {
       for (const order of orders) {
-        const obstacle = totalObstacle(this.#file, runs, [...open], units);
+        const obstacle = totalObstacle(this.#file, runs, [...unpaid], units);
         if (obstacle) throw new ScsError(obstacle.code, `${obstacle.message} ${GOES_ON}`);
         // An earlier step may have asked the same.
         if (!answeringRun(study, step, order.site, runs)) await this.#pay(standing, step, order);
-        open.delete(order);
+        unpaid.delete(order);
         runs = await this.#runs();
       }
-      if (step.kind === 'flow' && open.size > 0) await this.#checkCohort(study, step, runs, proofs);
+      if (step.kind === 'flow' && unpaid.size > 0) await this.#checkCohort(study, step, runs, proofs);
     }
     return this.#finished(study, runs, folders);
   }
@@ -153,23 +154,25 @@ export class GroupStudy {
     const tasks = await (scope === 'study'
       ? tasksOfStudy(this.#kube, this.#file.spec.name)
       : this.#kube.tasks(this.#kube.namespace, Infinity));
-    const given = await Promise.all((this.#options.oldKeys ?? []).map(readPublicFile));
-    const own = [submitter, ...given.map(({ address }) => address)];
-    if (tasks.some((task) => !own.includes(task.spec.submitter) && noteOn(task, this.#file.spec.name)))
-      own.push(...(await formerAddresses(this.#settings, submitter)));
-    return tasks.filter(({ spec }) => own.includes(spec.submitter));
+    const oldIdentities = await Promise.all((this.#options.oldKeys ?? []).map(readPublicFile));
+    const addresses = [submitter, ...oldIdentities.map(({ address }) => address)];
+    if (tasks.some((task) => !addresses.includes(task.spec.submitter) && noteOn(task, this.#file.spec.name)))
+      addresses.push(...(await formerAddresses(this.#settings, submitter)));
+    return tasks.filter(({ spec }) => addresses.includes(spec.submitter));
   }
 
+  /** The study's runs, oldest first: those in the cluster, and saved ones whose Task is deleted. */
   async #runs(): Promise<Run[]> {
     const { saved } = this.#options;
-    const [{ policy }, own] = await Promise.all([this.#session.rules(), this.#ownTasks()]);
-    const listed = runsIn(own, this.#file.spec.name, policy.privacy.leastMicroRhoPerTask ?? 0n);
+    const [{ policy }, tasks] = await Promise.all([this.#session.rules(), this.#ownTasks()]);
+    const listed = runsIn(tasks, this.#file.spec.name, policy.privacy.leastMicroRhoPerTask ?? 0n);
     const deleted = (saved?.runs ?? [])
       .filter(({ task }) => listed.every((run) => run.task !== task))
       .map((run): Run => (run.answers && !saved?.proofs.has(run.task) ? { ...run, isLost: true } : run));
     return [...deleted, ...listed].toSorted((a, b) => Date.parse(a.created) - Date.parse(b.created));
   }
 
+  /** Plans the study, and reads its Vaults and earlier runs. */
   async #standing(): Promise<Standing> {
     const [{ catalogue, policy, genesis }, postgres] = await Promise.all([this.#session.rules(), loadPostgres()]);
     const cohort = planCohort({ file: this.#file, catalogue, postgres });
@@ -186,13 +189,17 @@ export class GroupStudy {
     return { study, context, runs };
   }
 
-  /** Looks at all Vaults, since a site that is no longer among the largest can still answer. */
+  /**
+   * Returns the sites that no longer take the study's Tasks. Looks at all Vaults, since a site that
+   * is no longer among the largest can still answer.
+   */
   async #lostSites({ study, context: { policy, terms } }: Standing): Promise<LostSites> {
     if (!this.#kube) return [];
     const { availability } = await cohortContext({ ...study, choice: undefined }, policy, this.#kube, terms.submitter);
     return lostAmong(study.sites, availability);
   }
 
+  /** A session that marks its Tasks with the note, and reuses only those of the same attempt. */
   #sessionFor(note: RunNote): Session {
     return new Session(this.#settings, {
       offline: !this.#kube,
@@ -200,6 +207,7 @@ export class GroupStudy {
     });
   }
 
+  /** The obstacles that follow from the owners' approvals and quotas. */
   async #ownersObstacles(quote: StudyQuote): Promise<ScsError[]> {
     const orders = ordersOf(quote);
     const vaults = new Map(orders.flatMap(({ context }) => context.vaults.map((one) => [one.vault, one])));
@@ -262,7 +270,9 @@ export class GroupStudy {
     return { ...quote, obstacles, warnings };
   }
 
-  /** An earlier command may have left a Task behind. If that fails, its step is open again. */
+  /**
+   * Waits for the Tasks that an earlier command left running. A failed one's step is open again.
+   */
   async #awaitRunning(standing: Standing): Promise<void> {
     const kube = connect(this.#settings);
     const waiting = { ...this.#settings, kube, onProgress: this.#options.onProgress };
@@ -297,6 +307,7 @@ export class GroupStudy {
     }
   }
 
+  /** Throws ScsError if the flow chart shows that too few people meet the criteria. */
   async #checkCohort(study: PlannedStudy, step: PlannedStep, runs: readonly Run[], proofs: Proofs): Promise<void> {
     const [{ kind, answer }] = await openStep(study, step, runs, proofs);
     if (kind !== 'flow' || answer.included) return;

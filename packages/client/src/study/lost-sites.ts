@@ -8,7 +8,10 @@ import type { Run } from './runs.ts';
 
 export type LostSites = Coverage['missing'];
 
-/** `runs` are the cohort's, oldest first. Newcomers are taken in until something is paid. */
+/**
+ * Returns the study's sites. New Vaults are taken in until something is paid. `runs` are the
+ * cohort's, oldest first.
+ */
 export const sitesOf = (runs: readonly Run[], serving: readonly string[]): readonly string[] => {
   const paid = runs.findLast(({ microRho }) => microRho > 0);
   if (paid) return paid.sites;

@@ -17,8 +17,10 @@ export const planSize = ({ source, subject }: PlannedRows): Reading<number> => {
 };
 
 const inTwoDigits = (number: number): number => Number(number.toPrecision(2));
+/** The place value of the second significant digit, such as 10 for 345. */
 const secondDigitOf = (number: number): number => 10 ** (Math.floor(Math.log10(number)) - 1);
 
+/** Rounds a variable's estimates into entries of `expect`, such as ['age', '61+-12']. */
 export const figuresOf = (variable: BaselineVariable, { columns }: PlannedRows): [name: string, figure: string][] => {
   const { name } = variable;
   if (variable.kind === 'shares') {

@@ -40,8 +40,8 @@ const outputLine = (step: PlannedStep): string => {
 };
 
 const lossLines = ({ file, steps }: PlannedStudy, microRho: number, context: QuoteContext): string[] => {
-  const places = Math.max(...steps.flatMap(({ tables }) => tables.map(({ overlapBound }) => overlapBound)));
-  const vaults = overlapOf(context.policy, places);
+  const largestOverlap = Math.max(...steps.flatMap(({ tables }) => tables.map(({ overlapBound }) => overlapBound)));
+  const vaults = overlapOf(context.policy, largestOverlap);
   const lossIn = (count: number): string => {
     const { privacyLoss } = spendingOf(microRho, count, unitsOf(context));
     const guess = bestFactGuessPercent(BigInt(microRho * count));
@@ -62,7 +62,10 @@ const SAFEGUARDS = [
 ];
 const FREEDOM = 'any split of the total among the steps, repeating a step, and asking this Vault alone';
 
-/** `allows` says what a submitter may vary in these plans, and `limits` what the group lacks. */
+/**
+ * Returns the page, the total and the plans that an owner approves. `allows` says what a submitter
+ * may vary in these plans, and `limits` what the group lacks.
+ */
 export const studyToApprove = (
   study: PlannedStudy,
   context: QuoteContext,

@@ -54,6 +54,7 @@ export interface PlannedCohort extends Planning {
   readonly printer: SqlPrinter;
 }
 
+/** The statement that a step asks, and its claim on the budget. */
 interface Asked {
   readonly source: SqlSource;
   readonly tables: readonly Table[];
@@ -109,6 +110,7 @@ export interface PlannedStudy extends PlannedCohort {
 
 /** Without a day, the planner's advice would be to write current_date. */
 const ANY_DAY = '2000-01-01';
+/** Throws ScsError if the statement depends on the current date. */
 const checkUndated = <Planned extends Pick<Report, 'today'>>(planned: Planned): Planned => {
   if (planned.today === undefined) return planned;
   throw invalid("A study must mean the same on every day. State the day, as in DATE '2027-01-31'.");
@@ -122,6 +124,7 @@ const LIMITS_TO_STATE = {
   subquery: 'answer its subquery across people. State a number or a list in the place of that subquery',
 };
 
+/** Plans a step's report. Throws ScsError if it needs a preliminary question or reads no table. */
 const reportOf = ({ file, catalogue, postgres }: Planning, text: string) => {
   const report = checkUndated(planReport({ text, name: file.name }, catalogue, postgres, ANY_DAY));
   const [earlier] = preliminariesOf(report);
@@ -135,7 +138,10 @@ const reportOf = ({ file, catalogue, postgres }: Planning, text: string) => {
   return { report, source, tables, vaults, question: { sqlPlan: encodeSqlPlan(plan) } };
 };
 
-/** Throws ScsError. */
+/**
+ * Plans the cohort, and adds its criteria one by one so that an error names the faulty one. Throws
+ * ScsError.
+ */
 export const planCohort = (planning: Planning): PlannedCohort => {
   const { file, postgres } = planning;
   const { cohort, labels, vaults } = file.spec;
@@ -155,7 +161,12 @@ export const planCohort = (planning: Planning): PlannedCohort => {
   return { ...planning, sql, criteria, rows, choice, printer: new SqlPrinter(planning.catalogue, postgres) };
 };
 
-const analysed = <Kind extends string, Result>(cohort: PlannedCohort, kind: Kind, analysis: CohortAnalysis<Result>) => {
+/** Plans the SQL of a flow chart, a baseline table or a comparison. */
+const planAnalysis = <Kind extends string, Result>(
+  cohort: PlannedCohort,
+  kind: Kind,
+  analysis: CohortAnalysis<Result>,
+) => {
   const { sql, weight, need, outputs } = analysis;
   return {
     ...reportOf(cohort, sql),
@@ -174,13 +185,13 @@ const WEIGHTS = { aggregate: 2, curves: 2, regression: 4, term: 0.6 };
 const planSql = (cohort: PlannedCohort, sql: string, path: Path): Asked & Method => {
   const { file, postgres, rows } = cohort;
   const isOnCohort = readsCohort(sql, postgres);
-  const whole = (text: string): string => (isOnCohort ? withCohort(text, rows.source.text, postgres) : text);
+  const withCohortIfRead = (text: string): string => (isOnCohort ? withCohort(text, rows.source.text, postgres) : text);
   const piece = atField(file, path, () => pieceOf(sql, postgres));
-  const written = whole(sql);
-  const before = (position: number) => sql.slice(0, Math.max(0, position - written.length + sql.length));
-  // The text as written places a refusal. The one that is asked ignores edits of its layout.
-  atField(file, path, () => reportOf(cohort, written), before);
-  const planned = reportOf(cohort, whole(piece));
+  const written = withCohortIfRead(sql);
+  const textBefore = (position: number) => sql.slice(0, Math.max(0, position - written.length + sql.length));
+  // Plan the text as written to locate a refusal. The text that is asked ignores its layout.
+  atField(file, path, () => reportOf(cohort, written), textBefore);
+  const planned = reportOf(cohort, withCohortIfRead(piece));
   const { statements, join } = planned.report;
   const weight = WEIGHTS.aggregate * distinctAggregates(statements).length;
   return {
@@ -242,16 +253,16 @@ const planMethod = (cohort: PlannedCohort, spec: StepSpec, path: Path, sites: re
   switch (spec.kind) {
     case 'flow':
       return atField(file, path, () =>
-        analysed(cohort, spec.kind, planFlow(cohort.sql, rows.subject, cohort.criteria)),
+        planAnalysis(cohort, spec.kind, planFlow(cohort.sql, rows.subject, cohort.criteria)),
       );
     case 'baseline':
     case 'sites':
-      return atField(file, path, () => analysed(cohort, spec.kind, planBaseline(spec, rows)));
+      return atField(file, path, () => planAnalysis(cohort, spec.kind, planBaseline(spec, rows)));
     case 'comparison':
       return atField(file, path, () => {
         checkExpectations(rows, spec.expect);
         const analysis = planComparison(spec, rows, expectationsOf(file.spec, spec));
-        return { ...analysed(cohort, spec.kind, analysis), mainColumns: [spec.outcome, spec.by] };
+        return { ...planAnalysis(cohort, spec.kind, analysis), mainColumns: [spec.outcome, spec.by] };
       });
     case 'sql':
       return planSql(cohort, spec.sql, [...path, 'sql']);
@@ -299,7 +310,11 @@ const planStep = (cohort: PlannedCohort, name: string, spec: StepSpec, sites: re
   const asInRelease7 = (): PlannedStep | undefined => {
     const analysis = spec.kind === 'comparison' ? planComparisonOfRelease7(spec, rows) : undefined;
     return (
-      analysis && { ...analysed(cohort, 'comparison' as const, analysis), ...described, asInRelease7: () => undefined }
+      analysis && {
+        ...planAnalysis(cohort, 'comparison' as const, analysis),
+        ...described,
+        asInRelease7: () => undefined,
+      }
     );
   };
   return { ...method, ...described, asInRelease7 };

@@ -15,7 +15,10 @@ import { answeredBy, chargeOf, microRhoOf, ownChargeOf, stateOf, type Run } from
 
 type ProofsByTask = ReadonlyMap<string, TaskProof>;
 
-/** Goes by the newest policy that admitted one of the Tasks, so a later vote changes no report. */
+/**
+ * Returns the units of the study's spending. Goes by the newest policy that admitted one of the
+ * Tasks, so a later vote changes no report.
+ */
 export const provenUnits = (
   { file, rows }: PlannedStudy,
   genesis: Genesis,
@@ -29,11 +32,17 @@ export const provenUnits = (
   return unitsOf({ policy, epochRho: Number(share) / MILLION });
 };
 
-/** Only a fit's rounds are certified, and not their list in its parent. */
+/**
+ * The micro-rho of a Task, or of all rounds of a fit. Only a fit's rounds are certified, and not
+ * their list in its parent.
+ */
 const provenCharge = (proof: TaskProof): number =>
   [...(proof.training?.earlier ?? []), proof].reduce((sum, { task }) => sum + ownChargeOf(task, 0n), 0);
 
-/** An output that was released has cost privacy, even if the sum left it out. */
+/**
+ * The Vaults that released an output. An output that was released has cost privacy, even if the sum
+ * left it out.
+ */
 const chargedVaults = (proof: TaskProof): string[] => [
   ...new Set(
     recordsOfRounds(proof).flatMap(({ parts }) => parts.flatMap(({ vault, release }) => (release ? vault : []))),
@@ -49,8 +58,8 @@ const sitesProblem = (proof: TaskProof, sites: readonly string[]): string | unde
 };
 
 const chargeProblem = (run: Run, proof: TaskProof): string | undefined => {
-  const shown = chargeOf(proof.training?.parent ?? proof.task, [], 0n);
-  if (Math.max(shown, provenCharge(proof)) > run.microRho) return 'spent more than the record says';
+  const chargeInStatus = chargeOf(proof.training?.parent ?? proof.task, [], 0n);
+  if (Math.max(chargeInStatus, provenCharge(proof)) > run.microRho) return 'spent more than the record says';
   const counted = vaultsIn([run]).filter((vault) => (run.site ?? vault) === vault);
   const uncounted = chargedVaults(proof).find((vault) => !counted.includes(vault));
   return uncounted && `charged ${uncounted}, which the record does not count`;
@@ -76,9 +85,9 @@ const recordProblems = (
     .map((key) => `the record's ${key} is ${units[key] ?? 'unset'}, and the policy's is ${certified[key] ?? 'unset'}`),
   ...(new Set(sites).size < sites.length ? ['the record lists a site twice'] : []),
   ...[...proofs].flatMap(([task, proof]) => {
-    const own = runs.filter((run) => run.task === task);
-    if (own.length !== 1) return `the record ${own.length === 0 ? 'leaves out' : 'repeats'} task/${task}`;
-    return runProblem(own[0]!, proof) ?? [];
+    const runsOfTask = runs.filter((run) => run.task === task);
+    if (runsOfTask.length !== 1) return `the record ${runsOfTask.length === 0 ? 'leaves out' : 'repeats'} task/${task}`;
+    return runProblem(runsOfTask[0]!, proof) ?? [];
   }),
 ];
 
@@ -91,16 +100,16 @@ const spentText = (microRho: number, vaults: readonly string[], units: BudgetUni
 const unprovenText = ({ runs, sites, units }: StudyRecord, proofs: ProofsByTask): string => {
   const charges = runs.flatMap(({ task, microRho }) => {
     const proof = proofs.get(task);
-    const rest = microRho - (proof ? provenCharge(proof) : 0);
-    return rest > 0 ? `rho ${rest / MILLION} of task/${task}` : [];
+    const unproven = microRho - (proof ? provenCharge(proof) : 0);
+    return unproven > 0 ? `rho ${unproven / MILLION} of task/${task}` : [];
   });
   const charged = new Set([...proofs.values()].flatMap(chargedVaults));
   const vaults = [...new Set([...sites, ...vaultsIn(runs)])].filter((vault) => !charged.has(vault));
   const claims = [...charges, ...vaults.map((vault) => `the site ${JSON.stringify(vault)}`)];
-  const always =
+  const neverChecked =
     "NOT checked: the date, why a run is unused, and whether one is missing. The owners' logs list every run";
-  if (claims.length === 0) return always;
-  return `${always}. No proof shows ${claims.join(', ')}. With that, the record's total is ${spentText(microRhoOf(runs), vaultsIn(runs), units)}`;
+  if (claims.length === 0) return neverChecked;
+  return `${neverChecked}. No proof shows ${claims.join(', ')}. With that, the record's total is ${spentText(microRhoOf(runs), vaultsIn(runs), units)}`;
 };
 
 /** One line has the total of the verified `proofs`, and one what rests on the record alone. */

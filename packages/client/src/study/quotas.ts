@@ -11,6 +11,7 @@ import type { OwnRule } from '../permissions/own-rules.ts';
 import type { Order } from './quote.ts';
 import { ownChargeOf } from './runs.ts';
 
+/** A Vault in one of these states has reserved no budget for the Task. */
 const UNRESERVED = new Set(['asked', 'refused', 'absent']);
 
 interface Demand {
@@ -24,6 +25,7 @@ interface Demand {
   readonly now: Date;
 }
 
+/** Whether the Task reserved budget in the last 24 hours. A training counts by its rounds. */
 const reservedLately = ({ spec, status }: Task, vault: string, now: Date): boolean => {
   const isParent = spec.class === 'train' && !spec.round;
   const isRecent = Date.parse(status?.history?.[0]?.time ?? '') > now.getTime() - DAY_MS;

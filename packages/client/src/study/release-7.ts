@@ -27,14 +27,19 @@ interface History {
   readonly isBelowVersion8: boolean;
 }
 
-/** A step's run decides first, then the owners' approvals, and then the age of the study. */
+/**
+ * Chooses each step's statement: the current one, or that of release 7. A step's run decides first,
+ * then the owners' approvals, and then the age of the study.
+ */
 export const asContinued = (study: PlannedStudy, { runs, rules, now, isBelowVersion8 }: History): PlannedStudy => {
   const { spec } = study.file;
   const isOlderStudy = !statesExpectations(spec) && (isBelowVersion8 || runs.some(isOfRelease7));
   const approvalsOf = ({ question }: PlannedStep): number =>
     rules.filter(({ statements }) => {
-      const own = statements.filter((one) => !one.study || one.study.name === spec.name);
-      return standingOf({ ...question, usage: spec.usage, partners: [] }, own, now.getTime()).state === 'approved';
+      const applicable = statements.filter((one) => !one.study || one.study.name === spec.name);
+      return (
+        standingOf({ ...question, usage: spec.usage, partners: [] }, applicable, now.getTime()).state === 'approved'
+      );
     }).length;
   const steps = asAnswered(study, runs).steps.map((step) => {
     const older = answeringRun(study, step, undefined, runs) ? undefined : step.asInRelease7();

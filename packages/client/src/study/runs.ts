@@ -72,7 +72,10 @@ const digestsOfReport = (sql: string, keys: readonly (string | undefined)[]) => 
   plan: digestOf(keys.filter((key) => key !== undefined).toSorted()),
 });
 
-/** The text's digest outlasts an upgrade of the planner, and the plan's an edit of no effect. */
+/**
+ * Identifies a step's question in two ways. The text's digest outlasts an upgrade of the planner,
+ * and the plan's an edit of no effect.
+ */
 export const digestsOf = (step: PlannedStep): { readonly text: string; readonly plan: string } => {
   const { source, question } = step;
   if (step.kind === 'fit') return digestsOfFit(source.text, question.sqlPlan, JSON.parse(question.terms!));
@@ -82,6 +85,7 @@ export const digestsOf = (step: PlannedStep): { readonly text: string; readonly 
   );
 };
 
+/** Identifies the question that a Task answers. Undefined if it only finds bounds or keys. */
 export const answeredBy = ({ sql = '', sqlPlan = '', fit, usage, coordination }: TaskSpec): Run['answers'] => {
   const terms = { usage, choice: vaultChoiceText(coordination.vaults) };
   if (fit) return { ...digestsOfFit(sql, sqlPlan, { fit }), ...terms };
@@ -96,23 +100,29 @@ export const stateOf = ({ status = {} }: Task): Run['state'] => {
   return result ? 'done' : 'running';
 };
 
-/** A Vault may have opened its records to any Task that was dispatched. */
+/**
+ * Whether the Task failed before it was dispatched. A Vault may have opened its records to any Task
+ * that was dispatched.
+ */
 const wasFree = (task: Task | undefined): boolean =>
   task !== undefined && stateOf(task) === 'failed' && task.status?.envelopeDigest === undefined;
 
-/** `others` hold a fit's rounds. `least` is the policy's least charge for a Task. */
+/**
+ * The most micro-rho that a Task took from each Vault, or may still take. `others` hold a fit's
+ * rounds. `least` is the policy's least charge for a Task.
+ */
 export const chargeOf = (task: Task, others: readonly Task[], least: bigint): number => {
   const { spec, status } = task;
-  const whole = rhoOfEpsilon(parseEpsilon(spec.privacy.epsilon));
+  const totalMicroRho = rhoOfEpsilon(parseEpsilon(spec.privacy.epsilon));
   const atLeast = (microRho: bigint): bigint => (microRho > least ? microRho : least);
   const training = spec.fit && fitTraining(spec.fit);
-  if (!training?.ok) return wasFree(task) ? 0 : Number(atLeast(whole));
+  if (!training?.ok) return wasFree(task) ? 0 : Number(atLeast(totalMicroRho));
   const { rounds = [], interrupted = [] } = status?.training ?? {};
   const paid = rounds.filter((round) => !wasFree(others.find(({ metadata }) => metadata.name === round.task)));
   const length = stateOf(task) === 'running' ? training.value.rounds : paid.length;
   const repeated = interrupted.filter(({ spentBudget }) => spentBudget).map(({ round }) => round - 1);
   const charged = [...Array.from({ length }, (_, index) => index), ...repeated];
-  return Number(total(charged.map((index) => atLeast(roundRho(training.value, index, whole)))));
+  return Number(total(charged.map((index) => atLeast(roundRho(training.value, index, totalMicroRho)))));
 };
 
 /** The charge of one Task or round. A round of `spec.train` is unknown here, and counts as zero. */
@@ -121,10 +131,11 @@ export const ownChargeOf = (task: Task, least: bigint): number => {
   if (!round) return chargeOf(task, [], least);
   const training = fit && fitTraining(fit);
   if (!training?.ok || wasFree(task)) return 0;
-  const whole = rhoOfEpsilon(parseEpsilon(privacy.epsilon));
-  return Math.max(Number(least), Number(roundRho(training.value, round.number - 1, whole)));
+  const totalMicroRho = rhoOfEpsilon(parseEpsilon(privacy.epsilon));
+  return Math.max(Number(least), Number(roundRho(training.value, round.number - 1, totalMicroRho)));
 };
 
+/** The note on a Task of this study. Undefined for any other Task, and for a fit's round. */
 export const noteOn = ({ metadata, spec }: Task, study: string): RunNote | undefined => {
   if (metadata.labels?.[STUDY_LABEL] !== study || spec.round) return undefined;
   return parseJsonAs(RunNote, metadata.annotations?.[NOTE_ANNOTATION] ?? '');
@@ -143,7 +154,7 @@ export const tasksOfStudy = async (kube: TaskAccess, study: string): Promise<Tas
   return [...steps, ...(await tasksInAny(kube, selections)).filter(({ spec }) => spec.round)];
 };
 
-/** `tasks` are those of one submitter. */
+/** Returns the study's runs among `tasks`, which are those of one submitter. */
 export const runsIn = (tasks: readonly Task[], study: string, least: bigint): Run[] =>
   tasks.flatMap((task) => {
     const note = noteOn(task, study);
@@ -204,12 +215,12 @@ export const answeringRun = (
   const digests = digestsOf(step);
   const written = [step.vaults ?? vaultsOption(vaults), ...(step.isOnCohort ? [vaultsOption(study.sites.join())] : [])];
   const choices = (site === undefined ? written : [vaultsOption(site)]).map(vaultChoiceText);
-  const least = SAME_SHARE * percentOf(step.spec.budget ?? '0%');
+  const leastShare = SAME_SHARE * percentOf(step.spec.budget ?? '0%');
   // A join's text chooses its Vaults, and its plan does not show them.
   const isJoin = step.kind === 'sql' && step.report.join !== undefined;
   return runs.findLast((run) => {
     const { state, answers, sites } = run;
-    if (state === 'failed' || run.isLost || answers?.usage !== usage || shareOf(run) < least) return false;
+    if (state === 'failed' || run.isLost || answers?.usage !== usage || shareOf(run) < leastShare) return false;
     if (isJoin) return answers.text === digests.text;
     if (step.isOnCohort && site === undefined && sites.join() !== study.sites.join()) return false;
     return choices.includes(answers.choice) && (answers.text === digests.text || answers.plan === digests.plan);

@@ -5,7 +5,10 @@ import { MAX_STUDY_STEPS } from '@scs/protocol/rules';
 
 const MAX_CRITERIA = 16;
 
-/** It becomes part of the names of Tasks and files. A round's Task has 63 characters at most. */
+/**
+ * A study's or a step's name. It becomes part of the names of Tasks and files, and a round's Task
+ * has 63 characters at most.
+ */
 const name = z
   .string()
   .regex(
@@ -21,17 +24,20 @@ const heading = z.string().trim().min(1).max(200);
 const column = z.string().min(1).max(200);
 const sql = z.string().trim().min(1);
 
-const common = {
+const commonFields = {
   title: heading.optional().describe("The step's heading in the report."),
   budget: percentage.optional().describe("The step's share of your budget, in place of the proposed one."),
 };
-const onCohort = { ...common, where: sql.optional().describe('A condition that limits this step to a subgroup.') };
+const onCohort = {
+  ...commonFields,
+  where: sql.optional().describe('A condition that limits this step to a subgroup.'),
+};
 const reference = z
   .union([z.string(), z.number(), z.boolean()])
   .transform(String)
   .optional()
   .describe('The group that the others are compared with. The default is false, or the first value.');
-const described = {
+const baselineFields = {
   variables: z.array(column).min(1).optional().describe('The columns to describe. The default is all of the cohort.'),
   means: z.array(column).optional().describe('The numbers to show by mean and standard deviation, and not by median.'),
   bins: z
@@ -42,7 +48,7 @@ const described = {
     .describe('About the most bins for a median. The default is 20. More bins suit more people.'),
 };
 const expectations = z.record(z.string(), z.union([z.string(), z.number()])).optional();
-const fitted = {
+const fitFields = {
   until: z.int().min(1).optional().describe('For survival and cox: the time at which the follow-up ends.'),
   expect: expectations.describe('For the forecast, such as { died: 7%, age: 61+-12 }.'),
 };
@@ -50,15 +56,22 @@ const fitted = {
 const Step = z.discriminatedUnion(
   'kind',
   [
-    z.strictObject({ kind: z.literal('flow').describe('Counts the people whom each criterion excludes.'), ...common }),
+    z.strictObject({
+      kind: z.literal('flow').describe('Counts the people whom each criterion excludes.'),
+      ...commonFields,
+    }),
     z.strictObject({
       kind: z.literal('baseline').describe('Describes the cohort by group.'),
       by: column.optional().describe('The column whose values are the groups.'),
       reference,
-      ...described,
+      ...baselineFields,
       ...onCohort,
     }),
-    z.strictObject({ kind: z.literal('sites').describe('Describes the cohort by Vault.'), ...described, ...onCohort }),
+    z.strictObject({
+      kind: z.literal('sites').describe('Describes the cohort by Vault.'),
+      ...baselineFields,
+      ...onCohort,
+    }),
     z.strictObject({
       kind: z.literal('comparison').describe('Compares the risks, rates or means of groups.'),
       by: column.describe('A column with 2 to 8 values.'),
@@ -74,7 +87,7 @@ const Step = z.discriminatedUnion(
       time: column.describe('The time until the event or the last contact.'),
       event: column.describe('Whether the event happened.'),
       by: column.optional().describe('A listed column, whose values each get a curve.'),
-      ...fitted,
+      ...fitFields,
       ...onCohort,
     }),
     z.strictObject({
@@ -85,13 +98,13 @@ const Step = z.discriminatedUnion(
         .describe('The outcome and the terms, with the exposure first, as in died ~ treated + age + vault.'),
       risks: column.optional().describe('For logistic: the feature whose adjusted risks are wanted.'),
       rounds: z.int().optional().describe('The number of rounds, from 4 to 16.'),
-      ...fitted,
+      ...fitFields,
       ...onCohort,
     }),
     z.strictObject({
       kind: z.literal('sql').describe('Asks one statement.'),
       sql: sql.describe('It may read the table cohort, and any other.'),
-      ...common,
+      ...commonFields,
     }),
   ],
   { error: 'Give a step one kind: flow, baseline, sites, comparison, survival, linear, logistic, poisson, cox or sql' },

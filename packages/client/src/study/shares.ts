@@ -1,6 +1,6 @@
 /** Proposes each step's share. All numbers are in percent of the submitter's budget. */
 
-/** The rest is kept for a round that an outage makes the Vaults repeat. */
+/** This part of the free budget is proposed. The rest is for a round that an outage repeats. */
 const PROPOSED_PART = 0.9;
 
 export interface Claim {
@@ -12,15 +12,20 @@ export interface Claim {
 }
 
 const sum = (numbers: readonly number[]): number => numbers.reduce((all, one) => all + one, 0);
+/** Rounds down to two decimals. The 1e-6 absorbs floating-point error. */
 const inHundredths = (percent: number): number => Math.max(0, Math.floor(100 * percent + 1e-6) / 100);
 
-/** A share is 0 if nothing is left for it. */
+/**
+ * Keeps the settled shares, and divides what is left by weight. A share is 0 if nothing is left for
+ * it.
+ */
 export const sharesOf = (claims: readonly Claim[], total: number, spent: number): number[] => {
   const promised = sum(claims.map(({ settled = 0, paid }) => Math.max(0, settled - paid)));
   const openWeight = sum(claims.map(({ settled, weight }) => (settled === undefined ? weight : 0)));
-  const ofRest = (total - spent - promised) / openWeight;
+  const freePerWeight = (total - spent - promised) / openWeight;
   // A small step that is added later must not take all that is left.
-  const perWeight = spent > 0 ? Math.min(ofRest, total / sum(claims.map(({ weight }) => weight))) : ofRest;
+  const perWeight =
+    spent > 0 ? Math.min(freePerWeight, total / sum(claims.map(({ weight }) => weight))) : freePerWeight;
   return claims.map(({ settled, weight }) => settled ?? inHundredths(PROPOSED_PART * perWeight * weight));
 };
 

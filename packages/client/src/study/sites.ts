@@ -2,15 +2,18 @@
 import { prefixedNote } from '@scs/protocol/core';
 import type { BaselineTable, BaselineVariable, VariableSummary } from '@scs/statistics/cohort';
 
-/** All tables come from one statement, so a variable has the same form in each. */
-const summaryOf = (first: BaselineVariable, all: readonly BaselineVariable[]): VariableSummary => {
+/**
+ * Joins one variable's groups from all sites. All tables come from one statement, so a variable has
+ * the same form in each.
+ */
+const summaryOf = (first: BaselineVariable, bySite: readonly BaselineVariable[]): VariableSummary => {
   if (first.kind === 'median')
-    return { kind: first.kind, groups: all.flatMap((one) => (one.kind === 'median' ? one.groups : null)) };
+    return { kind: first.kind, groups: bySite.flatMap((one) => (one.kind === 'median' ? one.groups : null)) };
   if (first.kind === 'mean')
-    return { kind: first.kind, groups: all.flatMap((one) => (one.kind === 'mean' ? one.groups : null)) };
+    return { kind: first.kind, groups: bySite.flatMap((one) => (one.kind === 'mean' ? one.groups : null)) };
   const levels = first.levels.map(({ value }, i) => ({
     value,
-    groups: all.flatMap((one) => (one.kind === 'shares' ? one.levels[i]!.groups : null)),
+    groups: bySite.flatMap((one) => (one.kind === 'shares' ? one.levels[i]!.groups : null)),
   }));
   return { kind: first.kind, levels };
 };
@@ -23,13 +26,13 @@ export const sitesTable = (vaults: readonly string[], tables: readonly BaselineT
     by: 'vault',
     groups: vaults.map((vault, i) => ({ ...tables[i]!.groups[0]!, value: vault, label: vault })),
     variables: variables.map((first, i) => {
-      const all = tables.map((table) => table.variables[i]!);
+      const bySite = tables.map((table) => table.variables[i]!);
       return {
         ...first,
-        ...summaryOf(first, all),
-        missing: first.missing && all.flatMap(({ missing }) => missing ?? null),
-        hasMissing: all.some(({ hasMissing }) => hasMissing),
-        differences: all.map(() => null),
+        ...summaryOf(first, bySite),
+        missing: first.missing && bySite.flatMap(({ missing }) => missing ?? null),
+        hasMissing: bySite.some(({ hasMissing }) => hasMissing),
+        differences: bySite.map(() => null),
       };
     }),
     warnings: tables.flatMap(({ warnings }, i) =>

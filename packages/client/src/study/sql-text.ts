@@ -18,8 +18,8 @@ const tokensOf = (text: string, postgres: Postgres) => {
  * parentheses around it, so it means what an owner reads. Throws ScsError.
  */
 export const pieceOf = (text: string, postgres: Postgres): string => {
-  const all = tokensOf(text, postgres);
-  const tokens = all.at(-1)?.text === ';' ? all.slice(0, -1) : all;
+  const scanned = tokensOf(text, postgres);
+  const tokens = scanned.at(-1)?.text === ';' ? scanned.slice(0, -1) : scanned;
   let depth = 0;
   for (const token of tokens) {
     if (token.text === ';') throw invalid('Write one statement. Each further one is a step of its own.');
@@ -42,7 +42,9 @@ export const filtered = (rows: string, conditions: readonly string[]): string =>
     ? rows
     : `SELECT * FROM (${rows}) people WHERE ${conditions.map((one) => `(${one})`).join(' AND ')}`;
 
-/** The planner says what is wrong with a text that does not parse. */
+/**
+ * Whether the text reads the table `cohort`. False for a syntax error, which the planner reports.
+ */
 export const readsCohort = (text: string, postgres: Postgres): boolean => {
   try {
     return findAll('RangeVar', postgres.parse(text)).some(

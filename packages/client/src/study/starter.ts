@@ -14,7 +14,7 @@ const isListed = ({ type, values = [], groupable }: TableColumn): boolean =>
   groupable && (type === 'boolean' || (type === 'text' && values.length > 1 && values.length <= MAX_LISTED_VALUES));
 const hasTwoValues = (column: TableColumn): boolean => isListed(column) && (column.values?.length ?? 2) === 2;
 
-/** YAML would read these words as something else than a text. */
+/** Quotes a name that YAML would read as a boolean or as null. */
 const inYaml = (name: string): string => (/^(true|false|null)$/i.test(name) ? `'${name}'` : name);
 
 const effectSteps = (exposure: TableColumn, others: readonly TableColumn[]): string => {
@@ -47,7 +47,7 @@ export const studyStarter = (
   const exposure = columns.find(hasTwoValues);
   const leftOut = table.columns.filter((one) => !columns.includes(one)).map(({ name }) => name);
   const selected = columns.map(({ name }) => quoted(name)).join(', ') || 'least(count(*), 100) AS records';
-  const known = exposure
+  const criterion = exposure
     ? `${exposure.name} is recorded: ${JSON.stringify(`${quoted(exposure.name)} IS NOT NULL`)}`
     : 'Everybody: "true"';
   return `# yaml-language-server: $schema=${SCHEMA_FILE}
@@ -64,7 +64,7 @@ cohort:
     SELECT subject, ${selected}
     FROM ${quoted(table.name)}${columns.length > 0 ? '' : ' GROUP BY subject'}
   criteria:
-    ${known}
+    ${criterion}
 
 # The columns' roles are only examples. Choose your own exposure, outcome and confounders.
 steps:

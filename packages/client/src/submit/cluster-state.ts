@@ -42,8 +42,8 @@ export const vaultRequirementsOf = (spec: TaskSpec, plan: Plan | undefined): Vau
 });
 
 /**
- * `shown` has the odometers of each domain that the plan reads. With `vaults`, only those count
- * that the task would ask.
+ * Estimates the budget that the Vaults have left for the task. `shown` has the odometers of each
+ * domain that the plan reads. With `vaults`, only those count that the task would ask.
  */
 export const budgetFrom = (
   shown: readonly (readonly PublicOdometer[])[],

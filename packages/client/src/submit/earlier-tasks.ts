@@ -16,7 +16,10 @@ export interface EarlierTasks extends Required<Pick<TaskRunner, 'isResuming'>> {
   readonly run: (task: Task, index: number) => Promise<TaskProof>;
 }
 
-/** It uses no stored result, so that planning a manifest again asks for the same Tasks. */
+/**
+ * A runner that signs each Task and hands it to the caller. It uses no stored result, so that
+ * planning a manifest again asks for the same Tasks.
+ */
 export const delegatingRunner = (
   connection: Connection,
   quoteContext: QuoteContext,

@@ -44,7 +44,7 @@ const MIN_VAULT_SUBJECTS = 500;
 const MAX_NAMED = 4;
 const RAISE_EPSILON = 'Raise epsilon';
 
-const grouped = (n: number): string => Math.ceil(n).toLocaleString('en-US');
+const wholeNumberText = (n: number): string => Math.ceil(n).toLocaleString('en-US');
 
 const measureError = (measure: PlanMeasure, of: NoiseParameters): NumberError => {
   const name = `the ${measureName(measure)}`;
@@ -52,15 +52,15 @@ const measureError = (measure: PlanMeasure, of: NoiseParameters): NumberError =>
   if (measure.kind === 'quantile') {
     const subjects = rankHalfWidth(measure, of);
     const meaning = `subjects in the rank of ${name}: ±${(subjects / 1000).toFixed(3)} over 1,000 subjects`;
-    return { name, subjects, advice, figure: `±${grouped(subjects)}`, meaning };
+    return { name, subjects, advice, figure: `±${wholeNumberText(subjects)}`, meaning };
   }
   const width = sumHalfWidth(measure, of);
-  const meaning = `on each total of ${measure.column}: about ±${grouped(width / 1000)} on an average over 1,000 subjects`;
+  const meaning = `on each total of ${measure.column}: about ±${wholeNumberText(width / 1000)} on an average over 1,000 subjects`;
   return {
     name,
     subjects: width / Math.max(1, -measure.low, measure.high),
     advice,
-    figure: `±${grouped(width)}`,
+    figure: `±${wholeNumberText(width)}`,
     meaning,
   };
 };
@@ -68,18 +68,18 @@ const measureError = (measure: PlanMeasure, of: NoiseParameters): NumberError =>
 /** Every number of a vector gets the same noise, which depends on the vector's bound. */
 const vectorErrors = (vector: PlanVector, plan: Plan, sum: NoisedSum): NumberError[] => {
   const width = vectorHalfWidth(vector, sum);
-  const shared = { figure: `±${grouped(width)}`, meaning: 'on each sum of the vector, in 95 of 100 cases' };
+  const shared = { figure: `±${wholeNumberText(width)}`, meaning: 'on each sum of the vector, in 95 of 100 cases' };
   const bounds = featureBounds(plan) ?? [];
   if (bounds.length < 2)
     return [{ ...shared, name: 'each sum', subjects: width / vector.bound, advice: RAISE_EPSILON }];
   const largest = Math.max(...bounds);
   const nameOf = (i: number): string => vector.names?.[i] ?? `number ${i}`;
-  const apart = `The noise follows ${nameOf(bounds.indexOf(largest))}, of up to ${grouped(largest)} a subject: lower its "most", or ask for it in a task of its own`;
+  const adviceOnLargest = `The noise follows ${nameOf(bounds.indexOf(largest))}, of up to ${wholeNumberText(largest)} a subject: lower its "most", or ask for it in a task of its own`;
   return bounds.map((most, i) => ({
     ...shared,
     name: nameOf(i),
     subjects: width / Math.min(most, vector.bound),
-    advice: largest > 2 * most ? apart : `${RAISE_EPSILON}, or ask for fewer features`,
+    advice: largest > 2 * most ? adviceOnLargest : `${RAISE_EPSILON}, or ask for fewer features`,
   }));
 };
 
@@ -89,7 +89,7 @@ const errorsOf = (plan: Plan, sum: NoisedSum): NumberError[] => {
   const width = countHalfWidth(noised);
   const meaning = 'on each count, in 95 of 100 cases';
   return [
-    { name: 'each count', subjects: width, advice: RAISE_EPSILON, figure: `±${grouped(width)}`, meaning },
+    { name: 'each count', subjects: width, advice: RAISE_EPSILON, figure: `±${wholeNumberText(width)}`, meaning },
     ...(plan.measures ?? []).map((measure) => measureError(measure, noised)),
     ...(vector ? vectorErrors(vector, plan, sum) : []),
   ];
@@ -99,7 +99,7 @@ const drowningWarnings = (drowned: readonly NumberError[]): Note[] =>
   [...Map.groupBy(drowned, ({ advice }) => advice)].map(([advice, errors]) => {
     const names = errors.slice(0, MAX_NAMED).map(({ name }) => name);
     const more = errors.length > names.length ? ` and ${errors.length - names.length} more` : '';
-    const subjects = grouped(Math.min(...errors.map((error) => error.subjects)));
+    const subjects = wholeNumberText(Math.min(...errors.map((error) => error.subjects)));
     return noteOf(
       'noise-expected',
       `Noise will drown ${names.join(', ')}${more}, unless far more than ${subjects} subjects stand behind the number. ${advice}.`,
@@ -125,12 +125,12 @@ const thresholdForecast = (
   const needed = (overEpsilon(needs) * 1e6) / bestPerMillion;
   const warning = noteOf(
     'empty-audience-expected',
-    `A Vault in which fewer than ${grouped(needed)} subjects take part will often select nobody. Raise best or epsilon, or select by ${instead}.`,
+    `A Vault in which fewer than ${wholeNumberText(needed)} subjects take part will often select nobody. Raise best or epsilon, or select by ${instead}.`,
   );
   return {
     errors: [
       {
-        figure: `±${grouped(overEpsilon(misses))}`,
+        figure: `±${wholeNumberText(overEpsilon(misses))}`,
         meaning: "subjects in the size of each Vault's audience, as a rule",
       },
     ],

@@ -37,6 +37,6 @@ export const planManifestFit = async (
       { kube, keys, now: settings.now() },
     );
   };
-  const seen = isOffline(settings) ? undefined : await tryCluster(settings, quoteWith);
-  return (seen ?? (await quoteWith(undefined))).planned;
+  const clusterQuote = isOffline(settings) ? undefined : await tryCluster(settings, quoteWith);
+  return (clusterQuote ?? (await quoteWith(undefined))).planned;
 };

@@ -72,7 +72,7 @@ export type MissingBounds = 'find' | 'refuse' | 'stand-in';
 const boundsUnknown = (message: string): ScsError => new ScsError('BoundsUnknown', message);
 const invalid = (message: string): ScsError => new ScsError('ManifestInvalid', message);
 
-/** A quote's advice names the flags of `sql`. */
+/** A quote's advice names the flags of `sql`, so these sentences add the manifest's fields. */
 const MANIFEST_ADVICE: Partial<Record<ErrorCode, string>> = {
   BudgetExhausted: 'In a manifest, lower spec.privacy.epsilon: half of it takes a quarter of the budget.',
   FeeAboveMaximum: 'In a manifest, the limit is spec.maxFee.',
@@ -95,7 +95,8 @@ const termsOf = ({ spec, asksAll }: SqlManifest, genesis: Genesis): Terms => ({
 });
 
 /**
- * The manifest's epsilon and fee cover both Tasks, so the answering one gets what the first leaves.
+ * Runs the Tasks that must come first, and completes the spec. The manifest's epsilon and fee cover
+ * all Tasks, so the answering one gets what the others leave. Throws ScsError.
  */
 const withBoundsFound = async (
   settings: Settings,
@@ -127,21 +128,21 @@ const withBoundsFound = async (
       throw boundsUnknown(
         `An error in percent needs the size of the answer, which a first Task finds. Add --find-bounds, or leave out --within and --questions.`,
       );
-    const way = runner
+    const advice = runner
       ? `Add --find-bounds to ${spend} up to a fifth of the budget for a Task that finds them`
       : `No cluster shows the Vaults, so no Task can find them. Name the cluster with --context${missingBounds === 'refuse' ? ' and add --find-bounds' : ''}`;
     throw boundsUnknown(
-      `The bounds of ${[...new Set(labels)].join(', ')} are not known. ${way}, or give each bound, as in --bound "${labels[0]}=1000".`,
+      `The bounds of ${[...new Set(labels)].join(', ')} are not known. ${advice}, or give each bound, as in --bound "${labels[0]}=1000".`,
     );
   }
   const obstacle = obstacleTo(plannedRequests(preparation), quoteContext);
   // The budget that the Vaults show lacks what a resumed report has spent already.
   if (obstacle && !runner.isResuming) throw forManifest(obstacle);
-  const first =
+  const firstTasks =
     (preparation.search ?? preparation.preliminary)
       ? `Other Tasks ${preparation.search ? 'find the keys' : 'run'}`
       : 'A Task finds the bounds';
-  settings.err(`${first} first, out of the manifest's budget${price > 0n ? ` and ${amount} of its maxFee` : ''}.`);
+  settings.err(`${firstTasks} first, out of the manifest's budget${price > 0n ? ` and ${amount} of its maxFee` : ''}.`);
   const { bounded } = await findBounds(preparation, runner);
   for (const warning of guessedWarning(faintSums(bounded))) settings.err(warning.text);
   const { text, plan, presentation, epsilon, histograms } = requestFor(bounded)!;
@@ -165,7 +166,10 @@ const budgetOf = (rho: number, { within, questions }: PlanOptions, quoteContext:
   return withTargetError(rho, { within, questions }, quoteContext);
 };
 
-/** The masters take a join's Vaults by name, and all of them must answer. */
+/**
+ * Writes a join's Vaults and quorum into the spec. The masters take a join's Vaults by name, and
+ * all of them must answer.
+ */
 const withJoined = (spec: TaskSpec, joined: readonly JoinMember[] | undefined, file: string): TaskSpec => {
   if (!joined)
     throw invalid(
@@ -187,9 +191,9 @@ const asJoin = (manifest: SqlManifest, { source }: Report): SqlManifest => {
   return { ...manifest, lookalike: source.lookalike, spec: { ...spec, class: 'query', sql: source.text } };
 };
 
-/** Throws ScsError. */
+/** Plans an audience, a fit or a report. Returns a spec without SQL unchanged. Throws ScsError. */
 export const planManifest = async (
-  given: Settings,
+  userSettings: Settings,
   manifest: SqlManifest,
   genesis: Genesis,
   missingBounds: MissingBounds,
@@ -198,21 +202,25 @@ export const planManifest = async (
   const { spec: written, file } = manifest;
   const signs = missingBounds !== 'stand-in';
   if (written.sql === undefined) return { spec: written };
-  const settings = isOffline(given) ? given : withTexts(given, { namespace: manifest.namespace });
-  const [{ catalogue, policy }, postgres] = await Promise.all([rulesFor(given, genesis, options), loadPostgres()]);
-  const today = todayOf(options.today, given.now());
+  const settings = isOffline(userSettings) ? userSettings : withTexts(userSettings, { namespace: manifest.namespace });
+  const [{ catalogue, policy }, postgres] = await Promise.all([
+    rulesFor(userSettings, genesis, options),
+    loadPostgres(),
+  ]);
+  const today = todayOf(options.today, userSettings.now());
   const source = { text: written.sql, name: `spec.sql of ${file}`, models: manifest.models };
   const warn = (notes: readonly Note[]): void => {
     options.onNotes?.(notes);
-    for (const { text } of notes) given.err(`Warning: ${text}`);
+    for (const { text } of notes) userSettings.err(`Warning: ${text}`);
   };
+  // Audiences and fits plan rows, and need no bounds.
   if (written.audience) {
     const audience = planAudience(source, written.audience, catalogue, postgres, today);
     warn(audience.warnings);
     return { spec: { ...withSignedText(manifest, audience), sqlPlan: audience.sqlPlan } };
   }
   const lookalike = written.fit && planLookalike(source, written.fit, catalogue, postgres, today);
-  if (lookalike) return planManifest(given, asJoin(manifest, lookalike), genesis, missingBounds, options);
+  if (lookalike) return planManifest(userSettings, asJoin(manifest, lookalike), genesis, missingBounds, options);
   if (written.fit) {
     const { fit, plan, warnings, ...text } = await planManifestFit(
       settings,
@@ -231,32 +239,33 @@ export const planManifest = async (
   const report = planReport({ ...source, lookalike: manifest.lookalike }, catalogue, postgres, today);
   // `resolve` shows these in its forecast.
   if (signs) warn(distinctNotes(report.statements.flatMap(({ warnings }) => warnings)));
-  const chosen = withSignedText(manifest, report);
+  const withText = withSignedText(manifest, report);
   if (!report.table) throw invalid(`spec.sql of ${file} reads no table. See kubectl symphony tables.`);
+  // Keep a plan that the manifest brings, if it follows from the text.
   const isPlanned =
-    chosen.sqlPlan !== undefined && !planMismatch(chosen.sqlPlan, nextToAsk(report), tablesOf(catalogue));
+    withText.sqlPlan !== undefined && !planMismatch(withText.sqlPlan, nextToAsk(report), tablesOf(catalogue));
   const presented = (spec: TaskSpec): CompletedSpec => {
     const plan = decodeReportPlan(spec.sqlPlan ?? '');
     return { spec, presentation: presentationOf(withKeysOf(nextToAsk(report), plan).statements, plan) };
   };
   const { within, questions } = options;
-  if (isPlanned && (!report.join || chosen.join) && (within ?? questions) !== undefined)
+  if (isPlanned && (!report.join || withText.join) && (within ?? questions) !== undefined)
     throw new UsageError(
       `${file} has spec.sqlPlan, so its budget is split already. Remove that field to use --within or --questions.`,
     );
-  if (isPlanned && !report.join) return presented(chosen);
-  if (isPlanned && chosen.join)
-    return presented(manifest.asksAll ? withJoined(chosen, chosen.join.vaults, file) : chosen);
+  if (isPlanned && !report.join) return presented(withText);
+  if (isPlanned && withText.join)
+    return presented(manifest.asksAll ? withJoined(withText, withText.join.vaults, file) : withText);
   // A manifest without a quorum has the default, and in a join that stands for all.
-  const asksAll = manifest.asksAll || (report.join !== undefined && chosen.coordination.quorum === DEFAULT_QUORUM);
-  const terms = termsOf({ ...manifest, spec: chosen, asksAll }, genesis);
-  const keys = signs ? keysOf(given) : keysIfGiven(given);
+  const asksAll = manifest.asksAll || (report.join !== undefined && withText.coordination.quorum === DEFAULT_QUORUM);
+  const terms = termsOf({ ...manifest, spec: withText, asksAll }, genesis);
+  const keys = signs ? keysOf(userSettings) : keysIfGiven(userSettings);
   const quoteWith = (kube?: KubeAccess) => reportQuoteContext(report, policy, terms, kube);
   // A plan that must come out the same again can't do without a cluster that is slow.
   const askCluster = () => (options.earlierTasks ? quoteWith(connect(settings)) : tryCluster(settings, quoteWith));
-  const seen = isOffline(given) ? undefined : await askCluster();
-  const quoteContext = seen ?? (await quoteWith());
-  const spec = report.join ? withJoined(chosen, quoteContext.terms.joined, file) : chosen;
+  const clusterContext = isOffline(userSettings) ? undefined : await askCluster();
+  const quoteContext = clusterContext ?? (await quoteWith());
+  const spec = report.join ? withJoined(withText, quoteContext.terms.joined, file) : withText;
   const runnerWith = (folder: string): TaskRunner => {
     const { signal, now } = settings;
     const { onProgress, earlierTasks } = options;
@@ -266,10 +275,11 @@ export const planManifest = async (
       : clusterRunner(connection, quoteContext, manifest.name);
   };
   const runner = quoteContext.availability && keys ? runnerWith(keys) : undefined;
-  const asked = parseEpsilon(spec.privacy.epsilon);
-  const rho = rhoFor(asked);
+  // Split the manifest's budget among the sums, and find the bounds that are missing.
+  const askedEpsilon = parseEpsilon(spec.privacy.epsilon);
+  const rho = rhoFor(askedEpsilon);
   if (rho > quoteContext.taskRho)
-    refuse({ code: 'EpsilonAboveMaximum', asked, maximum: policy.privacy.maxEpsilonPerTask });
+    refuse({ code: 'EpsilonAboveMaximum', asked: askedEpsilon, maximum: policy.privacy.maxEpsilonPerTask });
   const budgetRequest = {
     ...budgetOf(rho, options, quoteContext),
     fresh: true,
@@ -277,8 +287,8 @@ export const planManifest = async (
     bounds: options.bounds ?? new Map<string, number>(),
   };
   // Without a runner, nothing shows whether a Vault takes only approved statements.
-  const shown = runner ? groupHas(settings, genesis, 'cellLosses') : Promise.resolve(false);
-  const hasCellLosses = await (options.earlierTasks ? shown : shown.catch(withoutFeature));
+  const cellLossesInGroup = runner ? groupHas(settings, genesis, 'cellLosses') : Promise.resolve(false);
+  const hasCellLosses = await (options.earlierTasks ? cellLossesInGroup : cellLossesInGroup.catch(withoutFeature));
   const preparation = await prepare(
     report,
     budgetRequest,

@@ -6,6 +6,8 @@ const withSortedKeys = (_key: string, value: unknown): unknown =>
     ? Object.fromEntries(Object.entries(value).toSorted(([a], [b]) => (a < b ? -1 : 1)))
     : value;
 
-/** It fits into a label. Signers store it, so a change here would ask every question again. */
+/**
+ * A digest that fits into a label. Signers store it, so a change would ask every question again.
+ */
 export const questionId = (namespace: string, name: string, spec: unknown): string =>
   hash('sha256', JSON.stringify([namespace, name, spec], withSortedKeys)).slice(0, 40);

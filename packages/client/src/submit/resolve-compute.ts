@@ -55,9 +55,9 @@ type Line = readonly [name: string, value: string];
 /** Describes a list of alternative predicates in words. */
 type DescribePredicates = (alternatives: readonly PlanPredicate[]) => string;
 
-const inputLines = (input: PlanInput, place: number, words: DescribePredicates): Line[] => {
+const inputLines = (input: PlanInput, place: number, describe: DescribePredicates): Line[] => {
   const name = `input ${place}`;
-  if (input.kind === 'group') return input.groups.map((group, i) => [i === 0 ? name : '', `${i}: ${words(group)}`]);
+  if (input.kind === 'group') return input.groups.map((group, i) => [i === 0 ? name : '', `${i}: ${describe(group)}`]);
   if (input.kind === 'day') return [[name, `${input.column} as days since 1970, in steps of ${input.step}`]];
   return [[name, `${input.column}, clipped to ${input.low}..${input.high}`]];
 };
@@ -66,7 +66,7 @@ const inputLines = (input: PlanInput, place: number, words: DescribePredicates):
 const readsKept = ({ where }: PlanFeature): boolean =>
   where.flat().some(({ column }) => column.startsWith(keptColumn('')));
 
-const programLines = (program: PlanProgram, words: DescribePredicates): Line[] => {
+const programLines = (program: PlanProgram, describe: DescribePredicates): Line[] => {
   if (program.kind === 'module') {
     const { digest, fuel, pages, mostRecords, inputs } = program;
     return [
@@ -76,7 +76,7 @@ const programLines = (program: PlanProgram, words: DescribePredicates): Line[] =
         'time',
         `${Math.ceil(programMs(program, 1_000_000) / 1000)} s for a million subjects, whatever the program does`,
       ],
-      ...inputs.flatMap((input, place) => inputLines(input, place, words)),
+      ...inputs.flatMap((input, place) => inputLines(input, place, describe)),
     ];
   }
   if (program.kind === 'training') return [];
@@ -87,7 +87,7 @@ const programLines = (program: PlanProgram, words: DescribePredicates): Line[] =
   const features = program.features
     .filter((feature) => !readsKept(feature))
     .map(({ name, kind, column, where, most }): Line => {
-      const conditions = where.length === 0 ? '' : ` where ${where.map(words).join(' and ')}`;
+      const conditions = where.length === 0 ? '' : ` where ${where.map(describe).join(' and ')}`;
       return ['feature', `${name}: ${kind} of ${column ?? 'records'}${conditions}, at most ${most}`];
     });
   const ranges = program.kind === 'rule' ? program.ranges : [];
@@ -97,7 +97,7 @@ const programLines = (program: PlanProgram, words: DescribePredicates): Line[] =
       const feature = program.features[place]!;
       return [
         'rule',
-        words(readsKept(feature) ? feature.where.flat() : [{ op: 'range', column: feature.name, ...range }]),
+        describe(readsKept(feature) ? feature.where.flat() : [{ op: 'range', column: feature.name, ...range }]),
       ];
     }),
   ];
@@ -113,25 +113,28 @@ const outputText = (output: PlanOutput): string => {
   return atLeast === undefined ? who : `${who} whose number is at least ${atLeast}`;
 };
 
-const trainingLines = ({ kind, features, label, known, rounds }: PlanTraining, words: DescribePredicates): Line[] => {
+const trainingLines = (
+  { kind, features, label, known, rounds }: PlanTraining,
+  describe: DescribePredicates,
+): Line[] => {
   const model: Line = ['model', `${KIND_NAMES[kind]}, in ${rounds === 1 ? 'one round' : `at most ${rounds} rounds`}`];
   if (!label) return [model, ['items', features.map(({ name }) => name).join(', ')]];
   if (label.kind === 'column')
     return [model, ['columns', [...new Set([...features, label].map(({ name }) => name))].join(', ')]];
-  const record = ({ where }: PlanFeature): string => `a record where ${where.map(words).join(' and ')}`;
+  const record = ({ where }: PlanFeature): string => `a record where ${where.map(describe).join(' and ')}`;
   return [
     model,
-    ...programLines({ kind: 'features', features }, words),
+    ...programLines({ kind: 'features', features }, describe),
     ['label', `yes with ${record(label)}${known ? `; missing without ${record(known)}` : ''}`],
   ];
 };
 
-export const computeLines = (compute: PlanCompute, words: DescribePredicates): Line[] => {
+export const computeLines = (compute: PlanCompute, describe: DescribePredicates): Line[] => {
   const { program, output, kept } = compute;
   const training = trainingOf(compute);
   return [
     ...(kept ? [['reads', `${kept.names.join(', ')} of the kept features ${kept.name}`] as const] : []),
-    ...programLines(program, words),
-    ...(training ? trainingLines(training, words) : [['output', outputText(output)] as const]),
+    ...programLines(program, describe),
+    ...(training ? trainingLines(training, describe) : [['output', outputText(output)] as const]),
   ];
 };

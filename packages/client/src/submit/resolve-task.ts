@@ -123,9 +123,10 @@ export const refuse = (rejection: Rejection): never => {
 };
 
 /**
- * `sizeBands` has the public size band of each Vault that would be asked, if known. `own` looks up
- * the Vaults' own attributes (S3). Throws ScsError with the code and message with which the masters
- * would reject the task.
+ * Applies the masters' checks, and predicts the plan, the price and the accuracy. `sizeBands` has
+ * the public size band of each Vault that would be asked, if known. `own` looks up the Vaults' own
+ * attributes (S3). Throws ScsError with the code and message with which the masters would reject
+ * the task.
  */
 export const resolveTask = (
   spec: TaskSpec,
@@ -148,16 +149,16 @@ export const resolveTask = (
   const { quorum } = spec.coordination;
   if (plan.vault !== undefined && quorum > 1)
     refuse({ code: 'QuorumUnreachable', quorum, possible: 1, why: singleVaultMessage(plan.vault) });
-  const most = largestBands(spec, genesis, plan);
+  const worstCaseBands = largestBands(spec, genesis, plan);
   const quotes = quotesOf(spec, genesis, plan, sizeBands);
   if (plan.compute) checkModule(spec, plan.compute);
-  const tooMuch = costRejection(plan) ?? loadRejection(plan, sizeBands ?? [0], spec.deadlineSeconds, policy);
-  if (tooMuch) refuse(tooMuch);
+  const overLimit = costRejection(plan) ?? loadRejection(plan, sizeBands ?? [0], spec.deadlineSeconds, policy);
+  if (overLimit) refuse(overLimit);
   const maxFee = parseSym(spec.maxFee);
-  const least = quotes[0]!.amount;
-  if (least > maxFee) refuse({ code: 'FeeAboveMaximum', quote: least, maximum: maxFee });
-  const forecast = forecastOf(plan, policy, sizeBands ?? most);
-  const expected = expectedOf(plan, policy, sizeBands, most.length, 'unknown');
+  const lowestPrice = quotes[0]!.amount;
+  if (lowestPrice > maxFee) refuse({ code: 'FeeAboveMaximum', quote: lowestPrice, maximum: maxFee });
+  const forecast = forecastOf(plan, policy, sizeBands ?? worstCaseBands);
+  const expected = expectedOf(plan, policy, sizeBands, worstCaseBands.length, 'unknown');
   const share = shareOf(policy, plan);
   return {
     expected,
@@ -195,15 +196,18 @@ const canShare = (plan: Plan, count: number, policy: Policy): boolean => {
   return sharedNoiseOf(plan, { vaults, quorum: count, submitter: undefined }, policy) !== undefined;
 };
 
-/** With unknown shares, the error is that of whole noise, and the loss that of shared noise. */
+/**
+ * Predicts the errors and the privacy loss. With unknown shares, the error is that of whole noise,
+ * and the loss that of shared noise.
+ */
 const expectedOf = (
   plan: Plan,
   policy: Policy,
   sizeBands: readonly number[] | undefined,
-  most: number,
+  vaultsAtMost: number,
   shares: NoiseShares | 'unknown' | undefined,
 ): ExpectedAccuracy => {
-  const vaults = sizeBands?.length ?? most;
+  const vaults = sizeBands?.length ?? vaultsAtMost;
   const noiseShares = shares === 'unknown' ? undefined : shares;
   const mayShareNoise = shares === 'unknown' && canShare(plan, vaults, policy);
   const subjectsAtMost = sizeBands?.reduce((sum, band) => sum + bandSubjects(policy, band), 0);
@@ -286,7 +290,7 @@ const quotesOf = (
 ): PriceQuote[] => {
   const { quorum } = spec.coordination;
   const { policy } = genesis;
-  const bands = policy.fees.query.perSizeBand.length;
+  const bandCount = policy.fees.query.perSizeBand.length;
   const price = (of: readonly number[]): bigint =>
     priceOf(
       policy,
@@ -294,11 +298,11 @@ const quotesOf = (
       plan,
     );
   if (sizeBands) {
-    const unpriced = sizeBands.find((band) => band >= bands);
+    const unpriced = sizeBands.find((band) => band >= bandCount);
     if (unpriced !== undefined)
       throw new ScsError(
         'SizeBandUnknown',
-        `Size band ${unpriced} has no price; the policy has bands 0 to ${bands - 1}.`,
+        `Size band ${unpriced} has no price; the policy has bands 0 to ${bandCount - 1}.`,
       );
     if (sizeBands.length < quorum)
       refuse({
@@ -310,14 +314,14 @@ const quotesOf = (
     return [{ over: `${sizeBands.length} Vaults of size bands ${sizeBands.join(', ')}`, amount: price(sizeBands) }];
   }
   if (plan.vault !== undefined)
-    return [{ over: `Vault ${plan.vault}, at the largest size band`, amount: price([bands - 1]) }];
-  const most = largestBands(spec, genesis, plan);
+    return [{ over: `Vault ${plan.vault}, at the largest size band`, amount: price([bandCount - 1]) }];
+  const worstCaseBands = largestBands(spec, genesis, plan);
   return [
     {
       over: `${quorum === 1 ? '1 Vault' : `${quorum} Vaults`} of the smallest size band`,
       amount: price(Array.from({ length: quorum }, () => 0)),
     },
-    { over: `${most.length} Vaults of the largest size band`, amount: price(most) },
+    { over: `${worstCaseBands.length} Vaults of the largest size band`, amount: price(worstCaseBands) },
   ];
 };
 
@@ -367,17 +371,25 @@ const describeReplenishment = ({ replenishment, policy }: ResolvedTask): string 
 const shareText = ({ share: { microRho, basisPoints }, plan }: ResolvedTask): string =>
   `${basisPoints / 100} % of each Vault's budget; this task takes ${percentText(plan.microRho, microRho)} of that`;
 
-/** Twice the Vaults lose twice the rho, or four times where the noise is shared (B1, B9). */
+/**
+ * States the loss of a person who is in more Vaults than the overlap bound. Twice the Vaults lose
+ * twice the rho, or four times where the noise is shared (B1, B9).
+ */
 const beyondLines = ({ plan, policy, expected: { vaults, noiseShares, mayShareNoise } }: ResolvedTask): string[] => {
-  const most = plan.overlapBound;
-  const more = Math.min(vaults, 2 * plan.overlapBound);
-  if (more <= most) return [];
-  const { pureEpsilon, microRho } = spendingOf(plan, more);
+  const overlapBound = plan.overlapBound;
+  const vaultCount = Math.min(vaults, 2 * plan.overlapBound);
+  if (vaultCount <= overlapBound) return [];
+  const { pureEpsilon, microRho } = spendingOf(plan, vaultCount);
   const spending =
     noiseShares || mayShareNoise
-      ? { microRho: (microRho * BigInt(more) + BigInt(most - 1)) / BigInt(most), vaults: more }
-      : { microRho, pureEpsilon, vaults: more };
-  return [line('', `at most ${lossText(privacyLoss(spending, policy.privacy.deltaExponent))} for a person in ${more}`)];
+      ? {
+          microRho: (microRho * BigInt(vaultCount) + BigInt(overlapBound - 1)) / BigInt(overlapBound),
+          vaults: vaultCount,
+        }
+      : { microRho, pureEpsilon, vaults: vaultCount };
+  return [
+    line('', `at most ${lossText(privacyLoss(spending, policy.privacy.deltaExponent))} for a person in ${vaultCount}`),
+  ];
 };
 
 const line = (name: string, value: string): string => `${name.padEnd(18)}${value}`;

@@ -62,6 +62,7 @@ const previewSubmission = async (
   }
 };
 
+/** The number that `quorum: all` stands for. Without a cluster it is guessed from the genesis. */
 const countQuorumVaults = (
   { err }: Settings,
   { resolved, refusal, vaults }: SubmitPreview,
@@ -93,9 +94,9 @@ export const signManifest = async (
     );
   const asksAll = asksAllVaults(written);
   const models = modelsOfManifest(written, file);
-  let seen: Promise<SubmitPreview> | undefined;
+  let cachedPreview: Promise<SubmitPreview> | undefined;
   const preview = (spec: TaskSpec): Promise<SubmitPreview> =>
-    (seen ??= previewSubmission(settings, spec, resolveSpec(settings, spec, genesis, options)));
+    (cachedPreview ??= previewSubmission(settings, spec, resolveSpec(settings, spec, genesis, options)));
   const task = await signTask({
     yaml,
     file,
@@ -115,7 +116,7 @@ export const signManifest = async (
   return { task, preview: () => preview(task.spec) };
 };
 
-/** Throws ScsError. */
+/** Creates the Task, and returns it with the warnings of its preview. Throws ScsError. */
 export const submitSigned = async (
   kube: KubeAccess,
   { task, preview }: SignedManifest,

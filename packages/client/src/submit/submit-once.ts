@@ -32,7 +32,10 @@ const askedBy = (spec: Readonly<Record<string, unknown>>, file: string, options:
   };
 };
 
-/** It reads the files that the manifest names. Throws ScsError. */
+/**
+ * Returns the Task of an identical earlier manifest unless that failed, or else signs and submits.
+ * Reads the files that the manifest names. Throws ScsError.
+ */
 export const submitOnce = async (
   settings: Settings,
   manifest: Omit<ManifestToSign, 'mayNameFiles'>,

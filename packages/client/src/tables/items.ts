@@ -12,7 +12,7 @@ export type Item = { readonly line: number } & (
   | { readonly kind: 'map'; readonly entries: ReadonlyMap<string, Item> }
 );
 
-/** The message says what to write. */
+/** A fault at one line of the file. Its message says what to write. */
 export class LineFault extends Error {
   readonly line: number;
   constructor({ line }: Pick<Item, 'line'>, message: string) {
@@ -72,7 +72,10 @@ const parseDocuments = (text: string): Documents => {
   return { documents, faults };
 };
 
-/** A command first asks what kind of file it has, and then reads the same text again. */
+/**
+ * Caches the last text. A command first asks what kind of file it has, and then reads the same text
+ * again.
+ */
 let last: { readonly text: string; readonly read: Documents } | undefined;
 
 /** Returns the documents that are not empty. They mean nothing if there are faults. */
@@ -132,7 +135,9 @@ export const unknownKeys = (entries: ReadonlyMap<string, Item>, known: readonly 
       return new LineFault(item, `${key} does not belong here; ${advice}`);
     });
 
-/** The protocol's schemas hold the limits of sizes and lengths. */
+/**
+ * Validates a value by one of the protocol's schemas, which hold the limits of sizes and lengths.
+ */
 export const within = <Schema extends z.ZodType>(schema: Schema, value: unknown, item: Item): z.infer<Schema> => {
   const parsed = schema.safeParse(value);
   if (parsed.success) return parsed.data;
@@ -145,8 +150,8 @@ export const within = <Schema extends z.ZodType>(schema: Schema, value: unknown,
   throw new LineFault(item, problems.join('; '));
 };
 
-const unfitName = (fit: string, item: Item): LineFault =>
-  new LineFault(item, `a name has lowercase letters, digits and _, and begins with a letter; write ${fit}`);
+const unfitName = (suggestion: string, item: Item): LineFault =>
+  new LineFault(item, `a name has lowercase letters, digits and _, and begins with a letter; write ${suggestion}`);
 
 /** Checks the name of a table. */
 export const nameOf = (name: string, item: Item): string => {
@@ -154,7 +159,7 @@ export const nameOf = (name: string, item: Item): string => {
   const words = name.toLowerCase().match(/[a-z0-9.]+/g) ?? ['name'];
   throw unfitName(words.join('_').replace(/^(?![a-z])/, 'n'), item);
 };
-/** A column or a field may also have the letters of any other script. */
+/** Checks the name of a column or a field, which may have the letters of any script. */
 export const columnNameOf = (written: string, item: Item): string => {
   const name = written.normalize('NFC');
   if (!/[A-Z]/.test(name) && /^\p{L}[\p{L}\p{M}\p{Nd}_]*(\.\p{L}[\p{L}\p{M}\p{Nd}_]*)*$/u.test(name)) return name;

@@ -41,7 +41,7 @@ const readTarget = (item: Item): Pick<Link, 'table' | 'maxMatches'> => {
   return { table: nameOf(textOf(table, BRIDGE), table), maxMatches };
 };
 
-/** `place` has the fault if there is no link to go through. */
+/** Reads a table's links. If none fits `person.through`, the fault is reported at `place`. */
 export const readLinks = (item: Item | undefined, person: Person, place: Item): Link[] => {
   const links = [...(item ? entriesOf(item, LINKS) : [])].map(([names, target]): Link => {
     const columns = columnsIn(names, target, person);

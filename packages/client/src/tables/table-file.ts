@@ -71,27 +71,29 @@ class Findings {
   }
 }
 
+/** Reads one document, and adds its faults to `findings`. */
 const readTable = (document: Item, findings: Findings): TableDefinition | undefined => {
-  const named = document.kind === 'map' ? document.entries.get('table') : undefined;
+  const nameItem = document.kind === 'map' ? document.entries.get('table') : undefined;
   const name = findings.read('table', document, () => {
-    if (!named) throw new LineFault(document, 'begin each document with its name, as in table: study.patient');
-    return within(TableDefinition.shape.name, nameOf(textOf(named, 'table: study.patient'), named), named);
+    if (!nameItem) throw new LineFault(document, 'begin each document with its name, as in table: study.patient');
+    return within(TableDefinition.shape.name, nameOf(textOf(nameItem, 'table: study.patient'), nameItem), nameItem);
   });
   if (document.kind !== 'map') return undefined;
   const { entries } = document;
   const label = name ?? 'table';
-  const earlier = name && findings.lines.get(name);
-  if (earlier) findings.add(label, new LineFault(document, `line ${earlier} describes this table already; keep one`));
+  const earlierLine = name && findings.lines.get(name);
+  if (earlierLine)
+    findings.add(label, new LineFault(document, `line ${earlierLine} describes this table already; keep one`));
   findings.lines.set(label, document.line);
   for (const fault of unknownKeys(entries, KEYS)) findings.add(label, fault);
-  const setting = <Key extends 'description' | 'maxRows' | 'key' | 'joins' | 'overlapBound' | 'parent'>(
+  const readSetting = <Key extends 'description' | 'maxRows' | 'key' | 'joins' | 'overlapBound' | 'parent'>(
     key: Key,
     read: (item: Item) => unknown,
   ) =>
     findings.read(`${label}.${key}`, entries.get(key) ?? document, () =>
       optional(entries, key, (item) => within(TableDefinition.shape[key], read(item), item)),
     );
-  const section = <Value>(key: string, read: (name: string, item: Item) => Value): Value[] => {
+  const readSection = <Value>(key: string, read: (name: string, item: Item) => Value): Value[] => {
     const item = entries.get(key);
     const parts = item && findings.read(`${label}.${key}`, item, () => entriesOf(item, `${key}: { age: integer }`));
     return [...(parts ?? [])].flatMap(
@@ -105,7 +107,7 @@ const readTable = (document: Item, findings: Findings): TableDefinition | undefi
   const links = findings.read(`${label}.links`, entries.get('links') ?? document, () =>
     readLinks(entries.get('links'), person, subject ?? document),
   );
-  const { key } = setting('key', (item) => readKey(item, person)) ?? {};
+  const { key } = readSetting('key', (item) => readKey(item, person)) ?? {};
   // A table whose key is the person has one row for each.
   const isKeyedByPerson = String(key) === SUBJECT && kind !== 'without-people';
   const settings = {
@@ -113,14 +115,14 @@ const readTable = (document: Item, findings: Findings): TableDefinition | undefi
     ...(isKeyedByPerson ? { rows: 'one-per-subject' } : key !== undefined && { key }),
     ...(person.subject && { subject: person.subject }),
     ...(links?.length && { links }),
-    ...setting('maxRows', (item) => integerOf(item, 'maxRows: 20')),
-    ...setting('description', descriptionOf),
-    ...setting('joins', (item) => namesOf(item, 'joins: [study.patient]')),
-    ...setting('overlapBound', (item) => integerOf(item, 'overlapBound: 3')),
-    ...setting('parent', (item) => nameOf(textOf(item, 'parent: study'), item)),
+    ...readSetting('maxRows', (item) => integerOf(item, 'maxRows: 20')),
+    ...readSetting('description', descriptionOf),
+    ...readSetting('joins', (item) => namesOf(item, 'joins: [study.patient]')),
+    ...readSetting('overlapBound', (item) => integerOf(item, 'overlapBound: 3')),
+    ...readSetting('parent', (item) => nameOf(textOf(item, 'parent: study'), item)),
   };
-  const fields = section('fields', readField);
-  const columns = section('columns', readColumn);
+  const fields = readSection('fields', readField);
+  const columns = readSection('columns', readColumn);
   const identifiers = columns.filter((column) => 'form' in column);
   const table = {
     name,

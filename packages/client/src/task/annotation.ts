@@ -1,5 +1,5 @@
 /**
- * How a presentation lies in a Task (ADR 0093). It is an annotation, so masters and CRDs of any
+ * How a Task stores a presentation (ADR 0093). It is an annotation, so masters and CRDs of any
  * release keep it without reading it:
  *
  *   {"format":1,"planner":2,"content":"<JSON, compressed by Brotli, in base64>","signature":"..."}
@@ -61,7 +61,10 @@ export const checkPresentation = (presentation: Presentation): void => {
   );
 };
 
-/** `spec` has its authorization, and `seed` is the key that signed it. Throws ScsError. */
+/**
+ * Encodes and signs the annotation. `spec` has its authorization, and `seed` is the key that signed
+ * it. Throws ScsError.
+ */
 export const presentationAnnotation = (spec: TaskSpec, presentation: Presentation, seed: string): string => {
   checkPresentation(presentation);
   const signed = {
@@ -85,7 +88,7 @@ const contentIn = ({ content }: Annotation): Presentation | undefined =>
     return Presentation.parse(JSON.parse(json.toString()));
   });
 
-/** For a manifest that its submitter has edited and signs again. Nothing vouches for it. */
+/** Decodes the annotation without checking its signature, for a manifest that is signed again. */
 export const unverifiedPresentation = (text: string): Presentation | undefined => {
   const annotation = parseJsonAs(Annotation, text);
   return annotation && contentIn(annotation);
@@ -95,7 +98,10 @@ export const unverifiedPresentation = (text: string): Presentation | undefined =
 export const plannedParts = (presentation: Presentation): unknown =>
   JSON.parse(presentationJson({ ...presentation, sealedHistograms: undefined }));
 
-/** The signature is checked first, against the key in the Task's authorization. */
+/**
+ * Reads a Task's presentation. The signature is checked first, against the key in the Task's
+ * authorization.
+ */
 export const presentationIn = ({ metadata, spec }: Pick<Task, 'metadata' | 'spec'>): CarriedPresentation => {
   const text = metadata.annotations?.[PRESENTATION];
   if (text === undefined) return { kind: 'absent' };

@@ -25,8 +25,8 @@ const remainingBudgetOf = (
 ): bigint => {
   const left = BigInt(limit) - BigInt(reserved) - BigInt(spent);
   const taken = submitter === undefined ? 0n : BigInt(actors.find(({ actor }) => actor === submitter)?.taken ?? 0);
-  const own = minBigInt(left, BigInt(actorShare) - taken);
-  return own > 0n ? own : 0n;
+  const usable = minBigInt(left, BigInt(actorShare) - taken);
+  return usable > 0n ? usable : 0n;
 };
 
 /**
@@ -52,13 +52,16 @@ export const tightestOdometers = (
   bound: BudgetBound,
   submitter?: string,
 ): readonly PublicOdometer[] => {
-  const [home = [], ...others] = domains.map((of) =>
-    of.filter((odometer) => odometer.usage === usage).map((o) => bounded(o, bound)),
+  const [home = [], ...others] = domains.map((odometers) =>
+    odometers.filter((odometer) => odometer.usage === usage).map((o) => bounded(o, bound)),
   );
-  return home.flatMap((own) => {
-    const all = [own, ...others.flatMap((of) => of.filter(({ vault }) => vault === own.vault))];
-    return all.length === domains.length
-      ? [all.reduce((a, b) => (remainingBudgetOf(b, submitter) < remainingBudgetOf(a, submitter) ? b : a))]
+  return home.flatMap((homeOdometer) => {
+    const ofVault = [
+      homeOdometer,
+      ...others.flatMap((odometers) => odometers.filter(({ vault }) => vault === homeOdometer.vault)),
+    ];
+    return ofVault.length === domains.length
+      ? [ofVault.reduce((a, b) => (remainingBudgetOf(b, submitter) < remainingBudgetOf(a, submitter) ? b : a))]
       : [];
   });
 };
@@ -83,13 +86,13 @@ export const estimateBudget = (
 export const estimateLines = ({ tasks, vaults, share }: BudgetEstimate): string[] => [
   `${'such tasks now'.padEnd(18)}${tasks} with the quorum${share ? '' : ", the submitter's share not counted"}`,
   ...vaults.map(
-    ({ vault, tasks: own, replenishEvery }) =>
-      `${''.padEnd(18)}${vault}: ${own} such tasks${replenishEvery === undefined ? '' : `; comes back with every ${replenishEvery} replenishments`}`,
+    ({ vault, tasks: count, replenishEvery }) =>
+      `${''.padEnd(18)}${vault}: ${count} such tasks${replenishEvery === undefined ? '' : `; comes back with every ${replenishEvery} replenishments`}`,
   ),
 ];
 /** Numbers are strings, because they may exceed the precision of JSON readers. */
 export const estimateJson = ({ tasks, vaults, share }: BudgetEstimate): object => ({
   tasks: String(tasks),
   shareCounted: share,
-  vaults: vaults.map(({ left, tasks: own, ...rest }) => ({ ...rest, left: String(left), tasks: String(own) })),
+  vaults: vaults.map(({ left, tasks: count, ...rest }) => ({ ...rest, left: String(left), tasks: String(count) })),
 });

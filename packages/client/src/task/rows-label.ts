@@ -15,7 +15,10 @@ export const LABELLED_AT_ONCE = { least: 20, most: 100, parallel: 10 } as const;
 
 export type TaskAccess = Pick<KubeAccess, 'namespace' | 'tasks' | 'labelTask'>;
 
-/** In this order, a Task that another process labels meanwhile is in at least one of the lists. */
+/**
+ * Selects the unlabelled Tasks, and then those with one of the values. In this order, a Task that
+ * another process labels meanwhile is in at least one of the lists.
+ */
 export const rowsSelectors = (values: readonly string[]): string[] => [
   `!${ROWS_LABEL}`,
   `${ROWS_LABEL} in (${values.join()})`,
@@ -31,9 +34,12 @@ export const tasksInAny = async (kube: TaskAccess, selections: readonly TaskSele
 };
 
 /** Sets some of the labels, if enough are due. */
-export const setRowsLabels = async (kube: TaskAccess, all: IteratorObject<readonly [Task, string]>): Promise<void> => {
+export const setRowsLabels = async (
+  kube: TaskAccess,
+  labels: IteratorObject<readonly [Task, string]>,
+): Promise<void> => {
   const { least, most, parallel } = LABELLED_AT_ONCE;
-  const due = all.take(most).toArray();
+  const due = labels.take(most).toArray();
   if (due.length < least) return;
   try {
     while (due.length > 0)

@@ -28,7 +28,10 @@ const Stored = z.array(z.array(Histogram.nullable()));
 const MAX_JSON_BYTES = 4 * 1024 * 1024;
 const BROTLI = { params: { [constants.BROTLI_PARAM_QUALITY]: 9 } };
 
-/** Undefined if no Task has room for them. The answer then says that it may be biased. */
+/**
+ * Compresses the histograms, and seals them to the result key. Undefined if no Task has room for
+ * them. The answer then says that it may be biased.
+ */
 export const sealHistograms = async (histograms: PlanHistograms, resultKey: string): Promise<string | undefined> => {
   const sealed = await seal(resultKey, 'task-histograms', brotliCompressSync(JSON.stringify(histograms), BROTLI));
   const text = Buffer.from(packSealed(sealed)).toString('base64');

@@ -119,7 +119,7 @@ export const vaultsByGenesis = ({ actors, catalogue }: Genesis, spec: TaskSpec):
   return Math.max(1, mostVaults(spec.coordination.vaults, Math.min(enterprises, bound)));
 };
 
-/** `written` has lost the authorization of an earlier signature, and gets it back. */
+/** The Task as the manifest gave it: `written`, with the authorization of any earlier signature. */
 const asGiven = ({ metadata, spec }: Manifest, written: TaskSpec): Pick<Task, 'metadata' | 'spec'> => ({
   metadata: { name: metadata.name, annotations: metadata.annotations ?? {} },
   spec: TaskSpec.safeParse({ ...written, authorization: spec['authorization'] }).data ?? written,
@@ -142,12 +142,12 @@ export const signTask = async (input: SigningInput): Promise<Task> => {
       `${keys} is a key folder of kind ${actor.kind} and has no key that results are sealed to. Give that of a submitter, or write spec.resultKey.`,
     );
   const { deadlineSeconds, countVaults = async (of) => vaultsByGenesis(genesis, of) } = input;
-  const known = {
+  const defaults = {
     submitter: actor.address,
     ...(actor.resultKey && { resultKey: actor.resultKey }),
     ...(deadlineSeconds && { deadlineSeconds }),
   };
-  const written = completeSpec(manifest, known, file);
+  const written = completeSpec(manifest, defaults, file);
   if (written.submitter !== actor.address)
     throw new ScsError(
       'WrongKey',
@@ -156,22 +156,23 @@ export const signTask = async (input: SigningInput): Promise<Task> => {
   const namespace = namespaceOf(input, manifest.metadata.namespace);
   const name =
     input.name === undefined ? manifest.metadata.name : parseWithSchema(kubeName, input.name, '--name', CODE);
-  const { labels, annotations: given } = manifest.metadata;
+  const { labels, annotations: givenAnnotations } = manifest.metadata;
   // An exported Task may have been given other SQL since it was labelled.
   const { [ROWS_LABEL]: _rows, ...ownLabels } = labels ?? {};
   // A manifest that was signed before has annotations that belong to its earlier signature.
-  const { [PRESENTATION]: earlier = '', [LAST_APPLIED]: _copy, ...own } = given ?? {};
-  if (written.sql !== undefined && annotationBytes(own) > MAX_OWN_ANNOTATION_BYTES)
+  const { [PRESENTATION]: earlierPresentation = '', [LAST_APPLIED]: _copy, ...ownAnnotations } = givenAnnotations ?? {};
+  if (written.sql !== undefined && annotationBytes(ownAnnotations) > MAX_OWN_ANNOTATION_BYTES)
     throw new ScsError(
       CODE,
       `${file}: the annotations of a Task with SQL may take ${MAX_OWN_ANNOTATION_BYTES / 1024} KiB, because its presentation needs the rest. Shorten them.`,
     );
+  // Add the plan, and turn `quorum: all` into a number.
   const completed: CompletedSpec = (await input.complete?.(written, { name, namespace })) ?? { spec: written };
-  const { spec: whole, histograms } = completed;
-  const presentation = presentationToSign(completed, earlier);
+  const { spec: plannedSpec, histograms } = completed;
+  const presentation = presentationToSign(completed, earlierPresentation);
   const spec = asksAllVaults(manifest.spec)
-    ? withQuorum(whole, whole.join?.vaults.length ?? (await countVaults(whole)))
-    : whole;
+    ? withQuorum(plannedSpec, plannedSpec.join?.vaults.length ?? (await countVaults(plannedSpec)))
+    : plannedSpec;
   const expiry = new Date(input.now.getTime() + input.validSeconds * 1000);
   const nonce = randomBytes(16).toString('hex');
   const message = authorizationMessage({
@@ -189,14 +190,15 @@ export const signTask = async (input: SigningInput): Promise<Task> => {
     ...spec,
     authorization: { publicKey: actor.publicKey, nonce, expiry: expiry.toISOString(), signature },
   };
+  // Seal new histograms, or carry over those of a manifest whose plan is unchanged.
   const sealedHistograms = histograms
     ? await sealHistograms(histograms, spec.resultKey)
     : presentation && spec.sqlPlan === written.sqlPlan
       ? await keptHistograms(asGiven(manifest, written), presentation, () => readSeed(keys, 'result.key'))
       : undefined;
   const annotations = presentation
-    ? { ...own, [PRESENTATION]: presentationAnnotation(signed, { ...presentation, sealedHistograms }, seed) }
-    : given && own;
+    ? { ...ownAnnotations, [PRESENTATION]: presentationAnnotation(signed, { ...presentation, sealedHistograms }, seed) }
+    : givenAnnotations && ownAnnotations;
   return {
     apiVersion: API_VERSION,
     kind: 'Task',

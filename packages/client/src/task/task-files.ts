@@ -29,7 +29,10 @@ const bytesOf = (path: string, what: string): Buffer => {
   }
 };
 
-/** A digest in the manifest is kept, so that a different build of the module is rejected. */
+/**
+ * Replaces `program.file` by the module and its digest. A digest in the manifest is kept, so that a
+ * different build of the module is rejected.
+ */
 const withModule = (spec: Fields, folder: string): Fields => {
   const section = String(spec['class']);
   const asked = WithProgram.safeParse(spec[section]).data;
@@ -78,6 +81,6 @@ export const filesNamedBy = (spec: Fields): string[] =>
     ...Object.values(WithModels.safeParse(spec['audience']).data?.models ?? {}),
   ].filter((path) => path !== undefined);
 
-/** Throws ScsError. */
+/** Embeds the module or model that the spec names. `manifest` is a path. Throws ScsError. */
 export const withFiles = (spec: Fields, manifest: string): Fields =>
   withoutModels(withModel(withModule(spec, dirname(manifest)), dirname(manifest)));

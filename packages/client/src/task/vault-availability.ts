@@ -59,7 +59,10 @@ export const VERSION_WARNING = noteOf(
 export const ownProgram = ({ compute }: Plan): string | undefined =>
   compute?.program.kind === 'module' ? compute.program.digest : undefined;
 
-/** Masters of an older build show fewer fields, and a missing field excludes no Vault. */
+/**
+ * Says why a Vault would not take the task, given its slot in each domain. Masters of an older
+ * build show fewer fields, and a missing field excludes no Vault.
+ */
 const exclusionReasonOf = (
   slots: readonly (PublishedSlot | undefined)[],
   { class: taskClass, usage, submitter, program, keepsFeatures }: VaultRequirements,
@@ -84,7 +87,10 @@ const MAX_LISTED = 8;
 export const listed = (words: readonly string[]): string =>
   words.slice(0, MAX_LISTED).join(', ') + (words.length > MAX_LISTED ? ` and ${words.length - MAX_LISTED} more` : '');
 
-/** A misspelt name or label would give a smaller answer that looks complete. Throws ScsError. */
+/**
+ * Returns the slots that the choice matches. Throws ScsError if there is none, and for an unknown
+ * name or label, because a misspelt one would give a smaller answer that looks complete.
+ */
 const chosenSlots = (choice: VaultChoice | undefined, slots: readonly PublishedSlot[]): readonly PublishedSlot[] => {
   const known = [
     ['name', choice?.names, slots.map(({ vault }) => vault)],
@@ -131,7 +137,7 @@ export const availabilityOf = (
   // The largest are chosen among those that take the task, so a result lacks none of the others.
   const lacking = choice?.largest !== undefined && able.length > 0 ? [] : judged;
   const exhausted = new Set(budget?.vaults.filter(({ tasks }) => tasks === 0n).map(({ vault }) => vault));
-  const banded = ({
+  const asAskedVault = ({
     vault,
     sizeBand = 0,
     enterprise,
@@ -148,8 +154,8 @@ export const availabilityOf = (
     ...(unsupplied.length > 0 && { unsupplied }),
   });
   return {
-    able: able.map(banded),
-    asked: able.filter(({ vault }) => !exhausted.has(vault)).map(banded),
+    able: able.map(asAskedVault),
+    asked: able.filter(({ vault }) => !exhausted.has(vault)).map(asAskedVault),
     unable: lacking.flatMap(({ place: { vault }, reason }) => (reason === undefined ? [] : [{ vault, reason }])),
     hindered: able
       .filter(({ vault }) => exhausted.has(vault))

@@ -125,6 +125,7 @@ const installmentsIn = (files: ProofFiles): readonly CertifiedLeaf[] => {
   return leaves;
 };
 
+/** Returns a file of the proof, joined from its pages if it has any. */
 const fileOf = (files: ProofFiles, name: string): Uint8Array => {
   const pages = pagesOf(files)
     .filter(({ file }) => file === name)
@@ -151,7 +152,10 @@ const decoding = <T>(name: string, decode: () => T): T => {
   }
 };
 
-/** A proof carries the catalogue that its Task was resolved by, unless that is the genesis'. */
+/**
+ * Returns the catalogue of the Task's semantic version, or of `wanted`. A proof carries the
+ * catalogue that its Task was resolved by, unless that is the genesis'.
+ */
 export const catalogueOf = (bundle: ProofBundle, genesis: Genesis, wanted?: string): Catalogue | undefined => {
   const version = wanted ?? tryDecodeTaskRecord(bundle.task)?.semanticVersion;
   return [genesis.catalogue, bundle.catalogue].find((one) => one && semanticVersion(one) === version);

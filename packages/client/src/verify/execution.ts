@@ -20,8 +20,9 @@ import { check, skipCheck, type ProofCheck } from './check.ts';
 import { differenceProblem, firstProblem, mismatchProblem, partOf, type VerifyContext } from './context.ts';
 
 /**
- * The bundle doesn't say who was a member at the time, or what each had staked. If either can
- * change, the certificate vouches for the list, and only its order is recomputed.
+ * The enterprises that could have aggregated. The bundle doesn't say who was a member at the time,
+ * or what each had staked. If either can change, the certificate vouches for the list, and only its
+ * order is recomputed.
  */
 const candidates = (
   { envelope, genesis }: Pick<VerifyContext, 'envelope' | 'genesis'>,
@@ -141,17 +142,20 @@ const vectorMatchesPlan = ({ vector, cells }: TaskResult, plan: Plan): boolean =
 /**
  * A report shows all numbers of the cells whose count reaches the minimum, and none of the others.
  */
-const reportFits = ({ numbers }: TaskResult, plan: Plan, least: bigint): boolean => {
+const reportFits = ({ numbers }: TaskResult, plan: Plan, threshold: bigint): boolean => {
   const sql = reportLayoutOf(plan);
   if (!sql || !numbers) return !sql && !numbers;
   const filled = numbers.map((number) => number ?? -1n);
-  return numbers.length === outputSize(sql) && isCanonicallyEqual(numbers, suppressCells(sql, filled, least));
+  return numbers.length === outputSize(sql) && isCanonicallyEqual(numbers, suppressCells(sql, filled, threshold));
 };
 
-/** The proof of the sum covers the numbers by position. This covers their labels and meaning. */
+/**
+ * Says where a result's labels and parameters differ from the plan. The proof of the sum covers
+ * only the numbers, by position.
+ */
 export const shapeProblem = ({ plan, envelope, survivors }: TaskRecord, result: TaskResult): string | undefined => {
   if (!plan) return 'the record has no plan';
-  const least = BigInt(plan.minimumResultCardinality) * BigInt(plan.overlapBound);
+  const threshold = BigInt(plan.minimumResultCardinality) * BigInt(plan.overlapBound);
   const labelOf = ({ label }: { readonly label: string }): string => label;
   const shares = noiseSharesOf(plan, survivors ?? []);
   return firstProblem(
@@ -162,10 +166,10 @@ export const shapeProblem = ({ plan, envelope, survivors }: TaskRecord, result: 
     mismatchProblem('epsilon', result.epsilon === plan.epsilon),
     mismatchProblem('the number of cells a subject may enter', result.cellsPerSubject === plan.cellsPerSubject),
     differenceProblem('the list of measures', result.measures ?? [], plan.measures ?? []),
-    mismatchProblem('the list of numbers', reportFits(result, plan, least)),
+    mismatchProblem('the list of numbers', reportFits(result, plan, threshold)),
     mismatchProblem('the vector', vectorMatchesPlan(result, plan)),
     result.cells.every((c) => cellMatchesPlan(c, plan)) ? undefined : 'a cell has not the values of the plan',
-    result.cells.some((c) => c.count !== undefined && c.count < least)
+    result.cells.some((c) => c.count !== undefined && c.count < threshold)
       ? 'a cell below the minimum cardinality is shown'
       : undefined,
   );

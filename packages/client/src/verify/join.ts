@@ -21,13 +21,17 @@ const replayChecks = ({ reviews }: TaskRecord): readonly ProofCheck[] => {
   return [skipCheck('replay', 'attestation', proves, why)];
 };
 
-export const joinChecks = (subject: VerifyContext, record: TaskRecord, numbers: ProofCheck): readonly ProofCheck[] => [
+export const joinChecks = (
+  verifying: VerifyContext,
+  record: TaskRecord,
+  numbers: ProofCheck,
+): readonly ProofCheck[] => [
   check(
     'join',
     'attestation',
     "the people were matched, counted and noised as the plan says (this rests on the joiner's attestation alone: no proof of a sum covers a join)",
     () => {
-      const { joined } = subject.bundle.evidence.aggregate.evidence;
+      const { joined } = verifying.bundle.evidence.aggregate.evidence;
       return mismatchProblem("the joiner's commitment", joined !== undefined && joined === record.joined);
     },
   ),

@@ -72,24 +72,24 @@ export const manifestCheck = ({ task, genesis, digest }: VerifyContext): ProofCh
 const leafProblem = ({ digest, committee }: VerifyContext, leaf: CertifiedLeaf, key: string): string | undefined =>
   leaf.key === key ? leafFault(leaf, digest, committee)?.code : `the leaf is ${leaf.key}, not ${key}`;
 
-export const taskRecordCheck = (subject: VerifyContext): ProofCheck =>
+export const taskRecordCheck = (verifying: VerifyContext): ProofCheck =>
   check('task-record', 'certificate', 'two of three masters certified this record of the task', () => {
-    const { task, bundle, record } = subject;
+    const { task, bundle, record } = verifying;
     return (
-      leafProblem(subject, bundle.task, `task/${task.metadata.uid}`) ??
+      leafProblem(verifying, bundle.task, `task/${task.metadata.uid}`) ??
       mismatchProblem('the uid', record().uid === task.metadata.uid)
     );
   });
 
 /** A task that was admitted under the genesis policy doesn't need this check. */
-export const policyCheck = (subject: VerifyContext): ProofCheck =>
+export const policyCheck = (verifying: VerifyContext): ProofCheck =>
   check(
     'policy',
     'certificate',
     'two of three masters certified the policy version that the task was admitted under',
     () =>
-      subject.bundle.policy
-        ? leafProblem(subject, subject.bundle.policy, `policy/${subject.record().policyVersion}`)
+      verifying.bundle.policy
+        ? leafProblem(verifying, verifying.bundle.policy, `policy/${verifying.record().policyVersion}`)
         : 'the proof lacks it',
   );
 
@@ -162,9 +162,9 @@ export const projectionCheck = ({ task, record }: VerifyContext): ProofCheck =>
   });
 const amount = (text: string | undefined): bigint | undefined => (text === undefined ? undefined : parseSym(text));
 
-export const envelopeCheck = (subject: VerifyContext): ProofCheck =>
+export const envelopeCheck = (verifying: VerifyContext): ProofCheck =>
   check('envelope', 'certificate', 'two of three masters certified this TaskEnvelope', () =>
-    leafProblem(subject, subject.bundle.envelope, envelopeKey(subject.task.metadata.uid ?? '')),
+    leafProblem(verifying, verifying.bundle.envelope, envelopeKey(verifying.task.metadata.uid ?? '')),
   );
 
 /** Returns the parts as they were at dispatch: those of the Vaults that had reserved budget. */
@@ -201,19 +201,19 @@ export const envelopeMatchCheck = ({ task, bundle, envelope: decoded, record, co
     },
   );
 
-export const planCheck = (subject: VerifyContext): ProofCheck =>
+export const planCheck = (verifying: VerifyContext): ProofCheck =>
   check(
     'plan',
     'recomputation',
     "the Vaults were asked just what the manifest says, resolved by the envelope's semantic version",
     () => {
-      const { task, envelope: decoded, context, record } = subject;
+      const { task, envelope: decoded, context, record } = verifying;
       const { semanticVersion: version, policyVersion, plan: bytes } = decoded();
-      const catalogue = catalogueOf(subject.bundle, subject.genesis, version);
+      const catalogue = catalogueOf(verifying.bundle, verifying.genesis, version);
       if (!catalogue) return `the catalogue of semantic version ${version} is neither the genesis' nor in the proof`;
       const vault = record().plan?.vault;
-      const { own } = subject.bundle;
-      const unproven = vault !== undefined && own ? leafProblem(subject, own, `own/${vault}`) : undefined;
+      const { own } = verifying.bundle;
+      const unproven = vault !== undefined && own ? leafProblem(verifying, own, `own/${vault}`) : undefined;
       if (unproven !== undefined) return `the attributes of Vault ${vault}: ${unproven}`;
       const attributes = own && decodeRecord('own', own.value);
       const policy = policyOf(context, Number(policyVersion));
@@ -221,8 +221,8 @@ export const planCheck = (subject: VerifyContext): ProofCheck =>
       const resolvedUnder = (protocol: number) =>
         resolveTerms(task.spec, catalogue, policy, record().epoch, ownOf, protocol);
       // A later version refuses some plans and allows others, and the masters accepted this one.
-      const early = resolvedUnder(INTRODUCED_IN.sqlReports);
-      const resolved = early.ok ? early : resolvedUnder(NEWEST_PROTOCOL);
+      const underFirstSqlVersion = resolvedUnder(INTRODUCED_IN.sqlReports);
+      const resolved = underFirstSqlVersion.ok ? underFirstSqlVersion : resolvedUnder(NEWEST_PROTOCOL);
       if (!resolved.ok) return 'the manifest does not resolve';
       const plan = asCertified(resolved.value.plan, record().plan);
       return mismatchProblem('the plan', hex(encodePlan(plan)) === bytes);
@@ -262,10 +262,10 @@ export const vaultsCheck = ({ record, envelope: decoded, genesis }: VerifyContex
         return owner !== holder || (!owner && !versionHas(decoded().protocolVersion, 'membership'));
       });
       const delivered = parts.filter((p) => p.release && !p.refusal).map((p) => p.vault);
-      const named = record().spec.coordination.vaults;
+      const choice = record().spec.coordination.vaults;
       return firstProblem(
-        parts.every(({ vault }) => named?.names?.includes(vault) ?? true) &&
-          parts.length <= (named?.largest ?? Infinity)
+        parts.every(({ vault }) => choice?.names?.includes(vault) ?? true) &&
+          parts.length <= (choice?.largest ?? Infinity)
           ? undefined
           : 'a Vault was asked that the manifest does not choose',
         foreign && `${foreign.vault} is not in a namespace of its enterprise`,

@@ -16,6 +16,7 @@ import {
 } from './context.ts';
 import { verifyTask } from './verify-task.ts';
 
+/** Says why a round is not the parent's round `number`, or does not continue from `before`. */
 const linkProblem = (
   parent: Task,
   round: VerifyContext,
@@ -23,7 +24,7 @@ const linkProblem = (
   before: VerifyContext | undefined,
 ): string | undefined => {
   const { name, spec } = round.record();
-  const left = before?.bundle.evidence.aggregate.evidence.next;
+  const previousModel = before?.bundle.evidence.aggregate.evidence.next;
   const isOurs =
     spec.round?.of === parent.metadata.uid &&
     spec.round?.number === number &&
@@ -36,7 +37,7 @@ const linkProblem = (
     mismatchProblem(`the manifest of round ${number}`, isSigned),
     mismatchProblem(
       `the model that round ${number} began with`,
-      spec.round?.from === (left && sealedModelDigest(left)),
+      spec.round?.from === (previousModel && sealedModelDigest(previousModel)),
     ),
   );
 };
@@ -61,6 +62,7 @@ const roundsCheck = (parent: Task, rounds: readonly VerifyContext[]): ProofCheck
 
 const resultOf = (round: VerifyContext | undefined): TaskResult | undefined =>
   round?.opening.kind === 'opened' ? round.opening.result : undefined;
+/** Recomputes a round's model from its sums, and says if the result has another. */
 const stepProblem = (round: VerifyContext, number: number, before: VerifyContext | undefined): string | undefined => {
   const result = resultOf(round);
   const compute = round.record().plan?.compute;
@@ -90,10 +92,10 @@ const modelCheck = (rounds: readonly VerifyContext[]): ProofCheck => {
  * `rounds` are the verified rounds, in order. Each check carries its round's number. Never throws.
  */
 export const verifyTraining = (parent: Task, rounds: readonly VerifyInput[]): readonly ProofCheck[] => {
-  const subjects = rounds.map(verifyContextOf);
+  const contexts = rounds.map(verifyContextOf);
   return [
     ...rounds.flatMap((round, i) => verifyTask(round).map((line) => ({ ...line, round: i + 1 }))),
-    roundsCheck(parent, subjects),
-    modelCheck(subjects),
+    roundsCheck(parent, contexts),
+    modelCheck(contexts),
   ];
 };

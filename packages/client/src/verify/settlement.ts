@@ -67,29 +67,29 @@ export const feeCheck = ({ record, context, envelope }: VerifyContext): ProofChe
  * Skips the check while there is no batch. It fails if the task claims to be completed without one.
  */
 const checkOnceSettled = (
-  subject: VerifyContext,
+  verifying: VerifyContext,
   name: string,
   basis: CheckBasis,
   proves: string,
-  find: (batch: Batch) => string | undefined,
+  findProblem: (batch: Batch) => string | undefined,
 ): ProofCheck => {
-  const { task, bundle, batch, record } = subject;
-  if (bundle.batch && bundle.settlement) return check(name, basis, proves, () => find(batch()!));
+  const { task, bundle, batch, record } = verifying;
+  if (bundle.batch && bundle.settlement) return check(name, basis, proves, () => findProblem(batch()!));
   // An unreadable record claims nothing. The record's own check reports it.
   return task.status?.state === 'completed' || unlessMalformed(record)?.state === 'completed'
     ? check(name, basis, proves, () => 'the task is completed, but the proof of its settlement is missing')
     : skipCheck(name, basis, proves, UNSETTLED);
 };
 
-export const settlementLeafCheck = (subject: VerifyContext): ProofCheck =>
+export const settlementLeafCheck = (verifying: VerifyContext): ProofCheck =>
   checkOnceSettled(
-    subject,
+    verifying,
     'settlement-leaf',
     'recomputation',
     'the charge is a leaf of the settlement batch: envelope, quote, charge, refund, evidence',
     (batch) => {
-      const { index, count, path } = subject.bundle.settlement!;
-      const leaf = encodeSettlementLeaf(settlementLeafOf(subject.record()));
+      const { index, count, path } = verifying.bundle.settlement!;
+      const leaf = encodeSettlementLeaf(settlementLeafOf(verifying.record()));
       const root = rootFromPath(index, count, leaf, path.map(fromHex));
       return mismatchProblem(
         "the batch's root of tasks",
@@ -98,14 +98,14 @@ export const settlementLeafCheck = (subject: VerifyContext): ProofCheck =>
     },
   );
 
-export const batchCheck = (subject: VerifyContext): ProofCheck =>
+export const batchCheck = (verifying: VerifyContext): ProofCheck =>
   checkOnceSettled(
-    subject,
+    verifying,
     'batch',
     'certificate',
     'two of three masters certified the settlement batch, of the epoch of the task',
     (batch) => {
-      const { digest, record, bundle, committee } = subject;
+      const { digest, record, bundle, committee } = verifying;
       const leaf = bundle.batch!;
       const { batch: number, verifiedEpoch } = record();
       if (number === undefined || leaf.key !== batchKey(number))
@@ -136,34 +136,34 @@ const generationsOf = ({ genesis, committee }: VerifyContext): readonly Genesis[
  * batches in order, so they have landed if that one has. Throws if one is not certified.
  */
 const withInstallments = ({ bundle, record, digest, committee }: VerifyContext, last: Batch): Batch =>
-  (bundle.installments ?? []).reduce((all, leaf, i) => {
+  (bundle.installments ?? []).reduce((merged, leaf, i) => {
     const number = last.number - BigInt(i + 1);
     const batch = decodeBatch(fromHex(leaf.value));
     const isOfTask = leaf.key === batchKey(number) && batch.tasksRoot === installmentRoot(settlementLeafOf(record()));
     const problem = leafFault(leaf, digest, committee)?.code ?? batchFault(batch)?.code;
     if (!isOfTask || problem) throw new Error(`batch ${number}: ${problem ?? 'it is no installment of this task'}`);
-    const debits = mergeTransfers([...all.debits, ...batch.debits]);
-    const credits = mergeTransfers([...all.credits, ...batch.credits]);
-    return { ...all, debits, credits };
+    const debits = mergeTransfers([...merged.debits, ...batch.debits]);
+    const credits = mergeTransfers([...merged.credits, ...batch.credits]);
+    return { ...merged, debits, credits };
   }, last);
 
 /**
  * Other tasks share the batch, so its transfers must be at least this task's. If the batch has only
  * this task, the debit must be exact.
  */
-export const payoutCheck = (subject: VerifyContext): ProofCheck =>
+export const payoutCheck = (verifying: VerifyContext): ProofCheck =>
   checkOnceSettled(
-    subject,
+    verifying,
     'payout',
     'recomputation',
     "the batch takes the charge from the submitter, pays this task's shares, and adds up",
     (last) => {
-      const { record, context } = subject;
-      const batch = withInstallments(subject, last);
+      const { record, context } = verifying;
+      const batch = withInstallments(verifying, last);
       const task = record();
       const { charge, submitter } = settlementLeafOf(task);
       const { shares } = policyOf(context, task.policyVersion).fees;
-      const splits = generationsOf(subject).map((of) => feeSplitOf(task, shares, of));
+      const splits = generationsOf(verifying).map((of) => feeSplitOf(task, shares, of));
       const unpaidOf = (split: FeeSplit) =>
         split.credits.find(({ account, amount }) => amountOf(batch.credits, account) < amount);
       const split = splits.find((one) => !unpaidOf(one)) ?? splits[0]!;
@@ -182,11 +182,11 @@ export const payoutCheck = (subject: VerifyContext): ProofCheck =>
     },
   );
 
-export const chainCheck = (subject: VerifyContext): ProofCheck => {
-  const { chain, digest, genesis, record } = subject;
+export const chainCheck = (verifying: VerifyContext): ProofCheck => {
+  const { chain, digest, genesis, record } = verifying;
   const proves = 'the contract on the chain accepted this batch, of this group, once and for ever';
   if (typeof chain === 'string') return skipCheck('chain', 'chain', proves, chain);
-  return checkOnceSettled(subject, 'chain', 'chain', proves, (batch) => {
+  return checkOnceSettled(verifying, 'chain', 'chain', proves, (batch) => {
     const { transaction } = record();
     return firstProblem(
       mismatchProblem('the chain', chain.chainId === chainIdOf(genesis)),

@@ -19,7 +19,7 @@ export interface AttestedBuild {
 
 /** Returns the distinct builds of slices and aggregators. All other checks must have passed. */
 export const buildsOf = (tasks: readonly VerifyInput[]): readonly AttestedBuild[] => {
-  const all = tasks.map(verifyContextOf).flatMap(({ bundle, record, context, genesis }) =>
+  const attested = tasks.map(verifyContextOf).flatMap(({ bundle, record, context, genesis }) =>
     [...bundle.evidence.slices, bundle.evidence.aggregate].map(({ evidence }): AttestedBuild => {
       const guest = guestOf(evidence.attestation, periodOf(record()));
       if (typeof guest === 'string') throw new Error(guest);
@@ -31,14 +31,14 @@ export const buildsOf = (tasks: readonly VerifyInput[]): readonly AttestedBuild[
       return { field: isSimulated ? 'measurement' : 'host data', value, commit, policyVersion };
     }),
   );
-  return [...new Map(all.map((build) => [`${build.value} ${build.commit}`, build])).values()];
+  return [...new Map(attested.map((build) => [`${build.value} ${build.commit}`, build])).values()];
 };
 
 export const SOURCE = 'source';
 const WOULD_PROVE = 'the enclaves that ran were built from a commit that the policy names';
-const each = (words: readonly string[]): string => [...new Set(words)].join(' and ');
+const listDistinct = (words: readonly string[]): string => [...new Set(words)].join(' and ');
 const builtFrom = (builds: readonly AttestedBuild[]): string =>
-  `the enclaves that ran were built from ${each(builds.map(({ commit }) => `commit ${commit}`))}`;
+  `the enclaves that ran were built from ${listDistinct(builds.map(({ commit }) => `commit ${commit}`))}`;
 const LIMITS = {
   simulated: "They are simulated, so this covers the sidecar's program alone, and their hosts could have run another",
   hardware: "This covers their images, and not Kata's firmware, kernel and agent policy",
@@ -48,7 +48,7 @@ const LIMITS = {
 export const missingCommitProblem = (builds: readonly AttestedBuild[]): string | undefined => {
   const values = builds.filter(({ commit }) => !commit).map(({ field, value }) => `${field} ${value}`);
   if (values.length === 0) return undefined;
-  return `the policy names no commit for ${each(values)}. The enclaves attested what the policy allows, but nothing links that to source code`;
+  return `the policy names no commit for ${listDistinct(values)}. The enclaves attested what the policy allows, but nothing links that to source code`;
 };
 
 export const sourceUnknown = skipCheck(SOURCE, 'certificate', WOULD_PROVE, 'unknown, because the proof does not hold');
@@ -59,7 +59,7 @@ export const sourceNamed = (builds: readonly AttestedBuild[], { policy, enclave 
   const whose = builds.map(({ policyVersion: n }) =>
     n === policy.version ? 'the genesis' : `two masters (policy version ${n})`,
   );
-  const proves = `${builtFrom(builds)}, on the word of ${each(whose)}; verify --rebuild checks it. ${LIMITS[enclave.kind]}`;
+  const proves = `${builtFrom(builds)}, on the word of ${listDistinct(whose)}; verify --rebuild checks it. ${LIMITS[enclave.kind]}`;
   return { name: SOURCE, basis: 'certificate', proves };
 };
 

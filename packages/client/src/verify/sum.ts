@@ -41,11 +41,11 @@ const numbersCheck = ({ opening }: VerifyContext, record: TaskRecord): ProofChec
 };
 
 /** A task that was dispatched before protocol version 3 has none of these checks. */
-export const sumChecks = (subject: VerifyContext): readonly ProofCheck[] => {
-  const { bundle, digest } = subject;
+export const sumChecks = (verifying: VerifyContext): readonly ProofCheck[] => {
+  const { bundle, digest } = verifying;
   const record = tryDecodeTaskRecord(bundle.task);
   if (!record?.masked) return [];
-  if (record.plan?.join) return joinChecks(subject, record, numbersCheck(subject, record));
+  if (record.plan?.join) return joinChecks(verifying, record, numbersCheck(verifying, record));
   const { sum } = bundle.evidence.aggregate.evidence;
   return [
     check(
@@ -60,6 +60,6 @@ export const sumChecks = (subject: VerifyContext): readonly ProofCheck[] => {
       "the aggregate's commitment is the sum of the commitments in the Vaults' receipts",
       () => (sum ? sumProblem(record, sum) : NO_PROOF),
     ),
-    numbersCheck(subject, record),
+    numbersCheck(verifying, record),
   ];
 };

@@ -155,7 +155,10 @@ export interface ProvenRecord {
   readonly lists?: Uint8Array;
 }
 
-/** The head commits to the lists, so the whole record must give the same head again. */
+/**
+ * Joins a wide task's head and lists. The head commits to the lists, so the whole record must give
+ * the same head again.
+ */
 const decodeWide = (value: string, lists: Uint8Array): TaskRecord => {
   const fields = z.record(z.string(), z.unknown());
   const { outline: _, ...head } = fields.parse(decodeCanonical(fromHex(value)));

@@ -34,13 +34,13 @@ import {
  * Runs all checks in lifecycle order. Never throws: unreadable input fails the check that reads it.
  */
 export const verifyTask = (input: VerifyInput): readonly ProofCheck[] => {
-  const subject = verifyContextOf(input);
-  const isLater =
+  const verifying = verifyContextOf(input);
+  const hasLaterPolicy =
     input.bundle.policy !== undefined || (input.task.status?.policyVersion ?? 0) > input.genesis.policy.version;
   const request = [
     manifestCheck,
     taskRecordCheck,
-    ...(isLater ? [policyCheck] : []),
+    ...(hasLaterPolicy ? [policyCheck] : []),
     historyCheck,
     projectionCheck,
     envelopeCheck,
@@ -52,12 +52,12 @@ export const verifyTask = (input: VerifyInput): readonly ProofCheck[] => {
   const work = [aggregatorCheck, aggregateCheck, sealedResultCheck, openingCheck];
   const settlement = input.genesis.chain ? [feeCheck, settlementLeafCheck, batchCheck, payoutCheck, chainCheck] : [];
   return [
-    ...request.map((line) => line(subject)),
-    ...vaultChecks(subject),
-    ...work.map((line) => line(subject)),
-    ...sumChecks(subject),
-    ...reviewChecks(subject),
-    ...settlement.map((line) => line(subject)),
+    ...request.map((runCheck) => runCheck(verifying)),
+    ...vaultChecks(verifying),
+    ...work.map((runCheck) => runCheck(verifying)),
+    ...sumChecks(verifying),
+    ...reviewChecks(verifying),
+    ...settlement.map((runCheck) => runCheck(verifying)),
   ];
 };
 
@@ -67,12 +67,12 @@ const folded = (checks: readonly ProofCheck[], name: string, proves: string): re
   return failed.length > 0 ? failed : checks.slice(0, 1).map((first) => ({ ...first, name, proves }));
 };
 /** Each Vault has two checks. A wide task's would fill pages, so they are shown together. */
-const vaultChecks = (subject: VerifyContext): readonly ProofCheck[] => {
+const vaultChecks = (verifying: VerifyContext): readonly ProofCheck[] => {
   // An unreadable record has no survivors. The record's own check reports it.
-  const survivors = unlessMalformed(subject.record)?.survivors ?? [];
-  const receipts = survivors.map((vault) => releaseStatementCheck(subject, vault));
-  const slices = survivors.map((vault, i) => sliceCheck(subject, vault, i));
-  if (!subject.bundle.task.lists) return receipts.flatMap((receipt, i) => [receipt, slices[i]!]);
+  const survivors = unlessMalformed(verifying.record)?.survivors ?? [];
+  const receipts = survivors.map((vault) => releaseStatementCheck(verifying, vault));
+  const slices = survivors.map((vault, i) => sliceCheck(verifying, vault, i));
+  if (!verifying.bundle.task.lists) return receipts.flatMap((receipt, i) => [receipt, slices[i]!]);
   const each = `each of ${survivors.length} Vaults`;
   return [
     ...folded(

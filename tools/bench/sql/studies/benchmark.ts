@@ -13,8 +13,8 @@ const USEFUL = 0.1;
 const measureAll = async (sets: readonly DataSet[], setup: Setup): Promise<Score[]> => {
   const scores: Score[] = [];
   for (const set of sets) {
-    const own = MADE_UP.includes(set) ? { runs: 2 * setup.runs } : { totals: ['a', 'b'] };
-    scores.push(...(await step(set.name, () => measure(set, { ...setup, ...own }))));
+    const overrides = MADE_UP.includes(set) ? { runs: 2 * setup.runs } : { totals: ['a', 'b'] };
+    scores.push(...(await step(set.name, () => measure(set, { ...setup, ...overrides }))));
   }
   return scores;
 };

@@ -35,7 +35,10 @@ export interface Score {
 
 const VAULTS = ['north', 'south'];
 
-/** It knows the data, pays for no search, and adds nothing back. */
+/**
+ * The median relative error of a total under the best fixed bound. That bound is chosen from the
+ * data, pays for no search, and adds nothing back.
+ */
 const bestFixedError = async (db: DuckDBConnection, column: string, rho: number): Promise<number> => {
   const rows = (await db.runAndReadAll(`SELECT sum(${column})::DOUBLE FROM t GROUP BY id`)).getRows();
   const amounts = rows.map(([amount]) => Number(amount));
@@ -94,7 +97,10 @@ export interface Setup {
   readonly totals?: readonly string[];
 }
 
-/** The group keeps the exact sums of each bound, so most runs only draw noise. */
+/**
+ * Answers the question `runs` times. The group keeps the exact sums of each bound, so most runs
+ * only draw noise.
+ */
 const askedOften = async (records: FileRecords, text: string, options: AskOptions, { policy, runs }: Setup) => {
   const postgres = await loadPostgres();
   const { preparation } = await new Trial(records, policy).quote({ text, name: 'question' }, options);

@@ -66,9 +66,9 @@ interface Way {
 /** The length of the error over that of the truth. A suppressed cell counts as zero. */
 const errorOf = (numbers: readonly Compared[], { rows }: StatementResult): number => {
   const squares = (values: readonly number[]): number => Math.hypot(...values) ** 2;
-  const all = squares(rows.map((row) => Number(row.at(-1)!.text)));
-  const suppressed = Math.max(0, all - squares(numbers.map(({ truth }) => truth)));
-  return Math.sqrt((squares(numbers.map(({ value, truth }) => value - truth)) + suppressed) / all);
+  const trueSquares = squares(rows.map((row) => Number(row.at(-1)!.text)));
+  const suppressed = Math.max(0, trueSquares - squares(numbers.map(({ truth }) => truth)));
+  return Math.sqrt((squares(numbers.map(({ value, truth }) => value - truth)) + suppressed) / trueSquares);
 };
 
 /** Undefined if the question is refused. */

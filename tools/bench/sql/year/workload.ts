@@ -49,13 +49,13 @@ const inWeeks = (first: number, end: number): string =>
 /** A drill-down reads the last month or three, of a category that is drawn by its sales. */
 const drillDowns = (categories: readonly { name: string; sales: number }[]): Batch[] => {
   const { int } = seededRandom(1);
-  const all = categories.reduce((sum, { sales }) => sum + sales, 0);
+  const totalSales = categories.reduce((sum, { sales }) => sum + sales, 0);
   return Array.from({ length: DRILL_DOWNS }, (_, i) => {
     const month = Math.floor((i * 12) / DRILL_DOWNS);
     const first = MONTH_STARTS[Math.max(0, month - 2 * int(0, 1))]!;
     const end = MONTH_STARTS[month + 1]!;
-    let rest = int(1, all);
-    const { name } = categories.find(({ sales }) => (rest -= sales) <= 0)!;
+    let remainingDraw = int(1, totalSales);
+    const { name } = categories.find(({ sales }) => (remainingDraw -= sales) <= 0)!;
     const where = `category = ${quoteLiteral(name)} AND ${inWeeks(first, end)}`;
     const key = DRILL_KEYS[int(0, DRILL_KEYS.length - 1)];
     return { week: end - 1, isChart: false, where, questions: [questionOf(where, SALES, key)] };

@@ -32,6 +32,7 @@ const NOTES = [
 ];
 const NO_INFERENCE = { incomplete: null, coefficients: [], curves: [] };
 
+/** Converts a mean from a share of the term's range into the term's own unit. */
 const meanIn = (term: ModelTerm, { value, deviation }: Noised): Estimate => {
   const { low, width } = extentOf(term);
   return mapped(around(value, deviation), (share) => low + width * Math.min(1, Math.max(0, share)));
@@ -63,13 +64,13 @@ const statisticsOf = (design: LookalikeDesign, moments: Moments | undefined): Mo
     return { ...NO_INFERENCE, people: null, trusted: false, problems: [problem] };
   }
   const { yes, no } = moments;
-  const found = discriminantOf(moments);
+  const discriminant = discriminantOf(moments);
   const extents = terms.map(extentOf);
-  const coefficients = found.coefficients.map((scaled, i) => scaled / extents[i]!.width);
+  const coefficients = discriminant.coefficients.map((scaled, i) => scaled / extents[i]!.width);
   const lows = extents.map(({ low }) => low);
   const ofYes = meansOf(yes);
   const ofNo = meansOf(no);
-  const problems = problemsOf(design, found);
+  const problems = problemsOf(design, discriminant);
   return {
     ...NO_INFERENCE,
     trusted: problems.length === 0,
@@ -84,11 +85,20 @@ const statisticsOf = (design: LookalikeDesign, moments: Moments | undefined): Mo
         others: meanIn(term, ofNo[i]!),
       })),
     },
-    model: { kind: 'logistic', label, terms, intercept: found.intercept - inner(coefficients, lows), coefficients },
+    model: {
+      kind: 'logistic',
+      label,
+      terms,
+      intercept: discriminant.intercept - inner(coefficients, lows),
+      coefficients,
+    },
   };
 };
 
-/** Undefined unless the answer is to the statement that `planLookalike` writes. */
+/**
+ * Reads an answer as a fit. Undefined unless the answer is to the statement that `planLookalike`
+ * writes.
+ */
 export const lookalikeOf = ({ tables: [table], warnings, tasks, trial }: PrintableAnswer): FitAnswer | undefined => {
   const design = table && (table.lookalike ?? designInComment(table.sql));
   if (!design) return undefined;

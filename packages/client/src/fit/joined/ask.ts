@@ -19,8 +19,9 @@ interface Asker {
   ask(source: SqlSource, options: AskOptions & { onQuote: (quote: Quote) => void }): Promise<PrintableAnswer>;
 }
 
-/** The forecast assumes these. The spread is a term's own deviation, as a share of its range. */
+/** The forecast assumes that a term's own deviation is this share of its range. */
 const SPREAD = 0.1;
+/** The forecast assumes that the label is true of this share of the people. */
 const LABELLED = 0.05;
 const ASSUMES =
   'the label is true of one person in twenty, the groups lie a standard deviation apart, and each feature varies by a tenth of its range';
@@ -59,6 +60,7 @@ const asFitQuote = (
   };
 };
 
+/** The join's options: the usage training, and by default the most budget that it may take. */
 const askOptionsOf = async (asker: Asker, { source }: Report, given: FitOptions): Promise<AskOptions> => {
   if ((given.usage ?? 'training') !== 'training')
     throw new UsageError(
@@ -76,7 +78,7 @@ const askOptionsOf = async (asker: Asker, { source }: Report, given: FitOptions)
 export const quoteLookalike = async (asker: Asker, report: Report, options: FitOptions): Promise<FitQuote> =>
   asFitQuote(report, await asker.quote(report.source, await askOptionsOf(asker, report, options)));
 
-/** Throws ScsError. */
+/** Runs the join, and reads its answer as a fit. Throws ScsError. */
 export const askLookalike = async (
   asker: Asker,
   report: Report,

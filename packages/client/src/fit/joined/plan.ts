@@ -24,6 +24,7 @@ import { featureTerms, momentsSql } from '@scs/statistics/fit';
 /** The product of two wider numbers could saturate in the joiner. */
 const WIDEST = 1e7;
 
+/** Returns the first statement's text and the identifier that it matches people by, if any. */
 const matchingIn = (
   source: SqlSource,
   catalogue: Catalogue,
@@ -52,6 +53,7 @@ export const fitColumnNames = (
   return columns.map(({ name }) => name);
 };
 
+/** Refuses a decimal column, and an integer column whose range is too wide. */
 const checkWhole = ({ name, values: { type, low, high }, refusal }: RowColumn): void => {
   if (type === 'decimal')
     throw refusal(
@@ -65,7 +67,10 @@ const checkWhole = ({ name, values: { type, low, high }, refusal }: RowColumn): 
     );
 };
 
-/** Undefined unless the statement uses an identifier. Throws SqlError or UsageError. */
+/**
+ * Plans the report of the fit's moments. Undefined unless the statement uses an identifier. Throws
+ * SqlError or UsageError.
+ */
 export const planLookalike = (
   source: SqlSource,
   options: FitSpec,

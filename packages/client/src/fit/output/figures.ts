@@ -8,8 +8,10 @@ const HUGE = 1e12;
 
 /** Gives the value with the digits that are not noise, and the interval rounded outward. */
 export const estimateTexts = (estimate: Estimate, isRatio = false) => {
+  // A ratio's upper end can be huge, and must not round away the digits of its lower end.
   const finest = isRatio ? { ...estimate, high: Math.min(estimate.high, 3 * estimate.low + 0.02) } : estimate;
   const { decimals } = figuresOf(estimate.value.toExponential(), finest);
+  // `toPrecision` drops floating-point error before rounding, and `+ 0` turns -0 into 0.
   const shown = (number: number, round = Math.round): string =>
     Math.abs(number) < HUGE
       ? formatNumber(round(Number((number * 10 ** decimals).toPrecision(15))) / 10 ** decimals + 0, decimals)
@@ -30,7 +32,10 @@ export const estimateText = (estimate: Estimate, isRatio = false): string => {
 
 export const markText = ({ noiseOnly }: Pick<Estimate, 'noiseOnly'>): string => (noiseOnly ? ', may be biased' : '');
 
-/** For effects. On a count or an AUC, `noiseOnly` says that the interval omits sampling. */
+/**
+ * Like `estimateText`, with a mark if the effect may be biased. Not for a count or an AUC, where
+ * `noiseOnly` says that the interval omits sampling.
+ */
 export const effectText = (estimate: Estimate, isRatio = false): string => {
   const { value, interval } = estimateTexts(estimate, isRatio);
   return `${value} (${interval}${markText(estimate)})`;

@@ -5,7 +5,10 @@ import type { Table } from '@scs/protocol/sql';
 import { ignoring } from '../../errors.ts';
 import { domainObject, type PublishedOffers, type QuoteContext } from './quote-context.ts';
 
-/** Each costs a request. Nearly every site has the table of people, which comes first. */
+/**
+ * The most related tables whose Vaults are looked up. Each costs a request. Nearly every site has
+ * the table of people, which comes first.
+ */
 const MAX_NEIGHBOURS = 3;
 
 export const withAbsentSites = async (

@@ -23,7 +23,10 @@ export const vaultsOption = (text = ''): VaultChoice | undefined => {
   }
 };
 
-/** The text of a report and what is `given` beside it must not disagree. Throws UsageError. */
+/**
+ * Returns the choice of Vaults. The text of a report and what is `given` beside it must not
+ * disagree. Throws UsageError.
+ */
 export const agreedChoice = (
   { vaults }: Pick<Report, 'vaults'>,
   given: VaultChoice | undefined,
@@ -49,7 +52,10 @@ export const termsOf = (
   submitter,
 });
 
-/** Where no budget is left, the question is refused for that reason, or is stored. */
+/**
+ * Divides the remaining budget among `--questions`. Where no budget is left, the question is
+ * refused for that reason, or is stored.
+ */
 const pacingOf = (questions: number | undefined, most: number, { leftRho }: QuoteContext): Target['pacing'] => {
   if (questions === undefined) return undefined;
   const left = leftRho || most;
@@ -93,21 +99,22 @@ export const budgetRequestOf = (
       'BudgetExhausted',
       `The policy gives no budget to usage ${terms.usage}. Choose another with --usage.`,
     );
-  const given = epsilon === undefined ? budget && (budget / 100) * epochRho : rhoFor(parseEpsilon(epsilon));
-  if (given !== undefined && given > taskRho)
+  const givenRho = epsilon === undefined ? budget && (budget / 100) * epochRho : rhoFor(parseEpsilon(epsilon));
+  if (givenRho !== undefined && givenRho > taskRho)
     throw new ScsError(
       'EpsilonAboveMaximum',
       `One Task may take at most ${percentOfEpoch(taskRho, quoteContext)} of your budget. Ask for less.`,
     );
   const bounds = new Map(Object.entries(options.bounds ?? {}));
-  const usual = Math.min(taskRho, (DEFAULT_BUDGET_PERCENT / 100) * epochRho);
+  const defaultRho = Math.min(taskRho, (DEFAULT_BUDGET_PERCENT / 100) * epochRho);
   if (typeof within === 'number') {
     // With an accuracy, the budget is only a limit. Bounds and means get what they get by default.
-    const maxRho = given ?? pacingOf(questions, usual, quoteContext)?.cap ?? Math.min(taskRho, leftRho || usual);
-    return { rho: Math.min(usual, maxRho), maxRho, within, fresh, bounds };
+    const maxRho =
+      givenRho ?? pacingOf(questions, defaultRho, quoteContext)?.cap ?? Math.min(taskRho, leftRho || defaultRho);
+    return { rho: Math.min(defaultRho, maxRho), maxRho, within, fresh, bounds };
   }
-  if (given !== undefined && within === undefined)
-    return { rho: given, maxRho: given, fresh, bounds, ...(sumWeights && { sumWeights }) };
-  const accuracy = { within, questions: given === undefined ? questions : undefined };
-  return { ...withTargetError(given ?? usual, accuracy, quoteContext), fresh, bounds };
+  if (givenRho !== undefined && within === undefined)
+    return { rho: givenRho, maxRho: givenRho, fresh, bounds, ...(sumWeights && { sumWeights }) };
+  const accuracy = { within, questions: givenRho === undefined ? questions : undefined };
+  return { ...withTargetError(givenRho ?? defaultRho, accuracy, quoteContext), fresh, bounds };
 };

@@ -76,7 +76,10 @@ export class OpenedResults {
   }
 }
 
-/** An API server that is starting or overloaded answers with an error, which is `Refused`. */
+/**
+ * These codes mean that a stored result may be usable, but can't be read now. An API server that is
+ * starting or overloaded answers with an error, which is `Refused`.
+ */
 const OUT_OF_REACH = new Set(['Interrupted', 'ClusterUnreachable', 'Forbidden', 'Refused']);
 const SLOW_POLL_MS = 2_000;
 /** The wait between two looks grows with the Task's age, so that a quick answer is seen at once. */
@@ -125,42 +128,42 @@ export const waitForResult = async (created: Task, waiting: Waiting): Promise<Ta
   const interrupted = () =>
     new ScsError('Interrupted', `Stopped waiting. task/${name} goes on, and asking again fetches its result.`);
   let task = created;
-  let shown = '';
-  let shownAtSeconds = 0;
+  let lastReported = '';
+  let reportedAtSeconds = 0;
   while (!task.status?.result || hasFailed(task)) {
     const { state = 'waiting for the masters', reason, message } = task.status ?? {};
-    const isHeld = waitsForOwners(task);
-    if (hasFailed(task) || (isHeld && !waitForApproval))
+    const awaitsApproval = waitsForOwners(task);
+    if (hasFailed(task) || (awaitsApproval && !waitForApproval))
       throw approvalError(task) ?? relayedError(reason ?? state, `task/${name}: ${message ?? `It ended ${state}.`}`);
     const why = whyWaiting(task);
-    const mayTakeDays = isHeld || waitsForReturn(task);
+    const mayTakeDays = awaitsApproval || waitsForReturn(task);
     const seconds = (now().getTime() - start) / 1000;
-    const isReminderDue = !mayTakeDays && seconds - shownAtSeconds >= MAX_SILENT_SECONDS;
-    if (`${state} ${why}` !== shown || isReminderDue) {
+    const isReminderDue = !mayTakeDays && seconds - reportedAtSeconds >= MAX_SILENT_SECONDS;
+    if (`${state} ${why}` !== lastReported || isReminderDue) {
       const detail = [why, isReminderDue && (await awaitedSites(task, kube))].filter(Boolean).join(', ');
       onProgress?.({ task: name, state, ...(detail && { why: detail }), seconds });
-      shown = `${state} ${why}`;
-      shownAtSeconds = seconds;
+      lastReported = `${state} ${why}`;
+      reportedAtSeconds = seconds;
     }
     await sleep(mayTakeDays ? SLOW_POLL_MS : pollMs(now().getTime() - start), signal);
     if (signal.aborted) throw interrupted();
     const onOutage = (): void => {
-      shown = '';
+      lastReported = '';
       onProgress?.({ task: name, state, why: API_SERVER_AWAY, seconds: (now().getTime() - start) / 1000 });
     };
     // A dashboard must hear of an outage at once. A study's `kube` repeats its requests itself.
-    const look = (): Promise<Task> => kube.task(name);
-    const looked: Promise<Task> = mayTakeDays
-      ? throughOutage(look, { signal, now, onOutage, limitMs: Infinity })
-      : look();
-    task = await looked.catch((cause: unknown) => {
+    const poll = (): Promise<Task> => kube.task(name);
+    const polled: Promise<Task> = mayTakeDays
+      ? throughOutage(poll, { signal, now, onOutage, limitMs: Infinity })
+      : poll();
+    task = await polled.catch((cause: unknown) => {
       throw signal.aborted ? interrupted() : cause;
     });
   }
   return task;
 };
 
-const opened = async (given: Task, connection: Connection): Promise<Opened> => {
+const waitAndOpen = async (given: Task, connection: Connection): Promise<Opened> => {
   const task = await waitForResult(given, connection);
   const open = async (): Promise<Opened> => {
     const proof = await readProof(connection.kube, task.metadata.name, connection.signal);
@@ -178,6 +181,7 @@ const joinText = (members: readonly JoinMember[] = []): string =>
     .toSorted()
     .join();
 
+/** Lists the submitter's earlier Tasks that have this question's terms, newest first. */
 const storedTasks = async (
   connection: Connection,
   { terms, vaults, quorum, policy }: QuoteContext,
@@ -187,25 +191,25 @@ const storedTasks = async (
   const { address, resultKey } = await readPublicFile(keys);
   const tasks = await listTasks(kube, address, report);
   const tables = tablesOf(catalogue);
-  const wanted = vaults.map(({ vault }) => vault);
+  const askedVaults = vaults.map(({ vault }) => vault);
   const isUsable = (task: Task): boolean => {
     const { spec, status } = task;
     const minimum =
       status?.suppression?.minimumResultCardinality ??
       Math.max(spec.privacy.minimumResultCardinality, policy.privacy.minimumResultCardinality);
-    const isOwn =
+    const hasSameTerms =
       spec.submitter === address &&
       spec.resultKey === resultKey &&
       spec.usage === terms.usage &&
       vaultChoiceText(spec.coordination.vaults) === vaultChoiceText(terms.vaults) &&
       joinText(spec.join?.vaults) === joinText(terms.joined) &&
       minimum === terms.minimum;
-    return isOwn && !hasFailed(task) && !status?.result?.invalid;
+    return hasSameTerms && !hasFailed(task) && !status?.result?.invalid;
   };
   const open = async (task: Task): Promise<ReleasedTask | undefined> => {
     try {
-      const { release, vaults: answered, resolved } = await opened(task, connection);
-      const isEnough = answered.length >= quorum && answered.every((vault) => wanted.includes(vault));
+      const { release, vaults: answered, resolved } = await waitAndOpen(task, connection);
+      const isEnough = answered.length >= quorum && answered.every((vault) => askedVaults.includes(vault));
       if (!isEnough || !resolved || !readsSameColumns(resolved, tables)) return undefined;
       if (isSuppliedSince(release.coverage, vaults)) return undefined;
       const later = laterPeriodWarning(task, release.createdAt, vaults) ?? [];
@@ -317,7 +321,7 @@ export const clusterRunner = (connection: Connection, quoteContext: QuoteContext
     run: async (request) => {
       const manifest = manifestOf(request, quoteContext, nameOf(request));
       const submission = { ...request, manifest, onCreate: () => connection.onCreate?.(request) };
-      return (await opened(await runTask(submission, connection, quoteContext.policy), connection)).release;
+      return (await waitAndOpen(await runTask(submission, connection, quoteContext.policy), connection)).release;
     },
   };
 };

@@ -9,6 +9,7 @@ import type { PublishedSlot } from '../../kube/objects.ts';
 import { availabilityOf } from '../../task/vault-availability.ts';
 import { quoteContextOf, slotsOf, type PublishedOffers, type QuoteContext, type Terms } from './quote-context.ts';
 
+/** One side of a join: its tables, its choice of Vaults, and the Vaults that offer them. */
 interface Offering {
   readonly table: Table;
   readonly further: readonly Table[];
@@ -39,7 +40,9 @@ const offeringsOf = ({ sides }: ReportJoin, { vaults, joined }: Terms, kube?: Pu
 const refusalOf = ({ vault, matching }: PublishedSlot, identifier: string, others: readonly PublishedSlot[]) =>
   matchingRefusal(matching, { vault, identifier, vaults: others.map((other) => other.vault) });
 
-/** The Vaults that fit the choice and take such a task. One that is named must. */
+/**
+ * The chosen Vaults that accept this query. Throws ScsError if none does, or a named one does not.
+ */
 const takingSlots = ({ table, choice, slots, ofTables }: Offering, { usage, submitter }: Terms): PublishedSlot[] => {
   const { largest: _, ...fitting } = choice ?? {};
   const asking = { class: 'query' as const, usage, submitter, choice: fitting, vault: undefined, program: undefined };
@@ -53,25 +56,25 @@ const takingSlots = ({ table, choice, slots, ofTables }: Offering, { usage, subm
 };
 
 /**
- * A table whose Vaults are not named gets those that have a partner in each other table. Throws
- * ScsError if any two of them then don't agree.
+ * Chooses the Vaults of each side. A table whose Vaults are not named gets those that have a
+ * partner in each other table. Throws ScsError if any two of them then don't agree.
  */
 const agreeingVaults = (identifier: string, sides: readonly Offering[], terms: Terms): PublishedSlot[][] => {
   const taking = sides.map((side) => takingSlots(side, terms));
   const agree = (a: PublishedSlot, b: PublishedSlot): boolean =>
     a.vault !== b.vault && !refusalOf(a, identifier, [b]) && !refusalOf(b, identifier, [a]);
   const chosen = sides.map(({ choice }, side) => {
-    const own = taking[side]!;
-    const others = sides.length === 1 ? [own] : taking.toSpliced(side, 1);
-    const partnered = own.filter((slot) => others.every((slots) => slots.some((other) => agree(slot, other))));
+    const ofSide = taking[side]!;
+    const others = sides.length === 1 ? [ofSide] : taking.toSpliced(side, 1);
+    const partnered = ofSide.filter((slot) => others.every((slots) => slots.some((other) => agree(slot, other))));
     // Where none has a partner, the refusal of one of them tells what is missing.
-    const offering = own.filter((slot) => !refusalOf(slot, identifier, []));
-    const candidates = [partnered, offering].find(({ length }) => length > 0) ?? own;
-    return onlyNames(choice) ? own : largestVaults(choice, candidates);
+    const offering = ofSide.filter((slot) => !refusalOf(slot, identifier, []));
+    const candidates = [partnered, offering].find(({ length }) => length > 0) ?? ofSide;
+    return onlyNames(choice) ? ofSide : largestVaults(choice, candidates);
   });
-  const all = chosen.flat();
-  for (const slot of all) {
-    const refusal = refusalOf(slot, identifier, all);
+  const members = chosen.flat();
+  for (const slot of members) {
+    const refusal = refusalOf(slot, identifier, members);
     if (refusal)
       throw new ScsError(refusal.code, `${refusal.message}. Or ask other Vaults. ${chooseAdvice(sides.at(-1)!.table)}`);
   }
@@ -83,18 +86,18 @@ const checkMembers = (members: readonly JoinMember[], { sides, namedVaults }: Re
   const refuse = (problem: string): never => {
     throw new ScsError('ChoiceFitsNoVault', `${problem} ${chooseAdvice(sides.at(-1)!.table)}`);
   };
-  const twice = names.find((name, i) => names.indexOf(name) < i);
-  if (twice)
+  const duplicate = names.find((name, i) => names.indexOf(name) < i);
+  if (duplicate)
     refuse(
-      `${twice} serves two tables of this join, and a Vault stands on one side only. To join the tables within each Vault, write USING (subject).`,
+      `${duplicate} serves two tables of this join, and a Vault stands on one side only. To join the tables within each Vault, write USING (subject).`,
     );
   if (names.length < 2 || names.length > MAX_JOINED_VAULTS)
     refuse(
       `A join takes 2 to ${MAX_JOINED_VAULTS} Vaults, and this one has ${names.length}: ${names.slice(0, 12).join(', ')}. Within one Vault, count by subject.`,
     );
-  const stranger = namedVaults.find((name) => !names.includes(name));
-  if (stranger !== undefined)
-    refuse(`The statement names ${stranger}, and the Vaults of this join are ${names.join(', ')}.`);
+  const nonMember = namedVaults.find((name) => !names.includes(name));
+  if (nonMember !== undefined)
+    refuse(`The statement names ${nonMember}, and the Vaults of this join are ${names.join(', ')}.`);
   if (quorum !== undefined && quorum !== names.length)
     throw new UsageError(
       `A missing Vault would change the question, so all ${names.length} Vaults of this join must answer. Leave out --quorum, or write "all".`,
@@ -103,7 +106,10 @@ const checkMembers = (members: readonly JoinMember[], { sides, namedVaults }: Re
 
 const byVault = (a: { vault: string }, b: { vault: string }): number => (a.vault < b.vault ? -1 : 1);
 
-/** The report must read a table. Throws ScsError. */
+/**
+ * Returns the context of a report's quote. For a join, it merges those of the sides. The report
+ * must read a table. Throws ScsError.
+ */
 export const reportQuoteContext = async (
   { tables, join }: Pick<Report, 'tables' | 'join'>,
   policy: Policy,
@@ -115,18 +121,20 @@ export const reportQuoteContext = async (
   const unserved = sides.filter(({ slots }) => slots.every(({ sizeBand }) => sizeBand === undefined));
   if (unserved.length > 0 && unserved.length < sides.length)
     throw new ScsError('QuorumUnreachable', `No Vault serves ${unserved[0]!.table.name}. See kubectl symphony tables.`);
-  const names =
+  const vaultNamesBySide =
     unserved.length > 0
       ? sides.map(({ choice }) => onlyNames(choice))
       : agreeingVaults(join.identifier.column, sides, terms).map((slots) => slots.map(({ vault }) => vault));
-  const joined = names.every((list) => list !== undefined)
-    ? sides.flatMap(({ table }, i) => names[i]!.map((vault) => ({ vault, domain: table.name }))).toSorted(byVault)
+  const joined = vaultNamesBySide.every((list) => list !== undefined)
+    ? sides
+        .flatMap(({ table }, i) => vaultNamesBySide[i]!.map((vault) => ({ vault, domain: table.name })))
+        .toSorted(byVault)
     : undefined;
   if (joined) checkMembers(joined, join, terms);
   const overlapBound = Math.max(...tables.map((table) => table.overlapBound));
   const quoteContexts = await Promise.all(
     sides.map(({ table, further, choice }, i) => {
-      const vaults = names[i] ? { names: [...names[i]] } : choice;
+      const vaults = vaultNamesBySide[i] ? { names: [...vaultNamesBySide[i]] } : choice;
       return quoteContextOf({ ...table, overlapBound }, policy, { ...terms, vaults, quorum: undefined }, kube, further);
     }),
   );

@@ -7,7 +7,7 @@ import { loadPostgres } from '@scs/planner/postgres';
 /** Noise lifts one empty bin in 30,000 by so many deviations. */
 const STANDS_OUT = 4;
 
-/** If no bin of the sieve stands out, the fullest is the best guess. */
+/** The bins in column `sieve` whose people stand out from the noise, or else the fullest bin. */
 const binsOf = ({ rows }: StatementResult, sieve: number): (string | null)[] => {
   const bins = rows.flatMap((row) => {
     const { text, interval } = row.at(-1)!;
@@ -22,14 +22,14 @@ const binsOf = ({ rows }: StatementResult, sieve: number): (string | null)[] => 
 export const findingOf = ({ purpose, statement }: PreliminaryQuestion, result: StatementResult): Finding => {
   const { keyCount } = statement.blocks[0]!;
   if (purpose === 'keys') return { rows: Array.from({ length: keyCount }, (_, sieve) => binsOf(result, sieve)) };
-  const only = keyCount === 0 ? result.rows[0] : undefined;
+  const singleRow = keyCount === 0 ? result.rows[0] : undefined;
   return {
     rows: result.rows.map((row) => row.map(({ text }) => text)),
-    intervals: only?.map(({ interval }) => (interval ? [interval.low, interval.high] : [])),
+    intervals: singleRow?.map(({ interval }) => (interval ? [interval.low, interval.high] : [])),
   };
 };
 
-/** Every statement that has the question gets the finding. Throws SqlError. */
+/** Writes the finding into each statement with that question, and plans again. Throws SqlError. */
 export const withFinding = async (report: Report, id: string, finding: Finding): Promise<Report> => {
   const texts = report.statements.map(({ text, preliminary = [] }) =>
     preliminary.some((question) => question.id === id) ? textWithFinding(text, id, finding) : text,

@@ -101,6 +101,10 @@ const freeAnswer = async (history: History, limit: AggregateBudget, request: Bud
   return isPriced ? derivedAnswer(history, limit.aggregate, { error: target.error }) : undefined;
 };
 
+/**
+ * Decides which answers are reused, what the others may spend, and whether a first Task must find
+ * bounds. Pays nothing.
+ */
 export const prepareSums = async (question: Question, runner: Pick<TaskRunner, 'stored'>): Promise<Preparation> => {
   const { report, budgetRequest } = question;
   const setting = settingForSize(report, question.setting);
@@ -108,35 +112,45 @@ export const prepareSums = async (question: Question, runner: Pick<TaskRunner, '
   const aggregates = distinctAggregates(report.statements);
   if (within !== undefined && !aggregates.some((one) => one.sums.some((_, i) => isShownDirectly(one, i))))
     throw new UsageError('--within is the accuracy of counts and sums, and this report has none. Use --budget.');
-  const byHand = { known: { histograms: new Map(), given: givenBounds(report, budgetRequest.bounds) }, setting };
+  // Split the budget among the aggregates, knowing only the bounds that the user gave.
+  const givenBasis = { known: { histograms: new Map(), given: givenBounds(report, budgetRequest.bounds) }, setting };
   // Each Vault of a join draws its whole noise.
   const join = report.join && { vaults: setting.draws, sides: report.join.sides.length };
-  const all = sharesOf(report.statements).map(({ aggregate, share }) =>
-    evenBudget({ ...aggregate, sums: aggregate.sums.map((sum) => withLimit(sum, join)) }, share * rho, byHand),
+  const limits = sharesOf(report.statements).map(({ aggregate, share }) =>
+    evenBudget({ ...aggregate, sums: aggregate.sums.map((sum) => withLimit(sum, join)) }, share * rho, givenBasis),
   );
-  const history = { report, tasks: all.length > 0 ? await runner.stored(report) : [] };
+  const history = { report, tasks: limits.length > 0 ? await runner.stored(report) : [] };
   if (target?.isRequired && pricedAmong(report, target).size === 0)
     throw new UsageError(
       'An accuracy in percent is that of counts, sums and means, with no other statistic beside them. Use --budget.',
     );
+  // Reuse stored answers.
   const reused = new Map<string, ReleasedAnswer>();
-  for (const limit of fresh ? [] : all) {
-    const answer = await freeAnswer(history, limit, budgetRequest, byHand);
+  for (const limit of fresh ? [] : limits) {
+    const answer = await freeAnswer(history, limit, budgetRequest, givenBasis);
     if (answer) reused.set(limit.aggregate.key, answer);
   }
   keepWholeStatements(reused, report);
-  const open = all.filter(({ aggregate }) => !reused.has(aggregate.key));
-  const earlier = await earlierResultsIn(history, open);
-  const { pricing, likely = open } = target ? pricingFor(target, report, open, { ...byHand, earlier }) : {};
-  const searches = fresh && !keepsBounds ? [] : history.tasks;
+  const unanswered = limits.filter(({ aggregate }) => !reused.has(aggregate.key));
+  // Price the other aggregates, and look for stored histograms of their sums.
+  const earlier = await earlierResultsIn(history, unanswered);
+  const { pricing, likely = unanswered } = target
+    ? pricingFor(target, report, unanswered, { ...givenBasis, earlier })
+    : {};
+  const histogramSources = fresh && !keepsBounds ? [] : history.tasks;
   const isFrugal = within !== undefined || target?.isRequired === true || target?.pacing !== undefined;
   const spendable = new Map(
-    (isFrugal ? [] : open).flatMap(({ aggregate, sums }) =>
+    (isFrugal ? [] : unanswered).flatMap(({ aggregate, sums }) =>
       sums.map((sum, i) => [aggregate.sumKeys[i]!, (1 - BOUND_SEARCH.share) * sum.rho] as const),
     ),
   );
-  const known = { ...byHand.known, spendable, histograms: await usableHistograms(searches, likely, setting) };
-  const budgets = open.map((budget, i) => {
+  const known = {
+    ...givenBasis.known,
+    spendable,
+    histograms: await usableHistograms(histogramSources, likely, setting),
+  };
+  // Set budget aside for a first Task wherever a histogram is missing.
+  const budgets = unanswered.map((budget, i) => {
     const isComplete =
       unknownSums(budget).every((key) => known.histograms.has(key)) &&
       !budget.aggregate.sumKeys.some((key) => pricing?.toSize.has(key));
@@ -147,12 +161,13 @@ export const prepareSums = async (question: Question, runner: Pick<TaskRunner, '
   const mayWeigh = within === undefined && !setting.needsApproval;
   const weights = await weightsFrom(history, mayWeigh ? budgets : []);
   const plan = report.table && normsPlan(overOf(report), budgets, pricing, weights, setting.needsApproval);
-  const bounds = plan && requestOf('bounds', { report, reused }, plan, rhoOf(open) - rhoOf(budgets));
+  const bounds = plan && requestOf('bounds', { report, reused }, plan, rhoOf(unanswered) - rhoOf(budgets));
   const unseen = budgets.flatMap(unknownSums).filter((key) => !earlier.has(key));
   const guesses = await guessedResults(history, budgets, target?.pacing && !target.isRequired ? unseen : []);
   return { report, budgetRequest, setting, reused, known, earlier, guesses, pricing, budgets, bounds };
 };
 
+/** Like `prepareSums`, but first looks up the keys of free texts, or budgets a search for them. */
 export const prepareKeys = async (question: Question, runner: Pick<TaskRunner, 'stored'>): Promise<Preparation> => {
   const { report, budgetRequest, setting } = question;
   if (searchesOf(report).length === 0) return prepareSums(question, runner);
@@ -160,11 +175,11 @@ export const prepareKeys = async (question: Question, runner: Pick<TaskRunner, '
   const tasks = await runner.stored(report);
   const search = await storedKeys({ report, tasks: fresh && !keepsBounds ? [] : tasks }, rho);
   const keyed = withFoundKeys(report, search);
-  const within = (request: BudgetRequest): Promise<Preparation> =>
+  const prepareWith = (request: BudgetRequest): Promise<Preparation> =>
     prepareSums({ report: keyed, budgetRequest: request, setting }, { stored: () => Promise.resolve(tasks) });
   const forKeys = search[0]!.rho * search.length;
-  const afterSearch = await within({ ...budgetRequest, rho: rho - forKeys, maxRho: maxRho - forKeys });
+  const afterSearch = await prepareWith({ ...budgetRequest, rho: rho - forKeys, maxRho: maxRho - forKeys });
   if (search.some(isOpen)) return { ...afterSearch, search };
   // The first answer had only what its search left, and must be good enough for the same question.
-  return afterSearch.budgets.length === 0 ? afterSearch : within(budgetRequest);
+  return afterSearch.budgets.length === 0 ? afterSearch : prepareWith(budgetRequest);
 };

@@ -30,6 +30,7 @@ export interface Quote {
   readonly isStored: boolean;
 }
 
+/** Returns a note for each of the user's bounds that was moved onto an approval's grid. */
 const roundedBounds = ({ budgets, known }: Preparation): Note[] =>
   budgets.flatMap(({ aggregate, sums }) =>
     sums
@@ -43,7 +44,9 @@ const roundedBounds = ({ budgets, known }: Preparation): Note[] =>
       ),
   );
 
-/** Without a runner, no answer is stored. Pays nothing. Throws ScsError. */
+/**
+ * Prices a report, and pays nothing. Without a runner it finds no stored answer. Throws ScsError.
+ */
 export const quoteOf = async (
   report: Report,
   options: AskOptions,

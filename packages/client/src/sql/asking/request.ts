@@ -9,6 +9,10 @@ import type { TaskRequest } from './runner.ts';
 
 export const MILLION = 1_000_000;
 
+/**
+ * Solves rho = epsilon^2 / 2 for epsilon in millionths, rounded down. The 1e-3 keeps a
+ * floating-point error from losing a whole millionth of rho.
+ */
 export const epsilonFor = (rho: number): bigint =>
   BigInt(Math.floor(Math.sqrt(2 * Math.floor(rho * MILLION + 1e-3) * MILLION)));
 export const rhoFor = (epsilon: bigint): number => Number(rhoOfEpsilon(epsilon)) / MILLION;

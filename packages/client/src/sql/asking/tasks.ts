@@ -35,6 +35,7 @@ export const requestFor = (preparation: Preparation): TaskRequest | undefined =>
   const rho = rhoOf(budgets);
   const available = maxRho - (bounds ? rhoFor(bounds.epsilon) : 0);
   if (within !== undefined && rho > available) {
+    // Rounding to two digits takes off less than 6 %, so the advice stays in reach.
     const reachable = Number((within * Math.sqrt(rho / available) * 1.06).toPrecision(2));
     const advice =
       available > 0
@@ -66,18 +67,19 @@ export const plannedRequests = (preparation: Preparation): TaskRequest[] => {
   const unpriced = { ...preparation, pricing: undefined, budgetRequest: { ...budgetRequest, within: undefined } };
   const answer = requestFor(bounds ? unpriced : preparation);
   const takesRest = search ?? preliminary ?? (bounds && within !== undefined);
-  const rest = (within === undefined ? rho : maxRho) - (bounds ? rhoFor(bounds.epsilon) : 0);
-  const earlier = (preliminary ?? []).flatMap(({ purpose, preparation: own }) =>
-    plannedRequests(own).map((request) => ({ ...request, purpose })),
+  const remainingRho = (within === undefined ? rho : maxRho) - (bounds ? rhoFor(bounds.epsilon) : 0);
+  const earlier = (preliminary ?? []).flatMap(({ purpose, preparation: ofQuestion }) =>
+    plannedRequests(ofQuestion).map((request) => ({ ...request, purpose })),
   );
   return [
     ...earlier,
     ...(search ? searchRequests(report, search) : []),
     bounds,
-    answer && takesRest ? { ...answer, epsilon: epsilonFor(rest) } : answer,
+    answer && takesRest ? { ...answer, epsilon: epsilonFor(remainingRho) } : answer,
   ].filter((request) => request !== undefined);
 };
 
+/** The labels of the sums whose histogram has no bin that stands out from the noise. */
 export const faintSums = (preparation: Preparation): string[] => {
   const budgets = finalBudgets(preparation).flatMap(({ sums }) => sums);
   return [...new Set(budgets.filter(({ choice }) => choice?.isFaint).map(({ sum }) => sum.label))];

@@ -43,16 +43,20 @@ export const showsClipped = ({ rows }: StatementResult, column: number): boolean
 export const CLIPPED_COLUMN =
   'A column "clipped" counts each person only up to the bound. Its interval rests on no model.';
 
-/** Most sums have such a line, so it is no note, which programs would raise as a warning. */
+/**
+ * Returns a line for each bound, with the columns that have it. Most sums have such a line, so it
+ * is no note, which programs would raise as a warning.
+ */
 export const boundLines = ({ columns, rows }: StatementResult): string[] => {
   const named = distinctNames(columns)
     .map((name, i) => ({ name, phrase: boundPhrase(columns[i]!) }))
     .filter(({ phrase }, i) => phrase !== '' && rows.some((row) => row[i]!.text !== null));
   return [...Map.groupBy(named, ({ phrase }) => phrase)].map(
-    ([phrase, own]) => `${own.map(({ name }) => name).join(', ')}: ${phrase}.`,
+    ([phrase, sharing]) => `${sharing.map(({ name }) => name).join(', ')}: ${phrase}.`,
   );
 };
 
+/** Warns of bounds far below a table's declared limit, and of people above its `maxRows`. */
 export const limitNotes = ({ columns, scaledDown, cells, suppressed }: StatementResult): Note[] => {
   const bounds = suppressed.length < cells ? columns.flatMap((column) => column.bounds ?? []) : [];
   const far = Map.groupBy(

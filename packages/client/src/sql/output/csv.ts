@@ -9,7 +9,10 @@ import type { PrintableAnswer, PrintableTable, PrintableTrial } from './printabl
 import { distinctNames, figuresOf, mayBeBiased, plainText, shownRows } from './values.ts';
 import { unsuppliedCsv } from '../../result/unsupplied.ts';
 
-/** Texts come from other people, and a spreadsheet runs one that looks like a formula. */
+/**
+ * Quotes a text as needed, and defuses formulas. Texts come from other people, and a spreadsheet
+ * runs one that looks like a formula.
+ */
 export const textField = (text: string): string => {
   const inert = withoutFormulas(text);
   return /[",\r\n]/.test(inert) || inert === '' ? `"${inert.replaceAll('"', '""')}"` : inert;
@@ -28,9 +31,9 @@ const fieldsOf = (column: ResultColumn, { text, interval }: ResultValue): string
 
 const FACTS = ['suppressed', 'cells_suppressed', 'people_scaled_down', 'vaults_answered', 'vaults_total'];
 const JOIN_FACTS = ['people_clipped', 'matched_by'];
-/** A top list says for each row whether it may not belong there. */
+/** In a top list, this field says whether the row may not belong there. */
 const UNCERTAIN = 'row_uncertain';
-/** It names the columns that may be biased in its row, with semicolons between them. */
+/** This field names the columns that may be biased in its row, with semicolons between them. */
 const NOISE_ONLY = 'noise_only';
 
 /** A trial's fields follow those that every answer has. */
@@ -53,7 +56,10 @@ const trialFields = (columns: readonly ResultColumn[], trial: PrintableTrial | u
   };
 };
 
-/** These come last, so that the other fields keep their places if a number is clipped. */
+/**
+ * The fields of clipped values, and a repeated trial's widths. They come last, so that the other
+ * fields keep their places if a number is clipped.
+ */
 const lastFields = (columns: readonly ResultColumn[], trial: PrintableTrial | undefined) => {
   const noised = [...distinctNames(columns).entries()].filter(([i]) => hasInterval(columns[i]!));
   const bounded = noised.filter(([i]) => columns[i]!.bounds);
@@ -77,14 +83,19 @@ const lastFields = (columns: readonly ResultColumn[], trial: PrintableTrial | un
 
 const tableCsv = (table: PrintableTable, trial: PrintableTrial | undefined): string => {
   const { columns, rows, suppressed: hidden, scaledDown, clipped, ranking } = table.result;
-  const [fewest] = table.tasks.toSorted((a, b) => a.vaults - b.vaults);
+  const [taskOfFewestVaults] = table.tasks.toSorted((a, b) => a.vaults - b.vaults);
   const heads = distinctNames(columns).flatMap((name, i) =>
     hasInterval(columns[i]!)
       ? [name, `${name}_low`, `${name}_high`, ...(columns[i]!.unit === undefined ? [] : [`${name}_unit`])]
       : [name],
   );
-  const facts = [hidden.length, scaledDown?.value ?? 0, fewest?.vaults, fewest?.coverage?.total ?? fewest?.vaults];
-  const identifier = fewest?.join?.identifier;
+  const facts = [
+    hidden.length,
+    scaledDown?.value ?? 0,
+    taskOfFewestVaults?.vaults,
+    taskOfFewestVaults?.coverage?.total ?? taskOfFewestVaults?.vaults,
+  ];
+  const identifier = taskOfFewestVaults?.join?.identifier;
   const ofJoin = identifier ? [clipped?.value ?? 0, textField(identifier)] : [];
   const biasedIn = (values: readonly ResultValue[]): string => {
     const names = distinctNames(columns).filter((_, i) => mayBeBiased(columns[i]!, values[i]!));

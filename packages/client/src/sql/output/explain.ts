@@ -31,7 +31,7 @@ const columnRows = ({ name, isSum, sums }: ColumnForecast): (readonly [string, s
 const statementLines = ({ statement, cells, storedIn, columns, warnings }: StatementForecast): string[] => {
   const rows = [['column', 'expected error in each cell, in 95 of 100 cases'] as const, ...columns.flatMap(columnRows)];
   const carried = carriedText(statement);
-  const room = statement.aggregates.some(({ isJoined }) => isJoined) ? 'carries' : 'is joined with';
+  const verb = statement.aggregates.some(({ isJoined }) => isJoined) ? 'carries' : 'is joined with';
   const stored = storedIn.length > 0 ? `, stored in ${storedIn.map((task) => `task/${task}`).join(' and ')}` : '';
   return [
     '',
@@ -40,7 +40,7 @@ const statementLines = ({ statement, cells, storedIn, columns, warnings }: State
       ? 'The cells are still to be found.'
       : `${cells} ${cells === 1 ? 'cell' : 'cells'}${stored}`,
     ...(columns.length > 0 ? tableLines([0, 1].map((i) => ({ cells: rows.map((row) => row[i]!) }))) : []),
-    ...(carried ? [`A person's row ${room} ${carried} in each Vault.`] : []),
+    ...(carried ? [`A person's row ${verb} ${carried} in each Vault.`] : []),
     ...textsOf(warnings).map((warning) => `Warning: ${warning}`),
   ];
 };
@@ -91,7 +91,7 @@ export const explainLines = (preparation: Preparation, quoteContext: QuoteContex
   const requests = plannedRequests(preparation);
   const { price, rho, privacyLoss } = costOf(requests, quoteContext);
   const { availability, vaults, noiseShares, setting, leftRho } = quoteContext;
-  const isOpen =
+  const mayCostLess =
     (preparation.budgetRequest.within ?? preparation.pricing) !== undefined && needsEarlierTasks(preparation);
   const obstacle = obstacleTo(requests, quoteContext) ?? accuracyRefusal(preparation);
   const { join } = preparation.report;
@@ -101,11 +101,11 @@ export const explainLines = (preparation: Preparation, quoteContext: QuoteContex
     vaultsLine(quoteContext),
     ...(join ? [line('matched by', `${join.identifier.name}, of the people who consent to matching`)] : []),
     ...(needsCoins(quoteContext.policy)
-      ? [line('price', `${availability && !isOpen ? '' : 'at most '}${formatSym(price)} SYM`)]
+      ? [line('price', `${availability && !mayCostLess ? '' : 'at most '}${formatSym(price)} SYM`)]
       : []),
     line(
       'budget',
-      `${isOpen ? 'at most ' : ''}${percentOfEpoch(rho, quoteContext)} of your budget${availability ? `; ${percentOfEpoch(leftRho, quoteContext)} is left` : ''}`,
+      `${mayCostLess ? 'at most ' : ''}${percentOfEpoch(rho, quoteContext)} of your budget${availability ? `; ${percentOfEpoch(leftRho, quoteContext)} is left` : ''}`,
     ),
     ...targetLines(preparation, quoteContext),
     ...(noiseShares ? [line('shared noise', noiseSharesText(noiseShares, vaults.length))] : []),
@@ -121,10 +121,10 @@ export const explainLines = (preparation: Preparation, quoteContext: QuoteContex
 export const manifestLines = (preparation: Preparation, quoteContext: QuoteContext): string[] => {
   const { price } = costOf(plannedRequests(preparation), quoteContext);
   const cost = price > 0n ? `cost ${quoteContext.availability ? '' : 'at most '}${formatSym(price)} SYM and ` : '';
-  const both = needsEarlierTasks(preparation)
+  const sharing = needsEarlierTasks(preparation)
     ? `; ${(preparation.search ?? preparation.preliminary) ? 'all' : 'both'} ${cost}share the epsilon`
     : '';
-  return [line('Tasks', `${tasksText(preparation)}${both}`), ...forecastLines(preparation, quoteContext)];
+  return [line('Tasks', `${tasksText(preparation)}${sharing}`), ...forecastLines(preparation, quoteContext)];
 };
 
 export const explainJson = (preparation: Preparation, quoteContext: QuoteContext): Explanation => {
@@ -155,7 +155,7 @@ export const explainJson = (preparation: Preparation, quoteContext: QuoteContext
   };
 };
 
-/** A quote's obstacle may also be the session's cap. */
+/** Like `explainJson`, but with the quote's own obstacle, which may be the session's cap. */
 export const explanationOf = (quote: Pick<Quote, 'preparation' | 'quoteContext' | 'obstacle'>): Explanation => ({
   ...explainJson(quote.preparation, quote.quoteContext),
   warnings: quote.obstacle ? [quote.obstacle.message] : textsOf(quote.quoteContext.ruleWarnings ?? []),

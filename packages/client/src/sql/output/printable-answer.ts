@@ -1,6 +1,6 @@
 /**
  * The one form in which results reach the terminal, the console and the library. The answer to SQL
- * (`asking/report-answer.ts`) and the result of `spec.query` (`query/answer.ts`) both take it.
+ * (`asking/report-answer.ts`) and the result of `spec.query` (`spec-query/`) both take it.
  */
 import type { Note } from '@scs/protocol/core';
 import type { PrivacyLoss } from '@scs/protocol/privacy';

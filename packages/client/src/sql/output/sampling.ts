@@ -31,7 +31,10 @@ export const samplingNotes = (statement: PrintableStatement): Note[] => {
   return [...(statistics.some(({ kind }) => ASSOCIATIONS.has(kind)) ? [NO_TEST] : []), ...(names ? [sampled] : [])];
 };
 
-/** Nearly every answer has this line, so it stands once at the end and is no table's note. */
+/**
+ * Says that intervals leave out sampling. Nearly every answer has this line, so it stands once at
+ * the end and is no table's note.
+ */
 export const unsampledNote = ({ tables }: PrintableAnswer): Note[] => {
   const unsampled = tables.filter((table) => (table.intervalsCover ?? 'noise') === 'noise');
   if (!unsampled.some(({ result }) => result.rows.flat().some(({ interval }) => interval))) return [];

@@ -136,12 +136,16 @@ const wrapped = (words: readonly string[]): string[] =>
   }, []);
 
 const valueLines = ({ name, type, values, nullable }: TableColumn): string[] => {
-  const all = [
+  const literals = [
     ...(values ?? []).map((value) => (type === 'text' ? quoteLiteral(value) : value)),
     ...(nullable ? ['NULL'] : []),
   ];
   return values
-    ? ['', `Values of ${name}:`, ...wrapped(all.map((value, i) => (i < all.length - 1 ? `${value},` : value)))]
+    ? [
+        '',
+        `Values of ${name}:`,
+        ...wrapped(literals.map((value, i) => (i < literals.length - 1 ? `${value},` : value))),
+      ]
     : [];
 };
 
@@ -159,6 +163,7 @@ const vaultLines = (vaults: readonly ShownVault[] | undefined): string[] => {
       ...[one.usages, one.labels, one.partners].map((list) => list?.join(', ') ?? ''),
     ]),
   ];
+  // The columns after the first five are shown only if a Vault has a value there.
   const isShown = (_: string, column: number): boolean => column < 5 || rows.slice(1).some((row) => row[column]);
   return rowLines(rows.map((row) => row.filter(isShown)));
 };

@@ -41,6 +41,7 @@ export interface BoundChoice {
  */
 const SPAN_60 = 1.68;
 
+/** Estimates what clipping at `bound` takes from the population, and how uncertain that is. */
 const choiceAt = (
   population: Population,
   bound: number,
@@ -49,12 +50,12 @@ const choiceAt = (
   maySpread: boolean,
 ): BoundChoice => {
   const losses = roughLosses({ population, bound });
-  const middleOf = (read: (loss: Loss) => number): number => quantilesOf(losses, read)(0.5);
+  const medianOf = (read: (loss: Loss) => number): number => quantilesOf(losses, read)(0.5);
   const shareAt = lostShares(losses);
   const addedShare = shareAt(0.5);
   const shareDoubt = (shareAt(0.8) - shareAt(0.2)) / SPAN_60;
-  const keptSize = ((cells === 1 ? 1 : BOUND_CHOICE.alignment) * middleOf((loss) => loss.kept)) / Math.sqrt(cells);
-  const uneven = (LOSS.uneven * addedShare * keptSize) ** 2 + middleOf(({ squares }) => squares) / cells;
+  const keptSize = ((cells === 1 ? 1 : BOUND_CHOICE.alignment) * medianOf((loss) => loss.kept)) / Math.sqrt(cells);
+  const unevenVariance = (LOSS.uneven * addedShare * keptSize) ** 2 + medianOf(({ squares }) => squares) / cells;
   const farShareAt =
     population.withMinority.length > 0 ? lostShares(lossesWithMinority({ population, bound })) : shareAt;
   return {
@@ -62,8 +63,8 @@ const choiceAt = (
     isFaint: population.isFaint === true,
     addedShare,
     noiseFactor: (1 + addedShare) * kept,
-    doubt: (maySpread ? BOUND_CHOICE.widerSpread : 1) * Math.sqrt((shareDoubt * keptSize) ** 2 + uneven),
-    doubtHalfWidth: Math.hypot(((farShareAt(0.98) - shareAt(0.02)) / 2) * keptSize, Z95 * Math.sqrt(uneven)),
+    doubt: (maySpread ? BOUND_CHOICE.widerSpread : 1) * Math.sqrt((shareDoubt * keptSize) ** 2 + unevenVariance),
+    doubtHalfWidth: Math.hypot(((farShareAt(0.98) - shareAt(0.02)) / 2) * keptSize, Z95 * Math.sqrt(unevenVariance)),
   };
 };
 
@@ -80,24 +81,24 @@ export const losslessChoice = (bound: number): BoundChoice => ({
 /** Pricing asks for the same choices many times. */
 const knownChoices = new WeakMap<NormHistogram, Map<string, BoundChoice[]>>();
 
-/** Every bound that is worth a thought, lowest first. With `power` 2, it is for the squares. */
+/** The candidate bounds, lowest first. With `power` 2, they are bounds of the squares. */
 export const boundChoices = (
   histogram: NormHistogram,
   sum: SumLimits,
   cells: number,
   power: 1 | 2 = 1,
 ): BoundChoice[] => {
-  const known = knownChoices.get(histogram) ?? new Map<string, BoundChoice[]>();
+  const cache = knownChoices.get(histogram) ?? new Map<string, BoundChoice[]>();
   const maySpread = sum.isOverPeriods === true && sum.maxNorm === Infinity;
   const key = `${cells} ${power} ${sum.limit} ${maySpread}`;
-  if (known.has(key)) return known.get(key)!;
+  if (cache.has(key)) return cache.get(key)!;
   const ofNorms = populationOf(histogram, sum);
   const population = power === 2 ? squaredPopulation(ofNorms) : ofNorms;
   const above = BOUND_CHOICE.binsAbove[sum.scale === 'square' ? 'square' : 'linear'];
   const choices = histogram.edges
     .slice(population.mode, population.last + above + 1)
     .map((edge) => choiceAt(population, edge ** power, cells, noiseKept(histogram.weights), maySpread));
-  knownChoices.set(histogram, known.set(key, choices));
+  knownChoices.set(histogram, cache.set(key, choices));
   return choices;
 };
 
@@ -127,7 +128,10 @@ interface RangeUse {
   readonly power: 1 | 2;
 }
 
-/** The count's noise matters as far as a mean lies from the middle. `size` has no sign. */
+/**
+ * How far a mean of the absolute value `size` can lie from the middle of its range. The count's
+ * noise matters in proportion to that distance.
+ */
 export const distanceFromMiddle = (range: ValueRange, size: number): number => {
   const { middle, reach } = centringOf(range);
   const hasOneSign = range.low >= 0 || range.high <= 0;
@@ -143,7 +147,7 @@ const noiseScale = (range: ValueRange, mean: number, power: 1 | 2): number => {
 };
 
 /**
- * The same choice for values that are added up around the middle of their range. Their noise grows
+ * Chooses a bound for values that are added up around the middle of their range. Their noise grows
  * with half its width. Returns the size at which to clip them, or the `declared` range's end.
  */
 export const chooseUpperLimit = (
@@ -182,15 +186,15 @@ export const peopleBound = ({ values, deviation, edges }: NormHistogram): number
   const counts = values.map(Number);
   const visible = visibleBins(counts, deviation);
   if (!visible) return undefined;
-  // A cell meets people as often as they have cells. Faint bins would count much that way.
+  // A person has norm^2 entries. That would magnify a bin's noise, so a deviation is taken off.
   const bins = typicalNorms(edges)
     .map((norm, bin) => ({ norm, entries: Math.max(0, counts[bin]! - deviation) * norm ** 2 }))
     .slice(visible.first, visible.last + 1);
-  const all = total(bins.map(({ entries }) => entries));
-  if (all === 0) return undefined;
-  const counted = (bound: number): number =>
-    total(bins.map(({ norm, entries }) => entries * Math.min(1, bound / norm))) / all;
+  const totalEntries = total(bins.map(({ entries }) => entries));
+  if (totalEntries === 0) return undefined;
+  const countedShare = (bound: number): number =>
+    total(bins.map(({ norm, entries }) => entries * Math.min(1, bound / norm))) / totalEntries;
   // The cell's distance from the minimum, over the noise.
-  const margin = (bound: number): number => (BOUND_CHOICE.wantedCell * counted(bound) - 1) / bound;
+  const margin = (bound: number): number => (BOUND_CHOICE.wantedCell * countedShare(bound) - 1) / bound;
   return edges.toSorted((a, b) => margin(b) - margin(a))[0];
 };

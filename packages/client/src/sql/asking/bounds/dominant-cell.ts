@@ -19,11 +19,15 @@ export interface Part {
   readonly people: number;
 }
 
-/** A plan can look up texts only, and writes numbers and dates as texts too. */
+/**
+ * Whether the dimension is a text column, so that its cells can have weights. A plan can look up
+ * texts only, and writes numbers and dates as texts too.
+ */
 export const isListed = ({ value, cells }: Dimension): boolean =>
   value.op === 'column' &&
   cells.some((cell) => typeof cell === 'string' && Number.isNaN(Number(cell)) && parseDay(cell) === undefined);
 
+/** Totals the sum at `index` for each value of one dimension, with any weights undone. */
 export const partsAlong = (
   dimensions: readonly Dimension[],
   dimension: number,
@@ -33,22 +37,22 @@ export const partsAlong = (
   const { values, deviation } = sums[index]!;
   const { cells } = dimensions[dimension]!;
   const { stride } = weightsAlong(dimensions, dimension, []);
-  const shown = [...values.keys()].filter((cell) => values[cell] !== null);
-  const byValue = Map.groupBy(shown, (cell) => Math.floor(cell / stride) % cells.length);
+  const shownCells = [...values.keys()].filter((cell) => values[cell] !== null);
+  const byValue = Map.groupBy(shownCells, (cell) => Math.floor(cell / stride) % cells.length);
   return cells.map((value, i) => {
-    const own = byValue.get(i) ?? [];
+    const cellsOfValue = byValue.get(i) ?? [];
     return {
       value,
-      amount: Math.abs(total(own.map((cell) => values[cell]! / weightAt(weights?.[index], cell)))),
-      deviation: Math.hypot(...own.map((cell) => deviation / weightAt(weights?.[index], cell))),
-      people: total(own.map((cell) => sums[0]!.values[cell]!)),
+      amount: Math.abs(total(cellsOfValue.map((cell) => values[cell]! / weightAt(weights?.[index], cell)))),
+      deviation: Math.hypot(...cellsOfValue.map((cell) => deviation / weightAt(weights?.[index], cell))),
+      people: total(cellsOfValue.map((cell) => sums[0]!.values[cell]!)),
     };
   });
 };
 
 const largestOf = (parts: readonly Part[]): Part => parts.reduce((a, b) => (b.amount > a.amount ? b : a));
 
-/** One for each part. Undefined where weights would gain little. */
+/** Returns each part's weight, or undefined where weights would gain little. */
 export const factorsFor = (parts: readonly Part[]): number[] | undefined => {
   const shown = parts.filter(({ people }) => people > 0);
   if (shown.length < 2) return undefined;
@@ -57,23 +61,27 @@ export const factorsFor = (parts: readonly Part[]): number[] | undefined => {
   const largest = perPerson(largestOf(shown));
   const factorOf = (part: Part): number =>
     Math.min(CELL_WEIGHTS.most, Math.max(1, Math.round(Math.sqrt(largest / perPerson(part)))));
-  const middle = shown.map(factorOf).toSorted((a, b) => a - b)[shown.length >> 1]!;
+  const medianFactor = shown.map(factorOf).toSorted((a, b) => a - b)[shown.length >> 1]!;
   const norm = (factor: (part: Part) => number): number =>
     Math.hypot(...shown.map((part) => factor(part) * part.amount));
   const boundGrowth = norm(factorOf) / norm(() => 1);
-  if (!(middle / boundGrowth >= CELL_WEIGHTS.worthwhile)) return undefined;
-  return parts.map((part) => (part.people > 0 ? factorOf(part) : middle));
+  if (!(medianFactor / boundGrowth >= CELL_WEIGHTS.worthwhile)) return undefined;
+  return parts.map((part) => (part.people > 0 ? factorOf(part) : medianFactor));
 };
 
 type Sums = Pick<PrintableAggregate, 'sums' | 'factors' | 'dimensions'>;
 
-/** A limit in the statement, or a bound that other sums follow, is about the sum as it is. */
+/**
+ * Whether the sum's cells may be weighted. They may not if the statement limits the sum, or if
+ * other sums follow its bound, because both refer to the unweighted sum.
+ */
 export const mayHaveWeights = ({ sums, factors }: Sums, index: number): boolean =>
   takesWeights(sums[index]!.of) &&
   sums[index]!.maxNorm === Infinity &&
   factors[index] === undefined &&
   sums.every(({ squaresOf }) => squaresOf === undefined);
 
+/** Whether too many of the shown parts lie within two deviations of zero. */
 const isDrowned = (parts: readonly Part[]): boolean => {
   const shown = parts.filter(({ people }) => people > 0);
   return (
@@ -93,6 +101,6 @@ export const dominantPart = (aggregate: Sums, answer: DerivableAnswer, plan: Rep
     .flatMap((index) =>
       dimensions.flatMap((one, i) => (isListed(one) ? [partsAlong(dimensions, i, answer, index)] : [])),
     )
-    .find((own) => isDrowned(own) && factorsFor(own));
+    .find((ofDimension) => isDrowned(ofDimension) && factorsFor(ofDimension));
   return parts && largestOf(parts);
 };

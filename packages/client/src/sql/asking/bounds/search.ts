@@ -12,13 +12,16 @@ import type { StoredTask } from '../runner.ts';
 import { histogramKeys, histogramsIn } from '../stored/reuse.ts';
 import { cellsIn, unitNoise, type Setting } from './sum-bound.ts';
 
+/** The keys of the sums whose bound is not found yet. */
 export const unknownSums = ({ aggregate, sums }: AggregateBudget): string[] =>
   aggregate.sumKeys.filter((_, i) => sums[i]!.source === 'unknown');
 
 /** The keys of the sums of unknown bound that may have weights wherever the report has them. */
 export const weighableSums = (budgets: readonly AggregateBudget[]): Set<string> => {
-  const plain = budgets.flatMap(({ aggregate }) => aggregate.sumKeys.filter((_, i) => !mayHaveWeights(aggregate, i)));
-  return new Set(budgets.flatMap(unknownSums).filter((key) => !plain.includes(key)));
+  const unweighable = budgets.flatMap(({ aggregate }) =>
+    aggregate.sumKeys.filter((_, i) => !mayHaveWeights(aggregate, i)),
+  );
+  return new Set(budgets.flatMap(unknownSums).filter((key) => !unweighable.includes(key)));
 };
 
 /** Whether the search for bounds should also find in how many cells people are. */
@@ -31,40 +34,40 @@ export const usableHistograms = async (
   budgets: readonly AggregateBudget[],
   { draws, needsApproval }: Setting,
 ): Promise<Map<string, NormHistogram>> => {
-  const noises = new Map<string, number>();
+  const noiseOfNewSearch = new Map<string, number>();
   for (const budget of budgets) {
     const keys = unknownSums(budget);
     const noise = unitNoise((BOUND_SEARCH.share * rhoOf([budget])) / keys.length, draws);
-    for (const key of keys) noises.set(key, budget.aggregate.isJoined ? Math.SQRT2 * noise : noise);
+    for (const key of keys) noiseOfNewSearch.set(key, budget.aggregate.isJoined ? Math.SQRT2 * noise : noise);
   }
   const sums = new Map(
     budgets.flatMap(({ aggregate }) => aggregate.sums.map((sum, i) => [aggregate.sumKeys[i], sizedAs(sum)])),
   );
   const weighable = weighableSums(needsApproval ? [] : budgets);
   const accepts = (key: string, histogram: NormHistogram): boolean => {
-    if (!noises.has(key)) return true;
+    if (!noiseOfNewSearch.has(key)) return true;
     const sum = sums.get(key)!;
     return (
       (!histogram.weights || weighable.has(key)) &&
-      histogram.deviation <= BOUND_SEARCH.staleNoise * noises.get(key)! + 1 &&
+      histogram.deviation <= BOUND_SEARCH.staleNoise * noiseOfNewSearch.get(key)! + 1 &&
       histogram.edges.length === histogramEdges(sum.scale, sum.maxNorm).length &&
       !populationOf(histogram, sum).isFaint
     );
   };
   // Any histogram will do for a count that only suppresses.
   const ofPeople = budgets.filter(wantsPeopleNorms).map(({ aggregate }) => aggregate.sumKeys[0]!);
-  const missing = new Set([...noises.keys(), ...ofPeople]);
-  const found = new Map<string, NormHistogram>();
+  const missing = new Set([...noiseOfNewSearch.keys(), ...ofPeople]);
+  const usable = new Map<string, NormHistogram>();
   for (const { plan, open } of tasks) {
     if (missing.size === 0) break;
     const release = histogramKeys(plan).some((key) => missing.has(key)) ? await open() : undefined;
     for (const [key, histogram] of release ? histogramsIn(release) : []) {
       if (!missing.has(key) || !accepts(key, histogram)) continue;
-      found.set(key, histogram);
+      usable.set(key, histogram);
       missing.delete(key);
     }
   }
-  return found;
+  return usable;
 };
 
 /** The plan that asks for the missing histograms, if any. `weights` go by the key of a sum. */
@@ -78,25 +81,25 @@ export const normsPlan = (
   const { main, side } = BOUND_SEARCH.weights;
   // A size must be clear only where a question may be refused by it.
   const forSize = pricing?.isRequired || pricing?.pacing ? main : side;
-  const shown = budgets.flatMap(({ aggregate }) => aggregate.sumKeys.filter((_, i) => isMeasured(aggregate, i)));
-  const unknown = budgets.flatMap(unknownSums);
+  const measuredKeys = budgets.flatMap(({ aggregate }) => aggregate.sumKeys.filter((_, i) => isMeasured(aggregate, i)));
+  const unknownKeys = budgets.flatMap(unknownSums);
   const asked = new Set<string>();
   const drafts = budgets.flatMap((budget) => {
     const { relation, dimensions, sums, sumKeys } = budget.aggregate;
-    const weightOf = (key: string): number => {
-      if (unknown.includes(key)) return main;
+    const budgetWeightOf = (key: string): number => {
+      if (unknownKeys.includes(key)) return main;
       if (pricing?.toSize.has(key)) return unknownSums(budget).length > 0 ? forSize : main;
-      return key === sumKeys[0] && wantsPeopleNorms(budget) && !shown.includes(key) ? side : 0;
+      return key === sumKeys[0] && wantsPeopleNorms(budget) && !measuredKeys.includes(key) ? side : 0;
     };
     const histograms = sumKeys.flatMap((key, i) => {
-      if (asked.has(key) || weightOf(key) === 0) return [];
+      if (asked.has(key) || budgetWeightOf(key) === 0) return [];
       asked.add(key);
       const { of, scale, maxNorm } = sizedAs(sums[i]!);
       const edges = histogramEdges(
         scale,
         needsApproval ? boundOnGrid(maxNorm, of, cellsIn(budget.aggregate)) : maxNorm,
       );
-      return [{ of: weighted(of, dimensions, weights?.get(key)), edges, weight: weightOf(key) }];
+      return [{ of: weighted(of, dimensions, weights?.get(key)), edges, weight: budgetWeightOf(key) }];
     });
     const statement = { kind: 'lengths' as const, dimensions: [...dimensions], histograms };
     return histograms.length > 0 ? [{ relation, statement }] : [];

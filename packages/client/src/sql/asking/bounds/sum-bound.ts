@@ -120,6 +120,7 @@ interface Bounding {
 
 type SumBound = Omit<SumBudget, 'sum' | 'rho'>;
 
+/** Gathers what decides one sum's bound. `allowed` moves a bound onto an approval's grid. */
 const factsOf = ({ aggregate, rhos, known, setting }: Bounding, index: number) => {
   const sum = aggregate.sums[index]!;
   const key = aggregate.sumKeys[index]!;
@@ -134,23 +135,27 @@ const factsOf = ({ aggregate, rhos, known, setting }: Bounding, index: number) =
   };
 };
 
-/** A mean and a deviation clip their values at one limit. An approval fixes the middle. */
+/**
+ * The bound of a sum of centred values, or of their squares. A mean and a deviation clip their
+ * values at one limit. An approval fixes the middle.
+ */
 const centredBound = (bounding: Bounding, index: number, { values, squares, declared }: Moments): SumBound => {
   const { aggregate, setting } = bounding;
-  const own = aggregate.sums[index]!;
-  const { sum, cells, given, histogram, noise } = factsOf(bounding, values);
+  const boundedSum = aggregate.sums[index]!;
+  const { sum: valuesSum, cells, given, histogram, noise } = factsOf(bounding, values);
   const mayClip = isWide(aggregate, values) && isWide(aggregate, squares ?? values);
   if (!mayClip || setting.needsApproval || (setting.keepsRanges && given === undefined))
-    return { bound: own.maxNorm, source: 'statement' };
+    return { bound: boundedSum.maxNorm, source: 'statement' };
   const power = squares === undefined || aggregate.sums[squares]!.squaresOf !== undefined ? 1 : 2;
   const limit = given ?? (histogram && chooseUpperLimit(histogram, declared, { cells, noise, power })) ?? Infinity;
   const range = rangeWithin(declared, limit);
   const { reach, middleOfSquares } = centringOf(range);
-  if (reach <= 0) throw new UsageError(`The bound of ${sizedAs(sum).label} lies below all of its range. Raise it.`);
-  const of = reach < sum.maxNorm ? recentred(own.of, index === squares, declared, range) : own.of;
+  if (reach <= 0)
+    throw new UsageError(`The bound of ${sizedAs(valuesSum).label} lies below all of its range. Raise it.`);
+  const of = reach < valuesSum.maxNorm ? recentred(boundedSum.of, index === squares, declared, range) : boundedSum.of;
   if (index === squares) return { of, bound: middleOfSquares, source: 'squared', leader: values };
   if (given !== undefined || !histogram) return { of, range, bound: reach, source: given ? 'given' : 'unknown' };
-  const choice = reach < sum.maxNorm ? choiceNear(limit, histogram, sizedAs(sum), cells) : undefined;
+  const choice = reach < valuesSum.maxNorm ? choiceNear(limit, histogram, sizedAs(valuesSum), cells) : undefined;
   return { of, range, bound: reach, source: 'found', choice: choice && { ...choice, bound: reach } };
 };
 
@@ -177,6 +182,10 @@ const takesLimit = (bounding: Bounding, index: number, histogram: NormHistogram,
   );
 };
 
+/**
+ * Takes the first of these that applies: the user's bound, the statement's limit, the square of
+ * another sum's bound, the histogram's choice, or a placeholder.
+ */
 const ownBound = (bounding: Bounding, index: number): SumBound => {
   const { aggregate, setting } = bounding;
   const { sum, cells, given, histogram, noise, allowed } = factsOf(bounding, index);
@@ -197,6 +206,7 @@ const ownBound = (bounding: Bounding, index: number): SumBound => {
   };
 };
 
+/** Returns the bound of the aggregate's sum at `index`, and where it comes from. */
 export const boundOf = (bounding: Bounding, index: number): SumBound => {
   const { aggregate, setting } = bounding;
   const { sum, histogram, noise, allowed } = factsOf(bounding, index);
@@ -227,11 +237,12 @@ export const takesBound = (aggregate: PrivateAggregate, index: number): boolean 
   return !isFixed && isMeasured(aggregate, index);
 };
 
+/** Resolves the names of `--bound` to the keys of sums. Throws UsageError for an unknown name. */
 export const givenBounds = (
   { statements }: Report,
   bounds: ReadonlyMap<string, number> = new Map(),
 ): Map<string, number> => {
-  const plain = (name: string): string => name.toLowerCase().replaceAll(/\s/g, '');
+  const normalised = (name: string): string => name.toLowerCase().replaceAll(/\s/g, '');
   const candidates = statements.flatMap(({ aggregates, columns }) =>
     aggregates.flatMap((aggregate) =>
       aggregate.sums.flatMap((sum, i) => {
@@ -242,14 +253,14 @@ export const givenBounds = (
             direct &&
             measures.some(({ block, measure }) => block === aggregate.block && measure.sums.join() === String(i)),
         );
-        const names = [label, ...showing.map(({ name }) => name)].map(plain);
+        const names = [label, ...showing.map(({ name }) => name)].map(normalised);
         return [{ key: aggregate.sumKeys[i]!, label, names }];
       }),
     ),
   );
   return new Map(
     [...bounds].flatMap(([name, bound]) => {
-      const named = candidates.filter(({ names }) => names.includes(plain(name)));
+      const named = candidates.filter(({ names }) => names.includes(normalised(name)));
       if (named.length > 0) return named.map(({ key }) => [key, bound] as const);
       const labels = [...new Set(candidates.map(({ label }) => label))];
       throw new UsageError(

@@ -23,6 +23,7 @@ export const spendingAt = ({ price, rho }: Cost, { epochRho }: QuoteContext): Sp
 export const spendingOn = (requests: readonly TaskRequest[], quoteContext: QuoteContext): Spent =>
   spendingAt(costOf(requests, quoteContext), quoteContext);
 
+/** Counts what a session has spent or reserved, and checks further spending against its cap. */
 export class Tally {
   readonly #cap: Cap;
   #fee = 0n;
@@ -39,8 +40,11 @@ export class Tally {
   /** The reason why this much more can't be spent, if it can't. */
   obstacleTo({ fee, budget }: Spent): ScsError | undefined {
     const cap = this.#cap;
-    const refusal = (costs: string, left: string, all: string): ScsError =>
-      new ScsError('CapReached', `This ${costs}, and ${left} of the cap of ${all} is left. Stored answers stay free.`);
+    const refusal = (costs: string, left: string, limit: string): ScsError =>
+      new ScsError(
+        'CapReached',
+        `This ${costs}, and ${left} of the cap of ${limit} is left. Stored answers stay free.`,
+      );
     if (cap.fee !== undefined && this.#fee + fee > cap.fee)
       return refusal(`costs ${formatSym(fee)} SYM`, formatSym(cap.fee - this.#fee), `${formatSym(cap.fee)} SYM`);
     if (cap.budget === undefined || rounded(this.#budget + budget) <= cap.budget) return undefined;

@@ -14,8 +14,8 @@ export const settingForSize = ({ statements }: Report, setting: Setting): Settin
 };
 
 /**
- * Gives indices of sums. Those that share a factor lose the same people, so the last stands for
- * all.
+ * Returns the indices of the sums whose loss is bought. Sums that share a factor lose the same
+ * people, so the last stands for all.
  */
 export const sumsWithLosses = (
   aggregate: PrivateAggregate,

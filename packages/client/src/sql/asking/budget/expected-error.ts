@@ -45,14 +45,20 @@ export const bestCaseFactor = (aggregate: PrivateAggregate, { earlier }: Knowled
     ? 1
     : Math.max(1, CELL_SIZE.bestAlignment * cellsIn(aggregate) ** (CELL_SIZE.spread - 0.5));
 
-/** An earlier result's answer shows how the amount falls on the cells, which no histogram does. */
-const cellSizeFrom = (cells: number, own?: NormHistogram, result: EarlierResult = {}): number | undefined => {
-  const now = own && visiblePart(own).amount;
-  const before = result.histogram && visiblePart(result.histogram).amount;
+/**
+ * Estimates a sum's typical cell. An earlier result's answer shows how the amount falls on the
+ * cells, which no histogram does.
+ */
+const cellSizeFrom = (cells: number, histogram?: NormHistogram, result: EarlierResult = {}): number | undefined => {
+  const amountNow = histogram && visiblePart(histogram).amount;
+  const amountBefore = result.histogram && visiblePart(result.histogram).amount;
   // Amounts under weights can't be compared.
-  const growth = now !== undefined && before && !own?.weights && !result.histogram?.weights ? now / before : 1;
+  const growth =
+    amountNow !== undefined && amountBefore && !histogram?.weights && !result.histogram?.weights
+      ? amountNow / amountBefore
+      : 1;
   if (result.cellSize !== undefined) return result.cellSize * growth;
-  const amount = now ?? before;
+  const amount = amountNow ?? amountBefore;
   return amount === undefined ? undefined : amount / cells ** CELL_SIZE.spread;
 };
 
@@ -63,7 +69,10 @@ export const expectedSizes = (aggregate: PrivateAggregate, { known, earlier }: K
 export const halfWidthOf = (budget: SumBudget, { draws }: Setting): number =>
   halfWidthAt(budget, unitNoise(budget.rho, draws) * budget.sum.sensitivity);
 
-/** The size of a centred sum says nothing, so its error is held against the values' own sum. */
+/**
+ * The mean that the sum at `index` belongs to, if it is centred. The size of a centred sum says
+ * nothing, so its error is held against the values' own sum.
+ */
 const centredMeanAt = ({ block }: PrivateAggregate, index: number): Moments | undefined =>
   momentsAt(block.measures.filter(isOfPlainSums), index);
 
@@ -109,7 +118,10 @@ interface ShownCells {
 
 const halfOf = ({ low, high }: Interval): number => (high - low) / 2;
 
-/** A centred sum gives the sums of its values, with the count's part of their mean's error. */
+/**
+ * The values and half widths of a sum's unsuppressed cells. A centred sum gives the sums of its
+ * values, with the count's part of their mean's error.
+ */
 export const shownCells = (aggregate: PrivateAggregate, sums: readonly EstimatedSum[], index: number): ShownCells => {
   const { noised, value, interval, plain } = sums[index]!;
   const shown = [...noised.values.keys()].filter((cell) => noised.values[cell] !== null);
@@ -156,8 +168,8 @@ export const storedErrors = (
   aggregate.sums.map(({ of, isCentred }, index) => {
     const mean = centredMeanAt(aggregate, index);
     if (of.fn === 'histogram' || (isCentred && !mean)) return undefined;
-    const own = answer.histograms?.[index] ?? undefined;
-    const expected = pricedBy && cellSizeFrom(cellsIn(aggregate), own, pricedBy.get(aggregate.sumKeys[index]!));
+    const histogram = answer.histograms?.[index] ?? undefined;
+    const expected = pricedBy && cellSizeFrom(cellsIn(aggregate), histogram, pricedBy.get(aggregate.sumKeys[index]!));
     const { size, halfWidth } =
       answer.rollUp || mean
         ? derivedSum(aggregate, index, answer)

@@ -4,6 +4,7 @@ import { nextBudgetTime } from '@scs/protocol/governance';
 import type { AskOptions } from '../../../api/options.ts';
 import { percentOfEpoch, type QuoteContext } from '../quote-context.ts';
 
+/** There is no warning while the budget covers this many such questions. */
 const PLENTY = 100;
 /** Keeps ten tenths of a budget from counting as nine. */
 const ROUNDING = 1 + 1e-9;

@@ -60,11 +60,13 @@ export const scaledSums = ({ sums }: Pick<AggregateBudget, 'sums'>): number[] =>
  */
 const scaledDownCounts = ({ aggregate: { factors }, sums, scaledDown }: AggregateBudget) => {
   const hasHistogram = (index: number): boolean => sums[sums[index]!.leader ?? index]!.source === 'found';
-  const all = scaledSums({ sums });
-  const found = all.filter((index) =>
+  const clipping = scaledSums({ sums });
+  const withHistogram = clipping.filter((index) =>
     [...sums.keys()].every((other) => !isScaledWith(factors, index, other) || hasHistogram(other)),
   );
-  const counts = [all, ...(found.length < all.length ? [found] : [])].filter(({ length }) => length > 0);
+  const counts = [clipping, ...(withHistogram.length < clipping.length ? [withHistogram] : [])].filter(
+    ({ length }) => length > 0,
+  );
   return counts.map((indices) => ({ sums: indices, rho: scaledDown / counts.length }));
 };
 
@@ -75,6 +77,7 @@ export const leastPart = (budget: AggregateBudget): number =>
     budget.clipped || Infinity,
   );
 
+/** Whether one person can be in many cells, outside a join. */
 export const spreadsPeople = ({ isJoined, sums }: PrivateAggregate): boolean =>
   !isJoined && sums[0]!.maxNorm >= MANY_CELLS_NORM;
 
@@ -85,21 +88,21 @@ const suppressionShare = (aggregate: PrivateAggregate): number =>
 
 /** `wanted` has the rho of each sum that the statement shows. The counts come on top. */
 const aggregateBudget = (aggregate: PrivateAggregate, wanted: readonly number[], basis: Basis): AggregateBudget => {
-  const measured = (index: number): number => {
+  const wantedRhoAt = (index: number): number => {
     const { squaresOf } = aggregate.sums[index]!;
     return squaresOf === undefined ? wanted[index]! : BUDGET_SPLIT.sampleSquares * wanted[squaresOf]!;
   };
-  const shown = total([...aggregate.sums.keys()].filter((index) => isMeasured(aggregate, index)).map(measured));
+  const rhoOfShown = total([...aggregate.sums.keys()].filter((index) => isMeasured(aggregate, index)).map(wantedRhoAt));
   const rhoAt = (index: number): number =>
-    isMeasured(aggregate, index) || shown === 0 ? measured(index) : shown * suppressionShare(aggregate);
+    isMeasured(aggregate, index) || rhoOfShown === 0 ? wantedRhoAt(index) : rhoOfShown * suppressionShare(aggregate);
   const rhos = [...aggregate.sums.keys()].map(rhoAt);
   const sums = aggregate.sums.map((sum, i) => ({ sum, rho: rhos[i]!, ...boundOf({ ...basis, aggregate, rhos }, i) }));
   const hasSquares = aggregate.sums.some(
     (sum) => sum.scale === 'square' && (sum.squaresOf ?? sum.perRow) === undefined,
   );
   const scaledDownShare = hasSquares ? BUDGET_SPLIT.clippedPeopleWithSquares : BUDGET_SPLIT.clippedPeople;
-  const scaledDown = scaledSums({ sums }).length > 0 ? shown * scaledDownShare : 0;
-  const clipped = aggregate.clipped ? (shown || measured(0)) * BUDGET_SPLIT.clippedPeople : 0;
+  const scaledDown = scaledSums({ sums }).length > 0 ? rhoOfShown * scaledDownShare : 0;
+  const clipped = aggregate.clipped ? (rhoOfShown || wantedRhoAt(0)) * BUDGET_SPLIT.clippedPeople : 0;
   const losses = sumsWithLosses(aggregate, sums, basis.setting).map((sum) => ({
     sum,
     rho: BUDGET_SPLIT.cellLosses * rhos[sum]!,
@@ -126,8 +129,9 @@ export const evenBudget = (
   basis: Basis,
   weights: readonly number[] = [],
 ): AggregateBudget => {
-  const each = (part: number): number[] => aggregate.sums.map((_, i) => part * (weights[i] ?? 1));
-  return aggregateBudget(aggregate, each(rho / aggregateBudget(aggregate, each(1), basis).rho), basis);
+  const rhosAt = (part: number): number[] => aggregate.sums.map((_, i) => part * (weights[i] ?? 1));
+  // A first pass with a part of 1 shows what the sums and their extra counts cost together.
+  return aggregateBudget(aggregate, rhosAt(rho / aggregateBudget(aggregate, rhosAt(1), basis).rho), basis);
 };
 
 /** Whether the statement shows the sum itself, so that an accuracy in its unit means something. */
@@ -154,6 +158,9 @@ export const budgetForAccuracy = (even: AggregateBudget, within: number, basis: 
   return { ...budget, sums };
 };
 
+/**
+ * Builds the plan that answers. Each rho becomes an integer weight, relative to the largest sum's.
+ */
 export const sumsPlan = (over: Over, budgets: readonly AggregateBudget[]): ReportPlan => {
   const largest = Math.max(...budgets.flatMap(({ sums }) => sums.map(({ rho }) => rho)));
   const weight = (rho: number): number => Math.min(MAX_WEIGHT, Math.ceil((rho / largest) * MAX_WEIGHT));

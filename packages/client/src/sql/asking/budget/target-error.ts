@@ -54,8 +54,9 @@ const LEAST_PART = 1.5e-6;
 const LEAST_HISTOGRAM = 12e-6;
 
 /**
- * An error of 5 % in each sum can ruin a variance or the difference of two measures. So only
- * counts, sums and means are priced, and by default only where no column combines several of them.
+ * Returns the keys of the aggregates that get the target error. An error of 5 % in each sum can
+ * ruin a variance or the difference of two measures. So only counts, sums and means are priced, and
+ * by default only where no column combines several of them.
  */
 export const pricedAmong = ({ statements }: Report, { isRequired }: Target): Set<string> => {
   const priced = new Set(statements.flatMap(({ aggregates }) => aggregates.map(({ key }) => key)));
@@ -69,7 +70,10 @@ export const pricedAmong = ({ statements }: Report, { isRequired }: Target): Set
   return priced;
 };
 
-/** `limit` is the budget that the aggregate may take at most. */
+/**
+ * Finds a stored answer that is accurate enough. `limit` is the budget that the aggregate may take
+ * at most.
+ */
 export const storedForTarget = async (
   { report, tasks }: History,
   limit: AggregateBudget,
@@ -79,6 +83,7 @@ export const storedForTarget = async (
   const { aggregate } = limit;
   const { error, isRequired, pacing } = target;
   const asAccurateAs = (budget: AggregateBudget) => storedAnswer(tasks, budget, basis.setting.draws);
+  // Any stored answer is as accurate as one with next to no budget.
   const newest = await asAccurateAs(evenBudget(aggregate, 1e-12, basis));
   // The even share changes with every question, and must not make an answer cost again.
   if (pacing && !isRequired) return newest;
@@ -92,9 +97,13 @@ export const storedForTarget = async (
   return isRequired ? undefined : asAccurateAs(limit);
 };
 
+/** The aggregate's rho at which its smallest part gets `LEAST_PART`. */
 const leastRhoOf = (budget: AggregateBudget): number => (LEAST_PART * budget.rho) / leastPart(budget);
 
-/** Undefined if the aggregate is not priced, or nothing is known of its size. */
+/**
+ * The rho that the aggregate needs for its target error. Undefined if the aggregate is not priced,
+ * or nothing is known of its size.
+ */
 const priceOf = (target: Pricing, limit: AggregateBudget, knowledge: Knowledge): number | undefined => {
   const { aggregate, rho: most } = limit;
   if (!target.priced.has(aggregate.key) || errorAt(aggregate, most, knowledge) === undefined) return undefined;
@@ -146,8 +155,8 @@ const rhoForHistograms = ({ sumKeys }: PrivateAggregate, { earlier, setting }: K
 };
 
 /**
- * `likely` has the budgets that the aggregates will probably take. A missing histogram gets
- * `BOUND_SEARCH.share` of that.
+ * Decides which aggregates are priced, and which sums must be sized first. `likely` has the budgets
+ * that the aggregates will probably take. A missing histogram gets `BOUND_SEARCH.share` of that.
  */
 export const pricingFor = (
   target: Target,
@@ -175,7 +184,10 @@ export const pricingFor = (
   return { pricing, likely: budgetsOf(limits, rhos, target.leastCharge / BOUND_SEARCH.share, knowledge) };
 };
 
-/** `limits` are what the first Task has left. The least charge is paid anyway, so it is used. */
+/**
+ * The budgets of the answering Task. `limits` are what the first Task has left. The least charge is
+ * paid anyway, so it is used.
+ */
 export const pricedBudgets = (pricing: Pricing, limits: Limits, knowledge: Knowledge): AggregateBudget[] => {
   const rhos = limits.map(
     (limit) => priceOf(pricing, limit, knowledge) ?? Math.max(evenShareOf(pricing, limit.rho), leastRhoOf(limit)),

@@ -15,21 +15,22 @@ const LEAST_STRENGTH = 1.5;
 const DOUBTED = { fingerprint: 3, text: 8 };
 const MAX_PASSES = 12;
 
-/** The bytes that the numbers' signs spell, and then those with some of the weakest bits turned. */
+/** The bytes that the numbers' signs spell, then those with some of the weakest bits flipped. */
 function* readings(numbers: readonly number[], doubted: number): Generator<Buffer, void> {
-  const turn = (bytes: Buffer, bit: number): void => void (bytes[bit >> 3]! ^= 128 >> (bit & 7));
+  const flip = (bytes: Buffer, bit: number): void => void (bytes[bit >> 3]! ^= 128 >> (bit & 7));
   const likeliest = Buffer.alloc(numbers.length / 8);
-  for (const [bit, number] of numbers.entries()) if (number > 0) turn(likeliest, bit);
+  for (const [bit, number] of numbers.entries()) if (number > 0) flip(likeliest, bit);
   const weakest = [...numbers.keys()]
     .toSorted((a, b) => Math.abs(numbers[a]!) - Math.abs(numbers[b]!))
     .slice(0, doubted);
-  for (let turned = 0; turned < 2 ** weakest.length; turned++) {
+  for (let flipMask = 0; flipMask < 2 ** weakest.length; flipMask++) {
     const bytes = Buffer.from(likeliest);
-    for (const [i, bit] of weakest.entries()) if (turned & (1 << i)) turn(bytes, bit);
+    for (const [i, bit] of weakest.entries()) if (flipMask & (1 << i)) flip(bytes, bit);
     yield bytes;
   }
 }
 
+/** Gives 1 for each set bit and -1 for each clear one, with a byte's highest bit first. */
 const signsOf = (bytes: Uint8Array): number[] =>
   [...bytes].flatMap((byte) => Array.from({ length: 8 }, (_, bit) => (byte & (128 >> bit) ? 1 : -1)));
 
@@ -61,34 +62,37 @@ export const commonFingerprints = (sketches: readonly Estimate[], threshold: num
   const tables = sketches.map(({ values }) =>
     Array.from({ length: values.length / BITS }, (_, i) => values.slice(i * BITS, (i + 1) * BITS).map(Number)),
   );
-  const least = Math.max(threshold / Math.sqrt(BITS), ...sketches.map(({ deviation }) => LEAST_STRENGTH * deviation));
-  const found = new Map<number, Candidate>();
+  const leastAmount = Math.max(
+    threshold / Math.sqrt(BITS),
+    ...sketches.map(({ deviation }) => LEAST_STRENGTH * deviation),
+  );
+  const candidates = new Map<number, Candidate>();
   const tryBucket = (bucket: number[]): void => {
     for (const bytes of readings(bucket, DOUBTED.fingerprint)) {
       const fingerprint = bytes.readUIntBE(0, FINGERPRINT_BYTES);
       const buckets = tables.map((table) => table[fingerprint % table.length]!);
-      if (!buckets.includes(bucket) || found.has(fingerprint)) continue;
+      if (!buckets.includes(bucket) || candidates.has(fingerprint)) continue;
       const signs = signsOf(bytes);
       const amount = amountIn(bucket, signs);
-      if (amount < least || buckets.some((other) => amountIn(other, signs) < amount / 2)) continue;
+      if (amount < leastAmount || buckets.some((other) => amountIn(other, signs) < amount / 2)) continue;
       const candidate = { signs, buckets, amount: 0 };
-      found.set(fingerprint, candidate);
+      candidates.set(fingerprint, candidate);
       return takeOut(candidate);
     }
   };
-  for (let pass = 0, before = -1; pass < MAX_PASSES && found.size > before; pass++) {
-    before = found.size;
+  for (let pass = 0, before = -1; pass < MAX_PASSES && candidates.size > before; pass++) {
+    before = candidates.size;
     for (const bucket of tables.flat()) tryBucket(bucket);
     // An amount was measured beside texts that are out by now, so it is measured again.
-    for (const candidate of [...found.values(), ...found.values()]) takeOut(candidate);
+    for (const candidate of [...candidates.values(), ...candidates.values()]) takeOut(candidate);
   }
-  return [...found]
-    .filter(([, { amount }]) => amount >= least)
+  return [...candidates]
+    .filter(([, { amount }]) => amount >= leastAmount)
     .toSorted(([, a], [, b]) => b.amount - a.amount)
     .map(([fingerprint]) => fingerprint);
 };
 
-/** A plan's constants and PostgreSQL must be able to hold it. */
+/** Whether the bytes are a text that both a plan's constants and PostgreSQL can hold. */
 const isUsable = (bytes: Buffer): boolean =>
   isUtf8(bytes) && !bytes.includes(0) && bytes.toString().length <= MAX_TEXT_CHARACTERS;
 
@@ -98,9 +102,9 @@ const isUsable = (bytes: Buffer): boolean =>
  */
 export const spelledTexts = (fingerprints: readonly number[], { values }: Estimate): string[] => {
   if (values.includes(null)) return [];
-  const rest = values.map(Number);
+  const unread = values.map(Number);
   const spelled = fingerprints.flatMap((fingerprint) => {
-    const numbers = rest.splice(0, 8 * lengthInFingerprint(fingerprint));
+    const numbers = unread.splice(0, 8 * lengthInFingerprint(fingerprint));
     const bytes = readings(numbers, DOUBTED.text).find((reading) => fingerprintOf(reading) === fingerprint);
     if (!bytes || !isUsable(bytes)) return [];
     return [{ text: bytes.toString(), people: amountIn(numbers, signsOf(bytes)) * Math.sqrt(numbers.length) || 0 }];

@@ -50,7 +50,10 @@ const isPrime = (number: number): boolean =>
 /** The bytes of the output that each of so many searches has. One number counts the people. */
 const bytesOfEach = (searches: number): number => Math.floor((MAX_SQL_OUTPUT_VALUES / searches - 1) / 8);
 
-/** Two primes, so that texts which share one bucket rarely share the other. */
+/**
+ * The numbers of buckets in a search's two sketches. Both are prime, so that texts which share one
+ * bucket rarely share the other.
+ */
 const bucketsOfEach = (searches: number): number[] =>
   Array.from({ length: Math.floor(bytesOfEach(searches) / FINGERPRINT_BYTES / 2) }, (_, i) => i + 2)
     .filter(isPrime)
@@ -79,17 +82,22 @@ const fitting = (fingerprints: readonly number[], bytes: number): number[] => {
   return kept.toSorted((a, b) => a - b);
 };
 
-const sketchRequest = (report: Report, all: readonly Search[]): TaskRequest | undefined => {
-  const searches = all.filter(({ found }) => !found);
+const sketchRequest = (report: Report, allSearches: readonly Search[]): TaskRequest | undefined => {
+  const searches = allSearches.filter(({ found }) => !found);
   if (searches.length === 0) return undefined;
-  return requestOf('keys', { report }, sketchPlan(report, searches), SHARES.sketch * all[0]!.rho * searches.length);
+  return requestOf(
+    'keys',
+    { report },
+    sketchPlan(report, searches),
+    SHARES.sketch * allSearches[0]!.rho * searches.length,
+  );
 };
 
 /** A number below 256 is a fingerprint of that length. */
 const LONGEST_TEXT = 255;
 
-const spellingRequest = (report: Report, all: readonly Search[]): TaskRequest | undefined => {
-  const open = all.filter(isOpen);
+const spellingRequest = (report: Report, allSearches: readonly Search[]): TaskRequest | undefined => {
+  const open = allSearches.filter(isOpen);
   if (open.length === 0) return undefined;
   const bytes = bytesOfEach(open.length);
   const drafts = open.map(({ found, relation, text: value }) => {
@@ -99,7 +107,12 @@ const spellingRequest = (report: Report, all: readonly Search[]): TaskRequest | 
     const filler = wanted.some((one) => lengthInFingerprint(one) > 0) ? [] : [1];
     return searchStatement(relation, [{ fn: 'spelling', value, fingerprints: [...filler, ...wanted] }]);
   });
-  return requestOf('keys', { report }, assemble(overOf(report), drafts), SHARES.spelling * all[0]!.rho * open.length);
+  return requestOf(
+    'keys',
+    { report },
+    assemble(overOf(report), drafts),
+    SHARES.spelling * allSearches[0]!.rho * open.length,
+  );
 };
 
 /**
@@ -129,8 +142,8 @@ export const findingsIn = (release: ReleasedTask): Finding[] => {
   });
 };
 
-const withFindings = (searches: readonly Search[], news: readonly Finding[]): Search[] =>
-  searches.map((search) => ({ ...search, found: news.find(({ key }) => key === search.key) ?? search.found }));
+const withFindings = (searches: readonly Search[], findings: readonly Finding[]): Search[] =>
+  searches.map((search) => ({ ...search, found: findings.find(({ key }) => key === search.key) ?? search.found }));
 
 export const withFoundKeys = (report: Report, searches: readonly Search[]): Report =>
   withKeys(report, new Map(searches.flatMap(({ key, found }) => (found?.keys ? [[key, found.keys]] : []))));
@@ -143,18 +156,18 @@ export const storedKeys = async ({ report, tasks }: History, rho: number): Promi
   const open = searchesOf(report);
   if (open.length > MAX_SEARCHES)
     throw new ScsError('SqlTooLarge', `A report finds the keys of ${MAX_SEARCHES} free texts at most. Split it.`);
-  const each = rho / (open.length + report.statements.filter(({ aggregates }) => aggregates.length > 0).length);
-  let searches = open.map((search): Search => ({ ...search, rho: each }));
+  const rhoPerSearch = rho / (open.length + report.statements.filter(({ aggregates }) => aggregates.length > 0).length);
+  let searches = open.map((search): Search => ({ ...search, rho: rhoPerSearch }));
   for (const { plan, epsilon, open: openTask } of tasks) {
     const missing = searches.filter(({ found }) => !found).map(({ key }) => key);
     if (missing.length === 0) break;
-    const spent = rhoFor(epsilon) / plan.statements.length;
+    const spentPerSearch = rhoFor(epsilon) / plan.statements.length;
     const wanted = bitsIn(plan).flatMap(({ key = '', sums: [first] }) =>
-      first && missing.includes(key) && spent >= STALE_BUDGET * SHARES[first.fn] * each ? [key] : [],
+      first && missing.includes(key) && spentPerSearch >= STALE_BUDGET * SHARES[first.fn] * rhoPerSearch ? [key] : [],
     );
     const release = wanted.length > 0 ? await openTask() : undefined;
-    const news = release ? findingsIn(release).filter(({ key }) => wanted.includes(key)) : [];
-    searches = withFindings(searches, news);
+    const findings = release ? findingsIn(release).filter(({ key }) => wanted.includes(key)) : [];
+    searches = withFindings(searches, findings);
   }
   return searches;
 };

@@ -31,7 +31,7 @@ const ORDERS: Readonly<Record<string, (a: number, b: number) => boolean>> = {
   ge: (a, b) => a >= b,
 };
 
-/** With the three-valued logic of SQL. Undefined for a function that is not computed here. */
+/** Evaluates an operator in SQL's three-valued logic. Undefined for an unsupported operator. */
 const applied = (op: string, args: readonly AxisPoint[]): AxisPoint | undefined => {
   const [a, b] = args;
   if (op === 'isNull') return a === null;
@@ -54,9 +54,9 @@ const applied = (op: string, args: readonly AxisPoint[]): AxisPoint | undefined 
  * `facts` are what the new question says of its rows.
  */
 const axisOf = (dimension: Dimension, facts: Facts) => {
-  const cut = dimension.value;
-  const whole = cut.op === 'dateTrunc' ? cut.value : cut;
-  const key = keyOf(whole);
+  const groupedValue = dimension.value;
+  const axisValue = groupedValue.op === 'dateTrunc' ? groupedValue.value : groupedValue;
+  const key = keyOf(axisValue);
   const pointOf = (expression: Expression, constant: Constant): AxisPoint =>
     constant === null ? null : toPoint(valuesOf(expression, facts).type, constant);
 
@@ -83,21 +83,21 @@ const axisOf = (dimension: Dimension, facts: Facts) => {
   };
 
   const pointsOfCells = dimension.cells.map((cell): AxisPoint[] => {
-    const first = pointOf(cut, cell);
-    if (cut.op !== 'dateTrunc' || typeof first !== 'number') return [first];
-    return Array.from({ length: endOfPeriod(cut.period, first) - first + 1 }, (_, i) => first + i);
+    const first = pointOf(groupedValue, cell);
+    if (groupedValue.op !== 'dateTrunc' || typeof first !== 'number') return [first];
+    return Array.from({ length: endOfPeriod(groupedValue.period, first) - first + 1 }, (_, i) => first + i);
   });
-  return { dimension, valueAt, cellAt, pointsOfCells, possible: valuesOf(whole, facts) };
+  return { dimension, valueAt, cellAt, pointsOfCells, possible: valuesOf(axisValue, facts) };
 };
 type Axis = ReturnType<typeof axisOf>;
 
-/** Two of these are over the same rows. */
+/** A table's WHERE and GROUP BY. The stored table and the wanted one read the same rows. */
 interface Tabulation {
   readonly conditions: readonly Expression[];
   readonly dimensions: readonly Dimension[];
 }
 
-/** A stored cell adds to no cell of the new question. */
+/** The offset of a stored cell that adds to no cell of the new question. */
 const LEFT_OUT = -1;
 
 const productOf = (dimensions: readonly Dimension[]): number => cellCount({ dimensions: [...dimensions] });

@@ -56,7 +56,10 @@ const hasSameRows = (wanted: PrivateAggregate, plan: SqlPlan, stored: SumsStatem
   return wanted.sums.every(({ of }) => sumKey(widened, widened.statements[0]!, of) === sumKey(plan, stored, of));
 };
 
-/** Sums that were scaled by one factor can be restored only together. */
+/**
+ * Whether `indices` take all or none of the sums that share a factor. Sums that were scaled by one
+ * factor can be restored only together.
+ */
 const keepsFactors = (indices: readonly number[], { sums }: SumsStatement): boolean =>
   sums.every(
     ({ sharedFactor }, index) =>
@@ -65,22 +68,26 @@ const keepsFactors = (indices: readonly number[], { sums }: SumsStatement): bool
       indices.every((taken) => sums[taken]!.sharedFactor !== sharedFactor),
   );
 
-/** Distinct things can be in several cells, unless each person has one row. */
+/**
+ * Whether the sum's cells can be added up. Distinct things can be in several cells, unless each
+ * person has one row.
+ */
 const isAdditive = (wanted: PrivateAggregate, index: number): boolean =>
   ['count', 'sum'].includes(wanted.sums[index]!.of.fn) || hasOneRowPerSubject(wanted.relation as PersonRelation);
 
+/** Finds how the wanted aggregate follows from a stored statement, if it does. */
 const derivationOf = (wanted: PrivateAggregate, plan: SqlPlan, stored: SumsStatement): Derivation | undefined => {
-  const plain = stored.sums.map(({ of }) => withoutWeights(of, stored.dimensions).of);
+  const unweighted = stored.sums.map(({ of }) => withoutWeights(of, stored.dimensions).of);
   const sums = wanted.sums.map(({ of, hasWideRange }) =>
-    plain.findIndex((one) => isDeepStrictEqual(hasWideRange ? asDeclared(one) : one, of)),
+    unweighted.findIndex((one) => isDeepStrictEqual(hasWideRange ? asDeclared(one) : one, of)),
   );
   if (sums.includes(-1) || !keepsFactors(sums, stored)) return undefined;
   const from = { conditions: conditionsOf(plan.relations[stored.input]!), dimensions: stored.dimensions };
   const to = { conditions: conditionsOf(wanted.relation.operator), dimensions: wanted.dimensions };
   // A cheap first test. A condition on a column that no stored dimension reads must be in both.
   const grouped = stored.dimensions.flatMap(({ value }) => columnsIn(value));
-  const own = to.conditions.map(keyOf);
-  const filtered = from.conditions.filter((condition) => !own.includes(keyOf(condition))).flatMap(columnsIn);
+  const wantedKeys = to.conditions.map(keyOf);
+  const filtered = from.conditions.filter((condition) => !wantedKeys.includes(keyOf(condition))).flatMap(columnsIn);
   if (!filtered.every((name) => grouped.includes(name)) || !hasSameRows(wanted, plan, stored)) return undefined;
   const members = cellMembers(from, to, (wanted.relation as PersonRelation).facts);
   if (!members) return undefined;
@@ -89,6 +96,7 @@ const derivationOf = (wanted: PrivateAggregate, plan: SqlPlan, stored: SumsState
   return !addsCells || canAdd ? { sums, members } : undefined;
 };
 
+/** Picks the wanted sums from a stored answer, and notes in `rollUp` which cells to add. */
 const rolledUp = (wanted: PrivateAggregate, stored: ReleasedAnswer, derivation: Derivation): ReleasedAnswer => {
   const taken = <Item>(items: readonly Item[]): Item[] => derivation.sums.map((index) => items[index]!);
   const { planned, release } = stored;
@@ -109,12 +117,15 @@ const rolledUp = (wanted: PrivateAggregate, stored: ReleasedAnswer, derivation: 
   };
 };
 
-/** A sum falls short also if it may be biased, or it has no cell to show. */
+/**
+ * Whether every shown sum reaches the accuracy. A sum falls short also if it may be biased, or it
+ * has no cell to show.
+ */
 const isAccurate = (wanted: PrivateAggregate, answer: ReleasedAnswer, accuracy: Accuracy): boolean => {
   const estimated = estimatesIn(wanted, answer);
-  const read = [...estimated.keys()].filter((index) => isMeasured(wanted, index));
-  if (read.length === 0 || estimated[0]!.noised.values.every((people) => people === null)) return false;
-  return read.every((index) => {
+  const measured = [...estimated.keys()].filter((index) => isMeasured(wanted, index));
+  if (measured.length === 0 || estimated[0]!.noised.values.every((people) => people === null)) return false;
+  return measured.every((index) => {
     if (estimated[index]!.noEstimate || hasBiasedCell(estimated[index]!)) return false;
     const { values, halfWidths } = shownCells(wanted, estimated, index);
     if ('within' in accuracy) return Math.max(...halfWidths) <= accuracy.within;

@@ -52,7 +52,7 @@ const daysIn = (expression: Expression): number[] =>
 
 type Operator = Relation | RelationTree['operator'];
 
-/** Undefined if the statement reads a subquery or a join. */
+/** Describes a scan and its filter. Undefined if the statement reads a subquery or a join. */
 const rowsOf = (top: Operator, below: Operator | undefined): Rows | undefined => {
   const scan = top.op === 'filter' ? below : top;
   if (scan?.op !== 'scan') return undefined;
@@ -118,7 +118,7 @@ const fitsWith = (report: Report, weights: ReadonlyMap<string, CellWeights>): bo
 export const weightsFrom = async (history: History, budgets: AggregateBudget[]): Promise<Map<string, CellWeights>> => {
   const { report, tasks } = history;
   const weighable = weighableSums(budgets);
-  const found = await bySumKey(budgets, async (aggregate, index, key) => {
+  const weights = await bySumKey(budgets, async (aggregate, index, key) => {
     const { dimensions, sums } = aggregate;
     const { table, conditions } = wantedRows(aggregate) ?? {};
     if (!conditions || !weighable.has(key)) return undefined;
@@ -131,7 +131,7 @@ export const weightsFrom = async (history: History, budgets: AggregateBudget[]):
     }
     return undefined;
   });
-  return found.size === 0 || fitsWith(report, found) ? found : new Map();
+  return weights.size === 0 || fitsWith(report, weights) ? weights : new Map();
 };
 
 /** The column that a condition is on, and the values that it keeps. */
@@ -141,13 +141,16 @@ const choiceIn = (condition: Expression): { by: Expression; values: readonly Con
   return by && constant?.op === 'constant' ? { by, values: [constant.value] } : undefined;
 };
 
-/** The table's people stand in for the question's, so only their number changes. */
+/**
+ * Scales a stored histogram to the people of the picked values. The table's people stand in for the
+ * question's, so only their number changes.
+ */
 const histogramOf = (picked: readonly Part[], growth: number, stored: Breakdown, histogram: NormHistogram) => {
   const counted = (parts: readonly Part[]): number => total(parts.map(({ people }) => people));
-  const all = visiblePart(histogram).people;
+  const allPeople = visiblePart(histogram).people;
   // Somebody in k cells counts in each as the bound over the root of k, if that is below one.
-  const undercount = Math.max(1, counted(stored.parts) / all / stored.peopleBound ** 2);
-  const share = growth * Math.min(1, (undercount * counted(picked)) / all);
+  const undercount = Math.max(1, counted(stored.parts) / allPeople / stored.peopleBound ** 2);
+  const share = growth * Math.min(1, (undercount * counted(picked)) / allPeople);
   return { ...histogram, weights: undefined, values: histogram.values.map((people) => share * people!) };
 };
 

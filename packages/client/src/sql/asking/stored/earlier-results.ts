@@ -33,7 +33,10 @@ export const typicalCell = ({ sums, weights }: AggregateAnswer, index: number): 
 
 const DAY = /"(\d{4}-\d\d-\d\d)"/g;
 
-/** Days count in whole weeks from the plan's first, so that all months are equally long. */
+/**
+ * The plan's text with relative dates, which is the same for another period. Days count in whole
+ * weeks from the plan's first, so that all months are equally long.
+ */
 const shapeOf = (plan: ReportPlan): string => {
   const text = encodeSqlPlan(plan);
   const dayOf = (day = ''): number => parseDay(day) ?? 0;
@@ -61,7 +64,10 @@ const resultsOf = readOnce((release: ReleasedTask): EarlierResult[] => {
   });
 });
 
-/** Another question's Task only saves budget, so no question waits for one or fails by one. */
+/**
+ * Opens a Task, unless it is running or can't be read. Another question's Task only saves budget,
+ * so no question waits for one or fails by one.
+ */
 const openIfAtHand = async ({ isRunning, open }: StoredTask): Promise<ReleasedTask | undefined> => {
   try {
     return isRunning ? undefined : await open();
@@ -84,13 +90,13 @@ type Learning<Fact> = (aggregate: PrivateAggregate, index: number, key: string) 
 
 /** Gathers what `learn` finds about each sum of the budgets. */
 export const bySumKey = async <Fact>(budgets: AggregateBudget[], learn: Learning<Fact>): Promise<Map<string, Fact>> => {
-  const found = new Map<string, Fact>();
+  const facts = new Map<string, Fact>();
   for (const { aggregate } of budgets)
     for (const [index, key] of aggregate.sumKeys.entries()) {
       const fact = await learn(aggregate, index, key);
-      if (fact) found.set(key, fact);
+      if (fact) facts.set(key, fact);
     }
-  return found;
+  return facts;
 };
 
 const isAnswer = ({ plan }: StoredTask): boolean => plan.statements.some(({ kind }) => kind === 'sums');

@@ -36,7 +36,10 @@ export const listTasks = async (kube: TaskAccess, submitter: string, report?: Re
   return (await tasksInAny(kube, selections)).toSorted((a, b) => admittedAt(b) - admittedAt(a));
 };
 
-/** Only a question's newest result tells anything about other periods. */
+/**
+ * Yields each Task whose label must change, with its new label. Only a question's newest result
+ * tells anything about other periods, so older ones are labelled for their own period.
+ */
 function* dueLabels(newestFirst: readonly Task[], isUsable: (task: Task) => boolean): Generator<[Task, string]> {
   const shapes = new Set<string>();
   const wantedLabel = (task: Task, present: string | undefined): string | undefined => {

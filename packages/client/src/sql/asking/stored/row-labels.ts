@@ -12,14 +12,17 @@ import { conditionsOf } from './derived-answers.ts';
 const MAX_TERMS = 4;
 /** The values travel in a URL, and proxies commonly allow 8 KiB. */
 const MAX_VALUES = 600;
-/** Twelve terms have more subsets than that. */
+/** Twelve terms would have more subsets than `MAX_VALUES`. */
 const MAX_QUESTION_TERMS = 11;
 
 const termOf = (condition: Expression): string => fromUtf8(encodeCanonical(condition));
 const hasDay = (term: string): boolean => /\d{4}-\d\d-\d\d/.test(term);
-const valueOf = (terms: readonly string[]): string => hash('sha256', JSON.stringify(terms.toSorted())).slice(0, 8);
+const labelOfTerms = (terms: readonly string[]): string => hash('sha256', JSON.stringify(terms.toSorted())).slice(0, 8);
 
-/** A condition on grouped columns is not required, because a question may pick other cells. */
+/**
+ * The conditions that a question must have to use this statement. A condition on grouped columns is
+ * not required, because a question may pick other cells.
+ */
 const requiredConditions = (plan: SqlPlan, statement: SqlPlan['statements'][number]): string[] => {
   // A search for keys has a relation of its own, which need not be that of its question.
   if (statement.kind === 'sums' && statement.sums.some(({ of }) => isKeyBits(of))) return [];
@@ -31,7 +34,7 @@ const requiredConditions = (plan: SqlPlan, statement: SqlPlan['statements'][numb
 
 /** With `anyPeriod`, the same question about other days finds the plan too. */
 export const labelOf = (plan: ReportPlan, reach: 'anyPeriod' | 'ownPeriod'): string => {
-  if (isJoin(plan)) return valueOf([]);
+  if (isJoin(plan)) return labelOfTerms([]);
   const [first = [], ...others] = plan.statements.map((statement) => requiredConditions(plan, statement));
   const shared = [...new Set(first)].filter((term) => others.every((terms) => terms.includes(term)));
   const terms = [
@@ -39,7 +42,7 @@ export const labelOf = (plan: ReportPlan, reach: 'anyPeriod' | 'ownPeriod'): str
     ...shared.filter((term) => !hasDay(term)),
     ...(tablesIn(plan).length === 1 ? [plan.domain] : []),
   ];
-  return valueOf(terms.slice(0, MAX_TERMS));
+  return labelOfTerms(terms.slice(0, MAX_TERMS));
 };
 
 const subsetsOf = ([first, ...others]: readonly string[], most: number): string[][] =>
@@ -56,7 +59,7 @@ export const labelsFor = (report: Report): readonly string[] | undefined => {
     const conditions = isJoin(plan) ? [] : conditionsOf(plan.relations[plan.statements[0]!.input]!);
     const terms = [...new Set([...tables, ...conditions.map(termOf)])];
     if (terms.length > MAX_QUESTION_TERMS) return undefined;
-    for (const subset of subsetsOf(terms, MAX_TERMS)) values.add(valueOf(subset));
+    for (const subset of subsetsOf(terms, MAX_TERMS)) values.add(labelOfTerms(subset));
   }
   return values.size <= MAX_VALUES ? [...values] : undefined;
 };

@@ -26,7 +26,10 @@ export const lastDaysAnnotation = (vaults: readonly AskedVault[]): Record<string
   return noted.length > 0 ? { [LAST_DAYS]: noted.slice(0, MAX_NOTED_VAULTS).join() } : {};
 };
 
-/** A Vault that the Task has no note of can have had no data beyond the day of asking. */
+/**
+ * Warns if Vaults now cover later days than when the Task was asked. A Vault that the Task has no
+ * note of can have had no data beyond the day of asking.
+ */
 export const laterPeriodWarning = (
   { metadata }: Pick<Task, 'metadata'>,
   askedAt: Date,
