@@ -19,9 +19,10 @@ test.each([
 ])('%s reads the cohort: %s', (text, reads) => expect(readsCohort(text, postgres)).toBe(reads));
 
 test('the cohort and its conditions join a statement', () => {
-  expect(['TABLE a', '/* ä */ With a'].map((text) => withCohort(text, 'R', postgres))).toEqual([
+  expect(['TABLE a', '/* ä */ With a', 'with recursive a'].map((text) => withCohort(text, 'R', postgres))).toEqual([
     'WITH cohort AS (R)\nTABLE a',
     'WITH cohort AS (R), a',
+    'WITH RECURSIVE cohort AS (R), a',
   ]);
   expect([filtered('R', []), filtered('R', ['a OR b', 'c'])]).toEqual([
     'R',

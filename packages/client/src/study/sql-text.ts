@@ -58,8 +58,10 @@ export const readsCohort = (text: string, postgres: Postgres): boolean => {
 
 /** Defines the table `cohort` at the start of a statement. Throws ScsError. */
 export const withCohort = (text: string, rows: string, postgres: Postgres): string => {
-  const [first] = tokensOf(text, postgres);
-  const definition = `WITH ${COHORT} AS (${rows})`;
-  if (first?.text.toLowerCase() !== 'with') return `${definition}\n${text}`;
-  return `${definition},${Buffer.from(text).toString('utf8', first.end)}`;
+  const [first, second] = tokensOf(text, postgres);
+  const definition = `${COHORT} AS (${rows})`;
+  const textAfter = (end: number): string => Buffer.from(text).toString('utf8', end);
+  if (first?.text.toLowerCase() !== 'with') return `WITH ${definition}\n${text}`;
+  if (second?.text.toLowerCase() === 'recursive') return `WITH RECURSIVE ${definition},${textAfter(second.end)}`;
+  return `WITH ${definition},${textAfter(first.end)}`;
 };
