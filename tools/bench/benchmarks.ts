@@ -76,7 +76,7 @@ export const BENCHMARKS: readonly Benchmark[] = [
     summary: "samplers beside OpenDP's; random steps of the ledger; races of revocations; neighbouring data sets",
     needs: 'idle machine',
     full: { draws: 100_000, steps: 1_000_000, revocations: 10_000, pairs: 40, hasPeers: true },
-    quick: { draws: 1000, steps: 1000, revocations: 4, pairs: 1, hasPeers: false },
+    quick: { draws: 1000, steps: 1000, revocations: 10, pairs: 1, hasPeers: false },
     run: async (size) => (await import('./privacy.ts')).privacy(size),
   }),
   benchmark({

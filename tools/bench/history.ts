@@ -95,7 +95,7 @@ const startsOfSql = async (count: number, runs: number) => {
 
   await step('a first question, which is not counted', timeOnce);
   const none = await medianMs();
-  await step(`${digits(count)} copies`, () => addHistory(system, count));
+  await step(`${count.toLocaleString('en-US')} copies`, () => addHistory(system, count));
   const first = await timeOnce();
   return { none, first, many: await medianMs() };
 };
@@ -120,7 +120,7 @@ export const history = async (count: number, runs: number): Promise<BenchReport>
     ],
     tables: [
       {
-        head: ['work', 'no other Task', `${digits(count)} finished Tasks`, 'ratio'],
+        head: ['work', 'no other Task', `${count.toLocaleString('en-US')} finished Tasks`, 'ratio'],
         rows: [
           row('API requests in an idle hour', digits, ...requests),
           row(`sql, with etcd ${etcd}`, milliseconds, starts.none, starts.many),

@@ -101,7 +101,9 @@ export const raceRevocations = async (store: VaultStore, races: number): Promise
   let after = 0;
   for (let round = 0; round < races / TASKS; round++) after += await race(store, round);
   const [total] = await store.database.read((sql) =>
-    sql.rows('SELECT sum(reserved)::BIGINT AS reserved, sum(spent)::BIGINT AS spent FROM ledger'),
+    sql.rows(
+      'SELECT coalesce(sum(reserved), 0)::BIGINT AS reserved, coalesce(sum(spent), 0)::BIGINT AS spent FROM ledger',
+    ),
   );
   const { reserved: held, spent } = total as { reserved: bigint; spent: bigint };
   if (held !== 0n || spent !== 2n * BigInt(after))
