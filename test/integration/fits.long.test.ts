@@ -89,5 +89,21 @@ test('--clip finds the limit of a number without a range, and the same fit is th
   expect(JSON.parse(await system.command(asking))).toMatchObject({ coefficients, tasks: [{ stored: true }] });
 });
 
+test('revision 2 keeps the effect on an amount that is mostly zero, and verifies', async () => {
+  const { command, tasks, settled } = system;
+  // Every sixth young household buys for 300, and nobody else does. So the means are 50 and 0.
+  const sql = `SELECT subject, young, CASE WHEN young AND cents % 24 = 0 THEN 300 ELSE 0 END AS bought
+    FROM (${HOUSEHOLDS}) household`;
+  const asking = ['fit', 'linear', '--label=bought', '--usage=training', '--budget=30%', '--name=zeros', sql];
+  const { trusted, coefficients } = JSON.parse(await command([...asking, '-o', 'json'])) as PlainFit;
+  expect((await tasks()).find(({ metadata }) => metadata.name === 'zeros')?.spec?.fit?.revision).toBe(2);
+  const { value, standardError } = coefficients[1]!;
+  expect(trusted).toBe(true);
+  expect(standardError).toBeLessThan(12);
+  expect(Math.abs(value - 50)).toBeLessThan(3 * standardError);
+  await settled('zeros');
+  expect(await command(['verify', 'zeros'])).toMatch(/^ok +model +recomputation[^]*^ok +sql +recomputation/m);
+});
+
 test('Python explains, fits and verifies', async () =>
   expect(await pythonFailure(system, 'fit_with_group.py')).toBeUndefined());

@@ -170,6 +170,8 @@ test('a study that is interrupted twice pays for each step once, and holds the t
     expect(high - low).toBeLessThan(400);
     expect(Math.abs(value + 500)).toBeLessThan(1.5 * (high - low));
   }
+  const fits = (await system.tasks()).filter(({ spec }) => spec?.fit && !spec.round);
+  expect(fits.map(({ spec }) => spec!.fit!.revision)).toEqual([2]);
   const paid = first.spent.runs.map(({ step }) => step);
   expect(paid).toEqual(['flow', 'adjusted', 'sites', 'sites', 'sites', 'crude', 'lines', 'lines']);
   expect(first.spent.percent).toBeCloseTo(43.5, 1);
@@ -285,4 +287,42 @@ test('the folder stands in for deleted Tasks, and a withdrawal stops only new st
   expect(await refusalOf(`${RAISED}  more: { kind: baseline }`)).toContain(
     'withdrawn its approval: The board objects.',
   );
+});
+
+/** The arms begin at households 0, 120 and 200. From household 250 on, the outcome is missing. */
+const ARMS = `name: arms
+title: Three arms
+purpose: Which arm pays most?
+usage: marketing
+budget: 40%
+cohort:
+  sql: |
+    SELECT subject,
+      CASE WHEN max(spend) < 1080 THEN 'low' WHEN max(spend) < 1400 THEN 'middle' ELSE 'top' END AS arm,
+      CASE WHEN max(spend) < 1600 THEN least(greatest(max(spend), 600), 1600) END AS cents
+    FROM retail.purchase GROUP BY subject
+steps:
+  paid: { kind: comparison, by: arm, reference: low, outcome: cents }
+`;
+
+test('one approved Task compares three arms, counts the people left out, and verifies', async () => {
+  await approve(ARMS);
+  await announce();
+  const printed = await system.command(['study', '-f', '-', '--out', system.at('arms'), '-o', 'json'], ARMS);
+  const { steps, spent } = JSON.parse(printed) as Pick<StudyResult, 'spent'> & { steps: [{ answer: Comparison }] };
+  const { contrasts, leftOut } = steps[0].answer;
+  expect(spent.runs).toHaveLength(1);
+  expect(contrasts.map(({ group, reference }) => `${group} - ${reference}`)).toEqual([
+    'middle - low',
+    'top - low',
+    'top - middle',
+  ]);
+  for (const [i, truth] of [1238 - 838, 1498 - 838, 1498 - 1238].entries()) {
+    const { value, low, high } = contrasts[i]!.difference!;
+    expect(high - low).toBeLessThan(120);
+    expect(Math.abs(value - truth)).toBeLessThan(1.25 * (high - low));
+  }
+  expect(Math.abs(leftOut!.value - 150)).toBeLessThan(20);
+  const { code, out, err } = await verified('arms', '--keys', system.at('roastery'));
+  expect(code, out + err).toBe(0);
 });
