@@ -17,7 +17,9 @@ import { Maintenance } from '@scs/vault/internal/maintenance.ts';
 import { Issuer, rightsManifest } from '@scs/vault/testing/a-rights.ts';
 import { keepAudience } from '@scs/vault/testing/an-audience.ts';
 import { bundleVault } from '../../group/vault-program.ts';
+import { offerNotes } from '../../group/enterprise.ts';
 import { activate } from '../browser/activate.ts';
+import { until } from '../masters/group.ts';
 import { expectText, system, visit } from './rig.ts';
 import { accessibilityViolationsOn } from './screen-checks.ts';
 
@@ -102,6 +104,12 @@ export const ownerTests = (): void => {
     await expectText(page.locator('main'), /No request waits.*Declined.*Approved/s);
     await activate(page.locator('summary', { hasText: 'Approved' }));
     await expectUsable(page, 'decided');
+    // A submitter plans for an approval only if the Vault has published its rule. With the rule
+    // published earlier, the two commands above would have waited for the owners.
+    await offerNotes(system.group, system.contexts.get('alder')!);
+    await until('the rule is shown', async () =>
+      (await system.command(['describe', 'purchase'])).includes('Only approved statements'),
+    );
     expect(await ask(SHOPPERS.replace('02-06', '02-13'), 'owner-approved')).toContain('under_45');
   });
 
