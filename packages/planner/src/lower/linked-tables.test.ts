@@ -58,6 +58,7 @@ test.each(
   JOIN (SELECT DISTINCT w FROM tag) x USING (w)
   LEFT JOIN (SELECT DISTINCT w, 1 one FROM tag WHERE t > 1) x USING (w)
   JOIN (SELECT DISTINCT w, nullif(t / 2, 1) half FROM tag) x USING (w)
+  JOIN (SELECT DISTINCT w, nullif(t, t) t FROM tag) x USING (w)
   JOIN (SELECT DISTINCT w, t home FROM tag) x USING (w, home)
   JOIN (SELECT DISTINCT w, region FROM tag JOIN land ON l = t) x USING (w)
   JOIN (SELECT DISTINCT a.* FROM tag a JOIN tag b ON a.w = b.w) x USING (w)

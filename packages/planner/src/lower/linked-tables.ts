@@ -4,7 +4,7 @@
  */
 import type { Node, SelectStmt } from 'libpg-query';
 import { waysFrom, type Expression, type Table } from '@scs/protocol/sql';
-import { as, findOwn, fromItems } from '../postgres/syntax-tree.ts';
+import { as, findAll, findOwn, fromItems } from '../postgres/syntax-tree.ts';
 import { withLinked } from '../algebra/linked-columns.ts';
 import { anyOf, ofColumn } from '../algebra/value-set.ts';
 import { and, booleanValue, call, column, isNotNull, not, onlyIf, or, TRUE, type Value } from '../algebra/value.ts';
@@ -174,7 +174,9 @@ export const selectedRows = (
 };
 
 /** Whether the SELECT reads one table and shows its whole key, so that its rows are distinct. */
-const showsKey = ({ fromClause }: SelectStmt, values: readonly Value[], context: Context): boolean => {
+const showsKey = ({ fromClause, targetList }: SelectStmt, values: readonly Value[], context: Context): boolean => {
+  // NULLIF keeps its column as the source, but can give NULL for several of its values.
+  if (findAll('A_Expr', targetList).some(({ kind }) => kind === 'AEXPR_NULLIF')) return false;
   const [item, second] = fromItems(fromClause);
   const key = second || selectOf(item!, context) ? undefined : withoutPeople(fromClause, context)?.key;
   return key?.every((name) => values.some(({ source }) => source?.name === name)) ?? false;
