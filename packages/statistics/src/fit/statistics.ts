@@ -1,5 +1,5 @@
 /** Turns the last round of a fit into its numbers, and says whether they can be trusted. */
-import { noteOf, type Note } from '@scs/protocol/core';
+import { advisingNote, MORE_BUDGET, noteOf, type Note } from '@scs/protocol/core';
 import type { ModelQuality, ModelState } from '@scs/protocol/plan';
 import type { FittedModel } from '@scs/planner/formats';
 import type { Coefficient } from '../estimates.ts';
@@ -29,9 +29,13 @@ const roundProblems = ({ columns, training, state }: FitOutcome): Note[] => {
   const { name } = columns.at(-1)!;
   if (state.stop === 'labels')
     return [
-      noteOf(
+      advisingNote(
         'constant-label',
-        `${name} has one value, or noise alone explains its rarer one. Change the label, or raise the budget.`,
+        {
+          fault: `${name} has one value, or noise alone explains its rarer one.`,
+          remedies: 'Change the label, or raise the budget.',
+          remedy: MORE_BUDGET,
+        },
         { columns: [name] },
       ),
     ];

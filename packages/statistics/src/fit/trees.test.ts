@@ -44,7 +44,10 @@ test.each([
   ],
   [{ rounds: 2 }, [{ code: 'fit-unfinished' }]],
   [{ rounds: 2, stop: 'metric' }, []],
-  [{ stop: 'labels' }, [{ code: 'constant-label', about: { columns: ['y'] } }]],
+  [
+    { stop: 'labels' },
+    [{ code: 'constant-label', about: { columns: ['y'] }, advice: { remedy: { setting: 'budget' } } }],
+  ],
   [{ quality: { value: 990, noise: 5 } }, [{ code: 'label-leaked', about: { columns: ['y'] } }]],
   [{ quality: { value: 989, noise: 5 } }, []],
 ])('a state with %j has the problems %j', (change, problems) => {
