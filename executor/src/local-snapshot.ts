@@ -28,7 +28,7 @@ type Limits = Omit<QueryLimits, 'timeoutMs'>;
 
 const DEFAULT_LIMITS: Limits = { memoryBytes: 2 ** 30, threads: 1 };
 
-/** The true sums of so many statements are kept. */
+/** Once the true sums of this many statements are cached, the next report clears them. */
 const KEPT_SUMS = 64;
 
 /** A cache key for each statement. It ignores bounds and weights. */

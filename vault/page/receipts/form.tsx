@@ -6,7 +6,7 @@ import { Actions, Button, Form, Hint } from '../parts.tsx';
 import type { Outcome } from '../status.tsx';
 import { form as texts } from '../texts.ts';
 
-/** The least confidence that needs no check, as `SURE` in protocol/src/task/receipt-reading.ts. */
+/** The least confidence that needs no check, as the protocol's `RELIABLE_CONFIDENCE`. */
 const SURE = 80;
 const INPUTS = {
   text: { maxLength: 200 },

@@ -1,5 +1,5 @@
 /**
- * An erasure leaves only its time behind, and nothing about the subject's identity (rule C4).
+ * An erasure leaves its time and internal numbers behind, and no name of the subject (rule C4).
  * - Consents from before the erasure are ignored, however often a file repeats them.
  * - A file of records restores nothing if the Vault saw it before the erasure, or if it may repeat
  *   or correct earlier records. Once the subject has consented again, their rows are imported.
@@ -63,7 +63,7 @@ export const recordSeen = (sql: Sql, digest: string, sequence: bigint): Promise<
     { digest, sequence },
   );
 
-/** Checks whether an already imported file has records of a subject who has since returned. */
+/** Checks whether any subject was erased after the file's last import, and has returned since. */
 export const hasReturned = (sql: Sql, { domain, digest }: SeenFile): Promise<boolean> =>
   sql.hasRows(PENDING, { domain, digest });
 /**
