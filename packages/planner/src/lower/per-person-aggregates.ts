@@ -64,10 +64,8 @@ const subjectPair = (argument: Node, scope: Scope): { subject: Value; value: Val
   const parts = tupleParts(argument);
   const subjectIndex = parts.findIndex((part) => 'ColumnRef' in part && translate(part, scope).type === 'subject');
   if (parts.length !== 2 || subjectIndex < 0) return undefined;
-  const [subject, value] = [parts[subjectIndex]!, parts[1 - subjectIndex]!].map((part) => translate(part, scope)) as [
-    Value,
-    Value,
-  ];
+  const subject = translate(parts[subjectIndex]!, scope);
+  const value = translate(parts[1 - subjectIndex]!, scope);
   return value.type === 'subject' ? undefined : { subject, value };
 };
 

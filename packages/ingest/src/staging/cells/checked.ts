@@ -179,7 +179,8 @@ export const check = async (sql: Sql, table: FileTable, pass: Pass) => {
        ${remarks.map(({ count }, i) => `, ${count(`"remark/${i}"`)} AS remark${i}`).join('')} FROM checked GROUP BY wrong ORDER BY first`,
   );
   if (counts.reduce((sum, row) => sum + (row['rows'] as bigint), 0n) < (table.rows ?? 0n)) throw damaged(table.format);
-  const [valid, filtered] = [null, FILTERED].map((code) => counts.find((row) => row['wrong'] === code));
+  const valid = counts.find((row) => row['wrong'] === null);
+  const filtered = counts.find((row) => row['wrong'] === FILTERED);
   const flagsIn = (rows: typeof counts, { field }: FieldInput): FlagCounts =>
     rows.flatMap((row) => (row[`flags/${field.name}`] ?? []) as FlagCounts);
   const clean = texts.filter((input) => flagsIn(counts, input).length === 0);
