@@ -35,11 +35,9 @@ const keyOf = (pair: Pair): string => String(isScalar(pair.key) ? pair.key.value
  */
 const commentOf = (map: YAMLMap, index: number): string => {
   const { key } = map.items[index]!;
-  return (
-    (isScalar(key) ? key.commentBefore : undefined) ??
-    (index === 0 ? map.commentBefore : undefined) ??
-    ''
-  ).trim();
+  const ofKey = isScalar(key) ? key.commentBefore : undefined;
+  const ofMap = index === 0 ? map.commentBefore : undefined;
+  return (ofKey ?? ofMap ?? '').trim();
 };
 
 const typeOf = (value: unknown): string => {
@@ -64,13 +62,13 @@ const leaves = (map: YAMLMap, above: readonly string[]): Value[] =>
     const lines = commentOf(map, index)
       .split('\n')
       .map((line) => line.trim());
-    const marked = lines.find((line) => line.startsWith(MARKER));
-    if (isMap(pair.value) && !marked) return leaves(pair.value, path);
+    const schemaLine = lines.find((line) => line.startsWith(MARKER));
+    if (isMap(pair.value) && !schemaLine) return leaves(pair.value, path);
     const text = lines.filter((line) => !line.startsWith('@')).join(' ');
     if (!text) throw new Error(`${path.join('.')} has no comment`);
     const initial: unknown = pair.value === null ? null : (pair.value as { toJSON(): unknown }).toJSON();
-    const more = (marked ? parse(marked.slice(MARKER.length)) : {}) as Schema;
-    return [{ path: path.join('.'), text, initial, schema: { type: typeOf(initial), ...more } }];
+    const keywords = (schemaLine ? parse(schemaLine.slice(MARKER.length)) : {}) as Schema;
+    return [{ path: path.join('.'), text, initial, schema: { type: typeOf(initial), ...keywords } }];
   });
 
 interface Node {
@@ -90,7 +88,10 @@ export const schemaOf = (values: readonly Value[]): object => {
     const keys = path.split('.');
     const last = keys.pop()!;
     let node = root;
-    for (const key of keys) node = (node.properties[key] ??= emptyNode()) as Node;
+    for (const key of keys) {
+      node.properties[key] ??= emptyNode();
+      node = node.properties[key] as Node;
+    }
     node.properties[last] = { description: text, default: initial, ...schema };
   }
   root.properties['global'] = { description: 'Set by parent charts; not used.', type: 'object' };
@@ -119,23 +120,30 @@ export const withTable = (readme: string, table: string): string => {
   return `${readme.slice(0, begin)}${BEGIN}\n\n${table}\n\n${readme.slice(end)}`;
 };
 
-/** Returns the path and content of each generated file of a chart. */
-const generated = (folder: string): [string, string][] => {
-  const values = valuesOf(readFileSync(join(folder, 'values.yaml'), 'utf8'));
-  const readme = join(folder, 'README.md');
+interface GeneratedFile {
+  readonly path: string;
+  readonly text: string;
+}
+
+const generatedFiles = (chartFolder: string): GeneratedFile[] => {
+  const values = valuesOf(readFileSync(join(chartFolder, 'values.yaml'), 'utf8'));
+  const readme = join(chartFolder, 'README.md');
   return [
-    [join(folder, 'values.schema.json'), `${JSON.stringify(schemaOf(values), null, 2)}\n`],
-    [readme, withTable(readFileSync(readme, 'utf8'), tableOf(values))],
+    { path: join(chartFolder, 'values.schema.json'), text: `${JSON.stringify(schemaOf(values), null, 2)}\n` },
+    { path: readme, text: withTable(readFileSync(readme, 'utf8'), tableOf(values)) },
   ];
 };
 
-const main = (check: boolean): number => {
+const main = (onlyChecks: boolean): number => {
   const charts = readdirSync(import.meta.dirname, { withFileTypes: true }).filter((entry) => entry.isDirectory());
-  const files = charts.flatMap((chart) => generated(join(import.meta.dirname, chart.name)));
-  const stale = files.filter(([file, text]) => !existsSync(file) || readFileSync(file, 'utf8') !== text);
-  if (!check) for (const [file, text] of stale) writeFileSync(file, text);
-  for (const [file] of stale)
-    console.log(check ? `${file} is not what values.yaml says. Run: node charts/generate.ts` : `wrote ${file}`);
-  return check && stale.length > 0 ? 1 : 0;
+  const files = charts.flatMap((chart) => generatedFiles(join(import.meta.dirname, chart.name)));
+  const stale = files.filter(({ path, text }) => !existsSync(path) || readFileSync(path, 'utf8') !== text);
+  if (onlyChecks) {
+    for (const { path } of stale) console.log(`${path} is not what values.yaml says. Run: node charts/generate.ts`);
+    return stale.length > 0 ? 1 : 0;
+  }
+  for (const { path, text } of stale) writeFileSync(path, text);
+  for (const { path } of stale) console.log(`wrote ${path}`);
+  return 0;
 };
 if (import.meta.main) process.exitCode = main(process.argv.includes('--check'));

@@ -6,8 +6,9 @@ import { embeddedPostgres } from '../../packages/planner/postgres-files.ts';
 import { FIRST_CHUNK, packChunks } from './chunks.ts';
 import { foundDuckDb } from './duckdb-binding.ts';
 import { embeddedEngine } from './engine-thread.ts';
-import { latePackages, namedApiMethods, withBytesInComments } from './late-loading.ts';
+import { latePackages, withBytesInComments } from './late-loading.ts';
 import { leanBundle } from './lean-bundle.ts';
+import { namedApiMethods } from './named-api-methods.ts';
 import { OLDEST_NODE, olderNodePrelude } from './older-node-prelude.ts';
 
 /** CommonJS packages inside the bundle still call require for Node's own modules. */

@@ -1,6 +1,12 @@
 /**
  * Packs the chunks of a split bundle into one file, which compiles a chunk when it is first
  * imported (ADR 0113). Each lies compressed in a comment, because Node passes over those fastest.
+ * The file has four parts:
+ *
+ *   scsCache   keeps V8's compiled code between runs (code-cache.ts)
+ *   scsBytes   a function for each embedded file, which returns its bytes
+ *   scsChunks  a function for each chunk, which returns its digest and compressed code
+ *   scsLoad    the chunks' `require`
  */
 import { hash } from 'node:crypto';
 import { readFileSync } from 'node:fs';
@@ -66,31 +72,39 @@ const compressed = (code: string): string =>
   zstdCompressSync(code, { params: { [constants.ZSTD_c_compressionLevel]: 9 } }).toString('base64');
 
 /**
+ * Appends the files that `code` embeds to `embeddedFiles`, and returns code that reads them from
+ * `scsBytes`. They are compressed already, and their chunk often needs only one of them.
+ */
+const extractEmbeddedFiles = (code: string, embeddedFiles: string[]): string =>
+  code.replaceAll(LONG_BASE64, (_, base64: string) => {
+    embeddedFiles.push(base64);
+    return `scsBytes[${embeddedFiles.length - 1}]()`;
+  });
+
+/** Returns the source of one property of `scsChunks`. */
+const chunkEntry = (name: string, code: string): string => {
+  const wrapped = `(function(module,require,scsBytes){${code}\n})`;
+  return `"./${name}":()=>["${hash('sha256', wrapped)}",${inComment(compressed(wrapped))}]`;
+};
+
+/**
  * Returns one script with all chunks and their loader. The script needs Zstandard, and `require`
  * for Node's own modules.
  */
 export const packChunks = async (files: readonly OutputFile[], { inputs, outputs }: Metafile): Promise<string> => {
-  const wrappers = Object.entries(outputs)
+  const commonJsChunks = Object.entries(outputs)
     .filter(([, { entryPoint = '' }]) => inputs[entryPoint]?.format === 'cjs')
     .map(([path]) => basename(path));
   const chunks = await Promise.all(
     files.map(async (file) => ({
       name: basename(file.path),
-      code: await commonJsOf(file, wrappers.includes(basename(file.path))),
+      code: await commonJsOf(file, commonJsChunks.includes(basename(file.path))),
     })),
   );
-  // Move embedded files out of the chunks. Embedded files are compressed already, and their chunk
-  // often needs only one of them.
   const embeddedFiles: string[] = [];
-  const packed = chunks.map(({ name, code }) => {
-    const withoutFiles = code.replaceAll(
-      LONG_BASE64,
-      (_, text: string) => `scsBytes[${embeddedFiles.push(text) - 1}]()`,
-    );
-    const wrapped = `(function(module,require,scsBytes){${withoutFiles}\n})`;
-    return `"./${name}":()=>["${hash('sha256', wrapped)}",${inComment(compressed(wrapped))}]`;
-  });
+  const chunkEntries = chunks.map(({ name, code }) => chunkEntry(name, extractEmbeddedFiles(code, embeddedFiles)));
+  const fileEntries = embeddedFiles.map((base64) => `()=>${inComment(base64)}`);
   return `${await codeCache()}
-const scsBytes = [${embeddedFiles.map((text) => `()=>${inComment(text)}`).join(',\n')}];
-const scsChunks = {${packed.join(',\n')}};${LOADER}`;
+const scsBytes = [${fileEntries.join(',\n')}];
+const scsChunks = {${chunkEntries.join(',\n')}};${LOADER}`;
 };

@@ -3,8 +3,6 @@
  * Node parses all code that is imported, and it passes over a comment fastest.
  */
 import { hash } from 'node:crypto';
-import { globSync, readFileSync } from 'node:fs';
-import { join } from 'node:path';
 import { zstdCompressSync } from 'node:zlib';
 import { build, type BuildOptions, type Metafile, type Plugin } from 'esbuild';
 
@@ -72,38 +70,13 @@ export const latePackages = (options: BuildOptions, outputs: Metafile['outputs']
   },
 });
 
-/** Matches a whole method of the generated Kubernetes client, and captures its name. */
-const API_METHOD =
-  /^ {4}(?:async )?((?:connect|create|delete|list|patch|read|replace)[A-Z]\w*?)(?:WithHttpInfo)?\(.*\n(?: {8}.*\n)* {4}\}\n/gm;
-
-/**
- * The Kubernetes client has a megabyte of generated methods in the classes that we use, and a
- * bundler drops no method. This drops those that our sources never name.
- */
-export const namedApiMethods: Plugin = {
-  name: 'named API methods',
-  setup: (bundle) => {
-    const sources = globSync('../../{cli,packages/*}/src/**/*.ts', { cwd: import.meta.dirname });
-    const words = new Set(
-      sources.flatMap((file) =>
-        readFileSync(join(import.meta.dirname, file), 'utf8')
-          .replaceAll('WithHttpInfo', '')
-          .split(/\W+/),
-      ),
-    );
-    const filter = /\/client-node\/dist\/gen\/(apis\/CoreV1Api|types\/(Observable|ObjectParam)API)\.js$/;
-    bundle.onLoad({ filter }, ({ path }) => ({
-      contents: readFileSync(path, 'utf8').replaceAll(API_METHOD, (method, name: string) =>
-        words.has(name) ? method : '',
-      ),
-    }));
-  },
-};
-
 /** Matches `Buffer.from("...", "base64")` with 1,000 characters or more, and captures them. */
 export const LONG_BASE64 = /Buffer\.from\(\s*"([A-Za-z0-9+/=]{1000}[^"]*)",\s*"base64"\s*\)/g;
 
-/** An expression for these bytes. They lie in a comment, which its function reads back. */
+/**
+ * Returns an expression for these bytes. They lie in a comment of an empty function. The expression
+ * takes that function's source, and cuts off the 7 characters before them and the 2 after them.
+ */
 export const inComment = (base64: string): string => `Buffer.from(String(()=>{//${base64}\n}).slice(7,-2),"base64")`;
 
 /** Moves each long `Buffer.from('...', 'base64')` into a comment. */

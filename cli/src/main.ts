@@ -6,11 +6,21 @@ import { isatty } from 'node:tty';
 import { setFlagsFromString } from 'node:v8';
 import { UsageError } from '@scs/client/errors';
 import { run } from './commands/run.ts';
+import type { ProcessIo } from './shell/command.ts';
 import { terminalLines } from './shell/terminal.ts';
 
-// Tune V8 for the commands that load PostgreSQL. V8 would take a gigabyte to optimize its
-// WebAssembly, and more time than a report gets back.
-if (['sql', 'try', 'fit', 'study', 'console', 'rpc'].includes(process.argv[2] ?? '')) {
+const EXIT_BUG = 70;
+const EXIT_INTERRUPTED = 130;
+const COMMANDS_WITH_POSTGRES = ['sql', 'try', 'fit', 'study', 'console', 'rpc'];
+/** These commands, and any with --data, run DuckDB and leave nothing behind if they are killed. */
+const COMMANDS_ON_LOCAL_FILES = ['try', 'table', 'import'];
+const KILL_DELAY_MS = 1000;
+
+/**
+ * V8 would take a gigabyte to optimize PostgreSQL's WebAssembly, and more time than a report gets
+ * back.
+ */
+const tuneV8ForPostgres = (): void => {
   // Load these before the flags change. Node's own modules come compiled, but V8 rejects that code
   // once a flag has changed.
   for (const name of ['assert', 'child_process', 'crypto', 'fs/promises', 'http2', 'https', 'stream/web'])
@@ -25,34 +35,31 @@ if (['sql', 'try', 'fit', 'study', 'console', 'rpc'].includes(process.argv[2] ??
     // Most code that is hot during a start is never called again.
     setFlagsFromString('--invocation-count-for-maglev=4000 --invocation-count-for-turbofan=30000');
   }
-}
+};
 
-// Scripts parse standard output, so anything that libraries log goes to standard error.
-globalThis.console = new Console(process.stderr);
-
-// A pipe that `| head` has closed is not an error.
-process.stdout.on('error', (cause: NodeJS.ErrnoException) => {
-  if (cause.code !== 'EPIPE') throw cause;
-  process.exit(0);
-});
-// Print only the stack. Node would print the line of source, which in the bundle has hundreds of
-// kilobytes.
-process.on('uncaughtException', (cause) => {
-  process.stderr.write(`${cause instanceof Error ? cause.stack : String(cause)}\n`);
-  process.exit(70);
-});
-// The Aptos SDK logs through console.info, which would clutter standard error.
-console.info = () => undefined;
-const abort = new AbortController();
-process.once('SIGINT', () => abort.abort());
-process.once('SIGTERM', () => abort.abort());
-// Kill the process a second after an interrupt. DuckDB can't be interrupted while it plans a
-// statement, and `process.exit` would wait for it. These commands leave nothing behind if they are
-// killed.
-if (['try', 'table', 'import'].includes(process.argv[2] ?? '') || process.argv.includes('--data'))
-  abort.signal.addEventListener('abort', () => {
-    setTimeout(() => process.removeAllListeners('SIGINT').kill(process.pid, 'SIGINT'), 1000);
+const setUpOutput = (): void => {
+  // Scripts parse standard output, so anything that libraries log goes to standard error.
+  globalThis.console = new Console(process.stderr);
+  // A pipe that `| head` has closed is not an error.
+  process.stdout.on('error', (cause: NodeJS.ErrnoException) => {
+    if (cause.code !== 'EPIPE') throw cause;
+    process.exit(0);
   });
+  // Print only the stack. Node would print the line of source, which in the bundle has hundreds of
+  // kilobytes.
+  process.on('uncaughtException', (cause) => {
+    process.stderr.write(`${cause instanceof Error ? cause.stack : String(cause)}\n`);
+    process.exit(EXIT_BUG);
+  });
+  // The Aptos SDK logs through console.info, which would clutter standard error.
+  console.info = () => undefined;
+};
+
+/** DuckDB can't be interrupted while it plans a statement, and `process.exit` would wait for it. */
+const killSoon = (): void => {
+  setTimeout(() => process.removeAllListeners('SIGINT').kill(process.pid, 'SIGINT'), KILL_DELAY_MS);
+};
+
 /** Prompts for one line. Ctrl-C and Ctrl-D give the empty answer. */
 const ask = async (question: string): Promise<string> => {
   using terminal = createInterface({ input: process.stdin, output: process.stderr, prompt: question });
@@ -60,9 +67,8 @@ const ask = async (question: string): Promise<string> => {
   for await (const answer of terminal) return answer;
   return '';
 };
-// A single executable has no top-level await. A command that never settles counts as failed.
-process.exitCode = 1;
-void run(process.argv.slice(2), {
+
+const processIo = (abort: AbortController): ProcessIo => ({
   out: (line) => void process.stdout.write(`${line}\n`),
   outBytes: (bytes) => {
     if (process.stdout.isTTY) throw new UsageError('This output is binary. Send it into a file: add > FILE.');
@@ -74,10 +80,28 @@ void run(process.argv.slice(2), {
   signal: abort.signal,
   input: async () => (await import('./shell/standard-input.ts')).readStandardInput(),
   ...(isatty(0) ? { ask, terminal: (prompt) => terminalLines(prompt, abort) } : { piped: () => process.stdin }),
-}).then((exitCode) => {
-  // An aborted or unanswered call may still hold its socket. So the process waits only for its
-  // output, and not even for that if it was interrupted.
-  if (abort.signal.aborted) process.exit(130);
+});
+
+/**
+ * An aborted or unanswered call may still hold its socket. So the process waits only for its
+ * output, and not even for that if it was interrupted.
+ */
+const exitAfterOutput = (exitCode: number, signal: AbortSignal): void => {
+  if (signal.aborted) process.exit(EXIT_INTERRUPTED);
   process.exitCode = exitCode;
   process.stdout.write('', () => process.stderr.write('', () => process.exit()));
-});
+};
+
+const command = process.argv[2] ?? '';
+if (COMMANDS_WITH_POSTGRES.includes(command)) tuneV8ForPostgres();
+setUpOutput();
+
+const interrupt = new AbortController();
+process.once('SIGINT', () => interrupt.abort());
+process.once('SIGTERM', () => interrupt.abort());
+if (COMMANDS_ON_LOCAL_FILES.includes(command) || process.argv.includes('--data'))
+  interrupt.signal.addEventListener('abort', killSoon);
+
+// A single executable has no top-level await. A command that never settles counts as failed.
+process.exitCode = 1;
+void run(process.argv.slice(2), processIo(interrupt)).then((exitCode) => exitAfterOutput(exitCode, interrupt.signal));

@@ -13,6 +13,9 @@ import { disclosureOf } from './disclose.ts';
 import type { Invocation } from '../shell/command.ts';
 import { keysOf } from '../shell/options.ts';
 
+const POLL_MS = 250;
+const POLLS_PER_PROGRESS_LINE = 60;
+
 /** The options of `challenge`, as the user typed them. */
 export interface Objection {
   readonly reason: string;
@@ -32,9 +35,15 @@ const USAGE_BY_FIELD: Readonly<Record<string, string>> = {
   reason: '--reason takes 1 to 500 characters.',
   maxBond: '--max-bond takes an amount of SYM, such as 7.5.',
 };
-const parseChallengeRequest = (objection: Objection) => {
+
+const defaultTarget = ({ vault, round }: Objection): string => {
+  if (vault) return 'slice';
+  return round ? 'round' : 'result';
+};
+
+const parseChallengeRequest = (objection: Objection): ReturnType<typeof ChallengeRequest.parse> => {
   const { vault, round, maxBond } = objection;
-  const target = objection.target ?? (vault ? 'slice' : round ? 'round' : 'result');
+  const target = objection.target ?? defaultTarget(objection);
   const reason = objection.reason.replaceAll(/\s+/g, ' ').trim();
   const { data, error } = ChallengeRequest.safeParse({
     target,
@@ -49,13 +58,21 @@ const parseChallengeRequest = (objection: Objection) => {
   return data;
 };
 
-/** Returns the name of the Task that holds the challenged result, if there is one yet. */
+/**
+ * Returns the name of the Task that holds the challenged result, if there is one yet. Each round of
+ * a training is a Task of its own, and the last verified round holds the final result.
+ */
 const resultHolderOf = ({ metadata, status }: Task, round: number | undefined): string | undefined => {
   const rounds = status?.training?.rounds;
-  const verified = rounds?.filter(({ outcome }) => outcome === 'verified');
-  if (rounds && round !== undefined) return verified?.find((one) => one === rounds[round - 1])?.task;
-  return status?.result && (verified?.at(-1)?.task ?? metadata.name);
+  if (rounds && round !== undefined) {
+    const challenged = rounds[round - 1];
+    return challenged?.outcome === 'verified' ? challenged.task : undefined;
+  }
+  if (!status?.result) return undefined;
+  const lastVerified = rounds?.findLast(({ outcome }) => outcome === 'verified');
+  return lastVerified?.task ?? metadata.name;
 };
+
 /**
  * Waits for the result. The challenge window may be short, so the command can start before it
  * opens.
@@ -70,8 +87,8 @@ const waitForResult = async (
     const task = await kube.task(name);
     const { state = 'accepted', result } = task.status ?? {};
     if (result || isTerminal(state) || resultHolderOf(task, round)) return task;
-    if (polls % 60 === 0) err(`Task ${name} is ${state}. Waiting for its result.`);
-    await sleep(250, signal);
+    if (polls % POLLS_PER_PROGRESS_LINE === 0) err(`Task ${name} is ${state}. Waiting for its result.`);
+    await sleep(POLL_MS, signal);
   }
 };
 
@@ -86,10 +103,13 @@ const disclosureFor = async (
   { target, round }: ChallengeSpec,
   genesis: Genesis,
   disclose: boolean,
-) => {
+): Promise<string[] | undefined> => {
   const keys = keysOf(invocation);
   const holder = resultHolderOf(task, round);
-  if (target === 'slice' || !holder || (await readPublicFile(keys)).resultKey !== task.spec.resultKey) return undefined;
+  if (target === 'slice' || !holder) return undefined;
+  const { resultKey } = await readPublicFile(keys);
+  if (resultKey !== task.spec.resultKey) return undefined;
+
   const proof = await (holder === task.metadata.name
     ? readProof(kube, holder, invocation.signal)
     : readRound(kube, task, holder, invocation.signal));
@@ -100,7 +120,7 @@ const disclosureFor = async (
       'ProofHolds',
       'The result is the sum of what the Vaults released, so this challenge would cost its bond. Nothing was sent.',
     );
-  return disclosure && { disclosure };
+  return disclosure;
 };
 
 /** Waits for the result of the Task `name`, and returns the signed Challenge. Throws ScsError. */
@@ -114,7 +134,8 @@ export const signChallenge = async (invocation: Invocation, name: string, object
   const task = await waitForResult(invocation, kube, name, request.round);
   const nonce = randomBytes(8).toString('hex');
   const terms = { task: name, taskUid: task.metadata.uid ?? '', ...request, challenger: address, nonce };
-  const spec = { ...terms, ...(await disclosureFor(invocation, kube, task, terms, genesis, objection.disclose)) };
+  const disclosure = await disclosureFor(invocation, kube, task, terms, genesis, objection.disclose);
+  const spec = { ...terms, ...(disclosure && { disclosure }) };
   const metadata = { namespace: kube.namespace, name: objection.name ?? `${name}-${nonce.slice(0, 5)}` };
   const signature = signStatement(
     seed,

@@ -9,6 +9,8 @@ import { invoke, printable, type ProcessIo } from '../shell/command.ts';
 import { spellingsOf, type ListedCommand } from '../shell/listed-command.ts';
 import { commonOverview, fullOverview, overview } from './overview.ts';
 
+const EXIT = { success: 0, fixableProblem: 1, wrongUsage: 2, bug: 70 } as const;
+
 const HELP = new Set(['help', '--help', '-h']);
 const asksForHelp = (args: readonly string[]): boolean => {
   const end = args.indexOf('--');
@@ -16,9 +18,17 @@ const asksForHelp = (args: readonly string[]): boolean => {
 };
 const startsWith = (words: readonly string[], start: readonly string[]): boolean =>
   start.every((word, i) => words[i] === word);
-const spellings = commands.flatMap((listed) => spellingsOf(listed).map((words) => ({ words, listed })));
+
+/** One way to type a command. Its spellings of earlier releases keep working. */
+interface Spelling {
+  readonly words: readonly string[];
+  readonly listed: ListedCommand;
+}
+const spellings: readonly Spelling[] = commands.flatMap((listed) =>
+  spellingsOf(listed).map((words) => ({ words, listed })),
+);
 /** Picks the longest match, so that `keygen secrets` does not run `keygen`. */
-const findCommand = (args: readonly string[]): (typeof spellings)[number] | undefined =>
+const findCommand = (args: readonly string[]): Spelling | undefined =>
   spellings.filter(({ words }) => startsWith(args, words)).toSorted((a, b) => b.words.length - a.words.length)[0];
 const commandsBelow = (start: readonly string[]): ListedCommand[] =>
   spellings.filter(({ words }) => words.length > start.length && startsWith(words, start)).map(({ listed }) => listed);
@@ -29,10 +39,7 @@ const commandsBelow = (start: readonly string[]): ListedCommand[] =>
 const isCommandGroup = (args: readonly string[], length: number): boolean =>
   args.length >= length && commandsBelow(args.slice(0, length)).length > 0;
 
-/**
- * Returns the exit code: 0 for success, 1 for a problem that the user can fix, 2 for wrong usage,
- * and 70 for a bug. Never throws.
- */
+/** Runs a command line, and returns one of the codes in `EXIT`. Never throws. */
 export const run = async (args: readonly string[], rawIo: ProcessIo): Promise<number> => {
   const out = (line: string) => rawIo.out(printable(line));
   const err = (line: string) => rawIo.err(printable(line));
@@ -53,7 +60,7 @@ const dispatch = async (args: readonly string[], io: ProcessIo): Promise<number>
   const commandArgs = args.slice(match.words.length);
   if (asksForHelp(commandArgs)) return help(listed.words, io);
   await invoke({ words: listed.words, ...(await listed.load()) }, commandArgs, io);
-  return 0;
+  return EXIT.success;
 };
 
 const helpOf = async ({ words, load }: ListedCommand): Promise<string> => {
@@ -66,44 +73,56 @@ const help = async (args: readonly string[], io: ProcessIo): Promise<number> => 
   const words = args.filter((arg) => !HELP.has(arg) && arg !== '--all');
   if (words.length === 0) {
     io.out(args.includes('--all') ? fullOverview() : commonOverview());
-    return 0;
+    return EXIT.success;
   }
   const match = findCommand(words);
   const below = commandsBelow(words);
-  const parts = [
-    ...(match && !isCommandGroup(words, match.words.length + 1) ? [await helpOf(match.listed)] : []),
-    ...(below.length > 0 ? [overview(below)] : []),
-  ];
+  const parts: string[] = [];
+  if (match && !isCommandGroup(words, match.words.length + 1)) parts.push(await helpOf(match.listed));
+  if (below.length > 0) parts.push(overview(below));
   if (parts.length === 0) return reportUnknown(words, io);
   io.out(parts.join('\n\n'));
-  return 0;
+  return EXIT.success;
 };
+
+/** Counts the first words that name a group: 1 in `vault typo`, and 2 in `masters recover typo`. */
+const groupDepthOf = (args: readonly string[]): number =>
+  [1, 2].filter((length) => isCommandGroup(args, length)).length;
+
+/** Turns a command's spelling of an earlier release into today's. Other text stays as it is. */
+const currentSpelling = (text: string): string => {
+  const spelling = spellings.find(({ words }) => words.join(' ') === text);
+  return spelling ? spelling.listed.words.join(' ') : text;
+};
+
 /** Reports an unknown command with a suggestion or the choices, and returns the exit code. */
 const reportUnknown = async (args: readonly string[], { err }: ProcessIo): Promise<number> => {
   const { nearestCommand } = await import('../shell/suggestion.ts');
-  const groupDepth = [1, 2].filter((length) => isCommandGroup(args, length)).length;
+  const groupDepth = groupDepthOf(args);
   const known = spellings.map(({ words }) => words);
-  const near = groupDepth < 2 ? nearestCommand(args, known) : undefined;
-  const suggestion = spellings.find(({ words }) => words.join(' ') === near)?.listed.words.join(' ') ?? near;
-  const group = groupDepth > 0 ? commandsBelow(args.slice(0, groupDepth)) : [];
-  const choices = group.length > 0 ? `\n\n${overview(group)}` : ' kubectl symphony help --all lists them all.';
+  const nearest = groupDepth < 2 ? nearestCommand(args, known) : undefined;
   const typed = args.slice(0, groupDepth + 1).join(' ');
-  err(`There is no command "${typed}".${suggestion ? ` Did you mean "kubectl symphony ${suggestion}"?` : choices}`);
-  return 2;
+  const problem = `There is no command "${typed}".`;
+  if (nearest) err(`${problem} Did you mean "kubectl symphony ${currentSpelling(nearest)}"?`);
+  else if (groupDepth > 0) err(`${problem}\n\n${overview(commandsBelow(args.slice(0, groupDepth)))}`);
+  else err(`${problem} kubectl symphony help --all lists them all.`);
+  return EXIT.wrongUsage;
 };
+
+/** Matches `postgresql://user:SECRET` or `?password=SECRET`, and captures all before the secret. */
+const URL_PASSWORD = /(\bpostgres[\w+]*:\/+[^\s:/]*:)\S+(?=@)|([?&]password=)[^\s&]+/gi;
 
 /**
  * Masks the passwords in PostgreSQL URLs. A refusal may quote a database's URL that stands in the
  * place of a file or a statement.
  */
-const withoutPasswords = (message: string): string =>
-  message.replaceAll(/(\bpostgres[\w+]*:\/+[^\s:/]*:)\S+(?=@)|([?&]password=)[^\s&]+/gi, '$1$2***');
+const withoutPasswords = (message: string): string => message.replaceAll(URL_PASSWORD, '$1$2***');
 
 const reportFailure = (cause: unknown, err: (line: string) => void): number => {
   if (cause instanceof ScsError) {
     err(`${withoutPasswords(cause.message)} (${cause.code})`);
-    return cause instanceof UsageError ? 2 : 1;
+    return cause instanceof UsageError ? EXIT.wrongUsage : EXIT.fixableProblem;
   }
   err(cause instanceof Error ? (cause.stack ?? cause.message) : String(cause));
-  return 70;
+  return EXIT.bug;
 };

@@ -3,7 +3,7 @@ import { CoreV1Api, CustomObjectsApi, type CoreV1Event } from '@kubernetes/clien
 import * as z from 'zod';
 import { GROUP, VERSION } from '@scs/protocol/resources';
 import { withTexts } from '@scs/client/core';
-import { apiCaller, connect, findGenesis, kubeConfig } from '@scs/client/cluster';
+import { apiCaller, connect, findGenesis, kubeConfig, type KubeAccess, type Kubeconfig } from '@scs/client/cluster';
 import { ShownVault, type HealthStatus } from '@scs/console/api';
 import { findMasters } from '../masters/find.ts';
 import { groupStanding, settlementAlarms, vaultStanding } from './standing.ts';
@@ -12,20 +12,36 @@ import { backupStanding } from '../vault/backup-standing.ts';
 import { attempt } from './attempt.ts';
 import { loadBalancerFindings } from './load-balancers.ts';
 import { journalDiskFindings } from './journal-disk.ts';
-import { workloadFindings } from './workloads.ts';
+import { workloadFindings, type Workloads } from './workloads.ts';
 
 const timeOf = ({ lastTimestamp, eventTime }: CoreV1Event): number =>
   new Date(lastTimestamp ?? eventTime ?? 0).getTime();
 
-/** Returns undefined if the namespace has no installation. Throws ScsError if it can't be read. */
-export const examine = async (
-  invocation: Invocation,
-  namespace: string,
-): Promise<readonly HealthStatus[] | undefined> => {
+/** The namespace under examination, with the clients that read it. */
+interface Target {
+  readonly invocation: Invocation;
+  readonly namespace: string;
+  readonly config: Kubeconfig;
+  readonly kube: KubeAccess;
+  readonly core: CoreV1Api;
+  readonly callApi: ReturnType<typeof apiCaller>;
+}
+
+const targetOf = (invocation: Invocation, namespace: string): Target => {
   const config = kubeConfig(invocation);
   const kube = connect(invocation);
   const core = config.makeApiClient(CoreV1Api);
   const callApi = apiCaller(invocation.signal, config);
+  return { invocation, namespace, config, kube, core, callApi };
+};
+
+interface Installation {
+  /** Each chart is recognized by its service account. */
+  readonly installed: { readonly masters: boolean; readonly agent: boolean };
+  readonly workloads: Workloads;
+}
+
+const readInstallation = async ({ namespace, core, callApi }: Target): Promise<Installation | undefined> => {
   const selector = { namespace, labelSelector: 'app.kubernetes.io/part-of=symphony' };
   const [accounts, pods, claims, events] = await Promise.all([
     callApi(`the service accounts of ${namespace}`, () => core.listNamespacedServiceAccount(selector)),
@@ -36,45 +52,64 @@ export const examine = async (
   const names = new Set(accounts.items.map(({ metadata }) => metadata?.name));
   const installed = { masters: names.has('scs-master-0'), agent: names.has('scs-agent') };
   if (!installed.masters && !installed.agent) return undefined;
-
-  const genesisFindings = async (): Promise<readonly HealthStatus[]> => {
-    // Ignore the environment, because $SCS_GENESIS would hide the installed genesis.
-    const inNamespace = { ...withTexts(invocation, { 'system-namespace': namespace }), variable: () => undefined };
-    const { name, enclave, profile } = (await findGenesis(inNamespace, () => kube)).genesis;
-    if (profile) return [{ name: 'genesis', mood: 'good', message: `${name} is a pilot, and needs no enclaves.` }];
-    return enclave.kind === 'simulated'
-      ? [{ name: 'genesis', mood: 'waiting', message: `The enclaves of ${name} are simulated, and protect nothing.` }]
-      : [{ name: 'genesis', mood: 'good', message: `The enclaves of ${name} run on hardware.` }];
-  };
-  const masterFindings = async (): Promise<readonly HealthStatus[]> => {
-    const metrics = await findMasters(kube, [namespace], invocation.err);
-    return [...groupStanding(metrics), ...settlementAlarms(metrics)];
-  };
-  const vaultFindings = async (): Promise<readonly HealthStatus[]> => {
-    const list = () =>
-      config
-        .makeApiClient(CustomObjectsApi)
-        .listNamespacedCustomObject({ group: GROUP, version: VERSION, plural: 'vaults', namespace });
-    const { items } = z.object({ items: z.array(ShownVault) }).parse(await callApi(`the Vaults of ${namespace}`, list));
-    const readVolume = (name: string) => callApi(`PersistentVolume ${name}`, () => core.readPersistentVolume({ name }));
-    const findings = items.map(async (vault) => [
-      vaultStanding(vault, invocation.now().getTime()),
-      backupStanding(`${namespace}/${vault.metadata.name} backup`, vault.status),
-      ...(await journalDiskFindings(vault.metadata, workloads, readVolume)),
-    ]);
-    return (await Promise.all(findings)).flat();
-  };
   const workloads = {
     pods: pods.items,
     claims: claims.items,
     events: events.items.toSorted((a, b) => timeOf(a) - timeOf(b)),
   };
-  const isAnyRunning = pods.items.some(({ status }) => status?.phase === 'Running');
-  return [
-    ...(await attempt('genesis', genesisFindings)),
-    ...workloadFindings(workloads, installed),
-    ...(installed.masters ? await loadBalancerFindings(invocation, namespace) : []),
-    ...(installed.masters && isAnyRunning ? await attempt('masters', masterFindings) : []),
-    ...(installed.agent ? await attempt('Vaults', vaultFindings) : []),
-  ];
+  return { installed, workloads };
+};
+
+const genesisFindings = async ({ invocation, namespace, kube }: Target): Promise<readonly HealthStatus[]> => {
+  // Ignore the environment, because $SCS_GENESIS would hide the installed genesis.
+  const inNamespace = { ...withTexts(invocation, { 'system-namespace': namespace }), variable: () => undefined };
+  const { name, enclave, profile } = (await findGenesis(inNamespace, () => kube)).genesis;
+  if (profile) return [{ name: 'genesis', mood: 'good', message: `${name} is a pilot, and needs no enclaves.` }];
+  return enclave.kind === 'simulated'
+    ? [{ name: 'genesis', mood: 'waiting', message: `The enclaves of ${name} are simulated, and protect nothing.` }]
+    : [{ name: 'genesis', mood: 'good', message: `The enclaves of ${name} run on hardware.` }];
+};
+
+const masterFindings = async ({ invocation, namespace, kube }: Target): Promise<readonly HealthStatus[]> => {
+  const metrics = await findMasters(kube, [namespace], invocation.err);
+  return [...groupStanding(metrics), ...settlementAlarms(metrics)];
+};
+
+const vaultFindings = async (
+  { invocation, namespace, config, core, callApi }: Target,
+  workloads: Workloads,
+): Promise<readonly HealthStatus[]> => {
+  const list = () =>
+    config
+      .makeApiClient(CustomObjectsApi)
+      .listNamespacedCustomObject({ group: GROUP, version: VERSION, plural: 'vaults', namespace });
+  const { items } = z.object({ items: z.array(ShownVault) }).parse(await callApi(`the Vaults of ${namespace}`, list));
+  const readVolume = (name: string) => callApi(`PersistentVolume ${name}`, () => core.readPersistentVolume({ name }));
+  const findings = items.map(async (vault) => [
+    vaultStanding(vault, invocation.now().getTime()),
+    backupStanding(`${namespace}/${vault.metadata.name} backup`, vault.status),
+    ...(await journalDiskFindings(vault.metadata, workloads, readVolume)),
+  ]);
+  return (await Promise.all(findings)).flat();
+};
+
+/** Returns undefined if the namespace has no installation. Throws ScsError if it can't be read. */
+export const examine = async (
+  invocation: Invocation,
+  namespace: string,
+): Promise<readonly HealthStatus[] | undefined> => {
+  const target = targetOf(invocation, namespace);
+  const installation = await readInstallation(target);
+  if (!installation) return undefined;
+  const { installed, workloads } = installation;
+
+  const ofGenesis = await attempt('genesis', () => genesisFindings(target));
+  const findings = [...ofGenesis, ...workloadFindings(workloads, installed)];
+  if (installed.masters) {
+    findings.push(...(await loadBalancerFindings(invocation, namespace)));
+    const isAnyRunning = workloads.pods.some(({ status }) => status?.phase === 'Running');
+    if (isAnyRunning) findings.push(...(await attempt('masters', () => masterFindings(target))));
+  }
+  if (installed.agent) findings.push(...(await attempt('Vaults', () => vaultFindings(target, workloads))));
+  return findings;
 };

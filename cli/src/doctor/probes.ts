@@ -1,6 +1,13 @@
 /** Runs the pods that try a chart's images and connections, and removes them again. */
 import { randomUUID } from 'node:crypto';
-import { CoreV1Api, NetworkingV1Api, type CoreV1Event, type V1Pod } from '@kubernetes/client-node';
+import {
+  CoreV1Api,
+  NetworkingV1Api,
+  type CoreV1Event,
+  type V1ContainerState,
+  type V1Pod,
+  type V1PodList,
+} from '@kubernetes/client-node';
 import * as z from 'zod';
 import { sleep } from '@scs/runtime';
 import { ScsError } from '@scs/client/core';
@@ -23,15 +30,20 @@ const ADVICE: Readonly<Record<string, string>> = {
   isolation: 'Let the CNI enforce NetworkPolicies, or only TLS separates the parties.',
 };
 
-const stateOf = ({ status }: V1Pod) => status?.containerStatuses?.[0]?.state;
-const isOver = (pod: V1Pod): boolean =>
-  /Succeeded|Failed/.test(pod.status?.phase ?? '') || /Err|BackOff|Invalid/.test(stateOf(pod)?.waiting?.reason ?? '');
+const stateOf = ({ status }: V1Pod): V1ContainerState | undefined => status?.containerStatuses?.[0]?.state;
+
+const isOver = (pod: V1Pod): boolean => {
+  const hasEnded = /Succeeded|Failed/.test(pod.status?.phase ?? '');
+  const cannotStart = /Err|BackOff|Invalid/.test(stateOf(pod)?.waiting?.reason ?? '');
+  return hasEnded || cannotStart;
+};
 
 const checkFinding = ([name, problem]: [string, string]): HealthStatus => {
   const isIsolation = name === 'isolation';
-  if (problem)
-    return { name, mood: isIsolation ? 'waiting' : 'bad', message: `${problem}. ${ADVICE[name.split(' ')[0]!]}` };
-  return { name, mood: 'good', message: isIsolation ? 'A NetworkPolicy cuts a pod off.' : 'A pod reaches it.' };
+  if (!problem)
+    return { name, mood: 'good', message: isIsolation ? 'A NetworkPolicy cuts a pod off.' : 'A pod reaches it.' };
+  const firstWord = name.split(' ')[0]!;
+  return { name, mood: isIsolation ? 'waiting' : 'bad', message: `${problem}. ${ADVICE[firstWord]}` };
 };
 
 const podFindings = (pod: V1Pod, events: readonly CoreV1Event[]): HealthStatus[] => {
@@ -42,6 +54,30 @@ const podFindings = (pod: V1Pod, events: readonly CoreV1Event[]): HealthStatus[]
   }
   const problems = Problems.parse(JSON.parse(stateOf(pod)?.terminated?.message ?? '{}'));
   return [{ name: 'image', mood: 'good', message: `${image} runs.` }, ...Object.entries(problems).map(checkFinding)];
+};
+
+/** Several probes run the same checks, so equal findings are shown once. */
+const distinctSorted = (findings: readonly HealthStatus[]): HealthStatus[] => {
+  const distinct = new Map(findings.map((finding) => [finding.name + finding.message, finding]));
+  return [...distinct].toSorted(([a], [b]) => a.localeCompare(b)).map(([, finding]) => finding);
+};
+
+/** Polls until all `count` pods are over or the time is up. `probesText` names them in messages. */
+const waitForPods = async (
+  invocation: Invocation,
+  listPods: () => Promise<V1PodList>,
+  count: number,
+  probesText: string,
+): Promise<readonly V1Pod[]> => {
+  for (let seconds = 0; ; seconds++) {
+    const { items } = await listPods();
+    if (items.length < count) throw new ScsError('Refused', `One of ${probesText} was deleted. Try again.`);
+    const unfinished = items.filter((pod) => !isOver(pod));
+    if (unfinished.length === 0 || seconds === PROBE_SECONDS) return items;
+    const why = troubleOf(unfinished[0]!, { events: [] }) ?? '';
+    if (seconds % 10 === 0) invocation.err(`Waiting for ${unfinished.length} of ${probesText}. ${why}`.trim());
+    await sleep(1000, invocation.signal);
+  }
 };
 
 /**
@@ -61,29 +97,17 @@ export const probeFindings = async (
   const selector = { namespace, labelSelector: `${RUN_LABEL}=${runId}` };
   const { policies, pods } = probeObjects(chart, runId);
   const probesText = `the probes in ${namespace}`;
+  const listPods = (): Promise<V1PodList> => callApi(probesText, () => core.listNamespacedPod(selector));
 
-  const endedPods = async (): Promise<readonly V1Pod[]> => {
-    for (let seconds = 0; ; seconds++) {
-      const { items } = await callApi(probesText, () => core.listNamespacedPod(selector));
-      if (items.length < pods.length) throw new ScsError('Refused', `One of ${probesText} was deleted. Try again.`);
-      const unfinished = items.filter((pod) => !isOver(pod));
-      if (unfinished.length === 0 || seconds === PROBE_SECONDS) return items;
-      const why = troubleOf(unfinished[0]!, { events: [] }) ?? '';
-      if (seconds % 10 === 0) invocation.err(`Waiting for ${unfinished.length} of ${probesText}. ${why}`.trim());
-      await sleep(1000, invocation.signal);
-    }
-  };
   try {
     for (const body of policies)
       await callApi(probesText, () => networking.createNamespacedNetworkPolicy({ namespace, body }));
     for (const body of pods) await callApi(probesText, () => core.createNamespacedPod({ namespace, body }));
-    const ended = await endedPods();
+    const ended = await waitForPods(invocation, listPods, pods.length, probesText);
     const events = await callApi(probesText, () =>
       core.listNamespacedEvent({ namespace, fieldSelector: 'type=Warning' }),
     );
-    const findings = ended.flatMap((pod) => podFindings(pod, events.items));
-    const distinct = new Map(findings.map((finding) => [finding.name + finding.message, finding]));
-    return [...distinct].toSorted(([a], [b]) => a.localeCompare(b)).map(([, finding]) => finding);
+    return distinctSorted(ended.flatMap((pod) => podFindings(pod, events.items)));
   } catch (cause) {
     if (!(cause instanceof ScsError) || cause.code !== 'NotFound') throw cause;
     throw new ScsError('NotFound', `They need their namespace. Run: kubectl create namespace ${namespace}`);

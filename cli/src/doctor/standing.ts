@@ -5,41 +5,48 @@ import { summarizeGroup } from '../masters/status-table.ts';
 import type { MasterMetricValues } from '../masters/metrics.ts';
 import { currentVaultStatus } from '../vault/current-status.ts';
 
-type Alarm = readonly [reason: string, message: string, rings: (figure: (series: string) => number) => boolean];
+interface Alarm {
+  readonly reason: string;
+  readonly message: string;
+  /** `metric` reads one of a master's series. A missing one is NaN, and fails every comparison. */
+  readonly fires: (metric: (series: string) => number) => boolean;
+}
+
 const MASTER_ALARMS: readonly Alarm[] = [
-  [
-    'MasterVotedTwice',
-    'It has proof that a master voted for two blocks at one height.',
-    (metric) => metric('scs_offences') > 0,
-  ],
-  [
-    'ArchiveIncomplete',
-    'It lacks decided blocks or forgotten records, and asks the others.',
-    (metric) => metric('scs_archive_missing_blocks') > 0 || metric('scs_archive_missing_folds') > 0,
-  ],
-  [
-    'ArchiveNotSent',
-    'Files of its archive pile up, because the bucket does not take them.',
-    (metric) => metric('scs_archive_unsent_files') > 1_000,
-  ],
+  {
+    reason: 'MasterVotedTwice',
+    message: 'It has proof that a master voted for two blocks at one height.',
+    fires: (metric) => metric('scs_offences') > 0,
+  },
+  {
+    reason: 'ArchiveIncomplete',
+    message: 'It lacks decided blocks or forgotten records, and asks the others.',
+    fires: (metric) => metric('scs_archive_missing_blocks') > 0 || metric('scs_archive_missing_folds') > 0,
+  },
+  {
+    reason: 'ArchiveNotSent',
+    message: 'Files of its archive pile up, because the bucket does not take them.',
+    fires: (metric) => metric('scs_archive_unsent_files') > 1_000,
+  },
 ];
 const SETTLEMENT_ALARMS: readonly Alarm[] = [
-  [
-    'SettlementStuck',
-    'Something cannot land on the chain until somebody acts.',
-    (metric) => metric('scs_settlement_stuck') > 0,
-  ],
-  [
-    'GasLow',
-    'Its gas account is nearly empty.',
-    (metric) => metric('scs_gas_balance') >= 0 && metric('scs_gas_balance') < metric('scs_gas_low_below'),
-  ],
+  {
+    reason: 'SettlementStuck',
+    message: 'Something cannot land on the chain until somebody acts.',
+    fires: (metric) => metric('scs_settlement_stuck') > 0,
+  },
+  {
+    reason: 'GasLow',
+    message: 'Its gas account is nearly empty.',
+    fires: (metric) => metric('scs_gas_balance') >= 0 && metric('scs_gas_balance') < metric('scs_gas_low_below'),
+  },
 ];
+
 const firingAlarms = (alarms: readonly Alarm[], group: readonly MasterMetricValues[]): HealthStatus[] =>
   group.flatMap((metrics, master) =>
     alarms
-      .filter(([, , fires]) => fires((series) => metrics?.get(series) ?? NaN))
-      .map(([reason, message]) => ({ name: `Master ${master}`, mood: 'bad', reason, message })),
+      .filter(({ fires }) => fires((series) => metrics?.get(series) ?? NaN))
+      .map(({ reason, message }) => ({ name: `Master ${master}`, mood: 'bad', reason, message })),
   );
 
 export const settlementAlarms = (metrics: readonly MasterMetricValues[]): HealthStatus[] =>
@@ -66,21 +73,23 @@ export const groupStanding = (metrics: readonly MasterMetricValues[]): HealthSta
   ];
 };
 
+/** A healthy Vault has these conditions true. */
+const HEALTH_CONDITIONS = ['Ready', 'ManifestApplied', 'EnclavesStart'];
+/** A Vault that shows one of these conditions needs its owner. */
+const OWNER_CONDITIONS = ['TablesAccepted', 'ColumnsSupplied', 'VolumesSized'];
+
 /** Sums up a Vault by its first failing condition, or else by one that needs its owner. */
 export const vaultStanding = ({ metadata, status }: ShownVault, now: number): HealthStatus => {
   const { state, conditions = [] } = currentVaultStatus(status, now);
-  const healthConditions = conditions.filter(({ type }) =>
-    ['Ready', 'ManifestApplied', 'EnclavesStart'].includes(type),
-  );
+  const healthConditions = conditions.filter(({ type }) => HEALTH_CONDITIONS.includes(type));
   const failing = healthConditions.find((condition) => condition.status !== 'True');
-  const ownerAction = conditions.find(({ type }) =>
-    ['TablesAccepted', 'ColumnsSupplied', 'VolumesSized'].includes(type),
-  );
-  const { reason, message } = failing ??
-    ownerAction ??
-    healthConditions[0] ?? { message: 'Its agent has said nothing of it yet.' };
+  const ownerAction = conditions.find(({ type }) => OWNER_CONDITIONS.includes(type));
+
+  const name = `${metadata.namespace}/${metadata.name}`;
+  const shown = failing ?? ownerAction ?? healthConditions[0];
+  const reason = shown?.reason;
+  const message = shown ? shown.message : 'Its agent has said nothing of it yet.';
+  if (state === 'Ready' && !failing) return { name, mood: ownerAction ? 'waiting' : 'good', reason, message };
   const isStarted = state === 'Ready' || state === 'Degraded' || state === 'Unknown';
-  const ifServing = ownerAction ? 'waiting' : 'good';
-  const mood = state === 'Ready' && !failing ? ifServing : isStarted ? 'bad' : 'waiting';
-  return { name: `${metadata.namespace}/${metadata.name}`, mood, reason, message };
+  return { name, mood: isStarted ? 'bad' : 'waiting', reason, message };
 };

@@ -41,9 +41,12 @@ const podFindings = (workloads: Workloads): readonly HealthStatus[] =>
     return [{ name, mood: 'bad', message: trouble ?? `It is not ready. See kubectl describe ${name}, and its log.` }];
   });
 
+/** A StatefulSet's claim is called VOLUME-POD, and our pods' names begin with scs- or vault-. */
+const OWN_CLAIM = /^\w+-(scs|vault)-/;
+
 const claimFindings = (workloads: Workloads): readonly HealthStatus[] =>
   workloads.claims
-    .filter(({ metadata, status }) => status?.phase !== 'Bound' && /^\w+-(scs|vault)-/.test(metadata?.name ?? ''))
+    .filter(({ metadata, status }) => status?.phase !== 'Bound' && OWN_CLAIM.test(metadata?.name ?? ''))
     .map(({ metadata }) => ({
       name: `pvc/${metadata?.name}`,
       mood: 'bad',
@@ -63,36 +66,37 @@ const missingPodFinding = (controller: string, { events }: Workloads): HealthSta
     )?.message ?? 'It has no pod.',
 });
 
+const mastersWarning = (message: string): HealthStatus => ({ name: 'masters', mood: 'waiting', message });
+
 const masterFindings = (workloads: Workloads): readonly HealthStatus[] => {
   const masters = workloads.pods.filter((pod) => programOf(pod) === 'scs-master');
+  const findings = ['scs-master-0', 'scs-master-1', 'scs-master-2']
+    .filter((name) => !masters.some(({ metadata }) => metadata?.name === `${name}-0`))
+    .map((name) => missingPodFinding(name, workloads));
+
   const nodes = masters.flatMap(({ spec }) => spec?.nodeName ?? []);
-  const warnings = [
-    new Set(nodes).size < nodes.length && 'Two masters share a node, and the group stops if it fails.',
-    new Set(masters.map(({ spec }) => spec?.containers.find(({ name }) => name === 'master')?.image)).size > 1 &&
-      'The masters run different images, so an upgrade is under way or has stopped. See docs/operate/upgrading.md.',
-  ];
-  return [
-    ...['scs-master-0', 'scs-master-1', 'scs-master-2']
-      .filter((name) => !masters.some(({ metadata }) => metadata?.name === `${name}-0`))
-      .map((name) => missingPodFinding(name, workloads)),
-    ...warnings.flatMap((message): HealthStatus[] => (message ? [{ name: 'masters', mood: 'waiting', message }] : [])),
-  ];
+  if (new Set(nodes).size < nodes.length)
+    findings.push(mastersWarning('Two masters share a node, and the group stops if it fails.'));
+  const images = masters.map(({ spec }) => spec?.containers.find(({ name }) => name === 'master')?.image);
+  if (new Set(images).size > 1)
+    findings.push(
+      mastersWarning(
+        'The masters run different images, so an upgrade is under way or has stopped. See docs/operate/upgrading.md.',
+      ),
+    );
+  return findings;
 };
 
 export const workloadFindings = (
   workloads: Workloads,
   installed: { readonly masters: boolean; readonly agent: boolean },
 ): readonly HealthStatus[] => {
-  const findings = [
-    ...(installed.masters ? masterFindings(workloads) : []),
-    ...(installed.agent && !workloads.pods.some((pod) => programOf(pod) === 'scs-agent')
-      ? [missingPodFinding('scs-agent', workloads)]
-      : []),
-    ...podFindings(workloads),
-    ...claimFindings(workloads),
-  ];
+  const findings: HealthStatus[] = [];
   const ready = workloads.pods.filter(isReady).length;
-  return ready === 0
-    ? findings
-    : [{ name: 'pods', mood: 'good', message: `${ready} ${ready === 1 ? 'is' : 'are'} ready.` }, ...findings];
+  if (ready > 0)
+    findings.push({ name: 'pods', mood: 'good', message: `${ready} ${ready === 1 ? 'is' : 'are'} ready.` });
+  if (installed.masters) findings.push(...masterFindings(workloads));
+  const hasAgentPod = workloads.pods.some((pod) => programOf(pod) === 'scs-agent');
+  if (installed.agent && !hasAgentPod) findings.push(missingPodFinding('scs-agent', workloads));
+  return [...findings, ...podFindings(workloads), ...claimFindings(workloads)];
 };

@@ -21,7 +21,7 @@ const warn = (invocation: FitInvocation, { planned, warnings }: FitQuote): void 
 
 const PROGRESS_MS = 5000;
 
-/** Throws ScsError. */
+/** Fits a model to the files of --data, on this machine. Throws ScsError. */
 export const fitFiles = async (
   invocation: FitInvocation,
   source: SqlSource,
@@ -32,29 +32,33 @@ export const fitFiles = async (
   const runs = runsOption(invocation);
   // Help and a group's fits must work where DuckDB is not installed.
   const { trialFitter } = await import('@scs/trial');
-  const policy = await (await import('../try/policy.ts')).policyOption(invocation);
-  using records = await (await import('../try/open.ts')).openFiles(invocation, source.text, hooks);
+  const { policyOption } = await import('../try/policy.ts');
+  const policy = await policyOption(invocation);
+  const { openFiles } = await import('../try/open.ts');
+  using records = await openFiles(invocation, source.text, hooks);
   const fitter = trialFitter(records, policy, invocation.now);
   if (invocation.flag('explain')) return { quote: await fitter.quoteFit(source, options) };
-  let done = 0;
+
+  let finishedRuns = 0;
   using _progress = setInterval(
-    () => hooks.progress?.(runs ? `Fitting: run ${done + 1} of ${runs}.` : 'Still fitting.'),
+    () => hooks.progress?.(runs ? `Fitting: run ${finishedRuns + 1} of ${runs}.` : 'Still fitting.'),
     PROGRESS_MS,
   );
   const onQuote = (quote: FitQuote) => warn(invocation, quote);
-  return { answer: await fitter.fit(source, { ...options, onQuote, runs, signal, onRun: () => done++ }) };
+  const answer = await fitter.fit(source, { ...options, onQuote, runs, signal, onRun: () => finishedRuns++ });
+  return { answer };
 };
 
 const FILE_OPTIONS = ['policy', 'runs', 'subject', 'identifier', 'catalogue', 'encoding', 'sheet', 'mapping'] as const;
 
-/** Throws ScsError. */
+/** Fits a model to the records in the group's Vaults. Throws ScsError. */
 export const fitInGroup = async (
   invocation: FitInvocation,
   source: SqlSource,
   options: FitOptions,
 ): Promise<FitOutcome> => {
-  const ofFiles = FILE_OPTIONS.find(invocation.text);
-  if (ofFiles) throw new UsageError(`--${ofFiles} is about files. Give them with --data.`);
+  const fileOption = FILE_OPTIONS.find(invocation.text);
+  if (fileOption) throw new UsageError(`--${fileOption} is about files. Give them with --data.`);
   if (invocation.flag('explain')) {
     const session = new Session(invocation, { offline: isOffline(invocation) });
     return { quote: await session.quoteFit(source, options) };

@@ -1,6 +1,11 @@
 /**
- * Reads table files, whole catalogues and catalogue changes (rules S1, S2, S4). All faults of a
- * file are reported at once.
+ * Reads the files that define a group's tables (rules S1, S2, S4). There are three forms:
+ *
+ *   a table file       tables and their columns, as `table new` prints them
+ *   a whole catalogue  the lists `domains`, `canonicalAttributes` and `queryAttributes`
+ *   a change           { kind: catalogue, changes: [...] }, as `group propose -f` takes it
+ *
+ * All faults of a file are reported at once.
  */
 import * as z from 'zod';
 import { INTRODUCED_IN, versionHas, type ErrorCode } from '@scs/protocol/core';
@@ -23,6 +28,7 @@ import { parseYaml, readText, schemaFaults, ScsError, type ParsedYaml } from '@s
 import { rulesInForce, tryFindGenesis, type RulesInForce } from '@scs/client/cluster';
 import { isTableFile, parseTableFile, withTableFile, type TableAdapter } from '@scs/client/tables';
 import type { Invocation, Options } from '../shell/command.ts';
+import { describeFaults, entriesOf, wellFormed } from './catalogue-entries.ts';
 import { adapterForGroup, olderTables } from './older-tables.ts';
 import { catalogueWarnings } from './warnings.ts';
 
@@ -30,40 +36,6 @@ const ChangeFile = z.strictObject({ kind: z.literal('catalogue'), changes: z.arr
 export const isCatalogueChange = (value: unknown): boolean =>
   z.object({ kind: ChangeFile.shape.kind }).safeParse(value).success;
 
-const Named = z.object({ name: z.string() }).transform(({ name }) => name);
-const NameOfEntry = z.union([
-  Named,
-  z.object({ attribute: Named }).transform(({ attribute }) => attribute),
-  z.object({ domain: z.union([Named, z.string()]) }).transform(({ domain }) => domain),
-]);
-interface Entry<T> {
-  readonly name: string | undefined;
-  readonly line: number;
-  /** Undefined if the entry does not match its schema. */
-  readonly value: T | undefined;
-}
-/** Parses each item of the top-level list `list` on its own, and keeps its name and line. */
-const entriesOf = <T>({ value, places }: ParsedYaml, list: string, schema: z.ZodType<T>): readonly Entry<T>[] =>
-  (z.object({ [list]: z.array(z.unknown()) }).safeParse(value).data?.[list] ?? []).map((item, i) => ({
-    name: NameOfEntry.safeParse(item).data,
-    line: places.lineOf([list, i]),
-    value: schema.safeParse(item).data,
-  }));
-const wellFormed = <T>(entries: readonly Entry<T>[]): T[] =>
-  entries.flatMap(({ value }) => (value === undefined ? [] : [value]));
-
-/** Omits faults that merely follow from a malformed entry, since that entry is reported already. */
-const describeFaults = (faults: readonly CatalogueFault[], entries: readonly Entry<unknown>[]): readonly string[] => {
-  const malformed = new Set(
-    entries.flatMap(({ name, value }) => (value === undefined && name !== undefined ? [name] : [])),
-  );
-  return faults
-    .filter(({ missing }) => missing === undefined || !malformed.has(missing))
-    .map(({ name, message }) => {
-      const entry = entries.find((one) => one.name === name);
-      return `✖ ${message}${entry ? `\n  → line ${entry.line}` : ''}`;
-    });
-};
 export const invalidFileError = (file: string, code: ErrorCode, faults: readonly string[]): ScsError =>
   new ScsError(code, `${file} is not valid:\n${faults.join('\n')}`);
 
@@ -97,12 +69,10 @@ const expandTransitions = (change: CatalogueChange): readonly CatalogueChange[] 
   if (!('attribute' in change) || !['registered', 'active'].includes(change.attribute.state)) return [change];
   const { name, state } = change.attribute;
   const layer = change.kind === 'addQuery' ? 'query' : 'canonical';
-  return [
-    CatalogueChange.parse({ ...change, attribute: { ...change.attribute, state: 'proposed' } }),
-    ...attributeStates
-      .slice(1, attributeStates.indexOf(state) + 1)
-      .map((to) => ({ kind: 'move', layer, name, to }) as const),
-  ];
+  const addition = CatalogueChange.parse({ ...change, attribute: { ...change.attribute, state: 'proposed' } });
+  const statesAfterProposed = attributeStates.slice(1, attributeStates.indexOf(state) + 1);
+  const moves = statesAfterProposed.map((to) => ({ kind: 'move', layer, name, to }) as const);
+  return [addition, ...moves];
 };
 
 /**
@@ -190,6 +160,31 @@ const afterVotes = async (genesis: Genesis, files: readonly string[], adapt?: Ta
 };
 
 /**
+ * Applies the files where the protocol version at their votes is unknown. It tries them as written
+ * and as adapted to an older version, because the masters can have accepted only a valid reading.
+ */
+const afterVotesOfUnknownVersion = async (
+  genesis: Genesis,
+  files: readonly string[],
+  adapt: TableAdapter,
+  err: Invocation['err'],
+): Promise<Catalogue> => {
+  const [asWritten, asAdapted] = await Promise.allSettled([
+    afterVotes(genesis, files),
+    afterVotes(genesis, files, adapt),
+  ]);
+  if (asWritten.status === 'rejected') {
+    if (asAdapted.status === 'rejected') throw asWritten.reason;
+    return asAdapted.value;
+  }
+  if (asAdapted.status === 'fulfilled' && semanticVersion(asAdapted.value) !== semanticVersion(asWritten.value))
+    err(
+      `Warning: these files have settings of protocol version ${INTRODUCED_IN.declaredTypes}. If the votes came before it, they left those out, and the semantic version is ${semanticVersion(asAdapted.value)}.`,
+    );
+  return asWritten.value;
+};
+
+/**
  * Applies the files of `--catalogue` to the genesis' catalogue, as votes would. No cluster is
  * asked, so the caller sets `isOlder` if the group's protocol version lacks the files' settings.
  * Throws ScsError.
@@ -203,21 +198,7 @@ export const votedCatalogue = async (
   if (versionHas(genesis.protocolVersion, 'declaredTypes')) return afterVotes(genesis, files);
   const adapt = await olderTables();
   if (isOlder) return afterVotes(genesis, files, adapt);
-  const [asWritten, asAdapted] = await Promise.allSettled([
-    afterVotes(genesis, files),
-    afterVotes(genesis, files, adapt),
-  ]);
-  // The version at the votes is unknown, so both readings were tried. The masters can have accepted
-  // only a valid one.
-  if (asWritten.status === 'rejected') {
-    if (asAdapted.status === 'rejected') throw asWritten.reason;
-    return asAdapted.value;
-  }
-  if (asAdapted.status === 'fulfilled' && semanticVersion(asAdapted.value) !== semanticVersion(asWritten.value))
-    err(
-      `Warning: these files have settings of protocol version ${INTRODUCED_IN.declaredTypes}. If the votes came before it, they left those out, and the semantic version is ${semanticVersion(asAdapted.value)}.`,
-    );
-  return asWritten.value;
+  return afterVotesOfUnknownVersion(genesis, files, adapt, err);
 };
 
 /**

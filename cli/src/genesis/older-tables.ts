@@ -12,6 +12,7 @@ import type { Invocation } from '../shell/command.ts';
 const NEW_SETTINGS = [...DECLARED_KEYS, 'common', 'long', 'period', 'key'] as const;
 const MAX_NAMED_COLUMNS = 8;
 
+/** Removes the newer settings, and the empty text from a list of values. */
 const olderColumn = (given: ColumnDefinition): ColumnDefinition => {
   const column = { ...given };
   for (const setting of NEW_SETTINGS) delete column[setting];
@@ -25,10 +26,13 @@ const olderColumn = (given: ColumnDefinition): ColumnDefinition => {
   return column;
 };
 
-/** It loads `ingest` late, because most commands start without it. */
+/**
+ * Returns the adapter that rewrites a table for a group below version 8. It loads `ingest` late,
+ * because most commands start without it.
+ */
 export const olderTables = async (): Promise<TableAdapter> => {
   const { isKeyHeading } = await import('@scs/ingest');
-  // Without the hint, only the type `key` lets a statement count invoices.
+  // Without the setting `key`, only the type `key` lets a statement count invoices.
   const withKeyType = (column: ColumnDefinition): ColumnDefinition =>
     column.key && column.derivation.kind === 'text' && isKeyHeading(column.name)
       ? { ...column, derivation: { kind: 'key', from: column.derivation.from } }
@@ -36,6 +40,7 @@ export const olderTables = async (): Promise<TableAdapter> => {
   return (table) => ({ ...table, columns: table.columns.map(withKeyType).map(olderColumn) });
 };
 
+/** Lists the columns of a table file that have newer settings, as TABLE.COLUMN. */
 const newerColumnsIn = (text: string): string[] =>
   parseTableFile(text).changes.flatMap(({ table }) =>
     table.columns
@@ -43,7 +48,10 @@ const newerColumnsIn = (text: string): string[] =>
       .map(({ name }) => `${table.name}.${name}`),
   );
 
-/** Warns of what it leaves out. Undefined if the table file can stay as it is. */
+/**
+ * Returns the adapter that a table file needs under this protocol version, and warns of the
+ * settings that it leaves out. Undefined if the file can stay as it is.
+ */
 export const adapterForVersion = async (
   text: string,
   version: number,
@@ -57,9 +65,10 @@ export const adapterForVersion = async (
   return olderTables();
 };
 
-/** The same for the group's version. If no cluster answers, that is the version of the genesis. */
+/** Like `adapterForVersion`, for the group's version, or the genesis' if no cluster answers. */
 export const adapterForGroup = async (invocation: Invocation, text: string): Promise<TableAdapter | undefined> => {
-  const genesis = newerColumnsIn(text).length > 0 && (await tryFindGenesis(invocation));
+  if (newerColumnsIn(text).length === 0) return undefined;
+  const genesis = await tryFindGenesis(invocation);
   if (!genesis || versionHas(genesis.protocolVersion, 'declaredTypes')) return undefined;
   const { isCurrent } = await rulesInForce(invocation, genesis);
   if (isCurrent && (await groupHas(invocation, genesis, 'declaredTypes'))) return undefined;

@@ -16,16 +16,14 @@ const refusedEnclaves = ({ enclave, policy, actors }: Genesis): readonly string[
   const withoutChips = actors
     .filter((actor) => actor.enterprise && !actor.enterprise.chips?.length)
     .map(({ name }) => name);
-  return [
-    ...(policy.enclave.hostData
-      ? []
-      : [`${HARDWARE_PREFIX} policy.enclave.hostData lists no HOST_DATA: every enclave will be refused.`]),
-    ...(withoutChips.length === 0
-      ? []
-      : [
-          `${HARDWARE_PREFIX} lists no chips of ${withoutChips.join(', ')}: every enclave there will be refused. Add their CHIP_IDs to enterprises[].chips.`,
-        ]),
-  ];
+  const warnings: string[] = [];
+  if (!policy.enclave.hostData)
+    warnings.push(`${HARDWARE_PREFIX} policy.enclave.hostData lists no HOST_DATA: every enclave will be refused.`);
+  if (withoutChips.length > 0)
+    warnings.push(
+      `${HARDWARE_PREFIX} lists no chips of ${withoutChips.join(', ')}: every enclave there will be refused. Add their CHIP_IDs to enterprises[].chips.`,
+    );
+  return warnings;
 };
 
 /**
@@ -35,10 +33,14 @@ const refusedEnclaves = ({ enclave, policy, actors }: Genesis): readonly string[
 export const catalogueWarnings = ({ queryAttributes }: Catalogue): readonly string[] =>
   queryAttributes.flatMap(({ name, derivation }) => {
     if (derivation.kind !== 'bucket') return [];
-    const groups = new Map<string, readonly string[]>();
-    for (const bucket of derivation.buckets)
-      for (const value of new Set(bucket.values)) groups.set(value, [...(groups.get(value) ?? []), bucket.name]);
-    return [...groups]
+    const groupsByValue = new Map<string, readonly string[]>();
+    for (const bucket of derivation.buckets) {
+      for (const value of new Set(bucket.values)) {
+        const earlierGroups = groupsByValue.get(value) ?? [];
+        groupsByValue.set(value, [...earlierGroups, bucket.name]);
+      }
+    }
+    return [...groupsByValue]
       .filter(([, groupNames]) => groupNames.length > 1)
       .map(
         ([value, groupNames]) =>
@@ -79,22 +81,29 @@ const privacyWarnings = ({ policy }: Genesis): readonly string[] => {
   );
 };
 
+const missingAggregator = ({ actors }: Genesis): readonly string[] => {
+  // A group without members has yet to invite those who will aggregate.
+  if (actors.length === 0) return [];
+  if (actors.some(({ enterprise }) => enterprise?.contributesCompute)) return [];
+  return [
+    'No enterprise has contributesCompute: true, so nobody may aggregate, and every task will be rejected until one joins.',
+  ];
+};
+
+const futureStart = (genesis: Genesis, now: Date): readonly string[] => {
+  if (genesis.time <= now.getTime()) return [];
+  return [
+    `The genesis begins at ${new Date(genesis.time).toISOString()}, which is still to come: the masters decide nothing before.`,
+  ];
+};
+
 export const genesisWarnings = (genesis: Genesis, now: Date): readonly string[] => [
   ...oldProtocol(genesis),
   ...refusedEnclaves(genesis),
   ...(trustsMilan(genesis.enclave) ? [MILAN_IS_BROKEN] : []),
   ...greedySubmitter(genesis),
   ...privacyWarnings(genesis),
-  // A group without members has yet to invite those who will aggregate.
-  ...(genesis.actors.length === 0 || genesis.actors.some(({ enterprise }) => enterprise?.contributesCompute)
-    ? []
-    : [
-        'No enterprise has contributesCompute: true, so nobody may aggregate, and every task will be rejected until one joins.',
-      ]),
-  ...(genesis.time > now.getTime()
-    ? [
-        `The genesis begins at ${new Date(genesis.time).toISOString()}, which is still to come: the masters decide nothing before.`,
-      ]
-    : []),
+  ...missingAggregator(genesis),
+  ...futureStart(genesis, now),
   ...catalogueWarnings(genesis.catalogue),
 ];

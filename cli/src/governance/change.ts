@@ -39,7 +39,7 @@ export const CHANGE_OPTIONS = {
   },
 } satisfies Options;
 
-const setOf = (pairs: readonly string[]): Readonly<Record<string, string>> => {
+const parseSetOption = (pairs: readonly string[]): Readonly<Record<string, string>> => {
   const set = new Map<string, string>();
   for (const pair of pairs) {
     const [, name, value] = /^([^=]+)=(.+)$/.exec(pair) ?? [];
@@ -49,14 +49,16 @@ const setOf = (pairs: readonly string[]): Readonly<Record<string, string>> => {
   }
   return Object.fromEntries(set);
 };
-const policyChange = ({ texts }: Invocation<'set' | 'allow' | 'retire'>): object | false => {
+
+/** Combines --set, --allow and --retire. Undefined if none of them is given. */
+const policyChange = ({ texts }: Invocation<'set' | 'allow' | 'retire'>): object | undefined => {
   const set = texts('set');
   const parts = {
-    ...(set.length > 0 && { set: setOf(set) }),
+    ...(set.length > 0 && { set: parseSetOption(set) }),
     ...parseAllowOption(texts('allow')),
     ...parseRetireOption(texts('retire')),
   };
-  return Object.keys(parts).length > 0 && { kind: 'policy', ...parts };
+  return Object.keys(parts).length > 0 ? { kind: 'policy', ...parts } : undefined;
 };
 
 export interface ProposedChange {
@@ -96,25 +98,36 @@ const addedWithoutColumns = (base: Catalogue, changes: readonly CatalogueChange[
   return [...new Set(domains)].filter((domain) => tableOf(catalogue, domain)?.columns.length === 0);
 };
 
+/**
+ * Throws a ScsError that lists the file's faults. If only the genesis' catalogue is known, which
+ * may be out of date, a well-formed file gets a warning instead.
+ */
+const checkCatalogueFile = async (
+  invocation: Invocation,
+  file: string,
+  { changes, isWellFormed, faultsOn }: ParsedCatalogueChanges,
+): Promise<void> => {
+  const next = await nextCatalogue(invocation);
+  const faults = faultsOn(next?.catalogue);
+  if (faults.length > 0 && (next?.isCurrent || !isWellFormed)) throw invalidFileError(file, 'ProposalInvalid', faults);
+  if (faults.length > 0)
+    invocation.err(
+      `Warning: no cluster shows the catalogue in force. Against that of the genesis, ${file} has faults:\n${faults.join('\n')}`,
+    );
+  if (!next) return;
+  for (const domain of addedWithoutColumns(next.catalogue, changes))
+    invocation.err(
+      `Warning: SQL will see no table ${domain}, because directlyQueryable makes no column. A table file makes one of each line.`,
+    );
+};
+
 const catalogueChange = async (
   invocation: Invocation<never, 'close-epoch'>,
   file: string,
-  { changes, isWellFormed, faultsOn }: ParsedCatalogueChanges,
+  parsed: ParsedCatalogueChanges,
 ): Promise<ProposedChange> => {
-  const checkFile = async (): Promise<void> => {
-    const next = await nextCatalogue(invocation);
-    const faults = faultsOn(next?.catalogue);
-    if (faults.length > 0 && (next?.isCurrent || !isWellFormed))
-      throw invalidFileError(file, 'ProposalInvalid', faults);
-    if (faults.length > 0)
-      invocation.err(
-        `Warning: no cluster shows the catalogue in force. Against that of the genesis, ${file} has faults:\n${faults.join('\n')}`,
-      );
-    for (const domain of next ? addedWithoutColumns(next.catalogue, changes) : [])
-      invocation.err(
-        `Warning: SQL will see no table ${domain}, because directlyQueryable makes no column. A table file makes one of each line.`,
-      );
-  };
+  const { changes, isWellFormed } = parsed;
+  const checkFile = (): Promise<void> => checkCatalogueFile(invocation, file, parsed);
   if (!isWellFormed) await checkFile();
   if (changes.length > MAX_CATALOGUE_CHANGES)
     throw new ScsError(
@@ -132,7 +145,8 @@ const fromFile = async (invocation: Invocation<'file', 'close-epoch'>): Promise<
   const yaml = parseYaml(text, file, 'ProposalInvalid');
   const content = yaml.value;
   if (isCatalogueChange(content)) return catalogueChange(invocation, file, readChanges(yaml));
-  if (!z.object({ type: z.literal('master.replace') }).safeParse(content).success) return { change: content };
+  const isReplacement = z.object({ type: z.literal('master.replace') }).safeParse(content).success;
+  if (!isReplacement) return { change: content };
   const { terms, signature } = Seat.parse(readApproval(content, file).statement);
   return { change: { kind: 'master', terms: { ...terms, generation: Number(terms.generation) }, signature } };
 };
@@ -141,23 +155,29 @@ const fromFile = async (invocation: Invocation<'file', 'close-epoch'>): Promise<
 export const changeOf = async (invocation: InvocationOf<typeof CHANGE_OPTIONS>): Promise<ProposedChange> => {
   const usage = invocation.text('replenish');
   const version = invocation.text('protocol');
-  const fileChange = invocation.text('file') !== undefined && (await fromFile(invocation));
+  const dismissed = invocation.text('dismiss');
+  const fileChange = invocation.text('file') === undefined ? undefined : await fromFile(invocation);
   const policy = policyChange(invocation);
   const closeEpoch = invocation.flag('close-epoch');
+
+  const changes: ProposedChange[] = [];
+  if (fileChange) changes.push(fileChange);
+  if (usage !== undefined) changes.push({ change: { kind: 'replenish', usage } });
+  if (dismissed !== undefined) changes.push({ change: { kind: 'dismiss', enterprise: dismissed } });
   // --protocol and --close-epoch count as changes of their own only where they join no other.
-  const changes = [
-    policy && {
+  if (policy) {
+    const change = {
       ...policy,
       ...(version !== undefined && { protocol: Number(version) }),
       ...(closeEpoch && { closeEpoch }),
-    },
-    usage !== undefined && { kind: 'replenish', usage },
-    version !== undefined && !policy && { kind: 'protocol', version: Number(version) },
-    invocation.text('dismiss') !== undefined && { kind: 'dismiss', enterprise: invocation.text('dismiss') },
-    closeEpoch && !policy && !(fileChange && isCatalogueChange(fileChange.change)) && { kind: 'closeEpoch' },
-    fileChange,
-  ].filter((change) => change !== false);
+    };
+    changes.push({ change });
+  } else {
+    if (version !== undefined) changes.push({ change: { kind: 'protocol', version: Number(version) } });
+    if (closeEpoch && !isCatalogueChange(fileChange?.change)) changes.push({ change: { kind: 'closeEpoch' } });
+  }
+
   if (changes.length !== 1)
     throw new UsageError(`A proposal makes one kind of change:\n${optionsHelp(CHANGE_OPTIONS)}`);
-  return fileChange || { change: changes[0] };
+  return changes[0]!;
 };

@@ -17,8 +17,16 @@ export const proposalDigest = (proposal: Proposal): string => blobDigest(encodeC
  * terminal.
  */
 const printable = (text: string): string => text.replaceAll(/[\p{Cc}\p{Cf}]/gu, '?');
+
+const LABEL_WIDTH = 10;
+
+/** Indents the lines, and puts `name` before the first. A field without lines is not shown. */
 const field = (name: string, lines: readonly string[]): readonly string[] =>
-  lines.map((line, i) => `${(i === 0 ? name : '').padEnd(10)}${printable(line)}`);
+  lines.map((line, i) => {
+    const label = i === 0 ? name : '';
+    return label.padEnd(LABEL_WIDTH) + printable(line);
+  });
+
 /** Lists the masters who voted yes, or no. */
 const votersText = ({ status }: ProposalObject, approve: boolean): string =>
   status?.votes.flatMap((vote) => (vote.approve === approve ? [vote.master] : [])).join(',') || '-';
@@ -54,28 +62,33 @@ const changeText = (object: ProposalObject): string => {
   return stringify(object.spec.change, { lineWidth: 0 });
 };
 
+const voteLines = (status: ProposalObject['status']): readonly string[] => {
+  if (!status) return [];
+  const counted = status.votes.map(
+    ({ master, key, approve, time }) => `master ${master} (key ${key.slice(0, 8)}): ${approve ? 'yes' : 'no'}, ${time}`,
+  );
+  const uncounted = status.uncounted.map(({ key, message }) => `key ${key.slice(0, 8)} is not counted: ${message}`);
+  return [...counted, ...uncounted];
+};
+
+/** Returns the command that votes for exactly this text, unless the proposal is invalid. */
+const voteCommand = (object: ProposalObject): readonly string[] => {
+  const proposal = proposalIn(object);
+  if (typeof proposal === 'string') return [];
+  return [`kubectl symphony group vote ${object.metadata.name} yes --keys FOLDER --digest ${proposalDigest(proposal)}`];
+};
+
 export const proposalLines = (object: ProposalObject): readonly string[] => {
   const { metadata, spec } = object;
-  const status = object.status?.observedGeneration === metadata.generation ? object.status : undefined;
-  const { difference = [], votes = [], uncounted = [] } = status ?? {};
-  const proposal = proposalIn(object);
-  const digest = status?.state === 'open' && typeof proposal !== 'string' && proposalDigest(proposal);
+  const isStatusCurrent = object.status?.observedGeneration === metadata.generation;
+  const status = isStatusCurrent ? object.status : undefined;
   return [
     ...field('proposal', [metadata.name]),
     ...field('reason', [spec.reason]),
     ...field('text', changeText(object).trimEnd().split('\n')),
-    ...field('changes', difference),
-    ...field('votes', [
-      ...votes.map(
-        ({ master, key, approve, time }) =>
-          `master ${master} (key ${key.slice(0, 8)}): ${approve ? 'yes' : 'no'}, ${time}`,
-      ),
-      ...uncounted.map(({ key, message }) => `key ${key.slice(0, 8)} is not counted: ${message}`),
-    ]),
+    ...field('changes', status?.difference ?? []),
+    ...field('votes', voteLines(status)),
     ...field('state', [status ? `${status.state}: ${status.message}` : 'the masters have not looked at it yet']),
-    ...field(
-      'to vote',
-      digest ? [`kubectl symphony group vote ${metadata.name} yes --keys FOLDER --digest ${digest}`] : [],
-    ),
+    ...field('to vote', status?.state === 'open' ? voteCommand(object) : []),
   ];
 };

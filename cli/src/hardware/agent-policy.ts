@@ -21,7 +21,8 @@ export const checkAnyPolicy = (text: string, path: string): void => {
   const unsafeRule = UNSAFE_RULE.exec(text)?.[1];
   if (unsafeRule)
     throw refusal(`${path} says "default ${unsafeRule} := true", with which the host can read the enclave.`);
-  if (text.match(/(^|\})package agent_policy/gm)?.[1] !== undefined)
+  const packageDeclarations = text.match(/(^|\})package agent_policy/gm) ?? [];
+  if (packageDeclarations.length > 1)
     throw refusal(`${path} holds several policies, which no guest can parse. ${ADVICE}`);
 };
 
@@ -36,18 +37,31 @@ export const checkKataVersion = (rules: string, path: string): void => {
     );
 };
 
+/** Matches a quoted string, a raw string or a comment of Rego, the policy's language. */
+const STRING_OR_COMMENT = /"(?:\\.|[^"\\\n])*"|`[^`]*`|#.*/g;
+const BRACKET_OR_QUOTE = /[()[\]{}"`]/g;
+const CLOSING_BRACKETS: Readonly<Record<string, string>> = { '(': ')', '[': ']', '{': '}' };
+
 /** Finds the usual damage: a log line before the policy, and a file that was cut or edited. */
 const syntaxProblem = (text: string): string | undefined => {
   // Blank out strings and comments, and keep the line breaks.
-  const code = text.replaceAll(/"(?:\\.|[^"\\\n])*"|`[^`]*`|#.*/g, (part) => part.replaceAll(/[^\n]/g, ' '));
+  const code = text.replaceAll(STRING_OR_COMMENT, (part) => part.replaceAll(/[^\n]/g, ' '));
   const lineAt = (index: number): number => code.slice(0, index).split('\n').length;
   if (!/^\s*package agent_policy\b/.test(code)) return `line ${lineAt(code.search(/\S/))} comes before its package`;
-  const openBrackets: number[] = [];
-  for (const { 0: delimiter, index } of code.matchAll(/[()[\]{}"`]/g))
-    if ('([{'.includes(delimiter)) openBrackets.push(index);
-    else if (!['()', '[]', '{}'].includes(code[openBrackets.pop() ?? -1] + delimiter))
-      return `line ${lineAt(index)} has a stray ${delimiter}`;
-  return openBrackets.length > 0 ? `the bracket in line ${lineAt(openBrackets[0]!)} is never closed` : undefined;
+
+  const openBrackets: { index: number; closing: string }[] = [];
+  for (const match of code.matchAll(BRACKET_OR_QUOTE)) {
+    const delimiter = match[0];
+    const closing = CLOSING_BRACKETS[delimiter];
+    if (closing) {
+      openBrackets.push({ index: match.index, closing });
+      continue;
+    }
+    const innermost = openBrackets.pop();
+    if (innermost?.closing !== delimiter) return `line ${lineAt(match.index)} has a stray ${delimiter}`;
+  }
+  const [unclosed] = openBrackets;
+  return unclosed ? `the bracket in line ${lineAt(unclosed.index)} is never closed` : undefined;
 };
 
 const strings = z.array(z.string());
@@ -83,65 +97,82 @@ const matches = (pattern: string, text: string): boolean => {
 const hostMaySet = ({ request_defaults: defaults }: PolicyData, variable: string): boolean =>
   defaults.CreateContainerRequest.allow_env_regex.some((pattern) => matches(pattern, variable));
 
+/** Examples of the names of our enclaves' pods. The policy must admit all of them. */
+const SAMPLE_POD_NAMES = ['shoppers-warm-7', 'x-0b5e7c1a-aggregator-1'];
+
 /**
  * Lists why the policy would deny our pods' annotations and names. Kata checks these for every
  * container, also the pause container.
  */
-const podProblems = ({ OCI: { Annotations: annotations } }: Container): readonly (string | false)[] => [
-  ...Object.keys(GUEST_ANNOTATIONS).map((key) => !(key in annotations) && `it lacks the annotation ${key}`),
-  !['shoppers-warm-7', 'x-0b5e7c1a-aggregator-1'].every((name) =>
-    matches(annotations[`${CRI}.sandbox-name`] ?? '', name),
-  ) && "it fixes the pod's name",
-  annotations[`${CRI}.sandbox-namespace`] !== '' && "it fixes the pod's namespace",
-];
+const podProblems = (container: Container): readonly string[] => {
+  const annotations = container.OCI.Annotations;
+  const problems = Object.keys(GUEST_ANNOTATIONS)
+    .filter((key) => !(key in annotations))
+    .map((key) => `it lacks the annotation ${key}`);
+  const namePattern = annotations[`${CRI}.sandbox-name`] ?? '';
+  if (!SAMPLE_POD_NAMES.every((name) => matches(namePattern, name))) problems.push("it fixes the pod's name");
+  if (annotations[`${CRI}.sandbox-namespace`] !== '') problems.push("it fixes the pod's namespace");
+  return problems;
+};
 
-const containerProblems = (name: ContainerName, data: PolicyData): readonly (string | false)[] => {
+/** Lists why the policy would deny a container its user, variables or mounts. */
+const containerProblems = (name: ContainerName, data: PolicyData): readonly string[] => {
   const container = data.containers.find((one) => nameOf(one) === name);
   if (!container) return [`it has no container ${name}`];
   const { Process, Mounts } = container.OCI;
   const { fixed, mounts } = GUEST_CONTAINERS[name];
-  return [
-    (Process.User.UID !== GUEST_USER || Process.User.GID !== GUEST_USER) && `${name} does not run as ${GUEST_USER}`,
-    ...Object.entries({ ...fixed, ...(name === 'enclave-sidecar' && OPEN_VARIABLES) })
-      .map(([variable, value]) => `${variable}=${value}`)
-      .map((pair) => !Process.Env.includes(pair) && !hostMaySet(data, pair) && `${name} may not have ${pair}`),
-    ...Object.keys(mounts).map(
-      (path) => !Mounts.some(({ destination }) => destination === path) && `${name} may not mount ${path}`,
-    ),
-  ];
+  const problems: string[] = [];
+  if (Process.User.UID !== GUEST_USER || Process.User.GID !== GUEST_USER)
+    problems.push(`${name} does not run as ${GUEST_USER}`);
+
+  const variables = name === 'enclave-sidecar' ? { ...fixed, ...OPEN_VARIABLES } : fixed;
+  for (const [variable, value] of Object.entries(variables)) {
+    const pair = `${variable}=${value}`;
+    if (!Process.Env.includes(pair) && !hostMaySet(data, pair)) problems.push(`${name} may not have ${pair}`);
+  }
+  for (const path of Object.keys(mounts))
+    if (!Mounts.some(({ destination }) => destination === path)) problems.push(`${name} may not mount ${path}`);
+  return problems;
+};
+
+/** Lists why the policy would deny the pods that run these images. */
+const denialProblems = (data: PolicyData, images: readonly string[]): readonly string[] => {
+  const names: ContainerName[] = ['enclave-sidecar', 'executor'];
+  const hasReader = images.some((image) => image.includes(`/${GUEST_CONTAINERS.reader.image}`));
+  if (hasReader) names.push('reader');
+  return [...data.containers.flatMap(podProblems), ...names.flatMap((name) => containerProblems(name, data))];
 };
 
 /** Lists the ways in which the policy lets the host run its own code in the guest. */
-const hostAccessProblems = (data: PolicyData): readonly (string | false)[] => {
+const hostAccessProblems = (data: PolicyData): readonly string[] => {
   const { allowed_commands: commands, regex } = data.request_defaults.ExecProcessRequest;
-  return [
-    [commands, regex, ...data.containers.map((one) => one.exec_commands)].some(({ length }) => length > 0) &&
-      'it allows exec',
-    ...['NODE_OPTIONS', 'LD_PRELOAD'].map((name) => hostMaySet(data, `${name}=x`) && `the host may set ${name}`),
-  ];
+  const allowsExec =
+    commands.length > 0 || regex.length > 0 || data.containers.some((one) => one.exec_commands.length > 0);
+  const problems: string[] = [];
+  if (allowsExec) problems.push('it allows exec');
+  for (const name of ['NODE_OPTIONS', 'LD_PRELOAD'])
+    if (hostMaySet(data, `${name}=x`)) problems.push(`the host may set ${name}`);
+  return problems;
 };
+
+const joinProblems = (problems: readonly string[]): string => [...new Set(problems)].join(';\n  ');
 
 /** Judges a policy for new initdata, and returns warnings. Throws ScsError. */
 export const judgePolicy = (text: string, path: string, images: readonly string[]): readonly string[] => {
   checkAnyPolicy(text, path);
   const syntax = syntaxProblem(text);
   if (syntax) throw refusal(`No guest can parse ${path}: ${syntax}.`);
+
   const [rules = '', json] = text.split(/^policy_data := /m);
   if (json === undefined && !rules.includes('policy_data.'))
     return [`${path} is not from genpolicy, so the plugin can't tell whether it admits the enclaves' pods.`];
   checkKataVersion(rules, path);
   const data = parseJsonAs(PolicyData, json ?? '');
   if (!data) throw refusal(`${path} does not end with the policy_data of genpolicy. ${ADVICE}`);
-  const joinProblems = (problems: readonly (string | false)[]): string =>
-    [...new Set(problems.filter(Boolean))].join(';\n  ');
+
   const hostAccess = joinProblems(hostAccessProblems(data));
   if (hostAccess) throw refusal(`Under ${path} the host can read the enclave: ${hostAccess}.`);
-  const hasReader = images.some((image) => image.includes(`/${GUEST_CONTAINERS.reader.image}`));
-  const names: readonly ContainerName[] = ['enclave-sidecar', 'executor', ...(hasReader ? (['reader'] as const) : [])];
-  const denied = joinProblems([
-    ...data.containers.flatMap(podProblems),
-    ...names.flatMap((name) => containerProblems(name, data)),
-  ]);
+  const denied = joinProblems(denialProblems(data, images));
   if (denied) throw refusal(`${path} would deny the enclaves' pods:\n  ${denied}.\n${ADVICE}`);
   return data.request_defaults.GetDiagnosticDataRequest
     ? []

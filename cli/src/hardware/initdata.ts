@@ -26,10 +26,10 @@ const PROXY = /^https?:\/\/[\w.[\]:-]+$/;
 const accessLines = ({ authorities, proxy }: RegistryAccess): string => {
   if (proxy !== undefined && !PROXY.test(proxy))
     throw refusal(`Write the proxy as http://HOST:PORT, without a password: everybody can read initdata.`);
-  return (
-    (authorities.length > 0 ? `extra_root_certificates = ${JSON.stringify(authorities)}\n` : '') +
-    (proxy === undefined ? '' : `\n[image.image_pull_proxy]\nhttps_proxy = "${proxy}"\n`)
-  );
+  let lines = '';
+  if (authorities.length > 0) lines += `extra_root_certificates = ${JSON.stringify(authorities)}\n`;
+  if (proxy !== undefined) lines += `\n[image.image_pull_proxy]\nhttps_proxy = "${proxy}"\n`;
+  return lines;
 };
 
 /** A peer pod starts no agent without this file. Release 4 did not write it. */
@@ -45,7 +45,7 @@ const initdataOf = (policy: string, path: string, images: readonly string[], acc
     throw refusal(`${path} has three apostrophes in a row, which would end its text in TOML.`);
   const unpinned = images.find((image) => !BY_DIGEST.test(image));
   if (unpinned !== undefined) throw refusal(`${unpinned} pins no image. Write it as REGISTRY/NAME@sha256:DIGEST.`);
-  // This requires no signature in addition to the digest.
+  // `insecureAcceptAnything` only means that an image needs no signature beside its digest.
   const docker = Object.fromEntries(images.toSorted().map((image) => [image, [{ type: 'insecureAcceptAnything' }]]));
   return `version = "0.1.0"
 algorithm = "sha256"
@@ -65,6 +65,13 @@ ${policy.trimEnd()}
 ${AGENT_SETTINGS}`;
 };
 
+const readAuthorities = async (file: string): Promise<readonly string[]> => {
+  const text = await readText(file, 'certificates in PEM');
+  const authorities = pemsIn(text.replaceAll('\r', ''));
+  if (authorities.length === 0) throw refusal(`${file} holds no certificate in PEM.`);
+  return authorities;
+};
+
 /** Writes initdata from `--policy` and the options of a private registry. Throws ScsError. */
 export const writeInitdata = async (
   file: string,
@@ -72,14 +79,24 @@ export const writeInitdata = async (
   { required, text, err }: Invocation<'policy' | 'registry-ca' | 'registry-proxy'>,
 ): Promise<void> => {
   const path = required('policy');
-  const authority = text('registry-ca');
+  const authorityFile = text('registry-ca');
   const policy = await readText(path, 'a policy in Rego');
-  const authorities =
-    authority === undefined ? [] : pemsIn((await readText(authority, 'certificates in PEM')).replaceAll('\r', ''));
-  if (authority !== undefined && authorities.length === 0) throw refusal(`${authority} holds no certificate in PEM.`);
+  const authorities = authorityFile === undefined ? [] : await readAuthorities(authorityFile);
   const initdata = initdataOf(policy, path, images, { authorities, proxy: text('registry-proxy') });
   for (const warning of judgePolicy(policy, path, images)) err(`Warning: ${warning}`);
   await writeOutput(file, initdata);
+};
+
+/** Recovers the arguments of `initdataOf` from its TOML. The parse is loose, and proves nothing. */
+const partsOf = (toml: string): { policy: string | undefined; images: string[]; access: RegistryAccess } => {
+  // Splitting at the triple quotes gives the header, cdh.toml, the next key, and policy.rego.
+  const [, pullerConfig = '', , policy] = toml.split("'''\n");
+  const images = pullerConfig.split('"').filter((word) => BY_DIGEST.test(word));
+  const access = {
+    authorities: pemsIn(pullerConfig.replaceAll('\\n', '\n')),
+    proxy: /^https_proxy = "(.*)"$/m.exec(pullerConfig)?.[1],
+  };
+  return { policy, images, access };
 };
 
 /**
@@ -91,23 +108,21 @@ export const readInitdata = async (
   path: string,
 ): Promise<{ readonly hostData: string; readonly images: readonly string[] }> => {
   const hostData = await hostDataOf(path);
-  const [, pullerConfig = '', , policy] = (await readText(path, 'initdata in TOML')).split("'''\n");
-  const images = pullerConfig.split('"').filter((word) => BY_DIGEST.test(word));
-  const access = {
-    authorities: pemsIn(pullerConfig.replaceAll('\\n', '\n')),
-    proxy: /^https_proxy = "(.*)"$/m.exec(pullerConfig)?.[1],
-  };
-  // Generate the file again from its parts, and compare the digests.
-  const regenerated = policy && images.length > 0 ? initdataOf(policy, path, images, access) : undefined;
-  if (
-    !regenerated ||
-    ![regenerated, regenerated.slice(0, -AGENT_SETTINGS.length)].some(
-      (text) => hash('sha256', text, 'hex') === hostData,
-    )
-  )
-    throw refusal(`${path} is not as this plugin writes initdata, so the plugin can't tell which images it allows.`);
-  return { hostData, images };
+  const { policy, images, access } = partsOf(await readText(path, 'initdata in TOML'));
+  if (policy && images.length > 0) {
+    // Generate the file again from its parts, and compare the digests.
+    const regenerated = initdataOf(policy, path, images, access);
+    const asOfRelease4 = regenerated.slice(0, -AGENT_SETTINGS.length);
+    const digests = [regenerated, asOfRelease4].map((text) => hash('sha256', text, 'hex'));
+    if (digests.includes(hostData)) return { hostData, images };
+  }
+  throw refusal(`${path} is not as this plugin writes initdata, so the plugin can't tell which images it allows.`);
 };
+
+const TOML_TABLE_START = /^\s*\[/m;
+const ALGORITHM_SETTING = /^\s*algorithm\s*=\s*["'](sha256|sha384|sha512)["']/m;
+/** HOST_DATA has 32 bytes, so a longer digest is cut. */
+const HOST_DATA_DIGITS = 64;
 
 /** Returns the 32-byte digest of the file's exact bytes, in hex. Throws ScsError. */
 export const hostDataOf = async (path: string): Promise<string> => {
@@ -115,11 +130,12 @@ export const hostDataOf = async (path: string): Promise<string> => {
     Promise.reject(fileReadError(cause, path, 'initdata in TOML')),
   );
   const text = bytes.toString();
-  const algorithm = /^\s*algorithm\s*=\s*["'](sha256|sha384|sha512)["']/m.exec(text.split(/^\s*\[/m)[0]!)?.[1];
+  const topLevel = text.split(TOML_TABLE_START)[0]!;
+  const algorithm = ALGORITHM_SETTING.exec(topLevel)?.[1];
   if (!algorithm)
     throw refusal(
       `${path} is no initdata: it names no algorithm. Make it with kubectl symphony group attest initdata.`,
     );
   checkAnyPolicy(text, path);
-  return hash(algorithm, bytes, 'hex').slice(0, 64);
+  return hash(algorithm, bytes, 'hex').slice(0, HOST_DATA_DIGITS);
 };

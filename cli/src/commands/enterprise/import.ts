@@ -1,7 +1,7 @@
 /** `table check` shows how a Vault would import a file. The file stays on this machine. */
 import type { Catalogue } from '@scs/protocol/catalogue';
 import type { Mapping } from '@scs/protocol/resources';
-import { mergedSettings, tableOfFile, type DryRunResult } from '@scs/ingest';
+import { mergedSettings, tableOfFile, type DryRunResult, type MappingPreset } from '@scs/ingest';
 import { ScsError, UsageError } from '@scs/client/core';
 import { withCatalogueHint } from '@scs/client/cluster';
 import { CATALOGUE_OPTION } from '../../genesis/catalogue-file.ts';
@@ -60,6 +60,7 @@ const onlyFile = ([file, ...more]: readonly string[]): string => {
   return file;
 };
 
+/** Returns the file or database to read, with the functions that print its report and progress. */
 const fileOf = ({ positionals, text, texts, out, err, signal }: CheckInvocation) => ({
   path: onlyFile([...positionals, ...texts('check').slice(-1)]),
   encoding: text('encoding'),
@@ -68,30 +69,49 @@ const fileOf = ({ positionals, text, texts, out, err, signal }: CheckInvocation)
   signal,
 });
 
+const tableMissingError = (): UsageError =>
+  new UsageError(`Which table is the file for? Give --table TABLE. ${NEW_TABLE}`);
+
+/** Without a named table, a database is checked for all tables, and a file by its name. */
+const defaultTables = (catalogue: Catalogue, path: string, isDatabase: boolean): readonly string[] => {
+  const tables = tablesOf(catalogue);
+  if (isDatabase) return tables;
+  const table = tableOfFile(path, tables);
+  return table === undefined ? [] : [table];
+};
+
+/** Merges --mapping and --subject into the settings that the proposed mapping must keep. */
+const presetOf = async (invocation: CheckInvocation): Promise<MappingPreset> => {
+  const subject = invocation.text('subject');
+  const settings = await Promise.all(invocation.texts('mapping').map(readSettings));
+  return { ...settings.reduce(mergedSettings, {}), ...(subject !== undefined && { subject }) };
+};
+
+type CheckResult = DryRunResult & { mapping: Mapping };
+
+const resultJson = (domain: string, result: CheckResult): string => {
+  const { mapping, rows, duplicates, losses, unread, notes, findings } = result;
+  return JSON.stringify({ domain, mapping, rows, duplicates, losses, unread, notes, findings }, null, 2);
+};
+
 const checkRecords = async (invocation: CheckInvocation, source: GivenSource | undefined): Promise<void> => {
   const file = fileOf(invocation);
   const namedTable = source?.domain ?? invocation.text('table');
-  const tableMissing = new UsageError(`Which table is the file for? Give --table TABLE. ${NEW_TABLE}`);
-  if ((namedTable ?? invocation.text('catalogue')) === undefined) throw tableMissing;
+  if (namedTable === undefined && invocation.text('catalogue') === undefined) throw tableMissingError();
   const rules = await catalogueInUse(invocation);
   const { checkDatabase, checkRecordFile, isDatabaseUrl } = await import('@scs/trial');
   const isDatabase = isDatabaseUrl(file.path);
-  const tables = tablesOf(rules.catalogue);
-  // Without a named table, a database is checked for all tables, and a file by its name.
-  const domains = [namedTable ?? (isDatabase ? tables : tableOfFile(file.path, tables)) ?? []].flat();
-  const [domain, secondDomain] = domains;
-  if (domain === undefined) throw tableMissing;
-  const subject = invocation.text('subject');
+
+  const domains = namedTable === undefined ? defaultTables(rules.catalogue, file.path, isDatabase) : [namedTable];
+  const [domain] = domains;
+  if (domain === undefined) throw tableMissingError();
   const isJson = formatOf(invocation, ['text', 'json']) === 'json';
-  const printJson = (result: DryRunResult & { mapping: Mapping }): void => {
-    const { mapping, rows, duplicates, losses, unread, notes, findings } = result;
-    invocation.out(JSON.stringify({ domain, mapping, rows, duplicates, losses, unread, notes, findings }, null, 2));
-  };
   withCatalogueHint(rules, () => assertKnown(rules.catalogue, domain));
-  const settings = await Promise.all(invocation.texts('mapping').map(readSettings));
-  const preset = { ...settings.reduce(mergedSettings, {}), ...(subject !== undefined && { subject }) };
-  if (secondDomain && (isJson || source || Object.keys(preset).length > 0))
+  const preset = await presetOf(invocation);
+  if (domains.length > 1 && (isJson || source || Object.keys(preset).length > 0))
     throw new UsageError('--subject, --mapping, --source and --output are for one table. Give --table TABLE.');
+
+  const printJson = (result: CheckResult): void => invocation.out(resultJson(domain, result));
   const check = { domain, mapping: source?.mapping, preset, ...(isJson && { onResult: printJson }) };
   // With JSON on standard output, the report for people goes to standard error.
   const input = isJson ? { ...file, say: invocation.err } : file;
@@ -129,6 +149,7 @@ exit code is 1 if a Vault would refuse the file.`,
       throw new UsageError(
         '--mapping guides the proposal for a file of records. Give a whole mapping to --source alone.',
       );
-    await (isConsentFile ? checkConsents : checkRecords)(invocation, source);
+    if (isConsentFile) await checkConsents(invocation, source);
+    else await checkRecords(invocation, source);
   }),
 });

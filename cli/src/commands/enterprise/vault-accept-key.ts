@@ -1,6 +1,6 @@
 /** `vault accept-key` lets a submitter's new key take the place of its old one (rule C5). */
 import * as z from 'zod';
-import { GROUP, VaultSpec, VaultStatus } from '@scs/protocol/resources';
+import { GROUP, VaultSpec, VaultStatus, type KeyChange } from '@scs/protocol/resources';
 import { ScsError } from '@scs/client/core';
 import { formerAddressesOf, type Member } from '../../governance/members.ts';
 import { missingKeyChanges, servedKeys } from '../../joining/new-key.ts';
@@ -16,19 +16,51 @@ const VaultObject = z.object({
   status: VaultStatus.pick({ actors: true }).optional(),
 });
 
-/** Returns `member` if its new key has the address that the owner typed. Throws ScsError. */
-const confirmedMember = (name: string, address: string | undefined, member: Member | undefined): Member => {
+type VaultObject = z.infer<typeof VaultObject>;
+
+/** Returns the current key of each submitter who has changed its key. */
+const membersWithNewKeys = (members: readonly Member[]): Member[] => {
+  const successors = new Set(members.map(({ successor }) => successor));
+  return members.filter(({ address, successor }) => successors.has(address) && !successor);
+};
+
+/** Whether the Vault lets this member ask, by its current key or an earlier one. */
+const isServed = (vault: VaultObject, member: Member, members: readonly Member[]): boolean => {
+  const served = servedKeys(vault).map(({ address }) => address);
+  return [member.address, ...formerAddressesOf(member, members)].some((address) => served.includes(address));
+};
+
+const waitingKeyLines = (name: string, vault: VaultObject, members: readonly Member[]): string[] => {
+  const waiting = membersWithNewKeys(members).filter(
+    (one) => isServed(vault, one, members) && missingKeyChanges(vault, one, members).length > 0,
+  );
+  if (waiting.length === 0) return [`The masters' cluster shows no new key that waits for Vault ${name}.`];
+  return waiting.map((one) => `${one.name} has a new key. Ask for its address, and run this with ${one.name}=ADDRESS.`);
+};
+
+/**
+ * Finds a submitter by `name`, which may also be an earlier address. Throws ScsError unless its new
+ * key has the address that the owner typed.
+ */
+const confirmedMember = (name: string, address: string | undefined, members: readonly Member[]): Member => {
+  const member = membersWithNewKeys(members).find(
+    (one) => one.name === name || formerAddressesOf(one, members).includes(name),
+  );
   if (!member)
     throw new ScsError(
       'ActorUnknown',
       `The masters' cluster shows no new key of ${name}. The operator must admit it first.`,
     );
   if (member.address === address?.toLowerCase()) return member;
+  const problem = address ? 'The masters show another address' : 'The address is missing';
   throw new ScsError(
     'WrongKey',
-    `${address ? 'The masters show another address' : 'The address is missing'}, so nothing was changed. Ask ${name} for its new address, and give ${name}=ADDRESS.`,
+    `${problem}, so nothing was changed. Ask ${name} for its new address, and give ${name}=ADDRESS.`,
   );
 };
+
+const keyChangesYaml = (keyChanges: readonly KeyChange[]): string =>
+  ['  keyChanges:', ...keyChanges.map(({ from, to }) => `    - from: "${from}"\n      to: "${to}"`)].join('\n');
 
 export const vaultAcceptKey = defineCommand({
   usage: 'kubectl symphony vault accept-key NAME -n NAMESPACE [SUBMITTER=ADDRESS] [--print]',
@@ -43,28 +75,20 @@ suspension. Get the address from the analyst in person or by telephone. Without 
   run: async (invocation) => {
     const { out, positionals } = invocation;
     const onlyPrints = invocation.flag('print');
+    // With --print, standard output carries only the YAML.
     const say = onlyPrints ? invocation.err : out;
     const name = vaultName(positionals[0]);
     const members = await membersBesideVault(invocation);
     const vaultArguments = [`vaults.${GROUP}`, name, ...forwardedArguments(invocation, ['namespace'])];
     const vault = VaultObject.parse(JSON.parse(await kubectl(invocation, ['get', ...vaultArguments, '--output=json'])));
-    const served = servedKeys(vault).map(({ address }) => address);
-    const successors = new Set(members.map(({ successor }) => successor));
-    // The current key of each submitter who has changed its key.
-    const renewed = members.filter(({ address, successor }) => successors.has(address) && !successor);
-    const isServed = (member: Member): boolean =>
-      [member.address, ...formerAddressesOf(member, members)].some((address) => served.includes(address));
     if (positionals[1] === undefined) {
-      const waiting = renewed.filter((one) => isServed(one) && missingKeyChanges(vault, one, members).length > 0);
-      for (const one of waiting)
-        say(`${one.name} has a new key. Ask for its address, and run this with ${one.name}=ADDRESS.`);
-      if (waiting.length === 0) say(`The masters' cluster shows no new key that waits for Vault ${name}.`);
+      for (const line of waitingKeyLines(name, vault, members)) say(line);
       return;
     }
-    const [given = '', address] = positionals[1].split('=');
-    const namedMember = renewed.find((one) => one.name === given || formerAddressesOf(one, members).includes(given));
-    const member = confirmedMember(given, address, namedMember);
-    const added = missingKeyChanges(vault, member, members, given);
+
+    const [submitter = '', address] = positionals[1].split('=');
+    const member = confirmedMember(submitter, address, members);
+    const added = missingKeyChanges(vault, member, members, submitter);
     if (added.length === 0 && !onlyPrints) return out(`Vault ${name} has accepted this key already.`);
     const keyChanges = [...(vault.spec.keyChanges ?? []), ...added];
     if (onlyPrints)
@@ -76,7 +100,7 @@ suspension. Get the address from the analyst in person or by telephone. Without 
         `Vault ${name} restarts with the new key of ${member.name}. If you keep its manifest in a file, add this to spec:`,
       );
     }
-    out(['  keyChanges:', ...keyChanges.map(({ from, to }) => `    - from: "${from}"\n      to: "${to}"`)].join('\n'));
-    if (!isServed(member)) say(`To let ${member.name} ask, also list it in spec.actors or spec.rules.`);
+    out(keyChangesYaml(keyChanges));
+    if (!isServed(vault, member, members)) say(`To let ${member.name} ask, also list it in spec.actors or spec.rules.`);
   },
 });

@@ -21,14 +21,22 @@ const VaultObject = z.object({
   }),
 });
 
+interface VaultInFile extends z.infer<typeof VaultObject> {
+  /** Returns the file and line of the entry at this index of `spec.approvals`. */
+  readonly placeOf: (entry: number) => string;
+}
+
+/** Unicode's next line, line separator and paragraph separator, which end a line in YAML 1.1. */
+const INVISIBLE_LINE_BREAK = /[\u0085\u2028\u2029]/;
+
 const unreadable = (problem: string): ScsError => new ScsError('ManifestInvalid', problem);
 
 /**
  * Parses the Vaults of a YAML file. Refuses a file in which kubectl could find entries that this
  * check does not see.
  */
-const vaultsIn = (text: string, file: string) => {
-  const hiddenBreakLine = text.split('\n').findIndex((line) => /[\u0085\u2028\u2029]/.test(line));
+const vaultsIn = (text: string, file: string): VaultInFile[] => {
+  const hiddenBreakLine = text.split('\n').findIndex((line) => INVISIBLE_LINE_BREAK.test(line));
   if (hiddenBreakLine >= 0)
     throw unreadable(`${file} has an invisible line break in line ${hiddenBreakLine + 1}. Remove it.`);
   const documents = parseYamlDocuments(text, file, 'ManifestInvalid');
@@ -57,6 +65,32 @@ const groupRulesOf = async (invocation: Invocation<'catalogue' | 'policy'>): Pro
   return { ...rules, policy };
 };
 
+const readVaults = async (invocation: Invocation, file: string): Promise<VaultInFile[]> =>
+  file === '-' ? vaultsIn(await invocation.input(), 'The input') : vaultsIn(await readText(file, 'YAML'), file);
+
+/** Prints a verdict for each entry of `spec.approvals`. Returns the names of those that failed. */
+const checkApprovals = async (
+  { out }: Invocation,
+  { metadata, spec, placeOf }: VaultInFile,
+  group: GroupRules,
+): Promise<string[]> => {
+  const { approvals = [] } = spec;
+  if (approvals.length === 0) out(inOneLine(`Vault ${metadata.name} has no entry in spec.approvals.`));
+  const failed: string[] = [];
+  for (const [index, entry] of approvals.entries()) {
+    const title = inOneLine(`${entry.name} in Vault ${metadata.name}, of ${entry.actor}, for ${entry.usage}`);
+    try {
+      const facts = await checkEntry(entry, spec, group);
+      out([`ok      ${title}`, ...factLines(facts)].join('\n'));
+    } catch (error) {
+      if (!(error instanceof ScsError)) throw error;
+      out(`FAILED  ${title}\n  ${placeOf(index)}: ${inOneLine(error.message)}`);
+      failed.push(entry.name);
+    }
+  }
+  return failed;
+};
+
 export const vaultCheck = defineCommand({
   usage: 'kubectl symphony vault check -f vault.yaml --genesis genesis.bin',
   about: `Plans the text of each entry in spec.approvals, and fails unless that gives the entry's own plan.
@@ -70,27 +104,11 @@ It prints what each entry allows. With --genesis it needs no cluster, so a pull 
     kubeconfig: KUBE_OPTIONS.kubeconfig,
   },
   run: async (invocation) => {
-    const { out } = invocation;
     invocation.required('file');
-    const read = async (file: string) =>
-      file === '-' ? vaultsIn(await invocation.input(), 'The input') : vaultsIn(await readText(file, 'YAML'), file);
-    const vaults = (await Promise.all(invocation.texts('file').map(read))).flat();
+    const vaultsByFile = await Promise.all(invocation.texts('file').map((file) => readVaults(invocation, file)));
     const group = await groupRulesOf(invocation);
     const failed: string[] = [];
-    for (const { metadata, spec, placeOf } of vaults) {
-      const { approvals = [] } = spec;
-      if (approvals.length === 0) out(inOneLine(`Vault ${metadata.name} has no entry in spec.approvals.`));
-      for (const [index, entry] of approvals.entries()) {
-        const title = inOneLine(`${entry.name} in Vault ${metadata.name}, of ${entry.actor}, for ${entry.usage}`);
-        try {
-          out([`ok      ${title}`, ...factLines(await checkEntry(entry, spec, group))].join('\n'));
-        } catch (error) {
-          if (!(error instanceof ScsError)) throw error;
-          out(`FAILED  ${title}\n  ${placeOf(index)}: ${inOneLine(error.message)}`);
-          failed.push(entry.name);
-        }
-      }
-    }
+    for (const vault of vaultsByFile.flat()) failed.push(...(await checkApprovals(invocation, vault, group)));
     if (failed.length > 0) throw invalidEntry(`These entries failed the check: ${failed.join(', ')}.`);
   },
 });

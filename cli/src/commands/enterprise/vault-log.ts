@@ -17,26 +17,49 @@ const limitOption = (invocation: Invocation<'limit'>): number | undefined => {
   return text === undefined ? undefined : Number(text);
 };
 
-/**
- * Returns a printer of uses. Each format prints a line as it comes, because a log can be longer
- * than the memory.
- */
-const printerOf = (format: 'text' | 'csv' | 'json', { out }: Invocation, linesOf: (use: ShownUse) => string[]) => {
-  // JSON lags one use behind, because the final use takes no comma.
-  let last: ShownUse | undefined;
+/** Prints each use as it comes, because a log can be longer than the memory. */
+interface UsePrinter {
+  readonly print: (use: ShownUse) => void;
+  readonly end?: () => void;
+}
+
+const textPrinter = ({ out }: Invocation, linesOf: (use: ShownUse) => string[]): UsePrinter => {
+  let isFirst = true;
   return {
-    print: (use: ShownUse): void => {
-      if (format === 'text') out([...(last ? [''] : []), ...linesOf(use)].join('\n'));
-      else if (format === 'csv') out(last ? useCsv(use) : `${CSV_HEADER}\n${useCsv(use)}`);
-      else out(last ? `${JSON.stringify(last)},` : '[');
-      last = use;
-    },
-    end: (): void => {
-      if (format === 'json') out(last ? `${JSON.stringify(last)}\n]` : '[]');
-      if (format === 'csv' && !last) out(CSV_HEADER);
+    print: (use) => {
+      const gap = isFirst ? [] : [''];
+      out([...gap, ...linesOf(use)].join('\n'));
+      isFirst = false;
     },
   };
 };
+
+const csvPrinter = ({ out }: Invocation): UsePrinter => {
+  let hasHeader = false;
+  return {
+    print: (use) => {
+      out(hasHeader ? useCsv(use) : `${CSV_HEADER}\n${useCsv(use)}`);
+      hasHeader = true;
+    },
+    end: () => {
+      if (!hasHeader) out(CSV_HEADER);
+    },
+  };
+};
+
+/** Prints an array. It lags one use behind, because the final use takes no comma. */
+const jsonPrinter = ({ out }: Invocation): UsePrinter => {
+  let pending: ShownUse | undefined;
+  return {
+    print: (use) => {
+      out(pending ? `${JSON.stringify(pending)},` : '[');
+      pending = use;
+    },
+    end: () => out(pending ? `${JSON.stringify(pending)}\n]` : '[]'),
+  };
+};
+
+const PRINTERS = { text: textPrinter, csv: csvPrinter, json: jsonPrinter };
 
 export const vaultLog = defineCommand({
   usage: 'kubectl symphony vault log NAME -n NAMESPACE [--since DAY] [--submitter NAME] [--verify] [-o csv]',
@@ -69,17 +92,18 @@ A text is shown only if this machine's planner finds that it is what ran. Otherw
     const former = view.members.find(({ successor }) => submitter !== undefined && successor === submitter);
     if (former)
       invocation.err(`This includes the earlier key ${former.address} only if the Vault has accepted the new one.`);
+
     const verify = invocation.flag('verify') ? 'journal' : undefined;
-    const { print, end } = printerOf(format, invocation, (use) =>
-      useLines(use, view.policy, filter.task !== undefined),
-    );
+    const showsPlan = filter.task !== undefined;
+    const printer = PRINTERS[format](invocation, (use: ShownUse) => useLines(use, view.policy, showsPlan));
     const counts = { all: 0, ok: 0, open: 0, failed: 0 };
     await readLog(invocation, vault, view, { ...filter, submitter, limit, verify }, (use) => {
       counts.all++;
       if (use.verified) counts[use.verified]++;
-      print(use);
+      printer.print(use);
     });
-    end();
+    printer.end?.();
+
     if (counts.all === 0) invocation.err(`The log of Vault ${vault} has no such use.`);
     if (counts.all === limit && invocation.text('limit') === undefined)
       invocation.err(`These are the newest ${limit}. For more, give --limit N or -o csv.`);

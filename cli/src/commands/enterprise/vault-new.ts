@@ -3,7 +3,7 @@ import { Document } from 'yaml';
 import { isWithoutPeople, ownerLinkOf, tryChanges, type Domain } from '@scs/protocol/catalogue';
 import { nearestName } from '@scs/protocol/core';
 import { usages, type Policy } from '@scs/protocol/governance';
-import { API_VERSION, ActorReference } from '@scs/protocol/resources';
+import { API_VERSION, ActorReference, type KeyChange } from '@scs/protocol/resources';
 import { bandSubjects } from '@scs/protocol/rules';
 import { tablesOf } from '@scs/protocol/sql';
 import { connect, findGenesis, rulesInForce, type RulesInForce } from '@scs/client/cluster';
@@ -59,6 +59,8 @@ const checkOffer = ({ texts }: Invocation<'disclose'>, domain: Domain, wanted: r
     throw new UsageError(`The rows of ${name} find their person in ${parent}. Give --table ${parent} too.`);
 };
 
+const hasTable = (domains: readonly Domain[], name: string): boolean => domains.some((domain) => domain.name === name);
+
 /**
  * Checks that the wanted tables exist and can be offered. A table counts from its vote on, because
  * the Vault waits for the epoch's end by itself.
@@ -68,13 +70,13 @@ const checkTables = async (
   wanted: readonly string[],
   rules: RulesInForce,
 ): Promise<void> => {
-  const notInForce = wanted.filter((name) => !rules.catalogue.domains.some((domain) => domain.name === name));
+  const notInForce = wanted.filter((name) => !hasTable(rules.catalogue.domains, name));
   const proposals = notInForce.length > 0 && rules.isCurrent ? await listProposals(invocation) : [];
   const voted = proposals
     .filter(({ status }) => status?.state === 'accepted' || status?.state === 'enacted')
     .flatMap(catalogueChangesIn);
   const { domains } = tryChanges(rules.catalogue, voted).catalogue;
-  const missing = notInForce.find((name) => !domains.some((domain) => domain.name === name));
+  const missing = notInForce.find((name) => !hasTable(domains, name));
   for (const domain of domains.filter(({ name }) => wanted.includes(name))) checkOffer(invocation, domain, wanted);
   if (missing === undefined) return;
   const names = tablesOf(rules.catalogue).map(({ name }) => name);
@@ -97,6 +99,24 @@ const usagesOf = ({ texts }: Invocation<'usage'>): readonly string[] => {
   const unknown = given.find((usage) => !usages.some((known) => known === usage));
   if (unknown !== undefined) throw new UsageError(`--usage takes ${usages.join(', ')}, not ${unknown}.`);
   return given.length > 0 ? given : ['analytics'];
+};
+
+/**
+ * Links the actors' earlier keys to their current ones. A Vault that is declared again may have
+ * served the earlier keys.
+ */
+const keyChangesOf = (actors: readonly string[], members: Members): KeyChange[] =>
+  members.all
+    .filter(({ address }) => actors.includes(address))
+    .flatMap((member) => formerAddressesOf(member, members.all).map((from) => ({ from, to: member.address })));
+
+/** Returns the manifest's YAML with `spec.sizeBand`, and a comment that gives the band's size. */
+const yamlWithSizeBand = (vault: object, sizeBand: number, policy: Policy): string => {
+  const manifest = new Document(vault, { aliasDuplicateObjects: false, version: '1.1' });
+  const band = manifest.createNode(sizeBand);
+  band.comment = ` up to ${bandSubjects(policy, sizeBand)} people`;
+  manifest.setIn(['spec', 'sizeBand'], band);
+  return manifest.toString({ directives: false, lineWidth: 0 }).trimEnd();
 };
 
 export const vaultNew = defineCommand({
@@ -127,24 +147,22 @@ export const vaultNew = defineCommand({
     if (tables.length === 0) throw new UsageError('Which table? Give --table; kubectl symphony tables lists them.');
     const allowed = invocation.texts('allow');
     if (allowed.length === 0) throw new UsageError('Who may ask? Give --allow; kubectl get actors lists them.');
-    const offered = usagesOf(invocation);
+    const offeredUsages = usagesOf(invocation);
+
     const { genesis } = await findGenesis(invocation, () => connect(invocation));
     const namespace = invocation.text('namespace') ?? connect(invocation).namespace;
     const rules = await rulesInForce(invocation, genesis);
     await checkTables(invocation, tables, rules);
     const members = await membersOf(invocation, genesis);
-    const { policy } = rules;
-    const sizeBand = sizeBandOf(invocation, policy);
+
+    const sizeBand = sizeBandOf(invocation, rules.policy);
     const actors = [...new Set(allowed.map((given) => submitterOf(invocation, given, members)))];
-    // A Vault that is declared again may have served the earlier keys.
-    const keyChanges = members.all
-      .filter(({ address }) => actors.includes(address))
-      .flatMap((member) => formerAddressesOf(member, members.all).map((from) => ({ from, to: member.address })));
+    const keyChanges = keyChangesOf(actors, members);
     const spec = {
       enterprise: enterpriseOf(invocation, namespace, members),
       domains: tables.map((table) => ({
         name: table,
-        usages: offered,
+        usages: offeredUsages,
         classes: ['query', 'train'],
         ...(disclosed.includes(table) && { disclosed: true }),
       })),
@@ -152,13 +170,7 @@ export const vaultNew = defineCommand({
       ...(keyChanges.length > 0 && { keyChanges }),
       backup: {},
     };
-    const manifest = new Document(
-      { apiVersion: API_VERSION, kind: 'Vault', metadata: { name, namespace }, spec },
-      { aliasDuplicateObjects: false, version: '1.1' },
-    );
-    const band = manifest.createNode(sizeBand);
-    band.comment = ` up to ${bandSubjects(policy, sizeBand)} people`;
-    manifest.setIn(['spec', 'sizeBand'], band);
-    invocation.out(manifest.toString({ directives: false, lineWidth: 0 }).trimEnd());
+    const vault = { apiVersion: API_VERSION, kind: 'Vault', metadata: { name, namespace }, spec };
+    invocation.out(yamlWithSizeBand(vault, sizeBand, rules.policy));
   },
 });

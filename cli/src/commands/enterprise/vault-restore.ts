@@ -21,6 +21,25 @@ const restoreError = (name: string, report: string): ScsError => {
   return relayedError(code, `Vault ${name} was not restored: ${message}.`);
 };
 
+type Condition = NonNullable<VaultStatus['conditions']>[number];
+type VaultPod = Awaited<ReturnType<VaultObjects['pod']>>;
+
+const conditionOf = (status: VaultStatus | undefined, wanted: string): Condition | undefined =>
+  status?.conditions?.find(({ type }) => type === wanted);
+
+/** Returns the message with which the pod's container ended, if it did. */
+const terminationMessage = (pod: VaultPod): string | undefined => {
+  const container = pod?.status?.containerStatuses?.[0];
+  const ended = container?.state?.terminated ?? container?.lastState?.terminated;
+  return ended?.message;
+};
+
+const progressLine = (restorePod: VaultPod, status: VaultStatus | undefined): string => {
+  if (!restorePod) return 'waiting for the agent to start the Vault again';
+  if (restorePod.status?.containerStatuses?.[0]?.state?.running) return 'reading any backup, and replaying the journal';
+  return `waiting for the Vault's pod. ${conditionOf(status, 'Ready')?.message ?? ''}`;
+};
+
 /**
  * Polls until the restore ends, and returns the lines that report it. Throws ScsError if it fails.
  */
@@ -38,19 +57,17 @@ const follow = async (
     if (outcome?.error !== undefined)
       throw restoreError(name, `${outcome.error}. It goes on with the data that it had`);
     if (outcome) return restoredLines(name, outcome.backup, status);
-    const isRestorePod = pod?.metadata?.annotations?.[RESTORE_REQUEST] === request;
-    const container = isRestorePod ? pod.status?.containerStatuses?.[0] : undefined;
-    const ended = container?.state?.terminated ?? container?.lastState?.terminated;
-    if (ended?.message) throw restoreError(name, ended.message);
-    const ready = status?.conditions?.find(({ type }) => type === 'Ready')?.message ?? '';
-    let line = 'waiting for the agent to start the Vault again';
-    if (isRestorePod)
-      line = container?.state?.running
-        ? 'reading any backup, and replaying the journal'
-        : `waiting for the Vault's pod. ${ready}`;
-    if (line !== lastLine || ++silentPolls >= MAX_SILENT_POLLS) {
+
+    const restorePod = pod?.metadata?.annotations?.[RESTORE_REQUEST] === request ? pod : undefined;
+    const failure = terminationMessage(restorePod);
+    if (failure) throw restoreError(name, failure);
+
+    const line = progressLine(restorePod, status);
+    silentPolls++;
+    if (line !== lastLine || silentPolls >= MAX_SILENT_POLLS) {
       err(line);
-      [lastLine, silentPolls] = [line, 0];
+      lastLine = line;
+      silentPolls = 0;
     }
     await sleep(POLL_MS, undefined, { signal }).catch(() => {
       throw new ScsError(
@@ -61,28 +78,36 @@ const follow = async (
   }
 };
 
+const hasNoBackup = ({ reason }: Condition): boolean => reason === 'BackupNotConfigured' || reason === 'BackupMissing';
+
+/** Whether the Vault's condition `Restorable` allows this restore. */
+const allowsRestore = (restorable: Condition, backup: string, newVolume: boolean): boolean => {
+  const hasFault = restorable.status === 'False';
+  if (backup === NO_BACKUP && (hasNoBackup(restorable) || !hasFault)) return true;
+  // The Vault handles a journal fault itself, unless its volume would be deleted by then.
+  if (newVolume) return restorable.status === 'True';
+  return !hasFault || restorable.reason.startsWith('Journal');
+};
+
 /** Returns a backup's id, `latest` or `none`. Throws ScsError if the restore can't work. */
 const chosenBackup = (name: string, status: VaultStatus, given: string | undefined, newVolume: boolean): string => {
-  const condition = (wanted: string) => status.conditions?.find(({ type }) => type === wanted);
-  const restorable = condition('Restorable');
+  const restorable = conditionOf(status, 'Restorable');
   if (!restorable || status.state === 'Unknown')
     throw new ScsError(
       'AgentStopped',
       `No agent that can restore looks after Vault ${name}. Start it, or upgrade its chart.`,
     );
-  const { reason, message } = restorable;
-  const hasNoBackup = reason === 'BackupNotConfigured' || reason === 'BackupMissing';
-  const ready = condition('Ready');
-  const backup = given ?? (hasNoBackup && ready?.reason === 'VolumeEmpty' ? NO_BACKUP : 'latest');
+  const ready = conditionOf(status, 'Ready');
+  const hasOnlyJournal = hasNoBackup(restorable) && ready?.reason === 'VolumeEmpty';
+  const backup = given ?? (hasOnlyJournal ? NO_BACKUP : 'latest');
   if (backup === NO_BACKUP && ready?.status === 'True')
     throw new UsageError(`Vault ${name} works, and a restore without a backup would drop every record.`);
-  if (backup === NO_BACKUP && (hasNoBackup || restorable.status !== 'False')) return backup;
-  // The Vault handles a journal fault itself, unless its volume would be deleted by then.
-  const isRefused = newVolume
-    ? restorable.status !== 'True'
-    : restorable.status === 'False' && !reason.startsWith('Journal');
-  if (!isRefused) return backup;
-  const instead = hasNoBackup ? ` If its volume is lost, --backup ${NO_BACKUP} restores all but the records.` : '';
+  if (allowsRestore(restorable, backup, newVolume)) return backup;
+
+  const { reason, message } = restorable;
+  const instead = hasNoBackup(restorable)
+    ? ` If its volume is lost, --backup ${NO_BACKUP} restores all but the records.`
+    : '';
   throw relayedError(reason, `Vault ${name} can't be restored.${instead} ${message}`);
 };
 
@@ -100,6 +125,15 @@ const restoredLines = (name: string, id: string, { conditions = [] }: VaultStatu
     'It reports no missing import. A Vault before release 0.8.0 reports none: import again what came after its backup.',
 ];
 
+const LOSS_WITH_BACKUP = {
+  danger: 'A restore drops the records that came after the backup',
+  dropped: 'Records and documents that came later are dropped.',
+};
+const LOSS_WITHOUT_BACKUP = {
+  danger: 'A restore without a backup brings back no records',
+  dropped: 'All its records must be imported again.',
+};
+
 const run = async (invocation: Invocation<'backup', 'new-volume' | 'yes'>, name: string): Promise<void> => {
   const given = invocation.text('backup');
   if (given !== undefined && !BACKUP_CHOICE.test(given))
@@ -108,21 +142,12 @@ const run = async (invocation: Invocation<'backup', 'new-volume' | 'yes'>, name:
   const { status = {} } = await objects.vault();
   const newVolume = invocation.flag('new-volume');
   const backup = chosenBackup(name, status, given, newVolume);
-  const dropped =
-    backup === NO_BACKUP
-      ? 'All its records must be imported again.'
-      : 'Records and documents that came later are dropped.';
+
+  const { danger, dropped } = backup === NO_BACKUP ? LOSS_WITHOUT_BACKUP : LOSS_WITH_BACKUP;
   const lost = newVolume ? `Its volume is deleted first, for good. ${dropped}` : dropped;
-  const danger =
-    backup === NO_BACKUP
-      ? 'A restore without a backup brings back no records'
-      : 'A restore drops the records that came after the backup';
-  await confirmLoss(
-    invocation,
-    danger,
-    `Restore Vault ${name} from ${sourceText(backup, status)}? ${lost}`,
-    'Nothing was restored.',
-  );
+  const question = `Restore Vault ${name} from ${sourceText(backup, status)}? ${lost}`;
+  await confirmLoss(invocation, danger, question, 'Nothing was restored.');
+
   const request = randomUUID();
   // The claim is deleted once the pod ends, which the request triggers.
   if (newVolume) await objects.deleteDataClaim();

@@ -15,8 +15,11 @@ import { defineCommand, type Invocation } from '../../shell/command.ts';
 import { confirm, confirmLoss } from '../../shell/confirm.ts';
 import { voter } from './proposals.ts';
 
-/** Checks the operator's keys, and returns a function that votes yes and closes the epoch. */
-const enactor = async (invocation: Invocation): Promise<(open: readonly Proposal[]) => Promise<void>> => {
+/** Votes yes on these proposals with two masters' keys, and closes the epoch so that they apply. */
+type Enact = (open: readonly Proposal[]) => Promise<void>;
+
+/** Checks the operator's keys before anything is changed. */
+const enactor = async (invocation: Invocation): Promise<Enact> => {
   const { folder, genesis } = await operatorsGroup(invocation);
   await installedGenesis(invocation, genesis);
   const masters = await folder.masterKeys(await withCurrentMasters(invocation, genesis), 2);
@@ -33,6 +36,7 @@ const enactor = async (invocation: Invocation): Promise<(open: readonly Proposal
 interface PendingProposal {
   readonly proposal: Proposal;
   readonly isOpen: boolean;
+  /** The masters' description of the change, line by line. */
   readonly difference: readonly string[];
 }
 
@@ -47,6 +51,7 @@ const findPending = async (
   const pending = (await listProposals(invocation)).flatMap((object) => {
     const proposal = proposalIn(object);
     const { state, difference = [], observedGeneration } = object.status ?? {};
+    // Until a master has seen a proposal, it has only the default status, of generation 0.
     if (observedGeneration === 0) return [];
     if (typeof proposal === 'string' || (state !== 'open' && state !== 'accepted')) return [];
     return fits(proposal.change) ? [{ proposal, isOpen: state === 'open', difference }] : [];
@@ -114,6 +119,47 @@ const applicationOf = async (
   return { ...pending, name, address: actor.spec.address };
 };
 
+/** An argument NAME or NAME=ADDRESS. */
+interface Applicant {
+  readonly name: string;
+  readonly address: string | undefined;
+}
+
+const parseApplicant = (argument: string): Applicant => {
+  const [name = '', address] = argument.split('=');
+  return { name, address: address?.toLowerCase() };
+};
+
+/** Finds and shows the applications, and has the operator confirm addresses that were not given. */
+const reviewApplications = async (invocation: Invocation, applicants: readonly Applicant[]): Promise<Application[]> => {
+  const { out, err } = invocation;
+  const found = await Promise.all(
+    applicants.map(async ({ name, address }) => ({
+      application: await applicationOf(invocation, name, address),
+      isAddressGiven: address !== undefined,
+    })),
+  );
+  // A name that was given twice is admitted once.
+  const byName = new Map<string, Application>();
+  for (const { application } of found) if (application) byName.set(application.name, application);
+
+  for (const { difference } of byName.values()) out(difference.join('\n  '));
+  if (found.some(({ application, isAddressGiven }) => application && !isAddressGiven)) {
+    await confirm(invocation, 'Are these the addresses that the applicants told you?', 'Nobody was admitted.');
+    if (!invocation.ask) err('Warning: nobody has compared these addresses. In a script, give NAME=ADDRESS.');
+  }
+  return [...byName.values()];
+};
+
+/** Waits until each new key is active, and each replaced key names its successor. */
+const waitUntilAdmitted = async (invocation: Invocation, applications: readonly Application[]): Promise<void> => {
+  for (const { address } of applications)
+    await waitForActor(invocation, address, 'close the epoch', ({ state }) => state === 'active');
+  for (const { change } of applications.map(({ proposal }) => proposal))
+    if (change.kind === 'submitterKey')
+      await waitForActor(invocation, change.submitter, 'show the old key', ({ successor }) => successor !== undefined);
+};
+
 export const admit = defineCommand({
   usage: 'kubectl symphony group admit NAME[=ADDRESS]...',
   about: `Votes for these enterprises with two masters' keys, and closes the epoch, so that they are members at once. Other accepted
@@ -124,34 +170,17 @@ A submitter's new key is admitted only with its address.`,
   options: OPERATOR_OPTIONS,
   arguments: Infinity,
   run: async (invocation) => {
-    const { out, err } = invocation;
-    const namesAndAddresses = invocation.positionals.map((argument) => argument.split('='));
-    if (namesAndAddresses.length === 0)
+    const { out } = invocation;
+    const applicants = invocation.positionals.map(parseApplicant);
+    if (applicants.length === 0)
       throw new UsageError('Whom? Give the names; kubectl symphony group proposals lists who has applied.');
     const enact = await enactor(invocation);
-    const found = await Promise.all(
-      namesAndAddresses.map(([name = '', address]) => applicationOf(invocation, name, address?.toLowerCase())),
-    );
-    // A name that was given twice is admitted once.
-    const applications = [...new Map(found.flatMap((one) => (one ? [[one.name, one]] : []))).values()];
-    for (const { difference } of applications) out(difference.join('\n  '));
-    if (namesAndAddresses.some(([, address], i) => found[i] && address === undefined)) {
-      await confirm(invocation, 'Are these the addresses that the applicants told you?', 'Nobody was admitted.');
-      if (!invocation.ask) err('Warning: nobody has compared these addresses. In a script, give NAME=ADDRESS.');
-    }
+    const applications = await reviewApplications(invocation, applicants);
     if (applications.length > 0)
       await enact(applications.filter(({ isOpen }) => isOpen).map(({ proposal }) => proposal));
-    for (const { address } of applications)
-      await waitForActor(invocation, address, 'close the epoch', ({ state }) => state === 'active');
-    for (const { change } of applications.map(({ proposal }) => proposal))
-      if (change.kind === 'submitterKey')
-        await waitForActor(
-          invocation,
-          change.submitter,
-          'show the old key',
-          ({ successor }) => successor !== undefined,
-        );
-    for (const name of new Set(namesAndAddresses.map(([first]) => first))) out(`${name} is a member.`);
+    await waitUntilAdmitted(invocation, applications);
+
+    for (const name of new Set(applicants.map((applicant) => applicant.name))) out(`${name} is a member.`);
     for (const { name, proposal } of applications)
       if (proposal.change.kind === 'submitterKey')
         out(`Each owner gets the address from ${name}, and runs: ${acceptKeyCommand(name, 'ADDRESS')}`);

@@ -12,7 +12,34 @@ import { formatOf } from '../../shell/options.ts';
 
 const VERDICTS = { good: 'ok', idle: 'ok', waiting: 'note', bad: 'wrong' } as const;
 
-const beforeInstalling = async (invocation: Invocation<'file'>, namespace: string) => {
+type Findings = Awaited<ReturnType<typeof clusterFindings>>;
+
+interface Row {
+  readonly verdict: (typeof VERDICTS)[keyof typeof VERDICTS];
+  readonly name: string;
+  readonly message: string;
+  readonly reason?: string | undefined;
+}
+
+const VERDICT_WIDTH = 7;
+
+const printRows = ({ out }: Invocation, rows: readonly Row[]): void => {
+  const nameWidth = Math.max(...rows.map(({ name }) => name.length)) + 2;
+  for (const { verdict, name, message, reason } of rows) {
+    const oneLine = message.replaceAll(/\s+/g, ' ');
+    const code = verdict !== 'ok' && reason ? ` (${reason})` : '';
+    out(`${verdict.padEnd(VERDICT_WIDTH)}${name.padEnd(nameWidth)}${oneLine}${code}`);
+  }
+};
+
+const assertHealthy = (rows: readonly Row[]): void => {
+  const wrongCount = rows.filter(({ verdict }) => verdict === 'wrong').length;
+  if (wrongCount === 0) return;
+  const subject = wrongCount === 1 ? 'One thing is' : `${wrongCount} things are`;
+  throw new ScsError('InstallationUnhealthy', `${subject} wrong. docs/troubleshooting.md explains the codes.`);
+};
+
+const beforeInstalling = async (invocation: Invocation<'file'>, namespace: string): Promise<Findings> => {
   const chart = readRenderedChart(await readManifestFile(invocation, 'the output of helm template'));
   return [
     ...(await clusterFindings(invocation, chart)),
@@ -41,29 +68,22 @@ then try the images, DNS, the masters and the chain, under the chart's NetworkPo
     const invocation = { ...given, kubeConfig: ownKubeConfig(given) };
     const format = formatOf(invocation, ['text', 'json']);
     const namespace = invocation.text('namespace') ?? 'scs';
-    const check = invocation.text('file') === undefined ? examine : beforeInstalling;
-    const chartFindings = await check(invocation, namespace);
-    const findings = (chartFindings ?? (await clusterFindings(invocation))).map(({ mood, ...finding }) => ({
-      verdict: VERDICTS[mood],
-      ...finding,
-    }));
-    const width = Math.max(...findings.map(({ name }) => name.length));
-    if (format === 'json') invocation.out(JSON.stringify({ findings }, null, 2));
-    else
-      for (const { verdict, name, message, reason } of findings) {
-        const code = verdict !== 'ok' && reason ? ` (${reason})` : '';
-        invocation.out(`${verdict.padEnd(7)}${name.padEnd(width + 2)}${message.replaceAll(/\s+/g, ' ')}${code}`);
-      }
+    const chartFindings =
+      invocation.text('file') === undefined
+        ? await examine(invocation, namespace)
+        : await beforeInstalling(invocation, namespace);
+    // If no chart is installed or given, only the cluster itself can be checked.
+    const findings = chartFindings ?? (await clusterFindings(invocation));
+
+    const rows = findings.map(({ mood, ...finding }): Row => ({ verdict: VERDICTS[mood], ...finding }));
+    if (format === 'json') invocation.out(JSON.stringify({ findings: rows }, null, 2));
+    else printRows(invocation, rows);
+
     if (!chartFindings)
       throw new ScsError(
         'NotFound',
         `Neither chart of SCS is installed in namespace ${namespace}. Name another by -n NAMESPACE. To try images and connections before you install, give the output of helm template by -f.`,
       );
-    const { length: wrongCount } = findings.filter(({ verdict }) => verdict === 'wrong');
-    if (wrongCount > 0)
-      throw new ScsError(
-        'InstallationUnhealthy',
-        `${wrongCount === 1 ? 'One thing is' : `${wrongCount} things are`} wrong. docs/troubleshooting.md explains the codes.`,
-      );
+    assertHealthy(rows);
   },
 });

@@ -57,15 +57,33 @@ const ensureAllKeys = async (folder: GroupFolder, group: GroupFile, now: Date): 
   for (const { name } of group.submitters) await folder.ensureKeys(submitterKeys('submitter', name));
 };
 
+const NETWORK_CAVEATS = {
+  mainnet: '',
+  testnet: ', whose reset would end the group',
+  devnet: ', which is for tests only',
+};
+
 const permanentChoices = ({ name, profile, chain }: GroupFile, genesis: Genesis): string => {
   const maxPeople = 2 ** Math.max(...economyOf(genesis.policy).dividends.subjectBits);
-  const caveats = { mainnet: '', testnet: ', whose reset would end the group', devnet: ', which is for tests only' };
+  const chainChoice = chain
+    ? chain.network + NETWORK_CAVEATS[chain.network]
+    : "none, so only the masters' cluster records their decisions";
+  const profileChoice = isPilot(genesis)
+    ? 'the yearly loss below, which no vote can raise'
+    : 'who gets the first SYM, and the delay of withdrawals';
   return `No vote can change these choices:
   - the name ${name}, and the profile ${profile}
-  - the chain: ${chain ? chain.network + caveats[chain.network] : "none, so only the masters' cluster records their decisions"}
+  - the chain: ${chainChoice}
   - the three recovery keys
   - at most ${maxPeople.toLocaleString('en')} people in a Vault
-  - ${isPilot(genesis) ? 'the yearly loss below, which no vote can raise' : 'who gets the first SYM, and the delay of withdrawals'}\n`;
+  - ${profileChoice}\n`;
+};
+
+const printForReview = (invocation: Invocation, group: GroupFile, genesis: Genesis): void => {
+  invocation.out(permanentChoices(group, genesis));
+  for (const line of overlapLines(genesis)) invocation.out(line);
+  printGenesis(genesis, invocation);
+  for (const warning of payoutWarnings(genesis.policy)) invocation.err(warning);
 };
 
 /** Writes the genesis, or checks that the file still describes the one of an earlier run. */
@@ -79,14 +97,8 @@ const ensureGenesis = async (
   const allowed = await allowedBuilds(invocation, group);
   const existing = await folder.genesis();
   await ensureAllKeys(folder, group, invocation.now());
-  const genesis = await buildGenesis(
-    config,
-    file,
-    [],
-    allowed,
-    existing ? new Date(existing.time) : invocation.now(),
-    invocation.err,
-  );
+  const foundingTime = existing ? new Date(existing.time) : invocation.now();
+  const genesis = await buildGenesis(config, file, [], allowed, foundingTime, invocation.err);
   if (existing && genesisDigest(existing) !== genesisDigest(genesis))
     throw new ScsError(
       'WrongGenesis',
@@ -97,14 +109,27 @@ const ensureGenesis = async (
       'GroupInvalid',
       `Nobody could ever pay a fee. In ${file}, give SYM to chain.holders or a member.`,
     );
-  invocation.out(permanentChoices(group, genesis));
-  for (const line of overlapLines(genesis)) invocation.out(line);
-  printGenesis(genesis, invocation);
-  for (const warning of payoutWarnings(genesis.policy)) invocation.err(warning);
+  printForReview(invocation, group, genesis);
   if (existing) return existing;
   await confirm(invocation, 'Found this group?', 'Nothing was made.');
   await writePrivate(folder.at(GENESIS_FILE), encodeGenesis(genesis));
   return genesis;
+};
+
+/** Returns the namespaces, the masters' Secrets, and the bindings that let the founders submit. */
+const mastersObjects = async (
+  folder: GroupFolder,
+  { submitterNamespaces }: GroupFile,
+  actors: Genesis['actors'],
+): Promise<object[]> => {
+  const users = actors.flatMap(({ kubernetesUsers }) => kubernetesUsers.map((name) => ({ kind: 'User', name })));
+  const objects = [SYSTEM_NAMESPACE, ...submitterNamespaces].map(namespaceObject);
+  for (const seat of SEATS) objects.push(...(await secretsOf(folder.at('keys', `master-${seat}`), SYSTEM_NAMESPACE)));
+  if (users.length > 0)
+    objects.push(
+      ...submitterNamespaces.map((namespace) => binding({ name: 'submitters', namespace }, 'scs-submitter', users)),
+    );
+  return objects;
 };
 
 /** Writes the Secrets and Helm values for the masters, and for each founding enterprise. */
@@ -113,19 +138,13 @@ const writeInstallations = async (
   folder: GroupFolder,
   group: GroupFile,
   { actors }: Genesis,
-) => {
+): Promise<void> => {
   const { submitterNamespaces } = group;
   const sharedValues = {
     ...(group.profile === 'simulation' && { simulation: true }),
     genesis: await readText(folder.at(GENESIS_FILE), 'a genesis'),
   };
-  const users = actors.flatMap(({ kubernetesUsers }) => kubernetesUsers.map((name) => ({ kind: 'User', name })));
-  const objects = [SYSTEM_NAMESPACE, ...submitterNamespaces].map(namespaceObject);
-  for (const seat of SEATS) objects.push(...(await secretsOf(folder.at('keys', `master-${seat}`), SYSTEM_NAMESPACE)));
-  if (users.length > 0)
-    objects.push(
-      ...submitterNamespaces.map((namespace) => binding({ name: 'submitters', namespace }, 'scs-submitter', users)),
-    );
+  const objects = await mastersObjects(folder, group, actors);
   const chain = chainInstallation(group, invocation.err);
   await folder.writeInstallation(invocation, [...objects, ...chain.secrets], {
     submitterNamespaces,
@@ -168,7 +187,9 @@ remembers the group. It installs nothing. A second run keeps the keys and the ge
       await folder.discardNewKeys();
       throw cause;
     });
-    await folder.writeSettings({ 'chain-url': group.chain?.urls?.[0]?.split(',')[0] });
+    // The plugin uses the first master's first chain node.
+    const chainUrl = group.chain?.urls?.[0]?.split(',')[0];
+    await folder.writeSettings({ 'chain-url': chainUrl });
     await writeInstallations(invocation, folder, group, genesis);
     out('');
     await folder.remember(invocation);

@@ -38,6 +38,33 @@ const namespaceOf = async (invocation: Invocation<never, 'submitter'>, name: str
   return namespace;
 };
 
+/** Refuses a member's name, unless --renew replaces the access of that member in the same role. */
+const checkNameIsFree = async (
+  invocation: Invocation<never, 'renew'>,
+  name: string,
+  role: Invitation['role'],
+): Promise<void> => {
+  const nameHolder = (await actorCalled(invocation, name))?.spec;
+  if (!nameHolder) return;
+  if (invocation.flag('renew') && nameHolder.role === role) return;
+  const flags = nameHolder.role === 'submitter' ? '--renew --submitter' : '--renew';
+  throw new ScsError(
+    'NameTaken',
+    `The name ${name} belongs to ${nameHolder.role} ${nameHolder.address}. Choose another. To replace that member's access, give ${flags}.`,
+  );
+};
+
+/** Says when the member's access ends, and warns if the cluster did not grant the wanted days. */
+const reportAccessEnd = ({ out, err, now }: Invocation, accessEnds: string, days: number | 'unlimited'): void => {
+  out(`Its access to this cluster ends at ${accessEnds}. To extend that, invite it with --renew.`);
+  const grantedDays = Math.round((Date.parse(accessEnds) - now().getTime()) / DAY_MS);
+  if (grantedDays !== days)
+    err(`Warning: this cluster grants no token for ${days} days. Invite again with --days unlimited.`);
+};
+
+/** The part of an invitation that can be checked before any access is granted. */
+const InvitationTerms = Invitation.omit({ token: true, expires: true });
+
 export const invite = defineCommand({
   usage: 'kubectl symphony group invite NAME [--submitter]',
   about: `Gives a new member an account in the masters' cluster, and writes the file for "join --invitation". The file is a secret,
@@ -79,15 +106,11 @@ and works until the member joins, for at most three days. Another invitation of 
     const days = daysOf(invocation);
     const { folder, genesis } = await operatorsGroup(invocation);
     const genesisFile = await installedGenesis(invocation, genesis);
-    const [master] = await folder.masterKeys(decodeGenesisFile(genesisFile), 1);
-    const seed = await readSeed(master!, 'durable.key');
+    const [masterFolder] = await folder.masterKeys(decodeGenesisFile(genesisFile), 1);
+    const masterSeed = await readSeed(masterFolder!, 'durable.key');
     const role = invocation.flag('submitter') ? 'submitter' : 'enterprise';
-    const nameHolder = (await actorCalled(invocation, name))?.spec;
-    if (nameHolder && !(invocation.flag('renew') && nameHolder.role === role))
-      throw new ScsError(
-        'NameTaken',
-        `The name ${name} belongs to ${nameHolder.role} ${nameHolder.address}. Choose another. To replace that member's access, give --renew${nameHolder.role === 'submitter' ? ' --submitter' : ''}.`,
-      );
+    await checkNameIsFree(invocation, name, role);
+
     const chainUrl = invocation.text('chain-url');
     const needsChip = role === 'enterprise' && genesis.enclave.kind === 'simulated';
     const { cluster, isReached } = await apiServerOf(invocation);
@@ -102,22 +125,16 @@ and works until the member joins, for at most three days. Another invitation of 
       ...(needsChip && { chip: simulatedChip(await readSeed(folder.at('keys', 'simulated-root'), 'root.key')) }),
       genesis: Buffer.from(genesisFile).toString(),
     };
-    const terms = parseWithSchema(
-      Invitation.omit({ token: true, expires: true }),
-      fields,
-      'The invitation',
-      'InvitationInvalid',
-    );
+    const terms = parseWithSchema(InvitationTerms, fields, 'The invitation', 'InvitationInvalid');
+
     const access = await grantAccess(invocation, terms, days);
-    if (isReached) await tryInvitation(invocation, { ...terms, ...access });
+    const invitation = { ...terms, ...access };
+    if (isReached) await tryInvitation(invocation, invitation);
     const file = invocation.text('out') ?? `${name}.invitation`;
-    await writePrivate(file, invitationText({ ...terms, ...access }, genesis, seed));
+    await writePrivate(file, invitationText(invitation, genesis, masterSeed));
+
     invocation.out(`${file} invites ${role} ${name} until ${access.expires}. Hand it over privately.
 Tell ${name} this digest in another way: ${invitationDigest(decodeGenesisFile(genesisFile))}`);
-    if (access.accessEnds === undefined) return;
-    invocation.out(`Its access to this cluster ends at ${access.accessEnds}. To extend that, invite it with --renew.`);
-    const grantedDays = Math.round((Date.parse(access.accessEnds) - invocation.now().getTime()) / DAY_MS);
-    if (grantedDays !== days)
-      invocation.err(`Warning: this cluster grants no token for ${days} days. Invite again with --days unlimited.`);
+    if (access.accessEnds !== undefined) reportAccessEnd(invocation, access.accessEnds, days);
   },
 });

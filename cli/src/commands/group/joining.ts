@@ -83,8 +83,9 @@ const renamed = (signer: Signer, { text }: Invocation<'name'>): Signer => ({
 });
 
 /**
- * Registers the signer, unless its last statement has these terms already. Signatures are
- * deterministic, so the same terms with the last number lead to the same object.
+ * Registers the signer, unless its last statement has these terms already. An actor numbers its
+ * signed statements, and `standing.statements` is the last number. Signatures are deterministic, so
+ * the same terms with that number lead to the same object.
  */
 const ensureRegistered = async (invocation: Invocation, signer: Signer, terms: object): Promise<ActorStanding> => {
   const { publicKey, kind: role, name, address, seed, genesis } = signer;
@@ -94,8 +95,10 @@ const ensureRegistered = async (invocation: Invocation, signer: Signer, terms: o
     return { register, signature: signStatement(seed, 'actor.register', genesisDigest(genesis), register) };
   };
   const standing = await readActorStanding(invocation, address);
-  const lastNumber = standing?.state === 'left' ? undefined : standing?.statements;
-  if (standing && lastNumber && (await statusOf(invocation, signed(lastNumber)))?.state === 'Decided') return standing;
+  if (standing?.statements && standing.state !== 'left') {
+    const lastStatus = await statusOf(invocation, signed(standing.statements));
+    if (lastStatus?.state === 'Decided') return standing;
+  }
   // Send nothing for a member. The masters would reject the registration now, and then accept it
   // unexpectedly once the enterprise has left.
   if (standing?.state === 'active' || standing?.state === 'leaving')
@@ -140,10 +143,9 @@ const registerKey = async (invocation: Invocation<'name' | 'user' | 'affiliation
   invocation.out(
     `${signer.name} is registered as ${kindWithArticle(signer.kind)}, with the address ${signer.address}.`,
   );
-  if (signer.kind === 'submitter')
-    invocation.out(
-      `Its tasks may come from ${kubernetesUsers.join(', ')}.${isPilot(signer.genesis) ? '' : ' Fill its escrow next: kubectl symphony account deposit AMOUNT.'}`,
-    );
+  if (signer.kind !== 'submitter') return;
+  const nextStep = isPilot(signer.genesis) ? '' : ' Fill its escrow next: kubectl symphony account deposit AMOUNT.';
+  invocation.out(`Its tasks may come from ${kubernetesUsers.join(', ')}.${nextStep}`);
 };
 
 export const register = defineCommand({
@@ -168,13 +170,17 @@ const chipsOf = ({ texts }: Invocation<'chip' | 'cloud'>): string[] => [
   ...texts('chip').map(chipOf),
   ...texts('cloud').map(cloudAsChip),
 ];
+
+/** Returns the amount of --stake, which defaults to the policy's minimum. */
 const stakeWanted = async (invocation: Invocation<'stake'>, genesis: Genesis): Promise<bigint> => {
   const minimumStake = economyOf((await certifiedPolicy(invocation, genesis)).policy).stakes.enterprise;
   const given = invocation.text('stake');
-  if (given !== undefined && parseAmountArgument(given) < minimumStake)
-    throw new ScsError('AmountInvalid', `The policy asks for a stake of ${sym(minimumStake)}.`);
-  return given === undefined ? minimumStake : parseAmountArgument(given);
+  const stake = given === undefined ? minimumStake : parseAmountArgument(given);
+  if (stake < minimumStake) throw new ScsError('AmountInvalid', `The policy asks for a stake of ${sym(minimumStake)}.`);
+  return stake;
 };
+
+/** Tops the stake up to `wanted`, and waits until the masters have seen it on the chain. */
 const bondUpTo = async (
   invocation: Invocation,
   ledger: Ledger,
@@ -190,6 +196,24 @@ const bondUpTo = async (
     ({ bonded = '0' }) => parseSym(bonded) >= wanted,
   );
   invocation.out(`${name} has bonded ${standing.bonded} SYM.`);
+};
+
+/** Finds or opens the proposal to admit the signer. `application` is its registration's number. */
+const ensureAdmissionProposal = async (
+  invocation: Invocation<'proposal' | 'reason'>,
+  { name, address }: Signer,
+  application: number,
+): Promise<ProposalObject> => {
+  const proposal = {
+    name: invocation.text('proposal') ?? `admit-${name.slice(0, 48)}-${application}`,
+    reason: invocation.text('reason') ?? `${name} applies for membership.`,
+    change: { kind: 'admit', enterprise: address, application } as const,
+  };
+  const existing = await getProposal(invocation, proposal.name).catch(ignoring('NotFound'));
+  const object = existing ?? (await openProposal(invocation, proposal));
+  if (object.spec.change.kind !== 'admit' || object.spec.change['enterprise'] !== address)
+    throw new ScsError('AlreadyExists', `Another proposal is called ${proposal.name}. Give --proposal NAME.`);
+  return object;
 };
 
 /**
@@ -223,17 +247,7 @@ const applyForMembership = async (
   }
   invocation.out(`${name} has applied, with the address ${address}.`);
   if (ledger) await bondUpTo(invocation, ledger, signer, stake);
-  const proposal = {
-    name: invocation.text('proposal') ?? `admit-${name.slice(0, 48)}-${application}`,
-    reason: invocation.text('reason') ?? `${name} applies for membership.`,
-    change: { kind: 'admit', enterprise: address, application } as const,
-  };
-  const object =
-    (await getProposal(invocation, proposal.name).catch(ignoring('NotFound'))) ??
-    (await openProposal(invocation, proposal));
-  if (object.spec.change.kind !== 'admit' || object.spec.change['enterprise'] !== address)
-    throw new ScsError('AlreadyExists', `Another proposal is called ${proposal.name}. Give --proposal NAME.`);
-  return object;
+  return ensureAdmissionProposal(invocation, signer, application);
 };
 
 export const join = defineCommand({
@@ -300,6 +314,21 @@ const unbondAll = async ({ out }: Invocation, ledger: Ledger, { address, seed }:
     );
 };
 
+/** Declares that the enterprise leaves, unless it has done so already. */
+const ensureLeaving = async (
+  invocation: Invocation,
+  { address, seed, genesis }: Signer,
+  standing: ActorStanding,
+): Promise<ActorStanding> => {
+  const statement = { enterprise: address, number: (standing.statements ?? 0) + 1 };
+  const spec = {
+    leave: statement,
+    signature: signStatement(seed, 'enterprise.leave', genesisDigest(genesis), statement),
+  };
+  if (standing.state === 'leaving' || standing.state === 'left') return standing;
+  return declareRegistration(invocation, address, spec);
+};
+
 export const leave = defineCommand({
   usage: 'kubectl symphony group leave --keys keys/enterprise-acme',
   about: 'The enterprise gets no new task, and finishes those that it has. Coming back takes a new vote.',
@@ -311,20 +340,12 @@ export const leave = defineCommand({
   run: async (invocation) => {
     invocation.required('keys');
     const signer = await signerOf(invocation, 'enterprise');
-    const { address, seed, genesis } = signer;
-    const standing = await readActorStanding(invocation, address);
+    const standing = await readActorStanding(invocation, signer.address);
     if (!standing)
       throw new ScsError('ActorUnknown', `${signer.name} is no enterprise of this group. See kubectl get actors.`);
-    const ledger = (standing.bonded ?? chainUrlOf(invocation)) ? await openLedger(invocation) : undefined;
-    const statement = { enterprise: address, number: (standing.statements ?? 0) + 1 };
-    const spec = {
-      leave: statement,
-      signature: signStatement(seed, 'enterprise.leave', genesisDigest(genesis), statement),
-    };
-    const { state } =
-      standing.state === 'leaving' || standing.state === 'left'
-        ? standing
-        : await declareRegistration(invocation, address, spec);
+    const mayHaveStake = Boolean(standing.bonded ?? chainUrlOf(invocation));
+    const ledger = mayHaveStake ? await openLedger(invocation) : undefined;
+    const { state } = await ensureLeaving(invocation, signer, standing);
     invocation.out(state === 'left' ? 'The enterprise has left.' : `The enterprise is ${state}, and gets no new task.`);
     if (state === 'leaving')
       invocation.out('Keep its agent and its Vaults running until kubectl get actors says that it has left.');

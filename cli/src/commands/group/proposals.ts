@@ -33,15 +33,14 @@ const validProposal = (proposal: Proposal | string): Proposal => {
 };
 const printProposal = ({ out }: Invocation, object: ProposalObject): void => out(proposalLines(object).join('\n'));
 
+/** Signs and adds a vote. Throws ScsError unless the masters count it. */
+type CastVote = (proposal: Proposal, approve: boolean) => Promise<ProcessedProposal>;
+
 /** Checks the key at once, and returns a function that votes with it. */
-export const voter = async (
-  invocation: Invocation,
-): Promise<(proposal: Proposal, approve: boolean) => Promise<ProcessedProposal>> => {
+export const voter = async (invocation: Invocation): Promise<CastVote> => {
   const seed = await readSeed(keysOf(invocation), 'durable.key');
-  const genesis = await withCurrentMasters(
-    invocation,
-    (await findGenesis(invocation, () => connect(invocation))).genesis,
-  );
+  const found = await findGenesis(invocation, () => connect(invocation));
+  const genesis = await withCurrentMasters(invocation, found.genesis);
   const key = publicKeyOf(seed);
   const masters = genesis.masters.map(({ publicKey }) => publicKey);
   const problem = voterProblem({ genesis }, key);
@@ -133,6 +132,26 @@ ends, a yes can become a no. A no stands.`,
   },
 });
 
+const proposalJson = ({ metadata, spec, status }: ProposalObject): object => ({
+  name: metadata.name,
+  reason: spec.reason,
+  change: spec.change,
+  ...status,
+});
+
+const showOne = async (invocation: Invocation, format: string): Promise<void> => {
+  const object = await getProposal(invocation, nameOf(invocation));
+  if (format === 'json') invocation.out(JSON.stringify(proposalJson(object), undefined, 2));
+  else printProposal(invocation, object);
+};
+
+const showAll = async (invocation: Invocation, format: string): Promise<void> => {
+  const objects = await listProposals(invocation);
+  if (format === 'json') invocation.out(JSON.stringify(objects.map(proposalJson), undefined, 2));
+  else if (objects.length > 0) invocation.out(proposalTable(objects).join('\n'));
+  else invocation.out('There are no proposals. kubectl symphony group propose makes one.');
+};
+
 export const proposals = defineCommand({
   usage: 'kubectl symphony group proposals [NAME]',
   options: {
@@ -142,21 +161,6 @@ export const proposals = defineCommand({
   arguments: 1,
   run: async (invocation) => {
     const format = formatOf(invocation, ['text', 'json']);
-    const named = invocation.positionals.length > 0 ? await getProposal(invocation, nameOf(invocation)) : undefined;
-    const objects = named ? [named] : await listProposals(invocation);
-    const json = objects.map(({ metadata: { name }, spec: { reason, change }, status }) => ({
-      name,
-      reason,
-      change,
-      ...status,
-    }));
-    if (format === 'json') invocation.out(JSON.stringify(named ? json[0] : json, undefined, 2));
-    else if (named) printProposal(invocation, named);
-    else
-      invocation.out(
-        objects.length > 0
-          ? proposalTable(objects).join('\n')
-          : 'There are no proposals. kubectl symphony group propose makes one.',
-      );
+    return invocation.positionals.length > 0 ? showOne(invocation, format) : showAll(invocation, format);
   },
 });

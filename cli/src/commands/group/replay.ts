@@ -52,14 +52,13 @@ A replay can begin at a certified state instead of the genesis. --save writes on
     const foundGenesis = await findGenesis(invocation, () => connect(invocation));
     const replayed = await replayAll(invocation, foundGenesis);
     await save(invocation.text('save'), replayed);
-    for (const line of format === 'json'
-      ? [JSON.stringify(summary(replayed, foundGenesis))]
-      : summaryLines(replayed, foundGenesis))
-      invocation.out(line);
+    if (format === 'json') return invocation.out(JSON.stringify(summary(replayed, foundGenesis)));
+    for (const line of summaryLines(replayed, foundGenesis)) invocation.out(line);
   },
 });
 
 interface Group {
+  /** Names the masters who certify the next block. The replay replaces it when they change. */
   genesis: Genesis;
   readonly genesisDigest: string;
 }
@@ -106,34 +105,42 @@ const save = async (file: string | undefined, { state, certificate }: Replayed):
 
 const heightOf = ({ state }: Replayed): bigint => state.must('meta').height;
 
+/** Explains why `line`, which follows the last replayed block, could not be applied. */
+const replayError = (
+  replayed: Replayed,
+  line: Uint8Array,
+  fault: { readonly code: string; readonly message: string },
+): ScsError => {
+  if (fault.code === 'LogMalformed' && isCutOff(line))
+    return new ScsError(
+      'LogCutOff',
+      `The log breaks off within a line, after block ${heightOf(replayed)}. Its copy was probably interrupted. Write it into a file again, and give that with -f.`,
+    );
+  return new ScsError('ReplayFailed', `Block ${heightOf(replayed) + 1n}: ${fault.code}: ${fault.message}.`);
+};
+
 const replayAll = async (invocation: Invocation<'from' | 'file'>, { genesis }: FoundGenesis): Promise<Replayed> => {
   const group = { genesis, genesisDigest: genesisDigest(genesis) };
   const from = invocation.text('from');
   let replayed = from === undefined ? replayStart(genesis) : await startAt(invocation, from, group);
   let skipped = 0n;
   for await (const line of logLines(chunksOf(invocation.text('file'), 'log'))) {
-    // Skip the blocks that the starting state already includes.
-    if (replayed.blocks === 0n && (loggedHeight(line) ?? Infinity) <= heightOf(replayed)) {
-      if (++skipped % PROGRESS_BLOCKS === 0n) invocation.err(`... ${skipped} blocks skipped`);
+    const isInStartingState = replayed.blocks === 0n && (loggedHeight(line) ?? Infinity) <= heightOf(replayed);
+    if (isInStartingState) {
+      skipped++;
+      if (skipped % PROGRESS_BLOCKS === 0n) invocation.err(`... ${skipped} blocks skipped`);
       invocation.signal.throwIfAborted();
       continue;
     }
+
     let step = replayNext(replayed, line, group);
     // A recovery leaves no trace in the log before it, so its link has to come from the cluster.
     if (!step.ok && step.fault.generation !== undefined) {
       group.genesis = await withMastersOf(invocation, group.genesis, step.fault.generation);
       step = replayNext(replayed, line, group);
     }
-    if (!step.ok && step.fault.code === 'LogMalformed' && isCutOff(line))
-      throw new ScsError(
-        'LogCutOff',
-        `The log breaks off within a line, after block ${heightOf(replayed)}. Its copy was probably interrupted. Write it into a file again, and give that with -f.`,
-      );
-    if (!step.ok)
-      throw new ScsError(
-        'ReplayFailed',
-        `Block ${heightOf(replayed) + 1n}: ${step.fault.code}: ${step.fault.message}.`,
-      );
+    if (!step.ok) throw replayError(replayed, line, step.fault);
+
     replayed = step.replayed;
     group.genesis = afterHandover(group.genesis, replayed);
     if (replayed.blocks % PROGRESS_BLOCKS === 0n) invocation.err(`... ${replayed.blocks} blocks`);
@@ -151,7 +158,20 @@ const chunksOf = (file: string | undefined, what: 'log' | 'state'): AsyncIterabl
   return createReadStream(file);
 };
 
-const summary = ({ state, blocks, commands }: Replayed, { source, pinned }: FoundGenesis) => ({
+/** The output of `-o json`. */
+interface Summary {
+  readonly genesis: string;
+  readonly pinned: boolean;
+  /** The height at which the replay began. */
+  readonly from: number;
+  readonly height: number;
+  readonly blocks: number;
+  readonly commands: number;
+  readonly time: string;
+  readonly stateRoot: string;
+}
+
+const summary = ({ state, blocks, commands }: Replayed, { source, pinned }: FoundGenesis): Summary => ({
   genesis: source,
   pinned,
   from: Number(state.must('meta').height - blocks),
@@ -163,8 +183,9 @@ const summary = ({ state, blocks, commands }: Replayed, { source, pinned }: Foun
 });
 const summaryLines = (replayed: Replayed, foundGenesis: FoundGenesis): string[] => {
   const { from, height, blocks, commands, time, stateRoot } = summary(replayed, foundGenesis);
+  const caveat = foundGenesis.pinned ? '' : ': believed as the API server gives it; pin it with --genesis FILE';
   return [
-    `genesis from ${foundGenesis.source}${foundGenesis.pinned ? '' : ': believed as the API server gives it; pin it with --genesis FILE'}`,
+    `genesis from ${foundGenesis.source}${caveat}`,
     ...(from > 0 ? [`begun at the certified state of height ${from}: the blocks up to it were not replayed`] : []),
     `ok  ${blocks} blocks with ${commands} commands, the last of ${time}: each certified by two masters, each gives the certified state`,
     `state root ${stateRoot} at height ${height}`,

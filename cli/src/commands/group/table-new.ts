@@ -1,11 +1,12 @@
 /** `table new` describes a table from its files, and says what of them would become public. */
 import { existsSync } from 'node:fs';
-import { textsOf } from '@scs/protocol/core';
+import { textsOf, type Note } from '@scs/protocol/core';
 import { UsageError } from '@scs/client/errors';
 import { tableFileText, withTableFile } from '@scs/client/tables';
 import { asciiNameOf, sourceLines } from '@scs/ingest';
-import { isWithoutPeople, type ColumnDefinition } from '@scs/protocol/catalogue';
+import { isWithoutPeople, type ColumnDefinition, type TableDefinition } from '@scs/protocol/catalogue';
 import type { Mapping, PostgresSource } from '@scs/protocol/resources';
+import type { InferredTable } from '@scs/trial';
 import { MAPPING_OPTIONS, mappingsOption } from '../../import/mapping.ts';
 import { mappingAdvice } from '../../import/mapping-advice.ts';
 import {
@@ -63,28 +64,26 @@ const publicLines = ({ name, derivation: rule, common }: ColumnDefinition): read
   const values = rule.kind === 'values' || rule.kind === 'listedNumbers' ? rule.values : common;
   if (!values) return [];
   const hiddenCount = values.length - SHOWN_VALUES;
-  return [
-    `  ${name}: ${values
-      .slice(0, SHOWN_VALUES)
-      .map((value) => value || "''")
-      .join(', ')}${hiddenCount > 0 ? `, and ${hiddenCount} more` : ''}`,
-  ];
+  const shown = values.slice(0, SHOWN_VALUES).map((value) => value || "''");
+  const ending = hiddenCount > 0 ? `, and ${hiddenCount} more` : '';
+  return [`  ${name}: ${shown.join(', ')}${ending}`];
 };
 
-/**
- * Returns advice with a file's mapping, without its defaults. Empty if an import needs to be told
- * nothing but the subject's column.
- */
-const mappingLines = (path: string, { producerColumn, unmatched, attributes, ...rest }: Mapping): readonly string[] => {
-  const mapping = {
+/** Leaves out the settings that have their default values. */
+const withoutDefaults = ({ producerColumn, unmatched, attributes, ...rest }: Mapping): object => {
+  const briefAttributes = attributes.map(({ values, ...one }) => (values.length > 0 ? { ...one, values } : one));
+  return {
     ...rest,
     ...(producerColumn !== 'producer' && { producerColumn }),
     ...(unmatched === 'skip' && { unmatched }),
-    ...(attributes.length > 0 && {
-      attributes: attributes.map(({ values, ...one }) => ({ ...one, ...(values.length > 0 && { values }) })),
-    }),
+    ...(attributes.length > 0 && { attributes: briefAttributes }),
   };
-  if (Object.keys(mapping).length === 1) return [];
+};
+
+const fileAdvice = (path: string, fullMapping: Mapping): readonly string[] => {
+  const mapping = withoutDefaults(fullMapping);
+  const namesOnlySubject = Object.keys(mapping).length === 1;
+  if (namesOnlySubject) return [];
   return [
     '',
     `To import ${path}, save this line as a file, and give it to vault import --mapping:`,
@@ -92,41 +91,95 @@ const mappingLines = (path: string, { producerColumn, unmatched, attributes, ...
   ];
 };
 
-interface MappedTable {
+interface TableWithFiles extends InferredTable {
+  /** The files or database tables with its records, in the order of `mappings`. */
+  readonly files: readonly {
+    readonly path: string;
+    readonly database?: { readonly source: PostgresSource } | undefined;
+  }[];
+}
+
+/** One file or database table, with the mapping that imports it into the table `domain`. */
+interface MappedSource {
   readonly domain: string;
   readonly path: string;
   readonly mapping: Mapping;
   readonly postgres: PostgresSource | undefined;
 }
 
+const sourcesOf = ({ definition, mappings, files }: TableWithFiles): MappedSource[] =>
+  files.map(({ path, database }, i) => ({
+    domain: definition.name,
+    path,
+    mapping: mappings[i]!,
+    postgres: database?.source,
+  }));
+
+const databaseAdvice = ({ database }: PostgresSource, sources: readonly MappedSource[]): string[] => {
+  const entries = sources.flatMap((one) => sourceLines({ ...one, name: one.path, format: 'parquet' }, one.mapping));
+  const lines = ['', `To read database ${database}, give its Vault these spec.sources:`];
+  for (const line of entries) lines.push(`  ${line}`);
+  if (sources.length > MAX_SOURCES)
+    lines.push(`A Vault has at most ${MAX_SOURCES} sources. Choose tables by ?tables=A,B.`);
+  return lines;
+};
+
 /**
  * Returns advice on importing the files and databases. Each database has its own Secret, and is one
  * Vault's.
  */
-const importLines = async (tables: readonly MappedTable[]): Promise<string[]> => {
+const importAdvice = async (tables: readonly TableWithFiles[]): Promise<string[]> => {
   const { sourceAdvice } = await import('@scs/trial');
-  return [...Map.groupBy(tables, ({ postgres }) => postgres?.secret).values()].flatMap((sourceTables) => {
-    const source = sourceTables[0]?.postgres;
-    if (!source) return sourceTables.flatMap(({ path, mapping }) => mappingLines(path, mapping));
-    const entries = sourceTables.flatMap((one) =>
-      sourceLines({ ...one, name: one.path, format: 'parquet' }, one.mapping),
-    );
-    return [
-      '',
-      `To read database ${source.database}, give its Vault these spec.sources:`,
-      ...entries.map((line) => `  ${line}`),
-      ...(sourceTables.length > MAX_SOURCES
-        ? [`A Vault has at most ${MAX_SOURCES} sources. Choose tables by ?tables=A,B.`]
-        : []),
-      ...sourceAdvice(source),
-    ];
+  const bySecret = Map.groupBy(tables.flatMap(sourcesOf), ({ postgres }) => postgres?.secret);
+  return [...bySecret.values()].flatMap((sources) => {
+    const database = sources[0]?.postgres;
+    if (!database) return sources.flatMap(({ path, mapping }) => fileAdvice(path, mapping));
+    return [...databaseAdvice(database, sources), ...sourceAdvice(database)];
   });
 };
 
-const inferredTables = async (invocation: TableInvocation, minimumPeople: number) => {
+/** Gathers each table's lines, under its name if there are several tables. */
+const linesByTable = (
+  tables: readonly InferredTable[],
+  linesOf: (table: InferredTable) => readonly string[],
+): string[] =>
+  tables.flatMap((table) => {
+    const lines = linesOf(table);
+    return tables.length > 1 && lines.length > 0 ? [`${table.definition.name}:`, ...lines] : lines;
+  });
+
+const noteLines = (tables: readonly InferredTable[]): string[] => {
+  const notes = linesByTable(tables, (table) => textsOf(table.notes));
+  const lines = [...notes, ...mappingAdvice(tables.flatMap((table) => table.notes))];
+  if (notes.length > 0) lines.push('');
+  return lines;
+};
+
+const hasEnum = ({ columns }: TableDefinition): boolean => columns.some(({ sqlType }) => sqlType === 'enum');
+
+/** Says what the descriptions would reveal to the group. */
+const disclosureLines = (tables: readonly InferredTable[], minimumPeople: number): string[] => {
+  const published = linesByTable(tables, ({ definition }) => definition.columns.flatMap(publicLines));
+  const exempt: string[] = [];
+  if (tables.some(({ definition }) => isWithoutPeople(definition))) exempt.push('the tables without people');
+  if (tables.some(({ definition }) => hasEnum(definition))) exempt.push('enums');
+  const except = exempt.length > 0 ? `, except in ${exempt.join(' and ')}` : '';
+  return [
+    `If you propose this file, the names of its columns become public${published.length > 0 ? ', and so do these:' : '.'}`,
+    ...published,
+    `At least ${minimumPeople} people have each listed value${except}, and ranges are rounded outward.`,
+    'They come from your records without noise. Remove or widen what nobody else should know.',
+  ];
+};
+
+const inferredTables = async (
+  invocation: TableInvocation,
+  minimumPeople: number,
+): Promise<{ readonly tables: readonly TableWithFiles[]; readonly notes: readonly Note[] }> => {
   const { text, texts, positionals, signal } = invocation;
   const paths = texts('from');
   const { inferFromFiles, inferFromFolders, isDatabaseUrl } = await import('@scs/trial');
+  // PATH/. exists only for a folder. A database counts as one, because it has several tables too.
   const hasFolder = paths.some((path) => isDatabaseUrl(path) || existsSync(`${path}/.`));
   const name = hasFolder && positionals.length === 0 ? '' : nameOf(invocation);
   if (paths.length === 0) throw new UsageError('Name the file of records with --from FILE.');
@@ -140,11 +193,15 @@ const inferredTables = async (invocation: TableInvocation, minimumPeople: number
     isProposal: true,
   };
   const withoutPeople = text('without-people')?.match(/[^\s,]+/g) ?? [];
-  if (hasFolder) return inferFromFolders(name && `${name}.`, paths, { ...options, withoutPeople });
+  if (hasFolder) {
+    const prefix = name === '' ? '' : `${name}.`;
+    return inferFromFolders(prefix, paths, { ...options, withoutPeople });
+  }
   if (withoutPeople.length > 0)
     throw new UsageError('--without-people names tables of a folder. Give it with --from FOLDER.');
   const files = paths.map((path) => ({ path, database: undefined }));
-  return { tables: (await inferFromFiles(name, paths, options)).map((table) => ({ ...table, files })), notes: [] };
+  const tables = await inferFromFiles(name, paths, options);
+  return { tables: tables.map((table) => ({ ...table, files })), notes: [] };
 };
 
 export const tableNew = defineCommand({
@@ -165,34 +222,9 @@ A database's enum lists all its labels.`,
     // Called for its check: a description that the group would refuse is not printed.
     withTableFile(description, 'The inferred description', 'CatalogueInvalid');
     invocation.out(description.trimEnd());
-    const underTableName = (name: string, lines: readonly string[]) =>
-      tables.length > 1 && lines.length > 0 ? [`${name}:`, ...lines] : lines;
-    const notes = tables.flatMap((table) => underTableName(table.definition.name, textsOf(table.notes)));
-    const published = definitions.flatMap(({ name, columns }) => underTableName(name, columns.flatMap(publicLines)));
-    const exempt = [
-      ...(definitions.some(isWithoutPeople) ? ['the tables without people'] : []),
-      ...(definitions.some(({ columns }) => columns.some(({ sqlType }) => sqlType === 'enum')) ? ['enums'] : []),
-    ];
-    const except = exempt.length > 0 ? `, except in ${exempt.join(' and ')}` : '';
-    const mapped = tables.flatMap(({ definition, mappings, files }) =>
-      files.map(({ path, database }, i) => ({
-        domain: definition.name,
-        path,
-        mapping: mappings[i]!,
-        postgres: database?.source,
-      })),
-    );
-    const lines = [
-      ...notes,
-      ...mappingAdvice(tables.flatMap((table) => table.notes)),
-      ...(notes.length > 0 ? [''] : []),
-      `If you propose this file, the names of its columns become public${published.length > 0 ? ', and so do these:' : '.'}`,
-      ...published,
-      `At least ${minimumPeople} people have each listed value${except}, and ranges are rounded outward.`,
-      'They come from your records without noise. Remove or widen what nobody else should know.',
-      ...(await importLines(mapped)),
-      ...(databaseNotes.length > 0 ? ['', ...textsOf(databaseNotes)] : []),
-    ];
+
+    const lines = [...noteLines(tables), ...disclosureLines(tables, minimumPeople), ...(await importAdvice(tables))];
+    if (databaseNotes.length > 0) lines.push('', ...textsOf(databaseNotes));
     for (const line of lines) invocation.err(line);
   }),
 });

@@ -8,6 +8,7 @@ const tableNew = () => import('../group/table-new.ts');
 const vault = () => import('../enterprise/vault.ts');
 const vaultAcceptKey = () => import('../enterprise/vault-accept-key.ts');
 const vaultAcceptTables = () => import('../enterprise/vault-accept-tables.ts');
+const vaultApprove = () => import('../enterprise/vault-approve.ts');
 const vaultCheck = () => import('../enterprise/vault-check.ts');
 const vaultConsole = () => import('../enterprise/vault-console.ts');
 const vaultLog = () => import('../enterprise/vault-log.ts');
@@ -30,7 +31,7 @@ export const forOwners: readonly ListedCommand[] = [
   common('vault requests', vaultRequests, 'show the statements that wait for your approval'),
   common('vault log', vaultLog, 'list who asked what of a Vault, and what it cost'),
   listed('vault console', vaultConsole, "open a page with a Vault's requests, log and budgets"),
-  listed('vault approve', vaultRequests, 'let a submitter ask a statement, with parameters or without'),
+  listed('vault approve', vaultApprove, 'let a submitter ask a statement, with parameters or without'),
   listed('vault decline', vaultRequests, 'decline a statement, or withdraw its approval'),
   listed('vault check', vaultCheck, "check that the approvals in a Vault's manifest match their texts"),
   listed('vault resume', vaultResume, 'show why a submitter is suspended, and serve it again'),

@@ -28,6 +28,7 @@ import {
   resolveTask,
   withAvailability,
   createOrReplace,
+  type ResolvedTask,
 } from '@scs/client/submit';
 import {
   defineCommand,
@@ -83,21 +84,29 @@ type AudienceInvocation = InvocationOf<typeof OPTIONS>;
 const askOptionsOf = (invocation: AudienceInvocation): AskOptions =>
   askOptions(lacking(invocation, 'usage', 'within', 'questions', 'bound', 'minimum', 'fresh'));
 
+/** A percentage below 100, with at most four decimals. */
+const PERCENTAGE = /^(\d{1,2}(?:\.\d{1,4})?)%$/;
+
+/** Turns "12.5%" into "0.125". Throws a UsageError with `problem`. */
+const parseShare = (text: string, problem: string): string => {
+  const percent = Number(PERCENTAGE.exec(text)?.[1] ?? 0);
+  if (percent === 0) throw new UsageError(problem);
+  return (percent / 100).toFixed(6).replace(/0+$/, '');
+};
+
 const audienceOption = (invocation: AudienceInvocation): Audience => {
   const days = option(invocation, 'days', `a whole number up to ${MAX_DAYS}`, whole(MAX_DAYS)) ?? DEFAULT_DAYS;
-  const best = option(invocation, 'best', 'a share above 0 and below 100%, such as 10%', (text, problem) => {
-    const percent = Number(/^(\d{1,2}(?:\.\d{1,4})?)%$/.exec(text)?.[1] ?? 0);
-    if (percent === 0) throw new UsageError(problem);
-    return (percent / 100).toFixed(6).replace(/0+$/, '');
-  });
+  const best = option(invocation, 'best', 'a share above 0 and below 100%, such as 10%', parseShare);
   return { expiresSeconds: days * DAY_SECONDS, ...(best && { best }) };
 };
 
 /** The epsilon that takes this part of a submitter's budget, or the most that one Task may have. */
 const epsilonOfBudget = (percent: number, { tables }: PlannedAudience, policy: Policy): string => {
   const { actorShareBasisPoints, maxEpsilonPerTask } = policy.privacy;
-  const limit = vaultLimit(policy, USAGE, Math.max(...tables.map(({ overlapBound }) => overlapBound)));
-  const epsilon = epsilonFor((Number(limit) / 1e6) * (actorShareBasisPoints / 10_000) * (percent / 100));
+  const largestOverlap = Math.max(...tables.map(({ overlapBound }) => overlapBound));
+  const vaultMicroRho = Number(vaultLimit(policy, USAGE, largestOverlap));
+  const submitterRho = (vaultMicroRho / 1e6) * (actorShareBasisPoints / 10_000);
+  const epsilon = epsilonFor(submitterRho * (percent / 100));
   return formatEpsilon(epsilon < maxEpsilonPerTask ? epsilon : maxEpsilonPerTask);
 };
 
@@ -133,15 +142,36 @@ const plannedSpec = async (invocation: AudienceInvocation, { catalogue, policy }
   });
 };
 
-/** Sets the quorum and the fee by the Vaults that take the Task. Throws ScsError. */
-const quoted = async (invocation: AudienceInvocation, planned: TaskSpec, rules: Genesis) => {
-  const options = askOptionsOf(invocation);
+/** Resolves the Task with the Vaults that take it, or by the genesis if no cluster shows them. */
+const resolveWithVaults = async (
+  invocation: AudienceInvocation,
+  planned: TaskSpec,
+  rules: Genesis,
+  givenQuorum: number | undefined,
+): Promise<{ resolved: ResolvedTask; quorum: number }> => {
   const withoutVaults = resolveTask(planned, rules, undefined);
   const vaults = isOffline(invocation) ? undefined : await fetchAvailability(invocation, planned, withoutVaults);
-  const quorum = options.quorum ?? (vaults ? quorumOfAll(vaults) : vaultsByGenesis(rules, planned));
-  if (vaults) checkQuorum(vaults, quorum, withoutVaults.plan);
-  const resolved = vaults ? withAvailability(withoutVaults, vaults, quorum) : { ...withoutVaults, quorum };
-  const maxFee = options.maxFee === undefined ? (resolved.price ?? resolved.quotes.at(-1)!).amount : resolved.maxFee;
+  if (!vaults) {
+    const quorum = givenQuorum ?? vaultsByGenesis(rules, planned);
+    return { resolved: { ...withoutVaults, quorum }, quorum };
+  }
+  const quorum = givenQuorum ?? quorumOfAll(vaults);
+  checkQuorum(vaults, quorum, withoutVaults.plan);
+  return { resolved: withAvailability(withoutVaults, vaults, quorum), quorum };
+};
+
+/** Returns the exact price if it is known, and otherwise the end of the quoted range. */
+const priceOf = ({ price, quotes }: ResolvedTask): bigint => (price ?? quotes.at(-1)!).amount;
+
+/** Sets the quorum and the fee by the Vaults that take the Task. Throws ScsError. */
+const quoted = async (
+  invocation: AudienceInvocation,
+  planned: TaskSpec,
+  rules: Genesis,
+): Promise<{ spec: TaskSpec; resolved: ResolvedTask }> => {
+  const options = askOptionsOf(invocation);
+  const { resolved, quorum } = await resolveWithVaults(invocation, planned, rules, options.quorum);
+  const maxFee = options.maxFee === undefined ? priceOf(resolved) : resolved.maxFee;
   return { spec: { ...withQuorum(planned, quorum), maxFee: formatSym(maxFee) }, resolved: { ...resolved, maxFee } };
 };
 
@@ -150,7 +180,7 @@ const create = async (
   invocation: AudienceInvocation,
   { resultKey: _placeholder, ...spec }: TaskSpec,
   genesis: Genesis,
-) => {
+): Promise<string> => {
   const kube = connect(invocation);
   const metadata = { name: `audience-${randomBytes(4).toString('hex')}` };
   const task = await signTask({

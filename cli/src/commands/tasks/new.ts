@@ -50,19 +50,56 @@ const printStudy = async (invocation: Invocation<'table' | 'catalogue'>): Promis
   invocation.out(studyStarter(tablesOf(catalogue), invocation.text('table'), await nameQuoter()));
 };
 
+/** The manifest's `minimumResultCardinality` where no group's policy is known. */
+const DEFAULT_MINIMUM_PEOPLE = 20;
+
+const printManifest = async (
+  invocation: Invocation<'table' | 'catalogue'>,
+  kind: Starter['kind'],
+  name: string,
+): Promise<void> => {
+  const { text, out, err } = invocation;
+  const genesis = await tryFindGenesis(invocation);
+  const rules = genesis && (await rulesInForce(invocation, genesis));
+  const baseCatalogue = async () => {
+    if (!rules)
+      throw new ScsError(
+        'GenesisMissing',
+        'A file of changes needs the catalogue that it changes. Give --genesis FILE or a cluster.',
+      );
+    return rules.catalogue;
+  };
+  const catalogue = (await catalogueOption(invocation, baseCatalogue)) ?? rules?.catalogue;
+
+  const starter = {
+    kind,
+    name,
+    namespace: text('namespace'),
+    domain: text('table'),
+    catalogue,
+    minimum: rules?.policy.privacy.minimumResultCardinality ?? DEFAULT_MINIMUM_PEOPLE,
+    isFree: genesis !== undefined && !genesis.chain,
+    maxEpsilon: rules && maxStarterEpsilon(rules),
+    now: invocation.now(),
+  };
+  out(withCatalogueHint({ isCurrent: catalogue !== genesis?.catalogue }, () => starterTask(starter)));
+  if (!catalogue)
+    err('No cluster gave a catalogue. Replace the words in capitals, or give --genesis FILE or --catalogue FILE.');
+};
+
+const helpLine = (kind: string, asks: string): string => `  ${kind.padEnd(21)} ${asks}`;
+const TASK_HELP = Object.entries(starters).map(([kind, { asks }]) => helpLine(kind, asks));
+const JOIN_HELP = Object.entries(JOIN_QUESTIONS).map(([kind, asks]) => helpLine(kind, asks));
+
 const newTask = defineCommand({
   usage: `kubectl symphony new ${KINDS.join('|')} [NAME] > task.yaml`,
-  about: `${Object.entries(starters)
-    .map(([kind, { asks }]) => `  ${kind.padEnd(21)} ${asks}`)
-    .join('\n')}
+  about: `${TASK_HELP.join('\n')}
 
 The manifest uses attributes of the catalogue in force, and lists the others in a comment.
 
 kubectl symphony new ${JOIN_STARTERS.join('|')} > question.sql
 
-${Object.entries(JOIN_QUESTIONS)
-  .map(([kind, asks]) => `  ${kind.padEnd(21)} ${asks}`)
-  .join('\n')}
+${JOIN_HELP.join('\n')}
 
 These match people across Vaults by an identifier. kubectl symphony sql -f question.sql asks them.
 
@@ -86,10 +123,9 @@ kubectl symphony new cohort > cohort.sql
   },
   arguments: 2,
   run: async (invocation) => {
-    const { text, out, err } = invocation;
     const [kind = '', name = `my-${kind}`] = invocation.positionals;
     if (kind === 'study') return printStudy(invocation);
-    if (kind === 'study-schema') return out(JSON.stringify(studyJsonSchema(), null, 2));
+    if (kind === 'study-schema') return invocation.out(JSON.stringify(studyJsonSchema(), null, 2));
     if (kind === 'cohort' || isJoinKind(kind)) return printStatements(invocation, kind);
     if (['catalogue', 'table', 'domain'].includes(kind))
       throw new UsageError('To describe a table, run kubectl symphony table new NAME --from FILE.');
@@ -98,32 +134,7 @@ kubectl symphony new cohort > cohort.sql
       throw new UsageError(
         `What kind of task? Give one of ${[...KINDS, ...JOIN_STARTERS, 'cohort', 'study'].join(', ')}.`,
       );
-    const genesis = await tryFindGenesis(invocation);
-    const rules = genesis && (await rulesInForce(invocation, genesis));
-    const baseCatalogue = async () => {
-      if (!rules)
-        throw new ScsError(
-          'GenesisMissing',
-          'A file of changes needs the catalogue that it changes. Give --genesis FILE or a cluster.',
-        );
-      return rules.catalogue;
-    };
-    const catalogue = (await catalogueOption(invocation, baseCatalogue)) ?? rules?.catalogue;
-    const minimum = rules?.policy.privacy.minimumResultCardinality ?? 20;
-    const starter = {
-      kind,
-      name,
-      namespace: text('namespace'),
-      domain: text('table'),
-      catalogue,
-      minimum,
-      isFree: genesis !== undefined && !genesis.chain,
-      maxEpsilon: rules && maxStarterEpsilon(rules),
-      now: invocation.now(),
-    };
-    out(withCatalogueHint({ isCurrent: catalogue !== genesis?.catalogue }, () => starterTask(starter)));
-    if (!catalogue)
-      err('No cluster gave a catalogue. Replace the words in capitals, or give --genesis FILE or --catalogue FILE.');
+    return printManifest(invocation, kind, name);
   },
 });
 export { newTask as new };

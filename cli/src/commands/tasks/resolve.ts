@@ -10,8 +10,9 @@ import {
   quorumOfAll,
   readManifest,
   withQuorum,
+  type VaultAvailability,
 } from '@scs/client/tasks';
-import { connect, findGenesis, isOffline } from '@scs/client/cluster';
+import { connect, findGenesis, isOffline, type FoundGenesis } from '@scs/client/cluster';
 import { readPublicFile } from '@scs/client/core';
 import { explainJson, manifestLines } from '@scs/client/sql';
 import {
@@ -24,12 +25,59 @@ import {
   withAvailability,
   planManifest,
   resolveSpec,
+  type ResolvedTask,
 } from '@scs/client/submit';
-import { defineCommand, outputOption } from '../../shell/command.ts';
-import { readManifestFile } from '../../shell/manifest-file.ts';
+import { defineCommand, outputOption, type Invocation } from '../../shell/command.ts';
+import { readManifestFile, type ManifestText } from '../../shell/manifest-file.ts';
 import { formatOf, GENESIS_OPTIONS, KUBE_OPTIONS } from '../../shell/options.ts';
 import { RESOLUTION_OPTIONS, planOptions } from '../../task/manifest-options.ts';
 import { BOUND_OPTIONS, MANIFEST_ACCURACY_OPTIONS } from '../../sql/options.ts';
+
+type ManifestToPlan = Parameters<typeof planManifest>[1];
+
+/** Parses a manifest, and fills in what signing would add. Unknown values get placeholders. */
+const completeManifest = async (
+  invocation: Invocation<'keys'>,
+  { file, yaml }: ManifestText,
+  genesis: FoundGenesis['genesis'],
+): Promise<ManifestToPlan> => {
+  const manifest = readManifest(yaml, file);
+  const deadlineSeconds = isOffline(invocation)
+    ? longestDeadline(genesis.policy)
+    : await fetchLongestDeadline(invocation, genesis);
+  const keys = invocation.text('keys');
+  const submitter = keys === undefined ? undefined : (await readPublicFile(keys)).address;
+  const defaults = {
+    ...PLACEHOLDER_SUBMITTER,
+    ...(submitter && { submitter }),
+    ...(deadlineSeconds && { deadlineSeconds }),
+  };
+  const { name, namespace } = manifest.metadata;
+  return {
+    spec: completeSpec(manifest, defaults, file),
+    file,
+    name,
+    namespace: invocation.text('namespace') ?? namespace,
+    asksAll: asksAllVaults(manifest.spec),
+    models: modelsOfManifest(manifest.spec, file),
+  };
+};
+
+/**
+ * Lets the Vaults that the cluster shows decide the price, and the number that `all` stands for.
+ * Without them, that number stays unknown.
+ */
+const applyVaults = (
+  planned: ResolvedTask,
+  vaults: VaultAvailability | undefined,
+  wantedQuorum: number | 'all',
+): { resolved: ResolvedTask; quorum: number | undefined } => {
+  const allVaults = vaults && quorumOfAll(vaults);
+  const quorum = wantedQuorum === 'all' ? allVaults : wantedQuorum;
+  if (!vaults || !quorum) return { resolved: { ...planned, quorum }, quorum };
+  checkQuorum(vaults, quorum, planned.plan);
+  return { resolved: withAvailability(planned, vaults, quorum), quorum };
+};
 
 export const resolve = defineCommand({
   usage: 'kubectl symphony resolve -f task.yaml [--vaults BAND,BAND,...] [--budget] [--keys FOLDER]',
@@ -56,41 +104,20 @@ catalogue and policy are those of that file.`,
   run: async (invocation) => {
     const format = formatOf(invocation, ['text', 'json']);
     const options = planOptions(invocation);
-    const { file, yaml } = await readManifestFile(invocation);
+    const manifestText = await readManifestFile(invocation);
     const { genesis } = await findGenesis(invocation, () => connect(invocation));
-    const manifest = readManifest(yaml, file);
-    const deadlineSeconds = isOffline(invocation)
-      ? longestDeadline(genesis.policy)
-      : await fetchLongestDeadline(invocation, genesis);
-    const keys = invocation.text('keys');
-    const submitter = keys === undefined ? undefined : (await readPublicFile(keys)).address;
-    // Complete the manifest with placeholders, and plan its SQL if it has any.
-    const written = completeSpec(
-      manifest,
-      { ...PLACEHOLDER_SUBMITTER, ...(submitter && { submitter }), ...(deadlineSeconds && { deadlineSeconds }) },
-      file,
-    );
-    const { name, namespace } = manifest.metadata;
-    const toPlan = {
-      spec: written,
-      file,
-      name,
-      namespace: invocation.text('namespace') ?? namespace,
-      asksAll: asksAllVaults(manifest.spec),
-      models: modelsOfManifest(manifest.spec, file),
-    };
-    const { spec, sql } = await planManifest(invocation, toPlan, genesis, 'stand-in', options);
+    const manifest = await completeManifest(invocation, manifestText, genesis);
+    const { spec, sql } = await planManifest(invocation, manifest, genesis, 'stand-in', options);
     const planned = await resolveSpec(invocation, spec, genesis, options);
-    // Where the cluster shows the Vaults, let them decide the quorum and the price.
+
     const asksCluster = !invocation.text('vaults') && !isOffline(invocation);
     const vaults = asksCluster ? await fetchAvailability(invocation, spec, planned) : undefined;
-    const quorum = asksAllVaults(manifest.spec) ? vaults && quorumOfAll(vaults) : spec.coordination.quorum;
-    if (vaults && quorum) checkQuorum(vaults, quorum, planned.plan);
-    const resolved = vaults && quorum ? withAvailability(planned, vaults, quorum) : { ...planned, quorum };
+    const { resolved, quorum } = applyVaults(planned, vaults, manifest.asksAll ? 'all' : spec.coordination.quorum);
     const specWithQuorum = withQuorum(spec, quorum ?? resolved.expected.vaults);
     const budget = invocation.flag('budget')
       ? await budgetOf(connect(invocation), specWithQuorum, resolved, vaults)
       : undefined;
+
     if (format === 'json') {
       const explained = sql && { sql: explainJson(sql.preparation, sql.quoteContext) };
       return invocation.out(resolvedJson({ ...resolved, ...explained }, budget && estimateJson(budget)));

@@ -67,6 +67,12 @@ const OPTIONS = {
 } satisfies Options;
 type Given = InvocationOf<typeof OPTIONS>;
 
+const successLine = (statementCount: number): string =>
+  statementCount === 1
+    ? 'The statement can be asked.'
+    : `All ${statementCount} statements can be asked, as one report.`;
+
+/** `--check` plans the statements, and asks nothing. */
 const check = async (invocation: Given, source: SqlSource, format: string): Promise<void> => {
   const [{ catalogue, policy }, postgres] = await Promise.all([catalogueInUse(invocation), loadPostgres()]);
   const report = planReport(source, catalogue, postgres, todayOption(invocation));
@@ -83,12 +89,7 @@ const check = async (invocation: Given, source: SqlSource, format: string): Prom
     invocation.err(`Warning: ${warning.text}`);
   const shapes = statements.map(({ text, columns }) => ({ sql: text, columns: columns.map(({ name }) => name) }));
   if (format === 'json') invocation.out(JSON.stringify({ statements: shapes }, null, 2));
-  else
-    invocation.out(
-      statements.length === 1
-        ? 'The statement can be asked.'
-        : `All ${statements.length} statements can be asked, as one report.`,
-    );
+  else invocation.out(successLine(statements.length));
 };
 
 const explain = async (invocation: Given, source: SqlSource, format: string): Promise<void> => {
@@ -104,6 +105,38 @@ const explain = async (invocation: Given, source: SqlSource, format: string): Pr
       ? JSON.stringify(explanationOf(quote), null, 2)
       : explainLines(preparation, quoteContext).join('\n'),
   );
+};
+
+const printQuoteWarnings = (invocation: Given, { preparation: { report }, warnings }: Quote): void => {
+  if (report.today) invocation.err(`current_date is ${report.today}.`);
+  for (const warning of warnings) invocation.err(`Warning: ${isBrief(invocation) ? briefText(warning) : warning.text}`);
+};
+
+/** Asks the group, and prints the answer or writes it to --out. */
+const ask = async (
+  invocation: Given,
+  source: SqlSource,
+  format: (typeof FORMATS)[number],
+  options: ReturnType<typeof askOptions>,
+): Promise<void> => {
+  // Called for its check: missing keys are reported before anything else is done.
+  keysOf(invocation);
+  const today = todayOption(invocation);
+  const destination = await destinationOption(invocation, today);
+  const onProgress = progressPrinter(invocation);
+  const answer = await new Session(invocation).ask(source, {
+    ...options,
+    today,
+    onQuote: (quote: Quote) => printQuoteWarnings(invocation, quote),
+    onProgress,
+    waitForApproval: true,
+  });
+  if (!destination) return printAnswer(printerOf(invocation), format, answer);
+
+  const lines: string[] = [];
+  printAnswer({ ...printerOf(invocation), out: (line) => lines.push(`${printable(line)}\n`) }, format, answer);
+  await destination.write(lines.join(''));
+  invocation.err(`Wrote ${destination.name}.`);
 };
 
 const run = async (invocation: Given): Promise<void> => {
@@ -123,27 +156,7 @@ const run = async (invocation: Given): Promise<void> => {
   if (checks) return check(invocation, source, format);
   if (explains) return explain(invocation, source, format);
   if (invocation.text('catalogue') !== undefined) throw new UsageError('--catalogue goes with --check or --explain.');
-  keysOf(invocation);
-  const today = todayOption(invocation);
-  const destination = await destinationOption(invocation, today);
-  const onQuote = ({ preparation: { report }, warnings }: Quote): void => {
-    if (report.today) invocation.err(`current_date is ${report.today}.`);
-    for (const warning of warnings)
-      invocation.err(`Warning: ${isBrief(invocation) ? briefText(warning) : warning.text}`);
-  };
-  const onProgress = progressPrinter(invocation);
-  const answer = await new Session(invocation).ask(source, {
-    ...options,
-    today,
-    onQuote,
-    onProgress,
-    waitForApproval: true,
-  });
-  if (!destination) return printAnswer(printerOf(invocation), format, answer);
-  let text = '';
-  printAnswer({ ...printerOf(invocation), out: (line) => (text += `${printable(line)}\n`) }, format, answer);
-  await destination.write(text);
-  invocation.err(`Wrote ${destination.name}.`);
+  return ask(invocation, source, format, options);
 };
 
 export const sql = defineCommand({

@@ -10,7 +10,7 @@ import { onErrorCode } from '../../shell/errors.ts';
 import { printerOf } from '../../shell/output.ts';
 import { followTaskToEnd, followUnsignedTask } from '../../task/follow-task.ts';
 import { KUBE_OPTIONS } from '../../shell/options.ts';
-import { listRows, listTable, taskTree } from '../../task/task-list.ts';
+import { listRows, listTable, taskTree, type ListRow } from '../../task/task-list.ts';
 
 /** Reads a Task. If the task was deleted while it ran, the error says what it cost. */
 const readTask = (invocation: Invocation, kube: KubeAccess, name: string): Promise<Task> =>
@@ -26,6 +26,8 @@ const showTask = async (invocation: Invocation<'output', 'watch'>, name: string)
   const print = printerOf(invocation, summaryLines);
   const kube = connect(invocation);
   const read = () => readTask(invocation, kube, name);
+  // Reading a Task that is not signed yet throws. `orUnsigned` turns that error into a description
+  // of the Task, which has no spec.
   if (invocation.flag('watch')) {
     const unsigned = await followTaskToEnd(invocation, read).catch(orUnsigned);
     if (unsigned) await followUnsignedTask(invocation, () => read().catch(orUnsigned));
@@ -43,20 +45,26 @@ const showTask = async (invocation: Invocation<'output', 'watch'>, name: string)
 /** Each poll lists all tasks, so a long list is polled less often. */
 const pauseMs = (tasks: number): number => 1_000 + 5 * tasks;
 
+/** Prints the rows that are new or have other news, and then the names of deleted tasks. */
+const printChanges = (out: Invocation['out'], before: readonly ListRow[], after: readonly ListRow[]): void => {
+  const earlierNews = new Map(before.map(({ name, news }) => [name, news]));
+  const linesBelowHeader = alignColumns(listTable(after)).slice(1);
+  for (const [i, { name, news }] of after.entries()) {
+    if (earlierNews.get(name) !== news) out(linesBelowHeader[i]!);
+    earlierNews.delete(name);
+  }
+  for (const name of earlierNews.keys()) out(`${name}  deleted`);
+};
+
 /** Polls the tasks until the command is interrupted, and prints each row that changed. */
 const watchList = async ({ out, now, signal }: Invocation, kube: KubeAccess, first: readonly Task[]): Promise<void> => {
   let rows = listRows(taskTree(first), now());
   for (;;) {
     await sleep(pauseMs(rows.length), signal);
     if (signal.aborted) return;
-    const before = new Map(rows.map(({ name, news }) => [name, news]));
-    rows = listRows(taskTree(await kube.tasks(kube.namespace)), now());
-    const [, ...lines] = alignColumns(listTable(rows));
-    for (const [i, { name, news }] of rows.entries()) {
-      if (before.get(name) !== news) out(lines[i]!);
-      before.delete(name);
-    }
-    for (const name of before.keys()) out(`${name}  deleted`);
+    const latest = listRows(taskTree(await kube.tasks(kube.namespace)), now());
+    printChanges(out, rows, latest);
+    rows = latest;
   }
 };
 

@@ -1,11 +1,19 @@
 /** `verify` checks a task's chain of proof on this machine. */
 import { existsSync, statSync } from 'node:fs';
 import { ScsError, UsageError } from '@scs/client/core';
-import { generationOf, type FoundGenesis } from '@scs/client/cluster';
-import { failedChecks, passedChecks, SOURCE, verifyProof, type ProofCheck } from '@scs/client/tasks';
+import { generationOf } from '@scs/client/cluster';
+import {
+  failedChecks,
+  passedChecks,
+  SOURCE,
+  verifyProof,
+  type ProofCheck,
+  type TaskProof,
+  type VerifiedProof,
+} from '@scs/client/tasks';
 import { pilotSentences } from '@scs/protocol/governance';
 import { proofLoader, SAVED_OPTION } from '../../task/proof-option.ts';
-import { defineCommand, outputOption } from '../../shell/command.ts';
+import { defineCommand, outputOption, type Invocation } from '../../shell/command.ts';
 import { formatOf, GENESIS_OPTIONS, KUBE_OPTIONS } from '../../shell/options.ts';
 
 export const verify = defineCommand({
@@ -45,31 +53,13 @@ In a study's folder it checks every step, and computes the report again. Exit co
     const oldKeys = invocation.texts('old-keys');
     const isFolder = existsSync(path) && statSync(path).isDirectory();
     if (isFolder && repository) throw new UsageError(`--rebuild takes one result. Give a file of ${path}/tasks.`);
-    const { found, genesis, checks } = isFolder
-      ? await (await import('../../study/verify-folder.ts')).verifyFolder(invocation, path, oldKeys)
-      : await verifyProof(
-          invocation,
-          loadProof,
-          repository === undefined
-            ? undefined
-            : async (builds) =>
-                (await import('../../source/rebuild.ts')).rebuildProblem(builds, repository, invocation),
-        );
-    const knownGeneration = generationOf(found.genesis);
-    const latestGeneration = generationOf(genesis);
-    const source =
-      latestGeneration > knownGeneration
-        ? `${found.source}, followed from generation ${knownGeneration} to generation ${latestGeneration} of the masters`
-        : found.source;
-    const output = {
-      genesis: found.source,
-      pinned: found.pinned,
-      profile: genesis.profile,
-      generation: Number(latestGeneration),
-      checks,
-    };
-    if (format === 'json') invocation.out(JSON.stringify(output, null, 2));
-    else invocation.out([...formatChecks(checks, { ...found, source }), ...pilotSentences(genesis)].join('\n'));
+
+    const verified = isFolder
+      ? await verifyStudy(invocation, path, oldKeys)
+      : await verifyResult(invocation, loadProof, repository);
+    invocation.out(format === 'json' ? reportJson(verified) : reportLines(verified).join('\n'));
+
+    const { checks } = verified;
     const problems = failedChecks(checks);
     if (problems.length > 0)
       throw new ScsError(
@@ -86,38 +76,96 @@ In a study's folder it checks every step, and computes the report again. Exit co
   },
 });
 
-const namesOf = (checks: readonly ProofCheck[]): string => [...new Set(checks.map((check) => check.name))].join(', ');
-/** Returns a heading if this check begins another round of a training. */
-const headingOf = ({ round }: ProofCheck, before: ProofCheck | undefined): string[] =>
-  round === before?.round ? [] : [round === undefined ? 'the training' : `round ${round}`];
-const statusMarkOf = ({ problem, skipped }: ProofCheck): string =>
-  problem !== undefined ? 'FAIL' : skipped !== undefined ? '-   ' : 'ok  ';
+const verifyStudy = async (
+  invocation: Invocation,
+  folder: string,
+  oldKeys: readonly string[],
+): Promise<VerifiedProof> => {
+  const { verifyFolder } = await import('../../study/verify-folder.ts');
+  return verifyFolder(invocation, folder, oldKeys);
+};
 
-/** Formats one line per check, followed by the limits of the proof. */
-const formatChecks = (
-  allChecks: readonly ProofCheck[],
-  { source, pinned }: Pick<FoundGenesis, 'source' | 'pinned'>,
-): string[] => {
-  const checks = allChecks.filter((check) => check.name !== SOURCE);
-  const width = Math.max(...checks.map((check) => check.name.length));
-  const independent = passedChecks(checks).filter((check) => check.basis !== 'attestation');
-  const attested = passedChecks(checks).filter((check) => check.basis === 'attestation');
+/** Checks one result. With a repository, it also rebuilds the enclaves from their commit. */
+const verifyResult = (
+  invocation: Invocation<'initdata'>,
+  loadProof: () => Promise<TaskProof>,
+  repository: string | undefined,
+): Promise<VerifiedProof> => {
+  if (repository === undefined) return verifyProof(invocation, loadProof);
+  return verifyProof(invocation, loadProof, async (builds) => {
+    const { rebuildProblem } = await import('../../source/rebuild.ts');
+    return rebuildProblem(builds, repository, invocation);
+  });
+};
+
+const reportJson = ({ found, genesis, checks }: VerifiedProof): string => {
+  const output = {
+    genesis: found.source,
+    pinned: found.pinned,
+    profile: genesis.profile,
+    generation: Number(generationOf(genesis)),
+    checks,
+  };
+  return JSON.stringify(output, null, 2);
+};
+
+const reportLines = (verified: VerifiedProof): string[] => {
+  const proofChecks = verified.checks.filter((check) => check.name !== SOURCE);
+  const sourceChecks = verified.checks.filter((check) => check.name === SOURCE);
   return [
-    `genesis from ${source}${pinned ? '' : ': believed as the API server gives it; pin it with --genesis FILE'}`,
-    ...checks.flatMap((check, i) => [
-      ...headingOf(check, checks[i - 1]),
-      `${statusMarkOf(check)} ${check.name.padEnd(width)}  ${check.basis.padEnd(13)}  ${check.problem ?? check.skipped ?? check.proves}`,
-    ]),
-    ...(attested.length === 0
-      ? []
-      : [
-          `Without trusting any enclave hold: ${namesOf(independent)}.`,
-          `On attestation alone rest: ${namesOf(attested)}. Certificates are two masters' word: they hold though one of the three lies.`,
-        ]),
-    ...allChecks
-      .filter((check) => check.name === SOURCE)
-      .map((check) =>
-        check.problem ? `FAIL ${SOURCE}  ${check.problem}.` : `Source: ${check.skipped ?? check.proves}.`,
-      ),
+    genesisLine(verified),
+    ...checkLines(proofChecks),
+    ...trustLines(proofChecks),
+    ...sourceChecks.map(sourceLine),
+    ...pilotSentences(verified.genesis),
   ];
 };
+
+/** Says where the genesis came from, and whether the masters have changed since. */
+const genesisLine = ({ found, genesis }: VerifiedProof): string => {
+  const knownGeneration = generationOf(found.genesis);
+  const latestGeneration = generationOf(genesis);
+  let line = `genesis from ${found.source}`;
+  if (latestGeneration > knownGeneration)
+    line += `, followed from generation ${knownGeneration} to generation ${latestGeneration} of the masters`;
+  if (!found.pinned) line += ': believed as the API server gives it; pin it with --genesis FILE';
+  return line;
+};
+
+const namesOf = (checks: readonly ProofCheck[]): string => [...new Set(checks.map((check) => check.name))].join(', ');
+
+const statusMarkOf = ({ problem, skipped }: ProofCheck): string => {
+  if (problem !== undefined) return 'FAIL';
+  return skipped === undefined ? 'ok  ' : '-   ';
+};
+
+const BASIS_WIDTH = 'recomputation'.length;
+
+/** Formats one line per check, with a heading wherever another round of a training begins. */
+const checkLines = (checks: readonly ProofCheck[]): string[] => {
+  const nameWidth = Math.max(...checks.map((check) => check.name.length));
+  const lines: string[] = [];
+  let previousRound: number | undefined;
+  for (const check of checks) {
+    const { name, basis, round } = check;
+    if (round !== previousRound) lines.push(round === undefined ? 'the training' : `round ${round}`);
+    previousRound = round;
+    const outcome = check.problem ?? check.skipped ?? check.proves;
+    lines.push(`${statusMarkOf(check)} ${name.padEnd(nameWidth)}  ${basis.padEnd(BASIS_WIDTH)}  ${outcome}`);
+  }
+  return lines;
+};
+
+/** Says which of the passed checks depend on trust in an enclave, if any does. */
+const trustLines = (checks: readonly ProofCheck[]): string[] => {
+  const independent = passedChecks(checks).filter((check) => check.basis !== 'attestation');
+  const attested = passedChecks(checks).filter((check) => check.basis === 'attestation');
+  if (attested.length === 0) return [];
+  return [
+    `Without trusting any enclave hold: ${namesOf(independent)}.`,
+    `On attestation alone rest: ${namesOf(attested)}. Certificates are two masters' word: they hold though one of the three lies.`,
+  ];
+};
+
+const sourceLine = (check: ProofCheck): string =>
+  check.problem ? `FAIL ${SOURCE}  ${check.problem}.` : `Source: ${check.skipped ?? check.proves}.`;
