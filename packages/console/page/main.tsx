@@ -1,5 +1,5 @@
 /** The page's layout and its routing. */
-import { render } from 'preact';
+import { render, type ComponentChildren } from 'preact';
 import { Budget } from './budget.tsx';
 import { DashboardPage } from './dashboard/dashboard-page.tsx';
 import { FormPage } from './form/form-page.tsx';
@@ -27,7 +27,11 @@ const IN_TRIAL = new Set(['sql', 'dashboard']);
 /** Bookmarks may have the earlier name of the health screen. */
 const pathOf = (hash: string): readonly string[] => (hash === '#/run' ? ['health'] : hash.split('/').slice(1));
 
-const Screen = ({ path: [screen, namespace, name], session, tasks }: Around & { readonly path: readonly string[] }) => {
+const Screen = ({
+  path: [screen, namespace, name],
+  session,
+  tasks,
+}: Around & { readonly path: readonly string[] }): ComponentChildren => {
   if (screen === 'dashboard') return <DashboardPage session={session} tasks={tasks} />;
   if (screen === 'sql' || session.trial) return <SqlPage session={session} tasks={tasks} />;
   if (screen === 'ask') return <FormPage session={session} tasks={tasks} />;
@@ -40,7 +44,34 @@ const Screen = ({ path: [screen, namespace, name], session, tasks }: Around & { 
   );
 };
 
-const Console = () => {
+interface NavigationProps {
+  /** The screen that the address names, if any. */
+  readonly chosen: string | undefined;
+  readonly isTrial: boolean;
+  readonly hasMoney: boolean;
+  readonly seesHealth: boolean;
+}
+const Navigation = ({ chosen, isTrial, hasMoney, seesHealth }: NavigationProps): ComponentChildren => {
+  const current = chosen ?? (isTrial ? 'sql' : 'tasks');
+  const isOffered = (screen: string): boolean => {
+    if (isTrial) return IN_TRIAL.has(screen);
+    if (screen === 'money') return hasMoney;
+    if (screen === 'health') return seesHealth;
+    return true;
+  };
+  const offered = Object.entries(SCREENS).filter(([screen]) => isOffered(screen));
+  return (
+    <nav>
+      {offered.map(([screen, label]) => (
+        <a key={screen} href={`#/${screen}`} aria-current={screen === current && 'page'}>
+          {label}
+        </a>
+      ))}
+    </nav>
+  );
+};
+
+const Console = (): ComponentChildren => {
   const path = pathOf(useHash());
   const tasks = useTasks();
   const { value: session, problem } = useApi('session');
@@ -48,6 +79,8 @@ const Console = () => {
   // While the cluster is away, nobody's rights are known, and its health is of most interest.
   const seesHealth = rights.value?.health ?? rights.problem !== undefined;
   const hasMoney = session !== undefined && !session.chainless;
+  const isTrial = Boolean(session?.trial);
+  const actor = session && 'value' in session.actor ? session.actor.value : undefined;
   return (
     <HasMoney.Provider value={hasMoney}>
       <header class="pinned">
@@ -55,25 +88,11 @@ const Console = () => {
           <img src="icon.svg" alt="" width={26} height={26} />
           Symphony
         </p>
-        <nav>
-          {Object.entries(SCREENS).map(
-            ([screen, label]) =>
-              (!session?.trial || IN_TRIAL.has(screen)) &&
-              (screen !== 'money' || hasMoney) &&
-              (screen !== 'health' || seesHealth) && (
-                <a
-                  href={`#/${screen}`}
-                  aria-current={screen === (path[0] ?? (session?.trial ? 'sql' : 'tasks')) && 'page'}
-                >
-                  {label}
-                </a>
-              ),
-          )}
-        </nav>
-        {session && !session.trial && 'value' in session.actor && <Budget tasks={tasks} />}
+        <Navigation chosen={path[0]} isTrial={isTrial} hasMoney={hasMoney} seesHealth={seesHealth} />
+        {actor && !isTrial && <Budget tasks={tasks} />}
         {session && (
           <p class="who quiet">
-            <b>{'value' in session.actor ? session.actor.value.name : 'No keys'}</b> · {session.context}
+            <b>{actor ? actor.name : 'No keys'}</b> · {session.context}
           </p>
         )}
       </header>

@@ -16,7 +16,7 @@ interface Titled {
  * The heading takes the focus, so that keyboards and screen readers start at the top of a new
  * screen.
  */
-export const Heading = ({ title, beside, children }: Titled) => {
+export const Heading = ({ title, beside, children }: Titled): ComponentChildren => {
   const heading = useRef<HTMLHeadingElement>(null);
   useEffect(() => {
     document.title = `${title} · Symphony`;
@@ -36,7 +36,7 @@ export const Heading = ({ title, beside, children }: Titled) => {
   );
 };
 
-export const Card = ({ title, beside, children }: Titled) => (
+export const Card = ({ title, beside, children }: Titled): ComponentChildren => (
   <section class="card" aria-label={title}>
     <div class="spread">
       <h2>{title}</h2>
@@ -51,7 +51,7 @@ interface FoldedProps extends Pick<Titled, 'title' | 'children'> {
   readonly hint?: string | undefined;
   readonly onToggle?: (isOpen: boolean) => void;
 }
-export const Folded = ({ title, hint, onToggle, children }: FoldedProps) => (
+export const Folded = ({ title, hint, onToggle, children }: FoldedProps): ComponentChildren => (
   <section class="folded" aria-label={title}>
     <details onToggle={(event) => onToggle?.(event.currentTarget.open)}>
       <summary>
@@ -62,10 +62,15 @@ export const Folded = ({ title, hint, onToggle, children }: FoldedProps) => (
   </section>
 );
 
-export const Paragraphs = ({ of, class: className }: { readonly of: readonly string[]; readonly class?: string }) =>
-  of.map((text) => <p class={className}>{text}</p>);
+export const Paragraphs = ({
+  of,
+  class: className,
+}: {
+  readonly of: readonly string[];
+  readonly class?: string;
+}): ComponentChildren => of.map((text) => <p class={className}>{text}</p>);
 
-export const Waiting = ({ children }: { readonly children: ComponentChildren }) => (
+export const Waiting = ({ children }: { readonly children: ComponentChildren }): ComponentChildren => (
   <p class="row quiet" role="status">
     <StatusMark mood="waiting" />
     {children}
@@ -77,7 +82,11 @@ interface LoadedViewProps<T> {
   readonly children: (value: T) => ComponentChildren;
 }
 /** Shows the progress, the problem, and the last value. */
-export const LoadedView = <T,>({ loaded: { value, problem }, doing, children }: LoadedViewProps<T>) => (
+export const LoadedView = <T,>({
+  loaded: { value, problem },
+  doing,
+  children,
+}: LoadedViewProps<T>): ComponentChildren => (
   <>
     <ProblemNotice problem={problem} />
     {value === undefined ? !problem && <Waiting>{doing}…</Waiting> : children(value)}
@@ -85,14 +94,14 @@ export const LoadedView = <T,>({ loaded: { value, problem }, doing, children }: 
 );
 
 const MARKS = {
-  good: ['fine', 'm6 10.5 3 3 5-6.5'],
-  bad: ['failed', 'm7 7 6 6m0-6-6 6'],
-  waiting: ['waiting', 'M10 5.5V10l3 2'],
-  idle: ['open', 'M7 10h6'],
+  good: { label: 'fine', path: 'm6 10.5 3 3 5-6.5' },
+  bad: { label: 'failed', path: 'm7 7 6 6m0-6-6 6' },
+  waiting: { label: 'waiting', path: 'M10 5.5V10l3 2' },
+  idle: { label: 'open', path: 'M7 10h6' },
 } as const;
-export const StatusMark = ({ mood }: { readonly mood: StatusTone }) => (
-  <svg class={`mark ${mood}`} viewBox="0 0 20 20" role="img" aria-label={MARKS[mood][0]}>
-    <path d={MARKS[mood][1]} />
+export const StatusMark = ({ mood }: { readonly mood: StatusTone }): ComponentChildren => (
+  <svg class={`mark ${mood}`} viewBox="0 0 20 20" role="img" aria-label={MARKS[mood].label}>
+    <path d={MARKS[mood].path} />
   </svg>
 );
 interface StatusLineProps {
@@ -100,7 +109,11 @@ interface StatusLineProps {
   readonly href?: string;
   readonly children?: ComponentChildren;
 }
-export const StatusLine = ({ of: { name, mood, message, reason }, href, children }: StatusLineProps) => (
+export const StatusLine = ({
+  of: { name, mood, message, reason },
+  href,
+  children,
+}: StatusLineProps): ComponentChildren => (
   <li>
     <StatusMark mood={mood} />
     <div>
@@ -113,9 +126,11 @@ export const StatusLine = ({ of: { name, mood, message, reason }, href, children
 );
 export const statusLines = (statuses: readonly HealthStatus[]) => statuses.map((one) => <StatusLine of={one} />);
 
-export const toneOfState = (state: string): StatusTone =>
-  state === 'completed' ? 'good' : state === 'rejected' || state === 'timed_out' ? 'bad' : 'waiting';
-export const StateBadge = ({ state }: { readonly state: string }) => (
+export const toneOfState = (state: string): StatusTone => {
+  if (state === 'completed') return 'good';
+  return state === 'rejected' || state === 'timed_out' ? 'bad' : 'waiting';
+};
+export const StateBadge = ({ state }: { readonly state: string }): ComponentChildren => (
   <span class={`badge ${toneOfState(state)}`}>{capitalizeFirst(humanize(state))}</span>
 );
 
@@ -124,7 +139,7 @@ interface FigureProps {
   readonly value: string;
   readonly children?: ComponentChildren;
 }
-export const Figure = ({ name, value, children }: FigureProps) => (
+export const Figure = ({ name, value, children }: FigureProps): ComponentChildren => (
   <div class="figure">
     {name && <h3>{name}</h3>}
     <strong>{value}</strong>
@@ -136,7 +151,7 @@ interface MeterProps {
   readonly share: number;
   readonly text: string;
 }
-export const Meter = ({ label, share, text }: MeterProps) => (
+export const Meter = ({ label, share, text }: MeterProps): ComponentChildren => (
   <div class="meter">
     <p class="spread">
       <span>{label}</span>
@@ -147,7 +162,7 @@ export const Meter = ({ label, share, text }: MeterProps) => (
     </div>
   </div>
 );
-export const FactList = ({ rows }: { readonly rows: TableRows }) => (
+export const FactList = ({ rows }: { readonly rows: TableRows }): ComponentChildren => (
   <dl>
     {rows.map(([name, value]) => (
       <>
@@ -175,7 +190,7 @@ export const usePagedItems = <T,>(items: readonly T[], atFirst = PAGE_SIZE) => {
   );
   return [items.slice(0, shownCount), moreButton] as const;
 };
-export const Grid = ({ table: [head = [], ...rows] }: { readonly table: TableRows }) => {
+export const Grid = ({ table: [head = [], ...rows] }: { readonly table: TableRows }): ComponentChildren => {
   const [visibleRows, moreButton] = usePagedItems(rows);
   return (
     <>
@@ -208,7 +223,7 @@ interface SwitchProps<T> {
   readonly chosen: T;
   readonly choose: (option: T) => void;
 }
-export const Switch = <T extends string>({ label, options, chosen, choose }: SwitchProps<T>) => (
+export const Switch = <T extends string>({ label, options, chosen, choose }: SwitchProps<T>): ComponentChildren => (
   <div class="switch" role="group" aria-label={label}>
     {options.map((option) => (
       <button aria-pressed={option === chosen} onClick={() => choose(option)}>
@@ -218,9 +233,9 @@ export const Switch = <T extends string>({ label, options, chosen, choose }: Swi
   </div>
 );
 
-export const PrintButton = () => <button onClick={() => print()}>Print</button>;
+export const PrintButton = (): ComponentChildren => <button onClick={() => print()}>Print</button>;
 
-export const Yaml = ({ text }: { readonly text: string }) => {
+export const Yaml = ({ text }: { readonly text: string }): ComponentChildren => {
   const [copied, setCopied] = useState<string>();
   const copy = () => void navigator.clipboard.writeText(`${text}\n`).then(() => setCopied(text));
   return (

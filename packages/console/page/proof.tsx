@@ -1,6 +1,7 @@
 /** The checks of a result's proof. */
+import type { ComponentChildren } from 'preact';
 import { useState } from 'preact/hooks';
-import type { ProofView, TaskName } from '../src/api.ts';
+import type { ProofView, StatusTone, TaskName } from '../src/api.ts';
 import { formatCount } from './format.ts';
 import { Folded, LoadedView, StatusLine } from './parts.tsx';
 import { useApi } from './server.ts';
@@ -13,42 +14,57 @@ const tallyText = (checks: ProofView['checks']): string => {
   const { good = [], bad = [], idle = [] } = Object.groupBy(checks, ({ mood }) => mood);
   if (bad.length > 0)
     return `${bad.length} of ${formatCount(checks.length, 'check')} failed. Do not rely on this result.`;
-  return `${good.length} of ${formatCount(checks.length, 'check')} hold${idle.length > 0 ? `; ${idle.length} could not be made` : ''}.`;
+  const skipped = idle.length > 0 ? `; ${idle.length} could not be made` : '';
+  return `${good.length} of ${formatCount(checks.length, 'check')} hold${skipped}.`;
 };
 export const verdictOf = ({ checks, simulated, pilot }: ProofView, caveat = 'The enclaves are simulated.'): string =>
-  `${tallyText(checks)}${simulated ? ` ${pilot ?? caveat}` : ''}`;
+  simulated ? `${tallyText(checks)} ${pilot ?? caveat}` : tallyText(checks);
 const hasFailed = (checks: ProofView['checks']): boolean => checks.some(({ mood }) => mood === 'bad');
 
-export const CheckList = (proof: ProofView) => {
-  const { checks, pinned, simulated, problem } = proof;
+const toneOf = ({ checks, simulated }: ProofView): StatusTone => {
+  if (hasFailed(checks)) return 'bad';
+  return simulated ? 'waiting' : 'good';
+};
+
+interface CheckGroupProps {
+  /** The round of a training. Checks that belong to no round are never folded. */
+  readonly round: number | undefined;
+  readonly checks: ProofView['checks'];
+}
+const CheckGroup = ({ round, checks }: CheckGroupProps): ComponentChildren => {
+  const list = (
+    <ol class="lines checks">
+      {checks.map((check) => (
+        <StatusLine of={check}>
+          <span class="basis quiet">by {check.basis}</span>
+        </StatusLine>
+      ))}
+    </ol>
+  );
+  if (round === undefined) return list;
+  return (
+    <details open={hasFailed(checks)}>
+      <summary>
+        Round {round}: {tallyText(checks)}
+      </summary>
+      {list}
+    </details>
+  );
+};
+
+export const CheckList = (proof: ProofView): ComponentChildren => {
+  const { checks, pinned, problem } = proof;
+  const byRound = Map.groupBy(checks, ({ round }) => round);
   return (
     <>
-      <p class={`verdict ${hasFailed(checks) ? 'bad' : simulated ? 'waiting' : 'good'}`} role="status">
+      <p class={`verdict ${toneOf(proof)}`} role="status">
         {verdictOf(proof, SIMULATED)}
       </p>
       {!pinned && <p class="quiet">This trusts the cluster's genesis. Pin it with --genesis FILE.</p>}
       <ProblemNotice problem={problem} />
-      {[...Map.groupBy(checks, ({ round }) => round)].map(([round, roundChecks]) => {
-        const list = (
-          <ol class="lines checks">
-            {roundChecks.map((check) => (
-              <StatusLine of={check}>
-                <span class="basis quiet">by {check.basis}</span>
-              </StatusLine>
-            ))}
-          </ol>
-        );
-        return round === undefined ? (
-          list
-        ) : (
-          <details open={hasFailed(roundChecks)}>
-            <summary>
-              Round {round}: {tallyText(roundChecks)}
-            </summary>
-            {list}
-          </details>
-        );
-      })}
+      {[...byRound].map(([round, roundChecks]) => (
+        <CheckGroup round={round} checks={roundChecks} />
+      ))}
     </>
   );
 };
@@ -57,7 +73,7 @@ interface ProofProps {
   readonly named: TaskName;
   readonly version: string;
 }
-const Checks = ({ named, version }: ProofProps) => (
+const Checks = ({ named, version }: ProofProps): ComponentChildren => (
   <LoadedView
     loaded={useApi('proof', named, { version })}
     doing="Checking signatures, certificates and sums on this machine"
@@ -67,7 +83,7 @@ const Checks = ({ named, version }: ProofProps) => (
 );
 
 /** The folded section on a proof. The checks run each time that it is unfolded. */
-export const Proof = (props: ProofProps) => {
+export const Proof = (props: ProofProps): ComponentChildren => {
   const [isOpen, setOpen] = useState(false);
   return (
     <Folded title="Proof" hint="Check each link on this machine, from the signature on" onToggle={setOpen}>

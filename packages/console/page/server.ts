@@ -3,7 +3,7 @@
  * cookie would be sent to every port of 127.0.0.1.
  */
 import { useEffect, useState } from 'preact/hooks';
-import type { ConsoleApi, ApiProblem, ApiReply, TaskRow } from '../src/api.ts';
+import type { ConsoleApi, ApiProblem, ApiReply, TaskChanges, TaskRow } from '../src/api.ts';
 import type { OwnerApi } from '../src/owner/api.ts';
 
 type Api = ConsoleApi & OwnerApi;
@@ -43,20 +43,23 @@ export const callApi = async <Name extends keyof Api>(
   }
 };
 
-const pause = (ms: number) => new Promise((resolve) => setTimeout(resolve, ms));
+const HIDDEN_TAB_PAUSE_MS = 500;
+const pause = (ms: number): Promise<void> => new Promise((resolve) => setTimeout(resolve, ms));
 /**
  * Runs `step` after `firstMs`, and again after each delay that it returns. A hidden tab pauses.
  * Returns a function that stops it.
  */
 const startPolling = (step: (signal: AbortSignal) => Promise<number | undefined>, firstMs = 0): (() => void) => {
   const stop = new AbortController();
-  void (async () => {
-    for (let ms: number | undefined = firstMs; ms !== undefined && !stop.signal.aborted;) {
-      await pause(ms);
+  const poll = async (): Promise<void> => {
+    let pauseMs: number | undefined = firstMs;
+    while (pauseMs !== undefined && !stop.signal.aborted) {
+      await pause(pauseMs);
       if (stop.signal.aborted) return;
-      ms = document.hidden ? 500 : await step(stop.signal);
+      pauseMs = document.hidden ? HIDDEN_TAB_PAUSE_MS : await step(stop.signal);
     }
-  })();
+  };
+  void poll();
   return () => stop.abort();
 };
 
@@ -71,6 +74,7 @@ interface Polling<T> {
   readonly everyMs?: number;
   /** Ends the polling by `everyMs`. */
   readonly until?: (value: T) => boolean;
+  /** The wait before the first call, so that typing does not send a call for each key. */
   readonly delayMs?: number;
   readonly version?: unknown;
 }
@@ -90,7 +94,8 @@ export const useApi = <Name extends keyof Api>(
       startPolling(async (signal) => {
         const reply = await callApi(name, input, signal);
         if (!signal.aborted) setState(({ value }) => ({ value, ...reply, key }));
-        return 'problem' in reply ? RETRY_MS : until?.(reply.value) ? undefined : everyMs;
+        if ('problem' in reply) return RETRY_MS;
+        return until?.(reply.value) ? undefined : everyMs;
       }, delayMs),
     [key],
   );
@@ -100,6 +105,7 @@ export const useApi = <Name extends keyof Api>(
 export interface TaskListState {
   /** Newest first. */
   readonly rows: readonly TaskRow[];
+  /** Whether the server has read the whole list once. */
   readonly listed: boolean;
   readonly problem?: ApiProblem | undefined;
 }
@@ -108,38 +114,63 @@ export interface Around {
   readonly session: ApiOutput<'session'>;
   readonly tasks: TaskListState;
 }
-/** Where a context names no namespace, the one of the submitter's last task is taken. */
-export const defaultNamespace = ({ session: { namespace }, tasks }: Around) =>
-  namespace === 'default'
-    ? {
-        namespace: tasks.rows.find(({ mine }) => mine)?.namespace ?? namespace,
-        isSettled: tasks.listed || tasks.problem !== undefined,
-      }
-    : { namespace, isSettled: true };
+/**
+ * Where the kubeconfig's context names no namespace, takes that of the submitter's last task. The
+ * answer is settled once the list of tasks has arrived or failed.
+ */
+export const defaultNamespace = ({ session, tasks }: Around): { namespace: string; isSettled: boolean } => {
+  const { namespace } = session;
+  if (namespace !== 'default') return { namespace, isSettled: true };
+  return {
+    namespace: tasks.rows.find(({ mine }) => mine)?.namespace ?? namespace,
+    isSettled: tasks.listed || tasks.problem !== undefined,
+  };
+};
 
-/** Keeps the list of tasks current by polling for changes. Each step returns its pause in ms. */
+const newestFirst = (a: TaskRow, b: TaskRow): number => {
+  if (a.created === b.created) return 0;
+  return a.created < b.created ? 1 : -1;
+};
+
+/** The page's copy of the server's list. `rows` stays the same array until the revision changes. */
+class TaskCache {
+  revision = 0;
+  rows: readonly TaskRow[];
+  readonly #byUid = new Map<string, TaskRow>();
+
+  constructor(rows: readonly TaskRow[]) {
+    this.rows = rows;
+  }
+
+  update({ revision, changed, deleted }: TaskChanges): void {
+    for (const row of changed) this.#byUid.set(row.uid, row);
+    for (const uid of deleted) this.#byUid.delete(uid);
+    if (revision !== this.revision) this.rows = [...this.#byUid.values()].toSorted(newestFirst);
+    this.revision = revision;
+  }
+}
+
+const TASK_POLL_MS = { whileListing: 150, usual: 700, afterFailure: 2000 };
+
+/** Keeps the list of tasks current by polling for changes. */
 export const useTasks = (): TaskListState => {
   const [tasks, setTasks] = useState<TaskListState>({ rows: [], listed: false });
   useEffect(() => {
-    const known = new Map<string, TaskRow>();
-    let since = 0;
-    let rows = tasks.rows;
+    const cache = new TaskCache(tasks.rows);
     return startPolling(async (signal) => {
-      const reply = await callApi('tasks', { since }, signal);
+      const reply = await callApi('tasks', { since: cache.revision }, signal);
       if ('problem' in reply) {
         setTasks((last) => ({ ...last, ...reply }));
-        return 2000;
+        return TASK_POLL_MS.afterFailure;
       }
-      const { revision, changed, deleted, listed, problem } = reply.value;
-      for (const row of changed) known.set(row.uid, row);
-      for (const uid of deleted) known.delete(uid);
-      if (revision !== since)
-        rows = [...known.values()].toSorted((a, b) => Number(a.created < b.created) - Number(a.created > b.created));
-      since = revision;
+      cache.update(reply.value);
+      const { rows } = cache;
+      const { listed, problem } = reply.value;
+      // Keeping the same state object saves a render.
       setTasks((last) =>
         last.rows === rows && last.listed === listed && last.problem === problem ? last : { rows, listed, problem },
       );
-      return listed || problem ? 700 : 150;
+      return listed || problem ? TASK_POLL_MS.usual : TASK_POLL_MS.whileListing;
     });
   }, []);
   return tasks;

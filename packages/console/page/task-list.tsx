@@ -1,4 +1,5 @@
 /** All questions, newest first. */
+import type { ComponentChildren } from 'preact';
 import { useMemo, useState } from 'preact/hooks';
 import { Heading, toneOfState, StateBadge, Switch, usePagedItems, Waiting } from './parts.tsx';
 import { questionsOf, type Question } from './questions.ts';
@@ -8,15 +9,18 @@ import { formatCount, linkTo, formatMinute, number, humanize, sym } from './form
 
 const FILTERS = { All: undefined, Running: 'waiting', Completed: 'good', Failed: 'bad' } as const;
 
+/** A name such as `sql-1a2b3c4d` or `count-1a2b3c` tells the reader nothing. */
 const GENERATED_NAME = /^sql-[0-9a-f]{8}\b|-[0-9a-f]{6}$/;
 
-const Row = ({ lead, charged }: Question) => (
+const subtitleOf = ({ usage, namespace, name }: Question['lead']): string =>
+  GENERATED_NAME.test(name) ? `${usage} · ${namespace}` : `${usage} · ${namespace} · ${name}`;
+
+/** A question may take several Tasks. Its `lead` is the one that answers, or else the newest. */
+const Row = ({ lead, charged }: Question): ComponentChildren => (
   <a class="task" href={linkTo(lead)}>
     <div>
       <b>{lead.title}</b>
-      <p class="quiet">
-        {[lead.usage, lead.namespace, ...(GENERATED_NAME.test(lead.name) ? [] : [lead.name])].join(' · ')}
-      </p>
+      <p class="quiet">{subtitleOf(lead)}</p>
     </div>
     <div>
       {lead.prepares && lead.state === 'completed' ? (
@@ -38,7 +42,7 @@ const Row = ({ lead, charged }: Question) => (
   </a>
 );
 
-const Rows = ({ questions }: { readonly questions: readonly Question[] }) => {
+const Rows = ({ questions }: { readonly questions: readonly Question[] }): ComponentChildren => {
   const [visible, moreButton] = usePagedItems(questions);
   return (
     <>
@@ -54,23 +58,32 @@ const Rows = ({ questions }: { readonly questions: readonly Question[] }) => {
   );
 };
 
-export const TaskList = ({ tasks: { rows, listed, problem } }: { readonly tasks: TaskListState }) => {
+interface SearchableQuestion extends Question {
+  readonly searchText: string;
+}
+const withSearchText = (question: Question): SearchableQuestion => {
+  const { namespace, name, title, about, state, incomplete = '', note = '' } = question.lead;
+  const text = `${namespace}/${name} ${title} ${about} ${humanize(state)} ${incomplete} ${note}`;
+  return { ...question, searchText: text.toLowerCase() };
+};
+
+const countText = (matching: number, total: number): string => {
+  const all = formatCount(total, 'question');
+  return matching < total ? `${number(matching)} of ${all}` : all;
+};
+
+export const TaskList = ({
+  tasks: { rows, listed, problem },
+}: {
+  readonly tasks: TaskListState;
+}): ComponentChildren => {
   const [search, setSearch] = useState('');
   const [filter, setFilter] = useState<keyof typeof FILTERS>('All');
-  const questions = useMemo(() => questionsOf(rows), [rows]);
-  const searchTexts = useMemo(
-    () =>
-      questions.map(({ lead: { namespace, name, title, about, state, incomplete = '', note = '' } }) =>
-        `${namespace}/${name} ${title} ${about} ${humanize(state)} ${incomplete} ${note}`.toLowerCase(),
-      ),
-    [questions],
-  );
+  const questions = useMemo(() => questionsOf(rows).map(withSearchText), [rows]);
   const words = humanize(search).toLowerCase().split(' ');
-  const matching = questions.filter(
-    ({ lead }, i) =>
-      (filter === 'All' || toneOfState(lead.state) === FILTERS[filter]) &&
-      words.every((word) => searchTexts[i]?.includes(word)),
-  );
+  const matching = questions
+    .filter(({ lead }) => filter === 'All' || toneOfState(lead.state) === FILTERS[filter])
+    .filter(({ searchText }) => words.every((word) => searchText.includes(word)));
   return (
     <>
       <Heading
@@ -81,10 +94,7 @@ export const TaskList = ({ tasks: { rows, listed, problem } }: { readonly tasks:
           </a>
         }
       >
-        <span role="status">
-          {rows.length > 0 &&
-            `${matching.length < questions.length ? `${number(matching.length)} of ` : ''}${formatCount(questions.length, 'question')}`}
-        </span>
+        <span role="status">{rows.length > 0 && countText(matching.length, questions.length)}</span>
       </Heading>
       <ProblemNotice problem={problem} />
       {rows.length > 0 && (
@@ -105,16 +115,13 @@ export const TaskList = ({ tasks: { rows, listed, problem } }: { readonly tasks:
         </div>
       )}
       {!listed && !problem && <Waiting>Reading the tasks…</Waiting>}
-      {matching.length > 0 ? (
-        <Rows key={search + filter} questions={matching} />
-      ) : (
-        listed && (
-          <p class="card empty">
-            {rows.length > 0
-              ? 'No question matches.'
-              : 'Nothing has been asked yet. You see the cost of a question before you submit it.'}
-          </p>
-        )
+      {matching.length > 0 && <Rows key={search + filter} questions={matching} />}
+      {matching.length === 0 && listed && (
+        <p class="card empty">
+          {rows.length > 0
+            ? 'No question matches.'
+            : 'Nothing has been asked yet. You see the cost of a question before you submit it.'}
+        </p>
       )}
     </>
   );

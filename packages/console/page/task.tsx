@@ -1,6 +1,7 @@
 /** The screen for one question: its answer first, and then proof, fee and history, folded. */
+import type { ComponentChildren } from 'preact';
 import { useMemo } from 'preact/hooks';
-import type { TaskName, TaskRow, TaskView } from '../src/api.ts';
+import type { HealthStatus, TaskName, TaskRow, TaskView } from '../src/api.ts';
 import { Challenges } from './challenge.tsx';
 import { draftOfSpec } from './form/draft.ts';
 import { openInForm } from './form/form-page.tsx';
@@ -26,7 +27,7 @@ import { formatCount, formatMinute, formatMoment, humanize, linkTo, sym } from '
 import { useHasMoney } from './has-money.ts';
 
 /** The steps of the task, and what each Vault and each round did. */
-const History = ({ row, steps, vaults, rounds }: TaskView) => (
+const History = ({ row, steps, vaults, rounds }: TaskView): ComponentChildren => (
   <div class="halves">
     <ol class="lines timeline">
       {steps.map((step) => (
@@ -53,18 +54,22 @@ const History = ({ row, steps, vaults, rounds }: TaskView) => (
   </div>
 );
 
-const chargeLine = ({ name, state, charged, prepares }: TaskRow) => ({
+const chargeLine = ({ name, state, charged, prepares }: TaskRow): HealthStatus => ({
   name,
   mood: toneOfState(state),
   message: [prepares ? 'Finds keys or bounds' : 'Answers', charged ? sym(charged) : humanize(state)].join(', '),
 });
 
-interface FeeProps {
+interface TaskProps {
   readonly task: TaskView;
+  /** The question that this Task is a part of, once the list has it. */
   readonly question: Question | undefined;
 }
-const Fee = ({ task: { row, fee }, question }: FeeProps) => {
-  const { tasks = [], charged = row.charged } = question?.tasks.some(({ prepares }) => prepares) ? question : {};
+const Fee = ({ task: { row, fee }, question }: TaskProps): ComponentChildren => {
+  // If a Task first found keys or bounds, the fee is that of all Tasks of the question.
+  const preparedQuestion = question?.tasks.some(({ prepares }) => prepares) ? question : undefined;
+  const tasks = preparedQuestion?.tasks ?? [];
+  const charged = preparedQuestion?.charged ?? row.charged;
   const taskCountText = tasks.length > 1 ? `, for ${formatCount(tasks.length, 'Task')}` : '';
   const hasMoney = useHasMoney();
   const hint = charged ? `${sym(charged)}${taskCountText}` : 'Not charged';
@@ -82,16 +87,69 @@ const Fee = ({ task: { row, fee }, question }: FeeProps) => {
   );
 };
 
-const AskAgain = ({ spec, chosen: vaults, row: { namespace } }: TaskView) => {
+const AskAgain = ({ spec, chosen: vaults, row: { namespace } }: TaskView): ComponentChildren => {
   const { sql, usage, fit } = spec;
+  if (sql !== undefined)
+    return <button onClick={() => openInEditor({ sql, usage, namespace, vaults, fit })}>Edit and ask again</button>;
   const draft = draftOfSpec(spec, namespace, vaults);
-  const open =
-    sql === undefined ? draft && (() => openInForm(draft)) : () => openInEditor({ sql, usage, namespace, vaults, fit });
-  return open ? <button onClick={open}>Edit and ask again</button> : null;
+  return draft ? <button onClick={() => openInForm(draft)}>Edit and ask again</button> : null;
 };
 
-export const TaskPage = ({ named, session, tasks }: Around & { readonly named: TaskName }) => {
+const FoldedSections = ({ task, question, named }: TaskProps & { readonly named: TaskName }): ComponentChildren => {
+  const { row, result, spec, plan, yaml } = task;
+  return (
+    <div>
+      {plan !== undefined && (
+        <Folded title="What it runs" hint="The signed plan, because only its submitter vouches for the SQL">
+          <pre>{plan}</pre>
+        </Folded>
+      )}
+      {plan === undefined && spec.sql !== undefined && (
+        <Folded title="SQL">
+          <pre>{spec.sql.trim()}</pre>
+        </Folded>
+      )}
+      {result && <Proof named={named} version={row.version} />}
+      {result && (
+        <Folded title="Timeline" hint="Its steps, and what each Vault did">
+          <History {...task} />
+        </Folded>
+      )}
+      <Fee task={task} question={question} />
+      <Yaml text={yaml} />
+    </div>
+  );
+};
+
+interface TaskBodyProps extends TaskProps {
+  readonly named: TaskName;
+  readonly hasKeys: boolean;
+}
+const TaskBody = ({ task, question, named, hasKeys }: TaskBodyProps): ComponentChildren => {
+  const { incomplete, result, vaults } = task;
+  const deliveringVaults = vaults.filter(({ mood }) => mood === 'good').map(({ name }) => name);
+  return (
+    <div class="stack">
+      {incomplete && <p class="verdict bad">{incomplete}</p>}
+      {result?.provisional && <p class="verdict waiting">This result is provisional: it can still be challenged.</p>}
+      {result ? (
+        <ResultPanel key={result.digest} named={named} said={incomplete} version={result.provisional} />
+      ) : (
+        <Card title="Timeline">
+          <History {...task} />
+        </Card>
+      )}
+      <div class="stack screen-only">
+        <Challenges named={named} isOpen={result?.provisional === true && hasKeys} vaults={deliveringVaults} />
+        <FoldedSections task={task} question={question} named={named} />
+      </div>
+    </div>
+  );
+};
+
+export const TaskPage = ({ named, session, tasks }: Around & { readonly named: TaskName }): ComponentChildren => {
   const listedRow = tasks.rows.find(({ name, namespace }) => name === named.name && namespace === named.namespace);
+  // A listed Task is read again whenever its row changes, so it needs little polling.
   const task = useApi('task', named, {
     version: [listedRow?.version, tasks.problem?.code],
     everyMs: listedRow ? 30_000 : 2000,
@@ -102,6 +160,7 @@ export const TaskPage = ({ named, session, tasks }: Around & { readonly named: T
   );
   const headingRow = task.value?.row ?? listedRow;
   const lead = question?.lead === listedRow ? undefined : question?.lead;
+  const hasKeys = 'value' in session.actor;
   return (
     <>
       <Heading
@@ -122,51 +181,7 @@ export const TaskPage = ({ named, session, tasks }: Around & { readonly named: T
         )}
       </Heading>
       <LoadedView loaded={task} doing="Reading the task">
-        {(view) => {
-          const { row, incomplete, result, vaults, spec, plan, yaml } = view;
-          return (
-            <div class="stack" key={row.uid}>
-              {incomplete && <p class="verdict bad">{incomplete}</p>}
-              {result?.provisional && (
-                <p class="verdict waiting">This result is provisional: it can still be challenged.</p>
-              )}
-              {result ? (
-                <ResultPanel key={result.digest} named={named} said={incomplete} version={result.provisional} />
-              ) : (
-                <Card title="Timeline">
-                  <History {...view} />
-                </Card>
-              )}
-              <div class="stack screen-only">
-                <Challenges
-                  named={named}
-                  isOpen={result?.provisional === true && 'value' in session.actor}
-                  vaults={vaults.flatMap(({ name, mood }) => (mood === 'good' ? [name] : []))}
-                />
-                <div>
-                  {plan !== undefined && (
-                    <Folded title="What it runs" hint="The signed plan, because only its submitter vouches for the SQL">
-                      <pre>{plan}</pre>
-                    </Folded>
-                  )}
-                  {plan === undefined && spec.sql !== undefined && (
-                    <Folded title="SQL">
-                      <pre>{spec.sql.trim()}</pre>
-                    </Folded>
-                  )}
-                  {result && <Proof named={named} version={row.version} />}
-                  {result && (
-                    <Folded title="Timeline" hint="Its steps, and what each Vault did">
-                      <History {...view} />
-                    </Folded>
-                  )}
-                  <Fee task={view} question={question} />
-                  <Yaml text={yaml} />
-                </div>
-              </div>
-            </div>
-          );
-        }}
+        {(view) => <TaskBody key={view.row.uid} task={view} question={question} named={named} hasKeys={hasKeys} />}
       </LoadedView>
     </>
   );

@@ -1,4 +1,5 @@
 /** Shows a problem, the features that still work, and the matching runbook. */
+import type { ComponentChildren } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
 import type { ApiProblem } from '../src/api.ts';
 
@@ -23,9 +24,10 @@ const KNOWN_PROBLEMS: Readonly<Record<string, readonly [title: string, stillWork
   AlreadyExists: ['The name is taken'],
   ManifestInvalid: ['The question is not complete'],
 };
+/** Turns a code such as `NoResult` into "No result". */
 const titleOf = (code: string): string => code.replace(/\B[A-Z]/g, (letter) => ` ${letter.toLowerCase()}`);
 
-export const ProblemNotice = ({ problem }: { readonly problem: ApiProblem | undefined }) => {
+export const ProblemNotice = ({ problem }: { readonly problem: ApiProblem | undefined }): ComponentChildren => {
   if (!problem) return null;
   const [title, stillWorks] = KNOWN_PROBLEMS[problem.code] ?? [titleOf(problem.code)];
   return (
@@ -42,23 +44,32 @@ const runbooks = fetch('/runbooks.json')
   .then(async (response) => new Map((await response.json()) as [string, string][]))
   .catch(() => undefined);
 
+/** An indented block, a table or a code fence. */
+const PREFORMATTED = /^( {4}|\||```)/;
+/** Captures the text of `[text](target)`. */
+const LINK = /\[([^\]]+)\]\([^)]+\)/g;
+const CODE_OR_BOLD = /(`[^`]+`|\*\*[^*]+\*\*)/;
+/** An empty line, or the line break before an item of a list. */
+const BLOCK_BREAK = /\n\n|\n(?=- |\d\. )/;
+
+const codeOrBold = (piece: string): ComponentChildren =>
+  piece.startsWith('`') ? <code>{piece.slice(1, -1)}</code> : <b>{piece.slice(2, -2)}</b>;
+
 /** Renders the subset of Markdown that the runbooks use. */
-const Block = ({ text }: { readonly text: string }) => {
-  if (/^( {4}|\||```)/.test(text)) return <pre>{text}</pre>;
-  // Drop the links' targets. After the split, each odd piece is code or bold.
-  const pieces = text.replace(/\[([^\]]+)\]\([^)]+\)/g, '$1').split(/(`[^`]+`|\*\*[^*]+\*\*)/);
-  const marked = (piece: string) =>
-    piece.startsWith('`') ? <code>{piece.slice(1, -1)}</code> : <b>{piece.slice(2, -2)}</b>;
-  return <p>{pieces.map((piece, i) => (i % 2 === 1 ? marked(piece) : piece))}</p>;
+const Block = ({ text }: { readonly text: string }): ComponentChildren => {
+  if (PREFORMATTED.test(text)) return <pre>{text}</pre>;
+  // Splitting keeps the captured separators, so each odd piece is code or bold.
+  const pieces = text.replace(LINK, '$1').split(CODE_OR_BOLD);
+  return <p>{pieces.map((piece, i) => (i % 2 === 1 ? codeOrBold(piece) : piece))}</p>;
 };
 
-export const Runbook = ({ reason = '' }: { readonly reason: string | undefined }) => {
+export const Runbook = ({ reason = '' }: { readonly reason: string | undefined }): ComponentChildren => {
   const [text, setText] = useState<string>();
   useEffect(() => void runbooks.then((byReason) => setText(byReason?.get(reason))), [reason]);
   return text === undefined ? null : (
     <details class="runbook">
       <summary>Runbook: {reason}</summary>
-      {text.split(/\n\n|\n(?=- |\d\. )/).map((block) => (
+      {text.split(BLOCK_BREAK).map((block) => (
         <Block text={block} />
       ))}
     </details>

@@ -6,6 +6,7 @@ import { estimateBudget, tightestOdometers } from '@scs/client/tasks';
 import type { OwnBudget } from './api.ts';
 import type { ConsoleGroupView } from './in-force.ts';
 
+/** Returns the time at which budgets are next replenished, if it is known. */
 export const returnOf = ({ genesis: { policy }, epoch }: ConsoleGroupView): string | undefined => {
   const time = epoch && replenishmentTime({ number: epoch.number, start: Date.parse(epoch.start) }, policy);
   return time === undefined ? undefined : new Date(time).toISOString();
@@ -13,27 +14,34 @@ export const returnOf = ({ genesis: { policy }, epoch }: ConsoleGroupView): stri
 
 type VaultBudget = OwnBudget['usages'][number]['vaults'][number];
 
-/**
- * Returns the percentage left in each Vault, least first, as a quote computes it. A Vault with
- * several tables counts with the tightest.
- */
-const vaultsFor = (usage: Usage, { genesis, domains }: ConsoleGroupView, submitter: string): VaultBudget[] => {
-  const { policy, catalogue } = genesis;
-  const perTable = tablesOf(catalogue).flatMap(({ name, overlapBound }) => {
-    const limit = vaultLimit(policy, usage, overlapBound);
-    const share = (limit * BigInt(policy.privacy.actorShareBasisPoints)) / 10_000n;
-    const published = domains.find(({ spec }) => spec.name === name)?.status.odometers ?? [];
-    const odometers = tightestOdometers([published], usage, { limit, share }, submitter);
-    return estimateBudget(odometers, { usage, microRho: 1n }, 1, submitter).vaults.map(
-      ({ vault, left, replenishEvery }) => ({
-        vault,
-        percent: share > 0n ? Number((100n * left) / share) : 0,
-        replenishEvery,
-      }),
-    );
-  });
+const BASIS_POINTS = 10_000n;
+
+/** Returns the percentage of the submitter's share that each Vault has left, as a quote does. */
+const budgetsInTable = (
+  { name, overlapBound }: { readonly name: string; readonly overlapBound: number },
+  usage: Usage,
+  { genesis: { policy }, domains }: ConsoleGroupView,
+  submitter: string,
+): VaultBudget[] => {
+  const limit = vaultLimit(policy, usage, overlapBound);
+  const share = (limit * BigInt(policy.privacy.actorShareBasisPoints)) / BASIS_POINTS;
+  const published = domains.find(({ spec }) => spec.name === name)?.status.odometers ?? [];
+  const odometers = tightestOdometers([published], usage, { limit, share }, submitter);
+  // The budget that is left depends on neither the task's cost nor its quorum, so both are 1.
+  const { vaults } = estimateBudget(odometers, { usage, microRho: 1n }, 1, submitter);
+  return vaults.map(({ vault, left, replenishEvery }) => ({
+    vault,
+    percent: share > 0n ? Number((100n * left) / share) : 0,
+    replenishEvery,
+  }));
+};
+
+/** Lists each Vault once, least budget first. One with several tables counts with the tightest. */
+const vaultsFor = (usage: Usage, group: ConsoleGroupView, submitter: string): VaultBudget[] => {
+  const perTable = tablesOf(group.genesis.catalogue).flatMap((table) => budgetsInTable(table, usage, group, submitter));
   const ascending = perTable.toSorted((a, b) => a.percent - b.percent);
-  return [...Map.groupBy(ascending, ({ vault }) => vault).values()].flatMap((ofVault) => ofVault.slice(0, 1));
+  const byVault = Map.groupBy(ascending, ({ vault }) => vault);
+  return [...byVault.values()].map(([tightest]) => tightest!);
 };
 
 export const budgetView = (group: ConsoleGroupView, submitter: string): OwnBudget => ({

@@ -1,4 +1,4 @@
-/** Shows a task's challenges, and opens one. */
+/** Shows a task's challenges, and opens one. A challenge objects to a result, against a bond. */
 import * as z from 'zod';
 import { formatSym, parseSym } from '@scs/protocol/core';
 import { challengePolicy } from '@scs/protocol/governance';
@@ -34,6 +34,31 @@ const STEPS: Readonly<Record<NonNullable<ChallengeStatus['state']>, string>> = {
 };
 const UNSEEN: HealthStatus = { name: 'Submitted', mood: 'waiting', message: 'Waiting for the masters.' };
 
+const BASIS_POINTS = 10_000n;
+/** Leaves room for the id within the 253 characters of an object's name. */
+const MAX_NAME_PREFIX = 200;
+
+/** The bond is a share of the charge, and at least the smallest unit of SYM. */
+const bondFor = (charge: string, bondBasisPoints: bigint): string => {
+  const share = (parseSym(charge) * bondBasisPoints) / BASIS_POINTS;
+  return formatSym(share === 0n ? 1n : share);
+};
+
+const challengeView = ({
+  metadata,
+  spec,
+  status,
+}: z.infer<typeof ChallengeObject>): ChallengesView['challenges'][number] => {
+  const { history = [] } = status;
+  const closed = history.some(({ state }) => state === 'refused' || hasClosed(state));
+  const steps = history.map(({ state, reason, message }, i): HealthStatus => {
+    if (state === 'refused') return { name: STEPS[state], mood: 'bad', reason, message };
+    const isUnderWay = !closed && i === history.length - 1;
+    return { name: STEPS[state], mood: isUnderWay ? 'waiting' : 'good', reason, message };
+  });
+  return { name: metadata.name, reason: spec.reason, closed, steps: steps.length > 0 ? steps : [UNSEEN] };
+};
+
 export const challengesOf = async (sources: ConsoleSources, { name, namespace }: TaskName): Promise<ChallengesView> => {
   const [{ metadata, status }, objects, { policy }] = await Promise.all([
     sources.kube.task(name, namespace),
@@ -43,27 +68,8 @@ export const challengesOf = async (sources: ConsoleSources, { name, namespace }:
   const charge = status?.fee?.charged ?? status?.fee?.quoted;
   const bondBasisPoints = BigInt(challengePolicy(policy).bondBasisPoints);
   return {
-    bond: charge && formatSym((parseSym(charge) * bondBasisPoints) / 10_000n || 1n),
-    challenges: objects
-      .filter(({ spec }) => spec.taskUid === metadata.uid)
-      .map(({ metadata: challengeMetadata, spec, status: { history = [] } }) => {
-        const closed = history.some(({ state }) => state === 'refused' || hasClosed(state));
-        const steps = history.map(({ state, reason, message }, i): HealthStatus => {
-          const isUnderWay = !closed && i === history.length - 1;
-          return {
-            name: STEPS[state],
-            mood: state === 'refused' ? 'bad' : isUnderWay ? 'waiting' : 'good',
-            reason,
-            message,
-          };
-        });
-        return {
-          name: challengeMetadata.name,
-          reason: spec.reason,
-          closed,
-          steps: steps.length > 0 ? steps : [UNSEEN],
-        };
-      }),
+    bond: charge && bondFor(charge, bondBasisPoints),
+    challenges: objects.filter(({ spec }) => spec.taskUid === metadata.uid).map(challengeView),
   };
 };
 
@@ -72,7 +78,7 @@ export const challengesOf = async (sources: ConsoleSources, { name, namespace }:
  */
 export const challengeOnce = async (group: GroupAccess, input: unknown): Promise<TaskName> => {
   const { id, reason, vault, maxBond, disclose, ...task } = request(Objection, input);
-  const name = `${task.name.slice(0, 200)}-${id}`;
+  const name = `${task.name.slice(0, MAX_NAME_PREFIX)}-${id}`;
   await group
     .challenge(task, { name, reason, vault: vault || undefined, maxBond, disclose })
     .catch(ignoring('AlreadyExists'));

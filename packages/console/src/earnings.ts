@@ -1,7 +1,7 @@
 /** An enterprise's share of the fees (rule K3), by kind of task and by submitter. */
 import * as z from 'zod';
-import { createMasters, MastersUnavailable } from '@scs/proto';
-import { genesisDigest } from '@scs/protocol/governance';
+import { createMasters, MastersUnavailable, type MastersPort } from '@scs/proto';
+import { genesisDigest, type Genesis } from '@scs/protocol/governance';
 import { decodeRecord, taskOfLeaf, type TaskLeaf, type TaskReading } from '@scs/protocol/log';
 import { ActorSpec, SettlementSpec } from '@scs/protocol/resources';
 import { contributorsOf, describeTask, feeSplitOf, settlementLeafOf } from '@scs/protocol/rules';
@@ -14,20 +14,20 @@ import { sumsBy, totalOf, type Bill } from './bills.ts';
 import { readGroupState } from './in-force.ts';
 import type { ConsoleSources } from './sources.ts';
 
-type Use = Pick<Bill, 'submitter' | 'usage' | 'kind' | 'charged'> & {
-  readonly who: Contributors;
+type PaidTask = Pick<Bill, 'submitter' | 'usage' | 'kind' | 'charged'> & {
+  readonly contributors: Contributors;
+  /** Present if the task was read from the masters. */
   readonly record?: TaskRecord;
 };
 const MAX_TASKS = 500;
 
-const ofBill = (bill: Bill, actors: readonly z.infer<typeof ActorSpec>[]): Use => {
-  const operators = bill.vaults.map(
-    (vault) => actors.find((a) => a.enterprise?.namespace === vault.split('/')[0])?.address ?? vault,
-  );
-  return {
-    ...bill,
-    who: { operators, executors: [...operators, ...(bill.aggregator ? [bill.aggregator] : [])], verifiers: [] },
-  };
+const paidTaskOfBill = (bill: Bill, actors: readonly z.infer<typeof ActorSpec>[]): PaidTask => {
+  const operators = bill.vaults.map((vault) => {
+    const [namespace] = vault.split('/');
+    return actors.find(({ enterprise }) => enterprise?.namespace === namespace)?.address ?? vault;
+  });
+  const executors = bill.aggregator ? [...operators, bill.aggregator] : operators;
+  return { ...bill, contributors: { operators, executors, verifiers: [] } };
 };
 
 /**
@@ -41,56 +41,79 @@ export const readPaidTask = async (
 ): Promise<TaskRecord | undefined> => {
   const leaf = await leafOf(`task/${uid}`);
   const record = leaf && taskOfLeaf(leaf);
-  if (!record?.wide || (record.evidence !== undefined && record.windowEnd === undefined)) return record;
+  if (!record?.wide) return record;
+  const hasResult = record.evidence !== undefined;
+  const wasChallenged = record.windowEnd !== undefined;
+  if (hasResult && !wasChallenged) return record;
   const fullLeaf = await leafOf(`task/${uid}`, { vaults: ['*'] });
   return fullLeaf && taskOfLeaf(fullLeaf);
+};
+
+/** Reads the masters' certified records, one at a time. A denied record is skipped at once. */
+class LeafReader {
+  readonly #masters: MastersPort;
+  /** Aborts the read that is under way. */
+  #denied = new AbortController();
+
+  constructor(endpoints: MasterEndpoints, genesis: Genesis) {
+    const onFault = (_master: number, code: string): void => {
+      if (code === 'PERMISSION_DENIED') this.#denied.abort();
+    };
+    this.#masters = createMasters({ ...endpoints, genesis, genesisDigest: genesisDigest(genesis), onFault });
+  }
+
+  read(key: string, reading: TaskReading = {}): Promise<TaskLeaf | undefined> {
+    this.#denied = new AbortController();
+    const { signal } = this.#denied;
+    return this.#masters.getLeaf(key, { reading, signal, timeoutMs: 10_000 }).catch((cause: unknown) => {
+      if (signal.aborted) return undefined;
+      throw cause instanceof MastersUnavailable
+        ? new ScsError(cause.code, 'The masters do not answer. Check --masters.')
+        : cause;
+    });
+  }
+
+  close(): void {
+    this.#masters.close();
+  }
+}
+
+const latestTaskUids = async (
+  batches: readonly { readonly number: number }[],
+  leaves: LeafReader,
+): Promise<string[]> => {
+  const uids: string[] = [];
+  for (const { number } of batches.toSorted((a, b) => b.number - a.number)) {
+    if (uids.length >= MAX_TASKS) break;
+    const leaf = await leaves.read(`settlement/${number}`);
+    if (leaf) uids.push(...decodeRecord('settlement', leaf.value).tasks.toReversed());
+  }
+  return uids.slice(0, MAX_TASKS);
 };
 
 /**
  * Reads the latest settled tasks from the masters. An enterprise can rarely read the submitters'
  * Tasks, but the masters give it the records of the tasks that it took part in.
  */
-const fromMasters = async (sources: ConsoleSources, endpoints: MasterEndpoints): Promise<Use[]> => {
+const fromMasters = async (sources: ConsoleSources, endpoints: MasterEndpoints): Promise<PaidTask[]> => {
   const genesis = await sources.genesis();
   const settlements = await sources.list('settlements', z.object({ spec: SettlementSpec }));
   const batches = settlements.map(({ spec }) => spec).filter(({ kind, tasksRoot }) => kind === 'batch' && tasksRoot);
-  // A record that the masters deny to this enterprise is skipped at once.
-  let denied = new AbortController();
-  const onFault = (_master: number, code: string) => code === 'PERMISSION_DENIED' && denied.abort();
-  const masters = createMasters({
-    ...endpoints,
-    genesis,
-    genesisDigest: genesisDigest(genesis),
-    onFault,
-  });
-  const leafOf = (key: string, reading: TaskReading = {}) => {
-    denied = new AbortController();
-    return masters.getLeaf(key, { reading, signal: denied.signal, timeoutMs: 10_000 }).catch((cause: unknown) => {
-      if (denied.signal.aborted) return undefined;
-      throw cause instanceof MastersUnavailable
-        ? new ScsError(cause.code, 'The masters do not answer. Check --masters.')
-        : cause;
-    });
-  };
-  const uids: string[] = [];
+  const leaves = new LeafReader(endpoints, genesis);
   const records: TaskRecord[] = [];
   try {
-    for (const { number } of batches.toSorted((a, b) => b.number - a.number)) {
-      const leaf = uids.length < MAX_TASKS && (await leafOf(`settlement/${number}`));
-      if (leaf) uids.push(...decodeRecord('settlement', leaf.value).tasks.toReversed());
-    }
-    for (const uid of uids.slice(0, MAX_TASKS)) {
-      const record = await readPaidTask(uid, leafOf);
+    for (const uid of await latestTaskUids(batches, leaves)) {
+      const record = await readPaidTask(uid, (key, reading) => leaves.read(key, reading));
       if (record) records.push(record);
     }
   } finally {
-    masters.close();
+    leaves.close();
   }
   return records.map((record) => ({
     ...record.spec,
     kind: describeTask(record.spec).kind,
     charged: settlementLeafOf(record).charge,
-    who: contributorsOf(record, genesis),
+    contributors: contributorsOf(record, genesis),
     record,
   }));
 };
@@ -107,23 +130,23 @@ export const earningsOf = async (
   ]);
   const actors = objects.map(({ spec }) => spec);
   const certified = masterEndpoints !== undefined;
-  const allUses = certified
+  const paidTasks = certified
     ? await fromMasters(sources, await masterEndpoints())
-    : (await bills()).filter(({ settled }) => settled).map((bill) => ofBill(bill, actors));
-  const uses = allUses.filter(({ who }) => who.executors.includes(enterprise.address));
+    : (await bills()).filter(({ settled }) => settled).map((bill) => paidTaskOfBill(bill, actors));
+  const ownTasks = paidTasks.filter(({ contributors }) => contributors.executors.includes(enterprise.address));
   const { shares } = genesis.policy.fees;
-  const earned = ({ charged, who, record }: Use): bigint => {
-    const { credits } = record ? feeSplitOf(record, shares, genesis) : splitFee(charged, shares, who);
+  const earned = ({ charged, contributors, record }: PaidTask): bigint => {
+    const { credits } = record ? feeSplitOf(record, shares, genesis) : splitFee(charged, shares, contributors);
     return credits.find(({ account }) => account === enterprise.address)?.amount ?? 0n;
   };
-  const userOf = ({ submitter, usage }: Use) =>
+  const userOf = ({ submitter, usage }: PaidTask): string =>
     `${actors.find((a) => a.address === submitter)?.displayName ?? submitter}, for ${usage}`;
   return {
     source: certified
       ? `From the masters' certified records of the latest batches, ${MAX_TASKS} tasks at most, at today's shares.`
       : "From the Tasks that you may read, at today's shares, with credits counted as paid.",
-    total: totalOf(uses.map(earned)),
-    byKind: sumsBy(uses, ({ kind }) => kind, earned),
-    byUser: sumsBy(uses, userOf, earned),
+    total: totalOf(ownTasks.map(earned)),
+    byKind: sumsBy(ownTasks, ({ kind }) => kind, earned),
+    byUser: sumsBy(ownTasks, userOf, earned),
   };
 };

@@ -37,7 +37,7 @@ export const chainHealth = async (sources: ConsoleSources, group: GroupAccess): 
   return [{ name: `Chain ${chainOf(found.genesis).chainId}`, mood: 'good', message }];
 };
 
-const PLACES = {
+const HEALTH_BY_SLOT_STATE = {
   Serving: { mood: 'good', message: 'The masters count it as serving.' },
   Away: { mood: 'bad', message: 'It does not answer the masters. Tasks go on without it.', reason: 'NotReady' },
   Gone: { mood: 'idle', message: 'It was removed, or has left a domain.' },
@@ -51,33 +51,38 @@ export const vaultsHealth = async (sources: ConsoleSources, group: GroupAccess):
     sources.list('domains', ShownDomain),
     sources.toReply(() => sources.readWidestScope((namespace) => sources.list('vaults', ShownVault, namespace))),
   ]);
-  const places = domains
+  const mastersReports = domains
     .flatMap(({ status }) => status.places ?? [])
-    .map(({ vault, state }): HealthStatus => ({ name: vault, ...PLACES[state] }));
-  const byName = Map.groupBy(
-    [...(valueOf(readableVaults) ?? []).map((vault) => group.vaultHealth(vault)), ...places],
-    ({ name }) => name,
-  );
+    .map(({ vault, state }): HealthStatus => ({ name: vault, ...HEALTH_BY_SLOT_STATE[state] }));
+  const ownReports = (valueOf(readableVaults) ?? []).map((vault) => group.vaultHealth(vault));
+  const byName = Map.groupBy([...ownReports, ...mastersReports], ({ name }) => name);
   return [...byName.values()].map((statuses) => statuses.find(({ mood }) => mood === 'bad') ?? statuses[0]!);
 };
 
+const Settlement = z.object({ spec: SettlementSpec, status: SettlementStatus.default({}) });
+
+const healthOfSettlement = ({ spec, status }: z.infer<typeof Settlement>): HealthStatus => {
+  const { kind, number, taskCount } = spec;
+  const { state, distributed = '0' } = status;
+  const name = `${kind === 'batch' ? 'Batch' : kind} ${number}`;
+  const noun = taskCount === 1 ? 'task' : 'tasks';
+  const tasks = kind === 'batch' ? ` for ${taskCount} ${noun}` : '';
+  if (state === 'finalized') return { name, mood: 'good', message: `Final on the chain: ${distributed} SYM${tasks}.` };
+  return state === 'collecting' || state === 'verifying_inputs'
+    ? { name, mood: 'waiting', reason: 'WaitingForBatch', message: `Open${tasks}.` }
+    : { name, mood: 'waiting', reason: 'WaitingForChain', message: 'Certified; it waits for its transaction.' };
+};
+
 const SHOWN_SETTLED = 4;
+/** Lists the alarms, all settlements that are under way, and the newest final ones. */
 export const settlementHealth = async (sources: ConsoleSources, group: GroupAccess): Promise<HealthStatus[]> => {
   const [settlements, alarms] = await Promise.all([
-    sources.list('settlements', z.object({ spec: SettlementSpec, status: SettlementStatus.default({}) })),
+    sources.list('settlements', Settlement),
     sources.toReply(() => group.settlementAlarms(sources.kube)),
   ]);
   const newest = settlements
     .toSorted((a, b) => b.spec.epoch - a.spec.epoch || b.spec.number - a.spec.number)
-    .map(({ spec: { kind, number, taskCount }, status: { state, distributed = '0' } }): HealthStatus => {
-      const name = `${kind === 'batch' ? 'Batch' : kind} ${number}`;
-      const tasks = kind === 'batch' ? ` for ${taskCount} ${taskCount === 1 ? 'task' : 'tasks'}` : '';
-      if (state === 'finalized')
-        return { name, mood: 'good', message: `Final on the chain: ${distributed} SYM${tasks}.` };
-      return state === 'collecting' || state === 'verifying_inputs'
-        ? { name, mood: 'waiting', reason: 'WaitingForBatch', message: `Open${tasks}.` }
-        : { name, mood: 'waiting', reason: 'WaitingForChain', message: 'Certified; it waits for its transaction.' };
-    });
+    .map(healthOfSettlement);
   const { waiting = [], good = [] } = Object.groupBy(newest, ({ mood }) => mood);
   return [...(valueOf(alarms) ?? []), ...waiting, ...good.slice(0, SHOWN_SETTLED)];
 };

@@ -61,6 +61,14 @@ export const resultFile = async (
   return (await resultFileOf(await proofOf(sources, named), options, settings.now())).content;
 };
 
+const openModelView = async (sources: ConsoleSources, named: TaskName): Promise<ResultView> => {
+  const proof = await proofOf(sources, named);
+  const { result } = await openProof(proof, keysOf(sources.settings));
+  const card = cardOfResult(proof, result);
+  const warning = coverageWarning(card.coverage);
+  return { warnings: warning === undefined ? [] : [warning], series: modelSeries(card), card: cardView(card) };
+};
+
 const FOUND_BOUNDS = 'This task only found the bounds or keys for a question in SQL. Another task has the answer.';
 export const openResultView = async (sources: ConsoleSources, named: TaskName): Promise<ResultView> => {
   const { session, settings } = sources;
@@ -72,16 +80,15 @@ export const openResultView = async (sources: ConsoleSources, named: TaskName): 
     const answer = fitAnswerView(await session.openFit(named.name, named), settings);
     return { warnings: answer.warnings, series: [], answer };
   }
-  if (train) {
-    const proof = await proofOf(sources, named);
-    const card = cardOfResult(proof, (await openProof(proof, keysOf(settings))).result);
-    return { warnings: [coverageWarning(card.coverage) ?? []].flat(), series: modelSeries(card), card: cardView(card) };
-  }
+  if (train) return openModelView(sources, named);
   if (sqlPlan !== undefined && !audience && foundBoundsOnly({ plan: decodeReportPlan(sqlPlan) }))
     return { warnings: [FOUND_BOUNDS], series: [] };
   const opened = await session.open(named.name, named);
   const lookalike = lookalikeOf(opened);
   const answer = lookalike ? fitAnswerView(lookalike, settings) : answerView(opened, catalogue, settings.now());
-  const series = opened.files && querySeries(opened.files.json(), unitsIn(catalogue, query?.domain ?? ''));
-  return { warnings: answer.warnings, series: [], ...series, answer };
+  const view = { warnings: answer.warnings, series: [] };
+  if (!opened.files) return { ...view, answer };
+  // A result that is not of SQL also gives its numbers as series.
+  const units = unitsIn(catalogue, query?.domain ?? '');
+  return { ...view, ...querySeries(opened.files.json(), units), answer };
 };

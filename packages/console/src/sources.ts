@@ -25,6 +25,8 @@ const Page = z.object({
   metadata: z.object({ resourceVersion: z.string(), continue: z.string().optional() }),
   items: z.array(z.unknown()),
 });
+const FIRST_PAGE_SIZE = 200;
+const LATER_PAGE_SIZE = 500;
 
 /** How long a caller waits for a new value before it gets the stale one. */
 const PATIENCE_MS = 300;
@@ -38,9 +40,15 @@ export const cachedFor = <T>(ms: number, load: () => Promise<T>): (() => Promise
   return async () => {
     if (last && Date.now() - last.at <= ms) return last.answer;
     loading ??= load()
-      .then((answer) => (last = { at: Date.now(), answer }).answer)
-      .finally(() => (loading = undefined));
-    return last ? Promise.race([loading, setTimeout(PATIENCE_MS, last.answer)]) : loading;
+      .then((answer) => {
+        last = { at: Date.now(), answer };
+        return answer;
+      })
+      .finally(() => {
+        loading = undefined;
+      });
+    if (!last) return loading;
+    return Promise.race([loading, setTimeout(PATIENCE_MS, last.answer)]);
   };
 };
 
@@ -130,12 +138,8 @@ export class ConsoleSources {
     const ask = apiCaller(this.settings.signal, this.config);
     let continueToken: string | undefined;
     do {
-      const asked = {
-        group: GROUP,
-        version: VERSION,
-        plural,
-        ...(continueToken ? { limit: 500, _continue: continueToken } : { limit: 200 }),
-      };
+      const paging = continueToken ? { limit: LATER_PAGE_SIZE, _continue: continueToken } : { limit: FIRST_PAGE_SIZE };
+      const asked = { group: GROUP, version: VERSION, plural, ...paging };
       const list = () =>
         namespace
           ? objects.listNamespacedCustomObject({ ...asked, namespace })

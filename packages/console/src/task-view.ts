@@ -10,13 +10,17 @@ import { coverageNote, coverageOfStatus, STAGES, taskSummary } from '@scs/client
 import type { StatusTone, TaskRow, TaskView } from './api.ts';
 import { capitalizeFirst, firstComment, titleOfColumns } from './titles.ts';
 
+const MAX_NAMED_BUCKETS = 3;
+
 /** Returns a description such as "count for coffee, tea by age group". */
 export const describeQuestion = (spec: TaskSpec): string => {
   const { kind, where, groupBy } = describeTask(spec);
   const buckets = where.flatMap((predicate) => predicate.in ?? []);
-  const bucketText =
-    buckets.length > 0 ? ` for ${buckets.slice(0, 3).join(', ')}${buckets.length > 3 ? ' and more' : ''}` : '';
-  return `${kind}${bucketText}${groupBy ? ` by ${groupBy}` : ''}`.replaceAll('_', ' ');
+  const words: string[] = [kind];
+  if (buckets.length > 0) words.push('for', buckets.slice(0, MAX_NAMED_BUCKETS).join(', '));
+  if (buckets.length > MAX_NAMED_BUCKETS) words.push('and more');
+  if (groupBy) words.push(`by ${groupBy}`);
+  return words.join(' ').replaceAll('_', ' ');
 };
 
 const MAX_ABOUT = 90;
@@ -28,39 +32,48 @@ const describeSql = (sql: string): string => shortened(firstComment(sql) ?? sql.
  * Describes the plan of another submitter's SQL. The masters never compare the SQL text with the
  * plan, so only its own submitter sees it.
  */
-const foreignPlanOf = ({ sql, sqlPlan = '', submitter }: TaskSpec, ownAddress: string | undefined) =>
+const foreignPlanOf = (
+  { sql, sqlPlan = '', submitter }: TaskSpec,
+  ownAddress: string | undefined,
+): ReturnType<typeof describePlan> | undefined =>
   sql === undefined || submitter === ownAddress ? undefined : describePlan(sqlPlan);
 
 const aboutOf = (spec: TaskSpec, ownAddress: string | undefined): string =>
   spec.sql === undefined ? describeQuestion(spec) : (foreignPlanOf(spec, ownAddress)?.summary ?? describeSql(spec.sql));
 
+const statementTitles = ({ metadata }: Task): string[] => {
+  const statements = unverifiedPresentation(metadata.annotations?.[PRESENTATION] ?? '')?.statements ?? [];
+  return statements.map(
+    ({ title, columns }) =>
+      title ?? titleOfColumns(columns.map(({ name, measures }) => ({ name, noised: measures.length > 0 }))),
+  );
+};
+
 /**
  * Titles a Task by its fit or its statements. Returns undefined where the caller's default applies,
  * such as a comment above the whole report.
  */
-const titleOfOwnSql = ({ metadata, spec }: Task): string | undefined => {
-  if (spec.fit)
-    return spec.round
-      ? undefined
-      : shortened(firstComment(spec.sql ?? '') ?? fitTitle(spec.fit, spec.join !== undefined));
-  const statements = unverifiedPresentation(metadata.annotations?.[PRESENTATION] ?? '')?.statements ?? [];
-  const [first, second, ...others] = statements.map(
-    ({ title, columns }) =>
-      title ?? titleOfColumns(columns.map(({ name, measures }) => ({ name, noised: measures.length > 0 }))),
-  );
-  if (first === undefined || (firstComment(spec.sql ?? '') ?? first) !== first) return undefined;
-  return shortened(
-    others.length > 0 ? `${first}, and ${others.length + 1} more` : [first, second ?? []].flat().join(' · '),
-  );
+const titleOfOwnSql = (task: Task): string | undefined => {
+  const { sql = '', fit, round, join } = task.spec;
+  const comment = firstComment(sql);
+  if (fit && round) return undefined;
+  if (fit) return shortened(comment ?? fitTitle(fit, join !== undefined));
+  const titles = statementTitles(task);
+  const hasReportTitle = comment !== undefined && comment !== titles[0];
+  if (titles.length === 0 || hasReportTitle) return undefined;
+  return shortened(titles.length > 2 ? `${titles[0]}, and ${titles.length - 1} more` : titles.join(' · '));
 };
+
+/** `sales-1a2b3c4d-bounds` prepares `sales`, and `sql-1a2b3c4d-keys` prepares `sql-1a2b3c4d`. */
+const PREPARING_NAME = /^(.+)-([0-9a-f]{8})-(?:bounds|keys|sketch)$/;
 
 /**
  * For a Task that finds bounds or keys, returns the name of the Task that it prepares. This
  * reverses the naming of packages/client/src/sql/asking/cluster-runner.ts.
  */
 const preparedBy = ({ metadata, spec }: Task): string | undefined => {
-  const [, name, suffix] = /^(.+)-([0-9a-f]{8})-(?:bounds|keys|sketch)$/.exec(metadata.name) ?? [];
   if (spec.sql === undefined) return undefined;
+  const [, name, suffix] = PREPARING_NAME.exec(metadata.name) ?? [];
   return name === 'sql' ? `sql-${suffix}` : name;
 };
 
@@ -88,6 +101,7 @@ export const rowOf = (task: Task, ownAddress: string | undefined): TaskRow => {
   };
 };
 
+/** The first stage that is not reached either waits or has failed. Later such stages are idle. */
 const stepsOf = (task: Task): TaskView['steps'] => {
   const { conditions, waitingFor, deadline, message, reason } = taskSummary(task);
   const stageConditions = STAGES.map((type) => conditions.find((condition) => condition.type === type));

@@ -6,6 +6,7 @@ import { isAlias, isMap, isNode, isScalar, isSeq, LineCounter, parseAllDocuments
 import type * as z from 'zod';
 import { nearestName } from '@scs/protocol/core';
 
+/** A YAML node with its line. A text is plain if it has no quotes, block style or tag. */
 export type Item = { readonly line: number } & (
   | { readonly kind: 'text'; readonly text: string; readonly isPlain: boolean }
   | { readonly kind: 'list'; readonly items: readonly Item[] }
@@ -26,50 +27,69 @@ interface Documents {
   readonly faults: readonly LineFault[];
 }
 
-const parseDocuments = (text: string): Documents => {
-  const lines = new LineCounter();
-  const options = { schema: 'failsafe', lineCounter: lines, prettyErrors: false };
-  const parsed = [...parseAllDocuments(text.replace(/\r(?!\n)/g, '\n'), options)];
-  const at = (offset: number) => ({ line: lines.linePos(offset).line });
-  const faults = parsed.flatMap(({ errors }) =>
-    errors.map(
-      ({ pos, code, message }) =>
-        new LineFault(
-          at(pos[0]),
-          code === 'DUPLICATE_KEY' ? 'this name is there twice; keep one' : `this is not YAML: ${message}`,
-        ),
-    ),
-  );
-  const anchors = new Map<string, Item>();
-  const contentOf = (node: unknown, line: number): Item => {
-    if (isSeq(node)) return { line, kind: 'list', items: node.items.map((item) => itemOf(item, lineOf(item, line))) };
+/** Turns the parser's nodes into items, in the order of the file, and collects the faults. */
+class ItemBuilder {
+  readonly faults: LineFault[] = [];
+  readonly #lines: LineCounter;
+  readonly #anchors = new Map<string, Item>();
+
+  constructor(lines: LineCounter) {
+    this.#lines = lines;
+  }
+
+  lineOf(node: unknown, fallback: number): number {
+    return isNode(node) && node.range ? this.#lines.linePos(node.range[0]).line : fallback;
+  }
+
+  itemOf(node: unknown, line: number): Item {
+    const item = this.#contentOf(node, line);
+    if (isNode(node) && node.anchor) this.#anchors.set(node.anchor, item);
+    return item;
+  }
+
+  #contentOf(node: unknown, line: number): Item {
+    if (isSeq(node)) {
+      const items = node.items.map((child) => this.itemOf(child, this.lineOf(child, line)));
+      return { line, kind: 'list', items };
+    }
     if (isMap(node)) {
-      const entries = node.items.map(
-        ({ key, value }) => [String(isScalar(key) ? key.value : key), itemOf(value, lineOf(key, line))] as const,
-      );
-      return { line, kind: 'map', entries: new Map(entries) };
+      const entries = new Map<string, Item>();
+      for (const { key, value } of node.items) {
+        const name = String(isScalar(key) ? key.value : key);
+        entries.set(name, this.itemOf(value, this.lineOf(key, line)));
+      }
+      return { line, kind: 'map', entries };
     }
     if (isAlias(node)) {
-      const item = anchors.get(node.source);
-      if (item) return { ...item, line };
-      faults.push(
+      const anchored = this.#anchors.get(node.source);
+      if (anchored) return { ...anchored, line };
+      this.faults.push(
         new LineFault({ line }, `no &${node.source} comes before this; put a text that begins with * in quotes`),
       );
     }
-    const isPlain = !isScalar(node) || (node.type === 'PLAIN' && node.tag === undefined);
-    return { line, kind: 'text', text: isScalar(node) && typeof node.value === 'string' ? node.value : '', isPlain };
-  };
-  const lineOf = (node: unknown, otherwise: number): number =>
-    isNode(node) && node.range ? at(node.range[0]).line : otherwise;
-  const itemOf = (node: unknown, line: number): Item => {
-    const item = contentOf(node, line);
-    if (isNode(node) && node.anchor) anchors.set(node.anchor, item);
-    return item;
-  };
+    if (!isScalar(node)) return { line, kind: 'text', text: '', isPlain: true };
+    const text = typeof node.value === 'string' ? node.value : '';
+    return { line, kind: 'text', text, isPlain: node.type === 'PLAIN' && node.tag === undefined };
+  }
+}
+
+const LONE_CARRIAGE_RETURN = /\r(?!\n)/g;
+
+const parseDocuments = (text: string): Documents => {
+  const lines = new LineCounter();
+  const options = { schema: 'failsafe', lineCounter: lines, prettyErrors: false };
+  const parsed = [...parseAllDocuments(text.replace(LONE_CARRIAGE_RETURN, '\n'), options)];
+  const syntaxFaults = parsed
+    .flatMap(({ errors }) => errors)
+    .map(({ pos, code, message }) => {
+      const problem = code === 'DUPLICATE_KEY' ? 'this name is there twice; keep one' : `this is not YAML: ${message}`;
+      return new LineFault(lines.linePos(pos[0]), problem);
+    });
+  const builder = new ItemBuilder(lines);
   const documents = parsed
-    .map(({ contents }) => itemOf(contents, lineOf(contents, 1)))
+    .map(({ contents }) => builder.itemOf(contents, builder.lineOf(contents, 1)))
     .filter((item) => !isEmpty(item));
-  return { documents, faults };
+  return { documents, faults: [...syntaxFaults, ...builder.faults] };
 };
 
 /**
@@ -99,8 +119,10 @@ export const entriesOf = (item: Item, example: string): ReadonlyMap<string, Item
   if (item.kind !== 'map') throw new LineFault(item, `write names with values here, as in ${example}`);
   return item.entries;
 };
+/** A JavaScript number holds every integer of up to 15 digits exactly. */
+const SAFE_INTEGER = /^(0|-?[1-9]\d{0,14})$/;
 export const integerOf = (item: Item, example: string): number => {
-  if (item.kind !== 'text' || !/^(0|-?[1-9]\d{0,14})$/.test(item.text))
+  if (item.kind !== 'text' || !SAFE_INTEGER.test(item.text))
     throw new LineFault(item, `write a whole number here, as in ${example}`);
   return Number(item.text);
 };
@@ -135,36 +157,53 @@ export const unknownKeys = (entries: ReadonlyMap<string, Item>, known: readonly 
       return new LineFault(item, `${key} does not belong here; ${advice}`);
     });
 
+const MAX_SHOWN_ISSUES = 3;
+
+/** Prefixes the message with its path, less the schema's levels that a table file does not have. */
+const issueText = ({ path, message }: z.ZodError['issues'][number]): string => {
+  const steps = path
+    .filter((step) => step !== 'derivation' && step !== 'granularity')
+    .map((step) => (typeof step === 'number' ? `item ${step + 1}` : String(step)));
+  return steps.length > 0 ? `${steps.join(', ')}: ${message}` : message;
+};
+
 /**
  * Validates a value by one of the protocol's schemas, which hold the limits of sizes and lengths.
  */
 export const within = <Schema extends z.ZodType>(schema: Schema, value: unknown, item: Item): z.infer<Schema> => {
   const parsed = schema.safeParse(value);
   if (parsed.success) return parsed.data;
-  const problems = parsed.error.issues.slice(0, 3).map(({ path, message }) => {
-    const part = path
-      .filter((step) => step !== 'derivation' && step !== 'granularity')
-      .map((step) => (typeof step === 'number' ? `item ${step + 1}` : String(step)));
-    return [...(part.length > 0 ? [part.join(', ')] : []), message].join(': ');
-  });
+  const problems = parsed.error.issues.slice(0, MAX_SHOWN_ISSUES).map(issueText);
   throw new LineFault(item, problems.join('; '));
 };
 
-const unfitName = (suggestion: string, item: Item): LineFault =>
-  new LineFault(item, `a name has lowercase letters, digits and _, and begins with a letter; write ${suggestion}`);
+/** A name is words with dots between them, and each word begins with a letter. */
+const TABLE_NAME = /^[a-z][a-z0-9_]*(\.[a-z][a-z0-9_]*)*$/;
+const COLUMN_NAME = /^\p{L}[\p{L}\p{M}\p{Nd}_]*(\.\p{L}[\p{L}\p{M}\p{Nd}_]*)*$/u;
+
+/** Suggests a name from the usable words of an invalid one: `n2nd_visit` for "2nd Visit". */
+const invalidName = (words: readonly string[], item: Item): LineFault => {
+  const joined = words.join('_');
+  const beginsWithLetter = /^\p{L}/u.test(joined);
+  const suggestion = beginsWithLetter ? joined : `n${joined}`;
+  return new LineFault(
+    item,
+    `a name has lowercase letters, digits and _, and begins with a letter; write ${suggestion}`,
+  );
+};
 
 /** Checks the name of a table. */
 export const nameOf = (name: string, item: Item): string => {
-  if (/^[a-z][a-z0-9_]*(\.[a-z][a-z0-9_]*)*$/.test(name)) return name;
+  if (TABLE_NAME.test(name)) return name;
   const words = name.toLowerCase().match(/[a-z0-9.]+/g) ?? ['name'];
-  throw unfitName(words.join('_').replace(/^(?![a-z])/, 'n'), item);
+  throw invalidName(words, item);
 };
 /** Checks the name of a column or a field, which may have the letters of any script. */
 export const columnNameOf = (written: string, item: Item): string => {
   const name = written.normalize('NFC');
-  if (!/[A-Z]/.test(name) && /^\p{L}[\p{L}\p{M}\p{Nd}_]*(\.\p{L}[\p{L}\p{M}\p{Nd}_]*)*$/u.test(name)) return name;
+  if (!/[A-Z]/.test(name) && COLUMN_NAME.test(name)) return name;
   const words = name.toLowerCase().match(/[\p{L}\p{M}\p{Nd}.]+/gu) ?? ['name'];
-  throw unfitName(words.join('_').replace(/^(?!\p{L})/u, 'n'), item);
+  throw invalidName(words, item);
 };
 export const namesOf = (item: Item, example: string): string[] =>
   (item.kind === 'list' ? item.items : [item]).map((one) => nameOf(textOf(one, example), one));

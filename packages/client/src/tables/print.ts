@@ -11,32 +11,38 @@ import type {
 import { LIST_PLACES, PERIOD_DAYS } from './rules.ts';
 
 const LINE_WIDTH = 120;
-/** A line may break at this mark, which no quoted text contains. */
-const COMMA = ',\n';
-/** Other readers of YAML take these for something else than a text. */
-const NO_TEXT = /^([\d._:+-]+|y|n|yes|no|on|off|true|false|null)$/i;
+/** `wrapped` turns this newline into a space or a line break. No quoted text contains one. */
+const BREAKABLE_COMMA = ',\n';
+/** Begins with a letter or a digit, and has no character that YAML could read as syntax. */
+const SAFE_WITHOUT_QUOTES = /^[\p{L}\p{N}]([\p{L}\p{N}_ +./&()'%;-]*[\p{L}\p{N}_+.)%])?$/u;
+/** Other readers of YAML take these for numbers, dates, booleans or null. */
+const LOOKS_LIKE_OTHER_TYPE = /^([\d._:+-]+|y|n|yes|no|on|off|true|false|null)$/i;
 
 const scalar = (text: string): string =>
-  /^[\p{L}\p{N}]([\p{L}\p{N}_ +./&()'%;-]*[\p{L}\p{N}_+.)%])?$/u.test(text) && !NO_TEXT.test(text)
-    ? text
-    : JSON.stringify(text);
-const list = (items: readonly (string | number)[]): string => `[${items.join(COMMA)}]`;
+  SAFE_WITHOUT_QUOTES.test(text) && !LOOKS_LIKE_OTHER_TYPE.test(text) ? text : JSON.stringify(text);
+const list = (items: readonly (string | number)[]): string => `[${items.join(BREAKABLE_COMMA)}]`;
 const texts = (values: readonly string[]): string => list(values.map(scalar));
 
+/** A key with its value in YAML. An entry without a value is not printed. */
 type Entry = readonly [key: string, value: string | number | boolean | undefined];
 const given = (entries: readonly Entry[]): readonly Entry[] => entries.filter(([, value]) => value !== undefined);
-const map = (entries: readonly Entry[]): string =>
-  `{ ${given(entries)
-    .map(([key, value]) => `${key}: ${value}`)
-    .join(COMMA)} }`;
+const map = (entries: readonly Entry[]): string => {
+  const pairs = given(entries).map(([key, value]) => `${key}: ${value}`);
+  return `{ ${pairs.join(BREAKABLE_COMMA)} }`;
+};
 const textEntry = (key: string, text: string | undefined): Entry => [key, text ? scalar(text) : undefined];
 
-/** A lone type or list needs no braces. */
+/** Writes the line of a column or a field. A lone type or list needs no braces: `age: integer`. */
 const line = (name: string, entries: readonly Entry[]): string => {
-  const [first, second] = given(entries);
-  const isBare = first && !second && (first[0] === 'type' || first[0] === 'values');
-  return wrapped(`  ${name}: ${isBare ? first[1] : map(entries)}`);
+  const settings = given(entries);
+  if (settings.length === 1) {
+    const [key, value] = settings[0]!;
+    if (key === 'type' || key === 'values') return wrapped(`  ${name}: ${value}`);
+  }
+  return wrapped(`  ${name}: ${map(settings)}`);
 };
+
+/** Fills each line up to LINE_WIDTH, and breaks only at a BREAKABLE_COMMA. */
 const wrapped = (text: string): string => {
   const [first = '', ...pieces] = text.split('\n');
   const lines = [first];
@@ -124,13 +130,16 @@ const formEntries = ({ kind, normalization }: IdentifierForm): readonly Entry[] 
 const identifierLine = ({ name, form, joins, description }: IdentifierDefinition): string =>
   line(name, [...formEntries(form), ['joins', joins && list(joins)], textEntry('description', description)]);
 
-const fieldLine = ({ name, type, places, identifier, directlyQueryable, description }: FieldDefinition): string =>
-  line(name, [
-    ...(identifier ? formEntries(identifier) : [['type', type === 'string' ? 'text' : type] as const]),
+const fieldLine = ({ name, type, places, identifier, directlyQueryable, description }: FieldDefinition): string => {
+  const typeEntry: Entry = ['type', type === 'string' ? 'text' : type];
+  const kindEntries = identifier ? formEntries(identifier) : [typeEntry];
+  return line(name, [
+    ...kindEntries,
     ['places', places],
     ['directlyQueryable', directlyQueryable],
     textEntry('description', description),
   ]);
+};
 
 const section = (key: string, lines: readonly string[]): readonly string[] =>
   lines.length > 0 ? [`${key}:`, ...lines] : [];
@@ -140,27 +149,33 @@ const keyText = (columns: readonly string[]): string => (columns.length > 1 ? li
 const targetText = ({ table, maxMatches }: Link): string =>
   maxMatches ? `{ table: ${table}, maxMatches: ${maxMatches} }` : table;
 
-const documentOf = (table: TableDefinition): string => {
-  const { subject, key, links = [], joins, columns, identifiers = [], fields = [] } = table;
-  const named = (names: readonly string[]): string[] =>
-    names.map((one) => (one === 'subject' ? (subject ?? one) : one));
+/** A definition calls the person's column `subject`, and the file uses the table's name for it. */
+const namesInFile = (columns: readonly string[], { subject = 'subject' }: TableDefinition): string[] =>
+  columns.map((column) => (column === 'subject' ? subject : column));
+
+const settingLines = (table: TableDefinition): string[] => {
+  const { subject, key, links = [], joins } = table;
   const through = links.find(({ owner }) => owner)?.columns;
+  const settings = given([
+    ['table', table.name],
+    textEntry('description', table.description),
+    ['rows', table.rows],
+    ['maxRows', table.maxRows],
+    ['subject', through ? map([['through', keyText(through)]]) : subject],
+    ['key', key && keyText(namesInFile(key, table))],
+    ['joins', joins && list(joins)],
+    ['overlapBound', table.overlapBound],
+    ['parent', table.parent],
+  ]);
+  return settings.map(([setting, value]) => wrapped(`${setting}: ${value}`));
+};
+
+const documentOf = (table: TableDefinition): string => {
+  const { links = [], columns, identifiers = [], fields = [] } = table;
+  const linkLine = (link: Link): string => `  ${namesInFile(link.columns, table).join(', ')}: ${targetText(link)}`;
   return [
-    ...given([
-      ['table', table.name],
-      textEntry('description', table.description),
-      ['rows', table.rows],
-      ['maxRows', table.maxRows],
-      ['subject', through ? map([['through', keyText(through)]]) : subject],
-      ['key', key && keyText(named(key))],
-      ['joins', joins && list(joins)],
-      ['overlapBound', table.overlapBound],
-      ['parent', table.parent],
-    ]).map(([setting, value]) => wrapped(`${setting}: ${value}`)),
-    ...section(
-      'links',
-      links.map((link) => `  ${named(link.columns).join(', ')}: ${targetText(link)}`),
-    ),
+    ...settingLines(table),
+    ...section('links', links.map(linkLine)),
     ...section('columns', [...columns.map(columnLine), ...identifiers.map(identifierLine)]),
     ...section('fields', fields.map(fieldLine)),
   ].join('\n');

@@ -1,4 +1,8 @@
-/** Reads how a column's values follow from its field. Each function throws LineFault. */
+/**
+ * Reads a column's settings in a table file into its derivation rule, which says how the column's
+ * values follow from a stored field. For example, `{ groups: { hot: [tea, coffee] } }` becomes a
+ * rule of kind `bucket`. Each function throws LineFault.
+ */
 import type { DerivationRule } from '@scs/protocol/catalogue';
 import { nearestName } from '@scs/protocol/core';
 import { entriesOf, integerOf, itemsOf, LineFault, optional, textOf, wordOf, type Item } from './items.ts';
@@ -13,24 +17,24 @@ export const PERIOD_DAYS: ReadonlyMap<string, number> = new Map(
 export const LIST_PLACES = 6;
 
 const TYPES = ['integer', 'decimal', 'boolean', 'date', 'timestamp', 'text', 'key'] as const;
-const SYNONYMS: readonly (readonly [RegExp, string])[] = [
-  [/^(small|big)?int\d*$/i, 'integer'],
-  [/^(float\d*|double.*|real|numeric.*|number|decimal.*)$/i, '{ type: decimal, places: 2 }'],
-  [/^(string|(var)?char.*)$/i, 'text, or list its values'],
-  [/^bool$/i, 'boolean'],
-  [/^(datetime|timestamp.+)$/i, 'timestamp'],
-  [/^(identifier|email|phone)$/i, '{ identifier: email }, with email, phone or code'],
+/** Type names from other systems, and what an error suggests in their place. */
+const SYNONYMS: readonly { readonly pattern: RegExp; readonly advice: string }[] = [
+  { pattern: /^(small|big)?int\d*$/i, advice: 'integer' },
+  { pattern: /^(float\d*|double.*|real|numeric.*|number|decimal.*)$/i, advice: '{ type: decimal, places: 2 }' },
+  { pattern: /^(string|(var)?char.*)$/i, advice: 'text, or list its values' },
+  { pattern: /^bool$/i, advice: 'boolean' },
+  { pattern: /^(datetime|timestamp.+)$/i, advice: 'timestamp' },
+  { pattern: /^(identifier|email|phone)$/i, advice: '{ identifier: email }, with email, phone or code' },
 ];
 
 export const typeOf = (item: Item): (typeof TYPES)[number] => {
   const written = textOf(item, 'age: integer');
   const type = TYPES.find((one) => one === written);
   if (type) return type;
-  const meant = SYNONYMS.find(([pattern]) => pattern.test(written))?.[1] ?? nearestName(written.toLowerCase(), TYPES);
-  throw new LineFault(
-    item,
-    `there is no type ${written}; write ${meant ?? `one of ${TYPES.join(', ')}, or a list in [ ]`}`,
-  );
+  const synonym = SYNONYMS.find(({ pattern }) => pattern.test(written));
+  const advice =
+    synonym?.advice ?? nearestName(written.toLowerCase(), TYPES) ?? `one of ${TYPES.join(', ')}, or a list in [ ]`;
+  throw new LineFault(item, `there is no type ${written}; write ${advice}`);
 };
 
 export const placesOf = (settings: Settings, column: Item): number => {
@@ -44,6 +48,7 @@ export const placesOf = (settings: Settings, column: Item): number => {
 };
 
 const NUMBER = /^-?(0|[1-9]\d*)(\.\d+)?$/;
+/** Returns the number's shortest text: `2.5` for `2.50`, `3` for `3.0`, and `0` for `-0`. */
 const numberOf = (item: Item): string => {
   if (item.kind !== 'text' || !NUMBER.test(item.text))
     throw new LineFault(item, 'write a number with digits and a point alone, as in 1500 or -0.25');
@@ -89,15 +94,17 @@ const unambiguousNumber = (item: Item): string => {
 const otherwiseOf = (settings: Settings): { otherwise?: string } =>
   optional(settings, 'otherwise', (item) => textOf(item, 'otherwise: other'));
 
-/** `keys` are the settings that go with the rule. */
 interface Reading {
   readonly rule: DerivationRule;
+  /** The further settings that a column with this rule may have. */
   readonly keys: readonly string[];
 }
+/** `item` is the value of the setting that chose the reader, and `from` is the field's name. */
 type Reader = (item: Item, settings: Settings, from: string) => Reading;
 const GROUPED = ['groupable', 'finest'];
 
-const values: Reader = (item, settings, from) => {
+/** Reads a list of texts or of numbers. Without a `type`, the way they are written decides. */
+const readValues: Reader = (item, settings, from) => {
   const items = itemsOf(item, 'values: [red, green]');
   if (items.length === 0) throw new LineFault(item, 'list at least one value, or write text');
   const typeItem = settings.get('type');
@@ -109,17 +116,15 @@ const values: Reader = (item, settings, from) => {
       keys: ['type', 'otherwise', ...GROUPED],
     };
   const numbers = distinct(items, type ? numberOf : unambiguousNumber);
-  const isDecimal = type
-    ? type === 'decimal'
-    : settings.has('places') || numbers.some((number) => number.includes('.'));
-  const places = isDecimal ? { places: settings.has('places') ? placesOf(settings, item) : LIST_PLACES } : {};
-  return {
-    rule: { kind: 'listedNumbers', from, ...places, values: numbers },
-    keys: ['type', 'unit', 'groupable', ...(isDecimal ? ['places'] : [])],
-  };
+  const looksDecimal = settings.has('places') || numbers.some((number) => number.includes('.'));
+  const keys = ['type', 'unit', 'groupable'];
+  if (type === 'integer' || (!type && !looksDecimal))
+    return { rule: { kind: 'listedNumbers', from, values: numbers }, keys };
+  const places = settings.has('places') ? placesOf(settings, item) : LIST_PLACES;
+  return { rule: { kind: 'listedNumbers', from, places, values: numbers }, keys: [...keys, 'places'] };
 };
 
-const groups: Reader = (item, settings, from) => {
+const readGroups: Reader = (item, settings, from) => {
   const buckets = [...entriesOf(item, 'groups: { hot: [tea, coffee] }')].map(([name, list]) => ({
     name,
     values: textsOf(list),
@@ -127,12 +132,12 @@ const groups: Reader = (item, settings, from) => {
   return { rule: { kind: 'bucket', from, buckets, ...otherwiseOf(settings) }, keys: ['otherwise', ...GROUPED] };
 };
 
-const BANDS = '{ below: child, bands: { adult: 18, senior: 65 } }';
-const bands: Reader = (item, settings, from) => {
+const readBands: Reader = (item, settings, from) => {
+  const example = '{ below: child, bands: { adult: 18, senior: 65 } }';
   const below = settings.get('below');
-  if (!below) throw new LineFault(item, `name the band below the first bound, as in ${BANDS}`);
-  const bounds = [...entriesOf(item, BANDS)].map(([name, bound]) => ({ name, atLeast: integerOf(bound, BANDS) }));
-  return { rule: { kind: 'threshold', from, below: textOf(below, BANDS), bands: bounds }, keys: ['below', 'finest'] };
+  if (!below) throw new LineFault(item, `name the band below the first bound, as in ${example}`);
+  const bands = [...entriesOf(item, example)].map(([name, bound]) => ({ name, atLeast: integerOf(bound, example) }));
+  return { rule: { kind: 'threshold', from, below: textOf(below, example), bands }, keys: ['below', 'finest'] };
 };
 
 const rangeOf = (item: Item): { low: string; high: string } => {
@@ -142,7 +147,7 @@ const rangeOf = (item: Item): { low: string; high: string } => {
   return { low: numberOf(low), high: numberOf(high) };
 };
 
-const typed: Reader = (item, settings, from) => {
+const readType: Reader = (item, settings, from) => {
   const type = typeOf(item);
   switch (type) {
     case 'integer':
@@ -169,10 +174,10 @@ const typed: Reader = (item, settings, from) => {
 
 /** The first of these settings that a column has decides its kind. */
 export const READERS: Readonly<Record<string, Reader>> = {
-  values,
-  groups,
-  bands,
+  values: readValues,
+  groups: readGroups,
+  bands: readBands,
   trueFor: (item, _, from) => ({ rule: { kind: 'boolean', from, values: textsOf(item) }, keys: GROUPED }),
   hash: (item, _, from) => ({ rule: { kind: 'hash', from, groups: integerOf(item, 'hash: 10') }, keys: ['finest'] }),
-  type: typed,
+  type: readType,
 };

@@ -1,6 +1,13 @@
 /** Reads a file that describes tables, one in each YAML document (ADR 0109). */
 import type { ErrorCode } from '@scs/protocol/core';
-import { SUBJECT, TableDefinition, tryChanges, type Catalogue, type CatalogueChange } from '@scs/protocol/catalogue';
+import {
+  SUBJECT,
+  TableDefinition,
+  tryChanges,
+  type Catalogue,
+  type CatalogueChange,
+  type CatalogueFault,
+} from '@scs/protocol/catalogue';
 import { ScsError } from '../errors.ts';
 import { descriptionOf, readColumn, readField } from './columns.ts';
 import {
@@ -45,6 +52,7 @@ export interface TableFile {
 
 interface Fault {
   readonly message: string;
+  /** A table or a part of it, such as `study.patient.age`. */
   readonly place?: string;
   readonly line?: number | undefined;
 }
@@ -69,74 +77,124 @@ class Findings {
   add(place: string, { message, line }: LineFault): void {
     this.faults.push({ message, place, line });
   }
+
+  /** Gives a fault of the resulting catalogue the line of its part, or else that of its table. */
+  locate({ message, place }: CatalogueFault): Fault {
+    if (!place) return { message };
+    const found = [place.join('.'), place[0]].find((name) => this.lines.has(name));
+    return { message, place: found ?? place.join('.'), line: this.lines.get(found ?? '') };
+  }
 }
+
+/** Reads the parts of one table. A faulty part is added to the findings, and is left out. */
+class PartReader {
+  readonly document: Extract<Item, { kind: 'map' }>;
+  readonly #tableName: string;
+  readonly #findings: Findings;
+
+  constructor(document: Extract<Item, { kind: 'map' }>, tableName: string, findings: Findings) {
+    this.document = document;
+    this.#tableName = tableName;
+    this.#findings = findings;
+  }
+
+  part<Value>(name: string, item: Item, read: () => Value): Value | undefined {
+    return this.#findings.read(`${this.#tableName}.${name}`, item, read);
+  }
+
+  ifPresent<Value>(key: string, read: (item: Item) => Value): Value | undefined {
+    const item = this.document.entries.get(key);
+    return item && this.part(key, item, () => read(item));
+  }
+
+  /** Checks a setting against its schema, and returns it as an object to spread. */
+  setting<Key extends 'description' | 'maxRows' | 'key' | 'joins' | 'overlapBound' | 'parent'>(
+    key: Key,
+    read: (item: Item) => unknown,
+  ): Partial<Record<Key, unknown>> | undefined {
+    const { entries } = this.document;
+    const readChecked = (item: Item): unknown => within(TableDefinition.shape[key], read(item), item);
+    return this.part(key, entries.get(key) ?? this.document, () => optional(entries, key, readChecked));
+  }
+
+  section<Value>(key: 'columns' | 'fields', read: (name: string, item: Item) => Value): Value[] {
+    const entries = this.ifPresent(key, (item) => entriesOf(item, `${key}: { age: integer }`));
+    if (!entries) return [];
+    return [...entries].flatMap(([name, item]) => this.part(name, item, () => read(name, item)) ?? []);
+  }
+}
+
+/** Reads `rows`, `subject`, `links` and `key`, which depend on each other. Omits defaults. */
+const readRowIdentity = (reader: PartReader): object => {
+  const { document } = reader;
+  const rows = reader.ifPresent('rows', (item) => wordOf(item, 'rows', ROWS));
+  const person = reader.ifPresent('subject', readPerson) ?? {};
+  const linksItem = document.entries.get('links');
+  const subjectItem = document.entries.get('subject');
+  const links = reader.part('links', linksItem ?? document, () =>
+    readLinks(linksItem, person, subjectItem ?? document),
+  );
+  const key = reader.setting('key', (item) => readKey(item, person))?.key;
+
+  const identity: Partial<Record<'rows' | 'key' | 'subject' | 'links', unknown>> = {};
+  if (rows && rows !== 'many') identity.rows = rows;
+  // A table whose key is the person has one row for each.
+  if (String(key) === SUBJECT && rows !== 'without-people') identity.rows = 'one-per-subject';
+  else if (key !== undefined) identity.key = key;
+  if (person.subject) identity.subject = person.subject;
+  if (links?.length) identity.links = links;
+  return identity;
+};
+
+const readSettings = (reader: PartReader): object => ({
+  ...readRowIdentity(reader),
+  ...reader.setting('maxRows', (item) => integerOf(item, 'maxRows: 20')),
+  ...reader.setting('description', descriptionOf),
+  ...reader.setting('joins', (item) => namesOf(item, 'joins: [study.patient]')),
+  ...reader.setting('overlapBound', (item) => integerOf(item, 'overlapBound: 3')),
+  ...reader.setting('parent', (item) => nameOf(textOf(item, 'parent: study'), item)),
+});
+
+/** The file lists identifiers among the columns, and a definition keeps them apart. */
+const readColumnsAndFields = (reader: PartReader): object => {
+  const fields = reader.section('fields', readField);
+  const columns = reader.section('columns', readColumn);
+  const identifiers = columns.filter((column) => 'form' in column);
+  return {
+    columns: columns.filter((column) => 'derivation' in column),
+    ...(identifiers.length > 0 && { identifiers }),
+    ...(fields.length > 0 && { fields }),
+  };
+};
+
+const readTableName = (document: Item): string => {
+  const nameItem = document.kind === 'map' ? document.entries.get('table') : undefined;
+  if (!nameItem) throw new LineFault(document, 'begin each document with its name, as in table: study.patient');
+  return within(TableDefinition.shape.name, nameOf(textOf(nameItem, 'table: study.patient'), nameItem), nameItem);
+};
 
 /** Reads one document, and adds its faults to `findings`. */
 const readTable = (document: Item, findings: Findings): TableDefinition | undefined => {
-  const nameItem = document.kind === 'map' ? document.entries.get('table') : undefined;
-  const name = findings.read('table', document, () => {
-    if (!nameItem) throw new LineFault(document, 'begin each document with its name, as in table: study.patient');
-    return within(TableDefinition.shape.name, nameOf(textOf(nameItem, 'table: study.patient'), nameItem), nameItem);
-  });
+  const name = findings.read('table', document, () => readTableName(document));
   if (document.kind !== 'map') return undefined;
-  const { entries } = document;
   const label = name ?? 'table';
   const earlierLine = name && findings.lines.get(name);
   if (earlierLine)
     findings.add(label, new LineFault(document, `line ${earlierLine} describes this table already; keep one`));
   findings.lines.set(label, document.line);
-  for (const fault of unknownKeys(entries, KEYS)) findings.add(label, fault);
-  const readSetting = <Key extends 'description' | 'maxRows' | 'key' | 'joins' | 'overlapBound' | 'parent'>(
-    key: Key,
-    read: (item: Item) => unknown,
-  ) =>
-    findings.read(`${label}.${key}`, entries.get(key) ?? document, () =>
-      optional(entries, key, (item) => within(TableDefinition.shape[key], read(item), item)),
-    );
-  const readSection = <Value>(key: string, read: (name: string, item: Item) => Value): Value[] => {
-    const item = entries.get(key);
-    const parts = item && findings.read(`${label}.${key}`, item, () => entriesOf(item, `${key}: { age: integer }`));
-    return [...(parts ?? [])].flatMap(
-      ([part, one]) => findings.read(`${label}.${part}`, one, () => read(part, one)) ?? [],
-    );
-  };
-  const rows = entries.get('rows');
-  const kind = rows && findings.read(`${label}.rows`, rows, () => wordOf(rows, 'rows', ROWS));
-  const subject = entries.get('subject');
-  const person = (subject && findings.read(`${label}.subject`, subject, () => readPerson(subject))) ?? {};
-  const links = findings.read(`${label}.links`, entries.get('links') ?? document, () =>
-    readLinks(entries.get('links'), person, subject ?? document),
-  );
-  const { key } = readSetting('key', (item) => readKey(item, person)) ?? {};
-  // A table whose key is the person has one row for each.
-  const isKeyedByPerson = String(key) === SUBJECT && kind !== 'without-people';
-  const settings = {
-    ...(kind && kind !== 'many' && { rows: kind }),
-    ...(isKeyedByPerson ? { rows: 'one-per-subject' } : key !== undefined && { key }),
-    ...(person.subject && { subject: person.subject }),
-    ...(links?.length && { links }),
-    ...readSetting('maxRows', (item) => integerOf(item, 'maxRows: 20')),
-    ...readSetting('description', descriptionOf),
-    ...readSetting('joins', (item) => namesOf(item, 'joins: [study.patient]')),
-    ...readSetting('overlapBound', (item) => integerOf(item, 'overlapBound: 3')),
-    ...readSetting('parent', (item) => nameOf(textOf(item, 'parent: study'), item)),
-  };
-  const fields = readSection('fields', readField);
-  const columns = readSection('columns', readColumn);
-  const identifiers = columns.filter((column) => 'form' in column);
-  const table = {
-    name,
-    ...settings,
-    columns: columns.filter((column) => 'derivation' in column),
-    ...(identifiers.length > 0 && { identifiers }),
-    ...(fields.length > 0 && { fields }),
-  };
+  for (const fault of unknownKeys(document.entries, KEYS)) findings.add(label, fault);
+
+  // A table without a valid name is read too, so that the user sees all faults at once.
+  const reader = new PartReader(document, label, findings);
+  const table = { name, ...readSettings(reader), ...readColumnsAndFields(reader) };
   return name === undefined ? undefined : findings.read(name, document, () => within(TableDefinition, table, document));
 };
 
 const faultText = ({ message, place, line }: Fault): string => {
-  const where = [...(place === undefined ? [] : [`at ${place}`]), ...(line === undefined ? [] : [`line ${line}`])];
-  return `✖ ${message}${where.length > 0 ? `\n  → ${where.join(', ')}` : ''}`;
+  const where: string[] = [];
+  if (place !== undefined) where.push(`at ${place}`);
+  if (line !== undefined) where.push(`line ${line}`);
+  return where.length > 0 ? `✖ ${message}\n  → ${where.join(', ')}` : `✖ ${message}`;
 };
 
 /** The root comes first, and each family before its tables. */
@@ -160,20 +218,12 @@ export const parseTableFile = (text: string, adapt: TableAdapter = (table) => ta
   const changes = tables
     .toSorted((a, b) => depthOf(a) - depthOf(b))
     .map((table) => ({ kind: 'setTable', table: adapt(table) }) as const);
-  const outcomeFaults = (base: Catalogue): Fault[] =>
-    tryChanges(base, changes).faults.map(({ message, place }) => {
-      if (!place) return { message };
-      const found = [place.join('.'), place[0]].find((name) => findings.lines.has(name));
-      return { message, place: found ?? place.join('.'), line: findings.lines.get(found ?? '') };
-    });
-  return {
-    changes,
-    isWellFormed: findings.faults.length === 0,
-    faultsOn: (base) =>
-      [...findings.faults, ...(base ? outcomeFaults(base) : [])]
-        .toSorted((a, b) => (a.line ?? 0) - (b.line ?? 0))
-        .map(faultText),
+  const faultsOn = (base: Catalogue | undefined): string[] => {
+    const catalogueFaults = base ? tryChanges(base, changes).faults : [];
+    const faults = [...findings.faults, ...catalogueFaults.map((fault) => findings.locate(fault))];
+    return faults.toSorted((a, b) => (a.line ?? 0) - (b.line ?? 0)).map(faultText);
   };
+  return { changes, isWellFormed: findings.faults.length === 0, faultsOn };
 };
 
 const EMPTY: Catalogue = { domains: [], canonicalAttributes: [], queryAttributes: [] };

@@ -1,6 +1,6 @@
 /**
- * Estimates how many more such tasks the public odometers allow, as the masters would (rule B4). It
- * charges nothing.
+ * Estimates how many more times a plan can run, as the masters would (rule B4). It charges nothing.
+ * An odometer is the public count of the privacy budget that one Vault has used for one usage.
  */
 import type { Plan } from '@scs/protocol/plan';
 import type { PublicOdometer } from '../kube/objects.ts';
@@ -52,18 +52,16 @@ export const tightestOdometers = (
   bound: BudgetBound,
   submitter?: string,
 ): readonly PublicOdometer[] => {
-  const [home = [], ...others] = domains.map((odometers) =>
-    odometers.filter((odometer) => odometer.usage === usage).map((o) => bounded(o, bound)),
+  const [ofFirstDomain = [], ...ofOtherDomains] = domains.map((odometers) =>
+    odometers.filter((odometer) => odometer.usage === usage).map((odometer) => bounded(odometer, bound)),
   );
-  return home.flatMap((homeOdometer) => {
-    const ofVault = [
-      homeOdometer,
-      ...others.flatMap((odometers) => odometers.filter(({ vault }) => vault === homeOdometer.vault)),
-    ];
-    return ofVault.length === domains.length
-      ? [ofVault.reduce((a, b) => (remainingBudgetOf(b, submitter) < remainingBudgetOf(a, submitter) ? b : a))]
-      : [];
-  });
+  const others = ofOtherDomains.flat();
+  const tighter = (a: PublicOdometer, b: PublicOdometer): PublicOdometer =>
+    remainingBudgetOf(b, submitter) < remainingBudgetOf(a, submitter) ? b : a;
+  return ofFirstDomain
+    .map((first) => [first, ...others.filter(({ vault }) => vault === first.vault)])
+    .filter((ofVault) => ofVault.length === domains.length)
+    .map((ofVault) => ofVault.reduce(tighter));
 };
 
 export const estimateBudget = (
@@ -83,13 +81,19 @@ export const estimateBudget = (
   return { tasks: descending[quorum - 1] ?? 0n, vaults, share: submitter !== undefined };
 };
 
-export const estimateLines = ({ tasks, vaults, share }: BudgetEstimate): string[] => [
-  `${'such tasks now'.padEnd(18)}${tasks} with the quorum${share ? '' : ", the submitter's share not counted"}`,
-  ...vaults.map(
-    ({ vault, tasks: count, replenishEvery }) =>
-      `${''.padEnd(18)}${vault}: ${count} such tasks${replenishEvery === undefined ? '' : `; comes back with every ${replenishEvery} replenishments`}`,
-  ),
-];
+const LABEL_WIDTH = 18;
+
+const vaultLine = ({ vault, tasks, replenishEvery }: BudgetEstimate['vaults'][number]): string => {
+  const line = `${' '.repeat(LABEL_WIDTH)}${vault}: ${tasks} such tasks`;
+  return replenishEvery === undefined ? line : `${line}; comes back with every ${replenishEvery} replenishments`;
+};
+
+export const estimateLines = ({ tasks, vaults, share }: BudgetEstimate): string[] => {
+  const label = 'such tasks now'.padEnd(LABEL_WIDTH);
+  const caveat = share ? '' : ", the submitter's share not counted";
+  return [`${label}${tasks} with the quorum${caveat}`, ...vaults.map(vaultLine)];
+};
+
 /** Numbers are strings, because they may exceed the precision of JSON readers. */
 export const estimateJson = ({ tasks, vaults, share }: BudgetEstimate): object => ({
   tasks: String(tasks),

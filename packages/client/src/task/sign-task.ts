@@ -9,7 +9,7 @@ import { decodeSignedPlan, isJoin } from '@scs/protocol/sql';
 import { withDesignOf } from '@scs/statistics/fit';
 import { PRESENTATION_OF_ROWS, type Presentation } from '@scs/planner/formats';
 import { ScsError } from '../errors.ts';
-import { readPublicFile, readSeed } from '../keys/key-folder.ts';
+import { readPublicFile, readSeed, type PublicFile } from '../keys/key-folder.ts';
 import {
   annotationBytes,
   MAX_OWN_ANNOTATION_BYTES,
@@ -125,23 +125,23 @@ const asGiven = ({ metadata, spec }: Manifest, written: TaskSpec): Pick<Task, 'm
   spec: TaskSpec.safeParse({ ...written, authorization: spec['authorization'] }).data ?? written,
 });
 
-/** `earlier` is the annotation of a manifest that was signed before, or empty. */
-const presentationToSign = ({ spec, presentation }: CompletedSpec, earlier: string): Presentation | undefined => {
+const presentationToSign = ({ spec, presentation }: CompletedSpec, manifest: Manifest): Presentation | undefined => {
+  const earlier = manifest.metadata.annotations?.[PRESENTATION] ?? '';
   if (presentation) return withDesignOf(unverifiedPresentation(earlier), presentation);
   return spec.sql !== undefined && spec.class !== 'query' ? PRESENTATION_OF_ROWS : undefined;
 };
 
-/** Fills in submitter, resultKey and authorization. Throws ScsError if the manifest is invalid. */
-export const signTask = async (input: SigningInput): Promise<Task> => {
-  const { genesis, keys, file } = input;
-  const manifest = readManifest(input.yaml, file);
-  const actor = await readPublicFile(keys);
+/** Returns the manifest's spec with the actor's defaults. Throws ScsError if the keys don't fit. */
+const specForActor = (
+  manifest: Manifest,
+  actor: PublicFile,
+  { keys, file, deadlineSeconds }: SigningInput,
+): TaskSpec => {
   if (!actor.resultKey && manifest.spec['resultKey'] === undefined)
     throw new ScsError(
       'KeyFolderKind',
       `${keys} is a key folder of kind ${actor.kind} and has no key that results are sealed to. Give that of a submitter, or write spec.resultKey.`,
     );
-  const { deadlineSeconds, countVaults = async (of) => vaultsByGenesis(genesis, of) } = input;
   const defaults = {
     submitter: actor.address,
     ...(actor.resultKey && { resultKey: actor.resultKey }),
@@ -153,27 +153,42 @@ export const signTask = async (input: SigningInput): Promise<Task> => {
       'WrongKey',
       `${file} names submitter ${written.submitter}, but ${keys} is ${actor.address}. Leave submitter out, or give that actor's --keys.`,
     );
-  const namespace = namespaceOf(input, manifest.metadata.namespace);
-  const name =
-    input.name === undefined ? manifest.metadata.name : parseWithSchema(kubeName, input.name, '--name', CODE);
-  const { labels, annotations: givenAnnotations } = manifest.metadata;
-  // An exported Task may have been given other SQL since it was labelled.
-  const { [ROWS_LABEL]: _rows, ...ownLabels } = labels ?? {};
-  // A manifest that was signed before has annotations that belong to its earlier signature.
-  const { [PRESENTATION]: earlierPresentation = '', [LAST_APPLIED]: _copy, ...ownAnnotations } = givenAnnotations ?? {};
-  if (written.sql !== undefined && annotationBytes(ownAnnotations) > MAX_OWN_ANNOTATION_BYTES)
+  return written;
+};
+
+/** Returns the user's annotations, without those of an earlier signature. Throws ScsError. */
+const ownAnnotationsOf = ({ metadata }: Manifest, spec: TaskSpec, file: string): Record<string, string> | undefined => {
+  if (!metadata.annotations) return undefined;
+  const { [PRESENTATION]: _presentation, [LAST_APPLIED]: _copy, ...own } = metadata.annotations;
+  if (spec.sql !== undefined && annotationBytes(own) > MAX_OWN_ANNOTATION_BYTES)
     throw new ScsError(
       CODE,
       `${file}: the annotations of a Task with SQL may take ${MAX_OWN_ANNOTATION_BYTES / 1024} KiB, because its presentation needs the rest. Shorten them.`,
     );
-  // Add the plan, and turn `quorum: all` into a number.
-  const completed: CompletedSpec = (await input.complete?.(written, { name, namespace })) ?? { spec: written };
-  const { spec: plannedSpec, histograms } = completed;
-  const presentation = presentationToSign(completed, earlierPresentation);
-  const spec = asksAllVaults(manifest.spec)
-    ? withQuorum(plannedSpec, plannedSpec.join?.vaults.length ?? (await countVaults(plannedSpec)))
-    : plannedSpec;
-  const expiry = new Date(input.now.getTime() + input.validSeconds * 1000);
+  return own;
+};
+
+/** Drops ROWS_LABEL: an exported Task may have been given other SQL since it was labelled. */
+const ownLabelsOf = ({ metadata }: Manifest): Record<string, string> | undefined => {
+  if (!metadata.labels) return undefined;
+  const { [ROWS_LABEL]: _rows, ...own } = metadata.labels;
+  return own;
+};
+
+/** Sets the quorum to the number that `quorum: all` stands for. */
+const withAllVaults = async (spec: TaskSpec, { genesis, countVaults }: SigningInput): Promise<TaskSpec> => {
+  if (spec.join) return withQuorum(spec, spec.join.vaults.length);
+  return withQuorum(spec, countVaults ? await countVaults(spec) : vaultsByGenesis(genesis, spec));
+};
+
+/** Adds the authorization. Also returns the private key's seed, which signs the presentation. */
+const authorize = async (
+  spec: TaskSpec,
+  { name, namespace }: { readonly name: string; readonly namespace: string },
+  actor: PublicFile,
+  { genesis, keys, now, validSeconds }: SigningInput,
+): Promise<{ readonly signed: TaskSpec; readonly seed: string }> => {
+  const expiry = new Date(now.getTime() + validSeconds * 1000);
   const nonce = randomBytes(16).toString('hex');
   const message = authorizationMessage({
     genesis: genesisDigest(genesis),
@@ -186,23 +201,43 @@ export const signTask = async (input: SigningInput): Promise<Task> => {
   });
   const seed = await readSeed(keys, 'actor.key');
   const signature = sign(seed, message);
-  const signed = {
-    ...spec,
-    authorization: { publicKey: actor.publicKey, nonce, expiry: expiry.toISOString(), signature },
-  };
+  const authorization = { publicKey: actor.publicKey, nonce, expiry: expiry.toISOString(), signature };
+  return { signed: { ...spec, authorization }, seed };
+};
+
+/** Fills in submitter, resultKey and authorization. Throws ScsError if the manifest is invalid. */
+export const signTask = async (input: SigningInput): Promise<Task> => {
+  const { keys, file } = input;
+  const manifest = readManifest(input.yaml, file);
+  const actor = await readPublicFile(keys);
+  const written = specForActor(manifest, actor, input);
+  const namespace = namespaceOf(input, manifest.metadata.namespace);
+  const name =
+    input.name === undefined ? manifest.metadata.name : parseWithSchema(kubeName, input.name, '--name', CODE);
+  const labels = ownLabelsOf(manifest);
+  let annotations = ownAnnotationsOf(manifest, written, file);
+
+  const completed: CompletedSpec = (await input.complete?.(written, { name, namespace })) ?? { spec: written };
+  const presentation = presentationToSign(completed, manifest);
+  const spec = asksAllVaults(manifest.spec) ? await withAllVaults(completed.spec, input) : completed.spec;
+  const { signed, seed } = await authorize(spec, { name, namespace }, actor, input);
+
   // Seal new histograms, or carry over those of a manifest whose plan is unchanged.
-  const sealedHistograms = histograms
-    ? await sealHistograms(histograms, spec.resultKey)
-    : presentation && spec.sqlPlan === written.sqlPlan
-      ? await keptHistograms(asGiven(manifest, written), presentation, () => readSeed(keys, 'result.key'))
-      : undefined;
-  const annotations = presentation
-    ? { ...ownAnnotations, [PRESENTATION]: presentationAnnotation(signed, { ...presentation, sealedHistograms }, seed) }
-    : givenAnnotations && ownAnnotations;
+  let sealedHistograms: string | undefined;
+  if (completed.histograms) {
+    sealedHistograms = await sealHistograms(completed.histograms, spec.resultKey);
+  } else if (presentation && spec.sqlPlan === written.sqlPlan) {
+    const resultSeed = (): Promise<string> => readSeed(keys, 'result.key');
+    sealedHistograms = await keptHistograms(asGiven(manifest, written), presentation, resultSeed);
+  }
+  if (presentation) {
+    const annotation = presentationAnnotation(signed, { ...presentation, sealedHistograms }, seed);
+    annotations = { ...annotations, [PRESENTATION]: annotation };
+  }
   return {
     apiVersion: API_VERSION,
     kind: 'Task',
-    metadata: { name, namespace, ...(labels && { labels: ownLabels }), ...(annotations && { annotations }) },
+    metadata: { name, namespace, ...(labels && { labels }), ...(annotations && { annotations }) },
     spec: signed,
   };
 };

@@ -1,4 +1,8 @@
-/** Predicts from the Domain objects which Vaults a task would ask (rules C1, K1, M4). */
+/**
+ * Predicts which Vaults a task would ask (rules C1, K1, M4), and words the errors and warnings for
+ * those that it would lack. Each Domain object publishes a slot for each of its Vaults, which says
+ * what that Vault accepts.
+ */
 import { INTRODUCED_IN, nearestName, noteOf, type Note } from '@scs/protocol/core';
 import type { Policy } from '@scs/protocol/governance';
 import { noiseSharesOf, sharedNoiseOf, type NoiseShares, type Plan } from '@scs/protocol/plan';
@@ -28,6 +32,7 @@ export interface VaultAvailability {
   readonly able: readonly AskedVault[];
   /** The accepting Vaults that have enough privacy budget. */
   readonly asked: readonly AskedVault[];
+  /** The chosen Vaults that don't accept such a task, each with its reason. */
   readonly unable: Coverage['missing'];
   /** The accepting Vaults that lack the budget at the moment. */
   readonly hindered: Coverage['missing'];
@@ -74,9 +79,8 @@ const exclusionReasonOf = (
   if (active === false) return 'EnterpriseNotActive';
   // The masters list programs beside actors from the version that also brings kept features.
   if (keepsFeatures && actors && !programs) return OLD_VERSION;
-  return program !== undefined && programs && !programs.includes('all') && !programs.includes(program)
-    ? NO_PROGRAM
-    : undefined;
+  if (program === undefined || !programs) return undefined;
+  return programs.includes('all') || programs.includes(program) ? undefined : NO_PROGRAM;
 };
 
 /** The most Vaults that a choice can ask, in a domain with that many places. */
@@ -87,29 +91,60 @@ const MAX_LISTED = 8;
 export const listed = (words: readonly string[]): string =>
   words.slice(0, MAX_LISTED).join(', ') + (words.length > MAX_LISTED ? ` and ${words.length - MAX_LISTED} more` : '');
 
+const checkAllKnown = (kind: 'name' | 'label', wanted: readonly string[], present: readonly string[]): void => {
+  const unknown = wanted.find((one) => !present.includes(one));
+  if (unknown === undefined) return;
+  const nearest = nearestName(unknown, present);
+  const there = present.length > 0 ? `They have ${listed(present)}.` : 'None has labels.';
+  const hint = nearest === undefined ? there : `The nearest is ${nearest}.`;
+  throw new ScsError('ChoiceFitsNoVault', `No Vault of the domain has the ${kind} ${unknown}. ${hint}`);
+};
+
 /**
  * Returns the slots that the choice matches. Throws ScsError if there is none, and for an unknown
  * name or label, because a misspelt one would give a smaller answer that looks complete.
  */
 const chosenSlots = (choice: VaultChoice | undefined, slots: readonly PublishedSlot[]): readonly PublishedSlot[] => {
-  const known = [
-    ['name', choice?.names, slots.map(({ vault }) => vault)],
-    ['label', choice?.labels, [...new Set(slots.flatMap(({ labels = [] }) => labels))].toSorted()],
-  ] as const;
-  for (const [kind, wanted = [], present] of known) {
-    const unknown = wanted.find((one) => !present.includes(one));
-    if (unknown === undefined) continue;
-    const nearest = nearestName(unknown, present);
-    const there = present.length > 0 ? `They have ${listed(present)}.` : 'None has labels.';
-    const hint = nearest === undefined ? there : `The nearest is ${nearest}.`;
-    throw new ScsError('ChoiceFitsNoVault', `No Vault of the domain has the ${kind} ${unknown}. ${hint}`);
-  }
+  const names = slots.map(({ vault }) => vault);
+  const labels = [...new Set(slots.flatMap((slot) => slot.labels ?? []))].toSorted();
+  checkAllKnown('name', choice?.names ?? [], names);
+  checkAllKnown('label', choice?.labels ?? [], labels);
   const matching = matchingVaults(choice, slots);
   if (matching.length > 0) return matching;
   throw new ScsError(
     'ChoiceFitsNoVault',
     `No Vault fits all of '${vaultChoiceText(choice)}'. kubectl symphony describe lists a table's Vaults with their labels.`,
   );
+};
+
+const asAskedVault = (slot: PublishedSlot): AskedVault => {
+  const { vault, sizeBand = 0, enterprise, sharesNoise, period, rules, unsupplied = [] } = slot;
+  return {
+    vault,
+    sizeBand,
+    ...(sharesNoise !== undefined && { enterprise, sharesNoise }),
+    ...(period && { period }),
+    ...(rules && { rules }),
+    ...(unsupplied.length > 0 && { unsupplied }),
+  };
+};
+
+/** Divides the chosen Vaults. An accepting slot gets the unsupplied columns of all domains. */
+const splitByAcceptance = (
+  chosen: readonly PublishedSlot[],
+  domains: readonly (readonly PublishedSlot[])[],
+  asking: VaultRequirements,
+): { readonly accepting: readonly PublishedSlot[]; readonly excluded: Coverage['missing'] } => {
+  const accepting: PublishedSlot[] = [];
+  const excluded: { vault: string; reason: string }[] = [];
+  for (const slot of chosen) {
+    const inEachDomain = domains.map((slots) => slots.find(({ vault }) => vault === slot.vault));
+    const unsupplied = inEachDomain.flatMap((one) => one?.unsupplied ?? []);
+    const reason = exclusionReasonOf(inEachDomain, asking);
+    if (reason === undefined) accepting.push({ ...slot, unsupplied });
+    else excluded.push({ vault: slot.vault, reason });
+  }
+  return { accepting, excluded };
 };
 
 /**
@@ -125,38 +160,15 @@ export const availabilityOf = (
   const serving = home.filter(({ vault, sizeBand }) => sizeBand !== undefined && (asking.vault ?? vault) === vault);
   if (serving.length === 0) return undefined;
   const { choice } = asking;
-  const judged = chosenSlots(choice, serving).map((slot) => {
-    const slots = domains.map((of) => of.find(({ vault }) => vault === slot.vault));
-    const unsupplied = slots.flatMap((one) => one?.unsupplied ?? []);
-    return { place: { ...slot, unsupplied }, reason: exclusionReasonOf(slots, asking) };
-  });
-  const able = largestVaults(
-    choice,
-    judged.flatMap(({ place: slot, reason }) => (reason === undefined ? [slot] : [])),
-  );
+  const { accepting, excluded } = splitByAcceptance(chosenSlots(choice, serving), domains, asking);
+  const able = largestVaults(choice, accepting);
   // The largest are chosen among those that take the task, so a result lacks none of the others.
-  const lacking = choice?.largest !== undefined && able.length > 0 ? [] : judged;
+  const unable = choice?.largest !== undefined && able.length > 0 ? [] : excluded;
   const exhausted = new Set(budget?.vaults.filter(({ tasks }) => tasks === 0n).map(({ vault }) => vault));
-  const asAskedVault = ({
-    vault,
-    sizeBand = 0,
-    enterprise,
-    sharesNoise,
-    period,
-    rules,
-    unsupplied = [],
-  }: PublishedSlot): AskedVault => ({
-    vault,
-    sizeBand,
-    ...(sharesNoise !== undefined && { enterprise, sharesNoise }),
-    ...(period && { period }),
-    ...(rules && { rules }),
-    ...(unsupplied.length > 0 && { unsupplied }),
-  });
   return {
     able: able.map(asAskedVault),
     asked: able.filter(({ vault }) => !exhausted.has(vault)).map(asAskedVault),
-    unable: lacking.flatMap(({ place: { vault }, reason }) => (reason === undefined ? [] : [{ vault, reason }])),
+    unable,
     hindered: able
       .filter(({ vault }) => exhausted.has(vault))
       .map(({ vault }) => ({ vault, reason: 'BudgetExhausted' })),
@@ -181,8 +193,10 @@ export const expectedShares = (
 
 export const quorumOfAll = ({ able }: VaultAvailability): number => Math.max(1, able.length);
 
-const shortfall = ({ able, unable }: VaultAvailability, quorum: number): string =>
-  `${able.length} of ${able.length + unable.length} Vaults take this task, and it needs ${quorum}${unable.length > 0 ? `: ${missingText(unable)}` : ''}.`;
+const shortfall = ({ able, unable }: VaultAvailability, quorum: number): string => {
+  const reasons = unable.length > 0 ? `: ${missingText(unable)}` : '';
+  return `${able.length} of ${able.length + unable.length} Vaults take this task, and it needs ${quorum}${reasons}.`;
+};
 
 /** Throws ScsError if too few Vaults accept such a task, so that waiting would not help. */
 export const checkQuorum = (availability: VaultAvailability, quorum: number, plan: Plan): void => {
@@ -225,26 +239,20 @@ export const availabilityWarnings = (availability: VaultAvailability, quorum: nu
   if (able.length < quorum)
     return [noteOf('rejection-expected', `The task will be rejected. ${shortfall(availability, quorum)}`)];
   const answering = able.length - hindered.length;
-  const missing = [...unable, ...(answering >= quorum ? hindered : [])];
-  const otherwise = answering > 0 ? `, or set spec.coordination.quorum to ${answering} for a result without them` : '';
-  return [
-    ...(answering < quorum && hindered.length > 0
-      ? [
-          noteOf(
-            'rejection-expected',
-            `The task needs ${quorum} Vaults and will be rejected while these can't answer: ${missingText(hindered)}. Wait${otherwise}.`,
-            { sites: hindered.map(({ vault }) => vault) },
-          ),
-        ]
-      : []),
-    ...(missing.length > 0
-      ? [
-          noteOf('vaults-lacking', `The result will lack ${missingText(missing)}.`, {
-            sites: missing.map(({ vault }) => vault),
-          }),
-        ]
-      : []),
-    ...awayWarnings(availability, quorum, 'spec.coordination.quorum'),
-    ...(programUnknown ? [PROGRAM_WARNING] : []),
-  ];
+  const hasQuorum = answering >= quorum;
+  const warnings: Note[] = [];
+  if (!hasQuorum && hindered.length > 0) {
+    const otherwise =
+      answering > 0 ? `, or set spec.coordination.quorum to ${answering} for a result without them` : '';
+    const text = `The task needs ${quorum} Vaults and will be rejected while these can't answer: ${missingText(hindered)}. Wait${otherwise}.`;
+    warnings.push(noteOf('rejection-expected', text, { sites: hindered.map(({ vault }) => vault) }));
+  }
+  const missing = hasQuorum ? [...unable, ...hindered] : unable;
+  if (missing.length > 0) {
+    const sites = missing.map(({ vault }) => vault);
+    warnings.push(noteOf('vaults-lacking', `The result will lack ${missingText(missing)}.`, { sites }));
+  }
+  warnings.push(...awayWarnings(availability, quorum, 'spec.coordination.quorum'));
+  if (programUnknown) warnings.push(PROGRAM_WARNING);
+  return warnings;
 };

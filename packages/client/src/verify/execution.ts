@@ -1,6 +1,8 @@
 /**
  * Checks of the execution: release statements, slices, aggregator and sealed result (rules B3,
- * A1-A5, M2, M4, M5, S5).
+ * A1-A5, M2, M4, M5, S5). A slice is the run of the plan on one Vault's data, and the aggregator
+ * combines the slices' outputs. Each check states a claim, and its function returns a problem, or
+ * undefined if the claim holds.
  */
 import { isCanonicallyEqual, verifyStatement, versionHas } from '@scs/protocol/core';
 import { sideOf, type Policy } from '@scs/protocol/governance';
@@ -58,13 +60,23 @@ export const releaseStatementCheck = ({ record, digest, envelope }: VerifyContex
 
 const isJoin = ({ evidence }: VerifyContext['bundle']): boolean => evidence.aggregate.evidence.joined !== undefined;
 
-export const sliceCheck = ({ record, bundle, context }: VerifyContext, vault: string, index: number): ProofCheck =>
-  check(
+export const sliceCheck = ({ record, bundle, context }: VerifyContext, vault: string, index: number): ProofCheck => {
+  const output = isJoin(bundle) ? 'rows and its noise' : 'noised output';
+  return check(
     `slice ${vault}`,
     'attestation',
-    `an attested enclave of an allowed measurement ran the plan on ${vault}'s sealed snapshot and committed to its ${isJoin(bundle) ? 'rows and its noise' : 'noised output'}`,
+    `an attested enclave of an allowed measurement ran the plan on ${vault}'s sealed snapshot and committed to its ${output}`,
     () => sliceFault(record(), partOf(record(), vault), bundle.evidence.slices[index], context)?.message,
   );
+};
+
+/** The ranking depends on which Vaults had reserved budget, so their parts get that state again. */
+const asWhenRanked = (task: TaskRecord): TaskRecord => ({
+  ...task,
+  parts: task.parts
+    .filter((part) => part.reservedMicroRho !== undefined)
+    .map((part) => ({ ...part, state: 'reserved' as const })),
+});
 
 export const aggregatorCheck = ({ record, envelope, genesis, bundle, context }: VerifyContext): ProofCheck =>
   check(
@@ -74,16 +86,12 @@ export const aggregatorCheck = ({ record, envelope, genesis, bundle, context }: 
     () => {
       const task = record();
       const policy = policyOf(context, task.policyVersion);
-      const enterprise = task.aggregators?.[task.aggregator ?? -1];
-      const asked = task.parts
-        .filter((p) => p.reservedMicroRho !== undefined)
-        .map((p) => ({ ...p, state: 'reserved' as const }));
-      const ranking = rankingOf(candidates({ envelope, genesis }, policy), { ...task, parts: asked });
+      const enterprise = task.aggregator === undefined ? undefined : task.aggregators?.[task.aggregator];
+      const ranking = rankingOf(candidates({ envelope, genesis }, policy), asWhenRanked(task));
+      const isOnSubmittersSide = enterprise !== undefined && sideOf(task.spec.submitter, task).includes(enterprise);
       return firstProblem(
         enterprise === undefined ? 'the record names none' : undefined,
-        enterprise !== undefined && sideOf(task.spec.submitter, task).includes(enterprise)
-          ? 'the aggregator is the submitter or its enterprise'
-          : undefined,
+        isOnSubmittersSide ? 'the aggregator is the submitter or its enterprise' : undefined,
         differenceProblem('the ranking', task.aggregators ?? [], ranking),
         mismatchProblem('the enterprise in the evidence', bundle.evidence.aggregate.evidence.enterprise === enterprise),
       );
@@ -124,29 +132,32 @@ export const sealedResultCheck = ({ record, bundle }: VerifyContext): ProofCheck
  * A cell with a count has one value per measure, and a quantile must lie on its grid. A suppressed
  * cell has no values.
  */
-const cellMatchesPlan = ({ count, values = [] }: TaskResult['cells'][number], { measures = [] }: Plan): boolean =>
-  count === undefined
-    ? values.length === 0
-    : values.length === measures.length &&
-      measures.every(
-        (measure, i) => measure.kind !== 'quantile' || measure.grid.some((value) => BigInt(value) === values[i]),
-      );
+const cellMatchesPlan = ({ count, values = [] }: TaskResult['cells'][number], { measures = [] }: Plan): boolean => {
+  if (count === undefined) return values.length === 0;
+  if (values.length !== measures.length) return false;
+  return measures.every(
+    (measure, i) => measure.kind !== 'quantile' || measure.grid.some((value) => BigInt(value) === values[i]),
+  );
+};
 
 /** The vector must have the plan's shape and noise, and is shown exactly if its count is. */
 const vectorMatchesPlan = ({ vector, cells }: TaskResult, plan: Plan): boolean => {
   const { values, ...shape } = vector ?? {};
-  const shown = cells[0]?.count !== undefined;
-  return isCanonicallyEqual(shape, vectorOf(plan) ?? {}) && values?.length === (shown ? vector?.length : undefined);
+  const isCountShown = cells[0]?.count !== undefined;
+  const expectedLength = isCountShown ? vector?.length : undefined;
+  return isCanonicallyEqual(shape, vectorOf(plan) ?? {}) && values?.length === expectedLength;
 };
 
 /**
  * A report shows all numbers of the cells whose count reaches the minimum, and none of the others.
  */
 const reportFits = ({ numbers }: TaskResult, plan: Plan, threshold: bigint): boolean => {
-  const sql = reportLayoutOf(plan);
-  if (!sql || !numbers) return !sql && !numbers;
+  const layout = reportLayoutOf(plan);
+  if (!layout) return !numbers;
+  if (!numbers || numbers.length !== outputSize(layout)) return false;
+  // Suppressing again must change nothing. A hidden count becomes -1, which is below any minimum.
   const filled = numbers.map((number) => number ?? -1n);
-  return numbers.length === outputSize(sql) && isCanonicallyEqual(numbers, suppressCells(sql, filled, threshold));
+  return isCanonicallyEqual(numbers, suppressCells(layout, filled, threshold));
 };
 
 /**
@@ -158,6 +169,7 @@ export const shapeProblem = ({ plan, envelope, survivors }: TaskRecord, result: 
   const threshold = BigInt(plan.minimumResultCardinality) * BigInt(plan.overlapBound);
   const labelOf = ({ label }: { readonly label: string }): string => label;
   const shares = noiseSharesOf(plan, survivors ?? []);
+  const showsSmallCell = result.cells.some(({ count }) => count !== undefined && count < threshold);
   return firstProblem(
     mismatchProblem('the envelope', result.envelope === envelope),
     differenceProblem('the list of cells', result.cells.map(labelOf), plan.group.cells.map(labelOf)),
@@ -169,9 +181,7 @@ export const shapeProblem = ({ plan, envelope, survivors }: TaskRecord, result: 
     mismatchProblem('the list of numbers', reportFits(result, plan, threshold)),
     mismatchProblem('the vector', vectorMatchesPlan(result, plan)),
     result.cells.every((c) => cellMatchesPlan(c, plan)) ? undefined : 'a cell has not the values of the plan',
-    result.cells.some((c) => c.count !== undefined && c.count < threshold)
-      ? 'a cell below the minimum cardinality is shown'
-      : undefined,
+    showsSmallCell ? 'a cell below the minimum cardinality is shown' : undefined,
   );
 };
 

@@ -1,6 +1,7 @@
 /**
  * Checks of the request: manifest, record, history, envelope, plan and Vaults (rules N5, N6, T2,
- * E1, E2, S6, M4).
+ * E1, E2, S6, M4). Each check states a claim, and its function returns a problem, or undefined if
+ * the claim holds. A leaf is an entry of the masters' state, with the certificate that proves it.
  */
 import {
   addressOf,
@@ -33,12 +34,20 @@ import {
   envelopeDigest,
   envelopeKey,
   wasDispatched,
+  type HistoryEntry,
+  type TaskEnvelope,
   type TaskRecord,
 } from '@scs/protocol/task';
-import { chainIdOf } from '@scs/protocol/governance';
+import { chainIdOf, type Genesis } from '@scs/protocol/governance';
 import { catalogueOf } from './bundle.ts';
 import { check, type ProofCheck } from './check.ts';
 import { differenceProblem, firstProblem, mismatchProblem, partOf, type VerifyContext } from './context.ts';
+
+const isKeyOf = (address: string, publicKey: string, genesis: Genesis): boolean => {
+  const founder = genesis.actors.find((actor) => actor.address === address);
+  // The address of an actor that registered after genesis is derived from its key.
+  return founder ? publicKey === founder.publicKey : addressOf(publicKey) === address;
+};
 
 export const manifestCheck = ({ task, genesis, digest }: VerifyContext): ProofCheck =>
   check(
@@ -48,10 +57,7 @@ export const manifestCheck = ({ task, genesis, digest }: VerifyContext): ProofCh
     () => {
       const { authorization, submitter } = task.spec;
       if (!authorization) return 'the task carries no authorization';
-      const actor = genesis.actors.find(({ address }) => address === submitter);
-      // The address of an actor that registered after genesis is derived from its key.
-      if (actor ? authorization.publicKey !== actor.publicKey : addressOf(authorization.publicKey) !== submitter)
-        return "the key is not the submitter's";
+      if (!isKeyOf(submitter, authorization.publicKey, genesis)) return "the key is not the submitter's";
       const expiryMs = instantMs(authorization.expiry);
       if (expiryMs === undefined) return 'the expiry is no time';
       const message = authorizationMessage({
@@ -93,6 +99,9 @@ export const policyCheck = (verifying: VerifyContext): ProofCheck =>
         : 'the proof lacks it',
   );
 
+const mayFollow = (before: HistoryEntry, entry: HistoryEntry): boolean =>
+  canTransition(before.state, entry.state) && entry.height >= before.height && entry.time >= before.time;
+
 /**
  * A training's rounds outlive its signature (rule I3), as after a wait for owners or an outage. The
  * masters check the expiry when they admit the parent, whose record is not in the proof.
@@ -108,14 +117,9 @@ export const historyCheck = ({ task, record, bundle }: VerifyContext): ProofChec
       const expiry = instantMs(task.spec.authorization?.expiry ?? '');
       const admitted = entries[0]!;
       const last = entries.at(-1)!;
-      const broken = entries.find((entry, i) => {
-        const before = entries[i - 1];
-        return (
-          before &&
-          (!canTransition(before.state, entry.state) || entry.height < before.height || entry.time < before.time)
-        );
-      });
-      const isInTime = expiry !== undefined && (record().spec.round !== undefined || admitted.time < expiry);
+      const broken = entries.find((entry, i) => i > 0 && !mayFollow(entries[i - 1]!, entry));
+      const isRound = record().spec.round !== undefined;
+      const isInTime = expiry !== undefined && (isRound || admitted.time < expiry);
       return firstProblem(
         admitted.state === 'accepted' ? undefined : `it begins with ${admitted.state}`,
         broken && `${broken.state} may not come where it does`,
@@ -130,37 +134,51 @@ export const historyCheck = ({ task, record, bundle }: VerifyContext): ProofChec
 const shownValueProblem = <T>(what: string, shown: T | undefined, certified: T | undefined): string | undefined =>
   shown === undefined ? undefined : mismatchProblem(what, shown === certified);
 
+const amount = (text: string | undefined): bigint | undefined => (text === undefined ? undefined : parseSym(text));
+
+type ShownStatus = VerifyContext['task']['status'];
+
+const shownHistoryProblem = (status: ShownStatus, { history }: TaskRecord): string | undefined =>
+  differenceProblem(
+    'the history',
+    status?.history?.map(({ state, height, time, reason }) => [
+      state,
+      height,
+      instantMs(time) ?? 'no time',
+      reason ?? '',
+    ]),
+    history.map(({ state, height, time, reason }) => [state, Number(height), time, reason ?? '']),
+  );
+
+const shownVaultsProblem = (status: ShownStatus, { parts }: TaskRecord): string | undefined => {
+  if (!status?.vaults) return undefined;
+  return differenceProblem(
+    'the list of Vaults',
+    status.vaults.map(({ vault, state, reason }) => [vault, state, reason ?? null]),
+    parts.map(({ vault, state, refusal }) => [vault, state, refusal?.code ?? null]),
+  );
+};
+
 export const projectionCheck = ({ task, record }: VerifyContext): ProofCheck =>
   check('projection', 'recomputation', 'what kubectl shows of the task is what the masters certified', () => {
     const { status, spec } = task;
     const certified = record();
-    const entries = status?.history?.map((h) => [h.state, h.height, instantMs(h.time) ?? 'no time', h.reason ?? '']);
     return firstProblem(
       differenceProblem('the spec', withoutModule(spec), certified.spec),
       mismatchProblem('the state', status?.state === certified.state),
       mismatchProblem('the envelope digest', status?.envelopeDigest === certified.envelope),
       mismatchProblem('the result digest', status?.result?.digest === certified.sealedResult),
-      differenceProblem(
-        'the history',
-        entries,
-        certified.history.map((h) => [h.state, Number(h.height), h.time, h.reason ?? '']),
-      ),
+      shownHistoryProblem(status, certified),
       shownValueProblem('the quote', amount(status?.fee?.quoted), certified.quote),
       shownValueProblem('the charge', amount(status?.fee?.charged), certified.charge),
       shownValueProblem('the locked fee', amount(status?.fee?.locked), certified.locked),
-      status?.vaults &&
-        differenceProblem(
-          'the list of Vaults',
-          status.vaults.map((v) => [v.vault, v.state, v.reason ?? null]),
-          certified.parts.map((p) => [p.vault, p.state, p.refusal?.code ?? null]),
-        ),
+      shownVaultsProblem(status, certified),
       shownValueProblem('the aggregator', status?.aggregator, certified.aggregators?.[certified.aggregator ?? 0]),
       shownValueProblem('whether it is provisional', status?.result?.provisional, certified.readyAt === undefined),
       shownValueProblem('the batch', status?.settlement && BigInt(status.settlement.batch), certified.batch),
       shownValueProblem('the transaction', status?.settlement?.transaction, certified.transaction?.hash),
     );
   });
-const amount = (text: string | undefined): bigint | undefined => (text === undefined ? undefined : parseSym(text));
 
 export const envelopeCheck = (verifying: VerifyContext): ProofCheck =>
   check('envelope', 'certificate', 'two of three masters certified this TaskEnvelope', () =>
@@ -201,31 +219,45 @@ export const envelopeMatchCheck = ({ task, bundle, envelope: decoded, record, co
     },
   );
 
+/** A plan may use attributes that its only Vault has defined. Their leaf must be certified. */
+const ownAttributesProblem = (verifying: VerifyContext): string | undefined => {
+  const vault = verifying.record().plan?.vault;
+  const { own } = verifying.bundle;
+  if (vault === undefined || !own) return undefined;
+  const problem = leafProblem(verifying, own, `own/${vault}`);
+  return problem === undefined ? undefined : `the attributes of Vault ${vault}: ${problem}`;
+};
+
+/** Resolves the manifest into a plan again, and compares it with the envelope's. */
+const resolutionProblem = (
+  { task, bundle, envelope, context, record }: VerifyContext,
+  catalogue: Genesis['catalogue'],
+): string | undefined => {
+  const certified = record();
+  const ownAttributes = bundle.own && decodeRecord('own', bundle.own.value);
+  const attributesOf = (vault: string): typeof ownAttributes =>
+    vault === certified.plan?.vault ? ownAttributes : undefined;
+  const policy = policyOf(context, Number(envelope().policyVersion));
+  // A later version refuses some plans and allows others, and the masters accepted this one.
+  for (const protocol of [INTRODUCED_IN.sqlReports, NEWEST_PROTOCOL]) {
+    const resolved = resolveTerms(task.spec, catalogue, policy, certified.epoch, attributesOf, protocol);
+    if (!resolved.ok) continue;
+    const plan = asCertified(resolved.value.plan, certified.plan);
+    return mismatchProblem('the plan', hex(encodePlan(plan)) === envelope().plan);
+  }
+  return 'the manifest does not resolve';
+};
+
 export const planCheck = (verifying: VerifyContext): ProofCheck =>
   check(
     'plan',
     'recomputation',
     "the Vaults were asked just what the manifest says, resolved by the envelope's semantic version",
     () => {
-      const { task, envelope: decoded, context, record } = verifying;
-      const { semanticVersion: version, policyVersion, plan: bytes } = decoded();
+      const version = verifying.envelope().semanticVersion;
       const catalogue = catalogueOf(verifying.bundle, verifying.genesis, version);
       if (!catalogue) return `the catalogue of semantic version ${version} is neither the genesis' nor in the proof`;
-      const vault = record().plan?.vault;
-      const { own } = verifying.bundle;
-      const unproven = vault !== undefined && own ? leafProblem(verifying, own, `own/${vault}`) : undefined;
-      if (unproven !== undefined) return `the attributes of Vault ${vault}: ${unproven}`;
-      const attributes = own && decodeRecord('own', own.value);
-      const policy = policyOf(context, Number(policyVersion));
-      const ownOf = (of: string) => (of === vault ? attributes : undefined);
-      const resolvedUnder = (protocol: number) =>
-        resolveTerms(task.spec, catalogue, policy, record().epoch, ownOf, protocol);
-      // A later version refuses some plans and allows others, and the masters accepted this one.
-      const underFirstSqlVersion = resolvedUnder(INTRODUCED_IN.sqlReports);
-      const resolved = underFirstSqlVersion.ok ? underFirstSqlVersion : resolvedUnder(NEWEST_PROTOCOL);
-      if (!resolved.ok) return 'the manifest does not resolve';
-      const plan = asCertified(resolved.value.plan, record().plan);
-      return mismatchProblem('the plan', hex(encodePlan(plan)) === bytes);
+      return ownAttributesProblem(verifying) ?? resolutionProblem(verifying, catalogue);
     },
   );
 
@@ -245,6 +277,23 @@ export const sharedNoiseCheck = ({ record, context, genesis }: VerifyContext): P
     },
   );
 
+/** Finds a Vault outside its enterprise's namespace. A Vault is named `namespace/name`. */
+const misplacedVault = (envelope: TaskEnvelope, { actors }: Genesis): TaskEnvelope['vaults'][number] | undefined =>
+  envelope.vaults.find(({ vault, enterprise }) => {
+    const [namespace] = vault.split('/');
+    const vaultOwner = actors.find(({ address }) => address === enterprise);
+    const namespaceOwner = actors.find((actor) => actor.enterprise?.namespace === namespace);
+    if (vaultOwner !== namespaceOwner) return true;
+    // An enterprise that the genesis lacks needs a protocol version in which members can join.
+    return !vaultOwner && !versionHas(envelope.protocolVersion, 'membership');
+  });
+
+const askedOnlyChosenVaults = ({ parts, spec }: TaskRecord): boolean => {
+  const choice = spec.coordination.vaults;
+  const areAllNamed = parts.every(({ vault }) => choice?.names?.includes(vault) ?? true);
+  return areAllNamed && parts.length <= (choice?.largest ?? Infinity);
+};
+
 /**
  * The certificate alone vouches that each enterprise registered its Vault's key, and that an
  * enterprise that joined after genesis is a member.
@@ -256,19 +305,11 @@ export const vaultsCheck = ({ record, envelope: decoded, genesis }: VerifyContex
     'no Vault is in another namespace than the genesis gives its enterprise, and at least the quorum delivered',
     () => {
       const { survivors = [], parts } = record();
-      const foreign = decoded().vaults.find(({ vault, enterprise }) => {
-        const owner = genesis.actors.find(({ address }) => address === enterprise);
-        const holder = genesis.actors.find((actor) => actor.enterprise?.namespace === vault.split('/')[0]);
-        return owner !== holder || (!owner && !versionHas(decoded().protocolVersion, 'membership'));
-      });
+      const misplaced = misplacedVault(decoded(), genesis);
       const delivered = parts.filter((p) => p.release && !p.refusal).map((p) => p.vault);
-      const choice = record().spec.coordination.vaults;
       return firstProblem(
-        parts.every(({ vault }) => choice?.names?.includes(vault) ?? true) &&
-          parts.length <= (choice?.largest ?? Infinity)
-          ? undefined
-          : 'a Vault was asked that the manifest does not choose',
-        foreign && `${foreign.vault} is not in a namespace of its enterprise`,
+        askedOnlyChosenVaults(record()) ? undefined : 'a Vault was asked that the manifest does not choose',
+        misplaced && `${misplaced.vault} is not in a namespace of its enterprise`,
         differenceProblem('the list of Vaults that delivered', delivered, survivors),
         survivors.every((vault) => partOf(record(), vault).state === 'released')
           ? undefined

@@ -1,6 +1,7 @@
 /**
  * Checks of the cost and its settlement: fee, Merkle path in the batch, certificate, shares and
- * chain (rules K1, K3, P1-P4).
+ * chain (rules K1, K3, P1-P4). The masters settle many tasks in one batch of transfers, which a
+ * contract on the chain carries out. Each check's function returns a problem, or undefined.
  */
 import { fromHex, hex, leafFault, unlessMalformed } from '@scs/protocol/core';
 import {
@@ -76,9 +77,9 @@ const checkOnceSettled = (
   const { task, bundle, batch, record } = verifying;
   if (bundle.batch && bundle.settlement) return check(name, basis, proves, () => findProblem(batch()!));
   // An unreadable record claims nothing. The record's own check reports it.
-  return task.status?.state === 'completed' || unlessMalformed(record)?.state === 'completed'
-    ? check(name, basis, proves, () => 'the task is completed, but the proof of its settlement is missing')
-    : skipCheck(name, basis, proves, UNSETTLED);
+  const claimsCompletion = task.status?.state === 'completed' || unlessMalformed(record)?.state === 'completed';
+  if (!claimsCompletion) return skipCheck(name, basis, proves, UNSETTLED);
+  return check(name, basis, proves, () => 'the task is completed, but the proof of its settlement is missing');
 };
 
 export const settlementLeafCheck = (verifying: VerifyContext): ProofCheck =>
@@ -135,17 +136,31 @@ const generationsOf = ({ genesis, committee }: VerifyContext): readonly Genesis[
  * Adds the transfers of the earlier installments to those of the task's batch. The contract takes
  * batches in order, so they have landed if that one has. Throws if one is not certified.
  */
-const withInstallments = ({ bundle, record, digest, committee }: VerifyContext, last: Batch): Batch =>
-  (bundle.installments ?? []).reduce((merged, leaf, i) => {
+const withInstallments = ({ bundle, record, digest, committee }: VerifyContext, last: Batch): Batch => {
+  let { debits, credits } = last;
+  const latestFirst = bundle.installments ?? [];
+  for (const [i, leaf] of latestFirst.entries()) {
     const number = last.number - BigInt(i + 1);
     const batch = decodeBatch(fromHex(leaf.value));
     const isOfTask = leaf.key === batchKey(number) && batch.tasksRoot === installmentRoot(settlementLeafOf(record()));
     const problem = leafFault(leaf, digest, committee)?.code ?? batchFault(batch)?.code;
     if (!isOfTask || problem) throw new Error(`batch ${number}: ${problem ?? 'it is no installment of this task'}`);
-    const debits = mergeTransfers([...merged.debits, ...batch.debits]);
-    const credits = mergeTransfers([...merged.credits, ...batch.credits]);
-    return { ...merged, debits, credits };
-  }, last);
+    debits = mergeTransfers([...debits, ...batch.debits]);
+    credits = mergeTransfers([...credits, ...batch.credits]);
+  }
+  return { ...last, debits, credits };
+};
+
+const underpaidCredit = (split: FeeSplit, batch: Batch): Transfer | undefined =>
+  split.credits.find(({ account, amount }) => amountOf(batch.credits, account) < amount);
+
+/** Splits the fee for the generation of masters that the batch pays, or else for the latest. */
+const expectedSplit = (verifying: VerifyContext, batch: Batch): FeeSplit => {
+  const task = verifying.record();
+  const { shares } = policyOf(verifying.context, task.policyVersion).fees;
+  const splits = generationsOf(verifying).map((genesis) => feeSplitOf(task, shares, genesis));
+  return splits.find((split) => !underpaidCredit(split, batch)) ?? splits[0]!;
+};
 
 /**
  * Other tasks share the batch, so its transfers must be at least this task's. If the batch has only
@@ -158,26 +173,19 @@ export const payoutCheck = (verifying: VerifyContext): ProofCheck =>
     'recomputation',
     "the batch takes the charge from the submitter, pays this task's shares, and adds up",
     (last) => {
-      const { record, context } = verifying;
       const batch = withInstallments(verifying, last);
-      const task = record();
-      const { charge, submitter } = settlementLeafOf(task);
-      const { shares } = policyOf(context, task.policyVersion).fees;
-      const splits = generationsOf(verifying).map((of) => feeSplitOf(task, shares, of));
-      const unpaidOf = (split: FeeSplit) =>
-        split.credits.find(({ account, amount }) => amountOf(batch.credits, account) < amount);
-      const split = splits.find((one) => !unpaidOf(one)) ?? splits[0]!;
-      const unpaid = unpaidOf(split);
+      const { charge, submitter } = settlementLeafOf(verifying.record());
+      const split = expectedSplit(verifying, batch);
+      const underpaid = underpaidCredit(split, batch);
+      const debited = amountOf(batch.debits, submitter);
+      const paysFunds = batch.dividends >= split.dividends && batch.treasury >= split.treasury;
+      const hasOtherTasks = batch.taskCount > 1n;
       return firstProblem(
         batchFault(last)?.code,
-        amountOf(batch.debits, submitter) >= charge ? undefined : 'less than the charge is taken from the submitter',
-        unpaid && `${unpaid.account} is paid less than its share`,
-        batch.dividends >= split.dividends && batch.treasury >= split.treasury
-          ? undefined
-          : 'dividends or treasury get less than their share',
-        batch.taskCount > 1n || amountOf(batch.debits, submitter) === charge
-          ? undefined
-          : 'more than the charge is taken from the submitter',
+        debited >= charge ? undefined : 'less than the charge is taken from the submitter',
+        underpaid && `${underpaid.account} is paid less than its share`,
+        paysFunds ? undefined : 'dividends or treasury get less than their share',
+        hasOtherTasks || debited === charge ? undefined : 'more than the charge is taken from the submitter',
       );
     },
   );

@@ -27,11 +27,15 @@ export const numbersProblem = (record: TaskRecord, result: TaskResult): string |
     : 'the numbers of the result are not the sum of what the Vaults released';
 };
 
+const numbersClaim = ({ plan }: TaskRecord): string => {
+  if (plan?.join) return 'the result is the one that the joiner committed to, and that a challenge would replay';
+  const hasQuantile = plan?.measures?.some(({ kind }) => kind === 'quantile');
+  const caveat = hasQuantile ? ' (quantiles rest on the line aggregate)' : '';
+  return `each count and sum in the result opens that commitment${caveat}`;
+};
+
 const numbersCheck = ({ opening }: VerifyContext, record: TaskRecord): ProofCheck => {
-  const hasQuantile = record.plan?.measures?.some(({ kind }) => kind === 'quantile');
-  const proves = record.plan?.join
-    ? 'the result is the one that the joiner committed to, and that a challenge would replay'
-    : `each count and sum in the result opens that commitment${hasQuantile ? ' (quantiles rest on the line aggregate)' : ''}`;
+  const proves = numbersClaim(record);
   if (opening.kind === 'skipped') return skipCheck('numbers', 'recomputation', proves, opening.why);
   if (opening.kind === 'opened' && record.plan && !record.plan.join && !showsNumbers(record.plan, opening.result))
     return skipCheck('numbers', 'recomputation', proves, 'the result shows no number');

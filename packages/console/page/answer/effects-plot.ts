@@ -5,6 +5,9 @@ import { COLOURS, cut, widthOf } from './plot-parts.ts';
 
 /** With less room for the intervals, each caption moves above its row. */
 const LEAST_AXIS_PX = 200;
+const AXIS_INSET_PX = 16;
+const MIN_RATIO_TICK_PX = 36;
+const AUTOMATIC_TICK_PX = 90;
 
 /** The rows are numbered, because two terms may have one label. */
 type Row = EffectsView['effects'][number] & { readonly row: number };
@@ -12,6 +15,7 @@ interface Layout extends Required<Pick<Plot.PlotOptions, 'marginLeft' | 'marginR
   readonly rowPx: number;
 }
 
+/** The wide layout: terms on the left, intervals in the middle, and numbers on the right. */
 const inColumns = (rows: readonly Row[], neutral: number): Layout => {
   const marginLeft = widthOf(rows.map(({ term }) => term)) + 12;
   const marginRight = widthOf(rows.map(({ text }) => text)) + 12;
@@ -26,6 +30,7 @@ const inColumns = (rows: readonly Row[], neutral: number): Layout => {
   return { rowPx: 25, marginLeft, marginRight, marks };
 };
 
+/** The narrow layout: each term and its numbers stand above the interval. */
 const stacked = (rows: readonly Row[], neutral: number, width: number): Layout => {
   const captionOf = ({ term, text }: Row): string =>
     `${cut(term, Math.max(60, width - widthOf([text]) - 40))}: ${text}`;
@@ -45,25 +50,30 @@ const ROUND_RATIOS = [
 
 /** Takes the roundest ratios that have room. Plot's own ticks may leave out 1. */
 const ratioTicks = (least: number, most: number, axisPx: number): number[] => {
-  // Ticks need 36 pixels between them, which is this distance on the log scale.
-  const gap = (36 * Math.log(most / least)) / axisPx;
+  const minLogDistance = (MIN_RATIO_TICK_PX * Math.log(most / least)) / axisPx;
   const ticks: number[] = [];
   for (const ratio of ROUND_RATIOS.filter((one) => one >= least && one <= most))
-    if (ticks.every((tick) => Math.abs(Math.log(ratio / tick)) >= gap)) ticks.push(ratio);
+    if (ticks.every((tick) => Math.abs(Math.log(ratio / tick)) >= minLogDistance)) ticks.push(ratio);
   return ticks;
 };
 
+/** `neutral` is the value that means no effect. */
+const layoutOf = (rows: readonly Row[], neutral: number, width: number): Layout => {
+  const columns = inColumns(rows, neutral);
+  const hasRoom = width - columns.marginLeft - columns.marginRight >= LEAST_AXIS_PX;
+  return hasRoom ? columns : stacked(rows, neutral, width);
+};
+
 export const effectsPlot = ({ measure, effects }: EffectsView, width: number): Plot.PlotOptions => {
-  const neutral = measure === 'coefficient' ? 0 : 1;
+  const isRatio = measure !== 'coefficient';
+  const neutral = isRatio ? 1 : 0;
   const rows = effects.map((effect, row) => ({ ...effect, row }));
   const bounded = rows.flatMap(({ row, span }) => (span ? { row, ...span } : []));
   const least = Math.min(neutral, ...bounded.map(({ low }) => low));
   const most = Math.max(neutral, ...bounded.map(({ high }) => high));
-  const columns = inColumns(rows, neutral);
-  const hasRoom = width - columns.marginLeft - columns.marginRight >= LEAST_AXIS_PX;
-  const { rowPx, marks, marginLeft, marginRight } = hasRoom ? columns : stacked(rows, neutral, width);
-  const axisPx = width - marginLeft - marginRight - 32;
-  const ticks = neutral === 1 ? ratioTicks(least, most, axisPx) : [];
+  const { rowPx, marks, marginLeft, marginRight } = layoutOf(rows, neutral, width);
+  const axisPx = width - marginLeft - marginRight - 2 * AXIS_INSET_PX;
+  const ticks = isRatio ? ratioTicks(least, most, axisPx) : [];
   return {
     height: rowPx * rows.length + 56,
     marginTop: 10,
@@ -71,13 +81,13 @@ export const effectsPlot = ({ measure, effects }: EffectsView, width: number): P
     marginRight,
     marginBottom: 46,
     x: {
-      type: neutral === 1 ? 'log' : 'linear',
+      type: isRatio ? 'log' : 'linear',
       domain: [least, most],
-      inset: 16,
+      inset: AXIS_INSET_PX,
       label: `${measure}, for one unit of each feature`,
       labelAnchor: 'center',
       labelArrow: 'none',
-      ticks: ticks.length > 1 ? ticks : axisPx / 90,
+      ticks: ticks.length > 1 ? ticks : axisPx / AUTOMATIC_TICK_PX,
       tickFormat: ',.9~g',
     },
     y: { type: 'band', domain: rows.map(({ row }) => row), axis: null, padding: 0 },

@@ -10,8 +10,9 @@ import { CheckList, verdictOf } from '../proof.tsx';
 import { callApi } from '../server.ts';
 import { NOT_LOADED, ProblemNotice } from '../trouble.tsx';
 import { figureOf, kindsOf, type Figure } from './figure.ts';
+import { Numbers } from './numbers.tsx';
 import { titlesOf, Warnings } from './report.tsx';
-import { Notes, Numbers, tileClassOf } from './table-card.tsx';
+import { Notes, tileClassOf } from './table-card.tsx';
 import { isMeasure } from './values.ts';
 
 const CHART_WIDTH = 520;

@@ -1,4 +1,7 @@
-/** The four kinds of chart, as options for Observable Plot. */
+/**
+ * The four kinds of chart, as options for Observable Plot. Each works out its margins and axes, and
+ * then lists its marks from back to front. All lengths are in pixels.
+ */
 import * as Plot from '@observablehq/plot';
 import { drawnValue, runsOf, type ChartKind, type Figure, type Point } from './figure.ts';
 import {
@@ -19,16 +22,41 @@ import { headingOf, shortText } from './values.ts';
 
 /** A line with at most this many keys gets a dot at each. */
 const MAX_DOTS = 60;
+/** With more keys than this, bars and the rows of a heat map get thinner. */
+const MAX_ROOMY_KEYS = 12;
+const VALUE_AXIS_PX = 56;
+const BAR_GAP_PX = 2;
+const CROSS_PX = 10;
+
 const tipValue = (point: Point): number => drawnValue(point) ?? 0;
 
-const bars = (figure: Figure, width: number): Plot.PlotOptions => {
-  const { points, key, group } = figure;
+/** Whether the text of each point has room in a column of this width. */
+const textsFit = (points: readonly Point[], columnPx: number): boolean =>
+  widthOf(points.map(({ text }) => text)) + 6 < columnPx;
+
+/** Bars lie flat. Each key has a band, with one bar for each group. */
+interface BarLayout {
+  readonly barPx: number;
+  readonly keyPx: number;
+  readonly middleOfKey: (label: string) => number;
+  readonly middleOfBar: (point: Point) => number;
+}
+
+const barLayout = ({ key, group }: Figure): BarLayout => {
   const groups = group?.labels ?? [''];
-  const barPx = groups.length > 1 || key.labels.length > 12 ? 18 : 28;
-  const keyPx = groups.length * (barPx + 2) + barPx / 2;
-  const middle = (label: string): number => (key.labels.indexOf(label) + 0.5) * keyPx;
-  const y = (point: Point): number =>
-    middle(point.key) + (groups.indexOf(point.group) - (groups.length - 1) / 2) * (barPx + 2);
+  const barPx = groups.length > 1 || key.labels.length > MAX_ROOMY_KEYS ? 18 : 28;
+  const keyPx = groups.length * (barPx + BAR_GAP_PX) + barPx / 2;
+  const middleOfKey = (label: string): number => (key.labels.indexOf(label) + 0.5) * keyPx;
+  const middleOfBar = (point: Point): number => {
+    const barsFromMiddle = groups.indexOf(point.group) - (groups.length - 1) / 2;
+    return middleOfKey(point.key) + barsFromMiddle * (barPx + BAR_GAP_PX);
+  };
+  return { barPx, keyPx, middleOfKey, middleOfBar };
+};
+
+const bars = (figure: Figure, width: number): Plot.PlotOptions => {
+  const { points, key } = figure;
+  const { barPx, keyPx, middleOfKey, middleOfBar: y } = barLayout(figure);
   const labelOf = (label: string): string => cut(label, width / 3);
   const withNumbers = points.filter(({ number }) => number);
   const marginLeft = widthOf(key.labels.map(labelOf)) + 16;
@@ -55,7 +83,7 @@ const bars = (figure: Figure, width: number): Plot.PlotOptions => {
       }),
       Plot.ruleX([0], { strokeOpacity: 0.3 }),
       whiskers(figure, withNumbers, 'x', y),
-      Plot.text(key.labels, { y: middle, text: labelOf, frameAnchor: 'left', textAnchor: 'end', dx: -8 }),
+      Plot.text(key.labels, { y: middleOfKey, text: labelOf, frameAnchor: 'left', textAnchor: 'end', dx: -8 }),
       Plot.text(withNumbers, { y, text: 'text', frameAnchor: 'right', dx: marginRight - 2, fontWeight: 600 }),
       Plot.text(
         points.filter(({ number }) => !number),
@@ -66,20 +94,27 @@ const bars = (figure: Figure, width: number): Plot.PlotOptions => {
   };
 };
 
+const binLabel = ({ number, suppressed, text }: Point, valuesFit: boolean): string => {
+  if (suppressed) return '×';
+  if (valuesFit && number) return text;
+  return number?.mostlyNoise ? '*' : '';
+};
+
 const histogram = (figure: Figure, width: number): Plot.PlotOptions => {
   const { points } = figure;
-  const header = groupLegend(figure, width, 56);
-  const axis = bandAxis(figure.key, width - 64);
+  const marginRight = 8;
+  const axisPx = width - (VALUE_AXIS_PX + marginRight);
+  const header = groupLegend(figure, width, VALUE_AXIS_PX);
+  const axis = bandAxis(figure.key, axisPx);
   const x = ({ key }: Point): string => key;
-  const valuesFit = widthOf(points.map(({ number, text }) => (number ? text : ''))) + 6 < (width - 64) / points.length;
-  const label = ({ number, suppressed, text }: Point): string =>
-    suppressed ? '×' : valuesFit && number ? text : number?.mostlyNoise ? '*' : '';
+  const withNumbers = points.filter(({ number }) => number);
+  const valuesFit = textsFit(withNumbers, axisPx / points.length);
   return {
     height: header.height + 260 + axis.margin,
     marginTop: header.height,
     marginBottom: axis.margin,
-    marginLeft: 56,
-    marginRight: 8,
+    marginLeft: VALUE_AXIS_PX,
+    marginRight,
     x: { ...axis.options, padding: 0.04 },
     y: { ...valueAxis(figure, 5), insetTop: 16 },
     marks: [
@@ -90,7 +125,7 @@ const histogram = (figure: Figure, width: number): Plot.PlotOptions => {
       Plot.text(points, {
         x,
         y: ({ number }: Point) => number?.high ?? drawnValue({ number }) ?? 0,
-        text: label,
+        text: (point: Point) => binLabel(point, valuesFit),
         dy: -11,
         fontWeight: 600,
       }),
@@ -99,114 +134,166 @@ const histogram = (figure: Figure, width: number): Plot.PlotOptions => {
   };
 };
 
-const line = (figure: Figure, width: number): Plot.PlotOptions => {
+/** A line's figure has only points with a place. */
+const placeOf = ({ place }: Point): number => place!;
+
+interface PlaceRange {
+  readonly first: number;
+  readonly last: number;
+}
+const placeRange = (points: readonly Point[]): PlaceRange => {
+  const places = points.map(placeOf);
+  return { first: places.reduce((a, b) => (b < a ? b : a)), last: places.reduce((a, b) => (b > a ? b : a)) };
+};
+
+const placeAxis = (
+  { labels, scale, column }: Figure['key'],
+  { first, last }: PlaceRange,
+  width: number,
+): Plot.ScaleOptions => {
+  const axis = { domain: [first, last], inset: 8, ticks: Math.min(labels.length - 1, width / 80) };
+  if (scale === 'time') return { ...axis, type: 'utc', label: null };
+  const labelled: Plot.ScaleOptions = { ...axis, label: headingOf(column), labelAnchor: 'center', labelArrow: 'none' };
+  if (scale !== 'number') return labelled;
+  const tickFormat = (value: number): string =>
+    column.currency === undefined ? String(value) : shortText(value, column);
+  return { ...labelled, tickFormat };
+};
+
+/** Returns the suppressed points that get a cross. Thousands need only as many as have room. */
+const crossedPoints = (points: readonly Point[], { first, last }: PlaceRange, width: number): Point[] => {
+  const bySlot = new Map<string, Point>();
+  for (const point of points.filter(({ suppressed }) => suppressed)) {
+    const shareOfAxis = (placeOf(point) - first) / (last - first);
+    const slot = Math.round(shareOfAxis * (width / CROSS_PX));
+    bySlot.set(`${slot} ${point.group}`, point);
+  }
+  return [...bySlot.values()];
+};
+
+/** Draws each unbroken run as a line in its band, and a lone point as a dot on its interval. */
+const runMarks = (figure: Figure, width: number): Plot.Markish[] => {
   const { points, key } = figure;
-  const header = groupLegend(figure, width, 56);
   const colour = colourOf(figure);
   const runs = runsOf(points);
-  const x = ({ place }: Point): number => place!;
   const isSparse = key.labels.length <= MAX_DOTS;
+  // Plot connects the points that have the same `z`.
   const connected = runs.filter(({ length }) => length > 1).flatMap((run, z) => run.map((point) => ({ ...point, z })));
   const isolated = runs.filter(({ length }) => length === 1).flat();
   const dots = isSparse ? points.filter(({ number }) => number) : [...isolated, ...points.filter(isOpen)];
-  const first = points.reduce((a, b) => (x(b) < x(a) ? b : a));
-  const last = points.reduce((a, b) => (x(b) > x(a) ? b : a));
-  // Thousands of suppressed cells need only as many crosses as have room.
-  const slot = (point: Point): number => Math.round(((x(point) - x(first)) / (x(last) - x(first))) * (width / 10));
-  const crosses = new Map(
-    points.filter(({ suppressed }) => suppressed).map((point) => [`${slot(point)} ${point.group}`, point]),
-  );
-  const interval = { x, y1: ({ number }: Point) => number!.low, y2: ({ number }: Point) => number!.high };
+  const interval = { x: placeOf, y1: ({ number }: Point) => number!.low, y2: ({ number }: Point) => number!.high };
   const edges = isSparse ? {} : { shapeRendering: 'crispEdges' };
+  return [
+    Plot.areaY(connected, { ...interval, z: 'z', fill: colour, fillOpacity: 0.22, ...edges }),
+    Plot.line(connected, {
+      x: placeOf,
+      y: drawnValue,
+      z: 'z',
+      stroke: colour,
+      strokeWidth: isSparse ? 2 : 1,
+      strokeLinejoin: 'bevel',
+      ...edges,
+    }),
+    Plot.ruleX(isolated, {
+      ...interval,
+      stroke: colour,
+      strokeOpacity: 0.22,
+      strokeWidth: Math.max(2, Math.min(8, width / key.labels.length / 2)),
+    }),
+    whiskers(figure, points.filter(isOpen), 'y', placeOf),
+    Plot.dot(dots, {
+      x: placeOf,
+      y: drawnValue,
+      r: key.labels.length > 20 ? 2 : 3,
+      stroke: colour,
+      fill: (point: Point) => (point.number?.mostlyNoise ? 'var(--card, white)' : colour(point)),
+    }),
+  ];
+};
+
+const line = (figure: Figure, width: number): Plot.PlotOptions => {
+  const { points, key } = figure;
+  const header = groupLegend(figure, width, VALUE_AXIS_PX);
+  const range = placeRange(points);
+  const crosses = crossedPoints(points, range, width);
+  const pointer = figure.group ? Plot.pointer : Plot.pointerX;
   return {
     height: header.height + 320,
     marginTop: header.height,
     marginBottom: key.scale === 'time' ? 40 : 46,
-    marginLeft: 56,
+    marginLeft: VALUE_AXIS_PX,
     marginRight: 20,
-    x: {
-      domain: [x(first), x(last)],
-      inset: 8,
-      ticks: Math.min(key.labels.length - 1, width / 80),
-      ...(key.scale === 'time'
-        ? { type: 'utc', label: null }
-        : { label: headingOf(key.column), labelAnchor: 'center', labelArrow: 'none' }),
-      ...(key.scale === 'number' && {
-        tickFormat: (value: number) =>
-          key.column.currency === undefined ? String(value) : shortText(value, key.column),
-      }),
-    },
+    x: placeAxis(key, range, width),
     // The crosses have a strip of their own, because on the axis they would read as zeros.
-    y: { ...valueAxis(figure, 5), insetBottom: crosses.size > 0 ? 24 : 0 },
+    y: { ...valueAxis(figure, 5), insetBottom: crosses.length > 0 ? 24 : 0 },
     marks: [
       header.marks,
       Plot.ruleY([0], { strokeOpacity: 0.3 }),
-      Plot.areaY(connected, { ...interval, z: 'z', fill: colour, fillOpacity: 0.22, ...edges }),
-      Plot.line(connected, {
-        x,
-        y: drawnValue,
-        z: 'z',
-        stroke: colour,
-        strokeWidth: isSparse ? 2 : 1,
-        strokeLinejoin: 'bevel',
-        ...edges,
-      }),
-      Plot.ruleX(isolated, {
-        ...interval,
-        stroke: colour,
-        strokeOpacity: 0.22,
-        strokeWidth: Math.max(2, Math.min(8, width / key.labels.length / 2)),
-      }),
-      whiskers(figure, points.filter(isOpen), 'y', x),
-      Plot.dot(dots, {
-        x,
-        y: drawnValue,
-        r: key.labels.length > 20 ? 2 : 3,
-        stroke: colour,
-        fill: (point: Point) => (point.number?.mostlyNoise ? 'var(--card, white)' : colour(point)),
-      }),
-      Plot.dot([...crosses.values()], {
-        x,
+      ...runMarks(figure, width),
+      Plot.dot(crosses, {
+        x: placeOf,
         frameAnchor: 'bottom',
         dy: -9,
         strokeOpacity: 0.6,
         symbol: 'times',
         r: 4,
-        stroke: figure.group ? colour : 'currentColor',
+        stroke: figure.group ? colourOf(figure) : 'currentColor',
       }),
-      Plot.tip(points, (figure.group ? Plot.pointer : Plot.pointerX)({ ...TIP, x, y: tipValue })),
+      Plot.tip(points, pointer({ ...TIP, x: placeOf, y: tipValue })),
     ],
   };
+};
+
+const isClear = ({ number }: Point): boolean => number !== undefined && !number.mostlyNoise;
+
+const MIN_CELL_OPACITY = 0.08;
+const CELL_OPACITY_RANGE = 0.82;
+
+/** A cell's colour shows the sign of its value, and its opacity shows the size. */
+interface HeatScale {
+  readonly paint: (value: number) => { readonly fill: string; readonly fillOpacity: number };
+  /** Four evenly spaced values for the legend, or none if no cell has a clear number. */
+  readonly steps: readonly number[];
+}
+
+const heatScale = (points: readonly Point[]): HeatScale => {
+  const values = points.filter(isClear).map((point) => drawnValue(point)!);
+  const least = Math.min(0, ...values);
+  const most = Math.max(0, ...values);
+  const largestSize = Math.max(most, -least) || 1;
+  const stepAt = (thirds: number): number => Number((least + ((most - least) * thirds) / 3).toPrecision(2));
+  return {
+    paint: (value) => ({
+      fill: COLOURS[value < 0 ? 1 : 0],
+      fillOpacity: MIN_CELL_OPACITY + (CELL_OPACITY_RANGE * Math.abs(value)) / largestSize,
+    }),
+    steps: values.length === 0 ? [] : [0, 1, 2, 3].map(stepAt),
+  };
+};
+
+const cellLabel = ({ number, suppressed, text }: Point, valuesFit: boolean): string => {
+  if (suppressed) return '×';
+  if (number?.mostlyNoise) return '*';
+  return valuesFit ? text : '';
 };
 
 const heatMap = (figure: Figure, width: number): Plot.PlotOptions => {
   const { points, measure } = figure;
   // Time runs across. Otherwise the longer dimension runs down, where labels have room.
-  const [across, down] = figure.key.scale === 'time' ? (['key', 'group'] as const) : (['group', 'key'] as const);
-  const columns = figure[across]!;
-  const rows = figure[down]!;
-  const isClear = ({ number }: Point): boolean => number !== undefined && !number.mostlyNoise;
-  const values = points.filter(isClear).map((point) => drawnValue(point)!);
-  const least = Math.min(0, ...values);
-  const most = Math.max(0, ...values);
-  const paint = (value: number) => ({
-    fill: COLOURS[value < 0 ? 1 : 0],
-    fillOpacity: 0.08 + (0.82 * Math.abs(value)) / (Math.max(most, -least) || 1),
-  });
-  const steps =
-    values.length === 0 ? [] : [0, 1, 2, 3].map((i) => Number((least + ((most - least) * i) / 3).toPrecision(2)));
+  const at: Record<'x' | 'y', 'key' | 'group'> =
+    figure.key.scale === 'time' ? { x: 'key', y: 'group' } : { x: 'group', y: 'key' };
+  const columns = figure[at.x]!;
+  const rows = figure[at.y]!;
+  const rowPx = rows.labels.length > MAX_ROOMY_KEYS ? 22 : 34;
+  const { paint, steps } = heatScale(points);
   const labelOf = (label: string): string => cut(label, width / 3);
   const marginLeft = widthOf(rows.labels.map(labelOf)) + 36;
   const swatches = steps.map((step) => ({ label: shortText(step, measure), ...paint(step) }));
   const header = legend(headingOf(measure), swatches, width, marginLeft);
   const axis = bandAxis(columns, width - marginLeft);
-  const valuesFit =
-    widthOf(points.filter(isClear).map(({ text }) => text)) + 6 < (width - marginLeft) / columns.labels.length;
-  const label = (point: Point): string =>
-    point.suppressed ? '×' : point.number?.mostlyNoise ? '*' : valuesFit ? point.text : '';
-  const at = { x: across, y: down };
+  const valuesFit = textsFit(points.filter(isClear), (width - marginLeft) / columns.labels.length);
   return {
-    height: header.height + rows.labels.length * (rows.labels.length > 12 ? 22 : 34) + axis.margin,
+    height: header.height + rows.labels.length * rowPx + axis.margin,
     marginTop: header.height,
     marginBottom: axis.margin,
     marginLeft,
@@ -232,7 +319,11 @@ const heatMap = (figure: Figure, width: number): Plot.PlotOptions => {
         fillOpacity: (point: Point) => paint(drawnValue(point)!).fillOpacity,
         r: 3,
       }),
-      Plot.text(points, { ...at, text: label, fillOpacity: (point: Point) => (isClear(point) ? 1 : 0.6) }),
+      Plot.text(points, {
+        ...at,
+        text: (point: Point) => cellLabel(point, valuesFit),
+        fillOpacity: (point: Point) => (isClear(point) ? 1 : 0.6),
+      }),
       Plot.tip(points, Plot.pointer({ ...TIP, ...at })),
     ],
   };

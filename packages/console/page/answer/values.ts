@@ -12,23 +12,29 @@ const formatValue = (value: number, { currency }: Unit, options: Intl.NumberForm
   const key = JSON.stringify(options);
   if (!formats.has(key)) formats.set(key, new Intl.NumberFormat('en', { signDisplay: 'negative', ...options }));
   const text = formats.get(key)!.format(currency === undefined ? value : value / 100);
-  return text.replace(/^-?/, (sign) => `${sign && '−'}${currency ?? ''}`);
+  const symbol = currency ?? '';
+  return text.startsWith('-') ? `−${symbol}${text.slice(1)}` : `${symbol}${text}`;
 };
+
+const COMPACT_FROM = 10_000;
 /** Writes up to four significant digits, as on an axis: 1.25M. `largest` decides the notation. */
-export const shortText = (value: number, unit: Unit, largest = value): string =>
-  formatValue(value, unit, {
-    notation: Math.abs(largest) >= (unit.currency === undefined ? 1e4 : 1e6) ? 'compact' : 'standard',
-    maximumSignificantDigits: 4,
-  });
+export const shortText = (value: number, unit: Unit, largest = value): string => {
+  const threshold = unit.currency === undefined ? COMPACT_FROM : 100 * COMPACT_FROM;
+  const notation = Math.abs(largest) >= threshold ? 'compact' : 'standard';
+  return formatValue(value, unit, { notation, maximumSignificantDigits: 4 });
+};
+
+/** An error in money that is below this many cents is written with its cents. */
+const SMALL_ERROR_CENTS = 1000;
 /** An expected error is rounded up, so that it never looks smaller than it is. */
-export const errorText = (halfWidth: number, unit: Unit): string =>
-  `±${formatValue(halfWidth, unit, { maximumSignificantDigits: 2, roundingMode: 'ceil', ...centsOf(halfWidth, unit) })}${
-    unit.currency || !unit.unit ? '' : ` ${unitText(unit)}`
-  }`;
-const centsOf = (value: number, { currency }: Unit): Intl.NumberFormatOptions =>
-  currency !== undefined && value < 1000
-    ? { minimumFractionDigits: 2, maximumFractionDigits: 2, maximumSignificantDigits: undefined }
-    : {};
+export const errorText = (halfWidth: number, unit: Unit): string => {
+  const showsCents = unit.currency !== undefined && halfWidth < SMALL_ERROR_CENTS;
+  const digits: Intl.NumberFormatOptions = showsCents
+    ? { minimumFractionDigits: 2, maximumFractionDigits: 2 }
+    : { maximumSignificantDigits: 2 };
+  const size = formatValue(halfWidth, unit, { ...digits, roundingMode: 'ceil' });
+  return unit.currency || !unit.unit ? `±${size}` : `±${size} ${unitText(unit)}`;
+};
 
 /** Money without a known currency is shown in hundreds of cents, and says so. */
 const unitText = ({ unit, currency }: Unit): string | undefined =>
@@ -42,13 +48,18 @@ export const headingOf = (column: AnswerColumn): string => {
   const name = humanize(column.name);
   const unit = unitText(column);
   if (column.currency) return capitalizeFirst(name.replace(/\bcents\b/i, CURRENCY_WORDS[column.currency] ?? 'amount'));
-  return capitalizeFirst(
-    unit === undefined || unit === 'rows' || name.split(' ').includes(unit) ? name : `${name} (${unit})`,
-  );
+  const needsUnit = unit !== undefined && unit !== 'rows' && !name.split(' ').includes(unit);
+  return capitalizeFirst(needsUnit ? `${name} (${unit})` : name);
 };
 
 /** Cents are left out of money whose interval is at least this many cents wide. */
 const WIDE_CENTS = 2000;
+const needsCents = (value: AnswerValue | undefined): boolean => {
+  if (!isNoised(value)) return false;
+  const { low = 0, high = 0 } = value;
+  return low !== null && high !== null && high - low < WIDE_CENTS;
+};
+
 export interface NumberWriter {
   readonly value: (number: NoisedNumber) => string;
   readonly interval: (number: NoisedNumber) => string;
@@ -57,11 +68,9 @@ export interface NumberWriter {
 /** Returns the formatters for a column's noised numbers. Intervals are rounded outward. */
 export const numberWriter = ({ columns, rows }: AnswerTable, index: number): NumberWriter => {
   const column = columns[index]!;
-  const hasCents = rows.some(({ values: { [index]: cell } }) => {
-    return isNoised(cell) && cell.low !== null && cell.high !== null && (cell.high ?? 0) - (cell.low ?? 0) < WIDE_CENTS;
-  });
+  const moneyDecimals = rows.some(({ values }) => needsCents(values[index])) ? 2 : 0;
   const write = (value: number, { decimals }: NoisedNumber, rounding: 'halfExpand' | 'floor' | 'ceil'): string => {
-    const digits = column.currency === undefined ? decimals : hasCents ? 2 : 0;
+    const digits = column.currency === undefined ? decimals : moneyDecimals;
     return formatValue(value, column, {
       minimumFractionDigits: digits ?? 0,
       maximumFractionDigits: digits ?? 2,
@@ -84,6 +93,14 @@ export const numberWriter = ({ columns, rows }: AnswerTable, index: number): Num
 
 const DAY = /^\d{4}-\d\d-\d\d$/;
 const MONTHS = ['Jan', 'Feb', 'Mar', 'Apr', 'May', 'Jun', 'Jul', 'Aug', 'Sep', 'Oct', 'Nov', 'Dec'];
+const SNAKE_CASE = /^[a-z\d_]*$/;
+
+const dateText = (isoDay: string, omitsDay: boolean): string => {
+  const [year, month, day] = isoDay.split('-').map(Number);
+  const monthAndYear = `${MONTHS[month! - 1]} ${year}`;
+  return omitsDay ? monthAndYear : `${day} ${monthAndYear}`;
+};
+
 export const NO_VALUE = '(no value)';
 /**
  * Returns the formatter for a column of keys. Days that all begin a month are written as months.
@@ -91,17 +108,16 @@ export const NO_VALUE = '(no value)';
  */
 export const keyWriter = ({ columns, rows }: AnswerTable, index: number): ((value: AnswerValue) => string) => {
   const column = columns[index]!;
-  const texts = rows.flatMap(({ values: { [index]: cell } }) => (typeof cell === 'string' ? [cell] : []));
+  const texts = rows.map(({ values }) => values[index]).filter((value) => typeof value === 'string');
   const areDays = column.type === 'date' && texts.every((day) => DAY.test(day));
   const areMonths = new Set(texts).size > 1 && texts.every((day) => day.endsWith('-01'));
-  const areNames = texts.every((text) => /^[a-z\d_]*$/.test(text));
+  const areNames = texts.every((text) => SNAKE_CASE.test(text));
   return (value) => {
     if (value === null) return NO_VALUE;
     if (typeof value === 'string' && areNames) return humanize(value);
+    if (typeof value === 'string' && areDays) return dateText(value, areMonths);
     if (typeof value === 'number' && column.currency !== undefined)
       return formatValue(value, column, { minimumFractionDigits: 2, trailingZeroDisplay: 'stripIfInteger' });
-    if (typeof value !== 'string' || !areDays) return String(isNoised(value) ? value.value : value);
-    const [year, month, day] = value.split('-').map(Number);
-    return `${areMonths ? '' : `${day} `}${MONTHS[month! - 1]} ${year}`;
+    return String(isNoised(value) ? value.value : value);
   };
 };

@@ -1,4 +1,5 @@
 /** The screen that asks the saved questions as one report, for a period. */
+import type { ComponentChildren } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
 import type { Dashboard, DashboardChoice, SavedQuestions } from '../../src/api-sql.ts';
 import { formatCount } from '../format.ts';
@@ -12,6 +13,7 @@ import { ProblemNotice } from '../trouble.tsx';
 import { presetsFor } from './periods.ts';
 
 interface DashboardDraft extends DashboardChoice, SqlSettings {
+  /** The id of the last report that was asked. */
   readonly asked: string;
 }
 const EMPTY: DashboardDraft = { ...EMPTY_SETTINGS, without: [], first: '', last: '', column: '', asked: '' };
@@ -21,13 +23,43 @@ interface FilterProps {
   readonly change: (to: Partial<DashboardChoice>) => void;
 }
 
-const PeriodFilter = ({ choice, change, dashboard }: FilterProps & { readonly dashboard: Dashboard | undefined }) => {
+interface PeriodProps extends FilterProps {
+  readonly dashboard: Dashboard | undefined;
+}
+
+/** Names the date columns that the period applies to, or offers a choice if there are others. */
+const PeriodColumn = ({ choice, change, dashboard }: PeriodProps): ComponentChildren => {
+  const { dates = [], filtered = [] } = dashboard ?? {};
+  if (dates.length > filtered.length)
+    return (
+      <label class="row quiet">
+        applies to
+        <select onChange={(event) => change({ column: event.currentTarget.value })}>
+          {dates.map((name) => (
+            <option value={name} selected={name === (choice.column || filtered[0])}>
+              {name}
+            </option>
+          ))}
+        </select>
+      </label>
+    );
+  if (filtered.length === 0) return null;
+  return (
+    <span class="quiet">
+      applies to <code>{filtered.join(', ')}</code>
+    </span>
+  );
+};
+
+const PeriodFilter = ({ choice, change, dashboard }: PeriodProps): ComponentChildren => {
   const tables = useApi('tables');
   const presets = presetsFor(tables.value ?? []);
-  const [chosen = ''] =
-    [...presets].find(([, { first, last }]) => first === choice.first && last === choice.last) ?? [];
-  const { dates = [], filtered = [] } = dashboard ?? {};
-  const day = (label: string, end: 'first' | 'last') => (
+  const presetNames = [...presets.keys()];
+  const isChosen = (name: string): boolean => {
+    const { first, last } = presets.get(name)!;
+    return first === choice.first && last === choice.last;
+  };
+  const dayField = (label: string, end: 'first' | 'last'): ComponentChildren => (
     <label class="row quiet">
       {label}
       <input type="date" value={choice[end]} onChange={(event) => change({ [end]: event.currentTarget.value })} />
@@ -38,40 +70,27 @@ const PeriodFilter = ({ choice, change, dashboard }: FilterProps & { readonly da
       {!tables.pending && (
         <Switch
           label="Period"
-          options={[...presets.keys()]}
-          chosen={chosen}
+          options={presetNames}
+          chosen={presetNames.find(isChosen) ?? ''}
           choose={(name) => change({ ...presets.get(name) })}
         />
       )}
-      {day('From', 'first')}
-      {day('To', 'last')}
-      {dates.length > filtered.length ? (
-        <label class="row quiet">
-          applies to
-          <select onChange={(event) => change({ column: event.currentTarget.value })}>
-            {dates.map((name) => (
-              <option value={name} selected={name === (choice.column || filtered[0])}>
-                {name}
-              </option>
-            ))}
-          </select>
-        </label>
-      ) : (
-        filtered.length > 0 && (
-          <span class="quiet">
-            applies to <code>{filtered.join(', ')}</code>
-          </span>
-        )
-      )}
+      {dayField('From', 'first')}
+      {dayField('To', 'last')}
+      <PeriodColumn choice={choice} change={change} dashboard={dashboard} />
     </div>
   );
 };
 
-const QuestionFilter = ({ choice, change, names }: FilterProps & { readonly names: readonly string[] }) => (
+const QuestionFilter = ({
+  choice,
+  change,
+  names,
+}: FilterProps & { readonly names: readonly string[] }): ComponentChildren => (
   <div class="row" role="group" aria-label="Questions to ask">
     {names.map((name) => {
       const others = choice.without.filter((other) => other !== name);
-      const isAsked = others.length === choice.without.length;
+      const isAsked = !choice.without.includes(name);
       return (
         <button
           class="adds"
@@ -86,10 +105,10 @@ const QuestionFilter = ({ choice, change, names }: FilterProps & { readonly name
   </div>
 );
 
-const Price = ({ asker }: { readonly asker: Asker }) => {
+const Price = ({ asker }: { readonly asker: Asker }): ComponentChildren => {
   const { estimate, quote, refusal } = asker;
   // A pending quote is still that of an earlier text, which is empty at first.
-  const obstacle = quote.problem ?? refusal ?? estimate?.obstacle;
+  const obstacle = quote.pending ? undefined : (quote.problem ?? refusal ?? estimate?.obstacle);
   return (
     <>
       <div class="row wide">
@@ -98,21 +117,14 @@ const Price = ({ asker }: { readonly asker: Asker }) => {
           <p class="quiet">It takes at most {estimate.budget.takes} of your budget, for all questions together.</p>
         )}
       </div>
-      <ProblemNotice problem={asker.problem ?? (quote.pending ? undefined : obstacle)} />
+      <ProblemNotice problem={asker.problem ?? obstacle} />
       {estimate && warningsOf(estimate)}
     </>
   );
 };
 
-const Board = ({ saved, ...around }: Around & { readonly saved: SavedQuestions }) => {
-  const [draft, setDraft] = useDraft('dashboard', () => EMPTY);
-  const change = (to: Partial<DashboardDraft>) => setDraft((last) => ({ ...last, ...to }));
-  const { without, first, last, column, asked, ...settings } = draft;
-  const dashboard = useApi('dashboard', { without, first, last, column }, { delayMs: 250 });
-  const sql = dashboard.problem ? '' : (dashboard.value?.sql ?? '');
-  const asker = useAsking(around, { typed: { ...settings, sql }, asked, change, isOutdated: dashboard.pending });
-
-  // A stored answer is free, and is asked with a fee of at most zero.
+/** Fetches a stored answer without a click. It is free, and is asked with a fee of at most zero. */
+const useStoredAnswer = (asker: Asker, sql: string): void => {
   const isWanted = asker.isReady && asker.estimate?.stored === true && asker.last?.question.sql !== sql;
   const [fetched, setFetched] = useState('');
   useEffect(() => {
@@ -120,6 +132,16 @@ const Board = ({ saved, ...around }: Around & { readonly saved: SavedQuestions }
     setFetched(sql);
     asker.ask();
   }, [isWanted]);
+};
+
+const Board = ({ saved, ...around }: Around & { readonly saved: SavedQuestions }): ComponentChildren => {
+  const [draft, setDraft] = useDraft('dashboard', () => EMPTY);
+  const change = (to: Partial<DashboardDraft>) => setDraft((last) => ({ ...last, ...to }));
+  const { without, first, last, column, asked, ...settings } = draft;
+  const dashboard = useApi('dashboard', { without, first, last, column }, { delayMs: 250 });
+  const sql = dashboard.problem ? '' : (dashboard.value?.sql ?? '');
+  const asker = useAsking(around, { typed: { ...settings, sql }, asked, change, isOutdated: dashboard.pending });
+  useStoredAnswer(asker, sql);
 
   const leftOut = (dashboard.value?.leftOut ?? []).map(({ name, why }) => `${name} is left out. ${why}`);
   return (
@@ -140,7 +162,7 @@ const Board = ({ saved, ...around }: Around & { readonly saved: SavedQuestions }
   );
 };
 
-export const DashboardPage = (around: Around) => {
+export const DashboardPage = (around: Around): ComponentChildren => {
   const saved = useApi('saved');
   const count = saved.value?.questions.length ?? 0;
   return (

@@ -1,4 +1,4 @@
-/** The form's state, and its conversion to a task spec. */
+/** The form's state, which is called a draft, and its conversion to a task spec and back. */
 import type { AttributeChoice, Choices, DomainChoice } from '../../src/api.ts';
 import type { SqlQuestion } from '../../src/api-sql.ts';
 
@@ -13,6 +13,7 @@ export const TEMPLATES = [
 export const asksInSql = ({ template }: QuestionDraft): boolean => template === 'Count' || template === 'Average';
 type Template = (typeof TEMPLATES)[number];
 
+/** A condition lists an attribute's buckets under `in`, or else has a range of days. */
 export interface DraftCondition {
   readonly attribute: string;
   readonly in?: readonly string[];
@@ -21,12 +22,14 @@ export interface DraftCondition {
 }
 type WorkField = 'groupBy' | 'measured' | 'records' | 'keepDays';
 type TaskField = 'epsilon' | 'minimum' | 'name' | 'maxFee';
+/** The fields that hold the text of an input. */
 export type TypedField = WorkField | TaskField | Exclude<keyof SqlQuestion, 'sql' | 'fit' | 'fresh'>;
 export interface QuestionDraft extends Readonly<Record<TypedField, string>> {
   readonly template: Template['name'];
   readonly domain: string;
   /** For a model, each bucket here is a feature. */
   readonly where: readonly DraftCondition[];
+  /** For a model, the conditions that it learns to predict. */
   readonly label: readonly DraftCondition[];
   readonly fresh: boolean;
   /** The id of the last question that was asked in SQL. */
@@ -35,12 +38,27 @@ export interface QuestionDraft extends Readonly<Record<TypedField, string>> {
 
 const UNSET = { budget: '', within: '', questions: '', quorum: '', name: '', maxFee: '', fresh: false, asked: '' };
 
+const DEFAULTS = { periodDays: 90, keepDays: 7, records: 3, epsilon: 0.5 };
+const MODEL_DEFAULTS = { features: 8, records: 30, epsilon: 1 };
+
 const DAY_SECONDS = 86_400;
 const daysAgo = (days: number): string => new Date(Date.now() - days * DAY_SECONDS * 1000).toISOString().slice(0, 10);
+/** Returns a default condition. `finest` is the fewest days or buckets that one may name. */
 export const conditionOn = ({ name, kind, buckets, finest }: AttributeChoice): DraftCondition =>
   kind === 'day'
-    ? { attribute: name, from: daysAgo(Math.max(finest, 90)), until: daysAgo(0) }
+    ? { attribute: name, from: daysAgo(Math.max(finest, DEFAULTS.periodDays)), until: daysAgo(0) }
     : { attribute: name, in: buckets.slice(0, finest) };
+
+/** A default model predicts the topic's first buckets from the buckets that follow them. */
+const defaultConditions = (
+  topic: AttributeChoice | undefined,
+  trainsModel: boolean,
+): Pick<QuestionDraft, 'where' | 'label'> => {
+  if (!topic) return { where: [], label: [] };
+  if (!trainsModel) return { where: [conditionOn(topic)], label: [] };
+  const features = topic.buckets.slice(topic.finest, topic.finest + MODEL_DEFAULTS.features);
+  return { where: [{ attribute: topic.name, in: features }], label: [conditionOn(topic)] };
+};
 
 /** Returns a default question that is valid without changes. */
 export const draftOf = (
@@ -50,22 +68,18 @@ export const draftOf = (
 ): QuestionDraft => {
   const bucketed = attributes.filter(({ kind }) => kind === 'buckets');
   const topic = bucketed.find(({ groupable }) => !groupable) ?? bucketed[0];
-  const topicConditions = topic ? [conditionOn(topic)] : [];
   const trainsModel = template === 'Propensity model';
+  const { records, epsilon } = trainsModel ? MODEL_DEFAULTS : DEFAULTS;
   return {
     template,
     domain,
     usage,
-    where:
-      trainsModel && topic
-        ? [{ attribute: topic.name, in: topic.buckets.slice(topic.finest, topic.finest + 8) }]
-        : topicConditions,
-    label: trainsModel ? topicConditions : [],
+    ...defaultConditions(topic, trainsModel),
     groupBy: attributes.find((attribute) => attribute.groupable && attribute !== topic)?.name ?? '',
     measured: attributes.find(({ kind }) => kind === 'number')?.name ?? '',
-    records: trainsModel ? '30' : '3',
-    keepDays: '7',
-    epsilon: String(Math.min(trainsModel ? 1 : 0.5, Number(maxEpsilon), maxStarterEpsilon)),
+    records: String(records),
+    keepDays: String(DEFAULTS.keepDays),
+    epsilon: String(Math.min(epsilon, Number(maxEpsilon), maxStarterEpsilon)),
     minimum: String(minimum),
     vaults: '',
     namespace: '',
@@ -73,7 +87,8 @@ export const draftOf = (
   };
 };
 
-const featuresOf = ({ where, records }: QuestionDraft) => {
+/** Each chosen bucket becomes a feature, which counts a person's records in the chosen days. */
+const featuresOf = ({ where, records }: QuestionDraft): object[] => {
   const days = where.filter((condition) => !condition.in);
   const isOneAttribute = where.length - days.length === 1;
   return where.flatMap(({ attribute, in: buckets = [] }) =>
@@ -121,6 +136,8 @@ export const specOf = (draft: QuestionDraft): object => ({
   coordination: { quorum: draft.quorum === '' ? 'all' : Number(draft.quorum), vaults: draft.vaults },
 });
 
+const AMOUNT_OR_EMPTY = /^(\d+(\.\d{1,8})?)?$/;
+
 /** Describes the input that the form still lacks, if any. */
 export const missingInputOf = (draft: QuestionDraft): string | undefined => {
   const incomplete = [...draft.where, ...draft.label].find(({ in: buckets, from, until }) =>
@@ -131,7 +148,7 @@ export const missingInputOf = (draft: QuestionDraft): string | undefined => {
   if (draft.template === 'Average' && !draft.measured) return 'This domain has no number to average.';
   if (draft.template === 'Propensity model' && (draft.label.length === 0 || featuresOf(draft).length === 0))
     return 'Choose what to predict, and a value to learn from.';
-  if (!/^(\d+(\.\d{1,8})?)?$/.test(draft.maxFee)) return 'Write the highest fee as a number, such as 7.5.';
+  if (!AMOUNT_OR_EMPTY.test(draft.maxFee)) return 'Write the highest fee as a number, such as 7.5.';
   return undefined;
 };
 
@@ -164,37 +181,46 @@ const includes = (whole: unknown, part: unknown): boolean => {
   return Object.entries(part).every(([key, value]) => includes((whole as Record<string, unknown>)[key], value));
 };
 
+/** Reverses `featuresOf`: merges the features' conditions into one for each attribute. */
+const conditionsOfFeatures = (features: readonly Pick<Work, 'where'>[]): DraftCondition[] => {
+  const conditions = features.flatMap(({ where = [] }) => where);
+  const byAttribute = Map.groupBy(conditions, ({ attribute }) => attribute);
+  return [...byAttribute.values()].map((ofAttribute) => {
+    const first = ofAttribute[0]!;
+    return first.in ? { ...first, in: ofAttribute.flatMap((condition) => condition.in ?? []) } : first;
+  });
+};
+
+const templateOf = ({ query, compute, train }: WrittenSpec): Template['name'] => {
+  if (train) return 'Propensity model';
+  if (compute) return 'Eligibility';
+  if (query?.audience) return 'Audience';
+  return query?.measures?.length ? 'Average' : 'Count';
+};
+
 /** Fills the form from a task's spec. Undefined if no template asks that question. */
 export const draftOfSpec = (spec: object, namespace: string, vaults = ''): QuestionDraft | undefined => {
   const { usage, privacy, query, compute, train } = spec as WrittenSpec;
   const work = query ?? compute ?? train;
   if (!work) return undefined;
   const features = train?.model.features ?? [];
-  const learnsFrom = [
-    ...Map.groupBy(
-      features.flatMap(({ where = [] }) => where),
-      ({ attribute }) => attribute,
-    ).values(),
-  ].map((conditions): DraftCondition =>
-    conditions[0]!.in ? { ...conditions[0]!, in: conditions.flatMap((one) => one.in ?? []) } : conditions[0]!,
-  );
   const audience = query?.audience ?? compute?.output?.audience;
-  const queryTemplate = query?.audience ? 'Audience' : query?.measures?.length ? 'Average' : 'Count';
   const draft: QuestionDraft = {
-    template: train ? 'Propensity model' : compute ? 'Eligibility' : queryTemplate,
+    template: templateOf(spec as WrittenSpec),
     domain: work.domain,
     usage,
-    where: train ? learnsFrom : (work.where ?? []),
+    where: train ? conditionsOfFeatures(features) : (work.where ?? []),
     label: train?.model.label?.where ?? [],
     groupBy: query?.groupBy ?? '',
     measured: query?.measures?.[0]?.attribute ?? '',
-    records: String(features[0]?.most ?? compute?.rule?.[0]?.atLeast ?? 3),
-    keepDays: String((audience?.expiresSeconds ?? 7 * DAY_SECONDS) / DAY_SECONDS),
+    records: String(features[0]?.most ?? compute?.rule?.[0]?.atLeast ?? DEFAULTS.records),
+    keepDays: String((audience?.expiresSeconds ?? DEFAULTS.keepDays * DAY_SECONDS) / DAY_SECONDS),
     epsilon: privacy.epsilon,
     minimum: String(privacy.minimumResultCardinality),
     vaults,
     namespace,
     ...UNSET,
   };
+  // The draft is a guess. It fits only if the spec has all that the draft would write.
   return includes(spec, workOf(draft)) ? draft : undefined;
 };

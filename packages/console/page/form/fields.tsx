@@ -1,4 +1,5 @@
 /** The form fields of a question, derived from the catalogue. */
+import type { ComponentChildren } from 'preact';
 import type { AttributeChoice, Choices, DomainChoice } from '../../src/api.ts';
 import { asksInSql, conditionOn, type DraftCondition, type QuestionDraft, type TypedField } from './draft.ts';
 import { Card } from '../parts.tsx';
@@ -14,11 +15,11 @@ const ConditionFields = ({
   of: { name, description, kind, buckets, finest },
   condition,
   change,
-}: ConditionFieldsProps) => {
-  const has = (bucket: string) => condition.in?.includes(bucket) ?? false;
-  const toggle = (bucket: string) =>
-    change({ ...condition, in: buckets.filter((other) => has(other) !== (other === bucket)) });
-  const day = (label: string, end: 'from' | 'until') => (
+}: ConditionFieldsProps): ComponentChildren => {
+  const has = (bucket: string): boolean => condition.in?.includes(bucket) ?? false;
+  const toggle = (clicked: string): void =>
+    change({ ...condition, in: buckets.filter((bucket) => (bucket === clicked ? !has(bucket) : has(bucket))) });
+  const day = (label: string, end: 'from' | 'until'): ComponentChildren => (
     <label class="field">
       {label}
       <input
@@ -64,12 +65,14 @@ interface ConditionsProps {
  * Edits a list of conditions. The buttons that add and remove a condition stay in place, so the
  * focus is never lost.
  */
-const Conditions = ({ title, attributes, chosen, change }: ConditionsProps) => {
+const Conditions = ({ title, attributes, chosen, change }: ConditionsProps): ComponentChildren => {
   const usable = attributes.filter(({ kind }) => kind !== 'number');
   const conditionFor = ({ name }: AttributeChoice) => chosen.find(({ attribute }) => attribute === name);
   // Keep the catalogue's order, so that the same question gets the same name.
-  const setCondition = (choice: AttributeChoice, to?: DraftCondition) =>
-    change(usable.flatMap((other) => (other === choice ? to : conditionFor(other)) ?? []));
+  const setCondition = (choice: AttributeChoice, to?: DraftCondition): void => {
+    const conditions = usable.map((other) => (other === choice ? to : conditionFor(other)));
+    change(conditions.filter((condition) => condition !== undefined));
+  };
   return (
     <div class="stack close" role="group" aria-label={title}>
       <h3>{title}</h3>
@@ -87,15 +90,14 @@ const Conditions = ({ title, attributes, chosen, change }: ConditionsProps) => {
       </div>
       {usable.map((choice) => {
         const condition = conditionFor(choice);
+        if (!condition) return null;
         return (
-          condition && (
-            <ConditionFields
-              key={choice.name}
-              of={choice}
-              condition={condition}
-              change={(to) => setCondition(choice, to)}
-            />
-          )
+          <ConditionFields
+            key={choice.name}
+            of={choice}
+            condition={condition}
+            change={(to) => setCondition(choice, to)}
+          />
         );
       })}
     </div>
@@ -110,107 +112,129 @@ interface FormProps {
   readonly defaults: Partial<Record<TypedField, string>>;
   readonly change: (to: Partial<QuestionDraft>) => void;
 }
-export const Form = ({ draft, domain: { attributes, description }, choices, defaults, change }: FormProps) => {
-  const { template } = draft;
-  const select = (label: string, key: TypedField | 'domain', options: readonly string[]) => (
-    <label class="field">
-      {label}
-      <select value={draft[key]} onChange={(event) => change({ [key]: event.currentTarget.value })}>
-        {options.map((option) => (
-          <option value={option}>{humanize(option) || 'nothing'}</option>
-        ))}
-      </select>
-    </label>
-  );
-  const inputProps = (key: TypedField) => ({
-    value: draft[key],
-    onInput: ({ currentTarget }: { currentTarget: HTMLInputElement }) => change({ [key]: currentTarget.value }),
-  });
-  const integerField = (label: string, key: TypedField) => (
-    <label class="field">
-      {label}
-      <input type="number" min={1} placeholder={key === 'quorum' ? 'all' : ''} {...inputProps(key)} />
-    </label>
-  );
-  const textField = (label: string, key: TypedField) => (
-    <label class="field">
-      {label}
-      <input type="text" placeholder={defaults[key]} {...inputProps(key)} />
-    </label>
-  );
-  const names = (fits: (attribute: AttributeChoice) => boolean) => attributes.filter(fits).map(({ name }) => name);
-  const trainsModel = template === 'Propensity model';
+
+interface InputBinding {
+  readonly value: string;
+  readonly onInput: (event: { currentTarget: HTMLInputElement }) => void;
+}
+const boundTo = ({ draft, change }: FormProps, key: TypedField): InputBinding => ({
+  value: draft[key],
+  onInput: ({ currentTarget }) => change({ [key]: currentTarget.value }),
+});
+
+const selectField = (
+  { draft, change }: FormProps,
+  label: string,
+  key: TypedField | 'domain',
+  options: readonly string[],
+): ComponentChildren => (
+  <label class="field">
+    {label}
+    <select value={draft[key]} onChange={(event) => change({ [key]: event.currentTarget.value })}>
+      {options.map((option) => (
+        <option value={option}>{humanize(option) || 'nothing'}</option>
+      ))}
+    </select>
+  </label>
+);
+
+const integerField = (form: FormProps, label: string, key: TypedField): ComponentChildren => (
+  <label class="field">
+    {label}
+    <input type="number" min={1} placeholder={key === 'quorum' ? 'all' : ''} {...boundTo(form, key)} />
+  </label>
+);
+
+const textField = (form: FormProps, label: string, key: TypedField): ComponentChildren => (
+  <label class="field">
+    {label}
+    <input type="text" placeholder={form.defaults[key]} {...boundTo(form, key)} />
+  </label>
+);
+
+/** The fields that only some templates have. */
+const TemplateFields = (form: FormProps): ComponentChildren => {
+  const { template } = form.draft;
+  const { attributes } = form.domain;
+  const numberNames = attributes.filter(({ kind }) => kind === 'number').map(({ name }) => name);
+  const groupableNames = attributes.filter(({ groupable }) => groupable).map(({ name }) => name);
+  const hasGroups = template !== 'Propensity model' && template !== 'Eligibility';
+  const keepsAudience = template === 'Audience' || template === 'Eligibility';
   return (
-    <>
-      <Card title="Question">
-        <div class="stack close">
-          <div class="fields">
-            {select(
-              'Domain',
-              'domain',
-              choices.domains.map(({ name }) => name),
-            )}
-            {select('Purpose', 'usage', choices.usages)}
-          </div>
-          <p class="quiet">
-            {description} Only subjects who consent to {draft.usage} take part.
-          </p>
-        </div>
-        {trainsModel && (
-          <Conditions
-            title="Predict who has a record with"
-            attributes={attributes}
-            chosen={draft.label}
-            change={(label) => change({ label })}
-          />
-        )}
-        <Conditions
-          title={trainsModel ? 'Learn from how often they had each of' : 'Conditions'}
-          attributes={attributes}
-          chosen={draft.where}
-          change={(where) => change({ where })}
-        />
-        <div class="fields">
-          {template === 'Average' &&
-            select(
-              'Average of',
-              'measured',
-              names(({ kind }) => kind === 'number'),
-            )}
-          {template === 'Eligibility' && integerField('Matching records, at least', 'records')}
-          {trainsModel && integerField('Count records up to', 'records')}
-          {!trainsModel &&
-            template !== 'Eligibility' &&
-            select('Group by', 'groupBy', ['', ...names(({ groupable }) => groupable)])}
-          {(template === 'Audience' || template === 'Eligibility') &&
-            integerField('Days that Vaults keep the audience', 'keepDays')}
-        </div>
-      </Card>
-      {!asksInSql(draft) && (
-        <Card title="Precision">
-          <div>
-            <label class="field">
-              Epsilon {draft.epsilon} in each Vault
-              <input type="range" min={0.01} step={0.01} max={choices.maxEpsilon} {...inputProps('epsilon')} />
-            </label>
-            <p class="spread quiet">
-              <span>More private, cheaper</span>
-              <span>Less noise</span>
-            </p>
-          </div>
-          <details>
-            <summary>Name, namespace and limits</summary>
-            <div class="fields">
-              {textField('Name', 'name')}
-              {textField('Namespace', 'namespace')}
-              <IfMoney>{textField('Highest fee, in SYM', 'maxFee')}</IfMoney>
-              {textField('Vaults, if not all', 'vaults')}
-              {integerField('Fewest Vaults', 'quorum')}
-              {integerField('Smallest group', 'minimum')}
-            </div>
-          </details>
-        </Card>
-      )}
-    </>
+    <div class="fields">
+      {template === 'Average' && selectField(form, 'Average of', 'measured', numberNames)}
+      {template === 'Eligibility' && integerField(form, 'Matching records, at least', 'records')}
+      {template === 'Propensity model' && integerField(form, 'Count records up to', 'records')}
+      {hasGroups && selectField(form, 'Group by', 'groupBy', ['', ...groupableNames])}
+      {keepsAudience && integerField(form, 'Days that Vaults keep the audience', 'keepDays')}
+    </div>
   );
 };
+
+const QuestionCard = (form: FormProps): ComponentChildren => {
+  const { draft, choices, change } = form;
+  const { attributes, description } = form.domain;
+  const domainNames = choices.domains.map(({ name }) => name);
+  const trainsModel = draft.template === 'Propensity model';
+  return (
+    <Card title="Question">
+      <div class="stack close">
+        <div class="fields">
+          {selectField(form, 'Domain', 'domain', domainNames)}
+          {selectField(form, 'Purpose', 'usage', choices.usages)}
+        </div>
+        <p class="quiet">
+          {description} Only subjects who consent to {draft.usage} take part.
+        </p>
+      </div>
+      {trainsModel && (
+        <Conditions
+          title="Predict who has a record with"
+          attributes={attributes}
+          chosen={draft.label}
+          change={(label) => change({ label })}
+        />
+      )}
+      <Conditions
+        title={trainsModel ? 'Learn from how often they had each of' : 'Conditions'}
+        attributes={attributes}
+        chosen={draft.where}
+        change={(where) => change({ where })}
+      />
+      <TemplateFields {...form} />
+    </Card>
+  );
+};
+
+const PrecisionCard = (form: FormProps): ComponentChildren => (
+  <Card title="Precision">
+    <div>
+      <label class="field">
+        Epsilon {form.draft.epsilon} in each Vault
+        <input type="range" min={0.01} step={0.01} max={form.choices.maxEpsilon} {...boundTo(form, 'epsilon')} />
+      </label>
+      <p class="spread quiet">
+        <span>More private, cheaper</span>
+        <span>Less noise</span>
+      </p>
+    </div>
+    <details>
+      <summary>Name, namespace and limits</summary>
+      <div class="fields">
+        {textField(form, 'Name', 'name')}
+        {textField(form, 'Namespace', 'namespace')}
+        <IfMoney>{textField(form, 'Highest fee, in SYM', 'maxFee')}</IfMoney>
+        {textField(form, 'Vaults, if not all', 'vaults')}
+        {integerField(form, 'Fewest Vaults', 'quorum')}
+        {integerField(form, 'Smallest group', 'minimum')}
+      </div>
+    </details>
+  </Card>
+);
+
+export const Form = (form: FormProps): ComponentChildren => (
+  <>
+    <QuestionCard {...form} />
+    {!asksInSql(form.draft) && <PrecisionCard {...form} />}
+  </>
+);

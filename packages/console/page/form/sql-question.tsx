@@ -3,10 +3,17 @@ import type { ComponentChildren } from 'preact';
 import type { ApiProblem } from '../../src/api.ts';
 import { Card, Waiting } from '../parts.tsx';
 import type { Around } from '../server.ts';
-import { Answer, AskButton, useAsking } from '../sql/asking.tsx';
+import { Answer, AskButton, useAsking, type Asker } from '../sql/asking.tsx';
 import { Estimate, Settings } from '../sql/estimate.tsx';
 import { ProblemNotice } from '../trouble.tsx';
 import type { QuestionDraft } from './draft.ts';
+
+/** Says why the SQL has no price. A pending quote's refusal belongs to an earlier text. */
+const quoteProblem = ({ question, quote, refusal }: Asker): ApiProblem | undefined => {
+  if (question.sql === '') return undefined;
+  if (quote.problem) return quote.problem;
+  return quote.pending ? undefined : refusal;
+};
 
 interface SqlQuestionProps extends Around {
   readonly draft: QuestionDraft;
@@ -18,13 +25,13 @@ interface SqlQuestionProps extends Around {
   readonly fields: ComponentChildren;
   readonly children: ComponentChildren;
 }
-export const SqlQuestion = ({ problem, fields, children, ...asking }: SqlQuestionProps) => {
-  const { draft, change, sql, isOutdated, ...around } = asking;
+export const SqlQuestion = (props: SqlQuestionProps): ComponentChildren => {
+  const { session, tasks, draft, change, sql, isOutdated, problem, fields, children } = props;
   const { namespace, usage, budget, within, questions, vaults, quorum, fresh, asked } = draft;
   const typed = { sql, namespace, usage, budget, within, questions, vaults, quorum, fresh };
-  const asker = useAsking(around, { typed, asked, change, isOutdated });
-  const { quote, refusal, estimate } = asker;
-  const obstacle = problem ?? (sql === '' ? undefined : (quote.problem ?? (quote.pending ? undefined : refusal)));
+  const asker = useAsking({ session, tasks }, { typed, asked, change, isOutdated });
+  const { estimate } = asker;
+  const obstacle = problem ?? quoteProblem(asker);
   return (
     <>
       <Answer asker={asker} />

@@ -1,4 +1,5 @@
-/** The screen for a Vault's log. It shows what `vault log` prints. */
+/** The screen for a Vault's log, as `vault log` prints it. A use is one Task that asked it. */
+import type { ComponentChildren } from 'preact';
 import { useState } from 'preact/hooks';
 import type { ApiProblem } from '../../src/api.ts';
 import type { LogFilter } from '../../src/owner/api.ts';
@@ -24,6 +25,14 @@ const gistOf = ({ class: kind, columns, tables }: ShownUse): string => {
 const budgetText = ({ submitterPercent, microRho }: ShownUse): string =>
   submitterPercent === null ? `rho ${Number(microRho) / 1e6}` : `${submitterPercent} %`;
 
+/** The budget that a use took and the money that it earned. Zeros are left out. */
+const amountsText = (use: ShownUse): string => {
+  const amounts: string[] = [];
+  if (use.microRho !== '0') amounts.push(budgetText(use));
+  if (use.earnings !== null && Number(use.earnings) > 0) amounts.push(shortSym(use.earnings));
+  return amounts.join(' · ');
+};
+
 const factsOf = (use: ShownUse, hasMoney: boolean): (readonly [string, string])[] => {
   const earnings = use.earnings === null ? 'Not known until the Task is settled' : sym(use.earnings);
   const facts = [
@@ -41,10 +50,15 @@ const factsOf = (use: ShownUse, hasMoney: boolean): (readonly [string, string])[
   return facts.filter(([, value]) => value !== '');
 };
 
-const Verdict = ({ uid }: { readonly uid: string }) => (
+const toneOf = (verified: ShownUse['verified']): string => {
+  if (verified === 'ok') return 'good';
+  return verified === 'open' ? 'idle' : 'bad';
+};
+
+const Verdict = ({ uid }: { readonly uid: string }): ComponentChildren => (
   <LoadedView loaded={useApi('owner/verify', { uid })} doing="Verifying">
     {({ verified, problem }) => (
-      <p role="status" class={`verdict ${verified === 'ok' ? 'good' : verified === 'open' ? 'idle' : 'bad'}`}>
+      <p role="status" class={`verdict ${toneOf(verified)}`}>
         {verified === 'ok' && "Verified: the masters certified this line, and it is in the Vault's journal."}
         {verified === 'open' && 'This line is not final yet, so it has no proof.'}
         {verified === 'failed' && `The check failed: ${problem}.`}
@@ -53,7 +67,7 @@ const Verdict = ({ uid }: { readonly uid: string }) => (
   </LoadedView>
 );
 
-const Line = ({ use }: { readonly use: ShownUse }) => {
+const Line = ({ use }: { readonly use: ShownUse }): ComponentChildren => {
   const hasMoney = useHasMoney();
   const [isOpen, setOpen] = useState(false);
   return (
@@ -63,11 +77,7 @@ const Line = ({ use }: { readonly use: ShownUse }) => {
           <span class="quiet">{use.time === null ? 'Time unknown' : formatMoment(use.time)}</span>
           <b>{use.submitter}</b>
           <code>{use.statement ?? gistOf(use)}</code>
-          <span class="quiet amount">
-            {[use.microRho !== '0' && budgetText(use), Number(use.earnings) > 0 && shortSym(use.earnings ?? '')]
-              .filter(Boolean)
-              .join(' · ')}
-          </span>
+          <span class="quiet amount">{amountsText(use)}</span>
           <Badge state={use.outcome} />
         </summary>
         {isOpen && (
@@ -93,7 +103,7 @@ interface FiltersProps {
   readonly outcomes: readonly string[];
   readonly onChange: (filter: LogFilter) => void;
 }
-const Filters = ({ filter, outcomes, onChange }: FiltersProps) => {
+const Filters = ({ filter, outcomes, onChange }: FiltersProps): ComponentChildren => {
   const submitters = useApi('owner/submitters').value ?? [];
   const inputProps = (name: keyof LogFilter) => ({
     value: filter[name],
@@ -136,7 +146,42 @@ const Filters = ({ filter, outcomes, onChange }: FiltersProps) => {
   );
 };
 
-export const LogPage = ({ session }: { readonly session: ApiOutput<'owner/session'> }) => {
+interface UseListProps {
+  readonly uses: readonly ShownUse[];
+  /** The number of uses that were asked for. If as many came, there may be older ones. */
+  readonly limit: number;
+  readonly isPending: boolean | undefined;
+  readonly showOlder: () => void;
+}
+const UseList = ({ uses, limit, isPending, showOlder }: UseListProps): ComponentChildren => {
+  const hasMoney = useHasMoney();
+  const headings = ['When', 'Who', 'Statement', hasMoney ? 'Budget · Earned' : 'Budget', 'Outcome'];
+  const wayToOlder =
+    limit < MAX_SHOWN ? (
+      <button onClick={showOlder}>Show older uses</button>
+    ) : (
+      <p class="quiet">For older uses, choose an earlier day under To.</p>
+    );
+  return (
+    <>
+      <div class="entries" aria-busy={isPending}>
+        <p class="heads" aria-hidden="true">
+          {headings.map((name) => (
+            <span>{name}</span>
+          ))}
+        </p>
+        <ul>
+          {uses.map((use) => (
+            <Line key={use.uid} use={use} />
+          ))}
+        </ul>
+      </div>
+      {uses.length === limit && wayToOlder}
+    </>
+  );
+};
+
+export const LogPage = ({ session }: { readonly session: ApiOutput<'owner/session'> }): ComponentChildren => {
   const [{ filter, limit }, setPage] = useState({ filter: NO_FILTER, limit: PAGE_SIZE });
   const [problem, setProblem] = useState<ApiProblem>();
   const [isSaving, setSaving] = useState(false);
@@ -155,6 +200,7 @@ export const LogPage = ({ session }: { readonly session: ApiOutput<'owner/sessio
     </button>
   );
   const isFiltered = Object.values(filter).some(Boolean);
+  const showOlder = (): void => setPage({ filter, limit: 2 * limit });
   return (
     <>
       <Heading title="Log" beside={saveButton}>
@@ -171,28 +217,7 @@ export const LogPage = ({ session }: { readonly session: ApiOutput<'owner/sessio
           uses.length === 0 ? (
             <p class="card empty">{isFiltered ? 'No use fits these filters.' : 'Nobody has asked this Vault yet.'}</p>
           ) : (
-            <>
-              <div class="entries" aria-busy={log.pending}>
-                <p class="heads" aria-hidden="true">
-                  {['When', 'Who', 'Statement', session.chainless ? 'Budget' : 'Budget · Earned', 'Outcome'].map(
-                    (name) => (
-                      <span>{name}</span>
-                    ),
-                  )}
-                </p>
-                <ul>
-                  {uses.map((use) => (
-                    <Line key={use.uid} use={use} />
-                  ))}
-                </ul>
-              </div>
-              {uses.length === limit &&
-                (limit < MAX_SHOWN ? (
-                  <button onClick={() => setPage({ filter, limit: 2 * limit })}>Show older uses</button>
-                ) : (
-                  <p class="quiet">For older uses, choose an earlier day under To.</p>
-                ))}
-            </>
+            <UseList uses={uses} limit={limit} isPending={log.pending} showOlder={showOlder} />
           )
         }
       </LoadedView>

@@ -1,13 +1,14 @@
 /** Prices SQL, asks it, and shows its answer. The editor, the form and the dashboard share it. */
+import type { ComponentChildren, RefObject } from 'preact';
 import { useEffect, useRef, useState } from 'preact/hooks';
-import type { Asking, SqlQuestion } from '../../src/api-sql.ts';
+import type { Asking, SqlEstimate, SqlQuestion, SqlRefusal } from '../../src/api-sql.ts';
 import type { ApiProblem } from '../../src/api.ts';
 import { firstComment } from '../../src/titles.ts';
 import { SaveAsHtml } from '../answer/html-file.tsx';
 import { Report, Warnings } from '../answer/report.tsx';
 import { humanize, linkTo, sym } from '../format.ts';
 import { PrintButton, Waiting } from '../parts.tsx';
-import { callApi, defaultNamespace, useApi, type Around } from '../server.ts';
+import { callApi, defaultNamespace, useApi, type ApiOutput, type Around, type Loaded } from '../server.ts';
 import { ProblemNotice } from '../trouble.tsx';
 import { useHasMoney } from '../has-money.ts';
 
@@ -21,8 +22,43 @@ interface AskingOptions {
   readonly isOutdated?: boolean | undefined;
 }
 
+interface Pricing {
+  readonly quote: Loaded<ApiOutput<'quote'>>;
+  /** A quote holds either a refusal or an estimate. After a failed call, both are undefined. */
+  readonly refusal: SqlRefusal | undefined;
+  readonly estimate: SqlEstimate | undefined;
+}
+
+/** The state and the actions of a screen that asks SQL. */
+export interface Asker extends Pricing {
+  /** The typed question, with its namespace filled in. */
+  readonly question: SqlQuestion;
+  /** The namespace that applies if none is typed. */
+  readonly namespace: string;
+  readonly isReady: boolean;
+  readonly isUnderWay: boolean;
+  /** The id of the last question that was asked. `last` has its progress or its outcome. */
+  readonly asked: string;
+  readonly last: Asking | null | undefined;
+  readonly answerFrame: RefObject<HTMLDivElement | null>;
+  readonly session: Around['session'];
+  readonly problem: ApiProblem | undefined;
+  readonly ask: () => void;
+  /** A fresh question is asked again even if its answer is stored. */
+  readonly toggleFresh: () => void;
+}
+
+/** Also quotes again when `isBusy` changes, because asking spends budget and stores an answer. */
+const usePricing = (question: SqlQuestion, isBusy: boolean | undefined): Pricing => {
+  const quote = useApi('quote', question, { delayMs: 250, everyMs: 20_000, version: isBusy });
+  const { value, problem } = quote;
+  if (problem || !value) return { quote, refusal: undefined, estimate: undefined };
+  if ('refusal' in value) return { quote, refusal: value.refusal, estimate: undefined };
+  return { quote, refusal: undefined, estimate: value.estimate };
+};
+
 /** Keeps a quote of the typed question, and follows the last asked one until it has an outcome. */
-export const useAsking = (around: Around, { typed, asked, change, isOutdated = false }: AskingOptions) => {
+export const useAsking = (around: Around, { typed, asked, change, isOutdated = false }: AskingOptions): Asker => {
   const { namespace, isSettled } = defaultNamespace(around);
   const question = { ...typed, namespace: typed.namespace.trim() || namespace };
   const [sending, setSending] = useState(false);
@@ -30,15 +66,15 @@ export const useAsking = (around: Around, { typed, asked, change, isOutdated = f
   const asking = useApi('asking', { id: asked }, { everyMs: 300, until: (one) => !one || 'outcome' in one });
   const isUnderWay = sending || (Boolean(asking.value) && !asking.value?.outcome);
   const isBusy = isUnderWay || asking.pending;
-  const quote = useApi('quote', question, { delayMs: 250, everyMs: 20_000, version: isBusy });
-  const { refusal, estimate } = { refusal: undefined, estimate: undefined, ...(!quote.problem && quote.value) };
+
+  const { quote, refusal, estimate } = usePricing(question, isBusy);
   const hasKeys = 'value' in around.session.actor;
-  const isPriced = !quote.pending && !isOutdated && isSettled && estimate !== undefined && !estimate.obstacle;
-  const isReady = hasKeys && !isBusy && isPriced;
+  const isQuoteCurrent = !quote.pending && !isOutdated && isSettled;
+  const isReady = hasKeys && !isBusy && isQuoteCurrent && estimate !== undefined && !estimate.obstacle;
 
   const answerFrame = useRef<HTMLDivElement>(null);
   const isAwaited = useRef(false);
-  const ask = async () => {
+  const ask = async (): Promise<void> => {
     if (!isReady) return;
     setSending(true);
     isAwaited.current = true;
@@ -73,7 +109,6 @@ export const useAsking = (around: Around, { typed, asked, change, isOutdated = f
     toggleFresh: () => change({ fresh: !typed.fresh }),
   };
 };
-export type Asker = ReturnType<typeof useAsking>;
 
 const labelOf = ({ isUnderWay, estimate, session }: Asker): string => {
   if (isUnderWay) return 'Asking…';
@@ -82,7 +117,7 @@ const labelOf = ({ isUnderWay, estimate, session }: Asker): string => {
   return session.chainless ? 'Ask' : `Ask for at most ${sym(estimate.price)}`;
 };
 
-export const AskButton = ({ asker }: { readonly asker: Asker }) => {
+export const AskButton = ({ asker }: { readonly asker: Asker }): ComponentChildren => {
   const { session, question, estimate, isReady, ask, toggleFresh } = asker;
   if ('problem' in session.actor) return <ProblemNotice problem={session.actor.problem} />;
   return (
@@ -100,21 +135,36 @@ export const AskButton = ({ asker }: { readonly asker: Asker }) => {
   );
 };
 
+interface ProofLinksProps {
+  readonly namespace: string;
+  readonly tasks: readonly string[];
+}
+/** Links to each Task of an answer. Several links are numbered. */
+const ProofLinks = ({ namespace, tasks }: ProofLinksProps): ComponentChildren => {
+  const label = useHasMoney() ? 'Proof and fee' : 'Proof';
+  return tasks.map((name, i) => (
+    <>
+      {i > 0 && ', '}
+      <a href={linkTo({ namespace, name })}>{tasks.length > 1 ? `${label} ${i + 1}` : label}</a>
+    </>
+  ));
+};
+
 interface OutcomeProps {
   readonly asking: Asking;
   readonly isCurrent: boolean;
   readonly tiled: boolean;
 }
-const Outcome = ({ asking: { question, progress, outcome }, isCurrent, tiled }: OutcomeProps) => {
+const Outcome = ({ asking: { question, progress, outcome }, isCurrent, tiled }: OutcomeProps): ComponentChildren => {
   const { namespace, sql } = question;
-  const proof = useHasMoney() ? 'Proof and fee' : 'Proof';
-  const link = (name: string, text: string) => <a href={linkTo({ namespace, name })}>{text}</a>;
-  if (!outcome)
+  if (!outcome) {
+    const taskLink = progress && <a href={linkTo({ namespace, name: progress.task })}>{humanize(progress.state)}</a>;
     return (
       <Waiting>
-        <span>Asking… {progress && link(progress.task, humanize(progress.state))}</span>
+        <span>Asking… {taskLink}</span>
       </Waiting>
     );
+  }
   if ('problem' in outcome) return <ProblemNotice problem={outcome.problem} />;
   const { warnings, verdict, tasks } = outcome.value;
   const title = tiled ? firstComment(sql) : undefined;
@@ -125,7 +175,7 @@ const Outcome = ({ asking: { question, progress, outcome }, isCurrent, tiled }: 
           {title && <h2>{title}</h2>}
           <p class="quiet screen-only" role="status">
             {isCurrent ? 'Answered.' : 'This answers the question before your changes.'}{' '}
-            {tasks.map((name, i) => [i > 0 && ', ', link(name, `${proof}${tasks.length > 1 ? ` ${i + 1}` : ''}`)])}
+            <ProofLinks namespace={namespace} tasks={tasks} />
           </p>
         </div>
         <div class="row tools screen-only">
@@ -143,7 +193,13 @@ const Outcome = ({ asking: { question, progress, outcome }, isCurrent, tiled }: 
 const questionKey = ({ sql, fit }: SqlQuestion): string =>
   JSON.stringify([sql, fit?.kind, fit?.label, fit?.time, fit?.event, fit?.by, fit?.until]);
 
-export const Answer = ({ asker, tiled = false }: { readonly asker: Asker; readonly tiled?: boolean }) => {
+export const Answer = ({
+  asker,
+  tiled = false,
+}: {
+  readonly asker: Asker;
+  readonly tiled?: boolean;
+}): ComponentChildren => {
   const { answerFrame, last, asked, question } = asker;
   return (
     <div ref={answerFrame} class="stack outcome">

@@ -1,4 +1,5 @@
 /** Saves the editor's text as a file, and lists the files that are saved. */
+import type { ComponentChildren } from 'preact';
 import { useState } from 'preact/hooks';
 import type { SavedQuestion, SavedQuestions } from '../../src/api-sql.ts';
 import type { ApiProblem, ApiReply } from '../../src/api.ts';
@@ -7,13 +8,37 @@ import { callApi, useApi } from '../server.ts';
 import { ProblemNotice } from '../trouble.tsx';
 import { withPlainLines } from './draft.ts';
 
+interface EntryProps {
+  readonly name: string;
+  readonly isCurrent: boolean;
+  readonly asksToConfirm: boolean;
+  readonly onOpen: () => void;
+  readonly onDelete: () => void;
+  readonly onCancel: () => void;
+}
+const Entry = ({ name, isCurrent, asksToConfirm, onOpen, onDelete, onCancel }: EntryProps): ComponentChildren => (
+  <li class="inline">
+    <button class="entry" aria-current={isCurrent} onClick={onOpen}>
+      {name}
+    </button>
+    <button
+      class="entry quiet"
+      aria-label={asksToConfirm ? `Really delete ${name}` : `Delete ${name}`}
+      onClick={onDelete}
+      onBlur={onCancel}
+    >
+      {asksToConfirm ? 'Really delete' : '×'}
+    </button>
+  </li>
+);
+
 interface SavedProps {
   /** The editor's text, and the name that it was loaded or saved under. */
   readonly current: SavedQuestion;
   readonly open: (question: SavedQuestion) => void;
   readonly onSaved: (name: string) => void;
 }
-export const SavedQuestionsCard = ({ current, open, onSaved }: SavedProps) => {
+export const SavedQuestionsCard = ({ current, open, onSaved }: SavedProps): ComponentChildren => {
   const [changes, setChanges] = useState(0);
   const saved = useApi('saved', undefined, { version: changes });
   const [typedName, setTypedName] = useState<string>();
@@ -22,24 +47,32 @@ export const SavedQuestionsCard = ({ current, open, onSaved }: SavedProps) => {
   const name = (typedName ?? current.name).trim();
   const isTaken = problem?.code === 'AlreadyExists';
   const isSaved = saved.value?.questions.some((one) => one.name === name && one.sql.trim() === current.sql.trim());
-  const applyReply = (reply: ApiReply<SavedQuestions>): boolean => {
+  const saveLabel = isSaved ? 'Saved' : 'Save';
+
+  const refreshAfter = (reply: ApiReply<SavedQuestions>): void => {
     setProblem('problem' in reply ? reply.problem : undefined);
     setChanges((count) => count + 1);
-    return 'value' in reply;
   };
-  const save = async (event: Event) => {
+  const save = async (event: Event): Promise<void> => {
     event.preventDefault();
-    if (applyReply(await callApi('save', { name, sql: current.sql, replace: isTaken || name === current.name })))
-      onSaved(name);
+    // Another question's file is replaced only after the user has heard that its name is taken.
+    const reply = await callApi('save', { name, sql: current.sql, replace: isTaken || name === current.name });
+    refreshAfter(reply);
+    if ('value' in reply) onSaved(name);
   };
-  const rename = (to: string | undefined) => {
+  const rename = (to: string | undefined): void => {
     setTypedName(to);
     setProblem(undefined);
   };
+  const load = (question: SavedQuestion): void => {
+    rename(undefined);
+    open({ ...question, sql: withPlainLines(question.sql).trimEnd() });
+  };
   // The first click asks for confirmation, and the second deletes.
-  const forget = async (question: SavedQuestion) => {
-    setDeleting(deleting === question.name ? undefined : question.name);
-    if (deleting === question.name) applyReply(await callApi('forget', { name: question.name }));
+  const forget = async (question: SavedQuestion): Promise<void> => {
+    if (deleting !== question.name) return setDeleting(question.name);
+    setDeleting(undefined);
+    refreshAfter(await callApi('forget', { name: question.name }));
   };
   return (
     <Card title="Saved questions">
@@ -52,7 +85,7 @@ export const SavedQuestionsCard = ({ current, open, onSaved }: SavedProps) => {
           value={typedName ?? current.name}
           onInput={(event) => rename(event.currentTarget.value)}
         />
-        <button aria-live="polite">{isTaken ? 'Replace' : isSaved ? 'Saved' : 'Save'}</button>
+        <button aria-live="polite">{isTaken ? 'Replace' : saveLabel}</button>
       </form>
       <ProblemNotice problem={problem} />
       <LoadedView loaded={saved} doing="Reading the folder">
@@ -61,26 +94,15 @@ export const SavedQuestionsCard = ({ current, open, onSaved }: SavedProps) => {
             {questions.length > 0 && (
               <ul class="entries">
                 {questions.map((question) => (
-                  <li key={question.name} class="inline">
-                    <button
-                      class="entry"
-                      aria-current={question.name === current.name}
-                      onClick={() => {
-                        rename(undefined);
-                        open({ ...question, sql: withPlainLines(question.sql).trimEnd() });
-                      }}
-                    >
-                      {question.name}
-                    </button>
-                    <button
-                      class="entry quiet"
-                      aria-label={`${deleting === question.name ? 'Really delete' : 'Delete'} ${question.name}`}
-                      onClick={() => void forget(question)}
-                      onBlur={() => setDeleting(undefined)}
-                    >
-                      {deleting === question.name ? 'Really delete' : '×'}
-                    </button>
-                  </li>
+                  <Entry
+                    key={question.name}
+                    name={question.name}
+                    isCurrent={question.name === current.name}
+                    asksToConfirm={question.name === deleting}
+                    onOpen={() => load(question)}
+                    onDelete={() => void forget(question)}
+                    onCancel={() => setDeleting(undefined)}
+                  />
                 ))}
               </ul>
             )}

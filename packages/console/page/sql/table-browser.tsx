@@ -1,4 +1,5 @@
 /** Lists tables, columns and values. Choosing one writes it into the editor. */
+import type { ComponentChildren } from 'preact';
 import { useState } from 'preact/hooks';
 import type { ColumnView, TableView } from '../../src/api-sql.ts';
 import { capitalizeFirst, formatCount } from '../format.ts';
@@ -12,7 +13,7 @@ interface ColumnDetailsProps {
   readonly values: readonly string[];
   readonly insert: Insert;
 }
-const ColumnDetails = ({ column, values, insert }: ColumnDetailsProps) => {
+const ColumnDetails = ({ column, values, insert }: ColumnDetailsProps): ComponentChildren => {
   const [visibleValues, moreButton] = usePagedItems(values);
   return (
     <div class="stack close">
@@ -37,7 +38,7 @@ interface ColumnProps {
   readonly search: string;
   readonly insert: Insert;
 }
-const Column = ({ column, search, insert }: ColumnProps) => {
+const Column = ({ column, search, insert }: ColumnProps): ComponentChildren => {
   const [isOpen, setOpen] = useState(false);
   const matches = (text: string): boolean => text.toLowerCase().includes(search);
   const matchingValues = search === '' ? [] : (column.values ?? []).filter(matches);
@@ -61,16 +62,18 @@ const Column = ({ column, search, insert }: ColumnProps) => {
 };
 
 const servedText = ({ vaults }: TableView): string => {
-  if (!vaults?.length) return vaults ? 'No Vault serves it.' : '';
+  if (!vaults) return '';
+  if (vaults.length === 0) return 'No Vault serves it.';
   const periods = [...new Set(vaults.flatMap(({ period }) => period ?? []))];
-  return `${formatCount(vaults.length, 'Vault')}${periods.length > 0 ? `, said to cover ${periods.join('; ')}` : ''}.`;
+  const coverage = periods.length > 0 ? `, said to cover ${periods.join('; ')}` : '';
+  return `${formatCount(vaults.length, 'Vault')}${coverage}.`;
 };
 
 interface TableBrowserProps {
   readonly tables: readonly TableView[];
   readonly insert: Insert;
 }
-export const TableBrowser = ({ tables, insert }: TableBrowserProps) => {
+export const TableBrowser = ({ tables, insert }: TableBrowserProps): ComponentChildren => {
   const [search, setSearch] = useState('');
   return (
     <Card title="Tables">
