@@ -264,16 +264,14 @@ export const burst = async (count: number, runs: number, attach: boolean): Promi
     const { head, rows } = timeTable([[`each of ${count} tasks at once`, totalTime, count * runs]]);
     const ownMs = totalTime.values().reduce((sum, ms) => sum + ms) / (count * runs);
     const otherMs = Number(process.env['OTHER_TASK_MS']);
-    const compared = [
-      ['the other release', milliseconds(otherMs)],
-      ['ratio', digits(ownMs / otherMs, 2)],
-    ];
+    const compared: string[][] = [];
+    if (otherMs > 0) compared.push(['the other release', milliseconds(otherMs)], ['ratio', digits(ownMs / otherMs, 2)]);
     return {
       name: 'burst',
       work: [
         `The embedded cluster with the demo's system and data runs the campaign's query. CPU time is that of the cluster's processes until the last task is settled, without the plugin, as the mean of ${count * runs} tasks.`,
       ],
-      tables: [{ head, rows: otherMs > 0 ? [...rows, ...compared] : rows }],
+      tables: [{ head, rows: [...rows, ...compared] }],
     };
   } finally {
     stage.stop();
