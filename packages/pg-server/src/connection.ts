@@ -31,6 +31,8 @@ export const MAX_MESSAGE_BYTES = 1024 * 1024;
 const MAX_PREPARED = 1000;
 const MAX_SHOWN_QUERY = 1024;
 const EMPTY: Statement = { text: '', offset: 0, command: { kind: 'empty' } };
+/** The server answers Sync, Query and FunctionCall with ReadyForQuery. */
+const CYCLE_ENDS = 'SQF';
 
 const checkFormats = (formats: Formats, count: number): void => {
   if (formats.length > 1 && formats.length !== count)
@@ -55,22 +57,25 @@ const located = async <T>({ offset }: Statement, work: Promise<T>): Promise<T> =
 export class Connection {
   readonly pid: number;
   readonly #channel: Channel;
-  readonly #around: Surroundings;
+  readonly #surroundings: Surroundings;
   readonly #backend: Backend;
   readonly #startedAt = new Date();
   #running: AbortController | undefined;
   #query = '';
+  /** The values that the client has last heard, and the settings from which they came. */
   #reported: { readonly settings?: Settings; readonly values: Settings } = { values: {} };
 
-  constructor(pid: number, channel: Channel, settings: Settings, around: Surroundings) {
-    [this.pid, this.#channel, this.#around] = [pid, channel, around];
-    this.#backend = new Backend(pid, settings, around, (notice) => this.#notify(notice));
+  constructor(pid: number, channel: Channel, settings: Settings, surroundings: Surroundings) {
+    this.pid = pid;
+    this.#channel = channel;
+    this.#surroundings = surroundings;
+    this.#backend = new Backend(pid, settings, surroundings, (notice) => this.#notify(notice));
     channel.signal.addEventListener('abort', () => this.#running?.abort(channel.signal.reason));
   }
 
   /** Its row of pg_stat_activity. */
   get activity(): object {
-    const isIdle = this.#backend.transaction.status === 'I';
+    const idleState = this.#backend.transaction.status === 'I' ? 'idle' : 'idle in transaction';
     return {
       pid: this.pid,
       datname: DATABASE,
@@ -78,7 +83,7 @@ export class Connection {
       application_name: this.#reported.values['application_name'],
       backend_start: this.#startedAt,
       backend_type: 'client backend',
-      state: this.#running ? 'active' : isIdle ? 'idle' : 'idle in transaction',
+      state: this.#running ? 'active' : idleState,
       query: this.#query.slice(0, MAX_SHOWN_QUERY).toWellFormed(),
     };
   }
@@ -90,19 +95,21 @@ export class Connection {
 
   /** Ends when the client says goodbye. Throws SqlStateError if the connection can't go on. */
   async serve(secret: Buffer): Promise<void> {
-    await this.#report();
+    await this.#reportSettings();
     this.#channel.send(frame('K', int32(this.pid), secret));
-    await this.#ready();
+    await this.#sendReady();
     // After an error in an extended query, nothing counts until Sync.
     let isSkipping = false;
     for (;;) {
       const message = await this.#channel.receive(MAX_MESSAGE_BYTES);
       if (message.type === 'X') return;
-      if (isSkipping && message.type !== 'S') continue;
-      const hasFailed: boolean = message.type !== 'S' && !(await this.#attempt(message));
-      const endsCycle = 'SQF'.includes(message.type);
+      const isSync = message.type === 'S';
+      if (isSkipping && !isSync) continue;
+      let hasFailed = false;
+      if (!isSync) hasFailed = !(await this.#attempt(message));
+      const endsCycle = CYCLE_ENDS.includes(message.type);
       isSkipping = hasFailed && !endsCycle;
-      if (endsCycle) await this.#ready();
+      if (endsCycle) await this.#sendReady();
       else if (hasFailed) await this.#channel.flush();
     }
   }
@@ -115,19 +122,19 @@ export class Connection {
   }
 
   /** Tells the client of each reported setting that has changed. */
-  async #report(): Promise<void> {
+  async #reportSettings(): Promise<void> {
     const { settings } = this.#backend.transaction;
     if (settings === this.#reported.settings) return;
-    const shown = await this.#around.engines.call(this.#channel.signal, 'show', REPORTED, settings);
+    const shown = await this.#surroundings.engines.call(this.#channel.signal, 'show', REPORTED, settings);
     const values = { ...shown, client_encoding: settings['client_encoding']! };
     for (const [name, value] of Object.entries(values))
       if (value !== this.#reported.values[name]) this.#channel.send(frame('S', string(name), string(value)));
     this.#reported = { settings, values };
   }
 
-  async #ready(): Promise<void> {
+  async #sendReady(): Promise<void> {
     this.#backend.closeFinishedPortals();
-    await this.#report();
+    await this.#reportSettings();
     this.#channel.send(frame('Z', Buffer.from(this.#backend.transaction.status)));
     await this.#channel.flush();
   }
@@ -135,7 +142,8 @@ export class Connection {
   /** Handles a message under the statement timeout, and returns whether it succeeded. */
   async #attempt({ type, body }: Message): Promise<boolean> {
     const { transaction } = this.#backend;
-    const { signal } = (this.#running = new AbortController());
+    this.#running = new AbortController();
+    const { signal } = this.#running;
     const timeoutMs = durationMs(transaction.settings['statement_timeout']);
     using _ = timeoutMs > 0 ? setTimeout(() => this.cancel('The statement_timeout has passed.'), timeoutMs) : undefined;
     try {
@@ -186,7 +194,7 @@ export class Connection {
 
   #split(text: string, signal: AbortSignal): Promise<Statement[]> {
     this.#query = text;
-    return this.#around.engines.call(signal, 'split', text);
+    return this.#surroundings.engines.call(signal, 'split', text);
   }
 
   async #simpleQuery(reader: BodyReader, signal: AbortSignal): Promise<void> {
@@ -196,6 +204,7 @@ export class Connection {
     for (const statement of statements.length > 0 ? statements : [EMPTY]) {
       const { fields } = await located(statement, this.#backend.prepare(statement, [], signal));
       const { command } = statement;
+      // FETCH and MOVE take the formats of their cursor.
       const formats = 'count' in command ? this.#backend.portal(command.name).formats : [];
       const portal: Portal = { statement, parameters: NO_PARAMETERS, fields, formats };
       await located(statement, this.#backend.run(portal, signal));
@@ -250,7 +259,8 @@ export class Connection {
     reader.end();
     if (kind !== 'S' && kind !== 'P') throw sqlError('protocolViolation', 'The message names no statement or portal.');
     if (type === 'C') {
-      (kind === 'S' ? this.#backend.prepared : this.#backend.portals).delete(name);
+      const byName = kind === 'S' ? this.#backend.prepared : this.#backend.portals;
+      byName.delete(name);
       this.#channel.send(frame('3'));
     } else if (kind === 'S') {
       const prepared = this.#prepared(name);

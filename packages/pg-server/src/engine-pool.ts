@@ -1,6 +1,11 @@
 /**
  * The engines' threads. One serves all connections while statements are quick. If a slow one makes
  * others wait, another engine starts. PGlite can't be interrupted, so cancelling ends its thread.
+ *
+ *   starting -> idle <-> busy -> slow (after PATIENCE_MS) -> ended (after MAX_CALL_MS)
+ *
+ * A slow engine that replies is idle again. An engine that stays idle for SPARE_IDLE_MS ends,
+ * unless all others are slow.
  */
 import type { Worker } from 'node:worker_threads';
 import type { Catalogue } from '@scs/protocol/catalogue';
@@ -23,6 +28,7 @@ interface Job extends Pick<Request, 'method' | 'args'> {
 interface Thread {
   readonly worker: Promise<Worker>;
   state: 'starting' | 'idle' | 'busy' | 'slow';
+  /** The last catalogue that was sent to the engine. */
   catalogue?: Catalogue | undefined;
   job?: Job | undefined;
   /** The job's caller has stopped waiting. */
@@ -81,51 +87,60 @@ export class EnginePool {
   #start(): void {
     const thread: Thread = { worker: startEngineThread(), state: 'starting' };
     this.#threads.add(thread);
-    const failed = (cause: unknown): void => {
-      if (!this.#threads.has(thread)) return;
-      const error = sqlError('internalError', `The server's PostgreSQL has stopped: ${String(cause)}`);
-      const wasStarting = thread.state === 'starting';
-      // An engine that can't start is tried again by the next call, and not in a loop.
-      if (wasStarting) for (const job of this.#queue.splice(0)) job.reject(error);
-      void this.#end(thread, error, !wasStarting);
+    const onFailure = (cause: unknown): void => this.#onFailure(thread, cause);
+    const listen = (worker: Worker): void => {
+      worker.on('message', (reply: Reply) => this.#onReply(thread, reply));
+      worker.on('error', onFailure);
+      worker.on('exit', onFailure);
     };
-    thread.worker.then(
-      (worker) =>
-        worker
-          .on('message', (reply: Reply) => this.#finish(thread, reply))
-          .on('error', failed)
-          .on('exit', failed),
-      failed,
-    );
+    thread.worker.then(listen, onFailure);
   }
 
-  #after(thread: Thread, delayMs: number, act: () => void): void {
+  #onFailure(thread: Thread, cause: unknown): void {
+    if (!this.#threads.has(thread)) return;
+    const error = sqlError('internalError', `The server's PostgreSQL has stopped: ${String(cause)}`);
+    const wasStarting = thread.state === 'starting';
+    // An engine that can't start is tried again by the next call, and not in a loop.
+    if (wasStarting) for (const job of this.#queue.splice(0)) job.reject(error);
+    void this.#end(thread, error, { mayReplace: !wasStarting });
+  }
+
+  /** Replaces the thread's one timer. */
+  #setTimer(thread: Thread, delayMs: number, act: () => void): void {
     clearTimeout(thread.timer);
     thread.timer = setTimeout(act, delayMs).unref();
   }
 
   #run(thread: Thread, job: Job): void {
     const catalogue = thread.catalogue === this.catalogue ? undefined : this.catalogue;
-    Object.assign(thread, { state: 'busy', job, isAbandoned: false, catalogue: this.catalogue });
+    thread.state = 'busy';
+    thread.job = job;
+    thread.isAbandoned = false;
+    thread.catalogue = this.catalogue;
     const request: Request = { method: job.method, args: job.args, catalogue };
     thread.worker.then((worker) => worker.postMessage(request)).catch((error: unknown) => this.#end(thread, error));
-    this.#after(thread, PATIENCE_MS, () => {
-      if (thread.isAbandoned) return void this.#end(thread);
-      thread.state = 'slow';
-      const tooLong = `The statement has computed for ${MAX_CALL_MS / 1000} s on this machine, and was ended.`;
-      this.#after(thread, MAX_CALL_MS, () => void this.#end(thread, sqlError('queryCanceled', tooLong)));
-      this.#dispatch();
-    });
+    this.#setTimer(thread, PATIENCE_MS, () => this.#onSlow(thread));
   }
 
-  #finish(thread: Thread, { value, error, isSpent }: Reply): void {
+  #onSlow(thread: Thread): void {
+    if (thread.isAbandoned) return void this.#end(thread);
+    thread.state = 'slow';
+    const tooLong = `The statement has computed for ${MAX_CALL_MS / 1000} s on this machine, and was ended.`;
+    this.#setTimer(thread, MAX_CALL_MS, () => void this.#end(thread, sqlError('queryCanceled', tooLong)));
+    this.#dispatch();
+  }
+
+  /** An engine also replies once without a job, when it has started. */
+  #onReply(thread: Thread, { value, error, isSpent }: Reply): void {
     if (!this.#threads.has(thread)) return;
     if (error) thread.job?.reject(new SqlStateError(error));
     else thread.job?.resolve(value);
     if (isSpent) return void this.#end(thread);
-    Object.assign(thread, { state: 'idle', job: undefined });
-    this.#after(thread, SPARE_IDLE_MS, () => {
-      if ([...this.#threads].some((other) => other !== thread && other.state !== 'slow')) void this.#end(thread);
+    thread.state = 'idle';
+    thread.job = undefined;
+    this.#setTimer(thread, SPARE_IDLE_MS, () => {
+      const isSpare = [...this.#threads].some((other) => other !== thread && other.state !== 'slow');
+      if (isSpare) void this.#end(thread);
     });
     this.#dispatch();
   }
@@ -138,11 +153,12 @@ export class EnginePool {
     else if (thread) thread.isAbandoned = true;
   }
 
-  async #end(thread: Thread, error?: unknown, replaces = true): Promise<void> {
+  async #end(thread: Thread, error?: unknown, { mayReplace = true } = {}): Promise<void> {
     this.#threads.delete(thread);
     clearTimeout(thread.timer);
     thread.job?.reject(error);
-    if (replaces) this.#dispatch();
-    await (await thread.worker.catch(() => undefined))?.terminate();
+    if (mayReplace) this.#dispatch();
+    const worker = await thread.worker.catch(() => undefined);
+    await worker?.terminate();
   }
 }

@@ -9,8 +9,8 @@ import type { Settings } from './engine/calls.ts';
 import { checkedSetting } from './settings.ts';
 import { Channel, fatal } from './wire/channel.ts';
 import { SQLSTATE, SqlStateError, type Diagnostic } from './wire/errors.ts';
-import { verifierOf } from './wire/scram.ts';
-import { startUp } from './wire/startup.ts';
+import { verifierOf, type Verifier } from './wire/scram.ts';
+import { startUp, type Startup } from './wire/startup.ts';
 
 export const HOST = '127.0.0.1';
 
@@ -38,63 +38,100 @@ export interface RunningServer extends AsyncDisposable {
   readonly port: number;
 }
 
-/** Throws ScsError if the port can't be had. */
-export const startServer = async (options: ServerOptions): Promise<RunningServer> => {
-  const { engines, answerer, log } = options;
-  const limits = { ...LIMITS, ...options.limits };
-  const verifier = verifierOf(options.password);
-  const clients = new Map<number, { connection: Connection; channel: Channel; secret: Buffer }>();
-  const open = new Map<Channel, { socket: Socket; served: Promise<void> }>();
+const CANCEL_SECRET_BYTES = 4;
+
+interface Client {
+  readonly connection: Connection;
+  readonly channel: Channel;
+  /** A request to cancel comes over a new socket, and must repeat this. */
+  readonly secret: Buffer;
+}
+
+/** Signs clients in, serves them, and lets them cancel or end each other's work. */
+class Clients {
+  readonly #options: ServerOptions;
+  readonly #limits: Limits;
+  readonly #verifier: Verifier;
+  readonly #surroundings: Surroundings;
+  readonly #byPid = new Map<number, Client>();
   /**
    * The clients that have not signed in yet. The oldest makes room for a newcomer, so that silent
    * sockets can't keep a client out.
    */
-  const signingIn = new Set<Channel>();
-  let lastPid = 0;
-  const around: Surroundings = {
-    engines,
-    answerer,
-    activity: () => [...clients.values()].map(({ connection }) => connection.activity),
-    signal: (pid, kind) => {
-      if (kind === 'cancel') clients.get(pid)?.connection.cancel();
-      else clients.get(pid)?.channel.abort(fatal('adminShutdown', 'pg_terminate_backend() ended this connection.'));
-    },
-  };
+  readonly #signingIn = new Set<Channel>();
+  #lastPid = 0;
 
-  const signIn = async (channel: Channel): ReturnType<typeof startUp> => {
-    const giveUp = (late: Channel): void => {
-      signingIn.delete(late);
-      late.abort(fatal('queryCanceled', 'The client did not sign in in time.'));
+  constructor(options: ServerOptions, limits: Limits) {
+    this.#options = options;
+    this.#limits = limits;
+    this.#verifier = verifierOf(options.password);
+    this.#surroundings = {
+      engines: options.engines,
+      answerer: options.answerer,
+      activity: () => [...this.#byPid.values()].map(({ connection }) => connection.activity),
+      signal: (pid, kind) => {
+        const client = this.#byPid.get(pid);
+        if (kind === 'cancel') client?.connection.cancel();
+        else client?.channel.abort(fatal('adminShutdown', 'pg_terminate_backend() ended this connection.'));
+      },
     };
-    if (signingIn.add(channel).size > limits.connections) giveUp(signingIn.values().next().value!);
-    using _ = setTimeout(giveUp, limits.signInMs, channel);
-    try {
-      return await startUp(channel, verifier);
-    } finally {
-      signingIn.delete(channel);
-    }
-  };
+  }
 
-  const converse = async (channel: Channel): Promise<void> => {
-    const startup = await signIn(channel);
+  /** Serves one socket from its first message to its last. Throws SqlStateError. */
+  async serve(channel: Channel): Promise<void> {
+    const startup = await this.#signIn(channel);
     if (startup.kind === 'cancel') {
-      const client = clients.get(startup.pid);
-      return client && timingSafeEqual(client.secret, startup.secret) ? client.connection.cancel() : undefined;
+      const client = this.#byPid.get(startup.pid);
+      if (client && timingSafeEqual(client.secret, startup.secret)) client.connection.cancel();
+      return;
     }
-    if (clients.size >= limits.connections)
-      throw fatal('tooManyConnections', `This server takes ${limits.connections} connections. Close some.`);
-    const given = [...startup.settings].map(([name, value]) => [name, checkedSetting(name, value)] as const);
-    const settings = { ...options.settings, ...Object.fromEntries(given) };
-    answerer.checkSettings(settings);
-    const connection = new Connection(++lastPid, channel, settings, around);
-    const secret = randomBytes(4);
-    clients.set(connection.pid, { connection, channel, secret });
+    const { connection, secret } = this.#admit(channel, startup.settings);
     try {
       await connection.serve(secret);
     } finally {
-      clients.delete(connection.pid);
+      this.#byPid.delete(connection.pid);
     }
-  };
+  }
+
+  async #signIn(channel: Channel): Promise<Startup> {
+    this.#signingIn.add(channel);
+    if (this.#signingIn.size > this.#limits.connections) {
+      const [oldest] = this.#signingIn;
+      this.#abortSignIn(oldest!);
+    }
+    using _ = setTimeout(() => this.#abortSignIn(channel), this.#limits.signInMs);
+    try {
+      return await startUp(channel, this.#verifier);
+    } finally {
+      this.#signingIn.delete(channel);
+    }
+  }
+
+  #abortSignIn(channel: Channel): void {
+    this.#signingIn.delete(channel);
+    channel.abort(fatal('queryCanceled', 'The client did not sign in in time.'));
+  }
+
+  #admit(channel: Channel, clientSettings: ReadonlyMap<string, string>): Client {
+    if (this.#byPid.size >= this.#limits.connections)
+      throw fatal('tooManyConnections', `This server takes ${this.#limits.connections} connections. Close some.`);
+    const checked = [...clientSettings].map(([name, value]) => [name, checkedSetting(name, value)] as const);
+    const settings = { ...this.#options.settings, ...Object.fromEntries(checked) };
+    this.#options.answerer.checkSettings(settings);
+    this.#lastPid++;
+    const connection = new Connection(this.#lastPid, channel, settings, this.#surroundings);
+    const client = { connection, channel, secret: randomBytes(CANCEL_SECRET_BYTES) };
+    this.#byPid.set(connection.pid, client);
+    return client;
+  }
+}
+
+/** Throws ScsError if the port can't be had. */
+export const startServer = async (options: ServerOptions): Promise<RunningServer> => {
+  const { log } = options;
+  const limits = { ...LIMITS, ...options.limits };
+  const clients = new Clients(options, limits);
+  const open = new Map<Channel, { socket: Socket; served: Promise<void> }>();
 
   const finalDiagnostic = (error: unknown): Diagnostic => {
     if (error instanceof SqlStateError) return error.diagnostic;
@@ -104,7 +141,8 @@ export const startServer = async (options: ServerOptions): Promise<RunningServer
 
   const server = createServer({ noDelay: true }, (socket) => {
     const channel = new Channel(socket, limits.stallMs);
-    const served = converse(channel)
+    const served = clients
+      .serve(channel)
       .then(() => undefined, finalDiagnostic)
       .then((last) => channel.close(last, limits.lingerMs));
     open.set(channel, { socket, served });

@@ -28,7 +28,8 @@ export class Transaction {
 
   /** As ReadyForQuery gives it: idle, in a transaction, or in a failed one. */
   get status(): 'I' | 'T' | 'E' {
-    return this.#savepoints.length === 0 ? 'I' : this.#hasFailed ? 'E' : 'T';
+    if (this.#savepoints.length === 0) return 'I';
+    return this.#hasFailed ? 'E' : 'T';
   }
 
   change(change: (settings: Settings) => Settings, isLocal: boolean): void {
@@ -48,8 +49,11 @@ export class Transaction {
   /** Gives whether it was committed, which a failed transaction never is. */
   end(commits: boolean): boolean {
     const isCommitted = commits && !this.#hasFailed;
-    const { lasting } = isCommitted ? this.#now : (this.#savepoints[0] ?? this.#now);
-    [this.#now, this.#savepoints, this.#hasFailed] = [{ lasting, current: lasting }, [], false];
+    const atBegin = this.#savepoints[0] ?? this.#now;
+    const { lasting } = isCommitted ? this.#now : atBegin;
+    this.#now = { lasting, current: lasting };
+    this.#savepoints = [];
+    this.#hasFailed = false;
     return isCommitted;
   }
 
@@ -66,7 +70,8 @@ export class Transaction {
   rollBackTo(name: string): void {
     this.#savepoints.length = this.#indexOf(name) + 1;
     const { lasting, current } = this.#savepoints.at(-1)!;
-    [this.#now, this.#hasFailed] = [{ lasting, current }, false];
+    this.#now = { lasting, current };
+    this.#hasFailed = false;
   }
 
   requireOpen(command: string): void {

@@ -66,15 +66,19 @@ export const markInvisible = (text: string): string =>
 
 const looksLikeAnother = (letter: string): boolean => HAS_TWIN.has(letter) || LIKE_LATIN.test(letter);
 
+const couldAllPassForOthers = (letters: readonly string[]): boolean => letters.every(looksLikeAnother);
+
+/** A word's main script has an unmistakable letter. In a tie, it is the one with more letters. */
+const mainScriptFirst = (a: readonly string[], b: readonly string[]): number =>
+  Number(couldAllPassForOthers(a)) - Number(couldAllPassForOthers(b)) || b.length - a.length;
+
 /** Marks the letters of a script that could all pass for those of the word's other script. */
 const markMixedScripts = (word: string): string => {
   if (WITH_GREEK_SYMBOL.test(word)) return word;
   const letters = word.match(/\p{L}/gu)?.filter((letter) => !MIXES_FREELY.test(letter)) ?? [];
   const byScript = Map.groupBy(letters, (letter) => ALPHABETS.findIndex((alphabet) => alphabet.test(letter)));
-  const [, ...minorities] = [...byScript.values()].toSorted(
-    (a, b) => Number(a.every(looksLikeAnother)) - Number(b.every(looksLikeAnother)) || b.length - a.length,
-  );
-  const strangers = new Set(minorities.filter((script) => script.every(looksLikeAnother)).flat());
+  const otherScripts = [...byScript.values()].toSorted(mainScriptFirst).slice(1);
+  const strangers = new Set(otherScripts.filter(couldAllPassForOthers).flat());
   return word.replaceAll(/./gu, (letter) => (strangers.has(letter) ? asCodePoints(letter) : letter));
 };
 
@@ -86,9 +90,11 @@ const markDecomposed = (text: string): string =>
 
 /** For a text in which each character counts: SQL, a name or a value. */
 export const markConfusable = (text: string): string => {
-  const kinds = [OTHER_SPACE, LIKE_A_QUOTE, LIKE_ASCII, ...(EAST_ASIAN.test(text) ? [] : [VARIANT_OF_ASCII])];
-  const words = markDecomposed(text.replaceAll(WORD, markMixedScripts));
-  return kinds.reduce((marked, kind) => marked.replaceAll(kind, asCodePoints), markInvisible(words));
+  let marked = text.replaceAll(WORD, markMixedScripts);
+  marked = markInvisible(markDecomposed(marked));
+  for (const pattern of [OTHER_SPACE, LIKE_A_QUOTE, LIKE_ASCII]) marked = marked.replaceAll(pattern, asCodePoints);
+  // Full-width letters are usual in East Asian text.
+  return EAST_ASIAN.test(text) ? marked : marked.replaceAll(VARIANT_OF_ASCII, asCodePoints);
 };
 
 /** The same between quotes, where a page would also swallow a second space. */

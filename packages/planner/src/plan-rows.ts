@@ -26,10 +26,10 @@ import { column, keyOf, misusedIdentity, type Value } from './algebra/value.ts';
 import { assembleRows } from './assemble/assemble.ts';
 import { checkRows } from './assemble/check-plan.ts';
 import { identifierIn, matchingBy } from './bind/join-identifier.ts';
-import type { Context } from './bind/scope.ts';
+import type { Context, Query } from './bind/scope.ts';
 import { withDeclaredMeaning } from './bind/declared/statement.ts';
 import { tablesTogether } from './bind/several-tables.ts';
-import { parseStatements } from './parse/parse.ts';
+import { parseStatements, type ParsedStatement } from './parse/parse.ts';
 import { signedText, type SignedText } from './parse/signed-text.ts';
 import { commonChoice } from './parse/vault-choice.ts';
 import { contextOf, refusalInJoin } from './plan-report.ts';
@@ -75,18 +75,75 @@ const SEVERAL_ROWS =
   'A person can have several rows here. Write GROUP BY subject, with an aggregate such as max(...) or count(*) for each other column.';
 const ONE_ROW_HINT = ' A table that has one row for each person can say so, with rows: one-per-subject.';
 
-const plannedInVault = (select: SelectStmt, context: Context) => {
+/** Turns refusals into errors that point into the user's text. */
+class ErrorLocator {
+  /** A refusal without a place of its own points at this byte. */
+  statementStart = 0;
+  readonly #locateInText: SignedText['locate'];
+  readonly #matchedBy: Identifier | undefined;
+
+  constructor(locateInText: SignedText['locate'], matchedBy: Identifier | undefined) {
+    this.#locateInText = locateInText;
+    this.#matchedBy = matchedBy;
+  }
+
+  /** Throws SqlError where the work throws Refusal. */
+  run<T>(work: () => T): T {
+    try {
+      return work();
+    } catch (error) {
+      throw error instanceof Refusal ? this.#locate(error) : error;
+    }
+  }
+
+  refusalAt(at?: object): RowColumn['refusal'] {
+    return (code, message) => this.#locate(new Refusal(code, message, at));
+  }
+
+  #locate(refusal: Refusal): SqlError {
+    return this.#locateInText(this.#matchedBy ? refusalInJoin(refusal, this.#matchedBy) : refusal, this.statementStart);
+  }
+}
+
+const parseOnlyStatement = (text: string, postgres: Postgres): ParsedStatement => {
+  const [parsed, second] = parseStatements(text, postgres);
+  if (!parsed || second) throw new Refusal('SqlInvalid', 'Write exactly one SELECT.', second?.tokens[0]?.start);
+  return parsed;
+};
+
+/** The context for planning. Its `outermost` is the SELECT after all rewriting. */
+const rowsContext = (
+  parsed: ParsedStatement,
+  catalogue: Catalogue,
+  postgres: Postgres,
+  { matchedBy, rewrite }: RowsOptions,
+): Context => {
+  const tables = tablesOf(catalogue);
+  const declared = withDeclaredMeaning(parsed.select, tables, postgres);
+  const select = rewrite ? rewrite(declared.select) : declared.select;
+  const report = matchedBy ? { matching: matchingBy(matchedBy, select, tables) } : {};
+  return contextOf({ ...parsed, ...declared, select }, { postgres, tables }, report);
+};
+
+const plannedInVault = (select: SelectStmt, context: Context): Query => {
   try {
     return planOutermost(select, context);
   } catch (error) {
-    const identifier = error instanceof Refusal && !context.report.matching && identifierIn(select, context.tables);
+    if (!(error instanceof Refusal) || context.report.matching) throw error;
+    const identifier = identifierIn(select, context.tables);
     if (!identifier) throw error;
     const message = `These rows stay in their Vault, so people can't be matched by ${identifier.name} here. Select subject, and join the tables of one Vault with USING (subject).`;
     throw new Refusal('SqlUnsupported', message, error.location);
   }
 };
 
-const planPeople = (select: SelectStmt, context: Context) => {
+/** The rows of the SELECT, and its whole select list. */
+interface People {
+  readonly relation: PersonRelation;
+  readonly columns: readonly { readonly name: string; readonly value: Value & Pick<RowColumn, 'definition'> }[];
+}
+
+const planPeople = (select: SelectStmt, context: Context): People => {
   const query = plannedInVault(select, context);
   const subject = query.kind === 'private' && query.columns.find(({ value }) => value.type === 'subject');
   if (!subject) {
@@ -105,7 +162,28 @@ const planPeople = (select: SelectStmt, context: Context) => {
     name,
     value: { ...value, expression: column(named[i]!.name), definition: keyOf(value.expression) },
   }));
-  return { ...query, relation: project(rows, named), columns };
+  return { relation: project(rows, named), columns };
+};
+
+const checkOneRowEach = (
+  relation: PersonRelation,
+  select: SelectStmt,
+  { mergesRows, matchedBy }: RowsOptions,
+): void => {
+  if (mergesRows || hasOneRowEach(relation)) return;
+  const hint = matchedBy ? '' : ONE_ROW_HINT;
+  throw new Refusal('SqlInvalid', SEVERAL_ROWS + hint, select.groupClause ?? select.fromClause);
+};
+
+const rowColumnsOf = ({ relation, columns }: People, select: SelectStmt, errors: ErrorLocator): RowColumn[] => {
+  const targets = targetsOf(select);
+  return columns.flatMap(({ name, value }, i) => {
+    // A star stands for several columns.
+    const at = targets.length === columns.length ? targets[i]! : targets;
+    if (value.type === 'key') throw misusedIdentity(value, at);
+    if (value.type === 'subject') return [];
+    return { ...value, name, values: valuesOf(value.expression, relation.facts), refusal: errors.refusalAt(at) };
+  });
 };
 
 const limitWarnings = (relation: PersonRelation): Note[] =>
@@ -132,57 +210,30 @@ export const planRows = (
   catalogue: Catalogue,
   postgres: Postgres,
   today?: string,
-  { matchedBy, mergesRows = false, rewrite = (select) => select }: RowsOptions = {},
+  options: RowsOptions = {},
 ): PlannedRows => {
-  const { locate: locateInText, ...signed } = signedText(given, catalogue, postgres, today);
-  const locate: SignedText['locate'] = (refusal, at) =>
-    locateInText(matchedBy ? refusalInJoin(refusal, matchedBy) : refusal, at);
-  let start = 0;
-  const locating = <T>(work: () => T): T => {
-    try {
-      return work();
-    } catch (error) {
-      throw error instanceof Refusal ? locate(error, start) : error;
-    }
-  };
-  const refusalAt =
-    (at?: object): RowColumn['refusal'] =>
-    (code, message) =>
-      locate(new Refusal(code, message, at), start);
-  return locating(() => {
-    const [parsed, second] = parseStatements(signed.source.text, postgres);
-    if (!parsed || second) throw new Refusal('SqlInvalid', 'Write exactly one SELECT.', second?.tokens[0]?.start);
-    start = parsed.tokens[0]!.start;
-    const meant = withDeclaredMeaning(parsed.select, tablesOf(catalogue), postgres);
-    const select = rewrite(meant.select);
-    const report = matchedBy ? { matching: matchingBy(matchedBy, select, tablesOf(catalogue)) } : {};
-    const context = contextOf({ ...parsed, ...meant, select }, { postgres, tables: tablesOf(catalogue) }, report);
-    const { relation, columns } = planPeople(select, context);
-    if (!mergesRows && !hasOneRowEach(relation))
-      throw new Refusal(
-        'SqlInvalid',
-        SEVERAL_ROWS + (matchedBy ? '' : ONE_ROW_HINT),
-        select.groupClause ?? select.fromClause,
-      );
+  const { locate, ...signed } = signedText(given, catalogue, postgres, today);
+  const errors = new ErrorLocator(locate, options.matchedBy);
+  return errors.run(() => {
+    const parsed = parseOnlyStatement(signed.source.text, postgres);
+    errors.statementStart = parsed.tokens[0]!.start;
+    const context = rowsContext(parsed, catalogue, postgres, options);
+    const select = context.outermost;
+    const people = planPeople(select, context);
+    const { relation, columns } = people;
+    checkOneRowEach(relation, select, options);
     const tables = tablesTogether(context.report.reads ?? [], catalogue);
-    const targets = targetsOf(select);
     return {
       ...signed,
       tables: withColumnsLinkedIn([relation], tables, context.tables),
-      vaults: matchedBy ? undefined : commonChoice([{ choices: parsed.choices, start }]),
+      vaults: options.matchedBy ? undefined : commonChoice([{ choices: parsed.choices, start: errors.statementStart }]),
       warnings: distinctNotes([...context.warnings, ...limitWarnings(relation)]),
       subject: columns.find(({ value }) => value.type === 'subject')!.name,
       isPerPerson: isPerPerson(relation),
-      columns: columns.flatMap(({ name, value }, i) => {
-        // A star stands for several columns.
-        const at = targets.length === columns.length ? targets[i]! : targets;
-        if (value.type === 'key') throw misusedIdentity(value, at);
-        if (value.type === 'subject') return [];
-        return { ...value, name, values: valuesOf(value.expression, relation.facts), refusal: refusalAt(at) };
-      }),
-      refusal: refusalAt(),
+      columns: rowColumnsOf(people, select, errors),
+      refusal: errors.refusalAt(),
       plan: (integers) =>
-        locating(() => {
+        errors.run(() => {
           const plan = rowsPlan(tables, relation, integers);
           checkRows(plan, context.tables);
           return plan;

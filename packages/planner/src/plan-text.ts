@@ -18,19 +18,23 @@ import {
   type Relation,
   type SignedPlan,
   type Statement,
+  type WindowFunction,
 } from '@scs/protocol/sql';
 import { asCodePoints, markQuoted } from './marks.ts';
+
+const PLAIN_NAME = /^[a-z_][a-z\d_.]*$/;
+const NUMBER_OR_DATE = /^-?\d[\d.-]*$/;
 
 /** The submitter chooses names and texts, so none may steer a terminal or pass for another. */
 const quoted = (text: string, quote: string): string => {
   const escaped = markQuoted(text.replaceAll('\\', asCodePoints));
   return `${quote}${escaped.replaceAll(quote, quote + quote)}${quote}`;
 };
-const nameText = (name: string): string => (/^[a-z_][a-z\d_.]*$/.test(name) ? name : quoted(name, '"'));
+const nameText = (name: string): string => (PLAIN_NAME.test(name) ? name : quoted(name, '"'));
 const namesText = (names: readonly string[]): string => names.map(nameText).join(', ');
 const constantText = (value: Constant): string => {
   if (typeof value !== 'string') return value === null ? 'NULL' : String(value);
-  return /^-?\d[\d.-]*$/.test(value) ? value : quoted(value, "'");
+  return NUMBER_OR_DATE.test(value) ? value : quoted(value, "'");
 };
 const constantsText = (values: readonly Constant[]): string => values.map(constantText).join(', ');
 
@@ -47,16 +51,18 @@ export const expressionText = (expression: Expression): string => {
   return `lookup(${value}, from (${constantsText(expression.from)}) to (${constantsText(expression.to)}))`;
 };
 
+const whereText = (filter: Expression | undefined): string => (filter ? ` where ${expressionText(filter)}` : '');
+
+const furtherArgumentsText = (of: Aggregate | Contribution): string => {
+  if (of.fn === 'histogram') return `, edges (${constantsText(of.edges)})`;
+  if (of.fn === 'sketch') return `, ${of.buckets} buckets`;
+  if (of.fn === 'spelling') return `, ${of.fingerprints.length} fingerprints`;
+  return '';
+};
+
 export const aggregateText = (of: Aggregate | Contribution): string => {
   const value = 'value' in of && of.value ? expressionText(of.value) : '';
-  const edges = of.fn === 'histogram' ? `, edges (${constantsText(of.edges)})` : '';
-  const bits =
-    of.fn === 'sketch'
-      ? `, ${of.buckets} buckets`
-      : of.fn === 'spelling'
-        ? `, ${of.fingerprints.length} fingerprints`
-        : '';
-  return `${of.fn}(${value}${edges}${bits})${of.filter ? ` where ${expressionText(of.filter)}` : ''}`;
+  return `${of.fn}(${value}${furtherArgumentsText(of)})${whereText(of.filter)}`;
 };
 
 type WithoutInputs<Of> = Of extends unknown ? Omit<Of, 'input' | 'left' | 'right'> : never;
@@ -67,41 +73,62 @@ const directionText = ({ descending, nullsFirst }: Record<'descending' | 'nullsF
 
 const pairText = ({ kind, on, order, matched }: Extract<Operator, { op: 'pair' }>): string => {
   const keys = order.map((key) => nameText(key.column) + directionText(key));
-  return [
-    `pair ${kind} on ${expressionText(on)}`,
-    ...(keys.length > 0 ? [`order (${keys.join(', ')})`] : []),
-    `${nameText(matched)} = matched`,
-  ].join(', ');
+  const parts = [`pair ${kind} on ${expressionText(on)}`];
+  if (keys.length > 0) parts.push(`order (${keys.join(', ')})`);
+  parts.push(`${nameText(matched)} = matched`);
+  return parts.join(', ');
+};
+
+const frameText = ({ start, end, peers }: WindowFunction['frame']): string =>
+  `${peers ? 'peers' : 'rows'} ${start ?? 'first'} to ${end ?? 'last'}`;
+
+const windowFunctionText = ({ name, fn, value, filter, frame }: WindowFunction): string => {
+  const argument = value ? expressionText(value) : '';
+  const ofFrame = value || fn === 'count' ? ` of ${frameText(frame)}` : '';
+  return `${nameText(name)} = ${fn}(${argument})${ofFrame}${whereText(filter)}`;
 };
 
 const windowText = ({ partition, order, functions }: Extract<Operator, { op: 'window' }>): string => {
   const keys = order.map((key) => expressionText(key.value) + directionText(key));
-  const calls = functions.map(({ name, fn, value, filter, frame: { start, end, peers } }) => {
-    const rows = `${peers ? 'peers' : 'rows'} ${start ?? 'first'} to ${end ?? 'last'}`;
-    const call = `${fn}(${value ? expressionText(value) : ''})${value || fn === 'count' ? ` of ${rows}` : ''}`;
-    return `${nameText(name)} = ${call}${filter ? ` where ${expressionText(filter)}` : ''}`;
-  });
+  const calls = functions.map(windowFunctionText);
   const by = ['person', ...partition.map(expressionText)].join(', ');
   return `window by (${by}) order (${keys.join(', ')}) ${calls.join(', ')}`.trimEnd();
 };
 
-const productText = ({ on, limit, paired }: Extract<Operator, { op: 'product' }>): string =>
-  [
-    `product on (${['person', ...on.map(({ left, right }) => `${nameText(left)} = ${nameText(right)}`)].join(', ')})`,
-    ...(limit === undefined ? [] : [`limit ${limit}`]),
-    ...(paired === undefined ? [] : [`and each row alone, ${nameText(paired)} = paired`]),
-  ].join(', ');
+const productText = ({ on, limit, paired }: Extract<Operator, { op: 'product' }>): string => {
+  const equalities = on.map(({ left, right }) => `${nameText(left)} = ${nameText(right)}`);
+  const parts = [`product on (${['person', ...equalities].join(', ')})`];
+  if (limit !== undefined) parts.push(`limit ${limit}`);
+  if (paired !== undefined) parts.push(`and each row alone, ${nameText(paired)} = paired`);
+  return parts.join(', ');
+};
+
+const projectText = ({ columns }: Extract<Operator, { op: 'project' }>): string => {
+  const texts = columns.map((column) => {
+    const name = nameText(column.name);
+    const value = expressionText(column.value);
+    return value === name ? name : `${name} = ${value}`;
+  });
+  return `project ${texts.join(', ')}`;
+};
+
+const carriedText = ({ carry, side, vault, clipped }: Extract<Operator, { op: 'carried' }>): string => {
+  const parts = [`partial aggregate ${carry} of side ${side}`];
+  if (vault !== undefined) parts.push(`${nameText(vault)} = its Vault`);
+  if (clipped !== undefined) parts.push(`${nameText(clipped)} = groups were left out`);
+  return parts.join(', ');
+};
 
 export const operatorText = (operator: Operator): string => {
   switch (operator.op) {
-    case 'scan':
-      return `scan${operator.table === undefined ? '' : ` of ${nameText(operator.table)}:`} ${namesText(operator.columns)}`.trimEnd();
+    case 'scan': {
+      const ofTable = operator.table === undefined ? '' : ` of ${nameText(operator.table)}:`;
+      return `scan${ofTable} ${namesText(operator.columns)}`.trimEnd();
+    }
     case 'filter':
       return `filter ${expressionText(operator.where)}`;
-    case 'project': {
-      const columns = operator.columns.map(({ name, value }) => [nameText(name), expressionText(value)]);
-      return `project ${columns.map(([name, text]) => (text === name ? name : `${name} = ${text}`)).join(', ')}`;
-    }
+    case 'project':
+      return projectText(operator);
     case 'aggregate': {
       const aggregates = operator.aggregates.map((one) => `${nameText(one.name)} = ${aggregateText(one)}`);
       return `aggregate by (${namesText(['person', ...operator.keys])}) ${aggregates.join(', ')}`.trimEnd();
@@ -120,21 +147,16 @@ export const operatorText = (operator: Operator): string => {
       return pairText(operator);
     case 'anybody':
       return 'one row for each person';
-    case 'carried': {
-      const { carry, side, vault, clipped } = operator;
-      return [
-        `partial aggregate ${carry} of side ${side}`,
-        ...(vault === undefined ? [] : [`${nameText(vault)} = its Vault`]),
-        ...(clipped === undefined ? [] : [`${nameText(clipped)} = groups were left out`]),
-      ].join(', ');
-    }
+    case 'carried':
+      return carriedText(operator);
   }
 };
 
 const relationLines = (relations: readonly (Relation | JoinerRelation)[]): string[] =>
   relations.map((relation, i) => {
     if ('left' in relation) return `#${i} of #${relation.left} and #${relation.right}: ${operatorText(relation)}`;
-    return `#${i}${'input' in relation ? ` of #${relation.input}:` : ''} ${operatorText(relation)}`;
+    if ('input' in relation) return `#${i} of #${relation.input}: ${operatorText(relation)}`;
+    return `#${i} ${operatorText(relation)}`;
   });
 
 const MAX_LISTED_CELLS = 24;
@@ -180,20 +202,27 @@ export const planLines = (plan: SignedPlan): string[] => {
   return [...sides, 'in the joiner', ...indented(mainLines)];
 };
 
-const summaryOf = (plan: SignedPlan): string => {
-  const tables = (isJoin(plan) ? plan.sides : [plan]).flatMap((part) =>
+/** Each table with the columns that the plan scans, as in "retail.purchase (age_group, spend)". */
+const tableTexts = (plan: SignedPlan): string[] => {
+  const parts = isJoin(plan) ? plan.sides : [plan];
+  return parts.flatMap((part) =>
     tablesIn(part).map((table) => {
       const scans = part.relations
         .filter((one) => one.op === 'scan')
         .filter((one) => (one.table ?? part.domain) === table);
       const read = new Set(scans.flatMap(({ columns }) => columns));
-      return `${nameText(table)}${read.size > 0 ? ` (${namesText([...read])})` : ''}`;
+      return read.size > 0 ? `${nameText(table)} (${namesText([...read])})` : nameText(table);
     }),
   );
-  if (givesRows(plan)) return `a row for each person from ${tables.join(' and ')}`;
+};
+
+const summaryOf = (plan: SignedPlan): string => {
+  const tables = tableTexts(plan).join(' and ');
+  if (givesRows(plan)) return `a row for each person from ${tables}`;
   const cells = plan.statements.reduce((total, statement) => total + cellCount(statement), 0);
   const what = isJoin(plan) ? `join by ${nameText(plan.identifier)} of` : 'report on';
-  return `${what} ${tables.join(' and ')}, in ${cells === 1 ? 'one cell' : `${cells.toLocaleString('en-US')} cells`}`;
+  const cellsText = cells === 1 ? 'one cell' : `${cells.toLocaleString('en-US')} cells`;
+  return `${what} ${tables}, in ${cellsText}`;
 };
 
 export interface PlanDescription {

@@ -36,6 +36,19 @@ const endOf = (range: RangeVar, allTokens: readonly ScanToken[]): number => {
   return token?.end ?? 0;
 };
 
+/** The bytes of a table's mention in any of its forms: `t`, `t *`, `ONLY t` and `ONLY (t)`. */
+const spanOf = (range: RangeVar, tokens: readonly ScanToken[]): Pick<Edit, 'start' | 'end'> => {
+  const nameStart = range.location ?? 0;
+  const nameEnd = endOf(range, tokens);
+  const next = tokens.find((token) => token.start >= nameEnd && !isComment(token));
+  const end = next?.text === '*' ? next.end : nameEnd;
+  const hasOnly = !range.inh;
+  if (!hasOnly) return { start: nameStart, end };
+  const before = tokens.filter((token) => token.start < nameStart && !isComment(token));
+  if (before.at(-1)!.text === '(') return { start: before.at(-2)!.start, end: next!.end };
+  return { start: before.at(-1)!.start, end };
+};
+
 /**
  * Wraps each table in a subquery with its condition. A table for which `conditionOn` gives nothing
  * stays as it is. Throws Refusal.
@@ -50,8 +63,11 @@ export const withConditions = (
   const { tree } = takeChoices(trees);
   const named = namedQueriesIn(tree);
   const edits = findAll('RangeVar', tree).flatMap((range): Edit[] => {
-    const table = named.has(range) ? '' : findTable(tableName(range), tables);
-    const condition = typeof table === 'string' ? undefined : conditionOn(table);
+    if (named.has(range)) return [];
+    const table = findTable(tableName(range), tables);
+    const isUnknown = typeof table === 'string';
+    if (isUnknown) return [];
+    const condition = conditionOn(table);
     if (condition === undefined) return [];
     const start = range.location ?? 0;
     const end = endOf(range, tokens);
@@ -78,14 +94,8 @@ export const withTableNames = (
   const edits = findAll('RangeVar', trees).flatMap((range): Edit[] => {
     const sql = named.has(range) ? undefined : sqlFor(range);
     if (sql === undefined) return [];
-    const { location = 0, inh, alias, relname } = range;
-    const before = tokens.filter((token) => token.start < location && !isComment(token));
-    const isEnclosed = !inh && before.at(-1)!.text === '(';
-    const last = endOf(range, tokens);
-    const next = tokens.find((token) => token.start >= last && !isComment(token));
-    const start = inh ? location : before.at(isEnclosed ? -2 : -1)!.start;
-    const end = isEnclosed || next?.text === '*' ? next!.end : last;
-    return [{ start, end, text: alias ? `${sql} ` : `${sql} ${quoteIdentifier(relname!)}` }];
+    const alias = range.alias ? '' : quoteIdentifier(range.relname!);
+    return [{ ...spanOf(range, tokens), text: `${sql} ${alias}` }];
   });
   return edited(text, edits)?.text ?? text;
 };

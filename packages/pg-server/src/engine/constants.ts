@@ -13,13 +13,31 @@ import type { Database } from './database.ts';
 import { parsedExpression } from './trees.ts';
 
 export const TIMESTAMPTZ = 1184;
+/** The end of a time with a zone, such as +02 or -03:30. */
 const OFFSET = /[+-]\d\d(:\d\d){0,2}$/;
+const CLOCK_FUNCTIONS = new Set(['now', 'transaction_timestamp', 'statement_timestamp']);
 
 const dependsOnConnection = (node: Node): boolean => {
   if ('ParamRef' in node || 'SQLValueFunction' in node) return true;
-  if ('FuncCall' in node) return /^(now|transaction_timestamp|statement_timestamp)$/.test(functionName(node.FuncCall));
+  if ('FuncCall' in node) return CLOCK_FUNCTIONS.has(functionName(node.FuncCall));
   const cast = as('TypeCast', node);
   return as('A_Const', cast?.arg) !== undefined && lastName(cast!.typeName?.names) === 'timestamptz';
+};
+
+/** Lists the nodes in the order in which `rewrite` meets them. */
+const dependentNodesIn = (select: SelectStmt): Node[] => {
+  const found: Node[] = [];
+  rewrite(select, (node) => {
+    if (!dependsOnConnection(node)) return undefined;
+    found.push(node);
+    return node;
+  });
+  return found;
+};
+
+const literalOf = (text: string | null, type: number): string => {
+  if (text === null) return 'NULL';
+  return quoteLiteral(type === TIMESTAMPTZ ? text.replace(OFFSET, '') : text);
 };
 
 /**
@@ -28,18 +46,13 @@ const dependsOnConnection = (node: Node): boolean => {
  */
 export const withConstants = (select: SelectStmt, parameters: Parameters, database: Database): SelectStmt => {
   const { postgres } = database;
-  const found: Node[] = [];
-  const replacing = (replacement: (node: Node) => Node): SelectStmt =>
-    rewrite(select, (node) => (dependsOnConnection(node) ? replacement(node) : undefined));
-  // This first pass only collects the nodes. The second replaces them, in the same order.
-  replacing((node) => (found.push(node), node));
+  const found = dependentNodesIn(select);
   if (found.length === 0) return select;
   database.script('SET DateStyle = ISO; SET IntervalStyle = postgres');
   const { fields, rows } = database.query(`SELECT ${found.map((node) => postgres.deparse(node)).join()}`, parameters);
   const constants = fields.map(({ type }, i) => {
-    const text = rows[0]![i] ?? null;
-    const literal = text === null ? 'NULL' : quoteLiteral(type === TIMESTAMPTZ ? text.replace(OFFSET, '') : text);
+    const literal = literalOf(rows[0]![i] ?? null, type);
     return parsedExpression(`CAST(${literal} AS ${database.typeName(type)})`, postgres);
   });
-  return replacing(() => constants.shift()!);
+  return rewrite(select, (node) => (dependsOnConnection(node) ? constants.shift() : undefined));
 };

@@ -1,4 +1,7 @@
-/** PGlite as a connection sees it: under its settings, and as a role that can only read. */
+/**
+ * PGlite as a connection sees it: under its settings, and as a role that can only read. This file
+ * talks to PGlite in PostgreSQL's wire protocol, so that rows can go to the client unchanged.
+ */
 import { equivalentOf } from '@scs/client/planner';
 import { type Postgres, type Row } from '@scs/client/postgres';
 import { quoteLiteral } from '@scs/protocol/core';
@@ -26,14 +29,42 @@ import { ROLE, type Description, type Output, type Settings } from './calls.ts';
 const MAX_ROWS = 200_000;
 const MAX_RESULT_BYTES = 32 * 1024 * 1024;
 const UNNAMED = string('');
-/** Rows, and the three messages of COPY TO. */
-const DATA = new Set('DHdc');
 
+/** The types of the messages that PostgreSQL sends. */
+const REPLY = {
+  commandComplete: 'C',
+  copyData: 'd',
+  copyDone: 'c',
+  copyOut: 'H',
+  dataRow: 'D',
+  emptyQuery: 'I',
+  error: 'E',
+  noData: 'n',
+  notice: 'N',
+  parameterDescription: 't',
+  portalSuspended: 's',
+  rowDescription: 'T',
+};
+const DATA = new Set([REPLY.dataRow, REPLY.copyOut, REPLY.copyData, REPLY.copyDone]);
+const ANSWERS = new Set([
+  REPLY.commandComplete,
+  REPLY.emptyQuery,
+  REPLY.portalSuspended,
+  REPLY.rowDescription,
+  REPLY.noData,
+]);
+
+const DESCRIBE_STATEMENT = frame('D', string('S'));
+const DESCRIBE_PORTAL = frame('D', string('P'));
+const EXECUTE = frame('E', UNNAMED, int32(MAX_ROWS + 1));
+const SYNC = frame('S');
+
+const simpleQuery = (sql: string): Buffer => frame('Q', string(sql));
 const parse = (sql: string, types: readonly number[]): Buffer => frame('P', UNNAMED, string(sql), list(types, int32));
 const bind = ({ formats, values }: Parameters, results: Formats): Buffer =>
   frame('B', UNNAMED, UNNAMED, list(formats, int16), list(values, value), list(results, int16));
 
-const ofType = (messages: readonly Message[], wanted: string): Buffer[] =>
+const bodiesOf = (messages: readonly Message[], wanted: string): Buffer[] =>
   messages.filter(({ type }) => type === wanted).map(({ body }) => body);
 
 /** Many clients show no hints, so the advice for another dialect's function joins the message. */
@@ -58,18 +89,17 @@ export class Database {
     if (bytes.length > MAX_RESULT_BYTES)
       throw sqlError('programLimitExceeded', `The result has more than ${MAX_RESULT_BYTES >> 20} MiB. Add a LIMIT.`);
     const messages = [...messagesIn(bytes)];
-    const [error] = ofType(messages, 'E').map(readDiagnostic);
+    const [error] = bodiesOf(messages, REPLY.error).map(readDiagnostic);
     if (error && error.severity !== 'ERROR') throw new Error(error.message);
     if (error) throw new SqlStateError(withEquivalent(error));
-    // PGlite swallows a trap of its WebAssembly, and then leaves the statement without an answer:
-    // no CommandComplete, EmptyQueryResponse, PortalSuspended, RowDescription or NoData.
-    if (!messages.some(({ type }) => 'CIsTn'.includes(type))) throw new Error('it gave no answer');
+    // PGlite swallows a trap of its WebAssembly, and then leaves the statement without an answer.
+    if (!messages.some(({ type }) => ANSWERS.has(type))) throw new Error('it gave no answer');
     return messages;
   }
 
   /** Runs statements as one transaction, and gives all their rows. */
   script(sql: string): Row[] {
-    return ofType(this.#exchange(frame('Q', string(sql))), 'D').map(readRow);
+    return bodiesOf(this.#exchange(simpleQuery(sql)), REPLY.dataRow).map(readRow);
   }
 
   /**
@@ -83,34 +113,36 @@ export class Database {
   }
 
   describe(sql: string, types: readonly number[]): Description {
-    const messages = this.#exchange(parse(sql, types), frame('D', string('S')), frame('S'));
-    const reader = new BodyReader(ofType(messages, 't')[0]!);
-    return { parameters: reader.list(() => reader.int32()), fields: ofType(messages, 'T').map(readFields)[0] };
+    const messages = this.#exchange(parse(sql, types), DESCRIBE_STATEMENT, SYNC);
+    const reader = new BodyReader(bodiesOf(messages, REPLY.parameterDescription)[0]!);
+    return {
+      parameters: reader.list(() => reader.int32()),
+      fields: bodiesOf(messages, REPLY.rowDescription).map(readFields)[0],
+    };
   }
 
   #execute(sql: string, parameters: Parameters, formats: Formats): Message[] {
     const messages = this.#exchange(
       parse(sql, parameters.types),
       bind(parameters, formats),
-      frame('D', string('P')),
-      frame('E', UNNAMED, int32(MAX_ROWS + 1)),
-      frame('S'),
+      DESCRIBE_PORTAL,
+      EXECUTE,
+      SYNC,
     );
-    // PortalSuspended means that rows are left.
-    if (messages.some(({ type }) => type === 's'))
-      throw sqlError('programLimitExceeded', `The result has more than ${MAX_ROWS} rows. Add a LIMIT.`);
+    const hasRowsLeft = messages.some(({ type }) => type === REPLY.portalSuspended);
+    if (hasRowsLeft) throw sqlError('programLimitExceeded', `The result has more than ${MAX_ROWS} rows. Add a LIMIT.`);
     return messages;
   }
 
   /** The rows come as frames for the client. */
   output(sql: string, parameters: Parameters, formats: Formats): Output {
     const messages = this.#execute(sql, parameters, formats);
-    const notices = ofType(messages, 'N')
+    const notices = bodiesOf(messages, REPLY.notice)
       .map(readDiagnostic)
       .map((one): Notice => ({ ...one, severity: one.severity === 'WARNING' ? 'WARNING' : 'NOTICE' }));
     return {
       data: Buffer.concat(messages.filter(({ type }) => DATA.has(type)).map(({ type, body }) => frame(type, body))),
-      tag: ofType(messages, 'C').map((body) => new BodyReader(body).string())[0] ?? '',
+      tag: bodiesOf(messages, REPLY.commandComplete).map((body) => new BodyReader(body).string())[0] ?? '',
       notices,
     };
   }
@@ -118,7 +150,10 @@ export class Database {
   /** The rows come as text. */
   query(sql: string, parameters = NO_PARAMETERS): { fields: Field[]; rows: Row[] } {
     const messages = this.#execute(sql, parameters, []);
-    return { fields: ofType(messages, 'T').flatMap(readFields), rows: ofType(messages, 'D').map(readRow) };
+    return {
+      fields: bodiesOf(messages, REPLY.rowDescription).flatMap(readFields),
+      rows: bodiesOf(messages, REPLY.dataRow).map(readRow),
+    };
   }
 
   typeName(oid: number): string {

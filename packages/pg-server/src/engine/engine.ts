@@ -1,8 +1,12 @@
 /**
  * Everything that needs PostgreSQL. Its calls are synchronous and may take any time, so it runs in
  * a thread that can be ended. It keeps nothing of a connection, and can't pay.
+ *
+ * The private tables exist here without rows, and PostgreSQL refuses to scan them (catalogue.ts).
+ * So `run` first tries each statement. After such a refusal, it answers from the catalogue if it
+ * can, and otherwise plans a question to the Vaults.
  */
-import type { Node, SelectStmt } from 'libpg-query';
+import type { Node, RangeVar, SelectStmt } from 'libpg-query';
 import type { Catalogue } from '@scs/protocol/catalogue';
 import { withChoices, type TableChoices } from '@scs/client/planner';
 import { quoteIdentifier, quoteLiteral } from '@scs/protocol/core';
@@ -30,12 +34,13 @@ import { splitStatements } from './commands.ts';
 import { TIMESTAMPTZ, withConstants } from './constants.ts';
 import { Database } from './database.ts';
 import { isEmpty, metadataAnswerOf, type MetadataAnswer } from './metadata-queries.ts';
-import { planQuestion, takeChoicesOf } from './questions.ts';
+import { planQuestion, takeChoicesOf, type Draft } from './questions.ts';
 import { parsedSelect } from './trees.ts';
 
 const REMEMBERED_PLANS = 100;
 /** Every submitter must get the same plan, so it never depends on a connection's settings. */
 const PLANNER_SETTINGS: Settings = { search_path: 'public' };
+const NO_ROWS: MetadataAnswer = {};
 
 /** The names that the statement gives to set_config(). Throws SqlStateError. */
 const configuredNames = (node: Node): string[] =>
@@ -43,10 +48,18 @@ const configuredNames = (node: Node): string[] =>
     .filter((call) => functionName(call) === 'set_config')
     .map(({ args = [] }) => {
       const name = as('A_Const', args[0])?.sval?.sval?.toLowerCase();
-      const isLocal = as('A_Const', args[2])?.boolval;
-      if (name !== undefined && !isWithheld(name) && isLocal && !isLocal.boolval) return name;
+      const localArgument = as('A_Const', args[2])?.boolval;
+      const isForSession = localArgument !== undefined && !localArgument.boolval;
+      if (name !== undefined && !isWithheld(name) && isForSession) return name;
       throw sqlError('featureNotSupported', 'This call of set_config() would have no effect. Use SET or SET LOCAL.');
     });
+
+/** PGlite never gets a withheld setting, so SHOW of one becomes a SELECT of its value. */
+const sqlToRun = (node: Node, { sql, settings }: Query): string => {
+  const shownName = as('VariableShowStmt', node)?.name?.toLowerCase() ?? '';
+  const withheldValue = isWithheld(shownName) ? settings[shownName] : undefined;
+  return withheldValue === undefined ? sql : `SELECT ${quoteLiteral(withheldValue)}`;
+};
 
 /** Each method throws SqlStateError or ScsError. After any other error, the engine is unusable. */
 export class Engine {
@@ -65,7 +78,8 @@ export class Engine {
   install(catalogue: Catalogue): void {
     const tables = tablesOf(catalogue);
     replaceTables(this.#database, this.#tables, tables);
-    [this.#catalogue, this.#tables] = [catalogue, tables];
+    this.#catalogue = catalogue;
+    this.#tables = tables;
     this.#plans.clear();
   }
 
@@ -74,7 +88,7 @@ export class Engine {
     return this.#database;
   }
 
-  #values(names: readonly string[], before = ''): Settings {
+  #readSettings(names: readonly string[], before = ''): Settings {
     const reads = names.map((name) => `pg_catalog.current_setting(${quoteLiteral(name)})`);
     const values = this.#database.script(`${before}\n;SELECT ${reads.join()}`)[0]!;
     return Object.fromEntries(names.map((name, i) => [name, values[i]!]));
@@ -87,11 +101,13 @@ export class Engine {
   /** The values of these settings, after the SET in `statement` if there is one. */
   show(names: readonly string[], settings: Settings, statement?: string): Settings {
     this.#use(settings);
-    return this.#values(names, statement);
+    return this.#readSettings(names, statement);
   }
 
   describe(sql: string, types: readonly number[], settings: Settings): Description {
-    return this.#use(settings).describe(/\b(vaults|events)\b/i.test(sql) ? this.#withoutChoices(sql).sql : sql, types);
+    const database = this.#use(settings);
+    const mayHaveChoices = /\b(vaults|events)\b/i.test(sql);
+    return database.describe(mayHaveChoices ? this.#withoutChoices(sql).sql : sql, types);
   }
 
   /**
@@ -100,6 +116,7 @@ export class Engine {
   #withoutChoices(sql: string): { sql: string; node: Node | undefined; choices: TableChoices } {
     const given = this.#postgres.parse(sql)[0]?.stmt;
     const { tree: node, choices } = takeChoicesOf(given);
+    // A table with a choice parses as a function, so taking a choice out adds a RangeVar.
     const isPlain = !node || findAll('RangeVar', node).length === findAll('RangeVar', given).length;
     return { sql: isPlain ? sql : this.#postgres.deparse(node), node, choices };
   }
@@ -109,64 +126,88 @@ export class Engine {
     const plain = this.#withoutChoices(given.sql);
     const node = plain.node!;
     const query = { ...given, sql: plain.sql };
-    const shown = as('VariableShowStmt', node)?.name?.toLowerCase() ?? '';
-    const withheld = isWithheld(shown) ? query.settings[shown] : undefined;
-    const sql = withheld === undefined ? query.sql : `SELECT ${quoteLiteral(withheld)}`;
-    const names = configuredNames(node);
+    const sql = sqlToRun(node, query);
+    const changedNames = configuredNames(node);
     const database = this.#use(query.settings);
     try {
-      // EXPLAIN starts no scan, so a probe that reads no row finds out if there is one.
-      const explained = as('ExplainStmt', node)?.query;
-      const probe =
-        explained && `WITH probed AS MATERIALIZED (${this.#postgres.deparse(explained)}) TABLE probed LIMIT 0`;
-      if (probe) database.query(probe, query.parameters);
+      this.#probeIfExplain(node, query);
       const output = database.output(sql, query.parameters, query.formats);
-      return { kind: 'answered', output, ...(names.length > 0 && { changed: this.#values(names) }) };
+      if (changedNames.length === 0) return { kind: 'answered', output };
+      return { kind: 'answered', output, changed: this.#readSettings(changedNames) };
     } catch (error) {
       const relation = scannedRelation(error);
       if (relation === undefined) throw error;
-      const ranges = findAll('RangeVar', node).filter(({ relname }) => relname === relation);
-      const [table] = ranges.flatMap((range) => tableNamed(range, this.#tables, database) ?? []);
-      if (!table) throw sqlError('insufficientPrivilege', `The rows of ${relation} are private. Name it in FROM.`);
-      return this.#runOnTable(node, table, query, plain.choices);
+      return this.#runOnTable(node, this.#scannedTable(node, relation), query, plain.choices);
     }
+  }
+
+  /** EXPLAIN starts no scan, so a probe that reads no row finds out if there is one. */
+  #probeIfExplain(node: Node, { parameters }: Query): void {
+    const explained = as('ExplainStmt', node)?.query;
+    if (!explained) return;
+    const probe = `WITH probed AS MATERIALIZED (${this.#postgres.deparse(explained)}) TABLE probed LIMIT 0`;
+    this.#database.query(probe, parameters);
+  }
+
+  #tablesNamed(ranges: readonly RangeVar[]): Table[] {
+    return ranges.flatMap((range) => tableNamed(range, this.#tables, this.#database) ?? []);
+  }
+
+  #scannedTable(node: Node, relation: string): Table {
+    const [table] = this.#tablesNamed(findAll('RangeVar', node).filter(({ relname }) => relname === relation));
+    if (!table) throw sqlError('insufficientPrivilege', `The rows of ${relation} are private. Name it in FROM.`);
+    return table;
   }
 
   /**
    * Answers a statement that scans a private table from the catalogue, or else plans a question.
    */
   #runOnTable(node: Node, table: Table, query: Query, choices: TableChoices): Outcome {
-    const database = this.#database;
-    const postgres = this.#postgres;
     const copy = as('CopyStmt', node);
     const explain = as('ExplainStmt', node);
     const given = as('SelectStmt', copy?.query ?? explain?.query ?? node)!;
-    const described = copy ? postgres.deparse({ SelectStmt: given }) : query.sql;
-    const fields = database.describe(described, query.parameters.types).fields ?? [];
-    const shape = { types: fields.map(({ type }) => type), names: fields.map(({ name }) => name), copy };
-    const select = withConstants(given, query.parameters, database);
-    const period = query.periods[table.name];
+    const shape = this.#shapeOf(given, copy, query);
+    const select = withConstants(given, query.parameters, this.#database);
 
-    const metadata = isEmpty(select, database) ? {} : metadataAnswerOf(select, table, period, postgres);
+    const metadata = isEmpty(select, this.#database)
+      ? NO_ROWS
+      : metadataAnswerOf(select, table, query.periods[table.name], this.#postgres);
     if (metadata)
       return { kind: 'answered', output: this.#answerFromMetadata(metadata, shape, query, explain !== undefined) };
 
-    const text = select === as('SelectStmt', node) && choices.size === 0 ? query.sql : undefined;
-    const read = findAll('RangeVar', select).flatMap((range) => tableNamed(range, this.#tables, database) ?? []);
-    const tables = [...new Set([table, ...read])].map((one) => ({ table: one, period: query.periods[one.name] }));
-    const adapts = query.settings['scs.adapt'] !== 'off';
+    const isAsWritten = select === as('SelectStmt', node) && choices.size === 0;
+    const tablesRead = new Set([table, ...this.#tablesNamed(findAll('RangeVar', select))]);
+    const question = this.#planOnce({
+      select,
+      choices,
+      text: isAsWritten ? query.sql : undefined,
+      tables: [...tablesRead].map((one) => ({ table: one, period: query.periods[one.name] })),
+      adapts: query.settings['scs.adapt'] !== 'off',
+    });
+    return { kind: explain ? 'explain' : 'ask', question, shape };
+  }
+
+  #shapeOf(select: SelectStmt, copy: Shape['copy'], query: Query): Shape {
+    const sql = copy ? this.#postgres.deparse({ SelectStmt: select }) : query.sql;
+    const fields = this.#database.describe(sql, query.parameters.types).fields ?? [];
+    return { types: fields.map(({ type }) => type), names: fields.map(({ name }) => name), copy };
+  }
+
+  /** Plans the draft, unless the plan of an equal one is remembered. */
+  #planOnce(draft: Draft): Question {
+    const { select, choices, text, tables, adapts } = draft;
     const key = JSON.stringify([
-      text ?? postgres.deparse({ SelectStmt: withChoices(select, choices) }),
+      text ?? this.#postgres.deparse({ SelectStmt: withChoices(select, choices) }),
       tables.map((one) => [one.table.name, one.period]),
       adapts,
     ]);
     let question = this.#plans.get(key);
     if (!question) {
       this.#use(PLANNER_SETTINGS);
-      question = planQuestion({ select, choices, text, tables, adapts }, this.#catalogue, postgres);
+      question = planQuestion(draft, this.#catalogue, this.#postgres);
     }
     this.#plans.set(key, question);
-    return { kind: explain ? 'explain' : 'ask', question, shape };
+    return question;
   }
 
   #answerFromMetadata(

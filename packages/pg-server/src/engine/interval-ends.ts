@@ -1,6 +1,9 @@
 /**
  * low(x) and high(x) select the ends of a number's interval. The question holds x in their place,
  * and the server picks the end from the answer. noise_only(x) and clipped(x) work in the same way.
+ *
+ * For example, SELECT brand, low(avg(spend)) is asked as SELECT brand, avg(spend) AS low, with the
+ * ends [undefined, 'low']. Each of several nested SELECTs is called a layer here.
  */
 import type { Node, SelectStmt } from 'libpg-query';
 import { as, findAll, functionName, lastName, outputName, targetsOf } from '@scs/client/syntax-tree';
@@ -25,27 +28,42 @@ const misplaced = (): Error =>
     'Put the whole expression inside, as in low(sum(spend) / 100.0).',
   );
 
-/**
- * Takes the calls out of one SELECT, and returns its columns. `inner` are the columns of the
- * layer's subquery.
- */
-const takeFromLayer = (inner: readonly Column[], layer: SelectStmt): Column[] => {
-  const used: unknown[] = [layer.whereClause, layer.groupClause, layer.havingClause, layer.windowClause];
-  const columns = targetsOf(layer).flatMap((target): Column[] => {
+const argumentOf = (call: Node | undefined): Node => as('FuncCall', call)!.args![0]!;
+
+/** The columns that a name or a star selects. They keep the ends that they have in the subquery. */
+const passedColumns = (name: string, selected: string, subqueryColumns: readonly Column[]): readonly Column[] => {
+  if (selected === '*') return subqueryColumns.length > 0 ? subqueryColumns : [{ name, end: undefined }];
+  return [{ name, end: subqueryColumns.find((column) => column.name === selected)?.end }];
+};
+
+/** A tool sorts by its first measure, even if that is an end. The number itself decides then. */
+const takeFromOrderBy = ({ sortClause = [] }: SelectStmt): void => {
+  for (const item of sortClause.map((node) => as('SortBy', node)!))
+    if (endOf(item.node)) item.node = argumentOf(item.node);
+};
+
+/** Takes the calls out of one SELECT, and returns its columns. */
+const takeFromLayer = (layer: SelectStmt, subqueryColumns: readonly Column[]): Column[] => {
+  const computations: unknown[] = [layer.whereClause, layer.groupClause, layer.havingClause, layer.windowClause];
+  const columns: Column[] = [];
+  for (const target of targetsOf(layer)) {
     const name = outputName(target);
-    const end = endOf(target.val);
     const fields = as('ColumnRef', target.val)?.fields;
-    if (fields && lastName(fields) === '*') return inner.length > 0 ? [...inner] : [{ name, end: undefined }];
-    if (fields) return [{ name, end: inner.find((column) => column.name === lastName(fields))?.end }];
-    if (end) Object.assign(target, { name, val: as('FuncCall', target.val)!.args![0] });
-    used.push(target.val);
-    return [{ name, end }];
-  });
-  // A tool sorts by its first measure, even if that is an end. The number itself decides then.
-  for (const item of (layer.sortClause ?? []).map((node) => as('SortBy', node)!))
-    if (endOf(item.node)) item.node = as('FuncCall', item.node)!.args![0]!;
-  const ends = inner.filter(({ end }) => end).map(({ name }) => name);
-  if (columnsNamedIn(used).some((name) => ends.includes(name))) throw misplaced();
+    if (fields) {
+      columns.push(...passedColumns(name, lastName(fields), subqueryColumns));
+      continue;
+    }
+    const end = endOf(target.val);
+    if (end) {
+      target.name = name;
+      target.val = argumentOf(target.val);
+    }
+    computations.push(target.val);
+    columns.push({ name, end });
+  }
+  takeFromOrderBy(layer);
+  const namesOfEnds = subqueryColumns.filter(({ end }) => end).map(({ name }) => name);
+  if (columnsNamedIn(computations).some((name) => namesOfEnds.includes(name))) throw misplaced();
   return columns;
 };
 
@@ -53,8 +71,9 @@ const takeFromLayer = (inner: readonly Column[], layer: SelectStmt): Column[] =>
 export const takeIntervalEnds = (select: SelectStmt): (IntervalEnd | undefined)[] => {
   const hasCall = (): boolean => findAll('FuncCall', select).some((call) => endOf({ FuncCall: call }));
   if (!hasCall()) return [];
-  const columns = layersOf(select).reduceRight<Column[]>(takeFromLayer, []);
-  // Both hide which column of the answer an end belongs to.
+  let columns: Column[] = [];
+  for (const layer of layersOf(select).toReversed()) columns = takeFromLayer(layer, columns);
+  // Renamed columns and a star both hide which column of the answer an end belongs to.
   const isRenamed = findAll('RangeSubselect', select).some(({ alias }) => alias?.colnames);
   if (hasCall() || isRenamed || columns.some(({ name }) => name === '*')) throw misplaced();
   return columns.map(({ end }) => end);

@@ -1,4 +1,7 @@
-/** Plans the SELECT of a client as a question to the Vaults. */
+/**
+ * Plans the SELECT of a client as a question to the Vaults. Dashboards write statements that the
+ * planner refuses, so a refused one is adapted to the nearest that can be asked, with a notice.
+ */
 import type { SelectStmt } from 'libpg-query';
 import type { Catalogue } from '@scs/protocol/catalogue';
 import { tablesOf, type Table } from '@scs/protocol/sql';
@@ -65,7 +68,9 @@ const nameDomain = (select: SelectStmt, table: Table, tables: readonly Table[]):
   for (const range of findAll('RangeVar', select)) {
     if (range.relname !== relation || (range.schemaname ?? schema) !== schema) continue;
     delete range.catalogname;
-    if (typeof findTable([range.schemaname ?? [], relation].flat().join('.'), tables) !== 'string') continue;
+    const writtenName = range.schemaname === undefined ? relation : `${range.schemaname}.${relation}`;
+    const plannerFindsIt = typeof findTable(writtenName, tables) !== 'string';
+    if (plannerFindsIt) continue;
     if (table.name === relation) delete range.schemaname;
     else range.schemaname = schema;
   }
@@ -75,14 +80,15 @@ const nameDomain = (select: SelectStmt, table: Table, tables: readonly Table[]):
  * Turns the planner's error into PostgreSQL's form. A position is of use only in the client's own
  * text.
  */
-const refusalOf = ({ code, reason, position, message }: SqlError, ownText: string | undefined): SqlStateError =>
-  new SqlStateError({
-    code: SQLSTATE[STATES[code as RefusalCode]],
-    message: `${reason} (${code})`,
-    ...(ownText === undefined
-      ? { detail: message.slice(0, -reason.length).trimEnd() }
-      : { position: Array.from(ownText.slice(0, position)).length + 1 }),
-  });
+const refusalOf = ({ code, reason, position, message }: SqlError, ownText: string | undefined): SqlStateError => {
+  const diagnostic = { code: SQLSTATE[STATES[code as RefusalCode]], message: `${reason} (${code})` };
+  if (ownText === undefined) {
+    const excerpt = message.slice(0, -reason.length).trimEnd();
+    return new SqlStateError({ ...diagnostic, detail: excerpt });
+  }
+  const charactersBefore = Array.from(ownText.slice(0, position)).length;
+  return new SqlStateError({ ...diagnostic, position: charactersBefore + 1 });
+};
 
 /** Changes a refused SELECT into the nearest that can be asked. Without a notice, there is none. */
 const adapt = ({ select, tables }: Draft, { code }: Pick<SqlError, 'code'>, postgres: Postgres): Notice[] => {
@@ -91,33 +97,42 @@ const adapt = ({ select, tables }: Draft, { code }: Pick<SqlError, 'code'>, post
   return [...idioms, ...tables.flatMap(({ table, period }) => adaptSeries(select, table, period, postgres))];
 };
 
+/** `plan` plans the draft as it stands. It is called again after the draft has been adapted. */
+const planOrAdapt = (draft: Draft, plan: () => Question['report'], postgres: Postgres): Omit<Question, 'ends'> => {
+  if (!draft.adapts) return { report: plan(), notices: [] };
+  try {
+    const report = plan();
+    // The days that the Vaults state cost nothing, unlike a search for them.
+    const needsSearch = preliminariesOf(report).some(({ purpose }) => purpose === 'keys');
+    const notices = needsSearch ? adapt(draft, { code: 'SqlCellsUnknown' }, postgres) : [];
+    return { report: notices.length > 0 ? plan() : report, notices };
+  } catch (error) {
+    if (!(error instanceof SqlError)) throw error;
+    const notices = adapt(draft, error, postgres);
+    if (notices.length === 0) throw error;
+    return { report: plan(), notices };
+  }
+};
+
 /**
  * Plans the draft, and adapts it if it is refused or would need a search. PostgreSQL must have the
  * planner's settings. Throws SqlStateError.
  */
 export const planQuestion = (draft: Draft, catalogue: Catalogue, postgres: Postgres): Question => {
   const { select, tables } = draft;
-  const before = JSON.stringify(select);
-  const ownText = (): string | undefined => (JSON.stringify(select) === before ? draft.text : undefined);
-  const text = (): string => ownText() ?? postgres.deparse({ SelectStmt: withChoices(select, draft.choices) });
-  const plan = (): Question['report'] =>
-    planReport({ text: text(), name: 'As the server wrote it' }, catalogue, postgres);
+  const originalTree = JSON.stringify(select);
+  const textIfUnchanged = (): string | undefined => (JSON.stringify(select) === originalTree ? draft.text : undefined);
+  const plan = (): Question['report'] => {
+    const text = textIfUnchanged() ?? postgres.deparse({ SelectStmt: withChoices(select, draft.choices) });
+    return planReport({ text, name: 'As the server wrote it' }, catalogue, postgres);
+  };
   for (const { table } of tables) nameDomain(select, table, tablesOf(catalogue));
   const ends = takeIntervalEnds(select);
   try {
-    try {
-      const report = plan();
-      // The days that the Vaults state cost nothing, unlike a search for them.
-      const searches = draft.adapts && preliminariesOf(report).some(({ purpose }) => purpose === 'keys');
-      const notices = searches ? adapt(draft, { code: 'SqlCellsUnknown' }, postgres) : [];
-      return { report: notices.length > 0 ? plan() : report, ends, notices };
-    } catch (error) {
-      const notices = draft.adapts && error instanceof SqlError ? adapt(draft, error, postgres) : [];
-      if (notices.length === 0) throw error;
-      return { report: plan(), ends, notices };
-    }
+    const { report, notices } = planOrAdapt(draft, plan, postgres);
+    return { report, ends, notices };
   } catch (error) {
     if (error instanceof PostgresError) throw sqlError('dataException', error.message);
-    throw error instanceof SqlError ? refusalOf(error, ownText()) : error;
+    throw error instanceof SqlError ? refusalOf(error, textIfUnchanged()) : error;
   }
 };

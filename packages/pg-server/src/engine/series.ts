@@ -7,7 +7,7 @@ import type { A_Const, Node, SelectStmt } from 'libpg-query';
 import { quoteIdentifier } from '@scs/protocol/core';
 import { formatDay, isTime, parseDay, type Table, type TableColumn } from '@scs/protocol/sql';
 import { as, columnNode, conjuncts, findAll, functionName, rewrite, walk } from '@scs/client/syntax-tree';
-import type { Postgres } from '@scs/client/postgres';
+import type { Postgres, Row } from '@scs/client/postgres';
 import { notice, warning, type Notice } from '../wire/errors.ts';
 import type { Period } from './calls.ts';
 import { personColumns, placeOf } from './catalogue.ts';
@@ -36,9 +36,26 @@ interface Series {
   readonly postgres: Postgres;
 }
 
-const isOfDay = (node: Node, { column, postgres }: Series): boolean =>
+/** Days since 1970. Both ends are included. */
+interface DayRange {
+  readonly first: number;
+  readonly last: number;
+}
+
+/** Whether the expression is computed from the series' column alone, row by row. */
+const isFunctionOfDay = (node: Node, { column, postgres }: Series): boolean =>
   columnsNamedIn(node).join() === column.name &&
   !walk(node).some((part) => 'SubLink' in part || isAggregate(part, postgres));
+
+/** The 'day' of date_trunc('day', ...), if the column does not allow so short a period. */
+const tooFinePeriodIn = (node: object, series: Series): A_Const | undefined => {
+  const call = as('FuncCall', node);
+  if (!call || functionName(call) !== 'date_trunc' || !isFunctionOfDay({ FuncCall: call }, series)) return undefined;
+  const [period] = findAll('A_Const', call.args![0]);
+  const periodName = period?.sval?.sval?.toLowerCase() ?? '';
+  const days = SHORTEST_DAYS[periodName] ?? Infinity;
+  return days < series.column.minimumDays ? period : undefined;
+};
 
 /** Changes each `date_trunc` that is too fine to the shortest period that the column allows. */
 const coarsen = (series: Series): Notice[] => {
@@ -50,12 +67,8 @@ const coarsen = (series: Series): Notice[] => {
     layer.havingClause,
     layer.sortClause,
   ]);
-  const tooFine = walk(clauses, (node) => !isAggregate(node, series.postgres)).flatMap((node): A_Const[] => {
-    const call = as('FuncCall', node);
-    if (!call || functionName(call) !== 'date_trunc' || !isOfDay({ FuncCall: call }, series)) return [];
-    const [period] = findAll('A_Const', call.args![0]);
-    return (SHORTEST_DAYS[period?.sval?.sval?.toLowerCase() ?? ''] ?? Infinity) < minimumDays ? [period!] : [];
-  });
+  const outsideAggregates = walk(clauses, (node) => !isAggregate(node, series.postgres));
+  const tooFine = outsideAggregates.flatMap((node) => tooFinePeriodIn(node, series) ?? []);
   if (allowed === undefined || tooFine.length === 0) return [];
   for (const period of tooFine) period.sval = { sval: allowed };
   return [
@@ -66,28 +79,78 @@ const coarsen = (series: Series): Notice[] => {
 };
 
 /** Evaluates SQL about the column over the days from `first` to `last`. */
-const overDays = ({ column, postgres }: Series, select: string, first: number, last: number, rest: string) =>
+const overDays = (
+  { column, postgres }: Series,
+  select: string,
+  { first, last }: DayRange,
+  rest: string,
+): readonly Row[] =>
   postgres.query(
     `SELECT ${select} FROM (SELECT DATE '1970-01-01' + n AS ${quoteIdentifier(column.name)}, n AS "day number"
       FROM generate_series(${first}, ${last}) n) days ${rest}`,
   ).rows;
 
+/** The expressions as SQL for `overDays`, where the column has no table's name before it. */
 const textsOf = (nodes: readonly Node[], { column, postgres }: Series): string[] =>
-  nodes.map(
-    (node) =>
-      `(${postgres.deparse(rewrite(node, (part) => ('ColumnRef' in part ? columnNode(column.name) : undefined)))})`,
-  );
+  nodes.map((node) => {
+    const unqualified = rewrite(node, (part) => ('ColumnRef' in part ? columnNode(column.name) : undefined));
+    return `(${postgres.deparse(unqualified)})`;
+  });
 
-/** The first and the last day of the period that holds `day`. */
-const periodAround = (day: number, keys: readonly Node[], series: Series): [first: number, last: number] => {
-  const from = day - LONGEST_PERIOD;
-  const row = `ROW(${textsOf(keys, series).join()})`;
-  const cells = overDays(series, row, from, day + LONGEST_PERIOD, 'ORDER BY "day number"').map(([cell]) => cell);
-  let first = LONGEST_PERIOD;
-  let last = LONGEST_PERIOD;
-  while (cells[first - 1] === cells[LONGEST_PERIOD]) first--;
-  while (cells[last + 1] === cells[LONGEST_PERIOD]) last++;
-  return [from + first, from + last];
+/** The expressions that put days into periods, such as date_trunc('week', day). */
+const periodKeysOf = (series: Series): Node[] =>
+  series.layers.flatMap((layer) => {
+    const bareColumnCounts = layer === series.layers[0] && series.column.minimumDays === 1;
+    return [...valuesOf(layer), ...(layer.groupClause ?? [])]
+      .filter((node) => bareColumnCounts || !('ColumnRef' in node))
+      .filter((node) => isFunctionOfDay(node, series));
+  });
+
+/** The period that holds `day`: the run of days around it for which the keys stay the same. */
+const periodAround = (day: number, keys: readonly Node[], series: Series): DayRange => {
+  const nearby = { first: day - LONGEST_PERIOD, last: day + LONGEST_PERIOD };
+  const rows = overDays(series, `ROW(${textsOf(keys, series).join()})`, nearby, 'ORDER BY "day number"');
+  const keysOn = (other: number): string | null | undefined => rows[other - nearby.first]?.[0];
+  let first = day;
+  let last = day;
+  while (keysOn(first - 1) === keysOn(day)) first--;
+  while (keysOn(last + 1) === keysOn(day)) last++;
+  return { first, last };
+};
+
+/** The first and the last day that pass WHERE. Undefined if none does. */
+const askedDays = (series: Series): DayRange | undefined => {
+  const conditions = series.layers
+    .flatMap(({ whereClause }) => conjuncts(whereClause))
+    .filter((one) => isFunctionOfDay(one, series));
+  const where = `WHERE ${['true', ...textsOf(conditions, series)].join(' AND ')}`;
+  const allDays = { first: EARLIEST, last: LATEST };
+  const [first, last] = overDays(series, 'min("day number"), max("day number")', allDays, where)[0]!;
+  return first === null ? undefined : { first: Number(first), last: Number(last) };
+};
+
+interface SeriesEnd {
+  readonly day: number;
+  /** Whether a piece of a period was left out, because it has too few days. */
+  readonly dropsPiece: boolean;
+}
+
+const seriesStart = (askedDay: number, period: DayRange, minimumDays: number): SeriesEnd => {
+  if (askedDay === EARLIEST) return { day: period.first, dropsPiece: false };
+  const dropsPiece = askedDay > period.first && period.last - askedDay + 1 < minimumDays;
+  return { day: dropsPiece ? period.last + 1 : askedDay, dropsPiece };
+};
+
+const seriesEnd = (askedDay: number, period: DayRange, minimumDays: number): SeriesEnd => {
+  if (askedDay === LATEST) return { day: period.last, dropsPiece: false };
+  const dropsPiece = askedDay < period.last && askedDay - period.first + 1 < minimumDays;
+  return { day: dropsPiece ? period.first - 1 : askedDay, dropsPiece };
+};
+
+const addBetween = ({ layers, column, postgres }: Series, first: number, last: number): void => {
+  const innermost = layers.at(-1)!;
+  const range = `${quoteIdentifier(column.name)} BETWEEN '${formatDay(first)}' AND '${formatDay(last)}'`;
+  setConditions(innermost, [...conjuncts(innermost.whereClause), parsedExpression(range, postgres)]);
 };
 
 /**
@@ -95,35 +158,36 @@ const periodAround = (day: number, keys: readonly Node[], series: Series): [firs
  * given end loses a piece that is too short.
  */
 const limitDays = (series: Series, stated: Period | undefined): Notice[] => {
-  const { layers, column, postgres } = series;
-  const keys = layers
-    .flatMap((layer) => [...valuesOf(layer), ...(layer.groupClause ?? [])].map((node) => ({ layer, node })))
-    .filter(({ layer, node }) => !('ColumnRef' in node) || (layer === layers[0] && column.minimumDays === 1))
-    .flatMap(({ node }) => (isOfDay(node, series) ? [node] : []));
+  const keys = periodKeysOf(series);
   if (keys.length === 0) return [];
-  const conditions = layers.flatMap(({ whereClause }) => conjuncts(whereClause)).filter((one) => isOfDay(one, series));
-  const where = `WHERE ${['true', ...textsOf(conditions, series)].join(' AND ')}`;
-  const ends = overDays(series, 'min("day number"), max("day number")', EARLIEST, LATEST, where)[0]!;
-  const [from, to] = ends.map(Number) as [number, number];
-  const isOpenBefore = from === EARLIEST;
-  const isOpenAfter = to === LATEST;
-  if (ends[0] === null || ((isOpenBefore || isOpenAfter) && !stated)) return [];
-  const opening = periodAround(isOpenBefore ? parseDay(stated!.first)! : from, keys, series);
-  const closing = periodAround(isOpenAfter ? parseDay(stated!.last)! : to, keys, series);
-  const losesFirst = !isOpenBefore && from > opening[0] && opening[1] - from + 1 < column.minimumDays;
-  const losesLast = !isOpenAfter && to < closing[1] && to - closing[0] + 1 < column.minimumDays;
-  const first = isOpenBefore ? opening[0] : losesFirst ? opening[1] + 1 : from;
-  const last = isOpenAfter ? closing[1] : losesLast ? closing[0] - 1 : to;
-  if (first > last || (first === from && last === to)) return [];
-  const table = layers.at(-1)!;
-  const range = `${quoteIdentifier(column.name)} BETWEEN '${formatDay(first)}' AND '${formatDay(last)}'`;
-  setConditions(table, [...conjuncts(table.whereClause), parsedExpression(range, postgres)]);
-  const runs = `The series runs from ${formatDay(first)} to ${formatDay(last)}`;
-  return [
-    losesFirst || losesLast
-      ? warning(`${runs}. It leaves out a part of a period that has fewer than ${column.minimumDays} days.`)
-      : notice(`${runs}, since the Vaults say that they cover ${stated!.first} to ${stated!.last}.`),
-  ];
+  const asked = askedDays(series);
+  if (!asked) return [];
+  const isOpenBefore = asked.first === EARLIEST;
+  const isOpenAfter = asked.last === LATEST;
+  if ((isOpenBefore || isOpenAfter) && !stated) return [];
+
+  const { minimumDays } = series.column;
+  const firstPeriod = periodAround(isOpenBefore ? parseDay(stated!.first)! : asked.first, keys, series);
+  const lastPeriod = periodAround(isOpenAfter ? parseDay(stated!.last)! : asked.last, keys, series);
+  const start = seriesStart(asked.first, firstPeriod, minimumDays);
+  const end = seriesEnd(asked.last, lastPeriod, minimumDays);
+  if (start.day > end.day || (start.day === asked.first && end.day === asked.last)) return [];
+
+  addBetween(series, start.day, end.day);
+  const runs = `The series runs from ${formatDay(start.day)} to ${formatDay(end.day)}`;
+  if (start.dropsPiece || end.dropsPiece)
+    return [warning(`${runs}. It leaves out a part of a period that has fewer than ${minimumDays} days.`)];
+  return [notice(`${runs}, since the Vaults say that they cover ${stated!.first} to ${stated!.last}.`)];
+};
+
+/** One series for each time column, if the SELECT groups the table's own rows across people. */
+const seriesIn = (grouping: SelectStmt, table: Table, postgres: Postgres): Series[] => {
+  const layers = layersOf(grouping);
+  const readsTable = as('RangeVar', onlySource(layers.at(-1)!))?.relname === placeOf(table).relation;
+  const people = [...personColumns(table), ...(table.identifiers ?? []).map(({ name }) => name)];
+  const staysWithPerson = columnsNamedIn(grouping.groupClause).some((name) => people.includes(name));
+  if (!readsTable || staysWithPerson || layers.slice(1).some(groups)) return [];
+  return table.columns.filter(({ type }) => isTime(type)).map((column) => ({ layers, column, postgres }));
 };
 
 /** Changes the tree in place. Without a notice, nothing has changed. */
@@ -133,17 +197,12 @@ export const adaptSeries = (
   stated: Period | undefined,
   postgres: Postgres,
 ): Notice[] => {
-  const groupings = selectsIn(select).filter(groups);
-  const notices = groupings.flatMap((grouping) => {
-    const layers = layersOf(grouping);
-    const readsTable = as('RangeVar', onlySource(layers.at(-1)!))?.relname === placeOf(table).relation;
-    const people = [...personColumns(table), ...(table.identifiers ?? []).map(({ name }) => name)];
-    const staysWithPerson = columnsNamedIn(grouping.groupClause).some((name) => people.includes(name));
-    if (!readsTable || staysWithPerson || layers.slice(1).some(groups)) return [];
-    return table.columns
-      .filter(({ type }) => isTime(type))
-      .map((column) => ({ layers, column, postgres }))
-      .flatMap((series) => [...coarsen(series), ...(series.column.type === 'date' ? limitDays(series, stated) : [])]);
-  });
+  const notices: Notice[] = [];
+  for (const grouping of selectsIn(select).filter(groups)) {
+    for (const series of seriesIn(grouping, table, postgres)) {
+      notices.push(...coarsen(series));
+      if (series.column.type === 'date') notices.push(...limitDays(series, stated));
+    }
+  }
   return [...new Map(notices.map((one) => [one.message, one])).values()];
 };

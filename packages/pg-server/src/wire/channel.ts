@@ -8,6 +8,8 @@ import { SqlStateError, sqlError, type Diagnostic } from './errors.ts';
 import { diagnosticResponse, type Message } from './messages.ts';
 
 const CHUNK_BYTES = 64 * 1024;
+/** The size of a message's length field, which counts itself too. */
+const LENGTH_BYTES = 4;
 /** Other connections get their turn after this many messages that had already arrived. */
 const MESSAGES_IN_A_TURN = 64;
 
@@ -29,11 +31,13 @@ export class Channel {
 
   /** A client that takes no byte for `stallMs` loses its connection. */
   constructor(socket: Socket, stallMs: number) {
-    [this.#socket, this.#stallMs] = [socket, stallMs];
+    this.#socket = socket;
+    this.#stallMs = stallMs;
     socket.on('data', (chunk: Buffer) => {
       if (this.signal.aborted) return void socket.pause();
       this.#input.push(chunk);
-      if ((this.#inputBytes += chunk.length) > CHUNK_BYTES) socket.pause();
+      this.#inputBytes += chunk.length;
+      if (this.#inputBytes > CHUNK_BYTES) socket.pause();
       this.#wake?.();
     });
     socket.on('drain', () => this.#wake?.());
@@ -53,16 +57,18 @@ export class Channel {
     this.#wake?.();
   }
 
-  async #event(): Promise<void> {
+  async #nextSocketEvent(): Promise<void> {
     this.signal.throwIfAborted();
-    await new Promise<void>((resolve) => (this.#wake = resolve));
+    await new Promise<void>((resolve) => {
+      this.#wake = resolve;
+    });
     this.signal.throwIfAborted();
   }
 
   async #take(count: number): Promise<Buffer> {
     while (this.#inputBytes < count) {
       this.#socket.resume();
-      await this.#event();
+      await this.#nextSocketEvent();
     }
     const held = this.#input.length === 1 ? this.#input[0]! : Buffer.concat(this.#input);
     this.#input = [held.subarray(count)];
@@ -72,7 +78,8 @@ export class Channel {
 
   /** The first message of a connection has no type. The length is checked before a body is read. */
   async receiveBody(maxBytes: number): Promise<Buffer> {
-    const length = (await this.#take(4)).readInt32BE() - 4;
+    const lengthField = await this.#take(LENGTH_BYTES);
+    const length = lengthField.readInt32BE() - LENGTH_BYTES;
     if (length < 0) throw fatal('protocolViolation', 'The message has no valid length.');
     if (length > maxBytes)
       throw fatal('protocolViolation', `The message has ${length} bytes, and this server takes ${maxBytes}.`);
@@ -80,7 +87,8 @@ export class Channel {
   }
 
   async receive(maxBytes: number): Promise<Message> {
-    if (++this.#received % MESSAGES_IN_A_TURN === 0) await setImmediate();
+    this.#received++;
+    if (this.#received % MESSAGES_IN_A_TURN === 0) await setImmediate();
     if (this.#outputBytes > CHUNK_BYTES) await this.flush();
     else if (this.#socket.writableNeedDrain) await this.#drained();
     this.signal.throwIfAborted();
@@ -96,18 +104,23 @@ export class Channel {
   /** Writes what was sent. The wait for the client comes with the next flush or message. */
   push(): void {
     if (this.#socket.writable && this.#outputBytes > 0) this.#socket.write(Buffer.concat(this.#output));
-    [this.#output, this.#outputBytes] = [[], 0];
+    this.#output = [];
+    this.#outputBytes = 0;
   }
 
   /** Writes what was sent, as fast as the client takes it. */
   async flush(): Promise<void> {
     const bytes = Buffer.concat(this.#output);
-    [this.#output, this.#outputBytes] = [[], 0];
+    this.#output = [];
+    this.#outputBytes = 0;
     let at = 0;
     try {
       while (at < bytes.length) {
         this.signal.throwIfAborted();
-        if (!this.#socket.write(bytes.subarray(at, (at += CHUNK_BYTES)))) await this.#drained();
+        const chunk = bytes.subarray(at, at + CHUNK_BYTES);
+        at += CHUNK_BYTES;
+        const hasRoom = this.#socket.write(chunk);
+        if (!hasRoom) await this.#drained();
       }
     } finally {
       // A last error can only follow whole frames.
@@ -119,7 +132,7 @@ export class Channel {
     const stalled = (): void =>
       this.abort(fatal('connectionFailure', `The client has read nothing for ${this.#stallMs / 1000} s.`));
     using _ = setTimeout(stalled, this.#stallMs);
-    while (this.#socket.writableNeedDrain) await this.#event();
+    while (this.#socket.writableNeedDrain) await this.#nextSocketEvent();
   }
 
   /** Ends the connection. The client has `lingerMs` to read what is left. */

@@ -1,4 +1,8 @@
-/** The ranges that a catalogue declares, around whose middle values are added up (ADR 0114). */
+/**
+ * Uses the ranges that a catalogue declares (ADR 0114). Noise grows with the most that one person
+ * adds, so a value in [0, 100] is added up as x - 50, which is called centring. If a range is wide,
+ * most values may lie far below its end, and it pays to search for a smaller bound.
+ */
 import type { Expression } from '@scs/protocol/sql';
 import { centringOf, type Centring, type ValueRange } from '../formats/centring.ts';
 import { valuesOf } from './facts.ts';
@@ -28,6 +32,7 @@ const declaresRanges = ({ inputs, facts }: PersonRelation): boolean =>
 export const isDeclaredRange = (set: ValueSet, relation: PersonRelation): boolean =>
   hasRange(set) && declaresRanges(relation);
 
+/** Whether the user has written `least`. The one that `keptInRange` writes does not count. */
 const hasOwnLimit = (of: Expression): boolean => {
   const isKeptInRange = of.op === 'case' && of.args[0]?.op === 'isNull';
   return of.op === 'least' || (!isKeptInRange && operandsOf(of).some(hasOwnLimit));
@@ -37,15 +42,20 @@ const hasOwnLimit = (of: Expression): boolean => {
  * Whether the user has subtracted a middle. In [0, 100], sum(x - 50) has the same key as the sum
  * behind avg(x), but can't move its middle.
  */
-const isCentredByHand = (of: Expression, { low, high }: ValueSet): boolean =>
-  of.op === 'subtract' && of.args[1]!.op === 'constant' && (low === -high || of.args[0]!.op === 'multiply');
+const isCentredByHand = (of: Expression, { low, high }: ValueSet): boolean => {
+  if (of.op !== 'subtract') return false;
+  const [minuend, subtrahend] = of.args;
+  const isAroundZero = low === -high;
+  return subtrahend!.op === 'constant' && (isAroundZero || minuend!.op === 'multiply');
+};
 
 /** Whether most values may lie far below the range's end. A limit by `least` is the user's. */
-export const isWideRange = (of: Expression, set: ValueSet, relation: PersonRelation): boolean =>
-  isDeclaredRange(set, relation) &&
-  Math.max(-set.low, set.high) >= WIDE_RANGE * Math.max(1, set.low, -set.high) &&
-  !hasOwnLimit(of) &&
-  !isCentredByHand(of, set);
+export const isWideRange = (of: Expression, set: ValueSet, relation: PersonRelation): boolean => {
+  if (!isDeclaredRange(set, relation)) return false;
+  const largestMagnitude = Math.max(-set.low, set.high);
+  const smallestMagnitude = Math.max(1, set.low, -set.high);
+  return largestMagnitude >= WIDE_RANGE * smallestMagnitude && !hasOwnLimit(of) && !isCentredByHand(of, set);
+};
 
 const numberOf = (number: number): Expression => literal(decimalText(number), 'numeric', {}).expression;
 

@@ -1,17 +1,13 @@
-/** Derives the set of values of an expression from what is known about a relation's rows. */
+/**
+ * Derives the set of values of an expression from what is known about a relation's rows.
+ *
+ * `valuesOf` reasons upward: if age lies in [0, 120], then age / 10 lies in [0, 12]. `assuming`
+ * reasons downward: where extract(year FROM day) = 2017 holds, day lies in that year. Each needs
+ * the other, because a branch of a CASE may assume its condition.
+ */
+import type { Expression } from '@scs/protocol/sql';
+import { functionValues, mapped, MAX_COMBINATIONS, MICROS_A_DAY, withinDays } from './function-values.ts';
 import {
-  DAY_MICROS,
-  isRealFunction,
-  isTime,
-  MAX_TEXT_CHARACTERS,
-  monthsBetween,
-  type ColumnType,
-  type Expression,
-  type FunctionName,
-} from '@scs/protocol/sql';
-import { realValues } from './real-values.ts';
-import {
-  addMonths,
   anyOf,
   DATE_PARTS,
   dayOf,
@@ -33,144 +29,19 @@ import { keyOf } from './value.ts';
 /** The values of each column, and of each expression that a condition has narrowed, by `keyOf`. */
 export type Facts = ReadonlyMap<string, ValueSet>;
 
-const MAX_COMBINATIONS = 40_000;
-const DAY = Number(DAY_MICROS);
+type ExpressionOf<Op extends Expression['op']> = Extract<Expression, { op: Op }>;
 
-const roundHalfAway = (x: number): number => Math.sign(x) * Math.round(Math.abs(x));
-/** Keeps floats from drifting off the nine digits that a plan's decimals have. */
-const tidy = (x: number): number => (Math.abs(x) < 1e15 ? Number(x.toFixed(9)) + 0 : x);
+/** The distance between two neighbouring decimals of a plan. */
+const DECIMAL_STEP = 1e-9;
 
-/**
- * The image of two sets under a function that is monotonic in each argument. NaN stands for NULL.
- */
-const image = (type: ColumnType, a: ValueSet, b: ValueSet, apply: (x: number, y: number) => number): ValueSet => {
-  const nullable = a.nullable || b.nullable;
-  const xs = pointsOf(a, MAX_COMBINATIONS);
-  const ys = pointsOf(b, MAX_COMBINATIONS);
-  if (xs && ys && xs.length * ys.length <= MAX_COMBINATIONS) {
-    const results = xs.flatMap((x) => ys.map((y) => tidy(apply(Number(x), Number(y)))));
-    return listOf(type, results.filter(Number.isFinite), nullable || !results.every(Number.isFinite));
-  }
-  const corners = [a.low, a.high].flatMap((x) => [b.low, b.high].map((y) => tidy(apply(x, y))));
-  if (corners.some(Number.isNaN)) return anyOf(type, nullable);
-  return { type, nullable, low: Math.min(...corners), high: Math.max(...corners) };
-};
-
-const ZERO = listOf('integer', [0], false);
-const mapped = (type: ColumnType, set: ValueSet, apply: (x: number) => number): ValueSet =>
-  image(type, set, ZERO, apply);
 /** Wraps a function of days so that infinite bounds pass through. */
-const finite = (apply: (day: number) => number) => (day: number) => (Number.isFinite(day) ? apply(day) : day);
-const numberType = (...sets: readonly ValueSet[]): ColumnType =>
-  sets.some(({ type }) => type === 'decimal') ? 'decimal' : sets[0]!.type;
-const spansZero = ({ low, high }: ValueSet): boolean => low <= 0 && high >= 0;
+const finite =
+  (apply: (day: number) => number) =>
+  (day: number): number =>
+    Number.isFinite(day) ? apply(day) : day;
 
-/**
- * The values of `least` or `greatest`. NULLs are skipped, so an argument that may be NULL lets the
- * other one through.
- */
-const extreme = (sets: readonly ValueSet[], pick: (x: number, y: number) => number): ValueSet =>
-  sets.reduce((a, b) => {
-    const both = a.type === 'text' || a.type === 'boolean' ? union(a, b) : image(numberType(a, b), a, b, pick);
-    const all = [...(a.nullable ? [b] : []), ...(b.nullable ? [a] : [])].reduce(union, both);
-    return { ...all, nullable: a.nullable && b.nullable };
-  });
-
-/**
- * Whether a divisor spans over five orders of magnitude. Its least value then gives a quotient far
- * above any real one, which is useless as a bound.
- */
-const isWideDivisor = ({ low, high }: ValueSet): boolean => low > 0 && high > 1e5 * low && high < 1e15;
-
-const ofCall = (op: Exclude<FunctionName, 'case'>, sets: readonly ValueSet[]): ValueSet => {
-  const a = sets[0]!;
-  const b = sets[1] ?? ZERO;
-  const type = numberType(a, b);
-  if (isRealFunction(op)) return realValues(op, a, b);
-  switch (op) {
-    case 'add':
-      return image(b.type === 'date' ? 'date' : type, a, b, (x, y) => x + y);
-    case 'subtract':
-      return image(isTime(b.type) ? 'integer' : type, a, b, (x, y) => x - y);
-    case 'multiply':
-      return image(type, a, b, (x, y) => (x === 0 || y === 0 ? 0 : x * y));
-    case 'divide':
-      if (spansZero(b)) return anyOf(type, true);
-      if (type === 'decimal' && a.low >= 0 && isWideDivisor(b))
-        return within(anyOf(type, a.nullable || b.nullable), 0, Infinity);
-      return image(type, a, b, (x, y) => (type === 'integer' ? Math.trunc(x / y) : x / y));
-    case 'modulo': {
-      const reach = Math.max(-b.low, b.high) - (type === 'integer' ? 1 : 0);
-      return within(anyOf(type, a.nullable || b.nullable || spansZero(b)), a.low < 0 ? -reach : 0, reach);
-    }
-    case 'negate':
-      return mapped(type, a, (x) => -x);
-    case 'abs':
-      return spansZero(a) ? union(mapped(type, a, Math.abs), ZERO) : mapped(type, a, Math.abs);
-    case 'toDecimal':
-      return { ...a, type: 'decimal', points: pointsOf(a) };
-    case 'round':
-      return mapped('integer', a, roundHalfAway);
-    case 'floor':
-    case 'ceil':
-    case 'trunc':
-      return mapped('integer', a, Math[op]);
-    case 'toTimestamp':
-      return mapped('timestamp', a, (day) => day * DAY);
-    case 'toDate':
-      return mapped('date', a, (micros) => Math.floor(micros / DAY));
-    case 'timeOfDay':
-      return within(anyOf('integer', a.nullable), 0, DAY - 1);
-    case 'addMonths':
-      if (a.type === 'timestamp') {
-        const days = ofCall(op, [ofCall('toDate', [a]), b]);
-        return within(anyOf(a.type, days.nullable), days.low * DAY, (days.high + 1) * DAY - 1);
-      }
-      return image('date', a, b, (day, months) => (Number.isFinite(day) ? addMonths(day, months) : day));
-    case 'monthsBetween':
-    case 'yearsBetween':
-      return image('integer', a, b, (x, y) =>
-        Number.isFinite(x - y) ? Math.trunc(monthsBetween(x, y) / (op === 'yearsBetween' ? 12 : 1)) : x - y,
-      );
-    case 'lower':
-    case 'upper':
-    case 'trim':
-    case 'substring':
-    case 'right':
-    case 'splitPart':
-    case 'replace':
-      return anyOf('text', a.nullable);
-    case 'toNumber':
-      return anyOf('decimal', true);
-    case 'length':
-      return within(anyOf('integer', a.nullable), 0, MAX_TEXT_CHARACTERS);
-    case 'least':
-      return extreme(sets, Math.min);
-    case 'greatest':
-      return extreme(sets, Math.max);
-    case 'coalesce':
-      return { ...sets.reduce(union), nullable: sets.every(({ nullable }) => nullable) };
-    case 'isNull':
-    case 'same':
-      return anyOf('boolean', false);
-    case 'and':
-    case 'or':
-    case 'not':
-    case 'eq':
-    case 'ne':
-    case 'lt':
-    case 'le':
-    case 'gt':
-    case 'ge':
-    case 'like':
-      return anyOf(
-        'boolean',
-        sets.some(({ nullable }) => nullable),
-      );
-  }
-};
-
-const ofCase = (args: readonly Expression[], facts: Facts): ValueSet => {
+/** `args` has a condition and a result for each branch, and then the result of ELSE. */
+const caseValues = (args: readonly Expression[], facts: Facts): ValueSet => {
   const results: ValueSet[] = [];
   let remaining = facts;
   for (let i = 0; i + 1 < args.length; i += 2) {
@@ -180,28 +51,33 @@ const ofCase = (args: readonly Expression[], facts: Facts): ValueSet => {
   return [...results, valuesOf(args.at(-1)!, remaining)].reduce(union);
 };
 
+const lookupValues = ({ type, from, to }: ExpressionOf<'lookup'>, argument: ValueSet): ValueSet => {
+  const isFreeText = argument.type === 'text' && !argument.points;
+  const points = isFreeText ? undefined : pointsOf(argument, argument.points?.length);
+  if (!points) return ofConstants(type, [...to, null]);
+  const results = new Map(from.map((input, i) => [input, to[i]!]));
+  const inputs = points.map((point) => toConstant(argument.type, point));
+  if (argument.nullable) inputs.push(null);
+  const outputs = inputs.map((input) => results.get(input) ?? null);
+  return ofConstants(type, outputs);
+};
+
+/** The values that follow from those of the expression's operands. */
 const derived = (expression: Expression, facts: Facts): ValueSet => {
   if (expression.op === 'column') return facts.get(keyOf(expression))!;
   if (expression.op === 'constant') return ofConstants(expression.type, [expression.value]);
   if ('args' in expression) {
     const { op, args } = expression;
-    if (op === 'case') return ofCase(args, facts);
+    if (op === 'case') return caseValues(args, facts);
     const sets = args.map((argument) => valuesOf(argument, facts));
-    return ofCall(op, sets);
+    return functionValues(op, sets);
   }
   const set = valuesOf(expression.value, facts);
   switch (expression.op) {
     case 'in':
       return anyOf('boolean', set.nullable);
-    case 'lookup': {
-      if (set.type === 'text' && !set.points) return ofConstants(expression.type, [...expression.to, null]);
-      const results = new Map(expression.from.map((from, i) => [from, expression.to[i]!]));
-      const points = pointsOf(set, set.points?.length);
-      if (!points) return ofConstants(expression.type, [...expression.to, null]);
-      const inputs = [...points.map((point) => toConstant(set.type, point)), ...(set.nullable ? [null] : [])];
-      const outputs = inputs.map((input) => results.get(input) ?? null);
-      return ofConstants(expression.type, outputs);
-    }
+    case 'lookup':
+      return lookupValues(expression, set);
     case 'dateTrunc': {
       const start = finite((day) => startOfPeriod(expression.period, day));
       return { ...mapped('date', set, start), period: expression.period };
@@ -221,42 +97,53 @@ export const valuesOf = (expression: Expression, facts: Facts): ValueSet => {
   return known ? intersection(set, known) : set;
 };
 
+/** The inputs that the lookup maps to one of the results. */
+const inputsGiving = (results: ValueSet, { from, to, type, keys = 'text' }: ExpressionOf<'lookup'>): ValueSet => {
+  const allowed = new Set(results.points);
+  const inputs = from.filter((_, i) => to[i] !== null && allowed.has(toPoint(type, to[i]!)));
+  return ofConstants(keys, inputs);
+};
+
+/** Keeps the days whose period begins within the bounds of `starts`. */
+const daysTruncatedTo = (starts: ValueSet, { period }: ExpressionOf<'dateTrunc'>, days: ValueSet): ValueSet => {
+  const periodEnd = finite((day) => endOfPeriod(period, day));
+  const firstStartFrom = finite((day) => periodEnd(day - 1) + 1);
+  return within(days, firstStartFrom(starts.low), periodEnd(starts.high));
+};
+
+/** Keeps the days whose year, month or the like may be among `numbers`. */
+const daysWithPart = (numbers: ValueSet, { part }: ExpressionOf<'datePart'>, days: ValueSet): ValueSet => {
+  const { low, high, points } = numbers;
+  let kept = days;
+  if (part === 'year' || part === 'isoyear') {
+    // An ISO year begins with the week of 4 January.
+    const yearStart = finite((year) => (part === 'year' ? dayOf(year, 0) : startOfPeriod('week', dayOf(year, 0, 4))));
+    kept = within(days, yearStart(low), yearStart(high + 1) - 1);
+  }
+  return points ? keeping(kept, (day) => points.includes(DATE_PARTS[part].of(Number(day)))) : kept;
+};
+
 /** Records that the expression lies in the set, and what follows from that for its argument. */
 const restricted = (facts: Facts, expression: Expression, set: ValueSet): Facts => {
   if (expression.op === 'constant') return facts;
   const next = new Map(facts).set(keyOf(expression), set);
   if (expression.op === 'toDate' || expression.op === 'toTimestamp') {
     const time = valuesOf(expression.args[0]!, next);
-    const [low, high] =
-      expression.op === 'toDate' ? [set.low * DAY, (set.high + 1) * DAY - 1] : [set.low / DAY, set.high / DAY];
-    return restricted(next, expression.args[0]!, {
-      ...within(time, low, high),
-      nullable: time.nullable && set.nullable,
-    });
+    const kept =
+      expression.op === 'toDate'
+        ? withinDays(time, set)
+        : within(time, set.low / MICROS_A_DAY, set.high / MICROS_A_DAY);
+    return restricted(next, expression.args[0]!, { ...kept, nullable: time.nullable && set.nullable });
   }
   if (expression.op !== 'lookup' && expression.op !== 'dateTrunc' && expression.op !== 'datePart') return next;
   const argument = valuesOf(expression.value, next);
   if (expression.op === 'lookup') {
-    const { from, to, type, keys = 'text' } = expression;
-    const allowed = new Set(set.points);
-    const inputs = from.filter((_, i) => to[i] !== null && allowed.has(toPoint(type, to[i]!)));
-    return set.nullable || !set.points
-      ? next
-      : restricted(next, expression.value, intersection(argument, ofConstants(keys, inputs)));
+    if (set.nullable || !set.points) return next;
+    return restricted(next, expression.value, intersection(argument, inputsGiving(set, expression)));
   }
-  let days = { ...argument, nullable: argument.nullable && set.nullable };
-  if (expression.op === 'dateTrunc') {
-    const end = finite((day) => endOfPeriod(expression.period, day));
-    days = within(days, finite((day) => end(day - 1) + 1)(set.low), end(set.high));
-  } else if (expression.part === 'year' || expression.part === 'isoyear') {
-    const start = finite((year) =>
-      expression.part === 'year' ? dayOf(year, 0) : startOfPeriod('week', dayOf(year, 0, 4)),
-    );
-    days = within(days, start(set.low), start(set.high + 1) - 1);
-  }
-  if (expression.op === 'datePart' && set.points)
-    days = keeping(days, (day) => set.points!.includes(DATE_PARTS[expression.part].of(Number(day))));
-  return restricted(next, expression.value, days);
+  const days = { ...argument, nullable: argument.nullable && set.nullable };
+  if (expression.op === 'dateTrunc') return restricted(next, expression.value, daysTruncatedTo(set, expression, days));
+  return restricted(next, expression.value, daysWithPart(set, expression, days));
 };
 
 const NEGATED = { eq: 'ne', ne: 'eq', lt: 'ge', le: 'gt', gt: 'le', ge: 'lt' } as const;
@@ -268,10 +155,11 @@ const isComparison = (op: string): op is Comparison => op in NEGATED;
 const compared = (set: ValueSet, op: Comparison, other: ValueSet): ValueSet => {
   if (op === 'eq') return intersection(set, { ...other, nullable: true });
   if (op === 'ne') return other.points?.length === 1 ? keeping(set, (point) => point !== other.points![0]) : set;
-  const step = set.type === 'decimal' ? 1e-9 : 1;
-  const above = (x: number): number => (set.type === 'decimal' ? x : Math.floor(x)) + step;
-  if (op === 'lt' || op === 'le') return within(set, -Infinity, op === 'le' ? other.high : -above(-other.high));
-  return within(set, op === 'ge' ? other.low : above(other.low), Infinity);
+  if (op === 'le') return within(set, -Infinity, other.high);
+  if (op === 'ge') return within(set, other.low, Infinity);
+  const nextAbove = (x: number): number => (set.type === 'decimal' ? x + DECIMAL_STEP : Math.floor(x) + 1);
+  const nextBelow = (x: number): number => -nextAbove(-x);
+  return op === 'lt' ? within(set, -Infinity, nextBelow(other.high)) : within(set, nextAbove(other.low), Infinity);
 };
 
 /** Keeps what holds in every one of the alternatives. */
@@ -281,19 +169,35 @@ const either = (alternatives: readonly Facts[]): Facts =>
     return new Map(shared.map(([key, set]) => [key, set === b.get(key) ? set : union(set, b.get(key)!)]));
   });
 
+/** Narrows an operand of a condition. It can be NULL only if the condition may be (`orNull`). */
+const narrowOperand = (
+  facts: Facts,
+  operand: Expression,
+  orNull: boolean,
+  narrow: (set: ValueSet) => ValueSet,
+): Facts => {
+  const set = valuesOf(operand, facts);
+  return restricted(facts, operand, { ...narrow(set), nullable: set.nullable && orNull });
+};
+
+/** Narrows the left operand of `left op right`. */
+const narrowLeft = (facts: Facts, left: Expression, op: Comparison, right: Expression, orNull: boolean): Facts => {
+  const limits = valuesOf(right, facts);
+  // Beside a NULL, the comparison is NULL for every left value.
+  if (orNull && limits.nullable) return facts;
+  return narrowOperand(facts, left, orNull, (set) => compared(set, op, limits));
+};
+
 /** The facts about rows in which the condition has this outcome, or is NULL if `orNull`. */
 const narrowed = (facts: Facts, condition: Expression, outcome: boolean, orNull: boolean): Facts => {
-  const restrict = (known: Facts, expression: Expression, narrow: (set: ValueSet) => ValueSet): Facts => {
-    const set = valuesOf(expression, known);
-    return restricted(known, expression, { ...narrow(set), nullable: set.nullable && orNull });
-  };
   if (condition.op === 'in')
-    return restrict(facts, condition.value, (set) => {
+    return narrowOperand(facts, condition.value, orNull, (set) => {
       const listed = ofConstants(set.type, condition.list);
       const points = new Set(listed.points);
       return outcome ? intersection(set, listed) : keeping(set, (point) => !points.has(point));
     });
-  if (!('args' in condition)) return restrict(facts, condition, (set) => keeping(set, (point) => point === outcome));
+  if (!('args' in condition))
+    return narrowOperand(facts, condition, orNull, (set) => keeping(set, (point) => point === outcome));
   const { op, args } = condition;
   const left = args[0]!;
   const right = args[1]!;
@@ -303,16 +207,14 @@ const narrowed = (facts: Facts, condition: Expression, outcome: boolean, orNull:
     return restricted(facts, left, outcome ? listOf(set.type, [], true) : { ...set, nullable: false });
   }
   if (op === 'and' || op === 'or') {
-    if ((op === 'and') !== outcome) return either(args.map((argument) => narrowed(facts, argument, outcome, orNull)));
+    const oneOperandDecides = op === 'or' ? outcome : !outcome;
+    if (oneOperandDecides) return either(args.map((argument) => narrowed(facts, argument, outcome, orNull)));
     return args.reduce((known, argument) => narrowed(known, argument, outcome, orNull), facts);
   }
   if (!isComparison(op)) return facts;
   const holds = outcome ? op : NEGATED[op];
-  const bound = (known: Facts, expression: Expression, comparison: Comparison, other: Expression): Facts => {
-    const limits = valuesOf(other, known);
-    return orNull && limits.nullable ? known : restrict(known, expression, (set) => compared(set, comparison, limits));
-  };
-  return bound(bound(facts, left, holds, right), right, MIRRORED[holds], left);
+  const withLeftNarrowed = narrowLeft(facts, left, holds, right, orNull);
+  return narrowLeft(withLeftNarrowed, right, MIRRORED[holds], left, orNull);
 };
 
 /** The facts about the rows for which the condition is true. */

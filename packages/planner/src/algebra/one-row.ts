@@ -1,4 +1,10 @@
-/** Finds out whether a relation has one row at most for each person, or for each key. */
+/**
+ * Finds out whether a relation has one row at most for each person, or for each key. A person has
+ * one row if any of these holds:
+ * - the rows are unique by columns that are fixed, which means that a person has one value in them;
+ * - the inputs have one row, and the operator adds none;
+ * - a condition keeps one row number, as in row_number() OVER (PARTITION BY subject) = 1.
+ */
 import type { Expression } from '@scs/protocol/sql';
 import { isDoubled } from './copies.ts';
 import { valuesOf } from './facts.ts';
@@ -21,32 +27,35 @@ const fixedColumns = ({ operator, inputs: [input, right], columns }: PersonRelat
   if (operator.op === 'project')
     return operator.columns.filter(({ value }) => columnsIn(value).every(isFixed)).map(({ name }) => name);
   const joinsOneRow = operator.op === 'join' && operator.on.every(({ left }) => isFixed(left));
-  const paired = operator.op === 'product' && operator.paired === undefined ? perPerson(right!).fixed : [];
-  return columns.filter((name) =>
-    input.columns.includes(name) ? isFixed(name) : joinsOneRow || paired.includes(name),
-  );
+  const isInnerProduct = operator.op === 'product' && operator.paired === undefined;
+  const fixedOnRight = isInnerProduct ? perPerson(right!).fixed : [];
+  return columns.filter((name) => {
+    if (input.columns.includes(name)) return isFixed(name);
+    return joinsOneRow || fixedOnRight.includes(name);
+  });
 };
 
 const addsNoRows = ({ operator }: PersonRelation): boolean =>
   ['filter', 'project', 'join', 'window'].includes(operator.op);
 
 /** Whether the column is a row number over all of a person's rows, as for DISTINCT ON (subject). */
-const numbersRows = (relation: PersonRelation, name: string): boolean => {
+const isRowNumber = (relation: PersonRelation, name: string): boolean => {
   const { operator } = relation;
   const input = relation.inputs[0];
   if (!input || !addsNoRows(relation)) return false;
   if (operator.op === 'window' && operator.functions.some((one) => one.name === name && one.fn === 'rowNumber'))
     return operator.partition.flatMap(columnsIn).every((key) => perPerson(input).fixed.includes(key));
   const value = operator.op === 'project' ? operator.columns.find((one) => one.name === name)?.value : column(name);
-  return value?.op === 'column' && input.columns.includes(value.name) && numbersRows(input, value.name);
+  return value?.op === 'column' && input.columns.includes(value.name) && isRowNumber(input, value.name);
 };
 
 const keepsOneRow = (relation: PersonRelation): boolean => {
   const { operator, inputs, columns, facts } = relation;
   if (operator.op === 'product') return operator.paired === undefined && inputs.every(hasOneRowEach);
-  const isPicked = (name: string): boolean =>
-    numbersRows(relation, name) && pointsOf(valuesOf(column(name), facts), 1) !== undefined;
-  return addsNoRows(relation) && (hasOneRowEach(inputs[0]!) || columns.some(isPicked));
+  if (!addsNoRows(relation)) return false;
+  if (hasOneRowEach(inputs[0]!)) return true;
+  const hasOneValue = (name: string): boolean => pointsOf(valuesOf(column(name), facts), 1) !== undefined;
+  return columns.some((name) => isRowNumber(relation, name) && hasOneValue(name));
 };
 
 const perPerson = (relation: PersonRelation): PerPerson => {
@@ -73,6 +82,12 @@ export const isGroupedBySubject = (relation: PersonRelation): boolean => {
   return operator.op === 'anybody' || (addsNoRows(relation) && isGroupedBySubject(inputs[0]!));
 };
 
+/** The name under which the relation passes a column of its input on, if it does. */
+const outputNameOf = ({ operator, columns }: PersonRelation, inputName: string): string | undefined => {
+  if (operator.op !== 'project') return columns.find((name) => name === inputName);
+  return operator.columns.find(({ value }) => value.op === 'column' && value.name === inputName)?.name;
+};
+
 /**
  * The columns in which no two rows of a person agree, unless one is NULL. That is a claim of the
  * catalogue, so a plan that relies on it must also enforce it.
@@ -83,15 +98,14 @@ const declaredKey = (relation: PersonRelation): readonly string[] | undefined =>
   if (!input) return relation.key;
   if (isDoubled(relation)) return undefined;
   if (operator.op === 'product' && operator.limit === undefined) {
+    // A product without a limit pairs no right row twice, so the right key still holds.
     const key = declaredKey(right!);
     return key?.length ? key : undefined;
   }
-  const names = declaredKey(input)?.map((key) => {
-    if (operator.op !== 'project') return relation.columns.find((name) => name === key);
-    return operator.columns.find(({ value }) => value.op === 'column' && value.name === key)?.name;
-  });
-  const multiplies = operator.op === 'pairing' || (operator.op === 'product' && operator.limit !== 1);
-  return !multiplies && names?.every((name) => name !== undefined) ? names : undefined;
+  const repeatsRows = operator.op === 'pairing' || (operator.op === 'product' && operator.limit !== 1);
+  if (repeatsRows) return undefined;
+  const names = declaredKey(input)?.map((name) => outputNameOf(relation, name));
+  return names?.every((name) => name !== undefined) ? names : undefined;
 };
 
 /** Whether each name occurs among the values as a plain column. False without names. */

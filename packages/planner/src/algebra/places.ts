@@ -1,6 +1,5 @@
 /** Finds how many digits after the point a number can have, so that a join can count those. */
 import type { Expression } from '@scs/protocol/sql';
-import { remembered } from '@scs/protocol/core';
 import { valuesOf } from './facts.ts';
 import type { PersonRelation } from './relation.ts';
 import { column } from './value.ts';
@@ -22,26 +21,42 @@ export const KEEP_PLACES: ReadonlySet<string> = new Set([
   'toDecimal',
 ]);
 
-/** The most decimal places that the expression can have. Infinite for a quotient or a root. */
-export const placesIn = (expression: Expression, relation: PersonRelation): number => {
-  const ofColumn = remembered(({ operator, inputs, places }: PersonRelation) =>
-    remembered((name: string): number => {
-      if (operator.op === 'scan') return places?.get(name) ?? Infinity;
-      const computed =
-        operator.op === 'project' ? operator.columns : operator.op === 'aggregate' ? operator.aggregates : [];
-      const value = computed.find((one) => one.name === name)?.value;
-      const input = value ? inputs[0] : inputs.find(({ columns }) => columns.includes(name));
-      return input ? placesOf(value ?? column(name), input) : Infinity;
-    }),
-  );
-  const placesOf = (one: Expression, rows: PersonRelation): number => {
-    if (valuesOf(one, rows.facts).type !== 'decimal') return 0;
-    if (one.op === 'column') return ofColumn(rows)(one.name);
-    if (one.op === 'constant') return placesOfConstant(one.value);
-    if (!('args' in one)) return Infinity;
-    const places = one.args.map((operand) => placesOf(operand, rows));
-    if (one.op === 'multiply') return places[0]! + places[1]!;
-    return one.op === 'case' || KEEP_PLACES.has(one.op) ? Math.max(...places) : Infinity;
-  };
-  return placesOf(expression, relation);
+/** The places of each relation's columns. Many expressions may lead to the same column. */
+type Cache = Map<PersonRelation, Map<string, number>>;
+
+/** The expression over the relation's input that it projects or aggregates into this column. */
+const definitionOf = (name: string, { operator }: PersonRelation): Expression | undefined => {
+  if (operator.op === 'project') return operator.columns.find((one) => one.name === name)?.value;
+  if (operator.op === 'aggregate') return operator.aggregates.find((one) => one.name === name)?.value;
+  return undefined;
 };
+
+const columnPlaces = (name: string, relation: PersonRelation, cache: Cache): number => {
+  const { operator, inputs, places } = relation;
+  if (operator.op === 'scan') return places?.get(name) ?? Infinity;
+  const definition = definitionOf(name, relation);
+  if (definition) return expressionPlaces(definition, inputs[0]!, cache);
+  const input = inputs.find(({ columns }) => columns.includes(name));
+  return input ? expressionPlaces(column(name), input, cache) : Infinity;
+};
+
+const cachedColumnPlaces = (name: string, relation: PersonRelation, cache: Cache): number => {
+  const byName = cache.get(relation) ?? new Map<string, number>();
+  cache.set(relation, byName);
+  if (!byName.has(name)) byName.set(name, columnPlaces(name, relation, cache));
+  return byName.get(name)!;
+};
+
+const expressionPlaces = (expression: Expression, relation: PersonRelation, cache: Cache): number => {
+  if (valuesOf(expression, relation.facts).type !== 'decimal') return 0;
+  if (expression.op === 'column') return cachedColumnPlaces(expression.name, relation, cache);
+  if (expression.op === 'constant') return placesOfConstant(expression.value);
+  if (!('args' in expression)) return Infinity;
+  const places = expression.args.map((operand) => expressionPlaces(operand, relation, cache));
+  if (expression.op === 'multiply') return places[0]! + places[1]!;
+  return expression.op === 'case' || KEEP_PLACES.has(expression.op) ? Math.max(...places) : Infinity;
+};
+
+/** The most decimal places that the expression can have. Infinite for a quotient or a root. */
+export const placesIn = (expression: Expression, relation: PersonRelation): number =>
+  expressionPlaces(expression, relation, new Map());

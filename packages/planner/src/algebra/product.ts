@@ -1,4 +1,12 @@
-/** Pairs the rows of one subject in two relations, where several may match several (ADR 0110). */
+/**
+ * Pairs the rows of one subject in two relations, where several may match several (ADR 0110). The
+ * operator is called a product, and its right side a factor.
+ *
+ * The number of pairs needs a public bound. `boundedSides` has three ways to get one:
+ * 1. The left rows are unique on the join's keys, so no right row is paired twice.
+ * 2. The catalogue declares a key that says so, and the plan enforces it.
+ * 3. Each left row gets a limited number of partners. `overflowsIn` finds the people with more.
+ */
 import type { Aggregate, Expression } from '@scs/protocol/sql';
 import { valuesOf } from './facts.ts';
 import { areAmong, keyAmong } from './one-row.ts';
@@ -14,6 +22,7 @@ import {
   regrouped,
   subjectsIn,
   withColumns,
+  type Joined,
   type PersonRelation,
 } from './relation.ts';
 import { mostRows } from './row-limits.ts';
@@ -46,18 +55,23 @@ export const sideOf = <Item>(side: 'left' | 'right', pairs: readonly Record<type
   pairs.map((pair) => pair[side]);
 
 /** Leaves out each of `further` without which one side still has a single row for each match. */
-const neededOf = (
+const neededEqualities = (
   left: PersonRelation,
   right: PersonRelation,
   keys: readonly Equality[],
   further: readonly Equality[],
-) =>
-  further.reduce((needed, equality) => {
+): readonly Equality[] => {
+  let needed = further;
+  for (const equality of further) {
     const others = needed.filter((other) => other !== equality);
-    const of = (side: keyof Equality): Expression[] => sideOf(side, [...keys, ...others]);
-    const isEnough = areAmong(left.uniqueBy, of('left')) || keyAmong(left, of('left')) || keyAmong(right, of('right'));
-    return isEnough ? others : needed;
-  }, further);
+    const leftValues = sideOf('left', [...keys, ...others]);
+    const rightValues = sideOf('right', [...keys, ...others]);
+    const othersSuffice =
+      areAmong(left.uniqueBy, leftValues) || keyAmong(left, leftValues) || keyAmong(right, rightValues);
+    if (othersSuffice) needed = others;
+  }
+  return needed;
+};
 
 /**
  * Prepares `right` for products with `left`, which gains a column for each key. The expressions
@@ -70,12 +84,13 @@ export const factorOf = (
   { tying, further }: Readonly<Record<'tying' | 'further', readonly Equality[]>>,
   values: readonly Expression[],
   location: number | undefined,
-) => {
-  const needed = neededOf(left, right, tying, further);
+): { left: PersonRelation; factor: Factor; carried: Expression[] } => {
+  const needed = neededEqualities(left, right, tying, further);
   const keys = [...tying, ...needed.filter((one) => one.left.op === 'column')];
   const equalities = [...new Set([...keys, ...needed])];
   const keyed = withColumns(left, sideOf('left', keys));
   const depth = Math.max(keyed.relation.depth, right.depth) + 1;
+  // The right side has a column for each key, then for each other equality, then for each value.
   const columns = [...sideOf('right', equalities), ...values].map((value, i) => ({
     name: `_pair${depth}_${i}`,
     value,
@@ -94,12 +109,17 @@ const firstScan = (relation: PersonRelation): PersonRelation =>
   relation.inputs[0] ? firstScan(relation.inputs[0]) : relation;
 
 /** The most rows that a subject can have for one value of the keys. */
-const possibleRows = ({ relation: { uniqueBy, facts }, on }: Factor): number =>
-  uniqueBy
-    ?.filter((name) => !on.some(({ right }) => right === name))
-    .map((name) => valuesOf(column(name), facts))
-    .reduce((rows, set) => rows * Math.max(1, (pointsOf(set)?.length ?? Infinity) + Number(set.nullable)), 1) ??
-  Infinity;
+const possibleRows = ({ relation: { uniqueBy, facts }, on }: Factor): number => {
+  if (!uniqueBy) return Infinity;
+  const freeColumns = uniqueBy.filter((name) => !on.some(({ right }) => right === name));
+  let rows = 1;
+  for (const name of freeColumns) {
+    const set = valuesOf(column(name), facts);
+    const valueCount = (pointsOf(set)?.length ?? Infinity) + Number(set.nullable);
+    rows *= Math.max(1, valueCount);
+  }
+  return rows;
+};
 
 const isUniqueOn = ({ uniqueBy }: PersonRelation, { on }: Factor): boolean =>
   uniqueBy?.every((name) => on.some(({ left }) => left === name)) ?? false;
@@ -119,58 +139,81 @@ interface Limited {
 const limitedProducts = new WeakMap<object, Limited>();
 export const isLimited = ({ operator }: PersonRelation): boolean => limitedProducts.has(operator);
 
+/** A relation, and its column with a count or a row number. */
+interface Counted {
+  readonly relation: PersonRelation;
+  readonly value: Expression;
+}
+
 /** Adds a column that numbers or counts a person's rows with equal keys. */
-const overEqualKeys = (rows: PersonRelation, fn: 'rowNumber' | 'count', partition: readonly Expression[]) => {
+const overEqualKeys = (rows: PersonRelation, fn: 'rowNumber' | 'count', partition: readonly Expression[]): Counted => {
   const frame = { start: null, end: null, peers: false };
   const { relation, columns } = windowed(rows, { partition, order: [] }, [{ fn, frame }], undefined);
   return { relation, value: columns[0]! };
 };
 
 /** The sides and keys of a product, in a form whose pairs have a public bound. */
-const bounded = (rows: PersonRelation, factor: Factor) => {
+interface BoundedSides {
+  readonly left: PersonRelation;
+  readonly right: PersonRelation;
+  readonly on: Factor['on'];
+  readonly limit?: number;
+  /** Whether the limit may leave pairs out. */
+  readonly cuts?: boolean;
+}
+
+/** Only the first left row with a key finds partners, so no right row is paired twice. */
+const withEnforcedKey = (
+  rows: PersonRelation,
+  { relation: right, on }: Factor,
+  key: readonly string[],
+): BoundedSides => {
+  const { relation: left, value: rowNumber } = overEqualKeys(rows, 'rowNumber', key.map(column));
+  const first = { name: `_first${left.depth}_${right.depth}`, value: integer(1) };
+  const columns = [...right.columns.map((name) => ({ name, value: column(name) })), first];
+  const rowNumberIsOne = { left: columnsIn(rowNumber)[0]!, right: first.name };
+  return { left, right: project(right, columns), on: [...on, rowNumberIsOne] };
+};
+
+const withLimit = (rows: PersonRelation, factor: Factor, mostPartners: number): BoundedSides => {
   const { relation: right, on, computed } = factor;
-  if (isUniqueOn(rows, factor)) return { left: leftSide(rows, factor), right, on };
-  const isToOne = keyAmong(right, rightKeys(factor)) !== undefined;
-  const key = keyAmong(rows, sideOf('left', on).map(column));
-  if (key && !isToOne) {
-    // Only the first row with a key finds partners, so no right row is paired twice.
-    const { relation: left, value } = overEqualKeys(rows, 'rowNumber', key.map(column));
-    const first = { name: `_first${left.depth}_${right.depth}`, value: integer(1) };
-    const columns = [...right.columns.map((name) => ({ name, value: column(name) })), first];
-    return { left, right: project(right, columns), on: [...on, { left: columnsIn(value)[0]!, right: first.name }] };
-  }
   const values = computed.map((one) => one.left);
   const { relation: left, names } = withColumns(rows, values);
-  const most = isToOne ? 1 : possibleRows(factor);
-  const limit = Math.min(most, firstScan(right).events ?? DEFAULT_PAIRED_ROWS);
-  return {
-    left,
-    right,
-    on: [...on, ...computed.map((one, i) => ({ ...one, left: names[i]! }))],
-    limit,
-    cuts: limit < most,
-  };
+  const computedKeys = computed.map((one, i) => ({ ...one, left: names[i]! }));
+  const limit = Math.min(mostPartners, firstScan(right).events ?? DEFAULT_PAIRED_ROWS);
+  return { left, right, on: [...on, ...computedKeys], limit, cuts: limit < mostPartners };
+};
+
+const boundedSides = (rows: PersonRelation, factor: Factor): BoundedSides => {
+  const { relation: right, on } = factor;
+  if (isUniqueOn(rows, factor)) return { left: leftSide(rows, factor), right, on };
+  if (keyAmong(right, rightKeys(factor))) return withLimit(rows, factor, 1);
+  const leftKey = keyAmong(rows, sideOf('left', on).map(column));
+  if (leftKey) return withEnforcedKey(rows, factor, leftKey);
+  return withLimit(rows, factor, possibleRows(factor));
 };
 
 /** Every pair. With `paired`, each row of `rows` stands once more, beside NULLs. */
 export const product = (rows: PersonRelation, factor: Factor, paired?: string): PersonRelation => {
-  const { left, right, on, limit, cuts } = bounded(rows, factor);
+  const { left, right, on, limit, cuts } = boundedSides(rows, factor);
   const operator = {
     op: 'product' as const,
     on: on.filter((key) => !isSubjectKey(left, key.left)),
     ...(limit !== undefined && { limit }),
     ...(paired !== undefined && { paired }),
   };
-  if (cuts) limitedProducts.set(operator, { left, factor, limit });
-  const flag = paired === undefined ? [] : [paired];
-  const brought = [...right.facts].map(
-    ([key, set]) => [key, { ...set, nullable: set.nullable || flag.length > 0 }] as const,
+  if (cuts) limitedProducts.set(operator, { left, factor, limit: limit! });
+  const isOuter = paired !== undefined;
+  const flags = isOuter ? [paired] : [];
+  const flagFacts = factsOf(flags.map((name) => [name, anyOf('boolean', false)]));
+  const rightFacts = [...right.facts].map(
+    ([key, set]) => [key, { ...set, nullable: set.nullable || isOuter }] as const,
   );
   return {
     operator: withOrigin(operator, factor.location),
     inputs: [left, right],
-    columns: [...left.columns, ...right.columns, ...flag],
-    facts: new Map([...left.facts, ...brought, ...factsOf(flag.map((name) => [name, anyOf('boolean', false)]))]),
+    columns: [...left.columns, ...right.columns, ...flags],
+    facts: new Map([...left.facts, ...rightFacts, ...flagFacts]),
     fixed: left.fixed,
     depth: Math.max(left.depth, right.depth) + 1,
   };
@@ -178,6 +221,33 @@ export const product = (rows: PersonRelation, factor: Factor, paired?: string): 
 
 export const conjunctsOf = (condition: Expression): Expression[] =>
   condition.op === 'and' ? condition.args.flatMap(conjunctsOf) : [condition];
+
+/** Aggregates the pairs that meet the condition. Each left row looks its group up. */
+const joinAggregatedPairs = (
+  left: PersonRelation,
+  factor: Factor,
+  condition: Expression,
+  aggregates: readonly Aggregate[],
+): Joined => {
+  const { relation: right, on, location } = factor;
+  const expressions = [condition, ...aggregates.flatMap(({ value = TRUE, filter: where = TRUE }) => [value, where])];
+  const leftColumnsRead = expressions.flatMap(columnsIn).filter((name) => left.columns.includes(name));
+  const readsLeft = leftColumnsRead.length > 0;
+  const isLeftUnique = isUniqueOn(left, factor);
+  const keys = [...new Set([...sideOf('left', on), ...(isLeftUnique ? [] : leftColumnsRead)])];
+
+  let groups: PersonRelation;
+  if (!readsLeft && on.length === keys.length) {
+    // The right side alone decides the outcome, so no product is needed.
+    groups = aggregate(filter(right, condition), sideOf('right', on).map(column), aggregates, location).relation;
+  } else {
+    const distinctLeft = isLeftUnique ? left : aggregate(left, keys.map(column), [], location).relation;
+    const pairs = filter(product(distinctLeft, factor), condition);
+    groups = aggregate(pairs, keys.map(column), aggregates, location).relation;
+  }
+  const carried = aggregates.map(({ name }) => column(name));
+  return join('left', left, groups, keys.map(column), carried, readsLeft);
+};
 
 /**
  * For each row of `left`, finds whether a pair meets the condition, and aggregates those that do.
@@ -192,26 +262,16 @@ export const withMatches = (
 ): { relation: PersonRelation; found: Expression; results: readonly Expression[] } => {
   const isLeft = (name: string): boolean => left.columns.includes(name);
   const conjuncts = conjunctsOf(condition);
-  const ofLeft = conjuncts.filter((one) => columnsIn(one).every(isLeft));
-  const ofPairs = and(...conjuncts.filter((one) => !ofLeft.includes(one)));
-  const computed = [ofPairs, ...aggregates.flatMap(({ value = TRUE, filter: where = TRUE }) => [value, where])];
-  const read = computed.flatMap(columnsIn).filter(isLeft);
-  const keys = [...new Set([...sideOf('left', factor.on), ...(isUniqueOn(left, factor) ? [] : read)])];
-  const groupsOf = (): PersonRelation => {
-    const { relation, on, location } = factor;
-    if (read.length === 0 && on.length === keys.length)
-      return aggregate(filter(relation, ofPairs), sideOf('right', on).map(column), aggregates, location).relation;
-    const rows = isUniqueOn(left, factor) ? left : aggregate(left, keys.map(column), [], location).relation;
-    return aggregate(filter(product(rows, factor), ofPairs), keys.map(column), aggregates, location).relation;
-  };
-  const carried = aggregates.map(({ name }) => column(name));
-  const joined = join('left', left, groupsOf(), keys.map(column), carried, read.length > 0);
-  const applies = ofLeft.filter((one) => !isTrue(one)).map((one) => call('same', one, TRUE));
-  return { relation: joined.relation, found: and(joined.matched, ...applies), results: joined.carried };
+  const leftConditions = conjuncts.filter((one) => columnsIn(one).every(isLeft));
+  const pairCondition = and(...conjuncts.filter((one) => !leftConditions.includes(one)));
+  const { relation, matched, carried } = joinAggregatedPairs(left, factor, pairCondition, aggregates);
+  // Comparing with TRUE keeps `found` from being NULL.
+  const leftTests = leftConditions.filter((one) => !isTrue(one)).map((one) => call('same', one, TRUE));
+  return { relation, found: and(matched, ...leftTests), results: carried };
 };
 
 /** LEFT JOIN by the condition. `matched` is false where a row has NULLs for want of a match. */
-export const leftProduct = (left: PersonRelation, factor: Factor, condition: Expression) => {
+export const leftProduct = (left: PersonRelation, factor: Factor, condition: Expression): Omit<Joined, 'carried'> => {
   const { relation, found } = withMatches(leftSide(left, factor), factor, condition, []);
   const paired = `_paired${relation.depth}`;
   const matched = column(paired);
@@ -234,28 +294,34 @@ export interface Overflow extends EventCut {
 }
 
 /** A value that is no key may be computed, and an aggregate can't group by that. */
-const countedBy = (rows: PersonRelation, keys: readonly Expression[]) =>
-  keys.every((key) => valuesOf(key, rows.facts).type === 'key')
-    ? { ...aggregate(rows, keys, [{ name: '_rows', fn: 'count' }], undefined), value: column('_rows') }
-    : overEqualKeys(rows, 'count', keys);
+const countedBy = (rows: PersonRelation, keys: readonly Expression[]): Counted => {
+  if (keys.some((key) => valuesOf(key, rows.facts).type !== 'key')) return overEqualKeys(rows, 'count', keys);
+  const { relation } = aggregate(rows, keys, [{ name: '_rows', fn: 'count' }], undefined);
+  return { relation, value: column('_rows') };
+};
+
+const overflowOf = ({ left, factor, limit }: Limited): Overflow => {
+  const keys = rightKeys(factor);
+  const counted = countedBy(factor.relation, keys);
+  const exceedsLimit = and(call('gt', counted.value, integer(limit)), ...keys.map(isNotNull));
+  const subjectsAbove = subjectsIn(filter(counted.relation, exceedsLimit));
+  const { operator } = firstScan(factor.relation);
+  const table = operator.op === 'scan' ? operator.table : undefined;
+  return {
+    relation: join('inner', subjectsAbove, subjectsIn(left), [], []).relation,
+    domain: table || 'the joined rows',
+    most: mostRows(factor.relation),
+    rows: factor.relation,
+    limit,
+  };
+};
 
 /** The overflow of each product under the relation. */
 export const overflowsIn = (relation: PersonRelation): Overflow[] => {
   const limited = relationsIn([relation]).flatMap(({ operator }) => limitedProducts.get(operator) ?? []);
   // A left join pairs one factor twice.
-  return [...new Map(limited.map((one) => [one.factor, one])).values()].map(({ left, factor, limit }) => {
-    const keys = rightKeys(factor);
-    const { relation: counted, value } = countedBy(factor.relation, keys);
-    const above = subjectsIn(filter(counted, and(call('gt', value, integer(limit)), ...keys.map(isNotNull))));
-    const { operator } = firstScan(factor.relation);
-    return {
-      relation: join('inner', above, subjectsIn(left), [], []).relation,
-      domain: (operator.op === 'scan' && operator.table) || 'the joined rows',
-      most: mostRows(factor.relation),
-      rows: factor.relation,
-      limit,
-    };
-  });
+  const byFactor = new Map(limited.map((one) => [one.factor, one]));
+  return [...byFactor.values()].map(overflowOf);
 };
 
 /** The subjects who are in any of the overflows. */

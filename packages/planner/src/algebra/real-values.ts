@@ -5,31 +5,44 @@ import { anyOf, type ValueSet } from './value-set.ts';
 /** No column has a larger number, and no decimal is closer to zero. */
 const LARGEST = 1e19;
 const SMALLEST = 1e-9;
+const LARGEST_IN_PLAN = 1e18;
+
+/** A bound this close to a whole number counts as whole. */
+const WHOLE_TOLERANCE = 1e-13;
+const EXACT_WHOLES_BELOW = 1e9;
+const RELATIVE_MARGIN = 1e-11;
+const RELATIVE_MARGIN_IN_MILLIONTHS = 1e-5;
+const MILLION = 1e6;
 
 /**
  * Moves a bound outward: down for `direction` -1, and up for 1. The executor gives a small whole
  * result exactly, so such a bound adds no cell.
  */
-const widened = (bound: number, direction: number): number => {
+const widened = (bound: number, direction: -1 | 1): number => {
   const whole = Math.round(bound);
-  if (Math.abs(bound - whole) < 1e-13)
-    return Math.abs(whole) < 1e9 ? whole : whole + direction * Math.abs(whole) * 1e-11;
-  return Math.round(bound * 1e6 + direction * (1 + Math.abs(bound) * 1e-5)) / 1e6;
+  if (Math.abs(bound - whole) < WHOLE_TOLERANCE) {
+    if (Math.abs(whole) < EXACT_WHOLES_BELOW) return whole;
+    return whole + direction * Math.abs(whole) * RELATIVE_MARGIN;
+  }
+  // The bound is rounded to millionths, and one more of them makes up for that.
+  const marginInMillionths = 1 + Math.abs(bound) * RELATIVE_MARGIN_IN_MILLIONTHS;
+  return Math.round(bound * MILLION + direction * marginInMillionths) / MILLION;
 };
 
 /** The interval around these results. From 10^18, a plan's largest number, it has no upper end. */
 const spanning = (results: readonly number[], nullable: boolean): ValueSet => {
   if (results.some(Number.isNaN)) return anyOf('decimal', true);
-  const low = Math.min(...results, 1e18);
+  const low = Math.min(...results, LARGEST_IN_PLAN);
   const high = Math.max(...results);
   return {
     type: 'decimal',
     nullable,
     low: Math.max(widened(low, -1), low >= 0 ? 0 : -Infinity),
-    high: high >= 1e18 ? Infinity : widened(high, 1),
+    high: high >= LARGEST_IN_PLAN ? Infinity : widened(high, 1),
   };
 };
 
+/** The set's bounds, moved to where a logarithm is finite. */
 const positiveEnds = ({ type, low, high }: ValueSet): readonly number[] => {
   const least = type === 'integer' ? 1 : SMALLEST;
   return [low, high].map((end) => Math.min(Math.max(end, least), LARGEST));

@@ -1,4 +1,11 @@
-/** The relations of the person's part as a tree, each with what is known about its rows. */
+/**
+ * The relations of the person's part as a tree, each with what is known about its rows. The
+ * person's part of a statement is all that is computed from one person's rows, before sums across
+ * people. So every aggregate here also groups by the subject, and every join also matches on it.
+ *
+ * "In a join" means a join across Vaults. There, each Vault's slices send partial aggregates to a
+ * joiner, which matches people by an identifier.
+ */
 import type { Aggregate, Expression, JoinerRelation, Relation, Table } from '@scs/protocol/sql';
 import { assuming, valuesOf, type Facts } from './facts.ts';
 import { anyOf, listOf, ofColumn, pointsOf, within, type ValueSet } from './value-set.ts';
@@ -108,20 +115,25 @@ const mergesValues = ({ attribute: { derivation } }: Table['columns'][number]): 
   ['bucket', 'boolean', 'threshold', 'hash'].includes(derivation.kind) ||
   (derivation.kind === 'values' && derivation.otherwise !== undefined);
 
+/** `uniqueBy` for a table with one row for each subject. */
+const uniqueBySubject = (use: TableUse | undefined): string[] | undefined => {
+  if (!use) return [];
+  // Several subjects may share an identifier.
+  return use.hasSubject ? [SUBJECT] : undefined;
+};
+
 export const scan = ({ name: table, columns, onePerSubject, maxRows, key }: Table, use?: TableUse): PersonRelation => {
-  const subject = use?.hasSubject ? [SUBJECT] : [];
-  const names = [...columns.map(({ name }) => name), ...(use ? [VAULT] : []), ...subject];
+  const sets = columns.map((one): [name: string, set: ValueSet] => [one.name, ofColumn(one)]);
+  if (use) sets.push([VAULT, use.vaults ? listOf('text', use.vaults, false) : anyOf('text', false)]);
+  if (use?.hasSubject) sets.push([SUBJECT, anyOf('key', false)]);
+  const names = sets.map(([name]) => name);
   const isKeyMerged = columns.some((one) => key?.includes(one.name) && mergesValues(one));
-  const sets = columns.map((one) => [one.name, ofColumn(one)] as const);
-  const vaults = use ? [[VAULT, use.vaults ? listOf('text', use.vaults, false) : anyOf('text', false)] as const] : [];
-  const facts = factsOf([...sets, ...vaults, ...subject.map((name) => [name, anyOf('key', false)] as const)]);
   return {
     operator: { op: 'scan', table, columns: names },
     inputs: [],
     columns: names,
-    facts,
-    // Several subjects may share an identifier.
-    uniqueBy: onePerSubject && (!use || use.hasSubject) ? subject : undefined,
+    facts: factsOf(sets),
+    uniqueBy: onePerSubject ? uniqueBySubject(use) : undefined,
     key: isKeyMerged ? undefined : key?.filter((name) => name !== 'subject'),
     maxRows: onePerSubject ? 1 : maxRows,
     places: new Map(columns.map(({ name, places }) => [name, places])),
@@ -132,16 +144,22 @@ export const scan = ({ name: table, columns, onePerSubject, maxRows, key }: Tabl
   };
 };
 
-export const filter = (input: PersonRelation, where: Expression): PersonRelation =>
-  isTrue(where)
-    ? input
-    : {
-        ...input,
-        operator: { op: 'filter', where },
-        inputs: [input],
-        facts: assuming(input.facts, where),
-        depth: input.depth + 1,
-      };
+export const filter = (input: PersonRelation, where: Expression): PersonRelation => {
+  if (isTrue(where)) return input;
+  return {
+    ...input,
+    operator: { op: 'filter', where },
+    inputs: [input],
+    facts: assuming(input.facts, where),
+    depth: input.depth + 1,
+  };
+};
+
+/** The names of the columns that are computed from fixed columns alone. */
+const fixedAmong = (columns: readonly NamedExpression[], fixed: ReadonlySet<string>): Set<string> => {
+  const isFixed = ({ value }: NamedExpression): boolean => columnsIn(value).every((name) => fixed.has(name));
+  return new Set(columns.filter(isFixed).map(({ name }) => name));
+};
 
 export const project = (input: PersonRelation, columns: readonly NamedExpression[]): PersonRelation => {
   const renamed = input.uniqueBy?.map(
@@ -153,11 +171,7 @@ export const project = (input: PersonRelation, columns: readonly NamedExpression
     columns: columns.map(({ name }) => name),
     facts: factsOf(columns.map(({ name, value }) => [name, valuesOf(value, input.facts)])),
     uniqueBy: renamed?.every((name) => name !== undefined) ? renamed : undefined,
-    fixed:
-      input.fixed &&
-      new Set(
-        columns.filter(({ value }) => columnsIn(value).every((name) => input.fixed!.has(name))).map(({ name }) => name),
-      ),
+    fixed: input.fixed && fixedAmong(columns, input.fixed),
     depth: input.depth + 1,
   };
 };
@@ -178,17 +192,17 @@ export const withColumns = (
   return { relation: { ...relation, facts: new Map([...input.facts, ...relation.facts]) }, names };
 };
 
+/** The values of a sum of any number of terms. It has a bound only where all have one sign. */
+export const sumValues = ({ type, low, high }: ValueSet, nullable: boolean): ValueSet =>
+  within(anyOf(type, nullable), low >= 0 ? low : -Infinity, high <= 0 ? high : Infinity);
+
 const aggregateValues = ({ fn, value, filter: where }: Aggregate, facts: Facts): ValueSet => {
   const set = valuesOf(value ?? TRUE, where ? assuming(facts, where) : facts);
   const mayBeEmpty = set.nullable || where !== undefined;
   if (fn === 'min' || fn === 'max') return { ...set, nullable: mayBeEmpty };
-  if (fn === 'sum')
-    return within(anyOf(set.type, mayBeEmpty), set.low >= 0 ? set.low : -Infinity, set.high <= 0 ? set.high : Infinity);
-  return within(
-    anyOf('integer', false),
-    mayBeEmpty ? 0 : 1,
-    (fn === 'countDistinct' ? pointsOf(set)?.length : undefined) ?? Infinity,
-  );
+  if (fn === 'sum') return sumValues(set, mayBeEmpty);
+  const distinctCount = fn === 'countDistinct' ? pointsOf(set)?.length : undefined;
+  return within(anyOf('integer', false), mayBeEmpty ? 0 : 1, distinctCount ?? Infinity);
 };
 
 /** GROUP BY subject and the keys. `keys` of the result names them in the same order. */
@@ -259,6 +273,17 @@ const asKeyOf = (type: ValueSet['type'], value: Expression, { facts }: PersonRel
   return call('case', call('eq', whole, value), whole, constant(type, null));
 };
 
+/** The right side of a join at this depth, under names that the left side can't have. */
+const renamedForJoin = (right: PersonRelation, values: readonly Expression[], depth: number): PersonRelation => {
+  const columns = values.map((value, i) => ({ name: `_join${depth}_${i}`, value }));
+  return project(right, columns);
+};
+
+/** The right side lies one deeper, because it is renamed first. */
+const joinDepth = (left: PersonRelation, right: PersonRelation): number => Math.max(left.depth, right.depth + 1) + 1;
+
+const flagFacts = (name: string): Facts => factsOf([[name, anyOf('boolean', false)]]);
+
 /**
  * Joins on the subject and on `keys`, which has an expression of the left side for each column of
  * `right.uniqueBy`. The expressions `carried` of the right side become columns of the result. With
@@ -273,31 +298,30 @@ export const join = (
   orNull = false,
 ): Joined => {
   const right = regrouped(unique);
-  const { relation: keyed, names } = withColumns(
-    left,
-    keys.map((key, i) => asKeyOf(valuesOf(column(right.uniqueBy![i]!), right.facts).type, key, left)),
-  );
-  const depth = Math.max(keyed.depth, right.depth + 1) + 1;
-  const columns = [...right.uniqueBy!.map(column), ...carried].map((value, i) => ({
-    name: `_join${depth}_${i}`,
-    value,
-  }));
-  const renamed = project(right, columns);
+  const rightKeys = right.uniqueBy!.map(column);
+  const leftKeys = keys.map((key, i) => asKeyOf(valuesOf(rightKeys[i]!, right.facts).type, key, left));
+  const { relation: keyed, names } = withColumns(left, leftKeys);
+  const depth = joinDepth(keyed, right);
+  const renamed = renamedForJoin(right, [...rightKeys, ...carried], depth);
+
   const matched = `_matched${depth}`;
+  const addedColumns = [...renamed.columns, matched];
+  // Without keys, all rows of a person meet the same right row.
+  const addedFixed = keys.length === 0 ? addedColumns : [];
   const rightFacts = [...renamed.facts].map(
     ([key, set]) => [key, { ...set, nullable: set.nullable || kind === 'left' }] as const,
   );
   const relation: PersonRelation = {
     operator: {
       op: 'join',
-      on: names.map((name, i) => ({ left: name, right: columns[i]!.name, ...(orNull && { orNull }) })),
+      on: names.map((name, i) => ({ left: name, right: renamed.columns[i]!, ...(orNull && { orNull }) })),
       matched,
     },
     inputs: [keyed, renamed],
-    columns: [...keyed.columns, ...renamed.columns, matched],
-    facts: new Map([...keyed.facts, ...rightFacts, ...factsOf([[matched, anyOf('boolean', false)]])]),
+    columns: [...keyed.columns, ...addedColumns],
+    facts: new Map([...keyed.facts, ...rightFacts, ...flagFacts(matched)]),
     uniqueBy: keyed.uniqueBy,
-    fixed: keyed.fixed && new Set([...keyed.fixed, ...(keys.length === 0 ? [...renamed.columns, matched] : [])]),
+    fixed: keyed.fixed && new Set([...keyed.fixed, ...addedFixed]),
     depth,
   };
   return {
@@ -308,13 +332,17 @@ export const join = (
 };
 
 /** Joins each side, which has one row at most for a subject. Keeps the subjects that any has. */
-export const joinAny = (everybody: PersonRelation, sides: readonly Pick<Joined, 'relation' | 'carried'>[]) => {
+export const joinAny = (
+  everybody: PersonRelation,
+  sides: readonly Pick<Joined, 'relation' | 'carried'>[],
+): { relation: PersonRelation; joins: Joined[] } => {
   let relation = everybody;
-  const joins = sides.map((side) => {
+  const joins: Joined[] = [];
+  for (const side of sides) {
     const joined = join('left', relation, side.relation, [], side.carried);
     relation = joined.relation;
-    return joined;
-  });
+    joins.push(joined);
+  }
   return { relation: filter(relation, or(...joins.map(({ matched }) => matched))), joins };
 };
 
@@ -324,27 +352,34 @@ export const carriedValue = (value: Value, expression: Expression, matched: Expr
   return { ...value, expression: and(matched, value.expression === TRUE ? TRUE : expression) };
 };
 
-/**
- * In a join, pairs each row of `left` with each of the same person in `right`. The expressions
- * `values` of the right side become the columns `carried`. `all` has every pair, so that a
- * condition can be translated over it, and `where` gives the join by that condition.
- */
-export const pairedWith = (left: PersonRelation, right: PersonRelation, values: readonly Expression[]) => {
-  const depth = Math.max(left.depth, right.depth + 1) + 1;
-  const renamed = project(
-    right,
-    values.map((value, i) => ({ name: `_join${depth}_${i}`, value })),
-  );
+interface Pairs {
+  /** Every pair, so that a condition can be translated over it. */
+  readonly all: PersonRelation;
+  /** Gives the join by that condition. With `required`, rows without a match are left out. */
+  readonly where: (
+    kind: Pairing['kind'],
+    on: Expression,
+    order: readonly Ordering[],
+    required?: boolean,
+  ) => Omit<Joined, 'carried'>;
+  /** The columns that hold the right side's `values`, in the same order. */
+  readonly carried: Expression[];
+}
+
+/** In a join, pairs each row of `left` with each of the same person in `right`. */
+export const pairedWith = (left: PersonRelation, right: PersonRelation, values: readonly Expression[]): Pairs => {
+  const depth = joinDepth(left, right);
+  const renamed = renamedForJoin(right, values, depth);
   const matched = `_matched${depth}`;
   const all: PersonRelation = {
     operator: { op: 'pairing', kind: 'inner', on: TRUE, order: [], matched },
     inputs: [left, renamed],
     columns: [...left.columns, ...renamed.columns, matched],
-    facts: new Map([...left.facts, ...renamed.facts, ...factsOf([[matched, anyOf('boolean', false)]])]),
+    facts: new Map([...left.facts, ...renamed.facts, ...flagFacts(matched)]),
     fixed: left.fixed,
     depth,
   };
-  const where = (kind: Pairing['kind'], on: Expression, order: readonly Ordering[], required = kind === 'inner') => {
+  const where: Pairs['where'] = (kind, on, order, required = kind === 'inner') => {
     const matching = assuming(all.facts, on);
     const optional = [...renamed.facts.keys()].map((key) => [key, { ...matching.get(key)!, nullable: true }] as const);
     const relation: PersonRelation = {

@@ -1,6 +1,8 @@
 /**
  * Finds the most that a person can add who keeps to the tables' row limits. Some exceed those,
  * so nothing here may change a plan's rows or cells. It only serves bounds and intervals.
+ *
+ * For example, with at most 20 rows a person and spend in [0, 50], sum(spend) lies in [0, 1000].
  */
 import type { Aggregate, Contribution } from '@scs/protocol/sql';
 import { isDoubled } from './copies.ts';
@@ -10,52 +12,58 @@ import { within, type ValueSet } from './value-set.ts';
 import { column, keyOf, TRUE } from './value.ts';
 
 /** A person's most rows in a relation, and the facts that hold within the row limits. */
-interface Limited {
+interface Limits {
   readonly rows: number;
   readonly facts: Facts;
 }
 
 type Ends = Pick<ValueSet, 'low' | 'high'>;
 
-const aggregated = ({ fn, value = TRUE, filter = TRUE }: Omit<Aggregate, 'name'>, { rows, facts }: Limited): Ends => {
+const aggregateEnds = ({ fn, value = TRUE, filter = TRUE }: Omit<Aggregate, 'name'>, { rows, facts }: Limits): Ends => {
   if (fn === 'count' || fn === 'countDistinct') return { low: 0, high: rows };
   const { low, high } = valuesOf(value, assuming(facts, filter));
-  if (low > high) return { low: -Infinity, high: Infinity };
-  return fn === 'sum' ? { low: low < 0 ? rows * low : 0, high: high > 0 ? rows * high : 0 } : { low, high };
+  const hasNoValue = low > high;
+  if (hasNoValue) return { low: -Infinity, high: Infinity };
+  if (fn !== 'sum') return { low, high };
+  return { low: low < 0 ? rows * low : 0, high: high > 0 ? rows * high : 0 };
 };
 
-const rowsOf = (relation: PersonRelation, [left, right]: readonly Limited[]): number => {
+const rowsOf = (relation: PersonRelation, [left, right]: readonly Limits[]): number => {
   const { operator } = relation;
   if (isPerPerson(relation)) return 1;
   if (!left) return relation.maxRows ?? Infinity;
   if (operator.op === 'pairing' && operator.kind !== 'first') return left.rows * right!.rows;
   if (operator.op !== 'product') return left.rows;
   if (isDoubled(relation)) return 2 * left.rows;
-  // A product without a limit pairs no right row twice.
-  if (operator.limit === undefined) return right!.rows + (operator.paired === undefined ? 0 : left.rows - 1);
-  return left.rows * Math.min(operator.limit, right!.rows);
+  if (operator.limit !== undefined) return left.rows * Math.min(operator.limit, right!.rows);
+  // A product without a limit pairs no right row twice. At worst, one left row takes them all.
+  const unmatchedRows = operator.paired === undefined ? 0 : left.rows - 1;
+  return right!.rows + unmatchedRows;
 };
 
-const endsOf = ({ operator }: PersonRelation, name: string, inputs: readonly Limited[]): Ends | undefined => {
+const columnEnds = ({ operator }: PersonRelation, name: string, inputs: readonly Limits[]): Ends | undefined => {
   if (operator.op === 'project')
     return valuesOf(operator.columns.find((one) => one.name === name)!.value, inputs[0]!.facts);
-  const result = operator.op === 'aggregate' && operator.aggregates.find((one) => one.name === name);
-  return result
-    ? aggregated(result, inputs[0]!)
-    : inputs.map(({ facts }) => facts.get(keyOf(column(name)))).find(Boolean);
+  if (operator.op === 'aggregate') {
+    const aggregate = operator.aggregates.find((one) => one.name === name);
+    if (aggregate) return aggregateEnds(aggregate, inputs[0]!);
+  }
+  const key = keyOf(column(name));
+  return inputs.find(({ facts }) => facts.has(key))?.facts.get(key);
 };
 
-const cache = new WeakMap<PersonRelation, Limited>();
+const cache = new WeakMap<PersonRelation, Limits>();
 
-const limited = (relation: PersonRelation): Limited => {
+const limitsOf = (relation: PersonRelation): Limits => {
   const earlier = cache.get(relation);
   if (earlier) return earlier;
-  const inputs = relation.inputs.map(limited);
+  const inputs = relation.inputs.map(limitsOf);
   const facts = new Map(relation.facts);
   for (const name of relation.columns) {
     const set = valuesOf(column(name), facts);
-    const ends = (set.type === 'integer' || set.type === 'decimal') && endsOf(relation, name, inputs);
-    // A statement may ask for the very people beyond the limit.
+    if (set.type !== 'integer' && set.type !== 'decimal') continue;
+    const ends = columnEnds(relation, name, inputs);
+    // A statement may ask for the very people beyond the limit. Then the two ranges don't overlap.
     if (ends && ends.low <= set.high && set.low <= ends.high)
       facts.set(keyOf(column(name)), within(set, ends.low, ends.high));
   }
@@ -65,13 +73,14 @@ const limited = (relation: PersonRelation): Limited => {
 };
 
 /** The most rows of a person in one Vault. Infinite if the tables declare no limit. */
-export const mostRows = (relation: PersonRelation): number => limited(relation).rows;
+export const mostRows = (relation: PersonRelation): number => limitsOf(relation).rows;
 
 /** The largest norm of one person's contribution, within the row limits. */
 export const largestNorm = (of: Contribution, relation: PersonRelation): number => {
-  const input = limited(relation);
+  const input = limitsOf(relation);
+  // A person adds 1 to as many cells as they have rows, at most.
   if (of.fn === 'people') return Math.sqrt(input.rows);
   if (of.fn !== 'sum') return input.rows;
-  const { low, high } = aggregated(of, input);
+  const { low, high } = aggregateEnds(of, input);
   return Math.max(-low, high);
 };

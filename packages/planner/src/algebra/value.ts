@@ -65,9 +65,8 @@ export const widerType = (a: SqlType, b: SqlType): SqlType | undefined => {
   if (a === b || b === 'unknown') return a;
   if (a === 'unknown') return b;
   const families: readonly (readonly SqlType[])[] = [NUMBER_TYPES, [...DAY_TYPES, INSTANT], ['interval', DURATION]];
-  return families
-    .find((family) => family.includes(a) && family.includes(b))
-    ?.findLast((type) => type === a || type === b);
+  const sharedFamily = families.find((family) => family.includes(a) && family.includes(b));
+  return sharedFamily?.findLast((type) => type === a || type === b);
 };
 
 export const column = (name: string): Expression => ({ op: 'column', name });
@@ -115,26 +114,40 @@ export const decimalText = (value: number): string =>
     .replace(/\.?0+$/, '')
     .replace(/^-0$/, '0');
 
-/** Reads a value in PostgreSQL's text format. */
-export const literal = (text: string | null, type: SqlType, at: object): Value => {
-  const typed = (value: Constant, as = planType(type)): Value => ({ expression: constant(as, value), type });
-  if (text === null) return typed(type === 'subject' ? false : null);
-  if (type === 'boolean') return typed(text === 't');
-  if (isDay(type) || type === INSTANT) {
-    const [, day, time = '00:00:00'] = /^(\d{4}-\d\d-\d\d)(?: ([\d:.]+)(?:\+00)?)?$/.exec(text) ?? [];
-    if (day === undefined)
-      throw new Refusal('SqlUnsupported', `Tables hold the years 1 to 9999, and ${text} is in none. Write a DATE.`, at);
-    if (type !== INSTANT && time === '00:00:00') return typed(day);
-    return { expression: constant('timestamp', `${day} ${time}`), type: INSTANT, hasZone: type === 'timestamptz' };
-  }
-  if (!isNumber(type)) {
-    if (text.length > 128) throw new Refusal('SqlTooLarge', 'A text has at most 128 characters here. Shorten it.', at);
-    return typed(text);
-  }
+/** A day, optionally with a time and UTC's offset: 2017-01-02 10:30:00+00. */
+const DAY_AND_TIME = /^(\d{4}-\d\d-\d\d)(?: ([\d:.]+)(?:\+00)?)?$/;
+const MIDNIGHT = '00:00:00';
+const MAX_LITERAL_LENGTH = 128;
+
+const constantValue = (value: Constant, type: SqlType): Value => ({
+  expression: constant(planType(type), value),
+  type,
+});
+
+const timeLiteral = (text: string, type: SqlType, at: object): Value => {
+  const [, day, time = MIDNIGHT] = DAY_AND_TIME.exec(text) ?? [];
+  if (day === undefined)
+    throw new Refusal('SqlUnsupported', `Tables hold the years 1 to 9999, and ${text} is in none. Write a DATE.`, at);
+  if (type !== INSTANT && time === MIDNIGHT) return constantValue(day, type);
+  return { expression: constant('timestamp', `${day} ${time}`), type: INSTANT, hasZone: type === 'timestamptz' };
+};
+
+const numberLiteral = (text: string, type: SqlType, at: object): Value => {
   const digits = /^-?\d+$/.test(text) ? text : decimalText(Number(text));
   if (parseDecimal(digits) === undefined)
     throw new Refusal('SqlUnsupported', 'Write a number between -10^18 and 10^18.', at);
-  return typed(digits, digits.includes('.') ? 'decimal' : 'integer');
+  return { expression: constant(digits.includes('.') ? 'decimal' : 'integer', digits), type };
+};
+
+/** Reads a value in PostgreSQL's text format. */
+export const literal = (text: string | null, type: SqlType, at: object): Value => {
+  if (text === null) return constantValue(type === 'subject' ? false : null, type);
+  if (type === 'boolean') return constantValue(text === 't', type);
+  if (isDay(type) || type === INSTANT) return timeLiteral(text, type, at);
+  if (isNumber(type)) return numberLiteral(text, type, at);
+  if (text.length > MAX_LITERAL_LENGTH)
+    throw new Refusal('SqlTooLarge', `A text has at most ${MAX_LITERAL_LENGTH} characters here. Shorten it.`, at);
+  return constantValue(text, type);
 };
 
 export const operandsOf = (expression: Expression): readonly Expression[] => {
@@ -168,18 +181,17 @@ export const withOrigin = <T extends object>(part: T, location: number | undefin
   return part;
 };
 
-export const misusedIdentity = ({ type, source }: Value, at: object): Refusal =>
-  type === 'subject'
-    ? new Refusal(
-        'SqlNamesPerson',
-        'No statement can pick out or show a person: subject is only grouped by, joined on and counted. Describe the people by other columns, and use count(DISTINCT subject).',
-        at,
-      )
-    : new Refusal(
-        'SqlNamesPerson',
-        `${source?.name ?? 'subject'} belongs to one person, so it is only grouped by, joined on and counted. Use count(DISTINCT ${source?.name ?? 'subject'}), or group by it in a subquery.`,
-        at,
-      );
+export const misusedIdentity = ({ type, source }: Value, at: object): Refusal => {
+  if (type === 'subject')
+    return new Refusal(
+      'SqlNamesPerson',
+      'No statement can pick out or show a person: subject is only grouped by, joined on and counted. Describe the people by other columns, and use count(DISTINCT subject).',
+      at,
+    );
+  const name = source?.name ?? 'subject';
+  const message = `${name} belongs to one person, so it is only grouped by, joined on and counted. Use count(DISTINCT ${name}), or group by it in a subquery.`;
+  return new Refusal('SqlNamesPerson', message, at);
+};
 
 /** A constant as SQL, with its type. */
 export const quotedConstant = ({ expression, type }: Value): string => {

@@ -1,7 +1,7 @@
 /** The relation `window`, and what is known of its rows. */
 import type { Expression, WindowFunction } from '@scs/protocol/sql';
 import { valuesOf, type Facts } from './facts.ts';
-import { groupedBy, type Ordering, type PersonRelation } from './relation.ts';
+import { groupedBy, sumValues, type Ordering, type PersonRelation } from './relation.ts';
 import { anyOf, within, type ValueSet } from './value-set.ts';
 import { column, columnsIn, keyOf, withOrigin } from './value.ts';
 
@@ -12,11 +12,22 @@ export interface Sorting {
 }
 
 const resultValues = ({ fn, value, filter, frame: { start, end } }: WindowFunction, facts: Facts): ValueSet => {
-  if (fn === 'count' || !value) return within(anyOf('integer', false), fn === 'count' ? 0 : 1, Infinity);
+  if (fn === 'count') return within(anyOf('integer', false), 0, Infinity);
+  // Row numbers and ranks have no argument, and count from one.
+  if (!value) return within(anyOf('integer', false), 1, Infinity);
   const set = valuesOf(value, facts);
-  const nullable = set.nullable || filter !== undefined || (start ?? 0) > 0 || (end ?? 0) < 0;
-  if (fn !== 'sum') return { ...set, nullable };
-  return within(anyOf(set.type, nullable), set.low >= 0 ? set.low : -Infinity, set.high <= 0 ? set.high : Infinity);
+  const excludesOwnRow = (start ?? 0) > 0 || (end ?? 0) < 0;
+  const nullable = set.nullable || filter !== undefined || excludesOwnRow;
+  return fn === 'sum' ? sumValues(set, nullable) : { ...set, nullable };
+};
+
+/** Names each call's column. Equal calls get the same name, so that they are computed once. */
+const withNames = (calls: readonly Omit<WindowFunction, 'name'>[], depth: number): WindowFunction[] => {
+  const contents = calls.map((one) => JSON.stringify(one));
+  return calls.map((one, i) => {
+    const firstEqual = contents.indexOf(contents[i]!);
+    return { name: `_window${depth}_${firstEqual}`, ...one };
+  });
 };
 
 /** The input with a column for each function. `columns` has them in the same order. */
@@ -26,8 +37,7 @@ export const windowed = (
   calls: readonly Omit<WindowFunction, 'name'>[],
   location: number | undefined,
 ): { relation: PersonRelation; columns: Expression[] } => {
-  const contents = calls.map((one) => JSON.stringify(one));
-  const named = calls.map((one, i) => ({ name: `_window${input.depth}_${contents.indexOf(contents[i]!)}`, ...one }));
+  const named = withNames(calls, input.depth);
   const functions = [...new Map(named.map((one) => [one.name, one])).values()];
   const results = functions.map((one) => [keyOf(column(one.name)), resultValues(one, input.facts)] as const);
   const relation: PersonRelation = {
@@ -45,18 +55,14 @@ const KEEP_THEIR_ROWS = new Set(['filter', 'project', 'window', 'join']);
 
 /** The partition of a row number of which the conditions keep a single value. */
 const singledOutBy = (relation: PersonRelation): readonly string[] | undefined => {
-  const isSingle = ({ fn, name }: WindowFunction): boolean => {
+  const isPinnedRowNumber = ({ fn, name }: WindowFunction): boolean => {
     const set = fn === 'rowNumber' ? relation.facts.get(keyOf(column(name))) : undefined;
     return set !== undefined && set.low === set.high;
   };
   for (let below = relation; KEEP_THEIR_ROWS.has(below.operator.op); below = below.inputs[0]!) {
     const { operator } = below;
-    if (
-      operator.op === 'window' &&
-      operator.functions.some(isSingle) &&
-      operator.partition.every(({ op }) => op === 'column')
-    )
-      return operator.partition.flatMap(columnsIn);
+    if (operator.op !== 'window' || !operator.functions.some(isPinnedRowNumber)) continue;
+    if (operator.partition.every(({ op }) => op === 'column')) return operator.partition.flatMap(columnsIn);
   }
   return undefined;
 };

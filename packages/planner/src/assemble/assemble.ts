@@ -15,6 +15,9 @@
  *     people scaled down in sums (1), weight 60000
  *
  * The scan has lost six columns. The weights split the Task's budget among the sums.
+ *
+ * The plan of a join across Vaults has a side for each table, and a joiner. A side lists the
+ * partial aggregates that it sends as `carries`, and the joiner reads them as `carried` relations.
  */
 import { hash } from 'node:crypto';
 import {
@@ -34,8 +37,8 @@ import {
 } from '@scs/protocol/sql';
 import { withoutWeights } from '../formats/cell-weights.ts';
 import { asDeclared } from '../formats/centring.ts';
-import { narrowedTo, readerOf, RelationList } from './graph.ts';
-import type { RelationTree } from '../algebra/relation.ts';
+import { narrowedTo, readerOf, RelationList, type Reader } from './graph.ts';
+import type { PartialAggregate, RelationTree } from '../algebra/relation.ts';
 import { withConstantSubject } from '../algebra/tables-read.ts';
 import { columnsIn, origins, withOrigin } from '../algebra/value.ts';
 
@@ -60,7 +63,8 @@ export type Over = string | readonly string[] | JoinedDomains;
 
 export const isOverJoin = (over: Over): over is JoinedDomains => typeof over !== 'string' && 'identifier' in over;
 
-const tablesField = (tables: readonly string[] = []) => (tables.length > 0 ? { tables: [...tables] } : {});
+const tablesField = (tables: readonly string[] = []): { tables?: string[] } =>
+  tables.length > 0 ? { tables: [...tables] } : {};
 
 /**
  * Rewrites scans for a new `domain`. A scan names its table unless that is the plan's domain, which
@@ -102,7 +106,7 @@ const renumbered = (statements: readonly Statement[], indexOf: (former: number) 
     return withOrigin({ ...statement, ...inputs }, origins.get(statement));
   });
 
-const readersOf = (statements: readonly Statement[]) => [
+const readersOf = (statements: readonly Statement[]): Reader[] => [
   ...statements.map(readerOf),
   ...statements.flatMap((statement) => clippedOf(statement) ?? []).map(({ input }) => ({ input, reads: [] })),
 ];
@@ -136,67 +140,100 @@ const idleSide = (domain: string, tables: readonly string[] | undefined): SidePl
   carries: [{ input: 1, limit: 1 }],
 });
 
+/** A place where the joiner reads these columns of a side's partial aggregate. */
+interface CarryUse {
+  readonly side: SidePlan;
+  readonly carry: number;
+  readonly reads: ReadonlySet<string>;
+}
+
+/** The former indices of the carries that stay, in their new order. */
+const usedCarries = (uses: readonly CarryUse[]): number[] => [...new Set(uses.map(({ carry }) => carry))];
+
+const reducedSide = ({ domain, tables, relations, carries }: SidePlan, uses: readonly CarryUse[]): SidePlan => {
+  const readers = uses.map(({ carry, reads }) => ({ input: carries[carry]!.input, reads }));
+  const narrowed = narrowedTo(relations, readers);
+  const kept = usedCarries(uses).map((index) => carries[index]!);
+  return {
+    domain,
+    ...tablesField(tables),
+    relations: withScansFor(narrowed.relations, domain, domain),
+    carries: kept.map((carry) => ({ ...carry, input: narrowed.indexOf(carry.input) })),
+  };
+};
+
 /** Drops what no statement reads: first in the joiner, and then in each side. */
 const reducedJoin = (plan: JoinPlan, { domains: required, further }: Omit<JoinedDomains, 'identifier'>): JoinPlan => {
   const joiner = narrowedTo(plan.relations, readersOf(plan.statements));
-  const carried = joiner.relations.flatMap((relation, i) =>
-    relation.op === 'carried'
-      ? [{ ...relation, domain: plan.sides[relation.side]!.domain, reads: joiner.wanted[i]! }]
-      : [],
-  );
-  const domains = [...new Set([...required, ...carried.map(({ domain }) => domain)])].toSorted();
-  const carriesOf = (domain: string): number[] => [
-    ...new Set(carried.filter((one) => one.domain === domain).map(({ carry }) => carry)),
-  ];
-  const sides = domains.map((domain): SidePlan => {
-    const carriedBySide = carried.filter((one) => one.domain === domain);
-    if (carriedBySide.length === 0) return idleSide(domain, further?.get(domain));
-    const { tables, relations, carries } = plan.sides[carriedBySide[0]!.side]!;
-    const narrowed = narrowedTo(
-      relations,
-      carriedBySide.map(({ carry, reads }) => ({ input: carries[carry]!.input, reads })),
-    );
-    const kept = carriesOf(domain).map((carry) => ({
-      ...carries[carry]!,
-      input: narrowed.indexOf(carries[carry]!.input),
-    }));
-    return {
-      domain,
-      ...tablesField(tables),
-      relations: withScansFor(narrowed.relations, domain, domain),
-      carries: kept,
-    };
+  const allUses = joiner.relations.flatMap((relation, i): CarryUse[] => {
+    if (relation.op !== 'carried') return [];
+    return [{ side: plan.sides[relation.side]!, carry: relation.carry, reads: joiner.wanted[i]! }];
+  });
+  const usesByDomain = Map.groupBy(allUses, ({ side }) => side.domain);
+  const domains = [...new Set([...required, ...usesByDomain.keys()])].toSorted();
+  const sides = domains.map((domain) => {
+    const uses = usesByDomain.get(domain);
+    return uses ? reducedSide(uses[0]!.side, uses) : idleSide(domain, further?.get(domain));
   });
   const relations = joiner.relations.map((relation) => {
     if (relation.op !== 'carried') return relation;
     const { domain } = plan.sides[relation.side]!;
-    return { ...relation, side: domains.indexOf(domain), carry: carriesOf(domain).indexOf(relation.carry) };
+    const carry = usedCarries(usesByDomain.get(domain)!).indexOf(relation.carry);
+    return { ...relation, side: domains.indexOf(domain), carry };
   });
   return { identifier: plan.identifier, sides, relations, statements: renumbered(plan.statements, joiner.indexOf) };
 };
 
-const assembleJoin = (over: JoinedDomains, drafts: readonly DraftStatement[]): JoinPlan => {
-  const { identifier, further = new Map<string, string[]>() } = over;
-  const sides: { domain: string; list: RelationList<Relation>; carries: SidePlan['carries'] }[] = [];
-  const joiner = new RelationList<JoinerRelation>(({ operator, partial }) => {
-    if (!partial) return operator;
-    const { limit } = partial;
-    const domain = [...further].find(([, tables]) => tables.includes(partial.domain))?.[0] ?? partial.domain;
-    if (!sides.some((side) => side.domain === domain)) sides.push({ domain, list: new RelationList(), carries: [] });
-    const side = sides.findIndex((one) => one.domain === domain);
-    const { list, carries } = sides[side]!;
-    const input = list.indexOf(withConstantSubject(partial.relation));
+/** Collects the sides of a join, as the joiner's relations ask for their partial aggregates. */
+class SideList {
+  readonly #sides: { domain: string; list: RelationList<Relation>; carries: SidePlan['carries'] }[] = [];
+  readonly #further: ReadonlyMap<string, readonly string[]>;
+
+  constructor({ further }: JoinedDomains) {
+    this.#further = further ?? new Map<string, string[]>();
+  }
+
+  /** Adds the partial aggregate unless its side has an equal one, and returns where it is. */
+  add({ domain, relation, limit }: PartialAggregate): { side: number; carry: number } {
+    const side = this.#sideIndex(this.#sideDomainOf(domain));
+    const { list, carries } = this.#sides[side]!;
+    const input = list.indexOf(withConstantSubject(relation));
     const known = carries.findIndex((one) => one.input === input && one.limit === limit);
-    return { ...operator, side, carry: known >= 0 ? known : carries.push({ input, limit }) - 1 };
-  });
+    if (known >= 0) return { side, carry: known };
+    carries.push({ input, limit });
+    return { side, carry: carries.length - 1 };
+  }
+
+  plans(): SidePlan[] {
+    return this.#sides.map(({ domain, list, carries }) => ({
+      domain,
+      ...tablesField(this.#further.get(domain)),
+      relations: list.relations,
+      carries,
+    }));
+  }
+
+  #sideDomainOf(table: string): string {
+    for (const [domain, tables] of this.#further) if (tables.includes(table)) return domain;
+    return table;
+  }
+
+  #sideIndex(domain: string): number {
+    const known = this.#sides.findIndex((side) => side.domain === domain);
+    if (known >= 0) return known;
+    this.#sides.push({ domain, list: new RelationList(), carries: [] });
+    return this.#sides.length - 1;
+  }
+}
+
+const assembleJoin = (over: JoinedDomains, drafts: readonly DraftStatement[]): JoinPlan => {
+  const sides = new SideList(over);
+  const joiner = new RelationList<JoinerRelation>(({ operator, partial }) =>
+    partial ? { ...operator, ...sides.add(partial) } : operator,
+  );
   const statements = listedStatements(drafts, joiner);
-  const whole = sides.map(({ domain, list, carries }) => ({
-    domain,
-    ...tablesField(further.get(domain)),
-    relations: list.relations,
-    carries,
-  }));
-  return reducedJoin({ identifier, sides: whole, relations: joiner.relations, statements }, over);
+  const whole = { identifier: over.identifier, sides: sides.plans(), relations: joiner.relations, statements };
+  return reducedJoin(whole, over);
 };
 
 export function assemble(over: string | readonly string[], drafts: readonly DraftStatement[]): SqlPlan;

@@ -27,7 +27,7 @@ import {
   type Table,
 } from '@scs/protocol/sql';
 import { sumsStatement } from './sums-statements.ts';
-import { assemble, type Over } from './assemble.ts';
+import { assemble, type DraftStatement, type Over } from './assemble.ts';
 import type { PrivateAggregate } from '../model.ts';
 import { Refusal, type RefusalCode } from '../refusal.ts';
 import { VAULT } from '../algebra/relation.ts';
@@ -85,14 +85,13 @@ export const sentencesOf = ({ message, detail }: PlanError, tables: readonly Tab
 
 /** The masters' messages are part of their log and can't change, so advice is added here. */
 const hintFor = ({ detail }: PlanError, plan: SignedPlan, tables: readonly Table[]): string => {
-  if (isJoin(plan))
-    return detail?.kind === 'singleDays'
-      ? " Such a day can be compared with another table's only if that has a granularity too."
-      : '';
+  if (isJoin(plan)) {
+    if (detail?.kind !== 'singleDays') return '';
+    return " Such a day can be compared with another table's only if that has a granularity too.";
+  }
   const key = tables.find(({ name }) => name === plan.domain)?.columns.find(({ type }) => type === 'key')?.name;
-  return key !== undefined && detail?.kind === 'groupedByCondition'
-    ? ` To ask what else is in a ${key}, join nothing and write WHERE ${key} IN (SELECT ${key} FROM ${plan.domain} WHERE ...).`
-    : '';
+  if (key === undefined || detail?.kind !== 'groupedByCondition') return '';
+  return ` To ask what else is in a ${key}, join nothing and write WHERE ${key} IN (SELECT ${key} FROM ${plan.domain} WHERE ...).`;
 };
 
 const asRefusal = (error: unknown, plan: SignedPlan, tables: readonly Table[]): unknown => {
@@ -123,13 +122,7 @@ export const checkRows = (plan: RowsPlan, tables: readonly Table[]): void => {
   }
 };
 
-/** Throws Refusal unless the aggregates fit into one Task that the masters would accept. */
-export const checkAggregates = (
-  aggregates: readonly PrivateAggregate[],
-  over: Over,
-  tables: readonly Table[],
-  text: string,
-): void => {
+const checkCounts = (aggregates: readonly PrivateAggregate[]): void => {
   const crowded = aggregates.find(({ sums }) => sums.length > MAX_SUMS);
   if (crowded)
     throw new Refusal(
@@ -143,26 +136,36 @@ export const checkAggregates = (
       `A Task takes ${MAX_STATEMENTS} aggregations. Split the report here.`,
       aggregates[MAX_STATEMENTS]!.location,
     );
-  const drafts = aggregates.map((aggregate) =>
-    sumsStatement(
-      aggregate,
-      aggregate.sums.map(() => LONGEST_PARAMETERS),
-      [{ sums: [...aggregate.sums.keys()], weight: MAX_WEIGHT }],
-      MAX_WEIGHT,
-    ),
-  );
-  const plan = assemble(over, drafts);
+};
+
+const longestDraft = (aggregate: PrivateAggregate): DraftStatement => {
+  const parameters = aggregate.sums.map(() => LONGEST_PARAMETERS);
+  const scaledDown = [{ sums: [...aggregate.sums.keys()], weight: MAX_WEIGHT }];
+  return sumsStatement(aggregate, parameters, scaledDown, MAX_WEIGHT);
+};
+
+/** Builds the joiner's circuit only to see whether that throws PlanError. */
+const checkCircuit = (join: ResolvedJoin): void => {
+  // The Vaults are chosen later, and each table has one at least.
+  const members = join.sides.map(({ domain }) => ({ vault: '', domain }));
+  circuitOf(join, members);
+};
+
+/** Throws Refusal unless the aggregates fit into one Task that the masters would accept. */
+export const checkAggregates = (
+  aggregates: readonly PrivateAggregate[],
+  over: Over,
+  tables: readonly Table[],
+  text: string,
+): void => {
+  checkCounts(aggregates);
+  const plan = assemble(over, aggregates.map(longestDraft));
   try {
     const resolved = resolvedPlan(plan, tables);
     const sqlPlan = encodedAs(isJoin(plan) ? JoinPlan : SqlPlan, plan);
     const terms = { sql: text, sqlPlan, others: ' '.repeat(MAX_OTHER_TERMS_BYTES) };
     checkResultSize(terms, resolved);
-    // The Vaults are chosen later, and each table has one at least.
-    if (isJoin(resolved))
-      circuitOf(
-        resolved,
-        resolved.sides.map(({ domain }) => ({ vault: '', domain })),
-      );
+    if (isJoin(resolved)) checkCircuit(resolved);
   } catch (error) {
     throw asRefusal(error, plan, tables);
   }

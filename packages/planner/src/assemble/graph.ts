@@ -5,13 +5,19 @@ import { columnsIn, origins, withOrigin } from '../algebra/value.ts';
 
 type Listed = Relation | JoinerRelation;
 
-const inputsOf = (relation: Listed): readonly number[] =>
-  'left' in relation ? [relation.left, relation.right] : 'input' in relation ? [relation.input] : [];
-
-const withInputs = <R extends Listed>(operator: object, [first, second]: readonly number[]): R => {
-  const inputs = first === undefined ? {} : second === undefined ? { input: first } : { left: first, right: second };
-  return withOrigin({ ...operator, ...inputs }, origins.get(operator)) as R;
+const inputsOf = (relation: Listed): readonly number[] => {
+  if ('left' in relation) return [relation.left, relation.right];
+  return 'input' in relation ? [relation.input] : [];
 };
+
+/** The inverse of `inputsOf`. */
+const inputFields = ([first, second]: readonly number[]): object => {
+  if (first === undefined) return {};
+  return second === undefined ? { input: first } : { left: first, right: second };
+};
+
+const withInputs = <R extends Listed>(operator: object, inputs: readonly number[]): R =>
+  withOrigin({ ...operator, ...inputFields(inputs) }, origins.get(operator)) as R;
 
 /** Lists the relations of trees, each after its inputs. Equal relations are listed once. */
 export class RelationList<R extends Listed> {
@@ -24,22 +30,29 @@ export class RelationList<R extends Listed> {
     this.#operatorOf = operatorOf;
   }
 
+  /** Lists the tree if it is new, and returns the index of its root. */
   indexOf(tree: RelationTree): number {
-    if (!this.#visited.has(tree)) {
-      const relation = withInputs<R>(
-        this.#operatorOf(tree),
-        tree.inputs.map((input) => this.indexOf(input)),
-      );
-      const content = JSON.stringify(relation);
-      if (!this.#byContent.has(content)) this.#byContent.set(content, this.relations.push(relation) - 1);
-      this.#visited.set(tree, this.#byContent.get(content)!);
+    const known = this.#visited.get(tree);
+    if (known !== undefined) return known;
+    const operator = this.#operatorOf(tree);
+    const inputs = tree.inputs.map((input) => this.indexOf(input));
+    const index = this.#addOnce(withInputs<R>(operator, inputs));
+    this.#visited.set(tree, index);
+    return index;
+  }
+
+  #addOnce(relation: R): number {
+    const content = JSON.stringify(relation);
+    if (!this.#byContent.has(content)) {
+      this.#byContent.set(content, this.relations.length);
+      this.relations.push(relation);
     }
-    return this.#visited.get(tree)!;
+    return this.#byContent.get(content)!;
   }
 }
 
 const expressionsOf = (part: { readonly filter?: Expression; readonly value?: Expression }): Expression[] =>
-  [part.filter ?? [], part.value ?? []].flat();
+  [part.filter, part.value].filter((expression) => expression !== undefined);
 
 /** The relation with only the columns that are `wanted`, and the columns that it then reads. */
 const narrowed = (relation: Listed, wanted: ReadonlySet<string>): { relation: Listed; reads: string[] } => {
@@ -99,26 +112,35 @@ export interface Narrowed<R> {
   readonly indexOf: (former: number) => number;
 }
 
-/** The smallest list for these readers. Its form follows from them alone. */
-export const narrowedTo = <R extends Listed>(relations: readonly R[], readers: readonly Reader[]): Narrowed<R> => {
+/** The indices of the relations that the readers need, each after those of its inputs. */
+const neededInOrder = (relations: readonly Listed[], readers: readonly Reader[]): number[] => {
   const order: number[] = [];
   const visit = (index: number): void => {
     if (order.includes(index)) return;
     for (const input of inputsOf(relations[index]!)) visit(input);
     order.push(index);
   };
-  const wanted = relations.map(() => new Set<string>());
-  for (const { input, reads } of readers) {
-    visit(input);
-    for (const name of reads) wanted[input]!.add(name);
-  }
+  for (const { input } of readers) visit(input);
+  return order;
+};
+
+/** The smallest list for these readers. Its form follows from them alone. */
+export const narrowedTo = <R extends Listed>(relations: readonly R[], readers: readonly Reader[]): Narrowed<R> => {
+  const order = neededInOrder(relations, readers);
   const indexOf = (former: number): number => order.indexOf(former);
+  const wanted = relations.map(() => new Set<string>());
+  const addWanted = ({ input, reads }: Reader): void => {
+    for (const name of reads) wanted[input]!.add(name);
+  };
+  for (const reader of readers) addWanted(reader);
+
   // Going backwards, all readers of a relation have named their columns before it is narrowed.
-  const kept = order.toReversed().map((index) => {
+  const kept: R[] = [];
+  for (const index of order.toReversed()) {
     const original = relations[index]!;
     const { relation, reads } = narrowed(original, wanted[index]!);
-    for (const input of inputsOf(original)) for (const name of reads) wanted[input]!.add(name);
-    return withInputs<R>(withOrigin(relation, origins.get(original)), inputsOf(original).map(indexOf));
-  });
+    for (const input of inputsOf(original)) addWanted({ input, reads });
+    kept.push(withInputs<R>(withOrigin(relation, origins.get(original)), inputsOf(original).map(indexOf)));
+  }
   return { relations: kept.toReversed(), wanted: order.map((index) => wanted[index]!), indexOf };
 };

@@ -1,6 +1,10 @@
 /**
  * A report is planned with stand-ins for the keys that nobody listed (ADR 0115). This file lists
  * the searches that it needs, and puts the keys in their places.
+ *
+ * For GROUP BY city over a free text, the cells are at first '(key 1)', '(key 2)' and so on. A
+ * search is a private partition selection, which finds the common cities. `KeySearch.key` is not
+ * such a group key, but the hash that identifies a search.
  */
 import {
   cellCount,
@@ -45,6 +49,7 @@ export const searchStatement = (relation: RelationTree, sums: readonly KeyBits[]
 
 const leastSketch = (value: Expression): KeyBits => ({ fn: 'sketch', value, buckets: 1 });
 
+/** Hashes the rows and the text alone, so that every step of a search has the same key. */
 const keyOfSearch = (plan: ReportPlan, statement: Statement, text: Expression): string =>
   sumKey(plan, { ...statement, dimensions: [] }, leastSketch(text));
 
@@ -54,7 +59,14 @@ export const searchKeyOf = (plan: ReportPlan, statement: Statement): string | un
   return of && keyOfSearch(plan, statement, of.value);
 };
 
-const searchesIn = (report: Report, { relation, dimensions, searched = [] }: Grouping) =>
+interface DimensionSearch extends KeySearch {
+  /** The index of the dimension that gets the found keys. */
+  readonly index: number;
+  /** The number of its stand-ins, and so the most keys that it takes. */
+  readonly room: number;
+}
+
+const searchesIn = (report: Report, { relation, dimensions, searched = [] }: Grouping): DimensionSearch[] =>
   searched.map((index) => {
     const { text, keys } = foundKeysIn(dimensions[index]!)!;
     const plan = assemble(overOf(report), [searchStatement(relation, [leastSketch(text)])]);
@@ -75,6 +87,7 @@ const aggregateWith = (report: Report, aggregate: PrivateAggregate, found: KeysB
     const keys = found.get(key)?.slice(0, room);
     if (keys) dimensions[index] = dimensionWith({ text, keys });
   }
+  // A person counts once in each cell, and there may be fewer cells than stand-ins.
   const maxPeopleNorm = Math.sqrt(cellCount({ dimensions }));
   const sums = aggregate.sums.map((sum) =>
     sum.of.fn === 'people' ? { ...sum, maxNorm: Math.min(sum.maxNorm, maxPeopleNorm) } : sum,
@@ -84,29 +97,27 @@ const aggregateWith = (report: Report, aggregate: PrivateAggregate, found: KeysB
 };
 
 /** The report with the found keys in place of their stand-ins. */
-export const withKeys = (report: Report, found: KeysBySearch): Report =>
-  found.size === 0
-    ? report
-    : {
-        ...report,
-        statements: report.statements.map((statement) => ({
-          ...statement,
-          aggregates: statement.aggregates.map((aggregate) => aggregateWith(report, aggregate, found)),
-        })),
-      };
+export const withKeys = (report: Report, found: KeysBySearch): Report => {
+  if (found.size === 0) return report;
+  const statements = report.statements.map((statement) => ({
+    ...statement,
+    aggregates: statement.aggregates.map((aggregate) => aggregateWith(report, aggregate, found)),
+  }));
+  return { ...report, statements };
+};
+
+const foundKeysOf = (plan: ReportPlan, statement: Statement): { search: string; keys: readonly string[] }[] =>
+  statement.dimensions
+    .flatMap((dimension) => foundKeysIn(dimension) ?? [])
+    .map(({ text, keys }) => ({ search: keyOfSearch(plan, statement, text), keys }));
 
 /**
  * The report with the keys that these plans have as cells. Like bounds, they are the submitter's
  * choice.
  */
 export const withKeysOf = (report: Report, ...plans: readonly ReportPlan[]): Report => {
-  const found = plans.flatMap((plan) =>
-    plan.statements.flatMap((statement) =>
-      statement.dimensions
-        .flatMap((dimension) => foundKeysIn(dimension) ?? [])
-        .map(({ text, keys }) => [keyOfSearch(plan, statement, text), keys] as const),
-    ),
-  );
+  const found = plans.flatMap((plan) => plan.statements.flatMap((statement) => foundKeysOf(plan, statement)));
   // A table with further dimensions has only the first keys, so the longest list counts.
-  return withKeys(report, new Map(found.toSorted(([, a], [, b]) => a.length - b.length)));
+  const longestLast = found.toSorted((a, b) => a.keys.length - b.keys.length);
+  return withKeys(report, new Map(longestLast.map(({ search, keys }) => [search, keys])));
 };

@@ -1,6 +1,9 @@
 /**
  * Collects the questions that must be answered before a statement can be planned (ADR 0065).
  * Planning goes on with placeholders, so that mistakes and the price show before anything is paid.
+ *
+ * For example, WHERE spend > (SELECT avg(spend) FROM purchase) needs the noised mean first. Such an
+ * answer is called a finding. It is written into the text, which is then planned again.
  */
 import { hash } from 'node:crypto';
 import type { SelectStmt } from 'libpg-query';
@@ -13,6 +16,8 @@ import { aggregatesOf } from './sums-statements.ts';
 
 /** The share of the budget that a subquery across people gets. */
 const SUBQUERY_SHARE = 1 / 3;
+/** A question's id has so many hexadecimal digits of its hash. */
+const ID_LENGTH = 12;
 
 /** The columns of a finding's rows. */
 const columnsOf = (block: Block): OutputColumn[] => [
@@ -41,13 +46,30 @@ const statementOf = (block: Block, text: string): PlannedStatement => {
   };
 };
 
+/** A finding with one row, laid out as in `columnsOf`. Each key has its first cell. */
 const placeholderOf = ({ keyCount, groupings, measures }: Block): Finding => {
-  const keys = Array.from({ length: keyCount }, (_, i) => groupings[0]?.dimensions[groupings[0].keys.indexOf(i)]);
-  return {
-    rows: [
-      [...keys.map((key) => key?.cells[0]?.toString() ?? null), ...keys.map(() => '0'), ...measures.map(() => '1')],
-    ],
-  };
+  const [grouping] = groupings;
+  const keys = Array.from({ length: keyCount }, (_, i) => {
+    const dimension = grouping?.dimensions[grouping.keys.indexOf(i)];
+    return dimension?.cells[0]?.toString() ?? null;
+  });
+  const groupedFlags = keys.map(() => '0');
+  const values = measures.map(() => '1');
+  return { rows: [[...keys, ...groupedFlags, ...values]] };
+};
+
+/** A finding's rows as the post-processing reads them. It wants each `valueN` as `shownN` too. */
+const findingJson = ({ rows }: Finding, block: Block): string => {
+  const columns = columnsOf(block);
+  const records = rows.map((row) => {
+    const record: Record<string, unknown> = {};
+    for (const [i, { name }] of columns.entries()) {
+      record[name] = row[i];
+      if (name.startsWith('value')) record[name.replace('value', 'shown')] = row[i];
+    }
+    return record;
+  });
+  return JSON.stringify(records);
 };
 
 const rounded = (number: string | number | null | undefined): string =>
@@ -78,7 +100,7 @@ export class PreliminaryQuestions implements Preliminaries {
     const statement = statementOf(block, this.#text);
     // After an edit of the text, a finding counts only if its question is still the same.
     const question = JSON.stringify([statement.aggregates.map(({ key }) => key), block.measures]);
-    const id = hash('sha256', question).slice(0, 12);
+    const id = hash('sha256', question).slice(0, ID_LENGTH);
     const finding = findingsIn(this.#text)[id];
     if (!finding) this.open.set(id, { id, purpose, share, statement });
     return finding;
@@ -88,22 +110,26 @@ export class PreliminaryQuestions implements Preliminaries {
     const finding = this.answerTo(block, 'subquery', SUBQUERY_SHARE) ?? placeholderOf(block);
     this.notes.push(subqueryNote(finding));
     this.mayBeBiased = true;
-    const names = columnsOf(block).map(({ name }) => [name, name.replace('value', 'shown')]);
-    const rows = finding.rows.map((row) => names.flatMap((both, i) => both.map((name) => [name, row[i]] as const)));
-    const json = JSON.stringify(rows.map((row) => Object.fromEntries(row)));
+    const json = findingJson(finding, block);
     this.#cells.set(block, json);
     return json;
   }
 
   /** Leaves out the answered blocks. One that a column shows is asked again, for its interval. */
-  remaining(allBlocks: readonly Block[], select: SelectStmt, columns: readonly OutputColumn[]) {
+  remaining(
+    allBlocks: readonly Block[],
+    select: SelectStmt,
+    columns: readonly OutputColumn[],
+  ): { blocks: Block[]; select: SelectStmt } {
     const shown = new Set(columns.flatMap(({ measures, key }) => [key, ...measures].map((one) => one?.block)));
     const blocks = allBlocks.filter((block) => shown.has(block) || !this.#cells.has(block));
+    // The parameter $n stands for the cells of the nth block. Answered cells become a constant.
     const renumbered = rewrite(select, (node) => {
-      const block = allBlocks[(as('ParamRef', node)?.number ?? 0) - 1];
+      const number = as('ParamRef', node)?.number;
+      const block = number === undefined ? undefined : allBlocks[number - 1];
       if (!block) return undefined;
-      const number = blocks.indexOf(block) + 1;
-      return number > 0 ? { ParamRef: { number } } : { A_Const: { sval: { sval: this.#cells.get(block)! } } };
+      if (blocks.includes(block)) return { ParamRef: { number: blocks.indexOf(block) + 1 } };
+      return { A_Const: { sval: { sval: this.#cells.get(block)! } } };
     });
     return { blocks, select: renumbered };
   }

@@ -1,6 +1,9 @@
 /**
  * Finds the columns that have one value in each group, because GROUP BY holds their table's key.
  * PostgreSQL wants that very column. The SQL standard also follows equalities, and so does this.
+ *
+ * For example, after orders o JOIN items i ON i.order_id = o.id, GROUP BY i.order_id determines
+ * o.id, and so every column of orders. Such a rule is called a functional dependency.
  */
 import type { JoinExpr, Node, SelectStmt } from 'libpg-query';
 import { as, binaryOperation, conjuncts, findOwn, fromItems, namesOf } from '../postgres/syntax-tree.ts';
@@ -17,21 +20,29 @@ interface Dependency {
 
 const columnsOfItem = (item: Node, { bindings }: Scope): Binding[] => {
   const range = as('RangeVar', item);
-  return bindings.filter(({ table }) => range && table === (range.alias?.aliasname ?? range.relname));
+  if (!range) return [];
+  const tableName = range.alias?.aliasname ?? range.relname;
+  return bindings.filter(({ table }) => table === tableName);
 };
 
 /** A subquery may put columns of several rows side by side, so only a table itself has a key. */
-const ofKey = (item: Node, scope: Scope): Dependency[] => {
-  const [table] = selectOf(item, scope.context) ? [] : tablesNamedIn(item, scope.context.tables);
+const keyDependencies = (item: Node, scope: Scope): Dependency[] => {
+  if (selectOf(item, scope.context)) return [];
+  const [table] = tablesNamedIn(item, scope.context.tables);
   if (!table) return [];
   const to = columnsOfItem(item, scope);
-  const keys = [...(table.onePerSubject ? [['subject']] : []), ...(table.key && scan(table).key ? [table.key] : [])];
+  const keys: (readonly string[])[] = [];
+  if (table.onePerSubject) keys.push(['subject']);
+  // A scan drops a declared key if one of its columns merges stored values.
+  if (table.key && scan(table).key) keys.push(table.key);
   return keys.flatMap((key) => {
+    // The person's column has no source, and goes by its type `subject`.
     const from = to.filter(({ value }) => key.includes(value.source?.name ?? value.type));
     return from.length === key.length ? { from, to } : [];
   });
 };
 
+/** The two columns of `a = b`. Empty for any other condition. */
 const equalColumns = (node: Node, { bindings }: Scope): Binding[] => {
   const { operator, left, right } = binaryOperation(node) ?? {};
   const sides = [left, right].map((side) =>
@@ -42,19 +53,22 @@ const equalColumns = (node: Node, { bindings }: Scope): Binding[] => {
 
 const eachWay = (equal: readonly Binding[]): Dependency[] => equal.map((one) => ({ from: [one], to: equal }));
 
-const ofJoin = ({ jointype, quals, usingClause, rarg }: JoinExpr, scope: Scope): Dependency[] => {
+const joinDependencies = ({ jointype, quals, usingClause, rarg }: JoinExpr, scope: Scope): Dependency[] => {
   const right = columnsOfItem(rarg!, scope);
   const merged = scope.bindings.filter(({ table, qualifiedOnly }) => table === undefined && !qualifiedOnly);
-  const pairs = [
+  const conditions = [
     ...conjuncts(quals).map((node) => equalColumns(node, scope)),
     ...namesOf(usingClause).map((name) => [...merged, ...right].filter((one) => one.name === name)),
   ];
-  if (jointype === 'JOIN_INNER') return pairs.filter((pair) => pair.length === 2).flatMap(eachWay);
+  const equalities = conditions.filter((columns) => columns.length === 2);
+  if (jointype === 'JOIN_INNER') return equalities.flatMap(eachWay);
+  if (jointype !== 'JOIN_LEFT') return [];
   // Under a further condition, equal left rows could differ in whether they match.
-  if (jointype !== 'JOIN_LEFT' || pairs.some((pair) => pair.length !== 2)) return [];
-  if (pairs.some((pair) => pair.every((one) => right.includes(one)))) return [];
-  const all = pairs.flat();
-  return [{ from: all.filter((one) => !right.includes(one)), to: all }];
+  if (equalities.length < conditions.length) return [];
+  const isRight = (binding: Binding): boolean => right.includes(binding);
+  if (equalities.some((columns) => columns.every(isRight))) return [];
+  const compared = equalities.flat();
+  return [{ from: compared.filter((binding) => !isRight(binding)), to: compared }];
 };
 
 const fingerprintOf = ({ type, expression }: Value): string => `${type} ${keyOf(expression)}`;
@@ -66,15 +80,16 @@ export const dependsOn = (grouped: readonly Value[], select: SelectStmt, scope: 
   // A key holds within one Vault.
   if (scope.context.report.matching) return isKnown;
   const dependencies = [
-    ...fromItems(select.fromClause).flatMap((item) => ofKey(item, scope)),
-    ...findOwn('JoinExpr', select.fromClause).flatMap((join) => ofJoin(join, scope)),
+    ...fromItems(select.fromClause).flatMap((item) => keyDependencies(item, scope)),
+    ...findOwn('JoinExpr', select.fromClause).flatMap((join) => joinDependencies(join, scope)),
     ...conjuncts(select.whereClause).flatMap((node) => eachWay(equalColumns(node, scope))),
   ];
   // Apply the dependencies until they add nothing more.
-  for (let size = -1; size < known.size;) {
-    size = known.size;
+  let sizeBefore: number;
+  do {
+    sizeBefore = known.size;
     const met = dependencies.filter(({ from }) => from.every(({ value }) => isKnown(value)));
     for (const { value } of met.flatMap(({ to }) => to)) known.add(fingerprintOf(value));
-  }
+  } while (known.size > sizeBefore);
   return isKnown;
 };

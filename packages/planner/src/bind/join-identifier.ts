@@ -1,4 +1,8 @@
-/** Finds out whether a statement matches people across Vaults, by what, and in which Vaults. */
+/**
+ * Finds out whether a statement matches people across Vaults, by what, and in which Vaults. A
+ * subject names a person within one Vault. An identifier, such as an email address, does so across
+ * Vaults. The tables that a Vault joins by itself form one side of such a join.
+ */
 import type { Node, SelectStmt } from 'libpg-query';
 import { unapprovedSides, type Catalogue, type Identifier } from '@scs/protocol/catalogue';
 import { explain } from '@scs/protocol/core';
@@ -34,13 +38,19 @@ export const identifierIn = (select: SelectStmt, tables: readonly Table[]): Iden
   );
 };
 
-/** Whether the text matches any rows by their subject, or by a link that leads to it. */
-export const joinsOnSubject = (select: SelectStmt, tables: readonly Table[]): boolean => {
+/** The names of the columns that hold a subject, or a link that leads to it. */
+const subjectColumnNames = (tables: readonly Table[]): Set<string> => {
   const names = new Set(['subject', ...tables.flatMap(({ subject }) => subject ?? [])]);
-  for (const { owner, columns, key } of tables.flatMap(({ links = [] }) => links))
-    for (const name of owner ? [...columns, ...key] : []) names.add(name);
+  const ownerLinks = tables.flatMap(({ links = [] }) => links).filter(({ owner }) => owner);
+  for (const name of ownerLinks.flatMap(({ columns, key }) => [...columns, ...key])) names.add(name);
   // One table's person may have the name of an identifier.
   for (const { name } of tables.flatMap(({ identifiers = [] }) => identifiers)) names.delete(name);
+  return names;
+};
+
+/** Whether the text matches any rows by their subject, or by a link that leads to it. */
+export const joinsOnSubject = (select: SelectStmt, tables: readonly Table[]): boolean => {
+  const names = subjectColumnNames(tables);
   const isSubject = (node: Node | undefined): boolean => names.has(lastName(as('ColumnRef', node)?.fields));
   return (
     findAll('JoinExpr', select).some(({ usingClause }) => namesOf(usingClause).some((name) => names.has(name))) ||
@@ -62,29 +72,40 @@ interface JoinedStatement {
   readonly blocks: readonly Block[];
 }
 
+type Side = readonly [Table, ...Table[]];
+
+/** Merges the groups that have any of the named tables, in the place of the first of them. */
+const mergeGroups = (groups: readonly Table[][], names: readonly string[]): Table[][] => {
+  const merging = groups.filter((group) => group.some(({ name }) => names.includes(name)));
+  return groups.flatMap((group) => {
+    if (group === merging[0]) return [merging.flat()];
+    return merging.includes(group) ? [] : [group];
+  });
+};
+
+/** Sorts the tables by name, but with one that has the identifier in front. Throws Refusal. */
+const sideOf = (tables: readonly Table[], { column }: Identifier, reads: Matching['reads']): Side => {
+  const sorted = tables.toSorted((a, b) => (a.name < b.name ? -1 : 1));
+  const first = sorted.find(({ identifiers }) => identifiers?.some((one) => one.column === column));
+  if (first) return [first, ...sorted.filter((table) => table !== first)];
+  const message = `People are matched by ${column} here, and ${identifiersText(tables[0]!)}. Join it on its subject to a table of its Vault that has ${column}.`;
+  const location = reads.find(({ table }) => table === tables[0])?.location;
+  throw new Refusal('SqlUnsupported', message, location, { kind: 'lacksIdentifier' });
+};
+
 /**
  * The tables of each side, in the order of the text. Tables that a slice reads together are one
  * side, and its first table has the identifier. Throws Refusal.
  */
-export const tablesOfSides = (statements: readonly JoinedStatement[]): (readonly [Table, ...Table[]])[] => {
+export const tablesOfSides = (statements: readonly JoinedStatement[]): Side[] => {
   const reads = statements.flatMap(({ matching }) => matching.reads);
   const groupings = statements.flatMap(({ blocks }) => blocks.flatMap((block) => block.groupings));
   const partials = relationsIn(groupings.map(({ relation }) => relation)).flatMap(({ partial }) => partial ?? []);
-  let sides = [...new Set(reads.map(({ table }) => table))].map((table) => [table]);
-  for (const names of partials.map(({ relation }) => tablesUnder([relation]))) {
-    const met = sides.filter((side) => side.some(({ name }) => names.includes(name)));
-    sides = sides.flatMap((side) => (side === met[0] ? [met.flat()] : met.includes(side) ? [] : [side]));
-  }
-  const { column } = statements[0]!.matching.identifier;
-  return sides.map((side) => {
-    const sorted = side.toSorted((a, b) => (a.name < b.name ? -1 : 1));
-    const first = sorted.find(({ identifiers }) => identifiers?.some((one) => one.column === column));
-    if (first) return [first, ...sorted.filter((table) => table !== first)];
-    const message = `People are matched by ${column} here, and ${identifiersText(side[0]!)}. Join it on its subject to a table of its Vault that has ${column}.`;
-    throw new Refusal('SqlUnsupported', message, reads.find(({ table }) => table === side[0])?.location, {
-      kind: 'lacksIdentifier',
-    });
-  });
+  const tables = new Set(reads.map(({ table }) => table));
+  let groups = [...tables].map((table) => [table]);
+  for (const { relation } of partials) groups = mergeGroups(groups, tablesUnder([relation]));
+  const { identifier } = statements[0]!.matching;
+  return groups.map((group) => sideOf(group, identifier, reads));
 };
 
 /** A plan tells Vaults apart by their names, so a table may be read with several lists. */
@@ -98,48 +119,57 @@ const choiceOf = (reads: Matching['reads']): VaultChoice | undefined => {
   throw new Refusal('SqlUnsupported', message, other.location);
 };
 
+interface ReportStatement {
+  readonly matching: Matching | undefined;
+  readonly blocks: readonly Block[];
+  readonly start: number;
+}
+
+/** Throws Refusal unless the statement matches people by the report's identifier. */
+const requireJoinedBy = (identifier: Identifier, { matching, blocks, start }: ReportStatement): JoinedStatement => {
+  if (!matching) {
+    const message = `This report matches people by ${identifier.name}, and this statement does not. Count by ${identifier.name} here too, or ask it in a report of its own.`;
+    throw new Refusal('SqlUnsupported', message, start);
+  }
+  if (matching.identifier.column !== identifier.column) throw new Refusal('SqlUnsupported', ONE_KIND, start);
+  return { matching, blocks };
+};
+
+const readsOf = (side: Side, reads: Matching['reads']): Matching['reads'] =>
+  reads.filter(({ table }) => side.includes(table));
+
+/** Throws Refusal unless the catalogue lets these tables meet, within each side and across them. */
+const checkApproved = (
+  sides: readonly Side[],
+  { column }: Identifier,
+  reads: Matching['reads'],
+  catalogue: Catalogue,
+): void => {
+  for (const side of sides) tablesTogether(readsOf(side, reads), catalogue);
+  const names = sides.map((side) => side.map(({ name }) => name));
+  const domains = unapprovedSides(catalogue, column, names);
+  if (!domains) return;
+  const { location } = reads.findLast(({ table }) => domains.includes(table.name))!;
+  throw new Refusal('SqlUnsupported', explain({ code: 'JoinNotApproved', identifier: column, domains }), location);
+};
+
 /**
  * The join of a report, if it is one. `statements` are those that read tables. Throws Refusal.
  */
-export const reportJoin = (
-  statements: readonly {
-    readonly matching: Matching | undefined;
-    readonly blocks: readonly Block[];
-    readonly start: number;
-  }[],
-  catalogue: Catalogue,
-): ReportJoin | undefined => {
+export const reportJoin = (statements: readonly ReportStatement[], catalogue: Catalogue): ReportJoin | undefined => {
   const identifier = statements.find(({ matching }) => matching)?.matching!.identifier;
   if (!identifier) return undefined;
-  const other = statements.find(({ matching }) => matching?.identifier.column !== identifier.column);
-  if (other) {
-    const apart = `This report matches people by ${identifier.name}, and this statement does not. Count by ${identifier.name} here too, or ask it in a report of its own.`;
-    throw new Refusal('SqlUnsupported', other.matching ? ONE_KIND : apart, other.start);
-  }
-  const reads = statements.flatMap(({ matching }) => matching!.reads);
-  const sides = tablesOfSides(statements.map(({ matching, blocks }) => ({ matching: matching!, blocks })));
-  const readsOf = (side: readonly Table[]): Matching['reads'] => reads.filter(({ table }) => side.includes(table));
-  for (const side of sides) tablesTogether(readsOf(side), catalogue);
-  const domains = unapprovedSides(
-    catalogue,
-    identifier.column,
-    sides.map((side) => side.map(({ name }) => name)),
-  );
-  if (domains) {
-    const { location } = reads.findLast(({ table }) => domains.includes(table.name))!;
-    throw new Refusal(
-      'SqlUnsupported',
-      explain({ code: 'JoinNotApproved', identifier: identifier.column, domains }),
-      location,
-    );
-  }
+  const joined = statements.map((statement) => requireJoinedBy(identifier, statement));
+  const reads = joined.flatMap(({ matching }) => matching.reads);
+  const sides = tablesOfSides(joined);
+  checkApproved(sides, identifier, reads, catalogue);
   const named = [
-    ...statements.flatMap(({ matching }) => [...matching!.namedVaults]),
+    ...joined.flatMap(({ matching }) => [...matching.namedVaults]),
     ...reads.flatMap(({ choice }) => onlyNames(choice) ?? []),
   ];
   return {
     identifier,
-    sides: sides.map((side) => ({ table: side[0], further: side.slice(1), vaults: choiceOf(readsOf(side)) })),
+    sides: sides.map((side) => ({ table: side[0], further: side.slice(1), vaults: choiceOf(readsOf(side, reads)) })),
     namedVaults: [...new Set(named)],
   };
 };

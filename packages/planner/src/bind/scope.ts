@@ -144,6 +144,9 @@ const positionalNode = (ival: number, location: number | undefined): Node => ({
   ColumnRef: { fields: [{ Integer: { ival } }], location: location ?? -1 },
 });
 
+/** The `p` of p.spend. */
+const qualifierOf = ({ fields }: ColumnRef): string | undefined => namesOf(fields).at(-2);
+
 const visible = (bindings: readonly Binding[], table: string | undefined): Binding[] =>
   bindings.filter((binding) => (table === undefined ? !binding.qualifiedOnly : binding.table === table));
 
@@ -154,8 +157,8 @@ export const answersTo = ({ name, value }: Binding, wanted: string | undefined):
 const isSamePerson = ({ value: a }: Binding, { value: b }: Binding): boolean =>
   a.type === 'subject' && b.type === 'subject' && keyOf(a.expression) === keyOf(b.expression);
 
-export const bindingsNamed = ({ fields }: ColumnRef, bindings: readonly Binding[]): Binding[] =>
-  visible(bindings, namesOf(fields).at(-2)).filter((binding) => answersTo(binding, lastName(fields)));
+export const bindingsNamed = (reference: ColumnRef, bindings: readonly Binding[]): Binding[] =>
+  visible(bindings, qualifierOf(reference)).filter((binding) => answersTo(binding, lastName(reference.fields)));
 
 /** Undefined if no column has the name. Throws Refusal if the name is ambiguous. */
 export const findBinding = (reference: ColumnRef, bindings: readonly Binding[]): Binding | undefined => {
@@ -190,25 +193,28 @@ export const ungroupedColumn = (name: string, at: object): Refusal =>
     at,
   );
 
-/** Like `findBinding`, but throws Refusal for an unknown or ungrouped column. */
-export const resolveColumn = (reference: ColumnRef, bindings: readonly Binding[]): Binding => {
-  const binding = findBinding(reference, bindings);
-  if (binding?.ungrouped) throw ungroupedColumn(binding.name, reference);
-  if (binding) return binding;
-  const names = namesOf(reference.fields);
-  const table = names.at(-2);
-  const name = names.at(-1)!;
+const unknownColumn = (reference: ColumnRef, bindings: readonly Binding[]): Refusal => {
+  const table = qualifierOf(reference);
+  const name = lastName(reference.fields);
   const known = [...new Set(visible(bindings, table).map((candidate) => candidate.name))];
   if (known.length === 0)
-    throw new Refusal('SqlUnknownName', `FROM has no table ${table}. Add it, or use its alias.`, reference);
+    return new Refusal('SqlUnknownName', `FROM has no table ${table}. Add it, or use its alias.`, reference);
   const isValue = bindings.some(({ value }) => value.source?.values?.includes(name));
   const nearest = isValue ? `'${name}', in single quotes` : nearestName(name, known);
   const person = known.includes('subject') ? ' The column that names the person is called subject.' : '';
   const hint = nearest === undefined ? `The columns are ${known.join(', ')}.${person}` : `Did you mean ${nearest}?`;
-  throw new Refusal('SqlUnknownName', `There is no column ${name}. ${hint}`, reference, {
+  return new Refusal('SqlUnknownName', `There is no column ${name}. ${hint}`, reference, {
     kind: 'unknownColumn',
     column: name,
   });
+};
+
+/** Like `findBinding`, but throws Refusal for an unknown or ungrouped column. */
+export const resolveColumn = (reference: ColumnRef, bindings: readonly Binding[]): Binding => {
+  const binding = findBinding(reference, bindings);
+  if (!binding) throw unknownColumn(reference, bindings);
+  if (binding.ungrouped) throw ungroupedColumn(binding.name, reference);
+  return binding;
 };
 
 export interface GroupKey {
@@ -226,15 +232,18 @@ export const selectList = (select: SelectStmt, bindings: readonly Binding[]): Ta
   targetsOf(select).flatMap((target) => {
     const reference = as('ColumnRef', target.val);
     if (!as('A_Star', reference?.fields?.at(-1))) return [{ name: outputName(target), node: target.val! }];
-    const columns = visible(bindings, namesOf(reference!.fields).at(-2));
-    if (columns.length === 0) resolveColumn(reference!, bindings);
+    const columns = visible(bindings, qualifierOf(reference!));
+    if (columns.length === 0) throw unknownColumn(reference!, bindings);
     return columns.map((binding) => ({
       name: binding.name,
       node: positionalNode(bindings.indexOf(binding), target.location),
     }));
   });
 
+/** The fields of a syntax tree that hold places in the text. */
 const POSITIONS = /^(location|(rexpr_)?list_(start|end))$/;
+
+const withoutPositions = (key: string, content: unknown): unknown => (POSITIONS.test(key) ? undefined : content);
 
 /**
  * Two expressions have the same fingerprint if they differ only in how they spell their columns.
@@ -242,8 +251,8 @@ const POSITIONS = /^(location|(rexpr_)?list_(start|end))$/;
 export const fingerprint = (node: object, bindings: readonly Binding[]): string =>
   JSON.stringify(node, (key, content: unknown) => {
     if (POSITIONS.test(key)) return undefined;
-    if (key === 'subselect')
-      return JSON.stringify(content, (inner, part: unknown) => (POSITIONS.test(inner) ? undefined : part));
+    // A subquery has names of its own, so its columns are not looked up.
+    if (key === 'subselect') return JSON.stringify(content, withoutPositions);
     const value = key === 'ColumnRef' ? findBinding(content as ColumnRef, bindings)?.value : undefined;
     return value ? `${value.type} ${keyOf(value.expression)}` : content;
   });
@@ -251,10 +260,12 @@ export const fingerprint = (node: object, bindings: readonly Binding[]): string 
 /** The target that an item of ORDER BY names by its number or its name. */
 export const namedTarget = (node: Node, targets: readonly Target[]): Target | undefined => {
   const position = as('A_Const', node)?.ival;
-  if (position && !targets[(position.ival ?? 0) - 1])
+  if (position) {
+    // The parser leaves out a number that is zero.
+    const target = targets[(position.ival ?? 0) - 1];
+    if (target) return target;
     throw new Refusal('SqlInvalid', `The select list has ${targets.length} columns. Name one of them.`, node);
+  }
   const fields = as('ColumnRef', node)?.fields;
-  return position
-    ? targets[position.ival! - 1]
-    : targets.find(({ name }) => fields?.length === 1 && name === lastName(fields));
+  return fields?.length === 1 ? targets.find(({ name }) => name === lastName(fields)) : undefined;
 };

@@ -20,7 +20,7 @@
  * A plan can't name a person, so the expression of `subject` only says that it is not NULL.
  * scope.ts looks a statement's columns up among such names.
  */
-import type { Alias, Node, RangeVar, SelectStmt } from 'libpg-query';
+import type { Alias, CommonTableExpr, Node, RangeVar, SelectStmt } from 'libpg-query';
 import { vaultChoiceText } from '@scs/protocol/resources';
 import type { ColumnType, Expression, Table, TableColumn } from '@scs/protocol/sql';
 import { PostgresError, type Postgres, type Rows } from '../postgres/postgres.ts';
@@ -39,50 +39,56 @@ export const renamed = <T extends { readonly name: string }>(
   names: readonly Node[] | undefined,
 ): T[] => columns.map((one, i) => ({ ...one, name: namesOf(names)[i] ?? one.name }));
 
+/** Renames a query's columns. The two branches differ only in their types. */
 const withNames = (query: Query, names: readonly Node[] | undefined): Query =>
   query.kind === 'private'
     ? { ...query, columns: renamed(query.columns, names) }
     : { ...query, columns: renamed(query.columns, names) };
 
+const withNamedQuery = (context: Context, query: NamedQuery): Context => ({
+  ...context,
+  named: new Map(context.named).set(query.definition.ctename!, query),
+});
+
+/** The query's own name stands for public rows that may hold any noise of the statement. */
+const planRecursive = (definition: CommonTableExpr, body: SelectStmt, context: Context): Query => {
+  const itself: NamedQuery = { definition, context, plan: () => ({ kind: 'public', select: body, columns: [] }) };
+  const query = context.planQuery(body, withNamedQuery(context, itself));
+  if (query.kind === 'private')
+    throw new Refusal('SqlUnsupported', 'Private rows allow no recursion. Leave out RECURSIVE.', definition);
+  const columns = query.columns.map((one) => {
+    if (one.measures.length === 0) return one;
+    const measures = context.blocks.flatMap((block) => block.measures.map((measure) => ({ block, measure })));
+    return { ...one, direct: false, measures };
+  });
+  return { ...query, columns };
+};
+
+const namedQueryOf = (definition: CommonTableExpr, mayRecurse: boolean, context: Context): NamedQuery => {
+  const body = as('SelectStmt', definition.ctequery)!;
+  const isRecursive =
+    mayRecurse && findAll('RangeVar', body).some((one) => !one.schemaname && one.relname === definition.ctename);
+  const query: NamedQuery = {
+    definition,
+    context,
+    plan: () => {
+      if (query.planned) return query.planned;
+      const planned = isRecursive ? planRecursive(definition, body, context) : context.planQuery(body, context);
+      query.planned = withNames(planned, definition.aliascolnames);
+      return query.planned;
+    },
+  };
+  return query;
+};
+
 /** The context inside a SELECT, which knows the queries of its WITH. */
-export const enterWith = ({ withClause }: SelectStmt, outer: Context): Context =>
-  (withClause?.ctes ?? []).reduce((context, node) => {
-    const definition = as('CommonTableExpr', node)!;
-    const body = as('SelectStmt', definition.ctequery)!;
-    const naming = (query: NamedQuery): Context => ({
-      ...context,
-      named: new Map(context.named).set(definition.ctename!, query),
-    });
-    const planRecursive = (): Query => {
-      // The query's own name stands for public rows that may hold any noise of the statement.
-      const measures = () => context.blocks.flatMap((block) => block.measures.map((measure) => ({ block, measure })));
-      const query = context.planQuery(
-        body,
-        naming({ definition, context, plan: () => ({ kind: 'public', select: body, columns: [] }) }),
-      );
-      if (query.kind === 'private')
-        throw new Refusal('SqlUnsupported', 'Private rows allow no recursion. Leave out RECURSIVE.', definition);
-      return {
-        ...query,
-        columns: query.columns.map((one) =>
-          one.measures.length > 0 ? { ...one, direct: false, measures: measures() } : one,
-        ),
-      };
-    };
-    const isRecursive =
-      withClause!.recursive &&
-      findAll('RangeVar', body).some((one) => !one.schemaname && one.relname === definition.ctename);
-    const query: NamedQuery = {
-      definition,
-      context,
-      plan: () =>
-        (query.planned ??= withNames(
-          isRecursive ? planRecursive() : context.planQuery(body, context),
-          definition.aliascolnames,
-        )),
-    };
-    return naming(query);
-  }, outer);
+export const enterWith = ({ withClause }: SelectStmt, outer: Context): Context => {
+  const mayRecurse = withClause?.recursive ?? false;
+  let context = outer;
+  for (const node of withClause?.ctes ?? [])
+    context = withNamedQuery(context, namedQueryOf(as('CommonTableExpr', node)!, mayRecurse, context));
+  return context;
+};
 
 const definitionsOf = (queries: Iterable<NamedQuery>): Node[] =>
   [...queries].flatMap(({ definition, planned }) =>
@@ -94,14 +100,13 @@ const definitionsOf = (queries: Iterable<NamedQuery>): Node[] =>
 /** Keeps the public queries of WITH that were used. The private ones have gone into the plan. */
 export const leaveWith = (query: PublicQuery, { withClause }: SelectStmt, context: Context): PublicQuery => {
   const { withClause: _, ...select } = query.select;
-  const ctes = definitionsOf(
-    (withClause?.ctes ?? []).map((node) => context.named.get(as('CommonTableExpr', node)!.ctename!)!),
-  );
+  const names = (withClause?.ctes ?? []).map((node) => as('CommonTableExpr', node)!.ctename!);
+  const ctes = definitionsOf(names.map((name) => context.named.get(name)!));
   return { ...query, select: ctes.length > 0 ? { ...select, withClause: { ...withClause, ctes } } : select };
 };
 
-/** The rows of a public query, such as a list of VALUES or a result across people. */
-export const constantRows = ({ select }: PublicQuery, context: Context, at: object): Rows => {
+/** The public queries of WITH that the SELECT reads, directly or through others. */
+const publicQueriesReadBy = (select: SelectStmt, context: Context): NamedQuery[] => {
   const needed = new Set<NamedQuery>();
   const visit = (tree: SelectStmt): void => {
     for (const { relname } of findAll('RangeVar', tree)) {
@@ -112,8 +117,14 @@ export const constantRows = ({ select }: PublicQuery, context: Context, at: obje
     }
   };
   visit(select);
-  const ctes = definitionsOf([...context.named.values()].filter((query) => needed.has(query)));
+  return [...context.named.values()].filter((query) => needed.has(query));
+};
+
+/** The rows of a public query, such as a list of VALUES or a result across people. */
+export const constantRows = ({ select }: PublicQuery, context: Context, at: object): Rows => {
+  const ctes = definitionsOf(publicQueriesReadBy(select, context));
   const { postgres, preliminary, blocks } = context;
+  // The parameter $n stands for the noised cells of the nth aggregation across people.
   const withCells = (node: Node): Node | undefined => {
     if (!('ParamRef' in node)) return undefined;
     if (preliminary) return { A_Const: { sval: { sval: preliminary.cellsOf(blocks[node.ParamRef.number! - 1]!) } } };
@@ -153,6 +164,13 @@ const SUBJECT_KEY: Value = { expression: column(SUBJECT), type: 'key' };
 const personColumn = ({ subject }: Table, value: Value): Binding =>
   subject === undefined ? { name: 'subject', value } : { name: subject, value: { ...value, personName: subject } };
 
+const lacksIdentifier = (table: Table, { column: wanted }: Matching['identifier'], range: RangeVar): Refusal => {
+  const itsOwn = table.identifiers ? ` (${table.identifiers.map((one) => one.column).join(', ')})` : '';
+  const message = `People are matched by ${wanted} here, and ${identifiersText(table)}${itsOwn}. Governance can give both tables one identifier. Or join it on its subject to a table of its Vault that has one.`;
+  return new Refusal('SqlUnsupported', message, range, { kind: 'lacksIdentifier' });
+};
+
+/** A table in a join across Vaults. There the identifier is the person, and the subject a key. */
 const joinedTable = (
   table: Table,
   range: RangeVar,
@@ -160,24 +178,21 @@ const joinedTable = (
   given: TableChoice = {},
 ): PrivateQuery => {
   const hasIdentifier = table.identifiers?.some((one) => one.column === identifier.column);
-  if (!hasIdentifier && !hasSubject) {
-    const message = `People are matched by ${identifier.column} here, and ${identifiersText(table)}${table.identifiers ? ` (${table.identifiers.map((one) => one.column).join(', ')})` : ''}. Governance can give both tables one identifier. Or join it on its subject to a table of its Vault that has one.`;
-    throw new Refusal('SqlUnsupported', message, range, { kind: 'lacksIdentifier' });
-  }
+  if (!hasIdentifier && !hasSubject) throw lacksIdentifier(table, identifier, range);
   const { events, ...vaults } = given;
   const choice = vaultChoiceText(vaults) === '' ? undefined : vaults;
   reads.push({ table, choice, location: range.location });
-  const own = columnsOf(table);
-  const vault: Binding = { name: 'vault', value: { expression: column(VAULT), type: 'text', isVault: true } };
+
+  const columns: Binding[] = [];
+  if (hasSubject) columns.push(personColumn(table, SUBJECT_KEY));
+  if (hasIdentifier) columns.push({ name: identifier.name, value: PERSON });
+  columns.push(...columnsOf(table));
+  if (!table.columns.some(({ name }) => name === 'vault'))
+    columns.push({ name: 'vault', value: { expression: column(VAULT), type: 'text', isVault: true } });
   return {
     kind: 'private',
     relation: scan(table, { domain: table.name, vaults: onlyNames(choice), events, ...(hasSubject && { hasSubject }) }),
-    columns: [
-      ...(hasSubject ? [personColumn(table, SUBJECT_KEY)] : []),
-      ...(hasIdentifier ? [{ name: identifier.name, value: PERSON }] : []),
-      ...own,
-      ...(own.some(({ name }) => name === 'vault') ? [] : [vault]),
-    ],
+    columns,
   };
 };
 
@@ -205,21 +220,26 @@ const aliased = (query: Query, alias: Alias | undefined, name?: string): Source 
   query: withNames(query, alias?.colnames),
 });
 
+const planNewSource = (node: Node, context: Context): Source | undefined => {
+  const range = as('RangeVar', node);
+  if (range) {
+    const named = range.schemaname ? undefined : context.named.get(range.relname!);
+    return aliased(named?.plan() ?? tableQuery(range, context), range.alias, range.relname);
+  }
+  const subquery = as('RangeSubselect', node);
+  if (!subquery) return undefined;
+  return aliased(context.planQuery(as('SelectStmt', subquery.subquery)!, context), subquery.alias);
+};
+
 /**
  * Undefined for a function in FROM, and for tables without people. Each item is planned once,
  * however often it is looked at.
  */
 export const planSource = (node: Node, context: Context): Source | undefined => {
   if (withoutPeople([node], context)) return undefined;
-  const range = as('RangeVar', node);
-  const subquery = as('RangeSubselect', node);
-  if (!plannedSources.has(node) && range) {
-    const named = range.schemaname ? undefined : context.named.get(range.relname!);
-    plannedSources.set(node, aliased(named?.plan() ?? tableQuery(range, context), range.alias, range.relname));
-  }
-  if (!plannedSources.has(node) && subquery)
-    plannedSources.set(node, aliased(context.planQuery(as('SelectStmt', subquery.subquery)!, context), subquery.alias));
-  return plannedSources.get(node);
+  const source = plannedSources.get(node) ?? planNewSource(node, context);
+  if (source) plannedSources.set(node, source);
+  return source;
 };
 
 export const isLateral = (node: Node): boolean => as('RangeSubselect', node)?.lateral === true;

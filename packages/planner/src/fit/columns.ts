@@ -1,4 +1,8 @@
-/** Turns the columns of a statement into the integers that a fit reads, or refuses them. */
+/**
+ * Turns the columns of a statement into the integers that a fit reads, or refuses them. A number is
+ * scaled to a fixed range, and a category becomes indicators of 0 or 1. Each column also gets a
+ * description, with which the fitted model is put back into the column's own units.
+ */
 import { nearestName, quoteIdentifier, quoteLiteral } from '@scs/protocol/core';
 import {
   MAX_CURVES,
@@ -49,19 +53,18 @@ const checkVaries = ({ name, values, refusal }: RowColumn): void => {
     throw refusal('SqlInvalid', `${name} has one value for everybody here. Widen WHERE, or choose another column.`);
 };
 
+const unlistedMessage = ({ name, type, values }: RowColumn, most: number): string => {
+  const tooMany = `${name} has more than ${most} values.`;
+  if (type !== 'text') return `${tooMany} Select a condition, such as ${name} > ..., or make bands with CASE.`;
+  const problem = values.points ? tooMany : `${name} is free text, without a list of its values.`;
+  return `${problem} Name some with WHERE ${name} IN (...), or merge them with CASE.`;
+};
+
 const listOf = (column: RowColumn, most: number): { points: readonly Point[]; description: FitColumn } => {
   const { name, values, refusal } = column;
   checkVaries(column);
   const points = pointsOf(values, most);
-  if (!points) {
-    const advice =
-      column.type === 'text'
-        ? `Name some with WHERE ${name} IN (...), or merge them with CASE.`
-        : `Select a condition, such as ${name} > ..., or make bands with CASE.`;
-    const isFree = column.type === 'text' && !values.points;
-    const message = `${name} ${isFree ? 'is free text, without a list of its' : `has more than ${most}`} values. ${advice}`;
-    throw refusal(values.points ? 'SqlTooManyCells' : 'SqlCellsUnknown', message);
-  }
+  if (!points) throw refusal(values.points ? 'SqlTooManyCells' : 'SqlCellsUnknown', unlistedMessage(column, most));
   return { points, description: { name, values: points.map((point) => String(toConstant(values.type, point))) } };
 };
 
@@ -72,18 +75,21 @@ const checkNumber = ({ name, type, refusal }: RowColumn): void => {
   throw refusal('SqlUnsupported', `${name} is of type ${type}. Compute a number from it, such as ${example}.`);
 };
 
+const noRangeMessage = ({ name, values }: RowColumn): string => {
+  let example = '...';
+  if (!Number.isFinite(values.low)) example = `greatest(${example}, 0)`;
+  if (!Number.isFinite(values.high)) example = `least(${example}, 100)`;
+  if (values.nullable) example = `CASE WHEN ... IS NOT NULL THEN ${example} END`;
+  return `${name} has no range, and the noise must hide its largest value. Write ${example} AS ${name}, with limits that few people exceed, or give the column a range in its table. Within Vaults, --clip finds such limits.`;
+};
+
 /** Scales a number's range to the integers from 0 to RANGE_PARTS. */
 export const numberColumn = (column: RowColumn): EncodedColumn => {
   const { name, expression, values, refusal } = column;
   checkNumber(column);
   checkVaries(column);
   const width = values.high - values.low;
-  if (width === Infinity) {
-    const floored = Number.isFinite(values.low) ? '...' : 'greatest(..., 0)';
-    const capped = Number.isFinite(values.high) ? floored : `least(${floored}, 100)`;
-    const message = `${name} has no range, and the noise must hide its largest value. Write ${values.nullable ? `CASE WHEN ... IS NOT NULL THEN ${capped} END` : capped} AS ${name}, with limits that few people exceed, or give the column a range in its table. Within Vaults, --clip finds such limits.`;
-    throw refusal('SqlUnsupported', message);
-  }
+  if (width === Infinity) throw refusal('SqlUnsupported', noRangeMessage(column));
   if (width < MIN_RANGE_WIDTH || width > MAX_RANGE_WIDTH)
     throw refusal('SqlUnsupported', `The range of ${name} must be from 0.001 to a billion wide. Change its unit.`);
   return {
@@ -145,7 +151,8 @@ export const countColumn = (column: RowColumn): EncodedColumn => {
 const exampleComparison = ({ type, values: { points = [], low } }: RowColumn): string => {
   if (type !== 'text') return isNumber(type) && low <= 0 ? '> 0' : '> ...';
   const texts = points.map(String);
-  return `= ${quoteLiteral(texts.find((text) => /^(y|yes|true)$/i.test(text)) ?? texts.at(-1) ?? '...')}`;
+  const yes = texts.find((text) => /^(y|yes|true)$/i.test(text));
+  return `= ${quoteLiteral(yes ?? texts.at(-1) ?? '...')}`;
 };
 
 /** A boolean, or a number that is 0 or 1. */
@@ -186,6 +193,18 @@ const stepFor = (end: number, isWhole: boolean): number => {
 };
 
 /**
+ * Counts a time in parts of a step, from 1 for the time zero. A negative time becomes 0, and a time
+ * from `end` on becomes the end of the last step.
+ */
+const encodedTime = (time: Expression, end: number, step: number, stepCount: number): Expression => {
+  const isNegative = call('lt', time, integer(0));
+  const reachesEnd = call('ge', time, number(end));
+  const parts = call('ceil', call('multiply', time, constant('decimal', decimalText(STEP_PARTS / step))));
+  const clamped = call('case', isNegative, integer(-1), reachesEnd, integer(stepCount * STEP_PARTS), parts);
+  return call('add', clamped, integer(1));
+};
+
+/**
  * Encodes a survival time and its event. A person whose time lies beyond the curves' end is
  * censored there.
  */
@@ -201,16 +220,8 @@ export const timeColumns = (time: RowColumn, event: RowColumn, until = Infinity)
   const whole = values.type === 'integer';
   const step = stepFor(end, whole);
   const description = { name, low: '0', high: decimalText(end), step: decimalText(step), whole };
-  const parts = call(
-    'case',
-    call('lt', expression, integer(0)),
-    integer(-1),
-    call('ge', expression, number(end)),
-    integer(stepsOf(description) * STEP_PARTS),
-    call('ceil', call('multiply', expression, constant('decimal', decimalText(STEP_PARTS / step)))),
-  );
   return [
-    { description, integers: [call('add', parts, integer(1))] },
+    { description, integers: [encodedTime(expression, end, step, stepsOf(description))] },
     yesOrNo(event.name, and(conditionOf(event), call('le', expression, number(end)))),
   ];
 };

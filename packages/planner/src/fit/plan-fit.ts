@@ -22,7 +22,7 @@ import {
   type EncodedColumn,
 } from './columns.ts';
 import { columnsUsed, formulaColumns } from './formula-columns.ts';
-import { parseFormula } from './formula.ts';
+import { parseFormula, type Formula } from './formula.ts';
 import { withNewestMethod } from './method.ts';
 import type { FitDesign } from '../formats/fit-design.ts';
 
@@ -38,10 +38,10 @@ const withRolesOfFormula = (fit: FitSpec, prefix: string): FitSpec => {
   if (fit.formula === undefined) return fit;
   if (!withNewestMethod(fit).method) throw new UsageError(`A fit of kind ${fit.kind} takes no ${prefix}formula.`);
   const { roles } = parseFormula(fit.formula);
-  if ((roles.event !== undefined) !== (fit.kind === 'cox'))
-    throw new UsageError(
-      `The formula of fit ${fit.kind} begins with ${fit.kind === 'cox' ? 'Surv(TIME, EVENT)' : 'the label'} ~.`,
-    );
+  const isCox = fit.kind === 'cox';
+  const beginsWithSurv = roles.event !== undefined;
+  if (beginsWithSurv !== isCox)
+    throw new UsageError(`The formula of fit ${fit.kind} begins with ${isCox ? 'Surv(TIME, EVENT)' : 'the label'} ~.`);
   const conflicting = (['label', 'time', 'event'] as const).find(
     (role) => roles[role] && fit[role] && roles[role] !== fit[role],
   );
@@ -60,9 +60,13 @@ export const fitSpecOf = (options: FitSpec, prefix = 'option '): FitSpec => {
     throw new UsageError(error.issues.map(({ path, message }) => `${prefix}${path.join()}: ${message}.`).join(' '));
   const fit = withRolesOfFormula(data, prefix);
   const problem = fitOptionsProblem(withNewestMethod(fit), prefix);
+  // Each problem begins with "a", which becomes a capital here.
   if (problem) throw new UsageError(`A${problem.slice(1)}. See kubectl symphony fit --help.`);
   return fit;
 };
+
+/** PostgreSQL gives these names to columns without AS. They say nothing in a model. */
+const DEFAULT_NAMES = ['?column?', 'least', 'greatest', 'coalesce', 'case'];
 
 /** Refuses a column that repeats another, or that has no name of its own. */
 export const checkDistinct = (columns: readonly RowColumn[]): void => {
@@ -70,7 +74,7 @@ export const checkDistinct = (columns: readonly RowColumn[]): void => {
     const earlier = columns.slice(0, i);
     const twin = earlier.find((other) => other.definition === definition);
     if (twin) throw refusal('SqlInvalid', `This is the same as the column ${twin.name}. Leave one of them out.`);
-    if (['?column?', 'least', 'greatest', 'coalesce', 'case', ...earlier.map((other) => other.name)].includes(name))
+    if (DEFAULT_NAMES.includes(name) || earlier.some((other) => other.name === name))
       throw refusal('SqlInvalid', 'Give this column a name of its own, with AS.');
   }
 };
@@ -91,16 +95,19 @@ const survivalColumns = (rows: PlannedRows, fit: FitSpec): EncodedColumn[] => {
       `Curves can't be adjusted for ${unused.name}. Select only ${wanted}${grouping}. For adjusted hazard ratios, use fit cox.`,
     );
   }
-  return timeColumns(time, event, fit.until).toSpliced(1, 0, ...by.map(groupColumn));
+  const [encodedTime, encodedEvent] = timeColumns(time, event, fit.until);
+  return [encodedTime, ...by.map(groupColumn), encodedEvent];
 };
 
+/** A feature has a term for each of its integers, and an interaction one for each pair of them. */
 const termCountOf = (features: readonly EncodedColumn[]): number => {
   const sizes = new Map(features.map(({ description, integers }) => [description.name, integers.length]));
-  return features.reduce(
-    (count, { description: { interacts = [] }, integers }) =>
-      count + integers.length * interacts.reduce((sum, name) => sum + sizes.get(name)!, 1),
-    0,
-  );
+  let count = 0;
+  for (const { description, integers } of features) {
+    count += integers.length;
+    for (const partner of description.interacts ?? []) count += integers.length * sizes.get(partner)!;
+  }
+  return count;
 };
 
 const checkTermCount = (rows: PlannedRows, outcomes: readonly RowColumn[], terms: number, most: number): void => {
@@ -134,15 +141,33 @@ export const modelColumns = (
   return [...features, ...outcomeColumns(fit, label, time)];
 };
 
+/** Checks that --risks names a feature with two values, and spells it as the statement does. */
 const risksOf = (rows: PlannedRows, { risks }: FitSpec, columns: FitDesign['columns']): Pick<FitSpec, 'risks'> => {
   if (risks === undefined) return {};
   const { name, refusal } = named(rows, risks);
-  if (columns.slice(0, -1).some((column) => column.name === name && column.values?.length === 2))
-    return { risks: name };
+  const features = columns.slice(0, -1);
+  if (features.some((column) => column.name === name && column.values?.length === 2)) return { risks: name };
   throw refusal(
     'SqlInvalid',
     `--risks compares the two values of a feature. Select a condition, as in ${name} = ... AS exposed.`,
   );
+};
+
+const encodeColumns = (
+  rows: PlannedRows,
+  fit: FitSpec,
+  formula: Formula | undefined,
+  vaults: readonly string[],
+): EncodedColumn[] => {
+  if (fit.kind === 'survival') return survivalColumns(rows, fit);
+  if (!formula) return modelColumns(rows, fit);
+  return modelColumns(rows, fit, MAX_FEATURES, formulaColumns(rows, formula, vaults));
+};
+
+/** A person's row has the encoded integers, and last a flag that says that no column is NULL. */
+const planOf = (rows: PlannedRows, encoded: readonly EncodedColumn[]): RowsPlan => {
+  const isComplete = and(...rows.columns.map(({ expression }) => isNotNull(expression)));
+  return rows.plan([...encoded.flatMap(({ integers }) => integers), flag(isComplete)]);
 };
 
 /**
@@ -151,21 +176,16 @@ const risksOf = (rows: PlannedRows, { risks }: FitSpec, columns: FitDesign['colu
  */
 export const fitOfRows = (selected: PlannedRows, options: FitSpec, vaults: readonly string[]): PlannedFit => {
   const asked = fitSpecOf(options);
-  const { kind, label, time, event } = asked;
+  const { label, time, event } = asked;
   const formula = asked.formula === undefined ? undefined : parseFormula(asked.formula);
   const rows = formula ? { ...selected, columns: columnsUsed(selected, formula, [label, time, event]) } : selected;
   checkDistinct(rows.columns);
-  const encoded =
-    kind === 'survival'
-      ? survivalColumns(rows, asked)
-      : modelColumns(rows, asked, MAX_FEATURES, formula && formulaColumns(rows, formula, vaults));
+  const encoded = encodeColumns(rows, asked, formula, vaults);
   const columns = encoded.map(({ description }) => description);
   const fit = { ...asked, ...risksOf(rows, asked, columns), columns };
   const training = fitTraining(fit);
   if (!training.ok) throw rows.refusal('SqlInvalid', explain(training.rejection));
-  const isComplete = and(...rows.columns.map(({ expression }) => isNotNull(expression)));
-  const plan = rows.plan([...encoded.flatMap(({ integers }) => integers), flag(isComplete)]);
-  return { ...rows, fit, columns, training: training.value, plan };
+  return { ...rows, fit, columns, training: training.value, plan: planOf(rows, encoded) };
 };
 
 /**
@@ -178,5 +198,8 @@ export const planFit = (
   catalogue: Catalogue,
   postgres: Postgres,
   today?: string,
-): PlannedFit =>
-  fitOfRows(planRows(source, catalogue, postgres, today), fit, fit.columns?.find(({ vaults }) => vaults)?.values ?? []);
+): PlannedFit => {
+  const rows = planRows(source, catalogue, postgres, today);
+  const vaultColumn = fit.columns?.find(({ vaults }) => vaults);
+  return fitOfRows(rows, fit, vaultColumn?.values ?? []);
+};

@@ -35,10 +35,12 @@ export const rangeWithin = ({ low, high }: ValueRange, limit: number): ValueRang
   high: Math.min(high, limit),
 });
 
-/** Changes the constant that a difference subtracts. */
+const TRAILING_ZEROS = /\.?0+$/;
+
+/** Turns `x - old` into `x - coalesce(number, old)`. */
 const subtracting = (difference: Expression, number: number): Expression => {
   if (difference.op !== 'subtract') return difference;
-  const value = number.toFixed(9).replace(/\.?0+$/, '');
+  const value = number.toFixed(9).replace(TRAILING_ZEROS, '');
   const marked: Expression = {
     op: 'coalesce',
     args: [{ op: 'constant', type: 'decimal', value }, difference.args[1]!],
@@ -58,36 +60,48 @@ export const recentred = (
   // Nothing was subtracted in a range around zero, and it stays around zero.
   const moved = (value: Expression): Expression =>
     declared.low === -declared.high ? value : subtracting(value, middle);
+  // A square has the form (x - middle) * (x - middle) - middleOfSquares.
   const [square, offset] = isSquare && of.value.op === 'subtract' ? of.value.args : [];
   if (square?.op !== 'multiply' || !offset) return { ...of, value: moved(of.value) };
   const args = [{ ...square, args: square.args.map(moved) }, offset];
   return { ...of, value: subtracting({ op: 'subtract', args }, middleOfSquares) };
 };
 
-/** The constant that is subtracted and the statement's own, if they are marked. */
-const markIn = (value: Expression): readonly Expression[] => {
-  const mark = value.op === 'subtract' ? value.args[1] : undefined;
-  return mark?.op === 'coalesce' && mark.args.every(({ op }) => op === 'constant') ? mark.args : [];
+/** The two constants of `x - coalesce(used, original)`. */
+interface Mark {
+  readonly used: Expression | undefined;
+  readonly original: Expression | undefined;
+}
+
+const markIn = (value: Expression): Mark | undefined => {
+  if (value.op !== 'subtract') return undefined;
+  const subtracted = value.args[1];
+  if (subtracted?.op !== 'coalesce' || subtracted.args.some(({ op }) => op !== 'constant')) return undefined;
+  const [used, original] = subtracted.args;
+  return { used, original };
 };
 
 const unmarked = (value: Expression): Expression => {
   if (value.op === 'multiply') return { ...value, args: value.args.map(unmarked) };
-  const [, original] = markIn(value);
-  return original && value.op === 'subtract' ? { ...value, args: [unmarked(value.args[0]!), original] } : value;
+  if (value.op !== 'subtract') return value;
+  const original = markIn(value)?.original;
+  return original ? { ...value, args: [unmarked(value.args[0]!), original] } : value;
 };
 
 /** The inverse of `recentred`. */
 export const asDeclared = (of: Contribution): Contribution =>
   of.fn === 'sum' ? { ...of, value: unmarked(of.value) } : of;
 
+/** The " - 50" of "sum(x - 50)" or of "(x - 50)^2", unless it stands in the label's FILTER. */
+const MIDDLE_IN_LABEL = /(?<! FILTER .*) [+-] [\d.]+(?=\)(\^2| FILTER|$))/g;
+
 /** A centred sum's label without the constants that centring subtracts. */
-export const withoutMiddles = (label: string): string =>
-  label.replaceAll(/(?<! FILTER .*) [+-] [\d.]+(?=\)(\^2| FILTER|$))/g, '');
+export const withoutMiddles = (label: string): string => label.replaceAll(MIDDLE_IN_LABEL, '');
 
 /** The range to which a plan's sum of centred values clips them. */
 export const clippingRange = (of: Contribution, bound: number, declared: ValueRange): ValueRange => {
-  const [moved] = of.fn === 'sum' ? markIn(of.value) : [];
-  const middle = moved?.op === 'constant' ? Number(moved.value) : centringOf(declared).middle;
+  const used = of.fn === 'sum' ? markIn(of.value)?.used : undefined;
+  const middle = used?.op === 'constant' ? Number(used.value) : centringOf(declared).middle;
   return { low: middle - bound, high: middle + bound };
 };
 
@@ -106,10 +120,11 @@ interface CentredMeasure {
 
 /** Undefined unless the sum at `index` has one value's centred values, or their squares. */
 export const momentsAt = (measures: readonly CentredMeasure[], index: number): Moments | undefined => {
-  const [widest] = measures
-    .filter(({ sums, ranges }) => ranges?.length === 1 && sums.includes(index, 1))
+  // A measure's first sum is its count. A deviation has one sum more than a mean, and is preferred.
+  const [fullest] = measures
+    .filter(({ sums, ranges }) => ranges?.length === 1 && sums.slice(1).includes(index))
     .toSorted((a, b) => b.sums.length - a.sums.length);
-  return (
-    widest && { count: widest.sums[0]!, values: widest.sums[1]!, squares: widest.sums[2], declared: widest.ranges![0]! }
-  );
+  if (!fullest) return undefined;
+  const [count, values, squares] = fullest.sums;
+  return { count: count!, values: values!, squares, declared: fullest.ranges![0]! };
 };

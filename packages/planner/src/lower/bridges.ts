@@ -13,18 +13,35 @@ import { Refusal } from '../refusal.ts';
 /** Says which of so many possible matches to take, from 0 on. */
 export type ChooseMatch = (count: number) => number;
 
+/**
+ * Reads the index of a combination as a mixed-radix number, with one digit for each choice. With
+ * choices among 2 and then 3 matches, the index 5 chooses 1 and then 2.
+ */
+class Combination {
+  /** The number of combinations that the choices so far allow. */
+  total = 1;
+  readonly #index: number;
+
+  constructor(index: number) {
+    this.#index = index;
+  }
+
+  choose(count: number): number {
+    const choice = Math.floor(this.#index / this.total) % count;
+    this.total *= count;
+    return choice;
+  }
+}
+
 /** Calls `follow` once for each combination of its choices. Empty if it finds no link. */
 export const forEachMatch = <Outcome>(follow: (choose: ChooseMatch) => Outcome | undefined, at: object): Outcome[] => {
   const outcomes: Outcome[] = [];
+  // Only a call of `follow` shows how many combinations there are.
   let combinations = 1;
-  while (outcomes.length < combinations) {
-    combinations = 1;
-    // The outcome's index, read as a mixed-radix number, has one digit for each choice.
-    const outcome = follow((count) => {
-      const choice = Math.floor(outcomes.length / combinations) % count;
-      combinations *= count;
-      return choice;
-    });
+  for (let index = 0; index < combinations; index++) {
+    const combination = new Combination(index);
+    const outcome = follow((count) => combination.choose(count));
+    combinations = combination.total;
     if (outcome === undefined) return [];
     if (combinations > MAX_MATCHES) {
       const message = `These bridge tables give a row up to ${combinations} matches, and ${MAX_MATCHES} are possible. Test each in an EXISTS of its own.`;
@@ -40,14 +57,26 @@ export interface Match {
   readonly bindings: readonly Binding[];
 }
 
-/** Gives the scope a row for each match. A left join keeps the first copy if nothing matches. */
+/**
+ * The condition under which a copy of a row stays: its own match exists. A left join also keeps the
+ * first copy if nothing matches. `bits` spell the copy's number.
+ */
+const keepsCopy = (bits: readonly Expression[], matches: readonly Match[], isLeft: boolean): Expression => {
+  const conditions = matches.map(({ matched }) => matched);
+  if (isLeft) {
+    const nothingMatches = not(call('same', or(...conditions), TRUE));
+    conditions[0] = or(conditions[0]!, nothingMatches);
+  }
+  const copyCount = 2 ** bits.length;
+  return picked({ bits, options: Array.from({ length: copyCount }, (_, i) => conditions[i] ?? FALSE) });
+};
+
+/** Gives the scope a copy of each row for each match, and returns the columns of that match. */
 export const withRowPerMatch = (scope: Scope, matches: readonly Match[], isLeft: boolean, at: object): Binding[] => {
   if (scope.context.report.matching)
     throw new Refusal('SqlUnsupported', 'A join across Vaults reads a bridge table only by EXISTS or IN.', at);
   const { relation: copies, bits } = copiesOf(scope.relation, matches.length);
-  const flags = matches.map(({ matched }) => matched);
-  const kept = isLeft ? flags.with(0, or(flags[0]!, not(call('same', or(...flags), TRUE)))) : flags;
-  const isKept = picked({ bits, options: Array.from({ length: 2 ** bits.length }, (_, i) => kept[i] ?? FALSE) });
+  const isKept = keepsCopy(bits, matches, isLeft);
   const { bindings } = matches[0]!;
   const values = bindings.map((_, i) =>
     picked({ bits, options: matches.map((match) => match.bindings[i]!.value.expression) }),

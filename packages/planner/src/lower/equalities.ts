@@ -23,12 +23,19 @@ export const isOnlyOver = (node: Node, own: readonly Binding[], other: readonly 
 };
 
 /** The operands of an equality between two sides, in the order of the sides. */
-export const sidesOf = (node: Node, first: readonly Binding[], second: readonly Binding[]) => {
-  const { operator, left = node, right = node } = binaryOperation(node) ?? {};
-  if (operator !== '=') return undefined;
-  return [[left, right] as const, [right, left] as const].find(
-    ([a, b]) => isOver(a, first) && !isOver(a, second) && isOver(b, second) && !isOver(b, first),
-  );
+export const sidesOf = (
+  node: Node,
+  first: readonly Binding[],
+  second: readonly Binding[],
+): readonly [Node, Node] | undefined => {
+  const operation = binaryOperation(node);
+  if (operation?.operator !== '=') return undefined;
+  const { left, right } = operation;
+  const isOfFirst = (operand: Node): boolean => isOver(operand, first) && !isOver(operand, second);
+  const isOfSecond = (operand: Node): boolean => isOver(operand, second) && !isOver(operand, first);
+  if (isOfFirst(left) && isOfSecond(right)) return [left, right];
+  if (isOfFirst(right) && isOfSecond(left)) return [right, left];
+  return undefined;
 };
 
 /** One side's column that USING names. */
@@ -39,9 +46,11 @@ export const usedColumn = (name: string, bindings: readonly Binding[], at: objec
  * A text that is the same for `a = b` and `b = a`. Undefined unless the node is an equality of two
  * columns.
  */
-const equalityPrint = (node: Node): string | undefined => {
-  const { operator, left = node, right = node } = binaryOperation(node) ?? {};
-  if (operator !== '=' || !('ColumnRef' in left && 'ColumnRef' in right)) return undefined;
+const equalityKey = (node: Node): string | undefined => {
+  const operation = binaryOperation(node);
+  if (operation?.operator !== '=') return undefined;
+  const { left, right } = operation;
+  if (!('ColumnRef' in left && 'ColumnRef' in right)) return undefined;
   return [fingerprint(left, []), fingerprint(right, [])].toSorted().join();
 };
 
@@ -50,10 +59,10 @@ const factored = (node: Node): Node[] => {
   const junction = as('BoolExpr', node);
   if (junction?.boolop !== 'OR_EXPR') return [node];
   const arms = junction.args!.map((arm) => conjuncts(arm).flatMap(factored));
-  const prints = arms.map((arm) => new Set(arm.map(equalityPrint)));
+  const keysByArm = arms.map((arm) => new Set(arm.map(equalityKey)));
   const isCommon = (part: Node): boolean => {
-    const print = equalityPrint(part);
-    return print !== undefined && prints.every((own) => own.has(print));
+    const key = equalityKey(part);
+    return key !== undefined && keysByArm.every((keys) => keys.has(key));
   };
   const common = arms[0]!.filter(isCommon);
   if (common.length === 0) return [node];

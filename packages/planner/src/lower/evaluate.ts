@@ -1,6 +1,12 @@
 /**
  * Lets PostgreSQL compute what a plan has no operator for. That works for constants, and for any
  * function of values from a short public list, whose results then go into the plan as a table.
+ *
+ * For initcap(size), where the catalogue lists 'small' and 'large', `evaluate` takes these steps:
+ * 1. It makes the template initcap(v0), with a variable for each argument that is no constant.
+ * 2. It lists the cases of each variable, here 'small' and 'large'.
+ * 3. PostgreSQL computes the template for every combination of cases.
+ * 4. The plan gets lookup(size, from ('small', 'large') to ('Small', 'Large')).
  */
 import type { Node } from 'libpg-query';
 import { quoteLiteral } from '@scs/protocol/core';
@@ -115,14 +121,53 @@ const tabulate = (
     ({ type }, i) =>
       `(SELECT v::${sqlTypeName(type)} AS v${i}, n AS n${i} FROM json_array_elements_text($${i + 1}) WITH ORDINALITY t(v, n)) t${i}`,
   );
-  const from =
-    variables.length === 0 ? '' : ` FROM ${lists.join(', ')} ORDER BY ${variables.map((_, i) => `n${i}`).join(', ')}`;
+  const order = variables.map((_, i) => `n${i}`);
+  const from = variables.length === 0 ? '' : ` FROM ${lists.join(', ')} ORDER BY ${order.join(', ')}`;
   const parameters = variables.map(({ samples }) => JSON.stringify(samples));
   return evaluateSql(postgres.deparse(template) + from, postgres, at, parameters);
 };
 
 /** The calendar repeats after 28 years. */
 const CALENDAR_CYCLE = Array.from({ length: dayOf(2028, 0) - dayOf(2000, 0) }, (_, i) => dayOf(2000, 0) + i);
+
+/** A way to put days into groups, such as by their month. */
+interface DayGrouping {
+  /** Computes a day's group in the plan. */
+  readonly selector: Expression;
+  /** Computes the same here. */
+  readonly groupOf: (day: number) => string;
+}
+
+/** The longest period comes first. */
+const periodGroupings = (value: Expression): DayGrouping[] =>
+  periods.toReversed().map((period) => ({
+    selector: { op: 'dateTrunc', period, value },
+    groupOf: (day) => formatDay(startOfPeriod(period, day)),
+  }));
+
+const partGroupings = (value: Expression): DayGrouping[] =>
+  (['quarter', 'month', 'isodow', 'week', 'day'] as const).map((part) => ({
+    selector: { op: 'datePart', part, value },
+    groupOf: (day) => String(DATE_PARTS[part].of(day)),
+  }));
+
+/**
+ * The first day of each group, if all days of a group give the same result. `results` has one for
+ * each day.
+ */
+const sampleDays = (
+  { groupOf }: DayGrouping,
+  days: readonly number[],
+  results: readonly Value[],
+): Map<string, string> | undefined => {
+  const samples = new Map<string, string>();
+  for (const [group, indices] of Map.groupBy(days.keys(), (i) => groupOf(days[i]!))) {
+    const distinctResults = new Set(indices.map((i) => constantIn(results[i]!.expression)));
+    if (distinctResults.size > 1) return undefined;
+    samples.set(group, formatDay(days[indices[0]!]!));
+  }
+  return samples;
+};
 
 /**
  * Finds the period or the part of a date that decides the function, as for to_char(day, 'YYYY-MM').
@@ -132,25 +177,24 @@ const dayVariable = (template: Node, { expression: value, type }: Value, scope: 
   const listed = pointsOf(set)?.map(Number);
   const days = listed ?? CALENDAR_CYCLE;
   const results = tabulate(template, [{ type, samples: days.map(formatDay) }], scope.context.postgres, at);
-  const byPeriod = periods.toReversed().map((period) => ({
-    selector: { op: 'dateTrunc', period, value } as const,
-    of: (day: number) => formatDay(startOfPeriod(period, day)),
-  }));
-  const byPart = (['quarter', 'month', 'isodow', 'week', 'day'] as const).map((part) => ({
-    selector: { op: 'datePart', part, value } as const,
-    of: (day: number) => String(DATE_PARTS[part].of(day)),
-  }));
-  const classesBy = (of: (day: number) => string) => [...Map.groupBy(days.keys(), (i) => of(days[i]!))];
-  const decides = (classes: ReturnType<typeof classesBy>): boolean =>
-    classes.every(([, members]) => new Set(members.map((i) => constantIn(results[i]!.expression))).size === 1);
   const nulls = set.nullable || days.length === 0 ? [null] : [];
-  for (const { selector, of } of listed ? [...byPeriod, ...byPart, { selector: value, of: formatDay }] : byPart) {
-    const classes = classesBy(of);
-    if (!decides(classes) || classes.length >= MAX_BRANCHES) continue;
-    const samples = classes.map(([, [first]]) => formatDay(days[first!]!));
-    return { type, selector, cases: [...classes.map(([key]) => key), ...nulls], samples: [...samples, ...nulls] };
+
+  // Without a list of days, only the parts that repeat, such as the month, have known cases.
+  const eachDay: DayGrouping = { selector: value, groupOf: formatDay };
+  const groupings = listed ? [...periodGroupings(value), ...partGroupings(value), eachDay] : partGroupings(value);
+  for (const grouping of groupings) {
+    const samples = sampleDays(grouping, days, results);
+    if (!samples || samples.size >= MAX_BRANCHES) continue;
+    return {
+      type,
+      selector: grouping.selector,
+      cases: [...samples.keys(), ...nulls],
+      samples: [...samples.values(), ...nulls],
+    };
   }
-  const selector = byPeriod.find(({ of }) => decides(classesBy(of)))?.selector ?? value;
+
+  // None of these fits, so the first day of each period, or else each day, becomes a case.
+  const { selector } = periodGroupings(value).find((grouping) => sampleDays(grouping, days, results)) ?? eachDay;
   const starts = pointsOf(valuesOf(selector, scope.relation.facts));
   if (!starts) throw new UnknownValues(missingRange(scope, at), { ...scope, expression: selector, most: Infinity });
   const cases = [...starts.map((day) => formatDay(Number(day))), ...nulls];
@@ -164,14 +208,13 @@ const listedVariable = (
   isCondition: boolean,
 ): Variable | undefined => {
   const set = valuesOf(expression, scope.relation.facts);
-  const points =
-    (isCondition ? source?.values : undefined) ??
-    pointsOf(set, set.type === 'text' ? MAX_LIST_LENGTH : MAX_BRANCHES - 1);
-  const cases = points && [
-    ...points.map((point) => toConstant(set.type, point)),
-    ...(set.nullable || points.length === 0 ? [null] : []),
-  ];
-  return cases && { type, selector: expression, cases, samples: cases };
+  const catalogueValues = isCondition ? source?.values : undefined;
+  const most = set.type === 'text' ? MAX_LIST_LENGTH : MAX_BRANCHES - 1;
+  const points = catalogueValues ?? pointsOf(set, most);
+  if (!points) return undefined;
+  const cases = points.map((point) => toConstant(set.type, point));
+  if (set.nullable || points.length === 0) cases.push(null);
+  return { type, selector: expression, cases, samples: cases };
 };
 
 /**
@@ -181,8 +224,9 @@ const lookup = ({ selector: value, cases }: Variable, results: readonly Value[])
   const to = results.map(({ expression }) => constantIn(expression) ?? null);
   const isFractional = results.some(({ expression }) => expression.op === 'constant' && expression.type === 'decimal');
   const type = isFractional ? 'decimal' : planType(results[0]!.type);
-  if (type !== 'boolean' || cases.some((from, i) => (from === null) !== (to[i] === null)))
-    return { op: 'lookup', value, from: cases, to, type };
+  // IN gives NULL for a NULL, and for nothing else.
+  const isLikeIn = type === 'boolean' && cases.every((from, i) => (from === null) === (to[i] === null));
+  if (!isLikeIn) return { op: 'lookup', value, from: cases, to, type };
   const matching = cases.filter((_, i) => to[i] === true);
   const others = cases.filter((_, i) => to[i] === false);
   return matching.length <= others.length || others.length === 0
@@ -190,19 +234,22 @@ const lookup = ({ selector: value, cases }: Variable, results: readonly Value[])
     : not({ op: 'in', value, list: others });
 };
 
+/** Looks up more days than a CASE has branches. NULL, if it is a case, is the last. */
+const dayLookup = (variable: Variable, results: readonly Value[]): Expression => {
+  const { selector, cases } = variable;
+  const days = cases.filter((day) => day !== null);
+  const table = lookup({ ...variable, cases: days }, results.slice(0, days.length));
+  const ofDay = table.op === 'lookup' ? { ...table, keys: 'date' as const } : table;
+  if (days.length === cases.length) return ofDay;
+  return call('case', call('isNull', selector), results.at(-1)!.expression, ofDay);
+};
+
 /** Builds the nested CASEs and lookups that pick a result by the variables' values. */
 const branches = ([variable, ...others]: readonly Variable[], results: readonly Value[], scope: Scope): Expression => {
   if (!variable) return results[0]!.expression;
   if (others.length === 0 && planType(variable.type) === 'text') return lookup(variable, results);
   const { selector, cases } = variable;
-  if (others.length === 0 && cases.length > MAX_BRANCHES) {
-    const days = cases.filter((day) => day !== null);
-    const table = lookup({ ...variable, cases: days }, results.slice(0, days.length));
-    const ofDay = table.op === 'lookup' ? { ...table, keys: 'date' as const } : table;
-    return days.length < cases.length
-      ? call('case', call('isNull', selector), results.at(-1)!.expression, ofDay)
-      : ofDay;
-  }
+  if (others.length === 0 && cases.length > MAX_BRANCHES) return dayLookup(variable, results);
   const { type } = valuesOf(selector, scope.relation.facts);
   const size = results.length / cases.length;
   const args = cases.flatMap((one, i) => [
@@ -216,39 +263,40 @@ const branches = ([variable, ...others]: readonly Variable[], results: readonly 
 /** The advice names the day that the node uses, which may be a person's first day. */
 export const missingRange = ({ context, bindings }: Scope, at: Node): Refusal => {
   const used = findAll('ColumnRef', at).flatMap((reference) => findBinding(reference, bindings) ?? []);
-  const day = (
-    used.find(({ value, ungrouped }) => (isDay(value.type) || value.type === INSTANT) && !ungrouped) ??
-    context.report.table!.columns.find(({ type }) => isTime(type))
-  )?.name;
+  const usedDay = used.find(({ value, ungrouped }) => (isDay(value.type) || value.type === INSTANT) && !ungrouped);
+  const day = usedDay?.name ?? context.report.table!.columns.find(({ type }) => isTime(type))?.name;
   const message = `A series, or a function of days, needs a first and a last day, because its values can't come from the data. Add WHERE ${day} BETWEEN '2017-01-02' AND '2017-12-31', with your days.`;
   return new Refusal('SqlCellsUnknown', message, at);
 };
 
-const nameOf = (node: Node): string =>
-  as('FuncCall', node)
-    ? `${functionName(as('FuncCall', node)!)}()`
-    : lastName(as('A_Expr', node)?.name) || 'This expression';
+const nameOf = (node: Node): string => {
+  if ('FuncCall' in node) return `${functionName(node.FuncCall)}()`;
+  return lastName(as('A_Expr', node)?.name) || 'This expression';
+};
 
 const notComputable = (node: Node): Refusal => {
   const message = `${nameOf(node)} can't be computed on private rows, unless its arguments have few known values. Use arithmetic, CASE, date_trunc or extract, give WHERE a range of days, or apply it to the aggregated result.`;
   return new Refusal('SqlUnsupported', message, node);
 };
 
-const makesLabel = (node: Node): boolean =>
-  'TypeCast' in node || /^(\|\||concat|format|to_char|make_date)/.test(nameOf(node));
+/** The operator and functions with which statements build the label of a group. */
+const LABEL_FUNCTION = /^(\|\||concat|format|to_char|make_date)/;
+/** The fields of `to_char` for hours, minutes, seconds, their fractions, and AM or PM. */
+const TIME_OF_DAY_FIELD = /HH|MI|SS|[MU]S|FF|[AP]\.?M/i;
+
+const makesLabel = (node: Node): boolean => 'TypeCast' in node || LABEL_FUNCTION.test(nameOf(node));
 
 /** Whether it is `to_char` with a format that has no time of day. */
 const printsDayOnly = (node: Node): boolean => {
   const print = as('FuncCall', node);
   const format = print && functionName(print) === 'to_char' ? as('A_Const', print.args?.[1])?.sval?.sval : undefined;
-  return format !== undefined && !/HH|MI|SS|[MU]S|FF|[AP]\.?M/i.test(format);
+  return format !== undefined && !TIME_OF_DAY_FIELD.test(format);
 };
 
-/** Computes the node's own function or operator in PostgreSQL, for all values of its arguments. */
-export const evaluate = (node: Node, scope: Scope): Value => {
+/** Replaces each argument that is no constant by v0, v1 and so on. Equal arguments share a name. */
+const templateOf = (node: Node, scope: Scope): { template: Node; values: Value[] } => {
   const { postgres } = scope.context;
   const values: Value[] = [];
-  // Replace each argument that is no constant by a variable v0, v1, and so on.
   const template = rewrite(node, (part) => {
     if (part === node || 'List' in part || 'A_ArrayExpr' in part) return undefined;
     if (isConstantNode(part, postgres)) return part;
@@ -260,24 +308,35 @@ export const evaluate = (node: Node, scope: Scope): Value => {
     const known = values.findIndex(
       (other) => other.type === value.type && keyOf(other.expression) === keyOf(value.expression),
     );
-    return columnNode(`v${known < 0 ? values.push(value) - 1 : known}`);
+    if (known >= 0) return columnNode(`v${known}`);
+    values.push(value);
+    return columnNode(`v${values.length - 1}`);
   });
-  // List the cases of each variable.
-  const variables = values.map((value) => {
+  return { template, values };
+};
+
+/** Lists the cases of each argument. Throws Refusal if they are unknown or too many. */
+const variablesOf = (node: Node, template: Node, values: readonly Value[], scope: Scope): Variable[] => {
+  const isLike = as('A_Expr', node)?.kind?.endsWith('LIKE') ?? false;
+  return values.map((value) => {
     const isSingleDay = values.length === 1 && isDay(value.type) && value.expression.op !== 'constant';
-    const variable = isSingleDay
-      ? dayVariable(template, value, scope, node)
-      : listedVariable(value, scope, as('A_Expr', node)?.kind?.endsWith('LIKE') ?? false);
+    const variable = isSingleDay ? dayVariable(template, value, scope, node) : listedVariable(value, scope, isLike);
     if (!variable && makesLabel(node))
       throw new UnknownValues(notComputable(node), { ...scope, expression: value.expression, most: MAX_BRANCHES - 1 });
     if (!variable || variable.cases.length === 0) throw notComputable(node);
     return variable;
   });
+};
+
+/** Computes the node's own function or operator in PostgreSQL, for all values of its arguments. */
+export const evaluate = (node: Node, scope: Scope): Value => {
+  const { template, values } = templateOf(node, scope);
+  const variables = variablesOf(node, template, values, scope);
   const combinations = variables.reduce((product, { cases }) => product * cases.length, 1);
-  if (combinations > MAX_LIST_LENGTH + 1 || variables.slice(0, -1).some(({ cases }) => cases.length > MAX_BRANCHES))
-    throw notComputable(node);
-  // Let PostgreSQL compute every combination.
-  const tabulated = tabulate(template, variables, postgres, node);
+  // Only the last variable can become a lookup, which has room for a whole list and NULL.
+  const hasLongCase = variables.slice(0, -1).some(({ cases }) => cases.length > MAX_BRANCHES);
+  if (combinations > MAX_LIST_LENGTH + 1 || hasLongCase) throw notComputable(node);
+  const tabulated = tabulate(template, variables, scope.context.postgres, node);
   const results = tabulated.some(isTimed) ? tabulated.map(timed) : tabulated;
   if (results.length !== combinations || (combinations > 1 && isInterval(results[0]!.type))) throw notComputable(node);
   return { ...results[0]!, expression: branches(variables, results, scope) };

@@ -10,12 +10,13 @@
  *   WHERE array_position(ARRAY['bronze', 'silver', 'gold'], tier) >= 2
  *
  * A statement with the catalogue's own names and no declared type stays as it is.
+ *
+ * This file walks the clauses and tracks which columns are visible. It rewrites each expression
+ * from its leaves upward, by the rules of numbers.ts, texts.ts and instants.ts.
  */
-import type { Alias, ColumnRef, Node, RangeVar, SelectStmt } from 'libpg-query';
-import { DECLARED_KEYS } from '@scs/protocol/catalogue';
+import type { Alias, ColumnRef, JoinExpr, Node, RangeVar, ResTarget, SelectStmt } from 'libpg-query';
 import { distinctNotes, noteOf, type Note } from '@scs/protocol/core';
 import type { Table } from '@scs/protocol/sql';
-import { findTable } from '../../find-table.ts';
 import type { Postgres } from '../../postgres/postgres.ts';
 import {
   as,
@@ -31,15 +32,12 @@ import {
 } from '../../postgres/syntax-tree.ts';
 import { renamed } from '../sources.ts';
 import { INSTANT_RULES } from './instants.ts';
+import { columnCalled, columnsOf, folded, hasDeclaredType, tableFor, visibleTo, type Column } from './names.ts';
 import { NUMBER_RULES } from './numbers.ts';
 import { asSpelled, TEXT_RULES } from './texts.ts';
 import { resultType, type Rule, type Typed, type Typing } from './typing.ts';
 
-interface Column {
-  readonly name: string;
-  readonly table?: string | undefined;
-  readonly type?: Typed | undefined;
-}
+/** A column of a SELECT's result, with its rewritten expression. */
 interface Output extends Column {
   readonly node: Node;
 }
@@ -58,46 +56,6 @@ interface Rewritten {
 }
 
 const RULES = [...NUMBER_RULES, ...TEXT_RULES, ...INSTANT_RULES];
-
-/** `table new` writes "Order Items" as order_items, and "totalAmount" as totalamount. */
-const folded = (name: string): string =>
-  name
-    .normalize('NFKD')
-    .replaceAll(/\p{M}/gu, '')
-    .toLowerCase()
-    .match(/[\p{L}\d]+/gu)
-    ?.join('_') ?? name;
-
-/**
- * Finds the catalogue's table for a name in FROM. Another schema may have a namesake, so only
- * `public` is left out.
- */
-const tableFor = (range: RangeVar, tables: readonly Table[]): { name: string; table: Table } | undefined => {
-  const { schemaname: schema, relname = '' } = range;
-  const names = [
-    tableName(range),
-    ...(schema ? ['.', '_'].map((mark) => folded(schema) + mark + folded(relname)) : []),
-    ...(!schema || schema === 'public' ? [folded(relname)] : []),
-  ];
-  return names.flatMap((name) => {
-    const table = findTable(name, tables);
-    return typeof table === 'string' ? [] : { name, table };
-  })[0];
-};
-
-const columnsOf = ({ columns, subject = 'subject', identifiers = [] }: Table): Column[] => [
-  { name: subject },
-  ...columns.map(({ name, values, attribute }) => ({
-    name,
-    ...(DECLARED_KEYS.some((key) => attribute[key]) && { type: { ...attribute, values } }),
-  })),
-  ...identifiers.map(({ name }) => ({ name })),
-];
-
-const columnCalled = <C extends Column>(name: string, columns: readonly C[]): C | undefined =>
-  columns.find((one) => one.name === name) ?? columns.find((one) => one.name === folded(name));
-const visibleTo = ({ fields }: ColumnRef, columns: readonly Column[]): Column[] =>
-  columns.filter(({ table }) => table === (namesOf(fields).at(-2) ?? table));
 
 const recordType = (node: Node, type: Typed | undefined, { types }: Typing): Node => {
   if (type && !types.has(node)) types.set(node, type);
@@ -123,11 +81,9 @@ const rewriteExpression = (node: Node, level: Level): Node => {
     const { fields = [] } = node.ColumnRef;
     const column = columnCalled(lastName(fields), visibleTo(node.ColumnRef, level.columns));
     if (!column) return node;
-    return withRules(
-      { ColumnRef: { ...node.ColumnRef, fields: [...fields.slice(-2, -1), ...nameNodes(column.name)] } },
-      column.type,
-      level,
-    );
+    const qualifier = fields.slice(-2, -1);
+    const reference = { ...node.ColumnRef, fields: [...qualifier, ...nameNodes(column.name)] };
+    return withRules({ ColumnRef: reference }, column.type, level);
   }
   const inner = rewrite(node, (part) => (part === node ? undefined : rewriteExpression(part, level)));
   return withRules(inner, resultType(inner, level), level);
@@ -141,13 +97,17 @@ const withVisible = (columns: readonly Column[], level: Level): Level => ({
   columns: [...columns, ...level.columns],
 });
 
-type FromItem = readonly [node: Node, columns: readonly Column[]];
+/** A rewritten item of FROM, and the columns that it makes visible. */
+interface FromItem {
+  readonly node: Node;
+  readonly columns: readonly Column[];
+}
 
 const tableItem = (range: RangeVar, { named, tables, warnings }: Level): FromItem => {
   const { catalogname: _database, schemaname: _schema, relname, alias, ...rest } = range;
   const cteColumns = named.get(tableName(range));
   const found = cteColumns ? undefined : tableFor(range, tables);
-  if (!found) return [{ RangeVar: range }, aliased(cteColumns ?? [], alias, relname)];
+  if (!found) return { node: { RangeVar: range }, columns: aliased(cteColumns ?? [], alias, relname) };
   const { name, table } = found;
   if (!range.inh)
     warnings.push(
@@ -157,37 +117,52 @@ const tableItem = (range: RangeVar, { named, tables, warnings }: Level): FromIte
       ),
     );
   const plain = name === tableName(range) ? range : { ...rest, relname: name, alias: alias ?? { aliasname: relname! } };
-  return [{ RangeVar: plain }, aliased(columnsOf(table), alias, relname)];
+  return { node: { RangeVar: plain }, columns: aliased(columnsOf(table), alias, relname) };
+};
+
+const joinItem = (given: JoinExpr, level: Level): FromItem => {
+  const { quals, usingClause, alias } = given;
+  const left = fromItem(given.larg!, level);
+  const right = fromItem(given.rarg!, withVisible(left.columns, level));
+  const columns = [...left.columns, ...right.columns];
+  const join: JoinExpr = { ...given, larg: left.node, rarg: right.node };
+  if (quals) join.quals = rewriteExpression(quals, withVisible(columns, level));
+  if (usingClause)
+    join.usingClause = nameNodes(...namesOf(usingClause).map((name) => columnCalled(name, columns)?.name ?? name));
+  return { node: { JoinExpr: join }, columns: alias ? aliased(columns, alias) : columns };
 };
 
 const fromItem = (node: Node, level: Level): FromItem => {
   if ('RangeVar' in node) return tableItem(node.RangeVar, level);
+  if ('JoinExpr' in node) return joinItem(node.JoinExpr, level);
   if ('RangeSubselect' in node) {
     const { select, outputs } = rewriteQuery(as('SelectStmt', node.RangeSubselect.subquery)!, level);
-    return [
-      { RangeSubselect: { ...node.RangeSubselect, subquery: { SelectStmt: select } } },
-      aliased(outputs, node.RangeSubselect.alias),
-    ];
+    return {
+      node: { RangeSubselect: { ...node.RangeSubselect, subquery: { SelectStmt: select } } },
+      columns: aliased(outputs, node.RangeSubselect.alias),
+    };
   }
-  if (!('JoinExpr' in node)) {
-    const { aliasname: table = '', colnames } = as('RangeFunction', node)?.alias ?? {};
-    return [rewriteExpression(node, level), (colnames ? namesOf(colnames) : [table]).map((name) => ({ name, table }))];
-  }
-  const { quals, usingClause, alias } = node.JoinExpr;
-  const [larg, left] = fromItem(node.JoinExpr.larg!, level);
-  const [rarg, right] = fromItem(node.JoinExpr.rarg!, withVisible(left, level));
-  const columns = [...left, ...right];
-  const conditions = {
-    ...(quals && { quals: rewriteExpression(quals, withVisible(columns, level)) }),
-    ...(usingClause && {
-      usingClause: nameNodes(...namesOf(usingClause).map((name) => columnCalled(name, columns)?.name ?? name)),
-    }),
-  };
-  return [{ JoinExpr: { ...node.JoinExpr, larg, rarg, ...conditions } }, alias ? aliased(columns, alias) : columns];
+  const { aliasname: table = '', colnames } = as('RangeFunction', node)?.alias ?? {};
+  const names = colnames ? namesOf(colnames) : [table];
+  return { node: rewriteExpression(node, level), columns: names.map((name) => ({ name, table })) };
 };
 
-const namedQueries = ({ withClause }: SelectStmt, outer: Level): readonly [SelectStmt, Level] => {
-  if (!withClause) return [{}, outer];
+/** Each item sees the columns of those before it. */
+const rewriteFrom = ({ fromClause = [] }: SelectStmt, level: Level): { nodes: Node[]; columns: Column[] } => {
+  const nodes: Node[] = [];
+  const columns: Column[] = [];
+  for (const given of fromClause) {
+    const item = fromItem(given, withVisible(columns, level));
+    nodes.push(item.node);
+    columns.push(...item.columns);
+  }
+  return { nodes, columns };
+};
+
+/** Rewrites only the queries of WITH. The returned level knows their columns. */
+const rewriteWith = (given: SelectStmt, outer: Level): { select: SelectStmt; level: Level } => {
+  const { withClause } = given;
+  if (!withClause) return { select: given, level: outer };
   const named = new Map(outer.named);
   const level = { ...outer, named };
   const ctes = withClause.ctes!.map((node) => {
@@ -196,29 +171,41 @@ const namedQueries = ({ withClause }: SelectStmt, outer: Level): readonly [Selec
     named.set(definition.ctename!, renamed(outputs, definition.aliascolnames));
     return { CommonTableExpr: { ...definition, ctequery: { SelectStmt: select } } };
   });
-  return [{ withClause: { ...withClause, ctes } }, level];
+  return { select: { ...given, withClause: { ...withClause, ctes } }, level };
 };
 
-/** An inner SELECT passes a column on under the catalogue's name, so that USING finds it. */
-const selectList = (select: SelectStmt, fromColumns: readonly Column[], level: Level, isOutermost: boolean) =>
+/** A rewritten item of the select list. A star has several outputs. */
+interface SelectItem {
+  readonly target: ResTarget;
+  readonly outputs: readonly Output[];
+}
+
+const starOutputs = (star: ColumnRef, fromColumns: readonly Column[], level: Level): Output[] =>
+  visibleTo(star, fromColumns).map((column) => {
+    const { table, name, type } = column;
+    const node = recordType(table === undefined ? columnNode(name) : columnNode(table, name), type, level);
+    return { ...column, node: type?.sqlType === 'citext' ? withRules(node, type, level) : node };
+  });
+
+const selectList = (
+  select: SelectStmt,
+  fromColumns: readonly Column[],
+  level: Level,
+  isOutermost: boolean,
+): SelectItem[] =>
   targetsOf(select).map((target) => {
     const reference = as('ColumnRef', target.val);
-    if (reference && as('A_Star', reference.fields!.at(-1))) {
-      const outputs = visibleTo(reference, fromColumns).map((one) => {
-        const node = recordType(columnNode(...[one.table ?? [], one.name].flat()), one.type, level);
-        return { ...one, node: one.type?.sqlType === 'citext' ? withRules(node, one.type, level) : node };
-      });
-      return { node: { ResTarget: target }, outputs };
-    }
+    if (reference && as('A_Star', reference.fields!.at(-1)))
+      return { target, outputs: starOutputs(reference, fromColumns, level) };
     const node = rewriteExpression(target.val!, level);
-    const val = (select.groupClause ?? select.distinctClause) ? node : asSpelled(node);
-    const name = outputName(
-      reference && !isOutermost ? { ...target, val: { ColumnRef: findAll('ColumnRef', val)[0]! } } : target,
-    );
-    return {
-      node: { ResTarget: { ...target, val, ...(outputName({ ...target, val }) !== name && { name }) } },
-      outputs: [{ name, node, type: level.types.get(node) }],
-    };
+    const mergesRows = Boolean(select.groupClause ?? select.distinctClause);
+    const val = mergesRows ? node : asSpelled(node);
+    // An inner SELECT passes a column on under the catalogue's name, so that USING finds it.
+    const namedAfter = reference && !isOutermost ? { ColumnRef: findAll('ColumnRef', val)[0]! } : target.val!;
+    const name = outputName({ ...target, val: namedAfter });
+    const rewritten: ResTarget = { ...target, val };
+    if (outputName(rewritten) !== name) rewritten.name = name;
+    return { target: rewritten, outputs: [{ name, node, type: level.types.get(node) }] };
   });
 
 /** The item of the select list that a node names by its position or its name. */
@@ -229,36 +216,47 @@ const outputFor = (node: Node, outputs: readonly Output[]): Output | undefined =
     : outputs.find(({ name }) => name === namesOf(as('ColumnRef', node)?.fields).join('.'));
 };
 
+/** The parser writes DISTINCT without ON as one empty node. */
+const isEmptyNode = (node: Node): boolean => Object.keys(node).length === 0;
+const hasPlainDistinct = ({ distinctClause = [] }: SelectStmt): boolean => distinctClause.some(isEmptyNode);
+
 /** The select list may keep a citext's spelling, so a key that names it needs its own lower(). */
 const caselessKey = (node: Node, { select, outputs }: Rewritten): Node | undefined => {
-  const isPlainDistinct = select.distinctClause?.some((key) => Object.keys(key).length === 0);
-  if (select.larg || select.groupClause || isPlainDistinct) return undefined;
+  if (select.larg || select.groupClause || hasPlainDistinct(select)) return undefined;
   const named = outputFor(node, outputs)?.node;
   return named && asSpelled(named) !== named ? named : undefined;
 };
 
-/** Rewrites ORDER BY, so that an enum sorts by its rank and a citext without case. */
-const withOrder = ({ select, outputs }: Rewritten, level: Level): SelectStmt => {
-  const { sortClause, distinctClause, limitCount, limitOffset, limitOption: _option, ...unordered } = select;
-  if (!sortClause) return select;
-  const distinctOn = distinctClause?.filter((node) => Object.keys(node).length > 0).length;
-  const items = sortClause.map((item, i) => {
-    const given = as('SortBy', item)!;
-    const output = outputFor(given.node!, outputs);
-    const node = output?.node ?? rewriteExpression(given.node!, level);
-    const isRanked = i >= (distinctOn ?? 0) && level.types.get(node)?.sqlType === 'enum';
-    const choosesRows = distinctOn ? i === distinctOn : i === 0 && (limitCount ?? limitOffset) !== undefined;
-    const sorted =
-      isRanked || choosesRows
-        ? withRules({ SortBy: { ...given, node } }, undefined, level)
-        : { SortBy: { ...given, node } };
-    const keepsName = output && !isRanked && !caselessKey(given.node!, { select, outputs });
-    return { isRanked, node: keepsName ? item : sorted };
-  });
-  if (!items.some(({ isRanked }) => isRanked) || !(select.larg || distinctOn === 0))
-    return { ...select, sortClause: items.map(({ node }) => node) };
-  // After UNION or DISTINCT, ORDER BY takes no expression, so the ranks go into an outer SELECT.
-  const subquery = { SelectStmt: { ...unordered, ...(distinctClause && { distinctClause }) } };
+/** Rewrites the item of ORDER BY at this index. `isRanked` says that it sorts an enum by rank. */
+const sortItem = (item: Node, index: number, query: Rewritten, level: Level): { node: Node; isRanked: boolean } => {
+  const { distinctClause = [], limitCount, limitOffset } = query.select;
+  const given = as('SortBy', item)!;
+  const output = outputFor(given.node!, query.outputs);
+  const key = output?.node ?? rewriteExpression(given.node!, level);
+
+  // ORDER BY begins with the keys of DISTINCT ON. The next item decides which rows are kept.
+  const distinctKeyCount = distinctClause.filter((node) => !isEmptyNode(node)).length;
+  const dropsRows = distinctKeyCount > 0 || (limitCount ?? limitOffset) !== undefined;
+  const choosesRows = dropsRows && index === distinctKeyCount;
+  const isRanked = index >= distinctKeyCount && level.types.get(key)?.sqlType === 'enum';
+
+  let sorted: Node = { SortBy: { ...given, node: key } };
+  if (isRanked || choosesRows) sorted = withRules(sorted, undefined, level);
+  const keepsName = output && !isRanked && !caselessKey(given.node!, query);
+  return { isRanked, node: keepsName ? item : sorted };
+};
+
+/** Wraps the query in an outer SELECT, which takes over its ORDER BY and LIMIT. */
+const withOuterSelect = ({ select, outputs }: Rewritten, level: Level): Rewritten => {
+  const {
+    sortClause = [],
+    distinctClause,
+    limitCount: _count,
+    limitOffset: _offset,
+    limitOption: _option,
+    ...unordered
+  } = select;
+  const subquery = { SelectStmt: distinctClause ? { ...unordered, distinctClause } : unordered };
   const columns = outputs.map(({ name, type }) => ({ name, type, node: recordType(columnNode(name), type, level) }));
   const outer: SelectStmt = {
     op: 'SETOP_NONE',
@@ -269,53 +267,90 @@ const withOrder = ({ select, outputs }: Rewritten, level: Level): SelectStmt => 
     ),
     ...Object.fromEntries(Object.entries(select).filter(([clause]) => clause.startsWith('limit'))),
   };
-  return withOrder({ select: outer, outputs: columns }, withVisible(columns, level));
+  return { select: outer, outputs: columns };
+};
+
+/** Rewrites ORDER BY, so that an enum sorts by its rank and a citext without case. */
+const withOrder = (query: Rewritten, level: Level): SelectStmt => {
+  const { select } = query;
+  if (!select.sortClause) return select;
+  const items = select.sortClause.map((item, i) => sortItem(item, i, query, level));
+  // After UNION or DISTINCT, ORDER BY takes no expression, so the ranks go into an outer SELECT.
+  if (items.some(({ isRanked }) => isRanked) && (select.larg || hasPlainDistinct(select))) {
+    const outer = withOuterSelect(query, level);
+    return withOrder(outer, withVisible(outer.outputs, level));
+  }
+  return { ...select, sortClause: items.map(({ node }) => node) };
+};
+
+/** Rewrites the keys of GROUP BY or DISTINCT ON, except those that name one of the outputs. */
+const rewriteKeys = (keys: Node[], outputs: readonly Output[], level: Level): Node[] =>
+  rewrite(keys, (node) =>
+    'GroupingSet' in node || outputFor(node, outputs) ? undefined : rewriteExpression(node, level),
+  );
+
+const SPECIAL_CLAUSES = new Set([
+  'withClause',
+  'fromClause',
+  'targetList',
+  'sortClause',
+  'groupClause',
+  'distinctClause',
+]);
+
+/** Rewrites and returns the clauses that are mere expressions, such as WHERE and HAVING. */
+const rewriteOtherClauses = (select: SelectStmt, level: Level): SelectStmt => {
+  const clauses = Object.fromEntries(Object.entries(select).filter(([clause]) => !SPECIAL_CLAUSES.has(clause)));
+  return rewrite(clauses, (node) => rewriteExpression(node, level));
+};
+
+/** PostgreSQL calls the columns of VALUES column1, column2 and so on. */
+const valuesOutputs = ({ valuesLists }: SelectStmt): Output[] | undefined =>
+  as('List', valuesLists?.[0])?.items?.map((node, i) => ({ name: `column${i + 1}`, node }));
+
+const rewriteSelect = (given: SelectStmt, outer: Level, isOutermost: boolean): Rewritten => {
+  const from = rewriteFrom(given, outer);
+  const level = withVisible(from.columns, outer);
+  const items = selectList(given, from.columns, level, isOutermost);
+  const outputs = valuesOutputs(given) ?? items.flatMap((item) => item.outputs);
+
+  const select = { ...given };
+  if (given.fromClause) select.fromClause = from.nodes;
+  if (given.targetList) select.targetList = items.map(({ target }) => ({ ResTarget: target }));
+  if (given.distinctClause) {
+    const keys = rewriteKeys(given.distinctClause, outputs, level);
+    select.distinctClause = keys.map((key) => caselessKey(key, { select: given, outputs }) ?? key);
+  }
+  Object.assign(select, rewriteOtherClauses(given, level));
+  if (given.groupClause) {
+    // GROUP BY prefers a column of FROM to a name of the select list, and DISTINCT ON does not.
+    const aliases = outputs.filter(({ name }) => !from.columns.some((one) => one.name === name));
+    select.groupClause = rewriteKeys(given.groupClause, aliases, level);
+  }
+  return { select: withOrder({ select, outputs }, level), outputs };
+};
+
+/** Rewrites a UNION, an INTERSECT or an EXCEPT. Its left side names the columns. */
+const rewriteSetOperation = (given: SelectStmt, level: Level, isOutermost: boolean): Rewritten => {
+  const { select: larg, outputs } = rewriteQuery(given.larg!, level, isOutermost);
+  const { select: rarg } = rewriteQuery(given.rarg!, level);
+  const select = { ...given, larg, rarg };
+  return { select: withOrder({ select, outputs }, withVisible(outputs, level)), outputs };
 };
 
 const rewriteQuery = (given: SelectStmt, outer: Level, isOutermost = false): Rewritten => {
-  const [definitions, around] = namedQueries(given, outer);
-  if (given.larg && given.rarg) {
-    const { select: larg, outputs } = rewriteQuery(given.larg, around, isOutermost);
-    const select = { ...given, ...definitions, larg, rarg: rewriteQuery(given.rarg, around).select };
-    return { select: withOrder({ select, outputs }, withVisible(outputs, around)), outputs };
-  }
-  const fromColumns: Column[] = [];
-  const fromClause = given.fromClause?.map((item) => {
-    const [node, columns] = fromItem(item, withVisible(fromColumns, around));
-    fromColumns.push(...columns);
-    return node;
+  const { select, level } = rewriteWith(given, outer);
+  if (select.larg && select.rarg) return rewriteSetOperation(select, level, isOutermost);
+  return rewriteSelect(select, level, isOutermost);
+};
+
+/** Whether the statement spells all names as the catalogue does, and has ONLY before no table. */
+const hasPlainNames = (select: SelectStmt, tables: readonly Table[]): boolean => {
+  const hasPlainTables = findAll('RangeVar', select).every((range) => {
+    const found = tableFor(range, tables);
+    return !found || (range.inh && found.name === tableName(range));
   });
-  const level = withVisible(fromColumns, around);
-  const targets = selectList(given, fromColumns, level, isOutermost);
-  const ofValues = as('List', given.valuesLists?.[0])?.items?.map((node, i) => ({ name: `column${i + 1}`, node }));
-  const outputs = ofValues ?? targets.flatMap((target) => target.outputs);
-  const {
-    withClause: _with,
-    fromClause: _from,
-    targetList,
-    sortClause: _sort,
-    groupClause,
-    distinctClause,
-    ...clauses
-  } = given;
-  // GROUP BY prefers a column of FROM to a name of the select list, and DISTINCT ON does not.
-  const aliases = outputs.filter(({ name }) => !fromColumns.some((one) => one.name === name));
-  const keys = (nodes: Node[], names: readonly Output[]): Node[] =>
-    rewrite(nodes, (node) =>
-      'GroupingSet' in node || outputFor(node, names) ? undefined : rewriteExpression(node, level),
-    );
-  const distinctKeys =
-    distinctClause && keys(distinctClause, outputs).map((key) => caselessKey(key, { select: given, outputs }) ?? key);
-  const select = {
-    ...given,
-    ...definitions,
-    ...rewrite(clauses, (node) => rewriteExpression(node, level)),
-    ...(fromClause && { fromClause }),
-    ...(targetList && { targetList: targets.map(({ node }) => node) }),
-    ...(groupClause && { groupClause: keys(groupClause, aliases) }),
-    ...(distinctKeys && { distinctClause: distinctKeys }),
-  };
-  return { select: withOrder({ select, outputs }, level), outputs };
+  return hasPlainTables && findAll('String', select).every(({ sval = '' }) => sval === folded(sval));
 };
 
 /**
@@ -327,16 +362,10 @@ export const withDeclaredMeaning = (
   tables: readonly Table[],
   postgres: Postgres,
 ): { readonly select: SelectStmt; readonly warnings: readonly Note[] } => {
-  const ranges = findAll('RangeVar', select);
-  const found = ranges.map((range) => tableFor(range, tables));
-  const read = found.flatMap((one) => one?.table ?? []);
+  const read = findAll('RangeVar', select).flatMap((range) => tableFor(range, tables)?.table ?? []);
   const attributes = read.flatMap(({ columns }) => columns.map(({ attribute }) => attribute));
-  const hasTypes = attributes.some((attribute) => DECLARED_KEYS.some((key) => attribute[key]));
-  const isPlain =
-    !hasTypes &&
-    ranges.every((range, i) => !found[i] || (range.inh && found[i].name === tableName(range))) &&
-    findAll('String', select).every(({ sval = '' }) => sval === folded(sval));
-  if (isPlain) return { select, warnings: [] };
+  const hasTypes = attributes.some(hasDeclaredType);
+  if (!hasTypes && hasPlainNames(select, tables)) return { select, warnings: [] };
   const zoned = attributes.filter(({ timeZone }) => timeZone);
   const level: Level = {
     postgres,

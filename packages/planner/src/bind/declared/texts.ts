@@ -1,5 +1,5 @@
 /** A plan compares texts by their bytes. These rules add enums, citext, char(n) and collations. */
-import type { Node } from 'libpg-query';
+import type { A_Expr, Node } from 'libpg-query';
 import { noteOf, quoteLiteral } from '@scs/protocol/core';
 import { as, integerNode, lastName, nameNodes } from '../../postgres/syntax-tree.ts';
 import { Refusal } from '../../refusal.ts';
@@ -42,11 +42,16 @@ const labelOf = (rank: Node, { values = [] }: Typed): Node => ({
   },
 });
 
+/** The "de" of de_DE.utf8 or de-x-icu. */
+const LANGUAGE = /^[a-z]{2}(?![a-z])/;
+/** ICU's option that orders digits as numbers, so that a2 comes before a10. */
+const NUMERIC_OPTION = /-kn\b(?!-false)/;
+
 /** A locale that Unicode lacks is ordered as English, which has Unicode's default order. */
-const collatorOf = (collation: string): Intl.Collator =>
-  new Intl.Collator([/^[a-z]{2}(?![a-z])/.exec(collation)?.[0] ?? 'en', 'en'], {
-    numeric: /-kn\b(?!-false)/.test(collation),
-  });
+const collatorOf = (collation: string): Intl.Collator => {
+  const language = LANGUAGE.exec(collation)?.[0] ?? 'en';
+  return new Intl.Collator([language, 'en'], { numeric: NUMERIC_OPTION.test(collation) });
+};
 
 /** Whether bytes and collation put each value on the same side of each limit, or of each other. */
 const ordersAlike = (collation: string, values: readonly string[], limits: readonly string[]): boolean => {
@@ -65,7 +70,8 @@ const checkOrder = ({ name, sqlType, collation, values }: Typed, node: Node, { w
   if (isAlike && sqlType !== 'other') return;
   const order = collation ? `the collation ${collation}` : 'a type that SCS lacks';
   const message = `The database orders ${name} by ${order}, and SCS orders texts by their bytes. Name the values with IN (...), or write ${name}::text COLLATE "C".`;
-  if (!('SortBy' in node) && (values || sqlType === 'other')) throw new Refusal('SqlUnsupported', message, node);
+  const isKnownToDiffer = values !== undefined || sqlType === 'other';
+  if (isKnownToDiffer && !('SortBy' in node)) throw new Refusal('SqlUnsupported', message, node);
   warnings.push(noteOf('ordered-by-bytes', message, { columns: [name] }));
 };
 
@@ -93,11 +99,10 @@ const orders: Rule = (node, typing) => {
 const unrankedEnums: Rule = (node, typing) => {
   const { agg_within_group: isPercentile, agg_order: ordered = [] } = as('FuncCall', node) ?? {};
   const { operName, subselect } = as('SubLink', node) ?? {};
-  const operands = [
-    ...(isPercentile ? ordered : []),
-    ...(/^[<>]=?$/.test(lastName(operName)) ? [subselect!] : []),
-    ...orderedIn(node).flatMap((operand) => as('RowExpr', operand)?.args ?? []),
-  ];
+  const operands: Node[] = [];
+  if (isPercentile) operands.push(...ordered);
+  if (['<', '<=', '>', '>='].includes(lastName(operName))) operands.push(subselect!);
+  operands.push(...orderedIn(node).flatMap((operand) => as('RowExpr', operand)?.args ?? []));
   const type = operands.map((operand) => typing.types.get(operand)).find((one) => one?.sqlType === 'enum');
   if (!type) return undefined;
   throw new Refusal(
@@ -120,32 +125,47 @@ export const asSpelled = (node: Node): Node => spellings.get(node) ?? node;
 
 const hasOneSpellingEach = ({ values }: Typed): boolean =>
   new Set(values?.map((value) => value.toLowerCase())).size === values?.length;
+
+/** PostgreSQL has a version of these for citext, which matches without case. */
 const CASELESS_FUNCTIONS = /^(replace|split_part|strpos|translate|regexp_\w+)$/;
+/** These give the same result for every spelling. */
+const SPELLING_BLIND_FUNCTIONS = /^(count|lower|upper|initcap|length)$/;
+/** `~~` is LIKE and `~` matches a regular expression. `!` negates them, and `*` ignores case. */
+const PATTERN_OPERATOR = /^!?~~?\*?$/;
+
+const isCitext = (node: Node, { types }: Typing): boolean => types.get(node)?.sqlType === 'citext';
 
 /** A citext column is read in lower case, so that its spellings are grouped and counted as one. */
-const caseless: Rule = (node, typing) => {
-  const isCaseless = (one: Node): boolean => typing.types.get(one)?.sqlType === 'citext';
-  if ('ColumnRef' in node) {
-    if (!isCaseless(node) || hasOneSpellingEach(typing.types.get(node)!)) return undefined;
-    const lowered = callNode('lower', node);
-    spellings.set(lowered, node);
-    return lowered;
-  }
+const citextColumns: Rule = (node, typing) => {
+  if (!('ColumnRef' in node) || !isCitext(node, typing)) return undefined;
+  if (hasOneSpellingEach(typing.types.get(node)!)) return undefined;
+  const lowered = callNode('lower', node);
+  spellings.set(lowered, node);
+  return lowered;
+};
+
+const citextComparisons: Rule = (node, typing) => {
   const compared = comparedIn(node);
-  if (compared.some(isCaseless)) {
-    // Beside a value of the type text, a citext is compared as text.
-    const ignoresCase = compared.every((one) => isCaseless(one) || 'A_Const' in one);
-    return withOperands(node, compared, (one) => (ignoresCase ? callNode('lower', one) : asSpelled(one)));
-  }
+  if (!compared.some((one) => isCitext(one, typing))) return undefined;
+  // Beside a value of the type text, a citext is compared as text.
+  const ignoresCase = compared.every((one) => isCitext(one, typing) || 'A_Const' in one);
+  return withOperands(node, compared, (one) => (ignoresCase ? callNode('lower', one) : asSpelled(one)));
+};
+
+/** LIKE becomes ILIKE, and ~ becomes ~*. */
+const caselessMatch = (match: A_Expr): Node => {
+  if (match.kind === 'AEXPR_SIMILAR')
+    throw new Refusal('SqlUnsupported', 'On a citext, write LIKE or ~ in place of SIMILAR TO.', match);
+  const caseless: A_Expr = { ...match, name: nameNodes(lastName(match.name).replace(/~$/, '~*')) };
+  if (match.kind === 'AEXPR_LIKE') caseless.kind = 'AEXPR_ILIKE';
+  return { A_Expr: caseless };
+};
+
+/** A pattern ignores a citext's case. Most other operations get it as it is spelled. */
+const citextOperands: Rule = (node, typing) => {
   const operands = operandsOf(node);
-  if (!operands.some(isCaseless)) return undefined;
-  if ('A_Expr' in node && /^!?~~?\*?$/.test(operatorIn(node))) {
-    const { kind } = node.A_Expr;
-    if (kind === 'AEXPR_SIMILAR')
-      throw new Refusal('SqlUnsupported', 'On a citext, write LIKE or ~ in place of SIMILAR TO.', node);
-    const name = nameNodes(operatorIn(node).replace(/~$/, '~*'));
-    return { A_Expr: { ...node.A_Expr, name, ...(kind === 'AEXPR_LIKE' && { kind: 'AEXPR_ILIKE' }) } };
-  }
+  if (!operands.some((one) => isCitext(one, typing))) return undefined;
+  if ('A_Expr' in node && PATTERN_OPERATOR.test(operatorIn(node))) return caselessMatch(node.A_Expr);
   const hasLetters = operands.some((one) => /\p{L}/u.test(textIn(one) ?? ''));
   if (CASELESS_FUNCTIONS.test(calledIn(node)) && hasLetters)
     throw new Refusal(
@@ -153,34 +173,54 @@ const caseless: Rule = (node, typing) => {
       `${calledIn(node)}() ignores the case of a citext, and SCS can't. Give it lower() of the column.`,
       node,
     );
-  const needsNoCase = alternativesIn(node).length > 0 || /^(count|lower|upper|initcap|length)$/.test(calledIn(node));
+  const needsNoCase = alternativesIn(node).length > 0 || SPELLING_BLIND_FUNCTIONS.test(calledIn(node));
   return needsNoCase ? undefined : withOperands(node, operands, asSpelled);
 };
 
 /** A constant beside these types is spelled as the stored values are: '9:00' is '09:00:00'. */
 const constants: Rule = (node, typing) => {
   const operands = comparedIn(node);
-  const type = /^(char|time|uuid)/.exec(typeAmong(operands, typing)?.sqlType ?? '')?.[0].replace('char', 'bpchar');
-  if (!type) return undefined;
+  const declared = typeAmong(operands, typing)?.sqlType ?? '';
+  const family = ['char', 'time', 'uuid'].find((prefix) => declared.startsWith(prefix));
+  if (!family) return undefined;
+  // A cast to char would keep one character, and bpchar has any length.
+  const type = family === 'char' ? 'bpchar' : family;
   return withOperands(node, operands, (operand) => {
     const text = textIn(as('TypeCast', operand)?.arg ?? operand);
     if (text === undefined) return operand;
-    return textNode(
-      queryAt(typing.postgres, `SELECT ${quoteLiteral(text)}::${type}::text`, operand).rows[0]![0]!,
-      operand,
-    );
+    const { rows } = queryAt(typing.postgres, `SELECT ${quoteLiteral(text)}::${type}::text`, operand);
+    return textNode(rows[0]![0]!, operand);
   });
 };
+
+/** Every operator that begins with ~ or !~. */
+const MATCH_OPERATOR = /^!?~/;
+/** A pattern such as 'ab%' matches alike with and without padding. */
+const PADDING_BLIND_PATTERN = /^[^ _]*%$/;
+const FUNCTIONS_THAT_SEE_PADDING = /^(concat(_ws)?|format|octet_length)$/;
+
+/** The n of char(n), or 0 for a type without a length. */
+const declaredLength = (type: Typed | undefined): number => Number(/\((\d+)/.exec(type?.sqlType ?? '')?.[1] ?? 0);
 
 /** A char(n) is stored without its padding, which only patterns and a few functions see. */
 const padding: Rule = (node, { types }) => {
   const operands = operandsOf(node);
-  const isPattern = /^!?~/.test(operatorIn(node)) && !/^[^ _]*%$/.test(textIn(operands[1]) ?? '');
-  if (!isPattern && !/^(concat(_ws)?|format|octet_length)$/.test(calledIn(node))) return undefined;
-  const lengthOf = (operand: Node): number => Number(/\((\d+)/.exec(types.get(operand)?.sqlType ?? '')?.[1] ?? 0);
-  return withOperands(node, operands.filter(lengthOf), (operand) =>
-    callNode('rpad', operand, integerNode(lengthOf(operand))),
-  );
+  const patternSeesPadding =
+    MATCH_OPERATOR.test(operatorIn(node)) && !PADDING_BLIND_PATTERN.test(textIn(operands[1]) ?? '');
+  if (!patternSeesPadding && !FUNCTIONS_THAT_SEE_PADDING.test(calledIn(node))) return undefined;
+  const lengthOf = (operand: Node): number => declaredLength(types.get(operand));
+  const padded = operands.filter((operand) => lengthOf(operand) > 0);
+  return withOperands(node, padded, (operand) => callNode('rpad', operand, integerNode(lengthOf(operand))));
 };
 
-export const TEXT_RULES = [unrankedEnums, orders, byteOrder, caseless, constants, padding];
+/** The first rule that rewrites a node wins. */
+export const TEXT_RULES = [
+  unrankedEnums,
+  orders,
+  byteOrder,
+  citextColumns,
+  citextComparisons,
+  citextOperands,
+  constants,
+  padding,
+];

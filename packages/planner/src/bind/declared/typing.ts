@@ -1,4 +1,8 @@
-/** Follows a column's declared type through the expressions that keep it. */
+/**
+ * Follows a column's declared type through the expressions that keep it. The declared type is the
+ * one in the owner's database, such as an enum or a time in a zone. If `tier` is an enum, then
+ * max(tier) is one too, but length(tier) is not.
+ */
 import type { Node } from 'libpg-query';
 import { isNumberType, type DeclaredType } from '@scs/protocol/catalogue';
 import type { Note } from '@scs/protocol/core';
@@ -26,6 +30,14 @@ export interface Typing {
 /** Gets a node whose operands are rewritten already. Undefined leaves it as it is. */
 export type Rule = (node: Node, typing: Typing) => Node | undefined;
 
+/** These functions give a value of their first argument, from some row. */
+const PICKS_A_ROW = /^(lag|lead|(first|last|nth|any)_value)$/;
+
+// The operators, functions and casts whose result keeps something of an operand's type.
+const KEEPS_COLLATION = /^(\|\||text|varchar|lower|upper|left|right|substr(ing)?|[blr]trim)$/;
+const KEEPS_TIME_ZONE = /^([-+]|date_trunc|timestamptz)$/;
+const ARITHMETIC = /^([-+*/%]|abs|mod|sum|avg)$/;
+
 export const textIn = (node: Node | undefined): string | undefined => {
   const text = as('A_Const', node)?.sval;
   return text && (text.sval ?? '');
@@ -41,6 +53,7 @@ export const operationNode = (lexpr: Node, operator: string, rexpr: Node): Node 
   A_Expr: { kind: 'AEXPR_OP', name: nameNodes(operator), lexpr, rexpr },
 });
 
+// The name of a node's function, target type or operator. It is '' for a node of another kind.
 export const calledIn = (node: Node): string => ('FuncCall' in node ? functionName(node.FuncCall) : '');
 export const castIn = (node: Node): string => lastName(as('TypeCast', node)?.typeName?.names);
 export const operatorIn = (node: Node): string => lastName(as('A_Expr', node)?.name);
@@ -74,8 +87,7 @@ export const alternativesIn = (node: Node): Node[] => {
     ];
   if ('SubLink' in node) return node.SubLink.subLinkType === 'EXPR_SUBLINK' ? [node.SubLink.subselect!] : [];
   if ('CoalesceExpr' in node || isExtreme(node)) return operandsOf(node);
-  const givesFirst =
-    /^(lag|lead|(first|last|nth|any)_value)$/.test(calledIn(node)) || as('A_Expr', node)?.kind === 'AEXPR_NULLIF';
+  const givesFirst = PICKS_A_ROW.test(calledIn(node)) || as('A_Expr', node)?.kind === 'AEXPR_NULLIF';
   return givesFirst ? operandsOf(node).slice(0, 1) : [];
 };
 
@@ -89,11 +101,9 @@ const numberAmong = (nodes: readonly Node[], { types }: Typing): Typed | undefin
   const all = nodes
     .filter((node) => !as('A_Const', node)?.ival && !as('A_Const', node)?.isnull)
     .map((node) => types.get(node));
-  return (
-    all.find(isFloat) ??
-    all.find((type) => type?.sqlType === 'numeric') ??
-    (all.every((type) => type?.sqlType === 'integer') ? all[0] : undefined)
-  );
+  const fractional = all.find(isFloat) ?? all.find((type) => type?.sqlType === 'numeric');
+  if (fractional) return fractional;
+  return all.every((type) => type?.sqlType === 'integer') ? all[0] : undefined;
 };
 
 /** Whether it subtracts a time from an instant, and no interval. A table has no intervals. */
@@ -108,24 +118,31 @@ export const isDifference = (node: Node, { types }: Typing): boolean => {
   );
 };
 
+/** The declared type that an operator, a function or a cast hands on from its operands. */
+const operationType = (node: Node, typing: Typing): Typed | undefined => {
+  const operands = operandsOf(node);
+  const operation = operatorIn(node) || calledIn(node) || castIn(node);
+  const { name = '', collation } = typeAmong(operands, typing) ?? {};
+  if (collation && KEEPS_COLLATION.test(operation)) return { name, collation };
+
+  const instant = operands.find((one) => typing.types.get(one)?.timeZone);
+  if (instant) {
+    const givesInstant = !isDifference(node, typing) && KEEPS_TIME_ZONE.test(operation);
+    return givesInstant ? typing.types.get(instant) : undefined;
+  }
+
+  if (!ARITHMETIC.test(operation)) return undefined;
+  const number = numberAmong(operands, typing);
+  if (isFloat(number)) return { name, sqlType: 'float8' };
+  return operation === 'sum' || operation === 'avg' ? undefined : number;
+};
+
 /** The declared type of a node's result, if it has one. */
 export const resultType = (node: Node, typing: Typing): Typed | undefined => {
   const alternatives = alternativesIn(node);
   const chosen = typeAmong(alternatives, typing);
-  if (chosen) return isNumberType(chosen) ? numberAmong(alternatives, typing) : chosen;
-  const operands = operandsOf(node);
-  const operation = operatorIn(node) || calledIn(node) || castIn(node);
-  const { name = '', collation } = typeAmong(operands, typing) ?? {};
-  if (collation && /^(\|\||text|varchar|lower|upper|left|right|substr(ing)?|[blr]trim)$/.test(operation))
-    return { name, collation };
-  const instant = operands.find((one) => typing.types.get(one)?.timeZone);
-  if (instant)
-    return !isDifference(node, typing) && /^([-+]|date_trunc|timestamptz)$/.test(operation)
-      ? typing.types.get(instant)
-      : undefined;
-  const number = /^([-+*/%]|abs|mod|sum|avg)$/.test(operation) ? numberAmong(operands, typing) : undefined;
-  if (isFloat(number)) return { name, sqlType: 'float8' };
-  return operation === 'sum' || operation === 'avg' ? undefined : number;
+  if (!chosen) return operationType(node, typing);
+  return isNumberType(chosen) ? numberAmong(alternatives, typing) : chosen;
 };
 
 /** A copy of the node in which `change` has replaced these operands. */

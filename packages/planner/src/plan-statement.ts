@@ -1,0 +1,226 @@
+/**
+ * Takes one statement of a report through the phases that plan-report.ts lists. `planStatement`
+ * first plans it within each Vault. If that is refused, it tries a join across Vaults, or another
+ * way to join the tables that have one row for each person.
+ */
+import type { SelectStmt } from 'libpg-query';
+import type { Identifier } from '@scs/protocol/catalogue';
+import { distinctNotes } from '@scs/protocol/core';
+import type { Table } from '@scs/protocol/sql';
+import { relationsIn } from './algebra/tables-read.ts';
+import { PostgresError, type Postgres } from './postgres/postgres.ts';
+import { identifierIn, matchingBy, tablesOfSides } from './bind/join-identifier.ts';
+import { columnWarnings } from './bind/column-warnings.ts';
+import { tablesNamedIn } from './bind/links.ts';
+import type { Over } from './assemble/assemble.ts';
+import { aggregatesOf, furtherOf } from './assemble/sums-statements.ts';
+import { checkAggregates } from './assemble/check-plan.ts';
+import { translateExpression } from './lower/expression.ts';
+import type { PlannedStatement } from './model.ts';
+import type { ParsedStatement } from './parse/parse.ts';
+import { requirePublic, withPositiveDivisors } from './split/post-processing.ts';
+import { planOutermost, planQuery } from './split/query.ts';
+import { Refusal } from './refusal.ts';
+import type { Context } from './bind/scope.ts';
+import { PreliminaryQuestions } from './assemble/preliminary.ts';
+
+type BaseContext = Pick<Context, 'postgres' | 'tables'>;
+
+/** A planned statement, and the tables that it has read. */
+type StatementWithReads = Context['report'] & { readonly statement: PlannedStatement };
+
+const CHECK_PREFIX = 'SELECT FROM (';
+/** A name, a quoted text or an operator. */
+const FIRST_TOKEN = /^(\w+|'[^']*'|[^\w\s]+)/;
+
+/** Runs the post-processing over no cells, so that its mistakes show before anything is paid. */
+const checkPostProcessing = (
+  { postProcessing: { sql: postProcessing }, blocks }: PlannedStatement,
+  { tokens }: ParsedStatement,
+  postgres: Postgres,
+): void => {
+  try {
+    const noCells = blocks.map(() => '[]');
+    postgres.query(`${CHECK_PREFIX}${postProcessing}) checked LIMIT 0`, noCells);
+  } catch (error) {
+    if (!(error instanceof PostgresError)) throw error;
+    // PostgreSQL saw the rewritten statement, so the word that it points at is sought in the text.
+    const position = Math.max(0, (error.position ?? 0) - CHECK_PREFIX.length);
+    const word = FIRST_TOKEN.exec(postProcessing.slice(position))?.[0]?.toLowerCase();
+    const at = tokens.find(({ text }) => text.toLowerCase() === word)?.start;
+    const hint = /round\(double/.test(error.message) ? ' Cast the number with ::numeric.' : '';
+    throw new Refusal('SqlInvalid', `PostgreSQL refuses this: ${error.message}.${hint}`, at);
+  }
+};
+
+const postProcessingOf = (select: SelectStmt, postgres: Postgres): PlannedStatement['postProcessing'] => {
+  const positive = withPositiveDivisors(select);
+  return {
+    sql: postgres.deparse({ SelectStmt: select }),
+    positiveSql: positive && postgres.deparse({ SelectStmt: positive }),
+  };
+};
+
+const withoutLimit = (select: SelectStmt): SelectStmt => {
+  const { limitCount: _count, limitOffset: _offset, limitOption: _option, ...unlimited } = select;
+  return unlimited;
+};
+
+/**
+ * The context in which a statement begins. Earlier phases can't import later ones, so it hands them
+ * `planQuery` and `translate`.
+ */
+export const contextOf = (
+  { choices, select, warnings = [] }: ParsedStatement,
+  base: BaseContext,
+  report: Context['report'],
+): Context => ({
+  ...base,
+  report,
+  choices,
+  hasDeclaredKeys: tablesNamedIn(select, base.tables).some(({ subject, key, links }) => subject ?? key ?? links),
+  outermost: select,
+  blocks: [],
+  selection: { measures: [], isAggregated: false },
+  warnings: [...warnings],
+  named: new Map(),
+  outer: [],
+  planQuery,
+  translate: translateExpression,
+});
+
+/** The tables that the statement's plan runs over, or the sides of its join. */
+const overOfStatement = ({ report: { matching, reads = [] }, blocks }: Context): Over => {
+  if (!matching) return [...new Set(reads.map(({ table }) => table.name))];
+  return {
+    identifier: matching.identifier.column,
+    domains: [],
+    further: furtherOf(tablesOfSides([{ matching, blocks }])),
+  };
+};
+
+/** Refuses `events =>` on a table where it would limit nothing. */
+const checkEventsApply = ({ choices, blocks, report }: Context): void => {
+  const [location] = [...choices].find(([, { events }]) => events !== undefined) ?? [];
+  if (location === undefined || report.matching) return;
+  const trees = blocks.flatMap(({ groupings }) => groupings.map(({ relation }) => relation));
+  if (relationsIn(trees).some(({ operator }) => operator.op === 'product')) return;
+  const message =
+    'Only a join limits the events of a person, and only if several rows match several. Leave out events.';
+  throw new Refusal('SqlInvalid', message, location);
+};
+
+/** Makes one attempt to plan the statement. `report` collects the tables that it reads. */
+const runPhases = (parsed: ParsedStatement, base: BaseContext, report: Context['report']): PlannedStatement => {
+  const questions = new PreliminaryQuestions(parsed.text);
+  const context = { ...contextOf(parsed, base, report), preliminary: report.matching ? undefined : questions };
+  const { select: whole, columns } = requirePublic(planOutermost(parsed.select, context), parsed.select.targetList);
+  const { select, blocks } = questions.remaining(context.blocks, whole, columns);
+  checkEventsApply(context);
+
+  const over = overOfStatement(context);
+  const columnNotes = columnWarnings(parsed.select, base.tables);
+  const statement = {
+    text: parsed.text,
+    title: parsed.title,
+    blocks,
+    aggregates: blocks.flatMap((block) => aggregatesOf(over, block)),
+    columns,
+    postProcessing: postProcessingOf(select, base.postgres),
+    unlimitedPostProcessing: postProcessingOf(withoutLimit(select), base.postgres),
+    aggregatesChosenRows: context.selection.isAggregated,
+    warnings: distinctNotes([...context.warnings, ...columnNotes]),
+    preliminary: [...questions.open.values()],
+    notes: distinctNotes([...questions.notes, ...columnNotes]),
+    mayBeBiased: questions.mayBeBiased,
+  };
+
+  if (blocks.length > 0) checkAggregates(statement.aggregates, over, base.tables, parsed.text);
+  for (const question of statement.preliminary)
+    checkAggregates(question.statement.aggregates, over, base.tables, parsed.text);
+  checkPostProcessing(statement, parsed, base.postgres);
+  return statement;
+};
+
+const isUnknownColumn = ({ detail }: Refusal, name: string): boolean =>
+  detail?.kind === 'unknownColumn' && detail.column === name;
+
+/** The identifier takes the subject's place in a join, and so it does in all advice. */
+export const refusalInJoin = (refusal: Refusal, { name }: Identifier): Refusal => {
+  const { code, message, location, detail } = refusal;
+  const instead = `write ${name} in place of subject.`;
+  if (detail?.kind === 'subjectLeavesVault')
+    return new Refusal(code, `${message} Outside of that subquery, ${instead}`, location);
+  if (isUnknownColumn(refusal, 'subject'))
+    return new Refusal(code, `This statement matches people by ${name}, so ${instead}`, location);
+  // Such a table is joined within its Vault, where the subject stays.
+  if (detail?.kind === 'lacksIdentifier') return refusal;
+  return new Refusal(code, message.replaceAll(/\bsubject\b/g, name), location);
+};
+
+/** Sources are planned once for each node, so a second attempt needs a tree of its own. */
+const withFreshTree = (parsed: ParsedStatement): ParsedStatement => ({
+  ...parsed,
+  select: structuredClone(parsed.select),
+});
+
+const planJoin = (parsed: ParsedStatement, base: BaseContext, identifier: Identifier): StatementWithReads => {
+  const matching = matchingBy(identifier, parsed.select, base.tables);
+  try {
+    return { matching, statement: runPhases(withFreshTree(parsed), base, { matching }) };
+  } catch (error) {
+    throw error instanceof Refusal ? refusalInJoin(error, identifier) : error;
+  }
+};
+
+/** Only a join has the column `vault`. Elsewhere the Vaults' parts are masked and added up. */
+const withAdviceOnVaults = (refusal: Refusal, table: Table | undefined): Refusal => {
+  if (!table || !isUnknownColumn(refusal, 'vault')) return refusal;
+  const message = `Only a join has the column vault, because other answers are one sum over all Vaults. Ask each Vault in a question of its own, as in FROM ${table.name}(vaults => 'alder/main'). kubectl symphony describe ${table.name} lists them.`;
+  return new Refusal(refusal.code, message, refusal.location);
+};
+
+const hasKeyInSingleRow = ({ onePerSubject, columns }: Table): boolean =>
+  onePerSubject === true && columns.some(({ type }) => type === 'key');
+
+const withPairedRows = (table: Table): Table => {
+  const { onePerSubject: _, ...paired } = table;
+  return hasKeyInSingleRow(table) ? { ...paired, maxRows: 1 } : table;
+};
+
+/**
+ * A join looks a person's single row up through an aggregate, after which its keys can't be counted
+ * or joined on. Pairing the rows keeps them. Undefined if the statement is refused that way too.
+ */
+const planWithPairedRows = (parsed: ParsedStatement, base: BaseContext): StatementWithReads | undefined => {
+  if (!base.tables.some(hasKeyInSingleRow)) return undefined;
+  const tables = base.tables.map(withPairedRows);
+  const report: Context['report'] = {};
+  try {
+    const statement = runPhases(withFreshTree(parsed), { ...base, tables }, report);
+    const declared = ({ name }: Table): Table => base.tables.find((table) => table.name === name)!;
+    return { statement, reads: (report.reads ?? []).map((read) => ({ ...read, table: declared(read.table) })) };
+  } catch (error) {
+    if (error instanceof Refusal) return undefined;
+    throw error;
+  }
+};
+
+/**
+ * A statement is a join only if it can't be planned without an identifier, whose name could also be
+ * an alias. Throws Refusal.
+ */
+export const planStatement = (parsed: ParsedStatement, base: BaseContext): StatementWithReads => {
+  const report: Context['report'] = {};
+  try {
+    const statement = runPhases(parsed, base, report);
+    return { ...report, statement };
+  } catch (error) {
+    if (!(error instanceof Refusal)) throw error;
+    const identifier = identifierIn(parsed.select, base.tables);
+    if (identifier) return planJoin(parsed, base, identifier);
+    const paired = error.detail?.kind === 'joinedKey' ? planWithPairedRows(parsed, base) : undefined;
+    if (!paired) throw withAdviceOnVaults(error, report.table);
+    return paired;
+  }
+};
