@@ -28,27 +28,33 @@ const numbersOf = ({ figure }: Datum): string[] => {
   return [value, low, high].map(numberField);
 };
 
+const HEADER = 'variable,level,group,statistic,value,low,high';
+
+const recordOf = (datum: Datum): string => [keyOf(datum), ...numbersOf(datum)].join();
+
+/** Writes the numbers that `read` finds in the answer. A rehearsal's `truth` adds a last column. */
 export const longCsv = <Answer>(
   read: (answer: Answer) => Datum[],
   answer: Answer,
   truth: Answer | undefined,
 ): string => {
-  const exact = truth && new Map(read(truth).map((datum) => [keyOf(datum), numbersOf(datum)[0]]));
-  const rows = read(answer)
-    .filter(({ figure }) => figure !== undefined)
-    .map((datum) => [keyOf(datum), ...numbersOf(datum), ...(exact ? [exact.get(keyOf(datum))] : [])].join());
-  return [`variable,level,group,statistic,value,low,high${exact ? ',truth' : ''}`, ...rows].join('\n');
+  const data = read(answer).filter(({ figure }) => figure !== undefined);
+  if (!truth) return [HEADER, ...data.map(recordOf)].join('\n');
+  const trueValues = new Map(read(truth).map((datum) => [keyOf(datum), numbersOf(datum)[0]]));
+  const records = data.map((datum) => [recordOf(datum), trueValues.get(keyOf(datum))].join());
+  return [`${HEADER},truth`, ...records].join('\n');
 };
 
 /** Matches one record. A line break within quotes ends no record. */
 const RECORD = /(?:"[^"]*"|[^"\n]+)+/g;
+const ALL_BUT_SEPARATORS = /"[^"]*"|[^,]/g;
 
 /** Adds the column study_warnings, so that a row keeps its warnings wherever it is copied. */
 export const withWarnings = (csv: string, warnings: readonly string[]): string => {
   const [header = '', ...records] = csv.match(RECORD) ?? [];
   const field = warnings.length > 0 ? textField(warnings.join(' ')) : '';
   // The header's commas alone make an empty row, which carries the warnings of an empty table.
-  const blank = header.replaceAll(/"[^"]*"|[^,]/g, '');
+  const blank = header.replaceAll(ALL_BUT_SEPARATORS, '');
   const rows = records.length === 0 && field ? [blank] : records;
   return [`${header},study_warnings`, ...rows.map((row) => `${row},${field}`), ''].join('\n');
 };

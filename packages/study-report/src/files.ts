@@ -10,7 +10,7 @@ import { flowSection } from './flow.ts';
 import { namesOf } from './names.ts';
 import { reportPage } from './page.ts';
 import { regressionSection } from './regression.ts';
-import { REHEARSAL_MARK, subgroupNotes, type ReportedStep, type Section } from './section.ts';
+import { REHEARSAL_MARK, subgroupNotes, type Picture, type ReportedStep, type Section } from './section.ts';
 import { statementSection } from './statement.ts';
 import { survivalSection } from './survival.ts';
 import { svgFile } from './svg.ts';
@@ -33,11 +33,12 @@ const sectionOf = (step: StepResult, study: StudyResult, now: Date): Section => 
     case 'sql':
       return statementSection(step.answer, study.catalogue, now);
     case 'fit':
-      return (step.answer.fit.kind === 'survival' ? survivalSection : regressionSection)(step.answer, names);
+      if (step.answer.fit.kind === 'survival') return survivalSection(step.answer, names);
+      return regressionSection(step.answer, names);
   }
 };
 
-const reported = (step: StepResult, study: StudyResult, now: Date): ReportedStep => {
+const reportedStep = (step: StepResult, study: StudyResult, now: Date): ReportedStep => {
   const { findings, ...section } = sectionOf(step, study, now);
   return {
     ...section,
@@ -48,23 +49,34 @@ const reported = (step: StepResult, study: StudyResult, now: Date): ReportedStep
   };
 };
 
-const stepFiles = ({ step, exhibits, findings, csv }: ReportedStep, study: StudyResult): ReportFile[] => {
-  const own = distinctNotes(step.warnings, study.warnings);
-  const warnings = [...(study.rehearsal ? [`${REHEARSAL_MARK}.`] : []), ...textsOf([...study.warnings, ...own])];
-  const chart = step.kind === 'comparison' && findings && chartOf(findings);
-  const pictures = [...exhibits, ...(chart ? [chart] : [])]
-    .filter((exhibit) => 'svg' in exhibit)
-    .map(({ svg, caption, notes }, i) => ({
-      // No step has a dot in its name, so these names can't collide.
-      name: `${step.name}${i > 0 ? `.${i + 1}` : ''}.svg`,
-      content: svgFile(svg, { title: step.kind === 'sql' ? `${step.title}. ${caption}` : caption, warnings, notes }),
-    }));
+/** A file travels alone, so it has the study's warnings as well as those of its step. */
+const fileWarnings = (step: StepResult, study: StudyResult): string[] => {
+  const texts = textsOf([...study.warnings, ...distinctNotes(step.warnings, study.warnings)]);
+  return study.rehearsal ? [`${REHEARSAL_MARK}.`, ...texts] : texts;
+};
+
+/** A comparison has no picture among its exhibits, so it gets the chart of its findings. */
+const picturesOf = ({ step, exhibits, findings }: ReportedStep): Picture[] => {
+  const pictures = exhibits.filter((exhibit) => 'svg' in exhibit);
+  const chart = step.kind === 'comparison' && findings ? chartOf(findings) : undefined;
+  return chart ? [...pictures, chart] : pictures;
+};
+
+const stepFiles = (reported: ReportedStep, study: StudyResult): ReportFile[] => {
+  const { step, csv } = reported;
+  const warnings = fileWarnings(step, study);
+  const pictures = picturesOf(reported).map(({ svg, caption, notes }, i) => {
+    // No step has a dot in its name, so these names can't collide.
+    const name = i === 0 ? `${step.name}.svg` : `${step.name}.${i + 1}.svg`;
+    const title = step.kind === 'sql' ? `${step.title}. ${caption}` : caption;
+    return { name, content: svgFile(svg, { title, warnings, notes }) };
+  });
   return [{ name: `${step.name}.csv`, content: withWarnings(csv, warnings) }, ...pictures];
 };
 
 /** The same arguments give the same bytes, which `verify` relies on. */
 export const reportFiles = (result: StudyResult, now: Date): ReportFile[] => {
-  const steps = result.steps.map((step) => reported(step, result, now));
+  const steps = result.steps.map((step) => reportedStep(step, result, now));
   // Every file of a rehearsal has its own mark, which the terminal's line would repeat.
   const study = {
     ...result,

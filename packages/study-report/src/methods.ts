@@ -9,8 +9,12 @@ import type { ReportedStep } from './section.ts';
 
 const superscript = (digits: string): string => digits.replaceAll(/\d/g, (digit) => '⁰¹²³⁴⁵⁶⁷⁸⁹'.charAt(Number(digit)));
 
-export const lossText = ({ epsilon, delta }: PrivacyLoss): string =>
-  `ε = ${epsilon}, δ = ${delta === 0 ? 0 : `10⁻${superscript(String(Math.round(-Math.log10(delta))))}`}`;
+/** Writes a privacy loss such as "ε = 1.2, δ = 10⁻⁶". */
+export const lossText = ({ epsilon, delta }: PrivacyLoss): string => {
+  if (delta === 0) return `ε = ${epsilon}, δ = 0`;
+  const exponent = Math.round(-Math.log10(delta));
+  return `ε = ${epsilon}, δ = 10⁻${superscript(String(exponent))}`;
+};
 
 /** Rounds up to a millionth, in which a Vault counts. The 1e-6 absorbs floating-point error. */
 export const rhoText = (rho: number): string => (Math.ceil(rho * 1e6 - 1e-6) / 1e6).toFixed(6);
@@ -70,12 +74,17 @@ const TOPICS = {
 const topicOf = (step: StepResult): string =>
   step.kind === 'fit' && step.answer.fit.kind === 'survival' ? 'Survival' : TOPICS[step.kind];
 
-const subgroupParts = ({ step: { title, where } }: ReportedStep) =>
+interface Part {
+  readonly topic: string;
+  readonly methods: readonly string[];
+}
+
+const subgroupParts = ({ step: { title, where } }: ReportedStep): Part[] =>
   where ? [{ topic: 'Subgroups', methods: [`An analysis “${title}” was limited to the people with “${where}”.`] }] : [];
 
 /** Gives each paragraph under its heading. A sentence that several steps share stands once. */
-export const methodsOf = (study: StudyResult, steps: readonly ReportedStep[]): [string, string][] => {
-  const parts = [
+export const methodsOf = (study: StudyResult, steps: readonly ReportedStep[]): { heading: string; text: string }[] => {
+  const parts: Part[] = [
     { topic: TOPICS.flow, methods: setting(study) },
     ...steps.map(({ step, methods }) => ({ topic: topicOf(step), methods })),
     ...steps.flatMap(subgroupParts),
@@ -84,8 +93,9 @@ export const methodsOf = (study: StudyResult, steps: readonly ReportedStep[]): [
       methods: [...privacy(study), 'Each analysis has its own noise, so counts differ between tables.'],
     },
   ];
-  return [...Map.groupBy(parts, ({ topic }) => topic)].map(([topic, ofTopic]) => [
-    topic,
-    [...new Set(ofTopic.flatMap(({ methods }) => methods))].join(' '),
-  ]);
+  const byTopic = Map.groupBy(parts, ({ topic }) => topic);
+  return [...byTopic].map(([heading, ofTopic]) => {
+    const sentences = new Set(ofTopic.flatMap(({ methods }) => methods));
+    return { heading, text: [...sentences].join(' ') };
+  });
 };

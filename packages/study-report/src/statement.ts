@@ -25,7 +25,8 @@ const METHOD =
 const cellWriter = (table: AnswerTable, index: number): ((row: AnswerRow) => Cell) => {
   const write = numberWriter(table, index);
   const writeKey = keyWriter(table, index);
-  return ({ values: { [index]: value = null }, suppressed }) => {
+  return ({ values, suppressed }) => {
+    const value = values[index] ?? null;
     if (!isNoised(value)) return suppressed && table.columns[index]!.noised ? TOO_FEW : { text: writeKey(value) };
     return {
       text: `${write.value(value)} (${write.interval(value)})${value.mostlyNoise ? ' *' : ''}`,
@@ -34,27 +35,32 @@ const cellWriter = (table: AnswerTable, index: number): ((row: AnswerRow) => Cel
   };
 };
 
+/** `general` has the notes that apply to all tables of the answer. */
+const tableNotes = (table: AnswerTable, general: readonly string[]): string[] => {
+  const { rows } = table;
+  const notes: string[] = [];
+  if (rows.length > MAX_ROWS)
+    notes.push(`These are the first ${MAX_ROWS} of ${rows.length} rows. The CSV file has all.`);
+  notes.push('Brackets hold 95 % confidence intervals.', ...general);
+  const hasAsterisk = rows.some(({ values }) => values.some((value) => isNoised(value) && value.mostlyNoise));
+  if (hasAsterisk) notes.push(NOISE_NOTE);
+  return [...notes, ...table.notes];
+};
+
+/** A first column without noise labels the rows. Otherwise they are numbered. */
 const tableOf = (table: AnswerTable, general: readonly string[]): Table => {
   const { columns, rows } = table;
   const writers = columns.map((_, i) => cellWriter(table, i));
   const hasKey = columns[0]?.noised === false;
-  const hasNoise = rows.some(({ values }) => values.some((value) => isNoised(value) && value.mostlyNoise));
+  const headings = columns.map(headingOf);
   return {
     caption: titleOfColumns(columns),
-    headings: [...(hasKey ? [] : ['Row']), ...columns.map(headingOf)],
+    headings: hasKey ? headings : ['Row', ...headings],
     rows: rows.slice(0, MAX_ROWS).map((row, i) => {
       const cells = writers.map((write) => write(row));
       return hasKey ? { label: cells[0]!.text, cells: cells.slice(1) } : { label: String(i + 1), cells };
     }),
-    notes: [
-      ...(rows.length > MAX_ROWS
-        ? [`These are the first ${MAX_ROWS} of ${rows.length} rows. The CSV file has all.`]
-        : []),
-      'Brackets hold 95 % confidence intervals.',
-      ...general,
-      ...(hasNoise ? [NOISE_NOTE] : []),
-      ...table.notes,
-    ],
+    notes: tableNotes(table, general),
   };
 };
 

@@ -8,7 +8,15 @@ import { EMPTY, inPercent, intervalCell, marginCell, numberText, pCell } from '.
 import { dataOf, longCsv, type Datum } from './csv.ts';
 import type { Names } from './names.ts';
 import { COMPLETE_CASES, leadOf } from './regression.ts';
-import { rowsBesideTruth, type Cell, type Findings, type Row, type Section } from './section.ts';
+import {
+  rowsBesideTruth,
+  type Cell,
+  type Findings,
+  type Picture,
+  type Row,
+  type Section,
+  type Table,
+} from './section.ts';
 import { drawn } from './svg.ts';
 
 const KAPLAN_MEIER =
@@ -19,28 +27,28 @@ const BANDS =
 const BY_PERIOD =
   'To check for proportional hazards, the unadjusted hazard ratio was also estimated in each half of the compared time.';
 
-const survivalData = ({ people: allPeople, incomplete, curves, logRank }: FitNumbers): Datum[] => [
-  ...dataOf({}, { people: allPeople, incomplete, log_rank_p: logRank?.p }),
-  ...curves.flatMap(
-    ({ group, people, events, median, hazardRatio, hazardRatioByPeriod: periods, censoredEarly, points }) => [
-      ...dataOf(
-        { group },
-        { people, events, median, hazard_ratio: hazardRatio, hazard_ratio_until: hazardRatio?.until },
-      ),
-      ...dataOf(
-        { group },
-        {
-          censored_early: censoredEarly,
-          hazard_ratio_split: periods?.split,
-          hazard_ratio_early: periods?.early,
-          hazard_ratio_late: periods?.late,
-        },
-      ),
-      ...points.flatMap((point) =>
-        dataOf({ variable: 'time', level: String(point.time), group }, { survival: point, at_risk: point.atRisk }),
-      ),
-    ],
-  ),
+const curveData = (curve: SurvivalCurve): Datum[] => {
+  const { group, people, events, median, hazardRatio, hazardRatioByPeriod: periods, censoredEarly, points } = curve;
+  const figures = {
+    people,
+    events,
+    median,
+    hazard_ratio: hazardRatio,
+    hazard_ratio_until: hazardRatio?.until,
+    censored_early: censoredEarly,
+    hazard_ratio_split: periods?.split,
+    hazard_ratio_early: periods?.early,
+    hazard_ratio_late: periods?.late,
+  };
+  const ofPoints = points.flatMap((point) =>
+    dataOf({ variable: 'time', level: String(point.time), group }, { survival: point, at_risk: point.atRisk }),
+  );
+  return [...dataOf({ group }, figures), ...ofPoints];
+};
+
+const survivalData = ({ people, incomplete, curves, logRank }: FitNumbers): Datum[] => [
+  ...dataOf({}, { people, incomplete, log_rank_p: logRank?.p }),
+  ...curves.flatMap(curveData),
 ];
 
 /** The reference curve is the one whose hazard ratio has no uncertainty. */
@@ -65,6 +73,7 @@ const findingsOf = (
   { quoted, groupOf, versus }: Names,
 ): Findings | undefined => {
   const reference = statistics.curves.find(isReference)?.group ?? '';
+  // The ratios without noise are comparable only if they have the same reference.
   const exact = withoutNoise?.curves.find(isReference)?.group === reference ? withoutNoise.curves : [];
   const items = statistics.curves
     .filter((curve) => curve.hazardRatio && !isReference(curve))
@@ -89,86 +98,114 @@ const atRiskNote = (curves: readonly SurvivalCurve[]): string => {
   return `The numbers at risk have noise of up to ±${numberText(margin)} each, so they can add up to more than the cohort.`;
 };
 
-export const survivalSection = (answer: FitAnswer, names: Names): Section => {
-  const { labelOf, groupOf, withUnit, quoted } = names;
-  const { statistics, withoutNoise } = answer;
-  const { by = '', event = '', time = '', until } = answer.fit;
+const hasPeriods = ({ curves }: FitNumbers): boolean => curves.some(({ hazardRatioByPeriod }) => hazardRatioByPeriod);
+const hasCensored = ({ curves }: FitNumbers): boolean => curves.some(({ censoredEarly }) => censoredEarly);
+
+const groupName = (group: string | null, { by = '' }: FitAnswer['fit'], { groupOf }: Names): string =>
+  group === null ? 'All' : groupOf(by, group);
+
+/** The curve in each column of the table. Undefined where the numbers lack that group. */
+type Columns = readonly (SurvivalCurve | undefined)[];
+
+const row = (label: string, columns: Columns, cellOf: (curve: SurvivalCurve) => Cell): Row => ({
+  label,
+  cells: columns.map((curve) => (curve ? cellOf(curve) : EMPTY)),
+});
+
+/** The rows that describe each curve on its own. */
+const summaryRows = (columns: Columns, { fit, statistics }: FitAnswer): Row[] => {
+  const rows = [
+    row('People', columns, ({ people }) => marginCell(people)),
+    row('Events', columns, ({ events }) => marginCell(events)),
+  ];
+  if (hasCensored(statistics)) {
+    const end = formatRoughly(Number(fit.columns?.[0]?.high));
+    rows.push(row(`Censored before time ${end}`, columns, ({ censoredEarly }) => marginCell(censoredEarly)));
+  }
   const { curves } = statistics;
-  const nameOf = (group: string | null): string => (group === null ? 'All' : groupOf(by, group));
-  const hasPeriods = curves.some(({ hazardRatioByPeriod }) => hazardRatioByPeriod);
-  const hasCensored = curves.some(({ censoredEarly }) => censoredEarly);
-  const end = formatRoughly(Number(answer.fit.columns?.[0]?.high));
   const lastCommonPoint = Math.min(...curves.map(({ points }) => points.length)) - 1;
+  const lastCommonTime = formatRoughly(curves[0]!.points[lastCommonPoint]!.time);
+  rows.push(
+    row('Median time (95 % CI)', columns, ({ median }) => ({ text: medianText(median) })),
+    row(`Without the event at time ${lastCommonTime}, % (95 % CI)`, columns, ({ points }) => {
+      const point = points[lastCommonPoint];
+      return intervalCell(point && inPercent(point));
+    }),
+  );
+  return rows;
+};
+
+const comparisonRows = (columns: Columns, logRankP: number | undefined, showsPeriods: boolean): Row[] => {
+  const details = [row('Compared until time', columns, (curve) => ({ text: comparedUntil(curve) }))];
+  if (showsPeriods)
+    details.push(
+      row('First half', columns, (curve) => periodCell(curve, 'early')),
+      row('Second half', columns, (curve) => periodCell(curve, 'late')),
+    );
+  return [
+    row('Unadjusted hazard ratio (95 % CI)', columns, ratioCell),
+    ...details.map((one) => ({ ...one, isIndented: true })),
+    row('Log-rank test of all curves, p', columns, (curve) => (curve === columns.at(-1) ? pCell(logRankP) : EMPTY)),
+  ];
+};
+
+const survivalTable = (answer: FitAnswer, names: Names): Table => {
+  const { fit, statistics, withoutNoise } = answer;
+  const { curves } = statistics;
   const rowsOf = (from: FitNumbers): Row[] => {
     // The truth may have curves that the noise hides.
-    const matchingCurves = curves.map(({ group }) => from.curves.find((one) => one.group === group));
-    const row = (label: string, cellOf: (curve: SurvivalCurve) => Cell): Row => ({
-      label,
-      cells: matchingCurves.map((curve) => (curve ? cellOf(curve) : EMPTY)),
-    });
-    const periods = [
-      row('First half', (curve) => periodCell(curve, 'early')),
-      row('Second half', (curve) => periodCell(curve, 'late')),
-    ];
-    const compared = [
-      row('Unadjusted hazard ratio (95 % CI)', ratioCell),
-      { ...row('Compared until time', (curve) => ({ text: comparedUntil(curve) })), isIndented: true },
-      ...(hasPeriods ? periods.map((one) => ({ ...one, isIndented: true })) : []),
-      row('Log-rank test of all curves, p', (curve) =>
-        curve === matchingCurves.at(-1) ? pCell(from.logRank?.p) : EMPTY,
-      ),
-    ];
-    return [
-      row('People', ({ people }) => marginCell(people)),
-      row('Events', ({ events }) => marginCell(events)),
-      ...(hasCensored ? [row(`Censored before time ${end}`, ({ censoredEarly }) => marginCell(censoredEarly))] : []),
-      row('Median time (95 % CI)', ({ median }) => ({ text: medianText(median) })),
-      row(
-        `Without the event at time ${formatRoughly(curves[0]!.points[lastCommonPoint]!.time)}, % (95 % CI)`,
-        ({ points }) => intervalCell(points[lastCommonPoint] && inPercent(points[lastCommonPoint])),
-      ),
-      ...(curves.length > 1 ? compared : []),
-    ];
+    const columns = curves.map(({ group }) => from.curves.find((one) => one.group === group));
+    const rows = summaryRows(columns, answer);
+    if (curves.length > 1) rows.push(...comparisonRows(columns, from.logRank?.p, hasPeriods(statistics)));
+    return rows;
   };
-  const exhibitsOf = (): Section['exhibits'] => {
-    const named = curvesOf(answer).map((curve) => ({
+  const notes = [`Time: ${names.withUnit(fit.time ?? '')}.`];
+  if (hasCensored(statistics)) notes.push('People who were censored within the last step count in part.');
+  return {
+    caption: `${names.labelOf(fit.event ?? '')}: events and survival`,
+    headings: ['Measure', ...curves.map(({ group }) => groupName(group, fit, names))],
+    rows: rowsBesideTruth(rowsOf, statistics, withoutNoise),
+    notes: [...notes, ...textsOf(answer.notes)],
+  };
+};
+
+const curvesPicture = (answer: FitAnswer, names: Names): Picture => {
+  const { fit, statistics, withoutNoise } = answer;
+  const curves = curvesOf(answer).map((curve) => {
+    const exact = withoutNoise?.curves.find(({ group }) => group === curve.group);
+    return {
       ...curve,
-      group: curve.group && nameOf(curve.group),
-      withoutNoise: withoutNoise?.curves
-        .find(({ group }) => group === curve.group)
-        ?.points.slice(0, curve.points.length),
-    }));
-    return [
-      {
-        caption: `${labelOf(event)}: Kaplan-Meier curves${by && ` by group (${labelOf(by)})`}`,
-        svg: drawn({ time: withUnit(time), curves: named }),
-        notes: [BANDS, atRiskNote(curves), ...(withoutNoise ? ['Circles show the curves without noise.'] : [])],
-      },
-      {
-        caption: `${labelOf(event)}: events and survival`,
-        headings: ['Measure', ...curves.map(({ group }) => nameOf(group))],
-        rows: rowsBesideTruth(rowsOf, statistics, withoutNoise),
-        notes: [
-          `Time: ${withUnit(time)}.`,
-          ...(hasCensored ? ['People who were censored within the last step count in part.'] : []),
-          ...textsOf(answer.notes),
-        ],
-      },
-    ];
+      group: curve.group && groupName(curve.group, fit, names),
+      withoutNoise: exact?.points.slice(0, curve.points.length),
+    };
+  });
+  const byGroup = fit.by ? ` by group (${names.labelOf(fit.by)})` : '';
+  const notes = [BANDS, atRiskNote(statistics.curves)];
+  if (withoutNoise) notes.push('Circles show the curves without noise.');
+  return {
+    caption: `${names.labelOf(fit.event ?? '')}: Kaplan-Meier curves${byGroup}`,
+    svg: drawn({ time: names.withUnit(fit.time ?? ''), curves }),
+    notes,
   };
+};
+
+const methodsOf = ({ fit, statistics }: FitAnswer, { quoted }: Names): string[] => {
+  const { event = '', time = '', until } = fit;
+  const sentences = [KAPLAN_MEIER];
+  if (until)
+    sentences.push(`The curves of ${quoted(event)} were censored where ${quoted(time)} reached ${numberText(until)}.`);
+  if (statistics.logRank) sentences.push(LOG_RANK);
+  if (hasPeriods(statistics)) sentences.push(BY_PERIOD);
+  return [...sentences, COMPLETE_CASES];
+};
+
+export const survivalSection = (answer: FitAnswer, names: Names): Section => {
+  const { statistics, withoutNoise } = answer;
   return {
     lead: leadOf(answer, 'Survival was estimated'),
-    exhibits: curves.length > 0 ? exhibitsOf() : [],
+    exhibits: statistics.curves.length > 0 ? [curvesPicture(answer, names), survivalTable(answer, names)] : [],
     findings: findingsOf(answer, names),
-    methods: [
-      KAPLAN_MEIER,
-      ...(until
-        ? [`The curves of ${quoted(event)} were censored where ${quoted(time)} reached ${numberText(until)}.`]
-        : []),
-      ...(statistics.logRank ? [LOG_RANK] : []),
-      ...(hasPeriods ? [BY_PERIOD] : []),
-      COMPLETE_CASES,
-    ],
+    methods: methodsOf(answer, names),
     csv: longCsv<FitNumbers>(survivalData, statistics, withoutNoise),
   };
 };

@@ -21,10 +21,10 @@ export interface Svg {
  * study must always give the same bytes.
  */
 const withStableIds = (source: string): string => {
-  const pattern = /plot-marker-\d+(?=[^<>]*>)/g;
-  const ids = [...new Set(source.match(pattern))];
-  const figure = hash('sha256', source.replaceAll(pattern, '')).slice(0, 8);
-  return source.replaceAll(pattern, (id) => `marker-${figure}-${ids.indexOf(id)}`);
+  const markerInTag = /plot-marker-\d+(?=[^<>]*>)/g;
+  const ids = [...new Set(source.match(markerInTag))];
+  const figure = hash('sha256', source.replaceAll(markerInTag, '')).slice(0, 8);
+  return source.replaceAll(markerInTag, (id) => `marker-${figure}-${ids.indexOf(id)}`);
 };
 
 export const plotted = (options: PlotOptions): Svg => {
@@ -42,7 +42,9 @@ export const drawn = (drawing: Drawing): Svg => plotted(plotOptions(drawing, WID
  */
 export const wrapped = (text: string, px: number): string[] => {
   const letters = Math.floor((px * text.length) / widthOf([text])) || 1;
-  return text.match(new RegExp(String.raw`\S.{0,${letters - 1}}(?=\s|$)|\S{1,${letters}}`, 'gu')) ?? [];
+  const wholeWords = String.raw`\S.{0,${letters - 1}}(?=\s|$)`;
+  const partOfLongWord = String.raw`\S{1,${letters}}`;
+  return text.match(new RegExp(`${wholeWords}|${partOfLongWord}`, 'gu')) ?? [];
 };
 
 export interface TextLine {
@@ -74,6 +76,7 @@ export const svgFile = (svg: Svg, { title, warnings, notes }: Frame): string => 
     ...wrapped(title, WIDTH).map((text) => ({ text, isBold: true })),
     ...wrapped(warnings.join(' '), WIDTH).map((text) => ({ text, ink: WARNING_INK })),
   ];
+  // The notes have a smaller font, so a line holds more of them.
   const below = wrapped(notes.join(' '), 1.2 * WIDTH).map((text) => ({ text }));
   const top = PADDING + LINE_PX * above.length + 10;
   const bottom = top + svg.height + 10;

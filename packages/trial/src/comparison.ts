@@ -6,33 +6,40 @@ export type Row = StatementResult['rows'][number];
 
 export const BOOLEAN_OID = 16;
 
+/** Matches " 00:00:00", the offset "+00" or both, at the end of a text that begins with a year. */
+const MIDNIGHT_AND_UTC = /(?<=^\d{4}-.+)( 00:00:00)?(\+00)?$/;
+
 /**
  * Returns one spelling for equal values. Engines spell one value differently: 1.50 and 1.5, t and
  * true, a day with and without its midnight.
  */
 const normalized = (text: string, column: StatementResult['columns'][number]): string => {
   if (isNumberColumn(column)) return Number(text).toFixed(8);
-  return column.type === BOOLEAN_OID ? text.charAt(0) : text.replace(/(?<=^\d{4}-.+)( 00:00:00)?(\+00)?$/, '');
+  return column.type === BOOLEAN_OID ? text.charAt(0) : text.replace(MIDNIGHT_AND_UTC, '');
 };
 
 /** Groups the rows by their key, which consists of the values that have no noise. */
-export const byKey = ({ columns, rows }: StatementResult): Map<string, Row[]> =>
-  Map.groupBy(rows, (row) =>
-    JSON.stringify(row.map(({ text }, i) => (columns[i]?.noised ? 0 : text && normalized(text, columns[i]!)))),
-  );
+export const byKey = ({ columns, rows }: StatementResult): Map<string, Row[]> => {
+  const keyPart = ({ text }: ResultValue, i: number): string | number | null => {
+    if (columns[i]?.noised) return 0;
+    return text && normalized(text, columns[i]!);
+  };
+  return Map.groupBy(rows, (row) => JSON.stringify(row.map(keyPart)));
+};
 
 /**
  * Finds each row of `result` in the first of `others` that has as many rows with its key. Rows with
  * equal keys go by their order, which holds only if none of them is missing.
  */
 export const counterparts = (result: StatementResult, ...others: readonly StatementResult[]): Map<Row, Row> => {
-  const groups = others.map(byKey);
-  return new Map(
-    [...byKey(result)].flatMap(([key, rows]) => {
-      const theirs = groups.map((group) => group.get(key)).find((found) => found?.length === rows.length) ?? [];
-      return theirs.map((row, i) => [rows[i]!, row] as const);
-    }),
-  );
+  const othersByKey = others.map(byKey);
+  const pairs = new Map<Row, Row>();
+  for (const [key, rows] of byKey(result)) {
+    const candidates = othersByKey.map((other) => other.get(key));
+    const matching = candidates.find((found) => found?.length === rows.length) ?? [];
+    for (const [i, row] of matching.entries()) pairs.set(rows[i]!, row);
+  }
+  return pairs;
 };
 
 /** Running totals for one number, over the draws that showed it. */
@@ -96,7 +103,7 @@ export class Comparison {
       const spread = draws && {
         typicalError: Math.sqrt(draws.squares / draws.shown),
         coverage: draws.covered / draws.shown,
-        typicalWidth: Float64Array.from(draws.widths).toSorted()[draws.shown >> 1]!,
+        typicalWidth: Float64Array.from(draws.widths).toSorted()[Math.floor(draws.shown / 2)]!,
       };
       return { ...value, trial: { truth: this.#truths.get(value) ?? null, ...spread } };
     };

@@ -2,57 +2,70 @@
 import type { Estimate, PlainFit } from '@scs/client';
 import type { FitNumbers } from '@scs/client/fit';
 
-/** `neutral` is the value that means no effect. */
-type NamedEstimate = readonly [name: string, estimate: Estimate | undefined, neutral?: number];
+interface NamedEstimate {
+  readonly name: string;
+  readonly estimate: Estimate | undefined;
+  /** The value that means no effect, if there is one. */
+  readonly neutral?: number;
+}
 
-/**
- * Lists the estimates that runs are compared by. `truth` fixes the time of a curve's point, and the
- * group that ratios compare with.
- */
-const numbersOf = ({ coefficients, curves, risks, auc }: FitNumbers, truth: FitNumbers): NamedEstimate[] => {
-  const [reference, trueReference] = [curves, truth.curves].map((all) => all.find((one) => one.hazardRatio)?.group);
-  const { points: times = [] } = truth.curves[0] ?? {};
-  const middle = times.length >> 1;
-  const ofCurves = curves.flatMap(({ group, points, median, hazardRatio }): NamedEstimate[] => {
+const referenceGroup = ({ curves }: FitNumbers): string | null | undefined =>
+  curves.find((one) => one.hazardRatio)?.group;
+
+/** `truth` fixes the time of a curve's point, and the group that ratios compare with. */
+const curveEstimates = (run: FitNumbers, truth: FitNumbers): NamedEstimate[] => {
+  const reference = referenceGroup(run);
+  const hasTrueReference = reference === referenceGroup(truth);
+  const truePoints = truth.curves[0]?.points ?? [];
+  const middle = Math.floor(truePoints.length / 2);
+  return run.curves.flatMap(({ group, points, median, hazardRatio }): NamedEstimate[] => {
     const prefix = group === null ? '' : `${group}: `;
+    const isRatioComparable = hasTrueReference && group !== reference;
     return [
-      [`${prefix}survival at ${times[middle]?.time}`, points[middle]],
-      [`${prefix}median`, median],
-      [`${prefix}hazard ratio`, reference === trueReference && group !== reference ? hazardRatio : undefined, 1],
+      { name: `${prefix}survival at ${truePoints[middle]?.time}`, estimate: points[middle] },
+      { name: `${prefix}median`, estimate: median },
+      { name: `${prefix}hazard ratio`, estimate: isRatioComparable ? hazardRatio : undefined, neutral: 1 },
     ];
   });
-  return [
-    ...coefficients.map((one): NamedEstimate => [one.term, one, 0]),
-    ['risk difference', risks?.difference, 0],
-    ['risk ratio', risks?.ratio, 1],
-    ...ofCurves,
-    ['AUC', auc],
-  ];
 };
+
+/** Lists the estimates that runs are compared by. */
+const estimatesOf = (run: FitNumbers, truth: FitNumbers): NamedEstimate[] => [
+  ...run.coefficients.map((one) => ({ name: one.term, estimate: one, neutral: 0 })),
+  { name: 'risk difference', estimate: run.risks?.difference, neutral: 0 },
+  { name: 'risk ratio', estimate: run.risks?.ratio, neutral: 1 },
+  ...curveEstimates(run, truth),
+  { name: 'AUC', estimate: run.auc },
+];
 
 const covers = ({ low, high }: Estimate, value: number): boolean => low <= value && value <= high;
 
+const isBounded = ({ low, high }: Estimate): boolean => high - low < Infinity;
+
+/** The root mean square error, and the share of the intervals that hold the exact value. */
+const accuracyOf = (estimates: readonly Estimate[], exact: number): { typicalError?: number; coverage?: number } => {
+  if (estimates.length === 0) return {};
+  const squares = estimates.reduce((sum, { value }) => sum + (value - exact) ** 2, 0);
+  return {
+    typicalError: Math.sqrt(squares / estimates.length),
+    coverage: estimates.filter((one) => covers(one, exact)).length / estimates.length,
+  };
+};
+
 /** Returns each estimate's error and coverage, over the runs that gave it a finite interval. */
 export const comparedRuns = (runs: readonly FitNumbers[], truth: FitNumbers): NonNullable<PlainFit['runs']> => {
-  const drawn = Map.groupBy(
-    runs.flatMap((run) => numbersOf(run, truth)),
-    ([name]) => name,
-  );
-  return numbersOf(truth, truth).flatMap(([of, exact, neutral]) => {
+  const drawn = runs.flatMap((run) => estimatesOf(run, truth));
+  const drawnByName = Map.groupBy(drawn, ({ name }) => name);
+  return estimatesOf(truth, truth).flatMap(({ name, estimate: exact, neutral }) => {
     if (!exact || !Number.isFinite(exact.value)) return [];
-    const bounded = (drawn.get(of) ?? []).flatMap(([, one]) => (one && one.high - one.low < Infinity ? one : []));
-    const squares = bounded.reduce((sum, { value }) => sum + (value - exact.value) ** 2, 0);
-    return {
-      of,
+    const bounded = (drawnByName.get(name) ?? []).flatMap(({ estimate }) => estimate ?? []).filter(isBounded);
+    const compared = {
+      of: name,
       withoutNoise: exact.value,
       bounded: bounded.length / runs.length,
-      ...(bounded.length > 0 && {
-        typicalError: Math.sqrt(squares / bounded.length),
-        coverage: bounded.filter((one) => covers(one, exact.value)).length / bounded.length,
-      }),
-      ...(neutral !== undefined && {
-        significant: bounded.filter((one) => !covers(one, neutral)).length / runs.length,
-      }),
+      ...accuracyOf(bounded, exact.value),
     };
+    if (neutral === undefined) return compared;
+    return { ...compared, significant: bounded.filter((one) => !covers(one, neutral)).length / runs.length };
   });
 };

@@ -33,11 +33,13 @@ import { comparedRuns } from './fit-runs.ts';
 import { withNoise } from './local-group.ts';
 import { offersOf } from './offers.ts';
 import { productionPolicy } from './policy.ts';
+import type { LocalTask, LocalVault } from './resolve.ts';
 import { namedAsIn } from './table-names.ts';
 import { Trial, TRIAL_WARNING, type TrialOptions } from './trial.ts';
 import { fitUnitNotes } from './fit-units.ts';
 import { unaskedWarnings, withUnknownNames } from './unasked.ts';
 
+/** A fit is either a training in rounds, or a lookalike model from one join across Vaults. */
 type TrialFitQuote =
   | (TrainingQuote & { readonly unasked: readonly Note[] })
   | (FitQuote & { readonly joined: Report; readonly options: FitOptions });
@@ -106,9 +108,13 @@ const forPlainFit = (training: PlanTraining): PlanTraining =>
     ? { ...training, rounds: Math.max(training.rounds, PLAIN_ROUNDS) }
     : training;
 
+/** A smaller loss of weight, in people, counts as none. */
+const NOTABLE_WEIGHT = 0.01;
+
 const plainNotes = ({ weighting, people }: FitNumbers): Note[] => {
   if (!weighting || !people) return [];
-  const exception = weighting.removed.value * people.value > 0.01 ? ', but for its most extreme outliers' : '';
+  const removedWeight = weighting.removed.value * people.value;
+  const exception = removedWeight > NOTABLE_WEIGHT ? ', but for its most extreme outliers' : '';
   return [noteOf('plain-fit', `The fit without noise is the plain one. It has no weights${exception}.`)];
 };
 
@@ -116,6 +122,33 @@ interface TrialFitOptions extends Pick<TrialOptions, 'seed' | 'runs' | 'signal'>
   readonly onQuote?: ((quote: FitQuote) => void) | undefined;
   readonly onRun?: (drawn: FitNumbers) => void;
 }
+
+/** One Task for each round of `training`, which takes the place of the quoted one. */
+const roundTasks = (
+  { plan, quoteContext }: TrainingQuote,
+  training: PlanTraining,
+  vaults: readonly LocalVault[],
+): LocalTask[] => {
+  const whole = { ...plan, compute: { ...plan.compute!, program: { kind: 'training' as const, training } } };
+  return roundPlans(withRecordCap(whole), quoteContext.policy).map((round) => ({ plan: round, vaults }));
+};
+
+const fitWithoutNoise = (quote: TrainingQuote, vaults: readonly LocalVault[]): Promise<FitAnswer['statistics']> => {
+  const { planned, noise } = quote;
+  const plain = { ...planned, training: forPlainFit(planned.training) };
+  const tasks = roundTasks(quote, plain.training, vaults);
+  return fitInProcess(plain, withoutNoise(noise), (round, parameters) => exactNumbers(tasks[round]!, parameters));
+};
+
+const fitWithNoise = (
+  { planned, noise }: TrainingQuote,
+  tasks: readonly LocalTask[],
+  seed: string,
+): Promise<FitAnswer['statistics']> =>
+  fitInProcess(planned, noise, async (round, parameters) => {
+    const exact = await exactNumbers(tasks[round]!, parameters);
+    return withNoise(tasks[round]!, exact, `${seed} ${round}`);
+  });
 
 /**
  * Fits once without noise, and once for each run with noise. The answer shows the first run. Throws
@@ -131,31 +164,19 @@ const trialFit = async (
     const seeded = { ...quote.options, seed };
     return askLookalike(new Trial(records, quote.quoteContext.policy), quote.joined, seeded);
   }
-  const { planned, quoteContext, plan, noise, cost, obstacle } = quote;
+  const { planned, quoteContext, plan, cost, obstacle } = quote;
   if (obstacle) throw obstacle;
   const vaults = quoteContext.vaults.map(({ vault }) => ({
     vault,
     domain: plan.domain,
     snapshot: records.snapshots.get(vault),
   }));
-  const roundsOf = (training: PlanTraining) => {
-    const whole = { ...plan, compute: { ...plan.compute!, program: { kind: 'training' as const, training } } };
-    return roundPlans(withRecordCap(whole), quoteContext.policy).map((round) => ({ plan: round, vaults }));
-  };
-  const plain = { ...planned, training: forPlainFit(planned.training) };
-  const plainTasks = roundsOf(plain.training);
-  const truth = await fitInProcess(plain, withoutNoise(noise), (round, parameters) =>
-    exactNumbers(plainTasks[round]!, parameters),
-  );
-  const tasks = roundsOf(planned.training);
+  const truth = await fitWithoutNoise(quote, vaults);
+  const tasks = roundTasks(quote, planned.training, vaults);
   const drawn = [];
   for (let run = 0; run < (runs ?? 1); run++) {
     signal?.throwIfAborted();
-    drawn.push(
-      await fitInProcess(planned, noise, async (round, parameters) =>
-        withNoise(tasks[round]!, await exactNumbers(tasks[round]!, parameters), `${seed} ${run} ${round}`),
-      ),
-    );
+    drawn.push(await fitWithNoise(quote, tasks, `${seed} ${run}`));
     onRun?.(drawn[run]!);
   }
   const statistics = drawn[0]!;

@@ -80,20 +80,24 @@ const noiseFactsOf = ({ plan, vaults }: LocalTask): Pick<ReleasedTask, 'vaults' 
   threshold: Number(minShownCount(plan)),
 });
 
-/** Like `withNoise`, but draws floats by the Box-Muller transform, which is far faster. */
-const withNormalNoise = (task: LocalTask, exact: readonly bigint[], seed: string, epsilon: bigint): bigint[] => {
-  const draws = noiseDraws(noiseFactsOf(task));
-  const bytes = createHash('shake256', { outputLength: 8 * exact.length })
+/** Gives `count` normal draws by their index. Each is the Box-Muller transform of 2 × 4 bytes. */
+const seededNormals = (seed: string, count: number): ((index: number) => number) => {
+  const bytes = createHash('shake256', { outputLength: 8 * count })
     .update(seed)
     .digest();
   const uniform = (at: number): number => (bytes.readUInt32LE(4 * at) + 0.5) / 2 ** 32;
-  const normal = (at: number): number =>
-    Math.sqrt(-2 * Math.log(uniform(2 * at))) * Math.cos(2 * Math.PI * uniform(2 * at + 1));
-  return noisedVectors(reportLayoutOf(task.plan)!, rhoOfEpsilon(epsilon)).flatMap(({ offset, size, variance }) =>
-    exact
-      .slice(offset, offset + size)
-      .map((number, i) => number + BigInt(Math.round(Math.sqrt(draws * Number(variance)) * normal(offset + i)))),
-  );
+  return (at) => Math.sqrt(-2 * Math.log(uniform(2 * at))) * Math.cos(2 * Math.PI * uniform(2 * at + 1));
+};
+
+/** Like `withNoise`, but draws floats, which is far faster. */
+const withNormalNoise = (task: LocalTask, exact: readonly bigint[], seed: string, epsilon: bigint): bigint[] => {
+  const draws = noiseDraws(noiseFactsOf(task));
+  const normalAt = seededNormals(seed, exact.length);
+  return noisedVectors(reportLayoutOf(task.plan)!, rhoOfEpsilon(epsilon)).flatMap(({ offset, size, variance }) => {
+    const deviation = Math.sqrt(draws * Number(variance));
+    const vector = exact.slice(offset, offset + size);
+    return vector.map((number, i) => number + BigInt(Math.round(deviation * normalAt(offset + i))));
+  });
 };
 
 /** The size of the cache of resolved Tasks. Draws that choose the same bounds ask the same Task. */
@@ -131,10 +135,9 @@ export class LocalGroup {
   async withTrueFindings(report: Report, postgres: Postgres, answer?: ReportAnswer): Promise<Report> {
     const [question] = preliminariesOf(report);
     if (!question) return report;
-    const searches = question.purpose === 'keys' ? answer?.statements : undefined;
-    const finding =
-      searches?.map(({ statement }) => findingsIn(statement.text)[question.id]).find(Boolean) ??
-      findingOf(question, (await this.truth(question.report, postgres))[0]!);
+    const answered = question.purpose === 'keys' ? answer?.statements : undefined;
+    const foundByAnswer = answered?.map(({ statement }) => findingsIn(statement.text)[question.id]).find(Boolean);
+    const finding = foundByAnswer ?? findingOf(question, (await this.truth(question.report, postgres))[0]!);
     return this.withTrueFindings(await withFinding(report, question.id, finding), postgres, answer);
   }
 
@@ -154,7 +157,8 @@ export class LocalGroup {
     const requests: TaskRequest[] = [];
     const releases: ReleasedTask[] = [];
     const run = async (request: TaskRequest): Promise<ReleasedTask> => {
-      const name = `sql-${requests.push(request)}`;
+      requests.push(request);
+      const name = `sql-${requests.length}`;
       const task = this.#resolved(request);
       const exact = await this.#exactNumbers(task);
       const addNoise = noise === 'normal' ? withNormalNoise : withNoise;

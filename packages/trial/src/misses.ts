@@ -1,6 +1,6 @@
 /** Explains an interval that missed the truth: what clipping took, and which bound would do. */
 import { noteOf, withAdvice, type Note } from '@scs/protocol/core';
-import { assemble, overOf, type Report } from '@scs/client/planner';
+import { assemble, overOf, type PrivateAggregate, type Report } from '@scs/client/planner';
 import { loadPostgres } from '@scs/client/postgres';
 import { ignoring } from '@scs/client/core';
 import {
@@ -13,7 +13,7 @@ import {
   type ResultValue,
   type StatementResult,
 } from '@scs/client/sql';
-import { counterparts } from './comparison.ts';
+import { counterparts, type Row } from './comparison.ts';
 import type { LocalGroup } from './local-group.ts';
 import { withoutEmptyCells } from './truth.ts';
 
@@ -61,55 +61,93 @@ const sufficientBound = (edges: readonly number[], people: readonly (number | nu
   return edges.find((edge) => keptUnder(edge) >= (1 - NOTABLE_LOSS) * keptUnder(Infinity))!;
 };
 
-/** The options that raise those bounds of a column which are too low. */
-const boundOptions = async ({ group, report, answer }: Asked, index: number, { bounds = [] }: ResultColumn) => {
+/** Counts people's norms in one sum without noise, and returns the bound that would do. */
+const findSufficientBound = async (
+  { group, report, answer }: Asked,
+  aggregate: PrivateAggregate,
+  sumIndex: number,
+): Promise<number> => {
   const { epsilon } = answer.paid.at(-1)!;
+  const sum = aggregate.sums[sumIndex]!;
+  const { of, scale, maxNorm } = sum.uncentred ?? sum;
+  const edges = histogramEdges(scale, maxNorm);
+  const statement = {
+    kind: 'lengths' as const,
+    dimensions: [...aggregate.dimensions],
+    histograms: [{ of, edges, weight: 1 }],
+  };
+  const plan = assemble(overOf(report), [{ relation: aggregate.relation, statement }]);
+  const [exact] = await group.exactAnswers({ text: report.source.text, plan, epsilon });
+  return sufficientBound(edges.map(Number), exact!.histograms[0]!.values);
+};
+
+/** The options that raise those bounds of a column which are too low. */
+const boundOptions = async (asked: Asked, index: number, { bounds = [] }: ResultColumn): Promise<string> => {
+  const { statements } = await asked.group.withKeysOf(asked.report, asked.answer);
   const wanted = new Map<string, number>();
-  for (const aggregate of (await group.withKeysOf(report, answer)).statements[index]!.aggregates)
+  for (const aggregate of statements[index]!.aggregates)
     for (const [i, sum] of aggregate.sums.entries()) {
-      const { of, label, scale, maxNorm } = sum.uncentred ?? sum;
+      const { label } = sum.uncentred ?? sum;
       const used = bounds.find((one) => one.sum === label);
       if (!used || !takesBound(aggregate, i)) continue;
-      const edges = histogramEdges(scale, maxNorm);
-      const statement = {
-        kind: 'lengths' as const,
-        dimensions: [...aggregate.dimensions],
-        histograms: [{ of, edges, weight: 1 }],
-      };
-      const plan = assemble(overOf(report), [{ relation: aggregate.relation, statement }]);
-      const [exact] = await group.exactAnswers({ text: report.source.text, plan, epsilon });
-      const bound = sufficientBound(edges.map(Number), exact!.histograms[0]!.values);
+      const bound = await findSufficientBound(asked, aggregate, i);
       if (bound > used.bound) wanted.set(label, Math.max(Math.ceil(bound), wanted.get(label) ?? 0));
     }
   return [...wanted].map(([label, bound]) => `--bound "${label}=${bound}"`).join(' ');
+};
+
+/** A number whose interval missed. Clipping alone moves it from `truth` to `clipped`. */
+interface Miss {
+  readonly row: Row;
+  readonly truth: number;
+  readonly clipped: number;
+  /** The size of that move, relative to the truth. */
+  readonly share: number;
+}
+
+/** The largest miss in a column that clipping explains. `clippedRows` goes by shown row. */
+const worstMiss = (clippedRows: ReadonlyMap<Row, Row>, column: number): Miss | undefined => {
+  let worst: Miss | undefined;
+  for (const [row, clippedRow] of clippedRows) {
+    const value = row[column]!;
+    if (!isMiss(value)) continue;
+    const truth = value.trial!.truth!;
+    const clipped = Number(clippedRow[column]!.text ?? NaN);
+    const share = Math.abs(clipped / truth - 1);
+    const isNotable = Number.isFinite(share) && share >= NOTABLE_LOSS;
+    if (!isNotable || !explainsMiss(value.interval!, truth, clipped)) continue;
+    if (!worst || share > worst.share) worst = { row, truth, clipped, share };
+  }
+  return worst;
+};
+
+const missNote = (
+  { row, truth, clipped, share }: Miss,
+  column: ResultColumn,
+  columns: readonly ResultColumn[],
+  options: string,
+): Note => {
+  const keys = row.filter((_, at) => !columns[at]!.noised).map(({ text }) => text ?? 'NULL');
+  const number = keys.length > 0 ? `${column.name} of ${keys.join(' / ')}` : column.name;
+  const fault = `An interval missed. Clipping moved ${number} by ${Math.round(100 * share)} %, from ${formatRoughly(truth)} to ${formatRoughly(clipped)}.`;
+  if (!options) return noteOf('interval-missed', fault, { columns: [column.name] });
+  const remedy = `${options} would keep ${100 * (1 - NOTABLE_LOSS)} % of what people add, with more noise.`;
+  const note = noteOf('interval-missed', `${fault} ${remedy}`, { columns: [column.name] });
+  return withAdvice(note, fault, { setting: 'bound', flags: options });
 };
 
 /** One note for each column in which clipping explains a miss. `compared` has the truths. */
 export const missNotes = async (asked: Asked, index: number, compared: StatementResult): Promise<Note[]> => {
   const { columns, rows } = compared;
   const missed = [...columns.entries()].filter(([i, { bounds }]) => bounds && rows.some((row) => isMiss(row[i]!)));
-  const exact = missed.length > 0 && (await clippedTruth(asked, index).catch(ignoring('SqlFailed')));
-  if (!exact) return [];
-  const pairs = [...counterparts(compared, exact)];
-  const notes = [];
+  if (missed.length === 0) return [];
+  const clipped = await clippedTruth(asked, index).catch(ignoring('SqlFailed'));
+  if (!clipped) return [];
+  const clippedRows = counterparts(compared, clipped);
+  const notes: Note[] = [];
   for (const [i, column] of missed) {
-    const [worst] = pairs
-      .filter(([row]) => isMiss(row[i]!))
-      .map(([row, other]) => ({ row, truth: row[i]!.trial!.truth!, clipped: Number(other[i]!.text ?? NaN) }))
-      .map((one) => ({ ...one, share: Math.abs(one.clipped / one.truth - 1) }))
-      .filter(({ share }) => Number.isFinite(share) && share >= NOTABLE_LOSS)
-      .filter(({ row, truth, clipped }) => explainsMiss(row[i]!.interval!, truth, clipped))
-      .toSorted((a, b) => b.share - a.share);
-    if (!worst) continue;
-    const { row, truth, clipped, share } = worst;
-    const keys = row.filter((_, at) => !columns[at]!.noised).map(({ text }) => text ?? 'NULL');
-    const number = keys.length > 0 ? `${column.name} of ${keys.join(' / ')}` : column.name;
-    const options = await boundOptions(asked, index, column);
-    const remedy =
-      options && ` ${options} would keep ${100 * (1 - NOTABLE_LOSS)} % of what people add, with more noise.`;
-    const fault = `An interval missed. Clipping moved ${number} by ${Math.round(100 * share)} %, from ${formatRoughly(truth)} to ${formatRoughly(clipped)}.`;
-    const note = noteOf('interval-missed', `${fault}${remedy}`, { columns: [column.name] });
-    notes.push(options ? withAdvice(note, fault, { setting: 'bound', flags: options }) : note);
+    const miss = worstMiss(clippedRows, i);
+    if (miss) notes.push(missNote(miss, column, columns, await boundOptions(asked, index, column)));
   }
   return notes;
 };

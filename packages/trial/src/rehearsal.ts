@@ -59,6 +59,17 @@ const withoutTrialWarning = <Answer extends { readonly warnings: readonly Note[]
   warnings: answer.warnings.filter(({ code }) => code !== 'local-trial'),
 });
 
+type StepOf<Kind> = Extract<StepQuote['step'], { kind: Kind }>;
+type Order = StepQuote['orders'][number];
+type OrderOptions = Order['options'] & Pick<TrialOptions, 'seed'>;
+
+/** The options of each order of a step. Each order gets its own seed, and so its own noise. */
+const optionsOfOrders = ({ step, orders }: StepQuote, { seed, signal }: RehearsalOptions): OrderOptions[] =>
+  orders.map((order, i) => {
+    const options = { ...order.options, signal };
+    return seed === undefined ? options : { ...options, seed: `${seed} ${step.name} ${i}` };
+  });
+
 /** Its methods throw ScsError. */
 export class Rehearsal {
   readonly #records: FileRecords;
@@ -94,8 +105,8 @@ export class Rehearsal {
     { sql, read }: { readonly sql: string; readonly read: (answer: Pick<ReportAnswer, 'statements'>) => Result },
   ): Promise<Result | undefined> {
     const reading = this.#trial.read({ text: sql, name }, { usage: spec.usage, vaults: spec.vaults }, read);
-    return (await reading.catch(ignoring('TooFewPeople', 'QuorumUnreachable', 'BudgetExhausted', 'SqlTooLarge')))
-      ?.truth;
+    const answer = await reading.catch(ignoring('TooFewPeople', 'QuorumUnreachable', 'BudgetExhausted', 'SqlTooLarge'));
+    return answer?.truth;
   }
 
   /** The true number of people in each step, by the step's name. */
@@ -125,45 +136,28 @@ export class Rehearsal {
     }
     const repeats = options.runs && effects.length > 0 ? repeatsOf(effects, options.runs) : undefined;
     const spent = { ...costOfOrders(quote, ordersOf(quote)), runs: [] };
-    const unasked = unaskedWarnings(this.#records, this.#records.vaults(), study.rows.tables, quote.context);
-    const ofFiles = (options.fileNotes ?? []).filter(
-      ({ code, severity }) => severity !== 'info' && code !== 'person-guessed',
-    );
+    const warnings = this.#studyWarnings(quote, options.fileNotes ?? []);
+    // If the file states no expectations, the rehearsal measures them.
     const reading = study.file.spec.cohort.expect ? undefined : planExpectations(study);
     const expect = reading && (await this.#exactly(study, reading));
-    return studyResult(study, {
-      steps,
-      spent,
-      warnings: [NOT_PRIVATE, ...unasked, ...ofFiles],
-      rehearsal: { repeats, expect },
-    });
+    return studyResult(study, { steps, spent, warnings, rehearsal: { repeats, expect } });
   }
 
-  async #answer({ step, orders }: StepQuote, options: RehearsalOptions): Promise<Rehearsed> {
-    const { runs, seed, signal, onProgress } = options;
-    const { source, name } = step;
-    const optionsByOrder = orders.map((order, i) => ({
-      ...order.options,
-      signal,
-      ...(seed !== undefined && { seed: `${seed} ${name} ${i}` }),
-    }));
+  #studyWarnings({ study, context }: StudyQuote, fileNotes: readonly Note[]): Note[] {
+    const unasked = unaskedWarnings(this.#records, this.#records.vaults(), study.rows.tables, context);
+    const ofFiles = fileNotes.filter(({ code, severity }) => severity !== 'info' && code !== 'person-guessed');
+    return [NOT_PRIVATE, ...unasked, ...ofFiles];
+  }
+
+  async #answer(quoted: StepQuote, options: RehearsalOptions): Promise<Rehearsed> {
+    const { step, orders } = quoted;
+    const { source } = step;
+    const { runs } = options;
+    const optionsByOrder = optionsOfOrders(quoted, options);
     const firstOptions = optionsByOrder[0]!;
     if (step.kind === 'sql')
       return { answer: { kind: step.kind, answer: withoutTrialWarning(await this.#trial.ask(source, firstOptions)) } };
-    if (step.kind === 'fit') {
-      const drawn: FitNumbers[] = [];
-      const onRun = (statistics: FitNumbers): void => {
-        drawn.push(statistics);
-        onProgress?.(name, drawn.length);
-      };
-      const answer = await this.#fitter.fit(source, { ...step.options, ...firstOptions, runs, onRun });
-      const effects = effectsOfFit(answer, drawn);
-      return {
-        answer: { kind: step.kind, answer: withoutTrialWarning(answer) },
-        effects,
-        warnings: noiseWarnings(effects),
-      };
-    }
+    if (step.kind === 'fit') return this.#fit(step, firstOptions, options);
     if (step.kind === 'flow') {
       const { drawn, truth, warnings } = await this.#trial.read(source, firstOptions, step.analysis.read);
       return { answer: { kind: step.kind, answer: drawn[0]!, truth }, warnings };
@@ -176,8 +170,32 @@ export class Rehearsal {
         warnings,
       };
     }
+    return this.#characteristics(step, orders, optionsByOrder);
+  }
+
+  async #fit(step: StepOf<'fit'>, options: OrderOptions, { runs, onProgress }: RehearsalOptions): Promise<Rehearsed> {
+    const drawn: FitNumbers[] = [];
+    const onRun = (statistics: FitNumbers): void => {
+      drawn.push(statistics);
+      onProgress?.(step.name, drawn.length);
+    };
+    const answer = await this.#fitter.fit(step.source, { ...step.options, ...options, runs, onRun });
+    const effects = effectsOfFit(answer, drawn);
+    return {
+      answer: { kind: step.kind, answer: withoutTrialWarning(answer) },
+      effects,
+      warnings: noiseWarnings(effects),
+    };
+  }
+
+  /** A baseline table has one order. A table of sites has one for each site, and joins them. */
+  async #characteristics(
+    step: StepOf<'baseline' | 'sites'>,
+    orders: readonly Order[],
+    optionsByOrder: readonly OrderOptions[],
+  ): Promise<Rehearsed> {
     const tables = [];
-    for (const one of optionsByOrder) tables.push(await this.#trial.read(source, one, step.analysis.read));
+    for (const one of optionsByOrder) tables.push(await this.#trial.read(step.source, one, step.analysis.read));
     const noised = tables.flatMap(({ drawn }) => drawn);
     const exact = tables.map(({ truth }) => truth);
     const warnings = tables.flatMap((table) => table.warnings);

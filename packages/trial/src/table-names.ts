@@ -41,29 +41,41 @@ const renamedCatalogue = (catalogue: Catalogue, renamed: (name: string) => strin
   queryAttributes: catalogue.queryAttributes.map((one) => ({ ...one, domain: renamed(one.domain) })),
 });
 
-/** The table that the name means in the user's database, if the planner might take another. */
-const trialNameOf = (range: RangeVar, stored: readonly StoredTable[]): string | undefined => {
-  const { schemaname, relname, inh } = range;
+type Relation = NonNullable<StoredTable['origin']>['database']['relation'];
+
+/** The databases' tables with this name: in its schema, or else on the search path. */
+const namesakesOf = ({ schemaname, relname }: RangeVar, stored: readonly StoredTable[]): Relation[] => {
   const sessions = new Set(stored.flatMap(({ origin }) => origin?.database.session ?? []));
-  const namesakes = [...sessions]
+  return [...sessions]
     .flatMap(({ relations }) => relations)
     .filter((one) => one.relname === relname && (schemaname ? one.schema === schemaname : one.isVisible));
+};
+
+/**
+ * The trial's name, as SQL, for the table that `range` means in the user's database. Undefined if
+ * the text can stay as it is. Throws ScsError if the trial has not read that table.
+ */
+const trialNameOf = (range: RangeVar, stored: readonly StoredTable[]): string | undefined => {
+  const { schemaname, relname, inh: includesChildren } = range;
+  const namesakes = namesakesOf(range, stored);
   // ONLY changes nothing for a table without children.
-  const isOnly = !inh && namesakes.some((one) => one.isOnly);
+  const isOnly = !includesChildren && namesakes.some((one) => one.isOnly);
   const meant = namesakes.filter((one) => Boolean(one.isOnly) === isOnly);
+  if (meant.length === 0) return undefined;
+
   // A URL that chooses a schema comes before the search path.
-  const isShadowed =
-    !schemaname &&
-    meant.every(({ name }) => name === '') &&
-    stored.some(({ origin }) => origin?.database.relation.relname === relname);
-  if (meant.length === 0 || isShadowed) return undefined;
+  const isLeftOutByUrl = meant.every(({ name }) => name === '');
+  const isNamesakeRead = stored.some(({ origin }) => origin?.database.relation.relname === relname);
+  if (!schemaname && isLeftOutByUrl && isNamesakeRead) return undefined;
+
   const table = stored.find(({ origin }) => origin && meant.includes(origin.database.relation))?.table;
   if (table === undefined)
     throw new ScsError(
       'SqlUnknownName',
       `The database has ${isOnly ? 'ONLY ' : ''}${tableName(range)}, but this trial has not read it. Unless a note says why, name it in the URL by ?tables=A,B, and start the trial with this statement.`,
     );
-  return inh && table === tableName(range) ? undefined : table.split('.').map(quoteIdentifier).join('.');
+  if (includesChildren && table === tableName(range)) return undefined;
+  return table.split('.').map(quoteIdentifier).join('.');
 };
 
 const withTrialNames = (source: SqlSource, { stored = [] }: TrialRecords, postgres: Postgres): SqlSource => {
@@ -77,24 +89,36 @@ const withTrialNames = (source: SqlSource, { stored = [] }: TrialRecords, postgr
   }
 };
 
+const VALID_TABLE_NAME = /^[a-z][a-z\d_.]{0,60}$/;
+
 /**
- * Makes the statement and the catalogue agree on the tables' names. Renames a table only if the
- * text reads one unknown table, and leaves one of `unnamed` unread.
+ * Finds the table that the text calls by another name, as `FROM sales` does over export.csv. The
+ * text must read exactly one unknown table, and leave exactly one of `unnamed` unread.
  */
+const renamingFor = (
+  { text, lookups }: SqlSource,
+  { catalogue, unnamed, reserved = [] }: TrialRecords,
+  postgres: Postgres,
+): { readonly from: string; readonly to: string } | undefined => {
+  const read = tablesReadBy(text, postgres).difference(new Set(lookups?.keys()));
+  const unknown = [...read.difference(new Set(catalogue.domains.map(({ name }) => name)))];
+  const unread = unnamed.filter((name) => !read.has(name));
+  if (unknown.length !== 1 || unread.length !== 1) return undefined;
+  const to = unknown[0]!;
+  const isFree = !reserved.map(singular).includes(singular(to));
+  return isFree && VALID_TABLE_NAME.test(to) ? { from: unread[0]!, to } : undefined;
+};
+
+/** Makes the statement and the catalogue agree on the tables' names. */
 export const namedAsIn = (
   given: SqlSource,
   records: TrialRecords,
   postgres: Postgres,
 ): { readonly source: SqlSource; readonly catalogue: Catalogue; readonly renamed: (table: string) => string } => {
-  const { catalogue, unnamed, reserved = [] } = records;
+  const { catalogue, unnamed } = records;
   const source = withTrialNames(given, records, postgres);
-  const { text, lookups } = source;
   if (unnamed.length === 0) return { source, catalogue, renamed: (name) => name };
-  const read = tablesReadBy(text, postgres).difference(new Set(lookups?.keys()));
-  const [to = '', ...moreUnknown] = read.difference(new Set(catalogue.domains.map(({ name }) => name)));
-  const [from, ...moreUnread] = unnamed.filter((name) => !read.has(name));
-  const isFree = !reserved.map(singular).includes(singular(to));
-  const isClear = isFree && moreUnknown.length + moreUnread.length === 0 && /^[a-z][a-z\d_.]{0,60}$/.test(to);
-  const renamed = (name: string): string => (isClear && name === from ? to : name);
+  const renaming = renamingFor(source, records, postgres);
+  const renamed = (name: string): string => (renaming && name === renaming.from ? renaming.to : name);
   return { source, catalogue: renamedCatalogue(catalogue, renamed), renamed };
 };

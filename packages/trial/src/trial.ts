@@ -40,7 +40,7 @@ import { missNotes } from './misses.ts';
 import { offersOf } from './offers.ts';
 import { plainTruth, type Truth } from './plain/index.ts';
 import { productionPolicy } from './policy.ts';
-import type { Snapshots, StoredTable, TrialRecords, TrialVault } from './records.ts';
+import type { Snapshots, StoredTable, TrialRecords, TrialSnapshot, TrialVault } from './records.ts';
 import { namedAsIn } from './table-names.ts';
 import { unaskedWarnings, withUnknownNames } from './unasked.ts';
 import { unitNotes } from './units/notes.ts';
@@ -87,8 +87,16 @@ const tooFewPeople = (vaults: readonly TrialVault[], { quoteContext }: Quote): S
   );
 };
 
-/** A Vault of a join stands on one side, whatever other tables it has. */
-const membersOf = ({ vaults, report }: Planned, { quoteContext }: Quote, snapshots: Snapshots) =>
+interface Member {
+  readonly vault: string;
+  /** Its first table, and the further ones. */
+  readonly domain: string;
+  readonly tables: readonly string[];
+  readonly snapshot: TrialSnapshot | undefined;
+}
+
+/** The quoted Vaults. A Vault of a join stands on one side, whatever other tables it has. */
+const membersOf = ({ vaults, report }: Planned, { quoteContext }: Quote, snapshots: Snapshots): Member[] =>
   quoteContext.vaults.map(({ vault }) => {
     const side = quoteContext.terms.joined?.find((member) => member.vault === vault)?.domain;
     const otherSides = report.join?.sides.map(({ table }) => table.name).filter((name) => name !== side) ?? [];
@@ -97,20 +105,23 @@ const membersOf = ({ vaults, report }: Planned, { quoteContext }: Quote, snapsho
     return { vault, domain, tables, snapshot: snapshots.get(vault) };
   });
 
+const isOfMember = ({ vault, table }: StoredTable, members: readonly Member[]): boolean =>
+  members.some((one) => one.vault === vault && [one.domain, ...one.tables].includes(table));
+
 /** Each statement's truth, with notes on where SCS differs from it even without noise. */
 const truthsOf = async (
   answer: ReportAnswer,
   report: Report,
   { group, catalogue, stored, isDummy }: Asked,
   signal?: AbortSignal,
-) => {
+): Promise<Truth[]> => {
   const postgres = await loadPostgres();
   const { statements } = report;
+  // A LIMIT may cut other rows without noise, so each statement is also answered without it.
   const unlimited = statements.map((one) => ({ ...one, postProcessing: one.unlimitedPostProcessing }));
-  const own = await group.truth({ ...report, statements: [...statements, ...unlimited] }, postgres, {
-    ...answer,
-    statements: [...answer.statements, ...answer.statements],
-  });
+  const doubledReport = { ...report, statements: [...statements, ...unlimited] };
+  const doubledAnswer = { ...answer, statements: [...answer.statements, ...answer.statements] };
+  const own = await group.truth(doubledReport, postgres, doubledAnswer);
   using scratch = await Scratch.open(signal);
   const tables = tablesOf(catalogue).filter(({ name }) => stored.some(({ table }) => table === name));
   const sources = { scratch, postgres, stored, tables };
@@ -131,23 +142,66 @@ const comesFirst = ({ code }: Note): boolean => code === 'differs-from-database'
 /** Noise can make a run fail, as by a bound that puts the accuracy out of reach. */
 const unlessRefused = ignoring('AccuracyUnreachable', 'SqlFailed', 'SqlTooManyCells');
 
+/** Answers the question with the noise of one run. */
+type Draw = (run: number) => Promise<ReportAnswer>;
+
+interface AnsweredRun {
+  readonly run: number;
+  readonly answer: ReportAnswer;
+}
+
 /** If all runs are refused, the last one throws its reason. */
-const firstAnswer = async (draw: (run: number) => Promise<ReportAnswer>, runs: number) => {
-  for (let first = 0; ; first++) {
-    const answer = await (first + 1 < runs ? draw(first).catch(unlessRefused) : draw(first));
-    if (answer) return { answer, first };
+const firstAnsweredRun = async (draw: Draw, runs: number): Promise<AnsweredRun> => {
+  for (let run = 0; ; run++) {
+    const mayTryAgain = run + 1 < runs;
+    const answer = await (mayTryAgain ? draw(run).catch(unlessRefused) : draw(run));
+    if (answer) return { run, answer };
   }
 };
 
-const runsNote = ({ leastShown }: Comparison, runs: number): Note[] =>
-  leastShown < runs
-    ? [
-        noteOf(
-          'runs-without-number',
-          `Error and coverage are of the runs that showed a number. For one number, these were ${leastShown} of ${runs}.`,
-        ),
-      ]
-    : [];
+/** Compares each table of the `first` answer with its truth, over all runs that are not refused. */
+const compareRuns = async (
+  first: AnsweredRun,
+  truths: readonly Truth[],
+  draw: Draw,
+  runs: number,
+): Promise<Comparison[]> => {
+  const comparisons = first.answer.tables.map(({ result }, i) => new Comparison(result, truths[i]!.results));
+  for (let run = first.run; run < runs; run++) {
+    const drawn = run === first.run ? first.answer : await draw(run).catch(unlessRefused);
+    for (const [i, { result }] of drawn?.tables.entries() ?? []) comparisons[i]?.add(result);
+  }
+  return comparisons;
+};
+
+const runsNote = ({ leastShown }: Comparison, runs: number): Note[] => {
+  const text = `Error and coverage are of the runs that showed a number. For one number, these were ${leastShown} of ${runs}.`;
+  return leastShown < runs ? [noteOf('runs-without-number', text)] : [];
+};
+
+/** The answer's statements, with the sums that its last Task has under its bounds without noise. */
+const statementsWithoutNoise = async (
+  { paid, statements }: ReportAnswer,
+  { text }: SqlSource,
+  group: LocalGroup,
+): Promise<ReportAnswer['statements']> => {
+  const { plan, epsilon } = paid.at(-1)!;
+  const exact = await group.exactAnswers({ text, plan, epsilon });
+  return statements.map((one) => ({
+    ...one,
+    answers: one.answers.map((answer) => ({
+      ...answer,
+      sums: exact[plan.statements.indexOf(answer.planned)]!.sums,
+    })),
+  }));
+};
+
+/** The facts that a trial has found about one table of an answer. */
+interface TableCheck {
+  readonly truth: Truth;
+  readonly comparison: Comparison;
+  readonly misses: readonly Note[];
+}
 
 export class Trial {
   readonly #records: TrialRecords;
@@ -237,15 +291,7 @@ export class Trial {
         await setImmediate(undefined, signal && { signal });
         drawn.push(reader(await draw(drawn.length)));
       }
-      const { plan, epsilon } = first.paid.at(-1)!;
-      const exact = await group.exactAnswers({ text: source.text, plan, epsilon });
-      const statements = first.statements.map((one) => ({
-        ...one,
-        answers: one.answers.map((answer) => ({
-          ...answer,
-          sums: exact[plan.statements.indexOf(answer.planned)]!.sums,
-        })),
-      }));
+      const statements = await statementsWithoutNoise(first, source, group);
       return { drawn, truth: reader({ statements }), warnings: first.warnings };
     });
   }
@@ -254,6 +300,7 @@ export class Trial {
     return this.#withGroup(source, options, ({ group }, quote) => findBounds(quote.preparation, group.runner(options)));
   }
 
+  /** Plans and quotes a question, and runs `work` while the snapshots of its Vaults are open. */
   async #withGroup<T>(
     source: SqlSource,
     options: TrialOptions,
@@ -269,14 +316,37 @@ export class Trial {
       const group = new LocalGroup({ catalogue: planned.catalogue, policy: this.#policy, vaults, usage, minimum });
       const stored = all
         .map((one) => ({ ...one, table: planned.renamed(one.table) }))
-        .filter(({ vault, table }) =>
-          vaults.some((one) => one.vault === vault && [one.domain, ...one.tables].includes(table)),
-        );
+        .filter((one) => isOfMember(one, vaults));
       const warnings = unaskedWarnings(this.#records, planned.vaults, planned.report.tables, quote.quoteContext);
       return work({ group, catalogue: planned.catalogue, stored, warnings, isDummy: this.#records.isDummy }, quote);
     });
   }
 
+  /** The answer's tables, with each number's truth and with the trial's notes. */
+  #checkedTables(
+    answer: ReportAnswer,
+    checks: readonly TableCheck[],
+    options: TrialOptions,
+  ): PrintableAnswer['tables'] {
+    const isDefaultBudget = [options.budget, options.epsilon, options.within].every((one) => one === undefined);
+    return answer.tables.map((table, i) => {
+      const { truth, comparison, misses } = checks[i]!;
+      const advice = adviceOn(table.result, isDefaultBudget && !answer.statements[i]!.missedTarget);
+      return {
+        ...table,
+        result: comparison.result,
+        notes: [
+          ...this.#withoutGuesses(table.notes),
+          ...truth.notes.filter((note) => !comesFirst(note)),
+          ...misses,
+          ...advice,
+          ...runsNote(comparison, options.runs ?? 0),
+        ],
+      };
+    });
+  }
+
+  /** Answers with noise, and compares the first run that is not refused with the truth. */
   async #compared(asked: Asked, quote: Quote, options: TrialOptions): Promise<PrintableAnswer> {
     const { runs, seed, noise = true, signal } = options;
     const { preparation, quoteContext } = quote;
@@ -287,18 +357,18 @@ export class Trial {
       const seeded = seed === undefined ? {} : { seed: `${seed} ${run}` };
       return ask(preparation, asked.group.runner({ ...seeded, noise, now: this.#now }), postgres);
     };
-    const { answer, first } = await firstAnswer(draw, runs ?? 1);
-    const exact = await asked.group.withTrueFindings(preparation.report, postgres, answer);
-    const truths = await truthsOf(answer, exact, asked, signal);
-    const comparisons = answer.tables.map(({ result }, i) => new Comparison(result, truths[i]!.results));
-    for (let run = first; run < (runs ?? 0); run++) {
-      const drawn = run === first ? answer : await draw(run).catch(unlessRefused);
-      for (const [i, { result }] of drawn?.tables.entries() ?? []) comparisons[i]?.add(result);
+    const first = await firstAnsweredRun(draw, runs ?? 1);
+    const { answer } = first;
+
+    const report = await asked.group.withTrueFindings(preparation.report, postgres, answer);
+    const truths = await truthsOf(answer, report, asked, signal);
+    const comparisons = await compareRuns(first, truths, draw, runs ?? 0);
+    const checks: TableCheck[] = [];
+    for (const [i, comparison] of comparisons.entries()) {
+      const misses = await missNotes({ group: asked.group, report, answer }, i, comparison.result);
+      checks.push({ truth: truths[i]!, comparison, misses });
     }
-    const misses: Note[][] = [];
-    for (const [i, { result }] of comparisons.entries())
-      misses.push(await missNotes({ group: asked.group, report: exact, answer }, i, result));
-    const isDefaultBudget = [options.budget, options.epsilon, options.within].every((one) => one === undefined);
+
     const cost = costOf(answer.paid, quoteContext);
     return {
       warnings: [
@@ -308,21 +378,7 @@ export class Trial {
         ...answer.warnings,
       ],
       tasks: answer.tasks,
-      tables: answer.tables.map((table, i) => {
-        const comparison = comparisons[i]!;
-        const advice = adviceOn(table.result, isDefaultBudget && !answer.statements[i]!.missedTarget);
-        return {
-          ...table,
-          result: comparison.result,
-          notes: [
-            ...this.#withoutGuesses(table.notes),
-            ...truths[i]!.notes.filter((note) => !comesFirst(note)),
-            ...misses[i]!,
-            ...advice,
-            ...runsNote(comparison, runs ?? 0),
-          ],
-        };
-      }),
+      tables: this.#checkedTables(answer, checks, options),
       trial: {
         dummyData: this.#records.isDummy,
         runs,

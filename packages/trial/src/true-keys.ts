@@ -1,28 +1,39 @@
-/** The keys of free texts for a true answer (ADR 0115). */
+/**
+ * The keys of free texts for a true answer (ADR 0115). A GROUP BY over free text has no listed
+ * values, so a noised answer searches for the common ones, and puts all others into one row.
+ */
 import { MAX_TEXT_CHARACTERS } from '@scs/protocol/sql';
 import { OTHER_KEY, searchesOf, withKeys, withKeysOf, withoutFindings, type Report } from '@scs/client/planner';
 import { sketchPlan, type ReportAnswer } from '@scs/client/sql';
 import { valueOf } from './exact.ts';
-import { resolveTask, type LocalTerms } from './resolve.ts';
+import { resolveTask, type LocalTask, type LocalTerms } from './resolve.ts';
 
 /** Resolving needs a budget, and nothing here depends on it. */
 const EPSILON = 1_000_000n;
 
-/** The values that most people have in all Vaults together, with the commonest first. */
+/** Counts the people with each value over all Vaults, for a Task with one search. */
+const countPeopleByKey = async ({ plan, vaults }: LocalTask): Promise<Map<string, number>> => {
+  const people = new Map<string, number>();
+  for (const { vault, snapshot } of vaults) {
+    if (!snapshot?.peopleByKey) continue;
+    const [vaultCounts = []] = valueOf(await snapshot.peopleByKey(plan), vault);
+    for (const [key, count] of vaultCounts) people.set(key, (people.get(key) ?? 0) + count);
+  }
+  return people;
+};
+
+/** The values that can be keys, with the commonest first. Ties go by the text. */
+const commonestKeys = (people: ReadonlyMap<string, number>): string[] =>
+  [...people.keys()]
+    .filter((key) => key !== OTHER_KEY && key.length <= MAX_TEXT_CHARACTERS)
+    .toSorted((a, b) => people.get(b)! - people.get(a)! || (a < b ? -1 : 1));
+
+/** Answers each open search with the values that most people have in all Vaults together. */
 const withCommonestKeys = async (report: Report, terms: LocalTerms): Promise<Report> => {
   const keysBySearch = new Map<string, string[]>();
   for (const search of searchesOf(report)) {
     const task = resolveTask({ text: report.source.text, plan: sketchPlan(report, [search]), epsilon: EPSILON }, terms);
-    const people = new Map<string, number>();
-    for (const { vault, snapshot } of task.vaults) {
-      const [vaultCounts = []] = snapshot?.peopleByKey ? valueOf(await snapshot.peopleByKey(task.plan), vault) : [];
-      for (const [key, count] of vaultCounts) people.set(key, (people.get(key) ?? 0) + count);
-    }
-    const keys = [...people].toSorted(([x, a], [y, b]) => b - a || (x < y ? -1 : 1)).map(([key]) => key);
-    keysBySearch.set(
-      search.key,
-      keys.filter((key) => key !== OTHER_KEY && key.length <= MAX_TEXT_CHARACTERS),
-    );
+    keysBySearch.set(search.key, commonestKeys(await countPeopleByKey(task)));
   }
   return withKeys(report, keysBySearch);
 };

@@ -6,6 +6,12 @@ import { ScsError } from '@scs/client/errors';
 import type { Quote } from '@scs/client/sql';
 import type { TrialRecords, TrialVault } from './records.ts';
 
+/** The names of these tables, and of those that their linked columns read. */
+const neededTables = (tables: readonly Table[]): Set<string> => {
+  const linked = tables.flatMap(({ columns }) => columns).flatMap(({ reads = [] }) => reads);
+  return new Set([...tables.map(({ name }) => name), ...linked.map(({ table }) => table)]);
+};
+
 /**
  * Warns of each Vault that was not asked because it lacks a table. `vaults` has the loaded tables,
  * by the names that the statement gives them.
@@ -16,13 +22,15 @@ export const unaskedWarnings = (
   tables: readonly Table[],
   { vaults: asked, terms }: Quote['quoteContext'],
 ): Note[] => {
-  const linked = tables.flatMap(({ columns }) => columns.flatMap(({ reads = [] }) => reads.map(({ table }) => table)));
-  const needed = new Set([...tables.map(({ name }) => name), ...linked]);
+  const needed = neededTables(tables);
+  // A join needs only one side of each Vault, and its quote names those that it leaves out.
+  const leastLacking = terms.joined ? needed.size : 1;
   const all = Array.from(sites, ([vault, own]: [string, readonly string[]]) => ({ vault, own }));
   return matchingVaults(terms.vaults, all).flatMap(({ vault, own }) => {
-    const lacking = [...needed.difference(new Set(vaults.find((one) => one.vault === vault)?.tables))];
-    // A join needs only one side of each Vault, and its quote names those that it leaves out.
-    if (asked.some((one) => one.vault === vault) || lacking.length < (terms.joined ? needed.size : 1)) return [];
+    if (asked.some((one) => one.vault === vault)) return [];
+    const loaded = new Set(vaults.find((one) => one.vault === vault)?.tables);
+    const lacking = [...needed.difference(loaded)];
+    if (lacking.length < leastLacking) return [];
     return noteOf(
       'vaults-not-asked',
       `${vault} was not asked, because it has no table ${lacking.join(' or ')}. Its tables are ${own.join(', ')}.`,

@@ -90,7 +90,12 @@ const tracedColumns = ({ columns }: PrintableStatement, fields: Rows['fields']):
   );
 };
 
-const postProcessed = (statement: PrintableStatement, estimated: readonly EstimatedAggregate[], postgres: Postgres) => {
+/** Runs the post-processing over the estimated cells. Throws ScsError if PostgreSQL fails. */
+const postProcessed = (
+  statement: PrintableStatement,
+  estimated: readonly EstimatedAggregate[],
+  postgres: Postgres,
+): Evaluation & Pick<Rows, 'fields'> => {
   const { blocks, postProcessing } = statement;
   try {
     const clauses = clausesOf(postProcessing.sql, postgres);
@@ -116,46 +121,77 @@ export const mostPeople = (counts: readonly (Estimate | undefined)[]): People | 
   return { value, interval };
 };
 
+const resultColumn = (
+  { name, type }: Rows['fields'][number],
+  traced: PrintableColumn,
+  statement: PrintableStatement,
+  estimated: readonly EstimatedAggregate[],
+): ResultColumn => {
+  const { unit, measures, direct, key } = traced;
+  const noiseOnly = measures.some(
+    ({ block, measure }) =>
+      statement.mayBeBiased || estimated.some((one) => one.aggregate.block === block && mayBeBiased(one, measure)),
+  );
+  const bounds = statement.statesBounds ? statedBounds(traced, estimated) : [];
+  const isOnlyKey = direct && estimated.length === 1;
+  return {
+    name,
+    type,
+    unit,
+    noised: measures.length > 0,
+    noiseOnly,
+    key: isOnlyKey ? key?.index : undefined,
+    ...(bounds.length > 0 && { bounds }),
+  };
+};
+
+/** Turns the text that PostgreSQL gave in one row of a column into its value. */
+type ValueReader = (text: string, row: number) => ResultValue;
+
+/** The rows that PostgreSQL gave, with a confidence interval for each noised number. */
+const rowsWithIntervals = (
+  evaluation: Evaluation,
+  columns: readonly ResultColumn[],
+  ranking: Ranking | undefined,
+  hasNoise: boolean,
+): ResultValue[][] => {
+  const openRanks = new Set(ranking?.openRanks.map(({ row, column }) => `${row} ${column}`));
+  const computedIn = computedValues(evaluation);
+  const readers = columns.map((column, i): ValueReader => {
+    if (!column.noised || !isNumberColumn(column)) return (text) => ({ text });
+    if (evaluation.columns[i]!.direct) return measureValues(evaluation, evaluation.columns[i]!);
+    if (!hasNoise) return (text) => ({ text, interval: plusOrMinus(Number(text), 0) });
+    const computed = computedIn(i, column.noiseOnly === true);
+    return (text, row) => (openRanks.has(`${row} ${i}`) ? { text, interval: UNBOUNDED } : computed(text, row));
+  });
+  return evaluation.shown.map((texts, row) =>
+    texts.map((text, i) => (text === null ? { text } : readers[i]!(text, row))),
+  );
+};
+
+interface EstimatedResult {
+  readonly result: StatementResult;
+  readonly evaluation: Evaluation;
+  /** Whether some sum may have lost a part by clipping. */
+  readonly mayHaveLoss: boolean;
+}
+
 const estimatedResult = (
   { statement, answers }: StatementAnswers,
   report: readonly StatementAnswers[],
   postgres: Postgres,
-) => {
+): EstimatedResult => {
   const estimated = estimateAggregates({ statement, answers }, report);
   const evaluation = postProcessed(statement, estimated, postgres);
-  const columns = evaluation.fields.map(({ name, type }, i) => {
-    const { unit, measures, direct, key } = evaluation.columns[i]!;
-    const noiseOnly = measures.some(
-      ({ block, measure }) =>
-        statement.mayBeBiased || estimated.some((one) => one.aggregate.block === block && mayBeBiased(one, measure)),
-    );
-    const bounds = statement.statesBounds ? statedBounds(evaluation.columns[i]!, estimated) : [];
-    const isOnlyKey = direct && estimated.length === 1;
-    return {
-      name,
-      type,
-      unit,
-      noised: measures.length > 0,
-      noiseOnly,
-      key: isOnlyKey ? key?.index : undefined,
-      ...(bounds.length > 0 && { bounds }),
-    };
-  });
+  const columns = evaluation.fields.map((field, i) =>
+    resultColumn(field, evaluation.columns[i]!, statement, estimated),
+  );
   const hasNoise = answers.some(({ sums }) => sums.some(({ deviation }) => deviation > 0));
   const ranking = hasNoise ? rankingOf(evaluation) : undefined;
-  const openRanks = new Set(ranking?.openRanks.map(({ row, column }) => `${row} ${column}`));
-  const computedIn = computedValues(evaluation);
-  const readers = columns.map((column, i): ((text: string, row: number) => ResultValue) => {
-    if (!column.noised || !isNumberColumn(column)) return (text) => ({ text });
-    if (evaluation.columns[i]!.direct) return measureValues(evaluation, evaluation.columns[i]!);
-    if (!hasNoise) return (text) => ({ text, interval: plusOrMinus(Number(text), 0) });
-    const computed = computedIn(i, column.noiseOnly);
-    return (text, row) => (openRanks.has(`${row} ${i}`) ? { text, interval: UNBOUNDED } : computed(text, row));
-  });
   const allCells = [...evaluation.cells.values()].flat();
   const result: StatementResult = {
     columns,
-    rows: evaluation.shown.map((row, at) => row.map((text, i) => (text === null ? { text } : readers[i]!(text, at)))),
+    rows: rowsWithIntervals(evaluation, columns, ranking, hasNoise),
     cells: allCells.length,
     suppressed: allCells.filter(({ values }) => !values).map(({ keys }) => keys.filter((key) => key !== undefined)),
     scaledDown: mostPeople(answers.map(({ scaledDown }) => scaledDown)),
@@ -164,12 +200,15 @@ const estimatedResult = (
     hasFaintCells: estimated.some(({ answer }, i) => answer !== answers[i]),
     ranking,
   };
-  const isCorrected = estimated.some(({ sums }) => sums.some(({ losses, noEstimate }) => losses ?? noEstimate));
-  return { result, evaluation, isCorrected };
+  const mayHaveLoss = estimated.some(({ sums }) => sums.some(({ losses, noEstimate }) => losses ?? noEstimate));
+  return { result, evaluation, mayHaveLoss };
 };
 
 /** For each shown row, the same row over the clipped sums, if the statement gives it there too. */
-const clippedRows = (evaluation: Evaluation, answers: readonly DerivableAnswer[]) => {
+const clippedRows = (
+  evaluation: Evaluation,
+  answers: readonly DerivableAnswer[],
+): (readonly ResultValue[] | undefined)[] => {
   const { statement, columns, shown, postgres } = evaluation;
   const asClipped = {
     statement: { ...statement, postProcessing: textToRerun(evaluation) },
@@ -199,13 +238,14 @@ export const statementResult = (
   postgres: Postgres,
   report: readonly StatementAnswers[] = [{ statement, answers }],
 ): StatementResult => {
-  const { result, evaluation, isCorrected } = estimatedResult({ statement, answers }, report, postgres);
+  const { result, evaluation, mayHaveLoss } = estimatedResult({ statement, answers }, report, postgres);
   if (!result.columns.some(({ bounds }) => bounds)) return result;
-  const clipped = isCorrected ? clippedRows(evaluation, answers) : result.rows;
+  const clipped = mayHaveLoss ? clippedRows(evaluation, answers) : result.rows;
   const rows = result.rows.map((row, at) =>
     row.map((value, i) => {
-      const other = clipped[at]?.[i];
-      return result.columns[i]!.bounds && value.interval && other?.interval ? { ...value, clipped: other } : value;
+      const clippedValue = clipped[at]?.[i];
+      if (!result.columns[i]!.bounds || !value.interval || !clippedValue?.interval) return value;
+      return { ...value, clipped: clippedValue };
     }),
   );
   return { ...result, rows };

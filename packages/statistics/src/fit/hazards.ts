@@ -30,20 +30,27 @@ interface Comparison {
 }
 
 /** Observed minus expected events of each group but the first, and their covariance in sampling. */
-const scoreOf = (groups: readonly LifeTable[], { ends, logRatios, isCox }: Comparison) => {
+interface Score {
+  readonly score: Vector;
+  readonly covariance: Symmetric;
+}
+
+const scoreOf = (groups: readonly LifeTable[], { ends, logRatios, isCox }: Comparison): Score => {
   const atRisk = groups.map(atRiskOf);
   const score = logRatios.map(() => 0);
   const covariance = logRatios.map(() => [...score]);
   for (let time = 0; time < Math.max(...ends); time++) {
     const events = groups.map((group, g) => (time < ends[g]! ? group.events[time]! : 0));
-    const exposures = events.map((count, g) =>
-      time < ends[g]!
-        ? Math.max(atRisk[g]![time]! - (isCox ? count / 2 : 0), LEAST_DIVISOR) * Math.exp(logRatios[g - 1] ?? 0)
-        : 0,
-    );
+    const exposures = events.map((count, g) => {
+      if (time >= ends[g]!) return 0;
+      const people = atRisk[g]![time]! - (isCox ? count / 2 : 0);
+      const hazardRatio = Math.exp(logRatios[g - 1] ?? 0);
+      return Math.max(people, LEAST_DIVISOR) * hazardRatio;
+    });
     const observed = sum(events);
     const exposure = sum(exposures);
     const shares = exposures.slice(1).map((part) => part / exposure);
+    // The events fall on the groups as a multinomial. The log-rank test draws without replacement.
     const ties = isCox ? 1 : (exposure - observed) / Math.max(exposure - 1, 1);
     for (const [i, share] of shares.entries()) {
       score[i]! += events[i + 1]! - observed * share;
@@ -56,20 +63,21 @@ const scoreOf = (groups: readonly LifeTable[], { ends, logRatios, isCox }: Compa
 
 const FINITE_DIFFERENCE = 0.001;
 
-/** Gives each cell's count, and by how much one more person in it moves the score. */
-const slopesOf = (groups: readonly LifeTable[], comparison: Comparison) => {
+/** One count of a life table, and by how much one more person in it moves the score. */
+interface CellSlope {
+  readonly count: number;
+  readonly slope: Vector;
+}
+
+const slopesOf = (groups: readonly LifeTable[], comparison: Comparison): CellSlope[] => {
   const { score } = scoreOf(groups, comparison);
-  return groups.flatMap((group, g) =>
-    (['events', 'censored'] as const).flatMap((kind) =>
-      group[kind].map((count, time) => {
-        const nudged = groups.with(g, { ...group, [kind]: group[kind].with(time, count + FINITE_DIFFERENCE) });
-        return {
-          count,
-          slope: scoreOf(nudged, comparison).score.map((value, i) => (value - score[i]!) / FINITE_DIFFERENCE),
-        };
-      }),
-    ),
-  );
+  const slopesIn = (group: LifeTable, g: number, kind: 'events' | 'censored'): CellSlope[] =>
+    group[kind].map((count, time) => {
+      const nudgedGroup = { ...group, [kind]: group[kind].with(time, count + FINITE_DIFFERENCE) };
+      const nudgedScore = scoreOf(groups.with(g, nudgedGroup), comparison).score;
+      return { count, slope: nudgedScore.map((value, i) => (value - score[i]!) / FINITE_DIFFERENCE) };
+    });
+  return groups.flatMap((group, g) => [...slopesIn(group, g, 'events'), ...slopesIn(group, g, 'censored')]);
 };
 
 const inverseOf = (matrix: Symmetric): Symmetric =>
@@ -88,17 +96,17 @@ export const logRankTest = (groups: readonly LifeTable[], noise: number): NonNul
   const comparison = equalHazards(groups, noise, false);
   const { score, covariance } = scoreOf(groups, comparison);
   const slopes = slopesOf(groups, comparison);
-  const withNoise = withEigenvalues(eigenpairs(covariance), (value) => Math.max(value, 0)).map((row, i) =>
-    row.map((value, j) => value + noise ** 2 * sum(slopes.map(({ slope }) => slope[i]! * slope[j]!))),
-  );
+  const bySampling = withEigenvalues(eigenpairs(covariance), (value) => Math.max(value, 0));
+  const byNoise = (i: number, j: number): number => noise ** 2 * sum(slopes.map(({ slope }) => slope[i]! * slope[j]!));
+  const withNoise = bySampling.map((row, i) => row.map((value, j) => value + byNoise(i, j)));
   const chiSquare = quadraticForm(inverseOf(withNoise), score);
   return { chiSquare, degreesOfFreedom: score.length, p: chiSquareTail(chiSquare, score.length) };
 };
 
 const NEWTON_STEPS = 20;
 
-/** Returns the hazard of each later group over that of the first, in the first `end` times. */
-export const hazardRatios = (groups: readonly LifeTable[], noise: number, end = Infinity): Estimate[] => {
+/** Finds the log hazard ratios at which the score is zero, by Newton's method. */
+const fitCox = (groups: readonly LifeTable[], noise: number, end: number): Comparison => {
   let comparison = equalHazards(groups, noise, true, end);
   for (let i = 0; i < NEWTON_STEPS; i++) {
     const { score, covariance } = scoreOf(groups, comparison);
@@ -107,11 +115,18 @@ export const hazardRatios = (groups: readonly LifeTable[], noise: number, end = 
     const longest = Math.max(1, ...step.map(Math.abs));
     comparison = { ...comparison, logRatios: comparison.logRatios.map((value, g) => value + step[g]! / longest) };
   }
+  return comparison;
+};
+
+/** Returns the hazard of each later group over that of the first, in the first `end` times. */
+export const hazardRatios = (groups: readonly LifeTable[], noise: number, end = Infinity): Estimate[] => {
+  const comparison = fitCox(groups, noise, end);
   const slopes = slopesOf(groups, comparison);
   return inverseOf(scoreOf(groups, comparison).covariance).map((row, g) => {
-    const squares = slopes.map(({ slope }) => inner(row, slope) ** 2);
-    const robust = sum(squares.map((square, i) => square * slopes[i]!.count));
-    const variance = Math.max(row[g]!, robust) + noise ** 2 * sum(squares);
+    const squaredInfluences = slopes.map(({ slope }) => inner(row, slope) ** 2);
+    const modelVariance = row[g]!;
+    const robustVariance = sum(squaredInfluences.map((square, i) => square * slopes[i]!.count));
+    const variance = Math.max(modelVariance, robustVariance) + noise ** 2 * sum(squaredInfluences);
     return mapped(around(comparison.logRatios[g]!, Math.sqrt(variance)), Math.exp);
   });
 };

@@ -52,6 +52,57 @@ const withFallingBand = (points: SurvivalCurve['points']): SurvivalCurve['points
   }));
 };
 
+/** The product-limit estimate at one time. */
+interface Step {
+  readonly atRisk: number;
+  readonly survivors: number;
+  /** The share of people without the event. Noise can make it rise. */
+  readonly survival: number;
+  /** Greenwood's sum up to this time, which is the variance of the survival's logarithm. */
+  readonly greenwood: number;
+}
+
+const productLimitSteps = (table: LifeTable, length: number): Step[] => {
+  const steps: Step[] = [];
+  let survival = 1;
+  let greenwood = 0;
+  for (const [i, atRisk] of atRiskOf(table).slice(0, length).entries()) {
+    const survivors = Math.max(atRisk - table.events[i]!, LEAST_SURVIVORS);
+    survival = (survival * survivors) / atRisk;
+    greenwood = greenwood + 1 / survivors - 1 / atRisk;
+    steps.push({ atRisk, survivors, survival, greenwood });
+  }
+  return steps;
+};
+
+/** The variance of the survival at one step, from sampling and from the noise of all counts. */
+const varianceAt = (steps: readonly Step[], at: number, times: Vector, noise: number): number => {
+  const { atRisk, survival, greenwood } = steps[at]!;
+  // The slopes of the survival's logarithm in the two counts of each time.
+  const slopes = times.flatMap((_, i) => {
+    const byCensored = steps[Math.min(i, at)]!.greenwood;
+    const byEvent = i <= at ? byCensored - 1 / steps[i]!.survivors : byCensored;
+    return [byCensored, byEvent];
+  });
+  const relative = Math.max(greenwood, 0) + noise ** 2 * sum(slopes.map((slope) => slope ** 2));
+  // Greenwood's formula gives no width before the first event, so this allows for two more.
+  const unseen = 2 * ((steps[at - 1]?.survival ?? 1) / atRisk) ** 2;
+  return survival ** 2 * relative + unseen;
+};
+
+/**
+ * With few people at risk, the curve falls faster than the delta method's straight line. Returns
+ * how far it lies below that line if so many `fewer` people are at risk.
+ */
+const bendAt = (steps: readonly Step[], at: number, fewer: number): number => {
+  let withFewer = 1;
+  for (const { atRisk, survivors } of steps.slice(0, at + 1))
+    withFewer = (withFewer * Math.max(0, survivors - fewer)) / (atRisk - fewer);
+  const { survival, greenwood } = steps[at]!;
+  const onStraightLine = survival * (1 - fewer * greenwood);
+  return Math.max(0, onStraightLine - withFewer);
+};
+
 /**
  * Each interval has Greenwood's variance, and that of the noise by the delta method. The curve ends
  * where the interval of the people at risk reaches zero. With `isLegacy`, it is the curve of
@@ -64,61 +115,55 @@ export const kaplanMeier = (
   least: number,
   isLegacy = false,
 ): SurvivalCurve['points'] => {
-  const atRisk = atRiskOf(table).slice(0, visibleTimes(table, noise, least, Z95));
-  const survivors = atRisk.map((count, i) => Math.max(count - table.events[i]!, LEAST_SURVIVORS));
-  const curve: number[] = [];
-  const greenwood: number[] = [];
-  for (const [i, count] of atRisk.entries()) {
-    curve.push(((curve[i - 1] ?? 1) * survivors[i]!) / count);
-    greenwood.push((greenwood[i - 1] ?? 0) + 1 / survivors[i]! - 1 / count);
-  }
-  const variances = curve.map((share, at) => {
-    const slopes = times.flatMap((_, i) => {
-      const byCensored = greenwood[Math.min(i, at)]!;
-      return [byCensored, byCensored - (i <= at ? 1 / survivors[i]! : 0)];
-    });
-    const relative = Math.max(greenwood[at]!, 0) + noise ** 2 * sum(slopes.map((slope) => slope ** 2));
-    // Greenwood's formula gives no width before the first event, so this allows for two more.
-    const unseen = 2 * ((curve[at - 1] ?? 1) / atRisk[at]!) ** 2;
-    return share ** 2 * relative + unseen;
-  });
+  const steps = productLimitSteps(table, visibleTimes(table, noise, least, Z95));
+  const curve = steps.map(({ survival }) => survival);
+  const variances = steps.map((_, at) => varianceAt(steps, at, times, noise));
   // With equal weights, a noisy end would lift the precise beginning out of its narrow interval.
   const weights = variances.map((variance) => (isLegacy ? 1 : 1 / variance));
   const points = decreasing(curve, weights).map((value, at) => {
     const estimate = around(Math.min(value, 1), Math.sqrt(variances[at]!));
-    // With few people at risk, the curve falls faster than the delta method's straight line.
-    const fewer = Z95 * noiseAtRisk(table, noise, at);
-    const withFewer = atRisk
-      .slice(0, at + 1)
-      .reduce((share, count, i) => (share * Math.max(0, survivors[i]! - fewer)) / (count - fewer), 1);
-    const bend = Math.max(0, curve[at]! * (1 - fewer * greenwood[at]!) - withFewer);
-    const bent = { ...estimate, low: estimate.low - bend };
+    const atRiskNoise = noiseAtRisk(table, noise, at);
+    const bent = { ...estimate, low: estimate.low - bendAt(steps, at, Z95 * atRiskNoise) };
     return {
       time: times[at]!,
       ...mapped(bent, (share) => Math.min(Math.max(share, 0), 1)),
-      atRisk: noisedCount(atRisk[at]!, noiseAtRisk(table, noise, at)),
+      atRisk: noisedCount(steps[at]!.atRisk, atRiskNoise),
     };
   });
   return isLegacy ? points : withFallingBand(points);
+};
+
+type Point = Estimate & { readonly time: number };
+
+/** The points around the first fall to one half. `after` is undefined if there is no such fall. */
+interface Crossing {
+  readonly before: Point | undefined;
+  readonly after: Point | undefined;
+}
+
+const crossingOf = (points: readonly Point[], line: 'value' | 'low' | 'high'): Crossing => {
+  const at = points.findIndex((point) => point[line] <= 0.5);
+  if (at < 0) return { before: points.at(-1), after: undefined };
+  return { before: points[at - 1], after: points[at] };
+};
+
+const interpolatedTime = ({ before, after }: Crossing, isExact: boolean): number => {
+  if (!after) return Infinity;
+  if (!before || isExact) return after.time;
+  return before.time + ((after.time - before.time) * (before.value - 0.5)) / (before.value - after.value);
+};
+
+const earliestTime = ({ before, after }: Crossing, isExact: boolean): number => {
+  if (isExact && after) return after.time;
+  return before?.time ?? 0;
 };
 
 /**
  * The interval has the times whose band holds one half (Brookmeyer and Crowley 1982). Its ends are
  * times of the curve, because nothing is known between them. `isExact` says that none lie between.
  */
-export const medianOf = (points: readonly (Estimate & { readonly time: number })[], isExact: boolean): Estimate => {
-  const crossing = (key: 'value' | 'low' | 'high') => {
-    const at = points.findIndex((point) => point[key] <= 0.5);
-    return { before: at < 0 ? points.at(-1) : points[at - 1], after: points[at] };
-  };
-  const { before, after } = crossing('value');
-  const early = crossing('low');
-  const isBetween = before && after && !isExact;
-  return {
-    value: isBetween
-      ? before.time + ((after.time - before.time) * (before.value - 0.5)) / (before.value - after.value)
-      : (after?.time ?? Infinity),
-    low: (isExact ? early.after?.time : undefined) ?? early.before?.time ?? 0,
-    high: crossing('high').after?.time ?? Infinity,
-  };
-};
+export const medianOf = (points: readonly Point[], isExact: boolean): Estimate => ({
+  value: interpolatedTime(crossingOf(points, 'value'), isExact),
+  low: earliestTime(crossingOf(points, 'low'), isExact),
+  high: crossingOf(points, 'high').after?.time ?? Infinity,
+});

@@ -25,41 +25,45 @@ const findingsOf = (outcome: FitOutcome): FitFindings => {
 /** In thousandths. A training reports `LabelLeaks` from the same AUC on. */
 const LEAKING_AUC = 980;
 
-const roundProblems = ({ columns, training, state }: FitOutcome): Note[] => {
-  const { name } = columns.at(-1)!;
-  if (state.stop === 'labels')
-    return [
-      advisingNote(
-        'constant-label',
-        {
-          fault: `${name} has one value, or noise alone explains its rarer one.`,
-          remedies: 'Change the label, or raise the budget.',
-          remedy: MORE_BUDGET,
-        },
-        { columns: [name] },
-      ),
-    ];
-  if (state.rounds < training.rounds && !state.stop)
-    return [
-      noteOf(
-        'fit-unfinished',
-        `${training.weighted ? 'The fit ended' : 'This is the model'} after round ${state.rounds} of ${training.rounds}. kubectl symphony status of the fit's Task says why it went no further.`,
-      ),
-    ];
-  const { value = 0, noise = 0 } = state.quality ?? {};
-  return value - 2 * noise >= LEAKING_AUC
-    ? [
-        noteOf('label-leaked', `Some feature all but equals ${name}. Remove what is not known before it is.`, {
-          columns: [name],
-        }),
-      ]
-    : [];
+const constantLabelNote = (name: string): Note =>
+  advisingNote(
+    'constant-label',
+    {
+      fault: `${name} has one value, or noise alone explains its rarer one.`,
+      remedies: 'Change the label, or raise the budget.',
+      remedy: MORE_BUDGET,
+    },
+    { columns: [name] },
+  );
+
+const unfinishedNote = ({ training, state }: FitOutcome): Note => {
+  const opening = training.weighted ? 'The fit ended' : 'This is the model';
+  return noteOf(
+    'fit-unfinished',
+    `${opening} after round ${state.rounds} of ${training.rounds}. kubectl symphony status of the fit's Task says why it went no further.`,
+  );
+};
+
+const leakedLabelNote = (name: string): Note =>
+  noteOf('label-leaked', `Some feature all but equals ${name}. Remove what is not known before it is.`, {
+    columns: [name],
+  });
+
+/** The problems that the rounds show, for any kind of fit. The last column is the label. */
+const roundProblems = (outcome: FitOutcome): Note[] => {
+  const { columns, training, state } = outcome;
+  const label = columns.at(-1)!.name;
+  if (state.stop === 'labels') return [constantLabelNote(label)];
+  if (state.rounds < training.rounds && !state.stop) return [unfinishedNote(outcome)];
+  const { value: auc = 0, noise = 0 } = state.quality ?? {};
+  const leastAuc = auc - 2 * noise;
+  return leastAuc >= LEAKING_AUC ? [leakedLabelNote(label)] : [];
 };
 
 /** Ten bands of scores hide the order within each, which costs the AUC up to about this much. */
 const BANDS_LOSS = 0.02;
 
-/** Its interval covers the noise and the bands. */
+/** Turns an AUC in thousandths into a share. Its interval covers the noise and the bands. */
 export const aucOf = ({ value, noise }: Pick<ModelQuality, 'value' | 'noise'>) => {
   const estimate = around(value / 1000, noise / 1000);
   const shares = mapped({ ...estimate, high: estimate.high + BANDS_LOSS }, (auc) => Math.min(Math.max(auc, 0), 1));

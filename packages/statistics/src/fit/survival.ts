@@ -10,7 +10,7 @@ import {
   type LifeTables,
   type Measured,
 } from '@scs/protocol/plan';
-import type { SurvivalCurve } from '../estimates.ts';
+import type { Estimate, SurvivalCurve } from '../estimates.ts';
 import { formatNumber } from '../numbers/number-text.ts';
 import { noisedCount, sum } from './estimates.ts';
 import type { FitFindings, FitOutcome } from './findings.ts';
@@ -22,10 +22,14 @@ const COARSE_DROP = 0.3;
 
 /** Noise alone exceeds so many standard deviations once in 700 and once in 30,000 times. */
 const DEVIATIONS = { events: 3, negativeTimes: 4 };
+/** Without noise, a count must still round to one person. */
+const HALF_A_PERSON = 0.5;
 
+/** Zero and the end of each step. Rounding to nine decimals removes floating-point error. */
 const timesOf = (time: FitColumn): number[] =>
   range(stepsOf(time) + 1).map((i) => Math.min(Number((i * Number(time.step)).toFixed(9)), Number(time.high)));
 
+/** Whether each possible time has a step of its own. */
 const isExact = ({ whole, step }: FitColumn): boolean => whole === true && Number(step) === 1;
 
 const timeProblems = (
@@ -50,14 +54,14 @@ const timeProblems = (
     },
     { columns: [time.name] },
   );
-  return [
-    ...(negative > 0.5 + DEVIATIONS.negativeTimes * noise ? [early] : []),
-    ...(isCoarse && !isExact(time) ? [coarse] : []),
-  ];
+  const problems: Note[] = [];
+  if (negative > HALF_A_PERSON + DEVIATIONS.negativeTimes * noise) problems.push(early);
+  if (isCoarse && !isExact(time)) problems.push(coarse);
+  return problems;
 };
 
 const standOut = (events: LifeTable['events'], noise: number): boolean =>
-  sum(events) > 0.5 + DEVIATIONS.events * noise * Math.sqrt(events.length);
+  sum(events) > HALF_A_PERSON + DEVIATIONS.events * noise * Math.sqrt(events.length);
 
 /** Halves the time in which two groups are compared. Undefined if a half has too few events. */
 const ratioByPeriod = (
@@ -73,48 +77,67 @@ const ratioByPeriod = (
   return { split: times[half - 1]!, early: hazardRatios(pair, noise, half)[0]!, late: hazardRatios(later, noise)[0]! };
 };
 
-export const survivalFindings = ({ columns, training, state, threshold, hasLegacyCurves }: FitOutcome): FitFindings => {
+/** The facts that all curves of a fit share. */
+interface CurveContext extends Pick<FitOutcome, 'threshold' | 'hasLegacyCurves'> {
+  readonly time: FitColumn;
+  readonly noise: number;
+  /** The groups whose events stand out from the noise. The first is the reference. */
+  readonly compared: readonly LifeTable[];
+  /** The hazard ratio of each compared group. Empty unless there are several. */
+  readonly ratios: readonly Estimate[];
+}
+
+const curveOf = (group: LifeTable, name: string | null, context: CurveContext): SurvivalCurve => {
+  const { time, noise, threshold, hasLegacyCurves, compared, ratios } = context;
+  const times = timesOf(time);
+  const points = kaplanMeier(group, times, noise, threshold, hasLegacyCurves);
+  const reference = compared[0] ?? group;
+  const ratio = ratios[compared.indexOf(group)];
+  const until = times[Math.min(comparedTimes(group, noise), comparedTimes(reference, noise)) - 1]!;
+  const summary = {
+    group: name,
+    people: noisedCount(sum(group.events) + sum(group.censored), noise * Math.sqrt(2 * times.length)),
+    events: noisedCount(sum(group.events), noise * Math.sqrt(times.length)),
+    median: medianOf(points, isExact(time)),
+    ...(ratio && { hazardRatio: { ...ratio, until } }),
+  };
+  if (hasLegacyCurves) return { ...summary, points };
+  const censoredEarly = noisedCount(sum(group.censored.slice(0, -1)), noise * Math.sqrt(times.length - 1));
+  const byPeriod = compared.indexOf(group) > 0 ? ratioByPeriod([reference, group], times, noise) : undefined;
+  return { ...summary, censoredEarly, ...(byPeriod && { hazardRatioByPeriod: byPeriod }), points };
+};
+
+const faintCurveNote = (lacking: 'events' | 'people', by: FitColumn | undefined, group: string | null): Note => {
+  const whose = by ? ` with ${by.name} = ${group}` : '';
+  return advisingNote(
+    'faint-curve',
+    {
+      fault: `Too few ${lacking}${whose} stand out from the noise.`,
+      remedies: 'Widen the statement, or raise the budget.',
+      remedy: MORE_BUDGET,
+    },
+    { columns: by ? [by.name] : [] },
+  );
+};
+
+/** The columns are the time, then the one that forms the groups if there is any, then the event. */
+export const survivalFindings = (outcome: FitOutcome): FitFindings => {
+  const { columns, training, state, threshold } = outcome;
   const tables = survivalSums(training, state);
   const { groups, incomplete, noise, people } = tables;
   const time = columns[0]!;
   const by = columns.length > 2 ? columns[1] : undefined;
-  const times = timesOf(time);
+  const nameOf = (group: LifeTable): string | null => by?.values?.[groups.indexOf(group)] ?? null;
+
   const shown = groups.filter((group) => visibleTimes(group, noise, threshold) > 1);
   const compared = shown.filter((group) =>
     standOut(group.events.slice(0, visibleTimes(group, noise, threshold)), noise),
   );
   const ratios = compared.length > 1 ? [{ value: 1, low: 1, high: 1 }, ...hazardRatios(compared, noise)] : [];
-  const nameOf = (group: LifeTable): string | null => by?.values?.[groups.indexOf(group)] ?? null;
-  const curves = shown.map((group): SurvivalCurve => {
-    const points = kaplanMeier(group, times, noise, threshold, hasLegacyCurves);
-    const byPeriod = compared.indexOf(group) > 0 && ratioByPeriod([compared[0]!, group], times, noise);
-    const censoredEarly = noisedCount(sum(group.censored.slice(0, -1)), noise * Math.sqrt(times.length - 1));
-    const ratio = ratios[compared.indexOf(group)];
-    const until = times[Math.min(comparedTimes(group, noise), comparedTimes(compared[0] ?? group, noise)) - 1]!;
-    return {
-      group: nameOf(group),
-      people: noisedCount(sum(group.events) + sum(group.censored), noise * Math.sqrt(2 * times.length)),
-      events: noisedCount(sum(group.events), noise * Math.sqrt(times.length)),
-      median: medianOf(points, isExact(time)),
-      ...(ratio && { hazardRatio: { ...ratio, until } }),
-      ...(!hasLegacyCurves && { censoredEarly, ...(byPeriod && { hazardRatioByPeriod: byPeriod }) }),
-      points,
-    };
-  });
+  const curves = shown.map((group) => curveOf(group, nameOf(group), { ...outcome, time, noise, compared, ratios }));
   const faint = groups
     .filter((group) => !compared.includes(group))
-    .map((group) => {
-      const whose = by ? ` with ${by.name} = ${nameOf(group)}` : '';
-      return advisingNote(
-        'faint-curve',
-        {
-          fault: `Too few ${shown.includes(group) ? 'events' : 'people'}${whose} stand out from the noise.`,
-          remedies: 'Widen the statement, or raise the budget.',
-          remedy: MORE_BUDGET,
-        },
-        { columns: by ? [by.name] : [] },
-      );
-    });
+    .map((group) => faintCurveNote(shown.includes(group) ? 'events' : 'people', by, nameOf(group)));
   return {
     people: noisedCount(people.values[0]!, people.noise),
     incomplete: noisedCount(incomplete, noise),

@@ -20,6 +20,11 @@ export interface Candidates {
 
 const STEPS = 100;
 const NUMBER = /^-?\d{1,12}(\.\d+)?$/;
+const YEAR = /^(19|20)\d\d$/;
+const STARTS_WITH_DATE = /^\d{4}-\d\d-\d\d/;
+const DAYS = { aroundNamed: 550, afterNamed: 180, upToToday: 730 };
+/** The number of made-up values for a text, for a key, and for each group of a hash. */
+const MADE_UP = { texts: 20, keys: 5, perHashGroup: 10 };
 /** A raw text that no group lists. */
 const UNLISTED = 'dummy';
 
@@ -50,18 +55,20 @@ const numbersFor = ({ range, places = 0, grid = [] }: TableColumn, constants: re
 const daysFor = (constants: readonly string[], today: string): number[] => {
   const dayOf = (text: string): number => Date.parse(text.slice(0, 10)) / DAY_MS;
   const named = constants
-    .flatMap((text) => (/^(19|20)\d\d$/.test(text) ? [`${text}-12-31`] : /^\d{4}-\d\d-\d\d/.test(text) ? [text] : []))
+    .map((text) => (YEAR.test(text) ? `${text}-12-31` : text))
+    .filter((text) => STARTS_WITH_DATE.test(text))
     .map(dayOf)
     .filter(Number.isFinite);
-  const around = (day: number): number[] => steps(550).map((step) => day + 180 - step);
-  return named.length > 0 ? [...new Set(named.flatMap(around))] : steps(730).map((step) => dayOf(today) - step);
+  if (named.length === 0) return steps(DAYS.upToToday).map((step) => dayOf(today) - step);
+  const around = (day: number): number[] => steps(DAYS.aroundNamed).map((step) => day + DAYS.afterNamed - step);
+  return [...new Set(named.flatMap(around))];
 };
 
 /**
  * Returns made-up texts, a match for each LIKE pattern, and texts that begin with each constant.
  */
 const textsFor = (name: string, constants: readonly string[]): string[] => [
-  ...steps(20).map((step) => `${name} ${step + 1}`),
+  ...steps(MADE_UP.texts).map((step) => `${name} ${step + 1}`),
   ...constants
     .map((text) => text.replaceAll('%', '').replaceAll('_', '0'))
     .flatMap((text) => [text, text.toUpperCase(), `${text}0`, `${text}.1`]),
@@ -80,37 +87,48 @@ const listedFor = (rule: DerivationRule): Candidate[] => {
       ...rule.bands.map(({ name, atLeast }) => ({ value: name, stored: String(atLeast) })),
     ];
   // Nobody can tell which group a hash will choose.
-  return steps(10 * groupNames(rule).length).map((step) => ({ value: null, stored: `${UNLISTED} ${step}` }));
+  return steps(MADE_UP.perHashGroup * groupNames(rule).length).map((step) => ({
+    value: null,
+    stored: `${UNLISTED} ${step}`,
+  }));
 };
 
-/** Returns the column's type in PostgreSQL, and its candidates. */
-const typedCandidates = (column: TableColumn, constants: readonly string[], today: string): [string, Candidate[]] => {
+/** A time on the day at this `index` of a list. A Vault stores it in microseconds. */
+const timestampOn = (day: number, index: number): Candidate => {
+  // 551 of a day's 1440 minutes is near the golden section, so the times spread over all hours.
+  const minute = (index * 551) % 1440;
+  const ms = day * DAY_MS + minute * 60_000;
+  return { value: new Date(ms).toISOString(), stored: `${ms}000` };
+};
+
+const typedCandidates = (
+  column: TableColumn,
+  constants: readonly string[],
+  today: string,
+): Omit<Candidates, 'usual'> => {
   const rule = column.attribute.derivation;
   if (rule.kind === 'boolean' || rule.kind === 'nullableBoolean') {
     const isListed = rule.kind === 'boolean';
     const yes = { value: 'true', stored: isListed ? (rule.values[0] ?? '1') : '1' };
     const no = { value: 'false', stored: isListed ? UNLISTED : '0' };
-    return ['boolean', [yes, no]];
+    return { type: 'boolean', all: [yes, no] };
   }
-  if (rule.kind === 'timestamp') {
-    // 551 of a day's 1440 minutes is near the golden section, so the times spread over all hours.
-    const times = daysFor(constants, today).map((day, i) => day * DAY_MS + ((i * 551) % 1440) * 60_000);
-    return ['timestamp', times.map((ms) => ({ value: new Date(ms).toISOString(), stored: `${ms}000` }))];
-  }
-  if (column.type === 'date') return ['date', daysFor(constants, today).map((day) => asStored(formatDay(day)))];
+  if (rule.kind === 'timestamp') return { type: 'timestamp', all: daysFor(constants, today).map(timestampOn) };
+  if (column.type === 'date')
+    return { type: 'date', all: daysFor(constants, today).map((day) => asStored(formatDay(day))) };
   if (column.type === 'integer' || column.type === 'decimal') {
     const numbers = column.values ?? numbersFor(column, constants);
     const type = column.type === 'integer' ? 'bigint' : 'numeric';
-    return [type, numbers.map((value) => ({ value, stored: String(scaledNumber(value, column.places ?? 0)) }))];
+    return { type, all: numbers.map((value) => ({ value, stored: String(scaledNumber(value, column.places ?? 0)) })) };
   }
-  if (rule.kind === 'key') return ['text', steps(5).map((step) => asStored(String(step + 1)))];
-  if (rule.kind === 'text') return ['text', [...new Set(textsFor(column.name, constants))].map(asStored)];
-  return ['text', listedFor(rule)];
+  if (rule.kind === 'key') return { type: 'text', all: steps(MADE_UP.keys).map((step) => asStored(String(step + 1))) };
+  if (rule.kind === 'text') return { type: 'text', all: [...new Set(textsFor(column.name, constants))].map(asStored) };
+  return { type: 'text', all: listedFor(rule) };
 };
 
 /** `constants` are those that the statement compares with the column. */
 export const candidatesFor = (column: TableColumn, constants: readonly string[], today: string): Candidates => {
-  const [type, all] = typedCandidates(column, constants, today);
+  const { type, all } = typedCandidates(column, constants, today);
   const canBeMissing = column.nullable && !all.some(({ value }) => value === null);
   return { type, all: canBeMissing ? [...all, asStored(null)] : all, usual: all.length };
 };

@@ -57,36 +57,51 @@ const fittingCandidates = (
   }
 };
 
+const STARTS_WITH_YEAR = /^\d{4}-/;
+
+/** Gives each column candidates that suit the constants which the statement compares it with. */
+const candidatesByColumn = (table: Table, tree: unknown, today: string): TableWishes['candidates'] => {
+  const comparisons = clausesIn(tree).flatMap(comparisonsIn);
+  // A subquery may rename a column of days, so all days of the text count for it.
+  const days = constantsIn(tree).filter((constant) => STARTS_WITH_YEAR.test(constant));
+  const candidates = new Map<TableColumn, Candidates>();
+  for (const column of table.columns) {
+    const constants = constantsIn(comparisons.filter((node) => columnsIn(node).has(column.name)));
+    const holdsDays = ['date', 'timestamp'].includes(column.type);
+    candidates.set(column, candidatesFor(column, holdsDays ? [...constants, ...days] : constants, today));
+  }
+  return candidates;
+};
+
+/** The condition under which `node` evaluates to `wanted`. Empty if that is left to chance. */
+const conditionOf = (
+  node: Node,
+  wanted: boolean,
+  candidates: TableWishes['candidates'],
+  postgres: Postgres,
+): Condition[] => {
+  const { boolop, args = [] } = as('BoolExpr', node) ?? {};
+  if (boolop === 'NOT_EXPR') return args.flatMap((arg) => conditionOf(arg, !wanted, candidates, postgres));
+  if (boolop) {
+    const parts = args.flatMap((arg) => conditionOf(arg, wanted, candidates, postgres));
+    // A true AND and a false OR need all their parts (De Morgan's laws).
+    const kind = (boolop === 'AND_EXPR') === wanted ? 'all' : 'any';
+    return parts.length > 0 ? [{ kind, parts }] : [];
+  }
+  const names = columnsIn(node);
+  const column = [...candidates.keys()].find(({ name }) => names.has(name));
+  if (names.size !== 1 || !column) return [];
+  const fitting = fittingCandidates(node, wanted, candidates.get(column)!, postgres);
+  return fitting.length > 0 ? [{ kind: 'among', column, fitting }] : [];
+};
+
 /**
  * Reads from a statement what a table's dummy rows should look like. `text` must parse. `today` is
  * a date.
  */
 export const wishesFor = (table: Table, text: string, today: string, postgres: Postgres): TableWishes => {
   const tree = postgres.parse(text);
-  const clauses = clausesIn(tree);
-  const comparisons = clauses.flatMap(comparisonsIn);
-  // A subquery may rename a column of days, so all days of the text count for it.
-  const days = constantsIn(tree).filter((constant) => /^\d{4}-/.test(constant));
-  const candidates = new Map(
-    table.columns.map((column) => {
-      const constants = constantsIn(comparisons.filter((node) => columnsIn(node).has(column.name)));
-      return [
-        column,
-        candidatesFor(column, ['date', 'timestamp'].includes(column.type) ? [...constants, ...days] : constants, today),
-      ];
-    }),
-  );
-  const conditionOf = (node: Node, wanted: boolean): Condition[] => {
-    const { boolop, args = [] } = as('BoolExpr', node) ?? {};
-    if (boolop === 'NOT_EXPR') return args.flatMap((arg) => conditionOf(arg, !wanted));
-    if (boolop) {
-      const parts = args.flatMap((arg) => conditionOf(arg, wanted));
-      return parts.length > 0 ? [{ kind: (boolop === 'AND_EXPR') === wanted ? 'all' : 'any', parts }] : [];
-    }
-    const names = columnsIn(node);
-    const [column, columnCandidates] = [...candidates].find(([{ name }]) => names.size === 1 && names.has(name)) ?? [];
-    const fitting = columnCandidates ? fittingCandidates(node, wanted, columnCandidates, postgres) : [];
-    return column && fitting.length > 0 ? [{ kind: 'among', column, fitting }] : [];
-  };
-  return { candidates, conditions: clauses.flatMap((clause) => conditionOf(clause, true)) };
+  const candidates = candidatesByColumn(table, tree, today);
+  const conditions = clausesIn(tree).flatMap((clause) => conditionOf(clause, true, candidates, postgres));
+  return { candidates, conditions };
 };

@@ -27,36 +27,60 @@ const vaultsOf = (tables: readonly Table[], choice: VaultChoice | undefined, nam
     labels: choice?.labels,
   }));
 
-/** Makes up the Vaults that a report asks. Each also has the `shared` tables, without people. */
-const vaultsFor = ({ join, tables, vaults }: Report, shared: readonly Table[]): TrialVault[] => {
-  if (!join) return vaultsOf([...tables, ...shared], vaults, ['dummy-1/main', 'dummy-2/main']);
-  const chosen = new Set(join.sides.flatMap((side) => side.vaults?.names ?? []));
-  const unusedNames = join.namedVaults.filter((name) => !chosen.has(name));
-  let made = 0;
-  const nextName = (): string => unusedNames.shift() ?? `dummy-${++made}/main`;
-  return join.sides.flatMap(({ table, further, vaults: choice }, side) => {
-    const isLast = side === join.sides.length - 1;
-    const count = choice?.names ? 0 : Math.max(join.sides.length === 1 ? 2 : 1, isLast ? unusedNames.length : 0);
-    return vaultsOf([table, ...further, ...shared], choice, Array.from({ length: count }, nextName));
-  });
+/**
+ * A side that chooses no Vaults by name takes those that the statement names elsewhere, and then
+ * made-up ones. The last side takes all names that are left.
+ */
+const vaultsOfJoin = ({ sides, namedVaults }: NonNullable<Report['join']>, shared: readonly Table[]): TrialVault[] => {
+  const chosen = new Set(sides.flatMap((side) => side.vaults?.names ?? []));
+  const unusedNames = namedVaults.filter((name) => !chosen.has(name));
+  const leastPerSide = sides.length === 1 ? 2 : 1;
+  const vaults: TrialVault[] = [];
+  let madeUp = 0;
+  for (const [side, { table, further, vaults: choice }] of sides.entries()) {
+    let names: string[] = [];
+    if (!choice?.names) {
+      const isLast = side === sides.length - 1;
+      names = unusedNames.splice(0, isLast ? unusedNames.length : leastPerSide);
+      while (names.length < leastPerSide) {
+        madeUp++;
+        names.push(`dummy-${madeUp}/main`);
+      }
+    }
+    vaults.push(...vaultsOf([table, ...further, ...shared], choice, names));
+  }
+  return vaults;
 };
+
+/** Makes up the Vaults that a report asks. Each also has the `shared` tables, without people. */
+const vaultsFor = ({ join, tables, vaults }: Report, shared: readonly Table[]): TrialVault[] =>
+  join ? vaultsOfJoin(join, shared) : vaultsOf([...tables, ...shared], vaults, ['dummy-1/main', 'dummy-2/main']);
 
 const csvCell = (text: string | null | undefined): string =>
   typeof text === 'string' ? `"${text.replaceAll('"', '""')}"` : '';
 
 const withoutPeopleIn = (catalogue: Catalogue): Table[] => tablesOf(catalogue).filter((table) => table.withoutPeople);
 
-/** Writes the rows as a Vault would store them, and returns the Parquet file's path. */
-const writeTable = async (scratch: Scratch, catalogue: Catalogue, table: Table, people: RowsByPerson) => {
-  const read = new Set(table.columns.map(({ attribute }) => attribute.derivation.from));
-  const attributes = catalogue.canonicalAttributes.filter(({ name }) => read.has(name));
-  const lines = [...people].flatMap(([person, rows]) =>
+/** One line for each row, with the person and then the attributes. */
+const csvLines = (table: Table, attributes: Catalogue['canonicalAttributes'], people: RowsByPerson): string[] =>
+  [...people].flatMap(([person, rows]) =>
     rows.map((row) => {
       // An attribute of another table, such as a household's, is the same in all of its rows.
       const cells = attributes.map(({ name, domain }) => csvCell((domain === table.name ? row : rows[0]!).get(name)));
       return [person, ...cells].join(',');
     }),
   );
+
+/** Writes the rows as a Vault would store them, and returns the Parquet file's path. */
+const writeTable = async (
+  scratch: Scratch,
+  catalogue: Catalogue,
+  table: Table,
+  people: RowsByPerson,
+): Promise<string> => {
+  const read = new Set(table.columns.map(({ attribute }) => attribute.derivation.from));
+  const attributes = catalogue.canonicalAttributes.filter(({ name }) => read.has(name));
+  const lines = csvLines(table, attributes, people);
   const csv = scratch.newPath('csv');
   const parquet = scratch.newPath('parquet');
   await writeFile(csv, lines.join('\n'));

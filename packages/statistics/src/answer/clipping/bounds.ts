@@ -1,8 +1,11 @@
-/** The contribution bounds behind a column, in the units of its statement. */
+/**
+ * The contribution bounds behind a column, in the units of its statement. A bound is the most that
+ * one person adds to a sum. A row limit is the most rows of one person that a table declares.
+ */
 import type { PrintableColumn, PrintableMeasure } from '../printable.ts';
 import { ROW_LIMIT } from '../../tuning.ts';
 import { isAdditive } from '../estimate/statistics.ts';
-import type { EstimatedAggregate } from '../sums.ts';
+import type { EstimatedAggregate, EstimatedSum, PlainSum } from '../sums.ts';
 import { canClip, clipsWithinLimit } from './plain-sum.ts';
 import { isClearCount } from './report.ts';
 import { spreadOf } from './restored-sum.ts';
@@ -24,29 +27,43 @@ export interface StatedBound {
   readonly isFarBelowLimit: boolean;
 }
 
+/** A plan rounds its bounds up, by less than this factor. */
+const ROUNDING_SLACK = 1.001;
+
+/** The row limits of a sum, unless the statement limits it as much, or its bound is above them. */
+const applicableLimit = ({ sum, bound }: PlainSum): StatedBound['limit'] => {
+  const { declared, maxNorm, limit: norm = Infinity } = sum;
+  if (!declared) return undefined;
+  const applies = norm < maxNorm && bound <= ROUNDING_SLACK * norm;
+  return applies ? { norm, rows: declared.rows } : undefined;
+};
+
+/** A bound is an L2 norm, so it has room for this many times more if rows lie in several cells. */
+const roomBySpread = ({ plain, losses }: EstimatedSum): number => {
+  if (!losses) return 1;
+  const widerSpread = losses.at(-1)!.widerSpread ?? 1;
+  return Math.max(1, spreadOf(plain!.released, losses) * widerSpread);
+};
+
 const boundsOf = ({ answer, sums }: EstimatedAggregate, measure: PrintableMeasure): StatedBound[] => {
   const onlyLimitsClip = sums.every(({ losses, noEstimate }) => !losses && !noEstimate);
+  // A variance is in squared units, but its bound is on the values.
   const divisor = (measure.divisor ?? 1) ** (measure.statistic.kind === 'variance' ? 0.5 : 1);
   return measure.sums.flatMap((index) => {
     const plain = sums[index]!.plain!;
     const { sum, bound } = plain;
     if (!canClip(bound, sum) || sum.squaresOf !== undefined) return [];
-    const { label, unit, scale, declared, limit: norm = Infinity } = sum;
-    // A plan rounds its bounds up.
-    const limit = declared && norm < sum.maxNorm && bound <= 1.001 * norm ? { norm, rows: declared.rows } : undefined;
-    const isLimit = limit !== undefined && !clipsWithinLimit(plain);
-    const { losses } = sums[index]!;
-    // A bound has room for more rows the more cells they lie in.
-    const spread = losses ? Math.max(1, spreadOf(plain.released, losses) * (losses.at(-1)!.widerSpread ?? 1)) : 1;
+    const limit = applicableLimit(plain);
+    const room = roomBySpread(sums[index]!);
     return {
-      sum: label,
-      unit,
-      divisor: scale === 'count' || scale === 'square' ? 1 : divisor,
+      sum: sum.label,
+      unit: sum.unit,
+      divisor: sum.scale === 'count' || sum.scale === 'square' ? 1 : divisor,
       bound,
       limit,
-      isLimit,
+      isLimit: limit !== undefined && !clipsWithinLimit(plain),
       isExceeded: onlyLimitsClip && answer.scaledDown !== undefined && isClearCount(answer.scaledDown),
-      isFarBelowLimit: limit !== undefined && isAdditive(measure) && norm >= ROW_LIMIT.far * bound * spread,
+      isFarBelowLimit: limit !== undefined && isAdditive(measure) && limit.norm >= ROW_LIMIT.far * bound * room,
     };
   });
 };

@@ -52,26 +52,35 @@ export interface VisibleBins {
   readonly last: number;
 }
 
-/** The first and the last bin that hold people. Undefined if noise hides them all. */
-export const visibleBins = (counts: readonly number[], deviation: number): VisibleBins | undefined => {
-  // The z-score of the people in `width` bins, from the bin `from` on.
-  const score = (from: number, width: number): number => {
-    let people = 0;
-    for (let bin = Math.max(0, from); bin < Math.min(counts.length, from + width); bin++) people += counts[bin]!;
-    return people / (deviation * Math.sqrt(width));
-  };
-  // A window counts only if no part of it counts alone, so that it can't reach far past the people.
-  const windows: (VisibleBins & { readonly score: number })[] = [];
+/** The z-score of the people in `width` bins, from the bin `from` on. */
+type WindowScore = (from: number, width: number) => number;
+
+/** Some neighbouring bins, with the z-score of their people. */
+interface BinWindow extends VisibleBins {
+  readonly score: number;
+}
+
+/**
+ * Finds disjoint windows that stand out from the noise, and gives the clearest first. Narrow ones
+ * are chosen before wide ones, so that a window can't reach far past the people.
+ */
+const clearWindows = (counts: readonly number[], score: WindowScore): BinWindow[] => {
+  const windows: BinWindow[] = [];
   for (const width of VISIBLE.windows) {
     const candidates = counts
       .map((_, first) => ({ first, last: Math.min(counts.length, first + width) - 1, score: score(first, width) }))
       .filter((window) => window.score > VISIBLE.certain)
       .toSorted((a, b) => b.score - a.score);
-    for (const window of candidates)
-      if (windows.every(({ first, last }) => last < window.first || first > window.last)) windows.push(window);
+    for (const window of candidates) {
+      const isDisjoint = windows.every(({ first, last }) => last < window.first || first > window.last);
+      if (isDisjoint) windows.push(window);
+    }
   }
-  const [clearest, ...others] = windows.toSorted((a, b) => b.score - a.score);
-  if (!clearest) return undefined;
+  return windows.toSorted((a, b) => b.score - a.score);
+};
+
+/** Extends the clearest window over each other one that is near, or clear enough to be far away. */
+const spanOfWindows = (clearest: BinWindow, others: readonly BinWindow[]): VisibleBins => {
   let { first, last } = clearest;
   for (const window of others) {
     const isNear = window.first <= last + VISIBLE.nearBins && window.last >= first - VISIBLE.nearBins;
@@ -79,6 +88,20 @@ export const visibleBins = (counts: readonly number[], deviation: number): Visib
     first = Math.min(first, window.first);
     last = Math.max(last, window.last);
   }
+  return { first, last };
+};
+
+/** The first and the last bin that hold people. Undefined if noise hides them all. */
+export const visibleBins = (counts: readonly number[], deviation: number): VisibleBins | undefined => {
+  const score = (from: number, width: number): number => {
+    let people = 0;
+    for (let bin = Math.max(0, from); bin < Math.min(counts.length, from + width); bin++) people += counts[bin]!;
+    return people / (deviation * Math.sqrt(width));
+  };
+  const [clearest, ...others] = clearWindows(counts, score);
+  if (!clearest) return undefined;
+  let { first, last } = spanOfWindows(clearest, others);
+  // Walk outward while bins are likely to hold people.
   // Whole numbers leave some bins empty, so the walk looks two bins ahead.
   while (last < counts.length - 1 && Math.max(score(last + 1, 1), score(last + 1, 2)) > VISIBLE.likely) last++;
   while (first > 0 && Math.max(score(first - 1, 1), score(first - 2, 2)) > VISIBLE.likely) first--;

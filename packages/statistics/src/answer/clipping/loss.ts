@@ -27,6 +27,7 @@ interface DrawnSum extends BoundedSum {
   readonly histogram: TrueHistogram;
 }
 
+/** The norm of a bin's people. Only a norm above the bound is stretched, and never below it. */
 const normIn = ({ population, bound, histogram }: DrawnSum, bin: number): number => {
   const typical = population.norms[bin]!;
   return typical > bound ? Math.max(bound, typical * histogram.stretch) : typical;
@@ -50,6 +51,21 @@ const scaleAlone = (sum: DrawnSum): Loss => {
   return loss;
 };
 
+/** A place in one sum's histogram, on the way from its heaviest people to its lightest. */
+interface Cursor {
+  readonly sum: DrawnSum;
+  /** The loss of the people above this place. */
+  readonly loss: { -readonly [Field in keyof Loss]: Loss[Field] };
+  bin: number;
+  peopleLeftInBin: number;
+}
+
+const cursorAtTop = (sum: DrawnSum): Cursor => {
+  const { amount, counts, hasOutliers } = sum.histogram;
+  const loss = { people: 0, lost: 0, kept: amount, squares: 0, hasOutliers };
+  return { sum, loss, bin: counts.length, peopleLeftInBin: 0 };
+};
+
 /**
  * Sums with a shared factor are scaled by the smallest factor of each person. Histograms don't say
  * who is who, so the heaviest person of one sum is taken to be the heaviest of the others too.
@@ -57,29 +73,29 @@ const scaleAlone = (sum: DrawnSum): Loss => {
  * histogram.
  */
 const scaleTogether = (sums: readonly DrawnSum[]): Loss[] => {
-  const walks = sums.map((sum) => {
-    const loss = { people: 0, lost: 0, kept: sum.histogram.amount, squares: 0, hasOutliers: sum.histogram.hasOutliers };
-    return { sum, loss, bin: sum.histogram.counts.length, left: 0 };
-  });
+  const cursors = sums.map(cursorAtTop);
   for (;;) {
+    // Find the heaviest people who are left, and the factor that brings them under all bounds.
     let people = Infinity;
     let factor = 1;
-    for (const walk of walks) {
-      while (walk.left <= 0 && walk.bin > 0) {
-        walk.bin--;
-        walk.left = walk.sum.histogram.counts[walk.bin]!;
+    for (const cursor of cursors) {
+      while (cursor.peopleLeftInBin <= 0 && cursor.bin > 0) {
+        cursor.bin--;
+        cursor.peopleLeftInBin = cursor.sum.histogram.counts[cursor.bin]!;
       }
-      if (walk.left <= 0) continue;
-      people = Math.min(people, walk.left);
-      factor = Math.min(factor, walk.sum.bound / normIn(walk.sum, walk.bin));
+      if (cursor.peopleLeftInBin <= 0) continue;
+      people = Math.min(people, cursor.peopleLeftInBin);
+      factor = Math.min(factor, cursor.sum.bound / normIn(cursor.sum, cursor.bin));
     }
-    if (factor === 1) return walks.map(({ loss }) => loss);
-    for (const walk of walks) {
-      const { sum, loss, bin } = walk;
+    if (factor === 1) return cursors.map(({ loss }) => loss);
+
+    // Clip those people in every sum.
+    for (const cursor of cursors) {
+      const { sum, loss, bin } = cursor;
       loss.people += people;
-      if (walk.left <= 0) continue;
+      if (cursor.peopleLeftInBin <= 0) continue;
       const norm = normIn(sum, bin);
-      walk.left -= people;
+      cursor.peopleLeftInBin -= people;
       loss.lost += people * norm * (1 - factor);
       loss.squares += people * (norm * (1 - factor)) ** 2;
       loss.kept -= people * (sum.population.norms[bin]! - norm * factor);
@@ -98,22 +114,27 @@ export const lossesWithMinority = ({ population, bound }: BoundedSum): Loss[] =>
   return resample(all, logWeights, SIMULATIONS).map((histogram) => scaleAlone({ population, bound, histogram }));
 };
 
+/** About how many people the other sums clip: those that share this sum's factor, and the rest. */
+interface ClippedByOthers {
+  readonly related: number;
+  readonly unrelated: number;
+}
+
 /**
  * `SIMULATIONS` draws from the least loss to the greatest. Those that agree with the count of
- * people clipped come more often, by importance resampling. The other sums clip about `related`
- * people in this sum's group, and `unrelated` ones outside it.
+ * people clipped come more often, by importance resampling. Undefined if it is too high for all.
  */
 const likelyDraws = (
   { population, bound }: BoundedSum,
   scaledDown: Estimate | undefined,
-  related: number,
-  unrelated: number,
-) => {
+  { related, unrelated }: ClippedByOthers,
+): DrawnSum[] | undefined => {
   const outcomes = [...population.smooth, ...population.withOutliers, ...population.withMinority]
     .map((histogram) => {
       const drawn = { population, bound, histogram };
       const { lost, people } = scaleAlone(drawn);
       const counted = scaledDown?.values[0] ?? people;
+      // The count is of all sums, so the draw explains any from `people` to `most`.
       const most = unrelated + Math.max(people, related) + LOSS.otherPeople * Math.min(people, related);
       const nearest = Math.min(Math.max(counted, people), most);
       // The two counts may be of other days, and of somewhat other people.
@@ -126,7 +147,7 @@ const likelyDraws = (
   return resample(outcomes, logWeights, SIMULATIONS).map(({ drawn }) => drawn);
 };
 
-const typicalPeople = (sum: BoundedSum): number => {
+const meanClippedPeople = (sum: BoundedSum): number => {
   const losses = roughLosses(sum);
   return total(losses.map(({ people }) => people)) / losses.length;
 };
@@ -154,13 +175,16 @@ export const lossesOf = (
   scaledDown: Estimate | undefined,
   unrelated: readonly BoundedSum[] = [],
 ): Loss[][] | undefined => {
-  const ofUnrelated = total(unrelated.map(typicalPeople));
-  const ofGroup = group.map(typicalPeople);
-  const drawn = group.map((sum, i) => likelyDraws(sum, scaledDown, total(ofGroup.toSpliced(i, 1)), ofUnrelated));
-  if (!drawn.every((draws) => draws !== undefined)) return undefined;
-  const outcomes = drawn[0]!.map((first, i) =>
-    drawn.length === 1 ? [scaleAlone(first)] : scaleTogether(drawn.map((draws) => draws[i]!)),
+  const clippedOutside = total(unrelated.map(meanClippedPeople));
+  const clippedBySum = group.map(meanClippedPeople);
+  const drawsBySum = group.map((sum, i) => {
+    const related = total(clippedBySum.toSpliced(i, 1));
+    return likelyDraws(sum, scaledDown, { related, unrelated: clippedOutside });
+  });
+  if (!drawsBySum.every((draws) => draws !== undefined)) return undefined;
+  const byRun = drawsBySum[0]!.map((first, run) =>
+    group.length === 1 ? [scaleAlone(first)] : scaleTogether(drawsBySum.map((draws) => draws[run]!)),
   );
-  const bySum = group.map((_, sum) => outcomes.map((losses) => losses[sum]!));
+  const bySum = group.map((_, sum) => byRun.map((losses) => losses[sum]!));
   return mayLoseNothing(group) ? bySum.map(withLeastFading) : bySum;
 };

@@ -1,13 +1,33 @@
-/** A histogram is of the values themselves, so losses are estimated for sums without centring. */
+/**
+ * A plan may centre a sum to lower its noise: for ages from 0 to 100, it adds up `age - 50`. A
+ * histogram is of the values themselves, so losses are estimated for the plain, uncentred sums.
+ */
+import type { Estimate } from '@scs/protocol/sql';
 import { centringOf, clippingRange, momentsAt, withoutMiddles } from '@scs/planner/formats';
 import type { PrintableAggregate, PrintableSum } from '../printable.ts';
 import type { AggregateAnswer, PlainSum } from '../sums.ts';
 
-export const canClip = (bound: number, { maxNorm }: PrintableSum): boolean => bound < maxNorm * (1 - 1e-9);
+/** A smaller relative difference is floating-point error. */
+const TOLERANCE = 1e-9;
+
+export const canClip = (bound: number, { maxNorm }: PrintableSum): boolean => bound < maxNorm * (1 - TOLERANCE);
 
 /** Whether the bound may clip a person who keeps to the row limits. Only that loss is estimated. */
 export const clipsWithinLimit = ({ bound, sum }: Pick<PlainSum, 'bound' | 'sum'>): boolean =>
   canClip(bound, { ...sum, maxNorm: Math.min(sum.maxNorm, sum.limit ?? Infinity) });
+
+interface Multiple {
+  readonly of: Estimate;
+  readonly times: number;
+}
+
+/** Adds multiples of other sums to each shown cell. Their independent noise adds in quadrature. */
+const plusMultiples = ({ values, deviation }: Estimate, terms: readonly Multiple[]): Estimate => ({
+  values: values.map((value, cell) =>
+    value === null ? null : terms.reduce((sum, { of, times }) => sum + times * of.values[cell]!, value),
+  ),
+  deviation: Math.hypot(deviation, ...terms.map(({ of, times }) => times * of.deviation)),
+});
 
 /**
  * Undoes the centring of a sum that is clipped within its declared range. Others stay as they are.
@@ -21,16 +41,18 @@ export const plainSum = (
   const moments = momentsAt(aggregate.block.measures, index);
   if (!moments || !planned || !bounds || !canClip(bounds[moments.values]!, aggregate.sums[moments.values]!))
     return { sum: presented, released: sums[index]!, bound: bounds?.[index] ?? Infinity };
-  const { count, values, declared } = moments;
-  const range = clippingRange(planned.sums[values]!.of, bounds[values]!, declared);
+  const { count: countIndex, values: valuesIndex, declared } = moments;
+  const range = clippingRange(planned.sums[valuesIndex]!.of, bounds[valuesIndex]!, declared);
   const { middle, middleOfSquares } = centringOf(range);
-  const isSquare = index !== values;
-  const terms = isSquare
+  const isSquare = index !== valuesIndex;
+  // With the middle c, x = (x - c) + c, and x² = (x - c)² + c² + 2c (x - c).
+  // Centring also took `middleOfSquares` from each square.
+  const takenByCentring = isSquare
     ? [
-        { of: count, times: middleOfSquares + middle ** 2 },
-        { of: values, times: 2 * middle },
+        { of: sums[countIndex]!, times: middleOfSquares + middle ** 2 },
+        { of: sums[valuesIndex]!, times: 2 * middle },
       ]
-    : [{ of: count, times: middle }];
+    : [{ of: sums[countIndex]!, times: middle }];
   return {
     range,
     sum: {
@@ -38,14 +60,9 @@ export const plainSum = (
       label: withoutMiddles(presented.label),
       maxNorm: Infinity,
       rowLimit: Math.max(-declared.low, declared.high),
-      squaresOf: isSquare ? values : undefined,
+      squaresOf: isSquare ? valuesIndex : undefined,
     },
-    released: {
-      values: sums[index]!.values.map((value, cell) =>
-        value === null ? null : terms.reduce((sum, { of, times }) => sum + times * sums[of]!.values[cell]!, value),
-      ),
-      deviation: Math.hypot(sums[index]!.deviation, ...terms.map(({ of, times }) => times * sums[of]!.deviation)),
-    },
+    released: plusMultiples(sums[index]!, takenByCentring),
     bound: Math.max(-range.low, range.high) ** (isSquare ? 2 : 1),
   };
 };

@@ -7,7 +7,7 @@ import { total } from '../../numbers/total.ts';
 import { cancellation, estimateFraction, lostShares, quantilesOf } from './restored-sum.ts';
 import type { Loss } from './loss.ts';
 import type { Population } from './tail.ts';
-import type { EstimatedAggregate, NoEstimate } from '../sums.ts';
+import type { EstimatedAggregate, EstimatedSum, NoEstimate } from '../sums.ts';
 
 export interface AddedBack {
   /** The sum's label, such as "sum(spend)". */
@@ -43,43 +43,77 @@ export const isClipped = ({ aggregate, answer: { clipped, sums } }: EstimatedAgg
   return counted > margin || counted + margin > NOTABLE.clipped * total(sums[0]!.values.map(Number));
 };
 
+/** The quantiles of the loss that count as surely lost, and as lost at most. */
+const LOSS_QUANTILES = { sure: 0.1, most: 0.975 };
+/** From this cancellation on, a sum counts as having both signs. */
+const BOTH_SIGNS = 0.5;
+
 /** Whether possible outliers notably raise the upper end of the loss. */
 export const mayHideOutliers = (sum: PrintableSum, losses: readonly Loss[], population?: Population): boolean => {
   const shareAt = lostShares(losses);
   const share = shareAt(estimateFraction(losses));
-  if (sum.scale === 'square') return !sum.perRow && shareAt(0.975) - share > NOTABLE.outliers;
-  const ofSmooth = Math.max(share, ...losses.map(({ lost, kept, hasOutliers }) => (hasOutliers ? 0 : lost / kept)));
-  return Boolean(population?.withMinority.length) && shareAt(0.975) - ofSmooth > NOTABLE.minority;
+  const mostShare = shareAt(LOSS_QUANTILES.most);
+  if (sum.scale === 'square') return !sum.perRow && mostShare - share > NOTABLE.outliers;
+  const smoothShares = losses.map(({ lost, kept, hasOutliers }) => (hasOutliers ? 0 : lost / kept));
+  const mayHideMinority = Boolean(population?.withMinority.length);
+  return mayHideMinority && mostShare - Math.max(share, ...smoothShares) > NOTABLE.minority;
 };
 
-export const clippingReport = (estimated: readonly EstimatedAggregate[]): ClippingReport => {
-  // With ROLLUP a sum is in several aggregates. The first has the finest cells, and speaks for all.
-  const allSums = estimated
-    .filter(({ answer }) => answer.sums[0]!.values.some((people) => people !== null))
-    // Losses are those of the released table, of which a derived answer may show a small part.
-    .flatMap(({ sums }) => sums.map((sum) => ({ ...sum, ...sum.plain!.sum, released: sum.plain!.released })))
-    .filter(({ squaresOf }) => squaresOf === undefined);
-  const firstOfEachLabel = <Item extends { readonly label: string }>(items: readonly Item[]): Item[] =>
-    items.filter((item, i) => items.findIndex(({ label }) => label === item.label) === i);
-  const restored = allSums.flatMap(({ label, of, released, losses, mayHideOutliers: hasOutliers }) => {
-    if (!losses || of.fn === 'histogram') return [];
-    const shareAt = lostShares(losses);
-    const share = shareAt(estimateFraction(losses));
-    const people = quantilesOf(losses, (loss) => loss.people)(estimateFraction(losses));
-    return [{ label, hasOutliers, share, shareAt, people, cancelled: cancellation(released, losses) }];
-  });
-  const notable = restored.filter(({ share, shareAt }) => share >= NOTABLE.share && shareAt(0.1) >= NOTABLE.share / 2);
-  const labelsOf = (sums: readonly { readonly label: string }[]): string[] =>
-    firstOfEachLabel(sums).map(({ label }) => label);
+/** The likely loss of one sum. */
+interface LossSummary {
+  readonly label: string;
+  /** The loss over the amount that was kept. */
+  readonly share: number;
+  readonly people: number;
+  /** From 0 to 1, how far positive and negative amounts cancel each other. */
+  readonly cancelled: number;
+  readonly isNotable: boolean;
+  readonly hasOutliers: boolean;
+}
+
+/** Undefined if the sum has no estimated loss, or is a histogram, to which none is added back. */
+const lossSummary = (estimated: EstimatedSum): LossSummary | undefined => {
+  const { losses } = estimated;
+  // Losses are those of the released table, of which a derived answer may show a small part.
+  const { sum, released } = estimated.plain!;
+  if (!losses || sum.of.fn === 'histogram') return undefined;
+  const shareAt = lostShares(losses);
+  const share = shareAt(estimateFraction(losses));
   return {
-    addedBack: firstOfEachLabel(notable.filter(({ cancelled }) => cancelled < 0.5)).map(
-      ({ label, share, people, cancelled }) => {
-        const added = (1 - cancelled) * share;
-        return { sum: label, share: added / (1 + added), people };
-      },
-    ),
-    withBothSigns: labelsOf(notable.filter(({ cancelled }) => cancelled >= 0.5)),
-    withOutliers: labelsOf(restored.filter(({ hasOutliers }) => hasOutliers)),
+    label: sum.label,
+    share,
+    people: quantilesOf(losses, (loss) => loss.people)(estimateFraction(losses)),
+    cancelled: cancellation(released, losses),
+    isNotable: share >= NOTABLE.share && shareAt(LOSS_QUANTILES.sure) >= NOTABLE.share / 2,
+    hasOutliers: estimated.mayHideOutliers === true,
+  };
+};
+
+const addedBackOf = ({ label, share, people, cancelled }: LossSummary): AddedBack => {
+  const added = (1 - cancelled) * share;
+  return { sum: label, share: added / (1 + added), people };
+};
+
+/** With ROLLUP a sum is in several aggregates. The first is the finest, and speaks for all. */
+const firstOfEachLabel = (summaries: readonly LossSummary[]): LossSummary[] =>
+  summaries.filter((one, i) => summaries.findIndex(({ label }) => label === one.label) === i);
+
+const labelsOf = (summaries: readonly LossSummary[]): string[] => firstOfEachLabel(summaries).map(({ label }) => label);
+
+const hasShownCell = ({ answer }: EstimatedAggregate): boolean =>
+  answer.sums[0]!.values.some((people) => people !== null);
+
+export const clippingReport = (estimated: readonly EstimatedAggregate[]): ClippingReport => {
+  const allSums = estimated
+    .filter(hasShownCell)
+    .flatMap(({ sums }) => sums)
+    .filter(({ plain }) => plain!.sum.squaresOf === undefined);
+  const summaries = allSums.flatMap((sum) => lossSummary(sum) ?? []);
+  const notable = summaries.filter(({ isNotable }) => isNotable);
+  return {
+    addedBack: firstOfEachLabel(notable.filter(({ cancelled }) => cancelled < BOTH_SIGNS)).map(addedBackOf),
+    withBothSigns: labelsOf(notable.filter(({ cancelled }) => cancelled >= BOTH_SIGNS)),
+    withOutliers: labelsOf(summaries.filter(({ hasOutliers }) => hasOutliers)),
     withoutEstimate: [...new Set(allSums.flatMap(({ noEstimate }) => noEstimate ?? []))],
     isClipped: estimated.some(isClipped),
   };

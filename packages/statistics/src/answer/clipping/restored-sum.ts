@@ -17,6 +17,7 @@ import {
   SIMULATIONS,
   Z95,
   type Interval,
+  type Normal,
 } from '../../numbers/gaussian.ts';
 import { total } from '../../numbers/total.ts';
 import type { Loss } from './loss.ts';
@@ -39,7 +40,7 @@ const CLEAR_DEVIATIONS = 2;
 
 /** Mixes two numbers into one seed. The multipliers are arbitrary odd numbers. */
 const seedOf = (seed: number, cell: number): number => Math.imul(seed, 0x2c1b3c6d) ^ Math.imul(cell + 1, 0x297a2d39);
-export const normalsOf = (seed: number, cell: number) => seededNormal(~seedOf(seed, cell));
+export const normalsOf = (seed: number, cell: number): Normal => seededNormal(~seedOf(seed, cell));
 
 /** The empirical quantile function, at the nearest of the ranks p (n + 1). */
 export const quantilesOf = <Item>(
@@ -95,7 +96,8 @@ export const estimateFraction = (losses: readonly Loss[]): number =>
   Math.max(LOSS.lowQuantile, losses.filter(({ hasOutliers }) => !hasOutliers).length / losses.length / 2);
 
 /** The quantiles of the loss as a share of what was kept. */
-export const lostShares = (losses: readonly Loss[]) => quantilesOf(losses, ({ lost, kept }) => lost / kept);
+export const lostShares = (losses: readonly Loss[]): ((fraction: number) => number) =>
+  quantilesOf(losses, ({ lost, kept }) => lost / kept);
 
 /**
  * For each cell, its part of the loss if heavy people keep to the cells in which a person adds
@@ -162,35 +164,54 @@ export interface ScaledSum {
   readonly isShared: boolean;
 }
 
-export const restoredSum = ({ noised, people, losses, isShared }: ScaledSum, seeds: Seeds): TrueSum => {
-  const { values, deviation } = noised;
-  const shown = values.filter((value) => value !== null);
-  const amount = amountOf(noised);
-  const rootMeanSquare = Math.sqrt(total(shown.map((value) => value ** 2)) / shown.length);
-  const usualSign = total(shown) < 0 ? -1 : 1;
-  const cancelled = cancellation(noised, losses);
-  const heavyParts = partsOfHeavyCells(noised, people);
-  const evenPart = partOfEvenSpread(noised, losses);
-  const mismatch = normalsOf(seeds.sum, -2);
+/** One plausible loss of the whole table, in the form in which it applies to a cell. */
+interface Outcome {
+  /** Each cell grows by this share of what it kept. */
+  readonly share: number;
+  /** The sum of the squares of what each person lost. */
+  readonly squares: number;
+  /** Nobody knows the sign of this part of a cell's loss, so it only widens the interval. */
+  readonly unsigned: number;
+}
+
+/** Stands for the cell in the seed of draws that belong to no cell. */
+const NO_CELL = -2;
+
+const drawOutcomes = ({ noised, losses, isShared }: ScaledSum, cancelled: number, seeds: Seeds): Outcome[] => {
+  const normal = normalsOf(seeds.sum, NO_CELL);
   // Losses come in order of size, but those of unrelated sums must not rise together.
-  const outcomes = shuffled(losses, seeds.group).map(({ lost, kept, squares }) => ({
-    share: (1 - cancelled) * (lost / kept) * (isShared ? Math.exp(LOSS.mismatched * mismatch()) : 1),
-    squares,
-    // Nobody knows the sign of this part, so it only widens the interval.
-    unsigned: (cancelled * lost) / Math.sqrt(values.length),
-  }));
+  return shuffled(losses, seeds.group).map(({ lost, kept, squares }) => {
+    const mismatch = isShared ? Math.exp(LOSS.mismatched * normal()) : 1;
+    return {
+      share: (1 - cancelled) * (lost / kept) * mismatch,
+      squares,
+      unsigned: (cancelled * lost) / Math.sqrt(noised.values.length),
+    };
+  });
+};
+
+/** The outcomes for the estimate and for its interval's ends. Each field is ranked on its own. */
+type OutcomeRange = Readonly<Record<'least' | 'middle' | 'most', Outcome>>;
+
+const outcomeRange = (outcomes: readonly Outcome[], middleFraction: number): OutcomeRange => {
   const shareAt = quantilesOf(outcomes, ({ share }) => share);
   const squaresAt = quantilesOf(outcomes, ({ squares }) => squares);
   const unsignedAt = quantilesOf(outcomes, ({ unsigned }) => unsigned);
-  const outcomeAt = (at: number) => ({ share: shareAt(at), squares: squaresAt(at), unsigned: unsignedAt(at) });
-  const least = outcomeAt(LOSS.ends.low);
-  const middle = outcomeAt(estimateFraction(losses));
-  const most = outcomeAt(LOSS.ends.high);
+  const outcomeAt = (at: number): Outcome => ({ share: shareAt(at), squares: squaresAt(at), unsigned: unsignedAt(at) });
+  return { least: outcomeAt(LOSS.ends.low), middle: outcomeAt(middleFraction), most: outcomeAt(LOSS.ends.high) };
+};
 
-  const signOf = (value: number): number =>
-    Math.abs(value) > CLEAR_DEVIATIONS * deviation ? Math.sign(value) : usualSign;
-  /** The deviation of a cell's loss around its even part. A single cell has all of the loss. */
-  const unevenness = (cell: number, { share, squares }: typeof middle): number => {
+/** The deviation of a cell's loss around its even part. A single cell has all of the loss. */
+type Unevenness = (cell: number, outcome: Outcome) => number;
+
+const unevennessOf = ({ noised, people, losses }: ScaledSum): Unevenness => {
+  const { values } = noised;
+  const shown = values.filter((value) => value !== null);
+  const amount = amountOf(noised);
+  const rootMeanSquare = Math.sqrt(total(shown.map((value) => value ** 2)) / shown.length);
+  const heavyParts = partsOfHeavyCells(noised, people);
+  const evenPart = partOfEvenSpread(noised, losses);
+  return (cell, { share, squares }) => {
     const size = Math.abs(values[cell]!);
     const part = size / amount;
     // Heavy people may favour a small cell, so no cell counts as smaller than a typical one.
@@ -200,36 +221,80 @@ export const restoredSum = ({ noised, people, losses, isShared }: ScaledSum, see
     // variance.
     return Math.sqrt((favoured * favoured + squares * part) * (1 - part) + heavy * heavy);
   };
-  const value = (cell: number): number => values[cell]! * (1 + middle.share);
-  const interval = (cell: number): Interval => {
-    const noisedValue = values[cell]!;
-    const size = Math.abs(noisedValue);
-    const bothSides = Math.hypot(Z95 * deviation * (1 + middle.share), most.unsigned);
-    const more = Math.hypot(size * (most.share - middle.share), Z95 * unevenness(cell, middle));
-    const less = Math.hypot(size * (middle.share - least.share), Z95 * unevenness(cell, middle));
-    const outward = Math.hypot(bothSides, more);
-    const added = size * middle.share;
-    // A cell can't have lost less than nothing. If it may have lost nothing, noise starts there.
-    const mayLoseNothing = least.share < middle.share / LOSS.negligible;
-    const inward = mayLoseNothing ? bothSides + added : Math.hypot(bothSides, Math.min(less, added));
-    const [below, above] = signOf(noisedValue) > 0 ? [inward, outward] : [outward, inward];
-    return { low: value(cell) - below, high: value(cell) + above };
+};
+
+/** The facts about a table's loss from which each cell's value, interval and draws follow. */
+interface TableLoss extends OutcomeRange {
+  readonly noised: Estimate;
+  /** The sign of all cells' total. It stands in where noise hides a cell's own. */
+  readonly usualSign: number;
+  /** As `cancellation` gives it. */
+  readonly cancelled: number;
+  /** One for each simulation. */
+  readonly outcomes: readonly Outcome[];
+  readonly unevenness: Unevenness;
+}
+
+const signOf = ({ noised, usualSign }: TableLoss, value: number): number =>
+  Math.abs(value) > CLEAR_DEVIATIONS * noised.deviation ? Math.sign(value) : usualSign;
+
+const restoredValue = ({ noised, middle }: TableLoss, cell: number): number =>
+  noised.values[cell]! * (1 + middle.share);
+
+const restoredInterval = (table: TableLoss, cell: number): Interval => {
+  const { noised, least, middle, most, unevenness } = table;
+  const noisedValue = noised.values[cell]!;
+  const size = Math.abs(noisedValue);
+  const bothSides = Math.hypot(Z95 * noised.deviation * (1 + middle.share), most.unsigned);
+  const ifMoreLost = Math.hypot(size * (most.share - middle.share), Z95 * unevenness(cell, middle));
+  const ifLessLost = Math.hypot(size * (middle.share - least.share), Z95 * unevenness(cell, middle));
+
+  const awayFromZero = Math.hypot(bothSides, ifMoreLost);
+  const added = size * middle.share;
+  // A cell can't have lost less than nothing. If it may have lost nothing, noise starts there.
+  const mayLoseNothing = least.share < middle.share / LOSS.negligible;
+  const towardZero = mayLoseNothing ? bothSides + added : Math.hypot(bothSides, Math.min(ifLessLost, added));
+
+  const value = restoredValue(table, cell);
+  if (signOf(table, noisedValue) > 0) return { low: value - towardZero, high: value + awayFromZero };
+  return { low: value - awayFromZero, high: value + towardZero };
+};
+
+const restoredDraws = (table: TableLoss, cell: number, seeds: Seeds): number[] => {
+  const { outcomes, cancelled, unevenness } = table;
+  const { values, deviation } = table.noised;
+  const noisedValue = values[cell]!;
+  const sign = signOf(table, noisedValue);
+  const noise = stratifiedNormals(seedOf(seeds.sum, cell));
+  const ownNormal = normalsOf(seeds.sum, cell);
+  const groupNormal = normalsOf(~seeds.group, cell);
+  return outcomes.map((outcome, run) => {
+    const scaled = noisedValue + deviation * noise[run]!;
+    // A one-factor model correlates the sums that lose the same people.
+    const departure = Math.sqrt(LOSS.alike) * groupNormal() + Math.sqrt(1 - LOSS.alike) * ownNormal();
+    const lost = Math.max(0, sign * scaled * outcome.share + unevenness(cell, outcome) * departure);
+    // This lies between -1 and 1, and mostly near one of them.
+    const direction = cancelled > 0 ? Math.tanh(2 * ownNormal()) : 0;
+    return scaled + sign * lost + outcome.unsigned * direction;
+  });
+};
+
+/** Adds back to each cell of a sum its part of what clipping took. */
+export const restoredSum = (sum: ScaledSum, seeds: Seeds): TrueSum => {
+  const { noised, losses } = sum;
+  const cancelled = cancellation(noised, losses);
+  const outcomes = drawOutcomes(sum, cancelled, seeds);
+  const table: TableLoss = {
+    noised,
+    usualSign: total(noised.values.filter((value) => value !== null)) < 0 ? -1 : 1,
+    cancelled,
+    outcomes,
+    unevenness: unevennessOf(sum),
+    ...outcomeRange(outcomes, estimateFraction(losses)),
   };
-  const draws = (cell: number): number[] => {
-    const noisedValue = values[cell]!;
-    const sign = signOf(noisedValue);
-    const noise = stratifiedNormals(seedOf(seeds.sum, cell));
-    const ownNormal = normalsOf(seeds.sum, cell);
-    const groupNormal = normalsOf(~seeds.group, cell);
-    return outcomes.map((outcome, run) => {
-      const scaled = noisedValue + deviation * noise[run]!;
-      // A one-factor model correlates the sums that lose the same people.
-      const departure = Math.sqrt(LOSS.alike) * groupNormal() + Math.sqrt(1 - LOSS.alike) * ownNormal();
-      const lost = Math.max(0, sign * scaled * outcome.share + unevenness(cell, outcome) * departure);
-      // This lies between -1 and 1, and mostly near one of them.
-      const direction = cancelled > 0 ? Math.tanh(2 * ownNormal()) : 0;
-      return scaled + sign * lost + outcome.unsigned * direction;
-    });
+  return {
+    value: (cell) => restoredValue(table, cell),
+    interval: (cell) => restoredInterval(table, cell),
+    draws: (cell) => restoredDraws(table, cell, seeds),
   };
-  return { value, interval, draws };
 };

@@ -14,7 +14,7 @@ import type { PresentedSum, WithLimit } from '@scs/planner/formats';
 import { limitUnder } from '../row-limit.ts';
 import { TAIL } from '../../tuning.ts';
 import { seededNormal, seededUniform, type Normal, type Uniform } from '../../numbers/gaussian.ts';
-import { typicalNorms, visibleBins, type NormHistogram, type Scale } from './histogram.ts';
+import { typicalNorms, visibleBins, type NormHistogram, type Scale, type VisibleBins } from './histogram.ts';
 import { logMeanExp, poisson, resample } from '../../numbers/sampling.ts';
 import { total } from '../../numbers/total.ts';
 import { normalDensities, FITTED_BINS, HORIZON, minorityGroups, outlierGroups, tailShapes } from './tail-shapes.ts';
@@ -61,6 +61,48 @@ const OUTLIER_DRAWS = 100;
 const isGap = (counts: readonly number[], bin: number, deviation: number): boolean =>
   Math.min(counts[bin - 1] ?? 0, counts[bin + 1] ?? 0) > TAIL.gap * Math.max(counts[bin]!, deviation);
 
+/** A noised histogram in which some bins stand out, prepared for fitting tails to it. */
+interface Observed extends VisibleBins, Pick<Population, 'mode' | 'norms'> {
+  readonly counts: readonly number[];
+  readonly deviation: number;
+  /** The logarithm of the ratio of two edges. */
+  readonly binWidth: number;
+  /** The first bin of the tail. */
+  readonly start: number;
+  /** The counts of the tail's bins, and their weights in a fit. */
+  readonly seen: readonly number[];
+  readonly weights: readonly number[];
+}
+
+/** The weights divide by the noise, of which an exact histogram has none. */
+const LEAST_DEVIATION = 1e-3;
+
+/** Undefined if no bin is visible. */
+const observe = (
+  { values, edges, deviation: given }: NormHistogram,
+  scale: Scale,
+  limit: number,
+): Observed | undefined => {
+  const deviation = Math.max(given, LEAST_DEVIATION);
+  // The bin above the last edge has no typical norm, and the edges reach beyond any real amount.
+  const counts = values.slice(0, edges.length).map(Number);
+  const visible = visibleBins(counts, deviation);
+  if (!visible) return undefined;
+  const { first, last } = visible;
+  const mode = counts.indexOf(Math.max(...counts.slice(first, last + 1)), first);
+  const start = Math.max(mode, last - FITTED_BINS);
+  const seen = counts.slice(start, start + HORIZON);
+  // Inverse variances: the noise, Poisson's variance and the shape's misfit.
+  const weights = seen.map((count, i) => {
+    const people = start + i <= last ? Math.max(0, count) : 0;
+    return isGap(counts, start + i, deviation) ? 0 : 1 / (deviation ** 2 + people + (TAIL.misfit * people) ** 2);
+  });
+  const norms = typicalNorms(edges, limit).slice(0, start + seen.length);
+  const binWidth = Math.log(scale === 'square' ? 2 : Math.SQRT2);
+  return { first, last, mode, norms, counts, deviation, binWidth, start, seen, weights };
+};
+
+/** A tail's bin holds `level * shape[bin] + deviation * outliers[bin]` people, for some level. */
 interface Tail {
   readonly shape: readonly number[];
   readonly outliers: readonly number[];
@@ -68,8 +110,15 @@ interface Tail {
 
 const NO_OUTLIERS = Array.from({ length: HORIZON }, () => 0);
 
-/** Weighted least squares for the factor of the tail's shape. */
-const fit = (tail: Tail, seen: readonly number[], weights: readonly number[], deviation: number) => {
+interface FittedTail {
+  readonly tail: Tail;
+  readonly level: number;
+  readonly levelDeviation: number;
+  readonly logLikelihood: number;
+}
+
+/** Finds the tail's level by weighted least squares. */
+const fitTail = (tail: Tail, { seen, weights, deviation }: Observed): FittedTail => {
   let precision = 0;
   let product = 0;
   let squares = 0;
@@ -108,89 +157,86 @@ const drawBin = (smooth: number, seen: number, mayClump: boolean, deviation: num
   return Math.max(0, posteriorMean + Math.sqrt(gain * noiseVariance) * random.normal());
 };
 
-/** The weights divide by the noise, of which an exact histogram has none. */
-const LEAST_DEVIATION = 1e-3;
+/** Draws the bins before the tail around their noised counts, and the others around the tail. */
+const drawHistogram = (
+  { tail, level, levelDeviation }: FittedTail,
+  { counts, deviation, norms, binWidth, first, start, last }: Observed,
+  logWeight: number,
+  random: Random,
+): TrueHistogram => {
+  const factor = Math.abs(level + levelDeviation * random.normal());
+  const drawn: number[] = [];
+  let amount = 0;
+  for (let bin = 0; bin < norms.length; bin++) {
+    if (bin < first) drawn.push(0);
+    else if (bin < start) drawn.push(Math.max(0, counts[bin]! + deviation * random.normal()));
+    else {
+      const smooth = factor * tail.shape[bin - start]! + deviation * tail.outliers[bin - start]!;
+      drawn.push(drawBin(smooth, counts[bin]!, bin <= last + FITTED_BINS, deviation, random));
+    }
+    amount += drawn[bin]! * norms[bin]!;
+  }
+  const stretch = Math.exp(TAIL.misplaced * binWidth * random.normal());
+  return { counts: drawn, amount, stretch, hasOutliers: tail.outliers !== NO_OUTLIERS, logWeight };
+};
 
-/** Fits tails to the last visible bins, and draws from them. Undefined if no bin is visible. */
-const drawPopulation = (
-  { values, edges, deviation: given }: NormHistogram,
-  scale: Scale,
-  limit: number,
-): Population | undefined => {
-  const deviation = Math.max(given, LEAST_DEVIATION);
-  // The bin above the last edge has no typical norm, and the edges reach beyond any real amount.
-  const counts = values.slice(0, edges.length).map(Number);
-  const visible = visibleBins(counts, deviation);
-  if (!visible) return undefined;
-  const { first, last } = visible;
-  const mode = counts.indexOf(Math.max(...counts.slice(first, last + 1)), first);
-  const start = Math.max(mode, last - FITTED_BINS);
-  const seen = counts.slice(start, start + HORIZON);
-  // Inverse variances: the noise, Poisson's variance and the shape's misfit.
-  const weights = seen.map((count, i) => {
-    const people = start + i <= last ? Math.max(0, count) : 0;
-    return isGap(counts, start + i, deviation) ? 0 : 1 / (deviation ** 2 + people + (TAIL.misfit * people) ** 2);
-  });
-  const norms = typicalNorms(edges, limit).slice(0, start + seen.length);
-  const binWidth = Math.log(scale === 'square' ? 2 : Math.SQRT2);
-  const random = { uniform: seededUniform(1), normal: seededNormal(2) };
+const likelyTails = (fits: readonly FittedTail[], count: number): FittedTail[] => {
+  const logLikelihoods = fits.map(({ logLikelihood }) => logLikelihood);
+  return resample(fits, logLikelihoods, count);
+};
 
-  const drawsOf = (fits: readonly ReturnType<typeof fit>[], logWeight: number): TrueHistogram[] =>
-    fits.map(({ tail, level, levelDeviation }) => {
-      const hasOutliers = tail.outliers !== NO_OUTLIERS;
-      const factor = Math.abs(level + levelDeviation * random.normal());
-      const drawn: number[] = [];
-      let amount = 0;
-      for (let bin = 0; bin < norms.length; bin++) {
-        if (bin < start) drawn.push(bin < first ? 0 : Math.max(0, counts[bin]! + deviation * random.normal()));
-        else {
-          const smooth = factor * tail.shape[bin - start]! + deviation * tail.outliers[bin - start]!;
-          drawn.push(drawBin(smooth, counts[bin]!, bin <= last + FITTED_BINS, deviation, random));
-        }
-        amount += drawn[bin]! * norms[bin]!;
-      }
-      return {
-        counts: drawn,
-        amount,
-        stretch: Math.exp(TAIL.misplaced * binWidth * random.normal()),
-        hasOutliers,
-        logWeight,
-      };
-    });
+/** Possible `outliers` of a tail, and their weight together before any count is seen. */
+interface OutlierPrior {
+  readonly groups: readonly (readonly number[])[];
+  readonly weight: number;
+}
 
-  const smooth = tailShapes().map((shape) => fit({ shape, outliers: NO_OUTLIERS }, seen, weights, deviation));
-  const logLikelihoods = smooth.map(({ logLikelihood }) => logLikelihood);
-  // Each group of outliers joins a likely shape, and counts by how much more the two explain.
-  const drawsWith = (groups: readonly (readonly number[])[], chance: number): TrueHistogram[] => {
-    const likely = resample(smooth, logLikelihoods, groups.length);
-    const extended = groups.map((outliers, i) =>
-      fit({ shape: likely[i]!.tail.shape, outliers }, seen, weights, deviation),
-    );
-    const logGains = extended.map(({ logLikelihood }, i) => logLikelihood - likely[i]!.logLikelihood);
-    return drawsOf(
-      resample(extended, logGains, OUTLIER_DRAWS),
-      logMeanExp(logGains) + Math.log(chance / OUTLIER_DRAWS),
-    );
-  };
-  const kind = scale === 'square' ? 'square' : 'linear';
-  const chance = TAIL.outlierChance[kind];
+/** Each group of outliers joins a likely shape, and counts by how much more the two explain. */
+const drawWithOutliers = (
+  { groups, weight }: OutlierPrior,
+  smoothFits: readonly FittedTail[],
+  observed: Observed,
+  random: Random,
+): TrueHistogram[] => {
+  const likely = likelyTails(smoothFits, groups.length);
+  const extended = groups.map((outliers, i) => fitTail({ shape: likely[i]!.tail.shape, outliers }, observed));
+  const logGains = extended.map(({ logLikelihood }, i) => logLikelihood - likely[i]!.logLikelihood);
+  const logWeight = logMeanExp(logGains) + Math.log(weight / OUTLIER_DRAWS);
+  return resample(extended, logGains, OUTLIER_DRAWS).map((fit) => drawHistogram(fit, observed, logWeight, random));
+};
 
+/** The minorities that may lie far above the mean. Undefined for counts, squares and long tails. */
+const minorityPrior = (observed: Observed, scale: Scale): OutlierPrior | undefined => {
+  const { counts, deviation, norms, binWidth, first, start, last } = observed;
   const people = total(counts.slice(first, last + 1));
   const mean = total(norms.slice(first, last + 1).map((norm, i) => norm * counts[first + i]!)) / people;
   const mayHideMinority = (scale === 'integer' || scale === 'decimal') && norms[last]! < TAIL.minority.longTail * mean;
-  const minorities = (): number[][] =>
-    minorityGroups().map(({ share, timesMean }) => {
-      const centre = Math.log((timesMean * mean) / norms[start]!) / binWidth;
-      return normalDensities(centre, 1).map((part) => (part * share * people) / deviation);
-    });
+  if (!mayHideMinority) return undefined;
+  const groups = minorityGroups().map(({ share, timesMean }) => {
+    const centre = Math.log((timesMean * mean) / norms[start]!) / binWidth;
+    return normalDensities(centre, 1).map((part) => (part * share * people) / deviation);
+  });
+  return { groups, weight: TAIL.minority.chance / (1 - TAIL.minority.chance) };
+};
+
+/** Fits tails to the last visible bins, and draws from them. Undefined if no bin is visible. */
+const drawPopulation = (histogram: NormHistogram, scale: Scale, limit: number): Population | undefined => {
+  const observed = observe(histogram, scale, limit);
+  if (!observed) return undefined;
+  const kind = scale === 'square' ? 'square' : 'linear';
+  const outliers = { groups: outlierGroups[kind](), weight: TAIL.outlierChance[kind] };
+  const minorities = minorityPrior(observed, scale);
+  const smoothFits = tailShapes().map((shape) => fitTail({ shape, outliers: NO_OUTLIERS }, observed));
+  const smoothLogWeight = Math.log((1 - outliers.weight) / SMOOTH_DRAWS);
+  const random = { uniform: seededUniform(1), normal: seededNormal(2) };
   return {
     scale,
-    mode,
-    last,
-    norms,
-    smooth: drawsOf(resample(smooth, logLikelihoods, SMOOTH_DRAWS), Math.log((1 - chance) / SMOOTH_DRAWS)),
-    withOutliers: drawsWith(outlierGroups[kind](), chance),
-    withMinority: mayHideMinority ? drawsWith(minorities(), TAIL.minority.chance / (1 - TAIL.minority.chance)) : [],
+    mode: observed.mode,
+    last: observed.last,
+    norms: observed.norms,
+    smooth: likelyTails(smoothFits, SMOOTH_DRAWS).map((fit) => drawHistogram(fit, observed, smoothLogWeight, random)),
+    withOutliers: drawWithOutliers(outliers, smoothFits, observed, random),
+    withMinority: minorities ? drawWithOutliers(minorities, smoothFits, observed, random) : [],
   };
 };
 
@@ -206,43 +252,70 @@ const usualNorm = ({ scale, rowLimit }: SumLimits, limit: number): number | unde
   return most < Infinity ? most / 2 : undefined;
 };
 
-/**
- * Where no bin stands out, whole populations are weighed by how well they explain all bins. Those
- * near the likeliest median give the estimate. Those above it widen the interval, as outliers do.
- */
-const faintPopulation = (
-  { values, edges, deviation }: NormHistogram,
-  { scale, rowLimit }: SumLimits,
-  limit: number,
-): Population => {
-  const norms = typicalNorms(edges, limit).filter((_, bin) => (edges[bin - 1] ?? 0) < limit);
-  const usual = usualNorm({ scale, rowLimit }, limit);
+/** For each bin, its z-score as the median's bin, under a normal prior around the `usual` norm. */
+const medianPriorScores = (norms: readonly number[], usual: number | undefined): number[] => {
   const priorMean = norms.findLastIndex((norm) => norm <= (usual ?? 1));
   const priorDeviation = usual ? TAIL.faint.prior.limited : TAIL.faint.prior.unlimited;
-  const candidates = norms.flatMap((_, median) =>
+  return norms.map((_, median) => (median - priorMean) / priorDeviation);
+};
+
+/** A lognormal population that may lie below the noise. */
+interface FaintCandidate {
+  /** The bin of its median norm. */
+  readonly median: number;
+  /** The share of its people in each bin. */
+  readonly shares: readonly number[];
+  /** In units of the histogram's noise. */
+  readonly people: number;
+  readonly logWeight: number;
+}
+
+/** Weighs each combination of a median, a width and a number of people, in order of the median. */
+const faintCandidates = ({ values, deviation }: NormHistogram, priorScores: readonly number[]): FaintCandidate[] =>
+  priorScores.flatMap((priorScore, median) =>
     TAIL.faint.widths.flatMap((width) => {
-      const shares = normalDensities(median, width, norms.length);
+      const shares = normalDensities(median, width, priorScores.length);
       const match = total(shares.map((share, bin) => share * values[bin]!)) / deviation;
       const squares = total(shares.map((share) => share ** 2));
       return TAIL.faint.people.map((people) => {
         // The log posterior: a Gaussian likelihood ratio against no people, and a normal prior.
-        const logWeight = people * match - (people ** 2 * squares + ((median - priorMean) / priorDeviation) ** 2) / 2;
+        const logWeight = people * match - (people ** 2 * squares + priorScore ** 2) / 2;
         return { median, shares, people, logWeight };
       });
     }),
   );
+
+type FaintDraw = TrueHistogram & Pick<FaintCandidate, 'median'>;
+
+/** The most draws whose medians lie near one bin. In a tie, the higher bin wins. */
+const largestCluster = (draws: readonly FaintDraw[], bins: number): FaintDraw[] => {
+  let largest: FaintDraw[] = [];
+  for (let bin = 0; bin < bins; bin++) {
+    const near = draws.filter(({ median }) => Math.abs(median - bin) <= TAIL.faint.near);
+    if (near.length >= largest.length) largest = near;
+  }
+  return largest;
+};
+
+/**
+ * Where no bin stands out, whole populations are weighed by how well they explain all bins. Those
+ * near the likeliest median give the estimate. Those above it widen the interval, as outliers do.
+ */
+const faintPopulation = (histogram: NormHistogram, { scale, rowLimit }: SumLimits, limit: number): Population => {
+  const { edges, deviation } = histogram;
+  const norms = typicalNorms(edges, limit).filter((_, bin) => (edges[bin - 1] ?? 0) < limit);
+  const priorScores = medianPriorScores(norms, usualNorm({ scale, rowLimit }, limit));
+  const candidates = faintCandidates(histogram, priorScores);
   const logWeights = candidates.map(({ logWeight }) => logWeight);
-  const draws = resample(candidates, logWeights, SMOOTH_DRAWS).map(({ median, shares, people }) => {
+  const draws = resample(candidates, logWeights, SMOOTH_DRAWS).map(({ median, shares, people }): FaintDraw => {
     const counts = shares.map((share) => share * people * deviation);
     const amount = total(counts.map((count, bin) => count * norms[bin]!));
     return { median, counts, amount, stretch: 1, hasOutliers: false, logWeight: 0 };
   });
-  const smooth = norms
-    .map((_, bin) => draws.filter(({ median }) => Math.abs(median - bin) <= TAIL.faint.near))
-    .reduce((most, near) => (near.length >= most.length ? near : most));
+  const smooth = largestCluster(draws, norms.length);
   const mode = smooth[Math.floor(smooth.length / 2)]!.median;
   const withOutliers = draws.slice(draws.indexOf(smooth.at(-1)!) + 1).map((draw) => ({ ...draw, hasOutliers: true }));
-  const logPriors = norms.map((_, median) => -(((median - priorMean) / priorDeviation) ** 2) / 2);
+  const logPriors = priorScores.map((score) => -(score ** 2) / 2);
   const oddsOfNobody = Math.exp(logMeanExp(logPriors) - logMeanExp(logWeights));
   return { scale, mode, last: mode, norms, isFaint: true, oddsOfNobody, smooth, withOutliers, withMinority: [] };
 };

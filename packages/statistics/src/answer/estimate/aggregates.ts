@@ -1,6 +1,7 @@
 /**
  * Estimates the aggregates of a statement beside those of its report (ADR 0098). Faint cells are
- * hidden, and tables of one Task that split the same total are made to add up.
+ * hidden, and tables of one Task that split the same total are made to add up. Such tables, as
+ * sales by brand and sales by age, form a family.
  */
 import { remembered } from '@scs/protocol/core';
 import { withHiddenPeople } from '../intervals/hidden-people.ts';
@@ -68,6 +69,50 @@ const familiesOf = (tables: readonly NoisedTable[]): Map<string, NoisedTable[]> 
   return new Map(families.filter(([, members]) => members.length > 1));
 };
 
+/**
+ * Estimates one table's sums before they are reconciled. All tables of a total lose the same heavy
+ * people, so they share the seed of that loss, and no table lessens the doubt about them.
+ */
+const sumsInFamily = (
+  { aggregate, answer, place, totals }: NoisedTable,
+  familyNames: readonly string[],
+): EstimatedSum[] => {
+  // A family's seed is negative, and so differs from that of any sum.
+  const lossSeed = (indices: readonly number[]): number | undefined => {
+    const family = familyNames.findIndex((name) => indices.some((index) => totals[index] === name));
+    return family >= 0 ? -1 - family : undefined;
+  };
+  return trueSumsOf(aggregate, answer, FIRST_SEED + place, lossSeed);
+};
+
+/** Makes the tables that split the total `name` add up. Returns each table's sum by its place. */
+const reconcileFamily = (
+  name: string,
+  tables: readonly NoisedTable[],
+  sumsOf: (table: NoisedTable) => EstimatedSum[],
+): Map<number, EstimatedSum> => {
+  const members = tables.map((table) => ({
+    place: table.place,
+    dimensions: table.aggregate.dimensions.map((one) => ({ name: JSON.stringify(one), size: one.cells.length })),
+    sum: sumsOf(table)[table.totals.indexOf(name)]!,
+    scale: table.aggregate.sums[table.totals.indexOf(name)]!.scale,
+  }));
+  // A bias must not reach a table that is not marked for it.
+  const alike = Map.groupBy(members, ({ sum }) => sum.noEstimate === undefined);
+  const byPlace = new Map<number, EstimatedSum>();
+  for (const group of alike.values()) {
+    const isWhole = group.every(({ scale }) => scale === 'count' || scale === 'integer');
+    for (const [i, sum] of reconciledSums(group, isWhole).entries()) byPlace.set(group[i]!.place, sum);
+  }
+  return byPlace;
+};
+
+/** Widens the intervals for cells that were shown by luck, and for people whom noise may hide. */
+const widenedSums = (estimated: EstimatedAggregate, released: DerivableAnswer, levels: Levels): EstimatedSum[] => {
+  const sums = estimated.sums.map((sum, index) => afterSelection(sum, index, released, levels));
+  return sums.map((_, index) => withHiddenPeople({ ...estimated, sums }, index));
+};
+
 /** Estimates the aggregates of the statement `own`. `report` holds it and those asked with it. */
 export const estimateAggregates = (
   own: StatementAnswers,
@@ -75,40 +120,18 @@ export const estimateAggregates = (
 ): EstimatedAggregate[] => {
   const families = familiesOf(report.flatMap(tablesOf));
   const familyNames = [...families.keys()].toSorted();
-  const sumsOf = remembered(({ aggregate, answer, place, totals }: NoisedTable) =>
-    // All tables of a total lose the same heavy people, so no table lessens the doubt about them.
-    trueSumsOf(aggregate, answer, FIRST_SEED + place, (indices) => {
-      const family = familyNames.findIndex((name) => indices.some((index) => totals[index] === name));
-      return family >= 0 ? -1 - family : undefined;
-    }),
-  );
-  const reconciled = remembered((name: string): Map<number, EstimatedSum> => {
-    const members = families.get(name)!.map((table) => ({
-      place: table.place,
-      dimensions: table.aggregate.dimensions.map((one) => ({ name: JSON.stringify(one), size: one.cells.length })),
-      sum: sumsOf(table)[table.totals.indexOf(name)]!,
-      scale: table.aggregate.sums[table.totals.indexOf(name)]!.scale,
-    }));
-    // A bias must not reach a table that is not marked for it.
-    const alike = Map.groupBy(members, ({ sum }) => sum.noEstimate === undefined);
-    return new Map(
-      [...alike.values()].flatMap((group) => {
-        const isWhole = group.every(({ scale }) => scale === 'count' || scale === 'integer');
-        return reconciledSums(group, isWhole).map((sum, i) => [group[i]!.place, sum] as const);
-      }),
-    );
-  });
+  const sumsOf = remembered((table: NoisedTable) => sumsInFamily(table, familyNames));
+  const reconciledFamily = remembered((name: string) => reconcileFamily(name, families.get(name)!, sumsOf));
   return tablesOf(own).map((table, i) => {
     const { aggregate, answer, levels, place, totals } = table;
     const released = own.answers[i]!;
     const facts = { aggregate, answer, hiddenPeople: hiddenPeople(released, answer) };
-    const widen = (sums: EstimatedSum[]): EstimatedSum[] => {
-      if (!own.statement.allowsForSelection) return sums;
-      const selected = sums.map((sum, index) => afterSelection(sum, index, released, levels));
-      return selected.map((_, index) => withHiddenPeople({ ...facts, sums: selected }, index));
-    };
-    const fitted = totals.map((name) => (name && families.has(name) ? reconciled(name).get(place) : undefined));
-    if (!fitted.some(Boolean)) return { ...facts, sums: estimatedSums(aggregate, answer, i, widen) };
-    return { ...facts, sums: widen(sumsOf(table).map((sum, index) => fitted[index] ?? sum)) };
+    const widen = (sums: EstimatedSum[]): EstimatedSum[] =>
+      own.statement.allowsForSelection ? widenedSums({ ...facts, sums }, released, levels) : sums;
+    const reconciled = totals.map((name) =>
+      name && families.has(name) ? reconciledFamily(name).get(place) : undefined,
+    );
+    if (!reconciled.some(Boolean)) return { ...facts, sums: estimatedSums(aggregate, answer, i, widen) };
+    return { ...facts, sums: widen(sumsOf(table).map((sum, index) => reconciled[index] ?? sum)) };
   });
 };

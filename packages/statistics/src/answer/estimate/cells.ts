@@ -25,7 +25,9 @@ const wholeOf = (part: PrintableMeasure, { block, sums }: PrintableAggregate): n
   return block.measures.findIndex((whole) => {
     const { fn, ...conditions } = sums[whole.sums[0]!]!.of;
     const countsAll = whole.statistic.kind === 'count' && Object.keys(conditions).length === 0;
-    return countsAll && isAdditive(part) && (of.fn === fn || (fn === 'people' ? maxNorm : rowLimit) <= 1);
+    const mostPerCounted = fn === 'people' ? maxNorm : rowLimit;
+    const staysBelowCount = of.fn === fn || mostPerCounted <= 1;
+    return countsAll && isAdditive(part) && staysBelowCount;
   });
 };
 
@@ -33,7 +35,10 @@ const wholeOf = (part: PrintableMeasure, { block, sums }: PrintableAggregate): n
  * For each measure, the likely range of a suppressed cell. Suppressed people are taken to be like
  * those of the cells that are shown.
  */
-const suppressedRanges = ({ aggregate, sums, hiddenPeople }: EstimatedAggregate, cells: readonly Cell['values'][]) =>
+const suppressedRanges = (
+  { aggregate, sums, hiddenPeople }: EstimatedAggregate,
+  cells: readonly Cell['values'][],
+): Interval[] =>
   aggregate.block.measures.map((measure, i): Interval => {
     const shown = cells.flatMap((values) => values?.[i]!.value ?? []).filter(Number.isFinite);
     if (!isAdditive(measure)) return { low: Math.min(...shown), high: Math.max(...shown) };
@@ -54,6 +59,28 @@ const keysAt = ({ block, dimensions, keys: places }: PrintableAggregate, cell: n
 };
 
 /**
+ * Keeps the measures of one cell among their possible values, and adds what is known of their bias.
+ * `noised` has one value for each measure. The statement's flags say which of these steps it takes.
+ */
+const possibleValues = (
+  statement: PrintableStatement,
+  estimated: EstimatedAggregate,
+  cell: number,
+  noised: readonly NoisedValue[],
+): NoisedValue[] => {
+  const { aggregate, sums } = estimated;
+  const { statesBounds, mayBeBiased, allowsForSelection } = statement;
+  return aggregate.block.measures.map((measure, i) => {
+    const unclamped = noised[i]!;
+    const range = statesBounds && !mayBeBiased ? knownRange(estimated, measure, cell) : rangeOf(measure);
+    const clamped = keptWithin(unclamped, range, noised[wholeOf(measure, aggregate)]);
+    if (!allowsForSelection) return isAdditive(measure) ? unclamped : clamped;
+    const bias = statesBounds ? biasOf(measure, sums, cell) : undefined;
+    return { ...clamped, range, bias, openSides: mayBeBiased ? BOTH_SIDES : openSides(estimated, measure) };
+  });
+};
+
+/**
  * Computes each cell's measures. `addsCells` says that the post-processing sums or averages cells.
  */
 export const cellsOf = (statement: PrintableStatement, estimated: EstimatedAggregate, addsCells: boolean): Cell[] => {
@@ -61,26 +88,18 @@ export const cellsOf = (statement: PrintableStatement, estimated: EstimatedAggre
   const { measures } = aggregate.block;
   // The offset keeps these seeds apart from those of the aggregate's sums.
   const seed = 1000 * statement.aggregates.indexOf(aggregate) + 500;
-  const shown = sums[0]!.noised.values.flatMap((people, cell) => (people === null ? [] : [cell]));
-  const noised = measures.map((measure, i) => {
+  const peopleByCell = sums[0]!.noised.values;
+  const shown = peopleByCell.flatMap((people, cell) => (people === null ? [] : [cell]));
+  const byMeasure = measures.map((measure, i) => {
     const values = shown.map((cell) => noisedValue(measure, sums, cell, seed + i));
     const keepsTotal = addsCells && statement.allowsForSelection && isAdditive(measure) && rangeOf(measure).low === 0;
     return keepsTotal ? notNegativeInTotal(values) : values;
   });
-  const valuesAt = (at: number): NoisedValue[] =>
-    measures.map((measure, i) => {
-      const unclamped = noised[i]![at]!;
-      const range =
-        statement.statesBounds && !statement.mayBeBiased
-          ? knownRange(estimated, measure, shown[at]!)
-          : rangeOf(measure);
-      const kept = keptWithin(unclamped, range, noised[wholeOf(measure, aggregate)]?.[at]);
-      if (!statement.allowsForSelection) return isAdditive(measure) ? unclamped : kept;
-      const bias = statement.statesBounds ? biasOf(measure, sums, shown[at]!) : undefined;
-      return { ...kept, range, bias, openSides: statement.mayBeBiased ? BOTH_SIDES : openSides(estimated, measure) };
-    });
-  const byCell = new Map(shown.map((cell, at) => [cell, valuesAt(at)]));
-  const cells = sums[0]!.noised.values.map((_, cell) => byCell.get(cell));
+  const cells = peopleByCell.map((): Cell['values'] => undefined);
+  for (const [at, cell] of shown.entries()) {
+    const noised = byMeasure.map((values) => values[at]!);
+    cells[cell] = possibleValues(statement, estimated, cell, noised);
+  }
   const ifSuppressed = suppressedRanges(estimated, cells);
   return cells.map((values, cell) => ({ keys: keysAt(aggregate, cell), values, ifSuppressed }));
 };
@@ -91,7 +110,9 @@ const SIGNIFICANT_DIGITS = 12;
  * The number as the post-processing sees it. Null if there is none, or if it doesn't fit its type.
  */
 export const cellNumber = ({ whole, type }: PrintableMeasure, value: number): number | null => {
-  const limit = type === 'integer' ? 2 ** 31 - 1 : type === 'bigint' ? 2 ** 62 : Infinity;
+  let limit = Infinity;
+  if (type === 'integer') limit = 2 ** 31 - 1;
+  if (type === 'bigint') limit = 2 ** 62;
   if (!(Math.abs(value) < limit)) return null;
   // Adding 0 turns -0 into 0.
   return whole ? Math.round(value) + 0 : Number(value.toPrecision(SIGNIFICANT_DIGITS));

@@ -42,22 +42,24 @@ const marginOf = (table: Table, names: readonly string[]): Map<number, number[]>
   return Map.groupBy(places.keys(), (cell) => places[cell]!);
 };
 
+/** The equations between the tables at two indices: one for each cell of their shared margin. */
+const equationsBetween = (tables: readonly Table[], first: number, second: number): Equation[] => {
+  const common = namesOf(tables[first]!).filter((name) => namesOf(tables[second]!).includes(name));
+  const secondMargin = marginOf(tables[second]!, common);
+  return [...marginOf(tables[first]!, common)].map(([place, cells]): Equation => [
+    { table: first, cells },
+    { table: second, cells: secondMargin.get(place)! },
+  ]);
+};
+
 /** One equation for each cell of the margin that two tables share, unless a part is suppressed. */
-export const equationsOf = (tables: readonly Table[]): Equation[] =>
-  tables.flatMap((second, j) =>
-    tables.slice(0, j).flatMap((first, i) => {
-      const common = namesOf(first).filter((name) => namesOf(second).includes(name));
-      const ofSecond = marginOf(second, common);
-      return [...marginOf(first, common)]
-        .map(([place, cells]): Equation => [
-          { table: i, cells },
-          { table: j, cells: ofSecond.get(place)! },
-        ])
-        .filter((parts) =>
-          parts.every(({ table, cells }) => cells.every((cell) => tables[table]!.values[cell] !== null)),
-        );
-    }),
-  );
+export const equationsOf = (tables: readonly Table[]): Equation[] => {
+  const isShown = ({ table, cells }: Part): boolean => cells.every((cell) => tables[table]!.values[cell] !== null);
+  const byPair: Equation[][] = [];
+  for (let second = 1; second < tables.length; second++)
+    for (let first = 0; first < second; first++) byPair.push(equationsBetween(tables, first, second));
+  return byPair.flat().filter((parts) => parts.every(isShown));
+};
 
 const totalOf = ({ table, cells }: Part, numbers: readonly (readonly number[])[]): number => {
   const own = numbers[table]!;
@@ -94,10 +96,34 @@ export const leastSquares = (
   return fitted;
 };
 
+/** Finds the cells of a table that are totals of rounded cells, and gives each its total. */
+const totalsOfRoundedParts = (
+  table: number,
+  equations: readonly Equation[],
+  rounded: readonly (readonly number[])[],
+): Map<number, number> => {
+  const totals = new Map<number, number>();
+  const bothWays = equations.flatMap((equation): Equation[] => [equation, [equation[1], equation[0]]]);
+  for (const [own, other] of bothWays) {
+    const isSingleCell = own.table === table && own.cells.length === 1;
+    const isOtherRounded = rounded[other.table]!.length > 0;
+    if (isSingleCell && isOtherRounded) totals.set(own.cells[0]!, totalOf(other, rounded));
+  }
+  return totals;
+};
+
+/** A table's shown cells, in an order in which widely shared dimensions change slowest. */
+const roundingOrder = (table: Table, tables: readonly Table[]): number[] => {
+  const tablesWith = (name: string): number => tables.filter((one) => namesOf(one).includes(name)).length;
+  const mostSharedFirst = namesOf(table).toSorted((a, b) => tablesWith(b) - tablesWith(a) || (a < b ? -1 : 1));
+  const places = placesIn(table, mostSharedFirst);
+  return [...places.keys()].filter((cell) => table.values[cell] !== null).toSorted((a, b) => places[a]! - places[b]!);
+};
+
 /**
  * Rounds fitted values so that they still add up. Finer tables go first, and a cell whose parts are
  * rounded becomes their total. Each other cell hands its remainder to the next one, so that runs of
- * cells keep their rounded total. Widely shared dimensions change slowest along that path.
+ * cells keep their rounded total.
  */
 export const roundedTogether = (
   tables: readonly Table[],
@@ -105,19 +131,13 @@ export const roundedTogether = (
   fitted: readonly (readonly number[])[],
 ): number[][] => {
   const rounded = tables.map((): number[] => []);
-  const sharers = (name: string): number => tables.filter((table) => namesOf(table).includes(name)).length;
   const finestFirst = [...tables.entries()].toSorted(([, a], [, b]) => b.values.length - a.values.length);
   for (const [index, table] of finestFirst) {
-    const whole = new Map<number, number>();
-    for (const [own, other] of equations.flatMap((equation) => [equation, equation.toReversed()]))
-      if (own!.table === index && own!.cells.length === 1 && rounded[other!.table]!.length > 0)
-        whole.set(own!.cells[0]!, totalOf(other!, rounded));
     const exact = fitted[index]!;
-    const path = namesOf(table).toSorted((a, b) => sharers(b) - sharers(a) || (a < b ? -1 : 1));
-    const places = placesIn(table, path);
-    const free = [...places.keys()].filter((cell) => table.values[cell] !== null && !whole.has(cell));
+    const whole = totalsOfRoundedParts(index, equations, rounded);
     let remainder = total([...whole].map(([cell, value]) => exact[cell]! - value));
-    for (const cell of free.toSorted((a, b) => places[a]! - places[b]!)) {
+    for (const cell of roundingOrder(table, tables)) {
+      if (whole.has(cell)) continue;
       const wanted = exact[cell]! + remainder;
       whole.set(cell, Math.round(wanted));
       remainder = wanted - Math.round(wanted);

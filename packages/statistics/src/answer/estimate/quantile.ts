@@ -23,16 +23,17 @@ const binRange = ({ edges, whole }: Quantile, bin: number): Interval => ({
 });
 
 /**
+ * Gives for each inner edge -1 if the percentile `p` is surely above it, 1 if surely below, else 0.
+ *
  * The percentile lies below an edge exactly if (1 - p) * below - p * above is positive. That is a
  * sum of Gaussians, so each edge can be tested. The slack of one row covers interpolation.
  * In a sample, the count below the true percentile is binomial, which adds its variance.
  */
-const intervalAt = ({ statistic, counts, deviation }: NoisedBins, p: number, z: number): Interval => {
+const edgeVerdicts = ({ statistic, counts, deviation }: NoisedBins, p: number, z: number): number[] => {
   const rowCount = total(counts);
   const sampling = statistic.sample ? Math.sqrt(Math.max(0, rowCount) * p * (1 - p)) : 0;
   let below = 0;
-  // For each edge: -1 if the percentile is surely above it, 1 if surely below, and else 0.
-  const verdicts = counts.slice(0, -1).map((count, i) => {
+  return counts.slice(0, -1).map((count, i) => {
     below += count;
     const noise = deviation * Math.sqrt((1 - p) ** 2 * (i + 1) + p ** 2 * (counts.length - i - 1));
     const margin = z * Math.hypot(noise, sampling) + 1;
@@ -40,10 +41,19 @@ const intervalAt = ({ statistic, counts, deviation }: NoisedBins, p: number, z: 
     if (deviation === 0 && (below === 0 || below === rowCount)) return below === 0 ? -1 : 1;
     return Math.sign(excess) * Number(Math.abs(excess) >= margin);
   });
+};
+
+/** Spans the bins that the verdicts on their edges leave for the percentile `p`. */
+const intervalAt = (bins: NoisedBins, p: number, z: number): Interval => {
+  const { statistic } = bins;
+  const verdicts = edgeVerdicts(bins, p, z);
   const first = verdicts.findIndex((verdict) => verdict >= 0);
-  const from = first < 0 ? verdicts.length : first;
-  const to = verdicts.findLastIndex((verdict) => verdict <= 0) + 1;
-  return { low: binRange(statistic, Math.min(from, to)).low, high: binRange(statistic, Math.max(from, to)).high };
+  const lowestBin = first < 0 ? verdicts.length : first;
+  const highestBin = verdicts.findLastIndex((verdict) => verdict <= 0) + 1;
+  return {
+    low: binRange(statistic, Math.min(lowestBin, highestBin)).low,
+    high: binRange(statistic, Math.max(lowestBin, highestBin)).high,
+  };
 };
 
 /**
@@ -60,19 +70,22 @@ export const quantileInterval = (bins: NoisedBins, lostShare: number, z = Z95): 
   return { low: intervalWith(LOSS.unlikeOdds).low, high: intervalWith(1 / LOSS.unlikeOdds).high };
 };
 
+/** A bin clearly holds rows above so many deviations, and so many bins beside it are kept too. */
+const OCCUPIED = { deviations: 3.5, marginBins: 8 };
+
 /** Bins far from all rows hold noise alone. Results up to release 6 leave them out. */
-const occupied = (counts: readonly number[], deviation: number): readonly [from: number, to: number] => {
-  const margin = deviation === 0 ? 0 : 8;
-  const isClear = (count: number): boolean => count > 3.5 * deviation;
-  if (!counts.some(isClear)) return [0, counts.length];
-  return [Math.max(0, counts.findIndex(isClear) - margin), counts.findLastIndex(isClear) + margin + 1];
+const occupiedBins = (counts: readonly number[], deviation: number): { first: number; end: number } => {
+  const margin = deviation === 0 ? 0 : OCCUPIED.marginBins;
+  const isClear = (count: number): boolean => count > OCCUPIED.deviations * deviation;
+  if (!counts.some(isClear)) return { first: 0, end: counts.length };
+  return { first: Math.max(0, counts.findIndex(isClear) - margin), end: counts.findLastIndex(isClear) + margin + 1 };
 };
 
 /** The bins that an estimate is read from, and the index of their first. */
 const keptBins = ({ statistic, counts, deviation }: NoisedBins): { first: number; kept: readonly number[] } => {
   if (statistic.damped)
     return { first: 0, kept: binWeights(counts, deviation).map((weight, i) => weight * counts[i]!) };
-  const [first, end] = occupied(counts, deviation);
+  const { first, end } = occupiedBins(counts, deviation);
   return { first, kept: counts.slice(first, end) };
 };
 
@@ -82,11 +95,11 @@ export const quantileEstimate = (bins: NoisedBins): number => {
   const { first, kept } = keptBins(bins);
   const rank = statistic.fraction * total(kept);
   if (!(rank > 0)) return Number.NaN;
-  let below = 0;
-  const cumulative = kept.map((count) => (below += count));
+  const cumulative: number[] = [];
+  for (const count of kept) cumulative.push((cumulative.at(-1) ?? 0) + count);
   // Noise lets the running total cross the rank several times. The middle crossing is taken.
   const crossings = [...kept.keys()].filter((i) => cumulative[i]! >= rank && cumulative[i]! - kept[i]! < rank);
-  const bin = crossings[crossings.length >> 1] ?? kept.length - 1;
+  const bin = crossings[Math.floor(crossings.length / 2)] ?? kept.length - 1;
   const { low, high } = binRange(statistic, first + bin);
   if (!Number.isFinite(high - low)) return Number.isFinite(low) ? low : high;
   return high - ((cumulative[bin]! - rank) / kept[bin]!) * (high - low);

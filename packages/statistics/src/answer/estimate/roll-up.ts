@@ -33,41 +33,42 @@ const totalBias = (parts: readonly Bias[]): Bias => ({
   openSides: parts.flatMap(({ openSides }) => openSides),
 });
 
+/** The draws of the total of some stored cells. */
+const drawsOfTotal = (stored: EstimatedSum, cells: readonly number[]): number[] => {
+  const drawsByCell = cells.map(stored.draws);
+  return Array.from({ length: SIMULATIONS }, (_, run) => total(drawsByCell.map((draws) => draws[run]!)));
+};
+
+/** The interval of the total of some stored cells. With losses, its draws may widen it. */
+const intervalOfTotal = (stored: EstimatedSum, cells: readonly number[]): Interval => {
+  if (cells.length === 1) return stored.interval(cells[0]!);
+  const value = total(cells.map(stored.value));
+  const halfWidth = Z95 * Math.hypot(...cells.map((cell) => stored.noised.deviation / weightAt(stored.weights, cell)));
+  const ofNoise = { low: value - halfWidth, high: value + halfWidth };
+  if (!stored.losses) return ofNoise;
+  const { low, high } = intervalOfDraws(drawsOfTotal(stored, cells));
+  return { low: Math.min(low, ofNoise.low), high: Math.max(high, ofNoise.high) };
+};
+
 /**
  * Adds up the stored cells of one sum. `hidden` is the range of what one suppressed cell may add.
  */
-const rolledUp = (
-  { weights, bias, ...stored }: EstimatedSum,
-  { members }: RollUp,
-  hidden: Interval,
-  seed: number,
-): EstimatedSum => {
+const rolledUp = (stored: EstimatedSum, { members }: RollUp, hidden: Interval, seed: number): EstimatedSum => {
+  // The weights are those of the stored cells, so the result has none.
+  const { weights: _weights, bias, ...rest } = stored;
   const { values, deviation } = stored.noised;
   const shown = members.map((cells) => cells.filter((cell) => values[cell] !== null));
   const suppressedIn = (cell: number): number => members[cell]!.length - shown[cell]!.length;
-  const value = (cell: number): number => total(shown[cell]!.map(stored.value));
-  const shownDraws = (cell: number): number[] => {
-    const ofMembers = shown[cell]!.map(stored.draws);
-    return Array.from({ length: SIMULATIONS }, (_, run) => total(ofMembers.map((draws) => draws[run]!)));
-  };
-  const shownInterval = (cell: number): Interval => {
-    const cells = shown[cell]!;
-    if (cells.length === 1) return stored.interval(cells[0]!);
-    const halfWidth = Z95 * Math.hypot(...cells.map((member) => deviation / weightAt(weights, member)));
-    const ofNoise = { low: value(cell) - halfWidth, high: value(cell) + halfWidth };
-    const { low, high } = stored.losses ? intervalOfDraws(shownDraws(cell)) : ofNoise;
-    return { low: Math.min(low, ofNoise.low), high: Math.max(high, ofNoise.high) };
-  };
   return {
-    ...stored,
+    ...rest,
     noised: {
       values: shown.map((cells) => (cells.length > 0 ? total(cells.map((cell) => values[cell]!)) : null)),
       deviation: deviation * Math.sqrt(Math.max(...shown.map((cells) => cells.length))),
     },
-    value,
+    value: (cell) => total(shown[cell]!.map(stored.value)),
     bias: bias && ((cell) => totalBias(shown[cell]!.map(bias))),
     interval: (cell) => {
-      const { low, high } = shownInterval(cell);
+      const { low, high } = intervalOfTotal(stored, shown[cell]!);
       return { low: low + suppressedIn(cell) * hidden.low, high: high + suppressedIn(cell) * hidden.high };
     },
     draws: (cell) => {
@@ -76,7 +77,7 @@ const rolledUp = (
         const share = normal() / Z95;
         return suppressedIn(cell) * Math.abs(share) * (share < 0 ? hidden.low : hidden.high);
       };
-      return shownDraws(cell).map((draw) => draw + hiddenDraw());
+      return drawsOfTotal(stored, shown[cell]!).map((draw) => draw + hiddenDraw());
     },
   };
 };
@@ -85,10 +86,11 @@ const rolledUp = (
  * Suppression drops the counts whose noise is low, so those that stay add up to too much. This
  * bounds the excess for each suppressed cell, by the mean of a truncated normal distribution.
  */
-const survivorsExcess = ({ sums: [people], release }: AggregateAnswer): number =>
-  people!.deviation *
-  Math.sqrt(2 / Math.PI) *
-  Math.exp(-(((release?.threshold ?? Infinity) / people!.deviation) ** 2) / 2);
+const survivorsExcess = ({ sums: [people], release }: AggregateAnswer): number => {
+  const { deviation } = people!;
+  const thresholdScore = (release?.threshold ?? Infinity) / deviation;
+  return deviation * Math.sqrt(2 / Math.PI) * Math.exp(-(thresholdScore ** 2) / 2);
+};
 
 /** The true sums of an aggregate that was asked or is derived. `widen` gets the released cells. */
 export const estimatedSums = (
@@ -107,6 +109,8 @@ export const estimatedSums = (
   return widen(trueSumsOf(asStored, answer, seed)).map((stored, i) => {
     const most = rollUp.hiddenPeople * bounds![i]!;
     const least = aggregate.sums[i]!.of.fn === 'sum' ? -most : 0;
-    return rolledUp(stored, rollUp, { low: i === 0 ? -survivorsExcess(answer) : least, high: most }, 1000 * seed + i);
+    const countsPeople = i === 0;
+    const hidden = { low: countsPeople ? -survivorsExcess(answer) : least, high: most };
+    return rolledUp(stored, rollUp, hidden, 1000 * seed + i);
   });
 };

@@ -1,4 +1,10 @@
-/** The value and the interval of one measure in one cell, from the cell's estimated sums. */
+/**
+ * The value and the interval of one measure in one cell, from the cell's estimated sums. A count or
+ * a sum reads one of them. Other moments read the first few of these, in this order:
+ *
+ *   of one value y     n, Σy, Σyy
+ *   of y and x         n, Σy, Σx, Σxy, Σxx, Σyy
+ */
 import { centringOf } from '@scs/planner/formats';
 import { once } from '@scs/protocol/core';
 import type { PrintableMeasure, Statistic } from '../printable.ts';
@@ -80,7 +86,6 @@ const compute = (statistic: OfSums, sums: readonly number[]): number => {
 /** Adds back the constant that centring took from each square. Values stay centred. */
 const withSquares = (ranges: readonly Interval[], sums: readonly TrueSum[]): TrueSum[] => {
   const [ofY = 0, ofX] = ranges.map((range) => centringOf(range).middleOfSquares);
-  // The sums are n, y and yy for one value, and n, y, x, xy, xx and yy for two.
   const offsets = ofX === undefined ? [0, 0, ofY] : [0, 0, 0, 0, ofX, ofY];
   return sums.map((sum, i) => (offsets[i] ? combined((read) => read(sum) + offsets[i]! * read(sums[0]!)) : sum));
 };
@@ -94,7 +99,8 @@ const uncentred = ({ kind }: OfSums, ranges: readonly Interval[], value: number,
   if (!y) return value;
   const { middle } = centringOf(y);
   if (kind === 'mean' || kind === 'sampleMean') return value + middle;
-  return x && kind === 'intercept' ? value + middle - compute({ kind: 'slope' }, sums) * centringOf(x).middle : value;
+  if (x && kind === 'intercept') return value + middle - compute({ kind: 'slope' }, sums) * centringOf(x).middle;
+  return value;
 };
 
 /**
@@ -177,21 +183,16 @@ const distinctValue = (
   return { value: low, interval: () => ({ low, high }), draws };
 };
 
-/**
- * Computes a measure in one cell. `sums` are those of the measure's grouping. The cell must not be
- * suppressed.
- */
-export const noisedValue = (
-  { statistic, sums: indices, ranges: declared = [], divisor = 1, possible }: PrintableMeasure,
-  sums: readonly EstimatedSum[],
+/** A statistic that is a formula of its `inputs`. Its draws apply that formula to theirs. */
+const momentValue = (
+  statistic: OfSums,
+  { ranges: declared = [], divisor = 1, possible }: PrintableMeasure,
+  inputs: readonly EstimatedSum[],
   cell: number,
-  seed: number,
+  normal: Normal,
 ): NoisedValue => {
-  const inputs = indices.map((index) => sums[index]!);
+  // Each argument's sum follows the count, and may be centred within a part of its declared range.
   const ranges = declared.map((range, i) => inputs[i + 1]!.plain?.range ?? range);
-  const normal = normalsOf(seed, cell);
-  if (statistic.kind === 'quantile') return quantileValue(statistic, inputs[0]!, cell, normal);
-  if (statistic.kind === 'distinct') return distinctValue(statistic, inputs, cell, normal);
   const moments = withSquares(ranges, inputs);
   const values = moments.map((moment) => moment.value(cell));
   const value = uncentred(statistic, ranges, compute(statistic, values), values) / divisor;
@@ -200,8 +201,8 @@ export const noisedValue = (
     const ofInputs = moments.map((moment) => moment.draws(cell));
     return ofInputs[0]!.map((_, run) => {
       const drawn = ofInputs.map((ofInput, i) => ofInput[run]! + (i === SQUARES ? missing : 0));
-      const chance = statistic.kind === 'sampleMean' ? standardError(drawn) * normal() : 0;
-      return uncentred(statistic, ranges, compute(statistic, drawn) + chance, drawn) / divisor;
+      const samplingError = statistic.kind === 'sampleMean' ? standardError(drawn) * normal() : 0;
+      return uncentred(statistic, ranges, compute(statistic, drawn) + samplingError, drawn) / divisor;
     });
   });
   const interval = (): Interval => {
@@ -210,4 +211,22 @@ export const noisedValue = (
     return Number.isNaN(value) ? { low, high } : { low: Math.min(low, value), high: Math.max(high, value) };
   };
   return { value, interval, draws };
+};
+
+/**
+ * Computes a measure in one cell. `sums` are those of the measure's grouping. The cell must not be
+ * suppressed.
+ */
+export const noisedValue = (
+  measure: PrintableMeasure,
+  sums: readonly EstimatedSum[],
+  cell: number,
+  seed: number,
+): NoisedValue => {
+  const { statistic } = measure;
+  const inputs = measure.sums.map((index) => sums[index]!);
+  const normal = normalsOf(seed, cell);
+  if (statistic.kind === 'quantile') return quantileValue(statistic, inputs[0]!, cell, normal);
+  if (statistic.kind === 'distinct') return distinctValue(statistic, inputs, cell, normal);
+  return momentValue(statistic, measure, inputs, cell, normal);
 };

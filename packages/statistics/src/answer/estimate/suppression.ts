@@ -29,15 +29,19 @@ export type Levels = readonly number[] | undefined;
 /** The share of answers that may still show an empty cell. */
 const EMPTY_CELLS_SHOWN = { strict: 0.01, release5: 0.1 };
 
+/** The significance levels of one table's sums. The answer has so many `tables`. */
 export const levelsOf = ({ sums, release }: AggregateAnswer, isStrict = true, tables = 1): Levels => {
   const passChance = release ? normalTail(release.threshold / sums[0]!.deviation) : 0;
+  const suppressedCells = sums[0]!.values.filter((count) => count === null).length;
   // If a table's only empty cell is shown, none is suppressed. So one more is assumed.
-  const emptyCells = (sums[0]!.values.filter((count) => count === null).length + (isStrict ? 1 : 0)) / (1 - passChance);
+  const emptyCells = (suppressedCells + (isStrict ? 1 : 0)) / (1 - passChance);
   const toleratedShare = isStrict ? EMPTY_CELLS_SHOWN.strict / tables : EMPTY_CELLS_SHOWN.release5;
   if (!(emptyCells * passChance > toleratedShare)) return undefined;
   // Bonferroni's correction over the empty cells.
   // The count may let half of the empty cells through, and the other sums share the other half.
-  return sums.map((_, i) => toleratedShare / 2 / emptyCells / (i === 0 ? 1 : 2 * passChance * (sums.length - 1)));
+  const countLevel = toleratedShare / 2 / emptyCells;
+  const otherLevel = countLevel / (2 * passChance * (sums.length - 1));
+  return sums.map((_, i) => (i === 0 ? countLevel : otherLevel));
 };
 
 /** In deviations, the least number of this sum that gets a cell shown. */
@@ -61,21 +65,40 @@ export const hiddenPeople = ({ sums: [people], release }: AggregateAnswer, shown
 const standingOut = (sums: readonly Estimate[], levels: readonly number[], cell: number): number[] =>
   [...sums.keys()].filter((i) => normalTail(scoreOf(sums[i]!, cell, sums[0]!.values.length)) <= levels[i]!);
 
+/** For each cell, whether it reached the minimum although none of its sums stands out. */
+const faintCells = ({ sums, rollUp }: DerivableAnswer, levels: readonly number[]): boolean[] => {
+  const counts = sums[0]!.values;
+  const faint = counts.map((count, cell) => count !== null && standingOut(sums, levels, cell).length === 0);
+  if (!rollUp) return faint;
+  // A total that stands out is better with its faint parts than without them.
+  const isClear = (cell: number): boolean => counts[cell] !== null && !faint[cell];
+  const clearTotals = rollUp.members.filter((cells) => cells.some(isClear));
+  for (const cell of clearTotals.flat()) faint[cell] = false;
+  return faint;
+};
+
 /** The answer as if the aggregator had suppressed its faint cells too. */
 export const withoutFaintCells = (answer: DerivableAnswer, levels: Levels): DerivableAnswer => {
-  const counts = answer.sums[0]!.values;
-  const faint = counts.map((count, cell) => levels && count !== null && !standingOut(answer.sums, levels, cell).length);
-  // A total that stands out is better with its faint parts than without them.
-  const clearTotals = answer.rollUp?.members.filter((cells) =>
-    cells.some((cell) => counts[cell] !== null && !faint[cell]),
-  );
-  for (const cell of clearTotals?.flat() ?? []) faint[cell] = false;
+  if (!levels) return answer;
+  const faint = faintCells(answer, levels);
   if (!faint.includes(true)) return answer;
-  const sums = answer.sums.map(({ values, deviation }) => ({
-    values: values.map((value, i) => (faint[Math.floor(i / (values.length / counts.length))] ? null : value)),
-    deviation,
-  }));
+  const sums = answer.sums.map(({ values, deviation }) => {
+    const binsPerCell = values.length / faint.length;
+    return { values: values.map((value, i) => (faint[Math.floor(i / binsPerCell)] ? null : value)), deviation };
+  });
   return { ...answer, sums };
+};
+
+/**
+ * In deviations, how much further toward zero an interval must reach for a `score` that is only
+ * shown above `cutoff`. Undefined if there is no cutoff, or the score is too far above it.
+ */
+const extraReach = (score: number, cutoff: number): number | undefined => {
+  const lead = score - cutoff;
+  if (cutoff === 0 || !Number.isFinite(score) || lead >= 2 * Z95) return undefined;
+  // If the truth is `luck` below the score, 2.5 % of the scores that pass the cutoff are as high.
+  const luck = leastZ((z) => normalTail(z) <= normalTail(Z95) * normalTail(z - lead), score);
+  return Math.max(0, Math.min(luck, score) - Z95);
 };
 
 /**
@@ -94,18 +117,16 @@ export const afterSelection = (
   /** How much further the end lies than without suppression. */
   const shiftAt = (cell: number): number => {
     const score = scoreOf(sums[index]!, cell, sums[0]!.values.length);
-    const isAlone = levels && standingOut(sums, levels, cell).every((other) => other === index);
-    const cutoff = isAlone ? cutoffs.alone : cutoffs.besideOthers;
-    const lead = score - cutoff;
-    if (cutoff === 0 || !Number.isFinite(score) || lead >= 2 * Z95) return 0;
-    const luck = leastZ((z) => normalTail(z) <= normalTail(Z95) * normalTail(z - lead), score);
-    return (-sum.value(cell) * Math.max(0, Math.min(luck, score) - Z95)) / score;
+    const standsOutAlone = levels && standingOut(sums, levels, cell).every((other) => other === index);
+    const extra = extraReach(score, standsOutAlone ? cutoffs.alone : cutoffs.besideOthers);
+    return extra === undefined ? 0 : (-sum.value(cell) * extra) / score;
   };
   const draws = (cell: number): number[] => {
     const value = sum.value(cell);
     const { low, high } = sum.interval(cell);
     const shift = shiftAt(cell);
     if (shift === 0) return [...sum.draws(cell)];
+    // Stretch the draws on that side, so that one at the interval's end moves by the whole shift.
     const reach = (shift < 0 ? low : high) - value;
     return sum.draws(cell).map((draw) => draw + shift * Math.max(0, (draw - value) / reach));
   };

@@ -8,7 +8,7 @@
  */
 import { centringOf, hasPeriods, weightAt, type CellWeights } from '@scs/planner/formats';
 import { RANGE_CHOICE } from '../../tuning.ts';
-import { cellBias, cellLoadsOf } from '../clipping/cell-bias.ts';
+import { cellBias, cellLoadsOf, type ClippedSum } from '../clipping/cell-bias.ts';
 import { clipsWithinLimit, plainSum } from '../clipping/plain-sum.ts';
 import type { PrintableAggregate } from '../printable.ts';
 import { lossesOf, type BoundedSum, type Loss } from '../clipping/loss.ts';
@@ -21,33 +21,82 @@ import {
   restoredSum,
   widerSpreadOf,
   withWiderSpread,
+  type TrueSum,
 } from '../clipping/restored-sum.ts';
-import type { AggregateAnswer, Bias, EstimatedSum, PlainSum } from '../sums.ts';
+import type { AggregateAnswer, Bias, EstimatedSum, NoEstimate, PlainSum } from '../sums.ts';
 import { isAdditive } from './statistics.ts';
 
+/** An aggregate with its answer. Both lists have one item for each sum. */
+interface ClippedTable {
+  readonly aggregate: PrintableAggregate;
+  readonly answer: AggregateAnswer;
+  readonly seed: number;
+  /** The sums without centring. */
+  readonly plain: readonly PlainSum[];
+  /** The plain sums with the intervals of their noise, and nothing added back. */
+  readonly clipped: readonly TrueSum[];
+}
+
+/** Sums that clipping scales by one shared factor. They are named by their indices. */
+interface Group {
+  readonly members: readonly number[];
+  /** The members with bounds of their own. The others follow a count of rows. */
+  readonly leaders: readonly number[];
+  /** One for each leader that has a histogram. */
+  readonly bounded: readonly BoundedSum[];
+  readonly hasAllHistograms: boolean;
+}
+
+type RestoredSum = Omit<EstimatedSum, 'noised'>;
+
+const seedOfSum = (tableSeed: number, index: number): number => tableSeed * 1000 + index + 1;
+
+/** A sum's bound with the people that it applies to. Undefined without a histogram. */
+const boundedSum = ({ aggregate, answer, plain }: ClippedTable, index: number): BoundedSum | undefined => {
+  const { sum, bound } = plain[index]!;
+  const valuesIndex = sum.squaresOf ?? index;
+  const histogram = answer.histograms?.[valuesIndex];
+  if (!histogram) return undefined;
+  const population = populationOf(histogram, plain[valuesIndex]!.sum);
+  if (valuesIndex === index) return { population, bound };
+  // A sample's squares share their factor with its mean, and only widen that interval.
+  const odds = aggregate.factors[index] === undefined && !population.isFaint ? RANGE_CHOICE.outliersInSquares : 1;
+  return { population: squaredPopulation(population, odds), bound };
+};
+
+/** Bounds are rounded, so one that reaches this share of another counts as equal to it. */
+const NEARLY_ALL = 0.999;
+
 /** The sums that the statement reads and that may be clipped, in groups that share a factor. */
-const clippedGroups = ({ block, factors }: PrintableAggregate, answer: AggregateAnswer, plain: readonly PlainSum[]) => {
-  const boundedSum = (index: number): BoundedSum[] => {
-    const { sum, bound } = plain[index]!;
-    const ofValues = sum.squaresOf ?? index;
-    const histogram = answer.histograms?.[ofValues];
-    if (!histogram) return [];
-    const values = populationOf(histogram, plain[ofValues]!.sum);
-    // A sample's squares share their factor with its mean, and only widen that interval.
-    const odds = factors[index] === undefined && !values.isFaint ? RANGE_CHOICE.outliersInSquares : 1;
-    return [{ population: ofValues === index ? values : squaredPopulation(values, odds), bound }];
-  };
+const clippedGroups = (table: ClippedTable): Group[] => {
+  const { plain } = table;
+  const { block, factors } = table.aggregate;
   // A stored answer to the same sums may have had a lower bound.
   const followsCount = ({ sum: { perRow }, bound }: PlainSum): boolean =>
-    perRow !== undefined && bound >= 0.999 * perRow.most * plain[perRow.count]!.bound;
+    perRow !== undefined && bound >= NEARLY_ALL * perRow.most * plain[perRow.count]!.bound;
   const read = [...plain.keys()].filter((index) => block.measures.some((measure) => measure.sums.includes(index)));
   return [...Map.groupBy(read, (index) => factors[index] ?? `alone ${index}`).values()]
     .filter((members) => members.some((index) => clipsWithinLimit(plain[index]!)))
     .map((members) => {
       const leaders = members.filter((index) => !followsCount(plain[index]!));
-      const bounded = leaders.flatMap(boundedSum);
-      return { members, leaders, bounded, isKnown: bounded.length === leaders.length };
+      const bounded = leaders.flatMap((index) => boundedSum(table, index) ?? []);
+      return { members, leaders, bounded, hasAllHistograms: bounded.length === leaders.length };
     });
+};
+
+/** The losses of each leader of `group`, which is one of `groups`. Undefined if none are known. */
+const leaderLosses = ({ answer }: ClippedTable, group: Group, groups: readonly Group[]): Loss[][] | undefined => {
+  if (!group.hasAllHistograms) return undefined;
+  const known = groups.filter(({ hasAllHistograms }) => hasAllHistograms);
+  // A count that also holds the people of an unknown group would say nothing about the others.
+  const scaledDown = known.length === groups.length ? answer.scaledDown : answer.scaledDownUnderFound;
+  const unrelated = known.filter((other) => other !== group).flatMap(({ bounded }) => bounded);
+  return lossesOf(group.bounded, scaledDown, unrelated);
+};
+
+const whyNoEstimate = ({ sums }: PrintableAggregate, { leaders, hasAllHistograms }: Group): NoEstimate => {
+  if (hasAllHistograms) return 'outgrown';
+  return leaders.some((index) => sums[index]!.isGuessed) ? 'guessed' : 'noHistogram';
 };
 
 /**
@@ -64,12 +113,84 @@ const lossesWithRows = (ofRows: readonly Loss[], rows: PlainSum, { sum, released
   }));
 };
 
+/** Gives each member of a group its own losses, or those that follow from its leader's. */
+const membersWithLosses = (
+  { aggregate, plain }: ClippedTable,
+  { members, leaders }: Group,
+  byLeader: readonly Loss[][],
+): ClippedSum[] => {
+  const hasTotal = aggregate.block.measures.some((one) => isAdditive(one) && members.includes(one.sums[0]!));
+  const spread =
+    aggregate.allowsForSpread && hasTotal && hasPeriods(aggregate)
+      ? widerSpreadOf(plain[leaders[0]!]!.released, byLeader[0]!)
+      : 1;
+  return members.map((index) => {
+    const own = plain[index]!;
+    const leader = leaders.includes(index) ? index : own.sum.perRow!.count;
+    const ofLeader = withWiderSpread(byLeader[leaders.indexOf(leader)]!, spread);
+    const losses = leader === index ? ofLeader : lossesWithRows(ofLeader, plain[leader]!, own);
+    return { ...own, index, losses };
+  });
+};
+
+/** Adds the losses back to the members of a group. Returns the sums by their indices. */
+const restoreGroup = (
+  table: ClippedTable,
+  group: Group,
+  byLeader: readonly Loss[][],
+  groupSeed: number,
+): Map<number, RestoredSum> => {
+  const { aggregate, answer, clipped } = table;
+  const members = membersWithLosses(table, group, byLeader);
+  const loads = cellLoadsOf(members, aggregate, answer);
+  const restored = new Map<number, RestoredSum>();
+  for (const { index, losses, sum, released } of members) {
+    const scaled = { noised: released, people: answer.sums[0]!, losses, isShared: members.length > 1 };
+    const seeds = { sum: seedOfSum(table.seed, index), group: groupSeed };
+    // A percentile reads its bins as they are, and only widens its interval by the loss.
+    const estimate = sum.of.fn === 'histogram' ? clipped[index]! : restoredSum(scaled, seeds);
+    const population = group.bounded[group.leaders.indexOf(index)]?.population;
+    restored.set(index, {
+      ...estimate,
+      losses,
+      bias: cellBias(released, losses, loads),
+      mayHideOutliers: mayHideOutliers(sum, losses, population),
+    });
+  }
+  return restored;
+};
+
+/** Carries the losses of the plain sums over to a sum that the plan centred. */
+const centredWithLoss = (
+  { answer, seed, plain, clipped }: ClippedTable,
+  restored: readonly TrueSum[],
+  index: number,
+): TrueSum => {
+  const { sum, range } = plain[index]!;
+  // If x lacks L1 and x² lacks L2, then x - c lacks L1, and (x - c)² lacks L2 - 2c L1.
+  const valuesIndex = sum.squaresOf ?? index;
+  const crossTerm = valuesIndex === index ? 0 : 2 * centringOf(range!).middle;
+  const centred = noisedSum(answer.sums[index]!, seedOfSum(seed, index));
+  return combined((read) => {
+    const lossOf = (at: number): number => read(restored[at]!) - read(clipped[at]!);
+    return read(centred) + lossOf(index) - crossTerm * lossOf(valuesIndex);
+  });
+};
+
 const unweightedBias =
   (biasAt: (cell: number) => Bias, weights: CellWeights) =>
   (cell: number): Bias => {
     const { likely, most, openSides } = biasAt(cell);
     return { likely: likely / weightAt(weights, cell), most: most / weightAt(weights, cell), openSides };
   };
+
+const dividedByWeights = (sum: EstimatedSum, weights: CellWeights): EstimatedSum => {
+  const { noised } = sum;
+  const values = noised.values.map((value, cell) => (value === null ? null : value / weightAt(weights, cell)));
+  const divided = combined((read, cell) => read(sum) / weightAt(weights, cell));
+  const bias = sum.bias && unweightedBias(sum.bias, weights);
+  return { ...sum, ...divided, bias, weights, noised: { ...noised, values } };
+};
 
 /**
  * `seed` differs between the aggregates of a statement, so that their draws are independent.
@@ -81,70 +202,31 @@ export const trueSumsOf = (
   seed: number,
   lossSeed?: (indices: readonly number[]) => number | undefined,
 ): EstimatedSum[] => {
-  const seedOf = (index: number): number => seed * 1000 + index + 1;
   const plain = answer.sums.map((_, index) => plainSum(aggregate, answer, index));
-  const clipped = plain.map(({ released }, index) => noisedSum(released, seedOf(index)));
-  const restored: Omit<EstimatedSum, 'noised'>[] = [...clipped];
-  const groups = answer.staysClipped ? [] : clippedGroups(aggregate, answer, plain);
-  // A count that also holds the people of an unknown group would say nothing about the others.
-  const scaledDown = groups.every(({ isKnown }) => isKnown) ? answer.scaledDown : answer.scaledDownUnderFound;
-  // Add back the loss of each group. Its leaders have bounds of their own, and its other members
-  // follow a count.
-  for (const { members, leaders, bounded, isKnown } of groups) {
-    const unrelated = groups.flatMap((other) => (other.members !== members && other.isKnown ? other.bounded : []));
-    const byLeader = isKnown ? lossesOf(bounded, scaledDown, unrelated) : undefined;
+  const clipped = plain.map(({ released }, index) => noisedSum(released, seedOfSum(seed, index)));
+  const table = { aggregate, answer, seed, plain, clipped };
+
+  const restored: RestoredSum[] = [...clipped];
+  const groups = answer.staysClipped ? [] : clippedGroups(table);
+  for (const group of groups) {
+    const byLeader = leaderLosses(table, group, groups);
     if (!byLeader) {
-      const unknown = leaders.some((index) => aggregate.sums[index]!.isGuessed) ? 'guessed' : 'noHistogram';
-      for (const index of members) restored[index] = { ...clipped[index]!, noEstimate: isKnown ? 'outgrown' : unknown };
+      const noEstimate = whyNoEstimate(aggregate, group);
+      for (const index of group.members) restored[index] = { ...clipped[index]!, noEstimate };
       continue;
     }
+    const firstLeader = group.leaders[0]!;
     // Values and their squares lose the same people.
-    const group = lossSeed?.(leaders) ?? seedOf(plain[leaders[0]!]!.sum.squaresOf ?? leaders[0]!);
-    const hasTotal = aggregate.block.measures.some((one) => isAdditive(one) && members.includes(one.sums[0]!));
-    const spread =
-      aggregate.allowsForSpread && hasTotal && hasPeriods(aggregate)
-        ? widerSpreadOf(plain[leaders[0]!]!.released, byLeader[0]!)
-        : 1;
-    const withLosses = members.map((index) => {
-      const own = plain[index]!;
-      const leader = leaders.includes(index) ? index : own.sum.perRow!.count;
-      const ofLeader = withWiderSpread(byLeader[leaders.indexOf(leader)]!, spread);
-      const losses = leader === index ? ofLeader : lossesWithRows(ofLeader, plain[leader]!, own);
-      return { ...own, index, losses };
-    });
-    const loads = cellLoadsOf(withLosses, aggregate, answer);
-    for (const { index, losses, ...own } of withLosses) {
-      const scaled = { noised: own.released, people: answer.sums[0]!, losses, isShared: members.length > 1 };
-      restored[index] = {
-        // A percentile reads its bins as they are, and only widens its interval by the loss.
-        ...(own.sum.of.fn === 'histogram' ? clipped[index]! : restoredSum(scaled, { sum: seedOf(index), group })),
-        losses,
-        bias: cellBias(own.released, losses, loads),
-        mayHideOutliers: mayHideOutliers(own.sum, losses, bounded[leaders.indexOf(index)]?.population),
-      };
-    }
+    const groupSeed = lossSeed?.(group.leaders) ?? seedOfSum(seed, plain[firstLeader]!.sum.squaresOf ?? firstLeader);
+    for (const [index, sum] of restoreGroup(table, group, byLeader, groupSeed)) restored[index] = sum;
   }
+
   // Return from the plain sums to the plan's: restore the centring, or divide by the weights.
   return answer.sums.map((noised, index) => {
     const sum = { ...restored[index]!, noised, plain: plain[index]! };
-    const { range } = sum.plain;
-    if (range) {
-      // If x lacks L1 and x² lacks L2, then x - c lacks L1, and (x - c)² lacks L2 - 2c L1.
-      const ofValues = sum.plain.sum.squaresOf ?? index;
-      const crossTerm = ofValues === index ? 0 : 2 * centringOf(range).middle;
-      const centred = noisedSum(noised, seedOf(index));
-      const withLoss = combined((read) => {
-        const lossOf = (at: number): number => read(restored[at]!) - read(clipped[at]!);
-        return read(centred) + lossOf(index) - crossTerm * lossOf(ofValues);
-      });
-      return { ...sum, ...withLoss };
-    }
-    const weights = answer.weights?.[index];
-    if (!weights) return sum;
+    if (sum.plain.range) return { ...sum, ...centredWithLoss(table, restored, index) };
     // The bound and the loss are those of the weighted cells, so the weights go last.
-    const values = noised.values.map((value, cell) => (value === null ? null : value / weightAt(weights, cell)));
-    const divided = combined((read, cell) => read(sum) / weightAt(weights, cell));
-    const bias = sum.bias && unweightedBias(sum.bias, weights);
-    return { ...sum, ...divided, bias, weights, noised: { ...noised, values } };
+    const weights = answer.weights?.[index];
+    return weights ? dividedByWeights(sum, weights) : sum;
   });
 };

@@ -20,7 +20,11 @@ export interface Clauses {
 
 const RANKS = /^(rank|dense_rank|row_number|percent_rank|cume_dist|ntile)$/;
 const SUMMARIES = /^(avg|min|max|mode|corr|(stddev|var|covar|regr|percentile)\w*)$/;
-const KEEP_SIGN = /^(sum|count|avg|min|max|round|abs|floor|ceil|trunc|sqrt|lag|lead)$/;
+const SIGN_KEEPING_FUNCTIONS = /^(sum|count|avg|min|max|round|abs|floor|ceil|trunc|sqrt|lag|lead)$/;
+const SIGN_KEEPING_OPERATORS = /^[+*/<=>]+$/;
+
+/** The table of cells has its measures in the columns value0, value1 and so on. */
+const isMeasure = (name: string): boolean => /^value\d+$/.test(name);
 
 const calls = (tree: unknown, names: RegExp): boolean =>
   findAll('FuncCall', tree).some((call) => names.test(functionName(call)));
@@ -28,12 +32,13 @@ const calls = (tree: unknown, names: RegExp): boolean =>
 const reads = (tree: unknown, test: Test<string>): boolean =>
   findAll('ColumnRef', tree).some(({ fields }) => test(lastName(fields)));
 
-const changesSign: Test<unknown> = (tree) =>
-  findAll('A_Expr', tree).some(({ name }) => !/^[+*/<=>]+$/.test(lastName(name))) ||
-  findAll('A_Const', tree).some(({ ival, fval, sval }) =>
-    String(ival?.ival ?? fval?.fval ?? sval?.sval).includes('-'),
-  ) ||
-  findAll('FuncCall', tree).some((call) => !KEEP_SIGN.test(functionName(call)));
+const hasNegativeConstant = (tree: unknown): boolean =>
+  findAll('A_Const', tree).some(({ ival, fval, sval }) => String(ival?.ival ?? fval?.fval ?? sval?.sval).includes('-'));
+
+const mayTurnNegative = (tree: unknown): boolean =>
+  findAll('A_Expr', tree).some(({ name }) => !SIGN_KEEPING_OPERATORS.test(lastName(name))) ||
+  hasNegativeConstant(tree) ||
+  findAll('FuncCall', tree).some((call) => !SIGN_KEEPING_FUNCTIONS.test(functionName(call)));
 
 /** Lists of aliases and UNION name columns by their place, so that no name tells its source. */
 const renamesColumns = (tree: unknown): boolean =>
@@ -45,16 +50,17 @@ const computedBy = (tree: unknown, test: Test<unknown>, known: ReadonlySet<strin
   const isKnown = (name: string): boolean => known.has(name);
   const targets = findAll('ResTarget', tree).filter(({ val }) => test(val) || reads(val, isKnown));
   const names = new Set(targets.map(outputName));
+  // Repeat until no further column is found.
   if (names.size > known.size) return computedBy(tree, test, names);
-  return names.size > 0 && renamesColumns(tree) ? () => true : isKnown;
+  const mayBeAnyColumn = names.size > 0 && renamesColumns(tree);
+  return mayBeAnyColumn ? () => true : isKnown;
 };
 
-export const clausesOf = (sql: string, postgres: Postgres): Clauses => {
-  const tree = postgres.parse(sql);
-  const isRank = computedBy(tree, (node) => calls(node, RANKS));
+const isTopList = (tree: unknown, isRank: Test<string>): boolean => {
   // The two sides of a UNION are not wrapped as nodes.
   const selects = findAll('SelectStmt', tree).flatMap((select) => [select, select.larg ?? {}, select.rarg ?? {}]);
   const isCut = selects.some(({ sortClause, limitCount, limitOffset, distinctClause = [] }) => {
+    // A plain DISTINCT is a list with one empty node.
     const isDistinctOn = distinctClause.some((node) => Object.keys(node).length > 0);
     return sortClause && (limitCount ?? limitOffset ?? isDistinctOn);
   });
@@ -62,14 +68,19 @@ export const clausesOf = (sql: string, postgres: Postgres): Clauses => {
     selects.map(({ whereClause }) => whereClause),
     findAll('JoinExpr', tree).map(({ quals }) => quals),
   ];
-  const isMeasure = (name: string): boolean => /^value\d+$/.test(name);
+  return isCut || reads(conditions, isRank) || calls(conditions, /^(min|max)$/);
+};
+
+export const clausesOf = (sql: string, postgres: Postgres): Clauses => {
+  const tree = postgres.parse(sql);
+  const isRank = computedBy(tree, (node) => calls(node, RANKS));
   const isNoised = computedBy(tree, (node) => reads(node, isMeasure));
   const isKeyOrConstant = (name: string): boolean => renamesColumns(tree) || !(isMeasure(name) || isNoised(name));
   return {
     isRank,
     isSummary: computedBy(tree, (node) => calls(node, SUMMARIES)),
-    changesSign: computedBy(tree, (node) => changesSign(node) || reads(node, isKeyOrConstant)),
+    changesSign: computedBy(tree, (node) => mayTurnNegative(node) || reads(node, isKeyOrConstant)),
     addsCells: calls(tree, /^(sum|avg)$/),
-    isTopList: isCut || reads(conditions, isRank) || calls(conditions, /^(min|max)$/),
+    isTopList: isTopList(tree, isRank),
   };
 };

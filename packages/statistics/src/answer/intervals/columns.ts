@@ -8,7 +8,7 @@ import { OPEN_PERCENTILE } from '../../tuning.ts';
 import { cellNumber } from '../estimate/cells.ts';
 import { clamp, isMostlyNoise, UNBOUNDED, type Interval } from '../../numbers/gaussian.ts';
 import type { PrintableColumn, PrintableMeasure } from '../printable.ts';
-import { rangeOf } from '../estimate/statistics.ts';
+import { rangeOf, type NoisedValue } from '../estimate/statistics.ts';
 import type { Bias } from '../sums.ts';
 import { BOTH_SIDES } from './bias.ts';
 import { isBiased, outweighs } from './marks.ts';
@@ -34,16 +34,15 @@ export interface ShownValue {
   readonly isWithheld?: boolean | undefined;
 }
 
+/** Keeps a number and its interval's `ends` in the possible range, and opens the biased sides. */
 const shownValue = (text: string, ends: Interval, range: Interval, openSides: readonly number[]): ShownValue => {
   const { value, ...unbiased } = nearestPossible(Number(text), ends, range);
   const { low, high } = nearestPossible(value, widened(unbiased, openSides), range);
-  const interval = { low, high, ...(openSides.length > 0 && { unbiased }) };
+  const interval: ShownInterval = openSides.length > 0 ? { low, high, unbiased } : { low, high };
+  const shown = { text: value === Number(text) ? text : String(value), interval };
   const mostlyNoise = isMostlyNoise(ends) || isMostlyNoise(unbiased);
-  return {
-    text: value === Number(text) ? text : String(value),
-    interval,
-    ...(mostlyNoise !== isMostlyNoise(interval) && { mostlyNoise }),
-  };
+  const intervalMisleads = mostlyNoise !== isMostlyNoise(interval);
+  return intervalMisleads ? { ...shown, mostlyNoise } : shown;
 };
 
 /** Marks the number, and widens its interval by the biases. Without any, it stays as it is. */
@@ -75,56 +74,79 @@ const spanOf = (intervals: readonly Interval[]): Interval => ({
   high: Math.max(...intervals.map(({ high }) => high)),
 });
 
+type MeasureInCell = NoisedValue & { readonly measure: PrintableMeasure };
+
+/** Shows a number that may come from any of `matches`, with an interval that spans them all. */
+const valueOfMatches = (text: string, matches: readonly MeasureInCell[]): ShownValue => {
+  const { measure } = matches[0]!;
+  const { low, high } = spanOf(matches.map(({ interval }) => interval()));
+  const range = spanOf(matches.map((one) => one.range ?? rangeOf(measure)));
+  const ends = measure.whole ? { low: Math.floor(low), high: Math.ceil(high) } : { low, high };
+  const openSides = matches.flatMap((one) => one.openSides ?? []);
+  const shown = shownValue(text, widened(ends, farSides(measure, Number(text), ends)), range, openSides);
+  const biases = matches.filter(isBiased).map(({ bias }) => bias!);
+  return markedFor(biases, shown, range);
+};
+
 /** Finds a shown number among the cells. Cells with the same number share the widest interval. */
 export const measureValues = ({ cells }: Evaluation, { measures }: PrintableColumn): ((text: string) => ShownValue) => {
-  const candidates = measures.flatMap(({ block, measure }) =>
-    cells
-      .get(block)!
-      .flatMap(({ values }) => (values ? [{ measure, ...values[block.measures.indexOf(measure)]! }] : [])),
-  );
+  const candidates = measures.flatMap(({ block, measure }): MeasureInCell[] => {
+    const index = block.measures.indexOf(measure);
+    return cells.get(block)!.flatMap(({ values }) => (values ? [{ measure, ...values[index]! }] : []));
+  });
   const byNumber = Map.groupBy(candidates, ({ measure, value }) => cellNumber(measure, value));
   return remembered((text) => {
     const matches = byNumber.get(Number(text));
-    if (!matches) return { text, interval: UNBOUNDED };
-    const { measure } = matches[0]!;
-    const { low, high } = spanOf(matches.map(({ interval }) => interval()));
-    const range = spanOf(matches.map((one) => one.range ?? rangeOf(measure)));
-    const ends = measure.whole ? { low: Math.floor(low), high: Math.ceil(high) } : { low, high };
-    const openSides = matches.flatMap((one) => one.openSides ?? []);
-    const shown = shownValue(text, widened(ends, farSides(measure, Number(text), ends)), range, openSides);
-    const biases = matches.filter(isBiased).map(({ bias }) => bias!);
-    return markedFor(biases, shown, range);
+    return matches ? valueOfMatches(text, matches) : { text, interval: UNBOUNDED };
   });
 };
+
+/**
+ * Whether the column is a mean, an extreme or a spread of cells, most of which are suppressed. The
+ * cells that survive suppression are the largest, or had the most luck.
+ */
+const summarisesFewCells = ({ cells, clauses }: Evaluation, { name, measures }: PrintableColumn): boolean => {
+  const read = measures.flatMap(({ block }) => cells.get(block)!);
+  return clauses.isSummary(name) && read.filter(({ values }) => values).length < read.length / 2;
+};
+
+const isNeverNegative = ({ clauses }: Evaluation, { name, measures }: PrintableColumn): boolean =>
+  !clauses.changesSign(name) && measures.every(({ measure }) => rangeOf(measure).low >= 0);
+
+type Lookup<Value> = (row: number, column: number) => Value;
+
+/** Runs a probe of the post-processing when its first value is looked up, and only once. */
+const lazily = <Value>(probe: (evaluation: Evaluation) => Lookup<Value>, evaluation: Evaluation): Lookup<Value> => {
+  const lookup = once(() => probe(evaluation));
+  return (row, column) => lookup()(row, column);
+};
+
+type ColumnReader = (text: string, row: number) => ShownValue;
 
 /**
  * Returns a function that, for a computed column, gives each of its values an interval. All
  * computed columns of a statement share the runs of its post-processing.
  */
-export const computedValues = (evaluation: Evaluation) => {
-  const { statement, columns, cells, clauses } = evaluation;
-  const draws = once(() => simulate(evaluation));
-  const factors = once(() => correlationFactors(evaluation));
-  const bySuppression = once(() => shiftsBySuppression(evaluation));
-  const byRivals = once(() => shiftsByRivals(evaluation));
-  const byBias = once(() => shiftsByBias(evaluation));
-  const biases = once(() => computedBiases(evaluation));
+export const computedValues = (evaluation: Evaluation): ((column: number, mayBeBiased: boolean) => ColumnReader) => {
+  const { statement, columns, cells } = evaluation;
+  const drawsAt = lazily(simulate, evaluation);
+  const correlationFactorAt = lazily(correlationFactors, evaluation);
+  const suppressionShiftsAt = lazily(shiftsBySuppression, evaluation);
+  const rivalShiftsAt = lazily(shiftsByRivals, evaluation);
+  const openSidesAt = lazily(shiftsByBias, evaluation);
+  const biasAt = lazily(computedBiases, evaluation);
   const widening = wideningFor(statement, [...cells.values()].flat().length);
-  return (column: number, mayBeBiased: boolean) => {
-    const { name, measures } = columns[column]!;
-    const isStrict = statement.allowsForSelection === true;
-    const read = measures.flatMap(({ block }) => cells.get(block)!);
-    // The cells that survive suppression are the largest, or had the most luck.
-    const summarisesFew = clauses.isSummary(name) && read.filter(({ values }) => values).length < read.length / 2;
-    const keepsSign = !clauses.changesSign(name) && measures.every(({ measure }) => rangeOf(measure).low >= 0);
-    return (text: string, row: number): ShownValue => {
-      if (isStrict && summarisesFew && byRivals()(row, column).some(Boolean)) return { text: null, isWithheld: true };
-      const ofNoise = intervalAround(Number(text), draws()(row, column), widening * factors()(row, column));
-      const ends = widened(ofNoise, bySuppression()(row, column).filter(Number.isFinite));
-      const openSides = mayBeBiased ? byBias()(row, column) : [];
-      const range = isStrict && keepsSign ? NOT_NEGATIVE : UNBOUNDED;
+  const isStrict = statement.allowsForSelection === true;
+  return (column, mayBeBiased) => {
+    const mayWithhold = isStrict && summarisesFewCells(evaluation, columns[column]!);
+    const range = isStrict && isNeverNegative(evaluation, columns[column]!) ? NOT_NEGATIVE : UNBOUNDED;
+    return (text, row) => {
+      if (mayWithhold && rivalShiftsAt(row, column).some(Boolean)) return { text: null, isWithheld: true };
+      const ofNoise = intervalAround(Number(text), drawsAt(row, column), widening * correlationFactorAt(row, column));
+      const ends = widened(ofNoise, suppressionShiftsAt(row, column).filter(Number.isFinite));
+      const openSides = mayBeBiased ? openSidesAt(row, column) : [];
       const shown = shownValue(text, ends, range, openSides);
-      const bias = biases()(row, column);
+      const bias = biasAt(row, column);
       const isMarked = bias !== undefined && (bias.inheritsMark || outweighs(bias, Number(text), ends));
       return isMarked ? markedFor([bias], shown, range) : shown;
     };

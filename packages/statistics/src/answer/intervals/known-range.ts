@@ -1,4 +1,7 @@
-/** The values that the statement, the declarations and a cell's count of people leave a measure. */
+/**
+ * Finds the values that a measure can have in one cell, from the statement, the declarations and
+ * the cell's count of people. At most 100 people with at most 5 rows each have at most 500 rows.
+ */
 import type { PrintableMeasure } from '../printable.ts';
 import { isClipped } from '../clipping/report.ts';
 import { isAdditive, rangeOf } from '../estimate/statistics.ts';
@@ -8,7 +11,7 @@ import type { EstimatedAggregate } from '../sums.ts';
 /** Two intervals of 95 % hold together less often, so one of noise alone is cut further out. */
 const SURE_DEVIATIONS = 3;
 
-/** A bound by hand may lie above the row limit, and people then count for that much. */
+/** The most that one person adds to a sum. A bound by hand counts even above the row limit. */
 const largestNorm = ({ aggregate, answer }: EstimatedAggregate, index: number): number => {
   const { maxNorm, limit = Infinity } = aggregate.sums[index]!;
   return Math.min(maxNorm, Math.max(limit, answer.bounds?.[index] ?? Infinity));
@@ -18,31 +21,29 @@ const largestNorm = ({ aggregate, answer }: EstimatedAggregate, index: number): 
 const mostPeople = (estimated: EstimatedAggregate, cell: number, deviations: number): number => {
   const { aggregate, answer, sums } = estimated;
   const isDerived = sums[0]!.noised !== answer.sums[0];
-  if (
-    !answer.bounds ||
-    isDerived ||
-    aggregate.factors[0] !== undefined ||
-    answer.hasCappedPeople ||
-    isClipped(estimated)
-  )
-    return Infinity;
+  const isClippedWithOtherSums = aggregate.factors[0] !== undefined;
+  if (!answer.bounds || isDerived || isClippedWithOtherSums) return Infinity;
+  if (answer.hasCappedPeople || isClipped(estimated)) return Infinity;
   const { values, deviation } = answer.sums[0]!;
   // A person in many cells counts for less than one in each.
   return (values[cell]! + deviations * deviation) * Math.max(1, largestNorm(estimated, 0) / answer.bounds[0]!);
 };
 
+/** An upper limit of the measure's absolute value, before its divisor. */
 const largestSize = (estimated: EstimatedAggregate, measure: PrintableMeasure, cell: number): number => {
-  const {
-    statistic,
-    sums: [first = 0, second = 0],
-    ranges,
-  } = measure;
-  if (statistic.kind === 'mean' || statistic.kind === 'sampleMean')
-    return ranges ? Infinity : largestNorm(estimated, second);
+  const { kind } = measure.statistic;
+  if (kind === 'mean' || kind === 'sampleMean') {
+    // A mean reads a count, and then the sum of its values. `rangeOf` has its declared range.
+    const valuesIndex = measure.sums[1] ?? 0;
+    return measure.ranges ? Infinity : largestNorm(estimated, valuesIndex);
+  }
   if (!isAdditive(measure)) return Infinity;
-  const { losses, noEstimate } = estimated.sums[first]!;
-  const people = mostPeople(estimated, cell, (losses ?? noEstimate) ? Z95 : SURE_DEVIATIONS);
-  return people * (estimated.aggregate.sums[first]!.of.fn === 'people' ? 1 : largestNorm(estimated, first));
+  const index = measure.sums[0] ?? 0;
+  const { losses, noEstimate } = estimated.sums[index]!;
+  const hasOnlyNoise = !losses && !noEstimate;
+  const people = mostPeople(estimated, cell, hasOnlyNoise ? SURE_DEVIATIONS : Z95);
+  const countsPeople = estimated.aggregate.sums[index]!.of.fn === 'people';
+  return countsPeople ? people : people * largestNorm(estimated, index);
 };
 
 export const knownRange = (estimated: EstimatedAggregate, measure: PrintableMeasure, cell: number): Interval => {

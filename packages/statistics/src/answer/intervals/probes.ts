@@ -54,9 +54,9 @@ export const shiftsByRivals = (evaluation: Evaluation): Shifts =>
  * one number that may be biased, by its own size.
  */
 export const shiftsByBias = (evaluation: Evaluation): Shifts => {
-  const moves = [...evaluation.cells.values()]
-    .flatMap((own) => own.flatMap(({ values = [] }) => values))
-    .flatMap((noised) => (noised.openSides ?? []).map((side) => ({ noised, side })));
+  const moves = valuesIn(evaluation.cells).flatMap((noised) =>
+    (noised.openSides ?? []).map((side) => ({ noised, side })),
+  );
   if (moves.length > SIMULATIONS) return () => BOTH_SIDES;
   const probes = moves.map(({ noised, side }) => {
     const moved = exactly(noised.value + Math.sign(side) * (Math.abs(noised.value) + 1));
@@ -70,6 +70,9 @@ export const shiftsByBias = (evaluation: Evaluation): Shifts => {
 /** Counts are rounded, so a shift below this share of a value says nothing. */
 const ROUNDING = 0.005;
 
+const exceedsRounding = (shift: number, shownValue: number): boolean =>
+  Math.abs(shift) > ROUNDING * Math.abs(shownValue);
+
 /** The sides to which a value moves if a cell whose loss has no limit is twice as large. */
 const sidesOpenedByCells = (evaluation: Evaluation): Shifts => {
   const { cells, shown } = evaluation;
@@ -79,9 +82,18 @@ const sidesOpenedByCells = (evaluation: Evaluation): Shifts => {
   const probes = open.map((grown) => shifted(cells, (one, cell) => (cell === grown && isOpen(one) ? one.value : 0)));
   const shifts = shiftsUnder(evaluation, probes);
   return (row, column) => {
-    const moves = shifts(row, column).filter((by) => Math.abs(by) > ROUNDING * Math.abs(Number(shown[row]![column])));
+    const moves = shifts(row, column).filter((by) => exceedsRounding(by, Number(shown[row]![column])));
     return BOTH_SIDES.filter((side) => moves.some((by) => by * side > 0));
   };
+};
+
+/** Moves all numbers of the cells at once, and gives each value's shift. It is 0 if not finite. */
+const shiftIfMoved = (
+  evaluation: Evaluation,
+  moveOf: (noised: NoisedValue) => number,
+): ((row: number, column: number) => number) => {
+  const shifts = shiftsUnder(evaluation, [shifted(evaluation.cells, moveOf)]);
+  return (row, column) => shifts(row, column).find(Number.isFinite) ?? 0;
 };
 
 /**
@@ -92,17 +104,15 @@ export const computedBiases = (
 ): ((row: number, column: number) => (Bias & { readonly inheritsMark: boolean }) | undefined) => {
   const { cells, shown } = evaluation;
   if (!valuesIn(cells).some(({ bias }) => bias)) return () => undefined;
-  const probes = [
-    shifted(cells, ({ bias }) => bias?.likely ?? 0),
-    shifted(cells, ({ bias }) => bias?.most ?? 0),
-    shifted(cells, (one) => (isBiased(one) ? one.bias!.likely : 0)),
-  ].map((probe) => shiftsUnder(evaluation, [probe]));
+  const byLikelyBias = shiftIfMoved(evaluation, ({ bias }) => bias?.likely ?? 0);
+  const byGreatestBias = shiftIfMoved(evaluation, ({ bias }) => bias?.most ?? 0);
+  const byMarkedCells = shiftIfMoved(evaluation, (one) => (isBiased(one) ? one.bias!.likely : 0));
   const openSides = sidesOpenedByCells(evaluation);
   return (row, column) => {
-    const [likely = 0, most = 0, byMarked = 0] = probes.map((shifts) => shifts(row, column).find(Number.isFinite));
+    const likely = byLikelyBias(row, column);
     // The biases cancel in a total, where some cells make up for what the others lack.
-    const inheritsMark = byMarked !== 0 && Math.abs(likely) > ROUNDING * Math.abs(Number(shown[row]![column]));
-    return { likely, most, openSides: openSides(row, column), inheritsMark };
+    const inheritsMark = byMarkedCells(row, column) !== 0 && exceedsRounding(likely, Number(shown[row]![column]));
+    return { likely, most: byGreatestBias(row, column), openSides: openSides(row, column), inheritsMark };
   };
 };
 
@@ -125,5 +135,8 @@ export const correlationFactors = (evaluation: Evaluation): ((row: number, colum
       );
     return shiftsUnder(evaluation, DRAWS.map(drawn));
   });
-  return (row, column) => Math.sqrt(probed.filter((shifts) => shifts(row, column).some((by) => by !== 0)).length || 1);
+  return (row, column) => {
+    const measuresRead = probed.filter((shifts) => shifts(row, column).some((by) => by !== 0)).length;
+    return Math.sqrt(Math.max(1, measuresRead));
+  };
 };

@@ -11,7 +11,7 @@ import type { Cell } from '../estimate/cells.ts';
 import { isMostlyNoise, SIMULATIONS } from '../../numbers/gaussian.ts';
 import type { PrintableBlock, PrintableColumn, PrintableStatement } from '../printable.ts';
 import { isBiased, isOpen } from './marks.ts';
-import { rerun, shifted, valuesIn, type CellsByBlock, type Evaluation } from './simulation.ts';
+import { rerun, shifted, valuesIn, type CellsByBlock, type Evaluation, type Rerun } from './simulation.ts';
 import { exactly, type NoisedValue } from '../estimate/statistics.ts';
 
 /** Rows and columns are named by their indices. */
@@ -36,6 +36,9 @@ const mostHiddenPeople = (shown: readonly NoisedValue[]): number => {
   return fewest.value + (high - low);
 };
 
+/** An extreme value is `times` the largest that is shown, which counts as at least `leastShown`. */
+const EXTREME = { times: 100, leastShown: 100 };
+
 /**
  * Values that put a cell first or last by any measure, by a ratio or by a difference. In the second
  * half all other measures are large, so that the cell also passes a HAVING.
@@ -45,11 +48,14 @@ const extremeValues = ({ measures }: PrintableBlock, cells: readonly Cell[], isU
     const shown = cells.flatMap(({ values }) => values?.[i] ?? []);
     const countsPeople = statistic.kind === 'count' && sums[0] === 0;
     if (countsPeople && isUnscaled && shown.length > 0) return mostHiddenPeople(shown);
-    return 100 * shown.reduce((most, { value }) => Math.max(most, Math.abs(value || 0)), 100);
+    const largestShown = shown.reduce((most, { value }) => Math.max(most, Math.abs(value || 0)), EXTREME.leastShown);
+    return EXTREME.times * largestShown;
   });
-  return [large.map(() => 1), large].flatMap((others) =>
-    large.flatMap((extreme, i) => [1, -1].map((sign) => others.with(i, sign * extreme).map(exactly))),
-  );
+  const ones = large.map(() => 1);
+  const variants: number[][] = [];
+  for (const others of [ones, large])
+    for (const [i, extreme] of large.entries()) variants.push(others.with(i, extreme), others.with(i, -extreme));
+  return variants.map((values) => values.map(exactly));
 };
 
 /** If each person is in one cell, nobody is clipped, so no count of people is too low. */
@@ -57,17 +63,17 @@ const hasOneCellEach = (block: PrintableBlock, aggregates: PrintableStatement['a
   aggregates.every((one) => one.block !== block || (!one.isJoined && one.sums[0]!.maxNorm <= 1));
 
 /** Copies of the cells, each with one block's suppressed cells filled with extreme values. */
-export const withRivals = (cells: CellsByBlock, aggregates: PrintableStatement['aggregates']): CellsByBlock[] =>
-  [...cells]
-    .filter(([, own]) => own.some(({ values }) => !values))
-    .flatMap(([block, own]) =>
-      extremeValues(block, own, hasOneCellEach(block, aggregates)).map((extreme) =>
-        new Map(cells).set(
-          block,
-          own.map((cell) => ({ ...cell, values: cell.values ?? extreme })),
-        ),
-      ),
-    );
+export const withRivals = (cells: CellsByBlock, aggregates: PrintableStatement['aggregates']): CellsByBlock[] => {
+  const copies: CellsByBlock[] = [];
+  for (const [block, blockCells] of cells) {
+    if (blockCells.every(({ values }) => values)) continue;
+    for (const extreme of extremeValues(block, blockCells, hasOneCellEach(block, aggregates))) {
+      const filled = blockCells.map((cell) => ({ ...cell, values: cell.values ?? extreme }));
+      copies.push(new Map(cells).set(block, filled));
+    }
+  }
+  return copies;
+};
 
 const withoutNoisyCells = (cells: CellsByBlock, { measures }: PrintableColumn): CellsByBlock => {
   const isNoise = (block: PrintableBlock, { values }: Cell): boolean =>
@@ -100,27 +106,20 @@ const leftByBias = (evaluation: Evaluation, rows: readonly number[]): number[] =
   return run ? rows.filter((row) => !run.rows[row]) : [];
 };
 
-/** Undefined if the statement neither ranks nor cuts its rows. */
-export const rankingOf = (evaluation: Evaluation): Ranking | undefined => {
-  const { statement, columns, cells, clauses, shown } = evaluation;
-  const { isRank, isTopList } = clauses;
-  const ranks = [...columns.entries()].filter(
-    ([, { name, direct, measures }]) => isRank(name) && !direct && measures.length > 0,
-  );
-  if (ranks.length === 0 && !isTopList) return undefined;
-  const rows = [...shown.keys()];
-  const besideRivals = withRivals(cells, statement.aggregates)
-    .map((filled) => rerun({ ...evaluation, cells: filled }))
-    .filter((run) => run !== undefined);
-  const openRanks = ranks.flatMap(([column, traced]) => {
-    const clear = rerun({ ...evaluation, cells: withoutNoisyCells(cells, traced) });
-    return rows.flatMap((row): Ranking['openRanks'] => {
-      if (besideRivals.some((run) => run.rows[row]?.[column] !== shown[row]![column]))
-        return [{ row, column, reason: 'rival' }];
-      return clear?.rows[row] ? [] : [{ row, column, reason: 'noise' }];
-    });
+/** The ranks in one column that change beside a hidden rival, or whose cells are mostly noise. */
+const openRanksIn = (evaluation: Evaluation, column: number, besideRivals: readonly Rerun[]): Ranking['openRanks'] => {
+  const { columns, cells, shown } = evaluation;
+  const ofClearCells = rerun({ ...evaluation, cells: withoutNoisyCells(cells, columns[column]!) });
+  return shown.flatMap((texts, row): Ranking['openRanks'] => {
+    const hasRival = besideRivals.some((run) => run.rows[row]?.[column] !== texts[column]);
+    if (hasRival) return [{ row, column, reason: 'rival' }];
+    return ofClearCells?.rows[row] ? [] : [{ row, column, reason: 'noise' }];
   });
-  if (!isTopList) return { openRanks, uncertainRows: undefined, hasHiddenRival: false };
+};
+
+const doubtsAboutTopList = (evaluation: Evaluation, besideRivals: readonly Rerun[]): Omit<Ranking, 'openRanks'> => {
+  const { cells, shown } = evaluation;
+  const rows = [...shown.keys()];
   const isDisplaced = (row: number): boolean => besideRivals.some((run) => !run.rows[row]);
   // Dashboards add a large LIMIT to every statement. Where it cuts nothing, no draw is needed.
   const isCut = shown.length < [...cells.values()].flat().filter(({ values }) => values).length;
@@ -128,9 +127,24 @@ export const rankingOf = (evaluation: Evaluation): Ranking | undefined => {
   const byChance = new Set(leftByChance(evaluation, undecided));
   const byBias = new Set(leftByBias(evaluation, rows));
   return {
-    openRanks,
     ...(byBias.size > 0 && { hasClippedRival: true }),
     uncertainRows: rows.filter((row) => isDisplaced(row) || byChance.has(row) || byBias.has(row)),
     hasHiddenRival: rows.some(isDisplaced) || (isCut && besideRivals.some(({ hasMoreRows }) => hasMoreRows)),
   };
+};
+
+/** Undefined if the statement neither ranks nor cuts its rows. */
+export const rankingOf = (evaluation: Evaluation): Ranking | undefined => {
+  const { statement, columns, cells, clauses } = evaluation;
+  const { isRank, isTopList } = clauses;
+  const isNoisedRank = ({ name, direct, measures }: PrintableColumn): boolean =>
+    isRank(name) && !direct && measures.length > 0;
+  const rankColumns = [...columns.keys()].filter((column) => isNoisedRank(columns[column]!));
+  if (rankColumns.length === 0 && !isTopList) return undefined;
+  const besideRivals = withRivals(cells, statement.aggregates)
+    .map((filled) => rerun({ ...evaluation, cells: filled }))
+    .filter((run) => run !== undefined);
+  const openRanks = rankColumns.flatMap((column) => openRanksIn(evaluation, column, besideRivals));
+  if (!isTopList) return { openRanks, uncertainRows: undefined, hasHiddenRival: false };
+  return { openRanks, ...doubtsAboutTopList(evaluation, besideRivals) };
 };

@@ -12,6 +12,7 @@ export type CellsByBlock = ReadonlyMap<PrintableBlock, readonly Cell[]>;
 export const valuesIn = (cells: CellsByBlock): NoisedValue[] =>
   [...cells.values()].flat().flatMap(({ values = [] }) => values);
 
+/** A copy of the cells, in which each has the values that `valuesOf` gives it. */
 export const changed = (
   cells: CellsByBlock,
   valuesOf: (cell: Cell, block: PrintableBlock) => Cell['values'],
@@ -42,11 +43,18 @@ export interface Evaluation {
   readonly shown: readonly Row[];
 }
 
+export interface Rerun {
+  /** Each shown row as this run gave it. Undefined where the run lacks it. */
+  readonly rows: readonly (Row | undefined)[];
+  readonly hasMoreRows: boolean;
+}
+
 /**
- * Gives each shown row as other cells or another draw make it, or undefined where they lack it.
+ * Runs the post-processing, or else `sql`, over the evaluation's cells or over one `draw` of them.
+ * With `choosesAgain`, HAVING and ORDER BY read that draw too.
  * Other numbers can make the statement fail, as by a negative root. It then gives undefined.
  */
-export const rerun = (evaluation: Evaluation, draw?: number, choosesAgain = false, sql?: string) => {
+export const rerun = (evaluation: Evaluation, draw?: number, choosesAgain = false, sql?: string): Rerun | undefined => {
   const { statement, columns, cells, postgres, shown } = evaluation;
   try {
     const parameters = statement.blocks.map((block) => cellsJson(block, cells.get(block)!, draw, choosesAgain));
@@ -63,8 +71,10 @@ export const rerun = (evaluation: Evaluation, draw?: number, choosesAgain = fals
  * The largest of several cells is often the one with the most noise, which no draw around it shows.
  * This factor widens an interval until it holds for all cells at once, by the union bound.
  */
-export const wideningFor = ({ postProcessing }: PrintableStatement, cells: number): number =>
-  /\b(?:max|min)\s*\(/i.test(postProcessing.sql) ? Math.sqrt(1 + (2 * Math.log(Math.max(1, cells))) / Z95 ** 2) : 1;
+export const wideningFor = ({ postProcessing }: PrintableStatement, cells: number): number => {
+  const callsMaxOrMin = /\b(?:max|min)\s*\(/i.test(postProcessing.sql);
+  return callsMaxOrMin ? Math.sqrt(1 + (2 * Math.log(Math.max(1, cells))) / Z95 ** 2) : 1;
+};
 
 /**
  * Noise pushes a maximum, or a count of cells above a limit, to one side, and the draws have noise
@@ -72,26 +82,33 @@ export const wideningFor = ({ postProcessing }: PrintableStatement, cells: numbe
  * the truth as from the answer, so the interval is stretched back by that much. This is
  * simulation extrapolation (Cook and Stefanski 1994) with one step.
  */
+const extrapolatedBias = (sortedOffsets: readonly number[]): number => {
+  const above = sortedOffsets.filter((offset) => offset > 0).length;
+  const below = sortedOffsets.filter((offset) => offset < 0).length;
+  if (Math.max(above, below) <= NOTABLE.biasedDraws * SIMULATIONS) return 0;
+  const medianOffset = sortedOffsets[Math.floor(sortedOffsets.length / 2)]!;
+  return (2 + Math.SQRT2) * medianOffset;
+};
+
+/** The percentile interval of the draws, extended to hold the value, its bias and the widening. */
 export const intervalAround = (value: number, draws: readonly number[], widening = 1): Interval => {
   const { low, high } = intervalOfDraws(draws);
   const offsets = draws
     .filter(Number.isFinite)
     .map((draw) => draw - value)
     .toSorted((a, b) => a - b);
-  const isBiased = [1, -1].some(
-    (side) => offsets.filter((offset) => side * offset > 0).length > NOTABLE.biasedDraws * SIMULATIONS,
-  );
-  const stretch = isBiased ? (2 + Math.SQRT2) * offsets[Math.floor(offsets.length / 2)]! : 0;
   const isWhole = offsets.every(Number.isInteger);
   const rounded = (number: number): number => (isWhole ? Math.round(number) : number);
-  const bias = rounded(stretch);
+  const bias = rounded(extrapolatedBias(offsets));
   const margin = widening > 1 ? rounded(((widening - 1) * (high - low)) / 2) : 0;
   return { low: Math.min(value, low, low - bias) - margin, high: Math.max(value, high, high - bias) + margin };
 };
 
 /** Whether the columns without noise tell the rows apart, and not only their order. */
-export const hasNamedRows = ({ columns, shown }: Evaluation): boolean =>
-  rowNames(shown, columns).every((name) => name.startsWith('1 ')) && columns.some(({ measures }) => !measures.length);
+export const hasNamedRows = ({ columns, shown }: Evaluation): boolean => {
+  const areKeysUnique = rowNames(shown, columns).every((name) => name.startsWith('1 '));
+  return areKeysUnique && columns.some(({ measures }) => measures.length === 0);
+};
 
 /**
  * Chooses the post-processing without LIMIT, where possible. Rows that only their order tells apart
@@ -104,18 +121,20 @@ export const textToRerun = (evaluation: Evaluation): PrintableStatement['postPro
 export const simulate = (evaluation: Evaluation): ((row: number, column: number) => number[]) => {
   const { statement, shown } = evaluation;
   const { sql, positiveSql } = textToRerun(evaluation);
-  const run = (text: string, draw?: number) =>
+  const run = (text: string, draw?: number): Rerun['rows'] =>
     rerun(evaluation, draw, statement.aggregatesChosenRows, text)?.rows ?? [];
-  const runAll = (text: string) => Array.from({ length: SIMULATIONS }, (_, draw) => run(text, draw));
+  const runAll = (text: string): Rerun['rows'][] => Array.from({ length: SIMULATIONS }, (_, draw) => run(text, draw));
   // A ratio has no bound where its divisor may pass through zero, so a draw in which a divisor has
-  // another sign than in the answer has no value.
-  const positive = runAll(positiveSql ?? sql);
-  const asAnswered = positiveSql === undefined ? shown : run(positiveSql);
-  let signed: (Row | undefined)[][] | undefined;
+  // another sign than in the answer has no value. `positiveSql` only divides by positive numbers.
+  const positiveRuns = runAll(positiveSql ?? sql);
+  const positiveAnswer = positiveSql === undefined ? shown : run(positiveSql);
+  let signedRuns: Rerun['rows'][] | undefined;
   return (row, column) => {
-    const valueIn = (rows: readonly (Row | undefined)[]): number => Number(rows[row]?.[column] ?? Number.NaN);
-    if (valueIn(asAnswered) === valueIn(shown)) return positive.map(valueIn);
-    signed ??= runAll(sql);
-    return signed.map(valueIn).map((value, i) => (value === valueIn(positive[i]!) ? Number.NaN : value));
+    const valueIn = (rows: Rerun['rows']): number => Number(rows[row]?.[column] ?? Number.NaN);
+    const hasPositiveDivisors = valueIn(positiveAnswer) === valueIn(shown);
+    if (hasPositiveDivisors) return positiveRuns.map(valueIn);
+    // The answer has a negative divisor, so the draws with only positive ones are dropped.
+    signedRuns ??= runAll(sql);
+    return signedRuns.map(valueIn).map((value, draw) => (value === valueIn(positiveRuns[draw]!) ? Number.NaN : value));
   };
 };

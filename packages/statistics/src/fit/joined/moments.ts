@@ -1,4 +1,10 @@
-/** Writes the join that adds up a lookalike model's moments, and reads its answer. */
+/**
+ * Writes the join that adds up a lookalike model's moments, and reads its answer. The answer has a
+ * row for label 1 and one for label 0. With two numbers as terms, its columns are:
+ *
+ *   label, people, x0, x1    the count and the sums of that label's people
+ *   x0_x0, x0_x1, x1_x1      the sums of products over all people, the same in both rows
+ */
 import { quoteIdentifier, quoteLiteral } from '@scs/protocol/core';
 import { MAX_SUMS } from '@scs/protocol/sql';
 import type { LookalikeDesign, ModelTerm, PresentedStatement } from '@scs/planner/formats';
@@ -22,28 +28,36 @@ const termSql = (term: ModelTerm): string =>
     ? `${quoteIdentifier(term.column)} - ${term.range[0]}`
     : `CASE WHEN ${quoteIdentifier(term.column)} = ${quoteLiteral(term.value)} THEN 1 ELSE 0 END`;
 
-const textAroundRows = ({ label, terms }: LookalikeDesign): { readonly before: string; readonly after: string } => {
-  const columns = new Set([label, ...terms.map(({ column }) => column)]);
+/** One subquery for the sums by label, and as few as can hold the sums of products. */
+const aggregateSubqueries = (terms: readonly ModelTerm[]): string[] => {
+  const termSums = terms.map((_, i) => `sum(x${i}) AS x${i}`);
+  const subqueries = [`(SELECT label, count(*) AS people, ${termSums.join(', ')} FROM term GROUP BY 1) sums`];
   const products = terms.flatMap((a, i) =>
     terms.flatMap((b, j) => (j < i || isKnownProduct(a, b) ? [] : `sum(x${i} * x${j}) AS x${i}_x${j}`)),
   );
-  const count = Math.ceil(products.length / PRODUCTS_EACH);
-  const parts = Array.from({ length: count }, (_, part) => products.filter((__, i) => i % count === part));
-  const sources = [
-    `(SELECT label, count(*) AS people, ${terms.map((_, i) => `sum(x${i}) AS x${i}`).join(', ')} FROM term GROUP BY 1) sums`,
-    ...parts.map((sums, part) => `(SELECT ${sums.join(', ')} FROM term) products${part}`),
-  ];
+  const parts = Math.ceil(products.length / PRODUCTS_EACH);
+  for (let part = 0; part < parts; part++) {
+    const sums = products.filter((_, i) => i % parts === part);
+    subqueries.push(`(SELECT ${sums.join(', ')} FROM term) products${part}`);
+  }
+  return subqueries;
+};
+
+const textAroundRows = ({ label, terms }: LookalikeDesign): { readonly before: string; readonly after: string } => {
+  const columns = new Set([label, ...terms.map(({ column }) => column)]);
+  const termColumns = terms.map((term, i) => `${termSql(term)} AS x${i}`);
+  const notNull = [...columns].map((name) => `${quoteIdentifier(name)} IS NOT NULL`);
   const before = `-- The sums for a lookalike model
 WITH term AS (
   SELECT CASE WHEN ${quoteIdentifier(label)}::int = 1 THEN 1 ELSE 0 END AS label,
-    ${terms.map((term, i) => `${termSql(term)} AS x${i}`).join(',\n    ')}
+    ${termColumns.join(',\n    ')}
   FROM (
 `;
   const after = `
   ) person
-  WHERE ${[...columns].map((name) => `${quoteIdentifier(name)} IS NOT NULL`).join(' AND ')}
+  WHERE ${notNull.join(' AND ')}
 )
-SELECT * FROM ${sources.join(',\n  ')}`;
+SELECT * FROM ${aggregateSubqueries(terms).join(',\n  ')}`;
   return { before, after };
 };
 
@@ -91,7 +105,8 @@ export const momentsIn = (
   const widths = terms.map((term) => extentOf(term).width);
   const numberAt = (label: string, name: string, unit = 1): Noised => {
     const row = rows.find(([first]) => first?.text === label);
-    const { value, deviation } = read(row?.[columns.findIndex((column) => column.name === name)] ?? { text: null });
+    const index = columns.findIndex((column) => column.name === name);
+    const { value, deviation } = read(row?.[index] ?? { text: null });
     return { value: value / unit, deviation: deviation / unit };
   };
   const groupWith = (label: string): GroupMoments => ({

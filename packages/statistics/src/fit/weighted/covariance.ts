@@ -61,6 +61,7 @@ const TOLERANCE = { category: 0.4, number: 1, rootMeanSquare: 0.6, deviations: 7
  */
 const SEPARATION = 2;
 
+/** Whether a coefficient has not converged. `indicatorStep` is 0 unless its term is a category. */
 const isMoving = (start: number, change: number, noiseStdDev: number, indicatorStep: number): boolean => {
   const exceedsNoise = Math.abs(change) > TOLERANCE.deviations * noiseStdDev;
   if (indicatorStep === 0) return exceedsNoise && Math.abs(change) > TOLERANCE.number;
@@ -69,8 +70,15 @@ const isMoving = (start: number, change: number, noiseStdDev: number, indicatorS
   return maySeparate || (exceedsNoise && Math.abs(change) * indicatorStep > TOLERANCE.category);
 };
 
+interface RegularizedHessian extends Pick<LastStep, 'isHidden'> {
+  readonly hessian: Symmetric;
+  readonly inverse: Symmetric;
+  /** The inverse, enlarged for the Hessian's own noise. */
+  readonly bread: Symmetric;
+}
+
 /** Raises the eigenvalues that may be zero to a floor. A Cox model's trends follow the `terms`. */
-const regularized = (measured: Measured, size: number, terms: number) => {
+const regularized = (measured: Measured, size: number, terms: number): RegularizedHessian => {
   const noiseStdDev = hessianError(measured);
   const pairs = shrunkEigenpairs(measured, size);
   const floor = Math.max(SINGULAR_DEVIATIONS * noiseStdDev, SINGULAR_RATIO * pairs.at(-1)!.value);
@@ -100,22 +108,22 @@ interface StepError {
 }
 const EXACT_STEP: StepError = { dispersion: 0, vectors: [], isFar: false };
 
+/** The quadratic error of each category. Its own step can be long, although the mean is short. */
+const categoryErrors = (step: Vector, columns: readonly Vector[], indicators: Vector): Vector[] => {
+  const changes = times(columns, step);
+  return indicators.map((indicatorStep, i) => {
+    const error = QUADRATIC_ERROR * indicatorStep * changes[i]! ** 2;
+    const inThisTermOnly = changes.map((_, j) => (j === i ? error : 0));
+    return stepInBasis(columns, inThisTermOnly);
+  });
+};
+
 const stepErrorOf = (
   step: Vector,
   gradient: Measured,
   hessian: Symmetric,
-  columns: readonly Vector[],
-  indicators: Vector,
+  ofCategories: readonly Vector[],
 ): StepError => {
-  const changes = times(columns, step);
-  // A small category's own step can be long, although the mean step is short.
-  const categoryErrors = indicators.map((indicatorStep, i) => {
-    const error = QUADRATIC_ERROR * indicatorStep * changes[i]! ** 2;
-    return stepInBasis(
-      columns,
-      changes.map((_, j) => (j === i ? error : 0)),
-    );
-  });
   const squaredNoise = step.length * (USUAL_GRADIENT * gradient.noise) ** 2;
   const signalShare = Math.max(0, 1 - squaredNoise / inner(gradient.values, gradient.values));
   const totalWeight = hessian[0]![0]!;
@@ -123,10 +131,17 @@ const stepErrorOf = (
   const shortfall = step.map((part) => signalShare * Math.min(SHORTFALL * length, 1) * part);
   return {
     dispersion: (QUADRATIC_ERROR * quadraticForm(hessian, step)) ** 2 / totalWeight,
-    vectors: [...categoryErrors, shortfall],
+    vectors: [...ofCategories, shortfall],
     isFar: signalShare > 0 && length > TOLERANCE.rootMeanSquare,
   };
 };
+
+/** The product bread meat bread, plus the outer product of each of `errors` with itself. */
+const sandwichWithErrors = (bread: Symmetric, meat: Symmetric, errors: readonly Vector[]): Symmetric =>
+  bread.map((row, i) => {
+    const sandwichRow = times(bread, times(meat, row));
+    return sandwichRow.map((value, j) => value + sum(errors.map((error) => error[i]! * error[j]!)));
+  });
 
 /** Takes the last Newton step, and computes its sandwich covariance: bread, meat, bread. */
 export const lastStepOf = (training: PlanTraining, model: WeightedModel, sums: WeightedSums): LastStep => {
@@ -137,7 +152,9 @@ export const lastStepOf = (training: PlanTraining, model: WeightedModel, sums: W
   const { hessian, inverse, bread, isHidden } = regularized(measured, size, indicators.length);
   const step = times(inverse, gradient.values);
   const isLinear = training.kind === 'ols';
-  const stepError = isLinear ? EXACT_STEP : stepErrorOf(step, gradient, hessian, columns, indicators);
+  const stepError = isLinear
+    ? EXACT_STEP
+    : stepErrorOf(step, gradient, hessian, categoryErrors(step, columns, indicators));
 
   // The Hessian's noise E adds E s to the gradient, with covariance var(E) (|s|^2 I + s s') / 2.
   const hessianNoise = hessianError(measured);
@@ -149,15 +166,13 @@ export const lastStepOf = (training: PlanTraining, model: WeightedModel, sums: W
       return sampling + isotropic + alongStep + stepError.dispersion * hessian[i]![j]!;
     }),
   );
-  const covariance = bread.map((row, i) =>
-    times(bread, times(meat, row)).map((value, j) => value + sum(stepError.vectors.map((own) => own[i]! * own[j]!))),
-  );
+  const covariance = sandwichWithErrors(bread, meat, stepError.vectors);
+
   const noiseAlong = (direction: Vector): number => Math.sqrt(noiseVariance) * Math.hypot(...times(bread, direction));
   const moving = columns.map((column, i) => {
     if (isLinear) return false;
-    return (
-      stepError.isFar || isMoving(model.coefficients[i]!, inner(column, step), noiseAlong(column), indicators[i] ?? 0)
-    );
+    if (stepError.isFar) return true;
+    return isMoving(model.coefficients[i]!, inner(column, step), noiseAlong(column), indicators[i] ?? 0);
   });
   return { step, covariance, inverseHessian: inverse, noiseAlong, isHidden, moving };
 };

@@ -1,4 +1,7 @@
-/** Turns the coefficients of standardized columns into those of the user's columns. */
+/**
+ * Turns the coefficients of standardized columns into those of the user's columns. A coefficient b
+ * of (age - 50) / 10 gives age the coefficient b / 10, and adds -5 b to the intercept.
+ */
 import { basisColumns, factorsOfTerms, inner, type Vector, type WeightedModel } from '@scs/protocol/plan';
 import type { ModelTerm } from '@scs/planner/formats';
 import { sum } from '../estimates.ts';
@@ -23,38 +26,75 @@ export interface Term {
 /** The coefficient of a smaller category hardly moves the others. */
 const RARE_SHARE = 0.1;
 
+/** The fit sees a value x as (x - origin) / unit. A list of these ends with the label's. */
+interface Standardization {
+  readonly origin: number;
+  readonly unit: number;
+}
+
+const standardizationsOf = (inputs: readonly ModelTerm[], { centres, scales }: WeightedModel): Standardization[] =>
+  inputs.map(extentOf).map(({ low, width }, i) => ({ origin: low + width * centres[i]!, unit: width * scales[i]! }));
+
+/** The part of the intercept that was taken out of the label: its origin, or that as a log rate. */
+const interceptOffset = (
+  { kind, weighted }: FitOutcome['training'],
+  standardizations: readonly Standardization[],
+): number => {
+  const label = standardizations.at(-1)!;
+  if (kind === 'ols') return label.origin;
+  if (kind !== 'poisson') return 0;
+  const usualTime = weighted!.hasTime ? standardizations.at(-2)!.origin : 1;
+  return Math.log(label.origin / usualTime);
+};
+
+/**
+ * Multiplies out `labelUnit` times a `product` of standardized features. Returns the coefficient
+ * that this gives to the product of the plain features `wanted`.
+ */
+const expandedCoefficient = (
+  product: readonly number[],
+  wanted: readonly number[],
+  standardizations: readonly Standardization[],
+  labelUnit: number,
+): number => {
+  if (!wanted.every((feature) => product.includes(feature))) return 0;
+  let coefficient = labelUnit;
+  for (const feature of product) {
+    const { origin, unit } = standardizations[feature]!;
+    if (!wanted.includes(feature)) coefficient *= -origin;
+    coefficient /= unit;
+  }
+  return coefficient;
+};
+
+const isRare = (features: readonly number[], inputs: readonly ModelTerm[], { centres }: WeightedModel): boolean => {
+  let share = 1;
+  // A category's centre is the share of the people who are in it.
+  for (const i of features) if ('value' in inputs[i]!) share *= Math.min(centres[i]!, 1 - centres[i]!);
+  return share < RARE_SHARE;
+};
+
 /**
  * Returns each term's coefficient, in the units of the user's columns. A Cox model's intercept
  * belongs to its baseline hazard, and is left out.
  */
 export const termsOf = ({ columns, training }: FitOutcome, model: WeightedModel, last: LastStep): Term[] => {
   const inputs = columns.flatMap(termsOfColumn);
-  const origins = inputs.map(extentOf).map(({ low, width }, i) => low + width * model.centres[i]!);
-  const units = inputs.map(extentOf).map(({ width }, i) => width * model.scales[i]!);
-  const offsets: Partial<Record<typeof training.kind, number>> = {
-    ols: origins.at(-1)!,
-    poisson: Math.log(origins.at(-1)! / (training.weighted!.hasTime ? origins.at(-2)! : 1)),
-  };
-  const unit = training.kind === 'ols' ? units.at(-1)! : 1;
+  const standardizations = standardizationsOf(inputs, model);
+  const labelUnit = training.kind === 'ols' ? standardizations.at(-1)!.unit : 1;
   const basis = basisColumns(model.basis, last.step.length);
   const termFeatures = factorsOfTerms(training);
-  /** Multiplies out a product of (x - origin) / unit, and gives the coefficient of `own`. */
-  const expanded = (product: readonly number[], own: readonly number[]): number => {
-    if (!own.every((i) => product.includes(i))) return 0;
-    return product.reduce((factor, i) => (own.includes(i) ? factor : factor * -origins[i]!) / units[i]!, unit);
-  };
-  const minorityShare = (i: number): number =>
-    'value' in inputs[i]! ? Math.min(model.centres[i]!, 1 - model.centres[i]!) : 1;
   const terms = termFeatures.map((features, at): Term => {
-    const weights = termFeatures.map((product) => expanded(product, features));
+    // The term's coefficient is a weighted sum of the standardized ones.
+    const weights = termFeatures.map((product) => expandedCoefficient(product, features, standardizations, labelUnit));
     const direction = last.step.map((_, i) => sum(weights.map((weight, j) => weight * basis[j]![i]!)));
-    const offset = at === 0 ? (offsets[training.kind] ?? 0) : 0;
+    const offset = at === 0 ? interceptOffset(training, standardizations) : 0;
     const factors = features.map((i) => inputs[i]!);
     return {
       name: factors.map(termName).join(':') || INTERCEPT,
       factors,
       features,
-      isRare: features.reduce((share, i) => share * minorityShare(i), 1) < RARE_SHARE,
+      isRare: isRare(features, inputs, model),
       value: offset + inner(weights, model.coefficients) + inner(direction, last.step),
       direction,
       isMoving: last.moving[at]!,

@@ -1,5 +1,7 @@
 /**
  * Says how far a weighted fit departs from the plain one: by its weights, and by its limits.
+ * In a model's `centres` and `scales`, the last item is the label's. The sum `residuals` has three
+ * values: the size of the residuals within their limit, the people above it, and those below it.
  *
  * The constants are empirical. tools/bench/fits/adjusted.ts lists the models that set them, and
  * measures the coverage on others.
@@ -78,7 +80,7 @@ export const allowanceOf = (
   model: WeightedModel,
   sums: WeightedSums,
   { removed, skewed }: Weighting,
-) => {
+): ((factors: readonly ModelTerm[]) => Allowance) => {
   const most = 1 / (1 - clippedLoss(outcome, model, sums));
   const least = Math.max(1 - FLATTENING * removed.value, 1 - MAX_LOSS);
   return (factors: readonly ModelTerm[]): Allowance => ({
@@ -116,7 +118,8 @@ export const isMostlyClipped = (outcome: FitOutcome, model: WeightedModel, sums:
   return clippedLoss(outcome, model, sums) === MAX_LOSS;
 };
 
-export const weightingOf = (outcome: FitOutcome, model: WeightedModel, sums: WeightedSums) => {
+/** Measures the weight that people lost, the skewed features, and the limits that applied. */
+const measuredWeighting = (outcome: FitOutcome, model: WeightedModel, sums: WeightedSums): Weighting => {
   const { counts, residuals, tails } = sums;
   const { people } = fitSizeOf(counts!);
   const shareOf = (count: number, noise: number): Estimate => ({
@@ -128,63 +131,88 @@ export const weightingOf = (outcome: FitOutcome, model: WeightedModel, sums: Wei
   const removed = hasUnitWeights(outcome.training, model)
     ? shareOf(0, 0)
     : shareOf(sums.removed!.values[0]!, sums.removed!.noise);
-  const skewed = tails!.values.flatMap((count, i) =>
-    'range' in inputs[i]! && Math.abs(count) > SKEWED * people + 2 * tails!.noise ? inputs[i].column : [],
-  );
+  const leastSkewedTail = SKEWED * people + 2 * tails!.noise;
+  const skewed = tails!.values.flatMap((count, i) => {
+    const input = inputs[i]!;
+    return 'range' in input && Math.abs(count) > leastSkewedTail ? input.column : [];
+  });
   const clipping = residuals && {
     limit: limitOf(outcome, model) * extentOf(label).width,
     clipped: clipsNobody(outcome, model)
       ? shareOf(0, 0)
       : shareOf(residuals.values[1]! + residuals.values[2]!, Math.SQRT2 * residuals.noise),
   };
-  const weighting: Weighting = {
+  return {
     removed,
     skewed,
     ...(clipping && { residuals: clipping }),
     ...(model.exposureLimit < 1 && { longestExposure: model.exposureLimit * extentOf(inputs.at(-2)!).width }),
   };
+};
+
+const isLabelConstant = (outcome: FitOutcome, model: WeightedModel, sums: WeightedSums): boolean => {
+  const residuals = sums.residuals!;
+  // Nearly all residuals of a sparse label are tiny beside its limit.
+  const leastResiduals = isSparse(outcome, sums) ? 0 : CLEAR_DEVIATIONS * residuals.noise;
+  return residuals.values[0]! <= leastResiduals || model.scales.at(-1)! < LEAST_SPREAD;
+};
+
+const skewedFeatureNote = (skewed: readonly string[]): Note =>
+  noteOf(
+    'skewed-feature',
+    `Skewed: ${skewed.join(', ')}. Far values get less weight, so such a slope is that among usual values. It can differ from a plain fit's, and so can the terms that it confounds. A logarithm or bands would be safer.`,
+    { terms: skewed },
+  );
+
+const longTailNote = (label: string, limit: number, { training }: FitOutcome): Note => {
+  const isLinear = training.kind === 'ols';
+  const alternative = isLinear ? 'fit poisson, or a logarithm of the label,' : 'A larger budget';
+  return advisingNote(
+    'long-tailed-label',
+    {
+      fault: `${label} has a long tail, and residuals were clipped at ${formatRoughly(limit)}. The intervals are for the clipped label, and effects on its mean can lie outside them.`,
+      remedies: `${alternative} would be safer.`,
+      remedy: isLinear ? 'Fit its logarithm.' : MORE_BUDGET,
+    },
+    { columns: [label] },
+  );
+};
+
+const manyClippedNote = (label: string): Note => ({
+  ...noteOf(
+    'many-residuals-clipped',
+    `Many residuals of ${label} were clipped. Give more --rounds, or fit its logarithm.`,
+    { columns: [label] },
+  ),
+  inStudy: `Many residuals of ${label} were clipped. Raise the field rounds, or fit its logarithm.`,
+});
+
+const constantLabelNote = (label: string): Note =>
+  noteOf(
+    'constant-label',
+    `${label} varies no more than the noise does, or the features determine it. Check the columns, or raise the budget.`,
+    { columns: [label] },
+  );
+
+/** The fit's weighting, with the notes that it calls for. Only a problem makes a fit untrusted. */
+export const weightingOf = (
+  outcome: FitOutcome,
+  model: WeightedModel,
+  sums: WeightedSums,
+): { weighting: Weighting; cautions: Note[]; problems: Note[] } => {
+  const weighting = measuredWeighting(outcome, model, sums);
+  const { removed, skewed, residuals: clipping } = weighting;
+  const { people } = fitSizeOf(sums.counts!);
   const cautions: Note[] = [];
   const problems: Note[] = [];
   // A few far people can carry a plain slope, however many others there are.
-  if (skewed.length > 0 && removed.high * people > 1)
-    cautions.push(
-      noteOf(
-        'skewed-feature',
-        `Skewed: ${skewed.join(', ')}. Far values get less weight, so such a slope is that among usual values. It can differ from a plain fit's, and so can the terms that it confounds. A logarithm or bands would be safer.`,
-        { terms: skewed },
-      ),
-    );
-  if (!residuals || !clipping) return { weighting, cautions, problems };
-  if (mayClip(outcome, model, sums) && hasLongTail(outcome, model, residuals, people))
-    cautions.push(
-      advisingNote(
-        'long-tailed-label',
-        {
-          fault: `${label.column} has a long tail, and residuals were clipped at ${formatRoughly(clipping.limit)}. The intervals are for the clipped label, and effects on its mean can lie outside them.`,
-          remedies: `${outcome.training.kind === 'ols' ? 'fit poisson, or a logarithm of the label,' : 'A larger budget'} would be safer.`,
-          remedy: outcome.training.kind === 'ols' ? 'Fit its logarithm.' : MORE_BUDGET,
-        },
-        { columns: [label.column] },
-      ),
-    );
-  if (clipping.clipped.low > MOST_CLIPPED)
-    problems.push({
-      ...noteOf(
-        'many-residuals-clipped',
-        `Many residuals of ${label.column} were clipped. Give more --rounds, or fit its logarithm.`,
-        { columns: [label.column] },
-      ),
-      inStudy: `Many residuals of ${label.column} were clipped. Raise the field rounds, or fit its logarithm.`,
-    });
-  // Nearly all residuals of a sparse label are tiny beside its limit.
-  const leastResiduals = isSparse(outcome, sums) ? 0 : CLEAR_DEVIATIONS * residuals.noise;
-  if (residuals.values[0]! <= leastResiduals || model.scales.at(-1)! < LEAST_SPREAD)
-    problems.push(
-      noteOf(
-        'constant-label',
-        `${label.column} varies no more than the noise does, or the features determine it. Check the columns, or raise the budget.`,
-        { columns: [label.column] },
-      ),
-    );
+  if (skewed.length > 0 && removed.high * people > 1) cautions.push(skewedFeatureNote(skewed));
+  if (!sums.residuals || !clipping) return { weighting, cautions, problems };
+
+  const label = outcome.columns.flatMap(termsOfColumn).at(-1)!.column;
+  if (mayClip(outcome, model, sums) && hasLongTail(outcome, model, sums.residuals, people))
+    cautions.push(longTailNote(label, clipping.limit, outcome));
+  if (clipping.clipped.low > MOST_CLIPPED) problems.push(manyClippedNote(label));
+  if (isLabelConstant(outcome, model, sums)) problems.push(constantLabelNote(label));
   return { weighting, cautions, problems };
 };
