@@ -49,15 +49,20 @@ const lifecycleIndexOf = ({ type }: Conditions[number]): number =>
 const inOrder = ({ conditions = [] }: TaskStatus): Conditions =>
   conditions.toSorted((a, b) => lifecycleIndexOf(a) - lifecycleIndexOf(b));
 
+const stagesIn = (conditions: Conditions): Conditions =>
+  STAGES.flatMap((type) => conditions.find((condition) => condition.type === type) ?? []);
+
 const waitingFor = ({ conditions }: TaskStatus): string => {
-  const pending = STAGES.map((type) => conditions?.find((c) => c.type === type)).find((c) => c && c.status !== 'True');
+  const pending = stagesIn(conditions ?? []).find(({ status }) => status !== 'True');
   return pending?.message ?? UNDECIDED;
 };
 
 const deletedAt = ({ spec }: Task, { state, history }: TaskStatus): string | undefined => {
-  const ended = ENDED.includes(state) ? Date.parse(history?.at(-1)?.time ?? '') : NaN;
-  const at = ended + (spec.ttlSecondsAfterFinished ?? NaN) * 1000;
-  return Number.isFinite(at) ? new Date(at).toISOString() : undefined;
+  const endTime = history?.at(-1)?.time;
+  const ttlSeconds = spec.ttlSecondsAfterFinished;
+  if (!ENDED.includes(state) || endTime === undefined || ttlSeconds === undefined) return undefined;
+  const deletionMs = Date.parse(endTime) + ttlSeconds * 1000;
+  return Number.isFinite(deletionMs) ? new Date(deletionMs).toISOString() : undefined;
 };
 
 const deadlines = (task: Task, status: TaskStatus): Pick<TaskSummary, 'deadline' | 'finalDeadline'> => {
@@ -75,7 +80,8 @@ export const coverageNote = (coverage: Coverage | undefined): string | undefined
   if (!coverage || coverage.complete) return undefined;
   if (coverage.missing.length === 0) return `Incomplete: not supplied by ${unsuppliedText(coverage.unsupplied ?? [])}.`;
   const [first, ...others] = coverage.missing.map(({ vault }) => vault);
-  return `Incomplete: ${coverage.answered} of ${coverage.total} Vaults answered, without ${first}${others.length > 0 ? ` and ${others.length} more` : ''}.`;
+  const andMore = others.length > 0 ? ` and ${others.length} more` : '';
+  return `Incomplete: ${coverage.answered} of ${coverage.total} Vaults answered, without ${first}${andMore}.`;
 };
 
 export const taskSummary = (task: Task, events?: readonly TaskEvent[]): TaskSummary => {
@@ -130,15 +136,24 @@ const titled = (name: string, values: readonly string[]): string[] =>
 /**
  * Returns a line for each stage. Among the pending steps, only the next one has a useful message.
  */
-const stepLines = (conditions: Conditions, live: boolean): string[] => {
-  const steps = STAGES.flatMap((type) => conditions.find((condition) => condition.type === type) ?? []);
+const stepLines = (conditions: Conditions, isRunning: boolean): string[] => {
+  const steps = stagesIn(conditions);
   const next = steps.find(({ status }) => status !== 'True');
   return steps.map((step) => {
     const name = step.type.padEnd(10);
     if (step.status === 'True') return `${name}  done     ${step.message}`;
-    return step === next ? `${name}  ${live ? 'waiting' : 'failed '}  ${step.message}` : `${name}  -`;
+    if (step !== next) return `${name}  -`;
+    return isRunning ? `${name}  waiting  ${step.message}` : `${name}  failed   ${step.message}`;
   });
 };
+
+const withReason = (text: string, reason: string | undefined): string => (reason ? `${text} (${reason})` : text);
+
+const historyLines = (history: TaskSummary['history'], start: string): string[] =>
+  history.map(({ time, state, height, reason }) =>
+    withReason(`${elapsed(start, time)}  ${state}, height ${height}`, reason),
+  );
+
 const resultLines = (
   task: string,
   { configMap, provisional, invalid }: NonNullable<TaskSummary['result']>,
@@ -150,21 +165,22 @@ const resultLines = (
     `kubectl symphony result task/${name} -n ${namespace} --keys FOLDER --save FILE opens it and keeps it: it goes with the Task`,
   ];
 };
-const roundLines = ({ training }: TaskSummary): string[] => [
-  ...optional('round', training?.round.replace('/', ' of ')),
-  ...titled(
-    'rounds',
-    training?.rounds?.map(
-      ({ task, outcome, charged }) => `${task}  ${outcome}${charged ? `, charged ${charged} SYM` : ''}`,
-    ) ?? [],
-  ),
-  ...titled(
-    'outages',
-    training?.interrupted?.map(
-      ({ task, spentBudget }) => `${task}  interrupted, ${spentBudget ? 'its' : 'no'} budget is spent`,
-    ) ?? [],
-  ),
-];
+
+const roundLines = ({ training }: TaskSummary): string[] => {
+  if (!training) return [];
+  const rounds = (training.rounds ?? []).map(({ task, outcome, charged }) =>
+    charged ? `${task}  ${outcome}, charged ${charged} SYM` : `${task}  ${outcome}`,
+  );
+  const outages = (training.interrupted ?? []).map(
+    ({ task, spentBudget }) => `${task}  interrupted, ${spentBudget ? 'its' : 'no'} budget is spent`,
+  );
+  return [
+    line('round', training.round.replace('/', ' of ')),
+    ...titled('rounds', rounds),
+    ...titled('outages', outages),
+  ];
+};
+
 const MAX_EVENTS = 10;
 const eventLines = (events: readonly TaskEvent[]): string[] =>
   events
@@ -177,17 +193,15 @@ const vaultLines = (vaults: TaskSummary['vaults'], start: string): string[] => {
   const isShort = vaults.length <= MAX_VAULT_LINES;
   const shown = isShort ? vaults : vaults.filter((entry) => entry.reason ?? entry.message).slice(0, MAX_VAULT_LINES);
   const width = Math.max(0, ...shown.map((entry) => entry.vault.length));
-  const counts = [...Map.groupBy(vaults, (entry) => entry.state)].map(
-    ([state, inState]) => `${inState.length} ${state}`,
-  );
-  return [
-    ...(isShort ? [] : [line('Vaults', `${counts.join(', ')}; -o json lists them all`)]),
-    ...shown.map(({ vault, state, reason, message, releasedAt }) => {
-      const after = releasedAt ? ` after ${elapsed(start, releasedAt).trim()}` : '';
-      const why = [reason, message].filter(Boolean).join(': ');
-      return line('Vault', `${vault.padEnd(width)}  ${state}${after}${why && ` (${why})`}`);
-    }),
-  ];
+  const lines = shown.map(({ vault, state, reason, message, releasedAt }) => {
+    const after = releasedAt ? ` after ${elapsed(start, releasedAt).trim()}` : '';
+    const why = [reason, message].filter(Boolean).join(': ');
+    return line('Vault', withReason(`${vault.padEnd(width)}  ${state}${after}`, why));
+  });
+  if (isShort) return lines;
+  const byState = Map.groupBy(vaults, (entry) => entry.state);
+  const counts = [...byState].map(([state, inState]) => `${inState.length} ${state}`);
+  return [line('Vaults', `${counts.join(', ')}; -o json lists them all`), ...lines];
 };
 
 export const summaryLines = (summary: TaskSummary): string[] => {
@@ -195,11 +209,13 @@ export const summaryLines = (summary: TaskSummary): string[] => {
   const transaction = settlement?.transaction ? `, transaction ${settlement.transaction}` : '';
   const start = history[0]?.time ?? '';
   const incomplete = coverageWarning(summary.coverage);
+  // The warning gets the first line, so the message need not repeat it.
+  const why = message?.replace(incomplete ?? '', '').trim();
   return [
     ...(incomplete ? [incomplete] : []),
     line('task', task),
-    line('state', reason ? `${state} (${reason})` : state),
-    ...optional('why', message?.replace(incomplete ?? '', '').trim() || undefined),
+    line('state', withReason(state, reason)),
+    ...optional('why', why || undefined),
     ...optional('waiting for', summary.waitingFor),
     ...optional('until', summary.deadline),
     ...optional('ends by', summary.finalDeadline),
@@ -213,12 +229,7 @@ export const summaryLines = (summary: TaskSummary): string[] => {
     ...optional('settlement', settlement && `batch ${settlement.batch}${transaction}`),
     ...titled('plan', summary.plan ?? []),
     ...titled('steps', stepLines(summary.conditions, summary.waitingFor !== undefined)),
-    ...titled(
-      'history',
-      history.map(
-        (h) => `${elapsed(start, h.time)}  ${h.state}, height ${h.height}${h.reason ? ` (${h.reason})` : ''}`,
-      ),
-    ),
+    ...titled('history', historyLines(history, start)),
     ...titled('events', eventLines(summary.events ?? [])),
   ];
 };

@@ -26,7 +26,7 @@ import { errorAt, percentOf, percentText } from './file.ts';
 import { requireFolderFor, type KeyFolders } from './old-keys.ts';
 import { printedCohort, sitesAsked, type PlannedStep, type PlannedStudy } from './plan.ts';
 import { asAnswered } from './release-7.ts';
-import type { PaidRun, StepAnswer, StepResult, StudyResult } from './result.ts';
+import type { PaidRun, Spending, StepAnswer, StepResult, StudyResult } from './result.ts';
 import { answeringRun, microRhoOf, Run } from './runs.ts';
 import { sitesTable } from './sites.ts';
 
@@ -75,29 +75,36 @@ const reportAnswerOf = async (
   return answerOfTask(presentation, release);
 };
 
-type Opened = readonly [answer: StepAnswer, sources: readonly Pick<PrintableAnswer, 'warnings' | 'tasks'>[]];
+interface OpenedStep {
+  readonly stepAnswer: StepAnswer;
+  /** The reports or the fit that the answer was read from. */
+  readonly sources: readonly Pick<PrintableAnswer, 'warnings' | 'tasks'>[];
+}
 
-/** Throws ScsError. */
+/** Opens the results of the Tasks that answer a step. Throws ScsError. */
 export const openStep = async (
   study: PlannedStudy,
   step: PlannedStep,
   runs: readonly Run[],
   { proofOf, ...folders }: Proofs,
-): Promise<Opened> => {
+): Promise<OpenedStep> => {
   const proofs = await Promise.all(runsAnswering(study, step, runs).map(({ task }) => proofOf(task)));
   if (step.kind === 'fit') {
     const answer = fitOfProof(proofs[0]!, await openRun(proofs[0]!, folders));
-    return [{ kind: step.kind, answer }, [answer]];
+    return { stepAnswer: { kind: step.kind, answer }, sources: [answer] };
   }
-  const answers = await Promise.all(proofs.map((proof) => reportAnswerOf(study, step.report, proof, folders)));
-  if (step.kind === 'sql') return [{ kind: step.kind, answer: answers[0]! }, answers];
-  if (step.kind === 'flow') return [{ kind: step.kind, answer: step.analysis.read(answers[0]!) }, answers];
-  if (step.kind === 'comparison') return [{ kind: step.kind, answer: step.analysis.read(answers[0]!) }, answers];
-  const tables = answers.map((answer) => step.analysis.read(answer));
-  return [{ kind: step.kind, answer: step.kind === 'sites' ? sitesTable(study.sites, tables) : tables[0]! }, answers];
+  const sources = await Promise.all(proofs.map((proof) => reportAnswerOf(study, step.report, proof, folders)));
+  const first = sources[0]!;
+  if (step.kind === 'sql') return { stepAnswer: { kind: step.kind, answer: first }, sources };
+  if (step.kind === 'flow') return { stepAnswer: { kind: step.kind, answer: step.analysis.read(first) }, sources };
+  if (step.kind === 'comparison')
+    return { stepAnswer: { kind: step.kind, answer: step.analysis.read(first) }, sources };
+  const tables = sources.map((source) => step.analysis.read(source));
+  const table = step.kind === 'sites' ? sitesTable(study.sites, tables) : tables[0]!;
+  return { stepAnswer: { kind: step.kind, answer: table }, sources };
 };
 
-const advisingFields = (statistics: FitAnswer['statistics']): FitAnswer['statistics'] => ({
+const statisticsInStudy = (statistics: FitAnswer['statistics']): FitAnswer['statistics'] => ({
   ...statistics,
   problems: statistics.problems.map(noteInStudy),
   ...(statistics.cautions && { cautions: statistics.cautions.map(noteInStudy) }),
@@ -105,8 +112,8 @@ const advisingFields = (statistics: FitAnswer['statistics']): FitAnswer['statist
 
 const fitInStudy = (answer: FitAnswer): FitAnswer => ({
   ...answer,
-  statistics: advisingFields(answer.statistics),
-  ...(answer.withoutNoise && { withoutNoise: advisingFields(answer.withoutNoise) }),
+  statistics: statisticsInStudy(answer.statistics),
+  ...(answer.withoutNoise && { withoutNoise: statisticsInStudy(answer.withoutNoise) }),
 });
 
 const statementInStudy = (answer: PrintableAnswer): PrintableAnswer => ({
@@ -115,13 +122,13 @@ const statementInStudy = (answer: PrintableAnswer): PrintableAnswer => ({
   tables: answer.tables.map((table) => ({ ...table, notes: table.notes.map(noteInStudy) })),
 });
 
-/** A study has fields where `sql` and `fit` have flags. */
+/** Rewords the answer's advice, because a study has fields where `sql` and `fit` have flags. */
 const inStudy = (given: StepAnswer): StepAnswer => {
   if (given.kind === 'fit') return { ...given, answer: fitInStudy(given.answer) };
   return given.kind === 'sql' ? { ...given, answer: statementInStudy(given.answer) } : given;
 };
 
-/** A rehearsal judges this by its fit without noise, which a group lacks. */
+/** Warns of main terms that noise hides. A rehearsal judges this by its fit without noise. */
 const inconclusiveWarnings = ({ fit, statistics, withoutNoise }: FitAnswer): Note[] => {
   const { trusted, coefficients, hiddenByNoise = [] } = statistics;
   if (withoutNoise || !trusted) return [];
@@ -176,23 +183,39 @@ export const studyResult = (
 
 const spendingWarnings = ({ file }: PlannedStudy, { runs, percent }: StudyResult['spent']): Note[] => {
   const replaced = [...new Set(runs.filter(({ outcome }) => outcome === 'replaced').map(({ step }) => step))];
-  const warnings = [
-    replaced.length > 0 &&
-      noteOf(
-        'steps-replaced',
-        `These steps were changed or removed after they had run: ${replaced.join(', ')}. Intervals and p-values don't allow for a choice among answers.`,
-      ),
-    percent > percentOf(file.spec.budget) &&
-      noteOf(
-        'study-overspent',
-        `The study has spent ${percentText(percent)}, which is more than its budget of ${file.spec.budget}.`,
-      ),
-  ];
-  return warnings.flatMap((warning) => warning || []);
+  const warnings: Note[] = [];
+  if (replaced.length > 0) {
+    const text = `These steps were changed or removed after they had run: ${replaced.join(', ')}. Intervals and p-values don't allow for a choice among answers.`;
+    warnings.push(noteOf('steps-replaced', text));
+  }
+  if (percent > percentOf(file.spec.budget)) {
+    const text = `The study has spent ${percentText(percent)}, which is more than its budget of ${file.spec.budget}.`;
+    warnings.push(noteOf('study-overspent', text));
+  }
+  return warnings;
 };
 
 export const vaultsIn = (runs: readonly Run[]): string[] =>
   runs.filter(({ microRho }) => microRho > 0).flatMap(({ sites, vaults }) => [...sites, ...vaults]);
+
+/** The runs that found a step's keys and bounds, and then those that answered it. */
+const runsUsedBy = (study: PlannedStudy, step: PlannedStep, runs: readonly Run[]): Run[] => {
+  const answering = runsAnswering(study, step, runs);
+  const preparing = runs.filter(
+    (run) => !run.answers && run.state === 'done' && answering.some(({ attempt }) => attempt === run.attempt),
+  );
+  return [...preparing, ...answering];
+};
+
+const paidRun = ({ step, task, microRho, state }: Run, steps: readonly StepResult[]): PaidRun => {
+  const rho = microRho / MILLION;
+  const usedBy = steps.find(({ tasks }) => tasks.includes(task));
+  if (usedBy) return { step: usedBy.name, task, rho, outcome: 'used' };
+  return { step, task, rho, outcome: state === 'failed' ? 'failed' : 'replaced' };
+};
+
+const spentOn = (runs: readonly Run[], units: BudgetUnits): Spending =>
+  spendingOf(microRhoOf(runs), new Set(vaultsIn(runs)).size, units);
 
 /** Throws ScsError. */
 export const resultOfRuns = async (
@@ -200,28 +223,20 @@ export const resultOfRuns = async (
   { runs, units }: StudyRecord,
   proofs: Proofs,
 ): Promise<StudyResult> => {
-  const spentOn = (some: readonly Run[]) => spendingOf(microRhoOf(some), new Set(vaultsIn(some)).size, units);
   const steps: StepResult[] = [];
   const caveats = new Set<Note>();
   for (const step of asAnswered(study, runs).steps) {
-    const [answer, sources] = await openStep(study, step, runs, proofs);
-    const answering = runsAnswering(study, step, runs);
-    const earlier = runs.filter(
-      (run) => !run.answers && run.state === 'done' && answering.some(({ attempt }) => attempt === run.attempt),
-    );
-    const used = [...earlier, ...answering];
+    const { stepAnswer, sources } = await openStep(study, step, runs, proofs);
+    const used = runsUsedBy(study, step, runs);
     const warnings = sources.flatMap((source) => source.warnings);
-    steps.push(stepResult(step, answer, { spent: spentOn(used), tasks: used.map(({ task }) => task), warnings }));
+    const taskNames = used.map(({ task }) => task);
+    steps.push(stepResult(step, stepAnswer, { spent: spentOn(used, units), tasks: taskNames, warnings }));
     for (const task of sources.flatMap(({ tasks }) => tasks)) {
       if (isPilot(task)) caveats.add(OF_PILOT);
       if (task.provisional) caveats.add(PROVISIONAL);
     }
   }
-  const paidRun = ({ step, task, microRho, state }: Run): PaidRun => {
-    const user = steps.find(({ tasks }) => tasks.includes(task));
-    const unused = state === 'failed' ? 'failed' : 'replaced';
-    return { step: user?.name ?? step, task, rho: microRho / MILLION, outcome: user ? 'used' : unused };
-  };
-  const spent = { ...spentOn(runs), runs: runs.filter(({ microRho }) => microRho > 0).map(paidRun) };
+  const paidRuns = runs.filter(({ microRho }) => microRho > 0).map((run) => paidRun(run, steps));
+  const spent = { ...spentOn(runs, units), runs: paidRuns };
   return studyResult(study, { steps, spent, warnings: [...caveats, ...spendingWarnings(study, spent)] });
 };

@@ -4,7 +4,8 @@ import { ScsError } from '../errors.ts';
 import { inOneLine, type OwnRule } from '../permissions/own-rules.ts';
 import { inPercent, unitsOf } from './budget.ts';
 import { errorAt, percentText } from './file.ts';
-import type { StudyQuote } from './quote.ts';
+import type { PlannedStep } from './plan.ts';
+import type { Order, StudyQuote } from './quote.ts';
 import { microRhoOf } from './runs.ts';
 
 const howToApprove = (vault: string): string => {
@@ -12,46 +13,63 @@ const howToApprove = (vault: string): string => {
   return `Send the file to its owners, who run: kubectl symphony vault approve ${name} -n ${namespace} -f FILE --for SUBMITTER. An approval shows here within half a minute.`;
 };
 
+/** The forms in which a step may reach a Vault. An approval of any of them is enough. */
+const formsOf = ({ question, revisedQuestion }: PlannedStep): PlannedStep['question'][] =>
+  revisedQuestion ? [question, revisedQuestion] : [question];
+
+/** The open orders that would ask the Vault, and that none of these approvals covers. */
+const unapprovedOrders = (quote: StudyQuote, vault: string, approvals: OwnRule['statements'], now: number): Order[] => {
+  const { usage } = quote.study.file.spec;
+  const asksVault = ({ context, obstacle }: Order): boolean =>
+    !obstacle && context.vaults.some((one) => one.vault === vault);
+  const isApproved = (step: PlannedStep, { context }: Order): boolean => {
+    const partners = (context.terms.joined ?? []).map((member) => member.vault).filter((other) => other !== vault);
+    return formsOf(step).some((form) => standingOf({ ...form, usage, partners }, approvals, now).state === 'approved');
+  };
+  return quote.steps.flatMap(({ step, orders }) =>
+    orders.filter((order) => asksVault(order) && !isApproved(step, order)),
+  );
+};
+
+const notApproved = (vault: string, what: string): ScsError =>
+  new ScsError('StatementNotApproved', `${vault} has not approved ${what}. ${howToApprove(vault)}`);
+
+/** Says that the earlier runs and these orders exceed the Vault's approved total, if they do. */
+const approvedTotalObstacle = (
+  quote: StudyQuote,
+  vault: string,
+  orders: readonly Order[],
+  approvedMicroRho: number,
+): ScsError | undefined => {
+  const runsInVault = quote.runs.filter(({ site }) => site === undefined || site === vault);
+  const needed = microRhoOf([...runsInVault, ...orders]);
+  if (needed <= approvedMicroRho) return undefined;
+  const asPercent = (microRho: number): string => percentText(inPercent(microRho, unitsOf(quote.context)));
+  const message = `${vault} has approved a total of ${asPercent(approvedMicroRho)}, and the study needs ${asPercent(needed)}. ${howToApprove(vault)}`;
+  return errorAt(quote.study.file, ['budget'], new ScsError('StudyExhausted', message));
+};
+
 /** Says why one Vault would refuse: a withdrawn approval, an unapproved step, or the total. */
 const obstacleIn = (quote: StudyQuote, { vault, statements }: OwnRule, now: number): ScsError | undefined => {
   const { file } = quote.study;
-  const { name, usage } = file.spec;
   const singleApprovals = statements.filter(({ study }) => !study);
-  const studyApprovals = statements.filter(({ study }) => study?.name === name);
-  const asked = quote.steps.flatMap(({ step, orders }) =>
-    orders
-      .filter(({ context, obstacle }) => !obstacle && context.vaults.some((one) => one.vault === vault))
-      .map((order) => {
-        const partners = (order.context.terms.joined ?? []).map((one) => one.vault).filter((one) => one !== vault);
-        const forms = [step.question, step.revisedQuestion ?? []].flat();
-        return { order, questions: forms.map((form) => ({ ...form, usage, partners })) };
-      }),
-  );
-  const lackingAmong = (patterns: OwnRule['statements']) =>
-    asked
-      .filter(({ questions }) => questions.every((one) => standingOf(one, patterns, now).state !== 'approved'))
-      .map(({ order }) => order);
+  const studyApprovals = statements.filter(({ study }) => study?.name === file.spec.name);
   // An order that is approved as a single statement needs no approval of the study.
-  const countedInTotal = lackingAmong(singleApprovals);
+  const countedInTotal = unapprovedOrders(quote, vault, singleApprovals, now);
   if (countedInTotal.length === 0) return undefined;
-  const { state, reason = '', study } = studyApprovals[0] ?? {};
-  if (state === 'declined')
-    return errorAt(
-      file,
-      ['name'],
-      new ScsError('ApprovalDeclined', `${vault} has withdrawn its approval: ${inOneLine(reason)}`),
-    );
-  const lacking = lackingAmong([...singleApprovals, ...studyApprovals]).map(({ note }) => note.step);
-  if (!study || lacking.length > 0) {
-    const what = study ? `${lacking.join(', ')} in this form` : 'this study';
-    const refusal = new ScsError('StatementNotApproved', `${vault} has not approved ${what}. ${howToApprove(vault)}`);
-    return errorAt(file, study ? ['steps', lacking[0]!] : ['name'], refusal);
+
+  const [approval] = studyApprovals;
+  if (!approval?.study) return errorAt(file, ['name'], notApproved(vault, 'this study'));
+  if (approval.state === 'declined') {
+    const message = `${vault} has withdrawn its approval: ${inOneLine(approval.reason ?? '')}`;
+    return errorAt(file, ['name'], new ScsError('ApprovalDeclined', message));
   }
-  const needed = microRhoOf([...quote.runs.filter(({ site = vault }) => site === vault), ...countedInTotal]);
-  if (needed <= Number(study.microRho)) return undefined;
-  const asPercent = (microRho: number): string => percentText(inPercent(microRho, unitsOf(quote.context)));
-  const message = `${vault} has approved a total of ${asPercent(Number(study.microRho))}, and the study needs ${asPercent(needed)}. ${howToApprove(vault)}`;
-  return errorAt(file, ['budget'], new ScsError('StudyExhausted', message));
+  const unapproved = unapprovedOrders(quote, vault, [...singleApprovals, ...studyApprovals], now);
+  if (unapproved.length > 0) {
+    const steps = unapproved.map(({ note }) => note.step);
+    return errorAt(file, ['steps', steps[0]!], notApproved(vault, `${steps.join(', ')} in this form`));
+  }
+  return approvedTotalObstacle(quote, vault, countedInTotal, Number(approval.study.microRho));
 };
 
 /** Goes by the notes that the Vaults have sealed to the submitter. */

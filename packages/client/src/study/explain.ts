@@ -63,36 +63,54 @@ export const quoteWarnings = (quote: StudyQuote): string[] => {
   return [...textsOf(quote.warnings).map((warning) => `Warning: ${warning}`), ...ofSteps];
 };
 
-export const studyExplainLines = (quote: StudyQuote): string[] => {
+type StudyExplanation = ReturnType<typeof studyExplanation>;
+
+const overviewLines = (quote: StudyQuote, { vaults, total, spent, needed, price }: StudyExplanation): string[] => {
   const { context } = quote;
-  const { title, total, spent, needed, price, steps, obstacles, vaults } = studyExplanation(quote);
-  const heading = ['step', 'kind', 'state', 'budget', 'expected 95 % interval'];
-  const rows = steps.flatMap(({ name, kind, state, percent, precision: [first = '', ...more] }) => [
-    [name, kind, state, `${percent}%`, first],
-    ...more.map((text) => ['', '', '', '', text]),
-  ]);
   const left = context.availability ? `; you have ${percentOfEpoch(context.leftRho, context)} left` : '';
   const reserve = Math.max(0, total.percent - spent.percent - needed.percent);
+  const split = `${percentText(spent.percent)} spent, ${percentText(needed.percent)} to pay, ${percentText(reserve)} in reserve`;
+  const lines = [
+    vaults.length > 0 ? line('Vaults', vaults.join(', ')) : vaultsLine(context),
+    line('total', `${percentText(total.percent)} of your budget${left}`),
+    line('of which', split),
+  ];
+  if (needsCoins(context.policy)) lines.push(line('price', `at most ${price} SYM`));
+  lines.push(line('privacy loss', personLossText(total.privacyLoss, vaultCountOf(quote))));
+  return lines;
+};
+
+const HEADINGS = ['step', 'kind', 'state', 'budget', 'expected 95 % interval'];
+
+/** A step with several intervals takes a row for each. */
+const stepTableLines = ({ steps }: StudyExplanation): string[] => {
+  const rows: string[][] = [];
+  for (const { name, kind, state, percent, precision } of steps) {
+    rows.push([name, kind, state, `${percent}%`, precision[0] ?? '']);
+    for (const interval of precision.slice(1)) rows.push(['', '', '', '', interval]);
+  }
+  return tableLines(
+    HEADINGS.map((heading, i) => ({
+      cells: [heading, ...rows.map((row) => row[i]!)],
+      alignRight: heading === 'budget',
+    })),
+  );
+};
+
+const assumptionLines = ({ steps }: StudyExplanation): string[] =>
+  steps
+    .filter(({ assumes }) => assumes !== undefined)
+    .map(({ name, assumes }) => `- The forecast of ${name} assumes that ${assumes}.`);
+
+export const studyExplainLines = (quote: StudyQuote): string[] => {
+  const explanation = studyExplanation(quote);
+  const { title, obstacles } = explanation;
   const sections = [
-    [inOneLine(title)],
-    [
-      vaults.length > 0 ? line('Vaults', vaults.join(', ')) : vaultsLine(context),
-      line('total', `${percentText(total.percent)} of your budget${left}`),
-      line(
-        'of which',
-        `${percentText(spent.percent)} spent, ${percentText(needed.percent)} to pay, ${percentText(reserve)} in reserve`,
-      ),
-      ...(needsCoins(context.policy) ? [line('price', `at most ${price} SYM`)] : []),
-      line('privacy loss', personLossText(total.privacyLoss, vaultCountOf(quote))),
-    ],
-    tableLines(
-      heading.map((name, i) => ({ cells: [name, ...rows.map((row) => row[i]!)], alignRight: name === 'budget' })),
-    ),
-    steps.flatMap(({ name, assumes }) =>
-      assumes === undefined ? [] : `- The forecast of ${name} assumes that ${assumes}.`,
-    ),
+    overviewLines(quote, explanation),
+    stepTableLines(explanation),
+    assumptionLines(explanation),
     quoteWarnings(quote),
     obstacles.length > 0 ? ["The study can't run yet:", ...obstacles] : [],
   ];
-  return sections.filter((lines) => lines.length > 0).flatMap((lines, i) => (i === 0 ? lines : ['', ...lines]));
+  return [inOneLine(title), ...sections.filter((lines) => lines.length > 0).flatMap((lines) => ['', ...lines])];
 };

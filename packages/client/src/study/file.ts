@@ -29,12 +29,22 @@ const lineOf = ({ places }: StudyFile, path: Path): number =>
 
 const visibleLength = (text: string): number => text.replaceAll(/\s/g, '').length;
 
-/** YAML indents and folds a block's lines, but keeps every character that is no space. */
+/** A line that opens a YAML block, such as `sql: |` or `sql: >- # comment`. */
+const BLOCK_HEADER = /:\s+[|>][-+\d]*\s*(#.*)?$/;
+
+/**
+ * Returns the line, from 1, of the character that follows `before` in a field's text. YAML indents
+ * and folds a block's lines, but keeps every character that is no space, so this counts those.
+ */
 const lineInBlock = (file: StudyFile, path: Path, before: string): number => {
   const lines = file.text.split(/\r\n?|\n/);
   let line = file.places.lineOf(path);
-  if (!/:\s+[|>][-+\d]*\s*(#.*)?$/.test(lines[line - 1] ?? '')) return line;
-  for (let left = visibleLength(before); left >= 0 && line < lines.length; line++) left -= visibleLength(lines[line]!);
+  if (!BLOCK_HEADER.test(lines[line - 1] ?? '')) return line;
+  let charactersToSkip = visibleLength(before);
+  while (charactersToSkip >= 0 && line < lines.length) {
+    line += 1;
+    charactersToSkip -= visibleLength(lines[line - 1]!);
+  }
   return line;
 };
 
@@ -43,7 +53,10 @@ const reasonOf = (cause: ScsError): string => {
   return messageIn('study', cause instanceof SqlError ? cause.reason : cause.message);
 };
 
-/** `before` is the part of the field's text that comes before the cause. */
+/**
+ * Prefixes an error with its place, as in "study.yaml, line 7, cohort.sql: ". `before` is the part
+ * of the field's text that comes before the cause.
+ */
 export const errorAt = (file: StudyFile, path: Path, cause: ScsError, before?: string): ScsError => {
   const full = cause instanceof SpecError ? [...path, ...cause.path] : path;
   const line = before === undefined ? lineOf(file, full) : lineInBlock(file, full, before);
@@ -54,7 +67,10 @@ export const errorAt = (file: StudyFile, path: Path, cause: ScsError, before?: s
   );
 };
 
-/** `textBefore` maps a position in the statement that `work` plans to the field's own text. */
+/**
+ * Runs `work`, and gives any ScsError the place of this field. `textBefore` maps a position in the
+ * statement that `work` plans to the field's own text.
+ */
 export const atField = <T>(
   file: StudyFile,
   path: Path,
@@ -69,7 +85,7 @@ export const atField = <T>(
   }
 };
 
-/** For `catch`. */
+/** A handler for a promise's `catch`, which gives any ScsError the place of this field. */
 export const failingAt =
   (file: StudyFile, path: Path) =>
   (error: unknown): never => {

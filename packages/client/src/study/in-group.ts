@@ -1,4 +1,8 @@
-/** Prices and runs a study in a group. Its methods throw ScsError. */
+/**
+ * Prices and runs a study in a group. The study's Tasks are its only state: a `Run` is a Task that
+ * exists, and an `Order` is an answer that is still to be paid for. So a command that was
+ * interrupted goes on where it stopped. All methods throw ScsError.
+ */
 import { randomBytes } from 'node:crypto';
 import { formatSym, parseSym } from '@scs/protocol/core';
 import type { Task } from '@scs/protocol/resources';
@@ -72,13 +76,16 @@ export interface FinishedStudy extends Pick<SavedRuns, 'proofs'> {
  * cohort cheaply. Fits come next, so that a round that an outage repeats still fits into the
  * approved total.
  */
-const turnOf = ({ step: { kind } }: StepQuote): number => (kind === 'flow' ? 0 : kind === 'fit' ? 1 : 2);
+const paymentRank = ({ step: { kind } }: StepQuote): number => {
+  if (kind === 'flow') return 0;
+  return kind === 'fit' ? 1 : 2;
+};
 
 /** The runs that answer a step, or will. */
 const answeringRuns = ({ study, runs }: Standing): Run[] =>
   study.steps.flatMap((step) => sitesAsked(study, step).flatMap((site) => answeringRun(study, step, site, runs) ?? []));
 
-const GOES_ON = 'Finished steps are kept, and the same command goes on from here.';
+const HOW_TO_RESUME = 'Finished steps are kept, and the same command goes on from here.';
 
 export class GroupStudy {
   readonly #file: StudyFile;
@@ -107,20 +114,26 @@ export class GroupStudy {
   /** Pays for the steps that have no answer yet, and only if all of them can run. */
   async run(): Promise<FinishedStudy> {
     const folders = { keys: keysOf(this.#settings), oldKeys: this.#options.oldKeys };
-    const proofs = { ...folders, proofOf: (task: string) => this.#proofOf(task) };
     const standing = await this.#standing();
-    const { study, context } = standing;
-    const units = unitsOf(context);
     await this.#awaitRunning(standing);
-    let runs = await this.#runs();
-    const quote = await this.#quoted({ ...standing, runs });
+    const quote = await this.#quoted({ ...standing, runs: await this.#runs() });
     checkRunnable(quote);
     await this.#options.onQuote?.(quote);
+    const runs = await this.#payOrders(standing, quote, folders);
+    return this.#finished(standing.study, runs, folders);
+  }
+
+  /** Pays one order after another, as long as the rest fits into the total. Returns all runs. */
+  async #payOrders(standing: Standing, quote: StudyQuote, folders: KeyFolders): Promise<Run[]> {
+    const { study, context } = standing;
+    const units = unitsOf(context);
+    const proofs = { ...folders, proofOf: (task: string) => this.#proofOf(task) };
+    let runs = [...quote.runs];
     const unpaid = new Set(ordersOf(quote));
-    for (const { step, orders } of quote.steps.toSorted((a, b) => turnOf(a) - turnOf(b))) {
+    for (const { step, orders } of quote.steps.toSorted((a, b) => paymentRank(a) - paymentRank(b))) {
       for (const order of orders) {
         const obstacle = totalObstacle(this.#file, runs, [...unpaid], units);
-        if (obstacle) throw new ScsError(obstacle.code, `${obstacle.message} ${GOES_ON}`);
+        if (obstacle) throw new ScsError(obstacle.code, `${obstacle.message} ${HOW_TO_RESUME}`);
         // An earlier step may have asked the same.
         if (!answeringRun(study, step, order.site, runs)) await this.#pay(standing, step, order);
         unpaid.delete(order);
@@ -128,7 +141,7 @@ export class GroupStudy {
       }
       if (step.kind === 'flow' && unpaid.size > 0) await this.#checkCohort(study, step, runs, proofs);
     }
-    return this.#finished(study, runs, folders);
+    return runs;
   }
 
   async #finished(study: PlannedStudy, runs: Run[], folders: KeyFolders): Promise<FinishedStudy> {
@@ -156,8 +169,10 @@ export class GroupStudy {
       : this.#kube.tasks(this.#kube.namespace, Infinity));
     const oldIdentities = await Promise.all((this.#options.oldKeys ?? []).map(readPublicFile));
     const addresses = [submitter, ...oldIdentities.map(({ address }) => address)];
-    if (tasks.some((task) => !addresses.includes(task.spec.submitter) && noteOn(task, this.#file.spec.name)))
-      addresses.push(...(await formerAddresses(this.#settings, submitter)));
+    const hasOtherSubmitter = tasks.some(
+      (task) => !addresses.includes(task.spec.submitter) && noteOn(task, this.#file.spec.name),
+    );
+    if (hasOtherSubmitter) addresses.push(...(await formerAddresses(this.#settings, submitter)));
     return tasks.filter(({ spec }) => addresses.includes(spec.submitter));
   }
 
@@ -251,22 +266,36 @@ export class GroupStudy {
     }
   }
 
+  #unservedObstacles(quote: StudyQuote): ScsError[] {
+    if (!this.#kube) return [];
+    const unserved = ordersOf(quote).find(({ context }) => !context.availability);
+    if (!unserved) return [];
+    const refusal = new ScsError('QuorumUnreachable', 'No Vault serves its tables. See kubectl symphony tables.');
+    return [errorAt(this.#file, ['steps', unserved.note.step], refusal)];
+  }
+
+  #feeObstacles(price: bigint): ScsError[] {
+    const { maxFee } = this.#options;
+    if (maxFee === undefined || price <= parseSym(maxFee)) return [];
+    return [new ScsError('FeeAboveMaximum', `The steps cost ${formatSym(price)} SYM. Raise --max-fee.`)];
+  }
+
+  /** Prices the open steps, and gathers all that would stop them. */
   async #quoted(standing: Standing): Promise<StudyQuote> {
     const lost = await this.#lostSites(standing);
     const quote = await quoteStudy({ ...standing, lost }, (note) => this.#sessionFor(note));
-    const { maxFee } = this.#options;
-    const { obstacles: ofEscrow = [], warnings = [] } = await this.#checkEscrow(priceOf(quote));
-    const obstacles = [...quote.obstacles, ...(await this.#ownersObstacles(quote)), ...ofEscrow];
-    obstacles.push(...(await this.#reportObstacles(standing, await this.#ownTasks())));
-    const unserved = this.#kube && ordersOf(quote).find(({ context }) => !context.availability);
-    if (unserved) {
-      const refusal = new ScsError('QuorumUnreachable', 'No Vault serves its tables. See kubectl symphony tables.');
-      obstacles.push(errorAt(this.#file, ['steps', unserved.note.step], refusal));
-    }
-    if (maxFee !== undefined && priceOf(quote) > parseSym(maxFee))
-      obstacles.push(
-        new ScsError('FeeAboveMaximum', `The steps cost ${formatSym(priceOf(quote))} SYM. Raise --max-fee.`),
-      );
+    const price = priceOf(quote);
+    const { obstacles: escrowObstacles = [], warnings = [] } = await this.#checkEscrow(price);
+    const ownersObstacles = await this.#ownersObstacles(quote);
+    const reportObstacles = await this.#reportObstacles(standing, await this.#ownTasks());
+    const obstacles = [
+      ...quote.obstacles,
+      ...ownersObstacles,
+      ...escrowObstacles,
+      ...reportObstacles,
+      ...this.#unservedObstacles(quote),
+      ...this.#feeObstacles(price),
+    ];
     return { ...quote, obstacles, warnings };
   }
 
@@ -278,8 +307,9 @@ export class GroupStudy {
     const waiting = { ...this.#settings, kube, onProgress: this.#options.onProgress };
     for (const { task } of answeringRuns(standing).filter(({ state }) => state === 'running'))
       await waitForResult(await kube.task(task), waiting).catch(async (error: unknown) => {
-        const hasFailed =
-          !waiting.signal.aborted && (await this.#runs()).some((run) => run.task === task && run.state === 'failed');
+        if (waiting.signal.aborted) throw error;
+        const runs = await this.#runs();
+        const hasFailed = runs.some((run) => run.task === task && run.state === 'failed');
         if (!hasFailed) throw error;
       });
   }
@@ -287,7 +317,8 @@ export class GroupStudy {
   async #pay(standing: Standing, step: PlannedStep, { note, options }: Order): Promise<void> {
     const { study } = standing;
     // Members may have left or joined since the quote.
-    const sitesObstacle = async () => lostSitesObstacle(study, step, note.site, await this.#lostSites(standing));
+    const sitesObstacle = async (): Promise<ScsError | undefined> =>
+      lostSitesObstacle(study, step, note.site, await this.#lostSites(standing));
     const obstacle = await sitesObstacle();
     if (obstacle) throw obstacle;
     const context = await cohortContext(study, standing.context.policy, this.#kube, await this.#submitter());
@@ -296,20 +327,21 @@ export class GroupStudy {
     const name = `${this.#file.spec.name}-${step.name}-${randomBytes(4).toString('hex')}`.slice(0, MAX_PARENT_NAME);
     const asking = { ...options, ...vaults, name, waitForApproval: true, onProgress: this.#options.onProgress };
     try {
-      await (step.kind === 'fit'
-        ? session.fit(step.source, { ...step.options, ...asking })
-        : session.ask(step.source, asking));
+      if (step.kind === 'fit') await session.fit(step.source, { ...step.options, ...asking });
+      else await session.ask(step.source, asking);
     } catch (error) {
       if (!(error instanceof ScsError)) throw error;
-      const ofSites = error.code === 'ClusterUnreachable' ? undefined : await sitesObstacle().catch(ignoring());
-      const message = `${error.message}\n${ofSites?.message ?? GOES_ON}`;
+      // A site that has left meanwhile may be the cause.
+      const lostSite = error.code === 'ClusterUnreachable' ? undefined : await sitesObstacle().catch(ignoring());
+      const message = `${error.message}\n${lostSite?.message ?? HOW_TO_RESUME}`;
       throw errorAt(this.#file, ['steps', step.name], new ScsError(error.code, message));
     }
   }
 
   /** Throws ScsError if the flow chart shows that too few people meet the criteria. */
   async #checkCohort(study: PlannedStudy, step: PlannedStep, runs: readonly Run[], proofs: Proofs): Promise<void> {
-    const [{ kind, answer }] = await openStep(study, step, runs, proofs);
+    const { stepAnswer } = await openStep(study, step, runs, proofs);
+    const { kind, answer } = stepAnswer;
     if (kind !== 'flow' || answer.included) return;
     const last = answer.stages.findLast(({ excluded }) => excluded);
     const message = `Fewer than about ${answer.threshold} people remain here, so no further step was paid for.`;

@@ -20,30 +20,49 @@ const inTwoDigits = (number: number): number => Number(number.toPrecision(2));
 /** The place value of the second significant digit, such as 10 for 345. */
 const secondDigitOf = (number: number): number => 10 ** (Math.floor(Math.log10(number)) - 1);
 
-/** Rounds a variable's estimates into entries of `expect`, such as ['age', '61+-12']. */
-export const figuresOf = (variable: BaselineVariable, { columns }: PlannedRows): [name: string, figure: string][] => {
-  const { name } = variable;
-  if (variable.kind === 'shares') {
-    const shares = variable.levels.map(({ value, groups }) => ({ value, share: groups[0]?.share.value ?? 0 }));
-    // The commonest value gets the rest, so that rounding can't push the sum above 100 %.
-    const stated = shares.length > 1 ? shares.toSorted((a, b) => b.share - a.share).slice(1) : shares;
-    return stated
-      .filter(({ share }) => share > 0 && share < 1)
-      .map(({ value, share }) => {
-        const rounded = share > 0.5 ? 1 - inTwoDigits(1 - share) : inTwoDigits(share);
-        return [termName({ column: name, value }), `${decimalText(100 * rounded)}%`];
-      });
-  }
-  const moments = variable.kind === 'mean' && variable.groups[0];
-  if (!moments) return [];
-  const { low, high } = columns.find((column) => column.name === name)!.values;
-  const scale = Math.min(moments.deviation.value, moments.mean.value - low, high - moments.mean.value);
-  if (!(scale > 0)) return [];
-  const mean = secondDigitOf(scale) * Math.round(moments.mean.value / secondDigitOf(scale));
+type ExpectEntry = [name: string, figure: string];
+
+const shareEntries = ({ name, levels }: Extract<BaselineVariable, { kind: 'shares' }>): ExpectEntry[] => {
+  const shares = levels.map(({ value, groups }) => ({ value, share: groups[0]?.share.value ?? 0 }));
+  // The commonest value gets the rest, so that rounding can't push the sum above 100 %.
+  const stated = shares.length > 1 ? shares.toSorted((a, b) => b.share - a.share).slice(1) : shares;
+  return stated
+    .filter(({ share }) => share > 0 && share < 1)
+    .map(({ value, share }) => {
+      // The rarer side keeps two digits, so 99.87 % does not become 100 %.
+      const rounded = share > 0.5 ? 1 - inTwoDigits(1 - share) : inTwoDigits(share);
+      return [termName({ column: name, value }), `${decimalText(100 * rounded)}%`];
+    });
+};
+
+/** Such as "61+-12". Undefined if the values don't vary, or their mean is not inside the range. */
+const meanFigure = (
+  mean: number,
+  deviation: number,
+  { low, high }: { low: number; high: number },
+): string | undefined => {
+  // Rounding must be fine beside the deviation, and keep the mean inside the range.
+  const scale = Math.min(deviation, mean - low, high - mean);
+  if (!(scale > 0)) return undefined;
+  const meanStep = secondDigitOf(scale);
+  const roundedMean = meanStep * Math.round(mean / meanStep);
   // No variance exceeds this product (Bhatia and Davis 2000), and a forecast checks that.
-  const deviation = Math.min(moments.deviation.value, Math.sqrt((mean - low) * (high - mean)));
-  const roundedDown = secondDigitOf(deviation) * Math.floor(deviation / secondDigitOf(deviation));
-  return [[name, `${decimalText(mean)}+-${decimalText(roundedDown)}`]];
+  const largestVariance = (roundedMean - low) * (high - roundedMean);
+  const possibleDeviation = Math.min(deviation, Math.sqrt(largestVariance));
+  const deviationStep = secondDigitOf(possibleDeviation);
+  const roundedDeviation = deviationStep * Math.floor(possibleDeviation / deviationStep);
+  return `${decimalText(roundedMean)}+-${decimalText(roundedDeviation)}`;
+};
+
+/** Rounds a variable's estimates into entries of `expect`, such as ['age', '61+-12']. */
+export const figuresOf = (variable: BaselineVariable, { columns }: PlannedRows): ExpectEntry[] => {
+  if (variable.kind === 'shares') return shareEntries(variable);
+  if (variable.kind !== 'mean') return [];
+  const [moments] = variable.groups;
+  if (!moments) return [];
+  const range = columns.find(({ name }) => name === variable.name)!.values;
+  const figure = meanFigure(moments.mean.value, moments.deviation.value, range);
+  return figure === undefined ? [] : [[variable.name, figure]];
 };
 
 /** Describes the outcomes and exposures. Undefined if the study has none that a table can show. */

@@ -124,8 +124,12 @@ const LIMITS_TO_STATE = {
   subquery: 'answer its subquery across people. State a number or a list in the place of that subquery',
 };
 
+interface AskedReport extends Pick<Asked, 'source' | 'tables' | 'vaults' | 'question'> {
+  readonly report: Report;
+}
+
 /** Plans a step's report. Throws ScsError if it needs a preliminary question or reads no table. */
-const reportOf = ({ file, catalogue, postgres }: Planning, text: string) => {
+const reportOf = ({ file, catalogue, postgres }: Planning, text: string): AskedReport => {
   const report = checkUndated(planReport({ text, name: file.name }, catalogue, postgres, ANY_DAY));
   const [earlier] = preliminariesOf(report);
   if (earlier)
@@ -138,23 +142,27 @@ const reportOf = ({ file, catalogue, postgres }: Planning, text: string) => {
   return { report, source, tables, vaults, question: { sqlPlan: encodeSqlPlan(plan) } };
 };
 
-/**
- * Plans the cohort, and adds its criteria one by one so that an error names the faulty one. Throws
- * ScsError.
- */
-export const planCohort = (planning: Planning): PlannedCohort => {
+/** Adds the criteria to the cohort's statement one by one, so an error names the faulty one. */
+const planCriteria = (planning: Planning, sql: string): Pick<PlannedCohort, 'criteria' | 'rows'> => {
   const { file, postgres } = planning;
-  const { cohort, labels, vaults } = file.spec;
-  const written = () => pieceOf(rowsOf(planning, cohort.sql).source.text, postgres);
-  const sql = atField(file, ['cohort', 'sql'], written, (position) => cohort.sql.slice(0, position));
   const criteria: Criterion[] = [];
   let rows = rowsOf(planning, sql);
-  for (const [label, text] of Object.entries(cohort.criteria)) {
+  for (const [label, text] of Object.entries(file.spec.cohort.criteria)) {
     const path = ['cohort', 'criteria', label];
     criteria.push({ label, condition: atField(file, path, () => pieceOf(text, postgres)) });
     const conditions = criteria.map(({ condition }) => condition);
     rows = atField(file, path, () => rowsOf(planning, filtered(sql, conditions)));
   }
+  return { criteria, rows };
+};
+
+/** Plans the cohort, and checks the fields that refer to it. Throws ScsError. */
+export const planCohort = (planning: Planning): PlannedCohort => {
+  const { file, postgres } = planning;
+  const { cohort, labels, vaults } = file.spec;
+  const planInOneLine = (): string => pieceOf(rowsOf(planning, cohort.sql).source.text, postgres);
+  const sql = atField(file, ['cohort', 'sql'], planInOneLine, (position) => cohort.sql.slice(0, position));
+  const { criteria, rows } = planCriteria(planning, sql);
   for (const column of Object.keys(labels)) atField(file, ['labels', column], () => columnNamed(rows, column, []));
   atField(file, ['cohort'], () => checkExpectations(rows, cohort.expect));
   const choice = atField(file, ['vaults'], () => agreedChoice(rows, vaultsOption(vaults), '--vaults'));
@@ -166,7 +174,7 @@ const planAnalysis = <Kind extends string, Result>(
   cohort: PlannedCohort,
   kind: Kind,
   analysis: CohortAnalysis<Result>,
-) => {
+): Asked & Analysed<Kind, Result> => {
   const { sql, weight, need, outputs } = analysis;
   return {
     ...reportOf(cohort, sql),
@@ -188,7 +196,8 @@ const planSql = (cohort: PlannedCohort, sql: string, path: Path): Asked & Method
   const withCohortIfRead = (text: string): string => (isOnCohort ? withCohort(text, rows.source.text, postgres) : text);
   const piece = atField(file, path, () => pieceOf(sql, postgres));
   const written = withCohortIfRead(sql);
-  const textBefore = (position: number) => sql.slice(0, Math.max(0, position - written.length + sql.length));
+  const prefixLength = written.length - sql.length;
+  const textBefore = (position: number): string => sql.slice(0, Math.max(0, position - prefixLength));
   // Plan the text as written to locate a refusal. The text that is asked ignores its layout.
   atField(file, path, () => reportOf(cohort, written), textBefore);
   const planned = reportOf(cohort, withCohortIfRead(piece));
@@ -283,10 +292,30 @@ const TITLES: Readonly<Record<Exclude<StepSpec['kind'], 'sql'>, string>> = {
   cox: 'Cox regression',
 };
 
-const subgroupOf = (cohort: PlannedCohort, text: string) => {
-  const where = pieceOf(text, cohort.postgres);
-  const conditions = [...cohort.criteria.map(({ condition }) => condition), where];
-  return { ...cohort, where, rows: rowsOf(cohort, filtered(cohort.sql, conditions)) };
+/** The cohort, with its rows narrowed by a step's condition. */
+interface Subgroup extends PlannedCohort {
+  readonly where: string;
+}
+
+/** Undefined if the step is about the whole cohort. */
+const subgroupOf = (cohort: PlannedCohort, spec: StepSpec, path: Path): Subgroup | undefined => {
+  const text = 'where' in spec ? spec.where : undefined;
+  if (text === undefined) return undefined;
+  return atField(cohort.file, [...path, 'where'], () => {
+    const where = pieceOf(text, cohort.postgres);
+    const conditions = [...cohort.criteria.map(({ condition }) => condition), where];
+    return { ...cohort, where, rows: rowsOf(cohort, filtered(cohort.sql, conditions)) };
+  });
+};
+
+type StepDescription = Pick<PlannedStep, 'name' | 'title' | 'spec' | 'where' | 'warnings' | 'rows'>;
+
+const planAsInRelease7 = (cohort: PlannedCohort, description: StepDescription): PlannedStep | undefined => {
+  const { spec, rows } = description;
+  if (spec.kind !== 'comparison') return undefined;
+  const analysis = planComparisonOfRelease7(spec, rows);
+  if (!analysis) return undefined;
+  return { ...planAnalysis(cohort, spec.kind, analysis), ...description, asInRelease7: () => undefined };
 };
 
 const planStep = (cohort: PlannedCohort, name: string, spec: StepSpec, sites: readonly string[]): PlannedStep => {
@@ -298,26 +327,19 @@ const planStep = (cohort: PlannedCohort, name: string, spec: StepSpec, sites: re
       path,
       invalid("This step chooses each Vault in turn. Move the cohort's choice into the field vaults."),
     );
-  const condition = 'where' in spec ? spec.where : undefined;
-  const subgroup =
-    condition === undefined ? undefined : atField(file, [...path, 'where'], () => subgroupOf(cohort, condition));
-  const title = spec.title ?? (spec.kind === 'sql' ? name : TITLES[spec.kind]);
-  const method = planMethod(subgroup ?? cohort, spec, path, sites);
-  const written = method.kind === 'sql' ? method.report.statements[0] : subgroup?.rows;
-  const warnings = distinctNotes(written?.warnings ?? [], cohort.rows.warnings);
-  const { rows } = subgroup ?? cohort;
-  const described = { name, title, spec, where: subgroup && cohort.printer.condition(subgroup.where), warnings, rows };
-  const asInRelease7 = (): PlannedStep | undefined => {
-    const analysis = spec.kind === 'comparison' ? planComparisonOfRelease7(spec, rows) : undefined;
-    return (
-      analysis && {
-        ...planAnalysis(cohort, 'comparison' as const, analysis),
-        ...described,
-        asInRelease7: () => undefined,
-      }
-    );
+  const subgroup = subgroupOf(cohort, spec, path);
+  const people = subgroup ?? cohort;
+  const method = planMethod(people, spec, path, sites);
+  const ownSql = method.kind === 'sql' ? method.report.statements[0] : subgroup?.rows;
+  const description: StepDescription = {
+    name,
+    title: spec.title ?? (spec.kind === 'sql' ? name : TITLES[spec.kind]),
+    spec,
+    where: subgroup && cohort.printer.condition(subgroup.where),
+    warnings: distinctNotes(ownSql?.warnings ?? [], cohort.rows.warnings),
+    rows: people.rows,
   };
-  return { ...method, ...described, asInRelease7 };
+  return { ...method, ...description, asInRelease7: () => planAsInRelease7(cohort, description) };
 };
 
 /** Throws ScsError. */

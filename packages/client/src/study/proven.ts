@@ -15,6 +15,20 @@ import { answeredBy, chargeOf, microRhoOf, ownChargeOf, stateOf, type Run } from
 
 type ProofsByTask = ReadonlyMap<string, TaskProof>;
 
+const BASIS_POINTS = 10_000n;
+/** A proof shows what a Task asked for, without the policy's least charge. */
+const NO_LEAST_CHARGE = 0n;
+
+const newestPolicy = (genesis: Genesis, proofs: readonly TaskProof[]): Policy => {
+  let newest: Policy = genesis.policy;
+  for (const { bundle } of proofs) {
+    if (!bundle.policy) continue;
+    const { policy } = decodeRecord('policy', bundle.policy.value);
+    if (policy.version > newest.version) newest = policy;
+  }
+  return newest;
+};
+
 /**
  * Returns the units of the study's spending. Goes by the newest policy that admitted one of the
  * Tasks, so a later vote changes no report.
@@ -24,11 +38,10 @@ export const provenUnits = (
   genesis: Genesis,
   proofs: readonly TaskProof[],
 ): BudgetUnits => {
-  const policy = proofs
-    .flatMap(({ bundle }): Policy[] => (bundle.policy ? [decodeRecord('policy', bundle.policy.value).policy] : []))
-    .reduce((newest, one) => (one.version > newest.version ? one : newest), genesis.policy);
-  const limit = vaultLimit(policy, file.spec.usage, Math.max(...rows.tables.map(({ overlapBound }) => overlapBound)));
-  const share = (limit * BigInt(policy.privacy.actorShareBasisPoints)) / 10_000n;
+  const policy = newestPolicy(genesis, proofs);
+  const largestOverlap = Math.max(...rows.tables.map(({ overlapBound }) => overlapBound));
+  const limit = vaultLimit(policy, file.spec.usage, largestOverlap);
+  const share = (limit * BigInt(policy.privacy.actorShareBasisPoints)) / BASIS_POINTS;
   return unitsOf({ policy, epochRho: Number(share) / MILLION });
 };
 
@@ -37,17 +50,16 @@ export const provenUnits = (
  * their list in its parent.
  */
 const provenCharge = (proof: TaskProof): number =>
-  [...(proof.training?.earlier ?? []), proof].reduce((sum, { task }) => sum + ownChargeOf(task, 0n), 0);
+  [...(proof.training?.earlier ?? []), proof].reduce((sum, { task }) => sum + ownChargeOf(task, NO_LEAST_CHARGE), 0);
 
 /**
  * The Vaults that released an output. An output that was released has cost privacy, even if the sum
  * left it out.
  */
-const chargedVaults = (proof: TaskProof): string[] => [
-  ...new Set(
-    recordsOfRounds(proof).flatMap(({ parts }) => parts.flatMap(({ vault, release }) => (release ? vault : []))),
-  ),
-];
+const chargedVaults = (proof: TaskProof): string[] => {
+  const released = recordsOfRounds(proof).flatMap(({ parts }) => parts.filter(({ release }) => release));
+  return [...new Set(released.map(({ vault }) => vault))];
+};
 
 const sitesProblem = (proof: TaskProof, sites: readonly string[]): string | undefined => {
   const answered = recordsOfRounds(proof).at(-1)?.survivors ?? [];
@@ -58,9 +70,9 @@ const sitesProblem = (proof: TaskProof, sites: readonly string[]): string | unde
 };
 
 const chargeProblem = (run: Run, proof: TaskProof): string | undefined => {
-  const chargeInStatus = chargeOf(proof.training?.parent ?? proof.task, [], 0n);
+  const chargeInStatus = chargeOf(proof.training?.parent ?? proof.task, [], NO_LEAST_CHARGE);
   if (Math.max(chargeInStatus, provenCharge(proof)) > run.microRho) return 'spent more than the record says';
-  const counted = vaultsIn([run]).filter((vault) => (run.site ?? vault) === vault);
+  const counted = vaultsIn([run]).filter((vault) => run.site === undefined || run.site === vault);
   const uncounted = chargedVaults(proof).find((vault) => !counted.includes(vault));
   return uncounted && `charged ${uncounted}, which the record does not count`;
 };
@@ -75,21 +87,36 @@ export const runProblem = (run: Run, proof: TaskProof, sites?: readonly string[]
   return problem && `task/${run.task} ${problem}`;
 };
 
+const unitProblems = (recorded: BudgetUnits, certified: BudgetUnits): string[] => {
+  const keys = BudgetUnits.keyof().options;
+  return keys
+    .filter((key) => recorded[key] !== certified[key])
+    .map(
+      (key) => `the record's ${key} is ${recorded[key] ?? 'unset'}, and the policy's is ${certified[key] ?? 'unset'}`,
+    );
+};
+
+/** The record must list a proven Task exactly once, and as its proof shows it. */
+const taskProblem = (task: string, proof: TaskProof, runs: readonly Run[]): string | undefined => {
+  const [run, ...repeats] = runs.filter((one) => one.task === task);
+  if (!run) return `the record leaves out task/${task}`;
+  if (repeats.length > 0) return `the record repeats task/${task}`;
+  return runProblem(run, proof);
+};
+
 const recordProblems = (
   { runs, sites, units }: StudyRecord,
   proofs: ProofsByTask,
   certified: BudgetUnits,
-): string[] => [
-  ...BudgetUnits.keyof()
-    .options.filter((key) => units[key] !== certified[key])
-    .map((key) => `the record's ${key} is ${units[key] ?? 'unset'}, and the policy's is ${certified[key] ?? 'unset'}`),
-  ...(new Set(sites).size < sites.length ? ['the record lists a site twice'] : []),
-  ...[...proofs].flatMap(([task, proof]) => {
-    const runsOfTask = runs.filter((run) => run.task === task);
-    if (runsOfTask.length !== 1) return `the record ${runsOfTask.length === 0 ? 'leaves out' : 'repeats'} task/${task}`;
-    return runProblem(runsOfTask[0]!, proof) ?? [];
-  }),
-];
+): string[] => {
+  const problems = unitProblems(units, certified);
+  if (new Set(sites).size < sites.length) problems.push('the record lists a site twice');
+  for (const [task, proof] of proofs) {
+    const problem = taskProblem(task, proof, runs);
+    if (problem !== undefined) problems.push(problem);
+  }
+  return problems;
+};
 
 const spentText = (microRho: number, vaults: readonly string[], units: BudgetUnits): string => {
   const { size } = new Set(vaults);

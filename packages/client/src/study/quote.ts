@@ -60,6 +60,7 @@ export interface StepQuote {
   readonly orders: readonly Order[];
 }
 
+/** A planned study, its Vaults, and the Tasks that it has run so far. */
 export interface Standing {
   readonly study: PlannedStudy;
   readonly context: QuoteContext;
@@ -81,6 +82,7 @@ export interface StudyQuote extends Standing {
 export const ordersOf = ({ steps }: Pick<StudyQuote, 'steps'>): Order[] => steps.flatMap(({ orders }) => orders);
 export const priceOf = (quote: StudyQuote): bigint => ordersOf(quote).reduce((sum, { price }) => sum + price, 0n);
 
+/** Identifies the Tasks that work towards one answer. Another text or share is another attempt. */
 const attemptOf = (study: PlannedStudy, step: PlannedStep, site: string | undefined, percent: number): string =>
   digestOf(digestsOf(step).text, site ?? study.sites, cohortKeyOf(study), percent);
 
@@ -98,6 +100,7 @@ const weightsOf = ({ file, steps }: PlannedStudy): number[] => {
   );
 };
 
+/** A step's claim on the study's budget. An answered step keeps its share, and needs no more. */
 const claimOf = ({ study, context, runs }: Standing, step: PlannedStep, weight: number): Claim => {
   const { spec, name } = step;
   const answers = sitesAsked(study, step).map((site) => answeringRun(study, step, site, runs));
@@ -132,46 +135,58 @@ const sizeOf = (
   return ofCohort ? { people: ofCohort, assumes: 'its subgroup has all people of the cohort' } : {};
 };
 
-const quotedStep = async (
+type FitStep = Extract<PlannedStep, { kind: 'fit' }>;
+
+const forecastFit = async (
+  standing: Standing,
+  step: FitStep,
+  options: AskOptions,
+  quoter: Quoter,
+): Promise<Forecast> => {
+  const { people, assumes } = sizeOf(standing, step);
+  // If the cohort has a column `people`, that name in `expect` would mean the column.
+  const isNameTaken = standing.study.rows.columns.some(({ name }) => name === 'people');
+  const expect: NonNullable<FitOptions['expect']> =
+    people === undefined || isNameTaken ? { ...step.options.expect } : { people, ...step.options.expect };
+  const quote = await quoter.quoteFit(step.source, { ...step.options, ...options, expect });
+  return {
+    ...quote,
+    tasks: quote.planned.training.rounds,
+    precision: fitPrecision(quote),
+    assumes: [assumes, quote.forecast.assumes].filter(Boolean).join('; '),
+  };
+};
+
+const forecastStep = async (
   standing: Standing,
   step: PlannedStep,
   options: AskOptions,
   quoter: Quoter,
 ): Promise<Forecast> => {
+  if (step.kind === 'fit') return forecastFit(standing, step, options, quoter);
   const { study, context } = standing;
-  const { rows } = study;
   const size = sizeOf(standing, step);
-  if (step.kind === 'fit') {
-    const takesPeople = size.people !== undefined && rows.columns.every(({ name }) => name !== 'people');
-    const expect = { ...(takesPeople && { people: size.people }), ...step.options.expect };
-    const quote = await quoter.quoteFit(step.source, { ...step.options, ...options, expect });
-    return {
-      ...quote,
-      tasks: quote.planned.training.rounds,
-      precision: fitPrecision(quote),
-      assumes: [size.assumes, quote.forecast.assumes].filter(Boolean).join('; '),
-    };
-  }
   const quote = await quoter.quote(step.source, options);
-  const { cost, quoteContext, warnings } = quote;
+  const { cost, quoteContext } = quote;
   const tasks = plannedRequests(quote.preparation).length;
-  if (step.kind === 'sql')
-    return {
-      ...quote,
-      tasks,
-      precision: sqlPrecision(quote),
-      warnings: warnings.filter(({ code }) => code !== 'budget-pace'),
-    };
-  const expected = size.people ?? (peopleOf(context)?.fewest || undefined);
-  const people = expected && expected / sitesAsked(study, step).length;
-  const precision = [step.analysis.precision({ rho: cost.rho, draws: quoteContext.setting.draws, people })];
-  // The other warnings are about the sums of a statement that the analyst did not write.
+  if (step.kind === 'sql') {
+    const warnings = quote.warnings.filter(({ code }) => code !== 'budget-pace');
+    return { ...quote, tasks, precision: sqlPrecision(quote), warnings };
+  }
+  const allPeople = size.people ?? peopleOf(context)?.fewest;
+  const people = allPeople ? allPeople / sitesAsked(study, step).length : undefined;
   return {
     ...quote,
     tasks,
-    precision,
+    precision: [step.analysis.precision({ rho: cost.rho, draws: quoteContext.setting.draws, people })],
     assumes: size.assumes,
-    warnings: [...rows.warnings, ...step.warnings, ...(step.analysis.warnings ?? []), ...leftOutWarnings(quoteContext)],
+    // The other warnings are about the sums of a statement that the analyst did not write.
+    warnings: [
+      ...study.rows.warnings,
+      ...step.warnings,
+      ...(step.analysis.warnings ?? []),
+      ...leftOutWarnings(quoteContext),
+    ],
   };
 };
 
@@ -189,7 +204,7 @@ const orderFor = async (standing: Standing, step: PlannedStep, note: RunNote, qu
     ...vaultsFor(standing, step, note.site),
     ...(step.kind === 'comparison' && { sumWeights: step.analysis.sumWeights }),
   };
-  const forecast = await quotedStep(standing, step, options, quoter);
+  const forecast = await forecastStep(standing, step, options, quoter);
   const { cost, quoteContext, obstacle, tasks, precision, assumes, warnings } = forecast;
   return {
     note,
@@ -232,48 +247,63 @@ export const totalObstacle = (
   return errorAt(file, ['budget'], new ScsError('StudyExhausted', message));
 };
 
-const leftObstacle = (file: StudyFile, orders: readonly Order[], units: BudgetUnits): ScsError | undefined => {
+/** Says that the submitter's budget in the Vaults is too small for the orders, if it is. */
+const remainingBudgetObstacle = (
+  file: StudyFile,
+  orders: readonly Order[],
+  units: BudgetUnits,
+): ScsError | undefined => {
   // Without a quorum, `leftRho` is zero whatever the Vaults have left.
   const answerable = orders.filter(({ context }) => context.vaults.length >= context.quorum);
   const left = Math.round(MILLION * Math.min(...answerable.map(({ context }) => context.leftRho)));
   const needed = microRhoOf(orders);
   if (needed <= left) return undefined;
-  const message = `The steps need ${percentText(inPercent(needed, units))} of your budget, and ${Math.floor(10 * inPercent(left, units)) / 10}% is left. Ask for less, or wait until budget comes back.`;
+  const leftRoundedDown = Math.floor(10 * inPercent(left, units)) / 10;
+  const message = `The steps need ${percentText(inPercent(needed, units))} of your budget, and ${leftRoundedDown}% is left. Ask for less, or wait until budget comes back.`;
   return errorAt(file, ['budget'], new ScsError('BudgetExhausted', message));
 };
 
-/** Throws ScsError. */
-export const quoteStudy = async (standing: Standing, quoterFor: (note: RunNote) => Quoter): Promise<StudyQuote> => {
-  const { study, context, runs, lost = [] } = standing;
-  const { file } = study;
-  const units = unitsOf(context);
+/** Each step's share by its name, in percent of the submitter's budget. */
+const stepShares = (standing: Standing): Map<string, number> => {
+  const { study, context, runs } = standing;
   const claims = weightsOf(study).map((weight, i) => claimOf(standing, study.steps[i]!, weight));
-  const percents = sharesOf(claims, percentOf(file.spec.budget), inPercent(microRhoOf(runs), units));
-  const shares = study.steps.map(({ name }, i): [string, number] => [name, percents[i]!]);
-  const common = { shares, cohort: cohortKeyOf(study), sites: [...study.sites], format: NOTE_FORMAT };
+  const spentPercent = inPercent(microRhoOf(runs), unitsOf(context));
+  const percents = sharesOf(claims, percentOf(study.file.spec.budget), spentPercent);
+  return new Map(study.steps.map(({ name }, i) => [name, percents[i]!]));
+};
+
+const obstaclesTo = (orders: readonly Order[], { study: { file }, context, runs }: Standing): ScsError[] => {
+  const units = unitsOf(context);
+  return [
+    ...orders.map(({ note, obstacle }) => obstacle && errorAt(file, ['steps', note.step], obstacle)),
+    totalObstacle(file, runs, orders, units),
+    remainingBudgetObstacle(file, orders, units),
+  ].filter((obstacle) => obstacle !== undefined);
+};
+
+/** Prices an order for each missing answer. A lost site hides other obstacles. Throws ScsError. */
+export const quoteStudy = async (standing: Standing, quoterFor: (note: RunNote) => Quoter): Promise<StudyQuote> => {
+  const { study, runs, lost = [] } = standing;
+  const shares = stepShares(standing);
+  const studyNote = { shares: [...shares], cohort: cohortKeyOf(study), sites: [...study.sites], format: NOTE_FORMAT };
   const steps: StepQuote[] = [];
-  let ofSites: ScsError | undefined;
-  for (const [i, step] of study.steps.entries()) {
-    const percent = percents[i]!;
+  let firstLostSite: ScsError | undefined;
+  for (const step of study.steps) {
+    const percent = shares.get(step.name)!;
+    const openSites = sitesAsked(study, step).filter((site) => !answeringRun(study, step, site, runs));
     const orders: Order[] = [];
-    for (const site of sitesAsked(study, step).filter((one) => !answeringRun(study, step, one, runs))) {
-      const note = { ...common, step: step.name, site, attempt: attemptOf(study, step, site, percent) };
-      const blocked = lostSitesObstacle(study, step, site, lost);
-      ofSites ??= blocked;
+    for (const site of openSites) {
+      const note = { ...studyNote, step: step.name, site, attempt: attemptOf(study, step, site, percent) };
+      const lostSite = lostSitesObstacle(study, step, site, lost);
+      firstLostSite ??= lostSite;
       // A step that names a Vault which is gone can't even be priced.
-      const fail = blocked ? () => Promise.reject(blocked) : failingAt(file, ['steps', step.name]);
+      const fail = lostSite ? () => Promise.reject(lostSite) : failingAt(study.file, ['steps', step.name]);
       orders.push(await orderFor(standing, step, note, quoterFor(note)).catch(fail));
     }
     steps.push({ step, percent, orders, state: stateOf(standing, step, orders) });
   }
-  if (ofSites) return { ...standing, steps, obstacles: [ofSites], warnings: [] };
-  const orders = ordersOf({ steps });
-  const obstacles = [
-    ...orders.map(({ note, obstacle }) => obstacle && errorAt(file, ['steps', note.step], obstacle)),
-    totalObstacle(file, runs, orders, units),
-    leftObstacle(file, orders, units),
-  ];
-  return { ...standing, steps, obstacles: obstacles.filter((one) => one !== undefined), warnings: [] };
+  const obstacles = firstLostSite ? [firstLostSite] : obstaclesTo(ordersOf({ steps }), standing);
+  return { ...standing, steps, obstacles, warnings: [] };
 };
 
 /** Throws all obstacles as one ScsError. */

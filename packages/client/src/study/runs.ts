@@ -59,7 +59,12 @@ export const digestOf = (...parts: readonly unknown[]): string => hash('sha256',
 /** Either revision answers a step, so an upgrade of the group opens no step again. */
 const FitTerms = z.object({ fit: FitSpec.omit({ revision: true }) });
 
-const digestsOfFit = (sql: string, sqlPlan: string, terms: unknown) => {
+interface QuestionDigests {
+  readonly text: string;
+  readonly plan: string;
+}
+
+const digestsOfFit = (sql: string, sqlPlan: string, terms: unknown): QuestionDigests => {
   // Parsing puts the fields into one order, whichever the API server returns.
   const parsed = FitTerms.parse(terms);
   const parts = partsOf({ sqlPlan, terms: JSON.stringify(parsed), usage: 'analytics', partners: [], parameters: [] });
@@ -67,7 +72,7 @@ const digestsOfFit = (sql: string, sqlPlan: string, terms: unknown) => {
   return { text: digestOf(sql, asked), plan: digestOf(parts, parsed) };
 };
 
-const digestsOfReport = (sql: string, keys: readonly (string | undefined)[]) => ({
+const digestsOfReport = (sql: string, keys: readonly (string | undefined)[]): QuestionDigests => ({
   text: digestOf(sql),
   plan: digestOf(keys.filter((key) => key !== undefined).toSorted()),
 });
@@ -76,7 +81,7 @@ const digestsOfReport = (sql: string, keys: readonly (string | undefined)[]) => 
  * Identifies a step's question in two ways. The text's digest outlasts an upgrade of the planner,
  * and the plan's an edit of no effect.
  */
-export const digestsOf = (step: PlannedStep): { readonly text: string; readonly plan: string } => {
+export const digestsOf = (step: PlannedStep): QuestionDigests => {
   const { source, question } = step;
   if (step.kind === 'fit') return digestsOfFit(source.text, question.sqlPlan, JSON.parse(question.terms!));
   return digestsOfReport(
@@ -108,21 +113,29 @@ const wasFree = (task: Task | undefined): boolean =>
   task !== undefined && stateOf(task) === 'failed' && task.status?.envelopeDigest === undefined;
 
 /**
+ * The index of each round that a fit pays for. A running fit may still take all planned rounds. A
+ * round that an outage interrupted after it spent its budget counts once more.
+ */
+const chargedRounds = (fit: Task, plannedRounds: number, roundTasks: readonly Task[]): number[] => {
+  const { rounds = [], interrupted = [] } = fit.status?.training ?? {};
+  const paid = rounds.filter((round) => !wasFree(roundTasks.find(({ metadata }) => metadata.name === round.task)));
+  const count = stateOf(fit) === 'running' ? plannedRounds : paid.length;
+  const repeated = interrupted.filter(({ spentBudget }) => spentBudget).map(({ round }) => round - 1);
+  return [...Array.from({ length: count }, (_, index) => index), ...repeated];
+};
+
+/**
  * The most micro-rho that a Task took from each Vault, or may still take. `others` hold a fit's
  * rounds. `least` is the policy's least charge for a Task.
  */
 export const chargeOf = (task: Task, others: readonly Task[], least: bigint): number => {
-  const { spec, status } = task;
+  const { spec } = task;
   const totalMicroRho = rhoOfEpsilon(parseEpsilon(spec.privacy.epsilon));
   const atLeast = (microRho: bigint): bigint => (microRho > least ? microRho : least);
   const training = spec.fit && fitTraining(spec.fit);
   if (!training?.ok) return wasFree(task) ? 0 : Number(atLeast(totalMicroRho));
-  const { rounds = [], interrupted = [] } = status?.training ?? {};
-  const paid = rounds.filter((round) => !wasFree(others.find(({ metadata }) => metadata.name === round.task)));
-  const length = stateOf(task) === 'running' ? training.value.rounds : paid.length;
-  const repeated = interrupted.filter(({ spentBudget }) => spentBudget).map(({ round }) => round - 1);
-  const charged = [...Array.from({ length }, (_, index) => index), ...repeated];
-  return Number(total(charged.map((index) => atLeast(roundRho(training.value, index, totalMicroRho)))));
+  const rounds = chargedRounds(task, training.value.rounds, others);
+  return Number(total(rounds.map((index) => atLeast(roundRho(training.value, index, totalMicroRho)))));
 };
 
 /** The charge of one Task or round. A round of `spec.train` is unknown here, and counts as zero. */
@@ -192,8 +205,10 @@ const sumOf = (charges: readonly Charge[]): number => charges.reduce((sum, { mic
 
 /** The charge to the Vault that pays most. A Vault pays nothing for a Task that asks another. */
 export const microRhoOf = (charges: readonly Charge[]): number => {
-  const chargedTo = (vault: string | undefined) => sumOf(charges.filter(({ site }) => (site ?? vault) === vault));
-  return Math.max(0, ...[...new Set(charges.map(({ site }) => site))].map(chargedTo));
+  const chargedTo = (vault: string | undefined): number =>
+    sumOf(charges.filter(({ site }) => site === undefined || site === vault));
+  const sites = [...new Set(charges.map(({ site }) => site))];
+  return Math.max(0, ...sites.map(chargedTo));
 };
 
 export const cohortKeyOf = ({ rows, choice, file }: PlannedCohort): string =>
@@ -204,6 +219,15 @@ export const shareOf = ({ shares, step }: RunNote): number => new Map(shares).ge
 /** A share that was copied from the rounded figure of --explain is no edit. */
 const SAME_SHARE = 0.99;
 
+/** The choices of Vaults that a Task of this step may have, as texts. */
+const acceptedChoices = (study: PlannedStudy, step: PlannedStep, site: string | undefined): string[] => {
+  const ofAllSites = [step.vaults ?? vaultsOption(study.file.spec.vaults)];
+  // Once another Vault has joined, a step on the cohort lists the study's sites by name.
+  if (step.isOnCohort) ofAllSites.push(vaultsOption(study.sites.join()));
+  const choices = site === undefined ? ofAllSites : [vaultsOption(site)];
+  return choices.map(vaultChoiceText);
+};
+
 /** Returns the newest run that answers the step, or will. `runs` begin with the oldest. */
 export const answeringRun = (
   study: PlannedStudy,
@@ -211,18 +235,20 @@ export const answeringRun = (
   site: string | undefined,
   runs: readonly Run[],
 ): Run | undefined => {
-  const { usage, vaults } = study.file.spec;
+  const { usage } = study.file.spec;
   const digests = digestsOf(step);
-  const written = [step.vaults ?? vaultsOption(vaults), ...(step.isOnCohort ? [vaultsOption(study.sites.join())] : [])];
-  const choices = (site === undefined ? written : [vaultsOption(site)]).map(vaultChoiceText);
+  const choices = acceptedChoices(study, step, site);
+  const needsAllSites = step.isOnCohort && site === undefined;
   const leastShare = SAME_SHARE * percentOf(step.spec.budget ?? '0%');
   // A join's text chooses its Vaults, and its plan does not show them.
   const isJoin = step.kind === 'sql' && step.report.join !== undefined;
   return runs.findLast((run) => {
     const { state, answers, sites } = run;
-    if (state === 'failed' || run.isLost || answers?.usage !== usage || shareOf(run) < leastShare) return false;
+    if (state === 'failed' || run.isLost || !answers) return false;
+    if (answers.usage !== usage || shareOf(run) < leastShare) return false;
     if (isJoin) return answers.text === digests.text;
-    if (step.isOnCohort && site === undefined && sites.join() !== study.sites.join()) return false;
-    return choices.includes(answers.choice) && (answers.text === digests.text || answers.plan === digests.plan);
+    if (needsAllSites && sites.join() !== study.sites.join()) return false;
+    const isSameQuestion = answers.text === digests.text || answers.plan === digests.plan;
+    return isSameQuestion && choices.includes(answers.choice);
   });
 };

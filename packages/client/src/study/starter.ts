@@ -17,7 +17,9 @@ const hasTwoValues = (column: TableColumn): boolean => isListed(column) && (colu
 /** Quotes a name that YAML would read as a boolean or as null. */
 const inYaml = (name: string): string => (/^(true|false|null)$/i.test(name) ? `'${name}'` : name);
 
-const effectSteps = (exposure: TableColumn, others: readonly TableColumn[]): string => {
+/** The YAML of a crude comparison and an adjusted model. Empty if no column can be the outcome. */
+const effectSteps = (exposure: TableColumn, columns: readonly TableColumn[]): string => {
+  const others = columns.filter((column) => column !== exposure);
   const outcome = others.findLast(({ type }) => type === 'boolean') ?? others.findLast(isNumber);
   if (!outcome) return '';
   const terms = [exposure, ...others.filter((one) => one !== outcome).slice(0, MAX_CONFOUNDERS)];
@@ -28,28 +30,47 @@ const effectSteps = (exposure: TableColumn, others: readonly TableColumn[]): str
 `;
 };
 
-/** Takes the first table that fits, unless `domain` names one. Throws ScsError. */
-export const studyStarter = (
-  tables: readonly Table[],
-  domain: string | undefined,
-  quoted: (name: string) => string,
-): string => {
-  const fitting = tables.filter(({ name, withoutPeople }) => name === (domain ?? name) && !withoutPeople);
+/** Prefers a table with one row for each person and a column that can be the exposure. */
+const chooseTable = (tables: readonly Table[], domain: string | undefined): Table => {
+  const fitting = tables.filter(
+    ({ name, withoutPeople }) => (domain === undefined || name === domain) && !withoutPeople,
+  );
   const table = fitting.find(({ onePerSubject, columns }) => onePerSubject && columns.some(hasTwoValues)) ?? fitting[0];
-  if (!table)
-    throw new ScsError(
-      'SqlUnknownName',
-      `There is no table of people${domain ? ` called ${domain}` : ''}. See kubectl symphony tables.`,
-    );
+  if (table) return table;
+  const called = domain ? ` called ${domain}` : '';
+  throw new ScsError('SqlUnknownName', `There is no table of people${called}. See kubectl symphony tables.`);
+};
+
+type QuoteName = (name: string) => string;
+
+/** Without a usable column, the cohort counts each person's records. */
+const cohortYaml = (table: Table, columns: readonly TableColumn[], quoted: QuoteName): string => {
+  const leftOut = table.columns.filter((one) => !columns.includes(one)).map(({ name }) => name);
+  const hint = leftOut.length > 0 ? ` The table also has ${leftOut.join(', ')}.` : '';
+  const selected = columns.map(({ name }) => quoted(name)).join(', ') || 'least(count(*), 100) AS records';
+  const grouping = columns.length > 0 ? '' : ' GROUP BY subject';
+  return `cohort:
+  # One row for each person.${hint}
+  sql: |
+    SELECT subject, ${selected}
+    FROM ${quoted(table.name)}${grouping}`;
+};
+
+const criterionYaml = (exposure: TableColumn | undefined, quoted: QuoteName): string => {
+  if (!exposure) return 'Everybody: "true"';
+  const condition = `${quoted(exposure.name)} IS NOT NULL`;
+  return `${exposure.name} is recorded: ${JSON.stringify(condition)}`;
+};
+
+/** Takes the first table that fits, unless `domain` names one. Throws ScsError. */
+export const studyStarter = (tables: readonly Table[], domain: string | undefined, quoted: QuoteName): string => {
+  const table = chooseTable(tables, domain);
   const columns = table.onePerSubject
     ? table.columns.filter((one) => isNumber(one) || isListed(one)).slice(0, MAX_COLUMNS)
     : [];
   const exposure = columns.find(hasTwoValues);
-  const leftOut = table.columns.filter((one) => !columns.includes(one)).map(({ name }) => name);
-  const selected = columns.map(({ name }) => quoted(name)).join(', ') || 'least(count(*), 100) AS records';
-  const criterion = exposure
-    ? `${exposure.name} is recorded: ${JSON.stringify(`${quoted(exposure.name)} IS NOT NULL`)}`
-    : 'Everybody: "true"';
+  const byExposure = exposure ? `, by: ${inYaml(exposure.name)}` : '';
+  const effects = exposure ? effectSteps(exposure, columns) : '';
   return `# yaml-language-server: $schema=${SCHEMA_FILE}
 # For your editor:  kubectl symphony new study-schema > ${SCHEMA_FILE}
 # To see its cost:  kubectl symphony study -f study.yaml --explain
@@ -58,26 +79,15 @@ title: A study of ${table.name}
 purpose: Say what you want to learn, and why. The owners read this.
 budget: 20%
 
-cohort:
-  # One row for each person.${leftOut.length > 0 ? ` The table also has ${leftOut.join(', ')}.` : ''}
-  sql: |
-    SELECT subject, ${selected}
-    FROM ${quoted(table.name)}${columns.length > 0 ? '' : ' GROUP BY subject'}
+${cohortYaml(table, columns, quoted)}
   criteria:
-    ${criterion}
+    ${criterionYaml(exposure, quoted)}
 
 # The columns' roles are only examples. Choose your own exposure, outcome and confounders.
 steps:
   flow: { kind: flow }
-  baseline: { kind: baseline${exposure ? `, by: ${inYaml(exposure.name)}` : ''} }
-${
-  exposure
-    ? effectSteps(
-        exposure,
-        columns.filter((one) => one !== exposure),
-      )
-    : ''
-}  # sites: { kind: sites }
+  baseline: { kind: baseline${byExposure} }
+${effects}  # sites: { kind: sites }
   # curves: { kind: survival, time: COLUMN, event: COLUMN, by: COLUMN }
   # people: { kind: sql, sql: SELECT count(*) FROM cohort, budget: 1% }`;
 };

@@ -42,6 +42,9 @@ const AMPLE_FACTOR = 1000;
 /** A threshold that works with this many subjects per Vault causes no warning. */
 const MIN_VAULT_SUBJECTS = 500;
 const MAX_NAMED = 4;
+/** The texts illustrate an error by a cell of this many subjects. */
+const EXAMPLE_SUBJECTS = 1000;
+const MILLION = 1e6;
 const RAISE_EPSILON = 'Raise epsilon';
 
 const wholeNumberText = (n: number): string => Math.ceil(n).toLocaleString('en-US');
@@ -51,11 +54,11 @@ const measureError = (measure: PlanMeasure, of: NoiseParameters): NumberError =>
   const advice = `${RAISE_EPSILON}, or ask for fewer measures`;
   if (measure.kind === 'quantile') {
     const subjects = rankHalfWidth(measure, of);
-    const meaning = `subjects in the rank of ${name}: ±${(subjects / 1000).toFixed(3)} over 1,000 subjects`;
+    const meaning = `subjects in the rank of ${name}: ±${(subjects / EXAMPLE_SUBJECTS).toFixed(3)} over 1,000 subjects`;
     return { name, subjects, advice, figure: `±${wholeNumberText(subjects)}`, meaning };
   }
   const width = sumHalfWidth(measure, of);
-  const meaning = `on each total of ${measure.column}: about ±${wholeNumberText(width / 1000)} on an average over 1,000 subjects`;
+  const meaning = `on each total of ${measure.column}: about ±${wholeNumberText(width / EXAMPLE_SUBJECTS)} on an average over 1,000 subjects`;
   return {
     name,
     subjects: width / Math.max(1, -measure.low, measure.high),
@@ -114,58 +117,57 @@ const drowningWarnings = (drowned: readonly NumberError[]): Note[] =>
 const THRESHOLD = { misses: 5, needs: 15, instead: 'chance or a rule' };
 /** The scores of SQL lie far apart, so a threshold leans toward the edge of a tie (ADR 0124). */
 const THRESHOLD_IN_SQL = { misses: 15, needs: 20, instead: 'WHERE' };
-const thresholdForecast = (
-  { compute, epsilon, sql }: Plan,
-  subjectsInVault: number,
-): { errors: ExpectedError[]; warnings: Note[] } => {
+/** A threshold causes no warning if a Vault may hold this many times the subjects it needs. */
+const AMPLE_FOR_THRESHOLD = 10;
+
+interface NoiseForecast {
+  readonly errors: readonly ExpectedError[];
+  readonly warnings: readonly Note[];
+}
+
+/** The forecast for an audience of the best subjects, whom a noised threshold selects. */
+const thresholdForecast = ({ compute, epsilon, sql }: Plan, subjectsInVault: number): NoiseForecast => {
   const bestPerMillion = compute?.output.kind === 'audience' ? compute.output.bestPerMillion : undefined;
   if (bestPerMillion === undefined) return { errors: [], warnings: [] };
   const { misses, needs, instead } = sql ? THRESHOLD_IN_SQL : THRESHOLD;
-  const overEpsilon = (subjects: number): number => (subjects * 1e6) / Number(epsilon);
-  const needed = (overEpsilon(needs) * 1e6) / bestPerMillion;
-  const warning = noteOf(
-    'empty-audience-expected',
-    `A Vault in which fewer than ${wholeNumberText(needed)} subjects take part will often select nobody. Raise best or epsilon, or select by ${instead}.`,
-  );
-  return {
-    errors: [
-      {
-        figure: `±${wholeNumberText(overEpsilon(misses))}`,
-        meaning: "subjects in the size of each Vault's audience, as a rule",
-      },
-    ],
-    warnings: needed > Math.max(MIN_VAULT_SUBJECTS, subjectsInVault / 10) ? [warning] : [],
+  // A plan's epsilon is in millionths.
+  const overEpsilon = (subjects: number): number => (subjects * MILLION) / Number(epsilon);
+  const error = {
+    figure: `±${wholeNumberText(overEpsilon(misses))}`,
+    meaning: "subjects in the size of each Vault's audience, as a rule",
   };
+  const neededSubjects = (overEpsilon(needs) * MILLION) / bestPerMillion;
+  const maySelectNobody = neededSubjects > Math.max(MIN_VAULT_SUBJECTS, subjectsInVault / AMPLE_FOR_THRESHOLD);
+  if (!maySelectNobody) return { errors: [error], warnings: [] };
+  const text = `A Vault in which fewer than ${wholeNumberText(neededSubjects)} subjects take part will often select nobody. Raise best or epsilon, or select by ${instead}.`;
+  return { errors: [error], warnings: [noteOf('empty-audience-expected', text)] };
+};
+
+const clippingWarnings = (plan: Plan): Note[] => {
+  const vector = vectorOf(plan);
+  if (!vector || !featureBounds(plan)) return [];
+  const clipping = clippingNote(vector.bound, plan);
+  if (!clipping) return [];
+  return [noteOf('vector-clipped', `The sums may be too low: ${clipping}. Leave bound out to avoid that.`)];
+};
+
+const distinctErrors = (errors: readonly ExpectedError[]): ExpectedError[] => {
+  const byText = new Map(errors.map(({ figure, meaning }) => [figure + meaning, { figure, meaning }]));
+  return [...byText.values()];
 };
 
 /**
  * Returns nothing for a training, which has its own forecast. `subjectsAtMost` comes from the size
  * bands, if they are known.
  */
-export const expectedError = (
-  plan: Plan,
-  sum: NoisedSum,
-  subjectsAtMost = 0,
-): { readonly errors: readonly ExpectedError[]; readonly warnings: readonly Note[] } => {
+export const expectedError = (plan: Plan, sum: NoisedSum, subjectsAtMost = 0): NoiseForecast => {
   if (reportOf(plan) || trainingOf(plan.compute)) return { errors: [], warnings: [] };
   const errors = errorsOf(plan, sum);
   const inCell = subjectsAtMost / plan.group.cells.length;
   const drowned = errors.filter(({ subjects }) => subjects >= MIN_DROWNED_SUBJECTS && AMPLE_FACTOR * subjects > inCell);
-  const vector = vectorOf(plan);
-  const clipping = vector && featureBounds(plan) && clippingNote(vector.bound, plan);
   const threshold = thresholdForecast(plan, subjectsAtMost / sum.vaults);
   return {
-    errors: [
-      ...new Map(
-        [...errors, ...threshold.errors].map(({ figure, meaning }) => [figure + meaning, { figure, meaning }]),
-      ).values(),
-    ],
-    warnings: [
-      ...drowningWarnings(drowned),
-      ...threshold.warnings,
-      ...(clipping
-        ? [noteOf('vector-clipped', `The sums may be too low: ${clipping}. Leave bound out to avoid that.`)]
-        : []),
-    ],
+    errors: distinctErrors([...errors, ...threshold.errors]),
+    warnings: [...drowningWarnings(drowned), ...threshold.warnings, ...clippingWarnings(plan)],
   };
 };

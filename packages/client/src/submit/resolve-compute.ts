@@ -21,20 +21,32 @@ import { moduleBytes } from '@scs/protocol/rules';
 import { ScsError } from '../errors.ts';
 import { KIND_NAMES } from '../model/card-lines.ts';
 
+interface ModuleRun {
+  readonly outputs: number;
+  readonly parameters: number[];
+}
+
 /**
  * Returns a module's parameters and output length in each round. Sums of zero are enough for this,
  * because they give a model with the same number of parameters.
  */
-const runsOf = (training: PlanTraining): { outputs: number; parameters: number[] }[] => {
+const runsOf = (training: PlanTraining): ModuleRun[] => {
+  // Every round must be checked, so nothing may stop this training early.
   const { targetAuc: _, ...unstopped } = training;
+  const runs: ModuleRun[] = [];
   let model: ModelState | undefined;
-  return Array.from({ length: training.rounds }, (__, round) => {
-    const parameters = [round, ...(model?.parameters ?? [])];
-    const sums = Array.from({ length: roundOf(unstopped, round).length }, () => 0n);
-    const { stop: _stop, ...next } = trainingStep(unstopped, model, { sums, vaults: 1, microRho: 1n });
-    model = next;
-    return { outputs: roundOf(training, round).length, parameters };
-  });
+  for (let round = 0; round < training.rounds; round++) {
+    const parameters: number[] = [round, ...(model?.parameters ?? [])];
+    model = modelAfterZeros(unstopped, model, round);
+    runs.push({ outputs: roundOf(training, round).length, parameters });
+  }
+  return runs;
+};
+
+const modelAfterZeros = (training: PlanTraining, model: ModelState | undefined, round: number): ModelState => {
+  const sums = Array.from({ length: roundOf(training, round).length }, () => 0n);
+  const { stop: _, ...next } = trainingStep(training, model, { sums, vaults: 1, microRho: 1n });
+  return next;
 };
 
 /** Throws ScsError for a module that the slices would refuse. */
@@ -66,41 +78,46 @@ const inputLines = (input: PlanInput, place: number, describe: DescribePredicate
 const readsKept = ({ where }: PlanFeature): boolean =>
   where.flat().some(({ column }) => column.startsWith(keptColumn('')));
 
-const programLines = (program: PlanProgram, describe: DescribePredicates): Line[] => {
-  if (program.kind === 'module') {
-    const { digest, fuel, pages, mostRecords, inputs } = program;
-    return [
-      ['program', `module ${digest}`],
-      ['each subject', `${fuel} fuel, ${64 * pages} KiB of memory, ${mostRecords} records at most`],
-      [
-        'time',
-        `${Math.ceil(programMs(program, 1_000_000) / 1000)} s for a million subjects, whatever the program does`,
-      ],
-      ...inputs.flatMap((input, place) => inputLines(input, place, describe)),
-    ];
-  }
-  if (program.kind === 'training') return [];
-  if (program.kind === 'score')
-    return [
-      ['program', `score by a model of kind ${program.model.kind} with ${program.model.features.length} features`],
-    ];
-  const features = program.features
+const WASM_PAGE_KIB = 64;
+
+const moduleLines = (program: Extract<PlanProgram, { kind: 'module' }>, describe: DescribePredicates): Line[] => {
+  const { digest, fuel, pages, mostRecords, inputs } = program;
+  const secondsPerMillion = Math.ceil(programMs(program, 1_000_000) / 1000);
+  return [
+    ['program', `module ${digest}`],
+    ['each subject', `${fuel} fuel, ${WASM_PAGE_KIB * pages} KiB of memory, ${mostRecords} records at most`],
+    ['time', `${secondsPerMillion} s for a million subjects, whatever the program does`],
+    ...inputs.flatMap((input, place) => inputLines(input, place, describe)),
+  ];
+};
+
+const featureLines = (features: readonly PlanFeature[], describe: DescribePredicates): Line[] =>
+  features
     .filter((feature) => !readsKept(feature))
     .map(({ name, kind, column, where, most }): Line => {
       const conditions = where.length === 0 ? '' : ` where ${where.map(describe).join(' and ')}`;
       return ['feature', `${name}: ${kind} of ${column ?? 'records'}${conditions}, at most ${most}`];
     });
-  const ranges = program.kind === 'rule' ? program.ranges : [];
-  return [
-    ...features,
-    ...ranges.map(({ feature: place, ...range }): Line => {
-      const feature = program.features[place]!;
-      return [
-        'rule',
-        describe(readsKept(feature) ? feature.where.flat() : [{ op: 'range', column: feature.name, ...range }]),
-      ];
-    }),
-  ];
+
+const ruleLines = (
+  { features, ranges }: Extract<PlanProgram, { kind: 'rule' }>,
+  describe: DescribePredicates,
+): Line[] =>
+  ranges.map(({ feature: index, ...range }): Line => {
+    const feature = features[index]!;
+    if (readsKept(feature)) return ['rule', describe(feature.where.flat())];
+    return ['rule', describe([{ op: 'range', column: feature.name, ...range }])];
+  });
+
+const programLines = (program: PlanProgram, describe: DescribePredicates): Line[] => {
+  if (program.kind === 'module') return moduleLines(program, describe);
+  if (program.kind === 'training') return [];
+  if (program.kind === 'score') {
+    const { kind, features } = program.model;
+    return [['program', `score by a model of kind ${kind} with ${features.length} features`]];
+  }
+  const lines = featureLines(program.features, describe);
+  return program.kind === 'rule' ? [...lines, ...ruleLines(program, describe)] : lines;
 };
 
 const outputText = (output: PlanOutput): string => {
@@ -117,24 +134,23 @@ const trainingLines = (
   { kind, features, label, known, rounds }: PlanTraining,
   describe: DescribePredicates,
 ): Line[] => {
-  const model: Line = ['model', `${KIND_NAMES[kind]}, in ${rounds === 1 ? 'one round' : `at most ${rounds} rounds`}`];
+  const duration = rounds === 1 ? 'one round' : `at most ${rounds} rounds`;
+  const model: Line = ['model', `${KIND_NAMES[kind]}, in ${duration}`];
   if (!label) return [model, ['items', features.map(({ name }) => name).join(', ')]];
   if (label.kind === 'column')
     return [model, ['columns', [...new Set([...features, label].map(({ name }) => name))].join(', ')]];
   const record = ({ where }: PlanFeature): string => `a record where ${where.map(describe).join(' and ')}`;
-  return [
-    model,
-    ...programLines({ kind: 'features', features }, describe),
-    ['label', `yes with ${record(label)}${known ? `; missing without ${record(known)}` : ''}`],
-  ];
+  const whenMissing = known ? `; missing without ${record(known)}` : '';
+  return [model, ...featureLines(features, describe), ['label', `yes with ${record(label)}${whenMissing}`]];
 };
 
 export const computeLines = (compute: PlanCompute, describe: DescribePredicates): Line[] => {
   const { program, output, kept } = compute;
   const training = trainingOf(compute);
-  return [
-    ...(kept ? [['reads', `${kept.names.join(', ')} of the kept features ${kept.name}`] as const] : []),
-    ...programLines(program, describe),
-    ...(training ? trainingLines(training, describe) : [['output', outputText(output)] as const]),
-  ];
+  const lines: Line[] = [];
+  if (kept) lines.push(['reads', `${kept.names.join(', ')} of the kept features ${kept.name}`]);
+  lines.push(...programLines(program, describe));
+  if (training) lines.push(...trainingLines(training, describe));
+  else lines.push(['output', outputText(output)]);
+  return lines;
 };

@@ -19,8 +19,6 @@ import {
 } from '@scs/protocol/core';
 import { affiliationInGenesis, isPilot, needsCoins, type Genesis, type Policy } from '@scs/protocol/governance';
 import {
-  domainsRead,
-  epsilonShare,
   noiseSharesText,
   planDigest,
   sharedNoiseOf,
@@ -53,7 +51,6 @@ import { suppressionOf, type Suppression } from '../spec-query/suppression.ts';
 import {
   availabilityWarnings,
   expectedShares,
-  mostVaults,
   ownProgram,
   PROGRAM_WARNING,
   VERSION_WARNING,
@@ -61,14 +58,10 @@ import {
 } from '../task/vault-availability.ts';
 import { expectedError, type ExpectedError } from './expected-error.ts';
 import { forecastOf, forecastText, forecastWarnings, type Forecast } from '../model/forecast.ts';
-import { checkModule, computeLines } from './resolve-compute.ts';
+import { epsilonLine, line, listed, scopeLines, suppressionLine } from './plan-lines.ts';
+import { largestBands, quotesOf, type PriceQuote } from './price-quotes.ts';
+import { checkModule } from './resolve-compute.ts';
 
-export interface PriceQuote {
-  /** A description of the Vaults that the price assumes. */
-  readonly over: string;
-  /** The price in base units of SYM. */
-  readonly amount: bigint;
-}
 /** The noise and the privacy loss grow with the number of Vaults that answer. */
 export interface ExpectedAccuracy {
   readonly vaults: number;
@@ -122,6 +115,54 @@ export const refuse = (rejection: Rejection): never => {
   throw new ScsError(rejection.code, explain(rejection));
 };
 
+/** Only hashed attributes depend on the epoch, and they are shown the same way in every epoch. */
+const ANY_EPOCH = 0;
+
+const checkSpec = (spec: TaskSpec, genesis: Genesis): void => {
+  const { policy } = genesis;
+  if (!isServed(spec.class, NEWEST_PROTOCOL)) refuse({ code: 'ClassNotSupported', class: spec.class });
+  const problem = specProblem(spec, policy, { isFree: isPilot(genesis) });
+  if (problem !== undefined) refuse({ code: 'SpecInvalid', problem });
+  const asked = parseEpsilon(spec.privacy.epsilon);
+  const maximum = policy.privacy.maxEpsilonPerTask;
+  if (asked > maximum) refuse({ code: 'EpsilonAboveMaximum', asked, maximum });
+};
+
+const resolvePlan = (spec: TaskSpec, genesis: Genesis, own: OwnAttributesOf): { plan: Plan; deprecations: Note[] } => {
+  const resolution = resolveTerms(termsOf(spec), genesis.catalogue, genesis.policy, ANY_EPOCH, own);
+  if (!resolution.ok) return refuse(resolution.rejection);
+  const priced = withPriceFactor(resolution.value.plan);
+  return {
+    plan: versionHas(genesis.protocolVersion, 'recordCap') ? withRecordCap(priced) : priced,
+    deprecations: resolution.value.warnings.map((text) => noteOf('attribute-deprecated', text)),
+  };
+};
+
+/** The Vaults must reach the quorum, and each of their size bands must have a price. */
+const checkVaults = (plan: Plan, quorum: number, sizeBands: readonly number[] | undefined, policy: Policy): void => {
+  if (plan.vault !== undefined && quorum > 1)
+    refuse({ code: 'QuorumUnreachable', quorum, possible: 1, why: singleVaultMessage(plan.vault) });
+  if (!sizeBands) return;
+  const bandCount = policy.fees.query.perSizeBand.length;
+  const unpriced = sizeBands.find((band) => band >= bandCount);
+  if (unpriced !== undefined)
+    throw new ScsError(
+      'SizeBandUnknown',
+      `Size band ${unpriced} has no price; the policy has bands 0 to ${bandCount - 1}.`,
+    );
+  const possible = sizeBands.length;
+  if (possible < quorum)
+    refuse({ code: 'QuorumUnreachable', quorum, possible, why: 'no more Vaults were given in --vaults' });
+};
+
+/** Warns of what the Vaults or the group's protocol may not support. */
+const supportWarnings = (plan: Plan, { protocolVersion }: Genesis): Note[] => {
+  const warnings: Note[] = [];
+  if (ownProgram(plan)) warnings.push(PROGRAM_WARNING);
+  if (featuresToKeep(plan) && !versionHas(protocolVersion, 'keptFeatureEvidence')) warnings.push(VERSION_WARNING);
+  return warnings;
+};
+
 /**
  * Applies the masters' checks, and predicts the plan, the price and the accuracy. `sizeBands` has
  * the public size band of each Vault that would be asked, if known. `own` looks up the Vaults' own
@@ -135,20 +176,10 @@ export const resolveTask = (
   own: OwnAttributesOf = () => undefined,
 ): ResolvedTask => {
   const { policy, catalogue } = genesis;
-  if (!isServed(spec.class, NEWEST_PROTOCOL)) refuse({ code: 'ClassNotSupported', class: spec.class });
-  const problem = specProblem(spec, policy, { isFree: isPilot(genesis) });
-  if (problem !== undefined) refuse({ code: 'SpecInvalid', problem });
-  const asked = parseEpsilon(spec.privacy.epsilon);
-  const maximum = policy.privacy.maxEpsilonPerTask;
-  if (asked > maximum) refuse({ code: 'EpsilonAboveMaximum', asked, maximum });
-  const resolution = resolveTerms(termsOf(spec), catalogue, policy, ANY_EPOCH, own);
-  if (!resolution.ok) return refuse(resolution.rejection);
-  const { warnings } = resolution.value;
-  const priced = withPriceFactor(resolution.value.plan);
-  const plan = versionHas(genesis.protocolVersion, 'recordCap') ? withRecordCap(priced) : priced;
   const { quorum } = spec.coordination;
-  if (plan.vault !== undefined && quorum > 1)
-    refuse({ code: 'QuorumUnreachable', quorum, possible: 1, why: singleVaultMessage(plan.vault) });
+  checkSpec(spec, genesis);
+  const { plan, deprecations } = resolvePlan(spec, genesis, own);
+  checkVaults(plan, quorum, sizeBands, policy);
   const worstCaseBands = largestBands(spec, genesis, plan);
   const quotes = quotesOf(spec, genesis, plan, sizeBands);
   if (plan.compute) checkModule(spec, plan.compute);
@@ -157,6 +188,7 @@ export const resolveTask = (
   const maxFee = parseSym(spec.maxFee);
   const lowestPrice = quotes[0]!.amount;
   if (lowestPrice > maxFee) refuse({ code: 'FeeAboveMaximum', quote: lowestPrice, maximum: maxFee });
+
   const forecast = forecastOf(plan, policy, sizeBands ?? worstCaseBands);
   const expected = expectedOf(plan, policy, sizeBands, worstCaseBands.length, 'unknown');
   const share = shareOf(policy, plan);
@@ -171,12 +203,11 @@ export const resolveTask = (
     policy,
     policyVersion: policy.version,
     warnings: [
-      ...warnings.map((text) => noteOf('attribute-deprecated', text)),
+      ...deprecations,
       ...(forecast ? forecastWarnings(forecast, plan.epsilon) : []),
-      ...(plan.microRho > share.microRho && !trainingOf(plan.compute) ? [aboveShareWarning(plan, share)] : []),
+      ...aboveShareWarnings(plan, share),
       ...expected.warnings,
-      ...(ownProgram(plan) ? [PROGRAM_WARNING] : []),
-      ...(featuresToKeep(plan) && !versionHas(genesis.protocolVersion, 'keptFeatureEvidence') ? [VERSION_WARNING] : []),
+      ...supportWarnings(plan, genesis),
     ],
     ...(forecast && { forecast }),
     suppression: suppressionOf(spec, plan),
@@ -191,7 +222,7 @@ export const resolveTask = (
 };
 
 /** Whether the policy lets so many Vaults share their noise, if each has its own enterprise. */
-const canShare = (plan: Plan, count: number, policy: Policy): boolean => {
+const canShareNoise = (plan: Plan, count: number, policy: Policy): boolean => {
   const vaults = Array.from({ length: count }, (_, i) => ({ vault: `${i}`, enterprise: `${i}`, sharesNoise: true }));
   return sharedNoiseOf(plan, { vaults, quorum: count, submitter: undefined }, policy) !== undefined;
 };
@@ -209,7 +240,7 @@ const expectedOf = (
 ): ExpectedAccuracy => {
   const vaults = sizeBands?.length ?? vaultsAtMost;
   const noiseShares = shares === 'unknown' ? undefined : shares;
-  const mayShareNoise = shares === 'unknown' && canShare(plan, vaults, policy);
+  const mayShareNoise = shares === 'unknown' && canShareNoise(plan, vaults, policy);
   const subjectsAtMost = sizeBands?.reduce((sum, band) => sum + bandSubjects(policy, band), 0);
   const { pureEpsilon, ...spending } = spendingOf(plan, vaults);
   const loss = privacyLoss(
@@ -266,93 +297,11 @@ const shareOf = (policy: Policy, { usage, overlapBound }: Plan): ResolvedTask['s
   const basisPoints = policy.privacy.actorShareBasisPoints;
   return { microRho: (vaultLimit(policy, usage, overlapBound) * BigInt(basisPoints)) / 10_000n, basisPoints };
 };
-const aboveShareWarning = ({ microRho }: Plan, share: ResolvedTask['share']): Note =>
-  noteOf(
-    'rejection-expected',
-    `The task will be rejected: it takes ${percentText(microRho, share.microRho)} of your share. Lower epsilon.`,
-  );
 
-/** Returns the size bands of the largest set of Vaults that could be asked. */
-const largestBands = ({ coordination }: TaskSpec, { policy, catalogue }: Genesis, plan: Plan): number[] => {
-  const read = catalogue.domains.filter(({ name }) => domainsRead(plan).includes(name));
-  const places = mostVaults(coordination.vaults, Math.max(...read.map(({ overlapBound }) => overlapBound)));
-  return Array.from(
-    { length: plan.join?.vaults.length ?? (plan.vault === undefined ? Math.max(coordination.quorum, places) : 1) },
-    () => policy.fees.query.perSizeBand.length - 1,
-  );
-};
-
-const quotesOf = (
-  spec: TaskSpec,
-  genesis: Genesis,
-  plan: Plan,
-  sizeBands: readonly number[] | undefined,
-): PriceQuote[] => {
-  const { quorum } = spec.coordination;
-  const { policy } = genesis;
-  const bandCount = policy.fees.query.perSizeBand.length;
-  const price = (of: readonly number[]): bigint =>
-    priceOf(
-      policy,
-      of.map((sizeBand) => ({ sizeBand })),
-      plan,
-    );
-  if (sizeBands) {
-    const unpriced = sizeBands.find((band) => band >= bandCount);
-    if (unpriced !== undefined)
-      throw new ScsError(
-        'SizeBandUnknown',
-        `Size band ${unpriced} has no price; the policy has bands 0 to ${bandCount - 1}.`,
-      );
-    if (sizeBands.length < quorum)
-      refuse({
-        code: 'QuorumUnreachable',
-        quorum,
-        possible: sizeBands.length,
-        why: 'no more Vaults were given in --vaults',
-      });
-    return [{ over: `${sizeBands.length} Vaults of size bands ${sizeBands.join(', ')}`, amount: price(sizeBands) }];
-  }
-  if (plan.vault !== undefined)
-    return [{ over: `Vault ${plan.vault}, at the largest size band`, amount: price([bandCount - 1]) }];
-  const worstCaseBands = largestBands(spec, genesis, plan);
-  return [
-    {
-      over: `${quorum === 1 ? '1 Vault' : `${quorum} Vaults`} of the smallest size band`,
-      amount: price(Array.from({ length: quorum }, () => 0)),
-    },
-    { over: `${worstCaseBands.length} Vaults of the largest size band`, amount: price(worstCaseBands) },
-  ];
-};
-
-const SHOWN_VALUES = 6;
-/** Only hashed attributes depend on the epoch, and they are shown the same way in every epoch. */
-const ANY_EPOCH = 0;
-const listed = (values: readonly string[]): string =>
-  values.length > SHOWN_VALUES
-    ? `${values.slice(0, SHOWN_VALUES).join(', ')} and ${values.length - SHOWN_VALUES} more`
-    : values.join(', ');
-const predicateText = (predicate: Plan['where'][number][number]): string => {
-  if (predicate.op === 'days') return `${predicate.column} from ${predicate.from} until before ${predicate.until}`;
-  if (predicate.op === 'range') {
-    const bounds = [
-      ...(predicate.atLeast === undefined ? [] : [`at least ${predicate.atLeast}`]),
-      ...(predicate.below === undefined ? [] : [`below ${predicate.below}`]),
-    ];
-    return `${predicate.column} ${bounds.join(' and ') || 'of any number'}`;
-  }
-  if (predicate.op === 'hash')
-    return `${predicate.column} in ${predicate.in.length} of ${predicate.groups} hash groups, by the key of the epoch of admission`;
-  const values = listed(predicate.values);
-  return predicate.op === 'in'
-    ? `${predicate.column} in (${values})`
-    : `${predicate.column} missing or not in (${values})`;
-};
-const conditionText = (alternatives: Readonly<Plan['where'][number]>): string =>
-  alternatives.map(predicateText).join(' or ');
-const cellText = ({ label, values }: Plan['group']['cells'][number], column: string | undefined): string => {
-  if (column === undefined) return `${label}: all subjects`;
-  return `${label}: ${values ? `${column} in (${listed(values)})` : `any other ${column}`}`;
+const aboveShareWarnings = ({ microRho, compute }: Plan, share: ResolvedTask['share']): Note[] => {
+  if (microRho <= share.microRho || trainingOf(compute)) return [];
+  const text = `The task will be rejected: it takes ${percentText(microRho, share.microRho)} of your share. Lower epsilon.`;
+  return [noteOf('rejection-expected', text)];
 };
 
 const measureText = (measure: PlanMeasure): string =>
@@ -363,9 +312,9 @@ const measureText = (measure: PlanMeasure): string =>
 const describeReplenishment = ({ replenishment, policy }: ResolvedTask): string => {
   if (policy.privacy.yearlyLimit?.schedule) return 'what is spent comes back on 1 January';
   if (policy.privacy.yearlyLimit) return 'what is spent comes back with each quarter of the year';
-  return replenishment
-    ? `what is spent comes back every ${replenishment.epochs === 1 ? 'epoch' : `${replenishment.epochs} epochs`} of ${replenishment.epochMs / 60_000} min`
-    : 'what is spent comes back only when two masters approve it';
+  if (!replenishment) return 'what is spent comes back only when two masters approve it';
+  const epochs = replenishment.epochs === 1 ? 'epoch' : `${replenishment.epochs} epochs`;
+  return `what is spent comes back every ${epochs} of ${replenishment.epochMs / 60_000} min`;
 };
 
 const shareText = ({ share: { microRho, basisPoints }, plan }: ResolvedTask): string =>
@@ -375,31 +324,25 @@ const shareText = ({ share: { microRho, basisPoints }, plan }: ResolvedTask): st
  * States the loss of a person who is in more Vaults than the overlap bound. Twice the Vaults lose
  * twice the rho, or four times where the noise is shared (B1, B9).
  */
-const beyondLines = ({ plan, policy, expected: { vaults, noiseShares, mayShareNoise } }: ResolvedTask): string[] => {
+const beyondOverlapLines = ({
+  plan,
+  policy,
+  expected: { vaults, noiseShares, mayShareNoise },
+}: ResolvedTask): string[] => {
   const overlapBound = plan.overlapBound;
   const vaultCount = Math.min(vaults, 2 * plan.overlapBound);
   if (vaultCount <= overlapBound) return [];
   const { pureEpsilon, microRho } = spendingOf(plan, vaultCount);
-  const spending =
-    noiseShares || mayShareNoise
-      ? {
-          microRho: (microRho * BigInt(vaultCount) + BigInt(overlapBound - 1)) / BigInt(overlapBound),
-          vaults: vaultCount,
-        }
-      : { microRho, pureEpsilon, vaults: vaultCount };
-  return [
-    line('', `at most ${lossText(privacyLoss(spending, policy.privacy.deltaExponent))} for a person in ${vaultCount}`),
-  ];
+  const linesFor = (spending: Parameters<typeof privacyLoss>[0]): string[] => {
+    const loss = privacyLoss(spending, policy.privacy.deltaExponent);
+    return [line('', `at most ${lossText(loss)} for a person in ${vaultCount}`)];
+  };
+  if (!noiseShares && !mayShareNoise) return linesFor({ microRho, pureEpsilon, vaults: vaultCount });
+  // This is microRho * vaultCount / overlapBound, rounded up.
+  const sharedMicroRho = (microRho * BigInt(vaultCount) + BigInt(overlapBound - 1)) / BigInt(overlapBound);
+  return linesFor({ microRho: sharedMicroRho, vaults: vaultCount });
 };
 
-const line = (name: string, value: string): string => `${name.padEnd(18)}${value}`;
-const countedLines = (plan: Plan): string[] => [
-  line('count', plan.count),
-  ...plan.where.map((alternatives) => line('where', conditionText(alternatives))),
-  ...(plan.compute
-    ? computeLines(plan.compute, conditionText).map((said) => line(...said))
-    : plan.group.cells.map((cell) => line('cell', cellText(cell, plan.group.column)))),
-];
 const limitLines = ({ epsilon, deltaExponent }: ResolvedTask['limit']): string[] => {
   if (epsilon === undefined) return [];
   const loss = lossText({ epsilon, delta: Number(`1e-${deltaExponent}`) });
@@ -414,49 +357,45 @@ const priceLines = ({ price, quotes, maxFee }: ResolvedTask): string[] => {
     line('maxFee', `${formatSym(maxFee)} SYM${isFeeLow ? ': may be too low' : ''}`),
   ];
 };
+
+const outputLines = ({ measures = [], audience, cellsPerSubject }: Plan): string[] => {
+  const lines = measures.map((measure) => line('measure', measureText(measure)));
+  if (audience)
+    lines.push(line('audience', `kept by each Vault for ${audience.expiresSeconds} s, for its operator alone`));
+  if (cellsPerSubject > 1) lines.push(line('cells a subject', `${cellsPerSubject}: noise grows with it`));
+  return lines;
+};
+
+const sharedNoiseLines = ({ noiseShares, mayShareNoise, vaults }: ExpectedAccuracy): string[] => {
+  const lines: string[] = [];
+  if (noiseShares) lines.push(line('shared noise', noiseSharesText(noiseShares, vaults)));
+  if (mayShareNoise) lines.push(line('shared noise', 'if the Vaults allow it; the error may then be smaller'));
+  return lines;
+};
+
 export const resolvedLines = (resolved: ResolvedTask): string[] => {
-  const { plan, warnings, suppression, limit, expected } = resolved;
-  const domains = new Set((plan.join?.vaults ?? [plan]).map(({ domain }) => domain));
-  return [
+  const { plan, warnings, suppression, limit, expected, quorum, forecast } = resolved;
+  const lines = [
     line('plan', resolved.digest),
     line('semantic version', resolved.semanticVersion),
     line('policy version', String(resolved.policyVersion)),
-    line('domain', `${[...domains].join(' and ')}, for ${plan.usage}`),
-    ...(plan.join
-      ? [line('join', `${plan.join.vaults.map(({ vault }) => vault).join(', ')}, by ${plan.join.identifier}`)]
-      : []),
-    ...(plan.vault === undefined ? [] : [line('vault', `${plan.vault} alone, of whose own the query asks`)]),
-    ...(plan.crossed ?? []).map(({ column, domain }) =>
-      line('across', `${column}, from the subject's records of ${domain}`),
-    ),
-    ...(plan.sql && !trainingOf(plan.compute) ? [] : countedLines(plan)),
-    ...(plan.measures ?? []).map((measure) => line('measure', measureText(measure))),
-    ...(plan.audience
-      ? [line('audience', `kept by each Vault for ${plan.audience.expiresSeconds} s, for its operator alone`)]
-      : []),
-    ...(plan.cellsPerSubject > 1 ? [line('cells a subject', `${plan.cellsPerSubject}: noise grows with it`)] : []),
-    line(
-      'epsilon',
-      `${formatEpsilon(plan.epsilon)} a Vault${plan.measures ? `, ${formatEpsilon(epsilonShare(plan))} for the count and for each measure` : ''}`,
-    ),
-    ...(expected.noiseShares ? [line('shared noise', noiseSharesText(expected.noiseShares, expected.vaults))] : []),
-    ...(expected.mayShareNoise ? [line('shared noise', 'if the Vaults allow it; the error may then be smaller')] : []),
+    ...scopeLines(plan),
+    ...outputLines(plan),
+    epsilonLine(plan),
+    ...sharedNoiseLines(expected),
     line('privacy loss', personLossText(expected.privacyLoss, expected.vaults)),
-    ...beyondLines(resolved),
+    ...beyondOverlapLines(resolved),
     ...limitLines(limit),
     line('budget', describeReplenishment(resolved)),
     line('your share', shareText(resolved)),
-    line(
-      'suppressed',
-      `cells whose noisy count is below ${plan.minimumResultCardinality * plan.overlapBound} (${plan.minimumResultCardinality} times overlap bound ${plan.overlapBound})`,
-    ),
+    suppressionLine(plan),
     ...expected.errors.map(({ figure, meaning }) => line('expected error', `${figure} ${meaning}`)),
-    line('quorum', resolved.quorum === undefined ? 'all Vaults must answer' : `${resolved.quorum} must answer`),
-    ...(resolved.forecast ? [line('quality', forecastText(resolved.forecast, resolved.quotes.at(-1)!.over))] : []),
-    ...(needsCoins(resolved.policy) ? priceLines(resolved) : []),
-    ...(suppression.why === undefined ? [] : [line('note', suppression.why)]),
-    ...warnings.map((warning) => line('warning', warning.text)),
+    line('quorum', quorum === undefined ? 'all Vaults must answer' : `${quorum} must answer`),
   ];
+  if (forecast) lines.push(line('quality', forecastText(forecast, resolved.quotes.at(-1)!.over)));
+  if (needsCoins(resolved.policy)) lines.push(...priceLines(resolved));
+  if (suppression.why !== undefined) lines.push(line('note', suppression.why));
+  return [...lines, ...warnings.map((warning) => line('warning', warning.text))];
 };
 
 /** Amounts are in SYM, and epsilon is a decimal. */

@@ -1,4 +1,7 @@
-/** Reads one line under `columns` or `fields`. Each function throws LineFault. */
+/**
+ * Reads one line under `columns` or `fields` of a table file, such as `age: { type: integer }`.
+ * Each function throws LineFault. The texts beside the readers are examples for its message.
+ */
 import {
   ColumnDefinition,
   DECLARED_KEYS,
@@ -34,7 +37,7 @@ const refuseOthers = (settings: Settings, known: readonly string[]): void => {
 };
 
 export const descriptionOf = (item: Item): string => textOf(item, 'description: Age in years.').trim();
-const isTrue = (settings: Settings, key: string): boolean | undefined => {
+const flagOf = (settings: Settings, key: string): boolean | undefined => {
   const item = settings.get(key);
   return item && wordOf(item, key, ['true', 'false']) === 'true';
 };
@@ -73,6 +76,39 @@ const identifierFormOf = (kind: Item, settings: Settings): IdentifierForm => ({
   ...optional(settings, 'normalization', (item) => wordOf(item, 'normalization', ['uid2', 'google', 'meta'])),
 });
 
+/** Reads a column's optional settings. A flag is stored only if it differs from its default. */
+const columnOptions = (settings: Settings, rule: DerivationRule): object => {
+  const finest = settings.get('finest');
+  return {
+    ...(finest && { granularity: granularityOf(finest, rule) }),
+    ...(flagOf(settings, 'groupable') === false && { groupable: false }),
+    ...(flagOf(settings, 'nullable') === false && { nullable: false }),
+    ...optional(settings, 'sqlType', (type) => textOf(type, 'sqlType: enum')),
+    ...optional(settings, 'collation', (locale) => textOf(locale, 'collation: en_US')),
+    ...optional(settings, 'timeZone', timeZoneOf),
+    ...optional(settings, 'common', textsOf),
+    ...optional(settings, 'period', (period) => wordOf(period, 'period', columnPeriods)),
+    ...(flagOf(settings, 'key') && { key: true }),
+    ...(flagOf(settings, 'long') && { long: true }),
+    ...optional(settings, 'measure', measureOf),
+    ...optional(settings, 'unit', (unit) => textOf(unit, 'unit: mg/dl')),
+  };
+};
+
+/** Reads how a column follows from the field `from`, and refuses settings that its kind lacks. */
+const derivationOf = (item: Item, settings: Settings, from: string): DerivationRule => {
+  for (const [kind, read] of Object.entries(READERS)) {
+    const given = settings.get(kind);
+    if (!given) continue;
+    const { rule, keys } = read(given, settings, from);
+    const declared = DECLARED_KEYS.filter((key) => settings.has(key));
+    refuseOthers(settings, [kind, ...keys, ...declared, 'nullable', 'from', 'description']);
+    return rule;
+  }
+  const kinds = Object.keys(READERS).toReversed().join(', ');
+  throw new LineFault(item, `say what it holds with one of ${kinds} and identifier, as in { type: integer }`);
+};
+
 export const readColumn = (name: string, item: Item): ColumnDefinition | IdentifierDefinition => {
   const settings = settingsOf(item);
   const common = { name: columnNameOf(name, item), ...optional(settings, 'description', descriptionOf) };
@@ -82,42 +118,10 @@ export const readColumn = (name: string, item: Item): ColumnDefinition | Identif
     const joins = optional(settings, 'joins', (list) => namesOf(list, 'joins: [retail.purchase]'));
     return within(IdentifierDefinition, { ...common, form: identifierFormOf(identifier, settings), ...joins }, item);
   }
-  const { from = common.name } = optional(settings, 'from', (field) => columnNameOf(textOf(field, 'from: age'), field));
-  for (const [key, read] of Object.entries(READERS)) {
-    const given = settings.get(key);
-    if (!given) continue;
-    const { rule, keys } = read(given, settings, from);
-    refuseOthers(settings, [
-      key,
-      ...keys,
-      ...DECLARED_KEYS.filter((one) => settings.has(one)),
-      'nullable',
-      'from',
-      'description',
-    ]);
-    const finest = settings.get('finest');
-    const column = {
-      ...common,
-      derivation: rule,
-      ...(finest && { granularity: granularityOf(finest, rule) }),
-      ...(isTrue(settings, 'groupable') === false && { groupable: false }),
-      ...(isTrue(settings, 'nullable') === false && { nullable: false }),
-      ...optional(settings, 'sqlType', (type) => textOf(type, 'sqlType: enum')),
-      ...optional(settings, 'collation', (locale) => textOf(locale, 'collation: en_US')),
-      ...optional(settings, 'timeZone', timeZoneOf),
-      ...optional(settings, 'common', textsOf),
-      ...optional(settings, 'period', (period) => wordOf(period, 'period', columnPeriods)),
-      ...(isTrue(settings, 'key') && { key: true }),
-      ...(isTrue(settings, 'long') && { long: true }),
-      ...optional(settings, 'measure', measureOf),
-      ...optional(settings, 'unit', (unit) => textOf(unit, 'unit: mg/dl')),
-    };
-    return within(ColumnDefinition, column, item);
-  }
-  throw new LineFault(
-    item,
-    `say what it holds with one of ${Object.keys(READERS).toReversed().join(', ')} and identifier, as in { type: integer }`,
-  );
+  const fromItem = settings.get('from');
+  const from = fromItem ? columnNameOf(textOf(fromItem, 'from: age'), fromItem) : common.name;
+  const derivation = derivationOf(item, settings, from);
+  return within(ColumnDefinition, { ...common, derivation, ...columnOptions(settings, derivation) }, item);
 };
 
 export const readField = (name: string, item: Item): FieldDefinition => {
@@ -138,7 +142,7 @@ export const readField = (name: string, item: Item): FieldDefinition => {
     ...common,
     type: type === 'text' || type === 'key' ? 'string' : type,
     ...(type === 'decimal' && { places: placesOf(settings, item) }),
-    ...(isTrue(settings, 'directlyQueryable') && { directlyQueryable: true }),
+    ...(flagOf(settings, 'directlyQueryable') && { directlyQueryable: true }),
   };
   return within(FieldDefinition, field, item);
 };

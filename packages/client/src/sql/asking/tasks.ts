@@ -23,60 +23,81 @@ export const finalBudgets = (preparation: Preparation): AggregateBudget[] => {
   });
 };
 
+/** Rounding to two digits takes off less than 6 %, so advice with this margin stays in reach. */
+const ADVICE_MARGIN = 1.06;
+/** The sampler needs a millionth of rho for each sum. A second millionth allows for rounding. */
+const LEAST_RHO = 2 / MILLION;
+
+const rhoOfBoundSearch = ({ bounds }: Preparation): number => (bounds ? rhoFor(bounds.epsilon) : 0);
+
+const accuracyUnreachable = (within: number, neededRho: number, availableRho: number): ScsError => {
+  // The error falls with the root of the budget.
+  const reachable = Number((within * Math.sqrt(neededRho / availableRho) * ADVICE_MARGIN).toPrecision(2));
+  const advice =
+    availableRho > 0
+      ? `About --within ${reachable} is in reach. Coarser cells or fewer sums need less.`
+      : 'Wait until budget comes back.';
+  return new ScsError('AccuracyUnreachable', `An accuracy of ${within} takes more budget than can be spent. ${advice}`);
+};
+
+/**
+ * The factor that raises the budgets' total `rho` by at least `LEAST_RHO`, and gives each noised
+ * vector that much, however coarse the accuracy that is wanted.
+ */
+const roundingFactor = (budgets: readonly AggregateBudget[], rho: number): number =>
+  Math.max(1 + LEAST_RHO / rho, LEAST_RHO / Math.min(...budgets.map(leastPart)));
+
 /**
  * The Task that answers, under the bounds that are known. Undefined if all answers are stored.
  * Throws ScsError.
  */
 export const requestFor = (preparation: Preparation): TaskRequest | undefined => {
-  const { report, bounds } = preparation;
+  const { report, known } = preparation;
   const { within, maxRho } = preparation.budgetRequest;
   const budgets = finalBudgets(preparation);
   if (budgets.length === 0) return undefined;
-  const rho = rhoOf(budgets);
-  const available = maxRho - (bounds ? rhoFor(bounds.epsilon) : 0);
-  if (within !== undefined && rho > available) {
-    // Rounding to two digits takes off less than 6 %, so the advice stays in reach.
-    const reachable = Number((within * Math.sqrt(rho / available) * 1.06).toPrecision(2));
-    const advice =
-      available > 0
-        ? `About --within ${reachable} is in reach. Coarser cells or fewer sums need less.`
-        : 'Wait until budget comes back.';
-    throw new ScsError(
-      'AccuracyUnreachable',
-      `An accuracy of ${within} takes more budget than can be spent. ${advice}`,
-    );
-  }
-  // The sampler needs a millionth of rho for each sum, however coarse the accuracy that is wanted.
-  const parts = budgets.map(leastPart);
-  const factor = within === undefined ? 1 : Math.max(1 + 2 / MILLION / rho, 2 / MILLION / Math.min(...parts));
-  const spent = Math.min(rho * factor, Math.max(rho, available));
-  const request = requestOf('answer', preparation, sumsPlan(overOf(report), budgets), spent);
+
+  const neededRho = rhoOf(budgets);
+  const availableRho = maxRho - rhoOfBoundSearch(preparation);
+  if (within !== undefined && neededRho > availableRho) throw accuracyUnreachable(within, neededRho, availableRho);
+  const factor = within === undefined ? 1 : roundingFactor(budgets, neededRho);
+  const spentRho = Math.min(neededRho * factor, Math.max(neededRho, availableRho));
+
+  const request = requestOf('answer', preparation, sumsPlan(overOf(report), budgets), spentRho);
   const histograms = budgets.map(({ aggregate: { sumKeys }, sums }) =>
-    sums.map(({ source }, i) => (source === 'found' ? preparation.known.histograms.get(sumKeys[i]!)! : null)),
+    sums.map(({ source }, i) => (source === 'found' ? known.histograms.get(sumKeys[i]!)! : null)),
   );
   return histograms.flat().some(Boolean) ? { ...request, histograms } : request;
 };
 
-/**
- * The Tasks that asking would run. Where the accuracy's cost depends on a missing bound or on
- * missing keys, it is the most.
- */
-export const plannedRequests = (preparation: Preparation): TaskRequest[] => {
-  const { report, search, preliminary, bounds, budgetRequest } = preparation;
+/** The answering Task in a quote. If its cost depends on earlier Tasks, it gets all they leave. */
+const plannedAnswer = (preparation: Preparation): TaskRequest | undefined => {
+  const { search, preliminary, bounds, budgetRequest } = preparation;
   const { within, rho, maxRho } = budgetRequest;
+  // An accuracy can't be priced while a bound is missing.
   const unpriced = { ...preparation, pricing: undefined, budgetRequest: { ...budgetRequest, within: undefined } };
   const answer = requestFor(bounds ? unpriced : preparation);
-  const takesRest = search ?? preliminary ?? (bounds && within !== undefined);
-  const remainingRho = (within === undefined ? rho : maxRho) - (bounds ? rhoFor(bounds.epsilon) : 0);
-  const earlier = (preliminary ?? []).flatMap(({ purpose, preparation: ofQuestion }) =>
-    plannedRequests(ofQuestion).map((request) => ({ ...request, purpose })),
+  const accuracyAwaitsBounds = bounds !== undefined && within !== undefined;
+  const isCostOpen = search !== undefined || preliminary !== undefined || accuracyAwaitsBounds;
+  if (!answer || !isCostOpen) return answer;
+  const limit = within === undefined ? rho : maxRho;
+  return { ...answer, epsilon: epsilonFor(limit - rhoOfBoundSearch(preparation)) };
+};
+
+/**
+ * The Tasks that asking would run, in order. Where the accuracy's cost depends on a missing bound
+ * or on missing keys, they have the highest cost that is possible.
+ */
+export const plannedRequests = (preparation: Preparation): TaskRequest[] => {
+  const { report, search, preliminary = [], bounds } = preparation;
+  const answer = plannedAnswer(preparation);
+  const requests: TaskRequest[] = preliminary.flatMap((question) =>
+    plannedRequests(question.preparation).map((request) => ({ ...request, purpose: question.purpose })),
   );
-  return [
-    ...earlier,
-    ...(search ? searchRequests(report, search) : []),
-    bounds,
-    answer && takesRest ? { ...answer, epsilon: epsilonFor(remainingRho) } : answer,
-  ].filter((request) => request !== undefined);
+  if (search) requests.push(...searchRequests(report, search));
+  if (bounds) requests.push(bounds);
+  if (answer) requests.push(answer);
+  return requests;
 };
 
 /** The labels of the sums whose histogram has no bin that stands out from the noise. */

@@ -14,18 +14,23 @@ const amountText = ({ sum, unit, divisor }: StatedBound, norm: number): string =
   if (unit === 'rows') return counted(norm, 'row');
   // A person in n cells has the norm sqrt(n).
   if (unit === 'people') return counted(norm ** 2, 'cell');
+  // A join counts a decimal in parts, as in sum(price * 100). The reader sees sum(price).
   const label = divisor === 1 ? sum : sum.replace(` * ${divisor})`, ')');
-  return `${formatRoughly(norm / divisor)}${unit === undefined ? '' : ` ${unit}`} in ${label}`;
+  const amount = formatRoughly(norm / divisor);
+  return unit === undefined ? `${amount} in ${label}` : `${amount} ${unit} in ${label}`;
 };
 
 /** Such as "clipped at 4 rows a person, counting at most 30 rows a person". */
 export const boundPhrase = ({ bounds = [] }: ResultColumn): string => {
   const clipping = bounds.filter(({ isLimit }) => !isLimit).map((one) => amountText(one, one.bound));
-  const limits = bounds.flatMap(({ unit, limit }) => (limit ? limit[unit === 'rows' ? 'norm' : 'rows'] : []));
-  return [
-    ...(clipping.length > 0 ? [`clipped at ${listed(clipping)} a person`] : []),
-    ...(limits.length > 0 ? [`counting at most ${counted(Math.max(...limits), 'row')} a person`] : []),
-  ].join(', ');
+  const rowLimits = bounds.flatMap(({ unit, limit }) => {
+    if (!limit) return [];
+    return [unit === 'rows' ? limit.norm : limit.rows];
+  });
+  const phrases: string[] = [];
+  if (clipping.length > 0) phrases.push(`clipped at ${listed(clipping)} a person`);
+  if (rowLimits.length > 0) phrases.push(`counting at most ${counted(Math.max(...rowLimits), 'row')} a person`);
+  return phrases.join(', ');
 };
 
 const widthOf = ({ interval }: ShownValue): number => {
@@ -56,28 +61,26 @@ export const boundLines = ({ columns, rows }: StatementResult): string[] => {
   );
 };
 
+const farBelowLimitNote = (bound: StatedBound): Note => {
+  const { norm } = bound.limit!;
+  return noteOf(
+    'bound-far-below-limit',
+    `The total may be higher: the table allows a person ${amountText(bound, norm)}, far above the bound, and noise can hide a few such people. --bound "${bound.sum}=${Math.ceil(norm)}" counts them, with more noise.`,
+    { columns: [bound.sum] },
+  );
+};
+
 /** Warns of bounds far below a table's declared limit, and of people above its `maxRows`. */
 export const limitNotes = ({ columns, scaledDown, cells, suppressed }: StatementResult): Note[] => {
-  const bounds = suppressed.length < cells ? columns.flatMap((column) => column.bounds ?? []) : [];
-  const far = Map.groupBy(
-    bounds.filter(({ isFarBelowLimit }) => isFarBelowLimit),
-    ({ sum }) => sum,
-  );
-  const notes = [...far].map(([sum, [first]]) => {
-    const { norm } = first!.limit!;
-    return noteOf(
-      'bound-far-below-limit',
-      `The total may be higher: the table allows a person ${amountText(first!, norm)}, far above the bound, and noise can hide a few such people. --bound "${sum}=${Math.ceil(norm)}" counts them, with more noise.`,
-      { columns: [sum] },
-    );
-  });
-  if (!scaledDown || !bounds.some(({ isExceeded }) => isExceeded)) return notes;
-  return [
-    ...notes,
-    noteOf(
-      'max-rows-exceeded',
-      `${peopleText(scaledDown)} have more rows than the table declares, and count only in part. To count them in full, raise its maxRows.`,
-      { columns: bounds.filter(({ isExceeded }) => isExceeded).map(({ sum }) => sum) },
-    ),
-  ];
+  if (suppressed.length >= cells) return [];
+  const bounds = columns.flatMap((column) => column.bounds ?? []);
+  const farBelowLimit = bounds.filter(({ isFarBelowLimit }) => isFarBelowLimit);
+  const onePerSum = [...Map.groupBy(farBelowLimit, ({ sum }) => sum).values()].map(([first]) => first!);
+  const notes = onePerSum.map(farBelowLimitNote);
+  const exceededSums = bounds.filter(({ isExceeded }) => isExceeded).map(({ sum }) => sum);
+  if (scaledDown && exceededSums.length > 0) {
+    const text = `${peopleText(scaledDown)} have more rows than the table declares, and count only in part. To count them in full, raise its maxRows.`;
+    notes.push(noteOf('max-rows-exceeded', text, { columns: exceededSums }));
+  }
+  return notes;
 };

@@ -1,5 +1,5 @@
 /** The sentences that say what clipping did to an answer, and how much (ADR 0096). */
-import { MORE_BUDGET, noteOf, withAdvice, type Note, type NoteCode } from '@scs/protocol/core';
+import { MORE_BUDGET, noteOf, withAdvice, type Note } from '@scs/protocol/core';
 import type { AddedBack, NoEstimate, People, StatementResult } from '@scs/statistics/answer';
 import { formatNumber } from '@scs/statistics/numbers';
 
@@ -14,7 +14,7 @@ const REASONS: Readonly<Record<NoEstimate, string>> = {
   outgrown: 'The data have outgrown the stored bound, and --fresh finds a new one.',
 };
 
-/** This is the gravest note. */
+/** Warns of clipping for which nothing could be added back. This is the gravest note. */
 export const biasNotes = ({ scaling, scaledDown, columns }: StatementResult): Note[] => {
   const reasons = (scaling?.withoutEstimate ?? []).map((reason) => REASONS[reason]);
   if (reasons.length === 0) return [];
@@ -29,12 +29,9 @@ export const biasNotes = ({ scaling, scaledDown, columns }: StatementResult): No
 /** One note for all numbers that are marked by themselves. */
 export const unevenNotes = ({ columns, rows }: StatementResult): Note[] => {
   const names = columns.filter((_, i) => rows.some((row) => row[i]!.mayBeBiased)).map(({ name }) => name);
-  return noteAbout(
-    'clipping-uneven',
-    names,
-    (listed) =>
-      `May be biased: the people who add most gather in some groups, so ${listed} can be far off where marked. Go by those intervals, or ask for such a group alone with WHERE.`,
-  );
+  if (names.length === 0) return [];
+  const text = `May be biased: the people who add most gather in some groups, so ${names.join(', ')} can be far off where marked. Go by those intervals, or ask for such a group alone with WHERE.`;
+  return [noteOf('clipping-uneven', text, { columns: names })];
 };
 
 /** Estimates of people have one significant digit, or two from a hundred on. */
@@ -62,24 +59,27 @@ const addedBackNote = (sums: readonly AddedBack[], isShared: boolean): Note[] =>
   ];
 };
 
-const noteAbout = (code: NoteCode, sums: readonly string[], sentence: (names: string) => string): Note[] =>
-  sums.length > 0 ? [noteOf(code, sentence(sums.join(', ')), { columns: sums })] : [];
+const outliersNote = (sums: readonly string[], hasBounds: boolean): Note[] => {
+  if (sums.length === 0) return [];
+  const rowLimit = hasBounds ? 'a low maxRows' : 'rows: one-per-subject';
+  const text = `Noise may hide outliers that hold part of ${sums.join(', ')}. The intervals are wider for that, and still hold less often than 95 % if some lie very far out. To rule them out, declare a narrow range and ${rowLimit}, or put CASE WHEN x IS NOT NULL THEN least(x, LIMIT) END around each person's value or count.`;
+  return [noteOf('hidden-outliers', text, { columns: sums })];
+};
 
-export const estimateNotes = ({ scaling, columns, rows }: StatementResult): Note[] =>
-  scaling
-    ? [
-        ...noteAbout(
-          'hidden-outliers',
-          scaling.withOutliers,
-          (sums) =>
-            `Noise may hide outliers that hold part of ${sums}. The intervals are wider for that, and still hold less often than 95 % if some lie very far out. To rule them out, declare a narrow range and ${columns.some(({ bounds }) => bounds) ? 'a low maxRows' : 'rows: one-per-subject'}, or put CASE WHEN x IS NOT NULL THEN least(x, LIMIT) END around each person's value or count.`,
-        ),
-        ...addedBackNote(scaling.addedBack, rows.length > 1 && columns.some(({ bounds }) => bounds)),
-        ...noteAbout(
-          'both-signs',
-          scaling.withBothSigns,
-          (sums) =>
-            `People add to ${sums} with both signs. The part of the heaviest can't be added back, and widens the intervals on both sides.`,
-        ),
-      ]
-    : [];
+const bothSignsNote = (sums: readonly string[]): Note[] => {
+  if (sums.length === 0) return [];
+  const text = `People add to ${sums.join(', ')} with both signs. The part of the heaviest can't be added back, and widens the intervals on both sides.`;
+  return [noteOf('both-signs', text, { columns: sums })];
+};
+
+/** Says how much was added back for clipped people, and where that estimate is weak. */
+export const estimateNotes = ({ scaling, columns, rows }: StatementResult): Note[] => {
+  if (!scaling) return [];
+  const hasBounds = columns.some(({ bounds }) => bounds);
+  const isCorrectionShared = rows.length > 1 && hasBounds;
+  return [
+    ...outliersNote(scaling.withOutliers, hasBounds),
+    ...addedBackNote(scaling.addedBack, isCorrectionShared),
+    ...bothSignsNote(scaling.withBothSigns),
+  ];
+};

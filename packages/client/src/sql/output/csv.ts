@@ -6,7 +6,7 @@ import { isNumberColumn, type ResultColumn, type ResultValue } from '@scs/statis
 import { withoutFormulas } from '@scs/runtime';
 import { boundPhrase } from './bounds.ts';
 import type { PrintableAnswer, PrintableTable, PrintableTrial } from './printable-answer.ts';
-import { distinctNames, figuresOf, mayBeBiased, plainText, shownRows } from './values.ts';
+import { distinctNames, figuresOf, mayBeBiased, plainText, shownRows, type ShownRow } from './values.ts';
 import { unsuppliedCsv } from '../../result/unsupplied.ts';
 
 /**
@@ -20,117 +20,130 @@ export const textField = (text: string): string => {
 
 const hasInterval = (column: ResultColumn): boolean => column.noised && isNumberColumn(column);
 
-const fieldsOf = (column: ResultColumn, { text, interval }: ResultValue): string[] => {
-  const unit = column.unit === undefined ? [] : [textField(column.unit)];
-  if (!hasInterval(column))
-    return [text === null ? '' : isNumberColumn(column) ? text : textField(plainText(column, text))];
-  if (text === null || !interval) return ['', '', '', ...unit];
-  const { value, low, high, decimals } = figuresOf(text, interval);
-  return [...[value, low, high].map((number) => (Number.isFinite(number) ? number.toFixed(decimals) : '')), ...unit];
+type Field = string | number | boolean | undefined;
+
+/** Adjacent columns of the file: their headings, not yet quoted, and their fields in a row. */
+interface Section {
+  readonly heads: readonly string[];
+  readonly fieldsOf: (row: ShownRow) => readonly Field[];
+}
+
+/** A column of the result, with its place and its name from `distinctNames`. */
+interface NamedColumn extends ResultColumn {
+  readonly index: number;
+}
+
+const single = (head: string, fieldOf: (row: ShownRow) => Field): Section => ({
+  heads: [head],
+  fieldsOf: (row) => [fieldOf(row)],
+});
+
+const constant = (head: string, field: Field): Section => single(head, () => field);
+
+/** A noised number and the two ends of its interval. An open end is empty. */
+const withInterval = (name: string, valueOf: (row: ShownRow) => ResultValue | undefined): Section => ({
+  heads: [name, `${name}_low`, `${name}_high`],
+  fieldsOf: (row) => {
+    const noised = valueOf(row);
+    if (!noised?.interval || noised.text === null) return ['', '', ''];
+    const { value, low, high, decimals } = figuresOf(noised.text, noised.interval);
+    return [value, low, high].map((number) => (Number.isFinite(number) ? number.toFixed(decimals) : ''));
+  },
+});
+
+const plainField = (column: ResultColumn, { text }: ResultValue): string => {
+  if (text === null) return '';
+  return isNumberColumn(column) ? text : textField(plainText(column, text));
 };
 
-const FACTS = ['suppressed', 'cells_suppressed', 'people_scaled_down', 'vaults_answered', 'vaults_total'];
-const JOIN_FACTS = ['people_clipped', 'matched_by'];
-/** In a top list, this field says whether the row may not belong there. */
-const UNCERTAIN = 'row_uncertain';
-/** This field names the columns that may be biased in its row, with semicolons between them. */
-const NOISE_ONLY = 'noise_only';
-
-/** A trial's fields follow those that every answer has. */
-const trialFields = (columns: readonly ResultColumn[], trial: PrintableTrial | undefined) => {
-  if (!trial) return { heads: [], of: () => [] };
-  const facts = (
-    [
-      ['truth', 'truth'],
-      ['typical_error', 'typicalError'],
-      ['coverage', 'coverage'],
-    ] as const
-  ).slice(0, trial.runs === undefined ? 1 : undefined);
-  const noised = [...distinctNames(columns).entries()].filter(([i]) => hasInterval(columns[i]!));
-  return {
-    heads: [...noised.flatMap(([, name]) => facts.map(([ending]) => textField(`${name}_${ending}`))), 'dummy_data'],
-    of: (values: readonly ResultValue[]) => [
-      ...noised.flatMap(([i]) => facts.map(([, fact]) => values[i]?.trial?.[fact] ?? '')),
-      trial.dummyData,
-    ],
-  };
+const valueSections = (column: NamedColumn): Section[] => {
+  const { name, index, unit } = column;
+  if (!hasInterval(column)) return [single(name, ({ values }) => plainField(column, values[index]!))];
+  const number = withInterval(name, ({ values }) => values[index]);
+  return unit === undefined ? [number] : [number, constant(`${name}_unit`, textField(unit))];
 };
 
-/**
- * The fields of clipped values, and a repeated trial's widths. They come last, so that the other
- * fields keep their places if a number is clipped.
- */
-const lastFields = (columns: readonly ResultColumn[], trial: PrintableTrial | undefined) => {
-  const noised = [...distinctNames(columns).entries()].filter(([i]) => hasInterval(columns[i]!));
-  const bounded = noised.filter(([i]) => columns[i]!.bounds);
-  const repeated = trial?.runs === undefined ? [] : noised;
-  return {
-    heads: [
-      ...bounded.flatMap(([, name]) =>
-        ['clipped', 'clipped_low', 'clipped_high', 'bound'].map((ending) => `${name}_${ending}`),
-      ),
-      ...repeated.map(([, name]) => `${name}_typical_width`),
-    ].map(textField),
-    of: (values: readonly ResultValue[]) => [
-      ...bounded.flatMap(([i]) => [
-        ...fieldsOf({ ...columns[i]!, unit: undefined }, values[i]?.clipped ?? { text: null }),
-        textField(boundPhrase(columns[i]!)),
-      ]),
-      ...repeated.map(([i]) => values[i]?.trial?.typicalWidth).map((width) => (Number.isFinite(width) ? width : '')),
-    ],
-  };
+/** Says what is suppressed, clipped or uncertain, and how many Vaults answered. */
+const factSections = ({ result, tasks }: PrintableTable): Section[] => {
+  const [taskOfFewestVaults] = tasks.toSorted((a, b) => a.vaults - b.vaults);
+  const sections = [
+    single('suppressed', (row) => row.suppressed),
+    constant('cells_suppressed', result.suppressed.length),
+    constant('people_scaled_down', result.scaledDown?.value ?? 0),
+    constant('vaults_answered', taskOfFewestVaults?.vaults),
+    constant('vaults_total', taskOfFewestVaults?.coverage?.total ?? taskOfFewestVaults?.vaults),
+  ];
+  const identifier = taskOfFewestVaults?.join?.identifier;
+  if (identifier)
+    sections.push(
+      constant('people_clipped', result.clipped?.value ?? 0),
+      constant('matched_by', textField(identifier)),
+    );
+  if (result.ranking?.uncertainRows) {
+    // In a top list, this field says whether the row may not belong there.
+    const uncertain = new Set(result.ranking.uncertainRows.map((row) => result.rows[row]));
+    sections.push(single('row_uncertain', ({ values }) => uncertain.has(values)));
+  }
+  return sections;
+};
+
+/** Names the columns that may be biased in a row, with semicolons between them. */
+const biasSection = (columns: readonly NamedColumn[]): Section =>
+  single('noise_only', ({ values }) => {
+    const names = columns.filter((column) => mayBeBiased(column, values[column.index]!)).map(({ name }) => name);
+    return names.length > 0 ? textField(names.join(';')) : '';
+  });
+
+const unsuppliedSection = ({ tasks }: PrintableTable): Section => {
+  const { heads, fields } = unsuppliedCsv(tasks.map(({ coverage }) => coverage));
+  return { heads, fieldsOf: () => fields.map(textField) };
+};
+
+const trialSections = ({ name, index }: NamedColumn, { runs }: PrintableTrial): Section[] => {
+  const truth = single(`${name}_truth`, ({ values }) => values[index]?.trial?.truth ?? '');
+  if (runs === undefined) return [truth];
+  return [
+    truth,
+    single(`${name}_typical_error`, ({ values }) => values[index]?.trial?.typicalError ?? ''),
+    single(`${name}_coverage`, ({ values }) => values[index]?.trial?.coverage ?? ''),
+  ];
+};
+
+const clippedSections = (column: NamedColumn): Section[] => [
+  withInterval(`${column.name}_clipped`, ({ values }) => values[column.index]?.clipped),
+  constant(`${column.name}_bound`, textField(boundPhrase(column))),
+];
+
+const typicalWidthSection = ({ name, index }: NamedColumn): Section =>
+  single(`${name}_typical_width`, ({ values }) => {
+    const width = values[index]?.trial?.typicalWidth;
+    return Number.isFinite(width) ? width : '';
+  });
+
+const sectionsOf = (table: PrintableTable, trial: PrintableTrial | undefined): Section[] => {
+  const names = distinctNames(table.result.columns);
+  const columns = table.result.columns.map((column, index) => ({ ...column, name: names[index]!, index }));
+  const noised = columns.filter(hasInterval);
+  const sections = [
+    ...columns.flatMap(valueSections),
+    ...factSections(table),
+    biasSection(columns),
+    unsuppliedSection(table),
+  ];
+  // A trial's fields follow those that every answer has.
+  if (trial)
+    sections.push(...noised.flatMap((column) => trialSections(column, trial)), constant('dummy_data', trial.dummyData));
+  // These come last, so that the other fields keep their places if a number is clipped.
+  sections.push(...noised.filter(({ bounds }) => bounds).flatMap(clippedSections));
+  if (trial?.runs !== undefined) sections.push(...noised.map(typicalWidthSection));
+  return sections;
 };
 
 const tableCsv = (table: PrintableTable, trial: PrintableTrial | undefined): string => {
-  const { columns, rows, suppressed: hidden, scaledDown, clipped, ranking } = table.result;
-  const [taskOfFewestVaults] = table.tasks.toSorted((a, b) => a.vaults - b.vaults);
-  const heads = distinctNames(columns).flatMap((name, i) =>
-    hasInterval(columns[i]!)
-      ? [name, `${name}_low`, `${name}_high`, ...(columns[i]!.unit === undefined ? [] : [`${name}_unit`])]
-      : [name],
-  );
-  const facts = [
-    hidden.length,
-    scaledDown?.value ?? 0,
-    taskOfFewestVaults?.vaults,
-    taskOfFewestVaults?.coverage?.total ?? taskOfFewestVaults?.vaults,
-  ];
-  const identifier = taskOfFewestVaults?.join?.identifier;
-  const ofJoin = identifier ? [clipped?.value ?? 0, textField(identifier)] : [];
-  const biasedIn = (values: readonly ResultValue[]): string => {
-    const names = distinctNames(columns).filter((_, i) => mayBeBiased(columns[i]!, values[i]!));
-    return names.length > 0 ? textField(names.join(';')) : '';
-  };
-  const uncertain = ranking?.uncertainRows && new Set(ranking.uncertainRows.map((row) => rows[row]));
-  const ofTrial = trialFields(columns, trial);
-  const unsupplied = unsuppliedCsv(table.tasks.map(({ coverage }) => coverage));
-  const atEnd = lastFields(columns, trial);
-  const lines = shownRows(table).map(({ values, suppressed }) =>
-    [
-      ...values.flatMap((value, i) => fieldsOf(columns[i]!, value)),
-      suppressed,
-      ...facts,
-      ...ofJoin,
-      ...(uncertain ? [uncertain.has(values)] : []),
-      biasedIn(values),
-      ...unsupplied.fields.map(textField),
-      ...ofTrial.of(values),
-      ...atEnd.of(values),
-    ].join(','),
-  );
-  return [
-    [
-      ...heads.map(textField),
-      ...FACTS,
-      ...(identifier ? JOIN_FACTS : []),
-      ...(uncertain ? [UNCERTAIN] : []),
-      NOISE_ONLY,
-      ...unsupplied.heads,
-      ...ofTrial.heads,
-      ...atEnd.heads,
-    ].join(','),
-    ...lines,
-  ].join('\n');
+  const sections = sectionsOf(table, trial);
+  const header = sections.flatMap(({ heads }) => heads.map(textField)).join(',');
+  const lines = shownRows(table).map((row) => sections.flatMap(({ fieldsOf }) => fieldsOf(row)).join(','));
+  return [header, ...lines].join('\n');
 };
 
 export const answerCsv = ({ files, tables, trial }: PrintableAnswer): string =>

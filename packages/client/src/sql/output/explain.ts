@@ -9,7 +9,14 @@ import { listed } from '../../task/vault-availability.ts';
 import { needsEarlierTasks, type Preparation } from '../asking/preparation.ts';
 import { forecastIn, likelyRho, type ColumnForecast, type StatementForecast } from '../asking/forecast.ts';
 import { accuracyRefusal, expectedMiss } from '../asking/budget/missed-target.ts';
-import { costOf, leftOutWarnings, obstacleTo, percentOfEpoch, type QuoteContext } from '../asking/quote-context.ts';
+import {
+  costOf,
+  leftOutWarnings,
+  obstacleTo,
+  percentOfEpoch,
+  type Cost,
+  type QuoteContext,
+} from '../asking/quote-context.ts';
 import type { Quote } from '../asking/quote.ts';
 import { plannedRequests } from '../asking/tasks.ts';
 import { carriedText } from './notes.ts';
@@ -19,30 +26,44 @@ export const errorText = ({ halfWidth, timesBound, bound, unit, percent }: Expec
   const share = percent === undefined ? '' : ` (about ${formatRoughly(percent)}% of a typical cell)`;
   if (halfWidth === undefined) return `±${formatRoughly(timesBound)} times the most that one person adds${share}`;
   const limit = bound === undefined ? '' : `, where one person adds at most ${formatRoughly(bound)}`;
-  return `±${formatRoughly(halfWidth)}${unit === undefined ? '' : ` ${unit}`}${share}${limit}`;
+  const inUnit = unit === undefined ? '' : ` ${unit}`;
+  return `±${formatRoughly(halfWidth)}${inUnit}${share}${limit}`;
 };
 
-const columnRows = ({ name, isSum, sums }: ColumnForecast): (readonly [string, string])[] =>
-  sums.map((sum, i) => [
-    i === 0 ? name : '',
-    isSum ? errorText(sum) : `${i === 0 ? 'from' : 'and '} ${sum.label} ${errorText(sum)}`,
-  ]);
+/** A computed column has a row for each sum that it follows from. */
+const columnRows = ({ name, isSum, sums }: ColumnForecast): { column: string; error: string }[] =>
+  sums.map((sum, i) => {
+    const column = i === 0 ? name : '';
+    if (isSum) return { column, error: errorText(sum) };
+    const conjunction = i === 0 ? 'from' : 'and ';
+    return { column, error: `${conjunction} ${sum.label} ${errorText(sum)}` };
+  });
 
-const statementLines = ({ statement, cells, storedIn, columns, warnings }: StatementForecast): string[] => {
-  const rows = [['column', 'expected error in each cell, in 95 of 100 cases'] as const, ...columns.flatMap(columnRows)];
+const errorTableLines = (columns: readonly ColumnForecast[]): string[] => {
+  const rows = columns.flatMap(columnRows);
+  return tableLines([
+    { cells: ['column', ...rows.map(({ column }) => column)] },
+    { cells: ['expected error in each cell, in 95 of 100 cases', ...rows.map(({ error }) => error)] },
+  ]);
+};
+
+const cellsText = ({ statement, cells, storedIn }: StatementForecast): string => {
+  if (statement.preliminary?.some(({ purpose }) => purpose === 'keys')) return 'The cells are still to be found.';
+  const count = cells === 1 ? '1 cell' : `${cells} cells`;
+  const tasks = storedIn.map((task) => `task/${task}`);
+  return tasks.length > 0 ? `${count}, stored in ${tasks.join(' and ')}` : count;
+};
+
+const statementLines = (forecast: StatementForecast): string[] => {
+  const { statement, columns, warnings } = forecast;
+  const lines = ['', headingOf(statement), cellsText(forecast)];
+  if (columns.length > 0) lines.push(...errorTableLines(columns));
   const carried = carriedText(statement);
-  const verb = statement.aggregates.some(({ isJoined }) => isJoined) ? 'carries' : 'is joined with';
-  const stored = storedIn.length > 0 ? `, stored in ${storedIn.map((task) => `task/${task}`).join(' and ')}` : '';
-  return [
-    '',
-    headingOf(statement),
-    statement.preliminary?.some(({ purpose }) => purpose === 'keys')
-      ? 'The cells are still to be found.'
-      : `${cells} ${cells === 1 ? 'cell' : 'cells'}${stored}`,
-    ...(columns.length > 0 ? tableLines([0, 1].map((i) => ({ cells: rows.map((row) => row[i]!) }))) : []),
-    ...(carried ? [`A person's row ${verb} ${carried} in each Vault.`] : []),
-    ...textsOf(warnings).map((warning) => `Warning: ${warning}`),
-  ];
+  if (carried) {
+    const verb = statement.aggregates.some(({ isJoined }) => isJoined) ? 'carries' : 'is joined with';
+    lines.push(`A person's row ${verb} ${carried} in each Vault.`);
+  }
+  return [...lines, ...textsOf(warnings).map((warning) => `Warning: ${warning}`)];
 };
 
 export const line = (name: string, value: string): string => `${name.padEnd(18)}${value}`;
@@ -87,43 +108,50 @@ export const vaultsLine = ({ availability, vaults, quorum }: QuoteContext): stri
   return line('Vaults', `${names}; ${quorum} must answer`);
 };
 
+const costLines = ({ price, rho }: Cost, preparation: Preparation, quoteContext: QuoteContext): string[] => {
+  const { availability, policy, leftRho } = quoteContext;
+  const paysForAccuracy = preparation.budgetRequest.within !== undefined || preparation.pricing !== undefined;
+  const mayCostLess = paysForAccuracy && needsEarlierTasks(preparation);
+  const lines: string[] = [];
+  if (needsCoins(policy)) {
+    const amount = `${formatSym(price)} SYM`;
+    lines.push(line('price', availability && !mayCostLess ? amount : `at most ${amount}`));
+  }
+  const atMost = mayCostLess ? 'at most ' : '';
+  const left = availability ? `; ${percentOfEpoch(leftRho, quoteContext)} is left` : '';
+  lines.push(line('budget', `${atMost}${percentOfEpoch(rho, quoteContext)} of your budget${left}`));
+  return lines;
+};
+
 export const explainLines = (preparation: Preparation, quoteContext: QuoteContext): string[] => {
+  const { today, join } = preparation.report;
+  const { vaults, noiseShares, setting } = quoteContext;
   const requests = plannedRequests(preparation);
-  const { price, rho, privacyLoss } = costOf(requests, quoteContext);
-  const { availability, vaults, noiseShares, setting, leftRho } = quoteContext;
-  const mayCostLess =
-    (preparation.budgetRequest.within ?? preparation.pricing) !== undefined && needsEarlierTasks(preparation);
+  const cost = costOf(requests, quoteContext);
   const obstacle = obstacleTo(requests, quoteContext) ?? accuracyRefusal(preparation);
-  const { join } = preparation.report;
-  return [
-    ...(preparation.report.today ? [line('current_date', preparation.report.today)] : []),
-    line('Tasks', tasksText(preparation)),
-    vaultsLine(quoteContext),
-    ...(join ? [line('matched by', `${join.identifier.name}, of the people who consent to matching`)] : []),
-    ...(needsCoins(quoteContext.policy)
-      ? [line('price', `${availability && !mayCostLess ? '' : 'at most '}${formatSym(price)} SYM`)]
-      : []),
-    line(
-      'budget',
-      `${mayCostLess ? 'at most ' : ''}${percentOfEpoch(rho, quoteContext)} of your budget${availability ? `; ${percentOfEpoch(leftRho, quoteContext)} is left` : ''}`,
-    ),
-    ...targetLines(preparation, quoteContext),
-    ...(noiseShares ? [line('shared noise', noiseSharesText(noiseShares, vaults.length))] : []),
-    line('privacy loss', personLossText(privacyLoss, Math.max(1, vaults.length))),
+
+  const lines: string[] = [];
+  if (today) lines.push(line('current_date', today));
+  lines.push(line('Tasks', tasksText(preparation)), vaultsLine(quoteContext));
+  if (join) lines.push(line('matched by', `${join.identifier.name}, of the people who consent to matching`));
+  lines.push(...costLines(cost, preparation, quoteContext), ...targetLines(preparation, quoteContext));
+  if (noiseShares) lines.push(line('shared noise', noiseSharesText(noiseShares, vaults.length)));
+  lines.push(
+    line('privacy loss', personLossText(cost.privacyLoss, Math.max(1, vaults.length))),
     line('suppressed', `cells whose noised count of people is below ${setting.threshold}`),
     ...textsOf(leftOutWarnings(quoteContext)).map((warning) => line('warning', warning)),
-    ...(obstacle ? [line('warning', obstacle.message)] : []),
-    ...forecastLines(preparation, quoteContext),
-  ];
+  );
+  if (obstacle) lines.push(line('warning', obstacle.message));
+  return [...lines, ...forecastLines(preparation, quoteContext)];
 };
 
 /** For `resolve`, whose own lines are about one Task. */
 export const manifestLines = (preparation: Preparation, quoteContext: QuoteContext): string[] => {
   const { price } = costOf(plannedRequests(preparation), quoteContext);
-  const cost = price > 0n ? `cost ${quoteContext.availability ? '' : 'at most '}${formatSym(price)} SYM and ` : '';
-  const sharing = needsEarlierTasks(preparation)
-    ? `; ${(preparation.search ?? preparation.preliminary) ? 'all' : 'both'} ${cost}share the epsilon`
-    : '';
+  const atMost = quoteContext.availability ? '' : 'at most ';
+  const cost = price > 0n ? `cost ${atMost}${formatSym(price)} SYM and ` : '';
+  const allOrBoth = preparation.search || preparation.preliminary ? 'all' : 'both';
+  const sharing = needsEarlierTasks(preparation) ? `; ${allOrBoth} ${cost}share the epsilon` : '';
   return [line('Tasks', `${tasksText(preparation)}${sharing}`), ...forecastLines(preparation, quoteContext)];
 };
 

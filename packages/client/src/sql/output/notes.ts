@@ -19,11 +19,12 @@ import { incompleteNotes, OF_PILOT, PROVISIONAL, unconfirmedNotes } from '../../
 
 const MAX_NAMED_CELLS = 6;
 
-export const releasesOf = (statements: readonly AnsweredStatement[]): ReleasedTask[] => [
-  ...new Map(
-    statements.flatMap(({ answers }) => answers.map(({ release }) => [release.task, release] as const)),
-  ).values(),
-];
+/** The Tasks behind the statements, each once. */
+export const releasesOf = (statements: readonly AnsweredStatement[]): ReleasedTask[] => {
+  const releases = statements.flatMap(({ answers }) => answers.map(({ release }) => release));
+  const byTask = new Map(releases.map((release) => [release.task, release]));
+  return [...byTask.values()];
+};
 
 /** Such as "1 of 3 cells is suppressed (unknown)". */
 export const suppressedCells = ({ suppressed, cells }: StatementResult): string => {
@@ -33,8 +34,10 @@ export const suppressedCells = ({ suppressed, cells }: StatementResult): string 
   return `${suppressed.length} of ${cells} cells ${suppressed.length === 1 ? 'is' : 'are'} suppressed${which}`;
 };
 
-export const suppressedCellsText = (result: StatementResult, threshold: number | string): string =>
-  `${suppressedCells(result)}, because the noised count of people is below ${threshold}${result.hasFaintCells ? ', or no number stands out from the noise' : ''}.`;
+export const suppressedCellsText = (result: StatementResult, threshold: number | string): string => {
+  const orFaint = result.hasFaintCells ? ', or no number stands out from the noise' : '';
+  return `${suppressedCells(result)}, because the noised count of people is below ${threshold}${orFaint}.`;
+};
 
 const suppressionNote = ({ statement, answers, result }: AnsweredStatement): Note[] => {
   if (result.suppressed.length === 0) return [];
@@ -63,22 +66,24 @@ export const carriedText = ({ aggregates }: PrintableStatement): string | undefi
   return parts.size > 0 ? `the latest ${[...parts].join(' and ')}` : undefined;
 };
 
+/** Warns that people may have more events than a row of a join has room for. */
 export const clippingNote = ({ statement, answers, result: { clipped, scaling } }: AnsweredStatement): Note[] => {
   if (!clipped || !scaling?.isClipped) return [];
   const { domain, limit } = statement.aggregates.flatMap((one) => one.clipped?.partials ?? [])[0]!;
-  const wider = limit < MAX_CARRIED_GROUPS && `${domain}(events => ${Math.min(2 * limit, MAX_CARRIED_GROUPS)})`;
-  const room = answers.some(({ release }) => isJoin(release.plan)) ? 'carries' : 'is joined with';
+  const noteWith = (text: string): Note => noteOf('join-clipped', text, { table: domain });
+  const verb = answers.some(({ release }) => isJoin(release.plan)) ? 'carries' : 'is joined with';
+  const hadTooMany = `had more than a row ${verb}, which is ${carriedText(statement)} in each Vault`;
   if (clipped.interval.low <= 0)
     return [
-      noteOf(
-        'join-clipped',
-        `May be biased: noise hides whether anybody had more than a row ${room}, which is ${carriedText(statement)} in each Vault. If nobody has, say so by maxRows in the table file.`,
-        { table: domain },
+      noteWith(
+        `May be biased: noise hides whether anybody ${hadTooMany}. If nobody has, say so by maxRows in the table file.`,
       ),
     ];
-  const fault = `May be biased: ${peopleText(clipped).toLowerCase()} had more than a row ${room}, which is ${carriedText(statement)} in each Vault.`;
-  const note = noteOf('join-clipped', `${fault} Narrow WHERE${wider ? `, or write ${wider}` : ''}.`, { table: domain });
-  return [wider ? withAdvice(note, fault, `Write ${wider}.`) : note];
+
+  const fault = `May be biased: ${peopleText(clipped).toLowerCase()} ${hadTooMany}.`;
+  if (limit >= MAX_CARRIED_GROUPS) return [noteWith(`${fault} Narrow WHERE.`)];
+  const widerTable = `${domain}(events => ${Math.min(2 * limit, MAX_CARRIED_GROUPS)})`;
+  return [withAdvice(noteWith(`${fault} Narrow WHERE, or write ${widerTable}.`), fault, `Write ${widerTable}.`)];
 };
 
 /** The name in SQL of the identifier by which the result's people were matched, if they were. */
@@ -119,28 +124,29 @@ const derivationNote = ({ answers }: AnsweredStatement): Note[] =>
     ? [noteOf('rolled-up', 'The numbers follow from a finer table that is stored. --fresh asks for them directly.')]
     : [];
 
+/** Says that a search found `count` values of a free text, and that one row holds all others. */
+const keySearchNote = (count: number, isOtherRowCut: boolean, isTopList = false): Note => {
+  if (count === 0)
+    return noteOf(
+      'no-keys-found',
+      `No value of the free text was common enough to be found, so all are in the row ${OTHER_KEY}. Raise the budget, or name values with WHERE ... IN (...).`,
+    );
+  const values = count === 1 ? 'value' : 'values';
+  const place = isOtherRowCut ? 'which you see without the LIMIT' : 'which ORDER BY puts last';
+  const text = isTopList
+    ? `A private search chose ${count} ${values} for this list. All others are in the row ${OTHER_KEY}. The search goes by people, not by rows, and can miss a value, above all a long one or one near the end of the list. Without the LIMIT you see all that it found.`
+    : `A private search found ${count} common ${values} of the free text. All others are in the row ${OTHER_KEY}, ${place}. The search can miss a value, above all a long one.`;
+  return noteOf('keys-searched', text);
+};
+
 const foundKeysNotes = ({ statement, result }: AnsweredStatement): Note[] => {
   const { aggregates, postProcessing, unlimitedPostProcessing } = statement;
-  const showsOthers = result.rows.flat().some(({ text }) => text === OTHER_KEY);
-  const place =
-    postProcessing.sql === unlimitedPostProcessing.sql || showsOthers
-      ? 'which ORDER BY puts last'
-      : 'which you see without the LIMIT';
-  const noteOn = (count: number, isTopList = false): Note => {
-    if (count === 0)
-      return noteOf(
-        'no-keys-found',
-        `No value of the free text was common enough to be found, so all are in the row ${OTHER_KEY}. Raise the budget, or name values with WHERE ... IN (...).`,
-      );
-    const values = count === 1 ? 'value' : 'values';
-    const text = isTopList
-      ? `A private search chose ${count} ${values} for this list. All others are in the row ${OTHER_KEY}. The search goes by people, not by rows, and can miss a value, above all a long one or one near the end of the list. Without the LIMIT you see all that it found.`
-      : `A private search found ${count} common ${values} of the free text. All others are in the row ${OTHER_KEY}, ${place}. The search can miss a value, above all a long one.`;
-    return noteOf('keys-searched', text);
-  };
-  const notes = aggregates.flatMap(({ dimensions, isTopList }) =>
-    dimensions.flatMap((one) => foundKeysIn(one) ?? []).map(({ keys }) => noteOn(keys.length, isTopList)),
-  );
+  const hasLimit = postProcessing.sql !== unlimitedPostProcessing.sql;
+  const isOtherRowCut = hasLimit && !result.rows.flat().some(({ text }) => text === OTHER_KEY);
+  const notes = aggregates.flatMap(({ dimensions, isTopList }) => {
+    const searches = dimensions.flatMap((dimension) => foundKeysIn(dimension) ?? []);
+    return searches.map(({ keys }) => keySearchNote(keys.length, isOtherRowCut, isTopList));
+  });
   return distinctNotes(notes);
 };
 
@@ -149,6 +155,7 @@ const DISTINCT_NOTE = noteOf(
   'A distinct count is a lower limit: it counts the values that enough people have to stand out from the noise. Its interval reaches up to the number of possible values.',
 );
 
+/** PostgreSQL's types text, char and varchar. */
 const TEXT_OIDS = new Set([25, 1042, 1043]);
 
 /** A text such as '54.05%' looks exact. */
@@ -163,13 +170,15 @@ const noisedTextNote = ({ columns }: StatementResult): Note[] =>
       ),
     );
 
+const SPACES_AND_CONTROLS = /[\s\p{C}]+/gu;
+
 /** The gravest note comes first. */
 export const statementNotes = (answered: AnsweredStatement): Note[] => [
   ...biasNotes(answered.result),
   ...unevenNotes(answered.result),
   ...clippingNote(answered),
   ...limitNotes(answered.result),
-  ...answered.statement.notes.map((note) => ({ ...note, text: note.text.replaceAll(/[\s\p{C}]+/gu, ' ') })),
+  ...answered.statement.notes.map((note) => ({ ...note, text: note.text.replaceAll(SPACES_AND_CONTROLS, ' ') })),
   ...(countsValues(answered.statement) ? [DISTINCT_NOTE] : []),
   ...noisedTextNote(answered.result),
   ...foundKeysNotes(answered),
@@ -182,18 +191,13 @@ export const statementNotes = (answered: AnsweredStatement): Note[] => [
   ...derivationNote(answered),
 ];
 
-export const guessedWarning = (guessed: readonly string[]): Note[] =>
-  guessed.length > 0
-    ? [
-        noteOf(
-          'bound-guessed',
-          `Too few people stood out from the noise to find a bound for ${guessed.join(', ')}. It was guessed, so these numbers may be far too low or mostly noise. Raise the budget, or give --bound.`,
-          { columns: guessed },
-        ),
-      ]
-    : [];
+export const guessedWarning = (guessed: readonly string[]): Note[] => {
+  if (guessed.length === 0) return [];
+  const text = `Too few people stood out from the noise to find a bound for ${guessed.join(', ')}. It was guessed, so these numbers may be far too low or mostly noise. Raise the budget, or give --bound.`;
+  return [noteOf('bound-guessed', text, { columns: guessed })];
+};
 
-const guessedIn = ({ statement, answers }: AnsweredStatement): string[] =>
+const sumsWithGuessedBound = ({ statement, answers }: AnsweredStatement): string[] =>
   statement.aggregates.flatMap(({ sums }, i) =>
     sums.flatMap((sum, index) => {
       const histogram = answers[i]?.histograms?.[index];
@@ -211,50 +215,56 @@ export const warningsOf = ({ statements }: { readonly statements: readonly Answe
     ),
   ),
   ...releasesOf(statements).flatMap(cappedWarning),
-  ...guessedWarning([...new Set(statements.flatMap(guessedIn))]),
+  ...guessedWarning([...new Set(statements.flatMap(sumsWithGuessedBound))]),
 ];
 
-const AGES = [
-  ['day', 86_400],
-  ['hour', 3600],
-  ['minute', 60],
-  ['second', 1],
-] as const;
+const SECOND = { name: 'second', seconds: 1 };
+const LARGER_UNITS = [
+  { name: 'day', seconds: 86_400 },
+  { name: 'hour', seconds: 3600 },
+  { name: 'minute', seconds: 60 },
+];
 
 export const ageSeconds = ({ createdAt }: PrintableTask, now: Date): number =>
   Math.max(0, Math.round((now.getTime() - createdAt.getTime()) / 1000));
 
+/** Takes the largest unit that fits twice, so only one second is ever singular. */
 const ageText = (seconds: number): string => {
-  const [unit, size] = AGES.find(([, length]) => seconds >= 2 * length) ?? AGES[3];
-  return `${Math.floor(seconds / size)} ${unit}${seconds === 1 ? '' : 's'}`;
+  if (seconds === 1) return '1 second';
+  const unit = LARGER_UNITS.find((larger) => seconds >= 2 * larger.seconds) ?? SECOND;
+  return `${Math.floor(seconds / unit.seconds)} ${unit.name}s`;
 };
 
-const DEEDS = {
+const VERB_BY_PURPOSE = {
   keys: 'searched for the keys in',
   bounds: 'found the bounds in',
   subquery: 'prepared a subquery in',
   answer: 'was answered by',
 };
 
-const coveredText = ({ vaults, chosen, coverage }: PrintableTask): string =>
-  `${vaults} of ${coverage?.total ?? vaults} Vaults${chosen ? ` (${chosen})` : ''}`;
+const coveredText = ({ vaults, chosen, coverage }: PrintableTask): string => {
+  const count = `${vaults} of ${coverage?.total ?? vaults} Vaults`;
+  return chosen ? `${count} (${chosen})` : count;
+};
 
 /** Such as "task/sales was answered by 3 of 3 Vaults". */
 export const deedText = (task: PrintableTask): string =>
-  `task/${task.task} ${DEEDS[task.purpose]} ${coveredText(task)}`;
+  `task/${task.task} ${VERB_BY_PURPOSE[task.purpose]} ${coveredText(task)}`;
 
 export const taskNote = (printable: PrintableTask, now: Date, namesFlags: boolean): Note => {
   const { task, stored, privacyLoss, price } = printable;
-  if (stored)
+  if (stored) {
+    const age = ageText(ageSeconds(printable, now));
+    const hint = namesFlags ? '; --fresh asks again' : '';
     return noteOf(
       'task-cost',
-      `Stored result of task/${task}, ${ageText(ageSeconds(printable, now))} old, from ${coveredText(printable)}. It cost nothing${namesFlags ? '; --fresh asks again' : ''}.`,
+      `Stored result of task/${task}, ${age} old, from ${coveredText(printable)}. It cost nothing${hint}.`,
     );
-  const costs = [
-    ...(price === undefined ? [] : [`${price} SYM`]),
-    ...(privacyLoss ? [personLossText(privacyLoss, privacyLoss.vaults)] : []),
-  ];
-  return noteOf('task-cost', `${[deedText(printable), ...costs].join(', ')}.`);
+  }
+  const parts = [deedText(printable)];
+  if (price !== undefined) parts.push(`${price} SYM`);
+  if (privacyLoss) parts.push(personLossText(privacyLoss, privacyLoss.vaults));
+  return noteOf('task-cost', `${parts.join(', ')}.`);
 };
 
 const trialNote = ({ budget, privacyLoss, vaults }: PrintableTrial): Note =>

@@ -7,7 +7,7 @@ import { isTime, tableOf, type Table, type TableColumn } from '@scs/protocol/sql
 import { formatNumber } from '@scs/statistics/numbers';
 import type { Table as PlainTable } from '../../api/table.ts';
 import type { PublishedSlot } from '../../kube/objects.ts';
-import { tableLines } from './text.ts';
+import { tableLines, type TextColumn } from './text.ts';
 
 export interface ShownTable extends Pick<PlainTable, 'forbidden' | 'rules'> {
   /** It has only the columns that some Vault has, as far as the Vaults say. */
@@ -103,14 +103,13 @@ export const sqlTypeOf = ({ type }: TableColumn): PlainTable['columns'][number][
 
 const typeText = (column: TableColumn): string => {
   const { type, places, range, unit, values } = column;
-  const details = [
-    ...(places === undefined || values ? [] : [`${places} ${places === 1 ? 'place' : 'places'}`]),
-    ...(range ? [`${range.low} to ${range.high}`] : []),
-    ...(unit === undefined ? [] : [unit]),
-    ...(values ? [`${values.length} values`] : []),
-    ...(type === 'text' && !values ? ['not listed'] : []),
-  ];
-  return `${sqlTypeOf(column)}${details.length > 0 ? ` (${details.join(', ')})` : ''}`;
+  const details: string[] = [];
+  if (places !== undefined && !values) details.push(places === 1 ? '1 place' : `${places} places`);
+  if (range) details.push(`${range.low} to ${range.high}`);
+  if (unit !== undefined) details.push(unit);
+  if (values) details.push(`${values.length} values`);
+  else if (type === 'text') details.push('not listed');
+  return details.length > 0 ? `${sqlTypeOf(column)} (${details.join(', ')})` : sqlTypeOf(column);
 };
 
 export const KEY_USE = 'only grouped by, joined on and counted';
@@ -127,45 +126,48 @@ export const granularityText = ({ type, minimumDays, minimumValues, groupable }:
 
 const LINE_WIDTH = 110;
 
-const wrapped = (words: readonly string[]): string[] =>
-  words.reduce<string[]>((lines, word) => {
+const wrapped = (words: readonly string[]): string[] => {
+  const lines: string[] = [];
+  for (const word of words) {
     const last = lines.at(-1);
-    return last === undefined || last.length + word.length >= LINE_WIDTH
-      ? [...lines, `  ${word}`]
-      : [...lines.slice(0, -1), `${last} ${word}`];
-  }, []);
+    if (last === undefined || last.length + word.length >= LINE_WIDTH) lines.push(`  ${word}`);
+    else lines[lines.length - 1] = `${last} ${word}`;
+  }
+  return lines;
+};
 
 const valueLines = ({ name, type, values, nullable }: TableColumn): string[] => {
-  const literals = [
-    ...(values ?? []).map((value) => (type === 'text' ? quoteLiteral(value) : value)),
-    ...(nullable ? ['NULL'] : []),
-  ];
-  return values
-    ? [
-        '',
-        `Values of ${name}:`,
-        ...wrapped(literals.map((value, i) => (i < literals.length - 1 ? `${value},` : value))),
-      ]
-    : [];
+  if (!values) return [];
+  const literals = values.map((value) => (type === 'text' ? quoteLiteral(value) : value));
+  if (nullable) literals.push('NULL');
+  const withCommas = literals.map((literal, i) => (i < literals.length - 1 ? `${literal},` : literal));
+  return ['', `Values of ${name}:`, ...wrapped(withCommas)];
+};
+
+const sizeText = ({ sizeBand, maxSubjects }: ShownVault): string => {
+  const band = String(sizeBand ?? '?');
+  return maxSubjects === undefined ? band : `${band} (up to ${formatNumber(maxSubjects)} people)`;
 };
 
 const vaultLines = (vaults: readonly ShownVault[] | undefined): string[] => {
-  if (!vaults?.length) return [vaults ? 'No Vault serves this table.' : 'No cluster shows the Vaults of this table.'];
-  const sizeText = ({ sizeBand, maxSubjects }: ShownVault): string =>
-    `${sizeBand ?? '?'}${maxSubjects === undefined ? '' : ` (up to ${formatNumber(maxSubjects)} people)`}`;
-  const rows = [
-    ['Vault', 'state', 'size band', 'period that it says it covers', 'usages', 'labels', 'partners in joins'],
-    ...vaults.map((one) => [
-      one.vault,
-      one.state,
-      sizeText(one),
-      periodText(one),
-      ...[one.usages, one.labels, one.partners].map((list) => list?.join(', ') ?? ''),
-    ]),
+  if (!vaults) return ['No cluster shows the Vaults of this table.'];
+  if (vaults.length === 0) return ['No Vault serves this table.'];
+  const column = (heading: string, cellOf: (vault: ShownVault) => string): TextColumn => ({
+    cells: [heading, ...vaults.map(cellOf)],
+  });
+  const hasAnyValue = ({ cells }: TextColumn): boolean => cells.slice(1).some((cell) => cell !== '');
+  const optionalColumns = [
+    column('labels', ({ labels }) => labels?.join(', ') ?? ''),
+    column('partners in joins', ({ partners }) => partners?.join(', ') ?? ''),
   ];
-  // The columns after the first five are shown only if a Vault has a value there.
-  const isShown = (_: string, column: number): boolean => column < 5 || rows.slice(1).some((row) => row[column]);
-  return rowLines(rows.map((row) => row.filter(isShown)));
+  return tableLines([
+    column('Vault', ({ vault }) => vault),
+    column('state', ({ state }) => state),
+    column('size band', sizeText),
+    column('period that it says it covers', periodText),
+    column('usages', ({ usages }) => usages?.join(', ') ?? ''),
+    ...optionalColumns.filter(hasAnyValue),
+  ]);
 };
 
 const unsuppliedLines = ({ vault, unsupplied = [] }: ShownVault, hidden: readonly string[] = []): string[] => {
@@ -175,56 +177,60 @@ const unsuppliedLines = ({ vault, unsupplied = [] }: ShownVault, hidden: readonl
 
 const SUBJECT = 'The person or household.';
 
-const linkLines = ({ withoutPeople, subject, key, links = [] }: Table): string[] => [
-  ...(withoutPeople ? ['It has no people. Join it to a table that links to it.'] : []),
-  ...(subject ? [`Its column subject is also called ${subject}.`] : []),
-  ...(key ? [`Its key is ${key.join(', ')}.`] : []),
-  ...links.map(
-    (link) =>
-      `It ${link.owner ? 'finds its person in' : 'links to'} ${link.table} (${link.key.join(', ')}) by ${link.columns.join(', ')}.`,
-  ),
-  ...links.flatMap(({ columns, maxMatches }) =>
-    maxMatches ? `It can be joined on ${columns.join(', ')}, with at most ${maxMatches} matches.` : [],
-  ),
-];
+const linkLines = ({ withoutPeople, subject, key, links = [] }: Table): string[] => {
+  const lines: string[] = [];
+  if (withoutPeople) lines.push('It has no people. Join it to a table that links to it.');
+  if (subject) lines.push(`Its column subject is also called ${subject}.`);
+  if (key) lines.push(`Its key is ${key.join(', ')}.`);
+  for (const link of links) {
+    const verb = link.owner ? 'finds its person in' : 'links to';
+    lines.push(`It ${verb} ${link.table} (${link.key.join(', ')}) by ${link.columns.join(', ')}.`);
+  }
+  for (const { columns, maxMatches } of links)
+    if (maxMatches) lines.push(`It can be joined on ${columns.join(', ')}, with at most ${maxMatches} matches.`);
+  return lines;
+};
 
-export const describeLines = ({ table, vaults, absent, joins, rules = [] }: ShownTable): string[] => [
-  table.description ? `${table.name}: ${table.description}` : table.name,
-  ...(table.onePerSubject ? ['It has one row for each subject.'] : []),
-  ...(table.maxRows ? [`Answers count at most ${formatNumber(table.maxRows)} rows of each subject.`] : []),
-  ...linkLines(table),
-  ...(joins ? [`Within a Vault it goes together with ${joins.join(', ')}.`] : []),
-  '',
-  ...rowLines([
-    ['column', 'type', 'granularity', 'description'],
-    ...(table.withoutPeople ? [] : [['subject', 'key', KEY_USE, SUBJECT]]),
-    ...(table.identifiers ?? []).map(({ name, kind, description }) => [
-      name,
-      `identifier (${kind})`,
-      KEY_USE,
-      description,
-    ]),
-    ...table.columns.map((column) => {
-      const { name, attribute } = column;
-      const deprecated =
-        attribute.state === 'deprecated'
-          ? `Deprecated${attribute.successor ? `; use ${attribute.successor}` : ''}. `
-          : '';
-      return [name, typeText(column), granularityText(column), deprecated + attribute.description];
-    }),
-  ]),
-  ...(absent ? ['', `No Vault says that it has ${absent.join(', ')}.`] : []),
-  '',
-  ...vaultLines(vaults),
-  ...(vaults ?? []).flatMap((vault) =>
-    unsuppliedLines(
-      vault,
-      absent?.map((name) => `${table.name}.${name}`),
-    ),
-  ),
-  ...rules.flatMap(({ vault, lines }) => ['', `Your rule in ${vault}:`, ...lines.map((line) => `  ${line}`)]),
-  ...table.columns.flatMap(valueLines),
-];
+const introductionLines = ({ table, joins }: ShownTable): string[] => {
+  const lines = [table.description ? `${table.name}: ${table.description}` : table.name];
+  if (table.onePerSubject) lines.push('It has one row for each subject.');
+  if (table.maxRows) lines.push(`Answers count at most ${formatNumber(table.maxRows)} rows of each subject.`);
+  lines.push(...linkLines(table));
+  if (joins) lines.push(`Within a Vault it goes together with ${joins.join(', ')}.`);
+  return lines;
+};
+
+const descriptionText = ({ attribute }: TableColumn): string => {
+  if (attribute.state !== 'deprecated') return attribute.description;
+  const advice = attribute.successor ? `; use ${attribute.successor}` : '';
+  return `Deprecated${advice}. ${attribute.description}`;
+};
+
+const columnLines = ({ table, absent }: ShownTable): string[] => {
+  const rows = [['column', 'type', 'granularity', 'description']];
+  if (!table.withoutPeople) rows.push(['subject', 'key', KEY_USE, SUBJECT]);
+  for (const { name, kind, description } of table.identifiers ?? [])
+    rows.push([name, `identifier (${kind})`, KEY_USE, description]);
+  for (const column of table.columns)
+    rows.push([column.name, typeText(column), granularityText(column), descriptionText(column)]);
+  const lines = rowLines(rows);
+  return absent ? [...lines, '', `No Vault says that it has ${absent.join(', ')}.`] : lines;
+};
+
+export const describeLines = (shown: ShownTable): string[] => {
+  const { table, vaults, absent, rules = [] } = shown;
+  const absentEverywhere = absent?.map((name) => `${table.name}.${name}`);
+  return [
+    ...introductionLines(shown),
+    '',
+    ...columnLines(shown),
+    '',
+    ...vaultLines(vaults),
+    ...(vaults ?? []).flatMap((vault) => unsuppliedLines(vault, absentEverywhere)),
+    ...rules.flatMap(({ vault, lines }) => ['', `Your rule in ${vault}:`, ...lines.map((line) => `  ${line}`)]),
+    ...table.columns.flatMap(valueLines),
+  ];
+};
 
 export const tableJson = ({
   table: { columns, identifiers, ...table },

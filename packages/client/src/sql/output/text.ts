@@ -42,11 +42,14 @@ export const tableLines = (columns: readonly TextColumn[]): string[] => {
   return alignColumns(rows, alignsRight);
 };
 
+/** Rounding may make an interval's sides differ by one last digit, and floats by a little more. */
+const SYMMETRY_TOLERANCE = 1.001;
+
 const intervalText = ({ value, low, high, decimals }: Figures): string => {
   const shown = (number: number): string => formatNumber(number, decimals);
   if (!Number.isFinite(low)) return Number.isFinite(high) ? `at most ${shown(high)}` : 'unbounded';
   if (!Number.isFinite(high)) return `at least ${shown(low)}`;
-  const isSymmetric = Math.abs(high - value - (value - low)) <= 1.001 * 10 ** -decimals;
+  const isSymmetric = Math.abs(high - value - (value - low)) <= SYMMETRY_TOLERANCE * 10 ** -decimals;
   return isSymmetric ? `±${shown(Math.max(high - value, value - low))}` : `${shown(low)} to ${shown(high)}`;
 };
 
@@ -60,7 +63,8 @@ const markedInterval = (column: ResultColumn, value: ResultValue): string => {
 
 const valueText = (column: ResultColumn, { text, interval, isWithheld }: ResultValue): string => {
   if (isWithheld) return 'withheld';
-  if (text === null || !interval) return text === null ? 'NULL' : plainText(column, text);
+  if (text === null) return 'NULL';
+  if (!interval) return plainText(column, text);
   const { value, decimals } = figuresOf(text, interval);
   return formatNumber(value, decimals);
 };
@@ -86,24 +90,27 @@ const trialColumns = (values: readonly ResultValue[], { runs }: PrintableTrial):
   ];
 };
 
+const cellText = (column: ResultColumn, value: ResultValue, isRowSuppressed: boolean): string => {
+  const isMissing = isRowSuppressed && column.key === undefined && value.text === null;
+  if (!isMissing) return valueText(column, value);
+  return column.noised ? 'suppressed' : '';
+};
+
+/** One column of the result. A noised number also gets its interval, and a trial's truth. */
 const textColumns = (
   column: ResultColumn,
   index: number,
   rows: readonly ShownRow[],
   trial: PrintableTrial | undefined,
 ): TextColumn[] => {
-  const { name, unit, noised, key } = column;
-  const values = rows.map(({ values: { [index]: value }, suppressed }) =>
-    suppressed && key === undefined && value!.text === null ? (noised ? 'suppressed' : '') : valueText(column, value!),
-  );
-  const main = {
-    cells: [unit === undefined || unit === name ? name : `${name} (${unit})`, ...values],
-    alignRight: isNumberColumn(column),
-  };
+  const { name, unit, noised } = column;
+  const heading = unit === undefined || unit === name ? name : `${name} (${unit})`;
+  const texts = rows.map((row) => cellText(column, row.values[index]!, row.suppressed));
+  const main = { cells: [heading, ...texts], alignRight: isNumberColumn(column) };
   if (!noised || !isNumberColumn(column)) return [main];
-  const own = rows.map((row) => row.values[index]!);
-  const intervals = own.map((value) => markedInterval(column, value));
-  const compared = trial ? trialColumns(own, trial) : [];
+  const values = rows.map((row) => row.values[index]!);
+  const intervals = values.map((value) => markedInterval(column, value));
+  const compared = trial ? trialColumns(values, trial) : [];
   return [main, { cells: ['95 %', ...intervals] }, ...compared];
 };
 
@@ -118,10 +125,14 @@ const clippedColumns = (index: number, rows: readonly ShownRow[]): TextColumn[] 
   ];
 };
 
+const MAX_HEADING = 100;
+/** The rows of a lookup would fill the heading, and be the same for each statement. */
+const LONG_VALUES_LIST = /\(VALUES .{40,}\)(?=,?\n)/g;
+
 export const headingOf = ({ title, text }: { readonly title: string | undefined; readonly text: string }): string => {
-  // The rows of a lookup would fill the heading, and be the same for each statement.
-  const line = title ?? text.replaceAll(/\(VALUES .{40,}\)(?=,?\n)/g, '(VALUES ...)').replaceAll(/\s+/g, ' ');
-  return `-- ${line.length > 100 ? `${line.slice(0, 97)}...` : line}`;
+  const line = title ?? text.replaceAll(LONG_VALUES_LIST, '(VALUES ...)').replaceAll(/\s+/g, ' ');
+  if (line.length <= MAX_HEADING) return `-- ${line}`;
+  return `-- ${line.slice(0, MAX_HEADING - '...'.length)}...`;
 };
 
 /** Nothing in a table shows that it lacks rows or has wrong ones, so each table says that. */
@@ -138,63 +149,86 @@ const MOSTLY_NOISE = "* Mostly noise: the interval can't tell this number from z
 
 const bulleted = (text: string): string => `- ${text}`;
 
-/** `said` holds the notes of the earlier tables, which a report does not repeat. */
-const linesOf = (
-  table: PrintableTable,
-  trial: PrintableTrial | undefined,
-  said: Set<string>,
-  { isBrief = false, tool }: TextStyle,
-): string[] => {
-  const { columns } = table.result;
-  const rows = isBrief ? withFoldedEnds(table) : shownRows(table);
-  const chart = chartLines(table, { trimsEnds: isBrief });
-  const hasMarks = rows.some(({ values }) => values.some(isMarked));
-  const warnedOf = isBrief
-    ? table.notes.flatMap(({ code, about }) => (code === 'noised-text' ? about.columns : []))
-    : [];
-  const unbounded = columns
+/** Names the noised columns that are no numbers. A brief answer skips those that a note names. */
+const withoutIntervalLines = ({ notes, result }: PrintableTable, isBrief: boolean): string[] => {
+  const warnings = isBrief ? notes.filter(({ code }) => code === 'noised-text') : [];
+  const warnedOf = warnings.flatMap(({ about }) => about.columns ?? []);
+  const names = result.columns
     .filter((column) => column.noised && !isNumberColumn(column) && !warnedOf.includes(column.name))
     .map(({ name }) => name);
-  const withClipped = columns.map((_, i) => showsClipped(table.result, i));
-  const isNew = (line: string): boolean => !said.has(line);
-  const shown = isBrief ? briefNotesOf(table, tool) : table.notes;
+  if (names.length === 0) return [];
+  return [bulleted(`These columns follow from noised numbers and have no interval: ${names.join(', ')}.`)];
+};
+
+/** The parts of a printed table that its footnotes must explain. */
+interface Legend {
+  readonly hasMarks: boolean;
+  readonly hasClippedColumn: boolean;
+}
+
+const footnoteLines = (
+  table: PrintableTable,
+  { hasMarks, hasClippedColumn }: Legend,
+  earlierFootnotes: ReadonlySet<string>,
+  { isBrief = false, tool }: TextStyle,
+): string[] => {
+  const isNew = (line: string): boolean => !earlierFootnotes.has(line);
+  const notes = isBrief ? briefNotesOf(table, tool) : table.notes;
   // In a brief answer, the remedy for the marks stands on their line.
-  const remedies = isBrief && hasMarks ? shown.filter(({ code }) => code === 'more-budget') : [];
-  const before = [
-    ...(hasMarks ? [[MOSTLY_NOISE, ...textsOf(remedies)].join(' ')] : []),
-    ...(unbounded.length > 0
-      ? [`- These columns follow from noised numbers and have no interval: ${unbounded.join(', ')}.`]
-      : []),
-  ];
-  const own = shown
+  const remedies = isBrief && hasMarks ? notes.filter(({ code }) => code === 'more-budget') : [];
+  const markLines = hasMarks ? [[MOSTLY_NOISE, ...textsOf(remedies)].join(' ')] : [];
+  const otherNotes = notes
     .filter((note) => !remedies.includes(note))
     .filter(({ code, text }) => ABOUT_ROWS.has(code) || isNew(bulleted(text)));
-  const bounds = isBrief ? [] : boundLines(table.result);
-  const after = [...bounds, ...(withClipped.includes(true) ? [CLIPPED_COLUMN] : [])].map(bulleted);
-  const notes = [...before.filter(isNew), ...textsOf(own).map(bulleted), ...after.filter(isNew)];
-  for (const note of notes) said.add(note);
+  const boundTexts = isBrief ? [] : boundLines(table.result);
+  if (hasClippedColumn) boundTexts.push(CLIPPED_COLUMN);
   return [
-    ...tableLines(
-      columns.flatMap((column, i) => [
-        ...textColumns(column, i, rows, trial),
-        ...(withClipped[i] ? clippedColumns(i, rows) : []),
-      ]),
-    ),
-    ...(rows.length === 0 ? ['(no rows)'] : []),
-    ...(chart.length > 0 ? ['', ...chart] : []),
-    ...(notes.length > 0 ? ['', ...notes] : []),
+    ...markLines.filter(isNew),
+    ...withoutIntervalLines(table, isBrief).filter(isNew),
+    ...textsOf(otherNotes).map(bulleted),
+    ...boundTexts.map(bulleted).filter(isNew),
   ];
+};
+
+/** A table, its chart and its footnotes. Adds to `earlierFootnotes`, which are not repeated. */
+const statementLines = (
+  table: PrintableTable,
+  trial: PrintableTrial | undefined,
+  earlierFootnotes: Set<string>,
+  style: TextStyle,
+): string[] => {
+  const { isBrief = false } = style;
+  const rows = isBrief ? withFoldedEnds(table) : shownRows(table);
+  const columns: TextColumn[] = [];
+  let hasClippedColumn = false;
+  for (const [index, column] of table.result.columns.entries()) {
+    columns.push(...textColumns(column, index, rows, trial));
+    if (!showsClipped(table.result, index)) continue;
+    columns.push(...clippedColumns(index, rows));
+    hasClippedColumn = true;
+  }
+  const lines = tableLines(columns);
+  if (rows.length === 0) lines.push('(no rows)');
+
+  const chart = chartLines(table, { trimsEnds: isBrief });
+  if (chart.length > 0) lines.push('', ...chart);
+
+  const hasMarks = rows.some(({ values }) => values.some(isMarked));
+  const footnotes = footnoteLines(table, { hasMarks, hasClippedColumn }, earlierFootnotes, style);
+  for (const footnote of footnotes) earlierFootnotes.add(footnote);
+  if (footnotes.length > 0) lines.push('', ...footnotes);
+  return lines;
 };
 
 export const answerLines = (answer: PrintableAnswer, now: Date, style: TextStyle = {}): string[] => {
   const { isBrief, tool } = style;
   const { warnings, tables } = answer;
-  const said = new Set<string>();
+  const earlierFootnotes = new Set<string>();
   const sections = [
     textsOf(isBrief ? briefNotes(warnings, { tool }) : warnings),
     ...tables.map((table) => [
       ...(tables.length > 1 ? [headingOf({ title: table.title, text: table.sql })] : []),
-      ...linesOf(table, answer.trial, said, style),
+      ...statementLines(table, answer.trial, earlierFootnotes, style),
     ]),
     isBrief ? closingLines(answer, clippingIn(tables), now, tool) : textsOf(taskNotes(answer, now)),
   ];

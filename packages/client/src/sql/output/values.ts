@@ -5,6 +5,7 @@ import { isNumberColumn, type ResultColumn, type ResultValue, type ShownInterval
 import type { PrintableTable } from './printable-answer.ts';
 
 const BOOLEAN_OID = 16;
+/** PostgreSQL's types date, timestamp and timestamptz. */
 const DAY_OIDS = new Set([1082, 1114, 1184]);
 
 export const isDayColumn = ({ type }: ResultColumn): boolean => DAY_OIDS.has(type);
@@ -17,7 +18,8 @@ export const plainText = (column: ResultColumn, text: string): string => {
 
 export const typeName = (column: ResultColumn): 'boolean' | 'date' | 'number' | 'text' => {
   if (column.type === BOOLEAN_OID) return 'boolean';
-  return isDayColumn(column) ? 'date' : isNumberColumn(column) ? 'number' : 'text';
+  if (isDayColumn(column)) return 'date';
+  return isNumberColumn(column) ? 'number' : 'text';
 };
 
 /** Whether the value is shown with the mark of a number that is mostly noise. */
@@ -33,22 +35,39 @@ export interface Figures extends Interval {
   readonly decimals: number;
 }
 
-/** Drops the digits that are all noise, and rounds the interval outward. */
-export const figuresOf = (text: string, interval: ShownInterval): Figures => {
-  const { low, high } = interval.unbiased ?? interval;
-  const value = Number(text);
-  const scale = Number.isFinite(high - low) && high > low ? (high - low) / 2 : Math.abs(value) / 100;
-  const written = /e/i.test(text) ? Infinity : (text.split('.')[1]?.length ?? 0);
-  const needed = scale > 0 ? 1 - Math.floor(Math.log10(scale)) : 0;
+const MAX_DECIMALS = 12;
+/** A double's digits beyond these are artefacts, which must not decide a rounding. */
+const RELIABLE_DIGITS = 15;
+
+const writtenDecimals = (text: string): number => {
+  const hasExponent = /e/i.test(text);
+  return hasExponent ? Infinity : (text.split('.')[1]?.length ?? 0);
+};
+
+/** The decimals that show two digits of the half width, or else of a hundredth of the value. */
+const decimalsFor = (text: string, { low, high }: Interval): number => {
+  const hasWidth = Number.isFinite(high - low) && high > low;
+  const precision = hasWidth ? (high - low) / 2 : Math.abs(Number(text)) / 100;
+  const needed = precision > 0 ? 1 - Math.floor(Math.log10(precision)) : 0;
+  const written = writtenDecimals(text);
   // A whole number without bounds, such as a rank, stays whole.
   const isWhole = (Number.isInteger(low) && Number.isInteger(high)) || (written === 0 && high - low === Infinity);
-  const decimals = Math.max(0, Math.min(needed, 12, isWhole ? written : Infinity));
-  const rounded = (round: (x: number) => number, x: number): number =>
-    round(Number((x * 10 ** decimals).toPrecision(15))) / 10 ** decimals + 0;
+  return Math.max(0, Math.min(needed, MAX_DECIMALS, isWhole ? written : Infinity));
+};
+
+const roundTo = (number: number, decimals: number, round: (scaled: number) => number): number => {
+  const scaled = Number((number * 10 ** decimals).toPrecision(RELIABLE_DIGITS));
+  // Adding 0 turns -0 into 0.
+  return round(scaled) / 10 ** decimals + 0;
+};
+
+/** Drops the digits that are all noise, and rounds the interval outward. */
+export const figuresOf = (text: string, interval: ShownInterval): Figures => {
+  const decimals = decimalsFor(text, interval.unbiased ?? interval);
   return {
-    value: rounded(Math.round, value),
-    low: rounded(Math.floor, interval.low),
-    high: rounded(Math.ceil, interval.high),
+    value: roundTo(Number(text), decimals, Math.round),
+    low: roundTo(interval.low, decimals, Math.floor),
+    high: roundTo(interval.high, decimals, Math.ceil),
     decimals,
   };
 };
@@ -75,20 +94,33 @@ export const seriesColumn = ({ groupBy, result: { columns } }: PrintableTable): 
   return showsAllKeys ? days.at(-1) : undefined;
 };
 
+/** This text sorts after every date, so that NULL comes last. */
+const AFTER_ALL_DAYS = '~';
+
+const sortedByDay = (rows: readonly ShownRow[], dayColumn: number): ShownRow[] => {
+  const dayOf = ({ values }: ShownRow): string =>
+    values[dayColumn]!.text?.slice(0, 'YYYY-MM-DD'.length) ?? AFTER_ALL_DAYS;
+  return rows.toSorted((a, b) => (dayOf(a) < dayOf(b) ? -1 : 1));
+};
+
+/** The row of a suppressed period, which has nothing but its day. */
+const gapRow = (columns: readonly ResultColumn[], day: Constant): ShownRow => ({
+  values: columns.map((column) => ({ text: column.key === undefined || day === null ? null : String(day) })),
+  suppressed: true,
+});
+
 /** The rows of a result. A series in order of time also shows its suppressed cells, as gaps. */
 export const shownRows = (table: PrintableTable): ShownRow[] => {
   const { columns, rows, suppressed, cells } = table.result;
   const shown = rows.map((values) => ({ values, suppressed: false }));
   if (cells === 1 && suppressed.length === 1) return rows.map((values) => ({ values, suppressed: true }));
   const day = seriesColumn(table);
-  if (day === undefined || table.groupBy?.length !== 1 || rows.length + suppressed.length !== cells) return shown;
-  const dayOf = ({ values }: ShownRow): string => values[day]!.text?.slice(0, 10) ?? '~';
-  const inOrder = (list: readonly ShownRow[]): ShownRow[] => list.toSorted((a, b) => (dayOf(a) < dayOf(b) ? -1 : 1));
-  const gap = ([key = null]: readonly Constant[]): ShownRow => ({
-    values: columns.map((column) => ({ text: column.key === undefined || key === null ? null : String(key) })),
-    suppressed: true,
-  });
-  return inOrder(shown).every((row, i) => row === shown[i]) ? inOrder([...shown, ...suppressed.map(gap)]) : shown;
+  const hasEveryCell = rows.length + suppressed.length === cells;
+  if (day === undefined || table.groupBy?.length !== 1 || !hasEveryCell) return shown;
+  const isInOrderOfTime = sortedByDay(shown, day).every((row, i) => row === shown[i]);
+  if (!isInOrderOfTime) return shown;
+  const gaps = suppressed.map(([key]) => gapRow(columns, key ?? null));
+  return sortedByDay([...shown, ...gaps], day);
 };
 
 /** As `shownRows`, with one row for the suppressed periods at each end of a series. */

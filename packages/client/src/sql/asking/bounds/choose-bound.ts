@@ -1,6 +1,10 @@
 /**
  * Chooses the bound to which people are clipped. A higher bound means more noise, and a lower
  * one more doubt about what must be added back.
+ *
+ * A person's norm is the length of what they add to all cells. A noised histogram of the norms
+ * gives a `Population`: many draws of what the true histogram may be. Each bin edge is a candidate
+ * bound, and the draws show how much clipping there would lose, and how uncertain that loss is.
  */
 import { total, Z95 } from '@scs/statistics/numbers';
 import {
@@ -41,30 +45,44 @@ export interface BoundChoice {
  */
 const SPAN_60 = 1.68;
 
+/** The quantiles of the lost share at the ends of its middle 60 %, and of a cell's interval. */
+const MIDDLE_60 = { low: 0.2, high: 0.8 };
+const INTERVAL_ENDS = { low: 0.02, high: 0.98 };
+const MEDIAN = 0.5;
+
+interface TableShape {
+  readonly cells: number;
+  /** The share of the noise that remains in a typical cell once its weight is divided out. */
+  readonly noiseShare: number;
+  /** Whether the cells are periods, over which heavy people spread more widely than others. */
+  readonly maySpread: boolean;
+}
+
 /** Estimates what clipping at `bound` takes from the population, and how uncertain that is. */
-const choiceAt = (
-  population: Population,
-  bound: number,
-  cells: number,
-  kept: number,
-  maySpread: boolean,
-): BoundChoice => {
+const choiceAt = (population: Population, bound: number, { cells, noiseShare, maySpread }: TableShape): BoundChoice => {
   const losses = roughLosses({ population, bound });
-  const medianOf = (read: (loss: Loss) => number): number => quantilesOf(losses, read)(0.5);
-  const shareAt = lostShares(losses);
-  const addedShare = shareAt(0.5);
-  const shareDoubt = (shareAt(0.8) - shareAt(0.2)) / SPAN_60;
-  const keptSize = ((cells === 1 ? 1 : BOUND_CHOICE.alignment) * medianOf((loss) => loss.kept)) / Math.sqrt(cells);
-  const unevenVariance = (LOSS.uneven * addedShare * keptSize) ** 2 + medianOf(({ squares }) => squares) / cells;
-  const farShareAt =
-    population.withMinority.length > 0 ? lostShares(lossesWithMinority({ population, bound })) : shareAt;
+  const medianOf = (read: (loss: Loss) => number): number => quantilesOf(losses, read)(MEDIAN);
+  const lostShareAt = lostShares(losses);
+  const addedShare = lostShareAt(MEDIAN);
+  const alignment = cells === 1 ? 1 : BOUND_CHOICE.alignment;
+  const clippedCell = (alignment * medianOf(({ kept }) => kept)) / Math.sqrt(cells);
+
+  // The first doubt is about the share that the whole table loses.
+  const shareDeviation = (lostShareAt(MIDDLE_60.high) - lostShareAt(MIDDLE_60.low)) / SPAN_60;
+  const mayHideMinority = population.withMinority.length > 0;
+  const farShareAt = mayHideMinority ? lostShares(lossesWithMinority({ population, bound })) : lostShareAt;
+  const shareHalfWidth = (farShareAt(INTERVAL_ENDS.high) - lostShareAt(INTERVAL_ENDS.low)) / 2;
+
+  // The second is about how unevenly that loss falls on the cells.
+  const unevenVariance = (LOSS.uneven * addedShare * clippedCell) ** 2 + medianOf(({ squares }) => squares) / cells;
+  const spreadFactor = maySpread ? BOUND_CHOICE.widerSpread : 1;
   return {
     bound,
     isFaint: population.isFaint === true,
     addedShare,
-    noiseFactor: (1 + addedShare) * kept,
-    doubt: (maySpread ? BOUND_CHOICE.widerSpread : 1) * Math.sqrt((shareDoubt * keptSize) ** 2 + unevenVariance),
-    doubtHalfWidth: Math.hypot(((farShareAt(0.98) - shareAt(0.02)) / 2) * keptSize, Z95 * Math.sqrt(unevenVariance)),
+    noiseFactor: (1 + addedShare) * noiseShare,
+    doubt: spreadFactor * Math.sqrt((shareDeviation * clippedCell) ** 2 + unevenVariance),
+    doubtHalfWidth: Math.hypot(shareHalfWidth * clippedCell, Z95 * Math.sqrt(unevenVariance)),
   };
 };
 
@@ -94,11 +112,13 @@ export const boundChoices = (
   if (cache.has(key)) return cache.get(key)!;
   const ofNorms = populationOf(histogram, sum);
   const population = power === 2 ? squaredPopulation(ofNorms) : ofNorms;
-  const above = BOUND_CHOICE.binsAbove[sum.scale === 'square' ? 'square' : 'linear'];
+  const binsAbove = BOUND_CHOICE.binsAbove[sum.scale === 'square' ? 'square' : 'linear'];
+  const shape = { cells, noiseShare: noiseKept(histogram.weights), maySpread };
   const choices = histogram.edges
-    .slice(population.mode, population.last + above + 1)
-    .map((edge) => choiceAt(population, edge ** power, cells, noiseKept(histogram.weights), maySpread));
-  knownChoices.set(histogram, cache.set(key, choices));
+    .slice(population.mode, population.last + binsAbove + 1)
+    .map((edge) => choiceAt(population, edge ** power, shape));
+  cache.set(key, choices);
+  knownChoices.set(histogram, cache);
   return choices;
 };
 
@@ -118,7 +138,7 @@ export const chooseBound = (histogram: NormHistogram, sum: SumLimits, cells: num
   boundChoices(histogram, sum, cells).toSorted((a, b) => expectedError(a, noise) - expectedError(b, noise))[0]!;
 
 /** The squares in a narrower range would vanish in a plan's six places. */
-const NARROWEST = 0.1;
+const NARROWEST_RANGE = 0.1;
 
 interface RangeUse {
   readonly cells: number;
@@ -139,7 +159,7 @@ export const distanceFromMiddle = (range: ValueRange, size: number): number => {
 };
 
 /** The bound of a plain sum that has as much noise as these centred sums have together. */
-const noiseScale = (range: ValueRange, mean: number, power: 1 | 2): number => {
+const equivalentBound = (range: ValueRange, mean: number, power: 1 | 2): number => {
   const { reach, middleOfSquares } = centringOf(range);
   const distance = distanceFromMiddle(range, mean);
   if (power === 1) return Math.hypot(reach, distance);
@@ -158,16 +178,23 @@ export const chooseUpperLimit = (
   const end = Math.max(-declared.low, declared.high);
   const sum = { scale: 'decimal', rowLimit: end < Infinity ? end : undefined } as const;
   const { smooth } = populationOf(histogram, sum);
-  const mean = quantilesOf(smooth, ({ amount, counts }) => amount / total(counts))(0.5);
-  const sizeAt = (limit: number): number => noiseScale(rangeWithin(declared, limit), mean, power);
+  const mean = quantilesOf(smooth, ({ amount, counts }) => amount / total(counts))(MEDIAN);
+  const boundAt = (limit: number): number => equivalentBound(rangeWithin(declared, limit), mean, power);
   const [best] = boundChoices(histogram, sum, cells, power)
     .map((choice) => ({ ...choice, limit: Number((choice.bound ** (1 / power)).toPrecision(3)) }))
-    .filter(({ limit }) => 2 * centringOf(rangeWithin(declared, limit)).reach >= NARROWEST)
-    .map((choice) => ({ ...choice, bound: sizeAt(choice.limit) }))
+    .filter(({ limit }) => 2 * centringOf(rangeWithin(declared, limit)).reach >= NARROWEST_RANGE)
+    .map((choice) => ({ ...choice, bound: boundAt(choice.limit) }))
     .toSorted((a, b) => expectedError(a, noise) - expectedError(b, noise));
-  if (!best || end === Infinity) return best?.limit ?? end;
-  return RANGE_CHOICE.leastGain * expectedHalfWidth(best, noise) < Z95 * noise * sizeAt(end) ? best.limit : end;
+  if (!best) return end;
+  if (end === Infinity) return best.limit;
+  // The whole range's interval rests on no model, so clipping must narrow it clearly.
+  const unclippedHalfWidth = Z95 * noise * boundAt(end);
+  const isWorthClipping = RANGE_CHOICE.leastGain * expectedHalfWidth(best, noise) < unclippedHalfWidth;
+  return isWorthClipping ? best.limit : end;
 };
+
+/** Rounding moves a bound by less than this share. */
+const ROUNDING_TOLERANCE = 0.01;
 
 /** The choice behind a bound that came from this histogram, and was then rounded. */
 export const choiceNear = (
@@ -176,7 +203,7 @@ export const choiceNear = (
   sum: SumLimits,
   cells: number,
 ): BoundChoice | undefined =>
-  boundChoices(histogram, sum, cells).find((choice) => Math.abs(choice.bound / bound - 1) < 0.01);
+  boundChoices(histogram, sum, cells).find((choice) => Math.abs(choice.bound / bound - 1) < ROUNDING_TOLERANCE);
 
 /**
  * The bound of the count that suppresses. A person in 16 cells has the norm 4, and

@@ -3,7 +3,7 @@ import { boundOnGrid } from '@scs/protocol/rules';
 import type { ReportPlan } from '@scs/protocol/sql';
 import { histogramEdges, populationOf, type NormHistogram } from '@scs/statistics/answer';
 import { weighted, type CellWeights } from '@scs/planner/formats';
-import { assemble, isMeasured, sizedAs, type Over } from '@scs/planner';
+import { assemble, isMeasured, sizedAs, type DraftStatement, type Over } from '@scs/planner';
 import { BOUND_SEARCH } from '@scs/statistics/tuning';
 import { mayHaveWeights } from './dominant-cell.ts';
 import { rhoOf, spreadsPeople, type AggregateBudget } from '../budget/split.ts';
@@ -28,81 +28,118 @@ export const weighableSums = (budgets: readonly AggregateBudget[]): Set<string> 
 const wantsPeopleNorms = ({ aggregate, sums }: AggregateBudget): boolean =>
   !isMeasured(aggregate, 0) && spreadsPeople(aggregate) && sums.some(({ source }) => source === 'unknown');
 
+/** By the key of each sum of unknown bound, the noise that a new histogram of it would have. */
+const noiseOfNewSearch = (budgets: readonly AggregateBudget[], draws: number): Map<string, number> => {
+  const noises = new Map<string, number>();
+  for (const budget of budgets) {
+    const keys = unknownSums(budget);
+    const noise = unitNoise((BOUND_SEARCH.share * rhoOf([budget])) / keys.length, draws);
+    for (const key of keys) noises.set(key, budget.aggregate.isJoined ? Math.SQRT2 * noise : noise);
+  }
+  return noises;
+};
+
+type HistogramTest = (key: string, histogram: NormHistogram) => boolean;
+
+/** Opens Tasks, newest first, until each of the keys has a usable histogram. */
+const newestHistograms = async (
+  tasks: readonly StoredTask[],
+  keys: readonly string[],
+  isUsable: HistogramTest,
+): Promise<Map<string, NormHistogram>> => {
+  const missing = new Set(keys);
+  const found = new Map<string, NormHistogram>();
+  for (const { plan, open } of tasks) {
+    if (missing.size === 0) break;
+    if (!histogramKeys(plan).some((key) => missing.has(key))) continue;
+    const release = await open();
+    if (!release) continue;
+    for (const [key, histogram] of histogramsIn(release)) {
+      if (!missing.has(key) || !isUsable(key, histogram)) continue;
+      found.set(key, histogram);
+      missing.delete(key);
+    }
+  }
+  return found;
+};
+
 /** By the key of a sum, the newest stored histogram that is clear enough. */
 export const usableHistograms = async (
   tasks: readonly StoredTask[],
   budgets: readonly AggregateBudget[],
   { draws, needsApproval }: Setting,
 ): Promise<Map<string, NormHistogram>> => {
-  const noiseOfNewSearch = new Map<string, number>();
-  for (const budget of budgets) {
-    const keys = unknownSums(budget);
-    const noise = unitNoise((BOUND_SEARCH.share * rhoOf([budget])) / keys.length, draws);
-    for (const key of keys) noiseOfNewSearch.set(key, budget.aggregate.isJoined ? Math.SQRT2 * noise : noise);
-  }
+  const newNoises = noiseOfNewSearch(budgets, draws);
   const sums = new Map(
     budgets.flatMap(({ aggregate }) => aggregate.sums.map((sum, i) => [aggregate.sumKeys[i], sizedAs(sum)])),
   );
-  const weighable = weighableSums(needsApproval ? [] : budgets);
-  const accepts = (key: string, histogram: NormHistogram): boolean => {
-    if (!noiseOfNewSearch.has(key)) return true;
+  const weighable = needsApproval ? new Set<string>() : weighableSums(budgets);
+  const isUsable: HistogramTest = (key, histogram) => {
+    const newNoise = newNoises.get(key);
+    // Any histogram will do for a count that only suppresses.
+    if (newNoise === undefined) return true;
+    if (histogram.weights && !weighable.has(key)) return false;
     const sum = sums.get(key)!;
-    return (
-      (!histogram.weights || weighable.has(key)) &&
-      histogram.deviation <= BOUND_SEARCH.staleNoise * noiseOfNewSearch.get(key)! + 1 &&
-      histogram.edges.length === histogramEdges(sum.scale, sum.maxNorm).length &&
-      !populationOf(histogram, sum).isFaint
-    );
+    const isClear = histogram.deviation <= BOUND_SEARCH.staleNoise * newNoise + 1;
+    if (!isClear) return false;
+    const hasSameBins = histogram.edges.length === histogramEdges(sum.scale, sum.maxNorm).length;
+    return hasSameBins && !populationOf(histogram, sum).isFaint;
   };
-  // Any histogram will do for a count that only suppresses.
-  const ofPeople = budgets.filter(wantsPeopleNorms).map(({ aggregate }) => aggregate.sumKeys[0]!);
-  const missing = new Set([...noiseOfNewSearch.keys(), ...ofPeople]);
-  const usable = new Map<string, NormHistogram>();
-  for (const { plan, open } of tasks) {
-    if (missing.size === 0) break;
-    const release = histogramKeys(plan).some((key) => missing.has(key)) ? await open() : undefined;
-    for (const [key, histogram] of release ? histogramsIn(release) : []) {
-      if (!missing.has(key) || !accepts(key, histogram)) continue;
-      usable.set(key, histogram);
-      missing.delete(key);
-    }
+  const peopleCountKeys = budgets.filter(wantsPeopleNorms).map(({ aggregate }) => aggregate.sumKeys[0]!);
+  return newestHistograms(tasks, [...newNoises.keys(), ...peopleCountKeys], isUsable);
+};
+
+type Sizing = Pick<Pricing, 'toSize' | 'isRequired' | 'pacing'>;
+
+/** The facts about a whole report that decide which of its sums get a histogram. */
+interface SearchNeeds {
+  readonly unknownKeys: readonly string[];
+  /** The keys of the sums that some statement shows. */
+  readonly measuredKeys: readonly string[];
+  readonly pricing: Sizing | undefined;
+}
+
+/** The weight of a sum's histogram in the search's budget. Zero if the sum needs none. */
+const budgetWeightOf = (key: string, budget: AggregateBudget, needs: SearchNeeds): number => {
+  const { unknownKeys, measuredKeys, pricing } = needs;
+  const { main, side } = BOUND_SEARCH.weights;
+  if (unknownKeys.includes(key)) return main;
+  if (pricing?.toSize.has(key)) {
+    if (unknownSums(budget).length === 0) return main;
+    // A size must be clear only where a question may be refused by it.
+    return pricing.isRequired || pricing.pacing ? main : side;
   }
-  return usable;
+  const isPeopleCount = key === budget.aggregate.sumKeys[0];
+  return isPeopleCount && wantsPeopleNorms(budget) && !measuredKeys.includes(key) ? side : 0;
 };
 
 /** The plan that asks for the missing histograms, if any. `weights` go by the key of a sum. */
 export const normsPlan = (
   over: Over,
   budgets: readonly AggregateBudget[],
-  pricing?: Pick<Pricing, 'toSize' | 'isRequired' | 'pacing'>,
+  pricing?: Sizing,
   weights?: ReadonlyMap<string, CellWeights>,
   needsApproval = false,
 ): ReportPlan | undefined => {
-  const { main, side } = BOUND_SEARCH.weights;
-  // A size must be clear only where a question may be refused by it.
-  const forSize = pricing?.isRequired || pricing?.pacing ? main : side;
   const measuredKeys = budgets.flatMap(({ aggregate }) => aggregate.sumKeys.filter((_, i) => isMeasured(aggregate, i)));
-  const unknownKeys = budgets.flatMap(unknownSums);
-  const asked = new Set<string>();
-  const drafts = budgets.flatMap((budget) => {
+  const needs = { measuredKeys, unknownKeys: budgets.flatMap(unknownSums), pricing };
+  const askedKeys = new Set<string>();
+  const drafts: DraftStatement[] = [];
+  for (const budget of budgets) {
     const { relation, dimensions, sums, sumKeys } = budget.aggregate;
-    const budgetWeightOf = (key: string): number => {
-      if (unknownKeys.includes(key)) return main;
-      if (pricing?.toSize.has(key)) return unknownSums(budget).length > 0 ? forSize : main;
-      return key === sumKeys[0] && wantsPeopleNorms(budget) && !measuredKeys.includes(key) ? side : 0;
-    };
-    const histograms = sumKeys.flatMap((key, i) => {
-      if (asked.has(key) || budgetWeightOf(key) === 0) return [];
-      asked.add(key);
+    const histograms = [];
+    for (const [i, key] of sumKeys.entries()) {
+      if (askedKeys.has(key)) continue;
+      const budgetWeight = budgetWeightOf(key, budget, needs);
+      if (budgetWeight === 0) continue;
+      askedKeys.add(key);
       const { of, scale, maxNorm } = sizedAs(sums[i]!);
-      const edges = histogramEdges(
-        scale,
-        needsApproval ? boundOnGrid(maxNorm, of, cellsIn(budget.aggregate)) : maxNorm,
-      );
-      return [{ of: weighted(of, dimensions, weights?.get(key)), edges, weight: budgetWeightOf(key) }];
-    });
-    const statement = { kind: 'lengths' as const, dimensions: [...dimensions], histograms };
-    return histograms.length > 0 ? [{ relation, statement }] : [];
-  });
+      const highestNorm = needsApproval ? boundOnGrid(maxNorm, of, cellsIn(budget.aggregate)) : maxNorm;
+      const edges = histogramEdges(scale, highestNorm);
+      histograms.push({ of: weighted(of, dimensions, weights?.get(key)), edges, weight: budgetWeight });
+    }
+    if (histograms.length > 0)
+      drafts.push({ relation, statement: { kind: 'lengths', dimensions: [...dimensions], histograms } });
+  }
   return drafts.length > 0 ? assemble(over, drafts) : undefined;
 };

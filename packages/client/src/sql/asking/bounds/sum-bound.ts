@@ -1,4 +1,10 @@
-/** Gives each sum its contribution bound: from the statement, the user or a histogram. */
+/**
+ * Gives each sum its contribution bound, the most that one person may add to it. The bound comes
+ * from the statement, the user or a histogram. `boundOf` is the entry point.
+ *
+ * Values with a declared range may be centred: ages of 0 to 100 are added up as -50 to 50. Their
+ * bound is then the range's `reach`, which is half its width.
+ */
 import { boundOnGrid } from '@scs/protocol/rules';
 import { binCount, cellCount, type Contribution } from '@scs/protocol/sql';
 import {
@@ -25,6 +31,7 @@ import {
   isMeasured,
   sizedAs,
   WIDE_RANGE,
+  type PlannedStatement,
   type PrivateAggregate,
   type PrivateSum,
   type Report,
@@ -91,10 +98,16 @@ export const unitNoise = (rho: number, draws: number): number => Math.sqrt(draws
 export const halfWidthAt = ({ bound, choice }: Pick<SumBudget, 'bound' | 'choice'>, noise: number): number =>
   choice ? expectedHalfWidth(choice, noise) : Z95 * noise * bound;
 
-/** Whether a bound is sought within the sum's declared range. A statistic of two keeps both. */
-const isWide = ({ sums, block }: PrivateAggregate, index: number): boolean =>
+/** A statistic of one value has at most a count, a sum and a sum of squares. */
+const SUMS_OF_ONE_VALUE = 3;
+
+/**
+ * Whether a bound is sought within the sum's declared range. A statistic of two values, such as a
+ * correlation, keeps both of their ranges.
+ */
+const mayNarrowRange = ({ sums, block }: PrivateAggregate, index: number): boolean =>
   sums[index]!.hasWideRange === true &&
-  block.measures.every((measure) => !measure.sums.includes(index) || measure.sums.length <= 3);
+  block.measures.every((measure) => !measure.sums.includes(index) || measure.sums.length <= SUMS_OF_ONE_VALUE);
 
 /**
  * Whether the statement limits each person's value, as with least(total, 50000), in this sum and in
@@ -120,8 +133,20 @@ interface Bounding {
 
 type SumBound = Omit<SumBudget, 'sum' | 'rho'>;
 
-/** Gathers what decides one sum's bound. `allowed` moves a bound onto an approval's grid. */
-const factsOf = ({ aggregate, rhos, known, setting }: Bounding, index: number) => {
+/** The facts that decide one sum's bound. */
+interface SumFacts {
+  readonly sum: PrivateSum;
+  readonly cells: number;
+  /** The bound that the user gave. */
+  readonly given: number | undefined;
+  readonly histogram: NormHistogram | undefined;
+  /** The deviation of the noise for each unit of the bound. */
+  readonly noise: number;
+  /** Moves a bound onto the grid that approvals allow, if the question needs an approval. */
+  readonly onGrid: (bound: number) => number;
+}
+
+const factsOf = ({ aggregate, rhos, known, setting }: Bounding, index: number): SumFacts => {
   const sum = aggregate.sums[index]!;
   const key = aggregate.sumKeys[index]!;
   const cells = cellsIn(aggregate);
@@ -131,31 +156,46 @@ const factsOf = ({ aggregate, rhos, known, setting }: Bounding, index: number) =
     given: known.given.get(key),
     histogram: known.histograms.get(key),
     noise: unitNoise(rhos[index]!, setting.draws) * sum.sensitivity,
-    allowed: (bound: number): number => (setting.needsApproval ? boundOnGrid(bound, sum.of, cells) : bound),
+    onGrid: (bound: number): number => (setting.needsApproval ? boundOnGrid(bound, sum.of, cells) : bound),
   };
+};
+
+/** The size at which centred values are clipped. Infinite while nothing is known about them. */
+const clippingLimit = ({ sums }: PrivateAggregate, { squares, declared }: Moments, facts: SumFacts): number => {
+  const { given, histogram, cells, noise } = facts;
+  if (given !== undefined) return given;
+  if (!histogram) return Infinity;
+  // Squares with `squaresOf` only widen a sample's interval, so the limit is that of a mean.
+  const showsSquares = squares !== undefined && sums[squares]!.squaresOf === undefined;
+  return chooseUpperLimit(histogram, declared, { cells, noise, power: showsSquares ? 2 : 1 });
 };
 
 /**
  * The bound of a sum of centred values, or of their squares. A mean and a deviation clip their
  * values at one limit. An approval fixes the middle.
  */
-const centredBound = (bounding: Bounding, index: number, { values, squares, declared }: Moments): SumBound => {
+const centredBound = (bounding: Bounding, index: number, moments: Moments): SumBound => {
   const { aggregate, setting } = bounding;
+  const { values: valuesIndex, squares: squaresIndex, declared } = moments;
   const boundedSum = aggregate.sums[index]!;
-  const { sum: valuesSum, cells, given, histogram, noise } = factsOf(bounding, values);
-  const mayClip = isWide(aggregate, values) && isWide(aggregate, squares ?? values);
-  if (!mayClip || setting.needsApproval || (setting.keepsRanges && given === undefined))
-    return { bound: boundedSum.maxNorm, source: 'statement' };
-  const power = squares === undefined || aggregate.sums[squares]!.squaresOf !== undefined ? 1 : 2;
-  const limit = given ?? (histogram && chooseUpperLimit(histogram, declared, { cells, noise, power })) ?? Infinity;
+  const facts = factsOf(bounding, valuesIndex);
+  const { sum: valuesSum, cells, given, histogram } = facts;
+  const mayClip = mayNarrowRange(aggregate, valuesIndex) && mayNarrowRange(aggregate, squaresIndex ?? valuesIndex);
+  const keepsDeclared = !mayClip || setting.needsApproval || (setting.keepsRanges && given === undefined);
+  if (keepsDeclared) return { bound: boundedSum.maxNorm, source: 'statement' };
+
+  const limit = clippingLimit(aggregate, moments, facts);
   const range = rangeWithin(declared, limit);
   const { reach, middleOfSquares } = centringOf(range);
   if (reach <= 0)
     throw new UsageError(`The bound of ${sizedAs(valuesSum).label} lies below all of its range. Raise it.`);
-  const of = reach < valuesSum.maxNorm ? recentred(boundedSum.of, index === squares, declared, range) : boundedSum.of;
-  if (index === squares) return { of, bound: middleOfSquares, source: 'squared', leader: values };
+
+  const isSquares = index === squaresIndex;
+  const isNarrowed = reach < valuesSum.maxNorm;
+  const of = isNarrowed ? recentred(boundedSum.of, isSquares, declared, range) : boundedSum.of;
+  if (isSquares) return { of, bound: middleOfSquares, source: 'squared', leader: valuesIndex };
   if (given !== undefined || !histogram) return { of, range, bound: reach, source: given ? 'given' : 'unknown' };
-  const choice = reach < valuesSum.maxNorm ? choiceNear(limit, histogram, sizedAs(valuesSum), cells) : undefined;
+  const choice = isNarrowed ? choiceNear(limit, histogram, sizedAs(valuesSum), cells) : undefined;
   return { of, range, bound: reach, source: 'found', choice: choice && { ...choice, bound: reach } };
 };
 
@@ -163,23 +203,23 @@ const centredBound = (bounding: Bounding, index: number, { values, squares, decl
  * Whether the row limit is worth its noise beside the `found` bound. This goes by the budget that
  * the question may spend, because pricing would otherwise save by clipping.
  */
-const takesLimit = (bounding: Bounding, index: number, histogram: NormHistogram, found: BoundChoice): boolean => {
+const prefersRowLimit = (bounding: Bounding, index: number, histogram: NormHistogram, found: BoundChoice): boolean => {
   const { aggregate, known, setting } = bounding;
   const { sum, cells } = factsOf(bounding, index);
   const limit = limitUnder(sum, histogram);
   if (!sum.declared || limit > MAX_BOUND) return false;
   // Hardly anybody has all their rows at the end of a wide range.
   const followsRows = sum.declared.norm < WIDE_RANGE * sum.declared.rows;
-  if (limit <= found.bound * ROW_LIMIT.near[found.isFaint && followsRows ? 'guessed' : 'found']) return true;
+  const nearFactor = found.isFaint && followsRows ? ROW_LIMIT.near.guessed : ROW_LIMIT.near.found;
+  if (limit <= found.bound * nearFactor) return true;
   // A mean loses little when its count and its sum are clipped together.
   const isTotal = aggregate.block.measures.some((measure) => isAdditive(measure) && measure.sums[0] === index);
   const rho = known.spendable?.get(aggregate.sumKeys[index]!);
   if (!followsRows || !isTotal || rho === undefined) return false;
-  const amount = quantilesOf(populationOf(histogram, sum).smooth, (draw) => draw.amount)(0.5);
-  return (
-    Z95 * unitNoise(rho, setting.draws) * sum.sensitivity * limit <=
-    (ROW_LIMIT.affordable * amount) / cells ** CELL_SIZE.spread
-  );
+  const medianAmount = quantilesOf(populationOf(histogram, sum).smooth, (draw) => draw.amount)(0.5);
+  const halfWidthAtLimit = Z95 * unitNoise(rho, setting.draws) * sum.sensitivity * limit;
+  const affordableHalfWidth = (ROW_LIMIT.affordable * medianAmount) / cells ** CELL_SIZE.spread;
+  return halfWidthAtLimit <= affordableHalfWidth;
 };
 
 /**
@@ -188,53 +228,97 @@ const takesLimit = (bounding: Bounding, index: number, histogram: NormHistogram,
  */
 const ownBound = (bounding: Bounding, index: number): SumBound => {
   const { aggregate, setting } = bounding;
-  const { sum, cells, given, histogram, noise, allowed } = factsOf(bounding, index);
+  const { sum, cells, given, histogram, noise, onGrid } = factsOf(bounding, index);
   const { of, maxNorm, squaresOf: leader } = sum;
-  if (given !== undefined) return { bound: allowed(given), source: 'given' };
+  if (given !== undefined) return { bound: onGrid(given), source: 'given' };
   if (isLimited(aggregate, index, setting))
-    return { bound: aggregate.factors[index] === undefined ? maxNorm : allowed(maxNorm), source: 'statement' };
+    return { bound: aggregate.factors[index] === undefined ? maxNorm : onGrid(maxNorm), source: 'statement' };
   if (leader !== undefined)
     return { bound: Math.min(boundOf(bounding, leader).bound ** 2, MAX_BOUND), source: 'squared', leader };
-  if (!histogram) return { bound: allowed(Math.min(maxNorm, PLACEHOLDERS[sum.scale])), source: 'unknown' };
+  if (!histogram) return { bound: onGrid(Math.min(maxNorm, PLACEHOLDERS[sum.scale])), source: 'unknown' };
   const found = chooseBound(histogram, sum, cells * binCount(of), noise);
-  const choice = takesLimit(bounding, index, histogram, found) ? losslessChoice(limitUnder(sum, histogram)) : found;
+  const choice = prefersRowLimit(bounding, index, histogram, found)
+    ? losslessChoice(limitUnder(sum, histogram))
+    : found;
   return {
-    bound: allowed(choice.bound),
+    bound: onGrid(choice.bound),
     source: 'found',
     choice,
     of: weighted(of, aggregate.dimensions, histogram.weights),
   };
 };
 
-/** Returns the bound of the aggregate's sum at `index`, and where it comes from. */
-export const boundOf = (bounding: Bounding, index: number): SumBound => {
+/** A count that only suppresses takes a higher bound as long as its noise lifts no empty cell. */
+const suppressionBound = ({ sum, histogram, noise }: SumFacts, { threshold }: Setting): SumBound => {
+  const harmless = threshold / (BOUND_CHOICE.suppressionMargin * noise);
+  const byHistogram = histogram && peopleBound(histogram);
+  const bound = Math.max(byHistogram ?? 1, harmless);
+  return { bound: Math.min(sum.maxNorm, limitUnder(sum), bound), source: 'statement' };
+};
+
+/**
+ * For a sum with `perRow`: the bound of its rows times the most that a row adds. This clips no
+ * value, so the sum keeps its `own` found bound only if that is far lower.
+ */
+const perRowBound = (bounding: Bounding, index: number, own: SumBound, { sum, onGrid }: SumFacts): SumBound => {
   const { aggregate, setting } = bounding;
-  const { sum, histogram, noise, allowed } = factsOf(bounding, index);
-  const moments = momentsAt(aggregate.block.measures, index);
-  if (moments) return centredBound(bounding, index, moments);
-  if (hasKnownBound(sum)) return { bound: sum.maxNorm, source: 'statement' };
-  if (!isMeasured(aggregate, index)) {
-    // A count that only suppresses takes a higher bound as long as its noise lifts no empty cell.
-    const harmless = setting.threshold / (BOUND_CHOICE.suppressionMargin * noise);
-    const bound = Math.max((histogram && peopleBound(histogram)) ?? 1, harmless);
-    return { bound: Math.min(sum.maxNorm, limitUnder(sum), bound), source: 'statement' };
-  }
-  const own = ownBound(bounding, index);
-  if (!sum.perRow || own.source === 'given') return own;
-  // The rows' bound times the range's end clips no value, so a found bound must be far lower.
-  const { count: leader, most } = sum.perRow;
-  const bound = allowed(Math.min(Number(boundText(boundOf(bounding, leader).bound)) * most, MAX_BOUND));
+  const { count: leader, most: mostPerRow } = sum.perRow!;
+  const plannedRows = Number(boundText(boundOf(bounding, leader).bound));
+  const bound = onGrid(Math.min(plannedRows * mostPerRow, MAX_BOUND));
   // A row limit leaves a guessed bound little room to be wrong.
   const isTrusted = !own.choice?.isFaint || sum.limit !== undefined;
   const mayGain = !own.choice || (isTrusted && own.bound * RANGE_CHOICE.leastGainOverRows < bound);
-  return mayGain && isWide(aggregate, index) && !setting.keepsRanges ? own : { bound, source: 'perRow', leader };
+  if (mayGain && mayNarrowRange(aggregate, index) && !setting.keepsRanges) return own;
+  return { bound, source: 'perRow', leader };
+};
+
+/** Returns the bound of the aggregate's sum at `index`, and where it comes from. */
+export const boundOf = (bounding: Bounding, index: number): SumBound => {
+  const { aggregate, setting } = bounding;
+  const facts = factsOf(bounding, index);
+  const { sum } = facts;
+  const moments = momentsAt(aggregate.block.measures, index);
+  if (moments) return centredBound(bounding, index, moments);
+  if (hasKnownBound(sum)) return { bound: sum.maxNorm, source: 'statement' };
+  if (!isMeasured(aggregate, index)) return suppressionBound(facts, setting);
+  const own = ownBound(bounding, index);
+  if (!sum.perRow || own.source === 'given') return own;
+  return perRowBound(bounding, index, own, facts);
 };
 
 /** Whether `--bound` may name the sum. */
 export const takesBound = (aggregate: PrivateAggregate, index: number): boolean => {
   const sum = aggregate.sums[index]!;
-  const isFixed = isWide(aggregate, index) ? sum.isCentred && !sum.uncentred : hasKnownBound(sum) || sum.perRow;
+  const isFixed = mayNarrowRange(aggregate, index) ? sum.isCentred && !sum.uncentred : hasKnownBound(sum) || sum.perRow;
   return !isFixed && isMeasured(aggregate, index);
+};
+
+const normalised = (name: string): string => name.toLowerCase().replaceAll(/\s/g, '');
+
+interface NameableSum {
+  readonly key: string;
+  readonly label: string;
+  /** Its label, and the names of the columns that show it unchanged. All are normalised. */
+  readonly names: readonly string[];
+}
+
+const nameableSums = (aggregate: PrivateAggregate, columns: PlannedStatement['columns']): NameableSum[] =>
+  aggregate.sums.flatMap((sum, index) => {
+    if (!takesBound(aggregate, index)) return [];
+    const { label } = sizedAs(sum);
+    const isOnlyThisSum = (sums: readonly number[]): boolean => sums.length === 1 && sums[0] === index;
+    const showing = columns.filter(
+      ({ direct, measures }) =>
+        direct && measures.some(({ block, measure }) => block === aggregate.block && isOnlyThisSum(measure.sums)),
+    );
+    const names = [label, ...showing.map(({ name }) => name)].map(normalised);
+    return [{ key: aggregate.sumKeys[index]!, label, names }];
+  });
+
+const unknownSumError = (name: string, candidates: readonly NameableSum[]): UsageError => {
+  const labels = [...new Set(candidates.map(({ label }) => label))];
+  const hint = labels.length > 0 ? `These take a bound: ${labels.join(', ')}.` : 'This report needs no bound.';
+  return new UsageError(`No sum is named ${name}. ${hint}`);
 };
 
 /** Resolves the names of `--bound` to the keys of sums. Throws UsageError for an unknown name. */
@@ -242,30 +326,14 @@ export const givenBounds = (
   { statements }: Report,
   bounds: ReadonlyMap<string, number> = new Map(),
 ): Map<string, number> => {
-  const normalised = (name: string): string => name.toLowerCase().replaceAll(/\s/g, '');
   const candidates = statements.flatMap(({ aggregates, columns }) =>
-    aggregates.flatMap((aggregate) =>
-      aggregate.sums.flatMap((sum, i) => {
-        if (!takesBound(aggregate, i)) return [];
-        const { label } = sizedAs(sum);
-        const showing = columns.filter(
-          ({ direct, measures }) =>
-            direct &&
-            measures.some(({ block, measure }) => block === aggregate.block && measure.sums.join() === String(i)),
-        );
-        const names = [label, ...showing.map(({ name }) => name)].map(normalised);
-        return [{ key: aggregate.sumKeys[i]!, label, names }];
-      }),
-    ),
+    aggregates.flatMap((aggregate) => nameableSums(aggregate, columns)),
   );
-  return new Map(
-    [...bounds].flatMap(([name, bound]) => {
-      const named = candidates.filter(({ names }) => names.includes(normalised(name)));
-      if (named.length > 0) return named.map(({ key }) => [key, bound] as const);
-      const labels = [...new Set(candidates.map(({ label }) => label))];
-      throw new UsageError(
-        `No sum is named ${name}. ${labels.length > 0 ? `These take a bound: ${labels.join(', ')}.` : 'This report needs no bound.'}`,
-      );
-    }),
-  );
+  const byKey = new Map<string, number>();
+  for (const [name, bound] of bounds) {
+    const named = candidates.filter(({ names }) => names.includes(normalised(name)));
+    if (named.length === 0) throw unknownSumError(name, candidates);
+    for (const { key } of named) byKey.set(key, bound);
+  }
+  return byKey;
 };

@@ -27,10 +27,14 @@ export interface Knowledge extends Basis {
 /** For each sum of an aggregate. Undefined where nothing is known. */
 export type SumErrors = readonly (number | undefined)[];
 
+/** Bins stand out in units of the noise, so its deviation must not be zero. */
+const LEAST_DEVIATION = 1e-3;
+const NO_BINS = { first: 0, last: -1 };
+
 /** The people whom a histogram shows, and the sum of their norms. */
 export const visiblePart = ({ values, edges, deviation }: NormHistogram): { people: number; amount: number } => {
   const counts = values.slice(0, edges.length).map(Number);
-  const { first, last } = visibleBins(counts, Math.max(deviation, 1e-3)) ?? { first: 0, last: -1 };
+  const { first, last } = visibleBins(counts, Math.max(deviation, LEAST_DEVIATION)) ?? NO_BINS;
   const norms = typicalNorms(edges);
   const visible = counts.slice(first, last + 1);
   return { people: total(visible), amount: Math.max(0, total(visible.map((count, i) => count * norms[first + i]!))) };
@@ -52,12 +56,12 @@ export const bestCaseFactor = (aggregate: PrivateAggregate, { earlier }: Knowled
 const cellSizeFrom = (cells: number, histogram?: NormHistogram, result: EarlierResult = {}): number | undefined => {
   const amountNow = histogram && visiblePart(histogram).amount;
   const amountBefore = result.histogram && visiblePart(result.histogram).amount;
-  // Amounts under weights can't be compared.
-  const growth =
-    amountNow !== undefined && amountBefore && !histogram?.weights && !result.histogram?.weights
-      ? amountNow / amountBefore
-      : 1;
-  if (result.cellSize !== undefined) return result.cellSize * growth;
+  if (result.cellSize !== undefined) {
+    // Amounts under weights can't be compared.
+    const hasWeights = Boolean(histogram?.weights ?? result.histogram?.weights);
+    if (amountNow === undefined || !amountBefore || hasWeights) return result.cellSize;
+    return result.cellSize * (amountNow / amountBefore);
+  }
   const amount = amountNow ?? amountBefore;
   return amount === undefined ? undefined : amount / cells ** CELL_SIZE.spread;
 };
@@ -78,36 +82,56 @@ const centredMeanAt = ({ block }: PrivateAggregate, index: number): Moments | un
 
 /** By the key of a sum. An earlier result's histogram stands in for a missing one. */
 export const histogramsOf = (aggregate: PrivateAggregate, knowledge: Knowledge): Map<string, NormHistogram> => {
-  const histogramOf = (key: string) => knowledge.known.histograms.get(key) ?? knowledge.earlier.get(key)?.histogram;
+  const histogramOf = (key: string): NormHistogram | undefined =>
+    knowledge.known.histograms.get(key) ?? knowledge.earlier.get(key)?.histogram;
   return new Map(aggregate.sumKeys.filter(histogramOf).map((key) => [key, histogramOf(key)!]));
+};
+
+/** Sums that are scaled together, as those of a mean, may lose more than their histograms show. */
+const sharedScalingError = ({ factors }: PrivateAggregate, index: number, { choice }: SumBudget): number => {
+  const factor = factors[index];
+  const isShared = factor !== undefined && factors.filter((other) => other === factor).length > 1;
+  return isShared ? Z95 * LOSS.mismatched * (choice?.addedShare ?? 0) : 0;
+};
+
+/** An aggregate with the budget and the typical cell of each of its sums. */
+interface SizedAggregate {
+  readonly aggregate: PrivateAggregate;
+  readonly budgets: readonly SumBudget[];
+  readonly sizes: readonly (number | undefined)[];
+}
+
+const expectedSumError = (
+  { aggregate, budgets, sizes }: SizedAggregate,
+  index: number,
+  setting: Setting,
+): number | undefined => {
+  const budget = budgets[index]!;
+  const { sum, source, choice } = budget;
+  if (choice?.isFaint) return Infinity;
+  const size = sizes[index];
+  if (size === undefined || source === 'unknown' || source === 'squared' || sum.of.fn === 'histogram') return undefined;
+  const halfWidth = halfWidthOf(budget, setting);
+  const mean = centredMeanAt(aggregate, index);
+  if (mean) {
+    const people = sizes[mean.count];
+    if (people === undefined) return undefined;
+    const meanValue = size / Math.max(1, people);
+    const distance = distanceFromMiddle(budget.range ?? mean.declared, meanValue);
+    const halfWidthFromCount = distance * halfWidthOf(budgets[mean.count]!, setting);
+    return Math.hypot(halfWidth, halfWidthFromCount) / size;
+  }
+  if (sum.isCentred) return undefined;
+  return Math.hypot(halfWidth / size, sharedScalingError(aggregate, index, budget));
 };
 
 /** The errors of an answer of this rho. */
 export const expectedErrors = (aggregate: PrivateAggregate, rho: number, knowledge: Knowledge): SumErrors => {
   const { known, setting } = knowledge;
   const histograms = histogramsOf(aggregate, knowledge);
-  const { sums } = evenBudget(aggregate, rho, { known: { ...known, histograms }, setting });
-  const sizes = expectedSizes(aggregate, knowledge);
-  return sums.map((budget, index) => {
-    const { sum, source, choice } = budget;
-    if (choice?.isFaint) return Infinity;
-    const size = sizes[index];
-    if (size === undefined || source === 'unknown' || source === 'squared' || sum.of.fn === 'histogram')
-      return undefined;
-    const halfWidth = halfWidthOf(budget, setting);
-    const mean = centredMeanAt(aggregate, index);
-    if (mean) {
-      const people = sizes[mean.count];
-      if (people === undefined) return undefined;
-      const distance = distanceFromMiddle(budget.range ?? mean.declared, size / Math.max(1, people));
-      return Math.hypot(halfWidth, distance * halfWidthOf(sums[mean.count]!, setting)) / size;
-    }
-    if (sum.isCentred) return undefined;
-    // Sums that are scaled together, as those of a mean, may lose more than their histograms show.
-    const factor = aggregate.factors[index];
-    const isShared = factor !== undefined && aggregate.factors.filter((other) => other === factor).length > 1;
-    return Math.hypot(halfWidth / size, isShared ? Z95 * LOSS.mismatched * (choice?.addedShare ?? 0) : 0);
-  });
+  const { sums: budgets } = evenBudget(aggregate, rho, { known: { ...known, histograms }, setting });
+  const sized = { aggregate, budgets, sizes: expectedSizes(aggregate, knowledge) };
+  return budgets.map((_, index) => expectedSumError(sized, index, setting));
 };
 
 /** The cells of a sum that are shown. */
@@ -136,14 +160,24 @@ export const shownCells = (aggregate: PrivateAggregate, sums: readonly Estimated
   };
 };
 
-export const estimatesIn = (aggregate: PrivateAggregate, answer: ReleasedAnswer): EstimatedSum[] =>
-  estimatedSums({ ...aggregate, factors: answer.planned.sums.map(({ sharedFactor }) => sharedFactor) }, answer, 0);
+const SEED = 0;
+
+/** The answer's sums, with what clipping took added back. */
+export const estimatesIn = (aggregate: PrivateAggregate, answer: ReleasedAnswer): EstimatedSum[] => {
+  const factors = answer.planned.sums.map(({ sharedFactor }) => sharedFactor);
+  return estimatedSums({ ...aggregate, factors }, answer, SEED);
+};
+
+const rootMeanSquare = (numbers: readonly number[]): number => Math.hypot(...numbers) / Math.sqrt(numbers.length);
 
 /** The typical cell and half width of a sum that is centred, or derived from a finer table. */
-const derivedSum = (aggregate: PrivateAggregate, index: number, answer: ReleasedAnswer) => {
+const derivedSum = (
+  aggregate: PrivateAggregate,
+  index: number,
+  answer: ReleasedAnswer,
+): { size: number; halfWidth: number } => {
   const { values, halfWidths } = shownCells(aggregate, estimatesIn(aggregate, answer), index);
-  const typical = (numbers: readonly number[]): number => Math.hypot(...numbers) / Math.sqrt(numbers.length);
-  return { size: typical(values), halfWidth: typical(halfWidths) };
+  return { size: rootMeanSquare(values), halfWidth: rootMeanSquare(halfWidths) };
 };
 
 /** The half width of a stored sum's intervals, with the doubt about what was added back. */
@@ -182,10 +216,12 @@ export const storedErrors = (
  * the error of a centred sum has both already.
  */
 export const worstError = ({ block }: PrivateAggregate, errors: SumErrors): number | undefined => {
-  const ofMeasures = block.measures.map(({ sums, ranges }) =>
-    Math.hypot(...sums.slice(ranges ? 1 : 0).map((index) => errors[index] ?? NaN)),
-  );
-  const worst = Math.max(...ofMeasures);
+  const measureErrors = block.measures.map(({ sums, ranges }) => {
+    // A measure with ranges is centred, and its first sum is the count.
+    const counted = ranges ? sums.slice(1) : sums;
+    return Math.hypot(...counted.map((index) => errors[index] ?? NaN));
+  });
+  const worst = Math.max(...measureErrors);
   return Number.isNaN(worst) ? undefined : worst;
 };
 
@@ -197,13 +233,15 @@ export const errorAt = (aggregate: PrivateAggregate, rho: number, knowledge: Kno
   worstError(aggregate, expectedErrors(aggregate, rho, knowledge));
 
 const LEAST_RHO = 1e-6;
+/** The bisection ends once its ends differ by no more than this factor. */
+const RHO_PRECISION = 1.01;
 
-/** The least rho for this error, to a hundredth, and `most` if that does not reach it. */
+/** Finds the least rho for this error by bisection. Returns `most` if that does not reach it. */
 export const rhoForError = (aggregate: PrivateAggregate, error: number, most: number, knowledge: Knowledge): number => {
   const isEnough = (rho: number): boolean => (errorAt(aggregate, rho, knowledge) ?? Infinity) <= error;
   let low = isEnough(most) ? LEAST_RHO : most;
   let high = most;
-  while (high > low * 1.01) {
+  while (high > low * RHO_PRECISION) {
     const middle = Math.sqrt(low * high);
     if (isEnough(middle)) high = middle;
     else low = middle;

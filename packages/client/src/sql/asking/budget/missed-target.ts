@@ -1,37 +1,24 @@
 /**
- * Says by how much an answer misses its target error, and what would meet it. Refuses a question
- * whose limit can't buy a useful answer, or the accuracy that it must have.
+ * Says by how much an answer misses its target error, and what would meet it. An error is the half
+ * width of the 95 % interval, as a share of a typical cell.
  */
 import { noteOf, withAdvice, type Advice, type Note } from '@scs/protocol/core';
-import { populationOf, type StatementResult } from '@scs/statistics/answer';
-import { roundUp, total, Z95 } from '@scs/statistics/numbers';
-import { sizedAs, type PlannedStatement } from '@scs/planner';
-import { ALL_NOISE, BOUND_SEARCH, PACING, TARGET_ERROR } from '@scs/statistics/tuning';
-import { ScsError } from '../../../errors.ts';
-import { cellsIn, unitNoise } from '../bounds/sum-bound.ts';
+import type { ResultValue, StatementResult } from '@scs/statistics/answer';
+import { total } from '@scs/statistics/numbers';
+import type { PlannedStatement, PrivateAggregate } from '@scs/planner';
+import { BOUND_SEARCH, PACING, TARGET_ERROR } from '@scs/statistics/tuning';
 import type { Preparation } from '../preparation.ts';
-import type { AnsweredStatement } from '../stored/reuse.ts';
+import type { AnsweredStatement, ReleasedAnswer } from '../stored/reuse.ts';
 import { finalBudgets } from '../tasks.ts';
-import {
-  bestCaseFactor,
-  errorAt,
-  leastError,
-  rhoForError,
-  storedErrors,
-  worstError,
-  type Knowledge,
-} from './expected-error.ts';
-import { evenBudget, scaledSums, sharesOf, type AggregateBudget, type Basis } from './split.ts';
-import { isEarlierBlurred, type Pricing } from './target-error.ts';
+import { errorAt, storedErrors, worstError } from './expected-error.ts';
+import { percent, roundedUp } from './rounding.ts';
+import { scaledSums, sharesOf, type AggregateBudget } from './split.ts';
+import type { Pricing } from './target-error.ts';
 
-const roundedUp = (number: number): number => {
-  const unit = 10 ** (Math.floor(Math.log10(number)) - 1);
-  return Number((roundUp(number / unit) * unit).toPrecision(2));
-};
+export { accuracyRefusal } from './accuracy-refusal.ts';
 
-const percent = (share: number): string => `${roundedUp(100 * share)}%`;
-
-interface Miss {
+interface RelativeError {
+  /** Zero where it is not known. */
   readonly error: number;
   /**
    * The error without the allowance for hidden outliers, which a clearer histogram ends at once.
@@ -39,36 +26,54 @@ interface Miss {
   readonly lasting?: number;
 }
 
-/** `missOf` gives the error 0 where it is not known. `spentRho` is that of all paid Tasks. */
-const worstMiss = (preparation: Preparation, spentRho: number, missOf: (budget: AggregateBudget) => Miss) => {
-  const { pricing, report } = preparation;
-  if (!pricing) return undefined;
-  const settledFor = pricing.error * (pricing.pacing && !pricing.isRequired ? PACING.stillUseful : 1);
-  const [worst] = finalBudgets(preparation)
-    .filter(({ aggregate }) => pricing.priced.has(aggregate.key))
-    .map((budget) => ({ budget, ...missOf(budget) }))
-    .filter(({ error }) => Number.isFinite(error) && error > TARGET_ERROR.missed * settledFor)
-    .toSorted((a, b) => b.error - a.error);
-  if (!worst) return undefined;
-  const { budget, error, lasting = error } = worst;
+interface MissText extends Advice {
+  /** It completes "The error is". */
+  readonly text: string;
+}
+
+/** The rho of a whole report in which this aggregate has its budget. */
+const reportRhoBehind = (budget: AggregateBudget, { report }: Preparation): number => {
+  const { share } = sharesOf(report.statements).find(({ aggregate }) => aggregate.key === budget.aggregate.key)!;
+  const shareAfterBoundSearch = scaledSums(budget).length > 0 ? 1 - BOUND_SEARCH.share : 1;
+  return budget.rho / share / shareAfterBoundSearch;
+};
+
+const describeMiss = ({ error, lasting = error }: RelativeError, reportRho: number, pricing: Pricing): MissText => {
   // Noise falls with the root of the budget, and relative to the answer with its people.
   const factor = Math.max(lasting / pricing.error, TARGET_ERROR.missed);
-  const { share } = sharesOf(report.statements).find(({ aggregate }) => aggregate.key === budget.aggregate.key)!;
-  const forAnswer = scaledSums(budget).length > 0 ? 1 - BOUND_SEARCH.share : 1;
+  const neededShare = roundedUp((factor ** 2 * reportRho) / pricing.epochRho);
+  const morePeople = `${roundedUp(factor)} times the people`;
+
+  const roughly = lasting < error ? 'at least' : 'about';
+  const opening = `about ${percent(error)}. The target of ${percent(pricing.error)} takes ${roughly}`;
+  const fault = `The error is about ${percent(error)}, and the target is ${percent(pricing.error)}.`;
+  const isInReach = neededShare <= Math.min(1, pricing.taskRho / pricing.epochRho);
+  if (!isInReach) {
+    const remedy = `Ask about groups with at least ${morePeople}.`;
+    return { text: `${opening} ${morePeople}, as no budget is enough`, fault, remedy };
+  }
+  const share = percent(neededShare);
+  return { text: `${opening} --budget ${share}, or ${morePeople}`, fault, remedy: { setting: 'budget', share } };
+};
+
+/** Describes the largest error that is clearly above the target. `spentRho` is all that is paid. */
+const worstMiss = (
+  preparation: Preparation,
+  spentRho: number,
+  errorOf: (budget: AggregateBudget) => RelativeError,
+): MissText | undefined => {
+  const { pricing } = preparation;
+  if (!pricing) return undefined;
+  const acceptedError = pricing.error * (pricing.pacing && !pricing.isRequired ? PACING.stillUseful : 1);
+  const [worst] = finalBudgets(preparation)
+    .filter(({ aggregate }) => pricing.priced.has(aggregate.key))
+    .map((budget) => ({ budget, ...errorOf(budget) }))
+    .filter(({ error }) => Number.isFinite(error) && error > TARGET_ERROR.missed * acceptedError)
+    .toSorted((a, b) => b.error - a.error);
+  if (!worst) return undefined;
   // Searches for keys and cells take their share of a larger budget too.
-  const wholeRho = Math.max(budget.rho / share / forAnswer, spentRho);
-  const needed = roundedUp((factor ** 2 * wholeRho) / pricing.epochRho);
-  const people = `${roundedUp(factor)} times the people`;
-  const isInReach = needed <= Math.min(1, pricing.taskRho / pricing.epochRho);
-  const ways = isInReach ? `--budget ${percent(needed)}, or ${people}` : `${people}, as no budget is enough`;
-  const remedy: Advice['remedy'] = isInReach
-    ? { setting: 'budget', share: percent(needed) }
-    : `Ask about groups with at least ${people}.`;
-  return {
-    text: `about ${percent(error)}. The target of ${percent(pricing.error)} takes ${lasting < error ? 'at least' : 'about'} ${ways}`,
-    fault: `The error is about ${percent(error)}, and the target is ${percent(pricing.error)}.`,
-    remedy,
-  };
+  const reportRho = Math.max(reportRhoBehind(worst.budget, preparation), spentRho);
+  return describeMiss(worst, reportRho, pricing);
 };
 
 /** The warning for a quote, where earlier Tasks show that the limit is too low. */
@@ -79,139 +84,78 @@ export const expectedMiss = (preparation: Preparation): string | undefined => {
   return miss && `The error will be ${miss.text}.`;
 };
 
-/** The half width of a column's intervals over its typical cell. An open side does not count. */
-const printedError = ({ rows }: StatementResult, column: number, mostSkew: number): number => {
-  const cells = rows.flatMap((row) => {
-    const { text, interval } = row[column]!;
-    const value = Number(text ?? NaN);
-    const { low = NaN, high = NaN } = interval?.unbiased ?? interval ?? {};
-    const sides = [value - low, high - value].filter(Number.isFinite);
-    return sides.length > 0
-      ? [{ value, halfWidth: Math.min(total(sides) / sides.length, mostSkew * (Math.min(...sides) || Infinity)) }]
-      : [];
+interface PrintedCell {
+  readonly value: number;
+  readonly halfWidth: number;
+}
+
+/** An open side does not count. The half width is at most `mostSkew` times the shorter side. */
+const printedCell = ({ text, interval }: ResultValue, mostSkew: number): PrintedCell | undefined => {
+  if (text === null || !interval) return undefined;
+  const value = Number(text);
+  const { low, high } = interval.unbiased ?? interval;
+  const sides = [value - low, high - value].filter(Number.isFinite);
+  if (sides.length === 0) return undefined;
+  const shorterSide = Math.min(...sides);
+  const limit = shorterSide === 0 ? Infinity : mostSkew * shorterSide;
+  return { value, halfWidth: Math.min(total(sides) / sides.length, limit) };
+};
+
+/** The largest error that the intervals of these columns show. Zero if they show none. */
+const printedError = ({ rows }: StatementResult, columns: readonly number[], mostSkew: number): number => {
+  const errors = columns.map((column) => {
+    const cells = rows.flatMap((row) => printedCell(row[column]!, mostSkew) ?? []);
+    return Math.hypot(...cells.map(({ halfWidth }) => halfWidth)) / Math.hypot(...cells.map(({ value }) => value));
   });
-  return Math.hypot(...cells.map(({ halfWidth }) => halfWidth)) / Math.hypot(...cells.map(({ value }) => value));
+  return Math.max(0, ...errors.filter(Number.isFinite));
+};
+
+type Measures = PrivateAggregate['block']['measures'];
+
+/** The largest error of these measures, by their sums. Zero if it is not known. */
+const errorOfSums = (aggregate: PrivateAggregate, measures: Measures, answer: ReleasedAnswer): number => {
+  if (measures.length === 0) return 0;
+  const narrowed = { ...aggregate, block: { ...aggregate.block, measures } };
+  return worstError(narrowed, storedErrors(aggregate, answer)) ?? 0;
 };
 
 /**
- * The note for a statement that was paid for. A computed column has the error of its sums, because
- * a difference near zero has no relative error. No figure describes a number that is marked as
- * biased.
+ * A column that shows a measure directly has the error of its intervals. A computed column has the
+ * error of its sums, because a difference near zero has no relative error.
  */
-export const missedTarget = (
-  preparation: Preparation,
+const answeredError = (
+  budget: AggregateBudget,
   { aggregates, columns }: PlannedStatement,
   { answers, result }: AnsweredStatement,
+): RelativeError => {
+  const index = aggregates.findIndex(({ key }) => key === budget.aggregate.key);
+  const aggregate = aggregates[index];
+  if (!aggregate || result.suppressed.length === result.cells) return { error: 0 };
+  const { block } = aggregate;
+  const directColumns = [...columns.keys()].filter(
+    (i) => columns[i]!.direct && columns[i]!.measures[0]?.block === block,
+  );
+  const directError = printedError(result, directColumns, Infinity);
+
+  const directMeasures = new Set(directColumns.flatMap((i) => columns[i]!.measures.map(({ measure }) => measure)));
+  const otherMeasures = block.measures.filter((measure) => directError === 0 || !directMeasures.has(measure));
+  const otherError = errorOfSums(aggregate, otherMeasures, answers[index]!);
+  if (otherError >= directError) return { error: otherError };
+
+  const mayClip = scaledSums(budget).length > 0;
+  const lasting = mayClip ? printedError(result, directColumns, TARGET_ERROR.mostSkew) : directError;
+  return { error: directError, lasting };
+};
+
+/** The note for a statement that was paid for. */
+export const missedTarget = (
+  preparation: Preparation,
+  statement: PlannedStatement,
+  answered: AnsweredStatement,
   spentRho: number,
 ): Note | undefined => {
-  if (result.rows.flat().some(({ mayBeBiased }) => mayBeBiased)) return undefined;
-  const miss = worstMiss(preparation, spentRho, (budget) => {
-    const index = aggregates.findIndex(({ key }) => key === budget.aggregate.key);
-    const aggregate = aggregates[index];
-    if (!aggregate || result.suppressed.length === result.cells) return { error: 0 };
-    const shown = [...columns.keys()].filter(
-      (i) => columns[i]!.direct && columns[i]!.measures[0]?.block === aggregate.block,
-    );
-    const worstPrinted = (mostSkew: number): number =>
-      Math.max(0, ...shown.map((column) => printedError(result, column, mostSkew)).filter(Number.isFinite));
-    const error = worstPrinted(Infinity);
-    const direct = new Set(shown.flatMap((i) => columns[i]!.measures.map(({ measure }) => measure)));
-    const others = aggregate.block.measures.filter((measure) => error === 0 || !direct.has(measure));
-    const withOthers = { ...aggregate, block: { ...aggregate.block, measures: others } };
-    const ofSums = others.length > 0 ? (worstError(withOthers, storedErrors(aggregate, answers[index]!)) ?? 0) : 0;
-    if (ofSums >= error) return { error: ofSums };
-    return { error, lasting: scaledSums(budget).length > 0 ? worstPrinted(TARGET_ERROR.mostSkew) : error };
-  });
+  // No figure describes a number that is marked as biased.
+  if (answered.result.rows.flat().some(({ mayBeBiased }) => mayBeBiased)) return undefined;
+  const miss = worstMiss(preparation, spentRho, (budget) => answeredError(budget, statement, answered));
   return miss && withAdvice(noteOf('target-missed', `The error is ${miss.text}.`), miss.fault, miss.remedy);
-};
-
-const OTHER_WAYS = 'coarser cells or a longer period';
-
-/** The error above which it is refused. While a histogram is to come, that is a forecast. */
-const allowedError = (limit: AggregateBudget, pricing: Pricing, knowledge: Knowledge): number => {
-  const { error, toSize, isRequired } = pricing;
-  const toCome = [...limit.aggregate.sumKeys.entries()].filter(
-    ([i, key]) => (limit.sums[i]!.source === 'unknown' || toSize.has(key)) && !knowledge.known.histograms.has(key),
-  );
-  if (toCome.some(([i]) => isEarlierBlurred(limit, i, knowledge))) return Infinity;
-  if (isRequired) return error * (toCome.length > 0 ? TARGET_ERROR.refusalMargin : 1);
-  return error * (toCome.length > 0 ? PACING.useless.byForecast : PACING.useless.byHistogram);
-};
-
-const adviceFor = (limit: AggregateBudget, pricing: Pricing, preparation: Preparation): string => {
-  const { aggregate } = limit;
-  if (errorAt(aggregate, pricing.epochRho, preparation) === undefined)
-    return 'The Vaults hold too few people for it. It needs a larger --budget or coarser cells.';
-  const needed = rhoForError(aggregate, pricing.error, pricing.epochRho, preparation);
-  // The aggregate keeps its part of the report's budget, and new bounds may be due.
-  const budget = (preparation.budgetRequest.rho * needed) / limit.rho / (1 - BOUND_SEARCH.share) / pricing.epochRho;
-  return needed < pricing.epochRho && budget < 1
-    ? `About --budget ${percent(budget)} would give ±${percent(pricing.error)}. It needs less with ${OTHER_WAYS}.`
-    : `It needs a larger --budget, ${OTHER_WAYS}.`;
-};
-
-/**
- * Whether a sum's histogram shows that even its largest cell would be mostly noise. The cells are
- * taken to follow Zipf's law. Undefined without a histogram.
- */
-const isNoise = ({ aggregate, sums }: AggregateBudget, index: number, basis: Basis): boolean | undefined => {
-  const { known, setting } = basis;
-  const histogram = known.histograms.get(aggregate.sumKeys[index]!);
-  if (!histogram) return undefined;
-  const { sum, rho, bound, source } = sums[index]!;
-  // A histogram that only sizes a sum is too cheap to show that nobody is there. It can only
-  // object.
-  if (source === 'statement') return histogram.values.every((people) => people! < Z95 * histogram.deviation);
-  const { smooth, oddsOfNobody = 0 } = populationOf(histogram, sizedAs(sum));
-  const largestCell = total(smooth.map(({ amount }) => amount)) / smooth.length / (1 + Math.log(cellsIn(aggregate)));
-  return oddsOfNobody > ALL_NOISE.odds || Z95 * unitNoise(rho, setting.draws) * sum.sensitivity * bound > largestCell;
-};
-
-const isAllNoise = ({ aggregate, rho }: AggregateBudget, knowledge: Knowledge): boolean => {
-  const budget = evenBudget(aggregate, rho, knowledge);
-  const { measures } = aggregate.block;
-  const verdicts = measures.map(({ sums }) => sums.flatMap((index) => isNoise(budget, index, knowledge) ?? []));
-  return (
-    budget.sums.some(({ source }) => source === 'found') &&
-    verdicts.every((ofSums) => ofSums.length > 0 && ofSums.every(Boolean))
-  );
-};
-
-const allNoiseRefusal = (preparation: Preparation, { epochRho }: Pricing): string | undefined => {
-  const { budgets, reused, budgetRequest } = preparation;
-  if (reused.size > 0 || !budgets.every((limit) => isAllNoise(limit, preparation))) return undefined;
-  const limit = percent(budgetRequest.rho / epochRho);
-  const cells = budgets.some(({ aggregate }) => cellsIn(aggregate) > 1) ? ', ask for coarser cells,' : '';
-  return `Too few people add to this, so it would probably be all noise with ${limit} of your budget. Loosen its conditions${cells} or give a larger --budget. With --budget ${limit} it is asked anyway.`;
-};
-
-const refusalText = (preparation: Preparation): string | undefined => {
-  const { pricing, budgets, bounds, report, budgetRequest } = preparation;
-  if (!pricing || budgets.length === 0) return undefined;
-  if (!pricing.isRequired && !pricing.pacing) return allNoiseRefusal(preparation, pricing);
-  const { pacing, epochRho } = pricing;
-  const charge = (bounds ? 2 : 1) * pricing.leastCharge;
-  if (pacing && charge > pacing.cap)
-    return `The policy charges this at least ${percent(charge / epochRho)} of your budget, and one of ${pacing.questions} questions may take ${percent(pacing.cap / epochRho)}. Lower --questions, and ask several statements as one report.`;
-  for (const limit of budgets.filter((one) => pricing.priced.has(one.aggregate.key))) {
-    const { aggregate, rho } = limit;
-    const least = pricing.people ? leastError(aggregate, rho, pricing.people.most, preparation.setting) : 0;
-    const error = errorAt(aggregate, rho, preparation) ?? least;
-    const isKnown = errorAt(aggregate, 1, preparation) !== undefined;
-    const bestCase = isKnown && !pricing.isRequired ? bestCaseFactor(aggregate, preparation) : 1;
-    if (error <= bestCase * allowedError(limit, pricing, preparation)) continue;
-    const index = report.statements.findIndex(({ aggregates }) => aggregates.some(({ key }) => key === aggregate.key));
-    const subject = report.statements.length > 1 ? `Statement ${index + 1}` : 'This';
-    const atBest = isKnown ? '' : ' at best';
-    const outcome = error < 1 ? `have an error of ±${percent(error)}${atBest}` : 'be mostly noise';
-    const taker = pacing ? `one of ${pacing.questions} questions` : 'it';
-    return `${subject} would ${outcome} with the ${percent(budgetRequest.rho / epochRho)} of your budget that ${taker} may take. ${adviceFor(limit, pricing, preparation)}`;
-  }
-  return pricing.isRequired ? undefined : allNoiseRefusal(preparation, pricing);
-};
-
-/** Undefined if the question may be asked, as far as is known yet. */
-export const accuracyRefusal = (preparation: Preparation): ScsError | undefined => {
-  const text = refusalText({ ...preparation, earlier: new Map([...preparation.earlier, ...preparation.guesses]) });
-  return text === undefined ? undefined : new ScsError('AccuracyUnreachable', text);
 };

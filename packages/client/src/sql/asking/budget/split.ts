@@ -1,4 +1,8 @@
-/** Splits one privacy budget among the sums of a report, and builds the plan that answers it. */
+/**
+ * Splits one privacy budget among the sums of a report, and builds the plan that answers it.
+ * Budgets are in rho (zCDP), so the parts add up. Most goes to the sums that a statement shows.
+ * Small shares pay for the count of people that suppresses cells, and for measuring the clipping.
+ */
 import { MAX_WEIGHT, type ReportPlan } from '@scs/protocol/sql';
 import { total, Z95 } from '@scs/statistics/numbers';
 import { boundText, isScaledWith } from '@scs/statistics/answer';
@@ -58,24 +62,28 @@ export const scaledSums = ({ sums }: Pick<AggregateBudget, 'sums'>): number[] =>
  * The counts of people who are clipped. The first is over all sums. Beside a bound without a
  * histogram, a second is over the sums with one, and shows whether the data have outgrown that.
  */
-const scaledDownCounts = ({ aggregate: { factors }, sums, scaledDown }: AggregateBudget) => {
+const scaledDownCounts = ({
+  aggregate: { factors },
+  sums,
+  scaledDown,
+}: AggregateBudget): { sums: number[]; rho: number }[] => {
   const hasHistogram = (index: number): boolean => sums[sums[index]!.leader ?? index]!.source === 'found';
   const clipping = scaledSums({ sums });
   const withHistogram = clipping.filter((index) =>
     [...sums.keys()].every((other) => !isScaledWith(factors, index, other) || hasHistogram(other)),
   );
-  const counts = [clipping, ...(withHistogram.length < clipping.length ? [withHistogram] : [])].filter(
-    ({ length }) => length > 0,
-  );
+  const counts: number[][] = [];
+  if (clipping.length > 0) counts.push(clipping);
+  if (withHistogram.length > 0 && withHistogram.length < clipping.length) counts.push(withHistogram);
   return counts.map((indices) => ({ sums: indices, rho: scaledDown / counts.length }));
 };
 
 /** The least rho that one noised vector gets. */
-export const leastPart = (budget: AggregateBudget): number =>
-  Math.min(
-    ...[...budget.sums, ...budget.losses, ...scaledDownCounts(budget)].map(({ rho }) => rho),
-    budget.clipped || Infinity,
-  );
+export const leastPart = (budget: AggregateBudget): number => {
+  const rhos = [...budget.sums, ...budget.losses, ...scaledDownCounts(budget)].map(({ rho }) => rho);
+  if (budget.clipped) rhos.push(budget.clipped);
+  return Math.min(...rhos);
+};
 
 /** Whether one person can be in many cells, outside a join. */
 export const spreadsPeople = ({ isJoined, sums }: PrivateAggregate): boolean =>
@@ -86,23 +94,36 @@ const suppressionShare = (aggregate: PrivateAggregate): number =>
     ? BUDGET_SPLIT.largeTable.suppression
     : BUDGET_SPLIT.suppression;
 
+/** With squares, the count of clipped people is the best sign of outliers, so it gets more. */
+const scaledDownShare = ({ sums }: PrivateAggregate): number => {
+  const hasOwnSquares = sums.some(
+    ({ scale, squaresOf, perRow }) => scale === 'square' && squaresOf === undefined && perRow === undefined,
+  );
+  return hasOwnSquares ? BUDGET_SPLIT.clippedPeopleWithSquares : BUDGET_SPLIT.clippedPeople;
+};
+
+/** Returns the rho of each sum, and the total of those that the statement shows. */
+const rhosOfSums = (aggregate: PrivateAggregate, wanted: readonly number[]): { rhos: number[]; shownRho: number } => {
+  // A sample's squares only widen an interval, so they get a share of their values' rho.
+  const ownRhos = aggregate.sums.map(({ squaresOf }, index) =>
+    squaresOf === undefined ? wanted[index]! : BUDGET_SPLIT.sampleSquares * wanted[squaresOf]!,
+  );
+  const shownRho = total(ownRhos.filter((_, index) => isMeasured(aggregate, index)));
+  if (shownRho === 0) return { rhos: ownRhos, shownRho };
+  const rhos = ownRhos.map((rho, index) =>
+    isMeasured(aggregate, index) ? rho : shownRho * suppressionShare(aggregate),
+  );
+  return { rhos, shownRho };
+};
+
 /** `wanted` has the rho of each sum that the statement shows. The counts come on top. */
 const aggregateBudget = (aggregate: PrivateAggregate, wanted: readonly number[], basis: Basis): AggregateBudget => {
-  const wantedRhoAt = (index: number): number => {
-    const { squaresOf } = aggregate.sums[index]!;
-    return squaresOf === undefined ? wanted[index]! : BUDGET_SPLIT.sampleSquares * wanted[squaresOf]!;
-  };
-  const rhoOfShown = total([...aggregate.sums.keys()].filter((index) => isMeasured(aggregate, index)).map(wantedRhoAt));
-  const rhoAt = (index: number): number =>
-    isMeasured(aggregate, index) || rhoOfShown === 0 ? wantedRhoAt(index) : rhoOfShown * suppressionShare(aggregate);
-  const rhos = [...aggregate.sums.keys()].map(rhoAt);
+  const { rhos, shownRho } = rhosOfSums(aggregate, wanted);
   const sums = aggregate.sums.map((sum, i) => ({ sum, rho: rhos[i]!, ...boundOf({ ...basis, aggregate, rhos }, i) }));
-  const hasSquares = aggregate.sums.some(
-    (sum) => sum.scale === 'square' && (sum.squaresOf ?? sum.perRow) === undefined,
-  );
-  const scaledDownShare = hasSquares ? BUDGET_SPLIT.clippedPeopleWithSquares : BUDGET_SPLIT.clippedPeople;
-  const scaledDown = scaledSums({ sums }).length > 0 ? rhoOfShown * scaledDownShare : 0;
-  const clipped = aggregate.clipped ? (rhoOfShown || wantedRhoAt(0)) * BUDGET_SPLIT.clippedPeople : 0;
+  const scaledDown = scaledSums({ sums }).length > 0 ? shownRho * scaledDownShare(aggregate) : 0;
+  // A statement that shows no sum has only the count of people, which comes first.
+  const mainRho = shownRho || rhos[0]!;
+  const clipped = aggregate.clipped ? mainRho * BUDGET_SPLIT.clippedPeople : 0;
   const losses = sumsWithLosses(aggregate, sums, basis.setting).map((sum) => ({
     sum,
     rho: BUDGET_SPLIT.cellLosses * rhos[sum]!,
@@ -131,7 +152,8 @@ export const evenBudget = (
 ): AggregateBudget => {
   const rhosAt = (part: number): number[] => aggregate.sums.map((_, i) => part * (weights[i] ?? 1));
   // A first pass with a part of 1 shows what the sums and their extra counts cost together.
-  return aggregateBudget(aggregate, rhosAt(rho / aggregateBudget(aggregate, rhosAt(1), basis).rho), basis);
+  const costPerPart = aggregateBudget(aggregate, rhosAt(1), basis).rho;
+  return aggregateBudget(aggregate, rhosAt(rho / costPerPart), basis);
 };
 
 /** Whether the statement shows the sum itself, so that an accuracy in its unit means something. */
@@ -150,8 +172,10 @@ export const budgetForAccuracy = (even: AggregateBudget, within: number, basis: 
   const { aggregate } = even;
   const needed = even.sums.map(({ rho, bound, sum, choice }, index) => {
     if (!isShownDirectly(aggregate, index)) return rho;
-    const restored = 1 + (choice?.addedShare ?? 0);
-    return (basis.setting.draws * ((Z95 * bound * restored * sum.sensitivity) / inUnitOf(sum, within)) ** 2) / 2;
+    const addBackFactor = 1 + (choice?.addedShare ?? 0);
+    const widthPerNoise = Z95 * bound * addBackFactor * sum.sensitivity;
+    // Solves within = widthPerNoise * sqrt(draws / (2 rho)) for rho.
+    return (basis.setting.draws * (widthPerNoise / inUnitOf(sum, within)) ** 2) / 2;
   });
   const budget = aggregateBudget(aggregate, needed, basis);
   const sums = budget.sums.map((sum, i) => (isMeasured(aggregate, i) ? { ...even.sums[i]!, rho: sum.rho } : sum));

@@ -51,7 +51,10 @@ type Limits = readonly AggregateBudget[];
 
 /** The sampler needs a millionth of rho for each vector, and weights are rounded. */
 const LEAST_PART = 1.5e-6;
+/** The least rho that the first Task plans for each sum's histogram. */
 const LEAST_HISTOGRAM = 12e-6;
+/** Any stored answer is as accurate as one with this budget. */
+const NEGLIGIBLE_RHO = 1e-12;
 
 /**
  * Returns the keys of the aggregates that get the target error. An error of 5 % in each sum can
@@ -70,30 +73,41 @@ export const pricedAmong = ({ statements }: Report, { isRequired }: Target): Set
   return priced;
 };
 
+/** Whether the newest stored answer meets the target, given what was known when it was priced. */
+const meetsTarget = async (
+  newest: ReleasedAnswer,
+  { report, tasks }: History,
+  limit: AggregateBudget,
+  { error, isRequired }: Target,
+): Promise<boolean> => {
+  const { aggregate } = limit;
+  const newestIndex = tasks.findIndex(({ plan }) => aggregateKeys(plan).includes(aggregate.key));
+  const pricedBy = await earlierResultsIn({ report, tasks: tasks.slice(newestIndex + 1) }, [limit]);
+  const tolerance = isRequired ? TARGET_ERROR.stored.required : TARGET_ERROR.stored.byDefault;
+  const storedError = worstError(aggregate, storedErrors(aggregate, newest, pricedBy));
+  return storedError !== undefined && storedError <= error * tolerance;
+};
+
 /**
  * Finds a stored answer that is accurate enough. `limit` is the budget that the aggregate may take
  * at most.
  */
 export const storedForTarget = async (
-  { report, tasks }: History,
+  history: History,
   limit: AggregateBudget,
   target: Target,
   basis: Basis,
 ): Promise<ReleasedAnswer | undefined> => {
   const { aggregate } = limit;
-  const { error, isRequired, pacing } = target;
-  const asAccurateAs = (budget: AggregateBudget) => storedAnswer(tasks, budget, basis.setting.draws);
-  // Any stored answer is as accurate as one with next to no budget.
-  const newest = await asAccurateAs(evenBudget(aggregate, 1e-12, basis));
+  const { isRequired, pacing } = target;
+  const asAccurateAs = (budget: AggregateBudget): Promise<ReleasedAnswer | undefined> =>
+    storedAnswer(history.tasks, budget, basis.setting.draws);
+  const newest = await asAccurateAs(evenBudget(aggregate, NEGLIGIBLE_RHO, basis));
   // The even share changes with every question, and must not make an answer cost again.
   if (pacing && !isRequired) return newest;
-  if (!pricedAmong(report, target).has(aggregate.key)) return (pacing && newest) ?? asAccurateAs(limit);
-  if (newest) {
-    const older = tasks.slice(tasks.findIndex(({ plan }) => aggregateKeys(plan).includes(aggregate.key)) + 1);
-    const pricedBy = await earlierResultsIn({ report, tasks: older }, [limit]);
-    const allowed = error * (isRequired ? TARGET_ERROR.stored.required : TARGET_ERROR.stored.byDefault);
-    if (worstError(aggregate, storedErrors(aggregate, newest, pricedBy))! <= allowed) return newest;
-  }
+  const isPriced = pricedAmong(history.report, target).has(aggregate.key);
+  if (!isPriced) return pacing && newest ? newest : asAccurateAs(limit);
+  if (newest && (await meetsTarget(newest, history, limit, target))) return newest;
   return isRequired ? undefined : asAccurateAs(limit);
 };
 
@@ -108,9 +122,11 @@ const priceOf = (target: Pricing, limit: AggregateBudget, knowledge: Knowledge):
   const { aggregate, rho: most } = limit;
   if (!target.priced.has(aggregate.key) || errorAt(aggregate, most, knowledge) === undefined) return undefined;
   const needed = rhoForError(aggregate, target.error, most, knowledge);
-  const spare = PACING.shares.target * evenShareOf(target, most);
-  if (target.isRequired || !target.pacing || needed <= spare) return Math.max(needed, leastRhoOf(limit));
-  return Math.max(spare, rhoForError(aggregate, PACING.stillUseful * target.error, most, knowledge), leastRhoOf(limit));
+  const affordable = PACING.shares.target * evenShareOf(target, most);
+  if (target.isRequired || !target.pacing || needed <= affordable) return Math.max(needed, leastRhoOf(limit));
+  // Under budget pacing, an expensive question settles for a larger error.
+  const neededToBeUseful = rhoForError(aggregate, PACING.stillUseful * target.error, most, knowledge);
+  return Math.max(affordable, neededToBeUseful, leastRhoOf(limit));
 };
 
 /** The part of a limit that is an even share. Without `--questions` it is all. */
@@ -154,6 +170,19 @@ const rhoForHistograms = ({ sumKeys }: PrivateAggregate, { earlier, setting }: K
   return total(noises.map((noise) => setting.draws / (2 * noise ** 2))) / BOUND_SEARCH.share;
 };
 
+/** The rho that an aggregate will probably take, with the share of its first Task. */
+const likelyRhoOf = (pricing: Pricing, limit: AggregateBudget, knowledge: Knowledge): number => {
+  const evenShare = evenShareOf(pricing, limit.rho);
+  const needsBounds = limit.sums.some(({ source }) => source === 'unknown');
+  const guess = needsBounds ? PACING.shares.search * evenShare : limit.rho / PACING.shares.most;
+  const price = priceOf(pricing, limit, knowledge);
+  if (price === undefined) return guess;
+  // Budget pacing can't afford a clear histogram for a cheap answer.
+  if (pricing.pacing && !pricing.isRequired) return Math.max(price, evenShare);
+  const withHistograms = Math.max(price / (1 - BOUND_SEARCH.share), rhoForHistograms(limit.aggregate, knowledge));
+  return pricing.isRequired ? withHistograms : Math.min(withHistograms, guess);
+};
+
 /**
  * Decides which aggregates are priced, and which sums must be sized first. `likely` has the budgets
  * that the aggregates will probably take. A missing histogram gets `BOUND_SEARCH.share` of that.
@@ -170,16 +199,8 @@ export const pricingFor = (
   );
   const pricing = { ...target, priced, toSize: new Set(toSize) };
   const rhos = limits.map((limit) => {
-    const most = limit.rho;
-    const needsBounds = limit.sums.some(({ source }) => source === 'unknown');
-    const price = priceOf(pricing, limit, knowledge);
-    const guess = needsBounds ? PACING.shares.search * evenShareOf(target, most) : most / PACING.shares.most;
     const least = (limit.sums.length * LEAST_HISTOGRAM) / BOUND_SEARCH.share;
-    if (price === undefined) return Math.min(most, Math.max(guess, least));
-    // Budget pacing can't afford a clear histogram for a cheap answer.
-    if (target.pacing && !target.isRequired) return Math.min(most, Math.max(price, evenShareOf(target, most), least));
-    const rho = Math.max(price / (1 - BOUND_SEARCH.share), rhoForHistograms(limit.aggregate, knowledge));
-    return Math.min(most, Math.max(target.isRequired ? rho : Math.min(rho, guess), least));
+    return Math.min(limit.rho, Math.max(likelyRhoOf(pricing, limit, knowledge), least));
   });
   return { pricing, likely: budgetsOf(limits, rhos, target.leastCharge / BOUND_SEARCH.share, knowledge) };
 };

@@ -1,4 +1,8 @@
-/** Reads fingerprints and texts from the noised sums of their bits (ADR 0115). */
+/**
+ * Reads fingerprints and texts from the noised sums of their bits (ADR 0115). Each person adds to
+ * the sum of a set bit, and subtracts from that of a clear one. So the signs of the sums spell the
+ * commonest value: 41, -38, 2, 40 reads 1011, and its third bit is weak.
+ */
 import { isUtf8 } from 'node:buffer';
 import {
   FINGERPRINT_BYTES,
@@ -15,9 +19,15 @@ const LEAST_STRENGTH = 1.5;
 const DOUBTED = { fingerprint: 3, text: 8 };
 const MAX_PASSES = 12;
 
+/** Bits are counted from the highest bit of the first byte. */
+const HIGHEST_BIT = 0b1000_0000;
+
+const flip = (bytes: Buffer, bit: number): void => {
+  bytes[bit >> 3]! ^= HIGHEST_BIT >> (bit & 7);
+};
+
 /** The bytes that the numbers' signs spell, then those with some of the weakest bits flipped. */
 function* readings(numbers: readonly number[], doubted: number): Generator<Buffer, void> {
-  const flip = (bytes: Buffer, bit: number): void => void (bytes[bit >> 3]! ^= 128 >> (bit & 7));
   const likeliest = Buffer.alloc(numbers.length / 8);
   for (const [bit, number] of numbers.entries()) if (number > 0) flip(likeliest, bit);
   const weakest = [...numbers.keys()]
@@ -32,7 +42,7 @@ function* readings(numbers: readonly number[], doubted: number): Generator<Buffe
 
 /** Gives 1 for each set bit and -1 for each clear one, with a byte's highest bit first. */
 const signsOf = (bytes: Uint8Array): number[] =>
-  [...bytes].flatMap((byte) => Array.from({ length: 8 }, (_, bit) => (byte & (128 >> bit) ? 1 : -1)));
+  [...bytes].flatMap((byte) => Array.from({ length: 8 }, (_, bit) => (byte & (HIGHEST_BIT >> bit) ? 1 : -1)));
 
 /** The amount that a text with these signs adds to each number. */
 const amountIn = (numbers: readonly number[], signs: readonly number[]): number =>
@@ -53,38 +63,59 @@ const takeOut = (candidate: Candidate): void => {
   candidate.amount += left;
 };
 
+/** A sketch's buckets, each with one number for each bit of a fingerprint. */
+type Sketch = readonly number[][];
+
+const bucketsOf = ({ values }: Estimate): Sketch =>
+  Array.from({ length: values.length / BITS }, (_, i) => values.slice(i * BITS, (i + 1) * BITS).map(Number));
+
+interface Decoding {
+  readonly sketches: readonly Sketch[];
+  readonly leastAmount: number;
+  /** The fingerprints that are taken out so far. */
+  readonly candidates: Map<number, Candidate>;
+}
+
+/** Takes out the first new reading that belongs in this bucket, and that all sketches confirm. */
+const decodeBucket = (bucket: number[], { sketches, leastAmount, candidates }: Decoding): void => {
+  for (const bytes of readings(bucket, DOUBTED.fingerprint)) {
+    const fingerprint = bytes.readUIntBE(0, FINGERPRINT_BYTES);
+    const buckets = sketches.map((sketch) => sketch[fingerprint % sketch.length]!);
+    if (!buckets.includes(bucket) || candidates.has(fingerprint)) continue;
+    const signs = signsOf(bytes);
+    const amount = amountIn(bucket, signs);
+    if (amount < leastAmount) continue;
+    const isUnconfirmed = buckets.some((other) => amountIn(other, signs) < amount / 2);
+    if (isUnconfirmed) continue;
+    const candidate = { signs, buckets, amount: 0 };
+    candidates.set(fingerprint, candidate);
+    takeOut(candidate);
+    return;
+  }
+};
+
+const REMEASUREMENTS = 2;
+
 /**
  * The fingerprints of the common texts, with the commonest first. A bucket spells the fingerprint
  * of its commonest text. Taking that out of both sketches lays the next ones bare, also where two
  * equally common texts share a bucket. Texts of fewer than `threshold` people are left out.
  */
-export const commonFingerprints = (sketches: readonly Estimate[], threshold: number): number[] => {
-  const tables = sketches.map(({ values }) =>
-    Array.from({ length: values.length / BITS }, (_, i) => values.slice(i * BITS, (i + 1) * BITS).map(Number)),
-  );
-  const leastAmount = Math.max(
-    threshold / Math.sqrt(BITS),
-    ...sketches.map(({ deviation }) => LEAST_STRENGTH * deviation),
-  );
+export const commonFingerprints = (estimates: readonly Estimate[], threshold: number): number[] => {
+  const sketches = estimates.map(bucketsOf);
+  // A person's norm of 1 is spread over all bits.
+  const amountAtThreshold = threshold / Math.sqrt(BITS);
+  const leastAmount = Math.max(amountAtThreshold, ...estimates.map(({ deviation }) => LEAST_STRENGTH * deviation));
   const candidates = new Map<number, Candidate>();
-  const tryBucket = (bucket: number[]): void => {
-    for (const bytes of readings(bucket, DOUBTED.fingerprint)) {
-      const fingerprint = bytes.readUIntBE(0, FINGERPRINT_BYTES);
-      const buckets = tables.map((table) => table[fingerprint % table.length]!);
-      if (!buckets.includes(bucket) || candidates.has(fingerprint)) continue;
-      const signs = signsOf(bytes);
-      const amount = amountIn(bucket, signs);
-      if (amount < leastAmount || buckets.some((other) => amountIn(other, signs) < amount / 2)) continue;
-      const candidate = { signs, buckets, amount: 0 };
-      candidates.set(fingerprint, candidate);
-      return takeOut(candidate);
-    }
-  };
-  for (let pass = 0, before = -1; pass < MAX_PASSES && candidates.size > before; pass++) {
-    before = candidates.size;
-    for (const bucket of tables.flat()) tryBucket(bucket);
+  const decoding = { sketches, leastAmount, candidates };
+  for (let pass = 0; pass < MAX_PASSES; pass++) {
+    const foundBefore = candidates.size;
+    for (const bucket of sketches.flat()) decodeBucket(bucket, decoding);
     // An amount was measured beside texts that are out by now, so it is measured again.
-    for (const candidate of [...candidates.values(), ...candidates.values()]) takeOut(candidate);
+    for (let round = 0; round < REMEASUREMENTS; round++) {
+      for (const candidate of candidates.values()) takeOut(candidate);
+    }
+    if (candidates.size === foundBefore) break;
   }
   return [...candidates]
     .filter(([, { amount }]) => amount >= leastAmount)
@@ -107,7 +138,9 @@ export const spelledTexts = (fingerprints: readonly number[], { values }: Estima
     const numbers = unread.splice(0, 8 * lengthInFingerprint(fingerprint));
     const bytes = readings(numbers, DOUBTED.text).find((reading) => fingerprintOf(reading) === fingerprint);
     if (!bytes || !isUsable(bytes)) return [];
-    return [{ text: bytes.toString(), people: amountIn(numbers, signsOf(bytes)) * Math.sqrt(numbers.length) || 0 }];
+    // The empty text has no bits, so its amount is NaN.
+    const people = amountIn(numbers, signsOf(bytes)) * Math.sqrt(numbers.length) || 0;
+    return [{ text: bytes.toString(), people }];
   });
   return spelled.toSorted((a, b) => b.people - a.people).map(({ text }) => text);
 };

@@ -7,6 +7,7 @@ import {
   isKeyBits,
   lengthInFingerprint,
   MAX_SQL_OUTPUT_VALUES,
+  type KeyBits,
   type ReportPlan,
 } from '@scs/protocol/sql';
 import { MAX_FOUND_KEYS, OTHER_KEY } from '@scs/planner/formats';
@@ -22,7 +23,7 @@ import {
 } from '@scs/planner';
 import { ScsError } from '../../../errors.ts';
 import { requestOf, rhoFor } from '../request.ts';
-import type { ReleasedTask, TaskRequest, TaskRunner } from '../runner.ts';
+import type { ReleasedTask, StoredTask, TaskRequest, TaskRunner } from '../runner.ts';
 import { answersOf, type History } from '../stored/reuse.ts';
 import { commonFingerprints, spelledTexts } from './decode.ts';
 
@@ -33,6 +34,7 @@ const STALE_BUDGET = 1 / 4;
 const MAX_SEARCHES = 8;
 
 interface Finding {
+  /** Identifies the search. The texts that it finds are `keys`, as they become keys of GROUP BY. */
   readonly key: string;
   readonly fingerprints: readonly number[];
   /** Undefined until the fingerprints are spelled. */
@@ -48,16 +50,17 @@ const isPrime = (number: number): boolean =>
   Array.from({ length: number - 2 }, (_, i) => i + 2).every((divisor) => number % divisor !== 0);
 
 /** The bytes of the output that each of so many searches has. One number counts the people. */
-const bytesOfEach = (searches: number): number => Math.floor((MAX_SQL_OUTPUT_VALUES / searches - 1) / 8);
+const bytesPerSearch = (searches: number): number => Math.floor((MAX_SQL_OUTPUT_VALUES / searches - 1) / 8);
 
 /**
  * The numbers of buckets in a search's two sketches. Both are prime, so that texts which share one
  * bucket rarely share the other.
  */
-const bucketsOfEach = (searches: number): number[] =>
-  Array.from({ length: Math.floor(bytesOfEach(searches) / FINGERPRINT_BYTES / 2) }, (_, i) => i + 2)
-    .filter(isPrime)
-    .slice(-2);
+const sketchSizes = (searches: number): number[] => {
+  const bucketsPerSketch = Math.floor(bytesPerSearch(searches) / FINGERPRINT_BYTES / 2);
+  const primes = Array.from({ length: bucketsPerSketch }, (_, i) => i + 2).filter(isPrime);
+  return primes.slice(-2);
+};
 
 export const sketchPlan = (report: Report, searches: readonly KeySearch[]): ReportPlan =>
   assemble(
@@ -65,13 +68,13 @@ export const sketchPlan = (report: Report, searches: readonly KeySearch[]): Repo
     searches.map(({ relation, text: value }) =>
       searchStatement(
         relation,
-        bucketsOfEach(searches.length).map((buckets) => ({ fn: 'sketch', value, buckets })),
+        sketchSizes(searches.length).map((buckets) => ({ fn: 'sketch', value, buckets })),
       ),
     ),
   );
 
 /** The commonest fingerprints whose texts fit into so many bytes, in ascending order. */
-const fitting = (fingerprints: readonly number[], bytes: number): number[] => {
+const commonestThatFit = (fingerprints: readonly number[], bytes: number): number[] => {
   const kept: number[] = [];
   let left = bytes;
   for (const fingerprint of fingerprints) {
@@ -95,16 +98,17 @@ const sketchRequest = (report: Report, allSearches: readonly Search[]): TaskRequ
 
 /** A number below 256 is a fingerprint of that length. */
 const LONGEST_TEXT = 255;
+const ONE_BYTE_TEXT = 1;
 
 const spellingRequest = (report: Report, allSearches: readonly Search[]): TaskRequest | undefined => {
   const open = allSearches.filter(isOpen);
   if (open.length === 0) return undefined;
-  const bytes = bytesOfEach(open.length);
+  const bytes = bytesPerSearch(open.length);
   const drafts = open.map(({ found, relation, text: value }) => {
     // Until the fingerprints are known, the longest text stands in, since it costs a slice most.
-    const wanted = fitting(found?.fingerprints ?? [Math.min(LONGEST_TEXT, bytes)], bytes);
+    const wanted = commonestThatFit(found?.fingerprints ?? [Math.min(LONGEST_TEXT, bytes)], bytes);
     // A sum has a byte at least, also where only the empty text was found.
-    const filler = wanted.some((one) => lengthInFingerprint(one) > 0) ? [] : [1];
+    const filler = wanted.some((one) => lengthInFingerprint(one) > 0) ? [] : [ONE_BYTE_TEXT];
     return searchStatement(relation, [{ fn: 'spelling', value, fingerprints: [...filler, ...wanted] }]);
   });
   return requestOf(
@@ -121,24 +125,34 @@ const spellingRequest = (report: Report, allSearches: readonly Search[]): TaskRe
 export const searchRequests = (report: Report, searches: readonly Search[]): TaskRequest[] =>
   [sketchRequest(report, searches), spellingRequest(report, searches)].filter((request) => request !== undefined);
 
-const bitsIn = (plan: ReportPlan) =>
-  plan.statements.map((statement) => ({
-    key: searchKeyOf(plan, statement),
-    sums: statement.kind === 'sums' ? statement.sums.map(({ of }) => of).filter(isKeyBits) : [],
-  }));
+interface PlannedSearch {
+  readonly key: string;
+  /** The index of its statement in the plan. */
+  readonly index: number;
+  /** Its first sum of bits, which says whether it sketches or spells. */
+  readonly bits: KeyBits;
+}
+
+const searchesIn = (plan: ReportPlan): PlannedSearch[] =>
+  plan.statements.flatMap((statement, index) => {
+    if (statement.kind !== 'sums') return [];
+    const key = searchKeyOf(plan, statement);
+    const bits = statement.sums.map(({ of }) => of).find(isKeyBits);
+    return key !== undefined && bits ? [{ key, index, bits }] : [];
+  });
 
 /** For each search of a result, the fingerprints or the keys that it found. */
 export const findingsIn = (release: ReleasedTask): Finding[] => {
   const answers = answersOf(release);
-  return bitsIn(release.plan).flatMap(({ key, sums: [first] }, i): Finding[] => {
-    const [, ...estimates] = answers[i]!.sums;
-    if (key === undefined || !first) return [];
-    if (first.fn === 'spelling') {
-      const keys = spelledTexts(first.fingerprints, estimates[0]!).filter((text) => text !== OTHER_KEY);
-      return [{ key, fingerprints: first.fingerprints, keys }];
+  return searchesIn(release.plan).map(({ key, index, bits }): Finding => {
+    // The first sum counts the people.
+    const estimates = answers[index]!.sums.slice(1);
+    if (bits.fn === 'spelling') {
+      const keys = spelledTexts(bits.fingerprints, estimates[0]!).filter((text) => text !== OTHER_KEY);
+      return { key, fingerprints: bits.fingerprints, keys };
     }
     const fingerprints = commonFingerprints(estimates, release.threshold);
-    return [{ key, fingerprints, keys: fingerprints.length === 0 ? [] : undefined }];
+    return { key, fingerprints, keys: fingerprints.length === 0 ? [] : undefined };
   });
 };
 
@@ -148,24 +162,30 @@ const withFindings = (searches: readonly Search[], findings: readonly Finding[])
 export const withFoundKeys = (report: Report, searches: readonly Search[]): Report =>
   withKeys(report, new Map(searches.flatMap(({ key, found }) => (found?.keys ? [[key, found.keys]] : []))));
 
+/** Identifies the searches of a stored Task that had enough budget to replace a new one. */
+const reusableSearches = ({ plan, epsilon }: StoredTask, rhoPerSearch: number): string[] => {
+  const spentPerSearch = rhoFor(epsilon) / plan.statements.length;
+  return searchesIn(plan)
+    .filter(({ bits }) => spentPerSearch >= STALE_BUDGET * SHARES[bits.fn] * rhoPerSearch)
+    .map(({ key }) => key);
+};
+
 /**
  * The keys that the newest of `tasks` found. Each search gets as much of `rho` as a statement does.
  * Throws ScsError.
  */
 export const storedKeys = async ({ report, tasks }: History, rho: number): Promise<Search[]> => {
-  const open = searchesOf(report);
-  if (open.length > MAX_SEARCHES)
+  const needed = searchesOf(report);
+  if (needed.length > MAX_SEARCHES)
     throw new ScsError('SqlTooLarge', `A report finds the keys of ${MAX_SEARCHES} free texts at most. Split it.`);
-  const rhoPerSearch = rho / (open.length + report.statements.filter(({ aggregates }) => aggregates.length > 0).length);
-  let searches = open.map((search): Search => ({ ...search, rho: rhoPerSearch }));
-  for (const { plan, epsilon, open: openTask } of tasks) {
+  const paidStatements = report.statements.filter(({ aggregates }) => aggregates.length > 0);
+  const rhoPerSearch = rho / (needed.length + paidStatements.length);
+  let searches = needed.map((search): Search => ({ ...search, rho: rhoPerSearch }));
+  for (const task of tasks) {
     const missing = searches.filter(({ found }) => !found).map(({ key }) => key);
     if (missing.length === 0) break;
-    const spentPerSearch = rhoFor(epsilon) / plan.statements.length;
-    const wanted = bitsIn(plan).flatMap(({ key = '', sums: [first] }) =>
-      first && missing.includes(key) && spentPerSearch >= STALE_BUDGET * SHARES[first.fn] * rhoPerSearch ? [key] : [],
-    );
-    const release = wanted.length > 0 ? await openTask() : undefined;
+    const wanted = reusableSearches(task, rhoPerSearch).filter((key) => missing.includes(key));
+    const release = wanted.length > 0 ? await task.open() : undefined;
     const findings = release ? findingsIn(release).filter(({ key }) => wanted.includes(key)) : [];
     searches = withFindings(searches, findings);
   }

@@ -29,7 +29,7 @@ import {
   type RelationTree,
 } from '@scs/planner';
 import { estimatesIn, shownCells } from '../budget/expected-error.ts';
-import { cellMembers } from './cell-mapping.ts';
+import { cellMembers, type Tabulation } from './cell-mapping.ts';
 import { storedTables } from './earlier-results.ts';
 import type { History, ReleasedAnswer } from './reuse.ts';
 
@@ -75,23 +75,33 @@ const keepsFactors = (indices: readonly number[], { sums }: SumsStatement): bool
 const isAdditive = (wanted: PrivateAggregate, index: number): boolean =>
   ['count', 'sum'].includes(wanted.sums[index]!.of.fn) || hasOneRowPerSubject(wanted.relation as PersonRelation);
 
-/** Finds how the wanted aggregate follows from a stored statement, if it does. */
-const derivationOf = (wanted: PrivateAggregate, plan: SqlPlan, stored: SumsStatement): Derivation | undefined => {
+/** For each wanted sum, the index of the stored one. Undefined unless all can be taken. */
+const matchingSums = (wanted: PrivateAggregate, stored: SumsStatement): number[] | undefined => {
   const unweighted = stored.sums.map(({ of }) => withoutWeights(of, stored.dimensions).of);
-  const sums = wanted.sums.map(({ of, hasWideRange }) =>
+  const indices = wanted.sums.map(({ of, hasWideRange }) =>
     unweighted.findIndex((one) => isDeepStrictEqual(hasWideRange ? asDeclared(one) : one, of)),
   );
-  if (sums.includes(-1) || !keepsFactors(sums, stored)) return undefined;
-  const from = { conditions: conditionsOf(plan.relations[stored.input]!), dimensions: stored.dimensions };
-  const to = { conditions: conditionsOf(wanted.relation.operator), dimensions: wanted.dimensions };
-  // A cheap first test. A condition on a column that no stored dimension reads must be in both.
-  const grouped = stored.dimensions.flatMap(({ value }) => columnsIn(value));
-  const wantedKeys = to.conditions.map(keyOf);
-  const filtered = from.conditions.filter((condition) => !wantedKeys.includes(keyOf(condition))).flatMap(columnsIn);
-  if (!filtered.every((name) => grouped.includes(name)) || !hasSameRows(wanted, plan, stored)) return undefined;
-  const members = cellMembers(from, to, (wanted.relation as PersonRelation).facts);
+  return indices.includes(-1) || !keepsFactors(indices, stored) ? undefined : indices;
+};
+
+/** A cheap first test. A condition on a column that no stored dimension reads must be in both. */
+const keepsStoredConditions = (stored: Tabulation, wanted: Tabulation): boolean => {
+  const groupedColumns = stored.dimensions.flatMap(({ value }) => columnsIn(value));
+  const wantedKeys = wanted.conditions.map(keyOf);
+  const dropped = stored.conditions.filter((condition) => !wantedKeys.includes(keyOf(condition)));
+  return dropped.flatMap(columnsIn).every((name) => groupedColumns.includes(name));
+};
+
+/** Finds how the wanted aggregate follows from a stored statement, if it does. */
+const derivationOf = (wanted: PrivateAggregate, plan: SqlPlan, stored: SumsStatement): Derivation | undefined => {
+  const sums = matchingSums(wanted, stored);
+  if (!sums) return undefined;
+  const storedTable = { conditions: conditionsOf(plan.relations[stored.input]!), dimensions: stored.dimensions };
+  const wantedTable = { conditions: conditionsOf(wanted.relation.operator), dimensions: wanted.dimensions };
+  if (!keepsStoredConditions(storedTable, wantedTable) || !hasSameRows(wanted, plan, stored)) return undefined;
+  const members = cellMembers(storedTable, wantedTable, (wanted.relation as PersonRelation).facts);
   if (!members) return undefined;
-  const addsCells = members.some(({ length }) => length > 1);
+  const addsCells = members.some((cells) => cells.length > 1);
   const canAdd = wanted.sums.every((_, index) => !isMeasured(wanted, index) || isAdditive(wanted, index));
   return !addsCells || canAdd ? { sums, members } : undefined;
 };
@@ -100,6 +110,7 @@ const derivationOf = (wanted: PrivateAggregate, plan: SqlPlan, stored: SumsState
 const rolledUp = (wanted: PrivateAggregate, stored: ReleasedAnswer, derivation: Derivation): ReleasedAnswer => {
   const taken = <Item>(items: readonly Item[]): Item[] => derivation.sums.map((index) => items[index]!);
   const { planned, release } = stored;
+  // A suppressed cell may hide this many people. The first sum is their noised count.
   const hiddenPeople = release.threshold + Z95 * stored.sums[0]!.deviation;
   const isInManyCells = !hasOneRowPerSubject(wanted.relation as PersonRelation);
   const maxNorms = wanted.sums.map(({ of, maxNorm }) =>
@@ -143,7 +154,8 @@ export const derivedAnswer = async (
   for (const { plan, statement, open } of storedTables(tasks)) {
     if (!report.tables.some(({ name }) => tablesIn(plan).includes(name))) continue;
     const derivation = derivationOf(wanted, plan, statement);
-    const stored = derivation && (await open());
+    if (!derivation) continue;
+    const stored = await open();
     if (!stored) continue;
     const answer = rolledUp(wanted, stored, derivation);
     if (!isAccurate(wanted, answer, accuracy)) continue;

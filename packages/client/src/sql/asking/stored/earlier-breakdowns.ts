@@ -25,7 +25,7 @@ import { visiblePart } from '../budget/expected-error.ts';
 import type { AggregateBudget } from '../budget/split.ts';
 import type { StoredTask } from '../runner.ts';
 import { conditionsOf } from './derived-answers.ts';
-import { bySumKey, storedTables, type EarlierResults } from './earlier-results.ts';
+import { bySumKey, storedTables, type EarlierResult, type EarlierResults } from './earlier-results.ts';
 import type { History } from './reuse.ts';
 
 /** The records of a table that a statement reads. */
@@ -68,12 +68,18 @@ const rowsOf = (top: Operator, below: Operator | undefined): Rows | undefined =>
 const wantedRows = ({ relation, isJoined }: PrivateAggregate): Rows | undefined =>
   isJoined ? undefined : rowsOf(relation.operator, relation.inputs[0]?.operator);
 
-const areSame = (a: readonly Expression[], b: readonly Expression[]): boolean =>
+const areSameConditions = (a: readonly Expression[], b: readonly Expression[]): boolean =>
   a.length === b.length && a.every((one) => b.some((other) => isDeepStrictEqual(one, other)));
+
+/** Asks for the sum `of` over these rows, split `by` a column. */
+interface WantedBreakdown extends Pick<Rows, 'table' | 'conditions'> {
+  readonly of: Contribution;
+  readonly by: Expression;
+}
 
 const newestBreakdown = async (
   tasks: readonly StoredTask[],
-  wanted: { table: string | undefined; conditions: readonly Expression[]; of: Contribution; by: Expression },
+  wanted: WantedBreakdown,
 ): Promise<Breakdown | undefined> => {
   for (const { plan, statement, open } of storedTables(tasks)) {
     const { dimensions, sums, input } = statement;
@@ -81,7 +87,8 @@ const newestBreakdown = async (
     if (dimension < 0) continue;
     const top = plan.relations[input]!;
     const rows = rowsOf(top, top.op === 'filter' ? plan.relations[top.input] : undefined);
-    if (!rows || (rows.table ?? plan.domain) !== wanted.table || !areSame(rows.conditions, wanted.conditions)) continue;
+    if (!rows || (rows.table ?? plan.domain) !== wanted.table || !areSameConditions(rows.conditions, wanted.conditions))
+      continue;
     const index = sums.findIndex(({ of }) => isDeepStrictEqual(withoutWeights(of, dimensions).of, wanted.of));
     const answer = index >= 0 ? await open() : undefined;
     if (!answer) continue;
@@ -96,7 +103,7 @@ const newestBreakdown = async (
 };
 
 /** Whether the plan still passes the masters' limits. */
-const fitsWith = (report: Report, weights: ReadonlyMap<string, CellWeights>): boolean => {
+const passesLimitsWith = (report: Report, weights: ReadonlyMap<string, CellWeights>): boolean => {
   const aggregates = distinctAggregates(report.statements).map((aggregate) => {
     const { sumKeys, dimensions } = aggregate;
     const sums = aggregate.sums.map((sum, i) => ({
@@ -114,30 +121,43 @@ const fitsWith = (report: Report, weights: ReadonlyMap<string, CellWeights>): bo
   }
 };
 
+/** The weights along the first listed dimension in which a stored table has a dominant cell. */
+const weightsOfSum = async (
+  tasks: readonly StoredTask[],
+  aggregate: PrivateAggregate,
+  index: number,
+): Promise<CellWeights | undefined> => {
+  const rows = wantedRows(aggregate);
+  if (!rows) return undefined;
+  const { of } = aggregate.sums[index]!;
+  for (const [i, dimension] of aggregate.dimensions.entries()) {
+    if (!isListed(dimension)) continue;
+    const stored = await newestBreakdown(tasks, { ...rows, of, by: dimension.value });
+    if (!stored) continue;
+    const partFactors = factorsFor(stored.parts);
+    if (!partFactors) continue;
+    const factorByValue = new Map(stored.parts.map(({ value }, part) => [value, partFactors[part]!]));
+    const cellFactors = dimension.cells.map((cell) => factorByValue.get(cell) ?? 1);
+    return weightsAlong(aggregate.dimensions, i, cellFactors);
+  }
+  return undefined;
+};
+
 /** The weights of the sums of unknown bound, where a stored table shows a dominant cell. */
 export const weightsFrom = async (history: History, budgets: AggregateBudget[]): Promise<Map<string, CellWeights>> => {
   const { report, tasks } = history;
   const weighable = weighableSums(budgets);
-  const weights = await bySumKey(budgets, async (aggregate, index, key) => {
-    const { dimensions, sums } = aggregate;
-    const { table, conditions } = wantedRows(aggregate) ?? {};
-    if (!conditions || !weighable.has(key)) return undefined;
-    for (const [i, { value: by, cells }] of dimensions.entries()) {
-      if (!isListed(dimensions[i]!)) continue;
-      const { parts = [] } = (await newestBreakdown(tasks, { table, conditions, of: sums[index]!.of, by })) ?? {};
-      const byValue = new Map(factorsFor(parts)?.map((factor, part) => [parts[part]!.value, factor]));
-      const factors = cells.map((cell) => byValue.get(cell) ?? 1);
-      if (byValue.size > 0) return weightsAlong(dimensions, i, factors);
-    }
-    return undefined;
-  });
-  return weights.size === 0 || fitsWith(report, weights) ? weights : new Map();
+  const weights = await bySumKey<CellWeights>(budgets, async (aggregate, index, key) =>
+    weighable.has(key) ? weightsOfSum(tasks, aggregate, index) : undefined,
+  );
+  return weights.size === 0 || passesLimitsWith(report, weights) ? weights : new Map();
 };
 
 /** The column that a condition is on, and the values that it keeps. */
 const choiceIn = (condition: Expression): { by: Expression; values: readonly Constant[] } | undefined => {
   if (condition.op === 'in') return { by: condition.value, values: condition.list };
-  const [by, constant] = condition.op === 'eq' ? condition.args : [];
+  if (condition.op !== 'eq') return undefined;
+  const [by, constant] = condition.args;
   return by && constant?.op === 'constant' ? { by, values: [constant.value] } : undefined;
 };
 
@@ -145,7 +165,12 @@ const choiceIn = (condition: Expression): { by: Expression; values: readonly Con
  * Scales a stored histogram to the people of the picked values. The table's people stand in for the
  * question's, so only their number changes.
  */
-const histogramOf = (picked: readonly Part[], growth: number, stored: Breakdown, histogram: NormHistogram) => {
+const scaledHistogram = (
+  picked: readonly Part[],
+  growth: number,
+  stored: Breakdown,
+  histogram: NormHistogram,
+): NormHistogram => {
   const counted = (parts: readonly Part[]): number => total(parts.map(({ people }) => people));
   const allPeople = visiblePart(histogram).people;
   // Somebody in k cells counts in each as the bound over the root of k, if that is below one.
@@ -154,25 +179,39 @@ const histogramOf = (picked: readonly Part[], growth: number, stored: Breakdown,
   return { ...histogram, weights: undefined, values: histogram.values.map((people) => share * people!) };
 };
 
+/** For `WHERE category = 'tea'`, this looks for the same sum with `GROUP BY category` instead. */
+const guessForSum = async (
+  tasks: readonly StoredTask[],
+  aggregate: PrivateAggregate,
+  index: number,
+): Promise<EarlierResult | undefined> => {
+  const rows = wantedRows(aggregate);
+  if (!rows) return undefined;
+  const { table, conditions, days } = rows;
+  const { of } = aggregate.sums[index]!;
+  for (const condition of conditions) {
+    const choice = choiceIn(condition);
+    if (!choice) continue;
+    const others = conditions.filter((other) => other !== condition);
+    const stored = await newestBreakdown(tasks, { table, conditions: others, of, by: choice.by });
+    if (!stored?.histogram) continue;
+    const arePeriodsComparable = (days === undefined) === (stored.days === undefined);
+    if (!arePeriodsComparable) continue;
+    const picked = stored.parts.filter(({ value }) => choice.values.includes(value));
+    // A value that is suppressed or absent there may still have people in other days.
+    if (picked.length < choice.values.length || picked.some(({ people }) => people === 0)) continue;
+    const periodRatio = (days ?? 1) / (stored.days ?? 1);
+    const growth = periodRatio ** CELL_SIZE.newPeople;
+    return { histogram: scaledHistogram(picked, growth, stored, stored.histogram) };
+  }
+  return undefined;
+};
+
 /**
  * By the key of a sum, a guess of its histogram, where its question picks values of a column by
  * which a stored table is split. A guess can refuse a question for free, and never gives a bound.
  */
 export const guessedResults = (history: History, budgets: AggregateBudget[], keys: string[]): Promise<EarlierResults> =>
-  bySumKey(budgets, async (aggregate, index, key) => {
-    if (!keys.includes(key)) return undefined;
-    const { of } = aggregate.sums[index]!;
-    const { table, conditions = [], days } = wantedRows(aggregate) ?? {};
-    for (const condition of conditions) {
-      const { by, values = [] } = choiceIn(condition) ?? {};
-      const others = conditions.filter((other) => other !== condition);
-      const stored = by && (await newestBreakdown(history.tasks, { table, conditions: others, of, by }));
-      if (!stored?.histogram || (days === undefined) !== (stored.days === undefined)) continue;
-      const picked = stored.parts.filter(({ value }) => values.includes(value));
-      // A value that is suppressed or absent there may still have people in other days.
-      if (picked.length < values.length || picked.some(({ people }) => people === 0)) continue;
-      const growth = ((days ?? 1) / (stored.days ?? 1)) ** CELL_SIZE.newPeople;
-      return { histogram: histogramOf(picked, growth, stored, stored.histogram) };
-    }
-    return undefined;
-  });
+  bySumKey<EarlierResult>(budgets, async (aggregate, index, key) =>
+    keys.includes(key) ? guessForSum(history.tasks, aggregate, index) : undefined,
+  );

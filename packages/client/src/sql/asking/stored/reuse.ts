@@ -45,7 +45,11 @@ export interface History {
 /** Each aggregate looks through all stored Tasks, so what is read from one is kept with it. */
 export const readOnce = <Source extends object, Value>(read: (source: Source) => Value): typeof read => {
   const known = new WeakMap<Source, Value>();
-  return (source) => known.get(source) ?? known.set(source, read(source)).get(source)!;
+  return (source) => {
+    const value = known.get(source) ?? read(source);
+    known.set(source, value);
+    return value;
+  };
 };
 
 /** For each statement of a plan, the key of the aggregate that it answers. */
@@ -53,7 +57,7 @@ export const aggregateKeys = readOnce((plan: ReportPlan) =>
   plan.statements.map((statement) => (statement.kind === 'sums' ? statementKey(plan, statement) : undefined)),
 );
 
-export const answersOf = (release: ReleasedTask) =>
+export const answersOf = (release: ReleasedTask): ReturnType<typeof readAnswers> =>
   readAnswers(release.plan, { ...release, vaults: noiseDraws(release) });
 
 /** The answer to each statement of a result's plan. One that finds bounds has none. */
@@ -92,20 +96,21 @@ export const histogramKeys = (plan: ReportPlan): string[] =>
 /** The histograms of a result, in the order of its plan. */
 export const histogramsByIndex = (release: ReleasedTask): NormHistogram[] => {
   const answers = answersOf(release);
-  return release.plan.statements.flatMap((statement, i) =>
-    statement.kind === 'lengths'
-      ? statement.histograms.map(({ of, edges }, j) => {
-          const { weights } = withoutWeights(of, statement.dimensions);
-          return { ...answers[i]!.histograms[j]!, edges: edges.map(Number), ...(weights && { weights }) };
-        })
-      : [],
-  );
+  return release.plan.statements.flatMap((statement, i) => {
+    if (statement.kind !== 'lengths') return [];
+    return statement.histograms.map(({ of, edges }, j): NormHistogram => {
+      const { weights } = withoutWeights(of, statement.dimensions);
+      const histogram = { ...answers[i]!.histograms[j]!, edges: edges.map(Number) };
+      return weights ? { ...histogram, weights } : histogram;
+    });
+  });
 };
 
 /** Rounding to whole people adds this much noise, and makes a histogram short enough to carry. */
 const ROUNDING = 0.3;
 
 const inWholePeople = ({ values, deviation, ...rest }: NormHistogram): NormHistogram => ({
+  // Adding 0 turns -0 into 0.
   values: values.map((people) => Math.round(people ?? 0) + 0),
   deviation: Math.hypot(deviation, ROUNDING),
   ...rest,
@@ -119,15 +124,40 @@ export const histogramsIn = (release: ReleasedTask): Map<string, NormHistogram> 
 
 /** The first answer spent a part of the same budget on bounds, and weights are rounded. */
 const SAME_BUDGET = 1 - BOUND_SEARCH.share - 0.01;
+/** Budgets are rounded, so a stored half width may exceed the wanted one by this factor. */
+const WITHIN_TOLERANCE = 1.001;
 
 /** Whether the stored statement has the bounds that are fixed, and counts whom the others clip. */
 const hasFittingBounds = (stored: SumsStatement, wanted: AggregateBudget): boolean =>
   wanted.sums.every(({ sum, bound, source }, i) => {
-    const { length } = stored.sums[i]!;
+    const { length: storedBound } = stored.sums[i]!;
     const isFixed = (source === 'given' || source === 'statement') && isMeasured(wanted.aggregate, i);
-    if (isFixed && length !== boundText(bound)) return false;
-    return !scaledSums(wanted).includes(i) || Number(length) >= sum.maxNorm || stored.scaledDown[0]?.sums.includes(i);
+    if (isFixed && storedBound !== boundText(bound)) return false;
+    const clipsNobody = !scaledSums(wanted).includes(i) || Number(storedBound) >= sum.maxNorm;
+    const countsClippedPeople = stored.scaledDown[0]?.sums.includes(i) === true;
+    return clipsNobody || countsClippedPeople;
   });
+
+interface WantedAccuracy {
+  readonly budget: AggregateBudget;
+  /** A new answer would have the noise of this many Vaults. */
+  readonly draws: number;
+  /** The half width that counts and sums must have, if the user named one. */
+  readonly within: number | undefined;
+}
+
+/** Whether the stored sum at `index`, whose noise has this deviation, is as good as a new one. */
+const isSumAccurate = (stored: SumsStatement, index: number, deviation: number, wanted: WantedAccuracy): boolean => {
+  const { budget, draws, within } = wanted;
+  const { aggregate } = budget;
+  const { sum, rho } = budget.sums[index]!;
+  const onlySuppresses = !isMeasured(aggregate, index) && aggregate.block.measures.length > 0;
+  if (onlySuppresses) return true;
+  if (within !== undefined && isShownDirectly(aggregate, index))
+    return Z95 * deviation <= inUnitOf(sum, within) * WITHIN_TOLERANCE;
+  const storedBound = Number(stored.sums[index]!.length);
+  return deviation / storedBound <= unitNoise(rho * SAME_BUDGET, draws) * sum.sensitivity;
+};
 
 /** The newest stored answer that is at least as accurate as one of this budget. */
 export const storedAnswer = async (
@@ -136,20 +166,18 @@ export const storedAnswer = async (
   draws: number,
   within?: number,
 ): Promise<ReleasedAnswer | undefined> => {
-  const { aggregate, sums } = wanted;
+  const { aggregate } = wanted;
+  const accuracy = { budget: wanted, draws, within };
   for (const { plan, epsilon, open } of tasks) {
     const place = aggregateKeys(plan).lastIndexOf(aggregate.key);
     const stored = plan.statements[place];
     if (stored?.kind !== 'sums' || !hasFittingBounds(stored, wanted)) continue;
-    const isAccurateWith = (storedDraws: number): boolean =>
-      readAnswers(plan, { epsilon, vaults: storedDraws })[place]!.sums.every(({ deviation }, i) => {
-        const { sum, rho } = sums[i]!;
-        if (!isMeasured(aggregate, i) && aggregate.block.measures.length > 0) return true;
-        if (within !== undefined && isShownDirectly(aggregate, i))
-          return Z95 * deviation <= inUnitOf(sum, within) * 1.001;
-        return deviation / Number(stored.sums[i]!.length) <= unitNoise(rho * SAME_BUDGET, draws) * sum.sensitivity;
-      });
-    const release = isAccurateWith(draws) ? await open() : undefined;
+    const isAccurateWith = (storedDraws: number): boolean => {
+      const { sums } = readAnswers(plan, { epsilon, vaults: storedDraws })[place]!;
+      return sums.every(({ deviation }, i) => isSumAccurate(stored, i, deviation, accuracy));
+    };
+    if (!isAccurateWith(draws)) continue;
+    const release = await open();
     // Only its result tells whether a Task shared its noise as well as a new one would.
     if (release && isAccurateWith(noiseDraws(release))) return answerIn(release, aggregate.key);
   }

@@ -1,0 +1,132 @@
+/**
+ * Refuses a question whose limit can't buy a useful answer, or the accuracy that it must have. A
+ * `limit` is the budget that one aggregate may take at most.
+ */
+import { populationOf } from '@scs/statistics/answer';
+import { total, Z95 } from '@scs/statistics/numbers';
+import { sizedAs, type PrivateAggregate, type Report } from '@scs/planner';
+import { ALL_NOISE, BOUND_SEARCH, PACING, TARGET_ERROR } from '@scs/statistics/tuning';
+import { ScsError } from '../../../errors.ts';
+import { cellsIn, unitNoise } from '../bounds/sum-bound.ts';
+import type { Preparation } from '../preparation.ts';
+import { bestCaseFactor, errorAt, leastError, rhoForError, type Knowledge } from './expected-error.ts';
+import { percent } from './rounding.ts';
+import { evenBudget, type AggregateBudget, type Basis } from './split.ts';
+import { isEarlierBlurred, type Pricing } from './target-error.ts';
+
+const OTHER_WAYS = 'coarser cells or a longer period';
+
+/** The error above which the aggregate is refused. */
+const allowedError = (limit: AggregateBudget, pricing: Pricing, knowledge: Knowledge): number => {
+  const { error, toSize, isRequired } = pricing;
+  const awaitingHistogram = [...limit.aggregate.sumKeys.entries()].filter(
+    ([i, key]) => (limit.sums[i]!.source === 'unknown' || toSize.has(key)) && !knowledge.known.histograms.has(key),
+  );
+  if (awaitingHistogram.some(([i]) => isEarlierBlurred(limit, i, knowledge))) return Infinity;
+  const isForecast = awaitingHistogram.length > 0;
+  if (isRequired) return error * (isForecast ? TARGET_ERROR.refusalMargin : 1);
+  return error * (isForecast ? PACING.useless.byForecast : PACING.useless.byHistogram);
+};
+
+const adviceFor = (limit: AggregateBudget, pricing: Pricing, preparation: Preparation): string => {
+  const { aggregate } = limit;
+  if (errorAt(aggregate, pricing.epochRho, preparation) === undefined)
+    return 'The Vaults hold too few people for it. It needs a larger --budget or coarser cells.';
+  const needed = rhoForError(aggregate, pricing.error, pricing.epochRho, preparation);
+  // The aggregate keeps its part of the report's budget, and new bounds may be due.
+  const budget = (preparation.budgetRequest.rho * needed) / limit.rho / (1 - BOUND_SEARCH.share) / pricing.epochRho;
+  return needed < pricing.epochRho && budget < 1
+    ? `About --budget ${percent(budget)} would give ±${percent(pricing.error)}. It needs less with ${OTHER_WAYS}.`
+    : `It needs a larger --budget, ${OTHER_WAYS}.`;
+};
+
+/**
+ * Whether a sum's histogram shows that even its largest cell would be mostly noise. The cells are
+ * taken to follow Zipf's law. Undefined without a histogram.
+ */
+const isNoise = ({ aggregate, sums }: AggregateBudget, index: number, basis: Basis): boolean | undefined => {
+  const { known, setting } = basis;
+  const histogram = known.histograms.get(aggregate.sumKeys[index]!);
+  if (!histogram) return undefined;
+  const { sum, rho, bound, source } = sums[index]!;
+  // A histogram that only sizes a sum is too cheap to show that nobody is there. It can only
+  // object.
+  if (source === 'statement') return histogram.values.every((people) => people! < Z95 * histogram.deviation);
+  const { smooth, oddsOfNobody = 0 } = populationOf(histogram, sizedAs(sum));
+  const meanAmount = total(smooth.map(({ amount }) => amount)) / smooth.length;
+  const largestCell = meanAmount / (1 + Math.log(cellsIn(aggregate)));
+  const halfWidth = Z95 * unitNoise(rho, setting.draws) * sum.sensitivity * bound;
+  return oddsOfNobody > ALL_NOISE.odds || halfWidth > largestCell;
+};
+
+const isAllNoise = ({ aggregate, rho }: AggregateBudget, knowledge: Knowledge): boolean => {
+  const budget = evenBudget(aggregate, rho, knowledge);
+  const { measures } = aggregate.block;
+  const verdicts = measures.map(({ sums }) => sums.flatMap((index) => isNoise(budget, index, knowledge) ?? []));
+  return (
+    budget.sums.some(({ source }) => source === 'found') &&
+    verdicts.every((ofSums) => ofSums.length > 0 && ofSums.every(Boolean))
+  );
+};
+
+const allNoiseRefusal = (preparation: Preparation, { epochRho }: Pricing): string | undefined => {
+  const { budgets, reused, budgetRequest } = preparation;
+  if (reused.size > 0 || !budgets.every((limit) => isAllNoise(limit, preparation))) return undefined;
+  const limit = percent(budgetRequest.rho / epochRho);
+  const cells = budgets.some(({ aggregate }) => cellsIn(aggregate) > 1) ? ', ask for coarser cells,' : '';
+  return `Too few people add to this, so it would probably be all noise with ${limit} of your budget. Loosen its conditions${cells} or give a larger --budget. With --budget ${limit} it is asked anyway.`;
+};
+
+/** Refuses if the policy's least charge alone is more than budget pacing gives a question. */
+const leastChargeRefusal = (
+  { bounds }: Preparation,
+  { pacing, leastCharge, epochRho }: Pricing,
+): string | undefined => {
+  const tasks = bounds ? 2 : 1;
+  const charge = tasks * leastCharge;
+  if (pacing && charge > pacing.cap)
+    return `The policy charges this at least ${percent(charge / epochRho)} of your budget, and one of ${pacing.questions} questions may take ${percent(pacing.cap / epochRho)}. Lower --questions, and ask several statements as one report.`;
+  return undefined;
+};
+
+const statementName = ({ statements }: Report, aggregate: PrivateAggregate): string => {
+  const index = statements.findIndex(({ aggregates }) => aggregates.some(({ key }) => key === aggregate.key));
+  return statements.length > 1 ? `Statement ${index + 1}` : 'This';
+};
+
+/** Refuses if the aggregate's error would be too large even with all of its limit. */
+const largeErrorRefusal = (limit: AggregateBudget, pricing: Pricing, preparation: Preparation): string | undefined => {
+  const { aggregate, rho } = limit;
+  const errorBySizeBands = pricing.people ? leastError(aggregate, rho, pricing.people.most, preparation.setting) : 0;
+  const error = errorAt(aggregate, rho, preparation) ?? errorBySizeBands;
+  const isSizeKnown = errorAt(aggregate, 1, preparation) !== undefined;
+  const bestCase = isSizeKnown && !pricing.isRequired ? bestCaseFactor(aggregate, preparation) : 1;
+  if (error <= bestCase * allowedError(limit, pricing, preparation)) return undefined;
+
+  const subject = statementName(preparation.report, aggregate);
+  const atBest = isSizeKnown ? '' : ' at best';
+  const outcome = error < 1 ? `have an error of ±${percent(error)}${atBest}` : 'be mostly noise';
+  const share = percent(preparation.budgetRequest.rho / pricing.epochRho);
+  const taker = pricing.pacing ? `one of ${pricing.pacing.questions} questions` : 'it';
+  const advice = adviceFor(limit, pricing, preparation);
+  return `${subject} would ${outcome} with the ${share} of your budget that ${taker} may take. ${advice}`;
+};
+
+const refusalText = (preparation: Preparation): string | undefined => {
+  const { pricing, budgets } = preparation;
+  if (!pricing || budgets.length === 0) return undefined;
+  if (!pricing.isRequired && !pricing.pacing) return allNoiseRefusal(preparation, pricing);
+  const tooExpensive = leastChargeRefusal(preparation, pricing);
+  if (tooExpensive) return tooExpensive;
+  for (const limit of budgets.filter(({ aggregate }) => pricing.priced.has(aggregate.key))) {
+    const tooInaccurate = largeErrorRefusal(limit, pricing, preparation);
+    if (tooInaccurate) return tooInaccurate;
+  }
+  return pricing.isRequired ? undefined : allNoiseRefusal(preparation, pricing);
+};
+
+/** Undefined if the question may be asked, as far as is known yet. */
+export const accuracyRefusal = (preparation: Preparation): ScsError | undefined => {
+  const text = refusalText({ ...preparation, earlier: new Map([...preparation.earlier, ...preparation.guesses]) });
+  return text === undefined ? undefined : new ScsError('AccuracyUnreachable', text);
+};
