@@ -4,7 +4,7 @@ import base64
 import html
 import io
 import math
-from collections.abc import Callable, Mapping, Sequence
+from collections.abc import Callable, Container, Mapping, Sequence
 from dataclasses import dataclass
 from typing import TYPE_CHECKING, Any
 
@@ -127,6 +127,38 @@ def _part_of(cell: Any, part: str) -> Any:
     return OPEN_ENDS.get(part) if cell.get(part) is None else cell[part]
 
 
+def _estimates(cells: Sequence[Any]) -> list[dict[str, Any]]:
+    """The cells that hold a number with its interval. The others are plain values or NULL."""
+    return [cell for cell in cells if isinstance(cell, dict)]
+
+
+def _has_intervals(column: Mapping[str, Any], cells: Sequence[Any]) -> bool:
+    """A noised number keeps the columns of its interval even if it has no rows, or only NULLs."""
+    if _estimates(cells):
+        return True
+    return bool(column["noised"] and column["type"] == "number" and not any(cells))
+
+
+def _unused_name(name: str, taken: Container[str]) -> str:
+    while name in taken:
+        name += "_"
+    return name
+
+
+def _part_names(name: str, cells: Sequence[Any], taken: Container[str]) -> dict[str, str]:
+    """Names a column for both ends of the interval, and for each other part that a cell has."""
+    estimates = _estimates(cells)
+    parts = [part for part in PARTS if part in OPEN_ENDS or any(part in estimate for estimate in estimates)]
+    return {part: _unused_name(f"{name}_{part}", taken) for part in parts}
+
+
+def _noise_notes(name: str, cells: Sequence[Any]) -> list[str]:
+    faint = sum("mostlyNoise" in estimate for estimate in _estimates(cells))
+    if not faint:
+        return []
+    return [f"{name} is mostly noise in {faint} of {len(cells)} rows: it can't be told from zero there."]
+
+
 def _answer_of(statement: dict[str, Any], warnings: Sequence[str]) -> Answer:
     """Builds the frame: each key, and each noised column followed by its parts."""
     taken = {column["name"] for column in statement["columns"]}
@@ -136,28 +168,21 @@ def _answer_of(statement: dict[str, Any], warnings: Sequence[str]) -> Answer:
     for column in statement["columns"]:
         name = column["name"]
         cells = [row[name] for row in statement["rows"]]
-        estimates = [cell for cell in cells if isinstance(cell, dict)]
-        if not (estimates or (column["noised"] and column["type"] == "number" and not any(cells))):
+        if not _has_intervals(column, cells):
             series[name] = _key_series(cells, column["type"])
             continue
-        series[name] = pd.Series([_part_of(cell, "value") for cell in cells], dtype=float)
-        parts: dict[str, str] = {}
-        for part in PARTS:
-            if part in OPEN_ENDS or any(part in estimate for estimate in estimates):
-                parts[part] = f"{name}_{part}"
-                while parts[part] in taken:
-                    parts[part] += "_"
-                series[parts[part]] = pd.Series([_part_of(cell, part) for cell in cells], dtype=float)
+        parts = _part_names(name, cells, taken)
+        for part, heading in {"value": name, **parts}.items():
+            series[heading] = pd.Series([_part_of(cell, part) for cell in cells], dtype=float)
         noised.append(NoisedColumn(name, column.get("unit"), parts))
-        if faint := sum("mostlyNoise" in estimate for estimate in estimates):
-            notes.append(f"{name} is mostly noise in {faint} of {len(cells)} rows: it can't be told from zero there.")
-    for name in (one.name for one in noised):
-        marks = [_is_biased(row[name]) for row in statement["rows"]]
+        notes += _noise_notes(name, cells)
+
+    for one in noised:
+        marks = [_is_biased(row[one.name]) for row in statement["rows"]]
         if any(marks):
-            heading = f"{name}_may_be_biased"
-            while heading in series:
-                heading += "_"
+            heading = _unused_name(f"{one.name}_may_be_biased", series)
             series[heading] = pd.Series(marks, dtype=bool)
+
     answer = Answer(series)
     answer.notes = tuple(dict.fromkeys(notes))
     answer.suppressed_cells = tuple(tuple(keys) for keys in statement["suppressed"])

@@ -5,7 +5,7 @@ import threading
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 from pathlib import Path
-from typing import Any
+from typing import Any, NamedTuple
 
 import pandas as pd
 
@@ -35,7 +35,7 @@ class _Running:
     version: object
     plugin: Plugin
     frames: Frames
-    data: Sequence[str]
+    data_flags: Sequence[str]
 
 
 def _start(vaults: Sequence[Vault], version: object) -> _Running:
@@ -43,11 +43,31 @@ def _start(vaults: Sequence[Vault], version: object) -> _Running:
     try:
         # The plugin removes its folder however it ends, and it ends if Python is killed.
         frames = Frames(Path(plugin.call("folder")[0]))
-        data = [f"--data={frames.path_of(one, i)}" for i, one in enumerate(vaults, 1)]
+        data_flags = [f"--data={frames.path_of(one, i)}" for i, one in enumerate(vaults, 1)]
     except BaseException:
         plugin.close()
         raise
-    return _Running(version, plugin, frames, data)
+    return _Running(version, plugin, frames, data_flags)
+
+
+class TrialReply(NamedTuple):
+    result: Any
+    """The command's JSON."""
+    warnings: list[str]
+    """The sentences on the records."""
+    notes: list[Note]
+    """All notes, with their codes."""
+    frames: Frames
+
+
+def _trial_reply(reply: Mapping[str, Any], frames: Frames) -> TrialReply:
+    """Adds the frames' own notes to the plugin's reply, and names frames in place of their files."""
+    warnings = [note.text for note in frames.notes]
+    warnings += [frames.named(text) for text in reply["warnings"]]
+    notes = list(frames.notes)
+    for note in reply["notes"]:
+        notes.append(Note(note["code"], note["about"].get("columns", []), frames.named(note["text"])))
+    return TrialReply(reply["result"], warnings, notes, frames)
 
 
 class Loaded:
@@ -61,21 +81,22 @@ class Loaded:
         """A copy starts its own plugin."""
         return Loaded, ()
 
-    def call(
-        self, vaults: Sequence[Vault], method: str, lookups: object, *arguments: str
-    ) -> tuple[Any, list[str], list[Note], Frames]:
-        """Returns the command's JSON, its sentences on the records, and all notes with their codes."""
+    def _up_to_date(self, vaults: Sequence[Vault]) -> _Running:
+        # The plugin resolves paths in the folder in which it started.
+        version = [Path.cwd(), *map(_version_of, vaults)]
+        if self._running is None or self._running.version != version:
+            self.close()
+            self._running = _start(vaults, version)
+        return self._running
+
+    def call(self, vaults: Sequence[Vault], method: str, lookups: object, *arguments: str) -> TrialReply:
         with self._lock:
-            # The plugin resolves paths in the folder in which it started.
-            version = [Path.cwd(), *map(_version_of, vaults)]
             before = self._running
-            if self._running is None or self._running.version != version:
-                self.close()
-                self._running = _start(vaults, version)
-            frames = self._running.frames
-            typed = {"types": frames.types, "lookups": lookups}
+            running = self._up_to_date(vaults)
+            frames = running.frames
+            inputs = {"types": frames.types, "lookups": lookups}
             try:
-                reply = self._running.plugin.reply_to(method, typed, *self._running.data, *arguments)
+                reply = running.plugin.reply_to(method, inputs, *running.data_flags, *arguments)
             except (PluginError, KeyboardInterrupt):
                 self.close()
                 raise
@@ -84,12 +105,7 @@ class Loaded:
                 if self._running is not before:
                     self.close()
                 raise error_of(error.code, frames.named(error.message), error.position) from None
-            said = [*(note.text for note in frames.notes), *map(frames.named, reply["warnings"])]
-            notes = [
-                Note(note["code"], note["about"].get("columns", []), frames.named(note["text"]))
-                for note in reply["notes"]
-            ]
-            return reply["result"], said, [*frames.notes, *notes], frames
+            return _trial_reply(reply, frames)
 
     def close(self) -> None:
         with self._lock:

@@ -12,9 +12,9 @@ from ._answer import Answer, answers_of, only_answer
 from ._client import Amount, Explanation, FilePath, amount_text, lookup_rows
 from ._errors import UsageError, warn
 from ._fit import Fit, FitKind, ModelOptions, fit_of
-from ._frames import Frames, Vault
-from ._loaded import Loaded
-from ._notes import Note, quiet_texts
+from ._frames import Vault
+from ._loaded import Loaded, TrialReply
+from ._notes import quiet_texts
 from ._study import Study, explanation_of, study_of
 
 
@@ -59,6 +59,13 @@ def _flags(options: Mapping[str, Any], known: Collection[str]) -> Iterator[str]:
             yield f"--{name}={amount_text(value)}{'%' if name == 'budget' else ''}"
 
 
+def _restore_orders(answer: Answer, orders: Mapping[str, pd.CategoricalDtype]) -> None:
+    """Makes a column an ordered category again, if it holds only that category's values."""
+    for name, order in orders.items():
+        if name in answer and answer[name].dropna().isin(order.categories).all():
+            answer[name] = answer[name].astype(order)
+
+
 @dataclass(frozen=True, eq=False)
 class Trial:
     """Made by `trial`. It loads its records once, and keeps them until closed or collected."""
@@ -84,22 +91,20 @@ class Trial:
     def report(self, sql: str, **options: Unpack[TrialOptions]) -> list[Answer]:
         """Asks several statements, which share one budget."""
         flags = _flags(options, TrialOptions.__annotations__)
-        report, said, notes, frames = self._run("try", options.get("lookups"), *flags, "--", sql)
-        quiet = quiet_texts(notes, sql)
-        answers = answers_of(report, said, lambda text: text not in quiet)
+        reply = self._run("try", options.get("lookups"), *flags, "--", sql)
+        quiet = quiet_texts(reply.notes, sql)
+        answers = answers_of(reply.result, reply.warnings, lambda text: text not in quiet)
         for answer in answers:
-            for name, order in frames.orders.items():
-                if name in answer and answer[name].dropna().isin(order.categories).all():
-                    answer[name] = answer[name].astype(order)
+            _restore_orders(answer, reply.frames.orders)
         return answers
 
     def fit(self, kind: FitKind, sql: str, **options: Unpack[TrialFitOptions]) -> Fit:
         """Fits a model to a statement with one row for each person, beside the fit without noise."""
         flags = _flags(options, TrialFitOptions.__annotations__)
-        fitted, said, notes, _ = self._run("tryFit", options.get("lookups"), *flags, "--", kind, sql)
-        quiet = quiet_texts(notes, sql)
-        warn(text for text in (*said, *fitted["warnings"]) if text not in quiet)
-        return fit_of(fitted)
+        reply = self._run("tryFit", options.get("lookups"), *flags, "--", kind, sql)
+        quiet = quiet_texts(reply.notes, sql)
+        warn(text for text in (*reply.warnings, *reply.result["warnings"]) if text not in quiet)
+        return fit_of(reply.result)
 
     def study(self, file: FilePath, out: FilePath, *, runs: int | None = None) -> Study:
         """Rehearses a study's file beside the truth, and writes its report into the folder `out`."""
@@ -110,14 +115,12 @@ class Trial:
         return explanation_of(self._study(file, "--explain"))
 
     def _study(self, file: FilePath, *flags: str) -> Any:
-        result, said, notes, _ = self._run("tryStudy", None, f"--file={Path(file).resolve()}", *flags)
-        quiet = quiet_texts(notes, Path(file).read_text(encoding="utf-8", errors="replace"))
-        warn(text for text in said if text not in quiet)
-        return result
+        reply = self._run("tryStudy", None, f"--file={Path(file).resolve()}", *flags)
+        quiet = quiet_texts(reply.notes, Path(file).read_text(encoding="utf-8", errors="replace"))
+        warn(text for text in reply.warnings if text not in quiet)
+        return reply.result
 
-    def _run(
-        self, method: str, lookups: Mapping[str, pd.DataFrame] | None, *arguments: str
-    ) -> tuple[Any, list[str], list[Note], Frames]:
+    def _run(self, method: str, lookups: Mapping[str, pd.DataFrame] | None, *arguments: str) -> TrialReply:
         return self._loaded.call(self._vaults, method, lookup_rows(lookups or {}), *self._flags, *arguments)
 
 

@@ -1,4 +1,8 @@
-/** Joins that the joiner runs: those that multiply rows, and those that pick one row. */
+/**
+ * Joins across Vaults, which the joiner runs: those that multiply rows, and those that pick one
+ * row. Both first pair all rows of a person, so that the condition can be translated over the
+ * columns of both sides. The join by that condition then replaces these pairs.
+ */
 import type { JoinExpr, Node, SelectStmt } from 'libpg-query';
 import type { Expression } from '@scs/protocol/sql';
 import { as, binaryOperation, directionOf, findOwn, locationOf } from '../postgres/syntax-tree.ts';
@@ -21,14 +25,22 @@ import {
   type Value,
 } from '../algebra/value.ts';
 
+interface PairedScopes extends ReturnType<typeof pairedWith> {
+  /** The right side's names after the join, for a join whose flag of a match is `matched`. */
+  readonly bindingsWhere: (matched: Expression) => Binding[];
+  /** The right side's keys as columns of the pairs. */
+  readonly pairedKeys: readonly Value[];
+}
+
 /** The rows of `left` beside all of the same person in `right`, until a condition is chosen. */
-const pairedScopes = (left: Scope, right: Scope, further: readonly Value[] = []) => {
-  const values = [...right.bindings.map(({ value }) => value), ...further];
+const pairedScopes = (left: Scope, right: Scope, rightKeys: readonly Value[] = []): PairedScopes => {
+  const values = [...right.bindings.map(({ value }) => value), ...rightKeys];
   const pairing = pairedWith(left.relation, right.relation, expressionsOf(values));
-  const more = further.map((value, i) => carriedValue(value, pairing.carried[right.bindings.length + i]!, TRUE));
+  const keyColumns = pairing.carried.slice(right.bindings.length);
+  const pairedKeys = rightKeys.map((key, i) => carriedValue(key, keyColumns[i]!, TRUE));
   const bindingsWhere = (matched: Expression): Binding[] =>
     right.bindings.map((one, i) => ({ ...one, value: carriedValue(one.value, pairing.carried[i]!, matched) }));
-  return { ...pairing, bindingsWhere, more };
+  return { ...pairing, bindingsWhere, pairedKeys };
 };
 
 /**
@@ -50,9 +62,9 @@ export const pairRows = (
   at: object,
 ): Pick<Scope, 'relation' | 'bindings'> => {
   refuseSubqueries(conditions);
-  const { all, where, bindingsWhere, more } = pairedScopes(left, right, sideOf('right', pairs));
+  const { all, where, bindingsWhere, pairedKeys } = pairedScopes(left, right, sideOf('right', pairs));
   const both: Scope = { ...left, relation: all, bindings: [...left.bindings, ...bindingsWhere(TRUE)] };
-  const equalities = pairs.map((pair, i) => compare('=', pair.left, more[i]!, both, at));
+  const equalities = pairs.map((pair, i) => compare('=', pair.left, pairedKeys[i]!, both, at));
   const on = withOrigin(and(...equalities, ...conditions.map((node) => condition(node, both))), locationOf(at));
   const { relation, matched } = where(kind, on, []);
   return { relation, bindings: bindingsWhere(matched) };
@@ -67,13 +79,20 @@ export const isPlainSelect = (select: SelectStmt, { postgres }: Context): boolea
   !(select.groupClause ?? select.havingClause ?? select.distinctClause) &&
   aggregateCalls([select.targetList, select.sortClause], postgres).length === 0;
 
-const isSamePerson = (node: Node, scope: Scope, isInner: (node: Node) => boolean): boolean => {
-  const { operator, left = node, right = node } = binaryOperation(node) ?? {};
-  return (
-    operator === '=' &&
-    isInner(left) !== isInner(right) &&
-    [left, right].every((side) => translate(side, scope).type === 'subject')
-  );
+/** Throws unless a condition equates the subquery's subject with that of the outer row. */
+const checkEqualSubjects = (
+  correlated: readonly Node[],
+  scope: Scope,
+  isInner: (node: Node) => boolean,
+  at: object | undefined,
+): void => {
+  for (const node of correlated) {
+    const equality = binaryOperation(node);
+    if (equality?.operator !== '=' || isInner(equality.left) === isInner(equality.right)) continue;
+    if ([equality.left, equality.right].every((side) => translate(side, scope).type === 'subject')) return;
+  }
+  const message = 'This would combine the rows of different people. Add WHERE b.subject = a.subject.';
+  throw new Refusal('SqlMixesPeople', message, at);
 };
 
 const orderingOf = (item: Node, select: SelectStmt, own: Scope, isInner: (node: Node) => boolean): Ordering => {
@@ -87,14 +106,25 @@ const orderingOf = (item: Node, select: SelectStmt, own: Scope, isInner: (node: 
 };
 
 /** A subquery's own names, and those of the query around it that they do not hide. */
-export const besideOuter = (own: readonly Binding[], outer: Scope): Binding[] => [
-  ...own,
-  ...outer.bindings
-    .filter(({ table }) => table === undefined || own.every((one) => one.table !== table))
-    .map((one) => (own.some(({ name }) => name === one.name) ? { ...one, qualifiedOnly: true } : one)),
-];
+export const besideOuter = (own: readonly Binding[], outer: Scope): Binding[] => {
+  const visible = [...own];
+  for (const binding of outer.bindings) {
+    const isTableHidden = binding.table !== undefined && own.some(({ table }) => table === binding.table);
+    if (isTableHidden) continue;
+    const isNameHidden = own.some(({ name }) => name === binding.name);
+    visible.push(isNameHidden ? { ...binding, qualifiedOnly: true } : binding);
+  }
+  return visible;
+};
 
 export type FromScope = (select: SelectStmt, context: Context) => { scope: Scope; conditions: readonly Node[] };
+
+/** Makes a value NULL where nothing matches. A `carried` column is NULL there by itself. */
+const nullUnlessMatched = (value: Value, matched: Expression, carried: readonly Expression[]): Value => {
+  const { expression, type } = value;
+  const isCarried = expression.op === 'column' && carried.flatMap(columnsIn).includes(expression.name);
+  return isCarried && type !== 'subject' ? value : onlyIf(matched, value);
+};
 
 /**
  * Joins the first row of a correlated subquery to each row of `outer`, and gives its columns. With
@@ -110,43 +140,43 @@ export const joinFirstRow = (
   const isInner = (node: Node): boolean => bindsAll(node, inner.bindings);
   const correlated = conditions.filter((node) => !isInner(node));
   refuseSubqueries([correlated, select.targetList, select.sortClause]);
-  const kept = and(...conditions.filter(isInner).map((node) => condition(node, inner)));
-  const { all, where, bindingsWhere, carried } = pairedScopes(outer, {
-    ...inner,
-    relation: filter(inner.relation, kept),
-  });
-  const innerScope: Scope = { context: inner.context, relation: all, bindings: bindingsWhere(TRUE) };
-  const both: Scope = { ...innerScope, bindings: besideOuter(innerScope.bindings, outer) };
-  if (!correlated.some((node) => isSamePerson(node, both, isInner)))
-    throw new Refusal(
-      'SqlMixesPeople',
-      'This would combine the rows of different people. Add WHERE b.subject = a.subject.',
-      select.fromClause,
-    );
+  const ownCondition = and(...conditions.filter(isInner).map((node) => condition(node, inner)));
+
+  const paired = pairedScopes(outer, { ...inner, relation: filter(inner.relation, ownCondition) });
+  const pairedInner: Scope = { context: inner.context, relation: paired.all, bindings: paired.bindingsWhere(TRUE) };
+  const both: Scope = { ...pairedInner, bindings: besideOuter(pairedInner.bindings, outer) };
+  checkEqualSubjects(correlated, both, isInner, select.fromClause);
+
   const on = withOrigin(and(...correlated.map((node) => condition(node, both))), locationOf(correlated));
-  const order = (select.sortClause ?? []).map((item) => orderingOf(item, select, innerScope, isInner));
-  const { relation, matched } = where('first', on, order, required);
+  const order = (select.sortClause ?? []).map((item) => orderingOf(item, select, pairedInner, isInner));
+  const { relation, matched } = paired.where('first', on, order, required);
   outer.relation = relation;
-  const isCarried = (expression: Expression): boolean =>
-    expression.op === 'column' && carried.flatMap(columnsIn).includes(expression.name);
-  const columns = selectList(select, innerScope.bindings).map(({ name, node }) => {
+
+  const columns = selectList(select, pairedInner.bindings).map(({ name, node }) => {
     const value = translate(node, { ...both, relation });
-    return { name, value: isCarried(value.expression) && value.type !== 'subject' ? value : onlyIf(matched, value) };
+    return { name, value: nullUnlessMatched(value, matched, paired.carried) };
   });
   return { columns, matched };
+};
+
+/** Whether this is `[LEFT] JOIN ... ON true` or a cross join, without an alias of its own. */
+const isUnconditional = ({ jointype, quals, usingClause, isNatural, alias }: JoinExpr): boolean => {
+  if (jointype !== 'JOIN_INNER' && jointype !== 'JOIN_LEFT') return false;
+  if (usingClause || isNatural || alias) return false;
+  return !quals || as('A_Const', quals)?.boolval?.boolval === true;
 };
 
 /** LATERAL may pick one row for each row before it, such as a purchase's last contact. */
 export const joinLateral = (
   left: Omit<Scope, 'relation'> & { readonly relation: PersonRelation | undefined },
-  { jointype, rarg, quals, usingClause, isNatural, alias: ofJoin }: JoinExpr,
+  join: JoinExpr,
   fromScope: FromScope,
 ): Pick<Scope, 'relation' | 'bindings'> => {
+  const { jointype, rarg } = join;
   const { subquery, alias } = as('RangeSubselect', rarg)!;
   const select = as('SelectStmt', subquery)!;
-  const isAlways = !usingClause && !isNatural && !ofJoin && (!quals || as('A_Const', quals)?.boolval?.boolval);
   const picksOne = takesOneRow(select) && isPlainSelect(select, left.context);
-  if (!left.relation || !isAlways || !picksOne || (jointype !== 'JOIN_INNER' && jointype !== 'JOIN_LEFT')) {
+  if (!left.relation || !isUnconditional(join) || !picksOne) {
     const message =
       'In a join, LATERAL picks one row: [LEFT] JOIN LATERAL (SELECT ... WHERE b.subject = a.subject AND ... ORDER BY ... LIMIT 1) b ON true. For aggregates, write LEFT JOIN and GROUP BY subject.';
     throw new Refusal('SqlUnsupported', message, rarg);

@@ -34,23 +34,32 @@ export const notForFreeText = (name: string, at: object): Refusal =>
     at,
   );
 
+/** Undefined unless the value is a constant text. */
 const textIn = (value: Value | undefined): string | undefined => {
-  const text = value && (value.type === 'text' || value.type === 'unknown') ? constantIn(value.expression) : undefined;
+  if (!value || (value.type !== 'text' && value.type !== 'unknown')) return undefined;
+  const text = constantIn(value.expression);
   return typeof text === 'string' ? text : undefined;
 };
+
+/** NaN unless the value is a constant whole number. */
 const numberIn = (value: Value | undefined): number =>
   value && isWhole(value.type) ? Number(constantIn(value.expression) ?? Number.NaN) : Number.NaN;
+
+/** Clamps a length or a position. All that lie beyond the longest text mean the same. */
 const asCount = (count: number, least = 0): Expression =>
   integer(Math.max(least, Math.min(count, MAX_TEXT_CHARACTERS + 1)));
+
 const asText = (expression: Expression): Value => ({ expression, type: 'text' });
 
 /** Undefined if the plan can't compute it for these further arguments. */
 type Translation = (text: Expression, others: readonly Value[]) => Value | undefined;
 
-const plain =
+const unary =
   (op: TextFunction): Translation =>
-  (text, others) =>
-    others.length === 0 ? { expression: call(op, text), type: op === 'length' ? 'integer' : 'text' } : undefined;
+  (text, others) => {
+    if (others.length > 0) return undefined;
+    return { expression: call(op, text), type: op === 'length' ? 'integer' : 'text' };
+  };
 
 /** A substring. Places before the first character count toward its length, as in PostgreSQL. */
 export const textPart = (text: Expression, from: number, count: number): Value | undefined =>
@@ -70,33 +79,33 @@ const replace: Translation = (text, [sought, replacement]) =>
     ? asText(call('replace', text, sought.expression, replacement.expression))
     : undefined;
 
-const escaped = (text: string): string => text.replaceAll(/[\\%_]/g, '\\$&');
+const left: Translation = (text, [count]) => textPart(text, 1, numberIn(count));
+
+const right: Translation = (text, [count]) =>
+  numberIn(count) >= 0 ? asText(call('right', text, asCount(numberIn(count)))) : undefined;
+
+const escapedForLike = (text: string): string => text.replaceAll(/[\\%_]/g, '\\$&');
+
+const startsWith: Translation = (text, [given]) => {
+  const prefix = textIn(given);
+  if (prefix === undefined) return undefined;
+  return booleanValue(call('like', text, constant('text', `${escapedForLike(prefix)}%`)));
+};
 
 const FUNCTIONS = new Map<string, Translation>([
-  ['lower', plain('lower')],
-  ['upper', plain('upper')],
-  ['btrim', plain('trim')],
-  ['length', plain('length')],
-  ['char_length', plain('length')],
-  ['character_length', plain('length')],
+  ['lower', unary('lower')],
+  ['upper', unary('upper')],
+  ['btrim', unary('trim')],
+  ['length', unary('length')],
+  ['char_length', unary('length')],
+  ['character_length', unary('length')],
   ['substring', substring],
   ['substr', substring],
   ['split_part', splitPart],
   ['replace', replace],
-  ['left', (text, [count]) => textPart(text, 1, numberIn(count))],
-  [
-    'right',
-    (text, [count]) => (numberIn(count) >= 0 ? asText(call('right', text, asCount(numberIn(count)))) : undefined),
-  ],
-  [
-    'starts_with',
-    (text, [given]) => {
-      const prefix = textIn(given);
-      return prefix === undefined
-        ? undefined
-        : booleanValue(call('like', text, constant('text', `${escaped(prefix)}%`)));
-    },
-  ],
+  ['left', left],
+  ['right', right],
+  ['starts_with', startsWith],
 ]);
 
 /** Undefined unless the node calls one of these functions on free text. */
@@ -104,8 +113,9 @@ export const freeTextFunction = (node: Node, scope: Scope): Value | undefined =>
   const functionCall = as('FuncCall', node);
   const translation = functionCall && FUNCTIONS.get(functionName(functionCall));
   const [first, ...others] = functionCall?.args ?? [];
-  const text = translation && first && translate(first, scope);
-  if (!text || !isOpenValue(text, scope)) return undefined;
+  if (!translation || !first) return undefined;
+  const text = translate(first, scope);
+  if (!isOpenValue(text, scope)) return undefined;
   return translation(
     text.expression,
     others.map((other) => translate(other, scope)),
@@ -116,28 +126,38 @@ export const freeTextFunction = (node: Node, scope: Scope): Value | undefined =>
 const lowered = (text: string): string =>
   text.replaceAll(/./gsu, (one) => String.fromCodePoint(one.toLowerCase().codePointAt(0)!));
 
+/** The parser writes LIKE as `~~`. A `!` before it stands for NOT, and a `*` after it for ILIKE. */
+const LIKE_OPERATOR = /^!?~~\*?$/;
+
+/** Reads a constant pattern. Throws Refusal unless a plan can match it. */
+const checkedPattern = (node: Node, scope: Scope): string => {
+  const pattern = textIn(translate(node, scope));
+  if (pattern === undefined) throw notForFreeText('LIKE', node);
+  const parts = patternParts(pattern);
+  if (!parts) throw new Refusal('SqlInvalid', 'The pattern ends with a backslash. Write two for one.', node);
+  if (floatingPlaces(parts) > MAX_FLOATING_PLACES) {
+    const message = `A pattern has at most ${MAX_FLOATING_PLACES} _ behind a %. Write \\_ for the character itself, or test length() too.`;
+    throw new Refusal('SqlTooLarge', message, node);
+  }
+  return pattern;
+};
+
+const likeTest = (text: Expression, operator: string, pattern: string): Expression => {
+  const matches = operator.endsWith('*')
+    ? call('like', call('lower', text), constant('text', lowered(pattern)))
+    : call('like', text, constant('text', pattern));
+  return operator.startsWith('!') ? not(matches) : matches;
+};
+
 /** Undefined unless it is LIKE or ILIKE of free text, alone or with ANY or ALL of an array. */
 export const freeTextPattern = ({ kind, name, lexpr, rexpr }: A_Expr, scope: Scope): Value | undefined => {
   const operator = lastName(name);
-  if (!/^!?~~\*?$/.test(operator) || !lexpr || !rexpr) return undefined;
+  if (!LIKE_OPERATOR.test(operator) || !lexpr || !rexpr) return undefined;
   const text = translate(lexpr, scope);
   if (!isOpenValue(text, scope)) return undefined;
   const isOfArray = kind === 'AEXPR_OP_ANY' || kind === 'AEXPR_OP_ALL';
   const nodes = isOfArray ? as('A_ArrayExpr', rexpr)?.elements : [rexpr];
   if (!nodes) throw notForFreeText('LIKE', rexpr);
-  const tests = nodes.map((node) => {
-    const pattern = textIn(translate(node, scope));
-    if (pattern === undefined) throw notForFreeText('LIKE', node);
-    const parts = patternParts(pattern);
-    if (!parts) throw new Refusal('SqlInvalid', 'The pattern ends with a backslash. Write two for one.', node);
-    if (floatingPlaces(parts) > MAX_FLOATING_PLACES) {
-      const message = `A pattern has at most ${MAX_FLOATING_PLACES} _ behind a %. Write \\_ for the character itself, or test length() too.`;
-      throw new Refusal('SqlTooLarge', message, node);
-    }
-    const matches = operator.endsWith('*')
-      ? call('like', call('lower', text.expression), constant('text', lowered(pattern)))
-      : call('like', text.expression, constant('text', pattern));
-    return operator.startsWith('!') ? not(matches) : matches;
-  });
+  const tests = nodes.map((node) => likeTest(text.expression, operator, checkedPattern(node, scope)));
   return booleanValue(kind === 'AEXPR_OP_ALL' && tests.length > 1 ? call('and', ...tests) : or(...tests));
 };

@@ -11,7 +11,7 @@ import { filter, type PersonRelation } from '../algebra/relation.ts';
 import { withoutPeople } from '../bind/links.ts';
 import { type Binding, type Context, type Scope } from '../bind/scope.ts';
 import { isLateral, planSource, readsPrivateRows } from '../bind/sources.ts';
-import { and, isNumber, onlyIf, or, TRUE, widerType, type Value } from '../algebra/value.ts';
+import { and, isNumber, onlyIf, or, TRUE, widerType } from '../algebra/value.ts';
 import { applyConditions, joinPrivate, type JoinRequest, type JoinResult } from './subject-joins.ts';
 
 /** A side without a relation has no people. A public table of one row has constant values. */
@@ -26,6 +26,11 @@ interface JoinOperand {
 const NO_PUBLIC_JOIN =
   'A public table is joined to private rows by JOIN or LEFT JOIN, with the private rows first. To show its rows that nobody has, aggregate first and join the result.';
 
+const unappliedIn = ({ applied }: JoinOperand, conditions: readonly Node[]): Node[] =>
+  conditions.filter((node) => !applied?.includes(node));
+
+const isLinked = (table: JoinOperand['table']): table is LinkedTable => table !== undefined && 'follow' in table;
+
 const isOneRow = ({ table }: JoinOperand): boolean => !table || ('rowCount' in table && table.rowCount === 1);
 
 /** Joins private rows with a public table, or with a table without people. */
@@ -34,27 +39,27 @@ const joinLookup = (left: JoinOperand, right: JoinOperand, request: JoinRequest,
   const { relation, bindings } = isLookupFirst ? right : left;
   const { table } = isLookupFirst ? left : right;
   if (!relation || !table || request.kind === 'full') {
-    const linked = [left.table, right.table].find((one) => one !== undefined && 'follow' in one);
+    const linked = [left.table, right.table].find(isLinked);
     throw linked?.refusal ?? new Refusal('SqlUnsupported', NO_PUBLIC_JOIN, request.at);
   }
   const scope = { context, relation, bindings };
-  const joined =
-    'follow' in table ? joinLinked(scope, table, request, request.kind === 'left') : lookUpRows(scope, table, request);
+  const joined = isLinked(table)
+    ? joinLinked(scope, table, request, request.kind === 'left')
+    : lookUpRows(scope, table, request);
   const { matched, bindings: lookedUp, others } = joined;
   const sides = isLookupFirst ? { left: lookedUp, right: bindings } : { left: bindings, right: lookedUp };
   if (request.kind === 'inner') return { relation: filter(scope.relation, matched), ...sides, others };
+  // A left join keeps every row, and has NULLs where the other conditions of ON fail.
   const both: Scope = { ...scope, bindings: [...bindings, ...lookedUp] };
   const matches = and(...others.map((node) => condition(node, both)));
   const matching = lookedUp.map((one) => ({ ...one, value: onlyIf(matches, one.value) }));
   return { relation: both.relation, left: bindings, right: matching, others: [] };
 };
 
-const joinSides = (
-  left: JoinOperand,
-  right: JoinOperand,
-  request: JoinRequest,
-  context: Context,
-): Omit<JoinResult, 'relation'> & Pick<JoinOperand, 'relation'> => {
+/** It has no relation if neither side has people. */
+type JoinedSides = Omit<JoinResult, 'relation'> & Pick<JoinOperand, 'relation'>;
+
+const joinSides = (left: JoinOperand, right: JoinOperand, request: JoinRequest, context: Context): JoinedSides => {
   if (left.relation && right.relation)
     return joinPrivate(
       { ...left, context, relation: left.relation },
@@ -78,51 +83,77 @@ const JOIN_KINDS: Readonly<Record<string, JoinRequest['kind']>> = {
   JOIN_FULL: 'full',
 };
 
+/** The names on which USING or NATURAL joins. */
+const usingNames = ({ isNatural, usingClause }: JoinExpr, first: JoinOperand, second: JoinOperand): string[] => {
+  if (!isNatural) return namesOf(usingClause);
+  const unqualified = ({ bindings }: JoinOperand): string[] =>
+    bindings.filter(({ qualifiedOnly, value }) => !qualifiedOnly && !value.isVault).map(({ name }) => name);
+  return unqualified(first).filter((name) => unqualified(second).includes(name));
+};
+
+/**
+ * The equalities of WHERE that an inner join applies itself. An equality means the same in WHERE as
+ * in an inner join's ON, where it comes before any limit.
+ */
+const earlyEqualities = (where: readonly Node[], first: JoinOperand, second: JoinOperand, context: Context): Node[] => {
+  if (!context.hasDeclaredKeys || (!first.relation && !second.relation)) return [];
+  return where.filter(
+    (node) => sidesOf(node, first.bindings, second.bindings) && findOwn('SubLink', node).length === 0,
+  );
+};
+
+/** The one column into which USING merges the columns of this name on both sides. */
+const usingColumn = (name: string, joined: JoinedSides, { kind, at }: JoinRequest, context: Context): Binding => {
+  const left = usedColumn(name, joined.left, at).value;
+  const right = usedColumn(name, joined.right, at).value;
+  if (kind === 'full') {
+    // Across Vaults neither side's identifier is NULL, so every row has one.
+    const expression = context.report.matching ? TRUE : or(left.expression, right.expression);
+    return { name, value: { ...left, expression } };
+  }
+  // The merged column has the wider type, so an integer beside a decimal divides with a fraction.
+  const wider = isNumber(left.type) ? widerType(left.type, right.type) : undefined;
+  return { name, value: { ...left, type: wider ?? left.type } };
+};
+
+/** The columns of a join: those of USING, and then those of both sides in the order of the text. */
+const joinedBindings = (joined: JoinedSides, request: JoinRequest, isSwapped: boolean, context: Context): Binding[] => {
+  const { using } = request;
+  const merged = using.map((name) => usingColumn(name, joined, request, context));
+  const sides = isSwapped ? [...joined.right, ...joined.left] : [...joined.left, ...joined.right];
+  return [...merged, ...sides.map((one) => (using.includes(one.name) ? { ...one, qualifiedOnly: true } : one))];
+};
+
+/** The alias of a join hides the names of its tables. */
+const underAlias = (bindings: readonly Binding[], table: string | undefined): Binding[] =>
+  bindings.filter((one) => !one.qualifiedOnly).map((one) => ({ ...one, table }));
+
 /** Translates a JOIN. `where` has the conditions of WHERE, whose equalities it may apply early. */
 const joinExpression = (join: JoinExpr, context: Context, where: readonly Node[]): JoinOperand => {
-  const { jointype, larg, rarg, usingClause, quals, isNatural, alias } = join;
+  const { jointype, larg, rarg, quals, alias } = join;
   const later = alias ? [] : where;
   // WHERE sees the NULLs that an outer join fills in, so it says nothing about that side's rows.
   const first = fromItem(larg!, context, jointype === 'JOIN_INNER' || jointype === 'JOIN_LEFT' ? later : []);
   if (context.report.matching && isLateral(rarg!)) return joinLateral({ ...first, context }, join, fromScope);
   const second = fromItem(rarg!, context);
-  const unqualified = ({ bindings }: JoinOperand): string[] =>
-    bindings.filter(({ qualifiedOnly, value }) => !qualifiedOnly && !value.isVault).map(({ name }) => name);
-  const using = isNatural
-    ? unqualified(first).filter((name) => unqualified(second).includes(name))
-    : namesOf(usingClause);
-  const isRight = jointype === 'JOIN_RIGHT';
-  // An equality means the same in WHERE as in an inner join's ON, where it comes before any limit.
-  const takesLater = jointype === 'JOIN_INNER' && context.hasDeclaredKeys && (first.relation ?? second.relation);
-  const applied = takesLater
-    ? later.filter((node) => sidesOf(node, first.bindings, second.bindings) && findOwn('SubLink', node).length === 0)
-    : [];
-  const conditions = [...conditionsOf(quals, context), ...applied];
-  const unapplied = later.filter((node) => !first.applied?.includes(node));
-  const request = { kind: JOIN_KINDS[jointype!]!, using, conditions, at: quals ?? rarg!, later: unapplied };
-  const { relation, left, right, others } = isRight
-    ? joinSides(second, first, request, context)
-    : joinSides(first, second, request, context);
-  const merged = using.map((name) => {
-    const [value, other] = [left, right].map((side) => usedColumn(name, side, request.at).value) as [Value, Value];
-    // The merged column has the wider type, so an integer beside a decimal divides with a fraction.
-    const type = (isNumber(value.type) && widerType(value.type, other.type)) || value.type;
-    if (request.kind !== 'full') return { name, value: { ...value, type } };
-    // Across Vaults neither side's identifier is NULL, so every row has one.
-    const expression = context.report.matching ? TRUE : or(value.expression, other.expression);
-    return { name, value: { ...value, expression } };
-  });
-  const sides = (isRight ? [...right, ...left] : [...left, ...right]).map((one) =>
-    using.includes(one.name) ? { ...one, qualifiedOnly: true } : one,
-  );
-  const allBindings: Binding[] = [...merged, ...sides];
-  const bindings = alias
-    ? allBindings.filter((one) => !one.qualifiedOnly).map((one) => ({ ...one, table: alias.aliasname }))
-    : allBindings;
+
+  const applied = jointype === 'JOIN_INNER' ? earlyEqualities(later, first, second, context) : [];
+  const request: JoinRequest = {
+    kind: JOIN_KINDS[jointype!]!,
+    using: usingNames(join, first, second),
+    conditions: [...conditionsOf(quals, context), ...applied],
+    at: quals ?? rarg!,
+    later: unappliedIn(first, later),
+  };
+  const isSwapped = jointype === 'JOIN_RIGHT';
+  const joined = isSwapped ? joinSides(second, first, request, context) : joinSides(first, second, request, context);
+
+  const bindings = joinedBindings(joined, request, isSwapped, context);
+  const { relation, others } = joined;
   if (!relation && others.length > 0) throw new Refusal('SqlUnsupported', NO_PUBLIC_JOIN, others[0]);
   return {
-    relation: relation && applyConditions({ context, relation, bindings: allBindings }, others).relation,
-    bindings,
+    relation: relation && applyConditions({ context, relation, bindings }, others).relation,
+    bindings: alias ? underAlias(bindings, alias.aliasname) : bindings,
     applied: [...(first.applied ?? []), ...applied],
   };
 };
@@ -148,7 +179,10 @@ const fromItem = (node: Node, context: Context, where: readonly Node[] = []): Jo
   return { relation: undefined, bindings: table.bindings, table };
 };
 
-/** The result for the first item that is not refused. Throws the first refusal if all are. */
+/**
+ * The result for the first item that is not refused. If all are, it throws the first refusal of a
+ * mistake in the SQL, or else the first of all.
+ */
 const firstAccepted = <Item, Result>(items: Iterable<Item>, attempt: (item: Item) => Result): Result => {
   const refusals: Refusal[] = [];
   for (const item of items) {
@@ -162,6 +196,33 @@ const firstAccepted = <Item, Result>(items: Iterable<Item>, attempt: (item: Item
   throw refusals.find(({ code }) => code === 'SqlUnknownName' || code === 'SqlInvalid') ?? refusals[0]!;
 };
 
+/** The items of FROM that are joined so far, and the conditions of WHERE that remain. */
+interface JoinedItems {
+  readonly rows: JoinOperand;
+  readonly conditions: readonly Node[];
+}
+
+/** Joins one more item of a list such as `FROM a, b`. Its columns come last. Throws Refusal. */
+const joinItem = ({ rows, conditions }: JoinedItems, item: Node, context: Context): JoinedItems => {
+  if (context.report.matching && isLateral(item))
+    return { rows: joinLateral({ ...rows, context }, { jointype: 'JOIN_INNER', rarg: item }, fromScope), conditions };
+  const next = fromItem(item, context, context.hasDeclaredKeys ? conditions : []);
+  const request: JoinRequest = {
+    kind: 'inner',
+    using: [],
+    conditions: unappliedIn(next, conditions),
+    at: item,
+    later: [],
+  };
+  const { relation, left, right, others } = joinSides(rows, next, request, context);
+  return { rows: { relation, bindings: [...left, ...right] }, conditions: others };
+};
+
+const startingItem = (items: readonly Node[], context: Context): Node => {
+  if (!context.hasDeclaredKeys) return items[0]!;
+  return items.find((item) => readsPrivateRows({ fromClause: [item] }, context)) ?? items[0]!;
+};
+
 /**
  * The rows of FROM, and the conditions of WHERE that its joins have not used. An item waits until
  * a condition ties it to those that are joined already.
@@ -169,35 +230,22 @@ const firstAccepted = <Item, Result>(items: Iterable<Item>, attempt: (item: Item
 export const fromScope = (select: SelectStmt, context: Context): { scope: Scope; conditions: readonly Node[] } => {
   const items = select.fromClause!;
   const where = conditionsOf(select.whereClause, context);
-  const isDeclared = context.hasDeclaredKeys;
-  const first = items.find((item) => !isDeclared || readsPrivateRows({ fromClause: [item] }, context)) ?? items[0]!;
-  let rows = fromItem(first, context, where);
-  let conditions: readonly Node[] = where.filter((node) => !rows.applied?.includes(node));
-  const joinedWith = (item: Node): JoinOperand => {
-    if (context.report.matching && isLateral(item))
-      return joinLateral({ ...rows, context }, { jointype: 'JOIN_INNER', rarg: item }, fromScope);
-    const next = fromItem(item, context, isDeclared ? conditions : []);
-    const unapplied = conditions.filter((node) => !next.applied?.includes(node));
-    const joined = joinSides(
-      rows,
-      next,
-      { kind: 'inner', using: [], conditions: unapplied, at: item, later: [] },
-      context,
-    );
-    conditions = joined.others;
-    return { relation: joined.relation, bindings: [...joined.left, ...joined.right] };
-  };
+  const first = startingItem(items, context);
+  const firstRows = fromItem(first, context, where);
+  let joined: JoinedItems = { rows: firstRows, conditions: unappliedIn(firstRows, where) };
   // A star lists the columns in the order of FROM, so each item's place among them is kept.
-  const places = new Map([[first, [0, rows.bindings.length]]]);
-  while (places.size < items.length)
-    firstAccepted(
-      items.filter((item) => !places.has(item)),
-      (item) => {
-        const start = rows.bindings.length;
-        rows = joinedWith(item);
-        places.set(item, [start, rows.bindings.length]);
-      },
-    );
-  const bindings = items.flatMap((item) => rows.bindings.slice(...places.get(item)!));
+  const places = new Map([[first, { start: 0, end: firstRows.bindings.length }]]);
+  while (places.size < items.length) {
+    const before: JoinedItems = joined;
+    const waiting = items.filter((item) => !places.has(item));
+    const next = firstAccepted(waiting, (item) => ({ item, joined: joinItem(before, item, context) }));
+    joined = next.joined;
+    places.set(next.item, { start: before.rows.bindings.length, end: joined.rows.bindings.length });
+  }
+  const { rows, conditions } = joined;
+  const bindings = items.flatMap((item) => {
+    const { start, end } = places.get(item)!;
+    return rows.bindings.slice(start, end);
+  });
   return { scope: { context, relation: rows.relation!, bindings }, conditions };
 };

@@ -1,12 +1,11 @@
-/** The functions and casts that a plan computes itself. `evaluate` takes all others. */
-import type { FuncCall, Node, TypeCast } from 'libpg-query';
-import { noteOf } from '@scs/protocol/core';
+/** The functions that a plan computes itself. `evaluate` takes all others. */
+import type { FuncCall, Node } from 'libpg-query';
 import { dateParts, periods, type Expression, type RealFunction } from '@scs/protocol/sql';
 import { inWholeNumbers } from './integer-division.ts';
-import { as, functionName, lastName } from '../postgres/syntax-tree.ts';
+import { as, functionName } from '../postgres/syntax-tree.ts';
 import { evaluate } from './evaluate.ts';
 import { arithmetic, unify } from './operators.ts';
-import { dated, monthsBetweenTimes, roundedTime, timeField, truncatedTime } from './timestamps.ts';
+import { dated, monthsBetweenTimes, timeField, truncatedTime } from './timestamps.ts';
 import { Refusal } from '../refusal.ts';
 import { translate, type Scope } from '../bind/scope.ts';
 import {
@@ -24,21 +23,22 @@ import {
   type SqlType,
   type Value,
 } from '../algebra/value.ts';
-import { isOpenValue, freeTextFunction, textPart } from './free-text.ts';
-import { castListedText, freeTextAsNumber } from './text-casts.ts';
+import { freeTextFunction } from './free-text.ts';
 import { valuesOf } from '../algebra/facts.ts';
 
 /** Undefined if the plan can't compute it for these arguments. */
 type Translation = (args: readonly Value[], scope: Scope, at: object) => Value | undefined;
 
+/** The field of `extract` or `date_trunc` in lower case and in the singular: 'Days' gives 'day'. */
 const fieldName = (value: Value | undefined): string =>
   String(value && constantIn(value.expression))
     .toLowerCase()
     .replace(/s$/, '');
 
 const dateTrunc: Translation = ([field, value, zone]) => {
-  const day = value && dated(value, value.hasZone ? 'timestamptz' : 'timestamp');
-  if (!day || zone || !isDay(day.type)) return undefined;
+  if (!value) return undefined;
+  const day = dated(value, value.hasZone ? 'timestamptz' : 'timestamp');
+  if (zone || !isDay(day.type)) return undefined;
   const type = day.type === 'date' ? 'timestamptz' : day.type;
   if (fieldName(field) === 'day') return { ...day, type };
   const period = periods.find((name) => name === fieldName(field));
@@ -49,33 +49,46 @@ const dateTrunc: Translation = ([field, value, zone]) => {
 const datePart =
   (type: SqlType): Translation =>
   ([field, value]) => {
-    const ofTime = value && timeField(fieldName(field), value);
+    if (!value) return undefined;
+    const ofTime = timeField(fieldName(field), value);
     if (ofTime) return { expression: ofTime, type };
-    const day = value && dated(value);
+    const day = dated(value);
     const part = dateParts.find((name) => name === fieldName(field));
-    if (part === 'day' && day?.type === 'interval') return { expression: day.expression, type, unit: 'days' };
-    return part && day && isDay(day.type)
-      ? { expression: { op: 'datePart', part, value: day.expression }, type }
-      : undefined;
+    if (part === 'day' && day.type === 'interval') return { expression: day.expression, type, unit: 'days' };
+    if (!part || !isDay(day.type)) return undefined;
+    return { expression: { op: 'datePart', part, value: day.expression }, type };
   };
 
+/** A plan's decimals have this many digits after the point. */
+export const MAX_DIGITS = 9;
+
 /** Rounds or truncates to `digits` decimal places, which may be negative. */
-const toDigits = (op: 'round' | 'trunc', value: Expression, digits: number): Expression => {
+export const toDigits = (op: 'round' | 'trunc', value: Expression, digits: number): Expression => {
   if (digits === 0) return call(op, value);
   const scale = integer(10 ** Math.abs(digits));
-  const [there, back] = digits > 0 ? (['multiply', 'divide'] as const) : (['divide', 'multiply'] as const);
-  return call(back, call('toDecimal', call(op, call(there, call('toDecimal', value), scale))), scale);
+  const shifted = call(digits > 0 ? 'multiply' : 'divide', call('toDecimal', value), scale);
+  const whole = call('toDecimal', call(op, shifted));
+  return call(digits > 0 ? 'divide' : 'multiply', whole, scale);
+};
+
+/**
+ * Computes floor((x + 0.5) / 2) + ceil((x - 0.5) / 2). This form has no comparison, which a date
+ * with a `finest` would not allow.
+ */
+const roundedHalfToEven = (value: Expression): Expression => {
+  const half = constant('decimal', '0.5');
+  const above = call('multiply', call('add', value, half), half);
+  const below = call('multiply', call('subtract', value, half), half);
+  return call('add', call('floor', above), call('ceil', below));
 };
 
 /** PostgreSQL rounds the halves of a float to even, and those of a numeric away from zero. */
-const rounded = ({ expression, type }: Value, scope: Scope): Expression => {
-  const set = type === 'float8' ? valuesOf(expression, scope.relation.facts) : undefined;
-  if (set?.type !== 'decimal' || set.points?.every((point) => Math.abs(Number(point) % 2) !== 0.5))
-    return call('round', expression);
-  // This form has no comparison, which a date with a `finest` would not allow.
-  const half = constant('decimal', '0.5');
-  const pairs = (op: 'add' | 'subtract'): Expression => call('multiply', call(op, expression, half), half);
-  return call('add', call('floor', pairs('add')), call('ceil', pairs('subtract')));
+export const rounded = ({ expression, type }: Value, scope: Scope): Expression => {
+  if (type !== 'float8') return call('round', expression);
+  const set = valuesOf(expression, scope.relation.facts);
+  // The two rules differ only at 0.5, 2.5, 4.5 and so on, and at their negatives.
+  const rulesAgree = set.type !== 'decimal' || set.points?.every((point) => Math.abs(Number(point) % 2) !== 0.5);
+  return rulesAgree ? call('round', expression) : roundedHalfToEven(expression);
 };
 
 const rounding =
@@ -86,10 +99,11 @@ const rounding =
     const whole = op === 'round' ? rounded(value, scope) : call(op, expression);
     if (!digits) return { expression: whole, type: isWhole(type) ? 'float8' : type, unit };
     const count = Number(constantIn(digits.expression) ?? Number.NaN);
-    if (op === 'floor' || op === 'ceil' || !Number.isInteger(count) || Math.abs(count) > 9) return undefined;
+    if (op === 'floor' || op === 'ceil' || !Number.isInteger(count) || Math.abs(count) > MAX_DIGITS) return undefined;
     return { expression: toDigits(op, expression, count), type: 'numeric', unit };
   };
 
+/** Computes floor((value - low) * count / (high - low)) + 1, and clamps it to 0 ... count + 1. */
 const widthBucket: Translation = (args) => {
   const [low = Number.NaN, high = Number.NaN, count = 0] = args
     .slice(1)
@@ -107,11 +121,10 @@ const ofNumber =
   ([value, other]) =>
     value && isNumber(value.type) ? translation(value, other) : undefined;
 
-const square = ofNumber(({ expression, type }, exponent) =>
-  exponent && constantIn(exponent.expression) === '2'
-    ? { expression: call('multiply', expression, expression), type: isWhole(type) ? 'float8' : type }
-    : undefined,
-);
+const square = ofNumber(({ expression, type }, exponent) => {
+  if (!exponent || constantIn(exponent.expression) !== '2') return undefined;
+  return { expression: call('multiply', expression, expression), type: isWhole(type) ? 'float8' : type };
+});
 
 const sign = ofNumber(({ expression, type }) => {
   const isPositive = call('gt', expression, integer(0));
@@ -168,6 +181,7 @@ const REAL_FUNCTIONS = new Map<string, Translation>([
   ['pow', real('power', 2)],
 ]);
 
+/** Tries a plain square, then `evaluate`, and only then the plan's function of real numbers. */
 const translateReal = (node: Node, functionCall: FuncCall, translation: Translation, scope: Scope): Value => {
   const nodes = functionCall.args ?? [];
   const args = nodes.map((argument) => translate(argument, scope));
@@ -188,10 +202,21 @@ const ageRefusal = (at: object): Refusal =>
     at,
   );
 
+const MONTHS_IN_YEAR = 12;
+
+const ageField = (part: 'year' | 'month', to: Value, from: Value): Expression => {
+  const isOfDays = isDay(to.type);
+  if (isOfDays && part === 'year') return call('yearsBetween', to.expression, from.expression);
+  const months = isOfDays ? call('monthsBetween', to.expression, from.expression) : monthsBetweenTimes(to, from);
+  return call(part === 'year' ? 'divide' : 'modulo', months, integer(MONTHS_IN_YEAR));
+};
+
 /** `extract(year FROM age(a, b))` and its kin. Undefined for other calls, and for fixed days. */
 const partOfAge = (functionCall: FuncCall, scope: Scope): Value | undefined => {
   const name = functionName(functionCall);
-  const [field, argument] = name === 'extract' || name === 'date_part' ? (functionCall.args ?? []) : [];
+  const extractsField = name === 'extract' || name === 'date_part';
+  const [field, argument] = extractsField ? (functionCall.args ?? []) : [];
+  // A bare age() has no field, and is refused below.
   const age = field ? as('FuncCall', argument) : functionCall;
   if (!age || functionName(age) !== 'age') return undefined;
   const given = (age.args ?? []).map((day) => translate(day, scope));
@@ -200,11 +225,8 @@ const partOfAge = (functionCall: FuncCall, scope: Scope): Value | undefined => {
   const part = field && fieldName(translate(field, scope));
   if ((part !== 'year' && part !== 'month') || !to || !from || given.length > 2) throw ageRefusal(age);
   if (!isDay(to.type) && to.type !== INSTANT) throw ageRefusal(age);
-  const days = [to.expression, from.expression];
-  const months = isDay(to.type) ? call('monthsBetween', ...days) : monthsBetweenTimes(to, from);
-  const years = isDay(to.type) ? call('yearsBetween', ...days) : call('divide', months, integer(12));
   return {
-    expression: part === 'year' ? years : call('modulo', months, integer(12)),
+    expression: ageField(part, to, from),
     type: name === 'extract' ? 'numeric' : 'float8',
     unit: `${part}s`,
   };
@@ -218,58 +240,7 @@ export const translateFunction = (node: Node, functionCall: FuncCall, scope: Sco
   const translation = FUNCTIONS.get(functionName(functionCall));
   const args = translation ? (functionCall.args ?? []).map((argument) => translate(argument, scope)) : [];
   const value = translation?.(args, scope, node) ?? freeTextFunction(node, scope) ?? evaluate(node, scope);
+  // The joiner of a join across Vaults has no fractions.
   const makesBands = scope.context.report.matching && /^(floor|width_bucket)$/.test(functionName(functionCall));
   return makesBands ? { ...value, expression: inWholeNumbers(value.expression, scope.relation.facts) } : value;
-};
-
-const CAST_TYPES = new Map<string, SqlType>([
-  ['int2', 'integer'],
-  ['int4', 'integer'],
-  ['int8', 'bigint'],
-  ['numeric', 'numeric'],
-  ['float4', 'float8'],
-  ['float8', 'float8'],
-  ['date', 'date'],
-  ['timestamp', 'timestamp'],
-  ['timestamptz', 'timestamptz'],
-  ['text', 'text'],
-  ['bool', 'boolean'],
-]);
-
-/** Rounds a time as a cast to timestamp(digits) does, or warns that it can't. */
-const withDigits = (time: Value, digits: number, { context }: Scope): Value => {
-  if (digits >= 6) return time;
-  const columns = time.source ? [time.source] : context.tables.flatMap((table) => table.columns);
-  if (columns.every(({ type, minimumDays }) => type !== 'timestamp' || minimumDays === 0))
-    return { expression: roundedTime(time.expression, digits), type: INSTANT };
-  context.warnings.push(
-    noteOf(
-      'time-not-rounded',
-      `The cast to timestamp(${digits}) does not round, because the catalogue hides the time of day.`,
-    ),
-  );
-  return time;
-};
-
-export const translateCast = (node: Node, cast: TypeCast, scope: Scope): Value => {
-  const { arg, typeName } = cast;
-  const type = typeName?.arrayBounds ? undefined : CAST_TYPES.get(lastName(typeName?.names));
-  const given = translate(arg!, scope);
-  const value = type && isNumber(type) && isOpenValue(given, scope) ? freeTextAsNumber(given, type, scope) : given;
-  const { expression, unit } = value;
-  if (type && isNumber(type) && isNumber(value.type)) {
-    if (isWhole(type) && !isWhole(value.type)) return { expression: rounded(value, scope), type, unit };
-    if (type !== 'numeric' || !typeName?.typmods) return { ...value, type };
-    const digits = as('A_Const', typeName.typmods[1])?.ival?.ival ?? 0;
-    return Math.abs(digits) > 9
-      ? { ...value, type }
-      : { expression: toDigits('round', expression, digits), type, unit };
-  }
-  const size = typeName?.typmods && (as('A_Const', typeName.typmods[0])?.ival?.ival ?? 0);
-  if (type && isDay(type) && value.type === INSTANT)
-    return type === 'date' ? dated(value) : { ...withDigits(value, size ?? 6, scope), hasZone: type === 'timestamptz' };
-  if (lastName(typeName?.names) === 'varchar' && !typeName?.arrayBounds && isOpenValue(value, scope))
-    return size === undefined ? value : textPart(expression, 1, size)!;
-  if (type === value.type || (type && isDay(type) && isDay(value.type))) return { ...value, type, hasZone: false };
-  return type && value.type === 'text' ? castListedText(node, cast, value, type, scope) : evaluate(node, scope);
 };

@@ -1,9 +1,11 @@
 /**
- * Joins of private rows with tables without people (ADR 0133). A join along a link finds one row at
- * most, so it becomes further columns of the person's own table, and the plan has no join.
+ * Joins of private rows with tables without people (ADR 0133). A link is a declared foreign key,
+ * such as the one from a purchase to its product. A join along a link finds one row at most, so it
+ * becomes further columns of the person's own table, and the plan has no join. A bridge table has
+ * several matches for a row, and `choose` picks the one that is being planned (bridges.ts).
  */
 import type { Node, SelectStmt } from 'libpg-query';
-import { waysFrom, type Expression, type Table } from '@scs/protocol/sql';
+import { waysFrom, type Expression, type Step, type Table } from '@scs/protocol/sql';
 import { as, findAll, findOwn, fromItems } from '../postgres/syntax-tree.ts';
 import { withLinked } from '../algebra/linked-columns.ts';
 import { anyOf, ofColumn } from '../algebra/value-set.ts';
@@ -41,29 +43,51 @@ export interface LinkedTable {
   readonly follow: (scope: Scope, keys: readonly Key[], choose: ChooseMatch) => Followed | undefined;
 }
 
-/** Follows the first link to `table` whose columns the keys cover, preferring fewer matches. */
+interface CandidateLink {
+  /** One step for each match that a row can have. */
+  readonly steps: readonly Step[];
+  /** The keys whose values come from the table at which the link starts. */
+  readonly keys: readonly Key[];
+}
+
+/** The links from the keys' tables to `table`. Those with fewer matches come first. */
+const candidateLinks = (table: Table, keys: readonly Key[], context: Context): CandidateLink[] => {
+  const candidates: CandidateLink[] = [];
+  for (const [home, homeKeys] of Map.groupBy(keys, ({ value }) => tableOfValue(value, context))) {
+    if (!home) continue;
+    for (const steps of waysFrom(home, [table]))
+      if (steps[0]!.table === table.name) candidates.push({ steps, keys: homeKeys });
+  }
+  return candidates.toSorted((a, b) => a.steps.length - b.steps.length);
+};
+
+/** The key for each of the link's columns. Undefined if one has none. */
+const coveringKeys = ({ steps, keys }: CandidateLink): Key[] | undefined => {
+  const { columns, key: targetKey } = steps[0]!;
+  const found = columns.map((name, i) =>
+    keys.find(({ binding, value }) => value.source?.name === name && binding?.value.source?.name === targetKey[i]),
+  );
+  return found.every((key) => key !== undefined) ? found : undefined;
+};
+
+/** Follows the first link to `table` whose columns the keys cover. */
 const followLink = (table: Table, scope: Scope, keys: readonly Key[], choose: ChooseMatch): Followed | undefined => {
   const wanted = new Map(table.columns.map((one) => [one.name, { ...ofColumn(one), nullable: true }]));
   // The column without a name says whether the link has found a row.
   wanted.set('', anyOf('boolean', true));
-  const ways = [...Map.groupBy(keys, ({ value }) => tableOfValue(value, scope.context))]
-    .flatMap(([home, own]) => (home ? waysFrom(home, [table]).map((steps) => ({ own, steps })) : []))
-    .filter(({ steps }) => steps[0]!.table === table.name)
-    .toSorted((a, b) => a.steps.length - b.steps.length);
-  for (const { own, steps } of ways) {
-    const { columns, key: targetKey } = steps[0]!;
-    const used = columns.map((name, i) =>
-      own.find(({ binding, value }) => value.source?.name === name && binding?.value.source?.name === targetKey[i]),
-    );
-    if (!used.every((key) => key !== undefined)) continue;
+  for (const candidate of candidateLinks(table, keys, scope.context)) {
+    const used = coveringKeys(candidate);
+    if (!used) continue;
+    const { steps } = candidate;
     const expressions = used.map(({ value }) => value.expression);
-    // A choice for a way that leads nowhere would repeat the outcomes of the next way.
-    const first = withLinked(scope.relation, expressions, steps[0]!, wanted);
-    const linked = first && withLinked(scope.relation, expressions, steps[choose(steps.length)]!, wanted);
+    // A choice for a link that leads nowhere would repeat the outcomes of the next link.
+    if (!withLinked(scope.relation, expressions, steps[0]!, wanted)) continue;
+    const linked = withLinked(scope.relation, expressions, steps[choose(steps.length)]!, wanted);
     if (!linked) continue;
     scope.relation = linked.relation;
+    const keysArePresent = linked.isMasked ? expressions.map(isNotNull) : [];
     return {
-      matched: and(column(linked.prefix), ...(linked.isMasked ? expressions.map(isNotNull) : [])),
+      matched: and(column(linked.prefix), ...keysArePresent),
       values: columnsOf(table).map(({ name, value }) => ({ ...value, expression: column(linked.prefix + name) })),
       used,
     };
@@ -104,6 +128,37 @@ const tryJoin = (
 const ONLY_PLAIN =
   "A query of tables without people may filter them, and join them by JOIN ... ON. For anything else, join each table to people's rows first.";
 
+/** Tables without people, and the conditions of the inner joins between them. */
+interface InnerJoin extends Pick<LookupRequest, 'conditions' | 'at'> {
+  readonly tables: readonly LinkedTable[];
+}
+
+/** Follows links until all tables are joined. Undefined if no link leads to one of them. */
+const followAll = (join: InnerJoin, start: Scope, keys: readonly Key[], choose: ChooseMatch): Followed | undefined => {
+  const { tables, at } = join;
+  let { conditions } = join;
+  let scope: Scope = { ...start };
+  const joinedByTable = new Map<LinkedTable, LookedUp>();
+  // Each round joins at least one more table, if any can be.
+  for (let round = 0; round < tables.length; round++) {
+    for (const table of tables) {
+      if (joinedByTable.has(table)) continue;
+      const given = keys.filter(({ binding }) => binding && table.bindings.includes(binding));
+      const joined = tryJoin(scope, table, given, { conditions, at }, choose);
+      if (!joined) continue;
+      joinedByTable.set(table, joined);
+      conditions = joined.others;
+      scope = { ...scope, bindings: [...scope.bindings, ...joined.bindings] };
+    }
+  }
+  if (joinedByTable.size < tables.length) return undefined;
+  const results = tables.map((table) => joinedByTable.get(table)!);
+  const matched = and(...results.map((one) => one.matched), ...conditions.map((node) => condition(node, scope)));
+  start.relation = scope.relation;
+  const values = results.flatMap((one) => one.bindings.map(({ value }) => value));
+  return { matched, values, used: keys.filter(({ binding }) => binding) };
+};
+
 /** Tables that are joined to each other first. Any of them may be the one that rows link to. */
 const joinedTables = (from: readonly Node[], where: Node | undefined, context: Context): LinkedTable => {
   const joins = findOwn('JoinExpr', from);
@@ -114,29 +169,12 @@ const joinedTables = (from: readonly Node[], where: Node | undefined, context: C
   const tables = fromItems(from).map((item) => linkedTable(item, context));
   const bindings = tables.flatMap((table) => table.bindings);
   const follow: LinkedTable['follow'] = (outer, keys, choose) => {
-    const around = besideOuter(bindings, outer).slice(bindings.length);
-    let scope: Scope = { context, relation: outer.relation, bindings: around };
-    let conditions: readonly Node[] = [where, ...joins.map(({ quals }) => quals)].flatMap((node) =>
-      conditionsOf(node, context),
-    );
-    const joinedByTable = new Map<LinkedTable, LookedUp>();
-    // Each round joins at least one more table, if any can be.
-    for (const table of tables.flatMap(() => tables)) {
-      const given = keys.filter(({ binding }) => binding && table.bindings.includes(binding));
-      const joined = joinedByTable.has(table)
-        ? undefined
-        : tryJoin(scope, table, given, { conditions, at: from }, choose);
-      if (!joined) continue;
-      joinedByTable.set(table, joined);
-      conditions = joined.others;
-      scope = { ...scope, bindings: [...scope.bindings, ...joined.bindings] };
-    }
-    if (joinedByTable.size < tables.length) return undefined;
-    const results = tables.map((table) => joinedByTable.get(table)!);
-    const matched = and(...results.map((one) => one.matched), ...conditions.map((node) => condition(node, scope)));
-    outer.relation = scope.relation;
-    const values = results.flatMap((one) => one.bindings.map(({ value }) => value));
-    return { matched, values, used: keys.filter(({ binding }) => binding) };
+    const outerBindings = besideOuter(bindings, outer).slice(bindings.length);
+    const scope: Scope = { context, relation: outer.relation, bindings: outerBindings };
+    const conditions = [where, ...joins.map(({ quals }) => quals)].flatMap((node) => conditionsOf(node, context));
+    const followed = followAll({ tables, conditions, at: from }, scope, keys, choose);
+    if (followed) outer.relation = scope.relation;
+    return followed;
   };
   return { bindings, refusal: tables[0]!.refusal, follow };
 };
@@ -151,13 +189,15 @@ export const selectedRows = (
 ): LinkedTable => {
   // Duplicates matter only in FROM, where `distinctRows` drops them.
   const { distinctClause, ...rest } = select;
-  const picksRows = select.limitCount || select.limitOffset || distinctClause?.some((on) => Object.keys(on).length > 0);
-  if (picksRows || !isPlainSelect(rest, context) || findOwn('FuncCall', select.targetList).some(({ over }) => over))
-    throw new Refusal('SqlUnsupported', ONLY_PLAIN, select);
+  const hasDistinctOn = distinctClause?.some((on) => Object.keys(on).length > 0);
+  const picksRows = select.limitCount || select.limitOffset || hasDistinctOn;
+  const hasWindow = findOwn('FuncCall', select.targetList).some(({ over }) => over);
+  if (picksRows || !isPlainSelect(rest, context) || hasWindow) throw new Refusal('SqlUnsupported', ONLY_PLAIN, select);
   const from = joinedTables(select.fromClause!, select.whereClause, context);
   const targets = selectList(select, from.bindings);
   const bindings = naming(targets.map(({ name }) => ({ name, value: booleanValue(TRUE) })));
   const follow: LinkedTable['follow'] = (outer, keys, choose) => {
+    // A key on a column of the select list becomes a key on the column of FROM that it shows.
     const inner = keys.map(({ binding, value }) => ({
       binding: binding && bindingOf(targets[bindings.indexOf(binding)]!.node, from.bindings),
       value,
@@ -228,13 +268,12 @@ export const linkedTable = (item: Node, context: Context): LinkedTable => {
  * Makes a value NULL where nothing matches. A stored column is NULL by itself where its link finds
  * no row, and stays fit for GROUP BY.
  */
-const orNull = (matched: Expression, value: Value): Value =>
-  matched.op === 'column' &&
-  value.expression.op === 'column' &&
-  value.source?.nullable &&
-  value.expression.name.startsWith(matched.name)
-    ? value
-    : onlyIf(matched, value);
+const orNull = (matched: Expression, value: Value): Value => {
+  const { expression, source } = value;
+  const isColumnOfLink =
+    matched.op === 'column' && expression.op === 'column' && expression.name.startsWith(matched.name);
+  return isColumnOfLink && source?.nullable ? value : onlyIf(matched, value);
+};
 
 const withNulls = (joined: LookedUp): LookedUp => ({
   ...joined,

@@ -16,6 +16,31 @@ const nearestValue = (text: string, values: readonly string[]): string | undefin
   return nearest === undefined ? undefined : quoteLiteral(values[folded.indexOf(nearest)]!);
 };
 
+/** Says which texts the column lacks, as in "state has no value 'XX', 'YY'". */
+const lacksText = ({ name, type }: TableColumn, unlisted: readonly string[]): string => {
+  const asLiteral = type === 'text' ? quoteLiteral : String;
+  const more = unlisted.length > SHOWN_UNLISTED ? ` and ${unlisted.length - SHOWN_UNLISTED} more` : '';
+  return `${name} has no value ${unlisted.slice(0, SHOWN_UNLISTED).map(asLiteral).join(', ')}${more}`;
+};
+
+const spellingHint = ({ type, values = [] }: TableColumn, text: string): string | undefined => {
+  const nearest = type === 'text' ? nearestValue(text, values) : undefined;
+  return nearest === undefined ? undefined : `Did you mean ${nearest}?`;
+};
+
+const valuesHint = ({ type, values = [] }: TableColumn): string => {
+  if (values.length > SHOWN_VALUES) return 'kubectl symphony describe lists its values.';
+  const asLiteral = type === 'text' ? quoteLiteral : String;
+  return `It has ${values.map(asLiteral).join(', ')}.`;
+};
+
+const matchesNothingText = (column: TableColumn, unlisted: readonly string[]): string => {
+  if (unlisted.length > 1) return `${lacksText(column, unlisted)}, so these match nothing.`;
+  const text = `${lacksText(column, unlisted)}, so it matches nothing.`;
+  const hint = spellingHint(column, unlisted[0]!);
+  return hint === undefined ? text : `${text} ${hint}`;
+};
+
 /**
  * The items that the value can equal. A published list of codes has some that no Vault has, and
  * these get a warning. If no item remains, it is a mistake, and is refused before anything is paid.
@@ -27,9 +52,7 @@ export const listedItems = (
   places: readonly object[],
 ): readonly Value[] => {
   if (!source?.values) return items;
-  const { name, values } = source;
-  const listed = new Set(values);
-  const asLiteral = source.type === 'text' ? quoteLiteral : String;
+  const listed = new Set(source.values);
   const unlistedText = ({ expression }: Value): string | undefined => {
     const text = constantIn(expression);
     return typeof text === 'string' && !listed.has(text) ? text : undefined;
@@ -38,37 +61,30 @@ export const listedItems = (
   const [first] = unlisted;
   if (first === undefined) return items;
   const kept = items.filter((item) => unlistedText(item) === undefined);
-  const nearest = source.type === 'text' ? nearestValue(first, values) : undefined;
-  const more = unlisted.length > SHOWN_UNLISTED ? ` and ${unlisted.length - SHOWN_UNLISTED} more` : '';
-  const lacks = `${name} has no value ${unlisted.slice(0, SHOWN_UNLISTED).map(asLiteral).join(', ')}${more}`;
   // A subquery's placeholder or noised result is no misspelling.
   if (context.preliminary?.mayBeBiased && source.type !== 'text') return kept;
   if (kept.some(({ expression }) => constantIn(expression) !== null)) {
-    const hint = nearest === undefined || unlisted.length > 1 ? '' : ` Did you mean ${nearest}?`;
     context.warnings.push(
-      noteOf(
-        'value-matches-nothing',
-        `${lacks}, so ${unlisted.length > 1 ? 'these match' : 'it matches'} nothing.${hint}`,
-        { columns: [source.name] },
-      ),
+      noteOf('value-matches-nothing', matchesNothingText(source, unlisted), { columns: [source.name] }),
     );
     return kept;
   }
-  const listHint =
-    values.length <= SHOWN_VALUES
-      ? `It has ${values.map(asLiteral).join(', ')}.`
-      : 'kubectl symphony describe lists its values.';
+  const hint = spellingHint(source, first) ?? valuesHint(source);
   const at = places[items.findIndex((item) => unlistedText(item) === first)] ?? places[0];
-  throw new Refusal('SqlUnknownName', `${lacks}. ${nearest === undefined ? listHint : `Did you mean ${nearest}?`}`, at);
+  throw new Refusal('SqlUnknownName', `${lacksText(source, unlisted)}. ${hint}`, at);
 };
 
 const isDigits = (text: unknown): text is string => typeof text === 'string' && /^-?\d+$/.test(text);
+/** Whether the value lies on one side of the limit as a number, and on the other as a text. */
 const isMisplaced = (value: string, limit: string): boolean =>
   BigInt(value) < BigInt(limit) ? value > limit : value < limit;
 
+/** Any number of this many digits fits into an int. */
+const INT_DIGITS = 9;
+
 /** The cast that reads all of a column's digits. */
 export const asNumberText = ({ name, values = [] }: TableColumn): string =>
-  `${name}::${values.some((value) => value.length > 9) ? 'bigint' : 'int'}`;
+  `${name}::${values.some((value) => value.length > INT_DIGITS) ? 'bigint' : 'int'}`;
 
 /**
  * Release 4 lists integers as texts, so `grade > '9'` misses 10. This warns if the two orders put a

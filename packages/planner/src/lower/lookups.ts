@@ -59,7 +59,7 @@ const columnsOf = (
   { item, context }: Pick<PublicTable, 'item' | 'context'>,
   further: readonly Node[] = [],
   conditions: readonly Node[] = [],
-) => {
+): { name: string; values: Value[] }[] => {
   const source = planSource(item, context)?.query;
   const select: SelectStmt = {
     targetList: [STAR, ...further].map((val) => ({ ResTarget: { val } })),
@@ -68,8 +68,8 @@ const columnsOf = (
     limitOption: 'LIMIT_OPTION_DEFAULT',
     op: 'SETOP_NONE',
   };
-  const query =
-    source?.kind === 'public' && further.length + conditions.length === 0 ? source : context.planQuery(select, context);
+  const isWholeTable = further.length === 0 && conditions.length === 0;
+  const query = source?.kind === 'public' && isWholeTable ? source : context.planQuery(select, context);
   if (query.kind !== 'public') throw new Refusal('SqlUnsupported', 'Write this with IN or EXISTS.', item);
   const rows = constantRows(query, context, item);
   if (rows.rows.length > MAX_LIST_LENGTH) {
@@ -112,13 +112,21 @@ interface Key {
   readonly constants: readonly Constant[];
 }
 
+const isFraction = ({ expression }: Value): boolean => expression.op === 'constant' && expression.type === 'decimal';
+
+const timestampKey = (tested: Value, given: readonly Value[], scope: Scope, at: object): Key => {
+  const constants = given.map((item) => {
+    const [, time] = unify([timed(tested), item], scope, at);
+    return constantIn(time!.expression) ?? null;
+  });
+  return { value: timed(tested).expression, type: 'timestamp', constants };
+};
+
+/** Pairs a private value with the table's column `given`. Throws Refusal if their types clash. */
 const keyFrom = (tested: Value, given: readonly Value[], scope: Scope, at: object): Key => {
   checkKeyTypes(tested, given, at);
   unify([tested, ...given.slice(0, 1)], scope, at);
-  if ([tested, ...given].some(({ type }) => type === INSTANT)) {
-    const constants = given.map((item) => constantIn(unify([timed(tested), item], scope, at)[1]!.expression) ?? null);
-    return { value: timed(tested).expression, type: 'timestamp', constants };
-  }
+  if ([tested, ...given].some(({ type }) => type === INSTANT)) return timestampKey(tested, given, scope, at);
   const { type } = valuesOf(tested.expression, scope.relation.facts);
   if (type === 'boolean' || type === 'key')
     throw new Refusal(
@@ -128,17 +136,16 @@ const keyFrom = (tested: Value, given: readonly Value[], scope: Scope, at: objec
     );
   const listed = new Set(listedItems(tested, given, scope, [at]));
   const constants = given.map((item) => {
-    const isFraction = item.expression.op === 'constant' && item.expression.type === 'decimal';
-    return listed.has(item) && !(isFraction && type === 'integer') ? (constantIn(item.expression) ?? null) : null;
+    if (!listed.has(item) || (isFraction(item) && type === 'integer')) return null;
+    return constantIn(item.expression) ?? null;
   });
   return { value: tested.expression, type, constants };
 };
 
 /** Maps each row's key to `results[row]`. Of rows with one key, the last counts. */
 const lookUp = ({ value, type: keys, constants }: Key, results: readonly Constant[], type: ValueType): Expression => {
-  const entries = new Map(
-    constants.flatMap((key, row) => (key === null ? [] : [[key, results[row] ?? null] as const])),
-  );
+  const entries = new Map<NonNullable<Constant>, Constant>();
+  for (const [row, key] of constants.entries()) if (key !== null) entries.set(key, results[row] ?? null);
   return {
     op: 'lookup',
     value,
@@ -149,20 +156,23 @@ const lookUp = ({ value, type: keys, constants }: Key, results: readonly Constan
   };
 };
 
-/** Two keys as one number, from the places of their values among the lookup's. */
+/** Numbers a key's values. Each row gets the index of the last row with the same value. */
+const valueNumbers = ({ constants }: Key): Constant[] => {
+  const lastRows = new Map(constants.map((key, row) => [key, String(row)]));
+  return constants.map((key) => (key === null ? null : lastRows.get(key)!));
+};
+
+/** Makes one key of two. Their values' numbers are its two digits: high * rowCount + low. */
 const combined = (first: Key, second: Key): Key => {
-  const [high, low] = [first, second].map(({ constants }) => {
-    const places = new Map(constants.map((key, row) => [key, String(row)]));
-    return constants.map((key) => (key === null ? null : (places.get(key) ?? null)));
-  }) as [Constant[], Constant[]];
-  const rows = high.length;
-  return {
-    value: call('add', call('multiply', lookUp(first, high, 'integer'), integer(rows)), lookUp(second, low, 'integer')),
-    type: 'integer',
-    constants: high.map((place, row) =>
-      place === null || low[row] === null ? null : String(Number(place) * rows + Number(low[row])),
-    ),
-  };
+  const high = valueNumbers(first);
+  const low = valueNumbers(second);
+  const rowCount = high.length;
+  const highPart = call('multiply', lookUp(first, high, 'integer'), integer(rowCount));
+  const constants = high.map((digit, row) => {
+    if (digit === null || low[row] === null) return null;
+    return String(Number(digit) * rowCount + Number(low[row]));
+  });
+  return { value: call('add', highPart, lookUp(second, low, 'integer')), type: 'integer', constants };
 };
 
 const isAmong = (key: Key): Expression => {
@@ -192,7 +202,7 @@ const columnFor = (key: Key, given: readonly Value[], at: object): Value => {
   if (!type) return literal(null, 'unknown', at);
   if (type === 'interval')
     throw new Refusal('SqlUnsupported', 'A lookup holds no intervals. Write numbers of days.', at);
-  const hasFractions = values.some(({ expression }) => expression.op === 'constant' && expression.type === 'decimal');
+  const hasFractions = values.some(isFraction);
   const results = values.map(({ expression }) => constantIn(expression) ?? null);
   return {
     expression: withOrigin(lookUp(key, results, hasFractions ? 'decimal' : planType(type)), locationOf(at)),
@@ -219,43 +229,57 @@ export interface LookedUp {
   readonly others: readonly Node[];
 }
 
-/** Joins the scope's rows to a public table by the equalities in the request. Throws Refusal. */
-export const lookUpRows = (
-  scope: Scope,
-  table: PublicTable,
-  { using, conditions, at, isSubquery, onlyTests }: LookupRequest,
-): LookedUp => {
+/** A private value, and the expression over the public table that it must equal. */
+interface KeyEquality {
+  readonly tested: Value;
+  readonly key: Node;
+  readonly at: object;
+}
+
+interface SortedConditions {
+  readonly equalities: readonly KeyEquality[];
+  /** The conditions on the public table alone. */
+  readonly tableFilters: readonly Node[];
+  readonly others: readonly Node[];
+}
+
+const sortConditions = (scope: Scope, table: PublicTable, request: LookupRequest): SortedConditions => {
+  const { using, conditions, at, isSubquery } = request;
   const isPublic = (node: Node): boolean => isOnlyOver(node, table.bindings, isSubquery ? [] : scope.bindings);
-  const pairs = using.map((name) => {
+  const equalities = using.map((name): KeyEquality => {
+    // This throws if the table lacks the column.
     usedColumn(name, table.bindings, at);
     return { tested: usedColumn(name, scope.bindings, at).value, key: columnNode(name), at };
   });
-  // An equality between both sides goes into `pairs`, and a condition on the table alone filters it
-  // below. The other conditions remain.
-  const others = conditions.filter((node) => {
+  const others: Node[] = [];
+  for (const node of conditions) {
     const { operator, left = node, right = node } = binaryOperation(node) ?? {};
     const [key, tested] = isPublic(left) ? [left, right] : [right, left];
-    if (operator !== '=' || !isPublic(key) || !isOnlyOver(tested, scope.bindings, table.bindings))
-      return !isPublic(node);
-    pairs.push({ tested: translate(tested, scope), key, at: node });
-    return false;
-  });
-  if (pairs.length === 0) {
+    const joinsSides = operator === '=' && isPublic(key) && isOnlyOver(tested, scope.bindings, table.bindings);
+    if (joinsSides) equalities.push({ tested: translate(tested, scope), key, at: node });
+    else if (!isPublic(node)) others.push(node);
+  }
+  return { equalities, tableFilters: conditions.filter(isPublic), others };
+};
+
+/** Joins the scope's rows to a public table by the equalities in the request. Throws Refusal. */
+export const lookUpRows = (scope: Scope, table: PublicTable, request: LookupRequest): LookedUp => {
+  const { at, onlyTests } = request;
+  const { equalities, tableFilters, others } = sortConditions(scope, table, request);
+  if (equalities.length === 0) {
     const message =
       'A lookup is joined by equal keys, as in ON c.code = d.code. For ranges write CASE, and for prefixes ON c.prefix = left(d.code, 3). Or aggregate first, and join the result.';
     throw new Refusal('SqlUnsupported', message, at);
   }
-  const columns = columnsOf(
-    table,
-    pairs.map(({ key }) => key),
-    conditions.filter(isPublic),
-  ).map(({ values }) => values);
+  const keyNodes = equalities.map(({ key }) => key);
+  const columns = columnsOf(table, keyNodes, tableFilters).map(({ values }) => values);
   const keyColumns = columns.slice(table.bindings.length);
-  const keys = pairs.map((pair, i) => keyFrom(pair.tested, keyColumns[i]!, scope, pair.at));
+  const keys = equalities.map((equality, i) => keyFrom(equality.tested, keyColumns[i]!, scope, equality.at));
   if (!onlyTests || others.length > 0) checkUnique(keyColumns, at);
   const key = keys.reduce(combined);
+  const partsAreFound = keys.length > 1 ? keys.map(isAmong) : [];
   return {
-    matched: withOrigin(and(...(keys.length > 1 ? keys : []).map(isAmong), isAmong(key)), locationOf(at)),
+    matched: withOrigin(and(...partsAreFound, isAmong(key)), locationOf(at)),
     bindings: table.bindings.map((binding, i) => ({ ...binding, value: columnFor(key, columns[i]!, at) })),
     others,
   };

@@ -1,18 +1,16 @@
 /** Comparisons and arithmetic of the person's part, with PostgreSQL's rules for types. */
-import type { A_Expr, Node } from 'libpg-query';
+import type { Node } from 'libpg-query';
 import { noteOf, quoteLiteral } from '@scs/protocol/core';
 import { parseDay, type Expression, type FunctionName } from '@scs/protocol/sql';
-import { as, binaryOperation, lastName, locationOf, nameNodes } from '../postgres/syntax-tree.ts';
-import { evaluate, evaluateSql, isConstantNode } from './evaluate.ts';
-import { asNumberText, listedItems, warnOfTextOrder } from './listed-values.ts';
-import { isOpenValue, freeTextPattern } from './free-text.ts';
+import { evaluateSql } from './evaluate.ts';
+import { asNumberText, listedItems } from './listed-values.ts';
+import { isOpenValue } from './free-text.ts';
 import { READ_AS_DATE, warnOfTextDates } from './text-dates.ts';
 import { valuesOf } from '../algebra/facts.ts';
 import { Refusal } from '../refusal.ts';
 import { aboutColumn, translate, type Scope } from '../bind/scope.ts';
 import {
   and,
-  booleanValue,
   call,
   constant,
   constantIn,
@@ -29,14 +27,13 @@ import {
   misusedIdentity,
   not,
   or,
-  planType,
   widerType,
   type SqlType,
   type Value,
 } from '../algebra/value.ts';
 import { intervalArithmetic, isTimed, isZoned, timeArithmetic, timed, withoutMonths } from './timestamps.ts';
 
-const COMPARISONS: Readonly<Record<string, FunctionName>> = {
+export const COMPARISONS: Readonly<Record<string, FunctionName>> = {
   '=': 'eq',
   '<>': 'ne',
   '<': 'lt',
@@ -44,13 +41,8 @@ const COMPARISONS: Readonly<Record<string, FunctionName>> = {
   '>': 'gt',
   '>=': 'ge',
 };
-const ARITHMETIC: Readonly<Record<string, FunctionName>> = {
-  '+': 'add',
-  '-': 'subtract',
-  '*': 'multiply',
-  '/': 'divide',
-  '%': 'modulo',
-};
+
+const isDayOrTime = (type: SqlType): boolean => isDay(type) || type === INSTANT;
 
 /** Gives a literal the type that its place asks for. */
 export const coerce = (value: Value, type: SqlType, scope: Scope, at: object): Value => {
@@ -58,7 +50,7 @@ export const coerce = (value: Value, type: SqlType, scope: Scope, at: object): V
   const text = constantIn(value.expression);
   if (typeof text !== 'string') return literal(null, type, at);
   if (type === 'text' || (isDay(type) && parseDay(text) !== undefined)) return literal(text, type, at);
-  if ((isDay(type) || type === INSTANT) && /now|today|tomorrow|yesterday/i.test(text))
+  if (isDayOrTime(type) && /now|today|tomorrow|yesterday/i.test(text))
     throw new Refusal('SqlUnsupported', "Write current_date, or a day such as '2017-01-31'.", at);
   return evaluateSql(`${quoteLiteral(text)}::${type}`, scope.context.postgres, at)[0]!;
 };
@@ -71,34 +63,48 @@ const mismatchHint = (values: readonly Value[]): string => {
     return source.values?.every((text) => /^-?\d+$/.test(text))
       ? `${source.name} holds digits as text, where '10' comes before '9'. Write ${asNumberText(source)}.`
       : `Write a text in single quotes, such as ${source.name} = ${quoteLiteral(first)}.`;
-  if (has((type) => type === 'text') && has((type) => isDay(type) || type === INSTANT))
+  if (has((type) => type === 'text') && has(isDayOrTime))
     return `${source?.name ?? 'One side'} is text. ${READ_AS_DATE}`;
   if (has((type) => type === 'text')) return "Write a text in single quotes, such as '1'.";
   if (!has(isNumber)) return 'Cast one of them.';
-  if (has((type) => isDay(type) || type === INSTANT)) return "Write a day in single quotes, such as '2017-01-31'.";
+  if (has(isDayOrTime)) return "Write a day in single quotes, such as '2017-01-31'.";
   if (has(isInterval)) return "Write an interval, such as interval '2 days'.";
   return has((type) => type === 'boolean')
     ? 'Write true or false, or cast the boolean with ::int.'
     : 'Cast one of them.';
 };
 
+/** The widest of the values' types. Throws Refusal if there is none, or if a value has months. */
+const commonType = (values: readonly Value[], at: object): SqlType => {
+  let common: SqlType = 'unknown';
+  for (const { type, months } of values) {
+    const wider: SqlType | undefined = widerType(common, type);
+    if (!wider) {
+      // Users know timestamp(6) and interval(6) by their plain names.
+      const types = `${common} and ${type}`.replaceAll('(6)', '');
+      throw new Refusal('SqlInvalid', `The types ${types} don't go together. ${mismatchHint(values)}`, at);
+    }
+    if (months) {
+      const message = 'Months differ in length. Add the interval to a date, and compare the dates.';
+      throw new Refusal('SqlUnsupported', message, at);
+    }
+    common = wider;
+  }
+  return common;
+};
+
+/** The type in which the literals among the values are read. */
+const literalType = (values: readonly Value[], common: SqlType): SqlType => {
+  if (values.some(isZoned)) return 'timestamptz';
+  return common === 'unknown' ? 'text' : common;
+};
+
 /** Converts the values to their common type. */
 export const unify = (values: readonly Value[], scope: Scope, at: object): Value[] => {
   const identity = values.find(identifies);
   if (identity) throw misusedIdentity(identity, at);
-  const common = values.reduce<SqlType>((type, value) => {
-    const wider = widerType(type, value.type);
-    if (wider && !value.months) return wider;
-    if (wider)
-      throw new Refusal(
-        'SqlUnsupported',
-        'Months differ in length. Add the interval to a date, and compare the dates.',
-        at,
-      );
-    const types = `${type} and ${value.type}`.replaceAll('(6)', '');
-    throw new Refusal('SqlInvalid', `The types ${types} don't go together. ${mismatchHint(values)}`, at);
-  }, 'unknown');
-  const ofLiterals = values.some(isZoned) ? 'timestamptz' : common === 'unknown' ? 'text' : common;
+  const common = commonType(values, at);
+  const ofLiterals = literalType(values, common);
   const coerced = values.map((value) => coerce(value, value.type === 'unknown' ? ofLiterals : common, scope, at));
   // Only a literal's text shows whether it has a time of day, or months.
   const differ = coerced.some(({ type, months }) => type !== coerced[0]!.type || months);
@@ -115,6 +121,8 @@ export const condition = (node: Node, scope: Scope): Expression => {
   );
 };
 
+const UNPADDED_INTEGER = /^(0|-?[1-9]\d*)$/;
+
 /**
  * Codes that look like numbers may be stored as text, and are then matched by their digits.
  */
@@ -122,7 +130,7 @@ const asCode = (item: Value, tested: Value, scope: Scope): Value => {
   const digits = isWhole(item.type) && tested.type === 'text' ? constantIn(item.expression) : undefined;
   if (typeof digits !== 'string') return item;
   const code: Value = { expression: constant('text', digits), type: 'text' };
-  if (tested.source?.values?.every((text) => /^(0|-?[1-9]\d*)$/.test(text))) return code;
+  if (tested.source?.values?.every((text) => UNPADDED_INTEGER.test(text))) return code;
   if (!isOpenValue(tested, scope)) return item;
   scope.context.warnings.push(
     noteOf(
@@ -132,6 +140,17 @@ const asCode = (item: Value, tested: Value, scope: Scope): Value => {
     ),
   );
   return code;
+};
+
+/** Constants of the tested type go into one sorted list. Each other candidate gets an equality. */
+const equalsAny = (tested: Expression, candidates: readonly Expression[], scope: Scope): Expression => {
+  const { type } = valuesOf(tested, scope.relation.facts);
+  const fitsList = (item: Expression): boolean => item.op === 'constant' && item.value !== null && item.type === type;
+  const constants = new Set(candidates.filter(fitsList).map((item) => constantIn(item)!));
+  const list = [...constants].toSorted((a, b) => (a < b ? -1 : 1));
+  const equalities = candidates.filter((item) => !fitsList(item)).map((item) => call('eq', tested, item));
+  if (list.length === 0 && equalities.length > 0) return or(...equalities);
+  return or({ op: 'in', value: tested, list }, ...equalities);
 };
 
 /** `value IN (items)`. `places` has the node of each item. */
@@ -147,36 +166,35 @@ export const membership = (
   if (value.isVault)
     for (const name of candidates.map(constantIn))
       if (typeof name === 'string') scope.context.report.matching?.namedVaults.add(name);
-  const { type } = valuesOf(tested, scope.relation.facts);
-  const isListed = (item: Expression): boolean => item.op === 'constant' && item.value !== null && item.type === type;
-  const list = [...new Set(candidates.filter(isListed).map((item) => constantIn(item)!))].toSorted((a, b) =>
-    a < b ? -1 : 1,
-  );
-  const others = candidates.filter((item) => !isListed(item)).map((item) => call('eq', tested, item));
-  return or(...(list.length > 0 || others.length === 0 ? [{ op: 'in', value: tested, list } as const] : []), ...others);
+  return equalsAny(tested, candidates, scope);
 };
 
+/** Reads a literal as an interval if it is compared with one. */
+const asIntervalBeside = (value: Value, other: Value, scope: Scope, at: object): Value =>
+  value.type === 'unknown' && isInterval(other.type) ? coerce(value, other.type, scope, at) : value;
+
+const THIRTY_DAYS =
+  "In a comparison of intervals, a month has 30 days and a year 360, as in PostgreSQL. For the calendar's, write later < earlier + interval '1 year'.";
+
 export const compare = (operator: string, left: Value, right: Value, scope: Scope, at: object): Expression => {
+  // A row is of one person, so two subjects are equal unless one is NULL.
   if (operator === '=' && left.type === 'subject' && right.type === 'subject')
     return and(left.expression, right.expression);
+
+  // `membership` checks a constant against the values that the catalogue lists.
+  const testsEquality = operator === '=' || operator === '<>';
   const [variable, fixed] = left.expression.op === 'constant' ? [right, left] : [left, right];
   const mayBeUnlisted = variable.type === 'text' || (variable.source?.values && scope.context.preliminary?.mayBeBiased);
-  if ((operator === '=' || operator === '<>') && mayBeUnlisted && fixed.expression.op === 'constant') {
+  if (testsEquality && mayBeUnlisted && fixed.expression.op === 'constant') {
     const equal = membership(variable, [fixed], scope, [at]);
     return operator === '=' ? equal : not(equal);
   }
-  if (operator !== '=' && operator !== '<>') warnOfTextDates([left, right], scope);
-  const asIntervalBeside = (value: Value, { type }: Value): Value =>
-    value.type === 'unknown' && isInterval(type) ? coerce(value, type, scope, at) : value;
-  const sides = [asIntervalBeside(left, right), asIntervalBeside(right, left)];
-  if (sides.some(({ months }) => months))
-    scope.context.warnings.push(
-      noteOf(
-        'month-of-thirty-days',
-        "In a comparison of intervals, a month has 30 days and a year 360, as in PostgreSQL. For the calendar's, write later < earlier + interval '1 year'.",
-      ),
-    );
-  return call(COMPARISONS[operator]!, ...expressionsOf(unify(sides.map(withoutMonths), scope, at)));
+
+  if (!testsEquality) warnOfTextDates([left, right], scope);
+  const sides = [asIntervalBeside(left, right, scope, at), asIntervalBeside(right, left, scope, at)];
+  if (sides.some(({ months }) => months)) scope.context.warnings.push(noteOf('month-of-thirty-days', THIRTY_DAYS));
+  const unified = unify(sides.map(withoutMonths), scope, at);
+  return call(COMPARISONS[operator]!, ...expressionsOf(unified));
 };
 
 const dayArithmetic = (op: FunctionName, day: Value, other: Value): Value | undefined => {
@@ -186,9 +204,8 @@ const dayArithmetic = (op: FunctionName, day: Value, other: Value): Value | unde
   if (isDay(other.type) && op === 'subtract')
     return { expression, type: day.type === 'date' && other.type === 'date' ? 'integer' : 'interval', unit: 'days' };
   if (other.type !== 'interval') return undefined;
-  const moved = other.months
-    ? call('addMonths', day.expression, integer(op === 'add' ? other.months : -other.months))
-    : day.expression;
+  let moved = day.expression;
+  if (other.months) moved = call('addMonths', moved, integer(op === 'add' ? other.months : -other.months));
   return {
     expression: constantIn(other.expression) === '0' ? moved : call(op, moved, other.expression),
     type: day.type === 'date' ? 'timestamp' : day.type,
@@ -204,7 +221,7 @@ export const arithmetic = (
   at: object,
 ): Value | undefined => {
   const types = [left.type, right.type];
-  if (op === 'subtract' && types.includes('unknown') && (types.some(isDay) || types.includes(INSTANT))) {
+  if (op === 'subtract' && types.includes('unknown') && types.some(isDayOrTime)) {
     const [later, earlier] = unify([left, right], scope, at);
     return arithmetic(op, later!, earlier!, scope, at);
   }
@@ -221,152 +238,3 @@ export const arithmetic = (
   const keepsUnit = (op === 'add' || op === 'subtract') && (a.unit === b.unit || b.expression.op === 'constant');
   return { expression: call(op, dividend, b.expression), type: a.type, unit: keepsUnit ? a.unit : undefined };
 };
-
-/**
- * The right side of `left OPERATOR node`. Dashboards end a range of days with a time of day, which
- * is moved to the midnight that keeps the same days.
- */
-const limitOf = (left: Value, operator: string, node: Node, scope: Scope): Value => {
-  const { postgres } = scope.context;
-  const limit = translate(node, scope);
-  const isLimit = isDay(left.type) && /^[<>]=?$/.test(operator) && isConstantNode(node, postgres);
-  if (limit.type !== INSTANT || !isLimit) return limit;
-  const day = `(${postgres.deparse(node)})::date`;
-  return evaluateSql(operator === '<=' || operator === '>' ? day : `${day} + 1`, postgres, node)[0]!;
-};
-
-/** `time + n * interval '1 month'`. Only a constant interval has months, so it is one step. */
-const movedByMonths = (time: Value, operator: string, node: Node, scope: Scope): Value | undefined => {
-  const product = binaryOperation(node);
-  const moves = (operator === '+' || operator === '-') && (isDay(time.type) || time.type === INSTANT);
-  if (!moves || product?.operator !== '*' || isConstantNode(node, scope.context.postgres)) return undefined;
-  const { left, right } = product;
-  const [fixed, varying] = isConstantNode(left, scope.context.postgres) ? [left, right] : [right, left];
-  const step = isConstantNode(fixed, scope.context.postgres) ? translate(fixed, scope) : undefined;
-  if (!step?.months || constantIn(step.expression) !== '0') return undefined;
-  const count = translate(varying, scope);
-  if (valuesOf(count.expression, scope.relation.facts).type !== 'integer' || !isNumber(count.type)) return undefined;
-  const months = call('multiply', count.expression, integer(operator === '+' ? step.months : -step.months));
-  const type = time.type === 'date' ? 'timestamp' : time.type;
-  return { expression: call('addMonths', time.expression, months), type, hasZone: time.hasZone };
-};
-
-const operation = (node: Node, { name, lexpr, rexpr }: A_Expr, scope: Scope): Value | undefined => {
-  const operator = lastName(name);
-  if (operator === '^' && lexpr)
-    return translate(
-      { FuncCall: { funcname: nameNodes('power'), args: [lexpr, rexpr!], location: locationOf(node) ?? -1 } },
-      scope,
-    );
-  if (!Object.hasOwn(COMPARISONS, operator) && !Object.hasOwn(ARITHMETIC, operator)) return undefined;
-  if (!lexpr) {
-    const right = translate(rexpr!, scope);
-    if (!isNumber(right.type)) return undefined;
-    return operator === '-'
-      ? { expression: call('negate', right.expression), type: right.type, unit: right.unit }
-      : right;
-  }
-  const left = translate(lexpr, scope);
-  const moved = movedByMonths(left, operator, rexpr!, scope);
-  if (moved) return moved;
-  const right = limitOf(left, operator, rexpr!, scope);
-  if (ARITHMETIC[operator]) return arithmetic(ARITHMETIC[operator], left, right, scope, node);
-  const orders = operator !== '=' && operator !== '<>';
-  if (orders) {
-    const before = constantIn(left.expression);
-    const after = constantIn(right.expression);
-    warnOfTextOrder(left, [after], (column) => `${column} ${operator} ${after}`, scope);
-    warnOfTextOrder(right, [before], (column) => `${before} ${operator} ${column}`, scope);
-  }
-  const ordersText =
-    orders &&
-    [left, right].some(({ type }) => type === 'unknown') &&
-    [left, right].some((value) => value.type === 'text' && !isOpenValue(value, scope));
-  if (ordersText) warnOfTextDates([left, right], scope);
-  return ordersText
-    ? undefined
-    : booleanValue(compare(operator, left, right, scope, left.type === 'text' ? rexpr! : node));
-};
-
-const between = (node: Node, { kind, lexpr, rexpr }: A_Expr, scope: Scope): Value | undefined => {
-  const value = translate(lexpr!, scope);
-  if (value.type === 'text' && !isOpenValue(value, scope)) {
-    const limits = as('List', rexpr)!.items!.map((item) => as('A_Const', item)?.sval?.sval);
-    const words = kind!.replace('AEXPR_', '').replace('SYM', 'SYMMETRIC').replaceAll('_', ' ');
-    warnOfTextOrder(value, limits, (column) => `${column} ${words} ${limits.join(' AND ')}`, scope);
-    const texts = limits.map((limit): Value => ({ expression: constant('text', limit ?? null), type: 'text' }));
-    warnOfTextDates([value, ...texts], scope);
-    return undefined;
-  }
-  const [low, high] = as('List', rexpr)!.items!.map((item, i) =>
-    kind!.endsWith('_SYM') ? translate(item, scope) : limitOf(value, i === 0 ? '>=' : '<=', item, scope),
-  ) as [Value, Value];
-  const range = (from: Value, to: Value): Expression =>
-    and(compare('>=', value, from, scope, node), compare('<=', value, to, scope, node));
-  const inside = kind!.endsWith('_SYM') ? or(range(low, high), range(high, low)) : range(low, high);
-  return booleanValue(kind!.includes('NOT') ? not(inside) : inside);
-};
-
-/** IN, = ANY (array) and <> ALL (array). */
-const inList = ({ kind, name, lexpr, rexpr }: A_Expr, scope: Scope): Value | undefined => {
-  const isNegated = lastName(name) === '<>';
-  if (kind !== 'AEXPR_IN' && lastName(name) !== (kind === 'AEXPR_OP_ANY' ? '=' : '<>')) return undefined;
-  const nodes = as('List', rexpr)?.items ?? as('A_ArrayExpr', rexpr)?.elements;
-  const { postgres } = scope.context;
-  if (!nodes && !isConstantNode(rexpr!, postgres)) return undefined;
-  const value = translate(lexpr!, scope);
-  if (identifies(value)) throw misusedIdentity(value, lexpr!);
-  const items =
-    nodes?.map((item) => translate(item, scope)) ??
-    evaluateSql(`unnest((${postgres.deparse(rexpr!)})::${value.type}[])`, postgres, rexpr!);
-  const found = membership(value, items, scope, nodes ?? [rexpr!]);
-  return booleanValue(isNegated ? not(found) : found);
-};
-
-const like = (node: Node, { name, rexpr }: A_Expr, scope: Scope): Value => {
-  const value = evaluate(node, scope);
-  const { expression } = value;
-  const matchesNone = expression.op === 'in' && expression.list.length === 0 && expression.value.op === 'column';
-  if (!matchesNone || lastName(name).startsWith('!')) return value;
-  throw new Refusal(
-    'SqlUnknownName',
-    'No value matches this pattern. ILIKE ignores case, and kubectl symphony describe lists the values.',
-    rexpr,
-  );
-};
-
-/** Translates an operator that a plan has itself. Undefined leaves it to `evaluate`. */
-const nativeOperator = (node: Node, expression: A_Expr, scope: Scope): Value | undefined => {
-  const operands = (): Value[] => [translate(expression.lexpr!, scope), translate(expression.rexpr!, scope)];
-  switch (expression.kind) {
-    case 'AEXPR_OP':
-      return operation(node, expression, scope);
-    case 'AEXPR_IN':
-    case 'AEXPR_OP_ANY':
-    case 'AEXPR_OP_ALL':
-      return inList(expression, scope);
-    case 'AEXPR_LIKE':
-    case 'AEXPR_ILIKE':
-      return like(node, expression, scope);
-    case 'AEXPR_DISTINCT':
-    case 'AEXPR_NOT_DISTINCT': {
-      const [left, right] = operands() as [Value, Value];
-      listedItems(left, [right], scope, [expression.rexpr!]);
-      const same = call('same', ...unify([left, right], scope, node).map((value) => value.expression));
-      return booleanValue(expression.kind === 'AEXPR_DISTINCT' ? not(same) : same);
-    }
-    case 'AEXPR_NULLIF': {
-      const [left, right] = unify(operands(), scope, node) as [Value, Value];
-      // A divisor is guarded against zero out of habit, also if its list of numbers has none.
-      if (constantIn(right.expression) === '0' && isNumber(left.type) && left.source?.values?.includes('0') === false)
-        return left;
-      const isEqual = compare('=', left, right, scope, node);
-      return { ...left, expression: call('case', isEqual, constant(planType(left.type), null), left.expression) };
-    }
-    default:
-      return expression.kind?.includes('BETWEEN') ? between(node, expression, scope) : undefined;
-  }
-};
-
-export const translateOperator = (node: Node, expression: A_Expr, scope: Scope): Value =>
-  freeTextPattern(expression, scope) ?? nativeOperator(node, expression, scope) ?? evaluate(node, scope);

@@ -1,5 +1,5 @@
 /** Aggregates over the rows of one person: GROUP BY subject, and windows partitioned by subject. */
-import type { FuncCall, Node } from 'libpg-query';
+import type { CaseWhen, FuncCall, Node } from 'libpg-query';
 import type { Aggregate, Expression } from '@scs/protocol/sql';
 import type { Postgres } from '../postgres/postgres.ts';
 import { as, binaryOperation, functionName, lastName, locationOf, walk } from '../postgres/syntax-tree.ts';
@@ -8,7 +8,7 @@ import { underGuard } from './filled-nulls.ts';
 import { condition } from './operators.ts';
 import { keptInRange } from '../algebra/declared-ranges.ts';
 import { Refusal } from '../refusal.ts';
-import { aggregate, join } from '../algebra/relation.ts';
+import { aggregate, join, type PersonRelation } from '../algebra/relation.ts';
 import { isDeclaredKey, fingerprint, translate, type GroupKey, type Scope } from '../bind/scope.ts';
 import {
   and,
@@ -69,6 +69,13 @@ const subjectPair = (argument: Node, scope: Scope): { subject: Value; value: Val
   return value.type === 'subject' ? undefined : { subject, value };
 };
 
+/** The branch of `CASE WHEN c THEN x [ELSE NULL] END`. Undefined for any other node. */
+const soleBranchOf = (node: Node | undefined): CaseWhen | undefined => {
+  const { arg: tested, args: branches = [], defresult } = as('CaseExpr', node) ?? {};
+  const isOtherwiseNull = !defresult || as('A_Const', defresult)?.isnull;
+  return !tested && branches.length === 1 && isOtherwiseNull ? as('CaseWhen', branches[0]) : undefined;
+};
+
 /**
  * Translates an aggregate's argument and filter. Aggregates skip NULLs, so `CASE WHEN c THEN x END`
  * is the same as `x` with a filter.
@@ -79,11 +86,7 @@ export const aggregateInput = (
   scope: Scope,
 ): AggregateInput => {
   const filters = where ? [condition(where, scope)] : [];
-  const { arg: tested, args: branches = [], defresult } = as('CaseExpr', argument) ?? {};
-  const soleBranch =
-    !tested && branches.length === 1 && (!defresult || as('A_Const', defresult)?.isnull)
-      ? as('CaseWhen', branches[0])
-      : undefined;
+  const soleBranch = soleBranchOf(argument);
   if (soleBranch) filters.push(condition(soleBranch.expr!, scope));
   const pair = isDistinct && argument ? subjectPair(soleBranch?.result ?? argument, scope) : undefined;
   if (pair)
@@ -99,20 +102,25 @@ export const aggregateInput = (
       'count(DISTINCT ...) takes a pair of subject and one column. For other combinations, write a subquery with GROUP BY subject and these columns, and count its rows.',
       argument,
     );
-  const value =
-    argument &&
-    underGuard(scope, { holds: and(...filters), fail: [] }, () => translate(soleBranch?.result ?? argument, scope));
-  const isSubject = value?.type === 'subject';
-  return {
-    value: isSubject ? undefined : value,
-    isSubject,
-    isPerSubject: value !== undefined && (value.type === 'key' || isDeclaredKey(value, scope)),
-    filter: and(...filters, isSubject ? value.expression : TRUE),
-  };
+  if (!argument) return { value: undefined, isSubject: false, isPerSubject: false, filter: and(...filters) };
+  const guard = { holds: and(...filters), fail: [] };
+  const value = underGuard(scope, guard, () => translate(soleBranch?.result ?? argument, scope));
+  const isPerSubject = value.type === 'key' || isDeclaredKey(value, scope);
+  if (value.type === 'subject')
+    return { value: undefined, isSubject: true, isPerSubject, filter: and(...filters, value.expression) };
+  return { value, isSubject: false, isPerSubject, filter: and(...filters) };
 };
 
-export const sumType = (type: SqlType): SqlType =>
-  type === 'integer' ? 'bigint' : type === 'bigint' ? 'numeric' : type;
+/** The star of count(*) counts as one argument. */
+export const argumentCount = (functionCall: FuncCall): number => {
+  if (functionCall.args) return functionCall.args.length;
+  return functionCall.agg_star && functionName(functionCall) === 'count' ? 1 : 0;
+};
+
+export const sumType = (type: SqlType): SqlType => {
+  if (type === 'integer') return 'bigint';
+  return type === 'bigint' ? 'numeric' : type;
+};
 export const meanType = (type: SqlType): SqlType => (type === 'float8' ? type : 'numeric');
 
 /** Throws unless the aggregate's input is a number. */
@@ -147,14 +155,20 @@ const EXTREMES: Readonly<Record<string, 'min' | 'max'>> = {
   any_value: 'min',
 };
 
+const meanOf = ({ expression, type, unit }: Value, sum: Expression, count: Expression, scope: Scope): Value => {
+  const meanInterval = intervalArithmetic('divide', { expression: sum, type }, { expression: count, type: 'bigint' });
+  if (meanInterval) return meanInterval;
+  const mean = call('divide', call('toDecimal', sum), count);
+  return { expression: keptInRange(mean, expression, scope.relation), type: meanType(type), unit };
+};
+
 export const decompose = (functionCall: FuncCall, scope: Scope): Decomposed => {
   const name = functionName(functionCall);
   if (!['count', 'sum', 'avg'].includes(name) && !EXTREMES[name]) {
     const message = `${name}() can't be computed for each person. Use count, sum, avg, min, max, bool_or or bool_and.`;
     throw new Refusal('SqlUnsupported', message, functionCall);
   }
-  if ((functionCall.args?.length ?? Number(functionCall.agg_star && name === 'count')) !== 1)
-    throw new Refusal('SqlInvalid', `${name}() takes one argument.`, functionCall);
+  if (argumentCount(functionCall) !== 1) throw new Refusal('SqlInvalid', `${name}() takes one argument.`, functionCall);
   const input = aggregateInput(functionCall, functionCall.args?.[0], scope);
   const { value, isSubject, filter } = input;
   const part = (fn: Part['fn']): Part =>
@@ -168,32 +182,41 @@ export const decompose = (functionCall: FuncCall, scope: Scope): Decomposed => {
   }
   if (EXTREMES[name] && value && !identifies(value))
     return { parts: [part(EXTREMES[name])], combine: ([extreme]) => ({ ...value, expression: extreme! }) };
-  const { expression, type, unit } = numberInput(input, functionCall);
-  if (name === 'sum')
-    return { parts: [part('sum')], combine: ([sum]) => ({ expression: sum!, type: sumType(type), unit }) };
+  const number = numberInput(input, functionCall);
+  if (name === 'avg')
+    return { parts: [part('sum'), part('count')], combine: ([sum, count]) => meanOf(number, sum!, count!, scope) };
   return {
-    parts: [part('sum'), part('count')],
-    combine: ([sum, count]) =>
-      intervalArithmetic('divide', { expression: sum!, type }, { expression: count!, type: 'bigint' }) ?? {
-        expression: keptInRange(call('divide', call('toDecimal', sum!), count!), expression, scope.relation),
-        type: meanType(type),
-        unit,
-      },
+    parts: [part('sum')],
+    combine: ([sum]) => ({ expression: sum!, type: sumType(number.type), unit: number.unit }),
   };
 };
 
-/** The aggregates of the plan that these calls need. */
-export const aggregatesOfCalls = (scope: Scope, calls: readonly FuncCall[]) => {
+interface CallAggregates {
+  readonly aggregates: Aggregate[];
+  /** Gives each call's value. `read` gives the expression for each aggregate's column. */
+  readonly values: (read: (one: Aggregate) => Expression) => Value[];
+}
+
+/** The aggregates of the plan that these calls need. Equal parts share one aggregate. */
+export const aggregatesOfCalls = (scope: Scope, calls: readonly FuncCall[]): CallAggregates => {
   const decomposed = calls.map((one) => decompose(one, scope));
-  const parts = decomposed.flatMap((one) => one.parts);
-  const distinct = [...new Set(parts.map((part) => JSON.stringify(part)))];
-  const nameOf = (part: Part): string => `_aggregate${scope.relation.depth}_${distinct.indexOf(JSON.stringify(part))}`;
-  const aggregates = [...new Map(parts.map((part) => [nameOf(part), { name: nameOf(part), ...part }])).values()];
-  /** `read` gives the expression for each aggregate's column. */
-  const values = (read: (one: Aggregate) => Expression): Value[] =>
-    decomposed.map((one) => one.combine(one.parts.map((part) => read({ name: nameOf(part), ...part }))));
-  return { aggregates, values };
+  const partsByJson = new Map(decomposed.flatMap(({ parts }) => parts).map((part) => [JSON.stringify(part), part]));
+  const distinct = [...partsByJson.keys()];
+  const named = (part: Part): Aggregate => {
+    const index = distinct.indexOf(JSON.stringify(part));
+    return { name: `_aggregate${scope.relation.depth}_${index}`, ...part };
+  };
+  return {
+    aggregates: [...partsByJson.values()].map(named),
+    values: (read) => decomposed.map(({ parts, combine }) => combine(parts.map((part) => read(named(part))))),
+  };
 };
+
+interface GroupedRows extends CallAggregates {
+  readonly relation: PersonRelation;
+  /** The name of each key's column. */
+  readonly keys: readonly string[];
+}
 
 const aggregatePerPerson = (
   scope: Scope,
@@ -201,7 +224,7 @@ const aggregatePerPerson = (
   calls: readonly FuncCall[],
   location: number | undefined,
   kept: readonly Aggregate[] = [],
-) => {
+): GroupedRows => {
   const { aggregates, values } = aggregatesOfCalls(scope, calls);
   return { ...aggregate(scope.relation, keys, [...aggregates, ...kept], location), aggregates, values };
 };
@@ -211,6 +234,22 @@ export const separatesPeople = (value: Value, scope: Scope): boolean =>
   value.type === 'key' ||
   isDeclaredKey(value, scope) ||
   (value.type === 'subject' && isAlwaysTrue(value.expression, scope.relation.facts));
+
+const isFixed = ({ type, expression }: Value): boolean => type === 'subject' || expression.op === 'constant';
+
+/** A column after GROUP BY, and the expression over the ungrouped rows that it holds. */
+interface GroupColumn {
+  readonly name: string;
+  readonly value: Expression;
+}
+
+/** Undefined if the value may differ within a group. */
+const afterGrouping = (value: Value, columns: readonly GroupColumn[], scope: Scope): Value | undefined => {
+  if (value.type === 'subject') return separatesPeople(value, scope) ? { ...value, expression: TRUE } : undefined;
+  if (isFixed(value)) return value;
+  const found = columns.find((one) => keyOf(one.value) === keyOf(value.expression));
+  return found && { ...value, expression: column(found.name) };
+};
 
 /**
  * The scope after GROUP BY, where `keys` include the subject or a key column. Each of `dependent`
@@ -222,7 +261,6 @@ export const groupPerPerson = (
   calls: readonly FuncCall[],
   dependent: readonly Expression[] = [],
 ): Scope => {
-  const isFixed = ({ type, expression }: Value): boolean => type === 'subject' || expression.op === 'constant';
   const varying = keys.filter(({ value }) => !isFixed(value));
   const expressions = varying.map(({ value }) => value.expression);
   const kept = dependent.map((value, i) => ({
@@ -231,28 +269,25 @@ export const groupPerPerson = (
     value,
   }));
   const grouped = aggregatePerPerson(scope, expressions, calls, locationOf(varying[0]?.node ?? keys[0]?.node), kept);
-  const afterGrouping = (value: Value): Value | undefined => {
-    if (value.type === 'subject') return separatesPeople(value, scope) ? { ...value, expression: TRUE } : undefined;
-    const isSameExpression = (expression: Expression): boolean => keyOf(expression) === keyOf(value.expression);
-    const name =
-      grouped.keys[expressions.findIndex(isSameExpression)] ?? kept[dependent.findIndex(isSameExpression)]?.name;
-    return isFixed(value) ? value : name === undefined ? undefined : { ...value, expression: column(name) };
-  };
+  const keyColumns = expressions.map((value, i) => ({ name: grouped.keys[i]!, value }));
+  const columns = [...keyColumns, ...kept];
   const results = grouped.values(({ name }) => column(name));
   const computedKeys = keys.filter(({ node }) => !('ColumnRef' in node));
   const byFingerprint = new Map(
-    computedKeys.map(({ node, value }) => [fingerprint(node, scope.bindings), afterGrouping(value)]),
+    computedKeys.map(({ node, value }) => [fingerprint(node, scope.bindings), afterGrouping(value, columns, scope)]),
   );
   return {
     context: scope.context,
     relation: grouped.relation,
     bindings: scope.bindings.map((binding) => {
-      const value = afterGrouping(binding.value);
+      const value = afterGrouping(binding.value, columns, scope);
       return value ? { ...binding, value } : { ...binding, ungrouped: true };
     }),
-    computed: (node) =>
-      results[calls.indexOf(as('FuncCall', node)!)] ??
-      (byFingerprint.size > 0 ? byFingerprint.get(fingerprint(node, scope.bindings)) : undefined),
+    computed: (node) => {
+      const result = results[calls.indexOf(as('FuncCall', node)!)];
+      if (result || byFingerprint.size === 0) return result;
+      return byFingerprint.get(fingerprint(node, scope.bindings));
+    },
   };
 };
 

@@ -1,5 +1,4 @@
 /** Checks that a join or a subquery ties its two sides to the same person. */
-import type { TableLink } from '@scs/protocol/sql';
 import { identifies, misusedIdentity, type Value } from '../algebra/value.ts';
 import { linksOfValue, tableOfValue } from '../bind/links.ts';
 import { isDeclaredKey, type Scope } from '../bind/scope.ts';
@@ -17,23 +16,29 @@ export interface Pair {
  * as in visit.id = result.visit.
  */
 const areKeysOfTwoTables = ({ left, right }: Pair, { context }: Scope): boolean => {
-  const [first, second] = [left, right].map((value) => value.type === 'key' && tableOfValue(value, context));
-  return Boolean(first && second) && first !== second;
+  if (left.type !== 'key' || right.type !== 'key') return false;
+  const leftTable = tableOfValue(left, context);
+  const rightTable = tableOfValue(right, context);
+  return leftTable !== undefined && rightTable !== undefined && leftTable !== rightTable;
 };
 
 /** Whether the pair is part of a whole key, by which both sides name one row of a person. */
 const isAlongLink = (pair: Pair, pairs: readonly Pair[], { context }: Scope): boolean => {
   const isColumn = (other: Pair, side: keyof Pair, name: string | undefined): boolean =>
     other[side].source?.name === name && tableOfValue(other[side], context) === tableOfValue(pair[side], context);
-  const meet = (first: TableLink, second: TableLink): boolean => {
-    const found = first.columns.map((name, i) =>
-      pairs.find((other) => isColumn(other, 'left', name) && isColumn(other, 'right', second.columns[i])),
-    );
-    const hasPeople = context.tables.some(({ name, withoutPeople }) => name === first.table && !withoutPeople);
-    return first.table === second.table && hasPeople && found.includes(pair) && !found.includes(undefined);
-  };
-  const others = linksOfValue(pair.right, context);
-  return linksOfValue(pair.left, context).some((first) => others.some((second) => meet(first, second)));
+  const rightLinks = linksOfValue(pair.right, context);
+  for (const leftLink of linksOfValue(pair.left, context)) {
+    const leadsToPeople = context.tables.some(({ name, withoutPeople }) => name === leftLink.table && !withoutPeople);
+    if (!leadsToPeople) continue;
+    for (const rightLink of rightLinks.filter(({ table }) => table === leftLink.table)) {
+      const pairPerColumn = leftLink.columns.map((name, i) =>
+        pairs.find((other) => isColumn(other, 'left', name) && isColumn(other, 'right', rightLink.columns[i])),
+      );
+      const isWholeKey = !pairPerColumn.includes(undefined);
+      if (isWholeKey && pairPerColumn.includes(pair)) return true;
+    }
+  }
+  return false;
 };
 
 const areOneDeclaredKey = ({ left, right }: Pair, scope: Scope): boolean =>

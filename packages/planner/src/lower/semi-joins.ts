@@ -24,7 +24,7 @@ import { fromScope } from './from-clause.ts';
 import { aggregateCalls } from './per-person-aggregates.ts';
 import { hasOneRowPerSubject } from '../algebra/relation.ts';
 import { overflowsIn } from '../algebra/product.ts';
-import { answersTo, type Context } from '../bind/scope.ts';
+import { answersTo, type Binding, type Context } from '../bind/scope.ts';
 import { isLateral, planSource, type Source } from '../bind/sources.ts';
 import { identifies } from '../algebra/value.ts';
 
@@ -52,87 +52,124 @@ const mayName = ({ fields }: ColumnRef, source: Source | undefined): boolean => 
   return columnNamed(names.at(-1), source) !== undefined && (names.at(-2) ?? source?.table) === source?.table;
 };
 
-/** A column that stands in one comparison and nowhere else, and the extreme that decides. */
-const comparedOnce = (conditions: readonly Node[], references: readonly ColumnRef[], source: Source) => {
-  const sourceReferences = references.filter((reference) => mayName(reference, source));
-  return conditions.flatMap((node) => {
-    const { operator = '', left = node, right = node } = binaryOperation(node) ?? {};
-    const [reference, ...others] = findAll('ColumnRef', node).filter((one) => sourceReferences.includes(one));
-    const side = [left, right].findIndex((operand) => reference && as('ColumnRef', operand) === reference);
-    const name = lastName(reference?.fields);
-    const isOnly =
-      others.length === 0 && sourceReferences.filter(({ fields }) => lastName(fields) === name).length === 1;
-    if (!/^[<>]=?$/.test(operator) || side < 0 || !isOnly) return [];
-    return [{ name, fn: operator.startsWith('>') === (side === 0) ? 'max' : 'min' }];
-  })[0];
-};
-
-const MAX_KEYS = 8;
+/** A column of which only the least or the greatest value matters. */
+interface Extreme {
+  readonly name: string;
+  readonly fn: 'min' | 'max';
+}
 
 /**
- * The SELECT with this item of FROM reduced, or as it is where that would change its meaning. With
- * `multiplies`, the item is a table whose other columns may be kept too.
+ * Finds a column that stands in one comparison and nowhere else. Some row has `x > y` exactly if
+ * the greatest x has. `references` are all mentions of the table's columns.
  */
-const reduced = (select: SelectStmt, item: Node, context: Context, multiplies = false): SelectStmt => {
-  const source = planSource(item, context);
+const comparedOnce = (select: SelectStmt, references: readonly ColumnRef[]): Extreme | undefined => {
   const joins = joinsIn(select.fromClause!);
+  if (joins.some(({ jointype }) => jointype !== 'JOIN_INNER')) return undefined;
+  const conditions = [select.whereClause, ...joins.map(({ quals }) => quals)].flatMap((node) => conjuncts(node));
+  for (const node of conditions) {
+    const comparison = binaryOperation(node);
+    if (!comparison || !['<', '<=', '>', '>='].includes(comparison.operator)) continue;
+    const [reference, second] = findAll('ColumnRef', node).filter((one) => references.includes(one));
+    if (!reference || second) continue;
+    const name = lastName(reference.fields);
+    if (references.filter(({ fields }) => lastName(fields) === name).length !== 1) continue;
+    const isLeftGreater = comparison.operator.startsWith('>');
+    if (as('ColumnRef', comparison.left) === reference) return { name, fn: isLeftGreater ? 'max' : 'min' };
+    if (as('ColumnRef', comparison.right) === reference) return { name, fn: isLeftGreater ? 'min' : 'max' };
+  }
+  return undefined;
+};
+
+/** The conditions of ON and WHERE that read this item alone, and can move into its subquery. */
+const movableConditions = (select: SelectStmt, item: Node, source: Source, context: Context): Node[] => {
+  const others = fromItems(select.fromClause)
+    .filter((other) => other !== item)
+    .map((other) => planSource(other, context));
+  const isOwn = (reference: ColumnRef): boolean =>
+    mayName(reference, source) && !others.some((other) => mayName(reference, other));
+  const join = joinsIn(select.fromClause!).find(({ rarg }) => rarg === item);
+  // WHERE applies after a LEFT JOIN has filled in NULLs, so it can't move into the right side.
+  const where = join?.jointype === 'JOIN_LEFT' ? [] : conjuncts(select.whereClause);
+  return [...conjuncts(join?.quals), ...where].filter(
+    (node) => findAll('SubLink', node).length === 0 && findAll('ColumnRef', node).every(isOwn),
+  );
+};
+
+const without = (condition: Node | undefined, moved: readonly Node[]): Node =>
+  allOf(conjuncts(condition).filter((one) => !moved.includes(one)));
+
+/** Builds `SELECT columns FROM item WHERE conditions GROUP BY columns`, aggregating `extreme`. */
+const distinctRows = (
+  item: Node,
+  columns: readonly Binding[],
+  conditions: readonly Node[],
+  extreme: Extreme | undefined,
+): SelectStmt => {
+  const valueOf = (name: string): Node => {
+    if (!extreme || name !== extreme.name) return columnNode(name);
+    return { FuncCall: { funcname: nameNodes(extreme.fn), args: [columnNode(name)] } };
+  };
+  return {
+    targetList: columns.map(({ name }) => ({ ResTarget: { name, val: valueOf(name) } })),
+    fromClause: [item],
+    whereClause: allOf(conditions),
+    groupClause: columns.filter(({ name }) => name !== extreme?.name).map(({ name }) => columnNode(name)),
+  };
+};
+
+/** Replaces the item in a tree of joins, and takes the moved conditions out of each ON. */
+const replaceItem = (node: Node, item: Node, replacement: Node, moved: readonly Node[]): Node => {
+  if (node === item) return replacement;
+  if (!('JoinExpr' in node)) return node;
+  const join = { ...node.JoinExpr };
+  join.larg = replaceItem(join.larg!, item, replacement, moved);
+  join.rarg = replaceItem(join.rarg!, item, replacement, moved);
+  if (join.quals) join.quals = without(join.quals, moved);
+  return { JoinExpr: join };
+};
+
+/** The columns that a reduced item may keep: only its subject and keys, or others too. */
+type KeptColumns = 'keys' | 'any';
+const MAX_KEPT_COLUMNS = 8;
+
+const mayKeep = (columns: readonly Binding[], kept: KeptColumns): boolean => {
+  if (!columns.some(({ value }) => identifies(value))) return false;
+  return kept === 'any' ? columns.length <= MAX_KEPT_COLUMNS : columns.every(({ value }) => identifies(value));
+};
+
+/** The SELECT with this item of FROM reduced, or as it is where that would change its meaning. */
+const reduced = (select: SelectStmt, item: Node, context: Context, kept: KeptColumns): SelectStmt => {
+  const source = planSource(item, context);
   if (source?.query.kind !== 'private' || source.table === undefined || hasOneRowPerSubject(source.query.relation))
     return select;
-  const others = fromItems(select.fromClause).flatMap((other) => (other === item ? [] : [planSource(other, context)]));
-  const isOwn = (node: Node): boolean =>
-    findAll('SubLink', node).length === 0 &&
-    findAll('ColumnRef', node).every(
-      (reference) => mayName(reference, source) && !others.some((other) => mayName(reference, other)),
-    );
-  // WHERE applies after a LEFT JOIN has filled in NULLs, so it can't move into the right side.
-  const join = joins.find(({ rarg }) => rarg === item);
-  const moved = [
-    ...conjuncts(join?.quals),
-    ...(join?.jointype === 'JOIN_LEFT' ? [] : conjuncts(select.whereClause)),
-  ].filter(isOwn);
-  const kept = (node: Node | undefined): Node => allOf(conjuncts(node).filter((one) => !moved.includes(one)));
+  const moved = movableConditions(select, item, source, context);
+  const { fromClause, withClause: _, ...clauses } = select;
+  clauses.whereClause = without(select.whereClause, moved);
+
   // Find the item's columns that the rest of the SELECT still uses.
-  const { fromClause, withClause: _, ...clauses } = { ...select, whereClause: kept(select.whereClause) };
-  const references = findAll('ColumnRef', [clauses, joins.map(({ quals }) => kept(quals))]);
+  const joins = joinsIn(fromClause!);
+  const references = findAll('ColumnRef', [clauses, joins.map(({ quals }) => without(quals, moved))]);
+  if (references.some(({ fields }) => as('A_Star', fields?.at(-1)))) return select;
+  const ownReferences = references.filter((reference) => mayName(reference, source));
   const using = joins.flatMap(({ usingClause }) => namesOf(usingClause));
-  const written = references.filter((one) => mayName(one, source)).map(({ fields }) => lastName(fields));
-  const used = source.query.columns.filter((one) => [...using, ...written].some((name) => answersTo(one, name)));
-  const hasStar = references.some(({ fields }) => as('A_Star', fields?.at(-1)));
-  const fits = multiplies ? used.length <= MAX_KEYS : used.every(({ value }) => identifies(value));
-  if (hasStar || !used.some(({ value }) => identifies(value)) || !fits) return select;
-  const required = joins.every(({ jointype }) => jointype === 'JOIN_INNER')
-    ? [select.whereClause, ...joins.map(({ quals }) => quals)].flatMap((node) => conjuncts(node))
-    : [];
-  const extreme = multiplies ? comparedOnce(required, references, source) : undefined;
-  const isExtreme = (name: string): boolean => name === extreme?.name && !using.includes(name);
-  const columns = used.flatMap(({ name }) => (isExtreme(name) ? [] : [columnNode(name)]));
+  const usedNames = [...using, ...ownReferences.map(({ fields }) => lastName(fields))];
+  const used = source.query.columns.filter((column) => usedNames.some((name) => answersTo(column, name)));
+  if (!mayKeep(used, kept)) return select;
+
   // Replace the item by a subquery that groups by these columns.
-  const distinct = {
-    targetList: used.map(({ name }) => {
-      const val = isExtreme(name)
-        ? { FuncCall: { funcname: nameNodes(extreme!.fn), args: [columnNode(name)] } }
-        : columnNode(name);
-      return { ResTarget: { name, val } };
-    }),
-    fromClause: [item],
-    whereClause: allOf(moved),
-    groupClause: columns,
-  };
-  const replaced = (node: Node): Node => {
-    if (node === item)
-      return { RangeSubselect: { subquery: { SelectStmt: distinct }, alias: { aliasname: source.table! } } };
-    if (!('JoinExpr' in node)) return node;
-    const { larg, rarg, quals } = node.JoinExpr;
-    return {
-      JoinExpr: {
-        ...node.JoinExpr,
-        larg: replaced(larg!),
-        rarg: replaced(rarg!),
-        ...(quals && { quals: kept(quals) }),
-      },
-    };
-  };
-  return { ...clauses, fromClause: fromClause!.map(replaced) };
+  const compared = kept === 'any' ? comparedOnce(select, ownReferences) : undefined;
+  const extreme = compared && !using.includes(compared.name) ? compared : undefined;
+  const subquery = { SelectStmt: distinctRows(item, used, moved, extreme) };
+  const replacement = { RangeSubselect: { subquery, alias: { aliasname: source.table } } };
+  return { ...clauses, fromClause: fromClause!.map((node) => replaceItem(node, item, replacement, moved)) };
+};
+
+/** Whether the item is a table of the catalogue that may have several rows of a person. */
+const isMultiplyingTable = (item: Node, context: Context): boolean => {
+  const name = as('RangeVar', item)?.relname;
+  if (name === undefined || context.named.has(name)) return false;
+  const query = planSource(item, context)?.query;
+  return query?.kind === 'private' && !query.relation.uniqueBy;
 };
 
 /** Reduces the items of FROM as the top of this file says, where that keeps the meaning. */
@@ -146,12 +183,11 @@ export const withSemiJoins = (select: SelectStmt, context: Context): SelectStmt 
   if (!applies) return select;
   const mayHaveKeys = context.hasDeclaredKeys && !context.report.matching;
   if (mayHaveKeys && overflowsIn(fromScope(select, context).scope.relation).length === 0) return select;
-  const reducedToKeys = items.reduce((current, item) => reduced(current, item, context), select);
-  const tables = fromItems(reducedToKeys.fromClause).filter((item) => {
-    const name = as('RangeVar', item)?.relname;
-    const query = name === undefined || context.named.has(name) ? undefined : planSource(item, context)?.query;
-    return query?.kind === 'private' && !query.relation.uniqueBy;
-  });
-  if (tables.length < 2 || context.report.matching) return reducedToKeys;
-  return tables.reduce((current, item) => reduced(current, item, context, true), reducedToKeys);
+
+  let result = select;
+  for (const item of items) result = reduced(result, item, context, 'keys');
+  const tables = fromItems(result.fromClause).filter((item) => isMultiplyingTable(item, context));
+  if (tables.length < 2 || context.report.matching) return result;
+  for (const table of tables) result = reduced(result, table, context, 'any');
+  return result;
 };

@@ -83,14 +83,15 @@ export const joinOnPairs = (
   const wanted = [...values, ...others.map((pair) => pair.right)];
   const ofLeft = expressionsOf(sideOf('left', keys));
   const joined = join(kind, scope.relation, asRightSide(right, pairs), ofLeft, expressionsOf(wanted));
-  withOrigin((kind === 'inner' ? joined.relation.inputs[0]! : joined.relation).operator, locationOf(at));
+  // An inner join is a filter over the operator `join`.
+  const { operator } = kind === 'inner' ? joined.relation.inputs[0]! : joined.relation;
+  withOrigin(operator, locationOf(at));
   scope.relation = joined.relation;
   const results = wanted.map((value, i) => carriedValue(value, joined.carried[i]!, joined.matched));
-  const equalities = others.map(({ left }, i) => {
-    const other = results[values.length + i]!;
-    return left.type === 'subject' && others[i]!.right.expression === TRUE
-      ? left.expression
-      : compare('=', left, other, scope, at);
+  const compared = results.slice(values.length);
+  const equalities = others.map((pair, i) => {
+    if (pair.left.type === 'subject' && pair.right.expression === TRUE) return pair.left.expression;
+    return compare('=', pair.left, compared[i]!, scope, at);
   });
   return { values: results.slice(0, values.length), holds: and(...equalities) };
 };
@@ -99,9 +100,10 @@ export const joinOnPairs = (
 export const joinEither = (
   context: Context,
   sides: readonly { relation: PersonRelation; values: readonly Value[] }[],
-) => {
+): { relation: PersonRelation; values: Value[][] } => {
   const [name, ...others] = tablesUnder(sides.map((side) => side.relation));
-  const table = others.length === 0 && !context.report.matching && context.tables.find((one) => one.name === name);
+  const isOfOneTable = others.length === 0 && !context.report.matching;
+  const table = isOfOneTable ? context.tables.find((one) => one.name === name) : undefined;
   const carrying = sides.map(({ relation, values }) => ({ relation, carried: expressionsOf(values) }));
   const { relation, joins } = joinAny(table ? subjectsIn(scan(table)) : ANYBODY, carrying);
   return {
@@ -119,11 +121,12 @@ const valuesIn = ({ bindings }: Scope): Value[] => bindings.map(({ value }) => v
 /** Takes the equalities between both sides out of the conditions. */
 const splitConditions = (conditions: readonly Node[], left: Scope, right: Scope): { pairs: Pair[]; others: Node[] } => {
   const pairs: Pair[] = [];
-  const others = conditions.filter((node) => {
+  const others: Node[] = [];
+  for (const node of conditions) {
     const sides = sidesOf(node, left.bindings, right.bindings);
     if (sides) pairs.push({ left: translate(sides[0], left), right: translate(sides[1], right) });
-    return !sides;
-  });
+    else others.push(node);
+  }
   return { pairs, others };
 };
 
@@ -156,16 +159,55 @@ const checkNeverNull = (pair: Pair, left: Scope, right: Scope, at: Node): void =
   throw new Refusal('SqlUnsupported', message, at);
 };
 
+/** A join whose equalities are known. Its `conditions` are the others. */
+interface EquiJoin extends JoinRequest {
+  readonly left: Scope;
+  readonly right: Scope;
+  readonly pairs: readonly Pair[];
+}
+
+const mirrored = (pairs: readonly Pair[]): Pair[] => pairs.map(({ left, right }) => ({ left: right, right: left }));
+
+/** Plans an inner join with its sides exchanged, and gives each side's bindings their old place. */
+const withSidesSwapped = (plan: (swapped: EquiJoin) => JoinResult, equiJoin: EquiJoin): JoinResult => {
+  const { left, right, pairs } = equiJoin;
+  const joined = plan({ ...equiJoin, left: right, right: left, pairs: mirrored(pairs) });
+  return { ...joined, left: joined.right, right: joined.left };
+};
+
+const isAcrossVaults = ({ left, pairs }: EquiJoin): boolean =>
+  left.context.report.matching !== undefined && pairs.every((pair) => pair.left.type !== 'key');
+
+const fullJoinOfSingleRows = ({ left, right }: EquiJoin): JoinResult => {
+  const sides = [left, right].map((side) => ({ relation: side.relation, values: valuesIn(side) }));
+  const { relation, values } = joinEither(left.context, sides);
+  return {
+    relation,
+    left: withValues(left.bindings, values[0]!),
+    right: withValues(right.bindings, values[1]!),
+    others: [],
+  };
+};
+
+const fullJoinByProducts = ({ left, right, at }: EquiJoin): JoinResult => {
+  const { context } = left;
+  const first = multiplyRows('left', { context, relation: ANYBODY, bindings: [] }, left, [], [], at);
+  const second = multiplyRows('left', { context, relation: first.relation, bindings: [] }, right, [], [], at);
+  const either = filter(second.relation, or(first.matched, second.matched));
+  return { relation: either, left: first.bindings, right: second.bindings, others: [] };
+};
+
 /** FULL JOIN on the subject: everybody, with the rows that they have on each side. */
-const joinFully = (left: Scope, right: Scope, at: Node): JoinResult => {
-  let relation = ANYBODY;
-  const [first, second] = [left, right].map((side) => {
-    const joined = multiplyRows('left', { context: left.context, relation, bindings: [] }, side, [], [], at);
-    relation = joined.relation;
-    return joined;
-  });
-  const either = filter(relation, or(first!.matched, second!.matched));
-  return { relation: either, left: first!.bindings, right: second!.bindings, others: [] };
+const fullJoin = (equiJoin: EquiJoin): JoinResult => {
+  const { left, right, pairs, conditions, at } = equiJoin;
+  const areSingle = hasOneRowPerSubject(left.relation) && hasOneRowPerSubject(right.relation);
+  const isOnSubjectAlone = pairs.length + conditions.length <= 1 && pairs[0]!.left.type !== 'key';
+  if (!isOnSubjectAlone || (isAcrossVaults(equiJoin) && !areSingle)) {
+    const takes = isAcrossVaults(equiJoin) ? 'takes two queries with GROUP BY subject, joined' : 'joins';
+    throw new Refusal('SqlUnsupported', `FULL JOIN ${takes} on subject alone. Use FILTER in one query.`, at);
+  }
+  checkNeverNull(pairs[0]!, left, right, at);
+  return areSingle ? fullJoinOfSingleRows(equiJoin) : fullJoinByProducts(equiJoin);
 };
 
 /** A table with one row for each subject has one for each value of its keys too. */
@@ -186,8 +228,7 @@ const narrowed = (side: Scope, other: Scope, conditions: readonly Node[]): Scope
  * Joins by a product. A limit counts only the rows that are left, so each side's own conditions
  * come first.
  */
-const joinMultiplying = (left: Scope, right: Scope, pairs: readonly Pair[], request: JoinRequest): JoinResult => {
-  const { kind, conditions, later, at } = request;
+const joinByProduct = ({ kind, left, right, pairs, conditions, later, at }: EquiJoin): JoinResult => {
   const all = [...conditions, ...later];
   const { relation, bindings } =
     kind === 'inner'
@@ -196,69 +237,58 @@ const joinMultiplying = (left: Scope, right: Scope, pairs: readonly Pair[], requ
   return { relation, left: left.bindings, right: bindings, others: kind === 'inner' ? conditions : [] };
 };
 
-/** Joins two sides of private rows, by the simplest operator that their keys allow. */
-export const joinPrivate = (first: Scope, second: Scope, request: JoinRequest): JoinResult => {
-  const { kind, using, conditions, at } = request;
+const joinInJoiner = (kind: 'inner' | 'left', { left, right, pairs, conditions, at }: EquiJoin): JoinResult => {
+  // The conditions of an inner join come afterwards, where they may also hold subqueries.
+  const { relation, bindings } = pairRows(kind, left, right, pairs, kind === 'left' ? conditions : [], at);
+  return { relation, left: left.bindings, right: bindings, others: kind === 'left' ? [] : conditions };
+};
+
+const innerJoinToUnique = ({ left, right, pairs, conditions, at }: EquiJoin): JoinResult => {
+  const { values, holds } = joinOnPairs('inner', left, right.relation, pairs, valuesIn(right), at);
+  const relation = filter(left.relation, holds);
+  return { relation, left: left.bindings, right: withValues(right.bindings, values), others: conditions };
+};
+
+/** The right side's own conditions filter it first. Where another fails, its columns are NULL. */
+const leftJoinToUnique = ({ left, right, pairs, conditions, at }: EquiJoin): JoinResult => {
+  const rightConditions = conditions.filter((node) => isOver(node, right.bindings));
+  const otherConditions = conditions.filter((node) => !rightConditions.includes(node));
+  const ownCondition = and(...rightConditions.map((node) => condition(node, right)));
+  const { values, holds } = joinOnPairs('left', left, filter(right.relation, ownCondition), pairs, valuesIn(right), at);
+  const both: Scope = { ...left, bindings: [...left.bindings, ...withValues(right.bindings, values)] };
+  const matches = and(holds, ...otherConditions.map((node) => condition(node, both)));
+  const matching = values.map((value) => onlyIf(matches, value));
+  return { relation: both.relation, left: left.bindings, right: withValues(right.bindings, matching), others: [] };
+};
+
+/** Collects the equalities of USING and ON. Throws unless they tie both sides to one person. */
+const equiJoinOf = (first: Scope, second: Scope, request: JoinRequest): EquiJoin => {
+  const { using, conditions, at } = request;
   const named = (scope: Scope, name: string): Value => usedColumn(name, scope.bindings, at).value;
   const { pairs: equalities, others } = splitConditions(conditions, first, second);
   const pairs = [...using.map((name) => ({ left: named(first, name), right: named(second, name) })), ...equalities];
   checkSamePerson(pairs, first, at);
   const left = alsoUniqueBy(first, sideOf('left', pairs));
   const right = alsoUniqueBy(second, sideOf('right', pairs));
-  const isAcrossVaults = left.context.report.matching !== undefined && pairs.every((pair) => pair.left.type !== 'key');
-  if (kind === 'full') {
-    const areSingle = [left, right].every(({ relation }) => hasOneRowPerSubject(relation));
-    if (pairs.length + others.length > 1 || pairs[0]!.left.type === 'key' || (isAcrossVaults && !areSingle)) {
-      const takes = isAcrossVaults ? 'takes two queries with GROUP BY subject, joined' : 'joins';
-      throw new Refusal('SqlUnsupported', `FULL JOIN ${takes} on subject alone. Use FILTER in one query.`, at);
-    }
-    checkNeverNull(pairs[0]!, left, right, at);
-    if (!areSingle) return joinFully(left, right, at);
-    const sides = [left, right].map((side) => ({ relation: side.relation, values: valuesIn(side) }));
-    const { relation, values } = joinEither(left.context, sides);
-    return {
-      relation,
-      left: withValues(left.bindings, values[0]!),
-      right: withValues(right.bindings, values[1]!),
-      others: [],
-    };
-  }
+  return { ...request, conditions: others, left, right, pairs };
+};
+
+/** Joins two sides of private rows, by the simplest operator that their keys allow. */
+export const joinPrivate = (first: Scope, second: Scope, request: JoinRequest): JoinResult => {
+  const equiJoin = equiJoinOf(first, second, request);
+  const { kind, left, right, pairs } = equiJoin;
+  if (kind === 'full') return fullJoin(equiJoin);
+
+  // A unique side goes on the right.
+  if (keyPairs(right.relation, pairs))
+    return kind === 'inner' ? innerJoinToUnique(equiJoin) : leftJoinToUnique(equiJoin);
+  if (kind === 'inner' && keyPairs(left.relation, mirrored(pairs)))
+    return withSidesSwapped(innerJoinToUnique, equiJoin);
+
   // Without a unique side, rows multiply: by a product in one Vault, or else in the joiner.
-  const mirrored = pairs.map((pair) => ({ left: pair.right, right: pair.left }));
-  const multiplies = !keyPairs(right.relation, pairs) && (kind === 'left' || !keyPairs(left.relation, mirrored));
-  if (multiplies && !isAcrossVaults) {
-    const rest = { ...request, conditions: others };
-    // A product costs least with the single rows on its right.
-    const swaps =
-      kind === 'inner' && keyOfSide(left.relation, pairs, 'left') && !keyOfSide(right.relation, pairs, 'right');
-    if (!swaps) return joinMultiplying(left, right, pairs, rest);
-    const joined = joinMultiplying(right, left, mirrored, rest);
-    return { ...joined, left: joined.right, right: joined.left };
-  }
-  if (multiplies) {
-    // The conditions of an inner join come afterwards, where they may also hold subqueries.
-    const { relation, bindings } = pairRows(kind, left, right, pairs, kind === 'left' ? others : [], at);
-    return { relation, left: left.bindings, right: bindings, others: kind === 'left' ? [] : others };
-  }
-  // An inner join with a unique side, which goes on the right.
-  if (kind === 'inner') {
-    const swaps = !keyPairs(right.relation, pairs);
-    const [rows, unique] = swaps ? [right, left] : [left, right];
-    const oriented = swaps ? mirrored : pairs;
-    const { values, holds } = joinOnPairs(kind, rows, unique.relation, oriented, valuesIn(unique), at);
-    const joined = withValues(unique.bindings, values);
-    const sides = swaps ? { left: joined, right: right.bindings } : { left: left.bindings, right: joined };
-    return { relation: filter(rows.relation, holds), ...sides, others };
-  }
-  // A left join with a unique right side.
-  const rightConditions = others.filter((node) => isOver(node, right.bindings));
-  const ownCondition = and(...rightConditions.map((node) => condition(node, right)));
-  const { values, holds } = joinOnPairs(kind, left, filter(right.relation, ownCondition), pairs, valuesIn(right), at);
-  const both: Scope = { ...left, bindings: [...left.bindings, ...withValues(right.bindings, values)] };
-  const matches = and(
-    holds,
-    ...others.filter((node) => !rightConditions.includes(node)).map((node) => condition(node, both)),
-  );
-  const matching = values.map((value) => onlyIf(matches, value));
-  return { relation: both.relation, left: left.bindings, right: withValues(right.bindings, matching), others: [] };
+  if (isAcrossVaults(equiJoin)) return joinInJoiner(kind, equiJoin);
+  // A product costs least with the single rows on its right.
+  const swaps =
+    kind === 'inner' && keyOfSide(left.relation, pairs, 'left') && !keyOfSide(right.relation, pairs, 'right');
+  return swaps ? withSidesSwapped(joinByProduct, equiJoin) : joinByProduct(equiJoin);
 };

@@ -1,57 +1,33 @@
 /** IN, EXISTS and scalar subqueries in the person's part. Each becomes a join on the subject. */
-import type { Node, SelectStmt, SubLink } from 'libpg-query';
-import type { Aggregate, Expression } from '@scs/protocol/sql';
+import type { ColumnRef, Node, SelectStmt, SubLink } from 'libpg-query';
 import { isPlainSelect, joinFirstRow, takesOneRow } from './federated-joins.ts';
-import { allOf, as, binaryOperation, findAll, findOwn, lastName, targetsOf } from '../postgres/syntax-tree.ts';
-import { forEachMatch } from './bridges.ts';
+import { allOf, as, binaryOperation, findOwn, lastName, targetsOf } from '../postgres/syntax-tree.ts';
 import { conditionsOf } from './equalities.ts';
 import { groupResults } from './group-results.ts';
-import { selectedRows } from './linked-tables.ts';
 import { columnValues } from './evaluate.ts';
 import { checkKeyTypes, lookUpInSubquery } from './lookups.ts';
 import { overPairs } from './products.ts';
-import { checkSamePerson, tiesPerson, type Pair } from './same-person.ts';
+import { checkSamePerson, tiesPerson } from './same-person.ts';
 import { fromScope } from './from-clause.ts';
-import { applyConditions, joinOnPairs } from './subject-joins.ts';
-import { compare, condition, membership } from './operators.ts';
+import { applyConditions } from './subject-joins.ts';
+import { condition, membership } from './operators.ts';
 import { aggregateCalls, joinAggregates } from './per-person-aggregates.ts';
 import { Refusal } from '../refusal.ts';
-import { aggregate, filter, join, type PersonRelation } from '../algebra/relation.ts';
-import {
-  findBinding,
-  translate,
-  type Context,
-  type PrivateQuery,
-  type PublicQuery,
-  type Scope,
-} from '../bind/scope.ts';
+import { filter } from '../algebra/relation.ts';
+import { findBinding, translate, type Context, type PublicQuery, type Scope } from '../bind/scope.ts';
 import { joinsOnSubject } from '../bind/join-identifier.ts';
 import { withoutPeople } from '../bind/links.ts';
 import { constantRows, enterWith, readsPrivateRows } from '../bind/sources.ts';
+import { and, booleanValue, call, FALSE, literal, not, onlyIf, TRUE, type Value } from '../algebra/value.ts';
+import { ofLinkedTables } from './linked-subquery.ts';
 import {
-  and,
-  booleanValue,
-  call,
-  column,
-  constant,
-  FALSE,
-  identifies,
-  isNotNull,
-  literal,
-  misusedIdentity,
-  not,
-  onlyIf,
-  or,
-  TRUE,
-  type Value,
-} from '../algebra/value.ts';
-
-/** A condition of the subquery that compares one of its expressions with one of the outer query. */
-interface Correlation {
-  readonly operator: string;
-  readonly inner: Node;
-  readonly outer: Node;
-}
+  checkWidth,
+  keyPairs,
+  ofPrivateQuery,
+  subjectsPresent,
+  tooCorrelated,
+  type Correlation,
+} from './subquery-joins.ts';
 
 interface Decorrelated {
   /** The subquery's rows, with its own conditions applied. */
@@ -64,20 +40,15 @@ interface Decorrelated {
 }
 
 const MIRRORED: Readonly<Record<string, string>> = { '=': '=', '<>': '<>', '<': '>', '<=': '>=', '>': '<', '>=': '<=' };
-const TOO_CORRELATED =
-  'This subquery can refer to the outer row by equalities only. Write EXISTS, or compute the value for each subject in WITH and JOIN it.';
-const tooCorrelated = (at: object): Refusal =>
-  new Refusal('SqlUnsupported', TOO_CORRELATED, at, { kind: 'tooCorrelated' });
 
 /** Sorts a subquery's conditions by whether they name its own rows, the outer row, or both. */
 const decorrelate = (select: SelectStmt, outer: Scope, context: Context): Decorrelated => {
   const { scope, conditions } = fromScope(select, context);
-  const outerFlags = (node: Node): boolean[] =>
-    findOwn('ColumnRef', node).map(
-      (reference) => !findBinding(reference, scope.bindings) && findBinding(reference, outer.bindings) !== undefined,
-    );
-  const isInner = (node: Node): boolean => !outerFlags(node).includes(true);
-  const isOuter = (node: Node): boolean => !isInner(node) && !outerFlags(node).includes(false);
+  const isOuterColumn = (reference: ColumnRef): boolean =>
+    !findBinding(reference, scope.bindings) && findBinding(reference, outer.bindings) !== undefined;
+  const outerColumns = (node: Node): ColumnRef[] => findOwn('ColumnRef', node).filter(isOuterColumn);
+  const isInner = (node: Node): boolean => outerColumns(node).length === 0;
+  const isOuter = (node: Node): boolean => !isInner(node) && findOwn('ColumnRef', node).every(isOuterColumn);
   const correlations = conditions
     .filter((node) => !isInner(node) && !isOuter(node))
     .map((node): Correlation => {
@@ -94,18 +65,6 @@ const decorrelate = (select: SelectStmt, outer: Scope, context: Context): Decorr
     correlations,
     outerConditions: conditions.filter(isOuter),
   };
-};
-
-const testedNodes = ({ testexpr }: SubLink): Node[] => as('RowExpr', testexpr)?.args ?? (testexpr ? [testexpr] : []);
-
-const checkWidth = (link: SubLink, width: number): void => {
-  const expected = link.testexpr ? testedNodes(link).length : 1;
-  if (link.subLinkType !== 'EXISTS_SUBLINK' && width !== expected)
-    throw new Refusal(
-      'SqlInvalid',
-      `The subquery must select ${expected === 1 ? 'one column' : `${expected} columns`}.`,
-      link.subselect,
-    );
 };
 
 /** Runs a subquery without private rows now, and uses its result as constants. */
@@ -125,156 +84,11 @@ const ofPublicQuery = (link: SubLink, query: PublicQuery, scope: Scope): Value =
   return values[0] ?? literal(null, 'unknown', link);
 };
 
-/** Whether the statement treats NULL and false alike where it has this IN. */
-const asksOnlyIfTrue = ({ location }: SubLink, { outermost }: Context): boolean => {
-  // The planner's own IN is a filter (`group-results.ts`).
-  if (location === undefined) return true;
-  const holds = (node: Node | undefined): boolean => {
-    const junction = as('BoolExpr', node);
-    const link = as('SubLink', node);
-    if (junction) return junction.boolop !== 'NOT_EXPR' && junction.args!.some(holds);
-    return link?.subLinkType === 'ANY_SUBLINK' && link.location === location;
-  };
-  const filters = (select: SelectStmt | undefined): (Node | undefined)[] =>
-    select ? [select.whereClause, select.havingClause, ...filters(select.larg), ...filters(select.rarg)] : [];
-  return [
-    ...[outermost, ...findAll('SelectStmt', outermost)].flatMap(filters),
-    ...findAll('JoinExpr', outermost).map(({ quals }) => quals),
-    ...findAll('FuncCall', outermost).map((one) => one.agg_filter),
-    ...findAll('CaseExpr', outermost).flatMap(({ arg, args = [] }) =>
-      arg ? [] : args.map((one) => as('CaseWhen', one)?.expr),
-    ),
-    ...findAll('BooleanTest', outermost).map(({ arg, booltesttype }) =>
-      booltesttype?.endsWith('TRUE') ? arg : undefined,
-    ),
-  ].some(holds);
-};
-
-const NULL_LINKS =
-  'For a NULL link, this depends on rows that no link leads to. Write NOT EXISTS (SELECT FROM ... WHERE key = link) for NOT IN, and EXISTS for IN. Add AND link IS NOT NULL to leave such rows out.';
-
-const SEVERAL_MATCHES = 'A bridge table gives several rows where one value is needed. Use IN or EXISTS, or JOIN it.';
-
-/** Translates a subquery over tables without people, by following a link. */
-const ofLinkedTables = (link: SubLink, select: SelectStmt, scope: Scope, context: Context): Value => {
-  const table = selectedRows(select, context);
-  checkWidth(link, table.bindings.length);
-  const tested = testedNodes(link).map((node) => translate(node, scope));
-  // First try the subquery's own conditions as the link. Failing that, IN supplies the key.
-  const correlatedMatches = forEachMatch((choose) => table.follow(scope, [], choose), link);
-  const isCorrelated = correlatedMatches.length > 0;
-  const keys = tested.map((value, i) => ({ binding: table.bindings[i], value }));
-  const matches = isCorrelated ? correlatedMatches : forEachMatch((choose) => table.follow(scope, keys, choose), link);
-  const [first, second] = matches;
-  if (!first) throw table.refusal;
-  if (link.subLinkType === 'EXPR_SUBLINK') {
-    if (second) throw new Refusal('SqlUnsupported', SEVERAL_MATCHES, link);
-    return onlyIf(first.matched, first.values[0]!);
-  }
-  const outcomes = matches.map(({ matched, values, used }) => {
-    const compared = used.length === tested.length ? [] : tested;
-    return and(
-      call('same', matched, TRUE),
-      ...compared.map((value, i) => compare('=', value, values[i]!, scope, link)),
-    );
-  });
-  if (!isCorrelated && !asksOnlyIfTrue(link, context)) throw new Refusal('SqlUnsupported', NULL_LINKS, link);
-  const found = booleanValue(or(...outcomes));
-  return isCorrelated ? found : onlyIf(and(...tested.map(({ expression }) => isNotNull(expression))), found);
-};
-
-const keyPairs = (pairs: readonly Pair[]): Pair[] => pairs.filter(({ right }) => right.type !== 'subject');
-/** The condition that the subjects on one side of the pairs are not NULL. */
-const subjectsPresent = (pairs: readonly Pair[], side: keyof Pair): Expression =>
-  and(...pairs.filter(({ right }) => right.type === 'subject').map((pair) => pair[side].expression));
-
-/** Whether `rows` has a row that matches the pairs, and aggregates of the matching rows. */
-const lookUp = (
-  scope: Scope,
-  rows: PersonRelation,
-  pairs: readonly Pair[],
-  parts: readonly Omit<Aggregate, 'name'>[],
-  at: SubLink,
-) => {
-  const keys = keyPairs(pairs);
-  const aggregates = parts.map((part, i) => ({ name: `_found${rows.depth}_${i}`, ...part }));
-  const keyValues = keys.map(({ right }) => right.expression);
-  const grouped = aggregate(filter(rows, subjectsPresent(pairs, 'right')), keyValues, aggregates, at.location);
-  if (new Set(grouped.keys).size < keys.length) throw tooCorrelated(at);
-  const outerKeys = keys.map(({ left }) => left.expression);
-  const carried = aggregates.map(({ name }) => column(name));
-  const joined = join('left', scope.relation, grouped.relation, outerKeys, carried);
-  scope.relation = joined.relation;
-  return { found: and(joined.matched, subjectsPresent(pairs, 'left')), results: joined.carried };
-};
-
-/**
- * EXISTS with one inequality. Some row has `inner > outer` exactly if the largest one has, and
- * likewise for the other operators.
- */
-const existsComparing = (
-  scope: Scope,
-  rows: PersonRelation,
-  pairs: readonly Pair[],
-  operator: string,
-  { left, right }: Pair,
-  at: SubLink,
-): Expression => {
-  if (identifies(right)) throw misusedIdentity(right, at);
-  const extremes =
-    operator === '<>' ? (['min', 'max'] as const) : ([operator.startsWith('<') ? 'min' : 'max'] as const);
-  const parts = extremes.map((fn) => ({ fn, value: right.expression }));
-  const { found, results } = lookUp(scope, rows, pairs, parts, at);
-  const holds = or(...results.map((expression) => compare(operator, { ...right, expression }, left, scope, at)));
-  return and(found, call('same', holds, TRUE));
-};
-
-/** IN is NULL, not false, where a NULL on either side could have been the match. */
-const isIn = (
-  scope: Scope,
-  rows: PersonRelation,
-  tested: readonly Pair[],
-  correlated: readonly Pair[],
-  at: SubLink,
-): Expression => {
-  const { found } = lookUp(scope, rows, [...tested, ...correlated], [], at);
-  const values = tested.filter(({ left }) => !identifies(left));
-  if (values.length === 0) {
-    const known = tested.map(({ left }) => (left.type === 'subject' ? left.expression : isNotNull(left.expression)));
-    return onlyIf(and(...known), booleanValue(found)).expression;
-  }
-  if (values.length > 1) throw tooCorrelated(at);
-  const { left, right } = values[0]!;
-  const samePerson = [...tested.filter((pair) => pair !== values[0]), ...correlated];
-  const anyNull = lookUp(scope, rows, samePerson, [{ fn: 'max', value: call('isNull', right.expression) }], at);
-  const isUnknown = and(anyNull.found, or(call('isNull', left.expression), anyNull.results[0]!));
-  return call('case', found, TRUE, isUnknown, constant('boolean', null), FALSE);
-};
-
-/** Joins a planned subquery. Its last columns are the inner sides of the correlations. */
-const ofPrivateQuery = (
-  link: SubLink,
-  { relation, columns }: PrivateQuery,
-  correlations: readonly Correlation[],
-  scope: Scope,
-): Value => {
-  const selected = columns.slice(0, columns.length - correlations.length).map(({ value }) => value);
-  checkWidth(link, selected.length);
-  const compared = correlations.map(({ operator, outer }, i) => ({
-    operator,
-    left: translate(outer, scope),
-    right: columns[selected.length + i]!.value,
-  }));
-  const equal = compared.filter(({ operator }) => operator === '=');
-  const [unequal, ...surplus] = compared.filter(({ operator }) => operator !== '=');
-  const tested = testedNodes(link).map((node, i) => ({ left: translate(node, scope), right: selected[i]! }));
-  checkSamePerson([...tested, ...equal], scope, link);
-  if (surplus.length > 0 || (unequal && link.subLinkType !== 'EXISTS_SUBLINK')) throw tooCorrelated(link);
-  if (unequal) return booleanValue(existsComparing(scope, relation, equal, unequal.operator, unequal, link));
-  if (link.subLinkType === 'EXISTS_SUBLINK') return booleanValue(lookUp(scope, relation, equal, [], link).found);
-  if (link.testexpr) return booleanValue(isIn(scope, relation, tested, equal, link));
-  const { values, holds } = joinOnPairs('left', scope, relation, equal, selected, link);
-  return onlyIf(holds, values[0]!);
+/** The value of a subquery whose only row HAVING may drop. `scope` knows its aggregates. */
+const singleRowValue = (link: SubLink, select: SelectStmt, scope: Scope): Value => {
+  const hasRow = select.havingClause ? call('same', condition(select.havingClause, scope), TRUE) : TRUE;
+  if (link.subLinkType === 'EXISTS_SUBLINK') return booleanValue(hasRow);
+  return onlyIf(hasRow, translate(targetsOf(select)[0]!.val!, scope));
 };
 
 /**
@@ -299,6 +113,8 @@ const ofSingleGroup = (
   const repeatsKey = new Set(keys.map((key) => JSON.stringify(key.inner))).size < keys.length;
   if (!isPlain || outerConditions.length > 0 || link.testexpr || repeatsKey) throw tooCorrelated(link);
   checkWidth(link, targetsOf(select).length);
+
+  // Compute the aggregates for each outer row, and translate the rest over their results.
   const calls = aggregateCalls([select.targetList, select.havingClause], scope.context.postgres);
   const present = { ...inner, relation: filter(inner.relation, subjectsPresent(pairs, 'right')) };
   const results = isAcrossPeople
@@ -308,13 +124,35 @@ const ofSingleGroup = (
     ...scope,
     computed: (node) => results[calls.indexOf(as('FuncCall', node)!)] ?? scope.computed?.(node),
   };
-  const having = select.havingClause ? call('same', condition(select.havingClause, after), TRUE) : TRUE;
-  const value =
-    link.subLinkType === 'EXISTS_SUBLINK'
-      ? booleanValue(having)
-      : onlyIf(having, translate(targetsOf(select)[0]!.val!, after));
+  const value = singleRowValue(link, select, after);
   scope.relation = after.relation;
   return value;
+};
+
+/** Also selects the inner side of each correlation, so that the result can be joined on it. */
+const withJoinColumns = (select: SelectStmt, correlations: readonly Correlation[]): SelectStmt => {
+  const inner = correlations.map((one) => one.inner);
+  const targetList = [...(select.targetList ?? []), ...inner.map((val) => ({ ResTarget: { val } }))];
+  if (!select.groupClause) return { ...select, targetList };
+  return { ...select, targetList, groupClause: [...select.groupClause, ...inner] };
+};
+
+/** Plans a correlated subquery for all outer rows at once, and joins it on its correlations. */
+const ofCorrelated = (link: SubLink, parts: Decorrelated, scope: Scope, context: Context): Value => {
+  const { correlations, outerConditions } = parts;
+  const { withClause: _, ...select } = parts.select;
+  if (!select.groupClause && aggregateCalls([select.targetList, select.havingClause], context.postgres).length > 0)
+    return ofSingleGroup(link, parts, scope);
+  if (select.groupClause && correlations.some(({ operator }) => operator !== '=')) throw tooCorrelated(link);
+  const query = context.planQuery(withJoinColumns(select, correlations), context);
+  if (query.kind === 'public') {
+    const message =
+      "A result across people can't refer to the outer row here. Compute it in WITH, and JOIN it or use IN.";
+    throw new Refusal('SqlMixesPeople', message, link);
+  }
+  const value = ofPrivateQuery(link, query, correlations, scope);
+  const applies = and(...outerConditions.map((node) => call('same', condition(node, scope), TRUE)));
+  return link.subLinkType === 'EXPR_SUBLINK' ? onlyIf(applies, value) : booleanValue(and(applies, value.expression));
 };
 
 /** EXISTS needs no LIMIT, and neither EXISTS nor IN tells UNION ALL from UNION. */
@@ -340,34 +178,15 @@ const byEqualities = (link: SubLink, scope: Scope): Value => {
   const whole = simplified(link);
   const context = enterWith(whole, scope.context);
   if (withoutPeople(whole.fromClause, context)) return ofLinkedTables(link, whole, scope, context);
-  const parts = readsPrivateRows(whole, context) ? decorrelate(whole, scope, context) : undefined;
-  const isExists = link.subLinkType === 'EXISTS_SUBLINK';
-  const lookedUp = parts || link.testexpr ? undefined : lookUpInSubquery(whole, isExists, scope, context);
-  if (lookedUp) return lookedUp;
-  if (!parts?.correlations.length) {
-    const query = context.planQuery(whole, scope.context);
-    return query.kind === 'public' ? ofPublicQuery(link, query, scope) : ofPrivateQuery(link, query, [], scope);
+  if (readsPrivateRows(whole, context)) {
+    const parts = decorrelate(whole, scope, context);
+    if (parts.correlations.length > 0) return ofCorrelated(link, parts, scope, context);
+  } else if (!link.testexpr) {
+    const lookedUp = lookUpInSubquery(whole, link.subLinkType === 'EXISTS_SUBLINK', scope, context);
+    if (lookedUp) return lookedUp;
   }
-  const { withClause: _, ...select } = parts.select;
-  if (!select.groupClause && aggregateCalls([select.targetList, select.havingClause], context.postgres).length > 0)
-    return ofSingleGroup(link, parts, scope);
-  // Also select the inner side of each correlation, so that the result can be joined on it.
-  const inner = parts.correlations.map((one) => one.inner);
-  if (select.groupClause && parts.correlations.some((one) => one.operator !== '=')) throw tooCorrelated(link);
-  const extended: SelectStmt = {
-    ...select,
-    targetList: [...(select.targetList ?? []), ...inner.map((val) => ({ ResTarget: { val } }))],
-    ...(select.groupClause && { groupClause: [...select.groupClause, ...inner] }),
-  };
-  const query = context.planQuery(extended, context);
-  if (query.kind === 'public') {
-    const message =
-      "A result across people can't refer to the outer row here. Compute it in WITH, and JOIN it or use IN.";
-    throw new Refusal('SqlMixesPeople', message, link);
-  }
-  const value = ofPrivateQuery(link, query, parts.correlations, scope);
-  const applies = and(...parts.outerConditions.map((node) => call('same', condition(node, scope), TRUE)));
-  return link.subLinkType === 'EXPR_SUBLINK' ? onlyIf(applies, value) : booleanValue(and(applies, value.expression));
+  const query = context.planQuery(whole, scope.context);
+  return query.kind === 'public' ? ofPublicQuery(link, query, scope) : ofPrivateQuery(link, query, [], scope);
 };
 
 /**
@@ -389,6 +208,7 @@ export const translateSubquery = (link: SubLink, scope: Scope): Value => {
     return byEqualities(link, scope);
   } catch (error) {
     if (!(error instanceof Refusal) || error.detail?.kind !== 'tooCorrelated') throw error;
+    // Drop the joins that the failed attempt has added.
     scope.relation = relation;
     if (!isAcrossVaults) return overPairs(link, select, scope, fromScope(select, within));
     if (link.subLinkType !== 'EXISTS_SUBLINK' || select.limitCount || !isPlainSelect(select, context)) {

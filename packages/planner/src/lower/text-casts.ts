@@ -28,6 +28,27 @@ export const freeTextAsNumber = ({ expression, source }: Value, type: SqlType, {
   return onlyIf(call('eq', whole, number), { expression: whole, type });
 };
 
+/** Asks PostgreSQL which of the texts don't have the syntax of the type. */
+const malformedAmong = (texts: readonly string[], type: SqlType, { context }: Scope, at: Node): Set<string> => {
+  // A number that is too large stays a refusal, because a wider type would read it.
+  const isMalformed = `(pg_input_error_info(v, '${type}')).message LIKE 'invalid input syntax%'`;
+  const rows = `v FROM json_array_elements_text($1) v WHERE ${isMalformed}`;
+  const malformed = evaluateSql(rows, context.postgres, at, [JSON.stringify(texts)]);
+  return new Set(malformed.map(({ expression }) => String(constantIn(expression))));
+};
+
+const warnOfMalformed = (
+  { source }: Value,
+  malformed: ReadonlySet<string>,
+  type: SqlType,
+  { context }: Scope,
+): void => {
+  const shown = [...malformed].slice(0, SHOWN_VALUES).map(quoteLiteral).join(', ');
+  const more = malformed.size > SHOWN_VALUES ? ` and ${malformed.size - SHOWN_VALUES} more` : '';
+  const message = `The cast of ${source?.name ?? 'a text'} to ${type} gives NULL for ${shown}${more}.`;
+  warnAndNote(context, noteOf('cast-gives-null', message, aboutColumn(source)));
+};
+
 /**
  * Casts a text with listed values, of which malformed ones give NULL. Throws Refusal if all are.
  */
@@ -36,25 +57,12 @@ export const castListedText = (node: Node, cast: TypeCast, text: Value, type: Sq
     return evaluate(node, scope);
   } catch (error) {
     if (!(error instanceof Refusal) || !error.message.includes('invalid input syntax')) throw error;
-    const { postgres } = scope.context;
     const values = (valuesOf(text.expression, scope.relation.facts).points ?? []).map(String);
-    // A number that is too large stays a refusal, because a wider type would read it.
-    const isMalformed = `(pg_input_error_info(v, '${type}')).message LIKE 'invalid input syntax%'`;
-    const rows = `v FROM json_array_elements_text($1) v WHERE ${isMalformed}`;
-    const malformed = evaluateSql(rows, postgres, node, [JSON.stringify(values)]);
-    const unfit = new Set(malformed.map(({ expression }) => String(constantIn(expression))));
-    const fit = values.filter((value) => !unfit.has(value));
+    const malformed = malformedAmong(values, type, scope, node);
+    const fit = values.filter((value) => !malformed.has(value));
     if (fit.length === 0) throw error;
-    const shown = [...unfit].slice(0, SHOWN_VALUES).map(quoteLiteral).join(', ');
-    const more = unfit.size > SHOWN_VALUES ? ` and ${unfit.size - SHOWN_VALUES} more` : '';
-    warnAndNote(
-      scope.context,
-      noteOf(
-        'cast-gives-null',
-        `The cast of ${text.source?.name ?? 'a text'} to ${type} gives NULL for ${shown}${more}.`,
-        aboutColumn(text.source),
-      ),
-    );
+    warnOfMalformed(text, malformed, type, scope);
+    // Cast again, after a lookup that keeps the values that fit and turns the others into NULL.
     const kept: Value = {
       type: 'text',
       expression: { op: 'lookup', value: text.expression, from: fit, to: fit, type: 'text' },

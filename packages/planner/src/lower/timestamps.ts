@@ -1,4 +1,7 @@
-/** Timestamps and their differences, which a plan counts in microseconds, beside days. */
+/**
+ * Arithmetic of timestamps (`INSTANT`) and their differences (`DURATION`), which a plan counts in
+ * microseconds. It counts dates and the type `interval` in days, and `timed` converts those.
+ */
 import { DAY_MICROS, type Expression, type FunctionName } from '@scs/protocol/sql';
 import {
   and,
@@ -43,7 +46,7 @@ export const dated = (value: Value, type: SqlType = 'date'): Value => {
   if (value.type !== INSTANT) return value;
   const fixed = constantIn(value.expression);
   if (fixed === undefined) return { expression: call('toDate', value.expression), type };
-  return { expression: constant('date', fixed && String(fixed).slice(0, 10)), type };
+  return { expression: constant('date', fixed && String(fixed).slice(0, 'YYYY-MM-DD'.length)), type };
 };
 
 /**
@@ -57,7 +60,8 @@ export const timeArithmetic = (op: FunctionName, left: Value, right: Value): Val
   if (type !== INSTANT || (op !== 'add' && op !== 'subtract')) return undefined;
   if (otherType === INSTANT && op === 'subtract') return { expression: call(op, time, other), type: DURATION };
   if (otherType !== DURATION) return undefined;
-  const moved = months ? call('addMonths', time, integer(op === 'add' ? months : -months)) : time;
+  let moved = time;
+  if (months) moved = call('addMonths', time, integer(op === 'add' ? months : -months));
   return { expression: constantIn(other) === '0' ? moved : call(op, moved, other), type, hasZone: isZoned(left) };
 };
 
@@ -79,7 +83,8 @@ export const intervalArithmetic = (op: FunctionName, left: Value, right: Value):
 export const withoutMonths = (value: Value): Value => {
   const { expression, type, months } = value;
   if (!months) return value;
-  const length = BigInt(constantIn(expression)!) + BigInt(30 * months) * (type === DURATION ? DAY_MICROS : 1n);
+  const unitsPerDay = type === DURATION ? DAY_MICROS : 1n;
+  const length = BigInt(constantIn(expression)!) + BigInt(30 * months) * unitsPerDay;
   return { expression: constant('integer', String(length)), type };
 };
 
@@ -91,15 +96,16 @@ export const inDays = (value: Value): Value => {
   return { expression: days, type: 'numeric', unit: 'days' };
 };
 
+const MICROSECOND_DIGITS = 6;
+
 /** The cast to timestamp(digits). PostgreSQL rounds halves away from the start of 2000. */
 export const roundedTime = (time: Expression, digits: number): Expression => {
-  const unit = 10 ** (6 - digits);
-  const rest = call('modulo', call('subtract', time, constant('timestamp', '2000-01-01 00:00:00')), integer(unit));
-  return call(
-    'add',
-    time,
-    call('subtract', call('multiply', call('divide', rest, integer(unit / 2)), integer(unit)), rest),
-  );
+  const unit = 10 ** (MICROSECOND_DIGITS - digits);
+  const since2000 = call('subtract', time, constant('timestamp', '2000-01-01 00:00:00'));
+  const rest = call('modulo', since2000, integer(unit));
+  // The division of integers gives 0 below half a unit, and else 1 or -1.
+  const roundedRest = call('multiply', call('divide', rest, integer(unit / 2)), integer(unit));
+  return call('add', time, call('subtract', roundedRest, rest));
 };
 
 /** The months of `age`. A month is whole only when its first time of day has come again. */
@@ -128,14 +134,18 @@ export const truncatedTime = (field: string, value: Value): Value | undefined =>
 
 const inSeconds = (micros: Expression): Expression => call('multiply', micros, constant('decimal', '0.000001'));
 
+const SECONDS_IN_DAY = 86_400;
+
+const epochSeconds = ({ expression, type, months }: Value): Expression | undefined => {
+  if (type === 'interval' && !months) return call('multiply', expression, integer(SECONDS_IN_DAY));
+  if (type === INSTANT) return inSeconds(call('subtract', expression, constant('timestamp', '1970-01-01 00:00:00')));
+  return type === DURATION ? inSeconds(expression) : undefined;
+};
+
 /** The fields of `extract` that no date has. Undefined for the others. */
 export const timeField = (field: string, value: Value): Expression | undefined => {
   const { expression, type } = value;
-  if (field === 'epoch') {
-    if (type === 'interval' && !value.months) return call('multiply', expression, integer(86_400));
-    if (type === INSTANT) return inSeconds(call('subtract', expression, constant('timestamp', '1970-01-01 00:00:00')));
-    return type === DURATION ? inSeconds(expression) : undefined;
-  }
+  if (field === 'epoch') return epochSeconds(value);
   if (!isTimed(value) || !Object.hasOwn(MICROS_IN, field) || (field === 'day' && type === INSTANT)) return undefined;
   const micros = type === INSTANT ? call('timeOfDay', expression) : expression;
   const around = MICROS_AROUND[field];

@@ -43,22 +43,26 @@ const offsetOf = (node: Node, scope: Scope): number => {
   throw new Refusal('SqlUnsupported', `Write a fixed whole number of rows here, up to ${MAX_WINDOW_OFFSET}.`, node);
 };
 
+/** Rows before the current one have negative offsets. Adding 0 turns -0 into 0. */
+const signedOffset = (rows: number, isBefore: boolean): number => 0 + (isBefore ? -rows : rows);
+
 const frameOf = (
   { frameOptions = 0, startOffset, endOffset, orderClause }: WindowDef,
   scope: Scope,
   at: FuncCall,
 ): Frame => {
-  const peers = !(frameOptions & FRAME.rows);
-  if (frameOptions & FRAME.excludes || (peers && (startOffset ?? endOffset))) {
+  const hasOption = (bits: number): boolean => (frameOptions & bits) !== 0;
+  // RANGE and GROUPS include the current row's peers, the rows that tie with it.
+  const peers = !hasOption(FRAME.rows);
+  if (hasOption(FRAME.excludes) || (peers && (startOffset ?? endOffset))) {
     const message =
       'Within a person, a frame has no EXCLUDE, and only ROWS takes an offset. Write ROWS BETWEEN 3 PRECEDING AND 1 PRECEDING, or compare the day with lag(day, 3).';
     throw new Refusal('SqlUnsupported', message, at);
   }
   if (peers && !orderClause) return ALL_ROWS;
   const boundOf = (offset: Node | undefined, unbounded: number, before: number): number | null => {
-    if (frameOptions & unbounded) return null;
-    // Adding 0 turns -0 into 0.
-    return offset ? 0 + (frameOptions & before ? -1 : 1) * offsetOf(offset, scope) : 0;
+    if (hasOption(unbounded)) return null;
+    return offset ? signedOffset(offsetOf(offset, scope), hasOption(before)) : 0;
   };
   const start = boundOf(startOffset, FRAME.startsUnbounded, FRAME.startsBefore);
   const end = boundOf(endOffset, FRAME.endsUnbounded, FRAME.endsBefore);
@@ -102,7 +106,7 @@ const sortingOf = (
   return { partition, order };
 };
 
-const partitionOf = (functionCall: FuncCall, { partitionClause = [] }: WindowDef, scope: Scope): Value[] => {
+const checkedPartition = (functionCall: FuncCall, { partitionClause = [] }: WindowDef, scope: Scope): Value[] => {
   const partition = partitionClause.map((node) => translate(node, scope));
   if (partition.some((value) => separatesPeople(value, scope))) return partition;
   const instead = /^(ntile|percent_rank|cume_dist)$/.test(functionName(functionCall))
@@ -122,11 +126,19 @@ interface Lowered {
   readonly combine: (columns: readonly Expression[]) => Value;
 }
 
-const argumentsOf = (functionCall: FuncCall, least: number, most: number): readonly Node[] => {
+interface Arity {
+  readonly least: number;
+  readonly most: number;
+  readonly text: string;
+}
+const NO_ARGUMENT: Arity = { least: 0, most: 0, text: 'no argument' };
+const ONE_ARGUMENT: Arity = { least: 1, most: 1, text: 'one argument' };
+const LAG_ARGUMENTS: Arity = { least: 1, most: 3, text: 'a value, a number of rows and a default' };
+
+const checkedArguments = (functionCall: FuncCall, { least, most, text }: Arity): readonly Node[] => {
   const { args = [], agg_filter: where } = functionCall;
   if (args.length >= least && args.length <= most && !where) return args;
-  const takes = ['no argument', 'one argument', '', 'a value, a number of rows and a default'][most];
-  throw new Refusal('SqlInvalid', `${functionName(functionCall)}() takes ${takes}, and no FILTER.`, functionCall);
+  throw new Refusal('SqlInvalid', `${functionName(functionCall)}() takes ${text}, and no FILTER.`, functionCall);
 };
 
 const pickedValue = (node: Node, scope: Scope): Value => {
@@ -136,21 +148,21 @@ const pickedValue = (node: Node, scope: Scope): Value => {
 };
 
 const lagOrLead = (functionCall: FuncCall, sorting: Sorting, scope: Scope): Lowered => {
-  const [node, distance, otherwise] = argumentsOf(functionCall, 1, 3);
+  const [node, distance, otherwise] = checkedArguments(functionCall, LAG_ARGUMENTS);
   const value = pickedValue(node!, scope);
-  // Adding 0 turns -0 into 0.
-  const offset = 0 + (functionName(functionCall) === 'lag' ? -1 : 1) * (distance ? offsetOf(distance, scope) : 1);
-  const at = (expression: Expression): Part => ({
+  const rows = distance ? offsetOf(distance, scope) : 1;
+  const offset = signedOffset(rows, functionName(functionCall) === 'lag');
+  const atOffset = (expression: Expression): Part => ({
     fn: 'first',
     value: expression,
     frame: { start: offset, end: offset, peers: false },
   });
   if (!otherwise)
-    return { sorting, parts: [at(value.expression)], combine: ([found]) => ({ ...value, expression: found! }) };
+    return { sorting, parts: [atOffset(value.expression)], combine: ([found]) => ({ ...value, expression: found! }) };
   const fallback = unify([value, translate(otherwise, scope)], scope, otherwise)[1]!;
   return {
     sorting,
-    parts: [at(value.expression), at(TRUE)],
+    parts: [atOffset(value.expression), atOffset(TRUE)],
     combine: ([found, exists]) => ({
       expression: call('case', exists!, found!, fallback.expression),
       type: fallback.type,
@@ -160,7 +172,7 @@ const lagOrLead = (functionCall: FuncCall, sorting: Sorting, scope: Scope): Lowe
 };
 
 const firstOrLastValue = (functionCall: FuncCall, sorting: Sorting, frame: Frame, scope: Scope): Lowered => {
-  const value = pickedValue(argumentsOf(functionCall, 1, 1)[0]!, scope);
+  const value = pickedValue(checkedArguments(functionCall, ONE_ARGUMENT)[0]!, scope);
   const fn = functionName(functionCall) === 'first_value' ? 'first' : 'last';
   // Such a frame ends with the rows that tie with the current one, so these are the partition.
   const endsWithPeers = frame.peers && frame[fn === 'first' ? 'start' : 'end'] === 0;
@@ -180,10 +192,15 @@ const RANKINGS = new Map<string, Part['fn']>([
 
 const lowered = (functionCall: FuncCall, window: WindowDef, scope: Scope): Lowered => {
   const name = functionName(functionCall);
-  const sorting = sortingOf(partitionOf(functionCall, window, scope), window.orderClause ?? [], scope, functionCall);
+  const sorting = sortingOf(
+    checkedPartition(functionCall, window, scope),
+    window.orderClause ?? [],
+    scope,
+    functionCall,
+  );
   const ranking = RANKINGS.get(name);
   if (ranking) {
-    argumentsOf(functionCall, 0, 0);
+    checkedArguments(functionCall, NO_ARGUMENT);
     return {
       sorting,
       parts: [{ fn: ranking, frame: ALL_ROWS }],
@@ -216,13 +233,13 @@ const isOfAllRows = (functionCall: FuncCall, window: WindowDef, scope: Scope): b
   scope.context.postgres.functions.get(functionName(functionCall)) === 'aggregate' &&
   !window.orderClause &&
   !((window.frameOptions ?? 0) & FRAME.explicit) &&
-  partitionOf(functionCall, window, { ...scope }).every(({ type }) => type === 'subject');
+  checkedPartition(functionCall, window, { ...scope }).every(({ type }) => type === 'subject');
 
 /** A window that `withWindows` has not computed. */
 export const translateWindow = (functionCall: FuncCall, scope: Scope): Value => {
   if (isOfAllRows(functionCall, functionCall.over!, scope))
     return joinAggregates(scope, { ...scope }, [], [functionCall])[0]!;
-  partitionOf(functionCall, functionCall.over!, scope);
+  checkedPartition(functionCall, functionCall.over!, scope);
   const message = "A window can't stand here. Put it into the select list of a subquery, and use its column.";
   throw new Refusal('SqlInvalid', message, functionCall);
 };
@@ -242,6 +259,22 @@ const definitionOf = (window: WindowDef, name: string | undefined, named: readon
   return name === undefined ? { ...base, ...window } : base;
 };
 
+interface SortedCall extends Lowered {
+  readonly functionCall: FuncCall;
+}
+
+/** Adds one window for calls with the same sorting to the scope, and their results to `values`. */
+const addWindow = (scope: Scope, calls: readonly SortedCall[], values: Map<FuncCall | undefined, Value>): void => {
+  const first = calls[0]!;
+  const allParts = calls.flatMap(({ parts }) => parts);
+  const { relation, columns } = windowed(scope.relation, first.sorting, allParts, first.functionCall.location);
+  scope.relation = relation;
+  for (const { functionCall, parts, combine } of calls) {
+    const ownColumns = columns.splice(0, parts.length);
+    values.set(functionCall, combine(ownColumns));
+  }
+};
+
 /**
  * The scope in which the select list's windows are computed, or the same scope if none needs that.
  * Calls with the same partition and order share one sort, and so agree on the order of ties.
@@ -251,26 +284,20 @@ export const withWindows = (select: SelectStmt, rows: Scope, targets: readonly T
   const ordering = select.distinctClause ? [select.distinctClause, select.sortClause] : [];
   const values = new Map<FuncCall | undefined, Value>();
   const scope: Scope = { ...rows, computed: (node) => values.get(as('FuncCall', node)) ?? rows.computed?.(node) };
-  const sorted = findOwn('FuncCall', [targets.map(({ node }) => node), ordering]).flatMap((functionCall) => {
+  const sorted: SortedCall[] = [];
+  for (const functionCall of findOwn('FuncCall', [targets.map(({ node }) => node), ordering])) {
     const { over } = functionCall;
-    if (!over) return [];
+    if (!over) continue;
     const window = definitionOf(over, over.name, named);
-    if (!isOfAllRows(functionCall, window, scope)) return [{ functionCall, ...lowered(functionCall, window, scope) }];
-    if (window !== over) values.set(functionCall, translateWindow({ ...functionCall, over: window }, scope));
-    return [];
-  });
-  for (const calls of Map.groupBy(sorted, ({ sorting }) => JSON.stringify(sorting)).values()) {
-    const { sorting, functionCall: first } = calls[0]!;
-    const { relation, columns } = windowed(
-      scope.relation,
-      sorting,
-      calls.flatMap(({ parts }) => parts),
-      first.location,
-    );
-    scope.relation = relation;
-    for (const { functionCall, parts, combine } of calls)
-      values.set(functionCall, combine(columns.splice(0, parts.length)));
+    if (!isOfAllRows(functionCall, window, scope)) {
+      sorted.push({ functionCall, ...lowered(functionCall, window, scope) });
+    } else if (window !== over) {
+      // Other aggregates of all rows can wait, but only this step knows the names of WINDOW.
+      values.set(functionCall, translateWindow({ ...functionCall, over: window }, scope));
+    }
   }
+  const callsBySorting = Map.groupBy(sorted, ({ sorting }) => JSON.stringify(sorting));
+  for (const calls of callsBySorting.values()) addWindow(scope, calls, values);
   return values.size > 0 ? scope : rows;
 };
 

@@ -23,7 +23,7 @@
  *
  * The choice of Vaults has left the tree, so all later phases read plain PostgreSQL.
  */
-import type { FuncCall, ScanToken, SelectStmt } from 'libpg-query';
+import type { FuncCall, Node, ScanToken, SelectStmt } from 'libpg-query';
 import { nearestName, type Note } from '@scs/protocol/core';
 import { MAX_SQL_TEXT_LENGTH } from '@scs/protocol/sql';
 import { PostgresError, type Postgres } from '../postgres/postgres.ts';
@@ -68,7 +68,7 @@ const hasPeriodLast = (call: FuncCall): boolean => {
 };
 
 /** The value whose percentile the call takes, if it takes one. */
-const rankedIn = (call: FuncCall) => {
+const rankedIn = (call: FuncCall): Node | undefined => {
   if (functionName(call) === 'sample_median') return call.args?.[0];
   return functionName(call).startsWith('percentile_') ? as('SortBy', call.agg_order?.[0])?.node : undefined;
 };
@@ -105,6 +105,9 @@ const FORBIDDEN: Readonly<Record<string, string>> = {
   lockingClause: 'Tables can only be read. Leave out FOR UPDATE and FOR SHARE.',
 };
 
+/** A cast such as 'today'::date reads the clock. */
+const CLOCK_WORD = /^\s*(now|today|tomorrow|yesterday)\s*$/i;
+
 const checkNodes = (select: SelectStmt): void => {
   for (const node of walk(select)) {
     for (const [key, content] of Object.entries(node)) {
@@ -112,8 +115,8 @@ const checkNodes = (select: SelectStmt): void => {
       if (/^(Insert|Update|Delete|Merge)Stmt$/.test(key))
         throw new Refusal('SqlUnsupported', 'Only SELECT can be asked.', node);
     }
-    if (/^\s*(now|today|tomorrow|yesterday)\s*$/i.test(as('A_Const', as('TypeCast', node)?.arg)?.sval?.sval ?? ''))
-      throw new Refusal('SqlUnsupported', NO_CLOCK, node);
+    const castText = as('A_Const', as('TypeCast', node)?.arg)?.sval?.sval ?? '';
+    if (CLOCK_WORD.test(castText)) throw new Refusal('SqlUnsupported', NO_CLOCK, node);
   }
 };
 
@@ -133,7 +136,8 @@ const checkDepth = (statement: object): void => {
 const checkParentheses = (tokens: readonly ScanToken[]): void => {
   let depth = 0;
   for (const { text, start } of tokens) {
-    depth += Number(text === '(') - Number(text === ')');
+    if (text === '(') depth++;
+    if (text === ')') depth--;
     if (depth > MAX_PARENTHESES) throw new Refusal('SqlTooLarge', TOO_DEEP, start);
   }
 };
@@ -175,6 +179,27 @@ export const parseTrees = (
   }
 };
 
+const hintForOtherStatement = (statement: Node | undefined): string => {
+  if (as('ExplainStmt', statement)) return 'Leave out EXPLAIN, and add --explain.';
+  if (as('VariableSetStmt', statement))
+    return 'Leave out SET. Tables are found without their schema, and the time zone is UTC.';
+  return 'Write a SELECT with aggregates.';
+};
+
+const commentsBefore = (first: ScanToken, tokens: readonly ScanToken[]): ScanToken[] => {
+  const earlier = tokens.filter((token) => token.start < first.start);
+  return earlier.slice(earlier.findLastIndex((token) => !isComment(token)) + 1);
+};
+
+/** The comment that holds the answers of preliminary Tasks, if it follows this token. */
+const findingsAfter = (last: ScanToken, tokens: readonly ScanToken[]): ScanToken | undefined => {
+  const next = tokens[tokens.indexOf(last) + 1];
+  return next?.tokenName === 'C_COMMENT' && hasFindings(next.text) ? next : undefined;
+};
+
+const lineCommentText = (comment: ScanToken | undefined): string | undefined =>
+  /^--\s*(.+)/.exec(comment?.text ?? '')?.[1]?.trim();
+
 /** Parses and checks each SELECT of a text. Throws Refusal. */
 export const parseStatements = (text: string, postgres: Postgres): ParsedStatement[] => {
   const { trees, tokens: allTokens } = parseTrees(text, postgres);
@@ -184,24 +209,18 @@ export const parseStatements = (text: string, postgres: Postgres): ParsedStateme
     const tokens = allTokens.filter((token) => token.start >= start && token.start < end && !isComment(token));
     const { tree: select, choices } = takeChoices(as('SelectStmt', stmt));
     if (!select) {
-      const hint = as('ExplainStmt', stmt)
-        ? 'Leave out EXPLAIN, and add --explain.'
-        : as('VariableSetStmt', stmt)
-          ? 'Leave out SET. Tables are found without their schema, and the time zone is UTC.'
-          : 'Write a SELECT with aggregates.';
+      const hint = hintForOtherStatement(stmt);
       throw new Refusal('SqlUnsupported', `Only SELECT can be asked. ${hint}`, tokens[0]?.start);
     }
     checkNodes(select);
     checkFunctions(select, postgres);
-    // The statement's text includes the comments before it, and a comment with findings after it.
-    const earlier = allTokens.filter((token) => token.start < tokens[0]!.start);
-    const comments = earlier.slice(earlier.findLastIndex((token) => !isComment(token)) + 1);
-    const next = allTokens[allTokens.indexOf(tokens.at(-1)!) + 1];
-    const last = next?.tokenName === 'C_COMMENT' && hasFindings(next.text) ? next : tokens.at(-1)!;
+    const comments = commentsBefore(tokens[0]!, allTokens);
+    const first = comments[0] ?? tokens[0]!;
+    const last = findingsAfter(tokens.at(-1)!, allTokens) ?? tokens.at(-1)!;
     return {
       select: withoutShorthands(select),
-      text: bytes.toString('utf8', (comments[0] ?? tokens[0]!).start, last.end),
-      title: /^--\s*(.+)/.exec(comments.at(-1)?.text ?? '')?.[1]?.trim(),
+      text: bytes.toString('utf8', first.start, last.end),
+      title: lineCommentText(comments.at(-1)),
       tokens,
       choices,
     };

@@ -63,5 +63,6 @@ export const scoreSql = (model: FittedModel, named: Naming): string => {
       : terms.map((term, i) => productSql(term, model.coefficients[i]!, named));
   const sum = sumSql([numberSql(intercept), ...parts]);
   const isKnown = [...new Set(terms.map(({ column }) => `${named(column)} IS NOT NULL`))].join(' AND ');
-  return `CASE WHEN ${isKnown} THEN ${model.kind === 'linear' ? sum : `1 / (1 + exp(0 - ${sum}))`} END`;
+  const score = model.kind === 'linear' ? sum : `1 / (1 + exp(0 - ${sum}))`;
+  return `CASE WHEN ${isKnown} THEN ${score} END`;
 };

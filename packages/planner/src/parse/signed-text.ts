@@ -24,9 +24,12 @@ export const signedText = (
 ): SignedText => {
   const steps: EditedText[] = [];
   const text = (): string => (steps.at(-1) ?? given).text;
-  const add = (step: EditedText | undefined): void => void (step && steps.push(step));
+  const add = (step: EditedText | undefined): void => {
+    if (step) steps.push(step);
+  };
   const locate: SignedText['locate'] = (refusal, start = 0) => {
-    const offset = steps.reduceRight((later, { originOf }) => originOf(later), refusal.location ?? start);
+    let offset = refusal.location ?? start;
+    for (const step of steps.toReversed()) offset = step.originOf(offset);
     return located(refusal, given, offset);
   };
   try {
@@ -35,7 +38,7 @@ export const signedText = (
     // A lookup keeps only the columns that the text names, and a model may name some.
     add(withScores(text(), given.models, postgres));
     add(withLookups(text(), given.lookups, catalogue, postgres));
-    return { source: { name: given.name, text: text() }, today: dated && today, locate };
+    return { source: { name: given.name, text: text() }, today: dated ? today : undefined, locate };
   } catch (error) {
     throw error instanceof Refusal ? locate(error) : error;
   }

@@ -1,6 +1,10 @@
 /**
  * Finds the values of a number or a period that the statement does not limit (ADR 0065). They
  * become a condition, as if the user had written WHERE x IN (...).
+ *
+ * A preliminary Task counts people in coarse bins (sieves.ts). If the bins that stand out hold too
+ * many numbers, a second Task counts in finer ones. The statement is planned again after each
+ * answer, and until then placeholders stand for its cells.
  */
 import type { Node } from 'libpg-query';
 import { noteOf } from '@scs/protocol/core';
@@ -72,8 +76,9 @@ export const axisOf = (
   const axis = (number: Expression, scale = 1): Axis => ({ expression, set, number, scale });
   if (set.type === 'integer') return axis(expression);
   if (set.type === 'date') return axis(call('subtract', expression, constant('date', '1970-01-01')));
-  const scale = source?.places && 10 ** source.places;
-  return scale ? axis(call('round', call('multiply', expression, integer(scale))), scale) : undefined;
+  if (!source?.places) return undefined;
+  const scale = 10 ** source.places;
+  return axis(call('round', call('multiply', expression, integer(scale))), scale);
 };
 
 /** Counts people in each dimension's bins. The bound is 1, so no Task has to find it. */
@@ -95,71 +100,118 @@ const calendarSieve = ({ expression, set, number }: Axis): Sieve | undefined => 
   return expression.op === 'datePart' ? evenSieve(number, YEARS, YEARS_OF_BIN) : undefined;
 };
 
-/** The numbers of the axis that become cells. Undefined if more than `room` remain. */
-const searched = (axis: Axis, room: number, scope: Scope, at: Node): number[] | undefined => {
-  const { set, number, scale } = axis;
-  const limits: Span = [Math.round(set.low * scale), Math.round(set.high * scale)];
-  const cut = ([low, high]: Span): Span => [Math.max(low, limits[0]), Math.min(high, limits[1])];
-  const isCell = (day: number): boolean => !set.period || startOfPeriod(set.period, day) === day;
-  const fitting = (numbers: Generator<number>): number[] | undefined => {
-    const cells = numbers
-      .filter(isCell)
-      .take(room + 1)
-      .toArray();
-    return cells.length <= room ? cells.toSorted((a, b) => a - b) : undefined;
-  };
-  const around = (spans: readonly Span[]): Span => cut(hullOf(spans.map(widened)));
-  const cellsOf = (spans: readonly Span[]) => fitting(numbersIn([around(spans)])) ?? fitting(numbersIn(spans.map(cut)));
-  const ask = (dimensions: readonly Dimension[], share: number) =>
-    scope.context.preliminary
-      ?.answerTo(countsIn(dimensions, axis.expression, scope, at), 'keys', share)
-      ?.rows.map((bins, i) => bins.filter((bin) => dimensions[i]?.cells.includes(bin)).map(Number));
-  const sift = ({ dimension, spanOf }: Sieve, share: number) =>
-    ask([dimension], share)?.[0]
-      ?.map(spanOf)
-      .filter(([low, high]) => low <= high);
+/** The bounds that are known without a search. They may be infinite. */
+const knownSpan = ({ set, scale }: Axis): Span => [Math.round(set.low * scale), Math.round(set.high * scale)];
 
-  const calendar = calendarSieve(axis);
-  // Placeholders stand for the cells until the preliminary Tasks have answered.
-  const start = [limits[0], limits[1] - 400].find(Number.isFinite) ?? (calendar ? 2000 : 0);
-  const placeholders = numbersIn([[start, limits[1]]])
-    .filter(isCell)
-    .take(Math.min(room, PLACEHOLDERS))
+const clamped = ([low, high]: Span, axis: Axis): Span => {
+  const [least, most] = knownSpan(axis);
+  return [Math.max(low, least), Math.min(high, most)];
+};
+
+/** The first `count` numbers that can be cells. Only its first day stands for a period. */
+const firstCells = (numbers: Generator<number>, count: number, { set }: Axis): number[] =>
+  numbers
+    .filter((day) => !set.period || startOfPeriod(set.period, day) === day)
+    .take(count)
     .toArray();
-  const coarse = sift(calendar ?? doublingSieve(number), SHARES.coarse);
-  const cells = coarse && cellsOf(coarse);
-  if (cells || calendar) return coarse ? cells : placeholders;
-  // The fine round is planned before it is known to be needed, so that the quote holds its price.
-  const span = coarse ? cut(hullOf(coarse)) : ([0, FINE.bins] as const);
-  const width = span[1] - span[0] + 1;
+
+interface Search {
+  readonly axis: Axis;
+  /** The most cells that the search may give. */
+  readonly room: number;
+  readonly scope: Scope;
+  readonly at: Node;
+}
+
+/** The cells among the numbers, in ascending order. Undefined if they don't fit. */
+const fittingCells = (numbers: Generator<number>, { axis, room }: Search): number[] | undefined => {
+  const cells = firstCells(numbers, room + 1, axis);
+  return cells.length <= room ? cells.toSorted((a, b) => a - b) : undefined;
+};
+
+/** Prefers one unbroken range around the spans, and else takes the spans alone. */
+const cellsInSpans = (spans: readonly Span[], search: Search): number[] | undefined => {
+  const around = clamped(hullOf(spans.map(widened)), search.axis);
+  const alone = spans.map((span) => clamped(span, search.axis));
+  return fittingCells(numbersIn([around]), search) ?? fittingCells(numbersIn(alone), search);
+};
+
+/** Placeholders start this far below an upper bound. So many days hold the start of any period. */
+const PLACEHOLDER_REACH = 400;
+/** Without bounds, the placeholders of years and days start at this number. */
+const CALENDAR_START = 2000;
+
+const placeholders = ({ axis, room }: Search): number[] => {
+  const [low, high] = knownSpan(axis);
+  const unboundedStart = calendarSieve(axis) ? CALENDAR_START : 0;
+  const start = [low, high - PLACEHOLDER_REACH].find(Number.isFinite) ?? unboundedStart;
+  return firstCells(numbersIn([[start, high]]), Math.min(room, PLACEHOLDERS), axis);
+};
+
+/** Asks for each dimension's bins that stand out. Undefined while the question is open. */
+const askBins = (
+  dimensions: readonly Dimension[],
+  share: number,
+  { axis, scope, at }: Search,
+): number[][] | undefined => {
+  const finding = scope.context.preliminary?.answerTo(countsIn(dimensions, axis.expression, scope, at), 'keys', share);
+  return finding?.rows.map((bins, i) => bins.filter((bin) => dimensions[i]?.cells.includes(bin)).map(Number));
+};
+
+/** The same for one sieve, with each bin as the span of its numbers. */
+const askSpans = ({ dimension, spanOf }: Sieve, share: number, search: Search): Span[] | undefined => {
+  const bins = askBins([dimension], share, search)?.[0];
+  return bins?.map(spanOf).filter(([low, high]) => low <= high);
+};
+
+const fineRound = (span: Span, search: Search): number[] | undefined => {
+  const { number } = search.axis;
+  const [low, high] = span;
+  const width = high - low + 1;
   if (width > FINE.widest) return undefined;
   if (width > FINE.widestEven) {
-    const remainders = ask(remainderSieves(number, span), SHARES.fine);
-    return remainders ? fitting(withRemainders(span, remainders)) : placeholders;
+    const remainders = askBins(remainderSieves(number, span), SHARES.fine, search);
+    return remainders ? fittingCells(withRemainders(span, remainders), search) : placeholders(search);
   }
-  const fine = sift(evenSieve(number, widened(span), Math.ceil((2 * width) / FINE.bins)), SHARES.fine);
-  return fine ? cellsOf(fine) : placeholders;
+  // The widened span is up to twice as wide.
+  const sieve = evenSieve(number, widened(span), Math.ceil((2 * width) / FINE.bins));
+  const spans = askSpans(sieve, SHARES.fine, search);
+  return spans ? cellsInSpans(spans, search) : placeholders(search);
+};
+
+/** The numbers of the axis that become cells. Undefined if more than `room` remain. */
+const searchCells = (search: Search): number[] | undefined => {
+  const { axis } = search;
+  const calendar = calendarSieve(axis);
+  const coarse = askSpans(calendar ?? doublingSieve(axis.number), SHARES.coarse, search);
+  if (calendar) return coarse ? cellsInSpans(coarse, search) : placeholders(search);
+  // The fine round is planned before it is known to be needed, so that the quote holds its price.
+  if (!coarse) return fineRound([0, FINE.bins], search);
+  return cellsInSpans(coarse, search) ?? fineRound(clamped(hullOf(coarse), axis), search);
 };
 
 const noteFound = (list: readonly Constant[], { context }: Scope, at: Node): void => {
   const some = list.length > 1 ? `${list.length} values from ${list[0]} to ${list.at(-1)}` : `only ${list[0]}`;
+  const outcome = list.length > 0 ? `chose ${some}` : 'found no common value';
   context.preliminary?.notes.push(
     noteOf(
       'cells-searched',
-      `A private search ${list.length > 0 ? `chose ${some}` : 'found no common value'} for ${context.postgres.deparse(at)}. Rows with other values are left out, also of sums over the cells. To choose the values yourself, limit them in WHERE.`,
+      `A private search ${outcome} for ${context.postgres.deparse(at)}. Rows with other values are left out, also of sums over the cells. To choose the values yourself, limit them in WHERE.`,
     ),
   );
 };
 
-export const isAmong = (value: Expression, list: readonly Constant[], orNull: boolean, at: Node): Expression =>
-  or(withOrigin({ op: 'in', value, list } as const, locationOf(at)), ...(orNull ? [call('isNull', value)] : []));
+export const isAmong = (value: Expression, list: readonly Constant[], orNull: boolean, at: Node): Expression => {
+  const isListed = withOrigin({ op: 'in', value, list } as const, locationOf(at));
+  return orNull ? or(isListed, call('isNull', value)) : isListed;
+};
 
 /** The condition that a row has one of at most `room` found values, or NULL. Throws Refusal. */
 export const hasFoundValue = (axis: Axis, room: number, scope: Scope, at: Node): Expression => {
   const { expression, set, scale } = axis;
-  const declared: Span = [Math.round(set.low * scale), Math.round(set.high * scale)];
+  const declared = knownSpan(axis);
   const isDeclared = declared[1] - declared[0] < room;
-  const numbers = isDeclared ? [...numbersIn([declared])] : searched(axis, room, scope, at);
+  const numbers = isDeclared ? [...numbersIn([declared])] : searchCells({ axis, room, scope, at });
   if (!numbers) {
     const message = `A preliminary Task was paid, and could not narrow this to the ${room} values that fit into the table. Limit it with BETWEEN or IN in WHERE, or group more coarsely.`;
     throw new Refusal('SqlTooManyCells', message, at);
@@ -174,6 +226,7 @@ export const hasCommonValue = (dimension: Dimension, scope: Scope, at: Node): Ex
   const { value, cells } = dimension;
   const bins = scope.context.preliminary?.answerTo(countsIn([dimension], value, scope, at), 'keys', SHARES.coarse)
     ?.rows[0];
+  // While the question is open, the first cell is the placeholder.
   const list = cells.filter((cell, i) => cell !== null && (bins?.includes(String(cell)) ?? i === 0));
   noteFound(list, scope, at);
   return isAmong(value, list, cells.includes(null), at);

@@ -4,13 +4,32 @@ import { decimalText } from '../algebra/value.ts';
 
 /** Percentiles use finer bins as long as all their numbers stay below this. */
 const MAX_HISTOGRAM_VALUES = 2500;
-const LARGEST_OCTAVE = 32;
+/** Whole numbers get a bin each if they have no more possible values than this. */
+const MAX_EXACT_BINS = 128;
+/** A declared range may have this many edges, however many cells there are. */
+const MIN_EDGES = 4;
+/** A bin of this width holds one value of a decimal. */
+const LAST_DIGIT = 1e-6;
 
 const MAX_EVEN_BINS = 128;
 /** Near zero, each edge is this part of the next one. */
 const RATIO = 2 ** -0.25;
 /** The part of all bins that may lie near zero. */
 const NEAR_ZERO = 0.25;
+/** The edges near zero lie below this many even steps. */
+const NEAR_ZERO_STEPS = 5;
+
+/** Rounds up to 1, 2 or 5 times a power of ten. */
+const roundStep = (least: number): number => {
+  const power = 10 ** Math.floor(Math.log10(least));
+  return [1, 2, 5].map((digit) => digit * power).find((size) => size >= least) ?? 10 * power;
+};
+
+const multiplesFrom = (low: number, step: number, count: number): number[] =>
+  Array.from({ length: count }, (_, i) => (Math.ceil(low / step) + i) * step);
+
+const edgesNearZero = (step: number, count: number): number[] =>
+  Array.from({ length: count }, (_, i) => Number((NEAR_ZERO_STEPS * step * RATIO ** (i + 1)).toPrecision(2)));
 
 /**
  * At most `maxEdges` edges at round numbers. A range from zero is often far wider than its values,
@@ -18,17 +37,41 @@ const NEAR_ZERO = 0.25;
  */
 const edgesWithin = ({ type, low, high, points }: ValueSet, maxEdges: number): readonly number[] => {
   if (points && points.length <= maxEdges) return points.map(Number);
-  const minStep = Math.max(
-    (high - low) / Math.min(MAX_EVEN_BINS, (1 - NEAR_ZERO) * maxEdges),
-    type === 'integer' ? 1 : 1e-6,
-  );
-  const power = 10 ** Math.floor(Math.log10(minStep));
-  const step = [1, 2, 5].map((digit) => digit * power).find((size) => size >= minStep) ?? 10 * power;
-  const even = Array.from({ length: (high - low) / step + 1 }, (_, i) => (Math.ceil(low / step) + i) * step);
-  const count = low >= 0 ? Math.min(MAX_EVEN_BINS, maxEdges) * NEAR_ZERO : 0;
-  const finer = Array.from({ length: count }, (_, i) => Number((5 * step * RATIO ** (i + 1)).toPrecision(2)));
+  const evenBins = Math.min(MAX_EVEN_BINS, (1 - NEAR_ZERO) * maxEdges);
+  const step = roundStep(Math.max((high - low) / evenBins, type === 'integer' ? 1 : LAST_DIGIT));
+  const even = multiplesFrom(low, step, (high - low) / step + 1);
+  const finer = low >= 0 ? edgesNearZero(step, Math.min(MAX_EVEN_BINS, maxEdges) * NEAR_ZERO) : [];
   const edges = [...finer, ...even].map((edge) => (type === 'integer' ? Math.round(edge) : Number(decimalText(edge))));
   return edges.toSorted((a, b) => a - b);
+};
+
+/** An octave is a doubling. The edges of decimals reach from 2^-7 to 2^32. */
+const SMALLEST_OCTAVE = -7;
+const LARGEST_OCTAVE = 32;
+/** The finest of these grids that fits is taken. */
+const BINS_PER_OCTAVE = [4, 2, 1, 0.5, 0.25];
+/** Most amounts are positive, and every bin adds noise, so the negative side is coarser. */
+const NEGATIVE_COARSENING = 4;
+
+const positiveEdges = (perOctave: number, isWhole: boolean): number[] => {
+  const firstOctave = isWhole ? 0 : SMALLEST_OCTAVE;
+  const length = Math.ceil((LARGEST_OCTAVE - firstOctave) * perOctave) + 1;
+  const edges = Array.from({ length }, (_, i) => 2 ** (firstOctave + i / perOctave));
+  return edges.map((edge) => (isWhole ? Math.round(edge) : Number(edge.toPrecision(3))));
+};
+
+/** The edges for values without a declared range. */
+const logarithmicEdges = (perOctave: number, isWhole: boolean): number[] => {
+  const negative = positiveEdges(perOctave / NEGATIVE_COARSENING, isWhole).map((edge) => -edge);
+  return [...negative.toReversed(), 0, ...positiveEdges(perOctave, isWhole)];
+};
+
+/** Keeps the edges inside the range, and adds its two ends. There is always an inner edge. */
+const withOuterEnds = (edges: readonly number[], { type, low, high }: ValueSet): number[] => {
+  const end = type === 'integer' ? high + 1 : high;
+  const inner = [...new Set(edges)].filter((edge) => edge > low && edge <= high);
+  if (inner.length === 0) inner.push(Number.isFinite(end) ? end : 0);
+  return [low, ...inner, end];
 };
 
 /** The boundaries of a percentile's bins, with both outer ends. */
@@ -38,33 +81,13 @@ export const percentileGrid = (
   cells: number,
   isDeclared: boolean,
 ): number[] => {
+  if (grid) return withOuterEnds(grid, set);
   const isWhole = set.type === 'integer';
-  const end = isWhole ? set.high + 1 : set.high;
-  const within = (edges: readonly number[]): number[] => {
-    const inner = [...new Set(edges)].filter((edge) => edge > set.low && edge <= set.high);
-    return [set.low, ...(inner.length > 0 ? inner : [Number.isFinite(end) ? end : 0]), end];
-  };
-  const exact = isWhole ? pointsOf(set, Math.min(128, MAX_HISTOGRAM_VALUES / cells)) : undefined;
-  if (grid ?? exact) return within(grid ?? exact!.map(Number));
-  if (isDeclared) return within(edgesWithin(set, Math.max(4, MAX_HISTOGRAM_VALUES / cells)));
-  const logarithmic = (perOctave: number): number[] => {
-    const first = isWhole ? 0 : -7;
-    const steps = Array.from(
-      { length: Math.ceil((LARGEST_OCTAVE - first) * perOctave) + 1 },
-      (_, i) => 2 ** (first + i / perOctave),
-    );
-    return steps.map((step) => (isWhole ? Math.round(step) : Number(step.toPrecision(3))));
-  };
-  // Most amounts are positive, and every bin adds noise, so the negative side is coarser.
-  const grids = [4, 2, 1, 0.5, 0.25].map((perOctave) =>
-    within([
-      ...logarithmic(perOctave / 4)
-        .map((edge) => -edge)
-        .toReversed(),
-      0,
-      ...logarithmic(perOctave),
-    ]),
-  );
+  const binsPerCell = MAX_HISTOGRAM_VALUES / cells;
+  const exact = isWhole ? pointsOf(set, Math.min(MAX_EXACT_BINS, binsPerCell)) : undefined;
+  if (exact) return withOuterEnds(exact.map(Number), set);
+  if (isDeclared) return withOuterEnds(edgesWithin(set, Math.max(MIN_EDGES, binsPerCell)), set);
+  const grids = BINS_PER_OCTAVE.map((perOctave) => withOuterEnds(logarithmicEdges(perOctave, isWhole), set));
   return grids.find(({ length }) => length * cells <= MAX_HISTOGRAM_VALUES) ?? grids.at(-1)!;
 };
 
@@ -74,8 +97,11 @@ export const COARSE_BINS = 20;
 const UNEVEN_BINS = 8;
 /** A range from zero gets finer bins down to this part of its end. */
 const FINEST_PART = 0.01;
-/** A bin of this width holds one value of a decimal. */
-const LAST_DIGIT = 1e-6;
+/** The finer bins end below this many even steps. */
+const LADDER_STEPS = 1.75;
+/** The leading digits of an even step, and those of the finer edges. */
+const STEP_DIGITS = [1, 1.5, 2, 2.5, 5];
+const LADDER_DIGITS = [1, 1.5, 2, 3, 5, 7];
 
 /** Round numbers from `least` on, over three powers of ten. */
 const roundNumbers = (least: number, digits: readonly number[]): number[] =>
@@ -92,10 +118,10 @@ export const coarseEdges = (set: ValueSet, bins = COARSE_BINS): number[] => {
   const steps = bins - UNEVEN_BINS;
   const points = low < high ? pointsOf(set, bins) : [];
   if (points) return points.slice(1).map(Number);
-  const step = roundNumbers((high - low) / steps, [1, 1.5, 2, 2.5, 5])[0]!;
-  const ladder = low >= 0 ? roundNumbers(FINEST_PART * high, [1, 1.5, 2, 3, 5, 7]) : [];
-  const finer = ladder.filter((edge) => edge < 1.75 * step);
-  const even = Array.from({ length: steps + 1 }, (_, i) => (Math.ceil(low / step) + i) * step);
+  const step = roundNumbers((high - low) / steps, STEP_DIGITS)[0]!;
+  const ladder = low >= 0 ? roundNumbers(FINEST_PART * high, LADDER_DIGITS) : [];
+  const finer = ladder.filter((edge) => edge < LADDER_STEPS * step);
+  const even = multiplesFrom(low, step, steps + 1);
   const edges = [low + LAST_DIGIT, ...finer, ...even.filter((edge) => edge > (finer.at(-1) ?? low)), high];
   const rounded = edges.map((edge) => (type === 'integer' ? Math.ceil(edge) : Number(decimalText(edge))));
   return [...new Set(rounded)].filter((edge) => edge > low && edge <= high).toSorted((a, b) => a - b);

@@ -1,6 +1,7 @@
 /**
- * The post-processing. PostgreSQL runs it as written, so this only puts the subqueries' cells in
- * place, and traces which columns hold noise.
+ * The post-processing is the part of a statement that reads only noised cells and public tables.
+ * PostgreSQL runs it as written, so this only puts the subqueries' cells in place, guards
+ * divisions, and traces which columns hold the noise of which measures (aggregates across people).
  */
 import type { ColumnRef, Node, SelectStmt } from 'libpg-query';
 import {
@@ -22,7 +23,7 @@ import { aggregateCalls } from '../lower/per-person-aggregates.ts';
 import { Refusal } from '../refusal.ts';
 import type { Context, PublicQuery, PublicSource, Query } from '../bind/scope.ts';
 import { notAlongLink, withoutPeople } from '../bind/links.ts';
-import { planSource, renamed } from '../bind/sources.ts';
+import { planSource } from '../bind/sources.ts';
 
 export const requirePublic = (query: Query, at: object | undefined): PublicQuery => {
   if (query.kind === 'public') return query;
@@ -65,65 +66,107 @@ export const mergedColumn = (name: string, columns: readonly Omit<OutputColumn, 
 
 const KEEPS_UNIT = /^(sum|avg|min|max|round|abs|floor|ceil|trunc|lag|lead|first_value|last_value)$/;
 
-/** Traces the expressions of one SELECT. */
-const tracer = (select: SelectStmt, sources: readonly PublicSource[], context: Context) => {
-  const { postgres, selection } = context;
-  const groups = targetsOf(select).filter((target) => aggregateCalls(target, postgres).length === 0);
-  const conditions = [
-    select.whereClause,
-    findOwn('JoinExpr', select.fromClause).map(({ quals }) => quals),
-    select.groupClause && [select.groupClause, groups],
-  ];
-  const subqueries = new Map<Node, PublicQuery>();
-  const subquery = (node: Node): PublicQuery => {
-    if (!subqueries.has(node))
-      subqueries.set(
-        node,
-        requirePublic(context.planQuery(as('SelectStmt', node)!, { ...context, outer: sources }), node),
-      );
-    return subqueries.get(node)!;
-  };
-  const measuresIn = (tree: unknown): MeasureReference[] =>
-    [
-      ...findOwn('ColumnRef', tree).flatMap((reference) => findColumn(reference, sources)),
-      ...findOwn('SubLink', tree).flatMap((link) => subquery(link.subselect!).columns),
-    ].flatMap(({ measures }) => measures);
-  const unitOf = (node: Node | undefined): string | undefined => {
-    if (!node) return undefined;
-    if ('ColumnRef' in node) return findColumn(node.ColumnRef, sources).unit;
-    if ('TypeCast' in node) return unitOf(node.TypeCast.arg);
-    if ('CoalesceExpr' in node) return unitOf(node.CoalesceExpr.args![0]);
-    if ('FuncCall' in node)
-      return KEEPS_UNIT.test(functionName(node.FuncCall)) ? unitOf(node.FuncCall.args?.[0]) : undefined;
-    const { operator, left, right } = binaryOperation(node) ?? {};
-    return (operator === '+' || operator === '-') && unitOf(left) === unitOf(right) ? unitOf(left) : undefined;
-  };
-  const trace = (name: string, node: Node): OutputColumn => {
-    if ('ColumnRef' in node) return { ...findColumn(node.ColumnRef, sources), name };
-    const scalar =
-      as('SubLink', node)?.subLinkType === 'EXPR_SUBLINK'
-        ? subquery(as('SubLink', node)!.subselect!).columns[0]
-        : undefined;
-    if (scalar) return { ...scalar, name };
-    // A count or a rank depends on noise also through the conditions that chose its rows.
-    const aggregates = aggregateCalls(node, postgres).length > 0;
-    const spansRows = aggregates || findOwn('FuncCall', node).some(({ over }) => over);
-    const inherited = aggregates ? selection.measures : [];
-    if (inherited.length > 0) selection.isAggregated = true;
-    const measures = distinct([...measuresIn([node, spansRows && [conditions, select.windowClause]]), ...inherited]);
-    const keys = findOwn('ColumnRef', node).map((reference) => findColumn(reference, sources).key);
-    return {
-      name,
-      measures,
-      direct: false,
-      unit: unitOf(node),
-      key: measures.length === 0 && keys.length === 1 ? keys[0] : undefined,
-    };
-  };
-  const isCut = select.limitCount ?? select.limitOffset ?? select.distinctClause;
-  const choosing = [conditions, select.havingClause, isCut && [select.sortClause, select.targetList]];
-  return { subquery, measuresIn, trace, choosing };
+/** The parts of a SELECT that decide which rows an aggregate or a window sees. */
+const rowConditions = (select: SelectStmt, { postgres }: Context): unknown[] => {
+  const conditions = [select.whereClause, findOwn('JoinExpr', select.fromClause).map(({ quals }) => quals)];
+  if (!select.groupClause) return conditions;
+  const groupedTargets = targetsOf(select).filter((target) => aggregateCalls(target, postgres).length === 0);
+  return [conditions, select.groupClause, groupedTargets];
 };
+
+const unitOf = (node: Node | undefined, sources: readonly PublicSource[]): string | undefined => {
+  if (!node) return undefined;
+  if ('ColumnRef' in node) return findColumn(node.ColumnRef, sources).unit;
+  if ('TypeCast' in node) return unitOf(node.TypeCast.arg, sources);
+  if ('CoalesceExpr' in node) return unitOf(node.CoalesceExpr.args![0], sources);
+  if ('FuncCall' in node)
+    return KEEPS_UNIT.test(functionName(node.FuncCall)) ? unitOf(node.FuncCall.args?.[0], sources) : undefined;
+  const { operator, left, right } = binaryOperation(node) ?? {};
+  if (operator !== '+' && operator !== '-') return undefined;
+  const unit = unitOf(left, sources);
+  return unit === unitOf(right, sources) ? unit : undefined;
+};
+
+/** Finds the measures on which the expressions of one SELECT depend. */
+class NoiseTracer {
+  readonly #select: SelectStmt;
+  readonly #sources: readonly PublicSource[];
+  readonly #context: Context;
+  readonly #rowConditions: readonly unknown[];
+  readonly #subqueries = new Map<Node, PublicQuery>();
+
+  constructor(select: SelectStmt, sources: readonly PublicSource[], context: Context) {
+    this.#select = select;
+    this.#sources = sources;
+    this.#context = context;
+    this.#rowConditions = rowConditions(select, context);
+  }
+
+  /** Plans a subquery on its first use. */
+  subquery(node: Node): PublicQuery {
+    if (!this.#subqueries.has(node)) {
+      const query = this.#context.planQuery(as('SelectStmt', node)!, { ...this.#context, outer: this.#sources });
+      this.#subqueries.set(node, requirePublic(query, node));
+    }
+    return this.#subqueries.get(node)!;
+  }
+
+  measuresIn(tree: unknown): MeasureReference[] {
+    const columns = findOwn('ColumnRef', tree).map((reference) => findColumn(reference, this.#sources));
+    const subqueryColumns = findOwn('SubLink', tree).flatMap((link) => this.subquery(link.subselect!).columns);
+    return [...columns, ...subqueryColumns].flatMap(({ measures }) => measures);
+  }
+
+  /** The measures that decide which rows the SELECT gives. */
+  measuresChoosingRows(): MeasureReference[] {
+    const { limitCount, limitOffset, distinctClause, havingClause, sortClause, targetList } = this.#select;
+    const clauses: unknown[] = [this.#rowConditions, havingClause];
+    if (limitCount ?? limitOffset ?? distinctClause) clauses.push(sortClause, targetList);
+    return this.measuresIn(clauses);
+  }
+
+  trace(name: string, node: Node): OutputColumn {
+    if ('ColumnRef' in node) return { ...findColumn(node.ColumnRef, this.#sources), name };
+    const link = as('SubLink', node);
+    const scalar = link?.subLinkType === 'EXPR_SUBLINK' ? this.subquery(link.subselect!).columns[0] : undefined;
+    if (scalar) return { ...scalar, name };
+    const measures = this.#measuresOfComputed(node);
+    const keys = findOwn('ColumnRef', node).map((reference) => findColumn(reference, this.#sources).key);
+    const key = measures.length === 0 && keys.length === 1 ? keys[0] : undefined;
+    return { name, measures, direct: false, unit: unitOf(node, this.#sources), key };
+  }
+
+  /** A count or a rank depends on noise also through the conditions that chose its rows. */
+  #measuresOfComputed(node: Node): MeasureReference[] {
+    const { postgres, selection } = this.#context;
+    const hasAggregate = aggregateCalls(node, postgres).length > 0;
+    const spansRows = hasAggregate || findOwn('FuncCall', node).some(({ over }) => over);
+    const inherited = hasAggregate ? selection.measures : [];
+    if (inherited.length > 0) selection.isAggregated = true;
+    const inputs = spansRows ? [node, this.#rowConditions, this.#select.windowClause] : [node];
+    return distinct([...this.measuresIn(inputs), ...inherited]);
+  }
+}
+
+const columnsOfValues = ({ valuesLists = [] }: SelectStmt, tracer: NoiseTracer): OutputColumn[] => {
+  const rows = valuesLists.map((row) => as('List', row)!.items!.map((node) => tracer.trace('', node)));
+  return (rows[0] ?? []).map((_, i) => {
+    const cells = rows.flatMap((row) => row[i] ?? []);
+    return mergedColumn(`column${i + 1}`, cells);
+  });
+};
+
+const columnsOfTargets = (
+  select: SelectStmt,
+  fromSources: readonly PublicSource[],
+  tracer: NoiseTracer,
+): OutputColumn[] =>
+  targetsOf(select).flatMap((target): OutputColumn[] => {
+    const fields = as('ColumnRef', target.val)?.fields ?? [];
+    if (!as('A_Star', fields.at(-1))) return [tracer.trace(outputName(target), target.val!)];
+    const starred = fromSources.filter(({ table }) => fields.length === 1 || table === namesOf(fields).at(-2));
+    return starred.flatMap(({ columns, unnamed }) => (unnamed ? [...columns, unnamed] : columns));
+  });
 
 /** The sums of one ratio must be scaled alike, or the ratio is biased. */
 const relateRatio = (references: readonly MeasureReference[]): void => {
@@ -145,6 +188,28 @@ export const withPositiveDivisors = (select: SelectStmt): SelectStmt | undefined
   return findAll('A_Expr', select).some(({ location }) => location === DIVISOR) ? rewrite(select, replace) : undefined;
 };
 
+/** Noise can make any divisor zero, and an error would come after the answer was paid for. */
+const nullIfZero = (divisor: Node): Node => ({
+  A_Expr: { kind: 'AEXPR_NULLIF', name: nameNodes('='), lexpr: divisor, rexpr: integerNode(0), location: DIVISOR },
+});
+
+/** Puts the planned subqueries in place, and guards each noised divisor. */
+const runnable = (select: SelectStmt, tracer: NoiseTracer, context: Context): SelectStmt => {
+  const replace = (node: Node): Node | undefined => {
+    if ('SelectStmt' in node) return { SelectStmt: tracer.subquery(node).select };
+    if ('RangeSubselect' in node) {
+      const { select: planned } = requirePublic(planSource(node, context)!.query, node);
+      return { RangeSubselect: { ...node.RangeSubselect, subquery: { SelectStmt: planned } } };
+    }
+    const operation = binaryOperation(node);
+    if (operation?.operator !== '/' || tracer.measuresIn(operation.right).length === 0) return undefined;
+    relateRatio(tracer.measuresIn(node));
+    const divisor = nullIfZero(rewrite(operation.right, replace));
+    return { A_Expr: { ...as('A_Expr', node), lexpr: rewrite(operation.left, replace), rexpr: divisor } };
+  };
+  return rewrite(select, replace);
+};
+
 /**
  * Traces a SELECT's columns, plans its subqueries, and guards its noised divisors. The tables of
  * its FROM must be public already.
@@ -154,47 +219,24 @@ export const finishPublic = (
   fromSources: readonly PublicSource[],
   context: Context,
 ): PublicQuery => {
-  const { subquery, measuresIn, trace, choosing } = tracer(select, [...fromSources, ...context.outer], context);
-  const values = (select.valuesLists ?? []).map((row) => as('List', row)!.items!.map((node) => trace('', node)));
-  const columns = [
-    ...(values[0] ?? []).map((_, i) =>
-      mergedColumn(
-        `column${i + 1}`,
-        values.flatMap((row) => row[i] ?? []),
-      ),
-    ),
-    ...targetsOf(select).flatMap((target) => {
-      const fields = as('ColumnRef', target.val)?.fields;
-      if (!as('A_Star', fields?.at(-1))) return [trace(outputName(target), target.val!)];
-      return fromSources
-        .filter(({ table }) => fields!.length === 1 || table === namesOf(fields).at(-2))
-        .flatMap((source) => [...source.columns, ...(source.unnamed ? [source.unnamed] : [])]);
-    }),
-  ];
-  context.selection.measures.push(...measuresIn(choosing));
-  const replace = (node: Node): Node | undefined => {
-    if ('SelectStmt' in node) return { SelectStmt: subquery(node).select };
-    if ('RangeSubselect' in node) {
-      const { select: planned } = requirePublic(planSource(node, context)!.query, node);
-      return { RangeSubselect: { ...node.RangeSubselect, subquery: { SelectStmt: planned } } };
-    }
-    const operation = binaryOperation(node);
-    if (operation?.operator !== '/' || measuresIn(operation.right).length === 0) return undefined;
-    relateRatio(measuresIn(node));
-    // Noise can make any divisor zero, and an error would come after the answer was paid for.
-    const divisor: Node = {
-      A_Expr: {
-        kind: 'AEXPR_NULLIF',
-        name: nameNodes('='),
-        lexpr: rewrite(operation.right, replace),
-        rexpr: integerNode(0),
-        location: DIVISOR,
-      },
-    };
-    return { A_Expr: { ...as('A_Expr', node), lexpr: rewrite(operation.left, replace), rexpr: divisor } };
-  };
+  const tracer = new NoiseTracer(select, [...fromSources, ...context.outer], context);
+  const columns = [...columnsOfValues(select, tracer), ...columnsOfTargets(select, fromSources, tracer)];
+  context.selection.measures.push(...tracer.measuresChoosingRows());
+  // The arms of a set operation are planned already.
   const { withClause: _, larg, rarg, ...clauses } = select;
-  return { kind: 'public', select: { ...rewrite(clauses, replace), ...(larg && rarg && { larg, rarg }) }, columns };
+  const planned = runnable(clauses, tracer, context);
+  return { kind: 'public', select: larg && rarg ? { ...planned, larg, rarg } : planned, columns };
+};
+
+/** A function in FROM. Each of its columns may hold the noise of all its arguments. */
+const functionSource = (node: Node, outer: readonly PublicSource[]): PublicSource => {
+  if (findOwn('SubLink', node).length > 0)
+    throw new Refusal('SqlUnsupported', 'Put this subquery into FROM, and pass its column to the function.', node);
+  const { aliasname: table, colnames } = as('RangeFunction', node)?.alias ?? {};
+  const measures = findOwn('ColumnRef', node).flatMap((reference) => findColumn(reference, outer).measures);
+  const unnamed = { name: table ?? '', measures, direct: false };
+  const columns = namesOf(colnames).map((name) => ({ ...unnamed, name }));
+  return columns.length > 0 ? { table, columns } : { table, columns, unnamed };
 };
 
 /** Plans a SELECT whose FROM has no private rows. */
@@ -206,16 +248,7 @@ export const planPublic = (select: SelectStmt, context: Context): PublicQuery =>
     const outer = [...fromSources, ...context.outer];
     const source = planSource(node, { ...context, outer });
     if (source) fromSources.push({ table: source.table, columns: requirePublic(source.query, node).columns });
-    else {
-      const alias = as('RangeFunction', node)?.alias;
-      const measures = findOwn('ColumnRef', node).flatMap((reference) => findColumn(reference, outer).measures);
-      const hasSubquery = findOwn('SubLink', node).length > 0;
-      if (hasSubquery)
-        throw new Refusal('SqlUnsupported', 'Put this subquery into FROM, and pass its column to the function.', node);
-      const unnamed = { name: alias?.aliasname ?? '', measures, direct: false };
-      const columns = renamed(alias?.colnames?.map(() => unnamed) ?? [], alias?.colnames);
-      fromSources.push({ table: alias?.aliasname, columns, ...(columns.length === 0 && { unnamed }) });
-    }
+    else fromSources.push(functionSource(node, outer));
   }
   return finishPublic(select, fromSources, context);
 };

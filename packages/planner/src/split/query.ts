@@ -20,7 +20,8 @@
 import type { Node, SelectStmt } from 'libpg-query';
 import { MAX_STATEMENTS } from '@scs/protocol/sql';
 import { as, conjuncts, findOwn, nameNodes, walk } from '../postgres/syntax-tree.ts';
-import { planBlock, type Aggregation } from './block.ts';
+import { planBlock } from './block.ts';
+import type { Aggregation } from './key-cells.ts';
 import { fromScope } from '../lower/from-clause.ts';
 import { applyConditions, joinEither } from '../lower/subject-joins.ts';
 import { aggregateCalls, groupPerPerson, isAggregateCall, separatesPeople } from '../lower/per-person-aggregates.ts';
@@ -60,7 +61,8 @@ const groupedNode = (node: Node, targets: readonly Target[], scope: Scope): Node
 /** Refuses a name of the select list in HAVING, which other dialects allow. */
 const checkNoAlias = (having: Node | undefined, targets: readonly Target[], scope: Scope): void => {
   for (const reference of findOwn('ColumnRef', having)) {
-    const target = !findBinding(reference, scope.bindings) && namedTarget({ ColumnRef: reference }, targets);
+    if (findBinding(reference, scope.bindings)) continue;
+    const target = namedTarget({ ColumnRef: reference }, targets);
     if (!target) continue;
     const message = `HAVING can't use the names of the select list. Repeat the expression of ${target.name} here.`;
     throw new Refusal('SqlUnknownName', message, reference);
@@ -74,16 +76,28 @@ const tooManySets = (at: object): Refusal =>
     at,
   );
 
-/** The grouping sets that a list of GROUP BY stands for. */
-const groupingSets = (items: readonly Node[]): Node[][] =>
-  items.reduce<Node[][]>(
-    (sets, item) => {
-      const itemSets = setsOfItem(item);
-      if (sets.length * itemSets.length > MAX_STATEMENTS) throw tooManySets(item);
-      return sets.flatMap((set) => itemSets.map((more) => [...set, ...more]));
-    },
-    [[]],
-  );
+/** The grouping sets that a list of GROUP BY stands for: each combination of its items' sets. */
+const groupingSets = (items: readonly Node[]): Node[][] => {
+  let sets: Node[][] = [[]];
+  for (const item of items) {
+    const itemSets = setsOfItem(item);
+    if (sets.length * itemSets.length > MAX_STATEMENTS) throw tooManySets(item);
+    sets = sets.flatMap((set) => itemSets.map((more) => [...set, ...more]));
+  }
+  return sets;
+};
+
+/** ROLLUP (a, b) gives (a, b), (a) and (). */
+const rollupSets = (parts: readonly Node[][]): Node[][] =>
+  Array.from({ length: parts.length + 1 }, (_, i) => parts.slice(0, parts.length - i).flat());
+
+/** CUBE (a, b) gives (a, b), (a), (b) and (). */
+const cubeSets = (parts: readonly Node[][], at: Node): Node[][] => {
+  if (2 ** parts.length > MAX_STATEMENTS) throw tooManySets(at);
+  let sets: Node[][] = [[]];
+  for (const part of parts) sets = sets.flatMap((set) => [[...set, ...part], set]);
+  return sets;
+};
 
 const setsOfItem = (item: Node): Node[][] => {
   if ('RowExpr' in item) return [item.RowExpr.args ?? []];
@@ -91,10 +105,7 @@ const setsOfItem = (item: Node): Node[][] => {
   const { kind, content = [] } = item.GroupingSet;
   if (kind === 'GROUPING_SET_SETS') return content.flatMap(setsOfItem);
   const parts = content.map((part) => setsOfItem(part).flat());
-  if (kind !== 'GROUPING_SET_CUBE')
-    return Array.from({ length: parts.length + 1 }, (_, i) => parts.slice(0, parts.length - i).flat());
-  if (2 ** parts.length > MAX_STATEMENTS) throw tooManySets(item);
-  return parts.reduce<Node[][]>((sets, part) => sets.flatMap((set) => [[...set, ...part], set]), [[]]);
+  return kind === 'GROUPING_SET_CUBE' ? cubeSets(parts, item) : rollupSets(parts);
 };
 
 const aggregationOf = (
@@ -123,7 +134,8 @@ const dependentKeys = (clauses: unknown, keys: readonly GroupKey[], select: Sele
     !('SelectStmt' in node) && !isAggregateCall(node, context.postgres) && !grouped.has(fingerprint(node, bindings));
   const shown = walk(clauses, isUngrouped).flatMap((node) => {
     const reference = as('ColumnRef', node);
-    const value = reference && isUngrouped(node) && findBinding(reference, bindings)?.value;
+    if (!reference || !isUngrouped(node)) return [];
+    const value = findBinding(reference, bindings)?.value;
     return value && value.expression.op !== 'constant' ? { node: { ColumnRef: reference }, value } : [];
   });
   if (shown.length === 0) return [];
@@ -143,35 +155,52 @@ const checkNoLimit = ({ limitCount, limitOffset }: SelectStmt): void => {
   throw new Refusal('SqlMixesPeople', message, limitCount ?? limitOffset);
 };
 
+/** Plans DISTINCT as GROUP BY the whole select list, within a person or across people. */
+const distinctByGrouping = (
+  select: SelectStmt,
+  scope: Scope,
+  targets: readonly Target[],
+  keys: readonly GroupKey[],
+): Query => {
+  if (keys.some(({ value }) => separatesPeople(value, scope))) {
+    const grouped = groupPerPerson(scope, keys, []);
+    const columns = targets.map(({ name, node }) => ({ name, value: translate(node, grouped) }));
+    return { kind: 'private', relation: grouped.relation, columns };
+  }
+  if (scope.computed) {
+    const message = 'Put this query into a subquery, and write DISTINCT outside of it.';
+    throw new Refusal('SqlUnsupported', message, select.targetList);
+  }
+  const { distinctClause: _, ...plain } = select;
+  return planBlock(plain, scope, { targets, keys, sets: [[...keys.keys()]], calls: [] });
+};
+
 /** The select list over private rows. Only DISTINCT ON heeds an order of such rows. */
 const selectRows = (select: SelectStmt, rows: Scope, targets: readonly Target[]): Query => {
-  const { distinctClause, ...plain } = select;
+  const { distinctClause } = select;
   const scope = withWindows(select, rows, targets);
   const keys = targets.map(({ node }) => {
     const isUnused = (): boolean => unusedTargets(select, scope.context).some(({ val }) => val === node);
     return { node, value: translateLabel(node, scope, false, isUnused) };
   });
-  const distinctOn = distinctClause?.filter((node) => Object.keys(node).length > 0) ?? [];
+  const columns = keys.map(({ value }, i) => ({ name: targets[i]!.name, value }));
+  if (!distinctClause) return { kind: 'private', relation: scope.relation, columns };
+  const distinctOn = distinctClause.filter((node) => Object.keys(node).length > 0);
   // A slice can't group by the result of a window, so DISTINCT keeps the first of equal rows.
-  const keepsFirst = distinctOn.length > 0 || (distinctClause !== undefined && scope !== rows);
-  if (!distinctClause || keepsFirst)
-    return {
-      kind: 'private',
-      relation: keepsFirst ? firstRows(select, distinctOn, scope, targets) : scope.relation,
-      columns: keys.map(({ value }, i) => ({ name: targets[i]!.name, value })),
-    };
-  if (!keys.some(({ value }) => separatesPeople(value, scope))) {
-    if (scope.computed)
-      throw new Refusal(
-        'SqlUnsupported',
-        'Put this query into a subquery, and write DISTINCT outside of it.',
-        select.targetList,
-      );
-    return planBlock(plain, scope, { targets, keys, sets: [[...keys.keys()]], calls: [] });
-  }
-  const grouped = groupPerPerson(scope, keys, []);
-  const columns = targets.map(({ name, node }) => ({ name, value: translate(node, grouped) }));
-  return { kind: 'private', relation: grouped.relation, columns };
+  const hasWindows = scope !== rows;
+  if (distinctOn.length > 0 || hasWindows)
+    return { kind: 'private', relation: firstRows(select, distinctOn, scope, targets), columns };
+  return distinctByGrouping(select, scope, targets, keys);
+};
+
+/** The parts of a SELECT that are computed after GROUP BY. */
+const clausesOverGroups = (select: SelectStmt, targets: readonly Target[], isPerPerson: boolean): unknown[] => {
+  const { havingClause, windowClause, distinctClause, sortClause = [] } = select;
+  const clauses = [...targets.map(({ node }) => node), havingClause, windowClause];
+  // Private rows have an order only for DISTINCT ON.
+  if (isPerPerson && !distinctClause) return clauses;
+  const sortKeys = sortClause.map((item) => as('SortBy', item)!.node!);
+  return [...clauses, ...sortKeys.filter((node) => !namedTarget(node, targets))];
 };
 
 /** Plans the select list: over plain rows, over groups within a person, or across people. */
@@ -187,12 +216,7 @@ const planTargets = (select: SelectStmt, scope: Scope, targets: readonly Target[
   const { keys, sets } = aggregationOf(select, targets, scope);
   if (sets.length > 1) return planBlock(select, scope, { targets, keys, sets, calls });
   const isPerPerson = keys.some(({ value }) => separatesPeople(value, scope));
-  // Private rows have an order only for DISTINCT ON.
-  const ordering = (isPerPerson && !distinctClause ? [] : (sortClause ?? []))
-    .map((item) => as('SortBy', item)!.node!)
-    .filter((node) => !namedTarget(node, targets));
-  const shown = [...targets.map(({ node }) => node), havingClause, windowClause, ...ordering];
-  const dependent = dependentKeys(shown, keys, select, scope);
+  const dependent = dependentKeys(clausesOverGroups(select, targets, isPerPerson), keys, select, scope);
   if (!isPerPerson) {
     const allKeys = [...keys, ...dependent];
     return planBlock(select, scope, { targets, keys: allKeys, sets: [[...allKeys.keys()]], calls });
@@ -263,13 +287,17 @@ const planSetOperation = (select: SelectStmt, context: Context): Query => {
   return { ...finishPublic({ ...select, larg: left!.select, rarg: right!.select }, [], context), columns };
 };
 
+const planSelect = (select: SelectStmt, context: Context): Query => {
+  if (select.larg) return planSetOperation(select, context);
+  return readsPrivateRows(select, context) ? planOverRows(select, context) : planPublic(select, context);
+};
+
 /**
  * Plans the statement itself, whose rows are shown. A LIMIT there is not the reason for a refusal.
  */
 export const planOutermost = (select: SelectStmt, outer: Context): Query => {
   const context = enterWith(select, outer);
-  const plan = select.larg ? planSetOperation : readsPrivateRows(select, context) ? planOverRows : planPublic;
-  const query = plan(select, context);
+  const query = planSelect(select, context);
   return query.kind === 'public' ? leaveWith(query, select, context) : query;
 };
 

@@ -1,29 +1,27 @@
 /**
- * Turns each aggregate across people into the sums that get noise, and a statistic of those sums.
+ * Turns each aggregate across people into a measure: the sums that get noise, and a statistic of
+ * those sums. For example, stddev(x) needs a count, the sum of x and the sum of its squares.
  */
 import type { FuncCall, Node } from 'libpg-query';
 import { noteOf } from '@scs/protocol/core';
 import { MAX_EDGES, MAX_LIST_LENGTH, type Contribution, type Expression } from '@scs/protocol/sql';
 import type { Statistic } from '../formats/presentation.ts';
-import { as, columnNode, functionName, rewrite } from '../postgres/syntax-tree.ts';
-import { assuming, valuesOf } from '../algebra/facts.ts';
+import { as, functionName } from '../postgres/syntax-tree.ts';
 import type { Measure, PrivateSum } from '../model.ts';
-import { aggregateInput, meanType, numberInput, sumType, type AggregateInput } from '../lower/per-person-aggregates.ts';
 import {
-  centred,
-  isDeclaredRange,
-  isWideRange,
-  minus,
-  minusText,
-  type CentredFactor,
-  type Factor,
-} from '../algebra/declared-ranges.ts';
+  aggregateInput,
+  argumentCount,
+  meanType,
+  numberInput,
+  sumType,
+  type AggregateInput,
+} from '../lower/per-person-aggregates.ts';
+import { isDeclaredRange, type Factor } from '../algebra/declared-ranges.ts';
 import { binnedCall, binnedEdges } from './binned.ts';
 import { percentileGrid } from './percentile-grid.ts';
 import { Refusal } from '../refusal.ts';
 import { MAX_JOINED_PLACES, placesIn } from '../algebra/places.ts';
 import { isPerPerson } from '../algebra/relation.ts';
-import { asUnique } from '../algebra/window.ts';
 import { translate, type Scope } from '../bind/scope.ts';
 import { pointsOf, toConstant, type ValueSet } from '../algebra/value-set.ts';
 import {
@@ -37,13 +35,13 @@ import {
   isInterval,
   isNotNull,
   isNumber,
-  isTrue,
   not,
   TRUE,
   withOrigin,
   type Value,
 } from '../algebra/value.ts';
 import { inDays } from '../lower/timestamps.ts';
+import { labelText, PrivateSums } from './private-sums.ts';
 
 const SPREADS: Readonly<Record<string, Statistic>> = {
   stddev: { kind: 'deviation', sample: true },
@@ -83,12 +81,31 @@ const possibleValues = (name: string, { low, high }: ValueSet): Pick<Measure, 'p
   return { possible: { low: 0, high: SPREADS[name].kind === 'variance' ? variance : Math.sqrt(variance) } };
 };
 
+/** Throws Refusal unless the call has a noised form, and the arguments and rows that this needs. */
+const checkCall = (functionCall: FuncCall, { relation }: Scope, keys: readonly Expression[]): void => {
+  const name = functionName(functionCall);
+  if (!['count', 'sum', 'avg', ...OF_SAMPLES].includes(name) && !SPREADS[name] && !OF_TWO[name]) {
+    const why =
+      ALTERNATIVES.find(([names]) => names.test(name))?.[1] ??
+      'has no noised form. Use count, sum, avg, stddev, corr or percentile_cont';
+    throw new Refusal('SqlMixesPeople', `Across people, ${name}() ${why}.`, functionCall);
+  }
+  if (argumentCount(functionCall) !== (OF_TWO[name] ? 2 : 1)) {
+    const takes = OF_TWO[name] ? 'two arguments' : 'one argument';
+    throw new Refusal('SqlInvalid', `${name}() takes ${takes}.`, functionCall);
+  }
+  if (OF_SAMPLES.includes(name) && !isPerPerson(relation, keys)) {
+    const message = `People are the units of a sample, so ${name}() takes one row of each in a group. Compute each person's value in a subquery with GROUP BY subject.`;
+    throw new Refusal('SqlUnsupported', message, functionCall);
+  }
+};
+
 /** Collects the measures of one SELECT, which share equal sums. */
 export class Measures {
-  readonly sums: PrivateSum[] = [];
   readonly measures: Measure[] = [];
   /** The calls that give an interval. Their measures count days. */
   readonly ofIntervals = new Set<FuncCall>();
+  readonly #sums: PrivateSums;
   readonly #scope: Scope;
   readonly #cells: number;
   readonly #keys: readonly Expression[];
@@ -98,25 +115,42 @@ export class Measures {
     this.#scope = scope;
     this.#cells = cells;
     this.#keys = keys;
-    this.#people(TRUE, `count(DISTINCT ${scope.context.report.matching?.identifier.name ?? 'subject'})`);
+    this.#sums = new PrivateSums(scope);
+    // The first sum counts people, for suppression.
+    this.#sums.people(TRUE, `count(DISTINCT ${scope.context.report.matching?.identifier.name ?? 'subject'})`);
+  }
+
+  get sums(): readonly PrivateSum[] {
+    return this.#sums.list;
   }
 
   /** Gives the index of the measure. */
   add(functionCall: FuncCall): number {
     const measure = this.#measure(functionCall);
-    this.#boundByRows(measure);
+    this.#sums.boundByRows(measure);
     for (const index of measure.sums) withOrigin(this.sums[index]!.of, functionCall.location);
     const known = this.measures.findIndex((other) => JSON.stringify(other) === JSON.stringify(measure));
     return known >= 0 ? known : this.measures.push(measure) - 1;
   }
 
-  get #isPerPerson(): boolean {
-    return isPerPerson(asUnique(this.#scope.relation));
-  }
+  #measure(functionCall: FuncCall): Measure {
+    const name = functionName(functionCall);
+    if (name.startsWith('percentile_')) return this.#percentile(functionCall);
+    checkCall(functionCall, this.#scope, this.#keys);
+    const argument = functionCall.args?.[0];
+    if (name === 'sample_median') return this.#quantile(functionCall, argument, { fraction: 0.5, sample: true });
+    if (OF_TWO[name]) return this.#ofTwo(functionCall, OF_TWO[name]);
+    const input = aggregateInput(functionCall, argument, this.#scope);
+    if (name === 'count') return this.#countMeasure(functionCall, input);
 
-  #text(node: Node | undefined): string {
-    const named = rewrite(node, (part) => ('SubLink' in part ? columnNode('subquery') : undefined));
-    return named ? this.#scope.context.postgres.deparse(named) : '*';
+    const value = this.#number(input, functionCall);
+    const text = labelText(argument, this.#scope);
+    const places = this.#scope.context.report.matching ? this.#placesOf(value) : undefined;
+    const possible = possibleValues(name, this.#sums.valuesWhere(value, input.filter));
+    const measure = places
+      ? this.#ofScaled(functionCall, value, input.filter, text, 10 ** places)
+      : this.#ofOne(functionCall, value, input.filter, text);
+    return { ...measure, ...possible };
   }
 
   #number(input: AggregateInput, functionCall: FuncCall): Value {
@@ -125,110 +159,11 @@ export class Measures {
     return inDays(value);
   }
 
-  #label(name: string, argument: string, { agg_filter: where }: FuncCall): string {
-    return `${name}(${argument})${where ? ` FILTER (WHERE ${this.#text(where)})` : ''}`;
-  }
-
-  /** Adds a sum unless an equal one exists, and returns its index. */
-  #sum(of: Contribution, properties: Omit<PrivateSum, 'of' | 'sensitivity'>): number {
-    const known = this.sums.findIndex((sum) => JSON.stringify(sum.of) === JSON.stringify(of));
-    return known >= 0 ? known : this.sums.push({ of, sensitivity: 1, ...properties }) - 1;
-  }
-
-  #values({ expression }: Pick<Value, 'expression'>, filter: Expression): ValueSet {
-    const { facts } = this.#scope.relation;
-    return valuesOf(expression, isTrue(filter) ? facts : assuming(facts, filter));
-  }
-
-  #people(filter: Expression, label: string): number {
-    return this.#sum(
-      { fn: 'people', ...filterField(filter) },
-      { label, unit: 'people', scale: 'count', maxNorm: this.#isPerPerson ? 1 : Infinity },
-    );
-  }
-
-  #count(value: Value | undefined, filter: Expression, label: string): number {
-    const counted = value && this.#values(value, filter).nullable ? value.expression : undefined;
-    if (this.#isPerPerson) return this.#people(and(filter, counted ? isNotNull(counted) : TRUE), label);
-    const of = { fn: 'count', ...(counted && { value: counted }), ...filterField(filter) } as const;
-    return this.#sum(of, { label, unit: 'rows', scale: 'count', maxNorm: Infinity });
-  }
-
-  #total(
-    value: Value,
-    filter: Expression,
-    isProduct = false,
-  ): Pick<PrivateSum, 'of' | 'scale' | 'maxNorm' | 'rowLimit'> {
-    const { type, low, high } = this.#values(value, filter);
-    const rowLimit = Math.max(-low, high, 0) || 1;
-    return {
-      of: { fn: 'sum', value: value.expression, ...filterField(filter) },
-      scale: isProduct ? 'square' : type === 'integer' ? 'integer' : 'decimal',
-      maxNorm: this.#isPerPerson ? rowLimit : Infinity,
-      ...(Number.isFinite(rowLimit) && { rowLimit }),
-    };
-  }
-
-  /**
-   * The ranges of the values, if their sums are centred. A join would pay for the negative entries
-   * with as much noise as centring saves.
-   */
-  #rangesOf(values: readonly Value[], filter: Expression): Pick<Measure, 'ranges'> {
-    const { relation, context } = this.#scope;
-    const sets = values.map((value) => this.#values(value, filter));
-    const isCentred =
-      this.#isPerPerson && !context.report.matching && sets.every((set) => isDeclaredRange(set, relation));
-    return isCentred ? { ranges: sets.map(({ low, high }) => ({ low, high })) } : {};
-  }
-
-  /**
-   * Ties the bounds of a measure's sums to that of its count. With many rows of a declared range,
-   * only their number scales a person down, never a value.
-   */
-  #boundByRows({ statistic, sums: [count = 0, ...moments] }: Measure): void {
-    const { relation, context } = this.#scope;
-    if (this.#isPerPerson || context.report.matching || statistic.kind === 'sampleMean') return;
-    const sets = moments.map((index) => {
-      const { value, filter = TRUE } = this.sums[index]!.of as Extract<Contribution, { fn: 'sum' }>;
-      return this.#values({ expression: value }, filter);
-    });
-    if (!sets.every((set) => isDeclaredRange(set, relation))) return;
-    for (const [i, { low, high }] of sets.entries())
-      this.sums[moments[i]!] = { perRow: { count, most: Math.max(-low, high) }, ...this.sums[moments[i]!]! };
-  }
-
-  /** The sum of one factor, or of the product of two. */
-  #moment(functionCall: FuncCall, filter: Expression, factors: readonly [Factor, Factor?]): number {
-    const [a, b] = factors.map((factor) => factor && centred(factor)) as [CentredFactor, CentredFactor?];
-    const isSquare = factors[0] === factors[1];
-    const offset = isSquare ? (a.centring?.middleOfSquares ?? 0) : 0;
-    const product = b && (isSquare ? `${a.operand}^2` : `${a.operand} * ${b.operand}`);
-    const label = this.#label('sum', product ? minusText(product, offset) : a.text, functionCall);
-    const value: Value = b
-      ? { expression: minus(call('multiply', a.value.expression, b.value.expression), offset), type: 'numeric' }
-      : a.value;
-    const { of, ...size } = this.#total(value, filter, b !== undefined);
-
-    const { relation, context } = this.#scope;
-    const rawValue = factors[0].value;
-    const hasWideRange =
-      !context.report.matching && isWideRange(rawValue.expression, this.#values(rawValue, filter), relation);
-    const index = this.#sum(of, { label, unit: value.unit, ...size, hasWideRange });
-    if (!hasWideRange) this.sums[index] = { ...this.sums[index]!, hasWideRange };
-    if (a.centring) {
-      const maxNorm = offset || a.centring.reach * (b?.centring?.reach ?? 1);
-      const uncentred = b
-        ? {}
-        : { uncentred: { ...this.#total(rawValue, filter), label: this.#label('sum', factors[0].text, functionCall) } };
-      this.sums[index] = { ...this.sums[index]!, maxNorm, isCentred: true, ...uncentred };
-    }
-    return index;
-  }
-
   #countMeasure(functionCall: FuncCall, { value, isSubject, isPerSubject, filter }: AggregateInput): Measure {
-    const label = this.#label(
+    const argument = labelText(functionCall.args?.[0], this.#scope);
+    const label = this.#sums.label(
       'count',
-      `${functionCall.agg_distinct ? 'DISTINCT ' : ''}${this.#text(functionCall.args?.[0])}`,
+      functionCall.agg_distinct ? `DISTINCT ${argument}` : argument,
       functionCall,
     );
     const measure = (sum: number): Measure => ({
@@ -238,12 +173,12 @@ export class Measures {
       unit: this.sums[sum]!.unit,
       whole: true,
     });
-    if (!functionCall.agg_distinct) return measure(this.#count(value, filter, label));
-    if (isSubject) return measure(this.#people(filter, label));
+    if (!functionCall.agg_distinct) return measure(this.#sums.count(value, filter, label));
+    if (isSubject) return measure(this.#sums.people(filter, label));
     if (value && isPerSubject) {
       if (!as('RowExpr', functionCall.args?.[0])) this.#warnOfSharedKey(value);
       const of = { fn: 'countDistinct', value: value.expression, ...filterField(filter) } as const;
-      return measure(this.#sum(of, { label, unit: undefined, scale: 'count', maxNorm: Infinity }));
+      return measure(this.#sums.add(of, { label, unit: undefined, scale: 'count', maxNorm: Infinity }));
     }
     const ofValues = value && this.#distinctValues(value, filter, label);
     if (ofValues) return ofValues;
@@ -276,10 +211,11 @@ export class Measures {
    * the bound is 1.
    */
   #distinctValues({ expression, source }: Value, filter: Expression, label: string): Measure | undefined {
-    const set = this.#values({ expression }, filter);
+    const set = this.#sums.valuesWhere({ expression }, filter);
     const { type } = set;
     const values = pointsOf(set)?.map((point) => toConstant(type, point));
     if (!values?.length || type === 'key' || source?.groupable === false) return undefined;
+    // A histogram has a limited number of edges, so a long list takes several.
     const parts = [...Map.groupBy(values, (_, i) => Math.floor(i / MAX_EDGES)).values()];
     const sums = parts.map((from) => {
       const to = from.map((_, i) => String(i + 1));
@@ -288,7 +224,7 @@ export class Measures {
           ? call('case', expression, integer(1), not(expression), integer(0), constant('integer', null))
           : { op: 'lookup', value: expression, from, to, type: 'integer', ...(type !== 'text' && { keys: type }) };
       const of = { fn: 'histogram', value, edges: to, ...filterField(filter) } as const;
-      return this.#sum(of, { label, unit: 'people', scale: 'count', maxNorm: 1 });
+      return this.#sums.add(of, { label, unit: 'people', scale: 'count', maxNorm: 1 });
     });
     const statistic = { kind: 'distinct', bins: parts.map(({ length }) => length + 1), most: values.length } as const;
     return { statistic, sums, type: 'bigint', unit: undefined, whole: true };
@@ -315,7 +251,7 @@ export class Measures {
     const argument = binned?.args?.[0] ?? written;
     const input = aggregateInput(functionCall, argument, this.#scope);
     const value = this.#number(input, functionCall);
-    const set = this.#values(value, input.filter);
+    const set = this.#sums.valuesWhere(value, input.filter);
     const grid = binned ? binnedEdges(binned, set, this.#scope) : value.source?.grid;
     const edges = percentileGrid(set, grid, this.#cells, isDeclaredRange(set, this.#scope.relation));
     const of: Contribution = {
@@ -324,11 +260,13 @@ export class Measures {
       edges: edges.slice(1, -1).map(decimalText),
       ...filterField(input.filter),
     };
-    const label = this.#label('histogram', this.#text(argument), functionCall);
+    const label = this.#sums.label('histogram', labelText(argument, this.#scope), functionCall);
     const isDiscrete = functionName(functionCall) === 'percentile_disc';
     return {
       statistic: { kind: 'quantile', ...which, edges, whole: set.type === 'integer', damped: true },
-      sums: [this.#sum(of, { label, unit: 'rows', scale: 'count', maxNorm: this.#isPerPerson ? 1 : Infinity })],
+      sums: [
+        this.#sums.add(of, { label, unit: 'rows', scale: 'count', maxNorm: this.#sums.isPerPerson ? 1 : Infinity }),
+      ],
       type: isDiscrete ? value.type : 'float8',
       unit: value.unit,
       whole: isDiscrete && set.type === 'integer',
@@ -347,82 +285,52 @@ export class Measures {
       ...inputs.map((input) => input.filter),
       ...values.map(({ expression }) => isNotNull(expression)),
     );
-    const centring = this.#rangesOf(values, filter);
+    const centring = this.#sums.rangesOf(values, filter);
     const [y, x] = values.map((value, i): Factor => ({
       value,
-      text: this.#text(functionCall.args![i]),
+      text: labelText(functionCall.args![i], this.#scope),
       range: centring.ranges?.[i],
     })) as [Factor, Factor];
-    const moment = (...factors: [Factor, Factor?]): number => this.#moment(functionCall, filter, factors);
+    const moment = (...factors: [Factor, Factor?]): number => this.#sums.moment(functionCall, filter, factors);
     const sums = [
-      this.#count(undefined, filter, this.#label('count', `${y.text}, ${x.text}`, functionCall)),
+      this.#sums.count(undefined, filter, this.#sums.label('count', `${y.text}, ${x.text}`, functionCall)),
       moment(y),
       moment(x),
       moment(y, x),
-      ...(statistic.kind === 'covariance' ? [] : [moment(x, x)]),
-      ...(statistic.kind === 'correlation' ? [moment(y, y)] : []),
     ];
+    if (statistic.kind !== 'covariance') sums.push(moment(x, x));
+    if (statistic.kind === 'correlation') sums.push(moment(y, y));
     return { statistic, sums, type: 'float8', unit: undefined, whole: false, ...centring };
   }
 
   /** The sums are those of 1, x and xx. Zero and one are their own squares, and need no third. */
   #sampleMean(functionCall: FuncCall, value: Value, filter: Expression, text: string): Measure {
-    const set = this.#values(value, filter);
-    const centring = isShare(set) ? {} : this.#rangesOf([value], filter);
+    const set = this.#sums.valuesWhere(value, filter);
+    const centring = isShare(set) ? {} : this.#sums.rangesOf([value], filter);
     const factor = { value, text, range: centring.ranges?.[0] };
     const sums = [
-      this.#people(
+      this.#sums.people(
         and(filter, set.nullable ? isNotNull(value.expression) : TRUE),
-        this.#label('count', text, functionCall),
+        this.#sums.label('count', text, functionCall),
       ),
-      this.#moment(functionCall, filter, [factor]),
+      this.#sums.moment(functionCall, filter, [factor]),
     ];
     if (!isShare(set)) {
-      const squares = this.#moment(functionCall, filter, [factor, factor]);
-      this.sums[squares] = { ...this.sums[squares]!, squaresOf: sums[1]! };
+      const squares = this.#sums.moment(functionCall, filter, [factor, factor]);
+      this.#sums.update(squares, { squaresOf: sums[1]! });
       sums.push(squares);
     }
     return { statistic: { kind: 'sampleMean' }, sums, type: 'numeric', unit: value.unit, whole: false, ...centring };
   }
 
-  #measure(functionCall: FuncCall): Measure {
-    const name = functionName(functionCall);
-    if (name.startsWith('percentile_')) return this.#percentile(functionCall);
-    if (!['count', 'sum', 'avg', ...OF_SAMPLES].includes(name) && !SPREADS[name] && !OF_TWO[name]) {
-      const why =
-        ALTERNATIVES.find(([names]) => names.test(name))?.[1] ??
-        'has no noised form. Use count, sum, avg, stddev, corr or percentile_cont';
-      throw new Refusal('SqlMixesPeople', `Across people, ${name}() ${why}.`, functionCall);
-    }
-    if ((functionCall.args?.length ?? Number(functionCall.agg_star && name === 'count')) !== (OF_TWO[name] ? 2 : 1))
-      throw new Refusal(
-        'SqlInvalid',
-        `${name}() takes ${OF_TWO[name] ? 'two arguments' : 'one argument'}.`,
-        functionCall,
-      );
-    if (OF_SAMPLES.includes(name) && !isPerPerson(this.#scope.relation, this.#keys)) {
-      const message = `People are the units of a sample, so ${name}() takes one row of each in a group. Compute each person's value in a subquery with GROUP BY subject.`;
-      throw new Refusal('SqlUnsupported', message, functionCall);
-    }
-    if (name === 'sample_median')
-      return this.#quantile(functionCall, functionCall.args?.[0], { fraction: 0.5, sample: true });
-    if (OF_TWO[name]) return this.#ofTwo(functionCall, OF_TWO[name]);
-    const input = aggregateInput(functionCall, functionCall.args?.[0], this.#scope);
-    if (name === 'count') return this.#countMeasure(functionCall, input);
-    const value = this.#number(input, functionCall);
-    const { filter } = input;
-    const text = this.#text(functionCall.args![0]);
-    const places = this.#scope.context.report.matching && this.#placesOf(value);
-    const possible = possibleValues(name, this.#values(value, filter));
-    if (!places) return { ...this.#ofOne(functionCall, value, filter, text), ...possible };
-    // A join adds whole numbers only, so a decimal counts its last digits.
-    const divisor = 10 ** places;
+  /** A join adds whole numbers only, so a decimal counts its last digits: `divisor` make one. */
+  #ofScaled(functionCall: FuncCall, value: Value, filter: Expression, text: string, divisor: number): Measure {
     const expression = call('round', call('multiply', value.expression, integer(divisor)));
     const measure = this.#ofOne(functionCall, { expression, type: value.type }, filter, `${text} * ${divisor}`);
     const { kind } = measure.statistic;
-    if (kind === 'sum') this.sums[measure.sums[0]!] = { ...this.sums[measure.sums[0]!]!, divisor };
-    const inUnit = kind === 'variance' ? { divisor: divisor ** 2 } : { divisor, unit: value.unit };
-    return { ...measure, ...inUnit, ...possible, whole: false };
+    if (kind === 'sum') this.#sums.update(measure.sums[0]!, { divisor });
+    if (kind === 'variance') return { ...measure, divisor: divisor ** 2, whole: false };
+    return { ...measure, divisor, unit: value.unit, whole: false };
   }
 
   #placesOf({ expression, source }: Value): number | undefined {
@@ -435,10 +343,10 @@ export class Measures {
     const name = functionName(functionCall);
     if (name === 'sample_avg') return this.#sampleMean(functionCall, value, filter, text);
     const { type, unit } = value;
-    const isPlain = name === 'sum' || (name === 'avg' && isShare(this.#values(value, filter)));
-    const centring = isPlain ? {} : this.#rangesOf([value], filter);
+    const isPlain = name === 'sum' || (name === 'avg' && isShare(this.#sums.valuesWhere(value, filter)));
+    const centring = isPlain ? {} : this.#sums.rangesOf([value], filter);
     const factor = { value, text, range: centring.ranges?.[0] };
-    const total = this.#moment(functionCall, filter, [factor]);
+    const total = this.#sums.moment(functionCall, filter, [factor]);
     if (name === 'sum')
       return {
         statistic: { kind: 'sum' },
@@ -447,9 +355,9 @@ export class Measures {
         unit,
         whole: this.sums[total]!.scale === 'integer',
       };
-    const sums = [this.#count(value, filter, this.#label('count', text, functionCall)), total];
+    const sums = [this.#sums.count(value, filter, this.#sums.label('count', text, functionCall)), total];
     const statistic = SPREADS[name] ?? { kind: 'mean' };
-    if (statistic.kind !== 'mean') sums.push(this.#moment(functionCall, filter, [factor, factor]));
+    if (statistic.kind !== 'mean') sums.push(this.#sums.moment(functionCall, filter, [factor, factor]));
     return {
       statistic,
       sums,

@@ -1,4 +1,7 @@
-/** The part of a join that a slice computes, and the groups that it sends to the joiner. */
+/**
+ * The part of a join across Vaults that a slice computes over one Vault's rows, and the groups that
+ * it sends to the joiner. pushdown.ts explains the request that arrives here.
+ */
 import { isTime, type Aggregate, type Expression } from '@scs/protocol/sql';
 import {
   aggregate,
@@ -29,9 +32,10 @@ import {
   replacing,
   ROWS,
   splitTerm,
-  type Splitter,
-  type Pushdown,
   type Parts,
+  type Pushdown,
+  type Splitter,
+  type Term,
 } from './pushdown.ts';
 
 /** A row has room for every possible group if there are no more than this. */
@@ -62,19 +66,45 @@ const SUBJECT_LEAVES_VAULT =
 export const subjectLeavesVault = (at: object | number | undefined): Refusal =>
   new Refusal('SqlUnsupported', SUBJECT_LEAVES_VAULT, at, { kind: 'subjectLeavesVault' });
 
+/** Only the joiner has the column with the Vault's name. */
 const inSlices = (name: string): boolean => name !== VAULT;
+
+/** The most groups that a person can have. Infinite if a key's values can't be listed. */
+const possibleGroups = (keys: readonly Expression[], { facts }: PersonRelation): number => {
+  let groups = 1;
+  for (const key of keys) {
+    const set = valuesOf(key, facts);
+    const values = pointsOf(set)?.length ?? Infinity;
+    groups *= Math.max(1, set.nullable ? values + 1 : values);
+  }
+  return groups;
+};
+
+interface SliceGroups {
+  readonly partial: PartialAggregate;
+  /** The columns of the keys, and then those of the terms. */
+  readonly names: readonly string[];
+  /** Whether a person may have more groups than their row has room for. */
+  readonly mayClip: boolean;
+}
 
 const partialAggregateOf = (
   rows: PersonRelation,
   use: TableUse,
   keys: readonly Expression[],
-  aggregates: readonly Aggregate[],
-) => {
-  const { relation, keys: names } = aggregate(rows, keys, aggregates, keys[0] && origins.get(keys[0]));
-  const possible = keys
-    .map((key) => valuesOf(key, rows.facts))
-    .reduce((product, set) => product * Math.max(1, (pointsOf(set)?.length ?? Infinity) + Number(set.nullable)), 1);
-  const limit = Math.min(possible, use.events ?? (possible <= MAX_LISTED_GROUPS ? possible : DEFAULT_EVENTS));
+  terms: readonly Term[],
+): SliceGroups => {
+  const aggregates = terms.map(({ fn, value, filter: where }, i) => ({
+    name: `_part${i}`,
+    fn,
+    ...(value && { value }),
+    ...filterField(where),
+  }));
+  const { relation, keys: keyNames } = aggregate(rows, keys, aggregates, keys[0] && origins.get(keys[0]));
+  const possible = possibleGroups(keys, rows);
+  const defaultRoom = possible <= MAX_LISTED_GROUPS ? possible : DEFAULT_EVENTS;
+  const limit = Math.min(possible, use.events ?? defaultRoom);
+  const names = [...keyNames, ...aggregates.map(({ name }) => name)];
   return { partial: { domain: use.domain, relation, limit }, names, mayClip: limit < possible };
 };
 
@@ -107,6 +137,47 @@ const checkNamed = (expression: Expression, rows: PersonRelation): void => {
   throw new Refusal('SqlUnsupported', message, origins.get(expression));
 };
 
+const checkTextsStayInVault = (
+  joinerExpressions: readonly Expression[],
+  terms: readonly Term[],
+  rows: PersonRelation,
+): void => {
+  for (const expression of joinerExpressions) checkNamed(expression, rows);
+  for (const { fn, value } of terms) {
+    const isExtreme = fn === 'min' || fn === 'max';
+    if (value && isExtreme && valuesOf(value, rows.facts).type === 'text') checkNamed(value, rows);
+  }
+};
+
+/** Refuses a subject that would reach the joiner, and a distinct count that it can't add up. */
+const checkKeysStayInVault = (keys: readonly Expression[], terms: readonly Term[], relation: PersonRelation): void => {
+  const distinctCounts = terms.filter(({ fn }) => fn === 'countDistinct');
+  const leaving = [...keys, ...distinctCounts.flatMap(({ value }) => value ?? [])];
+  const subject = leaving.find((value) => columnsIn(value).some((name) => isSubjectKey(relation, name)));
+  if (subject) throw subjectLeavesVault(origins.get(subject));
+  // A key's values could lie in several groups that are added up later, and count in each.
+  for (const term of distinctCounts) {
+    const keepsGroupsApart = keys.every((key) => term.within.some((one) => keyOf(one) === keyOf(key)));
+    if (!keepsGroupsApart) throw distinctKeyRefusal(term);
+  }
+};
+
+/** Asks the slice for its part of a term, and returns the joiner's expression for one group. */
+const termOfGroup = (term: Term, asked: AskedTerms): Expression => {
+  if (term.value && !readsOnly(term.value, inSlices)) return repeated(term, ofOneRow(term), () => asked.ask(ROWS));
+  const { own, residual } = splitTerm(term, inSlices);
+  return guarded(term, residual, asked.ask(own));
+};
+
+/** The values that the slice must group by, so that the joiner can compute its expressions. */
+const groupKeys = (joinerExpressions: readonly Expression[], { columns, facts }: PersonRelation): Expression[] => {
+  const isSliceColumn = (name: string): boolean => inSlices(name) && columns.includes(name);
+  const keys = leavesIn(joinerExpressions).filter((leaf) => readsOnly(leaf, isSliceColumn));
+  // The greatest groups are kept, so times come first.
+  const [times, others] = partition(keys, (key) => isTime(valuesOf(key, facts).type));
+  return [...times, ...others];
+};
+
 /** Lets a slice group the relation's rows, and returns the joiner's view of these groups. */
 export const pushIntoSlice = (
   splitter: Splitter,
@@ -119,42 +190,17 @@ export const pushIntoSlice = (
   );
   if (use.vaults) joinerConditions.push({ op: 'in', value: column(VAULT), list: use.vaults });
   const asked = new AskedTerms(splitter);
-  const terms = pushdown.terms.map((term) => {
-    if (term.value && !readsOnly(term.value, inSlices)) return repeated(term, ofOneRow(term), () => asked.ask(ROWS));
-    const { own: part, residual } = splitTerm(term, inSlices);
-    return guarded(term, residual, asked.ask(part));
-  });
-  const leaves = leavesIn([...joinerConditions, ...pushdown.keys, ...terms]);
-  const tellsTime = (key: Expression): boolean => isTime(valuesOf(key, relation.facts).type);
-  // The greatest groups are kept, so times come first.
-  const keys = partition(
-    leaves.filter((leaf) => readsOnly(leaf, (name) => inSlices(name) && relation.columns.includes(name))),
-    tellsTime,
-  ).flat();
-  const leaving = [
-    ...keys,
-    ...asked.terms.flatMap(({ fn, value }) => (fn === 'countDistinct' && value ? [value] : [])),
-  ];
-  const subject = leaving.find((value) => columnsIn(value).some((name) => isSubjectKey(relation, name)));
-  if (subject) throw subjectLeavesVault(origins.get(subject));
-  // A key's values could lie in several groups that are added up later, and count in each.
-  const scattered = asked.terms.find(
-    ({ fn, within }) => fn === 'countDistinct' && !keys.every((key) => within.some((one) => keyOf(one) === keyOf(key))),
-  );
-  if (scattered) throw distinctKeyRefusal(scattered);
-  const aggregates = asked.terms.map(({ fn, value, filter: where }, i) => ({
-    name: `_part${i}`,
-    fn,
-    ...(value && { value }),
-    ...filterField(where),
-  }));
+  const terms = pushdown.terms.map((term) => termOfGroup(term, asked));
+  const joinerExpressions = [...joinerConditions, ...pushdown.keys, ...terms];
+  const keys = groupKeys(joinerExpressions, relation);
+  checkKeysStayInVault(keys, asked.terms, relation);
   const rows = filter(relation, and(...sliceConditions));
-  const extremes = asked.terms.flatMap(({ fn, value }) => (value && (fn === 'min' || fn === 'max') ? [value] : []));
-  for (const carriedValue of [...joinerConditions, ...pushdown.keys, ...terms]) checkNamed(carriedValue, rows);
-  for (const extreme of extremes) if (valuesOf(extreme, rows.facts).type === 'text') checkNamed(extreme, rows);
-  const { partial, names, mayClip } = partialAggregateOf(rows, use, keys, aggregates);
+  checkTextsStayInVault(joinerExpressions, asked.terms, rows);
+
+  const { partial, names, mayClip } = partialAggregateOf(rows, use, keys, asked.terms);
   if (mayClip) splitter.clipping.set(partial, { ...partial, most: mostRows(relation), rows: relation });
-  const carried = [...names, ...aggregates.map(({ name }) => name), VAULT].map(column);
+
+  const carried = [...names, VAULT].map(column);
   const { tree, columns } = projected(splitter, carriedTree(partial, { vault: VAULT }), carried);
   const overCarried = replacing([...keys, ...asked.placeholders, column(VAULT)], columns);
   return {

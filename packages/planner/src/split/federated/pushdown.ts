@@ -71,12 +71,11 @@ export interface Splitter {
 
 export const ROWS: Term = { fn: 'count', filter: TRUE, type: 'integer', within: [] };
 
-export const conjunctsOf = (condition: Expression): Expression[] =>
-  condition.op === 'and'
-    ? condition.args.flatMap((one) => conjunctsOf(withOrigin(one, origins.get(condition))))
-    : isTrue(condition)
-      ? []
-      : [condition];
+export const conjunctsOf = (condition: Expression): Expression[] => {
+  if (condition.op === 'and')
+    return condition.args.flatMap((one) => conjunctsOf(withOrigin(one, origins.get(condition))));
+  return isTrue(condition) ? [] : [condition];
+};
 
 export const readsOnly = (expression: Expression, owns: (column: string) => boolean): boolean =>
   columnsIn(expression).every(owns);
@@ -103,11 +102,15 @@ export const leavesIn = (expressions: readonly Expression[]): Expression[] => {
 };
 
 /** Gives a function that puts `to[i]` in the place of each leaf `from[i]`. Throws Refusal. */
-export const replacing = (from: readonly Expression[], to: readonly Expression[]) => {
+export const replacing = (
+  from: readonly Expression[],
+  to: readonly Expression[],
+): ((expression: Expression) => Expression) => {
   const replacements = new Map(from.map((leaf, i) => [keyOf(leaf), to[i]!]));
   const replaced = (one: Expression): Expression => {
     const found = isLeaf(one) ? replacements.get(keyOf(one)) : undefined;
-    if (found || one.op === 'column' || one.op === 'constant') return found ?? one;
+    if (found) return found;
+    if (one.op === 'column' || one.op === 'constant') return one;
     const copy = 'args' in one ? { ...one, args: one.args.map(replaced) } : { ...one, value: replaced(one.value) };
     return withOrigin(copy, origins.get(one));
   };
@@ -133,16 +136,18 @@ export const distinctKeyRefusal = ({ value }: Term): Refusal =>
   );
 
 /** A part of the term where the condition holds, and else the term over no rows. */
-export const guarded = ({ fn, type }: Term, condition: Expression, part: Expression): Expression =>
-  isTrue(condition) ? part : call('case', condition, part, fn.startsWith('count') ? integer(0) : constant(type, null));
+export const guarded = ({ fn, type }: Term, condition: Expression, part: Expression): Expression => {
+  if (isTrue(condition)) return part;
+  const overNoRows = fn.startsWith('count') ? integer(0) : constant(type, null);
+  return call('case', condition, part, overNoRows);
+};
 
 /** The term over a single row. */
 export const ofOneRow = (term: Term): Expression => {
   const { fn, value, filter } = term;
   if (fn === 'countDistinct') throw distinctKeyRefusal(term);
-  return fn === 'count'
-    ? guarded(term, and(filter, value ? isNotNull(value) : TRUE), integer(1))
-    : guarded(term, filter, value!);
+  if (fn !== 'count') return guarded(term, filter, value!);
+  return guarded(term, and(filter, value ? isNotNull(value) : TRUE), integer(1));
 };
 
 export const isOne = (expression: Expression): boolean => constantIn(expression) === '1';
@@ -157,7 +162,9 @@ export const repeated = ({ fn }: Term, part: Expression, copies: () => Expressio
 export const withoutOnes = (expression: Expression): Expression => {
   if (expression.op !== 'multiply') return expression;
   const [a, b] = expression.args.map(withoutOnes) as [Expression, Expression];
-  return isOne(a) ? b : isOne(b) ? a : withOrigin(call('multiply', a, b), origins.get(expression));
+  if (isOne(a)) return b;
+  if (isOne(b)) return a;
+  return withOrigin(call('multiply', a, b), origins.get(expression));
 };
 
 /**
@@ -193,7 +200,11 @@ export const filtered = (tree: RelationTree, conditions: readonly Expression[]):
   isTrue(and(...conditions)) ? tree : { operator: { op: 'filter', where: and(...conditions) }, inputs: [tree] };
 
 /** A relation with exactly these values, in columns with new names. */
-export const projected = ({ name }: Splitter, input: RelationTree, values: readonly Expression[]) => {
+export const projected = (
+  { name }: Splitter,
+  input: RelationTree,
+  values: readonly Expression[],
+): { tree: RelationTree; names: string[]; columns: Expression[] } => {
   const columns = values.map((value): NamedExpression => ({ name: name(), value }));
   const tree: RelationTree = { operator: { op: 'project', columns }, inputs: [input] };
   return { tree, names: columns.map((one) => one.name), columns: columns.map((one) => column(one.name)) };

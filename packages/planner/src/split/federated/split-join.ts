@@ -50,7 +50,16 @@ import {
 type Unnamed = Omit<Aggregate, 'name'>;
 const ANYBODY: RelationTree = { operator: { op: 'anybody' }, inputs: [] };
 
-/** Collects what aggregates need of their input, and then gives those that merge their parts. */
+/** Gives a result once the input has been split into these parts. */
+type AfterSplit<Result> = (parts: Parts) => Result;
+
+/** An aggregate of the joiner over the parts of its input. */
+type Merge = Unnamed & { readonly value: Expression };
+
+/**
+ * Collects the keys and terms that aggregates need of their input. The input is split once for all
+ * of them, so each request returns a function that reads its result from the outcome of `split`.
+ */
 class Merging {
   readonly #input: PersonRelation;
   readonly #groupKeys: readonly Expression[];
@@ -58,20 +67,22 @@ class Merging {
   readonly #terms: Term[] = [];
 
   constructor(input: PersonRelation, groupKeys: readonly Expression[]) {
-    [this.#input, this.#groupKeys, this.#keys] = [input, groupKeys, [...groupKeys]];
+    this.#input = input;
+    this.#groupKeys = groupKeys;
+    this.#keys = [...groupKeys];
   }
 
-  key(expression: Expression): (parts: Parts) => Expression {
+  key(expression: Expression): AfterSplit<Expression> {
     const index = this.#keys.push(expression) - 1;
     return ({ keys }) => keys[index]!;
   }
 
-  term(term: Omit<Term, 'within'>): (parts: Parts) => Expression {
+  term(term: Omit<Term, 'within'>): AfterSplit<Expression> {
     const index = this.#terms.push({ ...term, within: this.#groupKeys }) - 1;
     return ({ terms }) => terms[index]!;
   }
 
-  add({ fn, value, filter = TRUE }: Unnamed): (parts: Parts) => Unnamed & { readonly value: Expression } {
+  add({ fn, value, filter = TRUE }: Unnamed): AfterSplit<Merge> {
     const type = value && valuesOf(value, this.#input.facts).type;
     if (fn === 'countDistinct' && type !== 'key') {
       // The rows that pass the filter may be merged with others, so the filter is a term.
@@ -84,7 +95,7 @@ class Merging {
   }
 
   /** Whether the condition holds for any of the rows that a part stands for. */
-  anyRow(condition: Expression): (parts: Parts) => Expression {
+  anyRow(condition: Expression): AfterSplit<Expression> {
     return condition === TRUE ? () => TRUE : this.term({ fn: 'max', value: TRUE, filter: condition, type: 'boolean' });
   }
 
@@ -92,6 +103,28 @@ class Merging {
     return splitter.split(this.#input, { conditions, keys: this.#keys, terms: this.#terms });
   }
 }
+
+/** The joiner's GROUP BY. `names` are the columns of the keys, and then those of the merges. */
+const mergedGroups = (
+  splitter: Splitter,
+  input: RelationTree,
+  keys: readonly Expression[],
+  merges: readonly Merge[],
+): { tree: RelationTree; names: string[] } => {
+  // Each key becomes a column first, and each merge two: its value and its filter.
+  const operands = merges.flatMap(({ value, filter = TRUE }) => [value, filter]);
+  const rows = projected(splitter, input, [...keys, ...operands]);
+  const keyNames = rows.names.slice(0, keys.length);
+  const operandColumns = rows.columns.slice(keys.length);
+  const aggregates = merges.map(({ fn, filter }, i): Aggregate => {
+    const aggregate = { name: splitter.name(), fn, value: operandColumns[2 * i]! };
+    return filter ? { ...aggregate, filter: operandColumns[2 * i + 1]! } : aggregate;
+  });
+  return {
+    tree: { operator: { op: 'aggregate', keys: keyNames, aggregates }, inputs: [rows.tree] },
+    names: [...keyNames, ...aggregates.map(({ name }) => name)],
+  };
+};
 
 /** Splits a GROUP BY: its input gives partial aggregates, and the joiner merges them. */
 const splitAggregate = (
@@ -108,22 +141,14 @@ const splitAggregate = (
   const merges = used.map((one) => merging.add(one));
   const parts = merging.split(splitter, before);
   const merged = merges.map((merge) => merge(parts));
-  const values = merged.flatMap(({ value, filter = TRUE }) => [value, filter]);
-  const rows = projected(splitter, parts.tree, [...parts.keys.slice(0, keys.length), ...values]);
-  const results = merged.map(({ fn, filter }, i): Aggregate => {
-    const [value, passes] = rows.columns.slice(keys.length + 2 * i) as [Expression, Expression];
-    return { name: splitter.name(), fn, value, ...(filter && { filter: passes }) };
-  });
-  const grouping = { op: 'aggregate' as const, keys: rows.names.slice(0, keys.length), aggregates: results };
-  const over = replacing(
-    [...keys, ...used.map(({ name }) => name)].map(column),
-    [...grouping.keys, ...results.map(({ name }) => name)].map(column),
-  );
-  const tree = { operator: withOrigin(grouping, origins.get(operator)), inputs: [rows.tree] };
+  const { tree, names } = mergedGroups(splitter, parts.tree, parts.keys.slice(0, keys.length), merged);
+  withOrigin(tree.operator, origins.get(operator));
+  const oldNames = [...keys, ...used.map(({ name }) => name)];
+  const overGroups = replacing(oldNames.map(column), names.map(column));
   return {
-    tree: filtered(tree, afterwards.map(over)),
-    keys: pushdown.keys.map(over),
-    terms: terms.map(over),
+    tree: filtered(tree, afterwards.map(overGroups)),
+    keys: pushdown.keys.map(overGroups),
+    terms: terms.map(overGroups),
     required: parts.required,
   };
 };
@@ -162,11 +187,7 @@ const splitRelation = (splitter: Splitter, relation: PersonRelation, pushdown: P
 };
 
 /** Registers what a sum needs of the rows. The result builds that sum over the split parts. */
-const contributionOf = (
-  of: Contribution,
-  merging: Merging,
-  { facts }: PersonRelation,
-): ((parts: Parts) => Contribution) => {
+const contributionOf = (of: Contribution, merging: Merging, { facts }: PersonRelation): AfterSplit<Contribution> => {
   const { filter = TRUE } = of;
   if (of.fn === 'people') {
     const passes = merging.anyRow(filter);
@@ -201,26 +222,38 @@ const clippedPeople = (
   overflows: readonly PartialAggregate[],
 ): RelationTree => {
   let tree = ANYBODY;
-  const flags = [...new Set([...splitter.clipping.keys(), ...required, ...overflows])].map((partial) => {
-    const own = clippingOf(splitter, partial);
+  const isClipped: Expression[] = [];
+  const hasOverflow: Expression[] = [];
+  const hasRequired: Expression[] = [];
+  for (const partial of new Set([...splitter.clipping.keys(), ...required, ...overflows])) {
+    const people = clippingOf(splitter, partial);
     const matched = splitter.name();
-    tree = { operator: { op: 'pair', kind: 'first', on: TRUE, order: [], matched }, inputs: [tree, own.tree] };
-    return { partial, isClipped: own.isClipped, isThere: column(matched) };
-  });
-  return filtered(tree, [
-    or(
-      ...flags.filter(({ partial }) => splitter.clipping.has(partial)).map(({ isClipped }) => isClipped),
-      ...flags.filter(({ partial }) => overflows.includes(partial)).map(({ isThere }) => isThere),
-    ),
-    ...flags.filter(({ partial }) => required.includes(partial)).map(({ isThere }) => isThere),
-  ]);
+    tree = { operator: { op: 'pair', kind: 'first', on: TRUE, order: [], matched }, inputs: [tree, people.tree] };
+    const isThere = column(matched);
+    if (splitter.clipping.has(partial)) isClipped.push(people.isClipped);
+    if (overflows.includes(partial)) hasOverflow.push(isThere);
+    if (required.includes(partial)) hasRequired.push(isThere);
+  }
+  return filtered(tree, [or(...isClipped, ...hasOverflow), ...hasRequired]);
+};
+
+/** Undefined unless a slice may leave groups out, or a product rows. */
+const clippedOf = (splitter: Splitter, relation: PersonRelation, { required }: Parts): Grouping['clipped'] => {
+  const overflows = overflowsIn(relation);
+  const cuts = [...splitter.clipping.values(), ...overflows];
+  if (cuts.length === 0) return undefined;
+  const carriedOverflows = overflows.map((overflow) => ({
+    domain: overflow.domain,
+    relation: subjectsIn(overflow.relation),
+    limit: 1,
+  }));
+  return { relation: clippedPeople(splitter, required, carriedOverflows), ...describedCuts(relation, cuts) };
 };
 
 /** Subqueries that read each other twice could make the work grow without end. */
 const MAX_SPLITS = 2000;
 
-/** `relation` has the grouping's rows, as if they lay in one place. Throws Refusal. */
-export const splitFederatedJoin = (grouping: Grouping, relation: PersonRelation): Grouping => {
+const newSplitter = (location: number | undefined): Splitter => {
   let names = 0;
   let splits = 0;
   const splitter: Splitter = {
@@ -228,39 +261,29 @@ export const splitFederatedJoin = (grouping: Grouping, relation: PersonRelation)
     clipping: new Map(),
     split: (input, pushdown) => {
       if (splits++ > MAX_SPLITS)
-        throw new Refusal('SqlTooLarge', 'This join has too many steps. Simplify it.', grouping.location);
+        throw new Refusal('SqlTooLarge', 'This join has too many steps. Simplify it.', location);
       return splitRelation(splitter, input, pushdown);
     },
   };
-  const merging = new Merging(
-    relation,
-    grouping.dimensions.map(({ value }) => value),
-  );
+  return splitter;
+};
+
+/** `relation` has the grouping's rows, as if they lay in one place. Throws Refusal. */
+export const splitFederatedJoin = (grouping: Grouping, relation: PersonRelation): Grouping => {
+  const splitter = newSplitter(grouping.location);
+  const keys = grouping.dimensions.map(({ value }) => value);
+  const merging = new Merging(relation, keys);
   const contributions = grouping.sums.map(({ of }) => contributionOf(of, merging, relation));
   const parts = merging.split(splitter, []);
+
   const cells = cellCount({ dimensions: [...grouping.dimensions] });
-  const overflows = overflowsIn(relation);
-  const carriedOverflows = overflows.map((overflow) => ({
-    domain: overflow.domain,
-    relation: subjectsIn(overflow.relation),
-    limit: 1,
-  }));
-  const cuts = [...splitter.clipping.values(), ...overflows];
-  return {
-    ...grouping,
-    relation: parts.tree,
-    dimensions: grouping.dimensions.map((one, i) => withOrigin({ ...one, value: parts.keys[i]! }, origins.get(one))),
-    sums: grouping.sums.map((sum, i) => {
-      const of = withOrigin(contributions[i]!(parts), origins.get(sum.of));
-      return {
-        ...sum,
-        of,
-        sensitivity: Math.sqrt(replacementFactor({ size: cells * binCount(of), signed: isSigned(of) })),
-      };
-    }),
-    clipped:
-      cuts.length === 0
-        ? undefined
-        : { relation: clippedPeople(splitter, parts.required, carriedOverflows), ...describedCuts(relation, cuts) },
-  };
+  const dimensions = grouping.dimensions.map((one, i) =>
+    withOrigin({ ...one, value: parts.keys[i]! }, origins.get(one)),
+  );
+  const sums = grouping.sums.map((sum, i) => {
+    const of = withOrigin(contributions[i]!(parts), origins.get(sum.of));
+    const sensitivity = Math.sqrt(replacementFactor({ size: cells * binCount(of), signed: isSigned(of) }));
+    return { ...sum, of, sensitivity };
+  });
+  return { ...grouping, relation: parts.tree, dimensions, sums, clipped: clippedOf(splitter, relation, parts) };
 };

@@ -1,4 +1,8 @@
-/** Splits a join of two relations. Each side aggregates what it can before their rows meet. */
+/**
+ * Splits a join of two relations. Each side aggregates what it can before their rows meet
+ * (pushdown.ts). For sum(a.spend) over `a JOIN b`, the left side gives each group's sum of spend,
+ * and the right side each group's number of rows. A pair of groups then adds their product.
+ */
 import type { Expression } from '@scs/protocol/sql';
 import { isPerPerson, type Ordering, type PersonRelation, type RelationTree } from '../../algebra/relation.ts';
 import { valuesOf } from '../../algebra/facts.ts';
@@ -55,7 +59,10 @@ interface Input {
 interface Sides {
   readonly left: Input;
   readonly right: Input;
+  /** Whether a left row is paired with one right row at most. */
   readonly takesOne: boolean;
+  /** Whether left rows without a match are dropped. */
+  readonly isInner: boolean;
   /** True throughout where every row has a match. */
   readonly matched: Expression;
 }
@@ -70,35 +77,143 @@ const ofNoMatch = (term: Term, { columns, facts }: PersonRelation): Expression =
   return ofOneRow(mapTerm(term, replacing(columns.map(column), nulls)));
 };
 
-/** The term's part for one pair of rows, over columns of both sides and their placeholders. */
-const partOf = (term: Term, sides: Sides): Expression => {
-  const { left, right, takesOne, matched } = sides;
-  const copies = (input: Input) => (): Expression => {
-    if (input === left) return left.asked.ask(ROWS);
-    if (takesOne) return integer(1);
-    return matched === TRUE ? right.asked.ask(ROWS) : call('case', matched, right.asked.ask(ROWS), integer(1));
-  };
-  const { fn, value, filter } = term;
-  const deciding = value && columnsIn(value).length > 0 ? [value] : conjunctsOf(filter);
-  const isOf = (input: Input): boolean => deciding.some((one) => readsOnly(one, input.owns));
-  // Choose the side that can compute the term alone, if there is one.
-  const home = !takesOne && isOf(right) ? right : isOf(left) || deciding[0] !== value || !value ? left : undefined;
-  if (!home && fn === 'sum' && value?.op === 'case' && value.args.length === 3) {
-    // Each branch may belong to one side, though the condition reads both.
-    const [when, then, otherwise] = value.args as [Expression, Expression, Expression];
-    const a = partOf({ ...term, value: then, filter: and(filter, when) }, sides);
-    const b = partOf({ ...term, value: otherwise, filter: and(filter, not(call('same', when, TRUE))) }, sides);
-    return call('coalesce', call('add', a, b), a, b);
+/** Asks how many rows of this side one pair stands for. */
+const askRowCount = (input: Input, { left, takesOne, matched }: Sides): Expression => {
+  if (input === left) return input.asked.ask(ROWS);
+  if (takesOne) return integer(1);
+  const count = input.asked.ask(ROWS);
+  return matched === TRUE ? count : call('case', matched, count, integer(1));
+};
+
+/** The side that can aggregate the term alone. If its value reads no column, its filter decides. */
+const homeOf = ({ value, filter }: Term, { left, right, takesOne }: Sides): Input | undefined => {
+  if (!value || columnsIn(value).length === 0) {
+    const filtersRight = conjunctsOf(filter).some((one) => readsOnly(one, right.owns));
+    return filtersRight && !takesOne ? right : left;
   }
-  if (!home) return repeated(term, repeated(term, ofOneRow(term), copies(left)), copies(right));
+  if (!takesOne && readsOnly(value, right.owns)) return right;
+  return readsOnly(value, left.owns) ? left : undefined;
+};
+
+/** The home side aggregates the term, and each row of the other side repeats the result. */
+const partFromHome = (term: Term, home: Input, sides: Sides): Expression => {
+  const { left, right, takesOne, matched } = sides;
   const other = home === left ? right : left;
-  if (fn === 'countDistinct' && !(home === left && takesOne) && !isPerPerson(other.relation))
-    throw distinctKeyRefusal(term);
+  const meetsOneRow = (home === left && takesOne) || isPerPerson(other.relation);
+  if (term.fn === 'countDistinct' && !meetsOneRow) throw distinctKeyRefusal(term);
   const { own, residual } = splitTerm(term, home.owns);
   const asked = home.asked.ask(own);
-  const part =
-    home === right && matched !== TRUE ? call('case', matched, asked, ofNoMatch(own, right.relation)) : asked;
-  return repeated(term, guarded(term, residual, part), copies(other));
+  const mayBeMissing = home === right && matched !== TRUE;
+  const part = mayBeMissing ? call('case', matched, asked, ofNoMatch(own, right.relation)) : asked;
+  return repeated(term, guarded(term, residual, part), () => askRowCount(other, sides));
+};
+
+/** The term's part for one pair of rows, over columns of both sides and their placeholders. */
+const partOf = (term: Term, sides: Sides): Expression => {
+  const home = homeOf(term, sides);
+  if (home) return partFromHome(term, home, sides);
+  const { fn, value, filter } = term;
+  if (fn === 'sum' && value?.op === 'case' && value.args.length === 3) {
+    // Each branch may belong to one side, though the condition reads both.
+    const [when, then, otherwise] = value.args as [Expression, Expression, Expression];
+    const ifTrue = partOf({ ...term, value: then, filter: and(filter, when) }, sides);
+    const ifNot = partOf({ ...term, value: otherwise, filter: and(filter, not(call('same', when, TRUE))) }, sides);
+    return call('coalesce', call('add', ifTrue, ifNot), ifTrue, ifNot);
+  }
+  const overLeftRows = repeated(term, ofOneRow(term), () => askRowCount(sides.left, sides));
+  return repeated(term, overLeftRows, () => askRowCount(sides.right, sides));
+};
+
+const demandsMatch = (condition: Expression, { matched }: Pairing): boolean =>
+  keyOf(condition) === keyOf(column(matched));
+
+const sidesOf = (
+  splitter: Splitter,
+  inputs: readonly PersonRelation[],
+  pairing: Pairing,
+  { conditions }: Pushdown,
+): Sides => {
+  const inputOf = (relation: PersonRelation): Input => ({
+    relation,
+    owns: (name) => relation.columns.includes(name),
+    asked: new AskedTerms(splitter),
+  });
+  const isInner = pairing.kind === 'inner' || conditions.some((one) => demandsMatch(one, pairing));
+  return {
+    left: inputOf(inputs[0]!),
+    right: inputOf(inputs[1]!),
+    takesOne: pairing.kind === 'first' || pairing.kind === 'unique',
+    isInner,
+    matched: isInner ? TRUE : column(pairing.matched),
+  };
+};
+
+/** The conditions of ON and WHERE, by the place at which they apply. */
+type PlacedConditions = Readonly<Record<'left' | 'right' | 'on' | 'afterwards', readonly Expression[]>>;
+
+const placeConditions = (
+  pairing: Pairing,
+  { conditions }: Pushdown,
+  { left, right, isInner }: Sides,
+): PlacedConditions => {
+  const where = conditions.filter((one) => !demandsMatch(one, pairing));
+  // Where every row needs a match and no order picks one, ON and WHERE mean the same.
+  const areAlike = isInner && pairing.kind !== 'first';
+  const [whereLeft, whereRest] = partition(where, (one) => readsOnly(one, left.owns));
+  const [whereRight, afterwards] = partition(whereRest, (one) => areAlike && readsOnly(one, right.owns));
+  const [onRight, on] = partition(conjunctsOf(pairing.on), (one) => readsOnly(one, right.owns));
+  return { left: whereLeft, right: [...onRight, ...whereRight], on, afterwards };
+};
+
+/** One side after its split. Over `tree`, `to[i]` stands for the key or placeholder `from[i]`. */
+interface SplitSide extends Pick<Parts, 'tree' | 'required'> {
+  readonly from: readonly Expression[];
+  readonly to: readonly Expression[];
+}
+
+const splitLeft = (
+  splitter: Splitter,
+  { relation, owns, asked }: Input,
+  conditions: readonly Expression[],
+  leaves: readonly Expression[],
+): SplitSide => {
+  const keys = leaves.filter((leaf) => readsOnly(leaf, owns));
+  const parts = splitter.split(relation, { conditions, keys, terms: asked.terms });
+  return {
+    tree: parts.tree,
+    required: parts.required,
+    from: [...keys, ...asked.placeholders],
+    to: [...parts.keys, ...parts.terms],
+  };
+};
+
+/** The right side's values become columns, so that they are NULL where nothing matches. */
+const splitRight = (
+  splitter: Splitter,
+  { relation, owns, asked }: Input,
+  conditions: readonly Expression[],
+  leaves: readonly Expression[],
+  order: readonly Ordering[],
+): SplitSide & { readonly orderColumns: readonly string[] } => {
+  const keys = leaves.filter((leaf) => readsOnly(leaf, owns));
+  const sortKeys = order.map(({ value }) => value);
+  const parts = splitter.split(relation, { conditions, keys: [...sortKeys, ...keys], terms: asked.terms });
+  const { tree, names, columns } = projected(splitter, parts.tree, [...parts.keys, ...parts.terms]);
+  const keyColumns = columns.slice(sortKeys.length, parts.keys.length);
+  const termColumns = columns.slice(parts.keys.length);
+  const terms = parts.terms.map((term, i) => (term.op === 'constant' ? term : termColumns[i]!));
+  return {
+    tree,
+    required: parts.required,
+    from: [...keys, ...asked.placeholders],
+    to: [...keyColumns, ...terms],
+    orderColumns: names.slice(0, sortKeys.length),
+  };
+};
+
+const pairKind = ({ takesOne, isInner }: Sides): 'first' | 'inner' | 'left' => {
+  if (takesOne) return 'first';
+  return isInner ? 'inner' : 'left';
 };
 
 export const splitPair = (
@@ -107,67 +222,40 @@ export const splitPair = (
   pairing: Pairing,
   pushdown: Pushdown,
 ): Parts => {
-  const [left, right] = inputs.map((relation): Input => ({
-    relation,
-    owns: (name) => relation.columns.includes(name),
-    asked: new AskedTerms(splitter),
-  })) as [Input, Input];
-  const matched = column(pairing.matched);
-  const [demanded, conditions] = partition(pushdown.conditions, (one) => keyOf(one) === keyOf(matched));
-  const isInner = pairing.kind === 'inner' || demanded.length > 0;
-  const takesOne = pairing.kind === 'first' || pairing.kind === 'unique';
-  // Where every row needs a match and no order picks one, ON and WHERE mean the same.
-  const areAlike = isInner && pairing.kind !== 'first';
-  const [ofLeft, notOfLeft] = partition(conditions, (one) => readsOnly(one, left.owns));
-  const [ofRight, afterwards] = partition(notOfLeft, (one) => areAlike && readsOnly(one, right.owns));
-  const [onRight, on] = partition(conjunctsOf(pairing.on), (one) => readsOnly(one, right.owns));
-  const terms = pushdown.terms.map((term) =>
-    partOf(term, { left, right, takesOne, matched: isInner ? TRUE : matched }),
-  );
+  const sides = sidesOf(splitter, inputs, pairing, pushdown);
+  const conditions = placeConditions(pairing, pushdown, sides);
+  const terms = pushdown.terms.map((term) => partOf(term, sides));
 
-  const leaves = leavesIn([...on, ...afterwards, ...pushdown.keys, ...terms]);
-  const leftKeys = leaves.filter((leaf) => readsOnly(leaf, left.owns));
-  const rightKeys = leaves.filter((leaf) => readsOnly(leaf, right.owns));
-  const leftParts = splitter.split(left.relation, { conditions: ofLeft, keys: leftKeys, terms: left.asked.terms });
-  const rightParts = splitter.split(right.relation, {
-    conditions: [...onRight, ...ofRight],
-    keys: [...pairing.order.map(({ value }) => value), ...rightKeys],
-    terms: right.asked.terms,
-  });
-  // The right side's values become columns, so that they are NULL where nothing matches.
-  const brought = projected(splitter, rightParts.tree, [...rightParts.keys, ...rightParts.terms]);
-  const found = column(splitter.name());
+  // Each side groups by those of its values that the pairs still need.
+  const leaves = leavesIn([...conditions.on, ...conditions.afterwards, ...pushdown.keys, ...terms]);
+  const left = splitLeft(splitter, sides.left, conditions.left, leaves);
+  const right = splitRight(splitter, sides.right, conditions.right, leaves, pairing.order);
+
+  const matched = splitter.name();
+  const hasMatch = column(matched);
   const overPair = replacing(
-    [...leftKeys, ...left.asked.placeholders, ...rightKeys, ...right.asked.placeholders, matched],
-    [
-      ...leftParts.keys,
-      ...leftParts.terms,
-      ...brought.columns.slice(pairing.order.length, rightParts.keys.length),
-      ...rightParts.terms.map((term, i) =>
-        term.op === 'constant' ? term : brought.columns[rightParts.keys.length + i]!,
-      ),
-      found,
-    ],
+    [...left.from, ...right.from, column(pairing.matched)],
+    [...left.to, ...right.to, hasMatch],
   );
   const pair = {
     op: 'pair' as const,
-    kind: takesOne ? ('first' as const) : isInner ? ('inner' as const) : ('left' as const),
-    on: and(...on.map(overPair)),
+    kind: pairKind(sides),
+    on: and(...conditions.on.map(overPair)),
     order: pairing.order.map(({ descending, nullsFirst }, i) => ({
-      column: brought.names[i]!,
+      column: right.orderColumns[i]!,
       descending,
       nullsFirst,
     })),
-    matched: columnsIn(found)[0]!,
+    matched,
   };
-  const tree: RelationTree = {
-    operator: withOrigin(pair, origins.get(operator)),
-    inputs: [leftParts.tree, brought.tree],
-  };
+  const tree: RelationTree = { operator: withOrigin(pair, origins.get(operator)), inputs: [left.tree, right.tree] };
+  const where = conditions.afterwards.map(overPair);
+  // The kind `first` keeps left rows without a match.
+  if (sides.isInner && sides.takesOne) where.unshift(hasMatch);
   return {
-    tree: filtered(tree, [...(isInner && takesOne ? [found] : []), ...afterwards.map(overPair)]),
+    tree: filtered(tree, where),
     keys: pushdown.keys.map(overPair),
     terms: terms.map((term) => withoutOnes(overPair(term))),
-    required: [...leftParts.required, ...(isInner ? rightParts.required : [])],
+    required: sides.isInner ? [...left.required, ...right.required] : left.required,
   };
 };

@@ -4,7 +4,7 @@
  *
  *   sum(price) > 9.5   becomes   sum(round(price * 100)) > 950
  */
-import type { Contribution, Expression } from '@scs/protocol/sql';
+import type { Constant, Contribution, Expression } from '@scs/protocol/sql';
 import { remembered } from '@scs/protocol/core';
 import { valuesOf } from '../../algebra/facts.ts';
 import { KEEP_PLACES, MAX_JOINED_PLACES, placesIn, placesOfConstant } from '../../algebra/places.ts';
@@ -26,7 +26,7 @@ class HasFractions extends Error {}
 
 const COMPARISONS = new Set(['eq', 'ne', 'lt', 'le', 'gt', 'ge', 'same', 'isNull']);
 
-const checked = (places: number): number => {
+const checkedPlaces = (places: number): number => {
   if (places > MAX_JOINED_PLACES) throw new HasFractions();
   return places;
 };
@@ -34,7 +34,7 @@ const checked = (places: number): number => {
 const shifted = (value: Expression, digits: number): Expression =>
   digits === 0 ? value : call('multiply', value, integer(10 ** digits));
 
-const plain = ({ value, places }: Scaled): Expression => {
+const requireUnscaled = ({ value, places }: Scaled): Expression => {
   if (places !== undefined) throw new HasFractions();
   return value;
 };
@@ -45,52 +45,55 @@ const scaledProduct = (a: Scaled, b: Scaled): Scaled => {
   const zeros = /^1(0+)$/.exec(String(constantIn(b.value)))?.[1]!.length ?? Infinity;
   return zeros <= places
     ? { value: a.value, places: places - zeros }
-    : { value: call('multiply', a.value, b.value), places: checked(places) };
+    : { value: call('multiply', a.value, b.value), places: checkedPlaces(places) };
 };
 
 /** Halves round away from zero. */
 const rounded = ({ value, places }: Scaled): Expression => {
   if (!places) return value;
   const half = 10 ** places / 2;
-  return call(
-    'divide',
-    call('add', value, call('case', call('lt', value, integer(0)), integer(-half), integer(half))),
-    integer(2 * half),
-  );
+  const signedHalf = call('case', call('lt', value, integer(0)), integer(-half), integer(half));
+  return call('divide', call('add', value, signedHalf), integer(2 * half));
+};
+
+/** For example, 9.25 becomes 925 with two places. */
+const scaledDecimal = (decimal: Constant): Scaled => {
+  const digits = decimal && String(BigInt(String(decimal).replace('.', '')));
+  return { value: constant('integer', digits), places: checkedPlaces(placesOfConstant(decimal)) };
 };
 
 /** Rewrites an expression to count in units of its last digit. Throws HasFractions. */
 const scaled = (expression: Expression, columns: Places): Scaled => {
-  const like = (value: Expression): Expression => withOrigin(value, origins.get(expression));
+  const withSameOrigin = (value: Expression): Expression => withOrigin(value, origins.get(expression));
   if (expression.op === 'column') return { value: expression, places: columns.get(expression.name) };
-  if (expression.op === 'constant') {
-    const { type, value } = expression;
-    if (type !== 'decimal') return { value: expression };
-    return {
-      value: constant('integer', value && String(BigInt(String(value).replace('.', '')))),
-      places: checked(placesOfConstant(value)),
-    };
+  if (expression.op === 'constant')
+    return expression.type === 'decimal' ? scaledDecimal(expression.value) : { value: expression };
+  if (!('args' in expression)) {
+    const operand = requireUnscaled(scaled(expression.value, columns));
+    return { value: withSameOrigin({ ...expression, value: operand }) };
   }
-  if (!('args' in expression))
-    return { value: like({ ...expression, value: plain(scaled(expression.value, columns)) }) };
+
   const { op } = expression;
   const args = expression.args.map((argument) => scaled(argument, columns));
   const places = Math.max(...args.map((argument) => argument.places ?? 0));
   if (op === 'toDecimal') return { value: args[0]!.value, places };
-  if (args.every((argument) => argument.places === undefined)) return { value: like(call(op, ...args.map(plain))) };
+  if (args.every((argument) => argument.places === undefined))
+    return { value: withSameOrigin(call(op, ...args.map(requireUnscaled))) };
   if (op === 'multiply') return scaledProduct(args[0]!, args[1]!);
   if (op === 'round') return { value: rounded(args[0]!) };
   if (op !== 'case' && !KEEP_PLACES.has(op) && !COMPARISONS.has(op)) throw new HasFractions();
+
+  // Give all operands the same places. Those of CASE are: when, then, when, then, ..., else.
   const isCondition = (i: number): boolean => op === 'case' && i % 2 === 0 && i < args.length - 1;
   const aligned = args.map((one, i) => shifted(one.value, isCondition(i) ? 0 : places - (one.places ?? 0)));
-  return { value: like(call(op, ...aligned)), places: COMPARISONS.has(op) ? undefined : places };
+  return { value: withSameOrigin(call(op, ...aligned)), places: COMPARISONS.has(op) ? undefined : places };
 };
 
 const scaledPartial = (partial: PartialAggregate): { partial: PartialAggregate; columns: Places } => {
   const { relation } = partial;
   const { operator, facts } = relation;
   const decimals = relation.columns.filter((name) => valuesOf(column(name), facts).type === 'decimal');
-  const columns = new Map(decimals.map((name) => [name, checked(placesIn(column(name), relation))]));
+  const columns = new Map(decimals.map((name) => [name, checkedPlaces(placesIn(column(name), relation))]));
   if (operator.op !== 'aggregate' || columns.size === 0) return { partial, columns };
   if (operator.keys.some((name) => columns.has(name))) throw new HasFractions();
   const aggregates = operator.aggregates.map((one) =>
@@ -110,32 +113,30 @@ const scaledOperator = (
   input: Places,
 ): { operator: RelationTree['operator']; columns: Places } => {
   const columns = new Map(input);
-  const condition = (expression: Expression): Expression => plain(scaled(expression, input));
-  const named = (name: string, expression: Expression, isCount = false): Expression => {
-    const { value, places } = scaled(expression, input);
-    columns.set(name, isCount ? undefined : places);
-    return value;
-  };
+  const condition = (expression: Expression): Expression => requireUnscaled(scaled(expression, input));
   if (operator.op === 'filter') return { operator: { ...operator, where: condition(operator.where) }, columns };
   if (operator.op === 'pair') return { operator: { ...operator, on: condition(operator.on) }, columns };
-  if (operator.op === 'project')
-    return {
-      operator: {
-        ...operator,
-        columns: operator.columns.map(({ name, value }) => ({ name, value: named(name, value) })),
-      },
-      columns,
-    };
+  if (operator.op === 'project') {
+    const projected = operator.columns.map(({ name, value: expression }) => {
+      const { value, places } = scaled(expression, input);
+      columns.set(name, places);
+      return { name, value };
+    });
+    return { operator: { ...operator, columns: projected }, columns };
+  }
   if (operator.op !== 'aggregate') return { operator, columns };
   // The split gives an aggregate only columns, so its filter needs no change.
-  const aggregates = operator.aggregates.map((one) =>
-    one.value ? { ...one, value: named(one.name, one.value, one.fn.startsWith('count')) } : one,
-  );
+  const aggregates = operator.aggregates.map((aggregate) => {
+    if (!aggregate.value) return aggregate;
+    const { value, places } = scaled(aggregate.value, input);
+    columns.set(aggregate.name, aggregate.fn.startsWith('count') ? undefined : places);
+    return { ...aggregate, value };
+  });
   return { operator: { ...operator, aggregates }, columns };
 };
 
 const scaledContribution = (of: Contribution, columns: Places): Contribution => {
-  const filter = of.filter && { filter: plain(scaled(of.filter, columns)) };
+  const filter = of.filter && { filter: requireUnscaled(scaled(of.filter, columns)) };
   if (!('value' in of)) return { ...of, ...filter };
   const { value, places } = scaled(of.value, columns);
   if (of.fn === 'sum' && places) throw new HasFractions();
@@ -168,7 +169,7 @@ export const inWholeNumbers = (grouping: Grouping): Grouping => {
       ...grouping,
       relation: tree,
       dimensions: dimensions.map((one) =>
-        withOrigin({ ...one, value: plain(scaled(one.value, columns)) }, origins.get(one)),
+        withOrigin({ ...one, value: requireUnscaled(scaled(one.value, columns)) }, origins.get(one)),
       ),
       sums: sums.map((sum) => ({ ...sum, of: withOrigin(scaledContribution(sum.of, columns), origins.get(sum.of)) })),
       clipped: clipped && { ...clipped, relation: treeOf(clipped.relation).tree },
