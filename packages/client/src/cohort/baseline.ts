@@ -1,4 +1,7 @@
-/** A cohort's baseline table, as one report. docs/design/studies.md explains the estimators. */
+/**
+ * Plans and reads a cohort's baseline table: "Table 1" of a clinical paper, with a column for each
+ * group and rows such as the median age. docs/design/studies.md explains the estimators.
+ */
 import { noteOf, textsOf, type Note } from '@scs/protocol/core';
 import { MAX_SUMS } from '@scs/protocol/sql';
 import { formatRoughly, total, Z95 } from '@scs/statistics/numbers';
@@ -9,6 +12,7 @@ import {
   inverseVarianceMean,
   type BaselineSpec,
   type BaselineTable,
+  type Noised,
   type ReleasedSum,
 } from '@scs/statistics/cohort';
 import { unitNoise } from '../sql/asking/bounds/sum-bound.ts';
@@ -24,9 +28,16 @@ import {
   type Cohort,
   type Group,
 } from './columns.ts';
-import type { CohortAnalysis } from './analysis.ts';
+import type { CohortAnalysis, ExpectedSetting } from './analysis.ts';
 import { groupWarnings, sumsIn } from './sums.ts';
-import { inEach, meanVariable, medianVariable, sharesVariable, type Variable } from './variables.ts';
+import {
+  mapGroups,
+  meanVariable,
+  medianVariable,
+  sharesVariable,
+  type Variable,
+  type VariableSums,
+} from './variables.ts';
 
 /** More rows for one variable would fill a printed page. */
 const MAX_LEVELS = 30;
@@ -34,9 +45,22 @@ const MAX_LEVELS = 30;
 const MAX_NUMBERED_LEVELS = 6;
 /** So many sums need as much budget as a comparison of risks. */
 const SUMS_PER_WEIGHT = 5;
+/** A forecast assumes so many people in each group, where nothing tells their number. */
+const ASSUMED_GROUP_SIZE = 1000;
+
+interface TableDesign {
+  /** The name of the column that forms the groups. */
+  readonly by: string | undefined;
+  readonly groups: readonly Group[];
+  readonly variables: readonly Variable[];
+  /** One note for each column that the table can't show. */
+  readonly omissions: readonly Note[];
+  /** The SQL of all variables' aggregates, in the order in which the statements select them. */
+  readonly aggregates: readonly string[];
+}
 
 /** Chooses shares or a median for a column, or returns the reason why it can't be shown. */
-const variableOf = (column: RowColumn, bins: number): Variable | string => {
+const variableOrProblem = (column: RowColumn, bins: number): Variable | string => {
   if (column.type === 'boolean') return sharesVariable(column, ['false', 'true']);
   const levels = levelsOf(column, isNumber(column.type) ? MAX_NUMBERED_LEVELS : MAX_LEVELS);
   if (levels?.length) return sharesVariable(column, levels);
@@ -44,7 +68,9 @@ const variableOf = (column: RowColumn, bins: number): Variable | string => {
   return `${column.name} is no number, and has no list of up to ${MAX_LEVELS} values. Group its values with CASE in the cohort.`;
 };
 
-const variablesOf = ({ by, variables: chosen, means = [], bins = COARSE_BINS }: BaselineSpec, cohort: Cohort) => {
+/** A column that can't be shown is an error if the spec lists it, and is otherwise left out. */
+const variablesOf = (spec: BaselineSpec, cohort: Cohort): Pick<TableDesign, 'variables' | 'omissions'> => {
+  const { by, variables: chosen, means = [], bins = COARSE_BINS } = spec;
   const averaged = means.map((name, i) => rangedColumn(cohort, name, ['means', i]));
   const columns =
     chosen?.map((name, i) => columnNamed(cohort, name, ['variables', i])) ??
@@ -52,7 +78,7 @@ const variablesOf = ({ by, variables: chosen, means = [], bins = COARSE_BINS }: 
   const variables: Variable[] = [];
   const omissions: Note[] = [];
   for (const column of new Set([...columns, ...averaged])) {
-    const variable = averaged.includes(column) ? meanVariable(column) : variableOf(column, bins);
+    const variable = averaged.includes(column) ? meanVariable(column) : variableOrProblem(column, bins);
     if (typeof variable !== 'string') variables.push(variable);
     else if (chosen) throw new SpecError(['variables', chosen.indexOf(column.name)], variable);
     else
@@ -73,43 +99,58 @@ const inStatements = (aggregates: readonly string[]): string[][] => {
   return [...Map.groupBy(aggregates, (_, i) => Math.floor((i * count) / aggregates.length)).values()];
 };
 
-/** Returns a group's sums and an estimator of its size, or null if any statement suppresses it. */
-const readGroup = (statements: readonly AnsweredStatement[], group: Group) => {
-  const parts = statements.map((statement) => sumsIn(statement, group));
-  if (!parts.every((part) => part !== null)) return null;
-  const sums = parts.flatMap((part) => part.slice(1));
-  // Each statement's count and each histogram's total measure the group's size independently.
-  const sizeSums = [...parts.map((part) => part[0]!), ...sums.filter(({ edges }) => edges.length > 0)];
-  const sizes = sizeSums.map(({ numbers }) => deltaMethod(numbers, total));
-  return {
-    sums,
-    sizeWithout: (excluded?: ReleasedSum) => inverseVarianceMean(sizes.filter((_, i) => sizeSums[i] !== excluded)),
-  };
+interface GroupSums {
+  /** One for each of the design's aggregates. */
+  readonly aggregates: readonly ReleasedSum[];
+  /** The statements' counts and the histograms. Each measures the group's size independently. */
+  readonly sizeMeasurements: readonly ReleasedSum[];
+}
+
+/** Collects a group's sums from all statements. Null if any statement suppresses the group. */
+const readGroup = (statements: readonly AnsweredStatement[], group: Group): GroupSums | null => {
+  const byStatement = statements.map((statement) => sumsIn(statement, group));
+  if (!byStatement.every((sums) => sums !== null)) return null;
+  const counts = byStatement.map((sums) => sums[0]!);
+  const aggregates = byStatement.flatMap((sums) => sums.slice(1));
+  const histograms = aggregates.filter(({ edges }) => edges.length > 0);
+  return { aggregates, sizeMeasurements: [...counts, ...histograms] };
 };
 
-const METHODS: Readonly<Record<Variable['kind'], readonly [estimate: string, difference: string]>> = {
-  shares: [
-    'Percentages are of the people with a value, and come from noised counts that were fitted to the size of their group.',
-    'For more than two categories, it is the Mahalanobis distance, corrected for the noise.',
-  ],
-  median: [
-    'Medians and quartiles were interpolated in noised histograms, and their intervals span whole bins.',
-    'Beside a median, it is computed from the ranks of the bins.',
-  ],
-  mean: ['Means and standard deviations come from noised sums of the values and their squares.', ''],
+const estimateSize = (measurements: readonly ReleasedSum[]): Noised =>
+  inverseVarianceMean(measurements.map(({ numbers }) => deltaMethod(numbers, total)));
+
+const sumsOfVariable = (design: TableDesign, variable: Variable, group: GroupSums): VariableSums => {
+  const sums = variable.aggregates.map((sql) => group.aggregates[design.aggregates.indexOf(sql)]!);
+  // The size must be independent of the variable's own histogram.
+  const otherMeasurements = group.sizeMeasurements.filter((measurement) => measurement !== sums[0]);
+  return { sums, size: estimateSize(otherMeasurements) };
 };
 
-const methodsOf = (variables: readonly Variable[], by: string | undefined): string[] => {
+/** The sentences for a paper's methods section, on each kind's estimate and on its difference. */
+const METHODS: Readonly<Record<Variable['kind'], { readonly estimate: string; readonly difference?: string }>> = {
+  shares: {
+    estimate:
+      'Percentages are of the people with a value, and come from noised counts that were fitted to the size of their group.',
+    difference: 'For more than two categories, it is the Mahalanobis distance, corrected for the noise.',
+  },
+  median: {
+    estimate: 'Medians and quartiles were interpolated in noised histograms, and their intervals span whole bins.',
+    difference: 'Beside a median, it is computed from the ranks of the bins.',
+  },
+  mean: { estimate: 'Means and standard deviations come from noised sums of the values and their squares.' },
+};
+
+const methodsOf = ({ variables, by }: TableDesign): string[] => {
   const used = [...new Set(variables.map(({ kind }) => METHODS[kind]))];
-  const compared = [
-    "A standardised difference is the difference of two groups' means over the root of their mean variance.",
-    ...used.map(([, difference]) => difference).filter(Boolean),
-  ];
-  return [
-    ...used.map(([estimate]) => estimate),
-    ...(by === undefined ? [] : compared),
-    'The intervals of these descriptive figures cover the noise, and no sampling error.',
-  ];
+  const sentences = used.map(({ estimate }) => estimate);
+  if (by !== undefined) {
+    sentences.push(
+      "A standardised difference is the difference of two groups' means over the root of their mean variance.",
+    );
+    sentences.push(...used.flatMap(({ difference }) => difference ?? []));
+  }
+  sentences.push('The intervals of these descriptive figures cover the noise, and no sampling error.');
+  return sentences;
 };
 
 const coarseWarning = ({ kind, column: { name } }: Variable): Note =>
@@ -125,13 +166,40 @@ const coarseWarning = ({ kind, column: { name } }: Variable): Note =>
         { columns: [name] },
       );
 
+const readTable = (design: TableDesign, statements: readonly AnsweredStatement[]): BaselineTable => {
+  const { by, variables, omissions } = design;
+  const sumsByGroup = design.groups.map((group) => readGroup(statements, group));
+  const sizes = mapGroups(sumsByGroup, ({ sizeMeasurements }) => countOf(estimateSize(sizeMeasurements)));
+  const groups = design.groups.map((group, i) => ({ ...group, people: sizes[i] ?? null }));
+  const rows = variables.map((variable) =>
+    variable.read(mapGroups(sumsByGroup, (sums) => sumsOfVariable(design, variable, sums))),
+  );
+  const coarse = variables.filter((_, i) => rows[i]!.isCoarse);
+  return {
+    kind: 'baseline',
+    by,
+    groups,
+    variables: rows.map(({ isCoarse: _isCoarse, ...row }) => row),
+    warnings: [...groupWarnings(statements, groups), ...omissions, ...coarse.map(coarseWarning)],
+    methods: methodsOf(design),
+  };
+};
+
+const precisionText = (sumCount: number, groupCount: number, setting: ExpectedSetting): string => {
+  const { rho, draws, people = ASSUMED_GROUP_SIZE * groupCount } = setting;
+  const margin = Z95 * unitNoise(rho / sumCount, draws);
+  const size = people / groupCount;
+  return `counts ±${Math.ceil(margin)}, which is ±${formatRoughly((100 * margin) / size)} points in a group of ${formatRoughly(size)}`;
+};
+
 /** Returns the table's SQL, and the function that reads its answer. Throws SpecError. */
 export const planBaseline = (spec: BaselineSpec, cohort: Cohort): CohortAnalysis<BaselineTable> => {
   const by = spec.by === undefined ? undefined : columnNamed(cohort, spec.by, ['by']);
   if (!by && spec.reference !== undefined) throw new SpecError(['reference'], 'A reference needs groups. Add by.');
-  const plannedGroups = by ? groupsOf(by, spec.reference) : [{ value: 'all', label: 'all' }];
+  const groups = by ? groupsOf(by, spec.reference) : [{ value: 'all', label: 'all' }];
   const { variables, omissions } = variablesOf(spec, cohort);
   const allAggregates = variables.flatMap(({ aggregates }) => aggregates);
+  const design: TableDesign = { by: spec.by, groups, variables, omissions, aggregates: allAggregates };
   const byStatement = inStatements(allAggregates);
   const optional = variables.map(({ column }) => column);
   const sumCount = allAggregates.length + byStatement.length;
@@ -145,34 +213,7 @@ export const planBaseline = (spec: BaselineSpec, cohort: Cohort): CohortAnalysis
       ...variables.map(({ output }) => output),
     ],
     warnings: omissions,
-    precision: ({ rho, draws, people = 1000 * plannedGroups.length }) => {
-      const noise = Z95 * unitNoise(rho / sumCount, draws);
-      const size = people / plannedGroups.length;
-      return `counts ±${Math.ceil(noise)}, which is ±${formatRoughly((100 * noise) / size)} points in a group of ${formatRoughly(size)}`;
-    },
-    read: ({ statements }) => {
-      const groupSums = plannedGroups.map((group) => readGroup(statements, group));
-      const groups = plannedGroups.map((group, i) => ({
-        ...group,
-        people: groupSums[i] ? countOf(groupSums[i].sizeWithout()) : null,
-      }));
-      const rows = variables.map((variable) =>
-        variable.read(
-          inEach(groupSums, ({ sums, sizeWithout }) => {
-            const variableSums = variable.aggregates.map((aggregate) => sums[allAggregates.indexOf(aggregate)]!);
-            return { sums: variableSums, size: sizeWithout(variableSums[0]) };
-          }),
-        ),
-      );
-      const coarse = variables.filter((_, i) => rows[i]!.isCoarse);
-      return {
-        kind: 'baseline',
-        by: spec.by,
-        groups,
-        variables: rows.map(({ isCoarse: _isCoarse, ...row }) => row),
-        warnings: [...groupWarnings(statements, groups), ...omissions, ...coarse.map(coarseWarning)],
-        methods: methodsOf(variables, spec.by),
-      };
-    },
+    precision: (setting) => precisionText(sumCount, groups.length, setting),
+    read: ({ statements }) => readTable(design, statements),
   };
 };

@@ -1,7 +1,8 @@
 /** Plans the one statement that compares the risks, rates or means of a cohort's groups. */
+import type { RowColumn } from '@scs/planner';
 import { centringOf } from '@scs/planner/formats';
 import type { Comparison, ComparisonSpec } from '@scs/statistics/cohort';
-import { clamp, formatRoughly, total, Z95 } from '@scs/statistics/numbers';
+import { clamp, formatRoughly, total, Z95, type Interval } from '@scs/statistics/numbers';
 import { unitNoise } from '../sql/asking/bounds/sum-bound.ts';
 import type { CohortAnalysis, ExpectedSetting } from './analysis.ts';
 import {
@@ -22,24 +23,34 @@ import {
   weakestPair,
   type Expectations,
 } from './expected.ts';
-import { meanOf, rateOf, riskOf } from './measures.ts';
+import { meanOf, rateOf, riskOf, type Measure } from './measures.ts';
 import { readComparison, type ComparisonDesign } from './read-comparison.ts';
+import type { Summand } from './sums.ts';
 import { winsorisingOf } from './winsorising.ts';
 
+/** A rate counts the events in so many units of time, as in "per 1,000 days". */
 const DEFAULT_PER = 1000;
 /** A forecast assumes so many people in each group, where nothing tells their number. */
-const ASSUMED_GROUP = 1000;
+const ASSUMED_GROUP_SIZE = 1000;
 /** A comparison of risks has a count and one sum, and its weight is 1. */
 const SUMS_OF_RISK = 2;
 
 /**
- * The parts of a mean's budget, beside 1 for the sum that gives its estimate. Squares only set the
- * interval's width. Beside winsorised sums, those of the whole range are a check and a fallback.
- * docs/reference/benchmarks.md has the widths and the coverage under these parts.
+ * A mean's sums share its budget in proportion to these weights. Squares only set the interval's
+ * width. Beside winsorised sums, those of the whole range are a check and a fallback.
+ * docs/reference/benchmarks.md has the widths and the coverage under these weights.
  */
-const PARTS = { leastCount: 0.2, squares: 0.2, fallbackSum: 0.15, fallbackSquares: 0.03 };
+const MEAN_WEIGHTS = { sum: 1, leastCount: 0.2, squares: 0.2, fallbackSum: 0.15, fallbackSquares: 0.03 };
 
-const checkedColumns = (spec: ComparisonSpec, cohort: Cohort) => {
+const checkNotNegative = (field: 'outcome' | 'time', { name, values }: RowColumn): void => {
+  if (values.low < 0)
+    throw new SpecError(
+      [field],
+      `${name} may be negative, which a rate does not allow. Add ${name} >= 0 to the cohort.`,
+    );
+};
+
+const checkedColumns = (spec: ComparisonSpec, cohort: Cohort): Pick<ComparisonDesign, 'by' | 'outcome' | 'time'> => {
   const by = columnNamed(cohort, spec.by, ['by']);
   const outcome = rangedColumn(cohort, spec.outcome, ['outcome']);
   const time = spec.time === undefined ? undefined : rangedColumn(cohort, spec.time, ['time']);
@@ -47,13 +58,16 @@ const checkedColumns = (spec: ComparisonSpec, cohort: Cohort) => {
     throw new SpecError(['outcome'], `${outcome.name} is also the group or the time. Choose another column.`);
   if (spec.per !== undefined && !(time && spec.per > 0 && spec.per < Infinity))
     throw new SpecError(['per'], 'per is a positive number, and goes with time.');
-  for (const [field, { name, values }] of time ? Object.entries({ outcome, time }) : [])
-    if (values.low < 0)
-      throw new SpecError(
-        [field],
-        `${name} may be negative, which a rate does not allow. Add ${name} >= 0 to the cohort.`,
-      );
+  if (time) {
+    checkNotNegative('outcome', outcome);
+    checkNotNegative('time', time);
+  }
   return { by, outcome, time };
+};
+
+const chooseMeasure = (outcome: Summand, time: RowColumn | undefined, per: number): Measure => {
+  if (time) return rateOf(outcome, time, per);
+  return isBinary(outcome) ? riskOf(outcome) : meanOf(outcome);
 };
 
 const designOf = (
@@ -66,8 +80,7 @@ const designOf = (
   const countsLeftOut = mayCountLeftOut && [by, column, time].some((one) => one?.values.nullable);
   const outcome = { ...column, keepsNulls: countsLeftOut };
   const per = time ? (spec.per ?? DEFAULT_PER) : 1;
-  const untimed = isBinary(outcome) ? riskOf(outcome) : meanOf(outcome);
-  const measure = time ? rateOf(outcome, time, per) : untimed;
+  const measure = chooseMeasure(outcome, time, per);
   return {
     by,
     outcome,
@@ -81,7 +94,7 @@ const designOf = (
   };
 };
 
-const rangeOf = ({ winsorising, outcome }: ComparisonDesign) => (winsorising?.limited ?? outcome).values;
+const rangeOf = ({ winsorising, outcome }: ComparisonDesign): Interval => (winsorising?.limited ?? outcome).values;
 
 const groupShares = ({ by, groups }: ComparisonDesign, expected: Expectations): number[] =>
   expectedShares(
@@ -91,39 +104,60 @@ const groupShares = ({ by, groups }: ComparisonDesign, expected: Expectations): 
   );
 
 /**
+ * Returns the budget weight of each sum of a mean, in the statement's order.
+ *
  * The count's noise enters a mean by the mean's distance from the middle of the range. Neyman's
  * allocation gives it a part in that proportion. An unknown mean is taken to lie nearest to zero.
  */
 const weightsOfMean = (design: ComparisonDesign, expected: Expectations): number[] => {
   const { middle, reach } = centringOf(rangeOf(design));
   const mean = clamp(expectedMoments(design.outcome, expected)?.mean ?? 0, rangeOf(design));
-  const count = Math.max(PARTS.leastCount, Math.abs(mean - middle) / reach);
-  const fallback = design.winsorising ? [PARTS.fallbackSum, PARTS.fallbackSquares] : [];
-  return [count, ...fallback, 1, PARTS.squares];
+  const count = Math.max(MEAN_WEIGHTS.leastCount, Math.abs(mean - middle) / reach);
+  const fallback = design.winsorising ? [MEAN_WEIGHTS.fallbackSum, MEAN_WEIGHTS.fallbackSquares] : [];
+  return [count, ...fallback, MEAN_WEIGHTS.sum, MEAN_WEIGHTS.squares];
 };
 
-/** Without an expected mean, it gives the most noise, which a mean has at an end of its range. */
-const precisionOf = (
+/**
+ * The 95 % margin of the noise in one group's total, from both its centred sum and its count.
+ * Without an expected mean, it gives the most noise, which a mean has at an end of its range.
+ */
+const noiseMarginOfTotal = (
+  design: ComparisonDesign,
+  expected: Expectations,
+  weights: readonly number[],
+  { rho, draws }: ExpectedSetting,
+): number => {
+  const moments = expectedMoments(design.outcome, expected);
+  const { middle, reach } = centringOf(rangeOf(design));
+  const meanFromMiddle = moments ? moments.mean - middle : reach;
+  const countWeight = weights[0]!;
+  const marginPerUnit = Z95 * unitNoise(rho / total(weights), draws);
+  return marginPerUnit * Math.sqrt(reach ** 2 + meanFromMiddle ** 2 / countWeight);
+};
+
+/** Forecasts the margin of the least precise difference between the reference and another group. */
+const precisionText = (
   design: ComparisonDesign,
   expected: Expectations,
   weights: readonly number[],
   setting: ExpectedSetting,
 ): string => {
   const { measure } = design.measure;
-  const { rho, draws, people = ASSUMED_GROUP * design.groups.length } = setting;
-  const moments = expectedMoments(design.outcome, expected);
-  const { middle, reach } = centringOf(rangeOf(design));
-  const offset = moments ? moments.mean - middle : reach;
-  const noiseOfTotal = Z95 * unitNoise(rho / total(weights), draws) * Math.sqrt(reach ** 2 + offset ** 2 / weights[0]!);
+  const noiseOfTotal = noiseMarginOfTotal(design, expected, weights, setting);
   if (measure === 'rate') return `noise of ±${Math.ceil(noiseOfTotal)} events in each group, beside sampling error`;
-  const sizes = weakestPair(groupShares(design, expected).map((share) => share * people));
-  const groups = `two groups of ${[...new Set(sizes.map(formatRoughly))].join(' and ')}`;
-  const shown = (margin: number): string =>
+
+  const people = setting.people ?? ASSUMED_GROUP_SIZE * design.groups.length;
+  const [referenceSize, otherSize] = weakestPair(groupShares(design, expected).map((share) => share * people));
+  const distinctSizes = [...new Set([referenceSize, otherSize].map(formatRoughly))];
+  const groups = `two groups of ${distinctSizes.join(' and ')}`;
+  const marginText = (margin: number): string =>
     measure === 'risk' ? `±${formatRoughly(100 * margin)} points` : `±${formatRoughly(margin)}`;
-  const noise = noiseOfTotal * Math.hypot(1 / sizes[0], 1 / sizes[1]);
-  if (!moments) return `noise of up to ${shown(noise)} in the difference of ${groups}, beside sampling error`;
-  const sampling = Z95 * moments.deviation * Math.sqrt(1 / sizes[0] + 1 / sizes[1]);
-  return `difference ${shown(Math.hypot(noise, sampling))} for ${groups} (${shown(sampling)} without noise)`;
+
+  const noise = noiseOfTotal * Math.hypot(1 / referenceSize, 1 / otherSize);
+  const moments = expectedMoments(design.outcome, expected);
+  if (!moments) return `noise of up to ${marginText(noise)} in the difference of ${groups}, beside sampling error`;
+  const sampling = Z95 * moments.deviation * Math.sqrt(1 / referenceSize + 1 / otherSize);
+  return `difference ${marginText(Math.hypot(noise, sampling))} for ${groups} (${marginText(sampling)} without noise)`;
 };
 
 const analysisOf = (
@@ -139,6 +173,7 @@ const analysisOf = (
     required: time ? [outcome, time] : [outcome],
     aggregates: measures.flatMap(({ aggregates }) => aggregates),
   };
+  // The first weight is that of the count of people.
   const equalWeights = [1, ...measure.aggregates.map(() => 1)];
   return {
     sql: countsLeftOut ? groupedSqlWithLeftOut(cohort, sums) : groupedSql(cohort, sums),
@@ -149,7 +184,7 @@ const analysisOf = (
       `for each value of ${by.name}: the number of people, and ${measures.map(({ output }) => output).join(', and ')}`,
       ...(countsLeftOut ? ['the number of people who lack one of these values'] : []),
     ],
-    precision: (setting) => precisionOf(design, expected, sumWeights ?? equalWeights, setting),
+    precision: (setting) => precisionText(design, expected, sumWeights ?? equalWeights, setting),
     read: ({ statements }) => readComparison(design, statements[0]!),
   };
 };

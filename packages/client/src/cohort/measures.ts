@@ -1,4 +1,13 @@
-/** Risks, means and rates: the sums that each needs, and its quotient of those sums. */
+/**
+ * A comparison measures each group by a quotient of noised sums:
+ *
+ *   risk   people with the outcome / people
+ *   mean   total of the outcome / people
+ *   rate   events / time at risk
+ *
+ * Each measure names the sums that it needs, and builds its quotient from them. The released sums
+ * are centred: they add up each value's distance from the middle of its range.
+ */
 import type { RowColumn } from '@scs/planner';
 import { centringOf } from '@scs/planner/formats';
 import { NOT_NEGATIVE } from '@scs/statistics/answer';
@@ -17,6 +26,17 @@ export interface Measure extends Pick<Comparison, 'measure' | 'unit'> {
   readonly quotient: (inputs: readonly Noised[]) => Quotient;
 }
 
+/**
+ * Sampling gives `numerator - q * denominator` a variance that is a polynomial in the true quotient
+ * q. For example, the binomial variance n q (1 - q) has the coefficients 0, n and -n.
+ */
+const samplingVariance = ({ constant = 0, linear = 0, quadratic = 0 }): Quotient['sampling'] => [
+  constant,
+  linear,
+  quadratic,
+];
+
+// A formula takes the values of a quotient's inputs, in their order.
 const PEOPLE: Formula = ([people]) => people!;
 const outcomeTotal =
   (outcome: RowColumn): Formula =>
@@ -39,7 +59,7 @@ export const riskOf = (outcome: Summand): Measure => ({
       inputs,
       numerator: outcomeTotal(outcome),
       denominator: PEOPLE,
-      sampling: [0, people, -people],
+      sampling: samplingVariance({ linear: people, quadratic: -people }),
       range: SHARES,
     };
   },
@@ -63,7 +83,7 @@ export const meanOf = (outcome: Summand): Measure => ({
       inputs,
       numerator: outcomeTotal(outcome),
       denominator: PEOPLE,
-      sampling: [people * variance, 0, 0],
+      sampling: samplingVariance({ constant: people * variance }),
       range: outcome.values,
     };
   },
@@ -80,13 +100,15 @@ const dispersionOf = (outcome: RowColumn, time: RowColumn, inputs: readonly Nois
   const [people = 0, eventSum = 0, timeSum = 0, timeSquares = 0, products = 0, releasedSquares] = values;
   // Both values of a binary outcome lie at an end of its range, so its squares need no sum.
   const eventSquares = releasedSquares ?? people * centringOf(outcome.values).middleOfSquares;
-  const residuals =
+  const crossDeviations = products - (eventSum * timeSum) / people;
+  const squaredResiduals =
     sumOfSquaredDeviations(outcome, people, eventSum, eventSquares) -
-    2 * rate * (products - (eventSum * timeSum) / people) +
+    2 * rate * crossDeviations +
     rate ** 2 * sumOfSquaredDeviations(time, people, timeSum, timeSquares);
-  // These shrink the estimate towards Poisson's 1, as long as noise or few events hide it.
-  const priorEvents = 1 + inputs[1]!.deviation;
-  return (Math.max(0, residuals) + priorEvents) / (events + priorEvents);
+  // Prior events shrink the estimate towards Poisson's 1, as long as noise or few events hide it.
+  const noiseOfEvents = inputs[1]!.deviation;
+  const priorEvents = 1 + noiseOfEvents;
+  return (Math.max(0, squaredResiduals) + priorEvents) / (events + priorEvents);
 };
 
 export const rateOf = (outcome: Summand, time: RowColumn, per: number): Measure => ({
@@ -103,7 +125,8 @@ export const rateOf = (outcome: Summand, time: RowColumn, per: number): Measure 
   variance: 'a Poisson variance scaled by the dispersion between people',
   quotient: (inputs) => {
     const denominator = timeTotal(time);
-    const slope = dispersionOf(outcome, time, inputs) * denominator(valuesOf(inputs));
-    return { inputs, numerator: outcomeTotal(outcome), denominator, sampling: [0, slope, 0], range: NOT_NEGATIVE };
+    const timeAtRisk = denominator(valuesOf(inputs));
+    const sampling = samplingVariance({ linear: dispersionOf(outcome, time, inputs) * timeAtRisk });
+    return { inputs, numerator: outcomeTotal(outcome), denominator, sampling, range: NOT_NEGATIVE };
   },
 });

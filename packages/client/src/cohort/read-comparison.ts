@@ -11,6 +11,7 @@ import {
   standsOut,
   type ComparedGroup,
   type Comparison,
+  type GroupContrast,
   type Noised,
   type Quotient,
   type ScoreInterval,
@@ -32,40 +33,96 @@ export interface ComparisonDesign {
   readonly groups: readonly Group[];
   readonly measure: Measure;
   readonly winsorising: Winsorising | undefined;
+  /** Whether the statement counts the people who lack a value, as the group NULL. */
   readonly countsLeftOut: boolean;
   /** Whether the file says what to expect of the outcome. */
   readonly isExpected: boolean;
 }
 
+/** One of the compared groups, with the intervals from which its contrasts follow. */
 interface Arm {
-  readonly shown: ComparedGroup;
+  readonly group: ComparedGroup;
   readonly interval: ScoreInterval | null;
   /** Around the same estimate, as if the sums had no noise. */
   readonly samplingInterval: ScoreInterval | null;
 }
-type Pair = readonly [reference: Arm, other: Arm];
 
-const armOf = ({ measure: { measure }, per }: ComparisonDesign, group: Group, quotient: Quotient | null): Arm => {
-  const intervalOf = (of: Quotient): ScoreInterval | null => {
-    const unscaled = scoreInterval(of);
-    return unscaled && ((z) => mapped(unscaled(z), (value) => per * value));
-  };
-  const interval = quotient && intervalOf(quotient);
-  const inputs = quotient?.inputs ?? [];
+interface Pair {
+  readonly reference: Arm;
+  readonly other: Arm;
+}
+
+/** A group's count and then its aggregates. Null if the group is suppressed. */
+const sumsOfGroup = (statement: AnsweredStatement, value: string | null): Noised[] | null =>
+  sumsIn(statement, { value })?.flatMap(({ numbers }) => numbers) ?? null;
+
+interface LimitChoice {
+  /** The winsorised outcome, if the means are to use it. */
+  readonly limited?: RowColumn;
+  /** Set if the means need the limits, but the values don't fit them. */
+  readonly isExpectationUnmet?: boolean;
+}
+
+/** All arms use the same limits, or else their means could not be compared. */
+const chooseLimits = ({ winsorising }: ComparisonDesign, sumsByGroup: readonly (Noised[] | null)[]): LimitChoice => {
+  const released = sumsByGroup.filter((sums) => sums !== null);
+  if (!winsorising || released.every((sums) => isPreciseWithout(winsorising, sums))) return {};
+  if (released.every((sums) => fitsLimits(winsorising, sums))) return { limited: winsorising.limited };
+  return { isExpectationUnmet: true };
+};
+
+const scaledInterval = (quotient: Quotient, factor: number): ScoreInterval | null => {
+  const unscaled = scoreInterval(quotient);
+  if (!unscaled) return null;
+  return (z) => mapped(unscaled(z), (value) => factor * value);
+};
+
+const suppressedArm = ({ measure: { measure } }: ComparisonDesign, group: Group): Arm => ({
+  interval: null,
+  samplingInterval: null,
+  group: {
+    ...group,
+    people: null,
+    estimate: null,
+    ...(measure !== 'mean' && { events: null }),
+    ...(measure === 'rate' && { time: null }),
+  },
+});
+
+const estimatedArm = ({ measure: { measure }, per }: ComparisonDesign, group: Group, quotient: Quotient): Arm => {
+  const { inputs, numerator, denominator } = quotient;
+  const interval = scaledInterval(quotient, per);
+  const noiselessInputs = inputs.map(({ value }) => ({ value, deviation: 0 }));
   return {
     interval,
-    samplingInterval:
-      quotient && intervalOf({ ...quotient, inputs: inputs.map(({ value }) => ({ value, deviation: 0 })) }),
-    shown: {
+    samplingInterval: scaledInterval({ ...quotient, inputs: noiselessInputs }, per),
+    group: {
       ...group,
-      people: quotient && countOf(inputs[0]!),
-      estimate: interval && interval(Z95),
-      ...(measure !== 'mean' && { events: quotient && countOf(deltaMethod(inputs, quotient.numerator)) }),
-      ...(measure === 'rate' && {
-        time: quotient && estimateOf(deltaMethod(inputs, quotient.denominator), NOT_NEGATIVE),
-      }),
+      people: countOf(inputs[0]!),
+      estimate: interval ? interval(Z95) : null,
+      ...(measure !== 'mean' && { events: countOf(deltaMethod(inputs, numerator)) }),
+      ...(measure === 'rate' && { time: estimateOf(deltaMethod(inputs, denominator), NOT_NEGATIVE) }),
     },
   };
+};
+
+/** Each arm is compared with the first. Among three arms, the other two are compared as well. */
+const comparedPairs = (arms: readonly Arm[]): Pair[] => {
+  const pairs = arms.slice(1).map((other) => ({ reference: arms[0]!, other }));
+  if (arms.length === 3) pairs.push({ reference: arms[1]!, other: arms[2]! });
+  return pairs;
+};
+
+const contrastOfPair = ({ reference, other }: Pair): GroupContrast => ({
+  group: other.group.value,
+  reference: reference.group.value,
+  ...contrastOf(reference.interval, other.interval),
+});
+
+/** The people who lack a value. Null unless their count stands out from the noise. */
+const leftOutPeople = (statement: AnsweredStatement): Noised | null => {
+  const count = sumsOfGroup(statement, null)?.[0];
+  return count && standsOut(count) ? count : null;
 };
 
 export const inconclusiveNote = (terms: readonly string[], remedy = 'Give this step a larger budget.'): Note =>
@@ -83,14 +140,14 @@ const seemsLongTailed = ({ values: { low, high } }: RowColumn, { estimate }: Com
   estimate !== null && Math.min(estimate.value - low, high - estimate.value) < NEAR_END * (high - low);
 
 const noiseWarnings = ({ measure, outcome, isExpected }: ComparisonDesign, pairs: readonly Pair[]): Note[] => {
-  const hidden = pairs.filter(([reference, other]) => {
+  const hidden = pairs.filter(({ reference, other }) => {
     const noised = contrastOf(reference.interval, other.interval).difference;
     const plain = contrastOf(reference.samplingInterval, other.samplingInterval).difference;
     return noised && plain && isHiddenByNoise(noised, plain);
   });
   if (hidden.length === 0) return [];
-  const names = hidden.map(([reference, other]) => `"${other.shown.label}" against "${reference.shown.label}"`);
-  if (isExpected || measure.measure !== 'mean' || seemsLongTailed(outcome, hidden[0]![0].shown))
+  const names = hidden.map(({ reference, other }) => `"${other.group.label}" against "${reference.group.label}"`);
+  if (isExpected || measure.measure !== 'mean' || seemsLongTailed(outcome, hidden[0]!.reference.group))
     return [inconclusiveNote(names)];
   return [inconclusiveNote(names, `Describe ${outcome.name} under cohort.expect, as a rehearsal prints it.`)];
 };
@@ -116,7 +173,7 @@ const unmetWarning = ({ name }: RowColumn): Note =>
     { columns: [name] },
   );
 
-const gapWarnings = ({
+const missingEstimateWarnings = ({
   measure,
   outcome,
   time = '',
@@ -137,30 +194,28 @@ const gapWarnings = ({
   return warnings;
 };
 
-export const readComparison = (design: ComparisonDesign, statement: AnsweredStatement): Comparison => {
-  const { by, outcome, time, measure, winsorising, countsLeftOut } = design;
-  const sumsOf = (value: string | null) => sumsIn(statement, { value })?.flatMap(({ numbers }) => numbers) ?? null;
-  const sums = design.groups.map(({ value }) => sumsOf(value));
-  const released = sums.filter((own) => own !== null);
-  // All arms use the same limits, or else their means could not be compared.
-  const needsLimits = winsorising !== undefined && !released.every((own) => isPreciseWithout(winsorising, own));
-  const limited =
-    needsLimits && released.every((own) => fitsLimits(winsorising, own)) ? winsorising.limited : undefined;
-  const quotientOf = (own: Noised[]): Quotient =>
-    limited ? meanOf(limited).quotient(limitedSums(own)) : measure.quotient(own);
-  const arms = sums.map((own, i) => armOf(design, design.groups[i]!, own && quotientOf(own)));
+const methodsOf = (measure: Measure, limited: RowColumn | undefined): string[] => [
+  ...(limited ? [`Its values were winsorised to the range ${rangeText(limited)}, which was set in advance.`] : []),
+  `Each ${measure.measure} has a score interval, which adds the variance of the noise to ${measure.variance}.`,
+  'The intervals of differences and ratios, and their two-sided p-values, follow by the method of variance estimates recovery (MOVER).',
+];
 
-  const pairs = arms.slice(1).map((arm): Pair => [arms[0]!, arm]);
-  if (arms.length === 3) pairs.push([arms[1]!, arms[2]!]);
-  const contrasts = pairs.map(([reference, other]) => ({
-    group: other.shown.value,
-    reference: reference.shown.value,
-    ...contrastOf(reference.interval, other.interval),
-  }));
+export const readComparison = (design: ComparisonDesign, statement: AnsweredStatement): Comparison => {
+  const { by, outcome, time, measure, countsLeftOut } = design;
+  const sumsByGroup = design.groups.map(({ value }) => sumsOfGroup(statement, value));
+  const { limited, isExpectationUnmet } = chooseLimits(design, sumsByGroup);
+  const arms = design.groups.map((group, i) => {
+    const sums = sumsByGroup[i];
+    if (!sums) return suppressedArm(design, group);
+    const quotient = limited ? meanOf(limited).quotient(limitedSums(sums)) : measure.quotient(sums);
+    return estimatedArm(design, group, quotient);
+  });
+
+  const pairs = comparedPairs(arms);
+  const contrasts = pairs.map(contrastOfPair);
   const { difference, ratio, pValue } = contrasts[0]!;
-  const groups = arms.map(({ shown }) => shown);
-  const [incomplete] = (countsLeftOut && sumsOf(null)) || [];
-  const leftOut = incomplete && standsOut(incomplete) ? incomplete : null;
+  const groups = arms.map(({ group }) => group);
+  const leftOut = countsLeftOut ? leftOutPeople(statement) : null;
   const numbers = {
     kind: 'comparison' as const,
     measure: measure.measure,
@@ -176,19 +231,10 @@ export const readComparison = (design: ComparisonDesign, statement: AnsweredStat
     ...(countsLeftOut && { leftOut: leftOut && countOf(leftOut) }),
     ...(limited && { winsorised: { low: limited.values.low, high: limited.values.high } }),
   };
-  return {
-    ...numbers,
-    warnings: [
-      ...groupWarnings([statement], groups),
-      ...(leftOut ? [leftOutWarning(design, leftOut, groups)] : []),
-      ...(needsLimits && !limited ? [unmetWarning(outcome)] : []),
-      ...noiseWarnings(design, pairs),
-      ...gapWarnings(numbers),
-    ],
-    methods: [
-      ...(limited ? [`Its values were winsorised to the range ${rangeText(limited)}, which was set in advance.`] : []),
-      `Each ${measure.measure} has a score interval, which adds the variance of the noise to ${measure.variance}.`,
-      'The intervals of differences and ratios, and their two-sided p-values, follow by the method of variance estimates recovery (MOVER).',
-    ],
-  };
+
+  const warnings = groupWarnings([statement], groups);
+  if (leftOut) warnings.push(leftOutWarning(design, leftOut, groups));
+  if (isExpectationUnmet) warnings.push(unmetWarning(outcome));
+  warnings.push(...noiseWarnings(design, pairs), ...missingEstimateWarnings(numbers));
+  return { ...numbers, warnings, methods: methodsOf(measure, limited) };
 };

@@ -1,4 +1,8 @@
-/** Writes the aggregates whose bounds are known beforehand, and reads their noised sums. */
+/**
+ * Writes the aggregates whose bounds are known beforehand, and reads their noised sums. Noise grows
+ * with the bound, so values are centred: an age from 0 to 100 is summed as age - 50, whose bound
+ * (`reach`) is 50. Its square runs from 0 to 2,500, and is centred at 1,250 (`middleOfSquares`).
+ */
 import { noteOf, quoteIdentifier, type Note } from '@scs/protocol/core';
 import { levelsOf, withoutFaintCells } from '@scs/statistics/answer';
 import { centringOf } from '@scs/planner/formats';
@@ -50,29 +54,35 @@ export const sumOfSquaredDeviations = (
   squares: number,
 ): number => squares + centringOf(values).middleOfSquares * people - centredSum ** 2 / people;
 
-/** The people and the aggregates of a statement of `groupedSql`. Null for a suppressed group. */
-export const sumsIn = (
-  { statement, answers }: AnsweredStatement,
-  group: { readonly value: string | null },
-): ReleasedSum[] | null => {
-  const { sums } = withoutFaintCells(answers[0]!, levelsOf(answers[0]!));
-  const cells = statement.aggregates[0]!.dimensions[0]?.cells.map((key) => (key === null ? null : String(key))) ?? [
-    group.value,
-  ];
-  const cell = cells.indexOf(group.value);
-  if (!sums[0]!.values[cell]) return null;
-  return statement.columns
-    .flatMap(({ measures }) => measures)
-    .map(({ measure: { statistic, sums: indices, divisor = 1 } }) => {
-      const { values, deviation } = sums[indices[0]!]!;
-      const numbersPerCell = values.length / cells.length;
-      const numbers = values
-        .slice(cell * numbersPerCell, (cell + 1) * numbersPerCell)
-        .map((value) => ({ value: value! / divisor, deviation: deviation / divisor }));
-      return { numbers, edges: statistic.kind === 'quantile' ? statistic.edges : [] };
-    });
+/** Finds a group among the cells of a statement. Without GROUP BY, there is one cell. */
+const locateCell = ({ statement }: AnsweredStatement, value: string | null): { cell: number; cellCount: number } => {
+  const dimension = statement.aggregates[0]!.dimensions[0];
+  if (!dimension) return { cell: 0, cellCount: 1 };
+  const keys = dimension.cells.map((key) => (key === null ? null : String(key)));
+  return { cell: keys.indexOf(value), cellCount: keys.length };
 };
 
+/** The people and the aggregates of a statement of `groupedSql`. Null for a suppressed group. */
+export const sumsIn = (answered: AnsweredStatement, group: { readonly value: string | null }): ReleasedSum[] | null => {
+  const answer = answered.answers[0]!;
+  const { sums } = withoutFaintCells(answer, levelsOf(answer));
+  const { cell, cellCount } = locateCell(answered, group.value);
+  const people = sums[0]!.values[cell];
+  if (!people) return null;
+  const measures = answered.statement.columns.flatMap((column) => column.measures);
+  return measures.map(({ measure }) => {
+    const { statistic, divisor = 1 } = measure;
+    const { values, deviation } = sums[measure.sums[0]!]!;
+    // The values run cell by cell. A histogram has one for each bin of a cell.
+    const numbersPerCell = values.length / cellCount;
+    const numbers = values
+      .slice(cell * numbersPerCell, (cell + 1) * numbersPerCell)
+      .map((value) => ({ value: value! / divisor, deviation: deviation / divisor }));
+    return { numbers, edges: statistic.kind === 'quantile' ? statistic.edges : [] };
+  });
+};
+
+/** Warns once of clipping, and of each suppressed group. */
 export const groupWarnings = (statements: readonly AnsweredStatement[], groups: readonly CohortGroup[]): Note[] => [
   ...statements.flatMap(clippingNote).slice(0, 1),
   ...groups

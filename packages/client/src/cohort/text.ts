@@ -8,10 +8,11 @@ import type {
   ByGroup,
   Comparison,
   Estimate,
+  GroupContrast,
   Proportion,
 } from '@scs/statistics/cohort';
 import { countText, estimateText, pText } from '../fit/output/figures.ts';
-import { tableLines } from '../sql/output/text.ts';
+import { tableLines, type TextColumn } from '../sql/output/text.ts';
 
 /** The first row has the headings, and the first cell of each row its label. */
 type Rows = readonly (readonly string[])[];
@@ -39,6 +40,9 @@ const shareText = ({ share }: Proportion): string => {
 const medianText = (median: Estimate): string =>
   median.low < median.high ? estimateText(median) : formatRoughly(median.value);
 
+const quartilesText = (group: Record<'lowerQuartile' | 'upperQuartile', Estimate>): string =>
+  `${formatRoughly(group.lowerQuartile.value)} to ${formatRoughly(group.upperQuartile.value)}`;
+
 const summaryRows = (variable: BaselineVariable): Rows => {
   const { name } = variable;
   switch (variable.kind) {
@@ -55,60 +59,73 @@ const summaryRows = (variable: BaselineVariable): Rows => {
     case 'median':
       return [
         [`${name}, median (95 %)`, ...cellsOf(variable.groups, ({ median }) => medianText(median))],
-        [
-          '  IQR',
-          ...cellsOf(variable.groups, (one) =>
-            [one.lowerQuartile, one.upperQuartile].map(({ value }) => formatRoughly(value)).join(' to '),
-          ),
-        ],
+        ['  IQR', ...cellsOf(variable.groups, quartilesText)],
       ];
   }
 };
 
+/** A variable's first row ends with its standardised mean differences (SMD). */
+const variableRows = (variable: BaselineVariable, showsMissing: boolean): Rows => {
+  const [firstRow = [], ...otherRows] = summaryRows(variable);
+  const differences = cellsOf(variable.differences.slice(1), (difference) => marginText(difference, 2));
+  const rows = [[...firstRow, ...differences], ...otherRows];
+  if (showsMissing) rows.push(['  missing, %', ...cellsOf(variable.missing ?? [], shareText)]);
+  return rows;
+};
+
 /** `layout` decides the rows and columns, so that the exact table lines up with the noised one. */
 const baselineRows = ({ groups, variables }: BaselineTable, layout: BaselineTable): Rows => {
-  const compared = layout.variables.some(({ differences }) => differences.some(Boolean)) ? groups.slice(1) : [];
+  const headings = ['', ...groups.map(({ label }) => label)];
+  const hasDifferences = layout.variables.some(({ differences }) => differences.some(Boolean));
+  if (hasDifferences)
+    headings.push(...groups.slice(1).map(({ label }) => (groups.length > 2 ? `SMD ${label}` : 'SMD')));
   const sizes = groups.map(({ people }) => people);
   return [
-    [
-      '',
-      ...groups.map(({ label }) => label),
-      ...compared.map(({ label }) => (groups.length > 2 ? `SMD ${label}` : 'SMD')),
-    ],
+    headings,
     ['people', ...cellsOf(sizes, countText)],
-    ...variables.flatMap((variable, i) => {
-      const [first = [], ...others] = summaryRows(variable);
-      const differences = cellsOf(variable.differences.slice(1), (one) => marginText(one, 2));
-      const missing = layout.variables[i]!.hasMissing
-        ? [['  missing, %', ...cellsOf(variable.missing ?? [], shareText)]]
-        : [];
-      return [[...first, ...differences], ...others, ...missing];
-    }),
+    ...variables.flatMap((variable, i) => variableRows(variable, layout.variables[i]!.hasMissing)),
   ];
 };
 
-const comparisonRows = ({ measure, outcome, unit, groups, contrasts }: Comparison): Rows => {
-  const labelOf = (value: string): string => groups.find((group) => group.value === value)!.label;
+/** A risk is shown in percent. */
+const measureText = (measure: Comparison['measure'], estimate: Estimate | null): string => {
+  if (!estimate) return NONE;
   const scale = measure === 'risk' ? 100 : 1;
-  const text = (estimate: Estimate | null): string =>
-    estimate ? estimateText(mapped(estimate, (one) => scale * one)) : NONE;
-  return [
-    [
-      [`${measure} of ${outcome}`, measure === 'risk' ? '%' : unit].filter(Boolean).join(', '),
-      'estimate (95 %)',
-      'people',
-    ],
-    ...groups.map(({ label, people, estimate }) => [label, text(estimate), people ? countText(people) : NONE]),
-    ...contrasts.flatMap(({ group, reference, difference, ratio, pValue }) => {
-      const rows: [string, string][] = [
-        ['difference', text(difference)],
-        ['ratio', ratio ? estimateText(ratio, true) : NONE],
-        ['p', pValue === null ? NONE : pText(pValue)],
-      ];
-      if (contrasts.length === 1) return rows;
-      return [[`${labelOf(group)} vs ${labelOf(reference)}`], ...rows.map(([name, cell]) => [`  ${name}`, cell])];
-    }),
+  return estimateText(mapped(estimate, (value) => scale * value));
+};
+
+/** Among several contrasts, each is indented under a title. */
+const contrastRows = ({ measure, groups, contrasts }: Comparison, contrast: GroupContrast): Rows => {
+  const { difference, ratio, pValue } = contrast;
+  const rows: [name: string, cell: string][] = [
+    ['difference', measureText(measure, difference)],
+    ['ratio', ratio ? estimateText(ratio, true) : NONE],
+    ['p', pValue === null ? NONE : pText(pValue)],
   ];
+  if (contrasts.length === 1) return rows;
+  const labelOf = (value: string): string => groups.find((group) => group.value === value)!.label;
+  const title = `${labelOf(contrast.group)} vs ${labelOf(contrast.reference)}`;
+  return [[title], ...rows.map(([name, cell]) => [`  ${name}`, cell])];
+};
+
+const comparisonRows = (comparison: Comparison): Rows => {
+  const { measure, outcome, groups, contrasts } = comparison;
+  const unit = measure === 'risk' ? '%' : comparison.unit;
+  const title = unit ? `${measure} of ${outcome}, ${unit}` : `${measure} of ${outcome}`;
+  return [
+    [title, 'estimate (95 %)', 'people'],
+    ...groups.map(({ label, people, estimate }) => [
+      label,
+      measureText(measure, estimate),
+      people ? countText(people) : NONE,
+    ]),
+    ...contrasts.flatMap((contrast) => contrastRows(comparison, contrast)),
+  ];
+};
+
+const rowsOf = (result: BaselineTable | Comparison, layout: BaselineTable | Comparison = result): Rows => {
+  if (result.kind === 'comparison') return comparisonRows(result);
+  return baselineRows(result, layout.kind === 'baseline' ? layout : result);
 };
 
 export const winsorisedNotes = ({ winsorised }: Comparison): string[] =>
@@ -116,16 +133,15 @@ export const winsorisedNotes = ({ winsorised }: Comparison): string[] =>
     ? [`Values below ${decimalText(winsorised.low)} or above ${decimalText(winsorised.high)} count as those limits.`]
     : [];
 
-const columnsOf = (rows: Rows) =>
+const columnsOf = (rows: Rows): TextColumn[] =>
   rows[0]!.map((_, i) => ({ cells: rows.map((row) => row[i] ?? ''), alignRight: i > 0 }));
 
 /** The lines of the table, without its warnings. A rehearsal has the `exact` result beside it. */
 export const cohortText = (result: BaselineTable | Comparison, exact?: BaselineTable | Comparison): string[] => {
-  const rowsOf = (one: BaselineTable | Comparison): Rows =>
-    one.kind === 'comparison' ? comparisonRows(one) : baselineRows(one, result.kind === 'baseline' ? result : one);
   const rows = rowsOf(result);
   const notes = result.kind === 'comparison' ? winsorisedNotes(result) : [];
   if (!exact) return [...tableLines(columnsOf(rows)), ...notes];
-  const exactRows = rowsOf(exact).map((row, i) => row.with(0, i === 0 ? '| without noise' : '|'));
+  // A dividing line replaces the labels of the second table.
+  const exactRows = rowsOf(exact, result).map((row, i) => row.with(0, i === 0 ? '| without noise' : '|'));
   return [...tableLines([...columnsOf(rows), ...columnsOf(exactRows)]), ...notes];
 };

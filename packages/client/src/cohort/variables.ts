@@ -1,4 +1,8 @@
-/** The three kinds of variable in a baseline table: the aggregates of each, and its estimates. */
+/**
+ * A baseline table shows a column by its shares, its median or its mean. Each of these kinds of
+ * variable writes its SQL aggregates, and turns their noised sums into estimates. `deltaMethod`
+ * applies a formula to noised numbers, and carries their noise into the result.
+ */
 import { quoteIdentifier } from '@scs/protocol/core';
 import { mapped } from '@scs/statistics/fit';
 import { clamp, total } from '@scs/statistics/numbers';
@@ -43,41 +47,52 @@ export interface Variable {
   readonly aggregates: readonly string[];
   /** Says in plain words what is released. */
   readonly output: string;
+  /** `isCoarse` is set if wide bins or noise make the quartiles or the deviation unreliable. */
   readonly read: (groups: ByGroup<VariableSums>) => BaselineVariable & { readonly isCoarse?: boolean };
 }
 
 /** Maps each group's item, and keeps the null of a suppressed group. */
-export const inEach = <Item, Result>(groups: ByGroup<Item>, read: (item: Item) => Result | null): ByGroup<Result> =>
+export const mapGroups = <Item, Result>(groups: ByGroup<Item>, read: (item: Item) => Result | null): ByGroup<Result> =>
   groups.map((item) => (item === null ? null : read(item)));
 
 /** Compares each group with the first one, whose own entry is null. */
 const differencesFromFirst = <Item>(
   [first, ...others]: ByGroup<Item>,
   difference: (a: Item, b: Item) => Estimate | null,
-) => [null, ...inEach(others, (other) => (first ? difference(first, other) : null))];
+): ByGroup<Estimate> => [null, ...mapGroups(others, (other) => (first ? difference(first, other) : null))];
 
-/** The fields that all kinds of variable have: name, unit and missing values. */
-const commonFields = ({ name, unit, values }: RowColumn, missing: ByGroup<Record<keyof Proportion, Noised>>) => ({
-  name,
-  unit,
-  hasMissing: values.nullable && missing.some((one) => one && standsOut(one.people)),
-  ...(values.nullable && {
-    missing: inEach(missing, ({ people, share }) => ({ people: countOf(people), share: estimateOf(share, SHARES) })),
-  }),
-});
+type CommonFields = Pick<BaselineVariable, 'name' | 'unit' | 'hasMissing' | 'missing'>;
+type NoisedProportion = Record<keyof Proportion, Noised>;
+
+const commonFields = ({ name, unit, values }: RowColumn, missing: ByGroup<NoisedProportion>): CommonFields => {
+  if (!values.nullable) return { name, unit, hasMissing: false };
+  return {
+    name,
+    unit,
+    hasMissing: missing.some((group) => group !== null && standsOut(group.people)),
+    missing: mapGroups(missing, ({ people, share }) => ({ people: countOf(people), share: estimateOf(share, SHARES) })),
+  };
+};
 
 /** A percentile is the aggregate that releases a histogram, whatever its fraction. */
 const histogramSql = (value: string): string => `percentile_disc(0.5) WITHIN GROUP (ORDER BY ${value})`;
 
-/** Reads each group's histogram, which is null if noise hides its people with a value. */
-const histogramsOf = (column: RowColumn, groups: ByGroup<VariableSums>, least: number) => {
-  const unfiltered = inEach(groups, ({ sums, size }) => new Histogram(sums[0]!, size, least));
-  const missing = inEach(unfiltered, (one) => one.missing());
-  const histograms = inEach(unfiltered, (one) => (standsOut(one.ofKnown(total)) ? one : null));
-  return { described: commonFields(column, missing), histograms };
+/**
+ * Reads each group's histogram, which is null if noise hides its people with a value. A bin that
+ * begins below `nullBelow` counts the NULLs.
+ */
+const histogramsOf = (
+  column: RowColumn,
+  groups: ByGroup<VariableSums>,
+  nullBelow: number,
+): { common: CommonFields; histograms: ByGroup<Histogram> } => {
+  const unfiltered = mapGroups(groups, ({ sums, size }) => new Histogram(sums[0]!, size, nullBelow));
+  const missing = mapGroups(unfiltered, (one) => one.missing());
+  const histograms = mapGroups(unfiltered, (one) => (standsOut(one.ofKnown(total)) ? one : null));
+  return { common: commonFields(column, missing), histograms };
 };
 
-const orNone = ({ values }: RowColumn): string => (values.nullable ? ', and without a value' : '');
+const missingValuesText = ({ values }: RowColumn): string => (values.nullable ? ', and without a value' : '');
 
 /**
  * A variable that is shown as the share of each level. The levels are numbered from 1, and 0 stands
@@ -85,25 +100,25 @@ const orNone = ({ values }: RowColumn): string => (values.nullable ? ', and with
  */
 export const sharesVariable = (column: RowColumn, levels: readonly string[]): Variable => {
   const cases = levels.map((level, i) => `WHEN ${levelSql(column, level)} THEN ${i + 1}`).join(' ');
+  const nullCase = column.values.nullable ? ' ELSE 0' : '';
   const sharesIn = (histogram: Histogram): Noised[] => levels.map((_, i) => histogram.shareAt(i + 1));
   return {
     kind: 'shares',
     column,
-    aggregates: [
-      histogramSql(`CASE ${quoteIdentifier(column.name)} ${cases}${column.values.nullable ? ' ELSE 0' : ''} END`),
-    ],
-    output: `${column.name}: the number of people with each of its ${levels.length} values${orNone(column)}`,
+    aggregates: [histogramSql(`CASE ${quoteIdentifier(column.name)} ${cases}${nullCase} END`)],
+    output: `${column.name}: the number of people with each of its ${levels.length} values${missingValuesText(column)}`,
     read: (groups) => {
-      const { described, histograms } = histogramsOf(column, groups, 1);
+      const { common, histograms } = histogramsOf(column, groups, 1);
       const proportions = levels.map((value, i) => ({
         value,
-        groups: inEach(histograms, (one) => one.proportionAt(i + 1)),
+        groups: mapGroups(histograms, (one) => one.proportionAt(i + 1)),
       }));
       return {
         kind: 'shares',
-        ...described,
+        ...common,
+        // A boolean shows only the share of true.
         levels: column.type === 'boolean' ? proportions.slice(1) : proportions,
-        differences: differencesFromFirst(inEach(histograms, sharesIn), (a, b) =>
+        differences: differencesFromFirst(mapGroups(histograms, sharesIn), (a, b) =>
           levels.length === 2 ? differenceOfShares(a[1]!, b[1]!) : differenceOfLevels(a, b),
         ),
       };
@@ -111,7 +126,10 @@ export const sharesVariable = (column: RowColumn, levels: readonly string[]): Va
   };
 };
 
-const quartilesOf = ({ values: { type, points } }: RowColumn, histogram: Histogram) => {
+type Quartiles = Record<'median' | 'lowerQuartile' | 'upperQuartile', Estimate>;
+
+/** The values come from the damped counts, and the intervals from the released ones. */
+const quartilesOf = ({ values: { type, points } }: RowColumn, histogram: Histogram): Quartiles => {
   const { numbers, edges } = histogram.released;
   const damped = histogram.damped();
   const downToListedValue = (number: number): number =>
@@ -127,15 +145,16 @@ const quartilesOf = ({ values: { type, points } }: RowColumn, histogram: Histogr
 
 /** The standardised difference of two groups, computed from the ranks of their bins. */
 const differenceOfRanks = (first: Histogram, second: Histogram): Estimate | null => {
-  const { length } = first.inputs;
   // Both groups get the same weights, so that damping makes no difference of its own.
-  const both = first.released.numbers.map((count, i) => deltaMethod([count, second.released.numbers[i]!], total));
-  const weights = binWeights(valuesOf(both), both[0]!.deviation);
+  const pooled = first.released.numbers.map((count, i) => deltaMethod([count, second.released.numbers[i]!], total));
+  const weights = binWeights(valuesOf(pooled), pooled[0]!.deviation);
+  const inputs = [...first.inputs, ...second.inputs];
+  const startOfSecond = first.inputs.length;
   const moment = (name: keyof Moments): Noised =>
-    deltaMethod([...first.inputs, ...second.inputs], (values) => {
-      const a = sharesOf(first.weighted(weights, values.slice(0, length)));
-      const b = sharesOf(second.weighted(weights, values.slice(length)));
-      return rankMoments(a, b)[name];
+    deltaMethod(inputs, (values) => {
+      const firstShares = sharesOf(first.weighted(weights, values.slice(0, startOfSecond)));
+      const secondShares = sharesOf(second.weighted(weights, values.slice(startOfSecond)));
+      return rankMoments(firstShares, secondShares)[name];
     });
   return projectedEstimate(moment('mean'), moment('variance'), standardised);
 };
@@ -160,18 +179,20 @@ export const medianVariable = (column: RowColumn, bins: number): Variable => {
   const { low, nullable } = column.values;
   const name = quoteIdentifier(column.name);
   const edges = coarseEdges(column.values, bins);
-  const value = nullable ? `coalesce(${name}, ${decimalText(low - 1)})` : name;
+  const nullCode = low - 1;
+  const betweenNullAndRange = low - 0.5;
+  const value = nullable ? `coalesce(${name}, ${decimalText(nullCode)})` : name;
   return {
     kind: 'median',
     column,
     aggregates: [histogramSql(`binned(${value}, ${[low, ...edges].map(decimalText).join(', ')})`)],
-    output: `${column.name}: the number of people in each of ${edges.length + 1} bands ${rangeText(column)}${orNone(column)}`,
+    output: `${column.name}: the number of people in each of ${edges.length + 1} bands ${rangeText(column)}${missingValuesText(column)}`,
     read: (groups) => {
-      const { described, histograms } = histogramsOf(column, groups, low - 0.5);
+      const { common, histograms } = histogramsOf(column, groups, betweenNullAndRange);
       return {
         kind: 'median',
-        ...described,
-        groups: inEach(histograms, (one) => quartilesOf(column, one)),
+        ...common,
+        groups: mapGroups(histograms, (one) => quartilesOf(column, one)),
         differences: differencesFromFirst(histograms, differenceOfRanks),
         isCoarse: histograms.some((one) => one && isCoarse(column, one)),
       };
@@ -181,6 +202,14 @@ export const medianVariable = (column: RowColumn, bins: number): Variable => {
 
 /** The people with a value. Only a column that can be NULL has a count of its own. */
 const knownPeople = ({ sums: [_centredSum, _squares, count], size }: VariableSums): Noised => count?.numbers[0] ?? size;
+
+const missingPeople = (group: VariableSums): NoisedProportion => {
+  const counts = [group.size, knownPeople(group)];
+  return {
+    people: deltaMethod(counts, ([all, known]) => all! - known!),
+    share: deltaMethod(counts, ([all, known]) => 1 - known! / all!),
+  };
+};
 
 /** Within two deviations of its noise, a variance's 95 % interval reaches zero. */
 const isMostlyNoise = ({ value, deviation }: Noised): boolean => value < 2 * deviation;
@@ -209,15 +238,12 @@ export const meanVariable = (column: RowColumn): Variable => {
     aggregates: nullable ? [...sums, 'count(*)'].map((sum) => `${sum} FILTER (WHERE ${isKnownSql(column)})`) : sums,
     output: `${column.name}: the number of its values ${rangeText(column)}, their sum and the sum of their squares`,
     read: (groups) => {
-      const moments = inEach(groups, (group) => momentsOf(column, group));
-      const missing = inEach(groups, (group) => ({
-        people: deltaMethod([group.size, knownPeople(group)], ([all, known]) => all! - known!),
-        share: deltaMethod([group.size, knownPeople(group)], ([all, known]) => 1 - known! / all!),
-      }));
+      const moments = mapGroups(groups, (group) => momentsOf(column, group));
+      const missing = mapGroups(groups, missingPeople);
       return {
         kind: 'mean',
         ...commonFields(column, missing),
-        groups: inEach(moments, ({ mean, variance }) => ({
+        groups: mapGroups(moments, ({ mean, variance }) => ({
           mean: estimateOf(mean, { low, high }),
           deviation: mapped(estimateOf(variance, { low: 0, high: maxVariance }), Math.sqrt),
         })),

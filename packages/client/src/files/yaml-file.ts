@@ -101,15 +101,14 @@ const positionsIn = (document: Document, lines: LineCounter): YamlPositions => {
   return {
     lineOf: (path) => lineAt(lines, nodeAt(path)),
     keyOf: (path, key) => {
-      const around = nodeAt(path);
-      const pair = isMap(around)
-        ? around.items.find((item) => isScalar(item.key) && String(item.key.value) === key)
-        : undefined;
-      if (!isMap(around) || !pair || !isScalar(pair.key)) return undefined;
+      const map = nodeAt(path);
+      if (!isMap(map)) return undefined;
+      const pair = map.items.find((item) => isScalar(item.key) && String(item.key.value) === key);
+      if (!pair || !isScalar(pair.key)) return undefined;
       return {
         line: lineAt(lines, pair.key),
         written: pair.key.source ?? key,
-        cutOff: around.flow === true && pair.value === null,
+        cutOff: map.flow === true && pair.value === null,
       };
     },
   };
@@ -121,12 +120,8 @@ export const positionsWithin = (places: YamlPositions, part: string): YamlPositi
   keyOf: (path, key) => places.keyOf([part, ...path], key),
 });
 
-const ADVICE: readonly (readonly [RegExp, string])[] = [
-  [/expected string, received (number|boolean)$/, ': put it in quotes'],
-  [/expected (number|int|boolean), received string$/, ': write it without quotes'],
-];
 /** Adds advice where zod's own message doesn't say what to do. */
-const adviceOn = (issue: z.core.$ZodIssue, places: YamlPositions): string => {
+const adviceFor = (issue: z.core.$ZodIssue, places: YamlPositions): string => {
   if (issue.code === 'unrecognized_keys') {
     const cutOffKey = issue.keys.map((key) => places.keyOf(issue.path, key)).find((found) => found?.cutOff);
     return cutOffKey === undefined
@@ -134,20 +129,29 @@ const adviceOn = (issue: z.core.$ZodIssue, places: YamlPositions): string => {
       : `. Inside { } a comma ends a value, so "${cutOffKey.written}" became a key: put a text that has a comma in quotes, and write numbers without commas`;
   }
   if (issue.code !== 'invalid_type') return '';
-  return ADVICE.find(([message]) => message.test(issue.message))?.[1] ?? '';
-};
-const lineOf = (issue: z.core.$ZodIssue, places: YamlPositions): number => {
-  const [key] = issue.code === 'unrecognized_keys' ? issue.keys : [];
-  return (key === undefined ? undefined : places.keyOf(issue.path, key)?.line) ?? places.lineOf(issue.path);
-};
-const sentenceOn = (issue: z.core.$ZodIssue, places: YamlPositions | undefined): string => {
-  const path = z.core.toDotPath(issue.path);
-  const what = `✖ ${issue.message}${places ? adviceOn(issue, places) : ''}`;
-  const where = [...(path ? [`at ${path}`] : []), ...(places ? [`line ${lineOf(issue, places)}`] : [])];
-  return where.length === 0 ? what : `${what}\n  → ${where.join(', ')}`;
+  if (/expected string, received (number|boolean)$/.test(issue.message)) return ': put it in quotes';
+  if (/expected (number|int|boolean), received string$/.test(issue.message)) return ': write it without quotes';
+  return '';
 };
 
-const KINDS: Readonly<Record<string, string>> = {
+/** Zod reports an unknown key at the enclosing map, so the key's own line is looked up. */
+const lineOfIssue = (issue: z.core.$ZodIssue, places: YamlPositions): number => {
+  const unknownKey = issue.code === 'unrecognized_keys' ? issue.keys[0] : undefined;
+  if (unknownKey === undefined) return places.lineOf(issue.path);
+  return places.keyOf(issue.path, unknownKey)?.line ?? places.lineOf(issue.path);
+};
+
+const issueText = (issue: z.core.$ZodIssue, places: YamlPositions | undefined): string => {
+  const advice = places ? adviceFor(issue, places) : '';
+  const problem = `✖ ${issue.message}${advice}`;
+  const path = z.core.toDotPath(issue.path);
+  const location: string[] = [];
+  if (path) location.push(`at ${path}`);
+  if (places) location.push(`line ${lineOfIssue(issue, places)}`);
+  return location.length === 0 ? problem : `${problem}\n  → ${location.join(', ')}`;
+};
+
+const TYPE_NAMES: Readonly<Record<string, string>> = {
   string: 'a text',
   object: 'its fields',
   record: 'its fields',
@@ -158,7 +162,9 @@ const KINDS: Readonly<Record<string, string>> = {
 const missingFieldMessage: z.core.$ZodErrorMap = (issue) => {
   if (issue.input !== undefined) return undefined;
   if (issue.code === 'invalid_value') return `This field is missing: give ${issue.values.map(String).join(' or ')}`;
-  return `This field is missing${issue.code === 'invalid_type' ? `: give ${KINDS[issue.expected] ?? `a ${issue.expected}`}` : ''}`;
+  if (issue.code !== 'invalid_type') return 'This field is missing';
+  const expected = TYPE_NAMES[issue.expected] ?? `a ${issue.expected}`;
+  return `This field is missing: give ${expected}`;
 };
 
 /**
@@ -175,7 +181,7 @@ export const parseWithSchema = <S extends z.ZodType>(
   if (parsed.success) return parsed.data;
   throw new ScsError(
     code,
-    `${what} is not valid:\n${parsed.error.issues.map((issue) => sentenceOn(issue, places)).join('\n')}`,
+    `${what} is not valid:\n${parsed.error.issues.map((issue) => issueText(issue, places)).join('\n')}`,
   );
 };
 
@@ -188,7 +194,7 @@ export const parseAs = <T>(schema: z.ZodType<T>, value: unknown, code: ErrorCode
 
 /** Returns the faults of `parseWithSchema` as a list, for a caller that has more to add. */
 export const schemaFaults = (schema: z.ZodType, { value, places }: ParsedYaml): readonly string[] =>
-  schema.safeParse(value, { error: missingFieldMessage }).error?.issues.map((issue) => sentenceOn(issue, places)) ?? [];
+  schema.safeParse(value, { error: missingFieldMessage }).error?.issues.map((issue) => issueText(issue, places)) ?? [];
 
 export const parseYamlWithSchema = <S extends z.ZodType>(
   schema: S,

@@ -1,6 +1,6 @@
 /** A fit with all that its reader needs: warnings, notes, and the Task behind it. */
 import { noteOf, prefixedNote, textsOf, type Note } from '@scs/protocol/core';
-import type { FitSpec } from '@scs/protocol/plan';
+import type { FitColumn, FitSpec } from '@scs/protocol/plan';
 import type { Estimate, FitStatistics, Weighting } from '@scs/statistics/estimates';
 import { formatRoughly } from '@scs/statistics/numbers';
 import type { FitNumbers, ModelStatistics } from '@scs/statistics/fit';
@@ -20,6 +20,7 @@ export interface FitAnswer
   readonly notes: readonly Note[];
 }
 
+/** Writes "12.3 % (11.0 to 13.5)", with the interval rounded outward. */
 const percentText = ({ value, low, high }: Estimate): string =>
   `${(100 * value).toFixed(1)} % (${Math.floor(1000 * low) / 10} to ${Math.ceil(1000 * high) / 10})`;
 
@@ -32,90 +33,81 @@ const weightingNotes = (
       'people-weighted',
       `People with unusual features count less, which removed ${percentText(removed)} of all weight. Where the model is wrong, that moves a coefficient from the plain fit's.`,
     ),
-    skewed.length > 0 &&
-      noteOf(
-        'intervals-widened',
-        `Intervals reach further towards zero for ${skewed.join(', ')}, as far values often flatten a plain slope.`,
-        { terms: skewed },
-      ),
-    residuals &&
-      noteOf(
-        'residuals-clipped',
-        `${label} counts as at most ${formatRoughly(residuals.limit)} ${kind === 'poisson' ? 'above a usual prediction, and more above a high one' : 'from its prediction'}. That clipped ${percentText(residuals.clipped)} of the people. Coefficients describe the clipped label, and intervals reach further out where one side was clipped more.`,
-        { columns: label ? [label] : [] },
-      ),
-    longestExposure &&
-      noteOf(
-        'exposure-clipped',
-        `${time} counts as at most ${formatRoughly(longestExposure)}, and the events of a longer one in proportion.`,
-        { columns: time ? [time] : [] },
-      ),
   ];
-  return notes.flatMap((note) => note || []);
+  if (skewed.length > 0) {
+    const text = `Intervals reach further towards zero for ${skewed.join(', ')}, as far values often flatten a plain slope.`;
+    notes.push(noteOf('intervals-widened', text, { terms: skewed }));
+  }
+  if (residuals) {
+    const fromWhere =
+      kind === 'poisson' ? 'above a usual prediction, and more above a high one' : 'from its prediction';
+    const text = `${label} counts as at most ${formatRoughly(residuals.limit)} ${fromWhere}. That clipped ${percentText(residuals.clipped)} of the people. Coefficients describe the clipped label, and intervals reach further out where one side was clipped more.`;
+    notes.push(noteOf('residuals-clipped', text, { columns: label ? [label] : [] }));
+  }
+  if (longestExposure) {
+    const text = `${time} counts as at most ${formatRoughly(longestExposure)}, and the events of a longer one in proportion.`;
+    notes.push(noteOf('exposure-clipped', text, { columns: time ? [time] : [] }));
+  }
+  return notes;
 };
 
+/** Names the reference value of each listed feature but a boolean, as in "ward = lung". */
+const referenceTexts = (columns: readonly FitColumn[]): string[] => {
+  const withoutLabel = columns.slice(0, -1);
+  return withoutLabel.flatMap(({ name, values }) => {
+    const reference = values?.[0];
+    return reference === undefined || reference === 'false' ? [] : [`${name} = ${reference}`];
+  });
+};
+
+/** Names the range of each number but a survival time, as in "age from 18 to 99". */
+const rangeTexts = (columns: readonly FitColumn[]): string[] =>
+  columns
+    .filter(({ high, step }) => high !== undefined && !step)
+    .map(({ name, low, high }) => `${name} from ${formatRoughly(Number(low))} to ${formatRoughly(Number(high))}`);
+
+const curveNotes = (curveCount: number, columns: readonly FitColumn[]): Note[] => {
+  const notes = [
+    noteOf(
+      'interval-meaning',
+      'Curves, medians, ratios and the test hold both sampling and noise. A band holds at each time by itself.',
+    ),
+    noteOf('curve-steps', `The curves have steps of ${columns[0]?.step}, and end where too few people are at risk.`),
+  ];
+  if (curveCount > 1) {
+    const text = 'A hazard ratio leaves out the times after the one that it names, when too few are at risk.';
+    notes.push(noteOf('hazard-ratio-meaning', text));
+  }
+  return notes;
+};
+
+const COX_MEANING =
+  'Each hazard ratio is adjusted for the other features. If it changes with time or along a feature, early times and usual values count more than in a plain Cox model.';
+const INTERACTION_MEANING = "A term that interacts has its own row's effect where the other is 0, or at its reference.";
+
+/** The notes that say how to read a fit's numbers, in the order in which they are printed. */
 export const notesOn = (fit: FitSpec, { coefficients, curves, auc, trusted, weighting }: ModelStatistics): Note[] => {
   const { kind, columns = [] } = fit;
-  const references = columns
-    .slice(0, -1)
-    .flatMap(({ name, values: [first] = [] }) =>
-      first === undefined || first === 'false' ? [] : `${name} = ${first}`,
-    );
-  const ranges = columns.flatMap(({ name, low, high, step }) =>
-    high === undefined || step ? [] : `${name} from ${formatRoughly(Number(low))} to ${formatRoughly(Number(high))}`,
-  );
-  const notes = [
-    [
-      !trusted && !weighting && coefficients.length > 0 && ranges.length > 0,
-      noteOf('wide-ranges', `The noise grows with the ranges: ${ranges.join(', ')}.`),
-    ],
-    [
-      coefficients.length > 0,
-      noteOf('interval-meaning', 'Standard errors, p-values and intervals hold both sampling and noise.'),
-    ],
-    [
-      kind === 'cox',
-      noteOf(
-        'hazard-ratio-meaning',
-        'Each hazard ratio is adjusted for the other features. If it changes with time or along a feature, early times and usual values count more than in a plain Cox model.',
-      ),
-    ],
-    [
-      coefficients.length > 0 && references.length > 0,
-      noteOf('reference-values', `Listed values are compared with ${references.join(', ')}.`),
-    ],
-    [
-      curves.length > 0,
-      noteOf(
-        'interval-meaning',
-        'Curves, medians, ratios and the test hold both sampling and noise. A band holds at each time by itself.',
-      ),
-    ],
-    [
-      curves.length > 0,
-      noteOf('curve-steps', `The curves have steps of ${columns[0]?.step}, and end where too few people are at risk.`),
-    ],
-    [
-      curves.length > 1,
-      noteOf(
-        'hazard-ratio-meaning',
-        'A hazard ratio leaves out the times after the one that it names, when too few are at risk.',
-      ),
-    ],
-    [
-      coefficients.length > 0 && columns.some(({ interacts }) => interacts),
-      noteOf(
-        'interaction-meaning',
-        "A term that interacts has its own row's effect where the other is 0, or at its reference.",
-      ),
-    ],
-    [auc !== undefined, noteOf('auc-in-sample', 'The AUC is measured on the people to whom the model was fitted.')],
-    [true, noteOf('interval-meaning', `The intervals of counts${auc ? ' and of the AUC' : ''} cover noise alone.`)],
-  ] as const;
-  return [
-    ...notes.flatMap(([applies, note]) => (applies ? note : [])),
-    ...(weighting ? weightingNotes(fit, weighting) : []),
-  ];
+  const hasCoefficients = coefficients.length > 0;
+  const references = referenceTexts(columns);
+  const ranges = rangeTexts(columns);
+  const notes: Note[] = [];
+  if (hasCoefficients) {
+    if (!trusted && !weighting && ranges.length > 0)
+      notes.push(noteOf('wide-ranges', `The noise grows with the ranges: ${ranges.join(', ')}.`));
+    notes.push(noteOf('interval-meaning', 'Standard errors, p-values and intervals hold both sampling and noise.'));
+  }
+  if (kind === 'cox') notes.push(noteOf('hazard-ratio-meaning', COX_MEANING));
+  if (hasCoefficients && references.length > 0)
+    notes.push(noteOf('reference-values', `Listed values are compared with ${references.join(', ')}.`));
+  if (curves.length > 0) notes.push(...curveNotes(curves.length, columns));
+  if (hasCoefficients && columns.some(({ interacts }) => interacts))
+    notes.push(noteOf('interaction-meaning', INTERACTION_MEANING));
+  if (auc !== undefined)
+    notes.push(noteOf('auc-in-sample', 'The AUC is measured on the people to whom the model was fitted.'));
+  notes.push(noteOf('interval-meaning', `The intervals of counts${auc ? ' and of the AUC' : ''} cover noise alone.`));
+  if (weighting) notes.push(...weightingNotes(fit, weighting));
+  return notes;
 };
 
 export const fitWarnings = ({ warnings, statistics: { problems, cautions = [] } }: FitAnswer): Note[] => [

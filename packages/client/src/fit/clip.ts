@@ -2,7 +2,7 @@
  * `fit --clip`: a first Task finds a limit for each number, as it does for a report's means and
  * deviations. The limits then stand in the signed statement, as if the user had written them.
  */
-import { formatEpsilon, formatSym, noteOf, parseSym, quoteIdentifier } from '@scs/protocol/core';
+import { formatEpsilon, formatSym, noteOf, parseSym, quoteIdentifier, type Note } from '@scs/protocol/core';
 import {
   columnsUsed,
   decimalText,
@@ -13,6 +13,7 @@ import {
   planRows,
   WIDE_RANGE,
   type planFit,
+  type PlannedRows,
   type RowColumn,
   type SqlSource,
 } from '@scs/planner';
@@ -24,8 +25,9 @@ import { chooseUpperLimit } from '../sql/asking/bounds/choose-bound.ts';
 import { visiblePart } from '../sql/asking/budget/expected-error.ts';
 import { unitNoise } from '../sql/asking/bounds/sum-bound.ts';
 import type { Preparation } from '../sql/asking/preparation.ts';
-import { costOf, percentOfEpoch } from '../sql/asking/quote-context.ts';
+import { costOf, percentOfEpoch, type Cost } from '../sql/asking/quote-context.ts';
 import { epsilonFor } from '../sql/asking/request.ts';
+import type { ReleasedTask } from '../sql/asking/runner.ts';
 import type { FitAnswer } from './answer.ts';
 import type { FitQuote } from './quote.ts';
 
@@ -38,32 +40,110 @@ interface Fitter {
 
 /** The first Task's part of the fit's budget. */
 const SEARCH_SHARE = 0.15;
+/** Price and obstacles do not depend on the limits, so any number will do for the quote. */
+const PLACEHOLDER_LIMIT = 100;
+
+/** The limit on the scaled values of each column that is clipped. */
+type Limits = ReadonlyMap<RowColumn, number>;
+
+/** The numbers that the fit uses, except times, events, categories and a label of yes or no. */
+const clippableColumns = (rows: PlannedRows, options: FitOptions): RowColumn[] => {
+  const { kind, label, time, event, formula } = fitSpecOf(options);
+  const terms = formula === undefined ? undefined : parseFormula(formula);
+  const exempt = [time, event, ...(terms?.categories.keys() ?? [])];
+  if (kind !== 'linear' && kind !== 'poisson') exempt.push(label);
+  const used = terms ? columnsUsed(rows, terms, [label]) : rows.columns;
+  return used
+    .filter((column) => isNumber(column.type) && !column.source?.values && column.values.low < column.values.high)
+    .filter((column) => !exempt.some((name) => name === column.name || name?.toLowerCase() === column.name));
+};
 
 /**
  * The search measures a value as `factor * (value - origin)`. The origin is the point of the range
  * that is nearest to zero. The factor stretches a short range, which a report would skip.
  */
-const scalingOf = ({ values: { low, high } }: RowColumn) => ({
+const scalingOf = ({ values: { low, high } }: RowColumn): { origin: number; factor: number } => ({
   origin: Math.min(Math.max(0, low), high),
   factor: 10 ** Math.max(0, Math.ceil(Math.log10((2 * WIDE_RANGE) / (high - low)))),
 });
 
-/** Converts a limit on the scaled values into a range in the column's own unit. */
-const rangeAt = (column: RowColumn, limit: number): [low: number, high: number] => {
+/** Converts a limit on the scaled values into the ends of a range in the column's own unit. */
+const rangeTexts = (column: RowColumn, limit: number): { low: string; high: string } => {
   const { origin, factor } = scalingOf(column);
-  return [Math.max(column.values.low, origin - limit / factor), Math.min(column.values.high, origin + limit / factor)];
+  return {
+    low: decimalText(Math.max(column.values.low, origin - limit / factor)),
+    high: decimalText(Math.min(column.values.high, origin + limit / factor)),
+  };
+};
+
+const selectFrom = ({ name, text }: SqlSource, list: readonly string[]): SqlSource => ({
+  name,
+  text: `SELECT ${list.join(',\n  ')}\nFROM (\n${text}\n) unclipped`,
+});
+
+/** The user's statement, with each limited column clipped. NULLs stay NULL. */
+const clippedStatement = (unclipped: SqlSource, rows: PlannedRows, limits: Limits): SqlSource => {
+  const list = rows.columns.map((column) => {
+    const name = quoteIdentifier(column.name);
+    const limit = limits.get(column);
+    if (limit === undefined) return name;
+    const { low, high } = rangeTexts(column, limit);
+    return `CASE WHEN ${name} IS NOT NULL THEN least(greatest(${name}, ${low}), ${high}) END AS ${name}`;
+  });
+  return selectFrom(unclipped, [quoteIdentifier(rows.subject), ...list]);
+};
+
+/** A report of these sums needs bounds, and its search for them gives the histograms. */
+const searchStatement = (unclipped: SqlSource, columns: readonly RowColumn[]): SqlSource => {
+  const sums = columns.map((column, i) => {
+    const { origin, factor } = scalingOf(column);
+    return `sum(${factor}.0 * (${quoteIdentifier(column.name)} - (${decimalText(origin)}))) AS size_${i}`;
+  });
+  return selectFrom(unclipped, sums);
+};
+
+const withBudgetShare = (options: FitOptions, share: number, cost: Cost): FitOptions => ({
+  ...options,
+  budget: undefined,
+  epsilon: formatEpsilon(epsilonFor(share * cost.rho)),
+});
+
+/** Buys the histograms of the search statement's sums, unless they are stored. Throws ScsError. */
+const findHistograms = async (
+  fitter: Fitter,
+  search: SqlSource,
+  options: FitOptions,
+  { cost, quoteContext, obstacle }: FitQuote,
+): Promise<{ bounded: Preparation; paid: ReleasedTask[] }> => {
+  // Only the report's first Task runs, which takes `BOUND_SEARCH.share` of the report's budget.
+  const searchOptions = {
+    ...withBudgetShare(options, SEARCH_SHARE / BOUND_SEARCH.share, cost),
+    usage: quoteContext.terms.usage,
+    onQuote: undefined,
+  };
+  const { preparation } = await fitter.quote(search, searchOptions);
+  // With stored histograms the fit may be stored too, and then nothing stands in its way.
+  if (!preparation.bounds) return { bounded: preparation, paid: [] };
+  if (obstacle) throw obstacle;
+  return fitter.findBounds(search, searchOptions);
 };
 
 /**
  * Chooses a column's limit from its histogram. Undefined where the column keeps its range. Throws
  * ScsError if it has none.
  */
-const limitOf = (column: RowColumn, index: number, { report, known }: Preparation, noise: number) => {
+const limitOf = (
+  column: RowColumn,
+  index: number,
+  { report, known }: Preparation,
+  noise: number,
+): number | undefined => {
   const { origin, factor } = scalingOf(column);
   const declared = { low: factor * (column.values.low - origin), high: factor * (column.values.high - origin) };
   const end = Math.max(-declared.low, declared.high);
   const { aggregates, columns } = report.statements[0]!;
-  const histogram = known.histograms.get(aggregates[0]!.sumKeys[columns[index]!.measures[0]!.measure.sums[0]!]!);
+  const sumIndex = columns[index]!.measures[0]!.measure.sums[0]!;
+  const histogram = known.histograms.get(aggregates[0]!.sumKeys[sumIndex]!);
   const limit =
     histogram && visiblePart(histogram).people > 0
       ? chooseUpperLimit(histogram, declared, { cells: 1, noise, power: 2 })
@@ -71,6 +151,43 @@ const limitOf = (column: RowColumn, index: number, { report, known }: Preparatio
   if (limit < Infinity) return limit < end ? limit : undefined;
   const message = `Noise hides the size of ${column.name}, so only the search for its limit has run. Raise --budget, or give it a range.`;
   throw new ScsError('TooFewPeople', message);
+};
+
+const chooseLimits = (columns: readonly RowColumn[], search: Preparation, noise: number): Limits => {
+  const limits = new Map<RowColumn, number>();
+  for (const [index, column] of columns.entries()) {
+    const limit = limitOf(column, index, search, noise);
+    if (limit !== undefined) limits.set(column, limit);
+  }
+  return limits;
+};
+
+const clippingNote = (limits: Limits): Note => {
+  if (limits.size === 0)
+    return noteOf('nothing-clipped', 'No number was clipped, because no narrower range stood out.');
+  const ranges = [...limits].map(([column, limit]) => {
+    const { low, high } = rangeTexts(column, limit);
+    return `${column.name} from ${low} to ${high}`;
+  });
+  return noteOf(
+    'features-clipped',
+    `This is a model of clipped values: ${ranges.join(', ')}. Its intervals need not hold the coefficients of the unclipped ones.`,
+    { columns: [...limits.keys()].map(({ name }) => name) },
+  );
+};
+
+/** Accounts for the search: a trial shows the whole cost, and a real fit lists the paid Tasks. */
+const withSearchCost = (
+  answer: FitAnswer,
+  paid: readonly ReleasedTask[],
+  { cost, quoteContext }: FitQuote,
+): FitAnswer => {
+  if (answer.trial) {
+    const totalCost = { budget: percentOfEpoch(cost.rho, quoteContext), privacyLoss: cost.privacyLoss };
+    return { ...answer, trial: { ...answer.trial, ...totalCost } };
+  }
+  const searchTasks = paid.map((task) => ({ ...task, purpose: 'bounds' as const, stored: false, domains: [] }));
+  return { ...answer, tasks: [...answer.tasks, ...searchTasks] };
 };
 
 /** Finds the limits, and fits the model to the clipped values. Throws ScsError. */
@@ -82,84 +199,23 @@ export const clippedFit = async (
   const rows = planRows(source, catalogue, postgres, today);
   // The signed text holds its lookups already.
   const options = { ...given, clip: false, lookups: undefined, expect: undefined };
-  const { kind, label, time, event, formula } = fitSpecOf(given);
-  const terms = formula === undefined ? undefined : parseFormula(formula);
-  const neverClipped = [
-    time,
-    event,
-    kind === 'linear' || kind === 'poisson' ? undefined : label,
-    ...(terms?.categories.keys() ?? []),
-  ];
-  const clippable = (terms ? columnsUsed(rows, terms, [label]) : rows.columns)
-    .filter((column) => isNumber(column.type) && !column.source?.values && column.values.low < column.values.high)
-    .filter(
-      ({ name }) => !neverClipped.some((clippingNote) => [clippingNote, clippingNote?.toLowerCase()].includes(name)),
-    );
+  const clippable = clippableColumns(rows, given);
   if (clippable.length === 0) return fitter.fit(rows.source, options);
-  const { text } = parseStatements(rows.source.text, postgres)[0]!;
-  const selecting = (list: readonly string[]): SqlSource => ({
-    name: source.name,
-    text: `SELECT ${list.join(',\n  ')}\nFROM (\n${text}\n) unclipped`,
-  });
-  const clippedAt = (limits: readonly (number | undefined)[]): SqlSource => {
-    const list = rows.columns.map((column) => {
-      const name = quoteIdentifier(column.name);
-      const limit = limits[clippable.indexOf(column)];
-      if (limit === undefined) return name;
-      const [low, high] = rangeAt(column, limit).map((end) => decimalText(end));
-      return `CASE WHEN ${name} IS NOT NULL THEN least(greatest(${name}, ${low}), ${high}) END AS ${name}`;
-    });
-    return selecting([quoteIdentifier(rows.subject), ...list]);
-  };
+  const unclipped = { name: source.name, text: parseStatements(rows.source.text, postgres)[0]!.text };
 
-  // Price and obstacles do not depend on the limits, so any number will do for the quote.
-  const { cost, quoteContext, obstacle } = await fitter.quoteFit(clippedAt(clippable.map(() => 100)), options);
-  const optionsForShare = (share: number) => ({
-    ...options,
-    budget: undefined,
-    epsilon: formatEpsilon(epsilonFor(share * cost.rho)),
-  });
-  // A report of these sums needs bounds, and its search for them gives the histograms.
-  const sums = clippable.map((column, i) => {
-    const { origin, factor } = scalingOf(column);
-    return `sum(${factor}.0 * (${quoteIdentifier(column.name)} - (${decimalText(origin)}))) AS size_${i}`;
-  });
-  const searchOptions = {
-    ...optionsForShare(SEARCH_SHARE / BOUND_SEARCH.share),
-    usage: quoteContext.terms.usage,
-    onQuote: undefined,
-  };
-  const { preparation } = await fitter.quote(selecting(sums), searchOptions);
-  // With stored histograms the fit may be stored too, and then nothing stands in its way.
-  if (obstacle && preparation.bounds) throw obstacle;
-  const { bounded, paid } = preparation.bounds
-    ? await fitter.findBounds(selecting(sums), searchOptions)
-    : { bounded: preparation, paid: [] };
-  // A fit's products share their budget much as so many sums would.
+  const placeholders: Limits = new Map(clippable.map((column) => [column, PLACEHOLDER_LIMIT]));
+  const quote = await fitter.quoteFit(clippedStatement(unclipped, rows, placeholders), options);
+  const { cost, quoteContext } = quote;
+
+  const { bounded, paid } = await findHistograms(fitter, searchStatement(unclipped, clippable), options, quote);
+  // A fit sums the product of each two columns. These share the budget much as plain sums would.
   const noise = unitNoise(cost.rho / rows.columns.length ** 2, quoteContext.setting.draws);
-  const limits = clippable.map((column, i) => limitOf(column, i, bounded, noise));
-  const maxFee = given.maxFee && formatSym(parseSym(given.maxFee) - costOf(paid, quoteContext).price);
-  const answer = await fitter.fit(clippedAt(limits), { ...optionsForShare(1 - SEARCH_SHARE), maxFee });
-  const ranges = clippable.flatMap((column, i) =>
-    limits[i] === undefined
-      ? []
-      : `${column.name} from ${rangeAt(column, limits[i])
-          .map((end) => decimalText(end))
-          .join(' to ')}`,
-  );
-  const clippingNote =
-    ranges.length > 0
-      ? noteOf(
-          'features-clipped',
-          `This is a model of clipped values: ${ranges.join(', ')}. Its intervals need not hold the coefficients of the unclipped ones.`,
-          { columns: clippable.filter((_, i) => limits[i] !== undefined).map(({ name }) => name) },
-        )
-      : noteOf('nothing-clipped', 'No number was clipped, because no narrower range stood out.');
-  const searched = paid.map((task) => ({ ...task, purpose: 'bounds' as const, stored: false, domains: [] }));
-  const totalCost = { budget: percentOfEpoch(cost.rho, quoteContext), privacyLoss: cost.privacyLoss };
-  return {
-    ...answer,
-    warnings: [...answer.warnings, clippingNote],
-    ...(answer.trial ? { trial: { ...answer.trial, ...totalCost } } : { tasks: [...answer.tasks, ...searched] }),
-  };
+  const limits = chooseLimits(clippable, bounded, noise);
+
+  const feeLeft = given.maxFee && formatSym(parseSym(given.maxFee) - costOf(paid, quoteContext).price);
+  const answer = await fitter.fit(clippedStatement(unclipped, rows, limits), {
+    ...withBudgetShare(options, 1 - SEARCH_SHARE, cost),
+    maxFee: feeLeft,
+  });
+  return withSearchCost({ ...answer, warnings: [...answer.warnings, clippingNote(limits)] }, paid, quote);
 };

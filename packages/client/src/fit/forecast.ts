@@ -14,52 +14,125 @@ import {
 } from '@scs/statistics/fit';
 import type { FitDesign } from '@scs/planner/formats';
 import type { FitExplanation } from '../api/explanation.ts';
-import { assumptionsOf, madeUpPeople, type Expectations } from './expectations.ts';
+import { assumptionsOf, type Expectations } from './expectations.ts';
+import { madeUpPeople, type Stratum } from './made-up-people.ts';
 
 export type FitForecast = Pick<FitExplanation, 'peopleNeeded' | 'forecasts' | 'assumes'>;
+type ForecastIntervals = FitForecast['forecasts'][number]['intervals'];
 
 const halfWidth = (estimate: Estimate | undefined): number =>
   estimate ? (estimate.high - estimate.low) / 2 : Infinity;
 
 const halfWidthsOf = ({ columns, training }: FitDesign, { coefficients, curves }: FitNumbers): Map<string, number> => {
-  const widths = new Map(coefficients.slice(training.kind === 'cox' ? 0 : 1).map((one) => [one.term, halfWidth(one)]));
+  const hasIntercept = training.kind !== 'cox';
+  const slopes = hasIntercept ? coefficients.slice(1) : coefficients;
+  const widths = new Map(slopes.map((slope) => [slope.term, halfWidth(slope)]));
   const [first, second] = curves;
   if (first) widths.set('survival half-way', halfWidth(first.points[Math.ceil(stepsOf(columns[0]!) / 2)]));
   if (second) widths.set('hazard ratio', halfWidth(second.hazardRatio));
   return widths;
 };
 
-/** Subjects times epsilon, for a dozen features in three Vaults. */
-const NEEDED = { logistic: 1000, items: 1000, trees: 2000 } as const;
+/** The subjects that a model needs, for a dozen features in three Vaults. */
+const SUBJECTS_AT_EPSILON_1 = { logistic: 1000, items: 1000, trees: 2000 } as const;
 
 /** A rule of thumb: with so many people, noise hardly weakens a model that only predicts. */
 export const subjectsNeededFor = (
-  kind: keyof typeof NEEDED,
+  kind: keyof typeof SUBJECTS_AT_EPSILON_1,
   features: number,
   vaults: number,
   epsilon: number,
 ): number => {
   const dozens = Math.max(features, 6) / 12;
-  const product = NEEDED[kind] * (kind === 'items' ? Math.sqrt(dozens) : dozens) * Math.sqrt(vaults / 3);
-  return Math.ceil(Number((product / epsilon).toPrecision(2)));
+  const featureFactor = kind === 'items' ? Math.sqrt(dozens) : dozens;
+  const atEpsilon1 = SUBJECTS_AT_EPSILON_1[kind] * featureFactor * Math.sqrt(vaults / 3);
+  return Math.ceil(Number((atEpsilon1 / epsilon).toPrecision(2)));
 };
 
 /** So many people make every fit precise, and its intervals then shrink by simple laws. */
-const MANY = 10_000_000;
+const MANY_PEOPLE = 10_000_000;
+/** People are enough if noise at most doubles the width of each interval. */
+const MAX_WIDENING = 2;
+/** However small the noise is, a fit needs so many times the people of the smallest shown cell. */
+const MIN_THRESHOLDS = 10;
+/** Real rounds find their basis and steps under noise, which about doubles its variance. */
+const UNDERSTATED_NOISE = 2;
 
-/**
- * Finds by bisection, to within about 20 %, the people with whom noise doubles a width. Where
- * bounds widen as the people allow, no law says when noise doubles a width.
- */
-const searchedPeople = async (widening: (people: number) => Promise<number>): Promise<number> => {
-  let enough = 100 * MANY;
-  for (let factor = Math.sqrt(MANY); factor > 1.1; factor = Math.sqrt(factor))
-    if ((await widening(enough / factor)) <= 2) enough /= factor;
+const addVectors = (a: readonly bigint[], b: readonly bigint[]): bigint[] => a.map((value, i) => value + b[i]!);
+
+/** Fits the strata as if they were so many people, and returns each estimate's half width. */
+const simulateWidths = async (
+  design: FitDesign,
+  strata: readonly Stratum[],
+  noise: FitNoise,
+  people: number,
+): Promise<Map<string, number>> => {
+  const roundTotals: RoundTotals = (round, parameters) => {
+    const byStratum = strata.map(({ share, rows }) => {
+      const peoplePerRow = (share * people) / rows.length;
+      return totalsOfRows(design.training, rows, peoplePerRow)(round, parameters);
+    });
+    return byStratum.reduce(addVectors);
+  };
+  return halfWidthsOf(design, await fitInProcess(design, noise, roundTotals));
+};
+
+interface Simulation {
+  readonly design: FitDesign;
+  readonly strata: readonly Stratum[];
+  readonly noise: FitNoise;
+  /** The half widths for `MANY_PEOPLE` without noise. They shrink with the root of the people. */
+  readonly noiselessWidths: ReadonlyMap<string, number>;
+}
+
+const intervalsFor = async (simulation: Simulation, people: number): Promise<ForecastIntervals> => {
+  const { design, strata, noise, noiselessWidths } = simulation;
+  const noisedWidths = await simulateWidths(design, strata, noise, people);
+  const noiseFactor = design.training.weighted ? UNDERSTATED_NOISE : 1;
+  return [...noiselessWidths].map(([name, widthForMany]) => {
+    const samplingWidth = widthForMany * Math.sqrt(MANY_PEOPLE / people);
+    const noisedWidth = noisedWidths.get(name) ?? Infinity;
+    const noiseVariance = noisedWidth < Infinity ? Math.max(noisedWidth ** 2 - samplingWidth ** 2, 0) : 0;
+    const missedVariance = (noiseFactor - 1) * noiseVariance;
+    return { of: name, halfWidth: Math.sqrt(noisedWidth ** 2 + missedVariance), withoutNoise: samplingWidth };
+  });
+};
+
+/** The largest factor by which noise widens an interval. */
+const wideningFor = async (simulation: Simulation, people: number): Promise<number> => {
+  const intervals = await intervalsFor(simulation, people);
+  const bounded = intervals.filter((interval) => interval.withoutNoise < Infinity);
+  return Math.max(1, ...bounded.map((interval) => interval.halfWidth / interval.withoutNoise));
+};
+
+/** Bisects on a logarithmic scale, from a billion people down, to within about 20 %. */
+const enoughPeopleBySearch = async (simulation: Simulation): Promise<number> => {
+  let enough = 100 * MANY_PEOPLE;
+  for (let factor = Math.sqrt(MANY_PEOPLE); factor > 1.1; factor = Math.sqrt(factor))
+    if ((await wideningFor(simulation, enough / factor)) <= MAX_WIDENING) enough /= factor;
   return enough;
 };
 
-/** Real rounds find their basis and steps under noise, which about doubles its variance. */
-const UNDERSTATED_NOISE = 2;
+/** The variance of noise over that of sampling is widening^2 - 1, and it falls as 1 / people. */
+const enoughPeopleByFormula = async (simulation: Simulation): Promise<number> => {
+  const widening = await wideningFor(simulation, MANY_PEOPLE);
+  return (MANY_PEOPLE * (widening ** 2 - 1)) / (MAX_WIDENING ** 2 - 1);
+};
+
+const peopleNeededIn = async (simulation: Simulation): Promise<number> => {
+  const { training } = simulation.design;
+  // Where bounds widen as the people allow, no law says when noise doubles a width.
+  const needsSearch = training.weighted || training.kind === 'cox';
+  const enough = needsSearch ? await enoughPeopleBySearch(simulation) : await enoughPeopleByFormula(simulation);
+  return Number(Math.max(enough, MIN_THRESHOLDS * simulation.noise.threshold).toPrecision(2));
+};
+
+const forecastOfTrees = ({ training }: FitDesign, noise: FitNoise): FitForecast => {
+  // This solves rho = epsilon^2 / 2, where rho is given in millionths.
+  const epsilon = Math.sqrt(Number(noise.microRho) / 500_000);
+  const peopleNeeded = subjectsNeededFor('trees', training.features.length, noiseDraws(noise), epsilon);
+  return { peopleNeeded, forecasts: [], assumes: 'at least a tenth of the labels is true' };
+};
 
 /**
  * Forecasts the intervals, and the people needed. `sizes` are the numbers of people to foretell the
@@ -71,50 +144,13 @@ export const forecastOf = async (
   sizes: readonly number[],
   expected: Expectations = {},
 ): Promise<FitForecast> => {
-  const { training } = design;
-  if (training.kind === 'trees') {
-    // This solves rho = epsilon^2 / 2, where rho is given in millionths.
-    const epsilon = Math.sqrt(Number(noise.microRho) / 500_000);
-    const peopleNeeded = subjectsNeededFor('trees', training.features.length, noiseDraws(noise), epsilon);
-    return { peopleNeeded, forecasts: [], assumes: 'at least a tenth of the labels is true' };
-  }
+  if (design.training.kind === 'trees') return forecastOfTrees(design, noise);
   const strata = madeUpPeople(design, expected);
-  const totalsFor =
-    (people: number): RoundTotals =>
-    (round, parameters) =>
-      strata
-        .map(({ share, rows }) => totalsOfRows(training, rows, (share * people) / rows.length)(round, parameters))
-        .reduce((totals, ofStratum) => totals.map((total, i) => total + ofStratum[i]!));
-  const widthsFor = async (people: number, under: FitNoise) =>
-    halfWidthsOf(design, await fitInProcess(design, under, totalsFor(people)));
-  const noiselessWidths = [...(await widthsFor(MANY, withoutNoise(noise)))];
-  const understated = training.weighted ? UNDERSTATED_NOISE : 1;
-  const intervalsFor = async (people: number) => {
-    const noised = await widthsFor(people, noise);
-    return noiselessWidths.map(([of, width]) => {
-      const samplingWidth = width * Math.sqrt(MANY / people);
-      const noisedWidth = noised.get(of) ?? Infinity;
-      const noiseVariance = noisedWidth < Infinity ? Math.max(noisedWidth ** 2 - samplingWidth ** 2, 0) : 0;
-      return {
-        of,
-        halfWidth: Math.sqrt(noisedWidth ** 2 + (understated - 1) * noiseVariance),
-        withoutNoise: samplingWidth,
-      };
-    });
-  };
-  const widening = async (people: number): Promise<number> =>
-    Math.max(
-      1,
-      ...(await intervalsFor(people))
-        .filter((one) => one.withoutNoise < Infinity)
-        .map((one) => one.halfWidth / one.withoutNoise),
-    );
-  // The noise's part of the variance falls with the number of people. It is to be three quarters.
-  const enough =
-    training.weighted || training.kind === 'cox'
-      ? await searchedPeople(widening)
-      : (MANY * ((await widening(MANY)) ** 2 - 1)) / 3;
-  const peopleNeeded = Number(Math.max(enough, 10 * noise.threshold).toPrecision(2));
-  const forecasts = await Promise.all(sizes.map(async (people) => ({ people, intervals: await intervalsFor(people) })));
+  const noiselessWidths = await simulateWidths(design, strata, withoutNoise(noise), MANY_PEOPLE);
+  const simulation: Simulation = { design, strata, noise, noiselessWidths };
+  const peopleNeeded = await peopleNeededIn(simulation);
+  const forecasts = await Promise.all(
+    sizes.map(async (people) => ({ people, intervals: await intervalsFor(simulation, people) })),
+  );
   return { peopleNeeded, forecasts, assumes: assumptionsOf(design, expected) };
 };

@@ -1,4 +1,13 @@
-/** Quotes a fit from what a cluster shows, and runs it there as one Task. */
+/**
+ * Quotes a fit from what a cluster shows, and runs it there as one Task. The quote also chooses the
+ * fit's method. The methods are, from the newest:
+ * 1. weighted in revision 2, whose further sums measure each term's bias;
+ * 2. weighted without a revision;
+ * 3. legacy, which not every fit can use.
+ *
+ * An older method wins where its result is stored, or where the newer lacks an approval or is above
+ * the fee limit.
+ */
 import { randomBytes } from 'node:crypto';
 import { formatSym, INTRODUCED_IN, noteOf } from '@scs/protocol/core';
 import { affiliationInGenesis } from '@scs/protocol/governance';
@@ -9,14 +18,14 @@ import { fitOfRows, withLegacyMethod, withNewestMethod, withoutRevision, type Pl
 import type { FitOptions } from '../api/options.ts';
 import { UsageError } from '../errors.ts';
 import type { RulesInForce } from '../governance/in-force.ts';
-import { readPublicFile } from '../keys/key-folder.ts';
+import { readPublicFile, type PublicFile } from '../keys/key-folder.ts';
 import type { KubeAccess } from '../kube/client.ts';
 import { withRulesOn, type Asker } from '../permissions/ruled-quote.ts';
 import { openProof } from '../result/open-proof.ts';
 import { readProof } from '../result/proof.ts';
 import { runTask, waitForResult, type Connection } from '../sql/asking/cluster-runner.ts';
 import { withAbsentSites } from '../sql/asking/absent-sites.ts';
-import { quoteContextOf } from '../sql/asking/quote-context.ts';
+import { quoteContextOf, type QuoteContext } from '../sql/asking/quote-context.ts';
 import type { FitAnswer } from './answer.ts';
 import { listFits } from './listed-fits.ts';
 import { fitQuoteOf, fitTerms, vaultNamesOf, type TrainingQuote } from './quote.ts';
@@ -25,6 +34,68 @@ import { fitOfProof, storedFit } from './task-fit.ts';
 interface Group extends Pick<RulesInForce, 'catalogue' | 'policy'>, Pick<Connection, 'genesis'> {
   readonly hasWeightedFits: boolean;
   readonly hasRevisedFits: boolean;
+}
+
+/** Both fields are absent for a quote without a key folder. */
+type Submitter = Partial<Pick<PublicFile, 'address' | 'resultKey'>>;
+
+/** The inputs that the quotes of all methods share. */
+interface FitRequest {
+  readonly rows: PlannedRows;
+  readonly options: FitOptions;
+  readonly group: Group;
+  readonly asker: Asker<KubeAccess>;
+  readonly submitter: Submitter;
+}
+
+/** Reads the Vaults that offer the fit's tables, and the budget that they have left. */
+const readOffers = async ({ rows, options, group, asker, submitter }: FitRequest): Promise<QuoteContext> => {
+  const { tables } = rows;
+  const { address } = submitter;
+  const terms = { ...fitTerms(rows, options, address), affiliation: affiliationInGenesis(group.genesis, address) };
+  const context = await quoteContextOf(tables[0]!, group.policy, terms, asker.kube, tables.slice(1));
+  return withAbsentSites(context, tables, group.catalogue, asker.kube);
+};
+
+/** Quotes one request under several methods. It lists the earlier Tasks of each plan only once. */
+class MethodQuoter {
+  readonly #request: FitRequest;
+  readonly #offers: QuoteContext;
+  readonly #tasksByPlan = new Map<string, readonly Task[]>();
+
+  constructor(request: FitRequest, offers: QuoteContext) {
+    this.#request = request;
+    this.#offers = offers;
+  }
+
+  async quote(spec: FitSpec): Promise<TrainingQuote> {
+    const { rows, options, group, asker } = this.#request;
+    const planned = fitOfRows(rows, spec, vaultNamesOf(this.#offers));
+    const { plan, fit } = planned;
+    const question = { tables: rows.tables, plan: () => plan, terms: JSON.stringify({ fit }) };
+    const context = await withRulesOn(this.#offers, question, asker);
+    const quote = await fitQuoteOf(planned, options, context, group.catalogue);
+    const storedIn = storedFit(await this.#earlierTasks(plan), quote, group.catalogue)?.metadata.name;
+    if (storedIn === undefined) return quote;
+    // A stored fit asks no Vault and costs nothing, so only the planner's warnings remain.
+    return { ...quote, storedIn, obstacle: undefined, warnings: planned.warnings };
+  }
+
+  /** Whether an earlier Task ran this fit's plan by the weighted method without a revision. */
+  async hasUnrevisedTask(spec: FitSpec): Promise<boolean> {
+    const { plan } = fitOfRows(this.#request.rows, withoutRevision(spec), vaultNamesOf(this.#offers));
+    const tasks = await this.#earlierTasks(plan);
+    return tasks.some(({ spec: { fit } }) => fit?.method && !fit.revision);
+  }
+
+  async #earlierTasks(plan: RowsPlan): Promise<readonly Task[]> {
+    const { options, asker, submitter } = this.#request;
+    const { address, resultKey } = submitter;
+    if (!asker.kube || address === undefined || options.fresh) return [];
+    const sqlPlan = encodeSqlPlan(plan);
+    if (!this.#tasksByPlan.has(sqlPlan)) this.#tasksByPlan.set(sqlPlan, await listFits(asker.kube, address, sqlPlan));
+    return this.#tasksByPlan.get(sqlPlan)!.filter(({ spec }) => spec.resultKey === resultKey);
+  }
 }
 
 /** Says why the legacy method is used although the group has the weighted one, if it is. */
@@ -54,7 +125,8 @@ export const quoteOfRevision = async (
 ): Promise<TrainingQuote> => {
   const revised = await quoteOf(fit);
   const { lacksApproval } = revised.quoteContext;
-  if (fit.revision === undefined || revised.storedIn !== undefined || !(mayBeStored || lacksApproval)) return revised;
+  if (fit.revision === undefined || revised.storedIn !== undefined) return revised;
+  if (!mayBeStored && !lacksApproval) return revised;
   const unrevised = await quoteOf(withoutRevision(fit));
   const drawback = "This fit does not measure each term's bias";
   if (unrevised.storedIn !== undefined)
@@ -66,71 +138,38 @@ export const quoteOfRevision = async (
   );
 };
 
-/** Keeps the newest quote, unless there is a reason for the legacy method. */
-const newestOrLegacy = async (
-  newest: TrainingQuote,
-  quoteLegacy: () => Promise<TrainingQuote>,
-): Promise<TrainingQuote> => {
-  if (!newest.planned.fit.method || newest.storedIn !== undefined) return newest;
-  const legacy = await quoteLegacy();
-  const reason = reasonForLegacy(newest, legacy);
-  if (reason === undefined) return newest;
-  return withMethodWarning(legacy, `This fit has the older method, which needs narrow ranges, because ${reason}.`);
+const chooseMethod = async ({ options, group }: FitRequest, quoter: MethodQuoter): Promise<TrainingQuote> => {
+  const legacySpec = withLegacyMethod(options);
+  if (!group.hasWeightedFits) {
+    if (legacySpec) return quoter.quote(legacySpec);
+    throw new UsageError(
+      `Poisson models, formulas, risks and a linear model's rounds need version ${INTRODUCED_IN.weightedFits} of the protocol, which this group has not begun.`,
+    );
+  }
+
+  const newestSpec = withNewestMethod(options);
+  const mayBeStored = await quoter.hasUnrevisedTask(newestSpec);
+  const supportedSpec = group.hasRevisedFits ? newestSpec : withoutRevision(newestSpec);
+  const newestQuote = await quoteOfRevision(supportedSpec, (spec) => quoter.quote(spec), mayBeStored);
+  if (!legacySpec || !newestQuote.planned.fit.method || newestQuote.storedIn !== undefined) return newestQuote;
+
+  const legacyQuote = await quoter.quote(legacySpec);
+  const reason = reasonForLegacy(newestQuote, legacyQuote);
+  if (reason === undefined) return newestQuote;
+  return withMethodWarning(legacyQuote, `This fit has the older method, which needs narrow ranges, because ${reason}.`);
 };
 
-/**
- * Quotes a fit, and chooses its method. The methods are, from the newest:
- * 1. weighted in revision 2, whose further sums measure each term's bias;
- * 2. weighted without a revision;
- * 3. legacy, which not every fit can use.
- *
- * It takes the newest that the group has, unless `quoteOfRevision` or `reasonForLegacy` prefers an
- * older one. Pays nothing. Throws ScsError.
- */
+/** Quotes a fit, and chooses its method. Pays nothing. Throws ScsError. */
 export const quoteInGroup = async (
   rows: PlannedRows,
   options: FitOptions,
   group: Group,
   asker: Asker<KubeAccess>,
 ): Promise<TrainingQuote> => {
-  const { kube, keys } = asker;
-  const { tables } = rows;
-  const { address, resultKey } = keys === undefined ? {} : await readPublicFile(keys);
-  const terms = { ...fitTerms(rows, options, address), affiliation: affiliationInGenesis(group.genesis, address) };
-  const reached = await quoteContextOf(tables[0]!, group.policy, terms, kube, tables.slice(1));
-  const offered = await withAbsentSites(reached, tables, group.catalogue, kube);
-  const byPlan = new Map<string, readonly Task[]>();
-  const earlierFits = async (plan: RowsPlan): Promise<readonly Task[]> => {
-    if (!kube || address === undefined || options.fresh) return [];
-    const sqlPlan = encodeSqlPlan(plan);
-    if (!byPlan.has(sqlPlan)) byPlan.set(sqlPlan, await listFits(kube, address, sqlPlan));
-    return byPlan.get(sqlPlan)!.filter(({ spec }) => spec.resultKey === resultKey);
-  };
-  const quoteOf = async (asked: FitSpec): Promise<TrainingQuote> => {
-    const planned = fitOfRows(rows, asked, vaultNamesOf(offered));
-    const { plan, fit } = planned;
-    const context = await withRulesOn(offered, { tables, plan: () => plan, terms: JSON.stringify({ fit }) }, asker);
-    const quote = await fitQuoteOf(planned, options, context, group.catalogue);
-    const storedIn = storedFit(await earlierFits(plan), quote, group.catalogue)?.metadata.name;
-    return storedIn === undefined ? quote : { ...quote, storedIn, obstacle: undefined, warnings: planned.warnings };
-  };
-
-  const legacyFit = withLegacyMethod(options);
-  if (!group.hasWeightedFits) {
-    if (legacyFit) return quoteOf(legacyFit);
-    throw new UsageError(
-      `Poisson models, formulas, risks and a linear model's rounds need version ${INTRODUCED_IN.weightedFits} of the protocol, which this group has not begun.`,
-    );
-  }
-  const weighted = withNewestMethod(options);
-  const unrevised = fitOfRows(rows, withoutRevision(weighted), vaultNamesOf(offered));
-  const mayBeStored = (await earlierFits(unrevised.plan)).some(({ spec: { fit } }) => fit?.method && !fit.revision);
-  const newest = await quoteOfRevision(
-    group.hasRevisedFits ? weighted : withoutRevision(weighted),
-    quoteOf,
-    mayBeStored,
-  );
-  return legacyFit ? newestOrLegacy(newest, () => quoteOf(legacyFit)) : newest;
+  const submitter: Submitter = asker.keys === undefined ? {} : await readPublicFile(asker.keys);
+  const request: FitRequest = { rows, options, group, asker, submitter };
+  const offers = await readOffers(request);
+  return chooseMethod(request, new MethodQuoter(request, offers));
 };
 
 /** `onCreate` is called if a Task was created, or may have been. Throws ScsError. */

@@ -56,7 +56,10 @@ export interface TrainingQuote extends FitQuote {
   readonly noise: FitNoise;
 }
 
-/** Resolving reads none of these. */
+type UnpricedSpec = Omit<TrainingQuote['spec'], 'maxFee'>;
+type PeopleRange = NonNullable<ReturnType<typeof peopleOf>>;
+
+/** Placeholders that complete a spec before it is signed. Resolving its plan reads none of them. */
 const UNSIGNED = { submitter: `0x${'0'.repeat(64)}`, resultKey: '0'.repeat(64), deadlineSeconds: 600, maxFee: '1' };
 
 export const fitTerms = (planned: Pick<PlannedFit, 'vaults'>, options: FitOptions, submitter?: string): Terms => ({
@@ -71,12 +74,23 @@ export const vaultNamesOf = ({ availability }: QuoteContext): string[] =>
 
 export const namesBudget = ({ budget, epsilon }: FitOptions): boolean => (budget ?? epsilon) !== undefined;
 
+/** The fit's epsilon in millionths: the given one, or else the one with rho = epsilon^2 / 2. */
 const epsilonOf = (options: FitOptions, quoteContext: QuoteContext): bigint => {
   const { maxRho } = budgetRequestOf(options, quoteContext);
   return options.epsilon === undefined
     ? BigInt(Math.floor(1e6 * Math.sqrt(2 * maxRho)))
     : parseEpsilon(options.epsilon);
 };
+
+const unpricedSpec = (planned: PlannedFit, epsilon: bigint, { terms, quorum }: QuoteContext): UnpricedSpec => ({
+  class: 'train',
+  usage: terms.usage,
+  sql: planned.source.text,
+  sqlPlan: encodeSqlPlan(planned.plan),
+  fit: planned.fit,
+  privacy: { epsilon: formatEpsilon(epsilon), minimumResultCardinality: terms.minimum },
+  coordination: { quorum, ...(terms.vaults && { vaults: terms.vaults }) },
+});
 
 const resolvedPlan = (spec: TaskSpec, { policy }: QuoteContext, catalogue: Catalogue): Plan => {
   const problem = specProblem(spec, policy);
@@ -85,6 +99,29 @@ const resolvedPlan = (spec: TaskSpec, { policy }: QuoteContext, catalogue: Catal
   if (!resolution.ok) throw new ScsError(resolution.rejection.code, explain(resolution.rejection));
   return resolution.value.plan;
 };
+
+const costOfFit = (planned: PlannedFit, plan: Plan, { policy, vaults }: QuoteContext): Cost => {
+  const spending = { microRho: plan.microRho, vaults: Math.max(1, vaults.length), overlapBound: plan.overlapBound };
+  return {
+    price: priceOf(policy, vaults, { ...plan, priceFactor: priceFactorOf(planned.plan) }),
+    rho: Number(plan.microRho) / 1e6,
+    privacyLoss: privacyLoss(spending, policy.privacy.deltaExponent),
+  };
+};
+
+const noiseOfFit = (epsilon: bigint, { vaults, noiseShares, setting }: QuoteContext): FitNoise => ({
+  vaults: Math.max(1, vaults.length),
+  noiseShares,
+  microRho: rhoOfEpsilon(epsilon),
+  threshold: setting.threshold,
+});
+
+const ASSUMED_PEOPLE: PeopleRange = { fewest: 10_000, most: 1_000_000 };
+
+/** A forecast is for both ends of the range. A tenth of the upper end replaces a lower end of 0. */
+const forecastSizes = ({ fewest, most }: PeopleRange): number[] => [
+  ...new Set([fewest || Math.round(most / 10), most]),
+];
 
 export const tooFewWarning = (needed: number, most: number): Note =>
   advisingNote('too-few-people', {
@@ -96,6 +133,20 @@ export const tooFewWarning = (needed: number, most: number): Note =>
 /** With less than this part of the people that it needs, a fit is mostly noise. */
 const HOPELESS = 0.1;
 
+/** Too few people give a warning. A hopeless fit is refused, unless the user names its budget. */
+const checkPeople = (
+  people: PeopleRange | undefined,
+  { peopleNeeded }: FitForecast,
+  options: FitOptions,
+): { obstacle?: ScsError; warnings: Note[] } => {
+  const hasTooFew = people !== undefined && people.most < peopleNeeded;
+  if (!hasTooFew) return { warnings: [] };
+  const warning = tooFewWarning(peopleNeeded, people.most);
+  if (people.most < HOPELESS * peopleNeeded && !namesBudget(options))
+    return { obstacle: new ScsError('TooFewPeople', warning.text), warnings: [] };
+  return { warnings: [warning] };
+};
+
 /** `known` is the number of people, where it is known. Pays nothing. Throws ScsError. */
 export const fitQuoteOf = async (
   planned: PlannedFit,
@@ -105,42 +156,19 @@ export const fitQuoteOf = async (
   known = peopleOf(quoteContext),
 ): Promise<TrainingQuote> => {
   if (options.clip) throw new UsageError('The limits of --clip cost budget, so explain the fit without it.');
-  const { terms, policy, quorum, noiseShares, setting } = quoteContext;
   const tooExpensive = costProblem(planned.plan);
   if (tooExpensive) throw new ScsError('SqlTooLarge', explain({ code: 'SpecInvalid', problem: tooExpensive }));
+
   const epsilon = epsilonOf(options, quoteContext);
-  const unpriced = {
-    class: 'train' as const,
-    usage: terms.usage,
-    sql: planned.source.text,
-    sqlPlan: encodeSqlPlan(planned.plan),
-    fit: planned.fit,
-    privacy: { epsilon: formatEpsilon(epsilon), minimumResultCardinality: terms.minimum },
-    coordination: { quorum, ...(terms.vaults && { vaults: terms.vaults }) },
-  };
+  const unpriced = unpricedSpec(planned, epsilon, quoteContext);
   const plan = resolvedPlan({ ...UNSIGNED, ...unpriced }, quoteContext, catalogue);
-  const vaults = Math.max(1, quoteContext.vaults.length);
-  const cost = {
-    price: priceOf(policy, quoteContext.vaults, { ...plan, priceFactor: priceFactorOf(planned.plan) }),
-    rho: Number(plan.microRho) / 1e6,
-    privacyLoss: privacyLoss(
-      { microRho: plan.microRho, vaults, overlapBound: plan.overlapBound },
-      policy.privacy.deltaExponent,
-    ),
-  };
-  const noise = { vaults, noiseShares, microRho: rhoOfEpsilon(epsilon), threshold: setting.threshold };
+  const cost = costOfFit(planned, plan, quoteContext);
+  const noise = noiseOfFit(epsilon, quoteContext);
+
   const expected = expectedPeople(planned, options.expect);
   const people = expected === undefined ? known : { fewest: expected, most: expected };
-  const { fewest, most } = people ?? { fewest: 10_000, most: 1_000_000 };
-  const forecast = await forecastOf(
-    planned,
-    noise,
-    [...new Set([fewest || Math.round(most / 10), most])],
-    options.expect,
-  );
-  const hasTooFew = people !== undefined && most < forecast.peopleNeeded;
-  const tooFew = tooFewWarning(forecast.peopleNeeded, most);
-  const isHopeless = hasTooFew && most < HOPELESS * forecast.peopleNeeded && !namesBudget(options);
+  const forecast = await forecastOf(planned, noise, forecastSizes(people ?? ASSUMED_PEOPLE), options.expect);
+  const peopleCheck = checkPeople(people, forecast, options);
   return {
     planned,
     quoteContext,
@@ -149,10 +177,7 @@ export const fitQuoteOf = async (
     cost,
     noise,
     forecast,
-    obstacle:
-      quoteContext.ruleObstacle ??
-      spendingObstacle(cost, quoteContext) ??
-      (isHopeless ? new ScsError('TooFewPeople', tooFew.text) : undefined),
-    warnings: [...planned.warnings, ...leftOutWarnings(quoteContext), ...(hasTooFew && !isHopeless ? [tooFew] : [])],
+    obstacle: quoteContext.ruleObstacle ?? spendingObstacle(cost, quoteContext) ?? peopleCheck.obstacle,
+    warnings: [...planned.warnings, ...leftOutWarnings(quoteContext), ...peopleCheck.warnings],
   };
 };

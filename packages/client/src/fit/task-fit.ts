@@ -2,7 +2,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import { semanticVersion, type Catalogue } from '@scs/protocol/catalogue';
 import { fromHex, noteOf, parseEpsilon, rhoOfEpsilon, unlessMalformed, type Note } from '@scs/protocol/core';
-import { range, roundRho, tablesRead, total, trainingOf } from '@scs/protocol/plan';
+import { range, roundRho, tablesRead, total, trainingOf, type PlanTraining } from '@scs/protocol/plan';
 import { privacyLoss } from '@scs/protocol/privacy';
 import { vaultChoiceText, type Task } from '@scs/protocol/resources';
 import { coverageOf, decodeEnvelope, unansweredWarning, type TaskRecord } from '@scs/protocol/task';
@@ -35,6 +35,34 @@ const changeBetween = (rounds: readonly TaskRecord[], vaults: number): Note | un
   return lacking.every((one) => isDeepStrictEqual(one, lacking[0])) ? undefined : SUPPLY_CHANGED;
 };
 
+/** Curves of older protocol versions keep the figures that their release printed. */
+const hasLegacyCurves = ({ bundle }: TaskProof): boolean => {
+  const envelope = unlessMalformed(() => decodeEnvelope(fromHex(bundle.envelope.value)));
+  return (envelope?.protocolVersion ?? 0n) <= LAST_VERSION_OF_LEGACY_CURVES;
+};
+
+/** A Vault that released its output has spent privacy, even if the sum left it out. */
+const releasingVaults = ({ parts }: TaskRecord): number => parts.filter(({ release }) => release).length;
+
+/** The part of the budget `microRho` that the rounds took, with those that were paid in vain. */
+const spentMicroRho = (proof: TaskProof, training: PlanTraining, roundsDone: number, microRho: bigint): bigint => {
+  const indicesInVain = roundsSpentInVain(proof).map((roundNumber) => roundNumber - 1);
+  return total([...range(roundsDone), ...indicesInVain].map((index) => roundRho(training, index, microRho)));
+};
+
+/** The Task that the user created. `proof.task` is only its last round. */
+const parentTask = (proof: TaskProof): Task => proof.training?.parent ?? proof.task;
+
+const warningsOf = (proof: TaskProof, rounds: readonly TaskRecord[], stored: boolean): Note[] => {
+  const coverage = coverageOfRounds(rounds);
+  const warnings = [...incompleteNotes(coverage)];
+  const outage = outageWarning(proof);
+  if (outage) warnings.push(outage);
+  if (stored) warnings.push(...storedWithGaps(parentTask(proof).metadata.name, coverage));
+  const reviews = rounds.flatMap((round) => round.reviews ?? []);
+  return [...warnings, ...unconfirmedNotes(unansweredWarning(reviews))];
+};
+
 /** Computes a fit's statistics and privacy loss from its opened proof. Throws ScsError. */
 export const fitOfProof = (proof: TaskProof, { record, result }: OpenedProof, stored = false): FitAnswer => {
   const { fit, sql = '', round } = record?.spec ?? {};
@@ -42,35 +70,29 @@ export const fitOfProof = (proof: TaskProof, { record, result }: OpenedProof, st
   const training = trainingOf(plan?.compute);
   if (!plan || !training || !fit?.columns || !round)
     throw new ScsError('ResultMismatch', 'The certified record is not of a fit. See kubectl symphony verify.');
+
   const { overlapBound } = plan;
-  const records = recordsOfRounds(proof);
-  const coverage = coverageOfRounds(records);
-  const vaults = Math.max(result.vaults, ...records.map(({ parts }) => parts.filter(({ release }) => release).length));
+  const rounds = recordsOfRounds(proof);
   const microRho = rhoOfEpsilon(plan.epsilon);
-  const chargedRounds = [...range(round.number), ...roundsSpentInVain(proof).map((number) => number - 1)];
-  const spentMicroRho = total(chargedRounds.map((index) => roundRho(training, index, microRho)));
+  const vaults = Math.max(result.vaults, ...rounds.map(releasingVaults));
+  const spending = { microRho: spentMicroRho(proof, training, round.number, microRho), vaults, overlapBound };
+
   const threshold = plan.minimumResultCardinality * overlapBound;
   const noise = { vaults: result.vaults, noiseShares: result.noiseShares, microRho, threshold };
-  const envelope = unlessMalformed(() => decodeEnvelope(fromHex(proof.bundle.envelope.value)));
-  const hasLegacyCurves = (envelope?.protocolVersion ?? 0n) <= LAST_VERSION_OF_LEGACY_CURVES;
-  const statistics = statisticsUnder({ columns: fit.columns, training, hasLegacyCurves }, noise, result.model);
-  const change = changeBetween(records, result.vaults);
+  const design = { columns: fit.columns, training, hasLegacyCurves: hasLegacyCurves(proof) };
+  const statistics = statisticsUnder(design, noise, result.model);
+  const change = changeBetween(rounds, result.vaults);
   return {
     sql,
     fit,
     statistics: change ? { ...statistics, trusted: false, problems: [change, ...statistics.problems] } : statistics,
     notes: notesOn(fit, statistics),
-    warnings: [
-      incompleteNotes(coverage),
-      outageWarning(proof) ?? [],
-      stored ? storedWithGaps((proof.training?.parent ?? proof.task).metadata.name, coverage) : [],
-      unconfirmedNotes(unansweredWarning(records.flatMap(({ reviews = [] }) => reviews))),
-    ].flat(),
+    warnings: warningsOf(proof, rounds, stored),
     tasks: [
       {
-        ...taskFactsOf(proof.training?.parent ?? proof.task, record, result),
-        coverage,
-        privacyLoss: { ...privacyLoss({ microRho: spentMicroRho, vaults, overlapBound }), vaults },
+        ...taskFactsOf(parentTask(proof), record, result),
+        coverage: coverageOfRounds(rounds),
+        privacyLoss: { ...privacyLoss(spending), vaults },
         purpose: 'answer',
         stored,
         domains: tablesRead(plan),
@@ -80,7 +102,7 @@ export const fitOfProof = (proof: TaskProof, { record, result }: OpenedProof, st
 };
 
 /** The fields in which two Tasks must agree to be the same fit. */
-const questionOf = ({ usage, sqlPlan, fit, privacy, coordination }: TrainingQuote['spec']) => [
+const questionOf = ({ usage, sqlPlan, fit, privacy, coordination }: TrainingQuote['spec']): unknown[] => [
   usage,
   sqlPlan,
   fit,
@@ -88,6 +110,7 @@ const questionOf = ({ usage, sqlPlan, fit, privacy, coordination }: TrainingQuot
   vaultChoiceText(coordination.vaults),
 ];
 
+/** Whether the Task is a whole fit under this catalogue, and neither failed nor was cut short. */
 const isUsable = ({ spec, status = {} }: Task, version: string): boolean =>
   !spec.round &&
   !status.result?.invalid &&

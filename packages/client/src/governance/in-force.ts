@@ -26,18 +26,25 @@ const Listed = z.object({
   ),
 });
 
-/**
- * Reads one kind of the catalogue's definitions, with the proofs of those that differ from the
- * genesis. An object's spec abridges its definition. The whole definition is the value of its
- * proof.
- */
+/** One kind of the catalogue's definitions, such as its domains. */
+interface Layer<T> {
+  readonly schema: z.ZodType<T>;
+  /** The definitions in the genesis. */
+  readonly original: readonly T[];
+  /** The proofs of the definitions that differ from the genesis. They are not checked yet. */
+  readonly proofs: readonly z.infer<typeof Proof>[];
+  /** The catalogue's version, as each object in the cluster states it. */
+  readonly versions: readonly string[];
+}
+
+/** An object's spec abridges its definition. The whole definition is the value of its proof. */
 const readLayer = async <T extends { readonly name: string }>(
   settings: Settings,
   plural: string,
   prefix: string,
   schema: z.ZodType<T>,
   original: readonly T[],
-) => {
+): Promise<Layer<T>> => {
   const kind = { group: GROUP, version: VERSION, plural };
   const { items } = await requestClusterObject(settings, `the ${plural}`, Listed, (api) =>
     api.listClusterCustomObject(kind),
@@ -46,15 +53,18 @@ const readLayer = async <T extends { readonly name: string }>(
   const proofs = items
     .flatMap(({ status }) => status?.proof ?? [])
     .filter(({ key, value }) => key.startsWith(prefix) && !unchanged.has(value));
-  const definitions = (): T[] => {
-    const changed = proofs.map(({ key, value }) => {
-      const { data } = schema.safeParse(decodeCanonical(fromHex(value)));
-      if (!data) throw new ScsError('AnswerMalformed', `This plugin can't read ${key} of the catalogue. Upgrade it.`);
-      return data;
-    });
-    return [...new Map([...original, ...changed].map((object) => [fullName(object), object])).values()];
-  };
-  return { proofs, definitions, versions: items.flatMap(({ status }) => status?.semanticVersion ?? []) };
+  return { schema, original, proofs, versions: items.flatMap(({ status }) => status?.semanticVersion ?? []) };
+};
+
+/** A changed definition replaces the original one of the same name. */
+const definitionsOf = <T extends { readonly name: string }>({ schema, original, proofs }: Layer<T>): T[] => {
+  const changed = proofs.map(({ key, value }) => {
+    const { data } = schema.safeParse(decodeCanonical(fromHex(value)));
+    if (!data) throw new ScsError('AnswerMalformed', `This plugin can't read ${key} of the catalogue. Upgrade it.`);
+    return data;
+  });
+  const byName = new Map([...original, ...changed].map((definition) => [fullName(definition), definition]));
+  return [...byName.values()];
 };
 
 /** Returns the catalogue of the genesis with all certified changes. Throws ScsError. */
@@ -69,9 +79,9 @@ export const certifiedCatalogue = async (settings: Settings, genesis: Genesis): 
   await checkCertified(settings, genesis, proofs, 'the catalogue');
   const [domains, canonical, query] = layers;
   const catalogue = {
-    domains: domains.definitions(),
-    canonicalAttributes: canonical.definitions(),
-    queryAttributes: query.definitions(),
+    domains: definitionsOf(domains),
+    canonicalAttributes: definitionsOf(canonical),
+    queryAttributes: definitionsOf(query),
   };
   const version = semanticVersion(catalogue);
   if (layers.some(({ versions }) => versions.some((shown) => shown !== version)))
@@ -96,6 +106,15 @@ const asProblem =
     throw cause;
   };
 
+/** Warns that the genesis stands in for the rules that could not be read, and says why. */
+const warnOfFallback = (settings: Settings, unread: 'policy' | 'catalogue' | 'both', problem: ScsError): void => {
+  if (NO_GROUP.has(problem.code)) return;
+  const part = unread === 'catalogue' ? 'catalogue' : 'policy';
+  const also = unread === 'both' ? ' The catalogue is that of the genesis too.' : '';
+  const why = problem.code === 'Interrupted' ? 'The API server did not answer in time.' : problem.message;
+  settings.err(`Warning: this goes by the ${part} of the genesis.${also} ${why}`);
+};
+
 const readRules = async (
   settings: Settings,
   genesis: Genesis,
@@ -112,15 +131,11 @@ const readRules = async (
   ]);
   const noPolicy = record instanceof ScsError;
   const noCatalogue = catalogue instanceof ScsError;
-  const problem = [record, catalogue].find((found) => found instanceof ScsError);
-  if (problem && !NO_GROUP.has(problem.code)) {
-    const why = problem.code === 'Interrupted' ? 'The API server did not answer in time.' : problem.message;
-    const also = noPolicy && noCatalogue ? ' The catalogue is that of the genesis too.' : '';
-    settings.err(`Warning: this goes by the ${noPolicy ? 'policy' : 'catalogue'} of the genesis.${also} ${why}`);
-  }
+  if (noPolicy) warnOfFallback(settings, noCatalogue ? 'both' : 'policy', record);
+  else if (noCatalogue) warnOfFallback(settings, 'catalogue', catalogue);
   return {
-    catalogue: catalogue instanceof ScsError ? genesisRules.catalogue : catalogue,
-    policy: record instanceof ScsError ? genesisRules.policy : record.policy,
+    catalogue: noCatalogue ? genesisRules.catalogue : catalogue,
+    policy: noPolicy ? genesisRules.policy : record.policy,
     isCurrent: !noCatalogue,
   };
 };

@@ -29,6 +29,9 @@ const API_TIMEOUT_MS = 30_000;
 const POD_PROXY_TIMEOUT_MS = 5_000;
 const LIST_PAGE_SIZE = 500;
 export const MAX_TASKS = 10_000;
+const TASK_RESOURCE = { group: GROUP, version: VERSION, plural: 'tasks' };
+const FIELD_MANAGER = 'kubectl-symphony';
+const HTTP_CONFLICT = 409;
 
 export interface TaskSelection {
   readonly labelSelector?: string;
@@ -61,127 +64,171 @@ export interface KubeAccess {
   /**
    * Sends a GET to a pod through the API server's proxy. Returns undefined if there is no such pod.
    */
-  getFromPod(of: string, pod: string, port: number, path: string): Promise<string | undefined>;
+  getFromPod(namespace: string, pod: string, port: number, path: string): Promise<string | undefined>;
   /** Returns the task's events, oldest first. */
   events(task: Task): Promise<readonly TaskEvent[]>;
-  /** Lists the Tasks of namespace `of`, by default 10,000 at most. Malformed ones are skipped. */
-  tasks(of: string, most?: number, selection?: TaskSelection): Promise<readonly Task[]>;
+  /** Lists the Tasks of a namespace, by default 10,000 at most. Malformed ones are skipped. */
+  tasks(namespace: string, most?: number, selection?: TaskSelection): Promise<readonly Task[]>;
   /** Sets one label of exactly this object. */
   labelTask?(task: Task, key: string, value: string): Promise<void>;
 }
+
+/** The API clients. Each request goes through `send`, for timeouts and readable errors. */
+interface Apis {
+  readonly objects: CustomObjectsApi;
+  readonly core: CoreV1Api;
+  readonly authentication: AuthenticationV1Api;
+  readonly send: ReturnType<typeof apiCaller>;
+  readonly defaultNamespace: string;
+}
+
+/** Returns undefined if the object does not exist. */
+const sendOptional = <T>(
+  { send }: Apis,
+  what: string,
+  call: () => Promise<T>,
+  limitMs?: number,
+): Promise<T | undefined> => send(what, call, limitMs).catch(ignoring('NotFound'));
+
+const getTask = async ({ objects }: Apis, namespace: string, name: string): Promise<Task> =>
+  taskFrom(await objects.getNamespacedCustomObject({ ...TASK_RESOURCE, namespace, name }));
+
+const getClusterObject = ({ objects }: Apis, plural: string, name: string): Promise<unknown> =>
+  objects.getClusterCustomObject({ group: GROUP, version: VERSION, plural, name });
+
+const createTask = async (apis: Apis, task: Task, dryRun: boolean): Promise<Task> => {
+  const { objects, authentication, send } = apis;
+  const { name } = task.metadata;
+  const namespace = task.metadata.namespace ?? apis.defaultNamespace;
+  const review = send('your user name', () => authentication.createSelfSubjectReview({ body: {} }));
+  const self = await review.catch(ignoring('Forbidden'));
+  const body = withSubmitterAnnotation(task, self?.status?.userInfo?.username);
+  const request = { ...TASK_RESOURCE, namespace, body, fieldManager: FIELD_MANAGER, fieldValidation: 'Strict' };
+  let attempts = 0;
+  return send(`task ${namespace}/${name}`, async () => {
+    attempts++;
+    try {
+      return taskFrom(await objects.createNamespacedCustomObject(dryRun ? { ...request, dryRun: 'All' } : request));
+    } catch (cause) {
+      // `send` may retry, and an attempt whose answer was lost may have created the Task.
+      const alreadyExists = cause instanceof ApiException && cause.code === HTTP_CONFLICT;
+      if (attempts > 1 && alreadyExists) return getTask(apis, namespace, name);
+      throw cause;
+    }
+  });
+};
+
+const deleteTask = async (apis: Apis, { metadata }: Task): Promise<void> => {
+  const { name, namespace = apis.defaultNamespace, uid = '' } = metadata;
+  const request = { ...TASK_RESOURCE, namespace, name, body: { preconditions: { uid } } };
+  await sendOptional(apis, `task ${namespace}/${name}`, () => apis.objects.deleteNamespacedCustomObject(request));
+};
+
+const labelTask = async (apis: Apis, { metadata }: Task, key: string, value: string): Promise<void> => {
+  const { name, namespace = apis.defaultNamespace, uid, labels } = metadata;
+  // A JSON Pointer writes "/" as "~1" (RFC 6901).
+  const change = labels
+    ? { op: 'add', path: `/metadata/labels/${key.replace('/', '~1')}`, value }
+    : { op: 'add', path: '/metadata/labels', value: { [key]: value } };
+  const body = [{ op: 'test', path: '/metadata/uid', value: uid }, change];
+  const request = { ...TASK_RESOURCE, namespace, name, body, fieldManager: FIELD_MANAGER };
+  await sendOptional(apis, `task ${namespace}/${name}`, () => apis.objects.patchNamespacedCustomObject(request));
+};
+
+const listTasks = async (
+  { objects, send }: Apis,
+  namespace: string,
+  most: number,
+  selection: TaskSelection,
+): Promise<Task[]> => {
+  const found: Task[] = [];
+  let continueToken: string | undefined;
+  do {
+    const paging =
+      continueToken === undefined ? { limit: LIST_PAGE_SIZE } : { limit: LIST_PAGE_SIZE, _continue: continueToken };
+    const page = tasksFrom(
+      await send(`the tasks of ${namespace}`, () =>
+        objects.listNamespacedCustomObject({ ...TASK_RESOURCE, namespace, ...selection, ...paging }),
+      ),
+    );
+    found.push(...page.tasks);
+    continueToken = page.next;
+  } while (continueToken && found.length < most);
+  return found;
+};
+
+const listEvents = async (
+  apis: Apis,
+  fieldSelector: string,
+  namespace = apis.defaultNamespace,
+): Promise<readonly TaskEvent[]> => {
+  const request = { namespace, fieldSelector, limit: LIST_PAGE_SIZE };
+  return eventsFrom(await apis.send(`the events of ${namespace}`, () => apis.core.listNamespacedEvent(request)));
+};
+
+const apisFor = (settings: Settings): Apis => {
+  const config = kubeConfig(settings);
+  return {
+    defaultNamespace:
+      settings.text('namespace') ?? config.getContextObject(config.getCurrentContext())?.namespace ?? 'default',
+    objects: config.makeApiClient(CustomObjectsApi),
+    core: config.makeApiClient(CoreV1Api),
+    authentication: config.makeApiClient(AuthenticationV1Api),
+    send: callerFor(settings, config),
+  };
+};
 
 /**
  * Creates the client without sending a request. Throws ScsError if the context or file is missing.
  */
 export const connect = (settings: Settings): KubeAccess => {
-  const config = kubeConfig(settings);
-  const namespace =
-    settings.text('namespace') ?? config.getContextObject(config.getCurrentContext())?.namespace ?? 'default';
-  const objects = config.makeApiClient(CustomObjectsApi);
-  const core = config.makeApiClient(CoreV1Api);
-  const authentication = config.makeApiClient(AuthenticationV1Api);
-  const taskResource = { group: GROUP, version: VERSION, plural: 'tasks' };
-  const ask = callerFor(settings, config);
-  const askOptional = <T>(what: string, call: () => Promise<T>, limitMs?: number): Promise<T | undefined> =>
-    ask(what, call, limitMs).catch(ignoring('NotFound'));
-  const clusterObject = (plural: string, name: string): Promise<unknown> =>
-    objects.getClusterCustomObject({ ...taskResource, plural, name });
-  const eventsWith = async (fieldSelector: string, of = namespace): Promise<readonly TaskEvent[]> => {
-    const about = { namespace: of, fieldSelector, limit: LIST_PAGE_SIZE };
-    return eventsFrom(await ask(`the events of ${of}`, () => core.listNamespacedEvent(about)));
-  };
+  const apis = apisFor(settings);
+  const { core, send, defaultNamespace } = apis;
   return {
-    namespace,
-    task: (name, of = namespace) =>
-      ask(`task ${of}/${name}`, async () =>
-        taskFrom(await objects.getNamespacedCustomObject({ ...taskResource, namespace: of, name })),
-      ).catch((cause: unknown) => {
+    namespace: defaultNamespace,
+    task: (name, namespace = defaultNamespace) =>
+      send(`task ${namespace}/${name}`, () => getTask(apis, namespace, name)).catch((cause: unknown) => {
         throw settings.text('namespace') === undefined ? withNamespaceHint(cause) : cause;
       }),
-    createTask: async (task, dryRun) => {
-      const of = task.metadata.namespace ?? namespace;
-      const review = ask('your user name', () => authentication.createSelfSubjectReview({ body: {} }));
-      const self = await review.catch(ignoring('Forbidden'));
-      const body = withSubmitterAnnotation(task, self?.status?.userInfo?.username);
-      const request = {
-        ...taskResource,
-        namespace: of,
-        body,
-        fieldManager: 'kubectl-symphony',
-        fieldValidation: 'Strict',
-      };
-      const { name } = task.metadata;
-      let attempts = 0;
-      return ask(`task ${of}/${name}`, async () => {
-        attempts++;
-        try {
-          return taskFrom(await objects.createNamespacedCustomObject(dryRun ? { ...request, dryRun: 'All' } : request));
-        } catch (cause) {
-          // An attempt whose answer was lost may have created the Task.
-          if (attempts === 1 || !(cause instanceof ApiException) || cause.code !== 409) throw cause;
-          return taskFrom(await objects.getNamespacedCustomObject({ ...taskResource, namespace: of, name }));
-        }
-      });
-    },
-    deleteTask: async ({ metadata: { name, namespace: of = namespace, uid = '' } }) => {
-      const request = { ...taskResource, namespace: of, name, body: { preconditions: { uid } } };
-      await askOptional(`task ${of}/${name}`, () => objects.deleteNamespacedCustomObject(request));
-    },
-    labelTask: async ({ metadata: { name, namespace: of = namespace, uid, labels } }, key, value) => {
-      // A JSON Pointer writes "/" as "~1" (RFC 6901).
-      const change = labels
-        ? { op: 'add', path: `/metadata/labels/${key.replace('/', '~1')}`, value }
-        : { op: 'add', path: '/metadata/labels', value: { [key]: value } };
-      const body = [{ op: 'test', path: '/metadata/uid', value: uid }, change];
-      const request = { ...taskResource, namespace: of, name, body, fieldManager: 'kubectl-symphony' };
-      await askOptional(`task ${of}/${name}`, () => objects.patchNamespacedCustomObject(request));
-    },
-    configMap: async (of, name) => {
-      const found = await askOptional(`ConfigMap ${of}/${name}`, () =>
-        core.readNamespacedConfigMap({ namespace: of, name }),
+    createTask: (task, dryRun) => createTask(apis, task, dryRun),
+    deleteTask: (task) => deleteTask(apis, task),
+    labelTask: (task, key, value) => labelTask(apis, task, key, value),
+    configMap: async (namespace, name) => {
+      const found = await sendOptional(apis, `ConfigMap ${namespace}/${name}`, () =>
+        core.readNamespacedConfigMap({ namespace, name }),
       );
       return found && configMapFiles(found);
     },
-    secret: async (of, name) => {
-      const found = await askOptional(`Secret ${of}/${name}`, () => core.readNamespacedSecret({ namespace: of, name }));
+    secret: async (namespace, name) => {
+      const found = await sendOptional(apis, `Secret ${namespace}/${name}`, () =>
+        core.readNamespacedSecret({ namespace, name }),
+      );
       return found && secretFiles(found);
     },
-    getFromPod: (of, pod, port, path) =>
-      askOptional(
-        `pod ${of}/${pod}`,
-        () => core.connectGetNamespacedPodProxyWithPath({ namespace: of, name: `${pod}:${port}`, path }),
+    getFromPod: (namespace, pod, port, path) =>
+      sendOptional(
+        apis,
+        `pod ${namespace}/${pod}`,
+        () => core.connectGetNamespacedPodProxyWithPath({ namespace, name: `${pod}:${port}`, path }),
         POD_PROXY_TIMEOUT_MS,
       ),
     settlement: async (name) => {
-      const found = await askOptional(`Settlement ${name}`, () => clusterObject('settlements', name));
+      const found = await sendOptional(apis, `Settlement ${name}`, () => getClusterObject(apis, 'settlements', name));
       return found === undefined ? undefined : settlementFrom(found);
     },
     odometers: async (domain) => {
-      const found = await askOptional(`Domain ${domain}`, () => clusterObject('domains', domain));
+      const found = await sendOptional(apis, `Domain ${domain}`, () => getClusterObject(apis, 'domains', domain));
       return found === undefined ? undefined : odometersFrom(found);
     },
-    vaultSlots: async (name) => domainSlotsFrom(await ask(`Domain ${name}`, () => clusterObject('domains', name))),
+    vaultSlots: async (domain) =>
+      domainSlotsFrom(await send(`Domain ${domain}`, () => getClusterObject(apis, 'domains', domain))),
     cancellation: async (name) => {
-      const events = await eventsWith(`involvedObject.kind=Task,involvedObject.name=${name}`);
-      return events.slice(-1).find(({ reason }) => reason === 'Cancelled');
+      const events = await listEvents(apis, `involvedObject.kind=Task,involvedObject.name=${name}`);
+      const latest = events.at(-1);
+      return latest?.reason === 'Cancelled' ? latest : undefined;
     },
-    events: ({ metadata }) => eventsWith(`involvedObject.uid=${metadata.uid}`, metadata.namespace),
-    tasks: async (of, most = MAX_TASKS, selection = {}) => {
-      const found: Task[] = [];
-      let continueToken: string | undefined;
-      do {
-        const paging =
-          continueToken === undefined ? { limit: LIST_PAGE_SIZE } : { limit: LIST_PAGE_SIZE, _continue: continueToken };
-        const listed = tasksFrom(
-          await ask(`the tasks of ${of}`, () =>
-            objects.listNamespacedCustomObject({ ...taskResource, namespace: of, ...selection, ...paging }),
-          ),
-        );
-        found.push(...listed.tasks);
-        continueToken = listed.next;
-      } while (continueToken && found.length < most);
-      return found;
-    },
+    events: ({ metadata }) => listEvents(apis, `involvedObject.uid=${metadata.uid}`, metadata.namespace),
+    tasks: (namespace, most = MAX_TASKS, selection = {}) => listTasks(apis, namespace, most, selection),
   };
 };
 
@@ -221,15 +268,18 @@ export const apiCaller =
   };
 
 const callerFor = ({ signal, retrying }: Settings, config: Kubeconfig): ReturnType<typeof apiCaller> => {
-  const ask = apiCaller(signal, config);
-  return retrying ? (what, call, limitMs) => retrying(() => ask(what, call, limitMs)) : ask;
+  const send = apiCaller(signal, config);
+  return retrying ? (what, call, limitMs) => retrying(() => send(what, call, limitMs)) : send;
 };
+
+/** Kubernetes names an object like a DNS subdomain, with at most 253 characters. */
+const OBJECT_NAME = /^[a-z0-9]([-a-z0-9.]{0,251}[a-z0-9])?$/;
 
 /** Accepts "task/name", "tasks/name" or "name". Throws UsageError. */
 export const taskName = (word: string | undefined): string => {
   const name = word?.replace(/^(tasks?|tasks?\.scp\.symphony\.foundation)\//, '');
   if (!name) throw new UsageError('Which task? Give task/NAME.');
-  if (!/^[a-z0-9]([-a-z0-9.]{0,251}[a-z0-9])?$/.test(name)) throw new UsageError(`${name} is not a task's name.`);
+  if (!OBJECT_NAME.test(name)) throw new UsageError(`${name} is not a task's name.`);
   return name;
 };
 
@@ -241,7 +291,7 @@ export const requestClusterObject = async <T>(
   call: (api: CustomObjectsApi) => Promise<unknown>,
 ): Promise<T> => {
   const config = kubeConfig(settings);
-  const ask = callerFor(settings, config);
-  const answer = await ask(what, () => call(config.makeApiClient(CustomObjectsApi)));
+  const send = callerFor(settings, config);
+  const answer = await send(what, () => call(config.makeApiClient(CustomObjectsApi)));
   return parseAs(schema, answer, 'AnswerMalformed', `The API server's answer is not ${what}`);
 };

@@ -1,5 +1,6 @@
 /**
- * An unsigned Task belongs to the signer. It has no proof of its own, and points to a signed Task.
+ * A Task may be applied without a signature. The signer, an optional controller, then submits a
+ * signed Task for it. The unsigned Task has no proof of its own, and points to the signed one.
  */
 import * as z from 'zod';
 import { isUnsigned, TaskSpec, TaskStatus } from '@scs/protocol/resources';
@@ -24,18 +25,25 @@ const NO_SIGNER = {
   message: 'No signer has seen it. Install the chart scs-signer, or delete it and run kubectl symphony submit -f FILE.',
 };
 
+type Conditions = NonNullable<TaskStatus['conditions']>;
+
+const stateOf = (conditions: Conditions): UnsignedTask['state'] => {
+  const isTrue = (wanted: string): boolean => conditions.find(({ type }) => type === wanted)?.status === 'True';
+  if (isTrue('Ready')) return 'answered';
+  return isTrue('Stalled') ? 'stalled' : 'waiting';
+};
+
 /** Returns undefined for a Task of the masters, and for anything that is no Task. */
 export const unsignedTaskFrom = (object: unknown): UnsignedTask | undefined => {
   const { data } = AnyTask.safeParse(object);
   if (!data || !isUnsigned(data.spec)) return undefined;
   const { conditions = [], ...signerAndFee } = data.status;
-  const [ready, stalled] = ['Ready', 'Stalled'].map((wanted) => conditions.find(({ type }) => type === wanted));
+  const ready = conditions.find(({ type }) => type === 'Ready');
   // Masters up to 0.7 judge a complete spec even without a signature, and write no Ready.
   if (!ready && TaskSpec.safeParse(data.spec).success) return undefined;
   const { reason, message } = ready && ready.reason !== NO_SIGNER.reason ? ready : NO_SIGNER;
-  const unanswered = stalled?.status === 'True' ? 'stalled' : 'waiting';
   const task = `${data.metadata.namespace}/${data.metadata.name}`;
-  return { task, state: ready?.status === 'True' ? 'answered' : unanswered, reason, message, ...signerAndFee };
+  return { task, state: stateOf(conditions), reason, message, ...signerAndFee };
 };
 
 /** Somebody has asked for a signed Task, and the name is that of an unsigned one. */

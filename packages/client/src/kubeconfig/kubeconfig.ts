@@ -2,11 +2,11 @@
 import { existsSync, readFileSync } from 'node:fs';
 import { homedir } from 'node:os';
 import { delimiter, join } from 'node:path';
-import tls from 'node:tls';
 import { KubeConfig, type Cluster, type RequestContext, type User } from '@kubernetes/client-node';
 import { proxyFor } from '@scs/runtime';
 import { ScsError } from '../errors.ts';
 import { rememberedGroup, type GroupChoice } from '../remembered-group.ts';
+import { reuseConnections } from './connections.ts';
 import { credentialOf, forgetCredential } from './credential-plugin.ts';
 import {
   hasContent,
@@ -20,20 +20,17 @@ import {
 /** The server that client-node assumes if it finds no kubeconfig. */
 const NO_CLUSTER = 'http://localhost:8080';
 
-type Dispatch = (request: { readonly headers: object }, handler: unknown) => boolean;
-type CreateDispatcher = (
-  cluster: unknown,
-  options: object,
-) => { compose(interceptor: (dispatch: Dispatch) => Dispatch): unknown };
-
 const base64 = (text: string | undefined): string | undefined => text && Buffer.from(text).toString('base64');
 
-/** A company's own authority is in the system's store, which Node reads from version 22.15 on. */
-let trusted: readonly string[] | undefined;
-const systemAuthorities = (): readonly string[] | undefined =>
-  (trusted ??= Object.hasOwn(tls, 'getCACertificates')
-    ? [...tls.getCACertificates('default'), ...tls.getCACertificates('system')]
-    : undefined);
+const homeKubeconfig = (): string => join(homedir(), '.kube/config');
+
+/** The named file, or else those in $KUBECONFIG, or else the one at home. */
+const pathsToRead = (file: string | undefined): string[] => {
+  if (file) return [file];
+  const listed = process.env['KUBECONFIG'];
+  const candidates = listed ? listed.split(delimiter) : [homeKubeconfig()];
+  return candidates.filter(hasContent);
+};
 
 export class Kubeconfig extends KubeConfig {
   /** Says why there is no cluster to ask. Commands that can work offline never see it. */
@@ -43,31 +40,26 @@ export class Kubeconfig extends KubeConfig {
   /** Takes a file's path or its content. Throws ScsError. */
   constructor(file: string | object | undefined, context: string | undefined) {
     super();
-    const listed = process.env['KUBECONFIG'];
-    const paths =
-      file && typeof file === 'string'
-        ? [file]
-        : (listed ? listed.split(delimiter) : [join(homedir(), '.kube/config')]).filter(hasContent);
+    const paths = pathsToRead(typeof file === 'string' ? file : undefined);
     if (typeof file === 'object') this.#load(parseKubeconfig(file), context);
     else if (paths.length > 0) this.#load(readKubeconfigs(paths), context);
-    else this.#loadWithoutFile(Boolean(listed), context);
-    this.#keepConnections();
+    else this.#loadWithoutFile(context);
+    reuseConnections(this, this.#entries?.user);
   }
 
   /** Loads a placeholder cluster, and keeps the problem for `signIn` to throw. */
-  #lack(problem: ScsError): void {
+  #deferProblem(problem: ScsError): void {
     this.#problem = problem;
     this.loadFromClusterAndUser({ name: 'none', server: NO_CLUSTER, skipTLSVerify: false }, { name: 'none' });
     this.contexts = [{ name: '', cluster: 'none', user: 'none' }];
     this.currentContext = '';
   }
 
-  #loadWithoutFile(isListed: boolean, context: string | undefined): void {
-    const home = join(homedir(), '.kube/config');
+  #loadWithoutFile(context: string | undefined): void {
     // client-node finds a pod's service account, and fails on an empty file at home.
-    if (!isListed && !existsSync(home)) this.loadFromDefault();
+    if (!process.env['KUBECONFIG'] && !existsSync(homeKubeconfig())) this.loadFromDefault();
     if ((this.getCurrentCluster()?.server ?? NO_CLUSTER) === NO_CLUSTER)
-      this.#lack(
+      this.#deferProblem(
         new ScsError(
           'KubeconfigMissing',
           'There is no kubeconfig. Give --kubeconfig FILE, or set KUBECONFIG to a file that exists.',
@@ -80,13 +72,13 @@ export class Kubeconfig extends KubeConfig {
     const name = wanted || file['current-context'];
     const context = file.contexts.find((one) => one.name === name)?.context;
     if (wanted && !context) throw unknownContext(wanted);
-    if (!name || !context) return this.#lack(name ? unknownContext(name) : noContext());
+    if (!name || !context) return this.#deferProblem(name ? unknownContext(name) : noContext());
     const cluster = file.clusters.find((one) => one.name === context.cluster)?.cluster;
     const user = file.users.find((one) => one.name === context.user)?.user ?? undefined;
     // Add https:// where the scheme is missing, and drop a final slash.
     const server = cluster?.server?.replace(/^(?!\w+:\/\/)/, 'https://').replace(/\/$/, '');
     if (!cluster || !server || !URL.canParse(server))
-      return this.#lack(
+      return this.#deferProblem(
         new ScsError(
           'KubeconfigInvalid',
           `The context ${name} names no cluster with a server's URL. See kubectl config view.`,
@@ -103,35 +95,6 @@ export class Kubeconfig extends KubeConfig {
     });
   }
 
-  /**
-   * Patches client-node to reuse its dispatcher. By itself, client-node opens a TLS connection for
-   * every request.
-   */
-  #keepConnections(): void {
-    const create = (Reflect.get(this, 'createDispatcher') as CreateDispatcher).bind(this);
-    const { 'as-groups': groups = [], 'as-uid': uid } = this.#entries?.user ?? {};
-    // client-node can't repeat a header.
-    const impersonation = { 'impersonate-group': groups, 'impersonate-uid': uid };
-    const needsAuthorities = this.getCurrentCluster()?.skipTLSVerify === false;
-    let last: { readonly key: string; readonly dispatcher: unknown } | undefined;
-    Reflect.set(this, 'createDispatcher', (cluster: unknown, options: { readonly ca?: unknown }) => {
-      // A renewed client certificate gets connections of its own.
-      const key = JSON.stringify(options);
-      if (last?.key !== key) {
-        const ca = options.ca ?? (needsAuthorities ? systemAuthorities() : undefined);
-        const dispatcher = create(cluster, {
-          rejectUnauthorized: true,
-          ...withoutUndefined({ ...options, ca }),
-        }).compose(
-          (dispatch) => (request, handler) =>
-            dispatch({ ...request, headers: { ...request.headers, ...impersonation } }, handler),
-        );
-        last = { key, dispatcher };
-      }
-      return last.dispatcher;
-    });
-  }
-
   /** Gets the user's credentials, which may take as long as the user does. Throws ScsError. */
   async signIn(): Promise<void> {
     if (this.#problem) throw this.#problem;
@@ -141,7 +104,8 @@ export class Kubeconfig extends KubeConfig {
     const current = this.getCurrentUser()!;
     if (tokenFile) Object.assign(current, { token: readFileSync(tokenFile, 'utf8').trim() });
     // kubectl prefers what the file itself holds.
-    if (!user.exec || tokenFile || user.token || user['client-certificate'] || user['client-certificate-data']) return;
+    const credentialInFile = tokenFile || user.token || user['client-certificate'] || user['client-certificate-data'];
+    if (!user.exec || credentialInFile) return;
     const { token, clientCertificateData, clientKeyData } = await credentialOf(user.exec, cluster);
     Object.assign(current, { token, certData: base64(clientCertificateData), keyData: base64(clientKeyData) });
   }

@@ -1,6 +1,9 @@
 /**
  * Follows the succession of masters from an older genesis file (rules P5, N9). A succession may
  * come from anywhere, because each link is checked against the masters before it.
+ *
+ * Each link begins a generation. It is either a replacement, which the earlier masters certified,
+ * or a recovery, which offline keys signed.
  */
 import { unlessMalformed, type CertifiedLeaf } from '@scs/protocol/core';
 import { genesisDigest, type Genesis } from '@scs/protocol/governance';
@@ -23,12 +26,14 @@ import { recoveryStatus } from './recovery.ts';
 export const generationOf = (genesis: Genesis): bigint => committeeOf(genesis).generation;
 
 /** The latest generation that certified any of the leaves. Leaves of another group don't count. */
-export const latestGeneration = (genesis: Genesis, leaves: readonly (CertifiedLeaf | undefined)[]): bigint =>
-  leaves
-    .flatMap((leaf) =>
-      leaf?.certificate.head.genesis === genesisDigest(genesis) ? [leaf.certificate.head.generation] : [],
-    )
-    .reduce((latest, generation) => (generation > latest ? generation : latest), generationOf(genesis));
+export const latestGeneration = (genesis: Genesis, leaves: readonly (CertifiedLeaf | undefined)[]): bigint => {
+  let latest = generationOf(genesis);
+  for (const leaf of leaves) {
+    const head = leaf?.certificate.head;
+    if (head && head.genesis === genesisDigest(genesis) && head.generation > latest) latest = head.generation;
+  }
+  return latest;
+};
 
 /**
  * Applies the next offered link if it is a completed recovery, or else returns undefined. Recovery
@@ -43,8 +48,8 @@ const confirmedRecovery = async (
   const { first, links } = successionOf(known);
   const url = chainUrlOf(settings);
   const next = unlessMalformed(() => decodeSuccession(offered))?.[links.length];
-  const recovered =
-    url && next && !isReplacement(next) && unlessMalformed(() => applySuccession(first, [...links, next]));
+  if (!url || !next || isReplacement(next)) return undefined;
+  const recovered = unlessMalformed(() => applySuccession(first, [...links, next]));
   if (!recovered) return undefined;
   const ledger = new Ledger(url, known, settings);
   await ledger.check();
@@ -59,14 +64,18 @@ const followSuccession = async (
   known: Genesis,
   offered: Uint8Array | undefined,
 ): Promise<Genesis> => {
-  const links = offered && unlessMalformed(() => decodeSuccession(offered));
-  if (!offered || !links) return known;
+  if (!offered) return known;
+  const links = unlessMalformed(() => decodeSuccession(offered));
+  if (!links) return known;
   if (!known.chain) return longerSuccession(known, offered) ?? known;
-  const recoveryAt = links.findIndex((link, i) => i >= successionOf(known).links.length && !isReplacement(link));
-  const replaced =
-    longerSuccession(known, recoveryAt < 0 ? offered : encodeSuccession(links.slice(0, recoveryAt))) ?? known;
-  const recovered = await confirmedRecovery(settings, replaced, offered);
-  return recovered ? followSuccession(settings, recovered, offered) : replaced;
+
+  // The chain must confirm a recovery, so only the replacements before the next one apply at once.
+  const knownCount = successionOf(known).links.length;
+  const recoveryAt = links.findIndex((link, i) => i >= knownCount && !isReplacement(link));
+  const beforeRecovery = recoveryAt < 0 ? offered : encodeSuccession(links.slice(0, recoveryAt));
+  const afterReplacements = longerSuccession(known, beforeRecovery) ?? known;
+  const afterRecovery = await confirmedRecovery(settings, afterReplacements, offered);
+  return afterRecovery ? followSuccession(settings, afterRecovery, offered) : afterReplacements;
 };
 
 const successionInCluster = async (settings: Settings): Promise<Uint8Array | undefined> => {

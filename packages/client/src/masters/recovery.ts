@@ -1,5 +1,11 @@
 /**
  * The steps of a recovery by offline keys, from the claim to the next genesis file (rules N9, P5).
+ * 1. `newClaim` names the next masters, and the height from which they go on.
+ * 2. Two of the three recovery keys sign it with `signLink`. A link is a claim with its signatures.
+ * 3. `openCall` opens it on the chain. While it is pending, `cancelCall` ends it by a later block.
+ * 4. `appendCompletedRecovery` adds the link to the succession of masters in the genesis file.
+ *
+ * A group without a chain goes from step 2 to `appendRecovery`.
  */
 import { MoveVector } from '@aptos-labs/ts-sdk';
 import {
@@ -51,16 +57,15 @@ export const writeLink = (link: RecoveryLink): string =>
  * signed it.
  */
 export const certificateOfLine = (line: string, genesis: Genesis): LoggedBlock['certificate'] => {
-  let certificate: LoggedBlock['certificate'];
   try {
-    ({ certificate } = decodeCanonical(new TextEncoder().encode(line)) as LoggedBlock);
+    const { certificate } = decodeCanonical(new TextEncoder().encode(line)) as LoggedBlock;
     const fault = certificateFault(certificate, genesisDigest(genesis), committeeOf(genesis));
     if (fault) throwInvalid(`The last block of the log is not certified: ${fault.code}.`);
+    return certificate;
   } catch (cause) {
     if (cause instanceof ScsError) throw cause;
     return throwInvalid('The last line is no block of a log. Give what main.mjs log printed.');
   }
-  return certificate;
 };
 
 /**
@@ -90,24 +95,31 @@ export const cancelCall = (
   };
 };
 
+/** Says whether the claim replaces a master, and where a new one's rewards go. */
+const masterChangeText = (genesis: Genesis, { claim, seats }: RecoveryLink, master: number): string => {
+  const key = claim.keys[master];
+  if (genesis.masters[master]?.publicKey === key) return 'as before';
+  const seat = seats.find(({ terms }) => terms.master === master && terms.publicKey === key);
+  if (!genesis.chain && seat) return 'NEW';
+  const rewardAddress = seat?.terms.rewardAddress;
+  return rewardAddress ? `NEW; its rewards go to ${rewardAddress}` : 'NEW; without a seat of its own';
+};
+
 /** Describes a claim, so that the holder of a recovery key can read it before signing. */
-export const claimLines = (genesis: Genesis, { claim, signatures, seats }: RecoveryLink): string[] => {
-  const short = (hex: string): string => `${hex.slice(0, 16)}...`;
-  const seatOf = (master: number) =>
-    seats.find(({ terms }) => terms.master === master && terms.publicKey === claim.keys[master]);
+export const claimLines = (genesis: Genesis, link: RecoveryLink): string[] => {
+  const { claim, signatures } = link;
+  const whichGenesis = claim.genesis === genesisDigest(genesis) ? 'the one given' : 'NOT the one given';
+  const signers =
+    signatures.length === 0 ? 'nobody yet' : `recovery keys ${signatures.map(({ key }) => key).join(' and ')}`;
   return [
-    `genesis      ${claim.genesis}${claim.genesis === genesisDigest(genesis) ? ', the one given' : ', NOT the one given'}`,
+    `genesis      ${claim.genesis}, ${whichGenesis}`,
     `claim        number ${claim.round}, to generation ${claim.generation}`,
-    `goes on      above height ${claim.height}, state ${short(claim.stateRoot)}; what was decided above is lost`,
-    ...claim.keys.map((key, i) => {
-      if (genesis.masters[i]?.publicKey === key) return `master ${i}     ${key}, as before`;
-      if (!genesis.chain && seatOf(i)) return `master ${i}     ${key}, NEW`;
-      const reward = seatOf(i)?.terms.rewardAddress;
-      return `master ${i}     ${key}, NEW; ${reward ? `its rewards go to ${reward}` : 'without a seat of its own'}`;
-    }),
-    `signed by    ${signatures.length === 0 ? 'nobody yet' : `recovery keys ${signatures.map(({ key }) => key).join(' and ')}`}`,
+    `goes on      above height ${claim.height}, state ${claim.stateRoot.slice(0, 16)}...; what was decided above is lost`,
+    ...claim.keys.map((key, i) => `master ${i}     ${key}, ${masterChangeText(genesis, link, i)}`),
+    `signed by    ${signers}`,
   ];
 };
+
 /** Throws ScsError unless both nodes report the same status, since a single node may lie or lag. */
 export const requireSameStatus = (one: RecoveryStatus, other: RecoveryStatus): RecoveryStatus => {
   const summaryOf = ({ round, generation, keys }: RecoveryStatus): string => [round, generation, ...keys].join();
@@ -120,6 +132,7 @@ export const requireSameStatus = (one: RecoveryStatus, other: RecoveryStatus): R
 };
 
 export interface RecoveryStatus {
+  /** The number of the last claim. */
   readonly round: bigint;
   /** The pending claim. `ripensAt` is in seconds of chain time. */
   readonly pending?: { readonly generation: bigint; readonly height: bigint; readonly ripensAt: bigint };

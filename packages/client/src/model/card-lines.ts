@@ -18,34 +18,63 @@ export const KIND_NAMES = {
 } as const;
 
 type Rows = readonly (readonly string[])[];
-const signed = (value: number): string => `${value < 0 ? '' : '+'}${value.toFixed(2)}`;
+const withSign = (value: number): string => `${value < 0 ? '' : '+'}${value.toFixed(2)}`;
+
+/** A 95 % interval reaches so many standard deviations to each side. */
+const DEVIATIONS_95 = 1.96;
+const MAX_RELATED_ITEMS = 3;
+
+/** A classifier has an AUC with an interval, and a recommender has a recall. */
+const qualityText = (
+  { interval, value, noise, baseline }: NonNullable<ModelCard['quality']>,
+  featureCount: number,
+): string => {
+  if (interval) {
+    const auc = estimateTexts(interval);
+    return `AUC ${auc.value} (95 % interval of the noise: ${auc.interval}); guessing gives ${baseline}`;
+  }
+  const margin = DEVIATIONS_95 * noise;
+  return `recall at ${recommendationCount(featureCount)} ${value.toFixed(3)}, with noise of +-${margin.toFixed(3)} in 95 of 100 cases; popularity gives ${baseline}`;
+};
 
 const qualityRows = ({ quality, features }: ModelCard): Rows => {
   if (!quality) return [['quality', 'not measured: the last of several rounds does that']];
-  const { interval, value, noise, baseline, afterRound } = quality;
-  const auc = interval && estimateTexts(interval);
-  const text = auc
-    ? `AUC ${auc.value} (95 % interval of the noise: ${auc.interval}); guessing`
-    : `recall at ${recommendationCount(features.length)} ${value.toFixed(3)}, with noise of +-${(1.96 * noise).toFixed(3)} in 95 of 100 cases; popularity`;
   return [
-    ['quality', `${text} gives ${baseline}`],
-    ['', `of the model after round ${afterRound}, on the subjects that trained it`],
+    ['quality', qualityText(quality, features.length)],
+    ['', `of the model after round ${quality.afterRound}, on the subjects that trained it`],
   ];
 };
 
 export const factRows = (card: ModelCard): Rows => {
   const { subjects, privacy, rounds } = card;
-  const early = rounds.done < rounds.planned && rounds.stoppedBy !== undefined;
+  const labelled = subjects.yes === undefined ? '' : `, ${subjects.yes} with the label yes`;
+  const hasStoppedEarly = rounds.done < rounds.planned && rounds.stoppedBy !== undefined;
+  const stopReason = hasStoppedEarly ? `, stopped by the rule ${rounds.stoppedBy}` : '';
   return [
     ['model', `${KIND_NAMES[card.model.kind]}, from task ${card.task}`],
     ['data', `${card.domains.join(', ')}, for ${card.usage}`],
-    ['subjects', `about ${subjects.all}${subjects.yes === undefined ? '' : `, ${subjects.yes} with the label yes`}`],
+    ['subjects', `about ${subjects.all}${labelled}`],
     ['privacy', `a loss of ${personLossText(privacy.loss, privacy.loss.vaults)}`],
     ['', `${lossText({ epsilon: privacy.epsilonAtDelta, delta: privacy.delta })} in each Vault`],
-    ['rounds', `${rounds.done} of ${rounds.planned}${early ? `, stopped by the rule ${rounds.stoppedBy}` : ''}`],
+    ['rounds', `${rounds.done} of ${rounds.planned}${stopReason}`],
     ...qualityRows(card),
     ...card.warnings.map(({ code, message }) => ['warning', `${message} (${code})`]),
   ];
+};
+
+/** Names the items that item `from` recommends most. Its weights are `towards[to][from]`. */
+const relatedItemsText = (
+  items: ModelCard['features'],
+  towards: readonly (readonly number[])[],
+  from: number,
+): string => {
+  const strongest = items
+    .map(({ name }, to) => ({ name, weight: towards[to]![from]! }))
+    .filter(({ weight }) => weight > 0)
+    .toSorted((a, b) => b.weight - a.weight)
+    .slice(0, MAX_RELATED_ITEMS);
+  if (strongest.length === 0) return 'nothing';
+  return strongest.map(({ name, weight }) => `${name} ${withSign(weight)}`).join(', ');
 };
 
 export const modelRows = ({ model, features }: ModelCard): Rows => {
@@ -53,8 +82,8 @@ export const modelRows = ({ model, features }: ModelCard): Rows => {
   if (model.kind === 'logistic')
     return [
       ['feature', 'log-odds from 0 to its bound'],
-      ...rowPerFeature((i) => signed(model.weights[i]!)),
-      ['(intercept)', signed(model.intercept)],
+      ...rowPerFeature((i) => withSign(model.weights[i]!)),
+      ['(intercept)', withSign(model.intercept)],
     ];
   if (model.kind === 'trees') {
     const splits = model.trees.flatMap((tree) => tree.splits);
@@ -63,13 +92,7 @@ export const modelRows = ({ model, features }: ModelCard): Rows => {
       ...rowPerFeature((i) => `${splits.filter(({ feature }) => feature === i).length}`),
     ];
   }
-  const strongest = (from: number): string[] =>
-    features
-      .map(({ name }, to) => ({ name, weight: model.towards[to]![from]! }))
-      .filter(({ weight }) => weight > 0)
-      .toSorted((a, b) => b.weight - a.weight)
-      .map(({ name, weight }) => `${name} ${signed(weight)}`);
-  return [['item', 'speaks most for'], ...rowPerFeature((i) => strongest(i).slice(0, 3).join(', ') || 'nothing')];
+  return [['item', 'speaks most for'], ...rowPerFeature((i) => relatedItemsText(features, model.towards, i))];
 };
 
 export const reachRows = ({ quality }: ModelCard): Rows =>
@@ -80,20 +103,22 @@ export const reachRows = ({ quality }: ModelCard): Rows =>
       ]
     : [];
 
-const short = (digest: string | undefined): string => digest?.slice(0, 12) ?? 'none yet';
+const shortDigest = (digest: string | undefined): string => digest?.slice(0, 12) ?? 'none yet';
 const proofRows = ({ proof }: ModelCard): Rows => [
   ['round', 'Vaults', 'envelope', 'result', 'transaction'],
   ...proof.map(({ task, vaults, envelope, sealedResult, transaction }) => [
     task,
     `${vaults.length}`,
-    ...[envelope, sealedResult, transaction].map(short),
+    ...[envelope, sealedResult, transaction].map(shortDigest),
   ]),
 ];
 
-export const cardLines = (card: ModelCard): string[] => [
-  ...[coverageWarning(card.coverage) ?? []].flat(),
-  ...[factRows, modelRows, reachRows, proofRows]
-    .map((rowsOf) => alignColumns(rowsOf(card)))
-    .flatMap((lines) => (lines.length > 0 ? [...lines, ''] : [])),
-  `All counts are noisy. kubectl symphony verify task/${card.task} checks the proof.`,
-];
+export const cardLines = (card: ModelCard): string[] => {
+  const warning = coverageWarning(card.coverage);
+  const lines = warning === undefined ? [] : [warning];
+  for (const rows of [factRows(card), modelRows(card), reachRows(card), proofRows(card)]) {
+    const table = alignColumns(rows);
+    if (table.length > 0) lines.push(...table, '');
+  }
+  return [...lines, `All counts are noisy. kubectl symphony verify task/${card.task} checks the proof.`];
+};

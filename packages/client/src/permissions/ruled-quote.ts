@@ -3,7 +3,7 @@
  * an approval may be out of date, so it only warns, and the Vault decides.
  */
 import { identifierName } from '@scs/protocol/catalogue';
-import { noteOf, textsOf } from '@scs/protocol/core';
+import { noteOf, type Note } from '@scs/protocol/core';
 import { DEFAULT_WAIT_DAYS } from '@scs/protocol/resources';
 import { ruleRefusal, standingOf, type ColumnRead, type Question } from '@scs/protocol/rules';
 import {
@@ -11,6 +11,7 @@ import {
   isJoin,
   scannedColumns,
   tablesIn,
+  type JoinMember,
   type ReportPlan,
   type RowsPlan,
   type Table,
@@ -30,21 +31,68 @@ export const readOf = ({ name: table, columns }: Table, column: string): ColumnR
   return { table, column, ...(from !== undefined && { from }) };
 };
 
+/** A linked column stands for the columns that it reads. */
+const readsBehind = (table: Table, column: string): readonly ColumnRead[] =>
+  table.columns.find(({ name }) => name === column)?.reads ?? [readOf(table, column)];
+
+/** The identifier that a join matches people by, if this table holds it. */
+const matchedIdentifiers = (plan: ReportPlan | RowsPlan, table: Table): string[] => {
+  if (!isJoin(plan)) return [];
+  const identifier = identifierName(plan.identifier);
+  return table.identifiers?.some(({ name }) => name === identifier) ? [identifier] : [];
+};
+
+interface VaultUse {
+  readonly tables: string[];
+  readonly reads: ColumnRead[];
+}
+
 /** Returns what the plan reads in a Vault. In a join, `domain` names that Vault's side. */
-export const useIn = (plan: ReportPlan | RowsPlan, known: readonly Table[], domain: string | undefined) => {
+export const useIn = (plan: ReportPlan | RowsPlan, known: readonly Table[], domain: string | undefined): VaultUse => {
   const parts = isJoin(plan) ? plan.sides.filter((side) => side.domain === domain) : [plan];
-  const identifier = isJoin(plan) ? [identifierName(plan.identifier)] : [];
-  const reads = parts.flatMap((part) =>
-    known
-      .filter(({ name }) => tablesIn(part).includes(name))
-      .flatMap((table) => {
-        const held = identifier.filter((name) => table.identifiers?.some((one) => one.name === name));
-        return [...scannedColumns(part, table.name), ...held].flatMap(
-          (column) => table.columns.find(({ name }) => name === column)?.reads ?? readOf(table, column),
-        );
-      }),
-  );
+  const reads: ColumnRead[] = [];
+  for (const part of parts) {
+    const scannedTables = known.filter(({ name }) => tablesIn(part).includes(name));
+    for (const table of scannedTables) {
+      const columns = [...scannedColumns(part, table.name), ...matchedIdentifiers(plan, table)];
+      reads.push(...columns.flatMap((column) => readsBehind(table, column)));
+    }
+  }
   return { tables: [...parts.flatMap(tablesIn), ...reads.map(({ table }) => table)], reads };
+};
+
+/** A question with all that a Vault's rule judges. */
+interface PlannedQuestion extends Pick<Question, 'usage' | 'terms'> {
+  readonly plan: ReportPlan | RowsPlan;
+  readonly tables: readonly Table[];
+  /** Empty unless the plan is a join. */
+  readonly joined: readonly JoinMember[];
+  readonly nowMs: number;
+}
+
+const useAt = ({ plan, tables, joined }: PlannedQuestion, vault: string): VaultUse =>
+  useIn(plan, tables, joined.find((member) => member.vault === vault)?.domain);
+
+interface Refusal {
+  readonly vault: string;
+  readonly code: 'RuleEnded' | 'RuleForbids';
+  readonly note: Note;
+}
+
+const refusalsOf = (rules: readonly OwnRule[], question: PlannedQuestion): Refusal[] =>
+  rules.flatMap(({ vault, rule }) => {
+    const refusal = ruleRefusal(rule, { usage: question.usage, time: question.nowMs, ...useAt(question, vault) });
+    if (!refusal) return [];
+    const note = noteOf('rule-refuses', `In ${vault}, ${refusal.message}.`, { sites: [vault] });
+    return [{ vault, code: refusal.code, note }];
+  });
+
+/** The error for more refusals than the quorum can bear. It has the code of the first. */
+const refusalObstacle = (refusals: readonly Refusal[], spareVaults: number): ScsError | undefined => {
+  const [first] = refusals;
+  if (!first || refusals.length <= spareVaults) return undefined;
+  const advice = 'kubectl symphony describe shows what you may ask. Ask the owners for more, or choose other Vaults.';
+  return new ScsError(first.code, [...refusals.map(({ note }) => note.text), advice].join(' '));
 };
 
 const approvalWarning = ({ vault, rule, statements }: OwnRule, question: Question, now: number): string | undefined => {
@@ -57,8 +105,18 @@ const approvalWarning = ({ vault, rule, statements }: OwnRule, question: Questio
     : `${vault} answers only approved statements, and this is none. kubectl symphony describe lists them.`;
 };
 
+const approvalNotesOf = (rules: readonly OwnRule[], question: PlannedQuestion): Note[] => {
+  const { terms, usage, plan, joined, nowMs } = question;
+  return rules.flatMap((own) => {
+    const partners = joined.map(({ vault }) => vault).filter((vault) => vault !== own.vault);
+    const asked = { ...(terms !== undefined && { terms }), usage, partners, sqlPlan: encodeSqlPlan(plan) };
+    const text = approvalWarning(own, asked, nowMs);
+    return text === undefined ? [] : [noteOf('approval-lacking', text, { sites: [own.vault] })];
+  });
+};
+
 /** The rho that each Vault's rule still leaves, by the public odometers. */
-const sharesLeft = async (
+const budgetsLeft = async (
   rules: readonly OwnRule[],
   tables: readonly Table[],
   { terms }: QuoteContext,
@@ -72,7 +130,8 @@ const sharesLeft = async (
     const odometer = odometers.find((one) => one.vault === vault && one.usage === terms.usage);
     if (!odometer || budgetPercent === undefined) return [];
     const taken = Number(odometer.actors.find(({ actor }) => actor === terms.submitter)?.taken ?? 0);
-    return [Math.max(0, Math.floor((Number(odometer.limit) * budgetPercent) / 100) - taken) / MILLION];
+    const allowedMicroRho = Math.floor((Number(odometer.limit) * budgetPercent) / 100);
+    return [Math.max(0, allowedMicroRho - taken) / MILLION];
   });
 };
 
@@ -105,42 +164,34 @@ interface Asked extends Pick<Question, 'terms'> {
  */
 export const withRulesOn = async (
   context: QuoteContext,
-  { tables, plan: planOf, ...use }: Asked,
+  asked: Asked,
   { kube, keys, now }: Asker,
 ): Promise<QuoteContext> => {
   const { vaults, quorum, terms } = context;
   const rules = await ownRulesIn(vaults, keys);
-  const plan = rules.length > 0 || vaults.some(({ unsupplied }) => unsupplied) ? planOf() : undefined;
+  const needsPlan = rules.length > 0 || vaults.some(({ unsupplied }) => unsupplied);
+  const plan = needsPlan ? asked.plan() : undefined;
   if (!plan || !kube) return context;
+
   const { usage, joined = [] } = terms;
-  const time = now.getTime();
-  const useAt = (vault: string) => useIn(plan, tables, joined.find((one) => one.vault === vault)?.domain);
+  const question: PlannedQuestion = { ...asked, plan, usage, joined, nowMs: now.getTime() };
   const supplyNotes = supplyWarnings(vaults, (vault) =>
-    useAt(vault).reads.map(({ table, column }) => `${table}.${column}`),
+    useAt(question, vault).reads.map(({ table, column }) => `${table}.${column}`),
   );
-  const refusals = rules.flatMap(({ vault, rule }) => {
-    const refused = ruleRefusal(rule, { usage, time, ...useAt(vault) });
-    return refused ? [{ vault, code: refused.code, sentence: `In ${vault}, ${refused.message}.` }] : [];
-  });
-  const refusalNotes = refusals.map(({ vault, sentence }) => noteOf('rule-refuses', sentence, { sites: [vault] }));
-  const approvalNotes = rules
-    .filter(({ vault }) => refusals.every((refused) => refused.vault !== vault))
-    .flatMap((own) => {
-      const partners = joined.map(({ vault }) => vault).filter((vault) => vault !== own.vault);
-      const text = approvalWarning(own, { ...use, usage, partners, sqlPlan: encodeSqlPlan(plan) }, time);
-      return text === undefined ? [] : noteOf('approval-lacking', text, { sites: [own.vault] });
-    });
+  const refusals = refusalsOf(rules, question);
+  const permittingRules = rules.filter(({ vault }) => refusals.every((refusal) => refusal.vault !== vault));
+  const approvalNotes = approvalNotesOf(permittingRules, question);
+
   // The quorum can do without this many Vaults, whether they refuse or have the least budget.
-  const spare = vaults.length - quorum;
-  const [blockingRefusal] = refusals.length > spare ? refusals : [];
-  const advice = 'kubectl symphony describe shows what you may ask. Ask the owners for more, or choose other Vaults.';
-  const shares = (await sharesLeft(rules, tables, context, kube)).toSorted((a, b) => a - b);
+  const spareVaults = vaults.length - quorum;
+  const ascendingBudgets = (await budgetsLeft(rules, asked.tables, context, kube)).toSorted((a, b) => a - b);
+  const ruleObstacle = refusalObstacle(refusals, spareVaults);
   return {
     ...context,
     setting: settingUnder(rules, context.setting),
-    leftRho: Math.min(context.leftRho, shares[spare] ?? Infinity),
-    ruleObstacle: blockingRefusal && new ScsError(blockingRefusal.code, [...textsOf(refusalNotes), advice].join(' ')),
-    ruleWarnings: blockingRefusal ? [] : [...refusalNotes, ...approvalNotes, ...supplyNotes],
+    leftRho: Math.min(context.leftRho, ascendingBudgets[spareVaults] ?? Infinity),
+    ruleObstacle,
+    ruleWarnings: ruleObstacle ? [] : [...refusals.map(({ note }) => note), ...approvalNotes, ...supplyNotes],
     lacksApproval: approvalNotes.length > 0,
   };
 };

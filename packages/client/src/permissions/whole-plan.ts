@@ -1,4 +1,9 @@
-/** The plan that an approval stands for, and the check of a text that asks for one (ADR 0119). */
+/**
+ * Prepares a submitter's request for the owners who must approve it (ADR 0119). A request holds a
+ * SQL text and a plan. The owners read the text, but only the plan runs. So the text is planned
+ * again here, and is shown only if it covers the request's plan. An approval then stands for the
+ * text's whole plan: all that any of its Tasks reads and releases.
+ */
 import { isDeepStrictEqual } from 'node:util';
 import { runInNewContext } from 'node:vm';
 import type { Catalogue } from '@scs/protocol/catalogue';
@@ -80,7 +85,7 @@ export const plannedForApproval = (
   today?: string,
 ): ReviewedRequest['planned'] => {
   const { audience, fit } = RowsTerms.parse(JSON.parse(terms));
-  const pinned = (sql: string, sqlPlan: string) => ({
+  const pinned = (sql: string, sqlPlan: string): NonNullable<ReviewedRequest['planned']> => ({
     sql,
     sqlPlan,
     catalogue: pinOf([{ sql, sqlPlan }], catalogue, postgres),
@@ -95,23 +100,27 @@ export const plannedForApproval = (
       throw new SqlError('SqlInvalid', 'It has other columns than the fit states.', source, 0);
     return pinned(rows.source.text, encodeSqlPlan(rows.plan));
   }
-  const final = planReport(source, catalogue, postgres, today);
-  const report = nextToAsk(final);
-  const plan = wholePlan(report);
-  return (
-    plan && { ...pinned(report.source.text, encodeSqlPlan(plan)), ...(report !== final && { isPreliminary: true }) }
-  );
+  const report = planReport(source, catalogue, postgres, today);
+  // While the report has an open preliminary question, the approval is of that question.
+  const next = nextToAsk(report);
+  const plan = wholePlan(next);
+  if (!plan) return undefined;
+  const planned = pinned(next.source.text, encodeSqlPlan(plan));
+  return next === report ? planned : { ...planned, isPreliminary: true };
 };
 
 const fitText = ({ kind, label, time, event, by, formula, risks, revision }: FitSpec): string => {
-  const added = revision === undefined ? '' : ", including each term's bias and a numeric label's histogram";
+  const revisedSums = revision === undefined ? '' : ", including each term's bias and a numeric label's histogram";
+  const sums = `each round's noised sums${revisedSums}`;
   const withRisks = risks === undefined ? '' : `, the risks with and without ${risks}`;
-  if (formula !== undefined)
-    return `the ${kind} regression ${formula}${withRisks}, and each round's noised sums${added}`;
-  if (kind === 'cox') return `a Cox model of ${time} until ${event}, and each round's noised sums${added}`;
-  if (kind === 'survival')
-    return `survival curves of ${time} until ${event}${by === undefined ? '' : ` by ${by}`}, and their noised counts`;
-  return `${kind === 'trees' ? 'boosted trees' : `a ${kind} regression`} of ${label}${withRisks}, and each round's noised sums${added}`;
+  if (formula !== undefined) return `the ${kind} regression ${formula}${withRisks}, and ${sums}`;
+  if (kind === 'cox') return `a Cox model of ${time} until ${event}, and ${sums}`;
+  if (kind === 'survival') {
+    const byGroup = by === undefined ? '' : ` by ${by}`;
+    return `survival curves of ${time} until ${event}${byGroup}, and their noised counts`;
+  }
+  const model = kind === 'trees' ? 'boosted trees' : `a ${kind} regression`;
+  return `${model} of ${label}${withRisks}, and ${sums}`;
 };
 
 /** Says what a Task does with the rows of its statement. `terms` are those of its request. */
@@ -127,29 +136,47 @@ export const useOfRows = (terms: string): string => {
 
 type Checked = Pick<ReviewedRequest, 'statement' | 'problem' | 'planned'>;
 
+const PLAN_EXCEEDS_TEXT = 'the plan asks for something that the text does not';
+
+/** A Task that needed no approval may have clipped its values within their declared range. */
+const isApprovedPlanOfText = (
+  request: StatementRequest,
+  source: SqlSource,
+  catalogue: Catalogue,
+  postgres: Postgres,
+): boolean => {
+  if (request.state !== 'approved') return false;
+  const report = nextToAsk(planReport(source, catalogue, postgres));
+  return !planMismatch(request.sqlPlan!, report, tablesOf(catalogue));
+};
+
+/** The text as the owners read it: its statements, and the findings of preliminary questions. */
+const displayedText = (text: string, catalogue: Catalogue, postgres: Postgres): string => {
+  const statements = new SqlPrinter(catalogue, postgres).statements(text);
+  // The submitter chooses the findings, and they decide the plan as constants do.
+  const findings = postgres.scan(text).flatMap((token) => (hasFindings(token.text) ? markQuoted(token.text) : []));
+  return [...statements, ...findings].join(';\n');
+};
+
 /**
  * Plans the text, and returns it for display if it covers the request's plan, or else a problem.
  */
 const checkText = (request: StatementRequest, text: string, catalogue: Catalogue, postgres: Postgres): Checked => {
-  const planned = plannedForApproval({ text, name: 'The text' }, request, catalogue, postgres);
-  const requestOfText = planned && { ...request, ...planned, parameters: [], isTextChecked: true };
-  // A Task that needed no approval may have clipped its values within their declared range.
-  const isReplanned = (): boolean =>
-    request.state === 'approved' &&
-    !planMismatch(
-      request.sqlPlan!,
-      nextToAsk(planReport({ text, name: 'The text' }, catalogue, postgres)),
-      tablesOf(catalogue),
-    );
-  if (!requestOfText || !(hasSumsOf(requestOfText, request) || isReplanned()))
-    return { problem: 'the plan asks for something that the text does not' };
+  const source = { text, name: 'The text' };
+  const planned = plannedForApproval(source, request, catalogue, postgres);
+  if (!planned) return { problem: PLAN_EXCEEDS_TEXT };
+
+  const requestOfText = { ...request, ...planned, parameters: [], isTextChecked: true };
+  const hasSums = hasSumsOf(requestOfText, request) || isApprovedPlanOfText(request, source, catalogue, postgres);
+  if (!hasSums) return { problem: PLAN_EXCEEDS_TEXT };
+
   const isDecided = request.state === 'approved' || request.isTextChecked;
-  if (!isDecided && !isCovered(request, [{ ...requestOfText, parts: partsOf(requestOfText) }], tablesOf(catalogue)))
-    return { problem: "the plan has the text's sums, but with weights, groups or bounds of its own" };
-  const statements = new SqlPrinter(catalogue, postgres).statements(text);
-  // The submitter chooses the findings, and they decide the plan as constants do.
-  const findings = postgres.scan(text).flatMap((token) => (hasFindings(token.text) ? markQuoted(token.text) : []));
-  return { statement: [...statements, ...findings].join(';\n'), planned: { ...planned, sql: text } };
+  if (!isDecided) {
+    const approvalOfText = { ...requestOfText, parts: partsOf(requestOfText) };
+    if (!isCovered(request, [approvalOfText], tablesOf(catalogue)))
+      return { problem: "the plan has the text's sums, but with weights, groups or bounds of its own" };
+  }
+  return { statement: displayedText(text, catalogue, postgres), planned: { ...planned, sql: text } };
 };
 
 /** PostgreSQL computes a text's constants, and a stranger's text can take any time. */

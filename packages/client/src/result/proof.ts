@@ -23,6 +23,7 @@ export const decodeSavedResult = ({ training, ...saved }: SavedResult): TaskProo
 const MAX_PROOF_READS = 23;
 /** The proof mostly follows within milliseconds. All waits together take about ten seconds. */
 const retryMs = (tries: number): number => Math.min(500, 25 * 2 ** tries);
+
 /**
  * Reads a Task with its proof, and waits until both agree. The masters write the status before the
  * proof, so the proof may briefly lag behind a transition.
@@ -36,6 +37,16 @@ export const readProof = (kube: KubeAccess, name: string, signal: AbortSignal): 
     if (!isBehind(task, bundle) || tries === MAX_PROOF_READS) return { task, files, bundle };
     return AGAIN;
   });
+
+/** Rebuilds a deleted round's Task from the record in its result's ConfigMap. */
+const readDeletedRound = async (kube: KubeAccess, parent: Task, name: string): Promise<TaskProof | undefined> => {
+  const files = await readResultMap(kube, parent.metadata.namespace ?? kube.namespace, resultNameOf(name));
+  if (!files) return undefined;
+  const bundle = decodeBundle(files);
+  const record = tryDecodeTaskRecord(bundle.task);
+  return record ? { task: taskOfRecord(record), files, bundle } : undefined;
+};
+
 /**
  * Reads the proof of one round of a training. The parent also owns a round's result, so the result
  * outlives the round's Task.
@@ -50,29 +61,30 @@ export const readRound = (kube: KubeAccess, parent: Task, name: string, signal: 
     const task = await kube.task(name).catch(ignoring('NotFound'));
     const exists = task !== undefined && task.spec.round?.of === parent.metadata.uid;
     if (exists && task.status?.result) return readProof(kube, name, signal);
-    const files = exists
-      ? undefined
-      : await readResultMap(kube, parent.metadata.namespace ?? kube.namespace, resultNameOf(name));
-    const bundle = files && decodeBundle(files);
-    const record = bundle && tryDecodeTaskRecord(bundle.task);
-    if (files && bundle && record) return { task: taskOfRecord(record), files, bundle };
+    const rebuilt = exists ? undefined : await readDeletedRound(kube, parent, name);
+    if (rebuilt) return rebuilt;
     // A parent may show a round as verified a moment before the round itself does.
     return AGAIN;
   });
+
 const readTraining = async (kube: KubeAccess, parent: Task, signal: AbortSignal): Promise<TaskProof> => {
   const { name } = parent.metadata;
   const verified = parent.status?.training?.rounds?.filter(({ outcome }) => outcome === 'verified') ?? [];
-  const earlier = await Promise.all(verified.map(({ task }) => readRound(kube, parent, task, signal)));
-  const last = earlier.pop();
+  const rounds = await Promise.all(verified.map(({ task }) => readRound(kube, parent, task, signal)));
+  const last = rounds.at(-1);
   if (!last || last.task.spec.round?.of !== parent.metadata.uid)
     throw new ScsError('NoResult', `The round that holds the result of Task ${name} is gone.`);
-  return { ...last, training: { parent, earlier } };
+  return { ...last, training: { parent, earlier: rounds.slice(0, -1) } };
 };
+
 /** Whether the proof has yet to catch up with the Task's status. */
 const isBehind = ({ status }: Task, { task, batch, settlement }: ProofBundle): boolean => {
   const record = tryDecodeTaskRecord(task);
   // The pages of a wide task are written before its head. Otherwise the record's check reports it.
   if (!record) return task.lists !== undefined;
-  if (record.state !== status?.state || (record.readyAt === undefined) !== status.result?.provisional) return true;
-  return record.state === 'completed' && !record.chainless && !(batch && settlement);
+  if (record.state !== status?.state) return true;
+  const isProvisional = record.readyAt === undefined;
+  if (isProvisional !== status.result?.provisional) return true;
+  const isSettledOnChain = record.state === 'completed' && !record.chainless;
+  return isSettledOnChain && (!batch || !settlement);
 };

@@ -59,22 +59,29 @@ const withLaterRounds = async (kube: KubeAccess, parent: Task, first: StoredProo
   return { ...last, training: { parent: { ...parent, status: statusOfTraining([...earlier, last], last) }, earlier } };
 };
 
+/** A restore gives a Task a new uid, and keeps its signature. */
+const isRestoredCopy = (liveTask: Task, originalUid: string, original: Task['spec']): boolean =>
+  liveTask.metadata.uid !== originalUid && liveTask.spec.authorization?.signature === original.authorization?.signature;
+
 /** Returns undefined unless the namespace has a restored result of this name. Throws ScsError. */
 export const readRestoredProof = async (kube: KubeAccess, name: string): Promise<TaskProof | undefined> => {
+  // A training's results are stored under the names of its rounds.
   const stored = (await readStored(kube, name)) ?? (await readStored(kube, roundName(name, 1)));
   if (!stored) return undefined;
   const { round, ...spec } = stored.record.spec;
   const uid = round?.of ?? stored.record.uid;
-  if (round && stored.record.name === name) return undefined;
+  const namesSingleRound = round !== undefined && stored.record.name === name;
+  if (namesSingleRound) return undefined;
+
   const liveTask = await kube.task(name).catch(ignoring('NotFound'));
-  const isCopy =
-    liveTask?.metadata.uid !== uid && liveTask?.spec.authorization?.signature === spec.authorization?.signature;
-  if (liveTask && !isCopy) return undefined;
+  if (liveTask && !isRestoredCopy(liveTask, uid, spec)) return undefined;
   if (!liveTask && spec.sql !== undefined)
     throw new ScsError(
       'NotFound',
       `There is no task ${kube.namespace}/${name}, but its result is there. Restore the Task too: its annotations say how to read an answer to SQL.`,
     );
+
+  // The proof is about the original uid, and only the restored Task has the annotations.
   const metadata = { ...stored.task.metadata, name, uid, annotations: liveTask?.metadata.annotations ?? {} };
   const task = { ...stored.task, metadata, spec: liveTask?.spec ?? spec };
   return round ? withLaterRounds(kube, task, stored) : { ...stored, task };

@@ -1,10 +1,14 @@
-/** Compares the columns that an answer lacked with those that the Vaults supply now (rule S1). */
+/**
+ * A Vault may answer although it has not imported some columns. These are "unsupplied" (rule S1),
+ * and are named TABLE.COLUMN, or TABLE.* for a whole table. This file warns of them, and tells
+ * whether a stored answer is outdated because they have arrived since.
+ */
 import { noteOf, type Note } from '@scs/protocol/core';
 import { mergedUnsupplied, unsuppliedText, type Coverage } from '@scs/protocol/task';
 import type { AskedVault } from '../task/vault-availability.ts';
 import { aboutLacking } from './notes.ts';
 
-type Lacking = Pick<Coverage, 'unsupplied'> | undefined;
+type ColumnGaps = Pick<Coverage, 'unsupplied'> | undefined;
 
 /** An outage or a restore leaves a Vault out for one of these reasons. */
 const TEMPORARY_REASONS: ReadonlySet<string> = new Set(['Refused', 'NoAnswer', 'NoOutput']);
@@ -15,12 +19,11 @@ const isWholeTable = (column: string): boolean => column.endsWith('.*');
  * Returns whether a Vault now supplies a column that the answer lacked. A gap of a whole table,
  * then or now, never counts, because an offer does not say exactly which columns it covers.
  */
-export const isSuppliedSince = (coverage: Lacking, vaults: readonly AskedVault[]): boolean =>
+export const isSuppliedSince = (coverage: ColumnGaps, vaults: readonly AskedVault[]): boolean =>
   (coverage?.unsupplied ?? []).some(({ vault, columns }) => {
     const lackingNow = vaults.find((one) => one.vault === vault)?.unsupplied ?? [];
-    return (
-      !lackingNow.some(isWholeTable) && columns.some((column) => !isWholeTable(column) && !lackingNow.includes(column))
-    );
+    if (lackingNow.some(isWholeTable)) return false;
+    return columns.some((column) => !isWholeTable(column) && !lackingNow.includes(column));
   });
 
 /**
@@ -58,7 +61,7 @@ export const supplyWarnings = (
 };
 
 /** A CSV file has the column `unsupplied` only if a Vault lacks something. */
-export const unsuppliedCsv = (coverages: readonly Lacking[]): { heads: string[]; fields: string[] } => {
+export const unsuppliedCsv = (coverages: readonly ColumnGaps[]): { heads: string[]; fields: string[] } => {
   const entries = mergedUnsupplied(coverages.flatMap((coverage) => coverage?.unsupplied ?? []));
   const pairs = entries.flatMap(({ vault, columns }) => columns.map((column) => `${vault}:${column}`));
   return pairs.length > 0 ? { heads: ['unsupplied'], fields: [pairs.join(' ')] } : { heads: [], fields: [] };

@@ -39,7 +39,7 @@ const NUMERIC = 1700;
 
 const MAX_NAMED_SUMS = 6;
 
-interface Opened extends ResultFacts {
+interface OpenedResult extends ResultFacts {
   readonly spec: TaskSpec;
   readonly result: TaskResult;
   readonly catalogue: Catalogue | undefined;
@@ -51,7 +51,7 @@ interface Cell {
   readonly values: readonly ResultValue[] | undefined;
 }
 
-type Cells = Pick<PrintableTable, 'result' | 'groupBy'>;
+type TableBody = Pick<PrintableTable, 'result' | 'groupBy'>;
 
 const keyColumn = (name: string, type = TEXT): ResultColumn => ({ name, type, unit: undefined, noised: false, key: 0 });
 const noisedColumn = (name: string, unit?: string): ResultColumn => ({
@@ -77,7 +77,11 @@ const noisedValue = ({ value, from, to, below, mostlyNoise }: MeasureDisplay): R
 /**
  * Makes a row of each cell. As in SQL, a suppressed cell has no row, unless it is the only cell.
  */
-const tabulate = (key: ResultColumn | undefined, numbers: readonly ResultColumn[], cells: readonly Cell[]): Cells => {
+const tabulate = (
+  key: ResultColumn | undefined,
+  numbers: readonly ResultColumn[],
+  cells: readonly Cell[],
+): TableBody => {
   const shown = cells.length === 1 ? cells : cells.filter(({ values }) => values);
   const rowOf = (cell: Cell): ResultValue[] => [
     ...(key ? [{ text: cell.key }] : []),
@@ -97,42 +101,43 @@ const tabulate = (key: ResultColumn | undefined, numbers: readonly ResultColumn[
 };
 
 /** Such as mean_spend, or p95_spend for the quantile 0.95. */
-const columnName = ({ spec }: Opened, measure: PlanMeasure, index: number): string => {
+const columnName = ({ spec }: OpenedResult, measure: PlanMeasure, index: number): string => {
   const attribute = spec.query?.measures?.[index]?.attribute ?? measure.column;
   if (measure.kind !== 'quantile') return `${measure.kind}_${attribute}`;
   return `p${(100 * measure.rank.numerator) / measure.rank.denominator}_${attribute}`;
 };
 
-const measureNotes = (opened: Opened, measure: PlanMeasure, index: number): Note[] => {
-  const { result, catalogue } = opened;
-  const name = columnName(opened, measure, index);
+const meaningText = (measure: PlanMeasure, catalogue: Catalogue | undefined): string => {
   const label = measureWords(measure, catalogue)?.label ?? measure.column;
-  const meaning = `${name} is the ${measureName(measure)}${label === measure.column ? '' : ` (${label})`}`;
-  if (measure.kind !== 'quantile')
-    return [noteOf('measure-meaning', `${meaning}, with ${clippingOf(measure)}.`, { columns: [name] })];
-  const withoutInterval = result.cells.flatMap((cell) => {
-    const note = cell.count === undefined ? undefined : displayMeasure(result, cell, index).note;
-    return note === undefined
-      ? []
-      : [noteOf('no-interval', `${name} (${cell.label}) has ${note}.`, { columns: [name] })];
-  });
-  return [
-    noteOf(
-      'measure-meaning',
-      `${meaning}, with each subject's total rounded down to the grid ${measure.grid.join(', ')}.`,
-      { columns: [name] },
-    ),
-    ...withoutInterval,
-  ];
+  const labelSuffix = label === measure.column ? '' : ` (${label})`;
+  const treatment =
+    measure.kind === 'quantile'
+      ? `each subject's total rounded down to the grid ${measure.grid.join(', ')}`
+      : clippingOf(measure);
+  return `the ${measureName(measure)}${labelSuffix}, with ${treatment}`;
 };
 
-const suppressionNotes = ({ spec, plan }: Opened, { result }: Cells): Note[] => {
+/** Says what a measure's column means, and which cells of a quantile have no interval. */
+const measureNotes = (opened: OpenedResult, measure: PlanMeasure, index: number): Note[] => {
+  const { result, catalogue } = opened;
+  const name = columnName(opened, measure, index);
+  const notes = [noteOf('measure-meaning', `${name} is ${meaningText(measure, catalogue)}.`, { columns: [name] })];
+  if (measure.kind !== 'quantile') return notes;
+  for (const cell of result.cells) {
+    if (cell.count === undefined) continue;
+    const { note } = displayMeasure(result, cell, index);
+    if (note !== undefined)
+      notes.push(noteOf('no-interval', `${name} (${cell.label}) has ${note}.`, { columns: [name] }));
+  }
+  return notes;
+};
+
+const suppressionNotes = ({ spec, plan }: OpenedResult, { result }: TableBody): Note[] => {
   if (result.suppressed.length === 0) return [];
   const suppression = plan && suppressionOf(spec, plan);
-  return [
-    noteOf('cells-suppressed', suppressedCellsText(result, suppression?.below ?? 'the minimum')),
-    suppression?.why ? noteOf('threshold-raised', suppression.why) : [],
-  ].flat();
+  const notes = [noteOf('cells-suppressed', suppressedCellsText(result, suppression?.below ?? 'the minimum'))];
+  if (suppression?.why) notes.push(noteOf('threshold-raised', suppression.why));
+  return notes;
 };
 
 const noiseNotes = (result: TaskResult): Note[] => {
@@ -153,30 +158,28 @@ const noiseNotes = (result: TaskResult): Note[] => {
   ];
 };
 
-type Content = Pick<PrintableTable, 'title' | 'notes'> & Cells;
+type TitledTable = Pick<PrintableTable, 'title' | 'notes'> & TableBody;
 
-const countsTable = (opened: Opened): Content => {
+const countsTable = (opened: OpenedResult): TitledTable => {
   const { spec, result, catalogue } = opened;
   const measures = result.measures ?? [];
   const valuesOf = (cell: TaskResult['cells'][number], count: bigint): ResultValue[] =>
     [displayCount(result, count), ...measures.map((_, i) => displayMeasure(result, cell, i))].map(noisedValue);
   const groupBy = spec.query?.groupBy;
-  const cells = tabulate(
-    groupBy === undefined ? undefined : keyColumn(groupBy),
-    [
-      noisedColumn('count', 'people'),
-      ...measures.map((one, i) => noisedColumn(columnName(opened, one, i), measureWords(one, catalogue)?.unit)),
-    ],
-    result.cells.map((cell) => ({
-      key: cell.label,
-      values: cell.count === undefined ? undefined : valuesOf(cell, cell.count),
-    })),
+  const key = groupBy === undefined ? undefined : keyColumn(groupBy);
+  const measureColumns = measures.map((measure, i) =>
+    noisedColumn(columnName(opened, measure, i), measureWords(measure, catalogue)?.unit),
   );
+  const cells = result.cells.map((cell) => ({
+    key: cell.label,
+    values: cell.count === undefined ? undefined : valuesOf(cell, cell.count),
+  }));
+  const body = tabulate(key, [noisedColumn('count', 'people'), ...measureColumns], cells);
   return {
-    ...cells,
+    ...body,
     title: result.vector && 'Subjects',
     notes: [
-      ...suppressionNotes(opened, cells),
+      ...suppressionNotes(opened, body),
       ...measures.flatMap((measure, i) => measureNotes(opened, measure, i)),
       ...noiseNotes(result),
     ],
@@ -185,41 +188,31 @@ const countsTable = (opened: Opened): Content => {
 
 type Vector = NonNullable<TaskResult['vector']>;
 
-const vectorNotes = ({ result, plan }: Opened, vector: Vector): Note[] => {
-  if (!vector.values && result.cells[0]?.count === undefined)
-    return [noteOf('cells-suppressed', 'The vector is suppressed with its count.')];
-  if (!vector.values)
-    return [
-      noteOf(
-        'cells-suppressed',
-        'The vector is suppressed: fewer people than the minimum could make up each of its sums.',
-      ),
-    ];
-  const clipping = clippingNote(vector.bound, plan);
-  const width = formatNumber(vectorHalfWidth(vector, result));
-  const hidden = vector.values.flatMap((value, i) => (value === null ? [vector.names?.[i] ?? `place ${i}`] : []));
+/** Says why the whole vector is suppressed, or which of its sums are. */
+const vectorSuppressionText = ({ cells }: TaskResult, { values, names, length }: Vector): string | undefined => {
+  if (!values && cells[0]?.count === undefined) return 'The vector is suppressed with its count.';
+  if (!values) return 'The vector is suppressed: fewer people than the minimum could make up each of its sums.';
+  const hidden = values.flatMap((value, i) => (value === null ? [names?.[i] ?? `place ${i}`] : []));
+  if (hidden.length === 0) return undefined;
   const which =
-    hidden.length <= MAX_NAMED_SUMS
-      ? hidden.join(', ')
-      : `${formatNumber(hidden.length)} of ${formatNumber(vector.length)}`;
-  return [
-    ...(hidden.length > 0
-      ? [
-          noteOf(
-            'cells-suppressed',
-            `A sum is suppressed where fewer people than the minimum could make it up: ${which}.`,
-          ),
-        ]
-      : []),
-    noteOf('noise-size', `Noise: discrete Gaussian. It moves a sum by at most ±${width} in 95 of 100 cases.`),
-    ...(vector.length > 1
-      ? [noteOf('interval-meaning', 'Each interval holds by itself, so among 20 sums, expect one that misses.')]
-      : []),
-    ...(clipping ? [noteOf('vector-clipped', `Note that ${clipping}.`)] : []),
-  ];
+    hidden.length <= MAX_NAMED_SUMS ? hidden.join(', ') : `${formatNumber(hidden.length)} of ${formatNumber(length)}`;
+  return `A sum is suppressed where fewer people than the minimum could make it up: ${which}.`;
 };
 
-const sumsTable = (opened: Opened, vector: Vector): Content => {
+const vectorNotes = ({ result, plan }: OpenedResult, vector: Vector): Note[] => {
+  const suppression = vectorSuppressionText(result, vector);
+  const notes = suppression ? [noteOf('cells-suppressed', suppression)] : [];
+  if (!vector.values) return notes;
+  const width = formatNumber(vectorHalfWidth(vector, result));
+  notes.push(noteOf('noise-size', `Noise: discrete Gaussian. It moves a sum by at most ±${width} in 95 of 100 cases.`));
+  if (vector.length > 1)
+    notes.push(noteOf('interval-meaning', 'Each interval holds by itself, so among 20 sums, expect one that misses.'));
+  const clipping = clippingNote(vector.bound, plan);
+  if (clipping) notes.push(noteOf('vector-clipped', `Note that ${clipping}.`));
+  return notes;
+};
+
+const sumsTable = (opened: OpenedResult, vector: Vector): TitledTable => {
   const sums = vectorSums(opened.result, opened.plan);
   const cells = Array.from({ length: vector.length }, (_, i): Cell => {
     const { value, low, high, mostlyNoise } = sums[i] ?? {};
@@ -244,7 +237,7 @@ export const queryAnswer = (
   catalogue?: Catalogue,
 ): PrintableAnswer => {
   const facts = factsOf(record, result);
-  const opened: Opened = { ...facts, spec: task.spec, result, catalogue };
+  const opened: OpenedResult = { ...facts, spec: task.spec, result, catalogue };
   const domain = (task.spec.query ?? task.spec.compute ?? record?.plan)?.domain;
   const tasks: PrintableTask[] = [
     { ...taskFactsOf(task, record, result), purpose: 'answer', stored: false, domains: domain ? [domain] : [] },

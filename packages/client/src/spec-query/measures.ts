@@ -13,11 +13,15 @@ import {
   type QuantileMeasure,
 } from './interval.ts';
 
+const abs = (value: bigint): bigint => (value < 0n ? -value : value);
+
 /** Formats a / b with two decimals, rounded half up, such as "38.13". b must be positive. */
 export const formatRatio = (a: bigint, b: bigint): string => {
-  const scaled = (200n * (a < 0n ? -a : a) + b) / (2n * b);
-  const digits = String(scaled).padStart(3, '0');
-  return `${a < 0n && scaled > 0n ? '-' : ''}${digits.slice(0, -2)}.${digits.slice(-2)}`;
+  // This is 100 |a| / b + 1/2, which the integer division rounds down.
+  const hundredths = (200n * abs(a) + b) / (2n * b);
+  const sign = a < 0n && hundredths > 0n ? '-' : '';
+  const digits = String(hundredths).padStart(3, '0');
+  return `${sign}${digits.slice(0, -2)}.${digits.slice(-2)}`;
 };
 
 /** Formats a rank as a decimal, such as 0.95 for 95/100. */
@@ -55,14 +59,12 @@ export const displayCount = (result: NoiseParameters, count: bigint): MeasureDis
 };
 
 export const clippingOf = ({ low, high }: AdditiveMeasure): string => `each subject's total clipped to ${low}..${high}`;
-const sumMarks = (
-  sum: bigint,
-  width: bigint,
-  measure: AdditiveMeasure,
-): Pick<MeasureDisplay, 'mostlyNoise' | 'note'> => ({
-  ...((sum < 0n && measure.low < 0 ? -sum : sum) <= width && { mostlyNoise: true }),
-  note: clippingOf(measure),
-});
+
+/** Whether noise alone may explain a sum. A negative sum counts only if totals can be negative. */
+const isSumMostlyNoise = (sum: bigint, halfWidth: bigint, measure: AdditiveMeasure): boolean => {
+  const size = measure.low < 0 ? abs(sum) : sum;
+  return size <= halfWidth;
+};
 
 /**
  * Gives a sum its interval. The value is not clamped, so that sums of several results can be added
@@ -70,12 +72,18 @@ const sumMarks = (
  */
 const displaySum = (sum: bigint, measure: AdditiveMeasure, result: TaskResult): MeasureDisplay => {
   const width = BigInt(sumHalfWidth(measure, result));
-  const reach = (sum < 0n ? -sum : sum) + width;
-  const [from, to] = clampInterval(
-    [sum - width, sum + width],
-    [measure.low < 0 ? -reach : 0n, measure.high > 0 ? reach : 0n],
-  );
-  return { value: String(sum), from: String(from), to: String(to), ...sumMarks(sum, width, measure) };
+  // The clipping bounds limit only the sign of the true sum. `farthest` cuts nothing off.
+  const farthest = abs(sum) + width;
+  const leastPossible = measure.low < 0 ? -farthest : 0n;
+  const mostPossible = measure.high > 0 ? farthest : 0n;
+  const [from, to] = clampInterval([sum - width, sum + width], [leastPossible, mostPossible]);
+  return {
+    value: String(sum),
+    from: String(from),
+    to: String(to),
+    ...(isSumMostlyNoise(sum, width, measure) && { mostlyNoise: true }),
+    note: clippingOf(measure),
+  };
 };
 
 /**
@@ -85,45 +93,44 @@ const displaySum = (sum: bigint, measure: AdditiveMeasure, result: TaskResult): 
 const displayMean = (sum: bigint, count: bigint, measure: AdditiveMeasure, result: TaskResult): MeasureDisplay => {
   const sumWidth = BigInt(sumHalfWidth(measure, result));
   const countWidth = BigInt(countHalfWidth(result));
-  const low = sum - sumWidth;
-  const high = sum + sumWidth;
+  const lowSum = sum - sumWidth;
+  const highSum = sum + sumWidth;
   const fewestPeople = count > countWidth ? count - countWidth : 1n;
   const mostPeople = count + countWidth;
-  const noisy = [
-    Number(formatRatio(low, low < 0n ? fewestPeople : mostPeople)),
-    Number(formatRatio(high, high < 0n ? mostPeople : fewestPeople)),
-  ] as const;
-  const [from, to] = clampInterval(noisy, [measure.low, measure.high]);
+  const lowMean = Number(formatRatio(lowSum, lowSum < 0n ? fewestPeople : mostPeople));
+  const highMean = Number(formatRatio(highSum, highSum < 0n ? mostPeople : fewestPeople));
+  const [from, to] = clampInterval([lowMean, highMean], [measure.low, measure.high]);
   const value = Math.min(Math.max(Number(formatRatio(sum, count)), from), to);
+  const spansWholeRange = from === measure.low && to === measure.high;
+  const isMostlyNoise = count <= countWidth || spansWholeRange || isSumMostlyNoise(sum, sumWidth, measure);
   return {
     value: value.toFixed(2),
     from: from.toFixed(2),
     to: to.toFixed(2),
-    ...((count <= countWidth || (from === measure.low && to === measure.high)) && { mostlyNoise: true }),
-    ...sumMarks(sum, sumWidth, measure),
+    ...(isMostlyNoise && { mostlyNoise: true }),
+    note: clippingOf(measure),
   };
 };
 
+/** Results from before protocol version 4 have no range, so only their rank's error is known. */
+const rankErrorText = (count: bigint, measure: QuantileMeasure, result: TaskResult): string => {
+  const rank = measure.rank.numerator / measure.rank.denominator;
+  const error = rankHalfWidth(measure, result) / Number(count);
+  const shareText = (share: number): string => Math.min(Math.max(share, 0), 1).toFixed(2);
+  return `no interval: noise may have moved the rank to between ${shareText(rank - error)} and ${shareText(rank + error)}`;
+};
+
 /**
- * Gives a quantile its interval. Each total is rounded down to the grid. Results from before
- * protocol version 4 have no `range`, so only the error of their rank is known.
+ * Gives a quantile its interval, from the bins that may hold it. Each total is rounded down to the
+ * grid, whose outer bins are open.
  */
 const displayQuantile = (
-  [value, count]: readonly [bigint, bigint],
-  range: readonly [number, number] | undefined,
-  measure: QuantileMeasure,
-  result: TaskResult,
+  value: bigint,
+  [firstBin, lastBin]: readonly [number, number],
+  { grid }: QuantileMeasure,
 ): MeasureDisplay => {
-  const { grid, rank } = measure;
-  if (!range) {
-    const error = rankHalfWidth(measure, result) / Number(count);
-    const [from, to] = [-error, error].map((shift) =>
-      Math.min(Math.max(rank.numerator / rank.denominator + shift, 0), 1).toFixed(2),
-    );
-    return { value: String(value), note: `no interval: noise may have moved the rank to between ${from} and ${to}` };
-  }
-  const from = range[0] > 0 ? grid[range[0]] : undefined;
-  const below = grid[range[1] + 1];
+  const from = firstBin > 0 ? grid[firstBin] : undefined;
+  const below = grid[lastBin + 1];
   return {
     value: String(value),
     ...(from !== undefined && { from: String(from) }),
@@ -146,8 +153,9 @@ export const displayMeasure = (
   if (!measure || value === undefined || cell.count === undefined || cell.count <= 0n)
     throw new RangeError('a measured cell lacks its values');
   if (measure.kind === 'quantile') {
-    const range = result.quantileRanges?.[result.cells.indexOf(cell)]?.[measureIndex] ?? undefined;
-    return displayQuantile([value, cell.count], range, measure, result);
+    const range = result.quantileRanges?.[result.cells.indexOf(cell)]?.[measureIndex];
+    if (range) return displayQuantile(value, range, measure);
+    return { value: String(value), note: rankErrorText(cell.count, measure, result) };
   }
   return measure.kind === 'mean' ? displayMean(value, cell.count, measure, result) : displaySum(value, measure, result);
 };

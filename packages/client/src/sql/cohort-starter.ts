@@ -1,4 +1,11 @@
-/** Writes the statement that compares two groups of a cohort, column by column (ADR 0125). */
+/**
+ * Writes the statement that compares two groups of a cohort, column by column (ADR 0125). The user
+ * edits it before asking. Its answer has rows such as these:
+ *
+ *   characteristic   not treated   treated   difference
+ *   age median                61        64            3
+ *   smoker %                  22        25            3
+ */
 import { quoteIdentifier, quoteLiteral } from '@scs/protocol/core';
 import { MAX_SUMS, type Table, type TableColumn } from '@scs/protocol/sql';
 import { ScsError } from '../errors.ts';
@@ -18,19 +25,17 @@ type Quoter = (name: string) => string;
 const MAX_LISTED_VALUES = 6;
 const PEOPLE: Characteristic = { label: 'people', aggregate: 'count(*)', sums: 1, isCompared: false };
 
-const sharesOf = ({ name, type, values, nullable }: TableColumn, column: string): Characteristic[] => {
-  // The share of one of two values follows from the other's.
-  const levels = values?.slice(Number(values.length === 2)) ?? [];
-  const conditions =
-    type === 'boolean'
-      ? [[name, column]]
-      : levels.map((value) => [`${name} ${value}`, `(${column} = ${quoteLiteral(value)})`]);
-  return conditions.map(([label, condition]) => ({
+const sharesOf = ({ name, type, values = [], nullable }: TableColumn, column: string): Characteristic[] => {
+  const shareRow = (label: string, condition: string): Characteristic => ({
     label: `${label} %`,
     aggregate: `100 * sample_avg(${condition}::int)`,
     sums: nullable ? 2 : 1,
     isCompared: true,
-  }));
+  });
+  if (type === 'boolean') return [shareRow(name, column)];
+  // The share of one of two values follows from the other's.
+  const levels = values.length === 2 ? values.slice(1) : values;
+  return levels.map((value) => shareRow(`${name} ${value}`, `(${column} = ${quoteLiteral(value)})`));
 };
 
 const characteristicsOf = (described: TableColumn, quoted: Quoter, hasMeans: boolean): Characteristic[] => {
@@ -38,7 +43,9 @@ const characteristicsOf = (described: TableColumn, quoted: Quoter, hasMeans: boo
   const column = quoted(name);
   if (type === 'boolean' || (type === 'text' && values && values.length <= MAX_LISTED_VALUES))
     return sharesOf(described, column);
-  if ((type !== 'integer' && type !== 'decimal') || !(range ?? values)) return [];
+  const isNumber = type === 'integer' || type === 'decimal';
+  const isBounded = Boolean(range ?? values);
+  if (!isNumber || !isBounded) return [];
   const median = { label: `${name} median`, aggregate: `sample_median(binned(${column}))`, sums: 1, isCompared: true };
   if (!hasMeans) return [median];
   return [
@@ -55,7 +62,10 @@ const hasTwoValues = ({ type, values }: TableColumn): boolean =>
   type === 'boolean' || (type === 'text' && values?.length === 2);
 
 /** The condition for the second group, and the headings of both. */
-const groupsBy = ({ name, values }: TableColumn, quoted: Quoter) => {
+const groupsBy = (
+  { name, values }: TableColumn,
+  quoted: Quoter,
+): { condition: string; headings: readonly string[] } => {
   const second = values?.[1];
   return second === undefined
     ? { condition: quoted(name), headings: [`not ${name}`, name] }
@@ -69,23 +79,28 @@ const aliasOf = (label: string, row: number): string =>
 
 const rowText = ({ label, isCompared }: Characteristic, row: number): string => {
   const name = aliasOf(label, row);
-  return `(${quoteLiteral(label)}, a.${name}, b.${name}, ${isCompared ? `b.${name} - a.${name}` : 'NULL'})`;
+  const difference = isCompared ? `b.${name} - a.${name}` : 'NULL';
+  return `(${quoteLiteral(label)}, a.${name}, b.${name}, ${difference})`;
 };
 
-/** Takes the first table that fits, unless `domain` names one. Throws ScsError. */
-export const cohortStarter = (tables: readonly Table[], domain: string | undefined, quoted: Quoter): string => {
-  const table = tables.find(
-    ({ name, onePerSubject, columns }) => name === (domain ?? name) && onePerSubject && columns.some(hasTwoValues),
+/** Finds a table with one row for each person, and its first column `by` with two values. */
+const findCohort = (tables: readonly Table[], domain: string | undefined): { table: Table; by: TableColumn } => {
+  const candidates = domain === undefined ? tables : tables.filter(({ name }) => name === domain);
+  for (const table of candidates) {
+    const by = table.columns.find(hasTwoValues);
+    if (table.onePerSubject && by) return { table, by };
+  }
+  const lack = domain ? `${domain} is none` : 'the catalogue has none';
+  throw new ScsError(
+    'UnknownAttribute',
+    `A cohort needs a table of rows: one-per-subject with a column of two values, and ${lack}. For other tables, ask sample_avg and sample_median of a subquery with GROUP BY subject.`,
   );
-  const by = table?.columns.find(hasTwoValues);
-  if (!table || !by)
-    throw new ScsError(
-      'UnknownAttribute',
-      `A cohort needs a table of rows: one-per-subject with a column of two values, and ${domain ? `${domain} is none` : 'the catalogue has none'}. For other tables, ask sample_avg and sample_median of a subquery with GROUP BY subject.`,
-    );
+};
+
+/** Takes each column whose rows still fit into one statement, and names the others. */
+const chooseRows = (columns: readonly TableColumn[], quoted: Quoter): { rows: Characteristic[]; leftOut: string[] } => {
   const rows = [PEOPLE];
   const leftOut: string[] = [];
-  const columns = table.columns.filter((one) => one !== by);
   // A mean takes the room of three medians, so means give way before any column does.
   const hasMeans = fitOneStatement([PEOPLE, ...columns.flatMap((column) => characteristicsOf(column, quoted, true))]);
   for (const column of columns) {
@@ -93,6 +108,15 @@ export const cohortStarter = (tables: readonly Table[], domain: string | undefin
     if (columnRows.length > 0 && fitOneStatement([...rows, ...columnRows])) rows.push(...columnRows);
     else leftOut.push(column.name);
   }
+  return { rows, leftOut };
+};
+
+/** Takes the first table that fits, unless `domain` names one. Throws ScsError. */
+export const cohortStarter = (tables: readonly Table[], domain: string | undefined, quoted: Quoter): string => {
+  const { table, by } = findCohort(tables, domain);
+  const otherColumns = table.columns.filter((column) => column !== by);
+  const { rows, leftOut } = chooseRows(otherColumns, quoted);
+  const aggregates = rows.map(({ label, aggregate }, row) => `${aggregate} AS ${aliasOf(label, row)}`);
   const { condition, headings } = groupsBy(by, quoted);
   const omissions = leftOut.length > 0 ? `-- These columns are left out: ${leftOut.join(', ')}.\n` : '';
   return `${omissions}-- For other groups, change is_second, its WHERE and the headings at the end.
@@ -101,7 +125,7 @@ export const cohortStarter = (tables: readonly Table[], domain: string | undefin
 -- The cohort by ${by.name}
 WITH cohort AS (
   SELECT ${condition} AS is_second,
-    ${rows.map(({ label, aggregate }, row) => `${aggregate} AS ${aliasOf(label, row)}`).join(',\n    ')}
+    ${aggregates.join(',\n    ')}
   FROM ${quoted(table.name)} WHERE ${quoted(by.name)} IS NOT NULL GROUP BY 1
 )
 SELECT line.* FROM cohort a, cohort b, LATERAL (VALUES

@@ -1,4 +1,8 @@
-/** Quotes and asks a lookalike's join, of a group or of a trial. */
+/**
+ * Quotes and asks a lookalike: a model whose label and features may lie in different
+ * Vaults. It is fitted from one SQL join, which releases the sums of the terms and of their
+ * products. The `Asker` is a group's session or a local trial.
+ */
 import { formatEpsilon } from '@scs/protocol/core';
 import type { Report, SqlSource } from '@scs/planner';
 import type { AskOptions, FitOptions } from '../../api/options.ts';
@@ -26,16 +30,23 @@ const LABELLED = 0.05;
 const ASSUMES =
   'the label is true of one person in twenty, the groups lie a standard deviation apart, and each feature varies by a tenth of its range';
 
-/** With so many people, noise is half of the groups' distance and of the least variance. */
+/**
+ * With so many people, noise is half of the distance between the labelled people and the others,
+ * and half of the least variance.
+ */
 const peopleNeeded = ({ report, budgetRequest, known, setting }: Preparation): number => {
+  // The first aggregate has a count and each term's sum. Any further ones have the products.
   const shares = sharesOf(report.statements);
-  const [ofSums = 0, ofProducts = 0] = shares.map(({ aggregate, share }) => {
+  const [noiseOfSums = 0, noiseOfProducts = 0] = shares.map(({ aggregate, share }) => {
     const { rho, sum } = evenBudget(aggregate, share * budgetRequest.rho, { known, setting }).sums.at(-1)!;
     return unitNoise(rho, setting.draws) * sum.sensitivity;
   });
-  const terms = shares[0]!.aggregate.sums.length - 1;
-  const forEachTerm = Math.max(ofSums / (SPREAD * LABELLED), Math.hypot(ofSums, ofProducts) / SPREAD ** 2);
-  return Number((2 * Math.sqrt(terms) * forEachTerm).toPrecision(2));
+  const termCount = shares[0]!.aggregate.sums.length - 1;
+  // For a single term, noise equals the distance or the variance at these numbers of people.
+  const peopleForDistance = noiseOfSums / (SPREAD * LABELLED);
+  const peopleForVariance = Math.hypot(noiseOfSums, noiseOfProducts) / SPREAD ** 2;
+  const people = 2 * Math.sqrt(termCount) * Math.max(peopleForDistance, peopleForVariance);
+  return Number(people.toPrecision(2));
 };
 
 const asFitQuote = (

@@ -6,23 +6,48 @@ import { figuresOf } from '../../sql/output/values.ts';
 /** An odds ratio beyond this is as good as unbounded. */
 const HUGE = 1e12;
 
-/** Gives the value with the digits that are not noise, and the interval rounded outward. */
-export const estimateTexts = (estimate: Estimate, isRatio = false) => {
-  // A ratio's upper end can be huge, and must not round away the digits of its lower end.
-  const finest = isRatio ? { ...estimate, high: Math.min(estimate.high, 3 * estimate.low + 0.02) } : estimate;
-  const { decimals } = figuresOf(estimate.value.toExponential(), finest);
+type Rounding = (number: number) => number;
+
+/** The decimals that are not mere noise. A wider interval leaves fewer. */
+const significantDecimals = (estimate: Estimate, isRatio: boolean): number => {
+  // A ratio's upper end can be huge, and must not round away the digits of its lower end. So it
+  // counts as at most thrice the lower end, plus a little in case that is zero.
+  const high = isRatio ? Math.min(estimate.high, 3 * estimate.low + 0.02) : estimate.high;
+  return figuresOf(estimate.value.toExponential(), { ...estimate, high }).decimals;
+};
+
+const roundedText = (number: number, decimals: number, round: Rounding): string => {
+  const isBounded = Math.abs(number) < HUGE;
+  if (!isBounded) return 'unbounded';
   // `toPrecision` drops floating-point error before rounding, and `+ 0` turns -0 into 0.
-  const shown = (number: number, round = Math.round): string =>
-    Math.abs(number) < HUGE
-      ? formatNumber(round(Number((number * 10 ** decimals).toPrecision(15))) / 10 ** decimals + 0, decimals)
-      : 'unbounded';
-  const low = shown(estimate.low, Math.floor);
-  const high = shown(estimate.high, Math.ceil);
-  const hasLow = estimate.low > (isRatio ? 0 : -HUGE);
-  const openAbove = estimate.low > 0 || (estimate.noiseOnly && hasLow) ? `at least ${low}` : 'unbounded';
-  const closedAbove = estimate.low > -HUGE ? `${low} to ${high}` : `at most ${high}`;
-  const interval = estimate.high < HUGE ? closedAbove : openAbove;
-  return { value: shown(estimate.value), interval, shown };
+  const scaled = Number((number * 10 ** decimals).toPrecision(15));
+  return formatNumber(round(scaled) / 10 ** decimals + 0, decimals);
+};
+
+const intervalText = ({ low, high, noiseOnly }: Estimate, decimals: number, isRatio: boolean): string => {
+  const lowText = roundedText(low, decimals, Math.floor);
+  const highText = roundedText(high, decimals, Math.ceil);
+  if (high < HUGE) return low > -HUGE ? `${lowText} to ${highText}` : `at most ${highText}`;
+  // A lower end alone is shown if it is positive, or if the estimate is marked as maybe biased.
+  const hasLowerEnd = low > (isRatio ? 0 : -HUGE);
+  return low > 0 || (noiseOnly && hasLowerEnd) ? `at least ${lowText}` : 'unbounded';
+};
+
+interface EstimateTexts {
+  readonly value: string;
+  readonly interval: string;
+  /** Formats another number, such as the standard error, with the same decimals. */
+  readonly shown: (number: number, round?: Rounding) => string;
+}
+
+/** Gives the value with the digits that are not noise, and the interval rounded outward. */
+export const estimateTexts = (estimate: Estimate, isRatio = false): EstimateTexts => {
+  const decimals = significantDecimals(estimate, isRatio);
+  return {
+    value: roundedText(estimate.value, decimals, Math.round),
+    interval: intervalText(estimate, decimals, isRatio),
+    shown: (number, round = Math.round) => roundedText(number, decimals, round),
+  };
 };
 
 export const estimateText = (estimate: Estimate, isRatio = false): string => {

@@ -18,39 +18,57 @@ interface FitTable {
 }
 const WITHOUT_NOISE = 'Without noise';
 
-const columnsOver =
-  <Row>(rows: readonly Row[]) =>
-  (heading: string, cell: (row: Row, index: number) => string | undefined, alignRight = true): TextColumn[] => {
-    const cells = rows.map(cell);
-    return cells.every((text) => text === undefined)
-      ? []
-      : [{ cells: [heading, ...cells.map((text) => text ?? '')], alignRight }];
-  };
+interface ColumnSpec<Row> {
+  readonly heading: string;
+  readonly cell: (row: Row, index: number) => string | undefined;
+  readonly alignRight?: boolean;
+}
 
-const coefficientColumns = (coefficients: readonly Coefficient[], plain: readonly Coefficient[] = []): TextColumn[] => {
-  const column = columnsOver(coefficients);
-  return [
-    ...column('', ({ term }) => term, false),
-    ...column('coef', (one) => estimateTexts(one).value),
-    ...column('std err', (one) => estimateTexts(one).shown(one.standardError, Math.ceil)),
-    ...column('P>|z|', ({ p }) => pText(p)),
-    ...column('95 %', (one) => estimateTexts(one).interval + markText(one), false),
-    ...column('odds ratio', ({ oddsRatio }) => oddsRatio && effectText(oddsRatio, true), false),
-    ...column('hazard ratio', ({ hazardRatio }) => hazardRatio && effectText(hazardRatio, true), false),
-    ...column('rate ratio', ({ rateRatio }) => rateRatio && effectText(rateRatio, true), false),
-    ...column('without noise', (_, i) => plain[i] && estimateText(plain[i].hazardRatio ?? plain[i]), false),
-  ];
+/** Fills each column from the rows. A column is left out if none of its cells is defined. */
+const fillColumns = <Row>(rows: readonly Row[], specs: readonly ColumnSpec<Row>[]): TextColumn[] =>
+  specs.flatMap(({ heading, cell, alignRight = false }) => {
+    const cells = rows.map(cell);
+    if (cells.every((text) => text === undefined)) return [];
+    return [{ cells: [heading, ...cells.map((text) => text ?? '')], alignRight }];
+  });
+
+const ratioCell = (ratio: Estimate | undefined): string | undefined => ratio && effectText(ratio, true);
+
+/** A trial on local files also has the `exact` coefficients, which are fitted without noise. */
+const coefficientColumns = (coefficients: readonly Coefficient[], exact: readonly Coefficient[] = []): TextColumn[] =>
+  fillColumns(coefficients, [
+    { heading: '', cell: ({ term }) => term },
+    { heading: 'coef', cell: (row) => estimateTexts(row).value, alignRight: true },
+    { heading: 'std err', cell: (row) => estimateTexts(row).shown(row.standardError, Math.ceil), alignRight: true },
+    { heading: 'P>|z|', cell: ({ p }) => pText(p), alignRight: true },
+    { heading: '95 %', cell: (row) => estimateTexts(row).interval + markText(row) },
+    { heading: 'odds ratio', cell: ({ oddsRatio }) => ratioCell(oddsRatio) },
+    { heading: 'hazard ratio', cell: ({ hazardRatio }) => ratioCell(hazardRatio) },
+    { heading: 'rate ratio', cell: ({ rateRatio }) => ratioCell(rateRatio) },
+    { heading: 'without noise', cell: (_, i) => exact[i] && estimateText(exact[i].hazardRatio ?? exact[i]) },
+  ]);
+
+const coefficientTable = ({ statistics: { coefficients }, withoutNoise }: FitAnswer): FitTable => {
+  const exact = withoutNoise?.coefficients ?? [];
+  if (coefficients.length === 0) return { title: WITHOUT_NOISE, columns: coefficientColumns(exact), below: [] };
+  return { title: 'Coefficients', columns: coefficientColumns(coefficients, exact), below: [] };
 };
 
 const testTable = ({ jointTests = [] }: FitNumbers): FitTable => {
-  const column = columnsOver(jointTests);
-  const columns = [
-    ...column('joint test', ({ of }) => of, false),
-    ...column('chi-square', ({ chiSquare }) => chiSquare.toFixed(1)),
-    ...column('df', ({ degreesOfFreedom }) => String(degreesOfFreedom)),
-    ...column('p', (test) => pText(test.p) + markText(test)),
-  ];
+  const columns = fillColumns(jointTests, [
+    { heading: 'joint test', cell: (test) => test.of },
+    { heading: 'chi-square', cell: (test) => test.chiSquare.toFixed(1), alignRight: true },
+    { heading: 'df', cell: (test) => String(test.degreesOfFreedom), alignRight: true },
+    { heading: 'p', cell: (test) => pText(test.p) + markText(test), alignRight: true },
+  ]);
   return { title: 'Joint tests', columns, below: [] };
+};
+
+const RISK_ROWS = ['unexposed', 'exposed', 'difference', 'ratio'] as const;
+
+const riskText = (risks: NonNullable<FitNumbers['risks']>, row: (typeof RISK_ROWS)[number]): string => {
+  const estimate = risks[row];
+  return estimate ? effectText(estimate, row === 'ratio') : 'not estimable';
 };
 
 const riskTables = ({ statistics: { risks }, withoutNoise }: FitAnswer): FitTable[] => {
@@ -61,30 +79,26 @@ const riskTables = ({ statistics: { risks }, withoutNoise }: FitAnswer): FitTabl
     difference: 'difference',
     ratio: 'ratio',
   };
-  const textOf = (of: typeof risks, row: keyof typeof names): string =>
-    of[row] ? effectText(of[row], row === 'ratio') : 'not estimable';
-  const column = columnsOver(['unexposed', 'exposed', 'difference', 'ratio'] as const);
-  const columns = [
-    ...column('adjusted risk', (row) => names[row], false),
-    ...column('estimate (95 %)', (row) => textOf(risks, row), false),
-    ...column('p', (row) => (row === 'difference' ? pText(risks.p) : '')),
-    ...column('without noise', (row) => withoutNoise?.risks && textOf(withoutNoise.risks, row), false),
-  ];
+  const columns = fillColumns(RISK_ROWS, [
+    { heading: 'adjusted risk', cell: (row) => names[row] },
+    { heading: 'estimate (95 %)', cell: (row) => riskText(risks, row) },
+    { heading: 'p', cell: (row) => (row === 'difference' ? pText(risks.p) : ''), alignRight: true },
+    { heading: 'without noise', cell: (row) => withoutNoise?.risks && riskText(withoutNoise.risks, row) },
+  ]);
   return [{ title: 'Adjusted risks', columns, below: [] }];
 };
 
 const lookalikeTables = ({ fit: { label = '' }, statistics: { lookalike }, withoutNoise }: FitAnswer): FitTable[] => {
   if (!lookalike) return [];
   const { terms, labelled } = lookalike;
-  const plain = withoutNoise?.lookalike?.terms ?? [];
-  const column = columnsOver(terms);
-  const columns = [
-    ...column('', ({ term }) => term, false),
-    ...column(`mean if ${label}`, (one) => estimateText(one.labelled), false),
-    ...column('mean of the others', ({ others }) => estimateText(others), false),
-    ...column('coef', ({ coefficient }) => formatRoughly(coefficient)),
-    ...column('without noise', (_, i) => plain[i] && formatRoughly(plain[i].coefficient)),
-  ];
+  const exact = withoutNoise?.lookalike?.terms ?? [];
+  const columns = fillColumns(terms, [
+    { heading: '', cell: (row) => row.term },
+    { heading: `mean if ${label}`, cell: (row) => estimateText(row.labelled) },
+    { heading: 'mean of the others', cell: (row) => estimateText(row.others) },
+    { heading: 'coef', cell: (row) => formatRoughly(row.coefficient), alignRight: true },
+    { heading: 'without noise', cell: (_, i) => exact[i] && formatRoughly(exact[i].coefficient), alignRight: true },
+  ]);
   return [{ title: 'Features', columns, below: ['', `${label} is true of ${countText(labelled)} people.`] }];
 };
 
@@ -94,46 +108,51 @@ export const medianText = ({ value, low, high }: Estimate): string => {
   return `${value < Infinity ? formatRoughly(value) : 'not reached'} (${interval})`;
 };
 
-const ratioText = (ratio: NonNullable<SurvivalCurve['hazardRatio']>): string =>
+const hazardRatioText = (ratio: NonNullable<SurvivalCurve['hazardRatio']>): string =>
   ratio.low === ratio.high ? '1' : `${estimateText(ratio, true)} until ${formatRoughly(ratio.until)}`;
 
 /** `at` is the index of the time whose survival is shown. */
 const curveTable = (title: string, { curves, logRank }: FitNumbers, by: string, at: number): FitTable => {
-  const column = columnsOver(curves);
-  const survival = `survival at ${formatRoughly(curves[0]?.points[at]?.time ?? 0)}`;
-  return {
-    title,
-    columns: [
-      ...column(by, ({ group }) => group ?? undefined, false),
-      ...column('people', ({ people }) => countText(people)),
-      ...column('events', ({ events }) => countText(events)),
-      ...column('median', ({ median }) => medianText(median), false),
-      ...column(survival, ({ points }) => points[at] && estimateText(points[at]), false),
-      ...column('hazard ratio', ({ hazardRatio }) => hazardRatio && ratioText(hazardRatio), false),
-    ],
-    below: logRank
-      ? [
-          `Log-rank test: chi-square ${formatRoughly(logRank.chiSquare)}, df ${logRank.degreesOfFreedom}, p ${pText(logRank.p)}`,
-        ]
-      : [],
-  };
+  const time = formatRoughly(curves[0]?.points[at]?.time ?? 0);
+  const columns = fillColumns(curves, [
+    { heading: by, cell: ({ group }) => group ?? undefined },
+    { heading: 'people', cell: ({ people }) => countText(people), alignRight: true },
+    { heading: 'events', cell: ({ events }) => countText(events), alignRight: true },
+    { heading: 'median', cell: ({ median }) => medianText(median) },
+    { heading: `survival at ${time}`, cell: ({ points }) => points[at] && estimateText(points[at]) },
+    { heading: 'hazard ratio', cell: ({ hazardRatio }) => hazardRatio && hazardRatioText(hazardRatio) },
+  ]);
+  if (!logRank) return { title, columns, below: [] };
+  const test = `Log-rank test: chi-square ${formatRoughly(logRank.chiSquare)}, df ${logRank.degreesOfFreedom}, p ${pText(logRank.p)}`;
+  return { title, columns, below: [test] };
 };
 
-const lastCommonTime = (curves: readonly SurvivalCurve[]): number =>
-  Math.min(...curves.map(({ points }) => points.length)) - 1;
+const curveTables = ({ fit: { by = '', until }, statistics, withoutNoise }: FitAnswer): FitTable[] => {
+  const allCurves = [...statistics.curves, ...(withoutNoise?.curves ?? [])];
+  const lastCommonIndex = Math.min(...allCurves.map(({ points }) => points.length)) - 1;
+  // Few people are left at the end of a range, but --until names the time that matters.
+  const at = until === undefined ? Math.ceil(lastCommonIndex / 2) : lastCommonIndex;
+  const tables = [curveTable('Estimates, with 95 % intervals', statistics, by, at)];
+  if (withoutNoise) tables.push(curveTable(WITHOUT_NOISE, withoutNoise, by, at));
+  return tables;
+};
 
-const percentText = (share: number | undefined) => (share === undefined ? undefined : `${roundDown(100 * share)} %`);
+const percentText = (share: number | undefined): string | undefined =>
+  share === undefined ? undefined : `${roundDown(100 * share)} %`;
 
 const runsTable = ({ runs = [], trial }: FitAnswer): FitTable => {
-  const column = columnsOver(runs);
-  const columns = [
-    ...column(`${trial?.runs} runs`, ({ of }) => of, false),
-    ...column('without noise', ({ withoutNoise }) => formatRoughly(withoutNoise)),
-    ...column('bounded', ({ bounded }) => percentText(bounded)),
-    ...column('typical error', ({ typicalError }) => (typicalError === undefined ? '' : formatRoughly(typicalError))),
-    ...column('coverage', ({ coverage }) => percentText(coverage)),
-    ...column('significant', ({ significant }) => percentText(significant)),
-  ];
+  const columns = fillColumns(runs, [
+    { heading: `${trial?.runs} runs`, cell: (row) => row.of },
+    { heading: 'without noise', cell: (row) => formatRoughly(row.withoutNoise), alignRight: true },
+    { heading: 'bounded', cell: (row) => percentText(row.bounded), alignRight: true },
+    {
+      heading: 'typical error',
+      cell: ({ typicalError }) => (typicalError === undefined ? '' : formatRoughly(typicalError)),
+      alignRight: true,
+    },
+    { heading: 'coverage', cell: (row) => percentText(row.coverage), alignRight: true },
+    { heading: 'significant', cell: (row) => percentText(row.significant), alignRight: true },
+  ]);
   const below = [
     "A feature's row is about its coef. Error and coverage are of the runs with a bounded interval.",
     'All runs have the same people, so they show noise alone.',
@@ -142,22 +161,12 @@ const runsTable = ({ runs = [], trial }: FitAnswer): FitTable => {
 };
 
 export const fitTables = (answer: FitAnswer): FitTable[] => {
-  const { statistics, withoutNoise } = answer;
-  const { by = '', until } = answer.fit;
-  const { coefficients, curves } = statistics;
-  const plain = withoutNoise?.coefficients ?? [];
-  const last = lastCommonTime([...curves, ...(withoutNoise?.curves ?? [])]);
-  // Few people are left at the end of a range, but --until names the time that matters.
-  const at = until === undefined ? Math.ceil(last / 2) : last;
   const tables = [
-    coefficients.length > 0
-      ? { title: 'Coefficients', columns: coefficientColumns(coefficients, plain), below: [] }
-      : { title: WITHOUT_NOISE, columns: coefficientColumns(plain), below: [] },
-    testTable(statistics),
+    coefficientTable(answer),
+    testTable(answer.statistics),
     ...riskTables(answer),
     ...lookalikeTables(answer),
-    curveTable('Estimates, with 95 % intervals', statistics, by, at),
-    ...(withoutNoise ? [curveTable(WITHOUT_NOISE, withoutNoise, by, at)] : []),
+    ...curveTables(answer),
     runsTable(answer),
   ];
   return tables.filter(({ columns }) => columns.length > 0);
@@ -186,25 +195,38 @@ export const summaryLines = ({ statistics, withoutNoise }: FitAnswer, opening: s
   ];
 };
 
-export const fitLines = (answer: FitAnswer, now: Date, { isBrief, tool }: TextStyle = {}): string[] => {
-  const { fit, statistics, notes } = answer;
+const warningLines = (answer: FitAnswer, { isBrief, tool }: TextStyle): string[] => {
+  if (!isBrief) return textsOf(fitWarnings(answer));
+  const warnings = briefNotes(answer.warnings, { tool });
+  return textsOf(briefFitWarnings({ ...answer, warnings }, tool));
+};
+
+const fitTableLines = ({ title, columns, below }: FitTable): string[] => {
+  const lines = [...tableLines(columns), ...below];
+  return title === WITHOUT_NOISE ? [`${title}:`, ...lines] : lines;
+};
+
+const noteLines = ({ statistics, notes }: FitAnswer, { isBrief, tool }: TextStyle): string[] => {
+  if (!statistics.people) return [];
+  return textsOf(isBrief ? briefNotes(notes, { tool }) : notes).map((note) => `- ${note}`);
+};
+
+const costLines = (answer: FitAnswer, now: Date, { isBrief, tool }: TextStyle): string[] => {
   const withoutTables = { ...answer, tables: [] };
-  const cost = tool === 'study' ? [] : textsOf(taskNotes(withoutTables, now));
+  if (isBrief) return closingLines(withoutTables, clippingOfFit(answer.notes), now, tool);
+  return tool === 'study' ? [] : textsOf(taskNotes(withoutTables, now));
+};
+
+/** The whole printout, with an empty line between its sections. */
+export const fitLines = (answer: FitAnswer, now: Date, style: TextStyle = {}): string[] => {
+  const { fit, statistics } = answer;
   const sections = [
-    textsOf(
-      isBrief
-        ? briefFitWarnings({ ...answer, warnings: briefNotes(answer.warnings, { tool }) }, tool)
-        : fitWarnings(answer),
-    ),
+    warningLines(answer, style),
     summaryLines(answer, `${fitTitle(fit, statistics.lookalike !== undefined)},`),
     statistics.curves.length > 0 ? curveChart(statistics.curves, fit.time ?? '') : [],
-    ...fitTables(answer).map(({ title, columns, below }) => [
-      ...(title === WITHOUT_NOISE ? [`${title}:`] : []),
-      ...tableLines(columns),
-      ...below,
-    ]),
-    statistics.people ? textsOf(isBrief ? briefNotes(notes, { tool }) : notes).map((note) => `- ${note}`) : [],
-    isBrief ? closingLines(withoutTables, clippingOfFit(notes), now, tool) : cost,
+    ...fitTables(answer).map(fitTableLines),
+    noteLines(answer, style),
+    costLines(answer, now, style),
   ];
   return sections.filter((lines) => lines.length > 0).flatMap((lines, i) => (i === 0 ? lines : ['', ...lines]));
 };

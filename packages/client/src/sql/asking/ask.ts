@@ -37,16 +37,28 @@ import type { ReleasedTask, TaskRequest, TaskRunner } from './runner.ts';
 import { answerIn, histogramsIn, type AnsweredStatement, type ReleasedAnswer } from './stored/reuse.ts';
 import { plannedRequests, requestFor } from './tasks.ts';
 
+/** A runner with the same stored Tasks, which runs new ones by `run`. */
+const withRun = (runner: Pick<TaskRunner, 'stored'>, run: TaskRunner['run']): TaskRunner => ({
+  stored: runner.stored.bind(runner),
+  run,
+});
+
+const refuseToRun = (): Promise<never> => Promise.reject(new Error('A quote runs no Task.'));
+
 /** Asks a preliminary question, and prepares the report with its answer. */
-const afterQuestion = async (report: Report, question: PreparedQuestion, runner: TaskRunner): Promise<Preparation> => {
+const answerPreliminary = async (
+  report: Report,
+  question: PreparedQuestion,
+  runner: TaskRunner,
+): Promise<Preparation> => {
   const { id, purpose, preparation, left } = question;
-  const run = (request: TaskRequest) => runner.run({ ...request, purpose });
-  const { statements } = await ask(preparation, { stored: runner.stored.bind(runner), run }, await loadPostgres());
+  const questionRunner = withRun(runner, (request) => runner.run({ ...request, purpose }));
+  const { statements } = await ask(preparation, questionRunner, await loadPostgres());
   const answered = await withFinding(report, id, findingOf(question, statements[0]!.result));
   return prepare(answered, left, preparation.setting, runner);
 };
 
-/** Throws ScsError. */
+/** Gives each preliminary question its budget, and the report the rest. Throws ScsError. */
 export const prepare = async (
   report: Report,
   budgetRequest: BudgetRequest,
@@ -63,30 +75,41 @@ export const prepare = async (
     const preparation = await prepareKeys(own, runner);
     left = { ...left, rho: left.rho - rho, maxRho: left.maxRho - rho };
     questions.push({ ...question, preparation, left });
-    if (questions.length > 1 || plannedRequests(preparation).length > 0) continue;
-    const free = { stored: runner.stored.bind(runner), run: () => Promise.reject(new Error('A quote runs no Task.')) };
-    return afterQuestion(report, questions[0]!, free);
+    // If the first question needs no Task, its answer goes into the report at once.
+    const isFirstAndFree = questions.length === 1 && plannedRequests(preparation).length === 0;
+    if (isFirstAndFree) return answerPreliminary(report, questions[0]!, withRun(runner, refuseToRun));
   }
   const preparation = await prepareKeys({ report, budgetRequest: left, setting }, runner);
   return questions.length > 0 ? { ...preparation, preliminary: questions } : preparation;
 };
 
-const withBounds = async (preparation: Preparation, runner: TaskRunner): Promise<Preparation> => {
-  const { report, bounds, known, search, preliminary } = preparation;
-  const refusal = accuracyRefusal(preparation);
-  if (refusal) throw refusal;
-  if (preliminary) return withBounds(await afterQuestion(report, preliminary[0]!, runner), runner);
-  if (search) {
-    const keyed = { ...preparation, report: await findKeys(report, search, runner) };
-    return withBounds(await prepareSums(keyed, runner), runner);
-  }
-  if (!bounds) return preparation;
-  const release = await runner.run(bounds);
+/** Runs the Task that releases the histograms, which may show that the accuracy is out of reach. */
+const buyHistograms = async (
+  preparation: Preparation,
+  request: TaskRequest,
+  runner: TaskRunner,
+): Promise<Preparation> => {
+  const { known } = preparation;
+  const release = await runner.run(request);
   const histograms = new Map([...known.histograms, ...histogramsIn(release)]);
   const bounded = { ...preparation, known: { ...known, histograms } };
-  const late = accuracyRefusal(bounded);
-  if (late) throw new ScsError(late.code, `${late.message} Only task/${release.task} has run, which found that out.`);
+  const refusal = accuracyRefusal(bounded);
+  if (refusal)
+    throw new ScsError(refusal.code, `${refusal.message} Only task/${release.task} has run, which found that out.`);
   return bounded;
+};
+
+/** Settles preliminary questions, keys and bounds in turn, and prepares again between the steps. */
+const runEarlierTasks = async (preparation: Preparation, runner: TaskRunner): Promise<Preparation> => {
+  const { report, bounds, search, preliminary } = preparation;
+  const refusal = accuracyRefusal(preparation);
+  if (refusal) throw refusal;
+  if (preliminary) return runEarlierTasks(await answerPreliminary(report, preliminary[0]!, runner), runner);
+  if (search) {
+    const keyed = { ...preparation, report: await findKeys(report, search, runner) };
+    return runEarlierTasks(await prepareSums(keyed, runner), runner);
+  }
+  return bounds ? buyHistograms(preparation, bounds, runner) : preparation;
 };
 
 /** Runs the Tasks that find the missing keys and bounds, if any is needed. Throws ScsError. */
@@ -100,7 +123,8 @@ export const findBounds = async (
     paid.push({ ...release, purpose: request.purpose });
     return release;
   };
-  return { bounded: await withBounds(preparation, { stored: runner.stored.bind(runner), run }), paid };
+  const bounded = await runEarlierTasks(preparation, withRun(runner, run));
+  return { bounded, paid };
 };
 
 /** Runs a statement's post-processing elsewhere than in this thread's PostgreSQL. */
@@ -109,6 +133,20 @@ export type PostProcessor = (
   answers: readonly ReleasedAnswer[],
 ) => Promise<StatementResult>;
 
+/** Gives each statement the noised sums of its aggregates, whether reused or just released. */
+const collectAnswers = (
+  { report, reused }: Preparation,
+  release: ReleasedTask | undefined,
+): Pick<AnsweredStatement, 'statement' | 'answers'>[] => {
+  const answerTo = (key: string): ReleasedAnswer | undefined => reused.get(key) ?? (release && answerIn(release, key));
+  return report.statements.map((planned) => {
+    const answers = planned.aggregates.flatMap(({ key }) => answerTo(key) ?? []);
+    // A fresh answer is printed from the same form as one that is opened later.
+    const statement = { ...printableStatement(presentedStatement(planned), answers), notes: planned.notes };
+    return { statement, answers };
+  });
+};
+
 /** `engine` runs the post-processing of each statement. Throws ScsError. */
 export const ask = async (
   preparation: Preparation,
@@ -116,18 +154,9 @@ export const ask = async (
   engine: Postgres | PostProcessor,
 ): Promise<ReportAnswer> => {
   const { bounded, paid } = await findBounds(preparation, runner);
-  const { report, reused } = bounded;
   const request = requestFor(bounded);
   const release = request && (await runner.run(request));
-  const answerTo = (key: string) => reused.get(key) ?? (release && answerIn(release, key));
-  const answered = report.statements.map((planned) => {
-    const answers = planned.aggregates.flatMap(({ key }) => answerTo(key) ?? []);
-    // A fresh answer is printed from the same form as one that is opened later.
-    return {
-      statement: { ...printableStatement(presentedStatement(planned), answers), notes: planned.notes },
-      answers,
-    };
-  });
+  const answered = collectAnswers(bounded, release);
   const allPaid = release ? [...paid, release] : paid;
   const spentRho = total(allPaid.map(({ epsilon }) => rhoFor(epsilon)));
   const statements: AnsweredStatement[] = [];
@@ -136,8 +165,9 @@ export const ask = async (
       typeof engine === 'function'
         ? await engine(statement, answers)
         : statementResult(statement, answers, engine, answered);
-    const one = { statement, answers, result };
-    statements.push({ ...one, missedTarget: missedTarget(bounded, report.statements[i]!, one, spentRho) });
+    const computed = { statement, answers, result };
+    const planned = bounded.report.statements[i]!;
+    statements.push({ ...computed, missedTarget: missedTarget(bounded, planned, computed, spentRho) });
   }
   return reportAnswer(statements, allPaid);
 };

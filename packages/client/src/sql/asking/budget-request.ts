@@ -1,4 +1,11 @@
-/** Turns the options of a question into its terms and its budget. */
+/**
+ * Turns the options of a question into its terms and its budget. Budgets are in rho, the privacy
+ * cost that adds up over Tasks. A question is asked in one of three ways:
+ *
+ *   --within 100            for an absolute error, with the budget as a limit
+ *   --budget or --epsilon   alone: for exactly this budget
+ *   --within 2%, or none    for a relative target error, with the budget as a limit
+ */
 import { parseEpsilon, parseSym } from '@scs/protocol/core';
 import { parseVaultChoice, vaultChoiceText, type VaultChoice } from '@scs/protocol/resources';
 import type { Report } from '@scs/planner';
@@ -63,6 +70,15 @@ const pacingOf = (questions: number | undefined, most: number, { leftRho }: Quot
   return { questions, evenShare, cap: Math.min(most, left, PACING.shares.most * evenShare) };
 };
 
+/**
+ * The first Task may be charged `leastCharge` although it spends less, and that must fit under
+ * budget pacing's cap too. The answer takes all of the returned rho but `BOUND_SEARCH.share`.
+ */
+const rhoUnderCap = (cap: number, leastCharge: number): number => {
+  const affordsTwoTasks = cap >= 2 * leastCharge;
+  return affordsTwoTasks ? Math.min(cap, (cap - leastCharge) / (1 - BOUND_SEARCH.share)) : cap;
+};
+
 /** The budget of a question that has a target error, and may take `most`. */
 export const withTargetError = (
   most: number,
@@ -71,10 +87,7 @@ export const withTargetError = (
 ): Pick<BudgetRequest, 'rho' | 'maxRho' | 'target'> => {
   const leastCharge = Number(quoteContext.policy.privacy.leastMicroRhoPerTask ?? 0n) / 1_000_000;
   const pacing = pacingOf(questions, most, quoteContext);
-  const cap = pacing?.cap ?? most;
-  // The first Task may be charged more than it spends, and that must fit under budget pacing's cap
-  // too.
-  const rho = pacing && cap >= 2 * leastCharge ? Math.min(cap, (cap - leastCharge) / (1 - BOUND_SEARCH.share)) : cap;
+  const rho = pacing ? rhoUnderCap(pacing.cap, leastCharge) : most;
   const target = {
     error: (within === undefined ? DEFAULT_ERROR_PERCENT : Number.parseFloat(within)) / 100,
     isRequired: within !== undefined,
@@ -87,19 +100,32 @@ export const withTargetError = (
   return { rho, maxRho: rho, target };
 };
 
+/** The rho that `--epsilon` or `--budget` names, if either is given. */
+const givenRhoOf = ({ epsilon, budget }: AskOptions, { epochRho }: QuoteContext): number | undefined => {
+  if (epsilon !== undefined) return rhoFor(parseEpsilon(epsilon));
+  return budget && (budget / 100) * epochRho;
+};
+
+/** The most that an absolute error may cost, where the user names no budget. */
+const defaultLimit = (questions: number | undefined, defaultRho: number, quoteContext: QuoteContext): number => {
+  const pacing = pacingOf(questions, defaultRho, quoteContext);
+  if (pacing) return pacing.cap;
+  return Math.min(quoteContext.taskRho, quoteContext.leftRho || defaultRho);
+};
+
 /** Throws ScsError where the policy allows no such Task. */
 export const budgetRequestOf = (
   options: AskOptions & Pick<BudgetRequest, 'sumWeights'>,
   quoteContext: QuoteContext,
 ): BudgetRequest => {
-  const { budget, epsilon, within, questions, sumWeights, fresh = false } = options;
-  const { epochRho, leftRho, taskRho, terms } = quoteContext;
+  const { within, questions, sumWeights, fresh = false } = options;
+  const { epochRho, taskRho, terms } = quoteContext;
   if (epochRho === 0)
     throw new ScsError(
       'BudgetExhausted',
       `The policy gives no budget to usage ${terms.usage}. Choose another with --usage.`,
     );
-  const givenRho = epsilon === undefined ? budget && (budget / 100) * epochRho : rhoFor(parseEpsilon(epsilon));
+  const givenRho = givenRhoOf(options, quoteContext);
   if (givenRho !== undefined && givenRho > taskRho)
     throw new ScsError(
       'EpsilonAboveMaximum',
@@ -109,12 +135,12 @@ export const budgetRequestOf = (
   const defaultRho = Math.min(taskRho, (DEFAULT_BUDGET_PERCENT / 100) * epochRho);
   if (typeof within === 'number') {
     // With an accuracy, the budget is only a limit. Bounds and means get what they get by default.
-    const maxRho =
-      givenRho ?? pacingOf(questions, defaultRho, quoteContext)?.cap ?? Math.min(taskRho, leftRho || defaultRho);
+    const maxRho = givenRho ?? defaultLimit(questions, defaultRho, quoteContext);
     return { rho: Math.min(defaultRho, maxRho), maxRho, within, fresh, bounds };
   }
   if (givenRho !== undefined && within === undefined)
     return { rho: givenRho, maxRho: givenRho, fresh, bounds, ...(sumWeights && { sumWeights }) };
+  // A given budget takes the place of budget pacing.
   const accuracy = { within, questions: givenRho === undefined ? questions : undefined };
   return { ...withTargetError(givenRho ?? defaultRho, accuracy, quoteContext), fresh, bounds };
 };

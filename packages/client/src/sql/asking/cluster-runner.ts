@@ -15,17 +15,13 @@ import {
   type JoinMember,
   type ResolvedJoin,
   type ResolvedSql,
+  type Table,
 } from '@scs/protocol/sql';
 import type { Report } from '@scs/planner';
-import { sleep } from '@scs/runtime';
-import type { WaitOptions } from '../../api/options.ts';
-import { relayedError, ScsError } from '../../errors.ts';
-import { readPublicFile } from '../../keys/key-folder.ts';
+import { ScsError } from '../../errors.ts';
+import { readPublicFile, type PublicFile } from '../../keys/key-folder.ts';
 import { ServerFailure } from '../../kube-errors.ts';
 import type { KubeAccess } from '../../kube/client.ts';
-import { throughOutage } from '../../kube/outage.ts';
-import { awaitedSites } from '../../task/awaited-sites.ts';
-import { approvalError, waitsForOwners } from '../../task/awaited-approval.ts';
 import { taskFactsOf } from '../../result/facts.ts';
 import { openProof, type OpenedProof } from '../../result/open-proof.ts';
 import { checkResultKey } from '../../result/open-result.ts';
@@ -36,14 +32,9 @@ import type { ReleasedTask, StoredTask, TaskRequest, TaskRunner } from './runner
 import { hasFailed, labelTasks, listTasks, reportPlanOf } from './stored/listed-tasks.ts';
 import { lastDaysAnnotation, laterPeriodWarning, readsSameColumns } from './stored/validity.ts';
 import { isSuppliedSince, storedWithGaps } from '../../result/unsupplied.ts';
+import { waitForResult, type Waiting } from './waiting.ts';
 
-interface Waiting extends Pick<WaitOptions, 'onProgress'> {
-  readonly kube: KubeAccess;
-  readonly signal: AbortSignal;
-  readonly now: () => Date;
-  /** With false, a Task that waits for owners throws ApprovalPending. */
-  readonly waitForApproval?: boolean;
-}
+export { waitForResult };
 
 export interface Connection extends Waiting {
   readonly genesis: Genesis;
@@ -81,12 +72,6 @@ export class OpenedResults {
  * starting or overloaded answers with an error, which is `Refused`.
  */
 const OUT_OF_REACH = new Set(['Interrupted', 'ClusterUnreachable', 'Forbidden', 'Refused']);
-const SLOW_POLL_MS = 2_000;
-/** The wait between two looks grows with the Task's age, so that a quick answer is seen at once. */
-const pollMs = (ageMs: number): number => Math.min(250, 75 + ageMs / 100);
-/** A site that is down holds a Task in one state for minutes. */
-const MAX_SILENT_SECONDS = 60;
-const API_SERVER_AWAY = 'the API server does not answer; trying again';
 const SIGNATURE_SECONDS = 900;
 const MAX_NAME_LENGTH = 200;
 
@@ -110,59 +95,6 @@ export const releaseOf = (task: Task, { record, result, histograms }: OpenedProo
   };
 };
 
-const waitsForReturn = ({ status }: Task): boolean => status?.reason === 'WaitingForReturn';
-
-const whyWaiting = (task: Task): string | undefined => {
-  const { state, message, conditions, training } = task.status ?? {};
-  if (waitsForOwners(task) || waitsForReturn(task)) return message;
-  if (task.status?.reason === 'MastersReadOnly' && message) return message;
-  if (training) return `round ${training.round}`;
-  return state ? undefined : conditions?.find(({ type }) => type === 'Accepted')?.message;
-};
-
-/** Returns the Task once it has a result. Throws ScsError. */
-export const waitForResult = async (created: Task, waiting: Waiting): Promise<Task> => {
-  const { kube, signal, now, onProgress, waitForApproval = true } = waiting;
-  const { name } = created.metadata;
-  const start = now().getTime();
-  const interrupted = () =>
-    new ScsError('Interrupted', `Stopped waiting. task/${name} goes on, and asking again fetches its result.`);
-  let task = created;
-  let lastReported = '';
-  let reportedAtSeconds = 0;
-  while (!task.status?.result || hasFailed(task)) {
-    const { state = 'waiting for the masters', reason, message } = task.status ?? {};
-    const awaitsApproval = waitsForOwners(task);
-    if (hasFailed(task) || (awaitsApproval && !waitForApproval))
-      throw approvalError(task) ?? relayedError(reason ?? state, `task/${name}: ${message ?? `It ended ${state}.`}`);
-    const why = whyWaiting(task);
-    const mayTakeDays = awaitsApproval || waitsForReturn(task);
-    const seconds = (now().getTime() - start) / 1000;
-    const isReminderDue = !mayTakeDays && seconds - reportedAtSeconds >= MAX_SILENT_SECONDS;
-    if (`${state} ${why}` !== lastReported || isReminderDue) {
-      const detail = [why, isReminderDue && (await awaitedSites(task, kube))].filter(Boolean).join(', ');
-      onProgress?.({ task: name, state, ...(detail && { why: detail }), seconds });
-      lastReported = `${state} ${why}`;
-      reportedAtSeconds = seconds;
-    }
-    await sleep(mayTakeDays ? SLOW_POLL_MS : pollMs(now().getTime() - start), signal);
-    if (signal.aborted) throw interrupted();
-    const onOutage = (): void => {
-      lastReported = '';
-      onProgress?.({ task: name, state, why: API_SERVER_AWAY, seconds: (now().getTime() - start) / 1000 });
-    };
-    // A dashboard must hear of an outage at once. A study's `kube` repeats its requests itself.
-    const poll = (): Promise<Task> => kube.task(name);
-    const polled: Promise<Task> = mayTakeDays
-      ? throughOutage(poll, { signal, now, onOutage, limitMs: Infinity })
-      : poll();
-    task = await polled.catch((cause: unknown) => {
-      throw signal.aborted ? interrupted() : cause;
-    });
-  }
-  return task;
-};
-
 const waitAndOpen = async (given: Task, connection: Connection): Promise<Opened> => {
   const task = await waitForResult(given, connection);
   const open = async (): Promise<Opened> => {
@@ -181,54 +113,77 @@ const joinText = (members: readonly JoinMember[] = []): string =>
     .toSorted()
     .join();
 
+const hasSameTerms = ({ spec, status }: Task, submitter: PublicFile, { terms, policy }: QuoteContext): boolean => {
+  const minimum =
+    status?.suppression?.minimumResultCardinality ??
+    Math.max(spec.privacy.minimumResultCardinality, policy.privacy.minimumResultCardinality);
+  return (
+    spec.submitter === submitter.address &&
+    spec.resultKey === submitter.resultKey &&
+    spec.usage === terms.usage &&
+    vaultChoiceText(spec.coordination.vaults) === vaultChoiceText(terms.vaults) &&
+    joinText(spec.join?.vaults) === joinText(terms.joined) &&
+    minimum === terms.minimum
+  );
+};
+
+/** Whether a quorum of today's Vaults gave the result, from the columns as they are today. */
+const isStillValid = (opened: Opened, { vaults, quorum }: QuoteContext, tables: readonly Table[]): boolean => {
+  const { release, vaults: answered, resolved } = opened;
+  const askedVaults = vaults.map(({ vault }) => vault);
+  const hasQuorum = answered.length >= quorum && answered.every((vault) => askedVaults.includes(vault));
+  if (!hasQuorum || !resolved || !readsSameColumns(resolved, tables)) return false;
+  return !isSuppliedSince(release.coverage, vaults);
+};
+
+/** Adds a note if asking again might cover more Vaults, columns or days. */
+const withOutdatedNote = (release: ReleasedTask, task: Task, { vaults }: QuoteContext): ReleasedTask => {
+  const laterPeriod = laterPeriodWarning(task, release.createdAt, vaults);
+  const sentences = textsOf(storedWithGaps(release.task, release.coverage));
+  if (laterPeriod !== undefined) sentences.push(laterPeriod);
+  if (sentences.length === 0) return release;
+  return { ...release, outdated: noteOf('outdated-result', sentences.join(' ')) };
+};
+
+/** Returns undefined if the stored result is of no use. Throws ScsError if it is out of reach. */
+const openStored = async (
+  task: Task,
+  connection: Connection,
+  quoteContext: QuoteContext,
+  tables: readonly Table[],
+): Promise<ReleasedTask | undefined> => {
+  try {
+    const opened = await waitAndOpen(task, connection);
+    if (!isStillValid(opened, quoteContext, tables)) return undefined;
+    return withOutdatedNote(opened.release, task, quoteContext);
+  } catch (error) {
+    // Paying again is right only if the stored result is of no use.
+    if (!(error instanceof ScsError) || OUT_OF_REACH.has(error.code)) throw error;
+    if (error.code !== 'NoResult') return undefined;
+    const instead = `Ask again then, or delete task/${task.metadata.name} to ask it again.`;
+    throw new ScsError(error.code, `${error.message} ${instead}`);
+  }
+};
+
 /** Lists the submitter's earlier Tasks that have this question's terms, newest first. */
 const storedTasks = async (
   connection: Connection,
-  { terms, vaults, quorum, policy }: QuoteContext,
+  quoteContext: QuoteContext,
   report: Report | undefined,
 ): Promise<StoredTask[]> => {
   const { kube, catalogue, keys } = connection;
-  const { address, resultKey } = await readPublicFile(keys);
-  const tasks = await listTasks(kube, address, report);
+  const submitter = await readPublicFile(keys);
+  const tasks = await listTasks(kube, submitter.address, report);
   const tables = tablesOf(catalogue);
-  const askedVaults = vaults.map(({ vault }) => vault);
-  const isUsable = (task: Task): boolean => {
-    const { spec, status } = task;
-    const minimum =
-      status?.suppression?.minimumResultCardinality ??
-      Math.max(spec.privacy.minimumResultCardinality, policy.privacy.minimumResultCardinality);
-    const hasSameTerms =
-      spec.submitter === address &&
-      spec.resultKey === resultKey &&
-      spec.usage === terms.usage &&
-      vaultChoiceText(spec.coordination.vaults) === vaultChoiceText(terms.vaults) &&
-      joinText(spec.join?.vaults) === joinText(terms.joined) &&
-      minimum === terms.minimum;
-    return hasSameTerms && !hasFailed(task) && !status?.result?.invalid;
-  };
-  const open = async (task: Task): Promise<ReleasedTask | undefined> => {
-    try {
-      const { release, vaults: answered, resolved } = await waitAndOpen(task, connection);
-      const isEnough = answered.length >= quorum && answered.every((vault) => askedVaults.includes(vault));
-      if (!isEnough || !resolved || !readsSameColumns(resolved, tables)) return undefined;
-      if (isSuppliedSince(release.coverage, vaults)) return undefined;
-      const later = laterPeriodWarning(task, release.createdAt, vaults) ?? [];
-      const outdated = [textsOf(storedWithGaps(release.task, release.coverage)), later].flat().join(' ');
-      return outdated === '' ? release : { ...release, outdated: noteOf('outdated-result', outdated) };
-    } catch (error) {
-      // Paying again is right only if the stored result is of no use, and not if it is out of
-      // reach.
-      if (!(error instanceof ScsError) || OUT_OF_REACH.has(error.code)) throw error;
-      if (error.code !== 'NoResult') return undefined;
-      const instead = `Ask again then, or delete task/${task.metadata.name} to ask it again.`;
-      throw new ScsError(error.code, `${error.message} ${instead}`);
-    }
-  };
+  const isUsable = (task: Task): boolean =>
+    hasSameTerms(task, submitter, quoteContext) && !hasFailed(task) && !task.status?.result?.invalid;
   await labelTasks(kube, tasks, isUsable);
   return tasks.filter(isUsable).flatMap((task) => {
     const plan = reportPlanOf(task);
     const epsilon = parseEpsilon(task.spec.privacy.epsilon);
-    return plan ? { plan, epsilon, isRunning: !task.status?.result, open: once(() => open(task)) } : [];
+    if (!plan) return [];
+    const open = once(() => openStored(task, connection, quoteContext, tables));
+    return [{ plan, epsilon, isRunning: !task.status?.result, open }];
   });
 };
 
@@ -299,21 +254,27 @@ export const manifestOf = (request: TaskRequest, quoteContext: QuoteContext, nam
   };
 };
 
+/** The last word in the name of a Task that runs before the answering one. */
+const stepOf = ({ purpose, plan }: TaskRequest): string => {
+  const isSketch = plan.statements.some(
+    (statement) => statement.kind === 'sums' && statement.sums.some(({ of }) => of.fn === 'sketch'),
+  );
+  if (isSketch) return 'sketch';
+  return purpose === 'subquery' ? 'first' : purpose;
+};
+
 /**
  * The answering Task gets `name`. Without one, and for keys and bounds, names end in random
  * letters.
  */
 export const clusterRunner = (connection: Connection, quoteContext: QuoteContext, name?: string): TaskRunner => {
   const suffix = randomBytes(4).toString('hex');
-  const steps: string[] = [];
-  const nameOf = ({ purpose, plan }: TaskRequest): string => {
-    if (purpose === 'answer') return name ?? `sql-${suffix}`;
-    const isSketch = plan.statements.some(
-      (one) => one.kind === 'sums' && one.sums.some(({ of }) => of.fn === 'sketch'),
-    );
-    const step = isSketch ? 'sketch' : purpose.replace('subquery', 'first');
-    const letters = steps.includes(step) ? randomBytes(4).toString('hex') : suffix;
-    steps.push(step);
+  const usedSteps = new Set<string>();
+  const nameOf = (request: TaskRequest): string => {
+    if (request.purpose === 'answer') return name ?? `sql-${suffix}`;
+    const step = stepOf(request);
+    const letters = usedSteps.has(step) ? randomBytes(4).toString('hex') : suffix;
+    usedSteps.add(step);
     return `${(name ?? 'sql').slice(0, MAX_NAME_LENGTH)}-${letters}-${step}`;
   };
   return {
@@ -321,7 +282,9 @@ export const clusterRunner = (connection: Connection, quoteContext: QuoteContext
     run: async (request) => {
       const manifest = manifestOf(request, quoteContext, nameOf(request));
       const submission = { ...request, manifest, onCreate: () => connection.onCreate?.(request) };
-      return (await waitAndOpen(await runTask(submission, connection, quoteContext.policy), connection)).release;
+      const task = await runTask(submission, connection, quoteContext.policy);
+      const { release } = await waitAndOpen(task, connection);
+      return release;
     },
   };
 };

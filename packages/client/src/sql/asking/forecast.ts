@@ -1,4 +1,7 @@
-/** The error that each column of a statement will have, before anything is paid. */
+/**
+ * The error that each column of a statement will have, before anything is paid. A column is
+ * computed from noised sums, and a sum has one cell for each group of its GROUP BY.
+ */
 import { advisingNote, distinctNotes, MORE_BUDGET, noteOf, type Note } from '@scs/protocol/core';
 import { Z95 } from '@scs/statistics/numbers';
 import { withoutMiddles } from '@scs/planner/formats';
@@ -37,52 +40,86 @@ export interface StatementForecast extends Omit<Explanation['statements'][number
 export type ColumnForecast = StatementForecast['columns'][number];
 
 /** A warning is due where the interval of a typical cell is about as wide as its value. */
-const DROWNED = 1;
+const DROWNING_ERROR = 1;
 
-/** People are taken to spread over the root of the cells, unless each is in one. */
-const relativeError = (cells: number, { sum, rho }: SumBudget, people: number, draws: number): number => {
-  const [entered, excess] = sum.maxNorm <= 1 ? [1, 1] : [Math.sqrt(cells), CELL_SIZE.boundToTypical];
-  return (Z95 * unitNoise(rho, draws) * sum.sensitivity * excess * cells) / (people * Math.sqrt(entered));
+/**
+ * Guesses the relative error of a typical cell from the number of people alone. A person is taken
+ * to spread over the root of the cells, unless each is in one.
+ */
+const guessedRelativeError = (cells: number, { sum, rho }: SumBudget, people: number, draws: number): number => {
+  const isInOneCell = sum.maxNorm <= 1;
+  const cellsPerPerson = isInOneCell ? 1 : Math.sqrt(cells);
+  const boundToTypical = isInOneCell ? 1 : CELL_SIZE.boundToTypical;
+  // Both are in units of a typical person's contribution.
+  const halfWidth = Z95 * unitNoise(rho, draws) * sum.sensitivity * boundToTypical;
+  const totalOfCells = people * Math.sqrt(cellsPerPerson);
+  return (halfWidth * cells) / totalOfCells;
 };
 
 const cellsText = (cells: number): string => `${cells.toLocaleString('en-US')} ${cells === 1 ? 'cell' : 'cells'}`;
 
-const warningsOf = (budget: AggregateBudget, preparation: Preparation, population: number | undefined): Note[] => {
-  const { aggregate } = budget;
-  const { draws, threshold } = preparation.setting;
+interface ExpectedPeople {
+  readonly count: number;
+  /** Such as "about 5,000 people". */
+  readonly text: string;
+}
+
+const expectedPeople = (
+  aggregate: PrivateAggregate,
+  preparation: Preparation,
+  population: number | undefined,
+): ExpectedPeople | undefined => {
   const histograms = histogramsOf(aggregate, preparation).values();
   const seen = Math.max(0, ...histograms.map((histogram) => visiblePart(histogram).people));
   // A histogram that noise hides says less than the size bands do.
-  const people = seen || population;
-  if (people === undefined) return [];
-  const peopleText = `${seen ? 'about' : 'at most'} ${Math.round(people).toLocaleString('en-US')} people`;
+  const count = seen || population;
+  if (count === undefined) return undefined;
+  return { count, text: `${seen ? 'about' : 'at most'} ${Math.round(count).toLocaleString('en-US')} people` };
+};
+
+const noiseWarnings = (
+  { aggregate, rho, sums }: AggregateBudget,
+  preparation: Preparation,
+  people: ExpectedPeople,
+): Note[] => {
   const cells = cellsIn(aggregate);
-  const errors = expectedErrors(aggregate, budget.rho, preparation);
-  const drowned = budget.sums.filter(
-    (one, i) =>
-      isMeasured(aggregate, i) &&
-      one.source !== 'squared' &&
-      (errors[i] ?? relativeError(cells, one, people, draws)) >= DROWNED,
-  );
-  // A person who is in the root of the cells counts as the root of that in all of them together.
-  const weight = aggregate.sums[0]!.maxNorm <= 1 ? 1 : cells ** 0.25;
-  const filled = Math.floor((people * weight) / threshold);
-  const warnings = drowned.map(({ sum }) =>
+  const knownErrors = expectedErrors(aggregate, rho, preparation);
+  const drowned = sums.filter((sumBudget, i) => {
+    if (!isMeasured(aggregate, i) || sumBudget.source === 'squared') return false;
+    const error = knownErrors[i] ?? guessedRelativeError(cells, sumBudget, people.count, preparation.setting.draws);
+    return error >= DROWNING_ERROR;
+  });
+  return drowned.map(({ sum }) =>
     advisingNote(
       'noise-expected',
       {
-        fault: `Noise will probably drown ${sum.label}, with ${peopleText} over ${cellsText(cells)}.`,
+        fault: `Noise will probably drown ${sum.label}, with ${people.text} over ${cellsText(cells)}.`,
         remedies: 'Use fewer cells or more budget.',
         remedy: MORE_BUDGET,
       },
       { columns: [sum.label] },
     ),
   );
-  const sparse = noteOf(
-    'suppression-expected',
-    `A cell needs ${threshold} people to be shown, so ${peopleText} will probably fill no more than ${filled} of ${cellsText(cells)}.${cells > 1 ? ' Use coarser cells.' : ''}`,
-  );
-  return filled < cells ? [...warnings, sparse] : warnings;
+};
+
+const suppressionWarnings = (aggregate: PrivateAggregate, threshold: number, people: ExpectedPeople): Note[] => {
+  const cells = cellsIn(aggregate);
+  // A person who is in the root of the cells counts as the root of that in all of them together.
+  const weightPerPerson = aggregate.sums[0]!.maxNorm <= 1 ? 1 : cells ** 0.25;
+  const filled = Math.floor((people.count * weightPerPerson) / threshold);
+  const advice = cells > 1 ? ' Use coarser cells.' : '';
+  const text = `A cell needs ${threshold} people to be shown, so ${people.text} will probably fill no more than ${filled} of ${cellsText(cells)}.${advice}`;
+  return filled < cells ? [noteOf('suppression-expected', text)] : [];
+};
+
+/** Warns where the people are too few for an aggregate's cells. */
+const sizeWarnings = (budget: AggregateBudget, preparation: Preparation, population: number | undefined): Note[] => {
+  const people = expectedPeople(budget.aggregate, preparation, population);
+  if (!people) return [];
+  return [
+    ...noiseWarnings(budget, preparation, people),
+    ...suppressionWarnings(budget.aggregate, preparation.setting.threshold, people),
+  ];
 };
 
 /** A centred sum's label names the middle of the declared range, which clipping moves. */
@@ -92,7 +129,11 @@ const labelOf = ({ label, isCentred, maxNorm }: PrivateSum, bound = 0): string =
 const inPercent = (error: number | undefined): Pick<ExpectedError, 'percent'> =>
   error !== undefined && Number.isFinite(error) ? { percent: Number((100 * error).toPrecision(2)) } : {};
 
-const ofStored = (aggregate: PrivateAggregate, stored: ReleasedAnswer, indices: readonly number[]): ExpectedError[] => {
+const errorsOfStored = (
+  aggregate: PrivateAggregate,
+  stored: ReleasedAnswer,
+  indices: readonly number[],
+): ExpectedError[] => {
   const errors = storedErrors(aggregate, stored);
   return indices.map((index) => {
     const sum = aggregate.sums[index]!;
@@ -104,38 +145,63 @@ const ofStored = (aggregate: PrivateAggregate, stored: ReleasedAnswer, indices: 
 };
 
 /** The expected error of each sum of an aggregate that will be asked. */
-const ofAsked = (aggregate: PrivateAggregate, budget: AggregateBudget, preparation: Preparation): ExpectedError[] => {
+const errorsOfAsked = (
+  aggregate: PrivateAggregate,
+  budget: AggregateBudget,
+  preparation: Preparation,
+): ExpectedError[] => {
   const { within } = preparation.budgetRequest;
   const errors = expectedErrors(aggregate, budget.rho, preparation);
   const sizes = expectedSizes(aggregate, preparation);
   return aggregate.sums.map((sum, i) => {
-    const own = budget.sums[i]!;
-    const bound = budget.sums[own.leader ?? i]!.source === 'unknown' ? undefined : own.bound;
-    const bought = halfWidthOf(own, preparation.setting);
-    const promised = isShownDirectly(aggregate, i) ? within && inUnitOf(sum, within) : undefined;
-    const expected = own.choice ? bought : (promised ?? bought);
-    const percent = inPercent((promised === undefined ? errors[i] : sizes[i] && expected / sizes[i]) || undefined);
-    const halfWidth = bound === undefined ? promised : expected;
-    return { label: labelOf(sum, bound), unit: sum.unit, timesBound: bought / own.bound, bound, halfWidth, ...percent };
+    const sumBudget = budget.sums[i]!;
+    const isBoundKnown = budget.sums[sumBudget.leader ?? i]!.source !== 'unknown';
+    const bound = isBoundKnown ? sumBudget.bound : undefined;
+    const budgetedWidth = halfWidthOf(sumBudget, preparation.setting);
+    // The width that `--within` asks for counts until a histogram has chosen the bound.
+    const requestedWidth = isShownDirectly(aggregate, i) ? within && inUnitOf(sum, within) : undefined;
+    const expectedWidth = sumBudget.choice ? budgetedWidth : (requestedWidth ?? budgetedWidth);
+    const cellSize = sizes[i];
+    const widthOverSize = cellSize ? expectedWidth / cellSize : undefined;
+    const relativeError = requestedWidth === undefined ? errors[i] : widthOverSize;
+    return {
+      label: labelOf(sum, bound),
+      unit: sum.unit,
+      timesBound: budgetedWidth / sumBudget.bound,
+      bound,
+      halfWidth: isBoundKnown ? expectedWidth : requestedWidth,
+      ...inPercent(relativeError || undefined),
+    };
   });
+};
+
+const distinctErrors = (errors: readonly ExpectedError[]): ExpectedError[] => [
+  ...new Map(errors.map((error) => [JSON.stringify(error), error])).values(),
+];
+
+/** `budgets` has each aggregate that will be asked, by its key. */
+const columnForecast = (
+  { name, direct, measures }: OutputColumn,
+  { aggregates }: PlannedStatement,
+  preparation: Preparation,
+  budgets: ReadonlyMap<string, AggregateBudget>,
+): ColumnForecast => {
+  const errors = measures.flatMap(({ block, measure }) => {
+    // The first grouping set has the finest cells.
+    const aggregate = aggregates.find((one) => one.block === block)!;
+    const stored = preparation.reused.get(aggregate.key);
+    if (stored) return errorsOfStored(aggregate, stored, measure.sums);
+    const errorsBySum = errorsOfAsked(aggregate, budgets.get(aggregate.key)!, preparation);
+    return measure.sums.map((index) => errorsBySum[index]!);
+  });
+  const isSum = direct && measures.length === 1 && ['count', 'sum'].includes(measures[0]!.measure.statistic.kind);
+  return { name, isSum, sums: distinctErrors(errors) };
 };
 
 /** `population` is the most people that the Vaults' size bands allow, if they are known. */
 export const forecast = (preparation: Preparation, population?: number, period?: StatedPeriod): StatementForecast[] => {
   const { report, reused } = preparation;
   const budgets = new Map(finalBudgets(preparation).map((budget) => [budget.aggregate.key, budget]));
-  const columnOf = ({ aggregates }: PlannedStatement, { name, direct, measures }: OutputColumn): ColumnForecast => {
-    const errors = measures.flatMap(({ block, measure }) => {
-      // The first grouping set has the finest cells.
-      const aggregate = aggregates.find((one) => one.block === block)!;
-      const stored = reused.get(aggregate.key);
-      if (stored) return ofStored(aggregate, stored, measure.sums);
-      const ofSums = ofAsked(aggregate, budgets.get(aggregate.key)!, preparation);
-      return measure.sums.map((index) => ofSums[index]!);
-    });
-    const isSum = direct && measures.length === 1 && ['count', 'sum'].includes(measures[0]!.measure.statistic.kind);
-    return { name, isSum, sums: [...new Map(errors.map((error) => [JSON.stringify(error), error])).values()] };
-  };
   return report.statements.map((statement) => {
     const { aggregates, columns } = statement;
     const asked = aggregates.flatMap(({ key }) => budgets.get(key) ?? []);
@@ -143,11 +209,13 @@ export const forecast = (preparation: Preparation, population?: number, period?:
       statement,
       cells: aggregates.reduce((sum, aggregate) => sum + cellsIn(aggregate), 0),
       storedIn: [...new Set(aggregates.flatMap(({ key }) => reused.get(key)?.release.task ?? []))],
-      columns: columns.filter(({ measures }) => measures.length > 0).map((column) => columnOf(statement, column)),
+      columns: columns
+        .filter(({ measures }) => measures.length > 0)
+        .map((column) => columnForecast(column, statement, preparation, budgets)),
       warnings: [
         ...statement.warnings,
         ...(period ? distinctNotes(report.tables.flatMap((table) => periodWarnings(statement, table, period))) : []),
-        ...asked.flatMap((budget) => warningsOf(budget, preparation, population)),
+        ...asked.flatMap((budget) => sizeWarnings(budget, preparation, population)),
       ],
     };
   });

@@ -10,20 +10,20 @@ import { availabilityOf } from '../../task/vault-availability.ts';
 import { quoteContextOf, slotsOf, type PublishedOffers, type QuoteContext, type Terms } from './quote-context.ts';
 
 /** One side of a join: its tables, its choice of Vaults, and the Vaults that offer them. */
-interface Offering {
+interface Side {
   readonly table: Table;
   readonly further: readonly Table[];
   readonly choice: VaultChoice | undefined;
-
+  /** A slot is one Vault's published offer. */
   readonly slots: readonly PublishedSlot[];
   /** The slots of each table, if the side has several. */
-  readonly ofTables: readonly (readonly PublishedSlot[])[];
+  readonly slotsByTable: readonly (readonly PublishedSlot[])[];
 }
 
 const chooseAdvice = ({ name }: Table): string =>
   `Choose them in FROM, as in ${name}(vaults => 'alder/main, birch/main').`;
 
-const offeringsOf = ({ sides }: ReportJoin, { vaults, joined }: Terms, kube?: PublishedOffers): Promise<Offering>[] => {
+const readSides = ({ sides }: ReportJoin, { vaults, joined }: Terms, kube?: PublishedOffers): Promise<Side>[] => {
   if (vaults && sides.length > 1)
     throw new UsageError(
       `Each table of a join has its own Vaults, so leave out --vaults. ${chooseAdvice(sides[0]!.table)}`,
@@ -32,21 +32,25 @@ const offeringsOf = ({ sides }: ReportJoin, { vaults, joined }: Terms, kube?: Pu
     const names = joined?.filter(({ domain }) => domain === table.name).map(({ vault }) => vault);
     if (names?.length === 0)
       throw new UsageError(`spec.join names no Vault for ${table.name}. Add one, or leave it out.`);
-    const [slots = [], ...ofTables] = await slotsOf([table, ...further], kube);
-    return { table, further, choice: names ? { names } : (inText ?? vaults), slots, ofTables };
+    const [slots = [], ...slotsByTable] = await slotsOf([table, ...further], kube);
+    return { table, further, choice: names ? { names } : (inText ?? vaults), slots, slotsByTable };
   });
 };
 
-const refusalOf = ({ vault, matching }: PublishedSlot, identifier: string, others: readonly PublishedSlot[]) =>
+const refusalOf = (
+  { vault, matching }: PublishedSlot,
+  identifier: string,
+  others: readonly PublishedSlot[],
+): ReturnType<typeof matchingRefusal> =>
   matchingRefusal(matching, { vault, identifier, vaults: others.map((other) => other.vault) });
 
 /**
  * The chosen Vaults that accept this query. Throws ScsError if none does, or a named one does not.
  */
-const takingSlots = ({ table, choice, slots, ofTables }: Offering, { usage, submitter }: Terms): PublishedSlot[] => {
+const acceptingSlots = ({ table, choice, slots, slotsByTable }: Side, { usage, submitter }: Terms): PublishedSlot[] => {
   const { largest: _, ...fitting } = choice ?? {};
   const asking = { class: 'query' as const, usage, submitter, choice: fitting, vault: undefined, program: undefined };
-  const { able, unable } = availabilityOf(asking, [slots, ...ofTables])!;
+  const { able, unable } = availabilityOf(asking, [slots, ...slotsByTable])!;
   if (able.length === 0 || (onlyNames(choice) && unable.length > 0))
     throw new ScsError(
       'QuorumUnreachable',
@@ -55,22 +59,36 @@ const takingSlots = ({ table, choice, slots, ofTables }: Offering, { usage, subm
   return slots.filter(({ vault }) => able.some((one) => one.vault === vault));
 };
 
+const permitEachOther = (a: PublishedSlot, b: PublishedSlot, identifier: string): boolean =>
+  a.vault !== b.vault && !refusalOf(a, identifier, [b]) && !refusalOf(b, identifier, [a]);
+
+/** Prefers the slots that have a partner on each other side. */
+const candidatesAmong = (
+  slots: PublishedSlot[],
+  otherSides: readonly PublishedSlot[][],
+  identifier: string,
+): PublishedSlot[] => {
+  const partnered = slots.filter((slot) =>
+    otherSides.every((side) => side.some((other) => permitEachOther(slot, other, identifier))),
+  );
+  if (partnered.length > 0) return partnered;
+  // Where none has a partner, the refusal of one of them tells what is missing.
+  const offeringIdentifier = slots.filter((slot) => !refusalOf(slot, identifier, []));
+  return offeringIdentifier.length > 0 ? offeringIdentifier : slots;
+};
+
 /**
  * Chooses the Vaults of each side. A table whose Vaults are not named gets those that have a
  * partner in each other table. Throws ScsError if any two of them then don't agree.
  */
-const agreeingVaults = (identifier: string, sides: readonly Offering[], terms: Terms): PublishedSlot[][] => {
-  const taking = sides.map((side) => takingSlots(side, terms));
-  const agree = (a: PublishedSlot, b: PublishedSlot): boolean =>
-    a.vault !== b.vault && !refusalOf(a, identifier, [b]) && !refusalOf(b, identifier, [a]);
-  const chosen = sides.map(({ choice }, side) => {
-    const ofSide = taking[side]!;
-    const others = sides.length === 1 ? [ofSide] : taking.toSpliced(side, 1);
-    const partnered = ofSide.filter((slot) => others.every((slots) => slots.some((other) => agree(slot, other))));
-    // Where none has a partner, the refusal of one of them tells what is missing.
-    const offering = ofSide.filter((slot) => !refusalOf(slot, identifier, []));
-    const candidates = [partnered, offering].find(({ length }) => length > 0) ?? ofSide;
-    return onlyNames(choice) ? ofSide : largestVaults(choice, candidates);
+const agreeingVaults = (identifier: string, sides: readonly Side[], terms: Terms): PublishedSlot[][] => {
+  const slotsBySide = sides.map((side) => acceptingSlots(side, terms));
+  const chosen = sides.map(({ choice }, i) => {
+    const slots = slotsBySide[i]!;
+    if (onlyNames(choice)) return slots;
+    // With a single table, its Vaults are matched with each other.
+    const otherSides = sides.length === 1 ? [slots] : slotsBySide.toSpliced(i, 1);
+    return largestVaults(choice, candidatesAmong(slots, otherSides, identifier));
   });
   const members = chosen.flat();
   for (const slot of members) {
@@ -106,6 +124,70 @@ const checkMembers = (members: readonly JoinMember[], { sides, namedVaults }: Re
 
 const byVault = (a: { vault: string }, b: { vault: string }): number => (a.vault < b.vault ? -1 : 1);
 
+interface ChosenSide extends Side {
+  /** Undefined if no cluster shows the Vaults, and the side's choice does not name them. */
+  readonly vaultNames: readonly string[] | undefined;
+}
+
+/** Throws ScsError if Vaults serve only some of the sides, or don't agree. */
+const chooseVaults = (sides: readonly Side[], { identifier }: ReportJoin, terms: Terms): ChosenSide[] => {
+  const unserved = sides.filter(({ slots }) => slots.every(({ sizeBand }) => sizeBand === undefined));
+  if (unserved.length === sides.length) return sides.map((side) => ({ ...side, vaultNames: onlyNames(side.choice) }));
+  if (unserved.length > 0)
+    throw new ScsError('QuorumUnreachable', `No Vault serves ${unserved[0]!.table.name}. See kubectl symphony tables.`);
+  const slotsBySide = agreeingVaults(identifier.column, sides, terms);
+  return sides.map((side, i) => ({ ...side, vaultNames: slotsBySide[i]!.map(({ vault }) => vault) }));
+};
+
+/** Undefined unless the Vaults of all sides are known. */
+const membersOf = (sides: readonly ChosenSide[]): JoinMember[] | undefined => {
+  const members: JoinMember[] = [];
+  for (const { table, vaultNames } of sides) {
+    if (!vaultNames) return undefined;
+    members.push(...vaultNames.map((vault) => ({ vault, domain: table.name })));
+  }
+  return members.toSorted(byVault);
+};
+
+/** The serving Vaults that fit a side's choice, and are no members of the join. */
+const leftOutVaults = (
+  sides: readonly Side[],
+  members: readonly JoinMember[] = [],
+): { vault: string; reason: string }[] =>
+  sides
+    .flatMap(({ choice, slots }) => (choice?.largest ? [] : matchingVaults(choice, slots)))
+    .filter(({ vault, sizeBand }) => sizeBand !== undefined && !members.some((member) => member.vault === vault))
+    .map(({ vault }) => ({ vault, reason: 'does not take part in this join' }));
+
+/** All Vaults of all sides must answer, so the side with the least budget sets the limit. */
+const mergeContexts = (
+  contexts: readonly QuoteContext[],
+  sides: readonly Side[],
+  joined: readonly JoinMember[] | undefined,
+  joinedTables: readonly Table[],
+): QuoteContext => {
+  const first = contexts[0]!;
+  const vaults = contexts
+    .flatMap((context) => context.vaults)
+    .toSorted(byVault)
+    .slice(0, MAX_JOINED_VAULTS);
+  const away = contexts.flatMap(({ availability }) => availability?.away ?? []);
+  const unable = leftOutVaults(sides, joined);
+  return {
+    ...first,
+    terms: { ...first.terms, vaults: undefined, joined },
+    availability: first.availability && { ...first.availability, able: vaults, asked: vaults, unable, away },
+    period: undefined,
+    joinedTables,
+    vaults,
+    quorum: vaults.length,
+    // Each Vault of a join adds its whole noise (rule J5).
+    noiseShares: undefined,
+    setting: { ...first.setting, draws: vaults.length },
+    leftRho: Math.min(...contexts.map(({ leftRho }) => leftRho)),
+  };
+};
+
 /**
  * Returns the context of a report's quote. For a join, it merges those of the sides. The report
  * must read a table. Throws ScsError.
@@ -117,48 +199,16 @@ export const reportQuoteContext = async (
   kube: PublishedOffers | undefined,
 ): Promise<QuoteContext> => {
   if (!join) return quoteContextOf(tables[0]!, policy, terms, kube, tables.slice(1));
-  const sides = await Promise.all(offeringsOf(join, terms, kube));
-  const unserved = sides.filter(({ slots }) => slots.every(({ sizeBand }) => sizeBand === undefined));
-  if (unserved.length > 0 && unserved.length < sides.length)
-    throw new ScsError('QuorumUnreachable', `No Vault serves ${unserved[0]!.table.name}. See kubectl symphony tables.`);
-  const vaultNamesBySide =
-    unserved.length > 0
-      ? sides.map(({ choice }) => onlyNames(choice))
-      : agreeingVaults(join.identifier.column, sides, terms).map((slots) => slots.map(({ vault }) => vault));
-  const joined = vaultNamesBySide.every((list) => list !== undefined)
-    ? sides
-        .flatMap(({ table }, i) => vaultNamesBySide[i]!.map((vault) => ({ vault, domain: table.name })))
-        .toSorted(byVault)
-    : undefined;
-  if (joined) checkMembers(joined, join, terms);
+  const offeredSides = await Promise.all(readSides(join, terms, kube));
+  const sides = chooseVaults(offeredSides, join, terms);
+  const members = membersOf(sides);
+  if (members) checkMembers(members, join, terms);
   const overlapBound = Math.max(...tables.map((table) => table.overlapBound));
-  const quoteContexts = await Promise.all(
-    sides.map(({ table, further, choice }, i) => {
-      const vaults = vaultNamesBySide[i] ? { names: [...vaultNamesBySide[i]] } : choice;
+  const contexts = await Promise.all(
+    sides.map(({ table, further, choice, vaultNames }) => {
+      const vaults = vaultNames ? { names: [...vaultNames] } : choice;
       return quoteContextOf({ ...table, overlapBound }, policy, { ...terms, vaults, quorum: undefined }, kube, further);
     }),
   );
-  const first = quoteContexts[0]!;
-  const vaults = quoteContexts
-    .flatMap((one) => one.vaults)
-    .toSorted(byVault)
-    .slice(0, MAX_JOINED_VAULTS);
-  const away = quoteContexts.flatMap(({ availability }) => availability?.away ?? []);
-  const unable = sides
-    .flatMap(({ choice, slots }) => (choice?.largest ? [] : matchingVaults(choice, slots)))
-    .filter(({ vault, sizeBand }) => sizeBand !== undefined && !joined?.some((one) => one.vault === vault))
-    .map(({ vault }) => ({ vault, reason: 'does not take part in this join' }));
-  return {
-    ...first,
-    terms: { ...first.terms, vaults: undefined, joined },
-    availability: first.availability && { ...first.availability, able: vaults, asked: vaults, unable, away },
-    period: undefined,
-    joinedTables: tables,
-    vaults,
-    quorum: vaults.length,
-    // Each Vault of a join adds its whole noise (rule J5).
-    noiseShares: undefined,
-    setting: { ...first.setting, draws: vaults.length },
-    leftRho: Math.min(...quoteContexts.map(({ leftRho }) => leftRho)),
-  };
+  return mergeContexts(contexts, sides, members, tables);
 };

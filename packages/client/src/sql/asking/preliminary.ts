@@ -1,27 +1,37 @@
-/** Writes the answer to a preliminary question into its report, and plans that again (ADR 0065). */
+/**
+ * Some statements can be planned only after a preliminary question, which asks for the values of a
+ * key or for a subquery across people (ADR 0065). This file turns its answer into a finding, writes
+ * that into the report's text, and plans the report again.
+ */
 import { Z95 } from '@scs/statistics/numbers';
 import type { StatementResult } from '@scs/statistics/answer';
 import { planReport, textWithFinding, type Finding, type PreliminaryQuestion, type Report } from '@scs/planner';
 import { loadPostgres } from '@scs/planner/postgres';
 
 /** Noise lifts one empty bin in 30,000 by so many deviations. */
-const STANDS_OUT = 4;
+const MIN_DEVIATIONS = 4;
 
-/** The bins in column `sieve` whose people stand out from the noise, or else the fullest bin. */
-const binsOf = ({ rows }: StatementResult, sieve: number): (string | null)[] => {
+/** The bins in a key's column whose people stand out from the noise, and always the fullest bin. */
+const occupiedBins = ({ rows }: StatementResult, keyColumn: number): string[] => {
   const bins = rows.flatMap((row) => {
-    const { text, interval } = row.at(-1)!;
-    const people = Number(text);
-    const bin = row[sieve]!.text;
-    return bin === null ? [] : { bin, people, deviation: ((interval!.unbiased ?? interval!).high - people) / Z95 };
+    const name = row[keyColumn]!.text;
+    if (name === null) return [];
+    const count = row.at(-1)!;
+    const people = Number(count.text);
+    const interval = count.interval!.unbiased ?? count.interval!;
+    return [{ name, people, deviation: (interval.high - people) / Z95 }];
   });
-  const most = Math.max(...bins.map(({ people }) => people));
-  return bins.filter(({ people, deviation }) => people >= Math.min(most, STANDS_OUT * deviation)).map(({ bin }) => bin);
+  const mostPeople = Math.max(...bins.map(({ people }) => people));
+  return bins
+    .filter(({ people, deviation }) => people >= Math.min(mostPeople, MIN_DEVIATIONS * deviation))
+    .map(({ name }) => name);
 };
 
+/** A finding lists the bins of each key, or a subquery's rows. An ungrouped row has intervals. */
 export const findingOf = ({ purpose, statement }: PreliminaryQuestion, result: StatementResult): Finding => {
   const { keyCount } = statement.blocks[0]!;
-  if (purpose === 'keys') return { rows: Array.from({ length: keyCount }, (_, sieve) => binsOf(result, sieve)) };
+  if (purpose === 'keys')
+    return { rows: Array.from({ length: keyCount }, (_, column) => occupiedBins(result, column)) };
   const singleRow = keyCount === 0 ? result.rows[0] : undefined;
   return {
     rows: result.rows.map((row) => row.map(({ text }) => text)),

@@ -1,10 +1,14 @@
-/** Prepares a report before any Task of it runs, from the user's budget and all that is stored. */
+/**
+ * Prepares a report before any Task of it runs, from the user's budget and all that is stored.
+ * Budgets are in rho, the privacy cost that adds up over Tasks. Each sum needs a contribution
+ * bound, which is chosen from a histogram of what people add. A first Task buys missing histograms.
+ */
 import { distinctAggregates, overOf, searchesOf, type PreliminaryQuestion, type Report } from '@scs/planner';
 import { withLimit } from '@scs/statistics/answer';
 import { BOUND_SEARCH } from '@scs/statistics/tuning';
 import { UsageError } from '../../errors.ts';
 import { normsPlan, unknownSums, usableHistograms } from './bounds/search.ts';
-import { givenBounds, type Setting } from './bounds/sum-bound.ts';
+import { givenBounds, type KnownBounds, type Setting } from './bounds/sum-bound.ts';
 import { settingForSize } from './budget/cell-losses.ts';
 import type { Knowledge } from './budget/expected-error.ts';
 import { evenBudget, isShownDirectly, rhoOf, sharesOf, type AggregateBudget, type Basis } from './budget/split.ts';
@@ -89,7 +93,12 @@ const keepWholeStatements = (reused: Map<string, ReleasedAnswer>, report: Report
 };
 
 /** A stored answer that is good enough, or else one that follows from a finer stored table. */
-const freeAnswer = async (history: History, limit: AggregateBudget, request: BudgetRequest, basis: Basis) => {
+const freeAnswer = async (
+  history: History,
+  limit: AggregateBudget,
+  request: BudgetRequest,
+  basis: Basis,
+): Promise<ReleasedAnswer | undefined> => {
   const { within, target, bounds } = request;
   const same = target
     ? await storedForTarget(history, limit, target, basis)
@@ -101,6 +110,116 @@ const freeAnswer = async (history: History, limit: AggregateBudget, request: Bud
   return isPriced ? derivedAnswer(history, limit.aggregate, { error: target.error }) : undefined;
 };
 
+/** The answers that need no Task, by the key of their aggregate. */
+const reusableAnswers = async (
+  history: History,
+  limits: readonly AggregateBudget[],
+  request: BudgetRequest,
+  basis: Basis,
+): Promise<Map<string, ReleasedAnswer>> => {
+  const reused = new Map<string, ReleasedAnswer>();
+  if (request.fresh) return reused;
+  for (const limit of limits) {
+    const answer = await freeAnswer(history, limit, request, basis);
+    if (answer) reused.set(limit.aggregate.key, answer);
+  }
+  keepWholeStatements(reused, history.report);
+  return reused;
+};
+
+const checkWithinApplies = (report: Report, { within }: BudgetRequest): void => {
+  if (within === undefined) return;
+  const aggregates = distinctAggregates(report.statements);
+  const showsSums = aggregates.some((aggregate) => aggregate.sums.some((_, i) => isShownDirectly(aggregate, i)));
+  if (!showsSums)
+    throw new UsageError('--within is the accuracy of counts and sums, and this report has none. Use --budget.');
+};
+
+const checkTargetApplies = (report: Report, { target }: BudgetRequest): void => {
+  if (target?.isRequired && pricedAmong(report, target).size === 0)
+    throw new UsageError(
+      'An accuracy in percent is that of counts, sums and means, with no other statistic beside them. Use --budget.',
+    );
+};
+
+/** Splits `rho` among the report's aggregates. Each part is the most that one may spend. */
+const spendingLimits = (report: Report, rho: number, basis: Basis): AggregateBudget[] => {
+  // Each Vault of a join draws its whole noise.
+  const join = report.join && { vaults: basis.setting.draws, sides: report.join.sides.length };
+  return sharesOf(report.statements).map(({ aggregate, share }) => {
+    const sums = aggregate.sums.map((sum) => withLimit(sum, join));
+    return evenBudget({ ...aggregate, sums }, share * rho, basis);
+  });
+};
+
+/** The most rho of each sum after a first Task. Empty if the user wants to spend little. */
+const spendableBySum = (limits: readonly AggregateBudget[], { within, target }: BudgetRequest): Map<string, number> => {
+  const spendable = new Map<string, number>();
+  const isFrugal = within !== undefined || target?.isRequired === true || target?.pacing !== undefined;
+  if (isFrugal) return spendable;
+  for (const { aggregate, sums } of limits)
+    for (const [i, sum] of sums.entries()) spendable.set(aggregate.sumKeys[i]!, (1 - BOUND_SEARCH.share) * sum.rho);
+  return spendable;
+};
+
+/** Whether a sum of the aggregate lacks the histogram for its bound, or needs one for its size. */
+const needsHistograms = (limit: AggregateBudget, known: KnownBounds, pricing: Pricing | undefined): boolean =>
+  unknownSums(limit).some((key) => !known.histograms.has(key)) ||
+  limit.aggregate.sumKeys.some((key) => pricing?.toSize.has(key));
+
+const usesStoredSearches = ({ fresh, keepsBounds = false }: BudgetRequest): boolean => !fresh || keepsBounds;
+
+interface Allocation extends Pick<Preparation, 'known' | 'earlier' | 'pricing'> {
+  readonly budgets: AggregateBudget[];
+}
+
+/**
+ * Prices the aggregates that must be asked, and looks for stored histograms of their sums. Wherever
+ * one is missing, it sets a share of the likely cost aside for a first Task.
+ */
+const allocateBudgets = async (
+  history: History,
+  limits: AggregateBudget[],
+  request: BudgetRequest,
+  basis: Basis,
+): Promise<Allocation> => {
+  const { setting } = basis;
+  const earlier = await earlierResultsIn(history, limits);
+  const { pricing, likely } = request.target
+    ? pricingFor(request.target, history.report, limits, { ...basis, earlier })
+    : { pricing: undefined, likely: limits };
+  const known = {
+    ...basis.known,
+    spendable: spendableBySum(limits, request),
+    histograms: await usableHistograms(usesStoredSearches(request) ? history.tasks : [], likely, setting),
+  };
+  const budgets = limits.map((limit, i) => {
+    const forHistograms = needsHistograms(limit, known, pricing) ? BOUND_SEARCH.share * likely[i]!.rho : 0;
+    return evenBudget(limit.aggregate, limit.rho - forHistograms, { known, setting });
+  });
+  return { known, earlier, pricing, budgets };
+};
+
+/** Plans the first Task, if any histogram is missing. */
+const planHistograms = async (
+  history: History,
+  { budgets, pricing }: Allocation,
+  { within }: BudgetRequest,
+  { needsApproval }: Setting,
+): Promise<TaskRequest['plan'] | undefined> => {
+  const { report } = history;
+  // Weights raise the bound, and so the noise of the largest cell, which `within` is about.
+  const mayWeigh = within === undefined && !needsApproval;
+  const weights = await weightsFrom(history, mayWeigh ? budgets : []);
+  return report.table && normsPlan(overOf(report), budgets, pricing, weights, needsApproval);
+};
+
+/** Under budget pacing, the keys of the sums that have neither a bound nor an earlier result. */
+const sumsToGuess = ({ budgets, earlier }: Allocation, { target }: BudgetRequest): string[] => {
+  if (!target?.pacing || target.isRequired) return [];
+  return budgets.flatMap(unknownSums).filter((key) => !earlier.has(key));
+};
+
 /**
  * Decides which answers are reused, what the others may spend, and whether a first Task must find
  * bounds. Pays nothing.
@@ -108,62 +227,21 @@ const freeAnswer = async (history: History, limit: AggregateBudget, request: Bud
 export const prepareSums = async (question: Question, runner: Pick<TaskRunner, 'stored'>): Promise<Preparation> => {
   const { report, budgetRequest } = question;
   const setting = settingForSize(report, question.setting);
-  const { rho, within, target, fresh, keepsBounds } = budgetRequest;
-  const aggregates = distinctAggregates(report.statements);
-  if (within !== undefined && !aggregates.some((one) => one.sums.some((_, i) => isShownDirectly(one, i))))
-    throw new UsageError('--within is the accuracy of counts and sums, and this report has none. Use --budget.');
-  // Split the budget among the aggregates, knowing only the bounds that the user gave.
-  const givenBasis = { known: { histograms: new Map(), given: givenBounds(report, budgetRequest.bounds) }, setting };
-  // Each Vault of a join draws its whole noise.
-  const join = report.join && { vaults: setting.draws, sides: report.join.sides.length };
-  const limits = sharesOf(report.statements).map(({ aggregate, share }) =>
-    evenBudget({ ...aggregate, sums: aggregate.sums.map((sum) => withLimit(sum, join)) }, share * rho, givenBasis),
-  );
+  checkWithinApplies(report, budgetRequest);
+  // At first, only the bounds that the user gave are known.
+  const basis: Basis = { known: { histograms: new Map(), given: givenBounds(report, budgetRequest.bounds) }, setting };
+  const limits = spendingLimits(report, budgetRequest.rho, basis);
   const history = { report, tasks: limits.length > 0 ? await runner.stored(report) : [] };
-  if (target?.isRequired && pricedAmong(report, target).size === 0)
-    throw new UsageError(
-      'An accuracy in percent is that of counts, sums and means, with no other statistic beside them. Use --budget.',
-    );
-  // Reuse stored answers.
-  const reused = new Map<string, ReleasedAnswer>();
-  for (const limit of fresh ? [] : limits) {
-    const answer = await freeAnswer(history, limit, budgetRequest, givenBasis);
-    if (answer) reused.set(limit.aggregate.key, answer);
-  }
-  keepWholeStatements(reused, report);
+  checkTargetApplies(report, budgetRequest);
+
+  const reused = await reusableAnswers(history, limits, budgetRequest, basis);
   const unanswered = limits.filter(({ aggregate }) => !reused.has(aggregate.key));
-  // Price the other aggregates, and look for stored histograms of their sums.
-  const earlier = await earlierResultsIn(history, unanswered);
-  const { pricing, likely = unanswered } = target
-    ? pricingFor(target, report, unanswered, { ...givenBasis, earlier })
-    : {};
-  const histogramSources = fresh && !keepsBounds ? [] : history.tasks;
-  const isFrugal = within !== undefined || target?.isRequired === true || target?.pacing !== undefined;
-  const spendable = new Map(
-    (isFrugal ? [] : unanswered).flatMap(({ aggregate, sums }) =>
-      sums.map((sum, i) => [aggregate.sumKeys[i]!, (1 - BOUND_SEARCH.share) * sum.rho] as const),
-    ),
-  );
-  const known = {
-    ...givenBasis.known,
-    spendable,
-    histograms: await usableHistograms(histogramSources, likely, setting),
-  };
-  // Set budget aside for a first Task wherever a histogram is missing.
-  const budgets = unanswered.map((budget, i) => {
-    const isComplete =
-      unknownSums(budget).every((key) => known.histograms.has(key)) &&
-      !budget.aggregate.sumKeys.some((key) => pricing?.toSize.has(key));
-    const forHistograms = isComplete ? 0 : BOUND_SEARCH.share * likely[i]!.rho;
-    return evenBudget(budget.aggregate, budget.rho - forHistograms, { known, setting });
-  });
-  // Weights raise the bound, and so the noise of the largest cell, which `within` is about.
-  const mayWeigh = within === undefined && !setting.needsApproval;
-  const weights = await weightsFrom(history, mayWeigh ? budgets : []);
-  const plan = report.table && normsPlan(overOf(report), budgets, pricing, weights, setting.needsApproval);
+  const allocation = await allocateBudgets(history, unanswered, budgetRequest, basis);
+  const { known, earlier, pricing, budgets } = allocation;
+
+  const plan = await planHistograms(history, allocation, budgetRequest, setting);
   const bounds = plan && requestOf('bounds', { report, reused }, plan, rhoOf(unanswered) - rhoOf(budgets));
-  const unseen = budgets.flatMap(unknownSums).filter((key) => !earlier.has(key));
-  const guesses = await guessedResults(history, budgets, target?.pacing && !target.isRequired ? unseen : []);
+  const guesses = await guessedResults(history, budgets, sumsToGuess(allocation, budgetRequest));
   return { report, budgetRequest, setting, reused, known, earlier, guesses, pricing, budgets, bounds };
 };
 
@@ -171,9 +249,9 @@ export const prepareSums = async (question: Question, runner: Pick<TaskRunner, '
 export const prepareKeys = async (question: Question, runner: Pick<TaskRunner, 'stored'>): Promise<Preparation> => {
   const { report, budgetRequest, setting } = question;
   if (searchesOf(report).length === 0) return prepareSums(question, runner);
-  const { rho, maxRho, fresh, keepsBounds } = budgetRequest;
+  const { rho, maxRho } = budgetRequest;
   const tasks = await runner.stored(report);
-  const search = await storedKeys({ report, tasks: fresh && !keepsBounds ? [] : tasks }, rho);
+  const search = await storedKeys({ report, tasks: usesStoredSearches(budgetRequest) ? tasks : [] }, rho);
   const keyed = withFoundKeys(report, search);
   const prepareWith = (request: BudgetRequest): Promise<Preparation> =>
     prepareSums({ report: keyed, budgetRequest: request, setting }, { stored: () => Promise.resolve(tasks) });

@@ -1,9 +1,47 @@
-/** Writes down what printing needs of planned statements, as the presentation of their Task. */
+/**
+ * A Task carries a presentation: all that is needed to print its result later, without the planner.
+ * This file copies that from the planned statements, and turns their references into indices.
+ */
 import { textsOf } from '@scs/protocol/core';
 import { searchesKeys, type ReportPlan } from '@scs/protocol/sql';
 import type { Presentation, PresentedStatement } from '@scs/planner/formats';
-import type { PlannedStatement } from '@scs/planner';
+import type { OutputColumn, PlannedStatement, PrivateAggregate, PrivateSum } from '@scs/planner';
 import { aggregateKeys, histogramKeys } from './stored/reuse.ts';
+
+type Blocks = PlannedStatement['blocks'];
+type PresentedAggregate = PresentedStatement['aggregates'][number];
+type PresentedColumn = PresentedStatement['columns'][number];
+
+const presentedSum = (sum: PrivateSum): PresentedAggregate['sums'][number] => {
+  const { label, unit, scale, maxNorm, rowLimit, declared, sensitivity, squaresOf, perRow } = sum;
+  return { label, unit, scale, maxNorm, rowLimit, declared, sensitivity, squaresOf, perRow, isGuessed: false };
+};
+
+const presentedAggregate = (
+  { block, keys, sums, isTopList, clipped }: PrivateAggregate,
+  blocks: Blocks,
+): PresentedAggregate => ({
+  block: blocks.indexOf(block),
+  keys,
+  sums: sums.map(presentedSum),
+  allowsForSpread: true,
+  ...(isTopList && { isTopList }),
+  clipped: clipped && {
+    partials: clipped.partials.map(({ domain, limit }) => ({ domain, limit })),
+    effect: clipped.effect,
+  },
+});
+
+const presentedColumn = ({ name, measures, direct, unit, key }: OutputColumn, blocks: Blocks): PresentedColumn => ({
+  name,
+  measures: measures.map(({ block, measure }) => ({
+    block: blocks.indexOf(block),
+    measure: block.measures.indexOf(measure),
+  })),
+  direct,
+  unit,
+  key: key && { block: blocks.indexOf(key.block), index: key.index },
+});
 
 export const presentedStatement = (statement: PlannedStatement): PresentedStatement => {
   const { text, title, blocks, postProcessing, unlimitedPostProcessing, aggregatesChosenRows } = statement;
@@ -11,41 +49,12 @@ export const presentedStatement = (statement: PlannedStatement): PresentedStatem
     text,
     title,
     blocks: blocks.map(({ keyCount, measures }) => ({ keyCount, measures })),
-    aggregates: statement.aggregates.map(({ block, keys, sums, isTopList, clipped }) => ({
-      block: blocks.indexOf(block),
-      keys,
-      sums: sums.map(({ label, unit, scale, maxNorm, rowLimit, declared, sensitivity, squaresOf, perRow }) => ({
-        label,
-        unit,
-        scale,
-        maxNorm,
-        rowLimit,
-        declared,
-        sensitivity,
-        squaresOf,
-        perRow,
-        isGuessed: false,
-      })),
-      allowsForSpread: true,
-      ...(isTopList && { isTopList }),
-      clipped: clipped && {
-        partials: clipped.partials.map(({ domain, limit }) => ({ domain, limit })),
-        effect: clipped.effect,
-      },
-    })),
-    columns: statement.columns.map(({ name, measures, direct, unit, key }) => ({
-      name,
-      measures: measures.map(({ block, measure }) => ({
-        block: blocks.indexOf(block),
-        measure: block.measures.indexOf(measure),
-      })),
-      direct,
-      unit,
-      key: key && { block: blocks.indexOf(key.block), index: key.index },
-    })),
+    aggregates: statement.aggregates.map((aggregate) => presentedAggregate(aggregate, blocks)),
+    columns: statement.columns.map((column) => presentedColumn(column, blocks)),
     postProcessing,
     unlimitedPostProcessing,
     aggregatesChosenRows,
+    // Older presentations lack these flags, so their results are printed as their release did.
     refinesCells: true,
     allowsForSelection: true,
     statesBounds: true,
@@ -62,7 +71,9 @@ export const presentationOf = (statements: readonly PlannedStatement[], plan: Re
       .flatMap(({ aggregates }) => aggregates)
       .flatMap(({ sums, sumKeys }) => sums.map(({ label }, i) => [sumKeys[i], label])),
   );
-  const answered = keys.some((key) => key !== undefined) && !plan.statements.some(searchesKeys) ? statements : [];
+  // A Task that only searches for bounds or keys answers no statement.
+  const holdsAnswers = keys.some((key) => key !== undefined) && !plan.statements.some(searchesKeys);
+  const answered = holdsAnswers ? statements : [];
   return {
     statements: answered.map((statement) => ({
       ...presentedStatement(statement),

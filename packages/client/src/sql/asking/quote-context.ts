@@ -18,7 +18,7 @@ import { missingText } from '@scs/protocol/task';
 import { resolvedPlan, sentencesOf } from '@scs/planner';
 import { PartialQuorum, ScsError } from '../../errors.ts';
 import type { KubeAccess } from '../../kube/client.ts';
-import type { PublishedSlot } from '../../kube/objects.ts';
+import type { PublicOdometer, PublishedSlot } from '../../kube/objects.ts';
 import { estimateBudget, tightestOdometers } from '../../task/budget-estimate.ts';
 import {
   availabilityOf,
@@ -27,6 +27,7 @@ import {
   mostVaults,
   type AskedVault,
   type VaultAvailability,
+  type VaultRequirements,
 } from '../../task/vault-availability.ts';
 import type { Setting } from './bounds/sum-bound.ts';
 import type { Target } from './budget/target-error.ts';
@@ -91,7 +92,10 @@ export interface QuoteContext {
 /** Kubernetes names have no underscores, so the masters name a Domain with dashes. */
 export const domainObject = ({ name }: Pick<Table, 'name'>): string => name.replaceAll('_', '-');
 
-/** The slots of each table, also of linked ones. Several begin with one list of all Vaults. */
+/**
+ * Reads the slots, or published offers, of each table and of those that its columns link to. If
+ * these are several lists, another comes first: a slot for each Vault that serves any of `tables`.
+ */
 export const slotsOf = async (
   tables: readonly Table[],
   kube: PublishedOffers | undefined,
@@ -104,7 +108,8 @@ export const slotsOf = async (
     .slice(0, tables.length)
     .flat()
     .filter(({ sizeBand }) => sizeBand !== undefined);
-  return [[...new Map(serving.map((slot) => [slot.vault, slot])).values()], ...slots];
+  const byVault = new Map(serving.map((slot) => [slot.vault, slot]));
+  return [[...byVault.values()], ...slots];
 };
 
 const periodOf = (vaults: readonly AskedVault[]): StatedPeriod | undefined => {
@@ -112,6 +117,47 @@ const periodOf = (vaults: readonly AskedVault[]): StatedPeriod | undefined => {
   if (periods.length === 0 || !periods.every((period) => period !== undefined)) return undefined;
   const days = periods.flatMap(({ first, last }) => [first, last]).toSorted();
   return { first: days[0]!, last: days.at(-1)! };
+};
+
+const requirementsOf = (terms: Terms): VaultRequirements => ({
+  class: terms.class ?? 'query',
+  usage: terms.usage,
+  submitter: terms.submitter,
+  choice: terms.vaults,
+  vault: undefined,
+  program: undefined,
+});
+
+/** Nameless Vaults of the largest size band, for a quote where no cluster shows the real ones. */
+const assumedVaults = (policy: Policy, count: number): AskedVault[] => {
+  const largest = { vault: '', sizeBand: policy.fees.query.perSizeBand.length - 1 };
+  return Array.from({ length: count }, () => largest);
+};
+
+/** A Vault's whole budget for a usage, and one submitter's share of it, in millionths of rho. */
+interface Allowance {
+  readonly limit: bigint;
+  readonly share: bigint;
+}
+
+const allowanceOf = (policy: Policy, usage: Usage, places: number): Allowance => {
+  const limit = vaultLimit(policy, usage, places);
+  return { limit, share: (limit * BigInt(policy.privacy.actorShareBasisPoints)) / 10_000n };
+};
+
+/** The most rho that a quorum can still spend. A Vault without an odometer has the whole share. */
+const rhoLeftForQuorum = (
+  odometers: readonly PublicOdometer[],
+  allowance: Allowance,
+  { terms, vaults, quorum }: Pick<QuoteContext, 'terms' | 'vaults' | 'quorum'>,
+): number => {
+  const { usage, submitter } = terms;
+  const tightest = tightestOdometers([odometers], usage, allowance, submitter);
+  const balances = estimateBudget(tightest, { usage, microRho: 1n }, quorum, submitter).vaults;
+  const largestFirst = vaults
+    .map(({ vault }) => Number(balances.find((balance) => balance.vault === vault)?.left ?? allowance.share))
+    .toSorted((a, b) => b - a);
+  return (largestFirst[quorum - 1] ?? 0) / MILLION;
 };
 
 /** Each Vault must have the table and the `further` ones. */
@@ -128,25 +174,14 @@ export const quoteContextOf = async (
   const places = Math.max(...overlaps);
   // A Vault has one account for a usage, and each of its domains shows it.
   const [slots, odometers] = await Promise.all([slotsOf(tables, kube), kube?.odometers(domainObject(table))]);
-  const asking = {
-    class: terms.class ?? 'query',
-    usage,
-    submitter,
-    choice,
-    vault: undefined,
-    program: undefined,
-  } as const;
-  const availability = availabilityOf(asking, slots);
-  const largest = { vault: '', sizeBand: policy.fees.query.perSizeBand.length - 1 };
-  const vaults = availability?.able ?? Array.from({ length: mostVaults(choice, Math.min(...overlaps)) }, () => largest);
+
+  const availability = availabilityOf(requirementsOf(terms), slots);
+  const vaults = availability?.able ?? assumedVaults(policy, mostVaults(choice, Math.min(...overlaps)));
   const quorum = terms.quorum ?? Math.max(1, vaults.length);
-  const limit = vaultLimit(policy, usage, places);
-  const share = (limit * BigInt(policy.privacy.actorShareBasisPoints)) / 10_000n;
-  const tightest = tightestOdometers([odometers ?? []], usage, { limit, share }, submitter);
-  const rooms = estimateBudget(tightest, { usage, microRho: 1n }, quorum, submitter).vaults;
-  const left = vaults
-    .map(({ vault }) => Number(rooms.find((room) => room.vault === vault)?.left ?? share))
-    .toSorted((a, b) => b - a);
+
+  const allowance = allowanceOf(policy, usage, places);
+  const leftRho = rhoLeftForQuorum(odometers ?? [], allowance, { terms, vaults, quorum });
+
   const minimum = Math.max(terms.minimum, policy.privacy.minimumResultCardinality);
   const overlapBound = overlapOf(policy, places);
   const noiseShares = expectedShares({ overlapBound }, vaults, { quorum, submitter, affiliation }, policy);
@@ -162,8 +197,8 @@ export const quoteContextOf = async (
       draws: noiseDraws({ vaults: Math.max(1, vaults.length), noiseShares }),
       threshold: minimum * overlapBound,
     },
-    epochRho: Number(share) / MILLION,
-    leftRho: (left[quorum - 1] ?? 0) / MILLION,
+    epochRho: Number(allowance.share) / MILLION,
+    leftRho,
     taskRho: rhoFor(policy.privacy.maxEpsilonPerTask),
   };
 };
@@ -213,28 +248,25 @@ export const percentOfEpoch = (rho: number, { epochRho }: QuoteContext): string 
  */
 const lackWarnings = ({ able, unable }: VaultAvailability, isJoined: boolean): Note[] => {
   const named = isJoined ? unable : unable.filter(({ reason }) => reason === 'ActorNotPermitted');
-  return named.length > 0 && able.length > 0
-    ? [
-        noteOf('vaults-lacking', `The answer will lack ${missingText(named)}.`, {
-          sites: named.map(({ vault }) => vault),
-        }),
-      ]
-    : [];
+  if (named.length === 0 || able.length === 0) return [];
+  const sites = named.map(({ vault }) => vault);
+  return [noteOf('vaults-lacking', `The answer will lack ${missingText(named)}.`, { sites })];
 };
 
 /** Names the Vaults that will not answer, or not yet. */
-export const leftOutWarnings = ({ terms, availability, quorum, absent, ruleWarnings = [] }: QuoteContext): Note[] => [
-  ...(absent
-    ? [
-        noteOf('vaults-not-asked', `These Vaults offer only other tables, and are not asked: ${absent.join(', ')}.`, {
-          sites: absent,
-        }),
-      ]
-    : []),
-  ...(availability ? lackWarnings(availability, terms.joined !== undefined) : []),
-  ...(availability ? awayWarnings(availability, quorum, terms.joined ? undefined : '--quorum') : []),
-  ...ruleWarnings,
-];
+export const leftOutWarnings = ({ terms, availability, quorum, absent, ruleWarnings = [] }: QuoteContext): Note[] => {
+  const warnings: Note[] = [];
+  if (absent) {
+    const text = `These Vaults offer only other tables, and are not asked: ${absent.join(', ')}.`;
+    warnings.push(noteOf('vaults-not-asked', text, { sites: absent }));
+  }
+  if (availability) {
+    const isJoined = terms.joined !== undefined;
+    warnings.push(...lackWarnings(availability, isJoined));
+    warnings.push(...awayWarnings(availability, quorum, isJoined ? undefined : '--quorum'));
+  }
+  return [...warnings, ...ruleWarnings];
+};
 
 /** The joiner's work grows with the Vaults, which the planner did not know. */
 const joinerProblem = ({ plan }: TaskRequest, { joinedTables = [], terms }: QuoteContext): string | undefined => {
@@ -257,32 +289,36 @@ const quorumAdvice = (missing: readonly { readonly reason: string }[], terms: Te
     : 'A Vault must offer each table of the report for its usage. Check --usage, and see kubectl symphony tables.';
 };
 
-/** Says why too few Vaults can answer, or the cost can't be paid. `tasks` explains the price. */
+const quorumError = ({ unable }: VaultAvailability, { vaults, quorum, terms }: QuoteContext): ScsError => {
+  const reasons = unable.length > 0 ? `: ${missingText(unable)}` : '';
+  const fault = `${vaults.length} Vaults can answer, and ${quorum} must${reasons}.`;
+  if (vaults.length > 0) return new PartialQuorum(fault, vaults.length);
+  return new ScsError('QuorumUnreachable', `${fault} ${quorumAdvice(unable, terms)}`);
+};
+
+const budgetError = (rho: number, quoteContext: QuoteContext): ScsError => {
+  // This rounds down to a tenth of a percent, so that the advised budget is really left.
+  const percentLeft = Math.floor((1000 * quoteContext.leftRho) / quoteContext.epochRho) / 10;
+  const instead = percentLeft > 0 ? `Ask with --budget ${percentLeft}% or less, or wait` : 'Wait';
+  return new ScsError(
+    'BudgetExhausted',
+    `This takes ${percentOfEpoch(rho, quoteContext)} of your budget, and ${percentLeft}% is left. ${instead} until budget comes back.`,
+  );
+};
+
+/** Says why too few Vaults can answer, or the cost can't be paid. */
 export const spendingObstacle = (
   { rho, price }: Cost,
   quoteContext: QuoteContext,
-  tasks = '',
+  priceRemark = '',
 ): ScsError | undefined => {
   const { availability, quorum, vaults, leftRho, terms } = quoteContext;
-  const answering = vaults.length;
-  if (availability && answering < quorum) {
-    const missing = availability.unable;
-    const fault = `${answering} Vaults can answer, and ${quorum} must${missing.length > 0 ? `: ${missingText(missing)}` : ''}.`;
-    if (answering > 0) return new PartialQuorum(fault, answering);
-    return new ScsError('QuorumUnreachable', `${fault} ${quorumAdvice(missing, terms)}`);
-  }
-  if (rho > leftRho) {
-    const left = Math.floor((1000 * leftRho) / quoteContext.epochRho) / 10;
-    const instead = left > 0 ? `Ask with --budget ${left}% or less, or wait` : 'Wait';
-    return new ScsError(
-      'BudgetExhausted',
-      `This takes ${percentOfEpoch(rho, quoteContext)} of your budget, and ${left}% is left. ${instead} until budget comes back.`,
-    );
-  }
+  if (availability && vaults.length < quorum) return quorumError(availability, quoteContext);
+  if (rho > leftRho) return budgetError(rho, quoteContext);
   if (terms.maxFee !== undefined && price > terms.maxFee && availability) {
     return new ScsError(
       'FeeAboveMaximum',
-      `This costs ${formatSym(price)} SYM${tasks}, and the most fee is ${formatSym(terms.maxFee)} SYM. Raise it.`,
+      `This costs ${formatSym(price)} SYM${priceRemark}, and the most fee is ${formatSym(terms.maxFee)} SYM. Raise it.`,
     );
   }
   return undefined;
@@ -298,6 +334,6 @@ export const obstacleTo = (requests: readonly TaskRequest[], quoteContext: Quote
   if (tooExpensive) return new ScsError('SqlTooLarge', `${tooExpensive[0]!.toUpperCase()}${tooExpensive.slice(1)}.`);
   const tooLarge = joinerProblem(requests.at(-1)!, quoteContext);
   if (tooLarge) return new ScsError('SqlTooLarge', tooLarge);
-  const tasks = requests.length > 1 ? ', with the Task that finds the bounds' : '';
-  return spendingObstacle(costOf(requests, quoteContext), quoteContext, tasks);
+  const priceRemark = requests.length > 1 ? ', with the Task that finds the bounds' : '';
+  return spendingObstacle(costOf(requests, quoteContext), quoteContext, priceRemark);
 };
