@@ -1,4 +1,7 @@
-/** An import needs a table's fields from the catalogue, and the limits of its columns. */
+/**
+ * Reads from the catalogue what an import needs to know of a table. A record stores attributes. A
+ * question sees columns, each of which is derived from an attribute and may limit its values.
+ */
 import {
   identifierName,
   lineageOf,
@@ -43,44 +46,54 @@ export interface ImportAttribute {
 
 /** Returns the range or the list of values to which a column is limited, if it has one. */
 const limitsOf = ({ name: column, derivation: rule }: QueryAttribute): readonly ValueLimit[] => {
-  const listing = (values: readonly string[], otherwise = 'NULL', isPartial = false): readonly ValueLimit[] => [
-    { column, kind: 'NotListed', values, otherwise, isPartial },
-  ];
-  if (rule.kind === 'number') return rule.range ? [{ column, kind: 'OutOfRange', ...rule.range }] : [];
-  if (rule.kind === 'listedNumbers') return listing(rule.values);
-  if (rule.kind === 'values')
-    return listing([...rule.values, ...(rule.otherwise ? [rule.otherwise] : [])], rule.otherwise);
-  if (rule.kind === 'boolean') return listing(rule.values, 'false', true);
-  if (rule.kind !== 'bucket') return [];
-  const grouped = rule.buckets.flatMap(({ values }) => values);
-  return listing(grouped, rule.otherwise, rule.otherwise !== undefined);
+  switch (rule.kind) {
+    case 'number':
+      return rule.range ? [{ column, kind: 'OutOfRange', ...rule.range }] : [];
+    case 'listedNumbers':
+      return [{ column, kind: 'NotListed', values: rule.values, otherwise: 'NULL', isPartial: false }];
+    case 'values': {
+      const values = rule.otherwise ? [...rule.values, rule.otherwise] : rule.values;
+      return [{ column, kind: 'NotListed', values, otherwise: rule.otherwise ?? 'NULL', isPartial: false }];
+    }
+    case 'boolean':
+      return [{ column, kind: 'NotListed', values: rule.values, otherwise: 'false', isPartial: true }];
+    case 'bucket': {
+      const values = rule.buckets.flatMap((bucket) => bucket.values);
+      const isPartial = rule.otherwise !== undefined;
+      return [{ column, kind: 'NotListed', values, otherwise: rule.otherwise ?? 'NULL', isPartial }];
+    }
+    default:
+      return [];
+  }
 };
+
+const isServed = ({ state }: QueryAttribute): boolean => state === 'active' || state === 'deprecated';
+const hasLeftTable = ({ state }: QueryAttribute): boolean => state === 'retired' || state === 'superseded';
 
 /** Returns the attributes that a table's records store, each with the limits of its columns. */
 export const importAttributesOf = (catalogue: Catalogue, domain: string): readonly ImportAttribute[] => {
   const lineage = lineageOf(catalogue, domain);
   const allColumns = catalogue.queryAttributes.filter(({ domain: home }) => lineage.includes(home));
-  const columns = allColumns.filter(({ state }) => state === 'active' || state === 'deprecated');
-  const hasLostItsColumns = (name: string): boolean => {
-    const readers = allColumns.filter(({ derivation }) => derivation.from === name);
-    return readers.length > 0 && readers.every(({ state }) => state === 'retired' || state === 'superseded');
-  };
   const attributes = recordAttributesOf(catalogue, domain);
   // In an older table, a column such as `email` stays unread until a mapping names it.
   const hasShortNames = attributes.some(({ field }) => field !== undefined);
-  return attributes.map(({ name, type, places, field, identifier, tables, state, directlyQueryable }) => ({
-    name,
-    type,
-    places,
-    identifier,
-    field:
-      field ?? (hasShortNames && tables?.some((table) => lineage.includes(table)) ? identifierName(name) : undefined),
-    timeZone: allColumns.find(({ derivation }) => derivation.from === name)?.timeZone,
-    isReplaced: state === 'superseded',
-    isDropped: !directlyQueryable && hasLostItsColumns(name),
-    limits: columns.filter(({ derivation }) => derivation.from === name).flatMap(limitsOf),
-    notNull: columns.filter((one) => one.derivation.from === name && one.nullable === false).map((one) => one.name),
-  }));
+  return attributes.map(({ name, type, places, field, identifier, tables, state, directlyQueryable }) => {
+    const columns = allColumns.filter(({ derivation }) => derivation.from === name);
+    const served = columns.filter(isServed);
+    const getsShortName = hasShortNames && tables?.some((table) => lineage.includes(table));
+    return {
+      name,
+      type,
+      places,
+      identifier,
+      field: field ?? (getsShortName ? identifierName(name) : undefined),
+      timeZone: columns[0]?.timeZone,
+      isReplaced: state === 'superseded',
+      isDropped: !directlyQueryable && columns.length > 0 && columns.every(hasLeftTable),
+      limits: served.flatMap(limitsOf),
+      notNull: served.filter((column) => column.nullable === false).map((column) => column.name),
+    };
+  });
 };
 
 export const hasOneRowPerSubject = ({ domains }: Catalogue, domain: string): boolean =>
@@ -91,11 +104,11 @@ export const hasOneRowPerSubject = ({ domains }: Catalogue, domain: string): boo
  * named after, as `visit-2026.csv` is after `study.visit`.
  */
 export const tableOfFile = (path: string, tables: readonly string[]): string | undefined => {
+  if (tables.length === 1) return tables[0];
   const file = (path.split(/[/\\]/).at(-1) ?? '').toLowerCase();
   // The table's name may take a plural s. Then comes a number, the extension or nothing.
   const isNamed = (name: string): boolean =>
     file.startsWith(name) && /^s?([-_ ]?\d|\.|$)/.test(file.slice(name.length));
   const named = tables.filter((table) => isNamed(table) || isNamed(table.slice(table.lastIndexOf('.') + 1)));
-  const [table, second] = tables.length === 1 ? tables : named;
-  return second === undefined ? table : undefined;
+  return named.length === 1 ? named[0] : undefined;
 };

@@ -43,49 +43,72 @@ const floatReader =
     if (Math.abs(scaled - Math.round(scaled)) <= tolerance) return checkedInt64(BigInt(Math.round(scaled)));
     return round ? checkedInt64(BigInt(Math.sign(scaled) * Math.round(Math.abs(scaled) + tolerance))) : undefined;
   };
-const numberReader = (field: CellReading, type: string): CellParser => {
-  const scale = field.scale ?? 0;
-  if (type === 'BOOLEAN') return (text) => String(Number(text === 'true') * 10 ** scale);
-  const float = floatReader(field);
-  if (isFloat(type)) return float;
-  const printedFloat = fullMatchRegex(floatPattern(field));
-  const shortened = fullMatchRegex(SHORTENED);
-  const reading = type === 'VARCHAR' ? field : ({ ...field, decimal: 'point' } as const);
+
+/** Reads digits exactly, as in `-1,234.50 €`. With scale 2, that gives -123450. */
+const amountReader = (reading: CellReading): CellParser => {
+  const { scale = 0, decimal, currency } = reading;
   const shape = fullMatchRegex(isAmount(reading) ? amountPattern(reading) : INTEGER_PATTERN);
-  const ambiguous = fullMatchRegex(ambiguousPattern(field));
+  const ambiguous = fullMatchRegex(ambiguousPattern(reading));
   const negative = new RegExp(NEGATIVE);
   const nonDigits = new RegExp(beyondDigits(reading), 'g');
   const currencySign = new RegExp(CURRENCY_SIGN);
   return (text) => {
-    if (type === 'VARCHAR' && printedFloat.test(text))
-      return shortened.test(text) ? undefined : float(text.replace(',', '.'));
-    if (!shape.test(text) || (reading.decimal === undefined && ambiguous.test(text))) return undefined;
-    if (field.currency !== undefined && (currencySign.exec(text)?.[0] ?? field.currency) !== field.currency)
-      return undefined;
+    if (!shape.test(text)) return undefined;
+    if (decimal === undefined && ambiguous.test(text)) return undefined;
+    if (currency !== undefined) {
+      const writtenCurrency = currencySign.exec(text)?.[0];
+      if (writtenCurrency !== undefined && writtenCurrency !== currency) return undefined;
+    }
     const [whole = '', fraction = ''] = text.replaceAll(nonDigits, '').split(decimalMark(reading));
     // Keep `scale` places, and round half away from zero by the next digit.
-    const rounded = BigInt(whole + fraction.padEnd(scale, '0').slice(0, scale)) + BigInt(fraction[scale]! >= '5');
+    const truncated = BigInt(whole + fraction.padEnd(scale, '0').slice(0, scale));
+    const nextDigit = fraction[scale] ?? '0';
+    const rounded = nextDigit >= '5' ? truncated + 1n : truncated;
     return checkedInt64(negative.test(text) ? -rounded : rounded);
   };
 };
 
+const numberReader = (reading: CellReading, type: string): CellParser => {
+  const { scale = 0 } = reading;
+  if (type === 'BOOLEAN') return (text) => (text === 'true' ? String(10 ** scale) : '0');
+  if (isFloat(type)) return floatReader(reading);
+  if (type !== 'VARCHAR') return amountReader({ ...reading, decimal: 'point' });
+
+  const readFloat = floatReader(reading);
+  const readAmount = amountReader(reading);
+  const printedFloat = fullMatchRegex(floatPattern(reading));
+  const shortened = fullMatchRegex(SHORTENED);
+  return (text) => {
+    if (!printedFloat.test(text)) return readAmount(text);
+    return shortened.test(text) ? undefined : readFloat(text.replace(',', '.'));
+  };
+};
+
+const ISO_DAY_LENGTH = 'YYYY-MM-DD'.length;
+const COMPACT_DAY_LENGTH = 'YYYYMMDD'.length;
 const isoDay = dayReader('%Y-%m-%d');
+
 const dateReader = ({ dateFormat, latestYear }: CellReading, type: string): CellParser => {
-  const format = isTime(type) ? undefined : (dateFormat ?? (type === 'VARCHAR' ? undefined : COMPACT_DAY));
-  if (format === undefined) {
+  const isIso = isTime(type) || (type === 'VARCHAR' && dateFormat === undefined);
+  if (isIso) {
     const iso = fullMatchRegex(ISO_DAY);
-    return (text) => (iso.test(text) ? isoDay(text.slice(0, 10)) : undefined);
+    return (text) => (iso.test(text) ? isoDay(text.slice(0, ISO_DAY_LENGTH)) : undefined);
   }
+  const format = dateFormat ?? COMPACT_DAY;
   const numericFormat = NUMERIC_DATE_FORMATS.get(format);
   if (numericFormat) {
     const count = fullMatchRegex(COUNT);
-    const instantOf = (text: string): string | null =>
-      new Date((Number(text) - numericFormat.zero) * numericFormat.unit).toJSON();
-    return (text) => (count.test(text) ? isoDay(instantOf(text)?.slice(0, 10) ?? '') : undefined);
+    return (text) => {
+      if (!count.test(text)) return undefined;
+      const date = new Date((Number(text) - numericFormat.zero) * numericFormat.unit);
+      return Number.isNaN(date.getTime()) ? undefined : isoDay(date.toISOString().slice(0, ISO_DAY_LENGTH));
+    };
   }
   const readers = formsOf(format).map((form) => dayReader(form, latestYear));
-  const read: CellParser = (text) => readers.map((reader) => reader(text)).find(Boolean);
-  return (text) => (format === COMPACT_DAY && text.length !== 8 ? undefined : read(text));
+  return (text) => {
+    if (format === COMPACT_DAY && text.length !== COMPACT_DAY_LENGTH) return undefined;
+    return readers.map((read) => read(text)).find(Boolean);
+  };
 };
 
 /** A cache, because a wide file would compile the same patterns for each column. */
@@ -95,7 +118,9 @@ const parsers = new Map<string, CellParser>();
  */
 export const cellReader = (reading: CellReading, type = 'VARCHAR'): CellParser => {
   const key = JSON.stringify([reading, type]);
-  const parse = parsers.get(key) ?? (reading.kind === 'integer' ? numberReader : dateReader)(reading, type);
+  const cached = parsers.get(key);
+  if (cached) return cached;
+  const parse = reading.kind === 'integer' ? numberReader(reading, type) : dateReader(reading, type);
   parsers.set(key, parse);
   return parse;
 };

@@ -11,7 +11,7 @@ import { formatColumnNames, partitionsOf, unreadColumns, type UnmatchedReason } 
 import { inspectParquet } from './formats/parquet.ts';
 import { textRows } from './formats/text-rows.ts';
 import { lastRowFault } from './corrections.ts';
-import { describeRowFault, RowError, type ImportError } from './import-error.ts';
+import { describeRowFault, RowError, type ImportError, type RowFault } from './import-error.ts';
 import { lacksHeader } from './guess/header.ts';
 import type { FirstRows } from './guess/profile.ts';
 import { toYamlFlow, type MappingPreset } from './guess/settings.ts';
@@ -84,8 +84,12 @@ export const refusalForLosses = (
   if (unmatched === 'refuse') return new RowError('ValueInvalid', fault);
   return rows === 0 ? new RowError('NothingMapped', fault) : undefined;
 };
-export const assertLossesAllowed = (...file: Parameters<typeof refusalForLosses>): void => {
-  const refusal = refusalForLosses(...file);
+export const assertLossesAllowed = (
+  losses: readonly RejectedRows[],
+  rows: number,
+  unmatched: Mapping['unmatched'],
+): void => {
+  const refusal = refusalForLosses(losses, rows, unmatched);
   if (refusal) throw refusal;
 };
 
@@ -94,77 +98,106 @@ export type SampledFile = Pick<
   FileCheck,
   'path' | 'name' | 'format' | 'encoding' | 'preset' | 'sampleParquet' | 'postgres'
 >;
-/** Reads the first rows, and guesses the encoding and whether the header is missing. */
-const sampleText = async (
-  { path, preset, encoding = preset?.csv?.encoding }: SampledFile,
-  format: Exclude<FileFormat, 'parquet'>,
-  say: Say,
-) => {
-  const csv: NonNullable<Mapping['csv']> = { ...preset?.csv, ...(encoding !== undefined && { encoding }) };
-  const questions: string[] = [];
-  // An undefined piece marks a byte that is invalid in the encoding.
-  if (format !== 'xlsx')
-    for await (const piece of readTextChunks(path, (await readFileHead(path, encoding, format)).encoding))
-      if (piece === undefined) csv.encoding ??= 'windows-1252';
-  if (csv.encoding !== encoding) questions.push('The file is not in UTF-8. Is windows-1252 (Latin-1) its encoding?');
-  const read = async () => {
-    const { columns, description, batches } = await textRows({ path, format }, [], { csv, sheet: preset?.sheet });
-    const rows: (readonly string[])[] = [];
-    for await (const batch of batches())
-      if (rows.push(...batch.slice(0, SAMPLE_ROWS).map(({ cells }) => cells)) >= SAMPLE_ROWS) break;
-    return { columns, description, rows, csv, questions };
-  };
-  const first = await read();
-  say(printable(first.description));
-  if (format !== 'csv' || csv.columns || !lacksHeader(first)) return first;
-  csv.columns = first.columns.map((_, i) => `column${i + 1}`);
-  questions.push('The first line looks like a record. What are the columns called? Write it in csv.columns.');
-  return read();
+type TextFormat = Exclude<FileFormat, 'parquet'>;
+type CsvOptions = NonNullable<Mapping['csv']>;
+/** `csv` includes what had to be guessed, and `questions` ask the user to confirm it. */
+interface FileSample extends FirstRows {
+  readonly csv: CsvOptions;
+  readonly questions: readonly string[];
+}
+
+const hasInvalidBytes = async (path: string, encoding: string | undefined, format: TextFormat): Promise<boolean> => {
+  const head = await readFileHead(path, encoding, format);
+  for await (const piece of readTextChunks(path, head.encoding)) if (piece === undefined) return true;
+  return false;
 };
-/**
- * Reads the first rows of a file of any format, and says what it is. `csv` and `questions` have
- * what had to be guessed.
- */
-export const sampleFile = async (file: SampledFile, say: Say) => {
-  const { format, path } = file;
-  if (format === 'parquet' && !file.postgres) say((await inspectParquet(path)).description);
+
+const firstTextRows = async (
+  { path, preset }: SampledFile,
+  format: TextFormat,
+  csv: CsvOptions,
+): Promise<FirstRows & { readonly description: string }> => {
+  const { columns, description, batches } = await textRows({ path, format }, [], { csv, sheet: preset?.sheet });
+  const rows: (readonly string[])[] = [];
+  for await (const batch of batches()) {
+    rows.push(...batch.slice(0, SAMPLE_ROWS).map(({ cells }) => cells));
+    if (rows.length >= SAMPLE_ROWS) break;
+  }
+  return { columns, description, rows };
+};
+
+/** Reads the first rows, and guesses the encoding and whether the header is missing. */
+const sampleText = async (file: SampledFile, format: TextFormat, say: Say): Promise<FileSample> => {
+  const csv: CsvOptions = { ...file.preset?.csv };
+  if (file.encoding !== undefined) csv.encoding = file.encoding;
+  const questions: string[] = [];
+  const isMisencoded = format !== 'xlsx' && (await hasInvalidBytes(file.path, csv.encoding, format));
+  if (isMisencoded && csv.encoding === undefined) {
+    csv.encoding = 'windows-1252';
+    questions.push('The file is not in UTF-8. Is windows-1252 (Latin-1) its encoding?');
+  }
+  let sample = await firstTextRows(file, format, csv);
+  say(printable(sample.description));
+  if (format === 'csv' && !csv.columns && lacksHeader(sample)) {
+    csv.columns = sample.columns.map((_, i) => `column${i + 1}`);
+    questions.push('The first line looks like a record. What are the columns called? Write it in csv.columns.');
+    sample = await firstTextRows(file, format, csv);
+  }
+  return { ...sample, csv, questions };
+};
+
+const sampleParquetFile = async (file: SampledFile, say: Say): Promise<FileSample> => {
+  if (!file.postgres) say((await inspectParquet(file.path)).description);
+  return { ...(await file.sampleParquet()), csv: {}, questions: [] };
+};
+
+/** Reads the first rows of a file of any format, and says what it is. */
+export const sampleFile = async (file: SampledFile, say: Say): Promise<FileSample> => {
   const { csv, questions, columns, rows } =
-    format === 'parquet'
-      ? { ...(await file.sampleParquet()), csv: {}, questions: [] }
-      : await sampleText(file, format, say);
+    file.format === 'parquet' ? await sampleParquetFile(file, say) : await sampleText(file, file.format, say);
   const partitions = partitionsOf(file.name).filter(([name]) => !columns.some((column) => column.name === name));
   const sample: FirstRows = {
     columns: [...columns, ...partitions.map(([name]) => ({ name, type: 'VARCHAR' }))],
     rows: rows.map((row) => [...row, ...partitions.map(([, value]) => value)]),
   };
   say(printable(`Columns: ${formatColumnNames(unreadColumns(sample.columns, []).map(({ name }) => name))}`));
-  return { ...sample, csv: csv as NonNullable<Mapping['csv']>, questions: questions as readonly string[] };
+  return { ...sample, csv, questions };
 };
 
 /** Prints indented lines under a title, or nothing if there are no lines. */
 export const section = (say: Say, title: string, lines: readonly string[]): void => {
-  if (lines.length > 0) for (const line of ['', title, ...lines.map((text) => `  ${text}`)]) say(printable(line));
+  if (lines.length === 0) return;
+  say('');
+  say(printable(title));
+  for (const line of lines) say(printable(`  ${line}`));
 };
-/** Writes an entry of a Vault's `spec.sources`. */
-export const sourceLines = (
-  { domain, format, name, postgres }: Pick<FileCheck, 'domain' | 'format' | 'name' | 'postgres'>,
-  { subject, attributes, producerColumn, ...rest }: Mapping,
-): readonly string[] => [
-  `- domain: ${domain}`,
-  ...(postgres
-    ? [`  name: ${toYamlFlow(domain.slice(-MAX_SOURCE_NAME))}`, `  postgres: ${toYamlFlow(postgres)}`]
-    : [`  format: ${format}`, `  path: ${toYamlFlow(name || 'FILE')}`]),
-  '  mapping:',
-  ...Object.entries({
+
+/** Writes a mapping in YAML, without the default columns of the subject and the producer. */
+const mappingLines = ({ subject, attributes, producerColumn, ...rest }: Mapping): string[] => {
+  const settings = {
     ...(subject !== 'subject' && { subject }),
     ...rest,
     ...(producerColumn !== 'producer' && { producerColumn }),
-  }).map(([key, value]) => `    ${key}: ${toYamlFlow(value)}`),
-  `    attributes:${attributes.length === 0 ? ' []' : ''}`,
-  ...attributes.map(
-    ({ values, ...mapped }) => `      - ${toYamlFlow({ ...mapped, ...(values.length > 0 && { values }) })}`,
-  ),
-];
+  };
+  const entries = attributes.map(({ values, ...entry }) => (values.length > 0 ? { ...entry, values } : entry));
+  return [
+    ...Object.entries(settings).map(([key, value]) => `${key}: ${toYamlFlow(value)}`),
+    entries.length === 0 ? 'attributes: []' : 'attributes:',
+    ...entries.map((entry) => `  - ${toYamlFlow(entry)}`),
+  ];
+};
+
+/** Writes an entry of a Vault's `spec.sources`. */
+export const sourceLines = (
+  { domain, format, name, postgres }: Pick<FileCheck, 'domain' | 'format' | 'name' | 'postgres'>,
+  mapping: Mapping,
+): readonly string[] => {
+  const origin = postgres
+    ? [`  name: ${toYamlFlow(domain.slice(-MAX_SOURCE_NAME))}`, `  postgres: ${toYamlFlow(postgres)}`]
+    : [`  format: ${format}`, `  path: ${toYamlFlow(name || 'FILE')}`];
+  return [`- domain: ${domain}`, ...origin, '  mapping:', ...mappingLines(mapping).map((line) => `    ${line}`)];
+};
+
 const proposeAndPrint = async (checking: FileCheck, say: Say): Promise<Mapping> => {
   const { csv, questions } = await sampleFile(checking, say);
   const proposal = await checking.propose({ ...checking.preset, ...(Object.keys(csv).length > 0 && { csv }) });
@@ -201,6 +234,51 @@ export const aligned = (table: readonly (readonly string[])[]): readonly string[
 export const describeLoss = ({ rows, firstRow, column, expected }: RejectedRows): string =>
   `${rows} rows, first row ${firstRow}: column ${column}: expected ${expected}`;
 
+/** Describes the first row that repeats a key with other values, unless the mapping adds it. */
+const keyClashOf = ({ key, shared }: DryRunResult, { changed }: Mapping): RowFault | undefined => {
+  if (shared === undefined || changed === 'add') return undefined;
+  return changed === 'replace' ? lastRowFault(key, shared) : sharedKeyFault(key, shared);
+};
+const refusesKeyClash = ({ changed = 'refuse', unmatched }: Mapping): boolean =>
+  changed === 'refuse' && unmatched === 'refuse';
+
+const lossLines = (result: DryRunResult, mapping: Mapping): string[] => {
+  const { unread, losses, duplicates } = result;
+  const lines: string[] = [];
+  if (unread.length > 0) lines.push(`columns that are not read: ${formatColumnNames(unread)}`);
+  lines.push(...losses.map(describeLoss));
+  if (duplicates > 0) lines.push(`${duplicates} rows whose key came before in the file`);
+  const clash = keyClashOf(result, mapping);
+  if (clash && !refusesKeyClash(mapping)) lines.push(describeRowFault(clash));
+  return lines;
+};
+
+const printResult = (
+  result: DryRunResult,
+  mapping: Mapping,
+  attributes: readonly ImportAttribute[],
+  say: Say,
+): void => {
+  const { rows, duplicates, findings, records, losses, notes } = result;
+  section(say, 'The first records, as they would be stored:', recordTableLines(records, attributes));
+  section(say, 'Notes:', textsOf(notes));
+  section(say, 'Values that questions would not see as written:', findings.map(findingLine));
+  section(say, 'What would be lost:', lossLines(result, mapping));
+  const rejectedRows = losses.reduce((sum, loss) => sum + Number(loss.rows), 0);
+  say('');
+  say(`${rows - duplicates} of ${rows + rejectedRows} rows map. Nothing was stored.`);
+  if (losses.length > 0 && mapping.unmatched === 'refuse')
+    say('An import would refuse the file. With unmatched: skip it would leave those rows out.');
+};
+
+const assertImportable = (result: DryRunResult, mapping: Mapping): void => {
+  const { losses, rows, secondRow } = result;
+  assertLossesAllowed(losses, rows, mapping.unmatched);
+  const clash = keyClashOf(result, mapping);
+  if (clash && refusesKeyClash(mapping)) throw new RowError('KeyNotUnique', clash);
+  if (secondRow !== undefined) throw new RowError('KeyNotUnique', secondRowFault(mapping.subject, secondRow));
+};
+
 /**
  * Reports its findings to `say`. Throws the ImportError with which an import would reject the file.
  */
@@ -208,27 +286,6 @@ export const checkFile = async (checking: FileCheck, say: Say): Promise<void> =>
   const mapping = checking.mapping ? { ...checking.mapping, ...checking.preset } : await proposeAndPrint(checking, say);
   const result = await checking.attempt(mapping);
   checking.onResult?.({ mapping, ...result });
-  const { rows, key, duplicates, shared, secondRow, findings, records, losses, unread, notes } = result;
-  const { changed = 'refuse', unmatched } = mapping;
-  const describeClash = changed === 'replace' ? lastRowFault : sharedKeyFault;
-  const clash = shared === undefined || changed === 'add' ? undefined : describeClash(key, shared);
-  const refusesClash = changed === 'refuse' && unmatched === 'refuse';
-  section(say, 'The first records, as they would be stored:', recordTableLines(records, checking.attributes));
-  section(say, 'Notes:', textsOf(notes));
-  section(say, 'Values that questions would not see as written:', findings.map(findingLine));
-  section(say, 'What would be lost:', [
-    ...(unread.length > 0 ? [`columns that are not read: ${formatColumnNames(unread)}`] : []),
-    ...losses.map(describeLoss),
-    ...(duplicates > 0 ? [`${duplicates} rows whose key came before in the file`] : []),
-    ...(clash !== undefined && !refusesClash ? [describeRowFault(clash)] : []),
-  ]);
-  say('');
-  say(
-    `${rows - duplicates} of ${losses.reduce((sum, loss) => sum + Number(loss.rows), rows)} rows map. Nothing was stored.`,
-  );
-  if (losses.length > 0 && mapping.unmatched === 'refuse')
-    say('An import would refuse the file. With unmatched: skip it would leave those rows out.');
-  assertLossesAllowed(losses, rows, mapping.unmatched);
-  if (clash !== undefined && refusesClash) throw new RowError('KeyNotUnique', clash);
-  if (secondRow !== undefined) throw new RowError('KeyNotUnique', secondRowFault(mapping.subject, secondRow));
+  printResult(result, mapping, checking.attributes, say);
+  assertImportable(result, mapping);
 };

@@ -1,4 +1,7 @@
-/** The meaning of a mapping of consents, which the Vault applies in SQL and the plugin here. */
+/**
+ * Interprets and validates a mapping of consents. It names the columns of an export that say who
+ * granted or revoked which usage, and when. `staging/consents` applies it in SQL.
+ */
 import type { ConsentMapping } from '@scs/protocol/resources';
 import type { ImportField } from './fields.ts';
 import { ImportError } from './import-error.ts';
@@ -26,7 +29,11 @@ export const usageReadings = ({ usages, state, time = [] }: ConsentMapping): rea
   }));
 /** All spellings of an empty cell are one state, which a mapping may list like any other. */
 const foldState = (text: string): string => (EMPTY_CELLS.includes(normalizeName(text)) ? '' : foldCell(text));
-export const statesOf = ({ granted = ['granted'], revoked = ['revoked'], ignored = [] }: ConsentMapping) => ({
+export const statesOf = ({
+  granted = ['granted'],
+  revoked = ['revoked'],
+  ignored = [],
+}: ConsentMapping): Record<'granted' | 'revoked' | 'ignored', string[]> => ({
   granted: granted.map(foldState),
   revoked: revoked.map(foldState),
   ignored: ignored.map(foldState),
@@ -58,32 +65,43 @@ export const NO_END = [
 export const ZONE_EXPECTED =
   'a time with its offset from UTC. If the file has local times, give the mapping a timeZone, such as America/New_York';
 
+const isPastTime = (text: string): boolean => Date.parse(text) >= EARLIEST_TIME && Date.parse(text) <= Date.now();
+
+/** A strptime format needs a year and a day, and may have only the listed directives. */
+const STRPTIME_FORMAT = /^(?=.*%-?[Yy])(?=.*%-?d)([^%]|%-?[aAbBdfgHImMpSyYz])+$/;
+
+const usageProblem = (
+  { purposes = [], state }: UsageReading,
+  { purpose, defaultState, revokedAt }: ConsentMapping,
+): string | undefined => {
+  const namesPurposeColumn = purpose !== undefined;
+  const listsPurposes = purposes.length > 0;
+  if (namesPurposeColumn !== listsPurposes)
+    return 'purposes lists values of the column that purpose names, so set both or neither';
+  if (state !== undefined && defaultState !== undefined) return 'set state or defaultState, not both';
+  if (state === undefined && defaultState === undefined && revokedAt === undefined)
+    return 'name the column of the state, or set defaultState';
+  return undefined;
+};
+
 /** Says why a mapping is invalid, or returns undefined. */
 const problemOf = (mapping: ConsentMapping): string | undefined => {
-  const { purpose, defaultState, revokedAt, timeFormat, exportedAt } = mapping;
-  if (exportedAt !== undefined && !(Date.parse(exportedAt) >= EARLIEST_TIME && Date.parse(exportedAt) <= Date.now()))
+  const { timeFormat, exportedAt } = mapping;
+  if (exportedAt !== undefined && !isPastTime(exportedAt))
     return `exportedAt ${exportedAt}: expected the time of the export, which has passed`;
-  for (const { usage, purposes, state } of usageReadings(mapping)) {
-    if ((purpose === undefined) !== !purposes?.length)
-      return `usage ${usage}: purposes lists values of the column that purpose names, so set both or neither`;
-    if (state !== undefined && defaultState !== undefined) return `usage ${usage}: set state or defaultState, not both`;
-    if ((state ?? defaultState ?? revokedAt) === undefined)
-      return `usage ${usage}: name the column of the state, or set defaultState`;
+  for (const reading of usageReadings(mapping)) {
+    const problem = usageProblem(reading, mapping);
+    if (problem !== undefined) return `usage ${reading.usage}: ${problem}`;
   }
   const states = Object.values(statesOf(mapping)).flatMap((listed) => [...new Set(listed)]);
   if (new Set(states).size < states.length) return 'a state is listed under two of granted, revoked and ignored';
-  // A strptime format needs a year and a day, and may have only the listed directives.
-  const isFormat =
-    timeFormat === undefined ||
-    UNIX_TIMES.has(timeFormat) ||
-    /^(?=.*%-?[Yy])(?=.*%-?d)([^%]|%-?[aAbBdfgHImMpSyYz])+$/.test(timeFormat);
-  return isFormat
-    ? undefined
-    : `timeFormat ${timeFormat}: write it as %m/%d/%Y %H:%M, or as unix-seconds or unix-millis`;
+  if (timeFormat !== undefined && !UNIX_TIMES.has(timeFormat) && !STRPTIME_FORMAT.test(timeFormat))
+    return `timeFormat ${timeFormat}: write it as %m/%d/%Y %H:%M, or as unix-seconds or unix-millis`;
+  return undefined;
 };
 
 /** Returns the columns that say when a consent begins and ends. */
-const boundsOf = ({ validFrom = [], revokedAt = [] }: ConsentMapping): readonly string[] => [
+const validityColumns = ({ validFrom = [], revokedAt = [] }: ConsentMapping): readonly string[] => [
   ...validFrom,
   ...revokedAt,
 ];
@@ -92,11 +110,13 @@ export const consentFieldsOf = (mapping: ConsentMapping): readonly ImportField[]
   const problem = problemOf(mapping);
   if (problem !== undefined) throw new ImportError('MappingInvalid', problem);
   const readings = usageReadings(mapping);
-  const required = [
-    mapping.purpose,
-    ...readings.flatMap(({ state, time }) => [state, ...(time.length === 1 ? time : [])]),
-  ];
-  const columns = new Set([...required, ...readings.flatMap(({ time }) => time), ...boundsOf(mapping)]);
+  const required = [mapping.purpose];
+  for (const { state, time } of readings) {
+    required.push(state);
+    // Several columns of times are alternatives, so a file may lack any of them.
+    if (time.length === 1) required.push(time[0]);
+  }
+  const columns = new Set([...required, ...readings.flatMap(({ time }) => time), ...validityColumns(mapping)]);
   const parts = [...columns]
     .filter((from) => from !== undefined)
     .map((from): ImportField => {
@@ -110,7 +130,7 @@ export const consentFieldsOf = (mapping: ConsentMapping): readonly ImportField[]
 export const columnsNamed = (mapping: ConsentMapping, field: 'state' | 'time'): string => {
   const columns = [
     ...usageReadings(mapping).flatMap((reading) => reading[field] ?? []),
-    ...(field === 'time' ? boundsOf(mapping) : []),
+    ...(field === 'time' ? validityColumns(mapping) : []),
   ];
   return [...new Set(columns)].join(' or ') || `(${field})`;
 };
@@ -128,15 +148,17 @@ const IF_AGAIN =
 export const consentNotes = (
   absent: readonly string[],
   counts: { readonly silent: number; readonly early: number; readonly ending: number },
-): readonly ImportNote[] => [
-  ...(absent.length > 0 ? [importNote('column-absent')`the file has no column ${absent.join(', ')}`] : []),
-  ...(counts.silent > 0
-    ? [importNote('rows-undecided')`${counts.silent} rows are of another purpose, or have an empty or ignored state`]
-    : []),
-  ...(counts.early > 0
-    ? [importNote('consent-not-begun')`${counts.early} rows grant from a time to come, and count ${IF_AGAIN}`]
-    : []),
-  ...(counts.ending > 0
-    ? [importNote('consent-ends-later')`${counts.ending} rows grant until a time to come, and are revoked ${IF_AGAIN}`]
-    : []),
-];
+): readonly ImportNote[] => {
+  const { silent, early, ending } = counts;
+  const notes: ImportNote[] = [];
+  if (absent.length > 0) notes.push(importNote('column-absent')`the file has no column ${absent.join(', ')}`);
+  if (silent > 0)
+    notes.push(importNote('rows-undecided')`${silent} rows are of another purpose, or have an empty or ignored state`);
+  if (early > 0)
+    notes.push(importNote('consent-not-begun')`${early} rows grant from a time to come, and count ${IF_AGAIN}`);
+  if (ending > 0)
+    notes.push(
+      importNote('consent-ends-later')`${ending} rows grant until a time to come, and are revoked ${IF_AGAIN}`,
+    );
+  return notes;
+};

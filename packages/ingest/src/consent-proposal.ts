@@ -47,6 +47,19 @@ const TIME_NAMES = [/^time$/, /lasttransaction/, /^capture|consent/, /modified|c
 /** Matches the name of a column in which "true" means that the person objects. */
 const NEGATED = /opt(ed)?out|unsub|donot|suppress|withdraw|revo[kc]/;
 
+const BOOLEAN_PAIRS = [
+  ['true', 'false'],
+  ['yes', 'no'],
+  ['y', 'n'],
+  ['1', '0'],
+];
+/** A mapping may list so many purposes of one usage, and so many columns of one kind of time. */
+const MAX_PURPOSES = 50;
+const MAX_TIME_COLUMNS = 4;
+const MAX_SHOWN_PURPOSES = 10;
+
+/** Adds a question for the person who reviews the proposal. */
+type Ask = (question: string) => void;
 interface Column {
   readonly name: string;
   /** The name in lower case, with letters and digits only. */
@@ -66,26 +79,24 @@ const meaningOf = (cell: string): keyof States | undefined =>
   );
 /** Sorts the values of a column of states into granted, revoked and ignored. */
 const statesIn = (column: Column): States => {
-  const sameWords = (known: States, fold: (text: string) => string): boolean =>
+  const coversCells = (known: States, fold: (text: string) => string): boolean =>
     column.cells.every((cell) => Object.values(known).flat().map(fold).includes(fold(cell)));
   const vocabulary =
-    VOCABULARIES.find((known) => sameWords(known, String)) ??
-    VOCABULARIES.find((known) => sameWords(known, (text) => text.toLowerCase()));
+    VOCABULARIES.find((known) => coversCells(known, (text) => text)) ??
+    VOCABULARIES.find((known) => coversCells(known, (text) => text.toLowerCase()));
   if (vocabulary) return vocabulary;
-  const booleanPair = ['true false', 'yes no', 'y n', '1 0']
-    .map((words) => words.split(' '))
-    .find((words) => column.cells.every((cell) => words.includes(cell.toLowerCase())));
+  const booleanPair = BOOLEAN_PAIRS.find((pair) => column.cells.every((cell) => pair.includes(cell.toLowerCase())));
   const cells = booleanPair ?? column.cells;
-  const [granted = [], revoked = [], ignored = []] = (['granted', 'revoked', 'ignored'] as const).map((state) =>
-    cells.filter((cell) => meaningOf(cell) === state),
-  );
+  const granted = cells.filter((cell) => meaningOf(cell) === 'granted');
+  const revoked = cells.filter((cell) => meaningOf(cell) === 'revoked');
+  const ignored = cells.filter((cell) => meaningOf(cell) === 'ignored');
   // Not having opted out is no consent, unless the enterprise says so.
   return booleanPair && NEGATED.test(column.bare)
     ? { granted: [], revoked: granted, ignored: revoked }
     : { granted, revoked, ignored };
 };
 
-const proposeUsages = (purpose: Column | undefined, ask: (question: string) => void): ConsentMapping['usages'] => {
+const proposeUsages = (purpose: Column | undefined, ask: Ask): ConsentMapping['usages'] => {
   if (!purpose) {
     ask('Is marketing the usage that these people consent to? The others are analytics, training and personal.');
     return [{ usage: 'marketing' }];
@@ -93,19 +104,19 @@ const proposeUsages = (purpose: Column | undefined, ask: (question: string) => v
   const usageOf = (cell: string): ConsentKind | undefined => PURPOSES.find(([, pattern]) => pattern.test(cell))?.[0];
   const usages = PURPOSES.map(([usage]) => ({
     usage,
-    purposes: purpose.cells.filter((cell) => usageOf(cell) === usage).slice(0, 50),
+    purposes: purpose.cells.filter((cell) => usageOf(cell) === usage).slice(0, MAX_PURPOSES),
   })).filter(({ purposes }) => purposes.length > 0);
-  const others = purpose.cells.filter((cell) => usageOf(cell) === undefined);
-  if (purpose.bare !== 'usage')
-    ask(
-      `Which values of ${purpose.name} stand for which usage?${others.length > 0 ? ` Not recognised: ${others.slice(0, 10).join(', ')}.` : ''}`,
-    );
+  if (purpose.bare !== 'usage') {
+    const unknown = purpose.cells.filter((cell) => usageOf(cell) === undefined).slice(0, MAX_SHOWN_PURPOSES);
+    const hint = unknown.length > 0 ? ` Not recognised: ${unknown.join(', ')}.` : '';
+    ask(`Which values of ${purpose.name} stand for which usage?${hint}`);
+  }
   return usages.length > 0 ? usages : [{ usage: 'marketing', purposes: purpose.cells.slice(0, 1) }];
 };
 const proposeTimeFormat = (
   cells: readonly string[],
   timeZone: string | undefined,
-  ask: (question: string) => void,
+  ask: Ask,
 ): Pick<ConsentMapping, 'timeFormat' | 'timeZone'> => {
   // A format fits if it puts every time between 1973 (1e11 ms) and 2286 (1e13 ms).
   const fitting = [undefined, ...TIME_FORMATS].filter((format) =>
@@ -125,27 +136,23 @@ const stateColumns = (columns: readonly Column[]): readonly Column[] => {
   const isState = ({ bare: name, cells }: Column): boolean =>
     /consent|status|state|opt|subscri|permission|marketing|newsletter|donot/.test(name) &&
     2 * cells.filter(meaningOf).length >= Math.max(1, cells.length);
-  const rank = ({ bare: name }: Column): number =>
-    Number(/sms|phone|call|fax|push|double/.test(name)) * 2 - Number(/consent|email/.test(name));
+  const rank = ({ bare: name }: Column): number => {
+    const otherChannelPenalty = /sms|phone|call|fax|push|double/.test(name) ? 2 : 0;
+    const emailBonus = /consent|email/.test(name) ? 1 : 0;
+    return otherChannelPenalty - emailBonus;
+  };
   return columns.filter((column) => !isTimeColumn(column) && isState(column)).toSorted((a, b) => rank(a) - rank(b));
 };
 
-export const proposeConsents = (
-  sample: FirstRows,
-  timeZone?: string,
-): { readonly mapping: ConsentMapping; readonly questions: readonly string[] } => {
-  const questions: string[] = [];
-  const ask = (question: string): void => void questions.push(question);
-  const columns = sample.columns.map((column, i): Column => ({
-    name: column.name,
-    bare: bare(column.name),
-    cells: [...new Set(sample.rows.map((row) => normalizeName(row[i] ?? '')))].filter(
-      (cell) => !EMPTY_CELLS.includes(cell),
-    ),
-  }));
-  const filled = columns.filter(({ cells }) => cells.length > 0);
-  // Choose the columns of the state, the person and the purpose.
-  const [state, ...otherStates] = stateColumns(filled);
+const namesOf = (columns: readonly Column[]): string[] => columns.map(({ name }) => name);
+
+const columnsOf = ({ columns, rows }: FirstRows): Column[] =>
+  columns.map(({ name }, i) => {
+    const distinct = new Set(rows.map((row) => normalizeName(row[i] ?? '')));
+    return { name, bare: bare(name), cells: [...distinct].filter((cell) => !EMPTY_CELLS.includes(cell)) };
+  });
+
+const proposeSubject = (filled: readonly Column[], ask: Ask): string => {
   const subject =
     firstMatching(filled, /^subject$/, /^(datasubject)?identifier(value)?$/, /^(contact|person)?email(address)?$/) ??
     filled.find(({ cells }) => cells.every((cell) => guessSubjectKind(cell) === 'email')) ??
@@ -161,65 +168,103 @@ export const proposeConsents = (
     ask(
       `Does the Vault's spec have subjects: { kind: ${kind} }? Without it, each spelling of a name is another subject.`,
     );
-  const purpose = firstMatching(filled, /^usage$/, /purpose(name|label)?$/, /purpose(id|guid)$/);
+  return subject?.name ?? 'subject';
+};
 
-  // Choose the columns of times.
-  const ends = columns.filter(
-    (column) => isTimeColumn(column) && (NEGATED.test(column.bare) || /effectiveto|expir|cleantime/.test(column.bare)),
+interface TimeColumns {
+  readonly decidedAt: readonly Column[];
+  readonly validFrom: readonly Column[];
+  readonly endedAt: readonly Column[];
+  /** Mailchimp exports one file for each state, and only the columns of times tell them apart. */
+  readonly isMailchimp: boolean;
+}
+
+const timeColumnsOf = (columns: readonly Column[], state: Column | undefined): TimeColumns => {
+  const times = columns.filter(isTimeColumn);
+  const endedAt = times.filter(
+    (column) => NEGATED.test(column.bare) || /effectiveto|expir|cleantime/.test(column.bare),
   );
-  const validFromColumns = columns.filter((column) => /^(effective|valid)from/.test(column.bare)).slice(0, 4);
-  const decisionTimes = columns.filter(
-    (column) => isTimeColumn(column) && ![...ends, ...validFromColumns].includes(column),
-  );
-  // Mailchimp exports one file for each state, and only the columns tell them apart.
-  const signUps = state
-    ? []
-    : ['confirmtime', 'optintime'].flatMap((name) => decisionTimes.filter((column) => column.bare === name));
-  const startsWithStateName = new RegExp(`^${state?.bare ?? 'time$'}`);
-  const time =
-    signUps.length > 0 ? signUps : [firstMatching(decisionTimes, startsWithStateName, ...TIME_NAMES) ?? []].flat();
-  const revokedAt = [
-    ...new Set([...ends.map(({ name }) => name), ...(signUps.length > 0 ? ['UNSUB_TIME', 'CLEAN_TIME'] : [])]),
-  ].slice(0, 4);
-  const listed = state && statesIn(state);
-  // Ask about what the file leaves open.
-  if (signUps.length > 0)
+  const validFrom = columns.filter((column) => /^(effective|valid)from/.test(column.bare)).slice(0, MAX_TIME_COLUMNS);
+  const candidates = times.filter((column) => !endedAt.includes(column) && !validFrom.includes(column));
+
+  const signUps = ['confirmtime', 'optintime'].flatMap((name) => candidates.filter((column) => column.bare === name));
+  if (!state && signUps.length > 0) return { decidedAt: signUps, validFrom, endedAt, isMailchimp: true };
+  // The likeliest time is named after the state, as "Consent Date" is after "Consent".
+  const patterns = state ? [new RegExp(`^${state.bare}`), ...TIME_NAMES] : TIME_NAMES;
+  const decision = firstMatching(candidates, ...patterns);
+  return { decidedAt: decision ? [decision] : [], validFrom, endedAt, isMailchimp: false };
+};
+
+const proposeDefaultState = ({ isMailchimp }: TimeColumns, ask: Ask): Pick<ConsentMapping, 'defaultState'> => {
+  if (isMailchimp) {
     ask(
       'Rows without UNSUB_TIME or CLEAN_TIME are granted. Is the file of non-subscribed contacts kept out of this source?',
     );
-  else if (!state)
-    ask('No column has a state, so each row revokes. If these people consent, write defaultState: granted.');
-  if (state && listed?.granted.length === 0)
+    return { defaultState: 'granted' };
+  }
+  ask('No column has a state, so each row revokes. If these people consent, write defaultState: granted.');
+  return { defaultState: 'revoked' };
+};
+
+const proposeStates = (state: Column, times: TimeColumns, ask: Ask): States & { readonly state: string } => {
+  const listed = statesIn(state);
+  if (listed.granted.length === 0)
     ask(`No value of ${state.name} is known to grant. Which one does? Write it as granted.`);
-  const isUntimed = state !== undefined && time.length + validFromColumns.length === 0;
-  if (isUntimed)
+  if (times.decidedAt.length === 0 && times.validFrom.length === 0) {
     ask(
       'A grant needs a time. Write its column as time, or the time of this export as exportedAt: 2026-03-01T09:00:00Z.',
     );
-  if (isUntimed && listed!.revoked.length > 0)
-    ask(
-      `Does ${listed!.revoked.join(' or ')} in ${state.name} revoke, even a consent that another source gave? If it only means that the person never signed up here, move it from revoked to ignored.`,
-    );
+    if (listed.revoked.length > 0)
+      ask(
+        `Does ${listed.revoked.join(' or ')} in ${state.name} revoke, even a consent that another source gave? If it only means that the person never signed up here, move it from revoked to ignored.`,
+      );
+  }
+  return { state: state.name, ...listed };
+};
+
+const proposeTimes = (
+  { decidedAt, validFrom, endedAt, isMailchimp }: TimeColumns,
+  timeZone: string | undefined,
+  ask: Ask,
+): Pick<ConsentMapping, 'time' | 'validFrom' | 'revokedAt' | 'timeFormat' | 'timeZone'> => {
+  const endNames = namesOf(endedAt);
+  if (isMailchimp) endNames.push('UNSUB_TIME', 'CLEAN_TIME');
+  const revokedAt = [...new Set(endNames)].slice(0, MAX_TIME_COLUMNS);
+  const startCells = [...decidedAt, ...validFrom].flatMap(({ cells }) => cells);
+  const endCells = endedAt.flatMap(({ cells }) => cells.filter(isEnd));
+  return {
+    ...(decidedAt.length > 0 && { time: namesOf(decidedAt) }),
+    ...(validFrom.length > 0 && { validFrom: namesOf(validFrom) }),
+    ...(revokedAt.length > 0 && { revokedAt }),
+    ...proposeTimeFormat([...startCells, ...endCells], timeZone, ask),
+  };
+};
+
+export const proposeConsents = (
+  sample: FirstRows,
+  timeZone?: string,
+): { readonly mapping: ConsentMapping; readonly questions: readonly string[] } => {
+  const questions: string[] = [];
+  const ask: Ask = (question) => questions.push(question);
+  const columns = columnsOf(sample);
+  const filled = columns.filter(({ cells }) => cells.length > 0);
+  const [state, ...otherStates] = stateColumns(filled);
+  const purpose = firstMatching(filled, /^usage$/, /purpose(name|label)?$/, /purpose(id|guid)$/);
+  const times = timeColumnsOf(columns, state);
+
+  const subject = proposeSubject(filled, ask);
+  const stateSettings = state ? proposeStates(state, times, ask) : proposeDefaultState(times, ask);
   if (otherStates.length > 0)
     ask(
-      `Do these columns decide on a usage too: ${otherStates.map(({ name }) => name).join(', ')}? Each usage can name its own state and time.`,
+      `Do these columns decide on a usage too: ${namesOf(otherStates).join(', ')}? Each usage can name its own state and time.`,
     );
-  const timeCells = [
-    ...[...time, ...validFromColumns].flatMap(({ cells }) => cells),
-    ...ends.flatMap(({ cells }) => cells.filter(isEnd)),
-  ];
-  return {
-    questions,
-    mapping: {
-      subject: subject?.name ?? 'subject',
-      ...(purpose && { purpose: purpose.name }),
-      usages: proposeUsages(purpose, ask),
-      ...(state ? { state: state.name, ...listed } : { defaultState: signUps.length > 0 ? 'granted' : 'revoked' }),
-      ...(time.length > 0 && { time: time.map(({ name }) => name) }),
-      ...(validFromColumns.length > 0 && { validFrom: validFromColumns.map(({ name }) => name) }),
-      ...(revokedAt.length > 0 && { revokedAt }),
-      ...proposeTimeFormat(timeCells, timeZone, ask),
-      unmatched: 'refuse',
-    },
+  const mapping: ConsentMapping = {
+    subject,
+    ...(purpose && { purpose: purpose.name }),
+    usages: proposeUsages(purpose, ask),
+    ...stateSettings,
+    ...proposeTimes(times, timeZone, ask),
+    unmatched: 'refuse',
   };
+  return { questions, mapping };
 };

@@ -1,31 +1,49 @@
-/** The rules and messages of a mapping's corrections that need no database. */
+/**
+ * A later file may correct stored records: by their key (`mapping.changed`, `mapping.deleted`), or
+ * by replacing a period (`mapping.replaces`). These are the checks that need no database.
+ */
 import type { Mapping, Replaces } from '@scs/protocol/resources';
 import { ImportError, type RowFault } from './import-error.ts';
 
 const isDay = (text: string): boolean => new Date(text).toJSON()?.slice(0, 10) === text;
 export const replacesProblem = ({ period, from, to }: Replaces): string | undefined => {
-  if (period !== undefined)
-    return (from ?? to) === undefined ? undefined : 'mapping.replaces takes either period, or from and to';
+  if (period !== undefined) {
+    const namesDays = from !== undefined || to !== undefined;
+    return namesDays ? 'mapping.replaces takes either period, or from and to' : undefined;
+  }
   const isSpan = from !== undefined && to !== undefined && isDay(from) && isDay(to) && from <= to;
   return isSpan ? undefined : 'mapping.replaces needs a period, or a first day (from) and a last day (to)';
 };
-export const correctionsProblem = ({ key, changed, deleted, replaces }: Mapping): string | undefined =>
-  key === undefined && (changed ?? deleted) !== undefined
-    ? 'mapping.changed and mapping.deleted need mapping.key, which says what record a row means'
-    : replaces && replacesProblem(replaces);
-
-/** Returns the last day of a year (2026), a month (2026-03) or a day, as YYYY-MM-DD. */
-const lastDayOf = (period: string): string => {
-  const [year = 0, month = 12] = period.split('-').map(Number);
-  // A year ends in month 12. Day 0 of the next month is the last day of this one.
-  return `${period}-12`.slice(0, 7).concat(`-${period.slice(8) || new Date(Date.UTC(year, month, 0)).getUTCDate()}`);
+export const correctionsProblem = ({ key, changed, deleted, replaces }: Mapping): string | undefined => {
+  const correctsByKey = changed !== undefined || deleted !== undefined;
+  if (correctsByKey && key === undefined)
+    return 'mapping.changed and mapping.deleted need mapping.key, which says what record a row means';
+  return replaces ? replacesProblem(replaces) : undefined;
 };
+
+/** A year (2026), a month (2026-03) or a day (2026-03-02). */
+const PERIOD = '\\d{4}(?:-\\d\\d){0,2}';
+const PERIOD_RANGE = new RegExp(`^(${PERIOD})(?:\\.\\.(${PERIOD}))?$`);
+
+const firstDayOf = (period: string): string => {
+  const [year, month = '01', day = '01'] = period.split('-');
+  return `${year}-${month}-${day}`;
+};
+const lastDayOf = (period: string): string => {
+  const [year, month = '12', day] = period.split('-');
+  // Date.UTC counts months from 0, and day 0 of the next month is the last day of this one.
+  const daysInMonth = new Date(Date.UTC(Number(year), Number(month), 0)).getUTCDate();
+  return `${year}-${month}-${day ?? daysInMonth}`;
+};
+
 /** Parses `all`, a year, a month, a day, or two of those with `..` between. Throws ImportError. */
 export const parsePeriod = (text: string): Replaces => {
   if (text === 'all') return { period: 'all' };
-  const [, first = '', last = first] = /^(\d{4}(?:-\d\d){0,2})(?:\.\.(\d{4}(?:-\d\d){0,2}))?$/.exec(text) ?? [];
-  const days = { from: `${first}-01-01`.slice(0, 10), to: lastDayOf(last) };
-  if (replacesProblem(days) === undefined) return days;
+  const [, first, last] = PERIOD_RANGE.exec(text) ?? [];
+  if (first !== undefined) {
+    const days = { from: firstDayOf(first), to: lastDayOf(last ?? first) };
+    if (replacesProblem(days) === undefined) return days;
+  }
   throw new ImportError(
     'MappingInvalid',
     '--replace takes a period such as 2026-03, 2026-03-02, 2026-03-02..2026-03-08, or all',

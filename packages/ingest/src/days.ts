@@ -10,10 +10,10 @@ const MONTHS = 'january february march april may june july august september octo
 const BELOW_SIXTY = '[0-5]?\\d';
 const DIRECTIVES: Readonly<Record<string, string>> = {
   Y: '(?<year>\\d{4})',
-  y: '(?<short>\\d\\d?)',
+  y: '(?<shortYear>\\d\\d?)',
   m: '(?<month>\\d\\d?)',
-  B: `(?<name>${MONTHS.join('|')})`,
-  b: `(?<name>${MONTHS.map((month) => month.slice(0, 3)).join('|')})`,
+  B: `(?<monthName>${MONTHS.join('|')})`,
+  b: `(?<monthName>${MONTHS.map((month) => month.slice(0, 3)).join('|')})`,
   d: '(?<day>\\d\\d?)',
   a: '(?:mon|tue|wed|thu|fri|sat|sun)',
   A: '(?:mon|tues|wednes|thurs|fri|satur|sun)day',
@@ -32,9 +32,27 @@ const DIRECTIVES: Readonly<Record<string, string>> = {
  */
 const dayOf = (year: number, month: number, day: number): string | undefined => {
   const date = new Date(Date.UTC(year, month - 1, day));
-  return year >= 1000 && year <= 9999 && date.getUTCMonth() === month - 1 && date.getUTCDate() === day
-    ? date.toISOString().slice(0, 10)
-    : undefined;
+  const exists = date.getUTCMonth() === month - 1 && date.getUTCDate() === day;
+  return exists && year >= 1000 && year <= 9999 ? date.toISOString().slice(0, 10) : undefined;
+};
+
+const monthNumberOf = (name: string): number => MONTHS.findIndex((full) => full.startsWith(name.toLowerCase())) + 1;
+
+/** A directive with its letter, a run of spaces, or any other character. */
+const FORMAT_TOKEN = /%-?(.)| +|[^]/g;
+
+/** Translates a format, without its UTC offset, into a regular expression. Throws ImportError. */
+const regexOfFormat = (format: string): RegExp => {
+  const localFormat = withoutOffset(format);
+  const source = localFormat.replaceAll(FORMAT_TOKEN, (token, letter: string | undefined) => {
+    if (letter === undefined) return token.startsWith(' ') ? '\\s+' : escapeForRegex(token);
+    const directive = DIRECTIVES[letter];
+    const isRepeated = localFormat.indexOf(token) !== localFormat.lastIndexOf(token);
+    if (directive === undefined || isRepeated)
+      throw new ImportError('MappingInvalid', `only a Vault can check ${token} of dateFormat ${format}`);
+    return directive;
+  });
+  return new RegExp(`^${source}$`, 'i');
 };
 
 /**
@@ -43,27 +61,15 @@ const dayOf = (year: number, month: number, day: number): string | undefined => 
  * only a Vault supports.
  */
 export const dayReader = (format: string, latestYear = 2068): ((text: string) => string | undefined) => {
-  const localFormat = withoutOffset(format);
-  // Translate each directive, run of spaces and literal character into a regular expression.
-  const source = localFormat.replaceAll(/%-?(.)| +|[^]/g, (token, letter: string | undefined) => {
-    if (letter === undefined) return token.startsWith(' ') ? '\\s+' : escapeForRegex(token);
-    const directive = DIRECTIVES[letter];
-    if (directive === undefined || localFormat.indexOf(token) !== localFormat.lastIndexOf(token))
-      throw new ImportError('MappingInvalid', `only a Vault can check ${token} of dateFormat ${format}`);
-    return directive;
-  });
-  const pattern = new RegExp(`^${source}$`, 'i');
+  const pattern = regexOfFormat(format);
+  const hasOffset = withoutOffset(format) !== format;
   const offset = new RegExp(OFFSET_AT_END);
   return (text) => {
-    const groups = pattern.exec(localFormat === format ? text : text.replace(offset, ''))?.groups;
+    const groups = pattern.exec(hasOffset ? text.replace(offset, '') : text)?.groups;
     if (!groups) return undefined;
-    const { year, short, month = 1, name, day = 1 } = groups;
-    const namedMonth =
-      name === undefined ? undefined : MONTHS.findIndex((full) => full.startsWith(name.toLowerCase())) + 1;
-    return dayOf(
-      Number(year ?? latestYear - ((latestYear - Number(short)) % 100)),
-      namedMonth ?? Number(month),
-      Number(day),
-    );
+    const { year, shortYear, month = 1, monthName, day = 1 } = groups;
+    const fullYear = year === undefined ? latestYear - ((latestYear - Number(shortYear)) % 100) : Number(year);
+    const monthNumber = monthName === undefined ? Number(month) : monthNumberOf(monthName);
+    return dayOf(fullYear, monthNumber, Number(day));
   };
 };

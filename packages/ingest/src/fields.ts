@@ -1,19 +1,15 @@
-/** Derives the fields that a mapping expects, and matches them to a file's columns. */
+/**
+ * Derives the fields that a mapping expects, and matches them to a file's columns. A field is one
+ * value that an import reads from each row: an attribute, the subject, a key or a filter's operand.
+ */
 import type { DeclaredType } from '@scs/protocol/catalogue';
 import type { Mapping } from '@scs/protocol/resources';
 import type { ImportAttribute } from './attributes.ts';
 import { columnFinder, type ColumnMatch } from './column-names.ts';
-import { correctionsProblem } from './corrections.ts';
-import { identifierMappingProblem, type IdentifierReading } from './identifiers.ts';
+import type { IdentifierReading } from './identifiers.ts';
 import { ImportError } from './import-error.ts';
-import {
-  NUMERIC_DATE_FORMATS,
-  DOUBTFUL_MARKERS,
-  isAmount,
-  MARKERS,
-  normalizeName,
-  type CellFormat,
-} from './spelling.ts';
+import { attributeCalled, mappingProblem } from './mapping-problems.ts';
+import { DOUBTFUL_MARKERS, isAmount, MARKERS, normalizeName, type CellFormat } from './spelling.ts';
 import type { ImportNote } from './import-note.ts';
 
 export interface ImportField extends CellFormat, Partial<IdentifierReading> {
@@ -98,59 +94,7 @@ export const MAX_NAME_LENGTH = 256;
 /** The labels of a report's totals row, which appear in place of a person. */
 const SUM_ROWS = ['Total', 'TOTAL', 'Totals', 'Grand Total', 'Sum', 'Summe'];
 
-/** Says why a dateFormat is invalid, or returns undefined. */
-const formatProblem = (format: string, timeZone: string | undefined): string | undefined => {
-  const numericFormat = NUMERIC_DATE_FORMATS.get(format);
-  if (numericFormat)
-    return numericFormat.instant && timeZone === undefined
-      ? 'the day of an instant depends on the place; set mapping.timeZone'
-      : undefined;
-  if (/%[zZ]./.test(format)) return '%z can only stand at its end';
-  const hasUnknownDirective = format.replaceAll(/%-?[aAbBcdfgGhHIjmMnpSTuUVwWxXyYzZ%]/g, '').includes('%');
-  const lacksYearOrMonth = !/%-?[YyGcx]/.test(format) || (/%-?d/.test(format) && !/%-?[mbBh]/.test(format));
-  return hasUnknownDirective || lacksYearOrMonth
-    ? 'write the year as %Y, the month as %m and the day as %d, as in %d.%m.%Y'
-    : undefined;
-};
-const isTimeZone = (timeZone: string): boolean => {
-  try {
-    return Boolean(new Intl.DateTimeFormat('en', { timeZone }));
-  } catch {
-    return false;
-  }
-};
-const attributeCalled = (known: readonly ImportAttribute[], called: string): ImportAttribute | undefined =>
-  known.find(({ name, local }) => name === called && local === undefined) ??
-  known.find(({ field }) => field === called);
-const mappingProblem = (
-  domain: string,
-  known: readonly ImportAttribute[],
-  { attributes, key, keyWith, timeZone, where = [] }: Mapping,
-): string | undefined => {
-  if (where.some(({ is, isNot }) => !is === !isNot)) return 'each condition of mapping.where needs one of is and isNot';
-  if (keyWith?.length && key === undefined) return 'mapping.keyWith needs mapping.key';
-  if (timeZone !== undefined && !isTimeZone(timeZone))
-    return `mapping.timeZone: there is no ${timeZone}; write it as America/New_York`;
-  const meanings = attributes.map(({ attribute }) => attributeCalled(known, attribute));
-  for (const [i, mapped] of attributes.entries()) {
-    const { attribute, dateFormat } = mapped;
-    const meant = meanings[i];
-    if (!meant || meanings.indexOf(meant) !== i)
-      return `the mapping's attribute ${attribute} is not of ${domain}, or there twice`;
-    const { type, identifier, places } = meant;
-    if (type === 'decimal' && mapped.scale !== undefined)
-      return `attribute ${attribute} has ${places} places in the catalogue, so it takes no scale`;
-    if (isAmount(mapped) && type !== 'integer' && type !== 'decimal')
-      return `attribute ${attribute} is no number, so it takes neither scale nor decimal, round or currency`;
-    if (mapped.latestYear !== undefined && !dateFormat?.includes('%y'))
-      return `attribute ${attribute} takes latestYear only with a dateFormat that has %y`;
-    const unfit = identifierMappingProblem(identifier, mapped);
-    if (unfit !== undefined) return `attribute ${attribute} ${unfit}`;
-    const problem = dateFormat === undefined ? undefined : formatProblem(dateFormat, timeZone);
-    if (problem !== undefined) return `dateFormat ${dateFormat} of attribute ${attribute}: ${problem}`;
-  }
-  return undefined;
-};
+type MappingEntry = Mapping['attributes'][number];
 
 /** Returns how an attribute's cells are read. A decimal is rounded, unless `format` forbids it. */
 export const readingOf = (
@@ -165,12 +109,93 @@ export const readingOf = (
  * Whether a column's texts are stored as they are. A column that the mapping converts is tidied
  * first, like that of any file.
  */
-export const staysVerbatim = (
-  mapping: Partial<Mapping> | undefined,
-  entry: Mapping['attributes'][number] | undefined,
-): boolean =>
-  mapping?.verbatim === true &&
-  !(entry && (entry.values.length > 0 || entry.missing || entry.dateFormat || isAmount(entry)));
+export const staysVerbatim = (mapping: Partial<Mapping> | undefined, entry: MappingEntry | undefined): boolean => {
+  if (mapping?.verbatim !== true) return false;
+  const isConverted = entry && (entry.values.length > 0 || entry.missing || entry.dateFormat || isAmount(entry));
+  return !isConverted;
+};
+
+/** Returns the texts that mark a missing value in any column. */
+const commonMarkers = (mapping: Mapping | undefined): string[] =>
+  mapping?.missing ? ['', ...mapping.missing.map(normalizeName)] : ['', ...MARKERS, ...DOUBTFUL_MARKERS];
+
+/** Free text keeps a doubtful marker such as NA, unless a list of missing values settles it. */
+const attributeMarkers = (
+  { type }: ImportAttribute,
+  entry: MappingEntry | undefined,
+  mapping: Mapping | undefined,
+): Required<Pick<ImportField, 'markers' | 'doubtful'>> => {
+  const ownMarkers = entry?.missing?.map(normalizeName) ?? [];
+  const translated = (entry?.values ?? []).map(({ from }) => normalizeName(from));
+  const isFreeText = type === 'string' && (translated.length === 0 || entry?.keepOthers);
+  const doubtful =
+    isFreeText && !mapping?.missing ? DOUBTFUL_MARKERS.filter((marker) => !ownMarkers.includes(marker)) : [];
+  const candidates = [...commonMarkers(mapping), ...ownMarkers];
+  if (mapping?.verbatim && (type === 'integer' || type === 'decimal')) candidates.push(...FLOAT_INFINITIES);
+  const markers = candidates.filter((marker) => !doubtful.includes(marker) && !translated.includes(marker));
+  return { markers, doubtful };
+};
+
+const whyOptional = ({ isReplaced, local }: ImportAttribute): ImportField['optional'] => {
+  if (isReplaced) return 'replaced';
+  return local === undefined ? 'unmapped' : 'local';
+};
+
+const attributeField = (
+  attribute: ImportAttribute,
+  entry: MappingEntry | undefined,
+  mapping: Mapping | undefined,
+): ImportField => {
+  const { name, type, identifier, local } = attribute;
+  const values = (entry?.values ?? []).map(({ from, to }) => ({ from: normalizeName(from), to }));
+  const field: ImportField = {
+    ...entry,
+    name,
+    of: attribute,
+    from: entry?.column ?? local ?? attribute.field ?? name,
+    ...readingOf(attribute, entry),
+    ...(identifier && { identifier }),
+    ...(entry?.keepOthers ? { values: [], replacements: values } : { values }),
+    optional: entry ? undefined : whyOptional(attribute),
+    ...attributeMarkers(attribute, entry, mapping),
+    timeZone: attribute.timeZone ?? mapping?.timeZone,
+  };
+  if (type !== 'string' || !staysVerbatim(mapping, entry)) return field;
+  return { ...field, isVerbatim: true, markers: mapping?.missing?.map(normalizeName) ?? [], doubtful: [] };
+};
+
+const subjectField = (mapping: Mapping | undefined): ImportField => {
+  const markers = commonMarkers(mapping);
+  const doubtful = SUM_ROWS.filter((label) => !markers.includes(label));
+  return { name: 'subject', from: mapping?.subject ?? 'subject', kind: 'name', markers, doubtful };
+};
+
+const producerFields = (attributes: readonly ImportAttribute[], mapping: Mapping | undefined): ImportField[] => {
+  if (mapping?.producer !== undefined) return [];
+  const from = mapping?.producerColumn ?? 'producer';
+  const field: ImportField = { name: 'producer', from, kind: 'address', markers: commonMarkers(mapping) };
+  if (from !== 'producer') return [field];
+  // A table may have a column of its own by this name.
+  if (attributes.some((attribute) => attribute.field === 'producer')) return [];
+  return [{ ...field, optional: 'default' }];
+};
+
+/** Returns the fields that say which record a row means, and whether it is deleted or left out. */
+const controlFields = (mapping: Mapping | undefined): ImportField[] => {
+  if (!mapping) return [];
+  const { key, keyWith = [], deleted, where = [] } = mapping;
+  const markers = commonMarkers(mapping);
+  const fields: ImportField[] = [];
+  if (key !== undefined) fields.push({ name: 'key', from: key, kind: 'name', markers });
+  for (const [i, from] of keyWith.entries()) fields.push({ name: `key/${i}`, from, kind: 'part', markers });
+  if (deleted) fields.push({ name: 'deleted', from: deleted.column, kind: 'part', markers, deleted });
+  for (const [i, { column, is, isNot }] of where.entries()) {
+    const values = (is ?? isNot!).map((value) => normalizeName(value).toLowerCase());
+    const filter = { values, keeps: is !== undefined };
+    fields.push({ name: `where/${i}`, from: column, kind: 'filter', markers, filter });
+  }
+  return fields;
+};
 
 /** Returns the fields in the order in which they are checked. Throws ImportError MappingInvalid. */
 export const fieldsOf = (
@@ -178,64 +203,17 @@ export const fieldsOf = (
   attributes: readonly ImportAttribute[],
   mapping: Mapping | undefined,
 ): readonly ImportField[] => {
-  const problem = mapping && (mappingProblem(domain, attributes, mapping) ?? correctionsProblem(mapping));
+  const problem = mapping && mappingProblem(domain, attributes, mapping);
   if (problem !== undefined) throw new ImportError('MappingInvalid', problem);
-  const mappingMarkers = mapping?.missing?.map(normalizeName);
-  const markers = ['', ...(mappingMarkers ?? [...MARKERS, ...DOUBTFUL_MARKERS])];
-  const entries = new Map(mapping?.attributes.map((one) => [attributeCalled(attributes, one.attribute), one]));
-  const ofAttribute = (of: ImportAttribute): ImportField => {
-    const { name, type, identifier, local, isReplaced } = of;
-    const mapped = entries.get(of);
-    const values = (mapped?.values ?? []).map(({ from, to }) => ({ from: normalizeName(from), to }));
-    const attributeMarkers = mapped?.missing?.map(normalizeName) ?? [];
-    const isFreeText = type === 'string' && (values.length === 0 || mapped?.keepOthers);
-    const doubtful =
-      isFreeText && !mappingMarkers ? DOUBTFUL_MARKERS.filter((marker) => !attributeMarkers.includes(marker)) : [];
-    const unmapped = isReplaced ? 'replaced' : local === undefined ? 'unmapped' : 'local';
-    return {
-      ...mapped,
-      name,
-      of,
-      from: mapped?.column ?? local ?? of.field ?? name,
-      ...readingOf(of, mapped),
-      ...(identifier && { identifier }),
-      ...(mapped?.keepOthers ? { values: [], replacements: values } : { values }),
-      optional: mapped ? undefined : unmapped,
-      markers: [
-        ...markers,
-        ...attributeMarkers,
-        ...(mapping?.verbatim && ['integer', 'decimal'].includes(type) ? FLOAT_INFINITIES : []),
-      ].filter((marker) => !doubtful.includes(marker) && !values.some(({ from }) => from === marker)),
-      doubtful,
-      timeZone: of.timeZone ?? mapping?.timeZone,
-      ...(type === 'string' &&
-        staysVerbatim(mapping, mapped) && { isVerbatim: true, markers: mappingMarkers ?? [], doubtful: [] }),
-    };
-  };
-  const field = (name: string, from: string, kind: ImportField['kind']): ImportField => ({ name, from, kind, markers });
-  const { producer, producerColumn = 'producer' } = mapping ?? {};
-  const producerFields = (): readonly ImportField[] => {
-    if (producerColumn !== 'producer') return [field('producer', producerColumn, 'address')];
-    // A table may have a column of its own by this name.
-    if (attributes.some((attribute) => attribute.field === 'producer')) return [];
-    return [{ ...field('producer', producerColumn, 'address'), optional: 'default' }];
-  };
+  const entries = new Map(mapping?.attributes.map((entry) => [attributeCalled(attributes, entry.attribute), entry]));
   return [
-    ...attributes.map(ofAttribute),
-    {
-      ...field('subject', mapping?.subject ?? 'subject', 'name'),
-      doubtful: SUM_ROWS.filter((name) => !markers.includes(name)),
-    },
-    ...(producer === undefined ? producerFields() : []),
-    ...(mapping?.key === undefined ? [] : [field('key', mapping.key, 'name')]),
-    ...(mapping?.keyWith ?? []).map((from, i) => field(`key/${i}`, from, 'part')),
-    ...(mapping?.deleted ? [{ ...field('deleted', mapping.deleted.column, 'part'), deleted: mapping.deleted }] : []),
-    ...(mapping?.where ?? []).map(({ column, is, isNot }, i): ImportField => ({
-      ...field(`where/${i}`, column, 'filter'),
-      filter: { values: (is ?? isNot!).map((value) => normalizeName(value).toLowerCase()), keeps: is !== undefined },
-    })),
+    ...attributes.map((attribute) => attributeField(attribute, entries.get(attribute), mapping)),
+    subjectField(mapping),
+    ...producerFields(attributes, mapping),
+    ...controlFields(mapping),
   ];
 };
+
 /**
  * Whether a date with any offset has its day in the mapping's time zone, as a timestamp has. The
  * attributes of older catalogues keep such a day as written, as their stored records do.
@@ -318,11 +296,35 @@ const typeProblem = (field: ImportField, type: string): string | undefined => {
   return isCompatible ? undefined : `expected ${describeExpected(field)}`;
 };
 
-export const formatColumnNames = (names: readonly string[]): string =>
-  names
-    .slice(0, 30)
-    .map((name) => name.slice(0, 60) || '(no name)')
-    .join(', ') + (names.length > 30 ? `, and ${names.length - 30} more` : '');
+const MAX_SHOWN_NAMES = 30;
+const MAX_SHOWN_NAME_LENGTH = 60;
+export const formatColumnNames = (names: readonly string[]): string => {
+  const shown = names.slice(0, MAX_SHOWN_NAMES).map((name) => name.slice(0, MAX_SHOWN_NAME_LENGTH) || '(no name)');
+  if (names.length > MAX_SHOWN_NAMES) shown.push(`and ${names.length - MAX_SHOWN_NAMES} more`);
+  return shown.join(', ');
+};
+
+/** Returns, for each field, the columns whose headings are closest to its name. */
+const closestColumns = <C extends FileColumn>(
+  fields: readonly ImportField[],
+  columns: readonly C[],
+): (readonly C[])[] => {
+  const find = columnFinder(columns);
+  const matches = fields.map((field) => namesOf(field).map(find).find(Boolean));
+  const unmapped = matches.filter((_, i) => fields[i]?.optional === 'unmapped');
+  // "Tax %" would do for `tax`, but not in a table that has `tax_pct`.
+  const isTaken = (match: ColumnMatch<C>): boolean =>
+    unmapped.includes(match) &&
+    unmapped.some((other) => other && other.distance < match.distance && other.columns[0] === match.columns[0]);
+  return matches.map((match) => (match && !isTaken(match) ? match.columns : []));
+};
+
+const assertReadable = (field: ImportField, column: FileColumn): void => {
+  if (column.problem) throw new ImportError('FormatInvalid', `column ${field.from} ${column.problem}`);
+  const problem = typeProblem(field, column.type);
+  if (problem)
+    throw new ImportError('ColumnTypeInvalid', `column ${field.from} is ${column.type.slice(0, 40)}; ${problem}`);
+};
 
 const NAME_THE_SUBJECT = '; say which column names the person, by --subject or mapping.subject';
 /**
@@ -335,27 +337,17 @@ export const matchColumns = <C extends FileColumn>(
   shape = '',
 ): readonly (C | undefined)[] => {
   const fileHas = `the file has ${formatColumnNames(columns.map(({ name }) => name))}${shape}`;
-  const find = columnFinder(columns);
-  const matches = fields.map((field) => namesOf(field).map(find).find(Boolean));
-  const unmapped = matches.filter((_, i) => fields[i]?.optional === 'unmapped');
-  // "Tax %" would do for `tax`, but not in a table that has `tax_pct`.
-  const isTaken = (match: ColumnMatch<C>): boolean =>
-    unmapped.includes(match) &&
-    unmapped.some((other) => other && other.distance < match.distance && other.columns[0] === match.columns[0]);
+  const candidates = closestColumns(fields, columns);
   const matched = fields.map((field, i) => {
-    const { from } = field;
-    const [column, second] = matches[i] && !isTaken(matches[i]) ? matches[i].columns : [];
+    const { name, from } = field;
+    const [column, second] = candidates[i]!;
     if (second) throw new ImportError('ColumnTwice', `column ${from} is there twice`);
-    const advice = field.name === 'subject' && from === 'subject' ? NAME_THE_SUBJECT : '';
-    if (!column && !field.optional)
-      throw new ImportError(
-        'ColumnMissing',
-        `column ${from} is missing; ${fileHas}${fields.some(({ of }) => of) ? advice : ''}`,
-      );
-    if (column?.problem) throw new ImportError('FormatInvalid', `column ${from} ${column.problem}`);
-    const problem = column && typeProblem(field, column.type);
-    if (column && problem)
-      throw new ImportError('ColumnTypeInvalid', `column ${from} is ${column.type.slice(0, 40)}; ${problem}`);
+    if (!column && !field.optional) {
+      const isDefaultSubjectOfRecords = name === 'subject' && from === 'subject' && fields.some(({ of }) => of);
+      const advice = isDefaultSubjectOfRecords ? NAME_THE_SUBJECT : '';
+      throw new ImportError('ColumnMissing', `column ${from} is missing; ${fileHas}${advice}`);
+    }
+    if (column) assertReadable(field, column);
     return column;
   });
   if (fields.some(isAttribute) && !fields.some((field, i) => isAttribute(field) && matched[i]))
@@ -382,13 +374,14 @@ export const unreadColumns = <C extends FileColumn>(columns: readonly C[], match
       !matched.includes(column) && !columns.some(({ name, isInner }) => isInner && name.startsWith(`${column.name}.`)),
   );
 
+const percentDecoded = (text: string): string =>
+  text.replaceAll(/(%[0-9A-F]{2})+/gi, (bytes) => Buffer.from(bytes.replaceAll('%', ''), 'hex').toString());
+
 /**
  * Parses Hive partitions: a folder such as `day=2024-03-01` adds a column to the files below it.
  */
 export const partitionsOf = (path: string): readonly (readonly [name: string, value: string])[] =>
   [...path.matchAll(/([^/=]+)=([^/]*)\//g)].map(([, name, value]) => [
     name!,
-    value === '__HIVE_DEFAULT_PARTITION__'
-      ? ''
-      : value!.replaceAll(/(%[0-9A-F]{2})+/gi, (bytes) => Buffer.from(bytes.replaceAll('%', ''), 'hex').toString()),
+    value === '__HIVE_DEFAULT_PARTITION__' ? '' : percentDecoded(value!),
   ]);

@@ -23,15 +23,21 @@ export interface Finding {
 export type Tally = Pick<Finding, 'rows' | 'commonest'>;
 type StoredForm = Pick<ImportAttribute, 'type' | 'places'>;
 
+const MICROS_PER_SECOND = 1_000_000n;
+/** Writes a time as 2024-03-01 21:30:00.25, without trailing zeros in the fraction. */
+const timestampText = (unixMicros: bigint): string => {
+  // The double remainder stays positive for times before 1970.
+  const micros = ((unixMicros % MICROS_PER_SECOND) + MICROS_PER_SECOND) % MICROS_PER_SECOND;
+  const wholeSecond = new Date(Number((unixMicros - micros) / 1000n));
+  const time = wholeSecond.toISOString().slice(0, 19).replace('T', ' ');
+  const fraction = String(micros).padStart(6, '0').replace(/0+$/, '');
+  return fraction === '' ? time : `${time}.${fraction}`;
+};
+
 /** Writes a stored value as people do: 150 with two places is 1.50. */
 export const shownValue = ({ type, places = 0 }: StoredForm, stored: string): string => {
   if (type === 'boolean') return String(stored !== '0');
-  if (type === 'timestamp') {
-    // The double remainder stays positive for times before 1970.
-    const micros = ((BigInt(stored) % 1_000_000n) + 1_000_000n) % 1_000_000n;
-    const seconds = new Date(Number((BigInt(stored) - micros) / 1000n)).toISOString().slice(0, 19);
-    return seconds.replace('T', ' ') + `.${String(micros).padStart(6, '0')}`.replace(/\.?0*$/, '');
-  }
+  if (type === 'timestamp') return timestampText(BigInt(stored));
   if (places === 0) return stored;
   const digits = stored.replace('-', '').padStart(places + 1, '0');
   return `${stored.startsWith('-') ? '-' : ''}${digits.slice(0, -places)}.${digits.slice(-places)}`;
@@ -42,15 +48,18 @@ export const NEGLIGIBLE = '[ _]|\\.0+$';
 const negligible = new RegExp(NEGLIGIBLE, 'g');
 export const foldValue = (value: string): string => value.toLowerCase().replaceAll(negligible, '');
 
+const describeLimit = (limit: ValueLimit): string => {
+  if (limit.kind === 'OutOfRange') return `are outside ${limit.low} to ${limit.high}, and count as the nearer end`;
+  const fault = limit.isPartial ? 'narrowly miss the list' : 'are not listed';
+  return `${fault}, and count as ${limit.otherwise}`;
+};
+
 const MAX_QUOTED_LENGTH = 80;
 export const limitFinding = (limit: ValueLimit, form: StoredForm, { rows, commonest }: Tally): Finding => ({
   column: limit.column,
   kind: limit.kind,
   rows,
-  says:
-    limit.kind === 'OutOfRange'
-      ? `are outside ${limit.low} to ${limit.high}, and count as the nearer end`
-      : `${limit.isPartial ? 'narrowly miss the list' : 'are not listed'}, and count as ${limit.otherwise}`,
+  says: describeLimit(limit),
   commonest: commonest.map(({ value, rows: count }) => {
     const listed = limit.kind === 'NotListed' && form.type === 'string' ? limit.values : [];
     const near = listed.find((other) => foldValue(other) === foldValue(value));
@@ -74,9 +83,12 @@ export const precisionFinding = ({ name, field, type, places }: ImportAttribute,
 
 /** Replaces control characters, so that no cell can break a line or control the terminal. */
 export const printable = (line: string): string => line.replaceAll(/\p{Cc}/gu, '·');
+
+const exampleText = ({ value, rows, near }: Finding['commonest'][number]): string =>
+  near === undefined ? `"${value}" (${rows})` : `"${value}" (${rows}; the list has "${near}")`;
+
 export const findingLine = ({ column, rows, says, commonest }: Finding): string => {
-  const named = commonest.map(
-    ({ value, rows: count, near }) => `"${value}" (${count}${near === undefined ? '' : `; the list has "${near}"`})`,
-  );
-  return printable(`column ${column}: ${rows} values ${says}${named.length > 0 ? `: ${named.join(', ')}` : ''}`);
+  const summary = `column ${column}: ${rows} values ${says}`;
+  if (commonest.length === 0) return printable(summary);
+  return printable(`${summary}: ${commonest.map(exampleText).join(', ')}`);
 };

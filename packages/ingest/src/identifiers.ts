@@ -31,11 +31,13 @@ const normalFormOf = (
 ): string | undefined => {
   const { kind, normalization = 'uid2' } = identifier;
   if (kind === 'code') return text;
-  // Meta's form has no leading plus.
-  if (kind === 'phone')
-    return (isFormer ? formerSubject : normalizeSubject)(text, { kind, countryCode })?.slice(
-      normalization === 'meta' ? 1 : 0,
-    );
+  if (kind === 'phone') {
+    const number = isFormer
+      ? formerSubject(text, { kind, countryCode })
+      : normalizeSubject(text, { kind, countryCode });
+    // Meta's form has no leading plus.
+    return normalization === 'meta' ? number?.slice(1) : number;
+  }
   const address = isFormer ? text : asSeen(text);
   return normalizeEmail(
     normalization === 'google' ? address.replaceAll(/\s/g, '') : address,
@@ -62,14 +64,14 @@ const HOSTS = 'none.com no.com na.com unknown.com test.com noemail.com nomail.co
 const NUMBERS = ['10000000000', '11111111111', '11234567890', '15555555555', '19999999999'];
 let placeholders: ReadonlySet<string> | undefined;
 /** The digests of what tills and forms write for nobody. They also find those that come hashed. */
-export const placeholderDigests = (): ReadonlySet<string> =>
-  (placeholders ??= new Set(
-    [
-      ...PLACEHOLDER_WORDS.flatMap((word) => [word, word.toLowerCase(), word.toUpperCase()]),
-      ...MAILBOXES.split(' ').flatMap((mailbox) => HOSTS.split(' ').map((host) => `${mailbox}@${host}`)),
-      ...NUMBERS.flatMap((number) => [number, `+${number}`]),
-    ].map(digestOf),
-  ));
+export const placeholderDigests = (): ReadonlySet<string> => {
+  if (placeholders) return placeholders;
+  const words = PLACEHOLDER_WORDS.flatMap((word) => [word, word.toLowerCase(), word.toUpperCase()]);
+  const addresses = MAILBOXES.split(' ').flatMap((mailbox) => HOSTS.split(' ').map((host) => `${mailbox}@${host}`));
+  const phoneNumbers = NUMBERS.flatMap((number) => [number, `+${number}`]);
+  placeholders = new Set([...words, ...addresses, ...phoneNumbers].map(digestOf));
+  return placeholders;
+};
 
 const unlessPlaceholder = (digest: string): string | null => (placeholderDigests().has(digest) ? null : digest);
 
@@ -111,10 +113,10 @@ export const identifierMappingProblem = (
   identifier: IdentifierForm | undefined,
   { hashed, countryCode, values }: Mapping['attributes'][number],
 ): string | undefined => {
-  if (!identifier)
-    return (hashed ?? countryCode) === undefined
-      ? undefined
-      : 'is no identifier, so it takes neither hashed nor countryCode';
+  if (!identifier) {
+    const hasIdentifierSettings = hashed !== undefined || countryCode !== undefined;
+    return hasIdentifierSettings ? 'is no identifier, so it takes neither hashed nor countryCode' : undefined;
+  }
   const { kind, normalization = 'uid2' } = identifier;
   if (values.length > 0) return 'is an identifier, so it takes no values';
   if (countryCode !== undefined && (kind !== 'phone' || hashed))
@@ -123,7 +125,8 @@ export const identifierMappingProblem = (
   if (kind === 'code')
     return hashed === 'exact' ? undefined : 'is a code, which is hashed as it is: write hashed: exact';
   if (hashed === 'exact') return 'needs the rules by which it was spelled before hashing: uid2, google or meta';
-  return kind === 'phone' && (hashed === 'meta') !== (normalization === 'meta')
+  const disagreesOnPlus = (hashed === 'meta') !== (normalization === 'meta');
+  return kind === 'phone' && disagreesOnPlus
     ? `is hashed by the rules of ${normalization}, and only meta leaves out the plus, so no hash of ${hashed} would match; import the plain numbers, or propose an identifier with normalization: ${hashed}`
     : undefined;
 };

@@ -35,19 +35,21 @@ const CELL_NOTE_CODES: Readonly<Record<CellNote, NoteCode>> = {
 };
 const SUM_ROW =
   'look like a row of totals, and are stored for a person; to leave them out, use mapping.missing and unmatched: skip';
-export const cellNote = ({ from, kind }: ImportField, note: CellNote, rows: bigint | number): ImportNote =>
-  importNote(CELL_NOTE_CODES[note], {
-    column: from,
-  })`column ${from}: ${rows} rows ${note === 'doubtful' && kind === 'name' ? SUM_ROW : CELL_NOTES[note]}`;
+export const cellNote = ({ from: column, kind }: ImportField, note: CellNote, rows: bigint | number): ImportNote => {
+  const says = note === 'doubtful' && kind === 'name' ? SUM_ROW : CELL_NOTES[note];
+  return importNote(CELL_NOTE_CODES[note], { column })`column ${column}: ${rows} rows ${says}`;
+};
 
+/** A column has amounts with currency signs, or only the names of currencies. */
+const SEVERAL_CURRENCIES = {
+  signs:
+    "has several currencies, whose amounts are stored as if they were one; convert them first, or keep one by the attribute's currency and unmatched: skip",
+  names:
+    'names several currencies, whose amounts are stored as if they were one; convert them first, or keep one by mapping.where',
+};
 export const currenciesNote = (column: string, how: 'signs' | 'names'): ImportNote =>
-  how === 'signs'
-    ? importNote('several-currencies', {
-        column,
-      })`column ${column} has several currencies, whose amounts are stored as if they were one; convert them first, or keep one by the attribute's currency and unmatched: skip`
-    : importNote('several-currencies', {
-        column,
-      })`column ${column} names several currencies, whose amounts are stored as if they were one; convert them first, or keep one by mapping.where`;
+  importNote('several-currencies', { column })`column ${column} ${SEVERAL_CURRENCIES[how]}`;
+
 /** Warns of an unmapped column of deletions. It continues the sentence "column x ...". */
 export const deletionNote = (column: string): string =>
   `seems to mark deleted rows, which count like all others; name it in mapping.deleted, or leave them out by the mapping where: ${toYamlFlow([{ column, is: ['', 'false', 'f', 'no', 'n', '0'] }])}`;
@@ -55,30 +57,33 @@ export const deletionNote = (column: string): string =>
 export const matchRateText = (matched: number, rows: number): string => `${Math.floor((1000 * matched) / rows) / 10}%`;
 export const filteredNote = (rows: bigint | number): ImportNote =>
   importNote('rows-filtered')`${rows} rows are left out by mapping.where`;
-/** Returns the notes on how the fields' columns are read. */
+
+/** Warns of instants that are read in UTC, because the field has no time zone. */
+const utcNote = (field: ImportField, column: FileColumn): ImportNote | undefined => {
+  if (field.timeZone !== undefined || typeFor(field, column) !== INSTANT_TYPE) return undefined;
+  const note = importNote('in-utc', { column: column.name });
+  if (field.kind === 'date') return note`column ${column.name}: its timestamps (INT96) ${CELL_NOTES.inUtc}`;
+  if (field.kind === 'timestamp')
+    return note`column ${column.name} has instants, which are stored in UTC; for local times, set mapping.timeZone`;
+  return undefined;
+};
+
+/** Returns the notes on how the columns are read. `matched` has each field's column, if any. */
 export const columnNotes = (
   fields: readonly ImportField[],
   matched: readonly (FileColumn | undefined)[],
-): readonly ImportNote[] => [
-  ...distinctNotes(
-    fields.flatMap((field, i) => {
-      const column = matched[i];
-      if (!column || field.timeZone !== undefined || typeFor(field, column) !== INSTANT_TYPE) return column?.note ?? [];
-      if (field.kind === 'date')
-        return importNote('in-utc', {
-          column: column.name,
-        })`column ${column.name}: its timestamps (INT96) ${CELL_NOTES.inUtc}`;
-      return field.kind === 'timestamp'
-        ? importNote('in-utc', {
-            column: column.name,
-          })`column ${column.name} has instants, which are stored in UTC; for local times, set mapping.timeZone`
-        : (column.note ?? []);
-    }),
-  ),
-  ...fields.flatMap(
-    ({ identifier, ...field }) => (identifier && otherRulesNote(field.from, { ...field, identifier })) ?? [],
-  ),
-];
+): readonly ImportNote[] => {
+  const readingNotes = fields.flatMap((field, i) => {
+    const column = matched[i];
+    if (!column) return [];
+    return utcNote(field, column) ?? column.note ?? [];
+  });
+  const hashingNotes = fields.flatMap(({ identifier, ...field }) => {
+    if (!identifier) return [];
+    return otherRulesNote(field.from, { ...field, identifier }) ?? [];
+  });
+  return [...distinctNotes(readingNotes), ...hashingNotes];
+};
 
 /**
  * Notes the attributes for which the file has no column. A Vault that takes part in no join needs
@@ -89,14 +94,11 @@ export const absentNotes = (fields: readonly ImportField[], matched: readonly un
     .filter(({ optional, identifier }, i) => optional === 'unmapped' && !identifier && matched[i] === undefined)
     .filter(({ of }) => !of?.isDropped)
     .map(({ from }) => from);
-  return absent.length === 0
-    ? []
-    : [
-        importNote(
-          'column-absent',
-        )`the file has no column for ${formatColumnNames(absent)}: missing in all its records`,
-      ];
+  if (absent.length === 0) return [];
+  const names = formatColumnNames(absent);
+  return [importNote('column-absent')`the file has no column for ${names}: missing in all its records`];
 };
+
 export const secondRowFault = (subject: string, row: bigint | number): RowFault => ({
   column: subject,
   row: Number(row),

@@ -16,9 +16,9 @@ interface Plan {
   readonly lengths: readonly number[];
   /** The pattern of what is dialled before a national number, such as a trunk zero. */
   readonly trunk: string | undefined;
-  readonly atTrunk: RegExp;
+  readonly trunkPrefix: RegExp;
   /** Matches what is dialled before the calling code of another country. */
-  readonly atExit: RegExp;
+  readonly exitPrefix: RegExp;
 }
 /** The library's types omit this method, and that a calling code selects its main country. */
 type FullPlan = NumberingPlan & { nationalPrefixForParsing(): string | undefined };
@@ -32,24 +32,44 @@ const planOf = (code: string): Plan => {
   return {
     lengths: plan.possibleLengths().filter((length) => isDiallable(code.length + length)),
     trunk,
-    atTrunk: new RegExp(`^(?:${trunk ?? ''})`),
-    atExit: new RegExp(`^(?:${plan.IDDPrefix()})(?=[1-9])`),
+    trunkPrefix: new RegExp(`^(?:${trunk ?? ''})`),
+    exitPrefix: new RegExp(`^(?:${plan.IDDPrefix()})(?=[1-9])`),
   };
 };
 
-const tablesOfLibrary = () => {
-  const plans = new Map(
-    getCountries().map((country) => [getCountryCallingCode(country), planOf(getCountryCallingCode(country))]),
-  );
-  const possible = [...plans].map(
-    ([code, { lengths }]) => `${code}[1-9](?:${lengths.map((n) => `\\d{${n - 1}}`).join('|')})`,
-  );
-  const prefixed = [...plans].flatMap(([code, { trunk = '0' }]) => (trunk === '0' ? [] : [`${code}(?:${trunk})`]));
+/** Matches a calling code and a national number of a possible length, without a leading zero. */
+const possiblePattern = (code: string, { lengths }: Plan): string => {
+  const furtherDigits = lengths.map((length) => `\\d{${length - 1}}`);
+  return `${code}[1-9](?:${furtherDigits.join('|')})`;
+};
+
+interface PhoneTables {
+  /** By calling code. */
+  readonly plans: ReadonlyMap<string, Plan>;
+  /** The texts of the two regular expressions below. */
+  readonly patterns: { readonly possible: string; readonly prefixed: string };
+  readonly possible: RegExp;
+  /** Matches a calling code with its trunk prefix, where that is not a plain zero. */
+  readonly prefixed: RegExp;
+}
+
+const loadTables = (): PhoneTables => {
+  const callingCodes = getCountries().map((country) => getCountryCallingCode(country));
+  const plans = new Map(callingCodes.map((code) => [code, planOf(code)]));
+  const possible: string[] = [];
+  const prefixed: string[] = [];
+  for (const [code, plan] of plans) {
+    possible.push(possiblePattern(code, plan));
+    if (plan.trunk !== undefined && plan.trunk !== '0') prefixed.push(`${code}(?:${plan.trunk})`);
+  }
   const patterns = { possible: `^\\+(?:${possible.join('|')})$`, prefixed: `^\\+(?:${prefixed.join('|')})` };
   return { plans, patterns, possible: new RegExp(patterns.possible), prefixed: new RegExp(patterns.prefixed) };
 };
-let loaded: ReturnType<typeof tablesOfLibrary> | undefined;
-const tables = () => (loaded ??= tablesOfLibrary());
+let loaded: PhoneTables | undefined;
+const tables = (): PhoneTables => {
+  loaded ??= loadTables();
+  return loaded;
+};
 
 /**
  * A number that matches `possible` and not `prefixed` is in its normal form. Both patterns come
@@ -85,16 +105,25 @@ const readInternational = (digits: string): string | undefined =>
 /** Reads a number without a plus, as dialled in the country with the calling code `code`. */
 const readDialled = (digits: string, code: string): string | undefined => {
   const plan = tables().plans.get(code);
-  const exit = plan?.atExit.exec(digits) ?? /^00/.exec(digits);
+  const exit = plan?.exitPrefix.exec(digits) ?? /^00/.exec(digits);
   // The library would read 4915123456789 in Germany as a national number, which may be as long.
-  const callingCodeStart = exit?.[0].length ?? (digits.startsWith(code) && hasCallingCode(digits) ? 0 : undefined);
-  const international = callingCodeStart === undefined ? undefined : readInternational(digits.slice(callingCodeStart));
-  if (international !== undefined || !plan) return international;
-  const hasTrunkDigit = plan.atTrunk.exec(digits)?.[0].length === 1;
-  const guess = `+${code}${hasTrunkDigit ? digits.slice(1) : digits}`;
-  return (hasTrunkDigit || !digits.startsWith(code)) && isPlain(guess) ? guess : parse(digits, code);
+  if (exit || (digits.startsWith(code) && hasCallingCode(digits))) {
+    const international = readInternational(exit ? digits.slice(exit[0].length) : digits);
+    if (international !== undefined) return international;
+  }
+  if (!plan) return undefined;
+
+  const hasTrunkDigit = plan.trunkPrefix.exec(digits)?.[0].length === 1;
+  const nationalNumber = hasTrunkDigit ? digits.slice(1) : digits;
+  const guess = `+${code}${nationalNumber}`;
+  const isClearlyNational = hasTrunkDigit || !digits.startsWith(code);
+  return isClearlyNational && isPlain(guess) ? guess : parse(digits, code);
 };
 
+const INVISIBLE = /\p{Cf}|\p{DI}/gu;
+const ARABIC_DIGIT = /[\u0660-\u0669\u06f0-\u06f9]/g;
+const NUMBER_AS_FLOAT = /^(\+?\d{7,})[.,]0{1,2}$/;
+const SEPARATOR = /[\s()[\]./\p{Pd}\u2212\u30fc]/gu;
 /**
  * Strips a number's formatting. Spreadsheets keep the plus by an apostrophe, and data frames turn
  * numbers into floats. Arabic and Persian keyboards have other digits, and Japanese ones other
@@ -103,11 +132,11 @@ const readDialled = (digits: string, code: string): string | undefined => {
 const digitsOf = (text: string): string =>
   text
     .normalize('NFKC')
-    .replaceAll(/\p{Cf}|\p{DI}/gu, '')
-    .replaceAll(/[\u0660-\u0669\u06f0-\u06f9]/g, (digit) => parseDigits(digit))
+    .replaceAll(INVISIBLE, '')
+    .replaceAll(ARABIC_DIGIT, (digit) => parseDigits(digit))
     .replace(/^('|tel:)/i, '')
-    .replace(/^(\+?\d{7,})[.,]0{1,2}$/, '$1')
-    .replaceAll(/[\s()[\]./\p{Pd}\u2212\u30fc]/gu, '');
+    .replace(NUMBER_AS_FLOAT, '$1')
+    .replaceAll(SEPARATOR, '');
 const read = (digits: string, countryCode: number | undefined): string | undefined => {
   // The library would drop an extension, and so make one person of all behind a switchboard.
   if (!/^\+?\d{4,20}$/.test(digits)) return undefined;

@@ -1,4 +1,7 @@
-/** Says where an import looks for values that may not mean what is stored. */
+/**
+ * Finds the columns whose cells parse, but may be misread: times of another zone, numbers with an
+ * unknown decimal mark, and amounts in several currencies.
+ */
 import { mayBeMoney, namesCurrency } from '@scs/protocol/catalogue';
 import { cellReader } from './cells.ts';
 import { foldColumnName } from './column-names.ts';
@@ -6,42 +9,53 @@ import { type FileColumn, type ImportField, movesEveryOffset } from './fields.ts
 import type { CellNote } from './notes.ts';
 import { normalizeName, offsetPatterns } from './spelling.ts';
 
-/** An abbreviation such as CET or IST names no zone for certain. */
+/** Matches a final abbreviation such as CET or IST, which names no zone for certain. */
 const NAMED_ZONE = '[A-Z]([A-LN-Z]T|[A-Z]{2}T)$';
 
-/**
- * Returns the note for the instants that `timeZone` does not move, and the pattern of their texts.
- */
-export const unmovedInstants = (field: ImportField, type: string): readonly [CellNote, string] | undefined => {
+/** The cells that match `pattern` are counted in `note`. */
+interface NotedCells {
+  readonly note: CellNote;
+  readonly pattern: string;
+}
+
+/** Finds the texts that have an offset or a zone, but are not converted to a local time zone. */
+export const unmovedInstants = (field: ImportField, type: string): NotedCells | undefined => {
   if (type !== 'VARCHAR' || field.values?.length) return undefined;
   const { utc, other } = offsetPatterns(field.dateFormat);
-  if (field.kind === 'timestamp') {
-    const unmoved = field.timeZone === undefined ? `${utc}|${other ?? utc}|${NAMED_ZONE}` : NAMED_ZONE;
-    return utc === undefined ? undefined : ['ownClock', unmoved];
-  }
+  if (utc === undefined) return undefined;
+  const hasTimeZone = field.timeZone !== undefined;
+  if (field.kind === 'timestamp')
+    return { note: 'ownClock', pattern: hasTimeZone ? NAMED_ZONE : `${utc}|${other ?? utc}|${NAMED_ZONE}` };
   if (field.kind !== 'date' || movesEveryOffset(field)) return undefined;
-  const [note, pattern] = field.timeZone === undefined ? (['inUtc', utc] as const) : (['ownOffset', other] as const);
-  return pattern === undefined ? undefined : [note, pattern];
+  if (!hasTimeZone) return { note: 'inUtc', pattern: utc };
+  return other === undefined ? undefined : { note: 'ownOffset', pattern: other };
 };
 
 /** Whether the column's decimal mark is unknown, and must be guessed from the first rows. */
 export const lacksDecimalMark = (field: ImportField, type: string): boolean =>
   field.places !== undefined && field.decimal === undefined && type === 'VARCHAR' && !field.values?.length;
+
+const COMMA_OR_TWO_POINTS = /,|\..*\./;
 /** Gives the field a decimal comma, if that reads more of the cells than a point does. */
 export const withDecimalMark = (field: ImportField, cells: readonly string[]): ImportField => {
-  if (!cells.some((cell) => /,|\..*\./.test(cell))) return field;
+  if (!cells.some((cell) => COMMA_OR_TWO_POINTS.test(cell))) return field;
   const { kind, scale, round, currency } = field;
-  const [byComma, byPoint] = (['comma', 'point'] as const).map((decimal) => {
+  const countReadable = (decimal: 'comma' | 'point'): number => {
     const read = cellReader({ kind, scale, round, currency, decimal });
-    return cells.filter((cell) => typeof read(normalizeName(cell)) === 'string').length;
-  });
-  return byComma! > byPoint! ? { ...field, decimal: 'comma' } : field;
+    return cells.filter((cell) => read(normalizeName(cell)) !== undefined).length;
+  };
+  return countReadable('comma') > countReadable('point') ? { ...field, decimal: 'comma' } : field;
 };
 
 export const isCurrencyName = (heading: string): boolean => namesCurrency(foldColumnName(heading));
 
+const mayHoldMoney = ({ name, kind, scale }: ImportField): boolean => {
+  const shortName = name.split('.').at(-1)!;
+  return kind === 'integer' && mayBeMoney(shortName, scale !== undefined);
+};
+
 /** Returns the columns that seem to name the currency of an amount that is read. */
-export const currencyColumns = <C extends FileColumn>(fields: readonly ImportField[], columns: readonly C[]): C[] =>
-  fields.some(({ name, kind, scale }) => kind === 'integer' && mayBeMoney(name.split('.').at(-1)!, scale !== undefined))
-    ? columns.filter(({ name, type, problem }) => type === 'VARCHAR' && !problem && isCurrencyName(name))
-    : [];
+export const currencyColumns = <C extends FileColumn>(fields: readonly ImportField[], columns: readonly C[]): C[] => {
+  if (!fields.some(mayHoldMoney)) return [];
+  return columns.filter(({ name, type, problem }) => type === 'VARCHAR' && !problem && isCurrencyName(name));
+};

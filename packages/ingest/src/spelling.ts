@@ -28,10 +28,12 @@ const trimmed = (text: string): string => {
  * Normalizes text: removes padding, the formula wrapper and no-break spaces, and applies Unicode
  * NFC.
  */
-export const normalizeName = (text: string): string =>
-  /^[\w.-]*$/.test(text)
-    ? text
-    : trimmed(trimmed(text).replace(formula, '$1')).replaceAll('\u00a0', ' ').normalize('NFC');
+export const normalizeName = (text: string): string => {
+  const isPlainWord = /^[\w.-]*$/.test(text);
+  if (isPlainWord) return text;
+  const unwrapped = trimmed(text).replace(formula, '$1');
+  return trimmed(unwrapped).replaceAll('\u00a0', ' ').normalize('NFC');
+};
 
 /** The markers that databases and data frames write for a missing value. */
 export const MARKERS = ['\\N', 'NULL', 'null', 'NaN', 'nan', '<NA>', '#N/A'];
@@ -53,26 +55,45 @@ export const decimalMark = ({ decimal }: CellFormat): string => (decimal === 'co
 export const CURRENCY_SIGN = '[A-Z]{0,2}[$€£¥₹₩₫฿₱]|[A-Z]{3}|RM|Rp|Rs\\.?|kr|zł|Kč|元|円';
 /** Matches what is not part of an amount's digits. The point of `Rs.` is no decimal mark. */
 export const beyondDigits = (reading: CellFormat): string => `Rs\\.|[^0-9${decimalMark(reading)}]`;
+
+const AMOUNT_SPACES = ' \u00a0\u202f';
+const MAX_ROUNDED_PLACES = 30;
+
+/** Matches the digits before the decimal mark, with or without separators of thousands. */
+const wholePartPattern = (mark: string): string => {
+  const otherMark = mark === '.' ? ',' : '.';
+  const ungrouped = '[0-9]{1,40}';
+  const grouped = `[1-9][0-9]{0,2}([${otherMark}'’${AMOUNT_SPACES}][0-9]{3})+`;
+  const indian = '[1-9][0-9]?(,[0-9]{2})+,[0-9]{3}';
+  return mark === '.' ? `(${ungrouped}|${grouped}|${indian})` : `(${ungrouped}|${grouped})`;
+};
+
+/** Matches `12`, `12.50` and `.50`. Only zeros may follow the allowed places. */
+const unsignedPattern = (reading: CellFormat): string => {
+  const mark = decimalMark(reading);
+  const places = reading.round ? MAX_ROUNDED_PLACES : (reading.scale ?? 0);
+  const withWholePart = `${wholePartPattern(mark)}([${mark}][0-9]{0,${places}}0*)?`;
+  const fractionDigits = places === 0 ? '0' : `[0-9]{1,${places}}`;
+  return `(${withWholePart}|[${mark}]${fractionDigits}0*)`;
+};
+
 /**
  * Matches an amount that `scale` turns into an integer: `$1,234.50`, `-4,99 €`, `(4.50)`, `4.50-`,
  * and `₹1,23,456.00` in Indian grouping.
  */
 export const amountPattern = (reading: CellFormat): string => {
-  const mark = decimalMark(reading);
-  const space = ' \u00a0\u202f';
-  const currency = `([${space}]*(${CURRENCY_SIGN})[${space}]*)?`;
-  const indian = mark === '.' ? '|[1-9][0-9]?(,[0-9]{2})+,[0-9]{3}' : '';
-  const whole = `([0-9]{1,40}|[1-9][0-9]{0,2}([${mark === '.' ? ',' : '.'}'’${space}][0-9]{3})+${indian})`;
-  const scale = reading.round ? 30 : (reading.scale ?? 0);
-  const number = `(${whole}([${mark}][0-9]{0,${scale}}0*)?|[${mark}]${scale === 0 ? '0' : `[0-9]{1,${scale}}`}0*)`;
-  if (reading.currency === '%') return `[-+−]?${number}([${space}]*%)?`;
+  const number = unsignedPattern(reading);
+  if (reading.currency === '%') return `[-+−]?${number}([${AMOUNT_SPACES}]*%)?`;
+  const currency = `([${AMOUNT_SPACES}]*(${CURRENCY_SIGN})[${AMOUNT_SPACES}]*)?`;
   const amount = `${currency}${number}${currency}`;
   return `[-+−]?${amount}|${currency}[-−]${number}|${amount}-|${currency}\\(${amount}\\)`;
 };
 /** A float as programs print it: `1e+05`, `1.25E7`, `14.969999999999999`. */
 export const floatPattern = (reading: CellFormat): string => {
   const mark = `[${decimalMark(reading)}]`;
-  return `[+-]?([0-9](${mark}[0-9]{1,20})?[eE][+-]?[0-9]{1,2}|[0-9]{1,15}${mark}[0-9]{0,6}(0{6}|9{6})[0-9]{0,14}[1-9])`;
+  const withExponent = `[0-9](${mark}[0-9]{1,20})?[eE][+-]?[0-9]{1,2}`;
+  const withRoundingError = `[0-9]{1,15}${mark}[0-9]{0,6}(0{6}|9{6})[0-9]{0,14}[1-9]`;
+  return `[+-]?(${withExponent}|${withRoundingError})`;
 };
 /** A number that was too long for a spreadsheet's column, and lost digits there. */
 export const SHORTENED = '-?[0-9]([.,][0-9]{1,5})?E\\+(0[89]|[1-9][0-9])';
@@ -101,28 +122,35 @@ export const FLOAT_RELATIVE_TOLERANCE = 3e-16;
 const OFFSET = ' ?([A-Za-z]+|[+-][0-9]{2}(:?[0-9]{2})?)';
 export const OFFSET_AT_END = `${OFFSET}$`;
 export const ISO_DAY = `[0-9]{4}-[0-9]{2}-[0-9]{2}([T ][0-9]{1,2}:[0-9:.]+(${OFFSET})?)?`;
+const VALID_CLOCK = '([01]?[0-9]|2[0-3]):[0-5][0-9](:[0-5][0-9](\\.[0-9]{1,9})?)?';
+const VALID_ZONE = '([Zz]|[A-Z]{3,5}|[+-](0[0-9]|1[0-4])(:?[0-5][0-9])?)';
 /** A timestamp needs a whole time. It may end with an offset, or with a zone such as CET. */
-export const ISO_TIME =
-  '[0-9]{4}-[0-9]{2}-[0-9]{2}([T ]([01]?[0-9]|2[0-3]):[0-5][0-9](:[0-5][0-9](\\.[0-9]{1,9})?)?( ?([Zz]|[A-Z]{3,5}|[+-](0[0-9]|1[0-4])(:?[0-5][0-9])?))?)?';
+export const ISO_TIME = `[0-9]{4}-[0-9]{2}-[0-9]{2}([T ]${VALID_CLOCK}( ?${VALID_ZONE})?)?`;
+/** Captures the sign, the hours and the minutes of a final offset such as -05:30. */
 export const NUMERIC_OFFSET = '([+-])([0-9]{2}):?([0-9]{2})?$';
 /** Finds a time other than midnight in the text of a date. */
 export const TIME_OF_DAY = '[T ](0?0:[0:.]*[1-9]|0?[1-9]:|[12][0-9]:)';
 export const COMPACT_DAY = '%Y%m%d';
 /** Removes the offset from the end of a format. Even a literal one matches all offsets. */
 export const withoutOffset = (format: string): string => format.replace(/ ?(%[zZ]|(?<=%[SMfgp] ?)[+-]\d\d:?\d\d)$/, '');
-const AFTER_TIME = '(:[0-9.]+|[0-9]{6}|[AaPp][Mm]) ?';
+/** Matches the end of a time of day: `:30`, `213000` or `PM`. */
+const END_OF_TIME = '(:[0-9.]+|[0-9]{6}|[AaPp][Mm]) ?';
 /**
  * Returns patterns that find, among the texts of a format, the instants in UTC and those with
  * another offset. The first have their day in the mapping's time zone. The others were written
  * where they happened, and keep their day.
  */
 export const offsetPatterns = (format: string | undefined): { readonly utc?: string; readonly other?: string } => {
-  if (format !== undefined && !/%-?[HIT]/.test(format)) return {};
-  if (format !== undefined && withoutOffset(format) === format)
-    return /UTC|GMT|[^%]Z$/.test(format) ? { utc: '.' } : {};
+  if (format !== undefined) {
+    const hasHours = /%-?[HIT]/.test(format);
+    if (!hasHours) return {};
+    const hasOffset = withoutOffset(format) !== format;
+    // If the format itself names UTC, every text is in UTC.
+    if (!hasOffset) return /UTC|GMT|[^%]Z$/.test(format) ? { utc: '.' } : {};
+  }
   return {
-    utc: `${AFTER_TIME}(Z|z|UTC|GMT|[+-]00(:?00)?)$`,
-    other: `${AFTER_TIME}[+-]((0[1-9]|1[0-9])(:?[0-9]{2})?|00:?[1-5][0-9])$`,
+    utc: `${END_OF_TIME}(Z|z|UTC|GMT|[+-]00(:?00)?)$`,
+    other: `${END_OF_TIME}[+-]((0[1-9]|1[0-9])(:?[0-9]{2})?|00:?[1-5][0-9])$`,
   };
 };
 /** Returns the part of a format before its time of day. */
@@ -145,6 +173,7 @@ export const PLACEHOLDER_DAYS = {
 /** A marker such as `1900-01-01` stands for that day in any format, and at any time. */
 export const dayMarkers = (markers: readonly string[]): readonly string[] =>
   markers.filter((marker) => /^\d{4}-\d\d-\d\d$/.test(marker));
+/** A cell of a numeric date format, which counts days, seconds or milliseconds. */
 export const COUNT = '-?[0-9]{1,15}(\\.[0-9]+)?';
 /**
  * Numeric date formats: the unit in milliseconds, the value at the start of 1970, and whether

@@ -1,9 +1,20 @@
-/** A table's file says which column names the person and which is the key, so no mapping has to. */
+/**
+ * Completes a mapping from the table's definition in the catalogue. The definition says which
+ * columns are the key, and which name the person or link to the person's row in another table.
+ */
 import { domainNamed, namesItsPerson, ownerLinkOf, storedFields, type Catalogue } from '@scs/protocol/catalogue';
 import { Mapping } from '@scs/protocol/resources';
 import type { ImportAttribute } from './attributes.ts';
 import { fieldsOf, type ImportField } from './fields.ts';
 import { ImportError } from './import-error.ts';
+
+/** Makes each column of the table's key a part of the record's key, for a mapping without one. */
+const asKeyFields = (keyColumns: readonly ImportField[]): ImportField[] =>
+  keyColumns.map(({ from, markers, kind }, i) => {
+    if (i > 0) return { name: `key/${i - 1}`, from, markers, kind: 'part' };
+    const isTime = kind === 'date' || kind === 'timestamp';
+    return { name: 'key', from, markers, kind: isTime ? 'part' : 'name' };
+  });
 
 /**
  * Like `fieldsOf`. A table whose rows don't name their person has no field `subject`, and a file
@@ -32,22 +43,18 @@ export const tableFieldsOf = (
   const baseFields = fieldsOf(table, attributes, { ...mapping, key: mapping.key ?? domain.key?.[0] });
   const fieldsCalled = (columns: readonly string[] = []): readonly ImportField[] =>
     storedFields(catalogue, table, columns).flatMap((name) => baseFields.find(({ of }) => of?.name === name) ?? []);
-  const key = fieldsCalled(domain.key);
-  const link = fieldsCalled(owner?.columns);
+  const keyColumns = fieldsCalled(domain.key);
+  const linkColumns = fieldsCalled(owner?.columns);
   return baseFields.flatMap((field): readonly ImportField[] => {
-    if ((field.name === 'subject' || field.identifier) && !hasSubject) return [];
+    const namesPerson = field.name === 'subject' || field.identifier !== undefined;
+    if (namesPerson && !hasSubject) return [];
     if (field.name === 'subject' && !mappingNamesSubject)
       return [{ ...field, from: domain.subject ?? field.from, isUnmapped: true }];
-    const needed = { ...field, optional: undefined, isRequired: key.includes(field) };
-    if (link.includes(field)) return [{ ...needed, placeInLink: link.indexOf(field) }];
-    if (key.includes(field)) return [needed];
-    if (field.name !== 'key' || mapping.key !== undefined) return [field];
-    // The mapping names no key, so each column of the table's key becomes a part of it.
-    return key.map(({ from, markers, kind }, i) => ({
-      name: i === 0 ? 'key' : `key/${i - 1}`,
-      from,
-      markers,
-      kind: i > 0 || kind === 'date' || kind === 'timestamp' ? 'part' : 'name',
-    }));
+    const isInKey = keyColumns.includes(field);
+    const placeInLink = linkColumns.indexOf(field);
+    if (placeInLink >= 0) return [{ ...field, optional: undefined, isRequired: isInKey, placeInLink }];
+    if (isInKey) return [{ ...field, optional: undefined, isRequired: true }];
+    if (field.name === 'key' && mapping.key === undefined) return asKeyFields(keyColumns);
+    return [field];
   });
 };

@@ -60,14 +60,17 @@ export class Answerer {
   readonly #caps: Caps;
   readonly #engines: EnginePool;
   readonly #terminal: Pick<ClientSettings, 'err' | 'now'>;
-  /** The intervals of a computed column take 199 runs of its statement. */
+  /** A cache, because the intervals of a computed column take 199 runs of its statement. */
   readonly #results = new BoundedMap<string, StatementResult>(REMEMBERED_RESULTS);
   readonly #logged = new BoundedMap<string, true>(REMEMBERED_ANSWERS);
   readonly #periods: Record<string, Period> = {};
 
   /** The session must have these caps. */
   constructor(session: AskingSession, caps: Caps, engines: EnginePool, terminal: Pick<ClientSettings, 'err' | 'now'>) {
-    [this.#session, this.#caps, this.#engines, this.#terminal] = [session, caps, engines, terminal];
+    this.#session = session;
+    this.#caps = caps;
+    this.#engines = engines;
+    this.#terminal = terminal;
   }
 
   /** Takes up the catalogue in force, and the periods that the Vaults state. Throws ScsError. */
@@ -118,7 +121,10 @@ export class Answerer {
       return await work({
         ...this.#options(settings),
         signal,
-        onProgress: ({ task, state, why }) => notify(notice(`task/${task} ${state}${why ? `: ${why}` : ''}`)),
+        onProgress: ({ task, state, why }) => {
+          const reason = why ? `: ${why}` : '';
+          notify(notice(`task/${task} ${state}${reason}`));
+        },
       });
     } catch (error) {
       signal.throwIfAborted();
@@ -151,7 +157,7 @@ export class Answerer {
     const { question, settings, signal, notify } = asking;
     const display = { ends: question.ends, hidesNoise: settings['scs.hide_noise'] === 'on' };
     let isPaid = false;
-    let beforePayment: Notice[] = [];
+    let quoteWarnings: Notice[] = [];
     const answer = await this.#withSession(asking, (options) =>
       this.#session.ask(question.report, {
         ...options,
@@ -160,15 +166,15 @@ export class Answerer {
           for (const one of question.notices) notify(one);
           if (quote.isStored) return;
           isPaid = true;
-          beforePayment = textsOf(quote.warnings).map(inSettings).map(warning);
-          for (const one of [notice(priceNote(quote)), ...beforePayment]) notify(one);
+          quoteWarnings = textsOf(quote.warnings).map(inSettings).map(warning);
+          for (const one of [notice(priceNote(quote)), ...quoteWarnings]) notify(one);
           this.#terminal.err(`${priceNote(quote)} ${shortText(question)}`);
         },
       }),
     );
     const notices = this.#noticesOf(answer, display);
     for (const one of notices) notify(one);
-    this.#logNotices(question, answer, [...question.notices, ...beforePayment, ...notices], isPaid);
+    this.#logNotices(question, answer, [...question.notices, ...quoteWarnings, ...notices], isPaid);
     if (isPaid) this.#logSpending();
     return rowsOf(answer.statements[0]!.result, display);
   }

@@ -9,6 +9,7 @@ import {
   isNumberColumn,
   percentOfEpoch,
   type Quote,
+  type ResultColumn,
   type ResultValue,
   type StatementResult,
 } from '@scs/client/sql';
@@ -48,11 +49,15 @@ export const stateErrorOf = ({ code, message }: ScsError): SqlStateError =>
     code === 'CapReached' ? CAP_HINT : undefined,
   );
 
-export const priceNote = ({ cost, quoteContext }: Quote): string =>
-  `Asking ${quoteContext.vaults.length} Vaults for at most ${cost.price > 0n ? `${formatSym(cost.price)} SYM and ` : ''}${percentOfEpoch(cost.rho, quoteContext)} of your budget.`;
+export const priceNote = ({ cost, quoteContext }: Quote): string => {
+  const fee = cost.price > 0n ? `${formatSym(cost.price)} SYM and ` : '';
+  const share = percentOfEpoch(cost.rho, quoteContext);
+  return `Asking ${quoteContext.vaults.length} Vaults for at most ${fee}${share} of your budget.`;
+};
 
 /** How a connection wants a question's numbers. */
 export interface Display {
+  /** For each column, what it shows in place of its value, as `low(x)` shows an interval's end. */
   readonly ends: Question['ends'];
   /** Whether a number that is mostly noise becomes NULL. The ends of its interval stay. */
   readonly hidesNoise: boolean;
@@ -61,23 +66,40 @@ export interface Display {
 const farthestEnd = ({ text, interval }: ResultValue): number =>
   interval ? Math.max(interval.high - Number(text), Number(text) - interval.low) : 0;
 
-/** One sentence for each noised column that shows its value. */
+const errorSentence = ({ name, unit }: ResultColumn, values: readonly ResultValue[]): string => {
+  const widest = values.reduce((most, value) => Math.max(most, farthestEnd(value)), 0);
+  if (!Number.isFinite(widest)) return `${name} is noised, and has no bounded interval in some rows.`;
+  const unitSuffix = unit === undefined ? '' : ` ${unit}`;
+  return `${name} is noised by up to ±${formatRoughly(widest)}${unitSuffix}, in 95 of 100 cases.`;
+};
+
+const biasSentence = (column: ResultColumn, values: readonly ResultValue[]): string | undefined => {
+  if (column.noiseOnly) return 'It may be biased.';
+  const biasedRows = values.filter((value) => value.mayBeBiased).length;
+  if (biasedRows === 0) return undefined;
+  return `It may be biased in ${biasedRows} of ${values.length} rows, which noise_only() marks.`;
+};
+
+const allNoiseSentence = (values: readonly ResultValue[], hidesNoise: boolean): string | undefined => {
+  const noisyRows = values.filter(isMarked).length;
+  if (noisyRows === 0) return undefined;
+  const hiding = hidesNoise ? 'and is NULL there' : 'which scs.hide_noise = on would make NULL';
+  return `In ${noisyRows} of ${values.length} rows it may be all noise, ${hiding}.`;
+};
+
+/** One note for each noised column that shows its value. */
 export const errorNotes = ({ columns, rows }: StatementResult, { ends, hidesNoise }: Display): string[] =>
-  columns.flatMap(({ name, unit, noiseOnly }, i) => {
-    const values = ends[i] ? [] : rows.map((row) => row[i]!);
+  columns.flatMap((column, i) => {
+    if (ends[i]) return [];
+    const values = rows.map((row) => row[i]!);
     if (!values.some(({ interval }) => interval)) return [];
-    const widest = values.reduce((most, value) => Math.max(most, farthestEnd(value)), 0);
-    const size = `±${formatRoughly(widest)}${unit === undefined ? '' : ` ${unit}`}`;
-    const bounded = `is noised by up to ${size}, in 95 of 100 cases`;
-    const error = Number.isFinite(widest) ? bounded : 'is noised, and has no bounded interval in some rows';
-    const drowned = values.filter(isMarked).length;
-    const hiding = hidesNoise ? ', and is NULL there' : ', which scs.hide_noise = on would make NULL';
-    const noise = drowned > 0 ? ` In ${drowned} of ${rows.length} rows it may be all noise${hiding}.` : '';
-    const biased = values.filter((value) => value.mayBeBiased).length;
-    const inRows = biased > 0 ? ` It may be biased in ${biased} of ${rows.length} rows, which noise_only() marks.` : '';
-    return [
-      `${name} ${error}.${noiseOnly ? ' It may be biased.' : inRows}${noise} low() and high() select the ends of the interval.`,
+    const sentences = [
+      errorSentence(column, values),
+      biasSentence(column, values),
+      allNoiseSentence(values, hidesNoise),
+      'low() and high() select the ends of the interval.',
     ];
+    return [sentences.filter((sentence) => sentence !== undefined).join(' ')];
   });
 
 /**
@@ -100,8 +122,11 @@ export const rowsOf = ({ columns, rows }: StatementResult, { ends, hidesNoise }:
       const end = ends[i];
       if (end === 'noise_only') return mayBeBiased(column, value) ? 't' : 'f';
       if (!isNumberColumn(column)) return value.text;
-      if (end === 'clipped' || end === 'clipped_low' || end === 'clipped_high')
-        return cellOf(column.bounds ? (value.clipped ?? { text: null }) : value, false, CLIPPED_ENDS[end]);
+      if (end === 'clipped' || end === 'clipped_low' || end === 'clipped_high') {
+        // In a column without contribution bounds, nobody is clipped.
+        const clipped = column.bounds ? value.clipped : value;
+        return clipped ? cellOf(clipped, false, CLIPPED_ENDS[end]) : null;
+      }
       if (hidesNoise && !end && isMarked(value)) return null;
       return cellOf(value, WHOLE_TYPES.has(column.type), end);
     }),

@@ -23,6 +23,12 @@ export interface Prepared extends Description {
 const MAX_PORTALS = 100;
 /** The commands that a failed transaction still accepts. */
 const ENDS_FAILURE: ReadonlySet<Command['kind']> = new Set(['commit', 'rollback', 'rollbackTo', 'empty']);
+/** The wire protocol's codes for the status of a transaction, and for the format of a column. */
+const IDLE = 'I';
+const FAILED = 'E';
+const BINARY_FORMAT = 1;
+/** Matches the statements that need the list of connections, such as pg_cancel_backend(). */
+const NEEDS_ACTIVITY = /pg_stat_activity|_backend\b/i;
 const NO_DATA = new Uint8Array();
 
 const done = (tag: string, data: Uint8Array = NO_DATA): Output => ({ data, tag, notices: [] });
@@ -34,12 +40,15 @@ export class Backend {
   /** Cursors are portals too. */
   readonly portals = new Map<string, Portal>();
   readonly #pid: number;
-  readonly #around: Surroundings;
+  readonly #server: Surroundings;
   readonly #defaults: Settings;
   readonly #notify: (notice: Notice) => void;
 
-  constructor(pid: number, defaults: Settings, around: Surroundings, notify: (notice: Notice) => void) {
-    [this.#pid, this.#defaults, this.#around, this.#notify] = [pid, defaults, around, notify];
+  constructor(pid: number, defaults: Settings, server: Surroundings, notify: (notice: Notice) => void) {
+    this.#pid = pid;
+    this.#defaults = defaults;
+    this.#server = server;
+    this.#notify = notify;
     this.transaction = new Transaction(defaults);
   }
 
@@ -59,12 +68,12 @@ export class Backend {
 
   /** Outside of a transaction, only cursors WITH HOLD exist. */
   closeFinishedPortals(): void {
-    if (this.transaction.status !== 'I') return;
+    if (this.transaction.status !== IDLE) return;
     for (const [name, { isHeld }] of this.portals) if (!isHeld) this.portals.delete(name);
   }
 
   #checkUsable({ command }: Statement): void {
-    if (this.transaction.status === 'E' && !ENDS_FAILURE.has(command.kind))
+    if (this.transaction.status === FAILED && !ENDS_FAILURE.has(command.kind))
       throw sqlError('inFailedSqlTransaction', 'A statement of this transaction has failed. Send ROLLBACK first.');
     if (command.kind === 'refused') throw sqlError(command.state, command.message);
   }
@@ -81,7 +90,7 @@ export class Backend {
     }
     return {
       statement,
-      ...(await this.#around.engines.call(signal, 'describe', text, types, this.transaction.settings)),
+      ...(await this.#server.engines.call(signal, 'describe', text, types, this.transaction.settings)),
     };
   }
 
@@ -119,7 +128,7 @@ export class Backend {
         const { name, value, isLocal } = command;
         const changed = isOwnSetting(name)
           ? { [name]: value }
-          : await this.#around.engines.call(signal, 'show', [name], transaction.settings, text);
+          : await this.#server.engines.call(signal, 'show', [name], transaction.settings, text);
         this.#set(changed, isLocal);
         return done('SET');
       }
@@ -128,7 +137,8 @@ export class Backend {
         return done(command.tag);
       case 'discardAll':
         transaction.change(() => this.#defaults, false);
-        for (const named of [this.prepared, this.portals]) named.clear();
+        this.prepared.clear();
+        this.portals.clear();
         return done('DISCARD ALL');
       case 'deallocate':
       case 'close':
@@ -147,21 +157,28 @@ export class Backend {
     const checked = Object.fromEntries(
       Object.entries(changed).map(([name, text]) => [name, checkedSetting(name, text)]),
     );
-    this.#around.answerer.checkSettings({ ...this.transaction.settings, ...checked });
+    this.#server.answerer.checkSettings({ ...this.transaction.settings, ...checked });
     this.transaction.change((settings) => ({ ...settings, ...checked }), isLocal);
   }
 
+  /** Without a name, it resets all settings. */
   #reset(settings: Settings, name: string | undefined): Settings {
-    const kept = Object.entries(settings).filter(([other]) => name !== undefined && other !== name);
+    if (name === undefined) return { ...this.#defaults };
+    const kept = Object.entries(settings).filter(([other]) => other !== name);
     return { ...this.#defaults, ...Object.fromEntries(kept) };
   }
 
   #forget({ kind, name }: Extract<Command, { kind: 'deallocate' | 'close' }>): Output {
-    const [named, tag] = kind === 'close' ? [this.portals, 'CLOSE CURSOR'] : [this.prepared, 'DEALLOCATE'];
-    if (name === undefined) named.clear();
-    else if (!named.delete(name))
-      throw sqlError(kind === 'close' ? 'invalidCursorName' : 'invalidSqlStatementName', `"${name}" does not exist.`);
-    return done(name === undefined ? `${tag} ALL` : tag);
+    const isCursor = kind === 'close';
+    const byName = isCursor ? this.portals : this.prepared;
+    const tag = isCursor ? 'CLOSE CURSOR' : 'DEALLOCATE';
+    if (name === undefined) {
+      byName.clear();
+      return done(`${tag} ALL`);
+    }
+    if (!byName.delete(name))
+      throw sqlError(isCursor ? 'invalidCursorName' : 'invalidSqlStatementName', `"${name}" does not exist.`);
+    return done(tag);
   }
 
   /** A cursor's query runs, and pays, at its first FETCH. */
@@ -173,7 +190,7 @@ export class Backend {
     if (!isHeld) this.transaction.requireOpen('A cursor without WITH HOLD');
     const statement: Statement = { text: query, offset: 0, command: { kind: 'query' } };
     const { fields } = await this.prepare(statement, parameters.types, signal);
-    this.open(name, { statement, parameters, fields, formats: isBinary ? [1] : [], isHeld });
+    this.open(name, { statement, parameters, fields, formats: isBinary ? [BINARY_FORMAT] : [], isHeld });
     return done('DECLARE CURSOR');
   }
 
@@ -185,7 +202,7 @@ export class Backend {
     const cursor = this.portal(name);
     if (cursor.statement.command.kind !== 'query') throw sqlError('invalidCursorName', `"${name}" gives no rows.`);
     if (!cursor.rest) cursor.formats = formats;
-    else if (kind === 'fetch' && formats.includes(1) !== cursor.formats.includes(1))
+    else if (kind === 'fetch' && formats.includes(BINARY_FORMAT) !== cursor.formats.includes(BINARY_FORMAT))
       throw sqlError('featureNotSupported', 'Fetch all rows of a cursor in one format, text or binary.');
     await this.run(cursor, signal);
     const { data, rows } = takeRows(cursor, count);
@@ -196,12 +213,12 @@ export class Backend {
    * Runs a query in an engine. If it needs private rows, the answerer asks the Vaults or explains.
    */
   async #query({ statement, parameters, formats }: Portal, signal: AbortSignal): Promise<Output> {
-    const { engines, answerer, activity } = this.#around;
+    const { engines, answerer, activity } = this.#server;
     const settings = {
       ...this.transaction.settings,
       'scs.pid': String(this.#pid),
       'scs.spending': JSON.stringify(answerer.spending()),
-      'scs.activity': JSON.stringify(/pg_stat_activity|_backend\b/i.test(statement.text) ? activity() : []),
+      'scs.activity': JSON.stringify(NEEDS_ACTIVITY.test(statement.text) ? activity() : []),
     };
     const query = { sql: statement.text, parameters, formats, settings, periods: answerer.periods() };
     const outcome = await engines.call(signal, 'run', query);
@@ -213,11 +230,14 @@ export class Backend {
       return kind === 'explain' ? { ...output, tag: 'EXPLAIN' } : output;
     }
     if (outcome.changed) this.#set(outcome.changed, false);
-    for (const one of outcome.output.notices) {
-      if (Object.hasOwn(SIGNALS, one.code))
-        this.#around.signal(Number(one.message), SIGNALS[one.code as keyof typeof SIGNALS]);
-      else this.#notify(one);
-    }
+    for (const notice of outcome.output.notices) this.#forward(notice);
     return outcome.output;
+  }
+
+  /** An engine signals another connection by a notice whose message is that connection's pid. */
+  #forward(notice: Notice): void {
+    if (Object.hasOwn(SIGNALS, notice.code))
+      this.#server.signal(Number(notice.message), SIGNALS[notice.code as keyof typeof SIGNALS]);
+    else this.#notify(notice);
   }
 }

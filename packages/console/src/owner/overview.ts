@@ -1,4 +1,7 @@
-/** Turns a Vault's summary and its public odometers into the owners' overview. */
+/**
+ * Turns a Vault's summary and its public odometers into the owners' overview. An odometer counts
+ * the privacy budget that is spent for one usage, in all and by each submitter (its `actors`).
+ */
 import type * as z from 'zod';
 import { formatSym } from '@scs/protocol/core';
 import type { DomainStatus, SourceStatus } from '@scs/protocol/resources';
@@ -9,11 +12,14 @@ import type { Overview, UsageBudget } from './api.ts';
 type Odometer = NonNullable<z.infer<typeof DomainStatus>['odometers']>[number];
 type NameOf = (address: string) => string;
 
+/** Gives 0 if the whole is 0. */
+const percentOf = (part: number, whole: number): number => (100 * part) / (whole || Infinity);
+
+/** Computes in percent of the Vault's limit, and shows each submitter in percent of its share. */
 const budgetOf = (odometer: Odometer, { submitters }: VaultSummary, nameOf: NameOf): UsageBudget => {
-  const vaultPercent = (microRho: string): number => (100 * Number(microRho)) / (Number(odometer.limit) || Infinity);
+  const vaultPercent = (microRho: string): number => percentOf(Number(microRho), Number(odometer.limit));
   const used = vaultPercent(odometer.spent) + vaultPercent(odometer.reserved);
-  const asSubmitterPercent = (ofVault: number): number =>
-    (100 * ofVault) / (vaultPercent(odometer.actorShare) || Infinity);
+  const submitterShare = vaultPercent(odometer.actorShare);
   const addresses = new Set([
     ...submitters.map(({ address }) => address),
     ...odometer.actors.map(({ actor }) => actor),
@@ -21,27 +27,28 @@ const budgetOf = (odometer: Odometer, { submitters }: VaultSummary, nameOf: Name
   const rows = [...addresses].map((address) => {
     const taken = vaultPercent(odometer.actors.find(({ actor }) => actor === address)?.taken ?? '0');
     const permitted = submitters.find((one) => one.address === address);
-    const share = permitted ? Math.min(vaultPercent(odometer.actorShare), permitted.budgetPercent ?? 100) : 0;
-    const left = Math.max(0, Math.min(share - taken, 100 - used));
-    return { name: nameOf(address), used: asSubmitterPercent(taken), left: asSubmitterPercent(left) };
+    const allowed = permitted ? Math.min(submitterShare, permitted.budgetPercent ?? 100) : 0;
+    const left = Math.max(0, Math.min(allowed - taken, 100 - used));
+    return { name: nameOf(address), used: percentOf(taken, submitterShare), left: percentOf(left, submitterShare) };
   });
   return { usage: odometer.usage, used, submitters: rows.toSorted((a, b) => b.used - a.used) };
 };
 
-/**
- * Returns one budget for each usage, most used first. Each table shows the Vault's account for a
- * usage, against its own limit. The tightest counts.
- */
-export const budgetsOf = (summary: VaultSummary, odometers: readonly Odometer[], nameOf: NameOf): UsageBudget[] =>
-  [...new Set(summary.tables.flatMap(({ usages }) => usages))]
-    .flatMap((usage) =>
-      odometers
-        .filter((odometer) => odometer.vault === summary.vault && odometer.usage === usage)
-        .toSorted((a, b) => Number(a.limit) - Number(b.limit))
-        .slice(0, 1),
-    )
-    .map((odometer) => budgetOf(odometer, summary, nameOf))
-    .toSorted((a, b) => b.used - a.used);
+/** Each table shows the Vault's account for a usage, against its own limit. The tightest counts. */
+const tightestOdometer = (odometers: readonly Odometer[], vault: string, usage: string): Odometer | undefined =>
+  odometers
+    .filter((odometer) => odometer.vault === vault && odometer.usage === usage)
+    .toSorted((a, b) => Number(a.limit) - Number(b.limit))[0];
+
+/** Returns one budget for each usage, most used first. */
+export const budgetsOf = (summary: VaultSummary, odometers: readonly Odometer[], nameOf: NameOf): UsageBudget[] => {
+  const budgets: UsageBudget[] = [];
+  for (const usage of new Set(summary.tables.flatMap(({ usages }) => usages))) {
+    const odometer = tightestOdometer(odometers, summary.vault, usage);
+    if (odometer) budgets.push(budgetOf(odometer, summary, nameOf));
+  }
+  return budgets.toSorted((a, b) => b.used - a.used);
+};
 
 const consentsOf = ({ consents }: VaultSummary, months: readonly string[]): Overview['consents'] =>
   [...Map.groupBy(consents, ({ usage }) => usage)].map(([usage, changes]) => ({

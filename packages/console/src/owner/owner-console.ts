@@ -16,9 +16,11 @@ import { cachedFor, ConsoleSources } from '../sources.ts';
 import type { RoutesOf } from '../sql/sql-routes.ts';
 import type { OwnerApi } from './api.ts';
 import { budgetsOf, overviewOf } from './overview.ts';
-import type { StudyDecision, VaultAccess } from './vault-access.ts';
+import type { StudyDecision, VaultAccess, VaultView } from './vault-access.ts';
 
-const SHOWN_DECIDED = 50;
+/** A request that is no longer open is shown only if it is among so many latest ones. */
+const RECENT_REQUESTS = 50;
+const VIEW_CACHE_MS = 60_000;
 /** The page gets the file as one text. `vault log` has no such limit. */
 const MAX_CSV_LINES = 20_000;
 
@@ -53,24 +55,44 @@ const backupOf = async (sources: ConsoleSources, vault: VaultAccess): Promise<He
     : read.value;
 };
 
+/** The last review of each request. An approval applies to it, and a text is planned only once. */
+class RequestReviews {
+  readonly #byNumber = new Map<number, { readonly cacheKey: string; readonly reviewed: ReviewedRequest }>();
+  readonly #view: () => Promise<VaultView>;
+
+  constructor(view: () => Promise<VaultView>) {
+    this.#view = view;
+  }
+
+  async review(asked: StatementRequest): Promise<ReviewedRequest> {
+    const group = await this.#view();
+    const cacheKey = JSON.stringify([asked, group.semanticVersion]);
+    const cached = this.#byNumber.get(asked.number);
+    const reviewed = cached?.cacheKey === cacheKey ? cached.reviewed : await group.review(asked);
+    this.#byNumber.set(asked.number, { cacheKey, reviewed });
+    return reviewed;
+  }
+
+  last(number: number): ReviewedRequest | undefined {
+    return this.#byNumber.get(number)?.reviewed;
+  }
+}
+
+/** Returns the open requests and the recent ones, the newest first. */
+const shownRequests = (requests: readonly StatementRequest[], now: () => number): StatementRequest[] => {
+  const isOpen = ({ state, deadline = 0 }: StatementRequest): boolean =>
+    state === 'approved' || (state === 'waiting' && deadline > now());
+  const firstRecent = requests.length - RECENT_REQUESTS;
+  return requests.filter((asked, i) => isOpen(asked) || i >= firstRecent).toReversed();
+};
+
 const routesOf = (sources: ConsoleSources, vault: VaultAccess): RoutesOf<OwnerApi> => {
   const { settings } = sources;
-  const view = cachedFor(60_000, () => vault.view());
+  const view = cachedFor(VIEW_CACHE_MS, () => vault.view());
   const now = (): number => settings.now().getTime();
   const readLog = async (query: UseQuery): Promise<ShownUse[]> => (await view()).log(query);
-  /**
-   * The last review of each request. An approval applies to it, and a text is planned only once.
-   */
-  const reviews = new Map<number, { readonly of: string; readonly reviewed: ReviewedRequest }>();
-  const review = async (asked: StatementRequest): Promise<ReviewedRequest> => {
-    const group = await view();
-    const of = JSON.stringify([asked, group.semanticVersion]);
-    const cached = reviews.get(asked.number);
-    const reviewed = cached?.of === of ? cached.reviewed : await group.review(asked);
-    reviews.set(asked.number, { of, reviewed });
-    return reviewed;
-  };
-  const studies = new Map<string, StudyDecision>();
+  const reviews = new RequestReviews(view);
+  const reviewedStudies = new Map<string, StudyDecision>();
   return {
     'owner/session': async () => ({
       vault: `${sources.kube.namespace}/${vault.name}`,
@@ -94,18 +116,13 @@ const routesOf = (sources: ConsoleSources, vault: VaultAccess): RoutesOf<OwnerAp
     },
     'owner/requests': async () => {
       const [group, requests] = await Promise.all([view(), vault.requests()]);
-      const isOpen = ({ state, deadline = 0 }: StatementRequest) =>
-        state === 'approved' || (state === 'waiting' && deadline > now());
       const cards = [];
-      for (const one of requests
-        .filter((asked, i) => isOpen(asked) || i >= requests.length - SHOWN_DECIDED)
-        .toReversed())
-        cards.push(group.card(await review(one)));
+      for (const asked of shownRequests(requests, now)) cards.push(group.card(await reviews.review(asked)));
       return cards;
     },
     'owner/approve': async (input) => {
       const { number, parameters } = request(Approval, input);
-      const reviewed = reviews.get(number)?.reviewed;
+      const reviewed = reviews.last(number);
       if (!reviewed) throw new ScsError('RequestUnknown', `This page was not shown request ${number}. Reload it.`);
       await vault.approve(reviewed, parameters);
       return null;
@@ -115,12 +132,12 @@ const routesOf = (sources: ConsoleSources, vault: VaultAccess): RoutesOf<OwnerAp
       const group = await view();
       const { decision, facts } = await group.reviewStudy(source, submitter);
       const id = randomUUID();
-      studies.set(id, decision);
+      reviewedStudies.set(id, decision);
       const heading = `The study ${decision.study.name} of ${group.nameOf(submitter)}, for ${sources.kube.namespace}/${vault.name}`;
       return { review: id, heading, facts };
     },
     'owner/approve-study': async (input) => {
-      const decision = studies.get(request(StudyApproval, input).review);
+      const decision = reviewedStudies.get(request(StudyApproval, input).review);
       if (!decision) throw new ScsError('RequestUnknown', 'This page was not shown that study. Open its file again.');
       await vault.decide(decision);
       return null;

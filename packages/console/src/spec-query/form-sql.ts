@@ -4,29 +4,74 @@ import type { TaskSpec } from '@scs/protocol/resources';
 import type { Preview } from '../api.ts';
 import { capitalizeFirst, humanize } from '../titles.ts';
 
-type Conditions = NonNullable<TaskSpec['query']>['where'];
+type Query = NonNullable<TaskSpec['query']>;
+type Condition = Query['where'][number];
 type Quoter = (name: string) => string;
 
 const AUDIENCE_NOTE = 'SQL counts these people, but the Vaults keep no audience of them.';
 
-const sourceLines = (domain: string, where: Conditions, quoted: Quoter): string[] => [
+const conditionSql = ({ attribute, in: buckets, from = '', until = '' }: Condition, quoted: Quoter): string => {
+  const column = quoted(attribute);
+  if (!buckets) return `${column} >= ${quoteLiteral(from)} AND ${column} < ${quoteLiteral(until)}`;
+  const values = buckets.map(quoteLiteral);
+  return values.length === 1 ? `${column} = ${values[0]}` : `${column} IN (${values.join(', ')})`;
+};
+
+const fromWhereLines = (domain: string, where: readonly Condition[], quoted: Quoter): string[] => [
   `FROM ${quoted(domain)}`,
-  ...where.map(({ attribute, in: buckets, from = '', until = '' }, i) => {
-    const column = quoted(attribute);
-    const values = buckets?.map(quoteLiteral);
-    const list = values && (values.length === 1 ? `= ${values[0]}` : `IN (${values.join(', ')})`);
-    const condition = list ?? `>= ${quoteLiteral(from)} AND ${column} < ${quoteLiteral(until)}`;
-    return `${i === 0 ? 'WHERE' : '  AND'} ${column} ${condition}`;
-  }),
+  ...where.map((condition, i) => `${i === 0 ? 'WHERE' : '  AND'} ${conditionSql(condition, quoted)}`),
 ];
-const perSubject = (inner: readonly string[], outer: readonly string[]): string =>
+
+/** The lines of `inner` define the table `person`, which the lines of `outer` read. */
+const withPersonTable = (inner: readonly string[], outer: readonly string[]): string =>
   ['WITH person AS (', `  ${inner.join('\n  ')})`, ...outer].join('\n');
 
 /** A comment such as "People by age group: coffee, tea". */
-const titleLine = (what: string, { where, groupBy }: NonNullable<TaskSpec['query']>): string => {
+const titleLine = (measured: string, { where, groupBy }: Query): string => {
   const values = where.flatMap((condition) => condition.in ?? []).join(', ');
-  const title = `${what}${groupBy ? ` by ${groupBy}` : ''}${values ? `: ${values}` : ''}`;
+  let title = measured;
+  if (groupBy) title += ` by ${groupBy}`;
+  if (values) title += `: ${values}`;
   return `-- ${capitalizeFirst(humanize(title)).replaceAll(/\s/g, ' ')}`;
+};
+
+/** The grouping column with its comma, for the start of a select list. Empty without groups. */
+const groupKeySql = ({ groupBy }: Query, quoted: Quoter): string => (groupBy ? `${quoted(groupBy)}, ` : '');
+
+const countSql = (query: Query, quoted: Quoter): string => {
+  const lines = [
+    titleLine('people', query),
+    `SELECT ${groupKeySql(query, quoted)}count(DISTINCT subject) AS people`,
+    ...fromWhereLines(query.domain, query.where, quoted),
+  ];
+  if (query.groupBy) lines.push('GROUP BY 1');
+  return lines.join('\n');
+};
+
+/** Sums the attribute for each person, and averages those totals. */
+const averageSql = (query: Query, attribute: string, quoted: Quoter): string => {
+  const key = groupKeySql(query, quoted);
+  const inner = [
+    `SELECT subject, ${key}sum(${quoted(attribute)}) AS total`,
+    ...fromWhereLines(query.domain, query.where, quoted),
+    query.groupBy ? 'GROUP BY 1, 2' : 'GROUP BY 1',
+  ];
+  const outer = [`SELECT ${key}avg(total) AS average, count(*) AS people FROM person`];
+  if (query.groupBy) outer.push('GROUP BY 1');
+  const title = titleLine(`average ${attribute} of a person`, query);
+  return `${title}\n${withPersonTable(inner, outer)}`;
+};
+
+/** Counts the people who have at least so many records. Undefined for any other computation. */
+const frequentPeopleSql = (compute: TaskSpec['compute'], quoted: Quoter): string | undefined => {
+  const [rule, ...otherRules] = compute?.rule ?? [];
+  if (compute?.features?.length !== 1 || rule?.atLeast === undefined || otherRules.length > 0) return undefined;
+  const inner = [
+    'SELECT subject',
+    ...fromWhereLines(compute.domain, compute.where ?? [], quoted),
+    `GROUP BY subject HAVING count(*) >= ${rule.atLeast}`,
+  ];
+  return withPersonTable(inner, ['SELECT count(*) AS people FROM person']);
 };
 
 /** Undefined for a model, and for what the form can't ask. */
@@ -34,27 +79,14 @@ export const sqlOfQuestion = (
   { query, compute }: Pick<TaskSpec, 'query' | 'compute'>,
   quoted: Quoter,
 ): Preview['sql'] => {
-  const [rule, ...otherRules] = compute?.rule ?? [];
-  if (compute?.features?.length === 1 && rule?.atLeast !== undefined && otherRules.length === 0) {
-    const source = sourceLines(compute.domain, compute.where ?? [], quoted);
-    const inner = ['SELECT subject', ...source, `GROUP BY subject HAVING count(*) >= ${rule.atLeast}`];
-    return { text: perSubject(inner, ['SELECT count(*) AS people FROM person']), note: AUDIENCE_NOTE };
-  }
-  const [measure, ...otherMeasures] = query?.measures ?? [];
-  if (!query || otherMeasures.length > 0 || (measure && measure.kind !== 'mean')) return undefined;
-  const source = sourceLines(query.domain, query.where, quoted);
-  const [key, groupBy] = query.groupBy ? [`${quoted(query.groupBy)}, `, ['GROUP BY 1']] : ['', []];
+  const frequentPeople = frequentPeopleSql(compute, quoted);
+  if (frequentPeople !== undefined) return { text: frequentPeople, note: AUDIENCE_NOTE };
+  if (!query) return undefined;
+  const [measure, ...otherMeasures] = query.measures ?? [];
   if (!measure) {
-    const text = [
-      titleLine('people', query),
-      `SELECT ${key}count(DISTINCT subject) AS people`,
-      ...source,
-      ...groupBy,
-    ].join('\n');
-    return { text, ...(query.audience && { note: AUDIENCE_NOTE }) };
+    const text = countSql(query, quoted);
+    return query.audience ? { text, note: AUDIENCE_NOTE } : { text };
   }
-  const total = `sum(${quoted(measure.attribute)}) AS total`;
-  const inner = [`SELECT subject, ${key}${total}`, ...source, key ? 'GROUP BY 1, 2' : 'GROUP BY 1'];
-  const outer = [`SELECT ${key}avg(total) AS average, count(*) AS people FROM person`, ...groupBy];
-  return { text: `${titleLine(`average ${measure.attribute} of a person`, query)}\n${perSubject(inner, outer)}` };
+  if (measure.kind !== 'mean' || otherMeasures.length > 0) return undefined;
+  return { text: averageSql(query, measure.attribute, quoted) };
 };

@@ -15,12 +15,36 @@ const noiseOf = ({ expected, forecast }: ResolvedTask): QuestionEstimate['noise'
   return [{ figure, meaning: 'are needed for a model close to one without noise' }];
 };
 
+type Availability = ReturnType<typeof availabilityOf>;
+
+/** Prices the task by the sizes of the Vaults that it would ask, if enough of them are known. */
+const resolveForVaults = (
+  spec: TaskSpec,
+  { genesis }: ConsoleGroupView,
+  vaults: Availability,
+  quorum: number,
+): ResolvedTask => {
+  if (!vaults) return resolveTask(spec, genesis, undefined);
+  const sizeBands = vaults.asked.length >= quorum ? vaults.asked.map(({ sizeBand }) => sizeBand) : undefined;
+  return withAvailability(resolveTask(spec, genesis, sizeBands), vaults, quorum);
+};
+
+const budgetViewOf = (
+  { tasks, vaults, actorShare }: ReturnType<typeof budgetFrom>,
+  group: ConsoleGroupView,
+): BudgetView => ({
+  tasks: Number(tasks),
+  vaults: vaults.map(({ vault, left }) => ({ vault, left: Number(left), limit: Number(actorShare) })),
+  returnsAt: returnOf(group),
+});
+
 /**
  * Estimates a question. With `asksAll`, the quorum is the number of Vaults that accept the task.
  * Throws ScsError with the masters' message.
  */
 export const estimateQuestion = (written: TaskSpec, asksAll: boolean, group: ConsoleGroupView): QuestionEstimate => {
   const { genesis, domains } = group;
+  // The task is resolved twice: its plan says which Vaults can answer, and they decide its price.
   const planned = resolveTask(written, genesis, undefined);
   const domainStatuses = domainsRead(planned.plan).map(
     (name) => domains.find((domain) => domain.spec.name === name)?.status ?? {},
@@ -32,30 +56,17 @@ export const estimateQuestion = (written: TaskSpec, asksAll: boolean, group: Con
     places,
     budgetFrom(odometers, written, planned),
   );
+
   const fullQuorum = vaults ? quorumOfAll(vaults) : vaultsByGenesis(genesis, written);
   const quorum = asksAll ? fullQuorum : written.coordination.quorum;
   const spec = withQuorum(written, quorum);
   const budgetLeft = budgetFrom(odometers, spec, planned, vaults);
-  const sizeBands = vaults && vaults.asked.length >= quorum ? vaults.asked.map(({ sizeBand }) => sizeBand) : undefined;
-  const priced = resolveTask(spec, genesis, sizeBands);
-  const resolved = vaults ? withAvailability(priced, vaults, quorum) : priced;
-  const { privacyLoss, vaults: answering } = resolved.expected;
-  const budget: BudgetView = {
-    tasks: Number(budgetLeft.tasks),
-    vaults: budgetLeft.vaults.map(({ vault, left }) => ({
-      vault,
-      left: Number(left),
-      limit: Number(budgetLeft.actorShare),
-    })),
-    returnsAt: returnOf(group),
-  };
+  const resolved = resolveForVaults(spec, group, vaults, quorum);
+  const budget = budgetViewOf(budgetLeft, group);
   return {
-    quotes: resolved.quotes.map(({ amount, over }) => ({
-      amount: priceText(amount),
-      over,
-    })),
+    quotes: resolved.quotes.map(({ amount, over }) => ({ amount: priceText(amount), over })),
     noise: noiseOf(resolved),
-    privacyLoss: lossView(privacyLoss, answering),
+    privacyLoss: lossView(resolved.expected.privacyLoss, resolved.expected.vaults),
     quorum,
     suppressedBelow: resolved.suppression.below,
     warnings: textsOf(resolved.warnings),

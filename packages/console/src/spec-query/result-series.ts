@@ -10,12 +10,14 @@ import type { ModelCard } from '@scs/client/results';
 import type { ChartPoint, ChartSeries, ResultView } from '../api.ts';
 import type { UnitReader } from '../sql/sql-view.ts';
 
+/** `measure` is a text such as "mean of cents". */
+type PrintedMeasure = MeasureDisplay & { measure: string; label?: string; unit?: string };
 interface PrintedResult extends Pick<ResultFacts, 'privacyLoss'> {
   readonly halfWidth95: number;
   readonly cells: readonly {
     label: string;
     count?: number;
-    measures?: readonly (MeasureDisplay & { measure: string; label?: string; unit?: string })[];
+    measures?: readonly PrintedMeasure[];
   }[];
   readonly vector?: {
     readonly names?: readonly string[];
@@ -30,7 +32,7 @@ const noiseNote = (width: number): string =>
   `Noise moves each number by ±${width.toLocaleString('en-US')} at most, in 95 of 100 cases.`;
 const numberOf = (text: string | undefined): number | undefined => (text === undefined ? undefined : Number(text));
 
-const counts = ({ cells, halfWidth95: width }: PrintedResult): ChartSeries => ({
+const countSeries = ({ cells, halfWidth95: width }: PrintedResult): ChartSeries => ({
   title: 'Subjects',
   unit: 'people',
   note: noiseNote(width),
@@ -41,26 +43,39 @@ const counts = ({ cells, halfWidth95: width }: PrintedResult): ChartSeries => ({
     return { label, value, from: low, to: high };
   }),
 });
-const quantileSeries = (hasInterval: boolean): Pick<ChartSeries, 'range' | 'note'> =>
-  hasInterval
-    ? {
-        range: INTERVAL,
-        note: "The interval is in steps of the attribute's grid.",
-      }
-    : { note: 'This result holds no interval: noise may have chosen any step of the grid with a rank nearby.' };
-const measures = ({ cells }: PrintedResult, unitOf: UnitReader): ChartSeries[] =>
-  (cells.find((cell) => cell.measures)?.measures ?? []).map(({ measure, label: meaning, unit, note }, index) => ({
-    title: meaning ? `${meaning}: ${measure.split(' of ')[0]}` : measure,
-    ...unitOf(unit),
-    ...(measure.startsWith('quantile')
-      ? quantileSeries(note === undefined)
-      : { range: INTERVAL, note: `Computed with ${note}${unit ? `, in ${unit}` : ''}.` }),
-    points: cells.map(({ label, measures: cellMeasures }): ChartPoint => {
-      const { value, from, to, below } = cellMeasures?.[index] ?? {};
-      return { label, value: numberOf(value), from: numberOf(from), to: numberOf(to ?? below) };
-    }),
+
+const accuracyOf = ({ measure, unit, note }: PrintedMeasure): Pick<ChartSeries, 'range' | 'note'> => {
+  if (!measure.startsWith('quantile')) {
+    const inUnit = unit ? `, in ${unit}` : '';
+    return { range: INTERVAL, note: `Computed with ${note}${inUnit}.` };
+  }
+  const hasInterval = note === undefined;
+  if (hasInterval) return { range: INTERVAL, note: "The interval is in steps of the attribute's grid." };
+  return { note: 'This result holds no interval: noise may have chosen any step of the grid with a rank nearby.' };
+};
+
+const titleOf = ({ measure, label }: PrintedMeasure): string => {
+  const [statistic] = measure.split(' of ');
+  return label ? `${label}: ${statistic}` : measure;
+};
+
+const pointOf = (label: string, measure: PrintedMeasure | undefined): ChartPoint => {
+  const { value, from, to, below } = measure ?? {};
+  return { label, value: numberOf(value), from: numberOf(from), to: numberOf(to ?? below) };
+};
+
+/** Returns a series for each measure. The first cell that has measures describes them for all. */
+const measureSeries = ({ cells }: PrintedResult, unitOf: UnitReader): ChartSeries[] => {
+  const measures = cells.find((cell) => cell.measures)?.measures ?? [];
+  return measures.map((measure, i) => ({
+    title: titleOf(measure),
+    ...unitOf(measure.unit),
+    ...accuracyOf(measure),
+    points: cells.map((cell) => pointOf(cell.label, cell.measures?.[i])),
   }));
-const sums = ({ vector }: PrintedResult): ChartSeries[] => {
+};
+
+const sumSeries = ({ vector }: PrintedResult): ChartSeries[] => {
   if (!vector?.values) return [];
   const { values, names, intervals, note, halfWidth95: width } = vector;
   const points = values.map((value, i) => ({
@@ -68,7 +83,8 @@ const sums = ({ vector }: PrintedResult): ChartSeries[] => {
     value: value ?? undefined,
     ...intervals?.[i],
   }));
-  return [{ title: 'Sums', note: `${noiseNote(width)}${note ? ` Note that ${note}.` : ''}`, range: INTERVAL, points }];
+  const caveat = note ? ` Note that ${note}.` : '';
+  return [{ title: 'Sums', note: noiseNote(width) + caveat, range: INTERVAL, points }];
 };
 
 /** `json` is what `result -o json` prints for `spec.query` or `spec.compute`. */
@@ -77,7 +93,7 @@ export const querySeries = (json: string, unitOf: UnitReader): Pick<ResultView, 
   const { privacyLoss: loss } = printed;
   return {
     privacyLoss: loss && personLossText(loss, loss.vaults),
-    series: [...sums(printed), ...measures(printed, unitOf), counts(printed)],
+    series: [...sumSeries(printed), ...measureSeries(printed, unitOf), countSeries(printed)],
   };
 };
 

@@ -11,13 +11,14 @@ import type { SqlSources } from './sql-asking.ts';
 type Planner = Pick<SqlSources['session'], 'rules' | 'catalogueFor' | 'plan'>;
 
 const day = z.string().refine((text) => text === '' || parseDay(text) !== undefined, 'is a day such as 2017-03-01');
+/** The questions to leave out, the period's first and last day, and the preferred date column. */
 const Choice = z.object({ without: z.array(z.string()), first: day, last: day, column: z.string() });
 type Choice = z.infer<typeof Choice>;
 
-const datesOf = ({ columns }: Table): string[] =>
+const dateColumnsOf = ({ columns }: Table): string[] =>
   columns.flatMap(({ name, type }) => (type === 'date' || type === 'timestamp' ? [name] : []));
-const dateOf = (table: Table, { column }: Choice): string | undefined =>
-  datesOf(table).find((name) => name === column) ?? datesOf(table)[0];
+const periodColumnOf = (table: Table, { column }: Choice): string | undefined =>
+  dateColumnsOf(table).find((name) => name === column) ?? dateColumnsOf(table)[0];
 
 /**
  * Returns the period's condition. The period ends before the next day, so that it holds the last
@@ -25,16 +26,16 @@ const dateOf = (table: Table, { column }: Choice): string | undefined =>
  */
 const conditionOf = (column: string, { first, last }: Choice): string | undefined => {
   const lastDay = parseDay(last);
-  const ends = [
-    ...(first ? [`${column} >= '${first}'`] : []),
-    ...(lastDay === undefined ? [] : [`${column} < '${formatDay(lastDay + 1)}'`]),
-  ];
+  const ends: string[] = [];
+  if (first) ends.push(`${column} >= '${first}'`);
+  if (lastDay !== undefined) ends.push(`${column} < '${formatDay(lastDay + 1)}'`);
   return ends.join(' AND ') || undefined;
 };
 
 const periodText = ({ first, last }: Choice): string => {
   if (first && last) return `${first} to ${last}`;
-  return first ? `from ${first}` : last ? `until ${last}` : 'all time';
+  if (first) return `from ${first}`;
+  return last ? `until ${last}` : 'all time';
 };
 
 /**
@@ -45,7 +46,7 @@ const withinPeriod = async (planner: Planner, sql: string, choice: Choice): Prom
   const [postgres, quoted] = await Promise.all([loadPostgres(), nameQuoter()]);
   const catalogue = (await planner.catalogueFor?.(sql)) ?? (await planner.rules()).catalogue;
   const conditionOn = (table: Table): string | undefined => {
-    const column = dateOf(table, choice);
+    const column = periodColumnOf(table, choice);
     return column === undefined ? undefined : conditionOf(quoted(column), choice);
   };
   return withConditions(sql, tablesOf(catalogue), conditionOn, postgres);
@@ -58,10 +59,14 @@ const withinPeriod = async (planner: Planner, sql: string, choice: Choice): Prom
  */
 const statementsOf = async (planner: Planner, name: string, report: Report, choice: Choice): Promise<string> => {
   const postgres = await loadPostgres();
+  const hasPeriod = choice.first !== '' || choice.last !== '';
   const texts = report.statements.map(async ({ text, title = name.replaceAll(/\s/g, ' ') }) => {
-    const lacksPeriod = choice.first + choice.last !== '' && (await withinPeriod(planner, text, choice)) === text;
-    const start = postgres.scan(text).find(({ tokenName }) => !tokenName.endsWith('_COMMENT'))?.start;
-    return `-- ${title}${lacksPeriod ? ' (all time)' : ''}\n${Buffer.from(text).toString('utf8', start)};`;
+    const ignoresPeriod = hasPeriod && (await withinPeriod(planner, text, choice)) === text;
+    const heading = ignoresPeriod ? `${title} (all time)` : title;
+    const firstToken = postgres.scan(text).find(({ tokenName }) => !tokenName.endsWith('_COMMENT'));
+    // The scanner's offsets count bytes.
+    const withoutLeadingComments = Buffer.from(text).toString('utf8', firstToken?.start);
+    return `-- ${heading}\n${withoutLeadingComments};`;
   });
   return (await Promise.all(texts)).join('\n\n');
 };
@@ -70,6 +75,55 @@ const refusalOf = (error: unknown): string => {
   if (error instanceof Refusal) return error.message;
   if (!(error instanceof ScsError) || !error.code.startsWith('Sql')) throw error;
   return error instanceof SqlError ? error.reason : error.message;
+};
+
+interface PlannedQuestion {
+  readonly name: string;
+  readonly text: string;
+  readonly tables: readonly Table[];
+}
+interface Selection {
+  readonly included: PlannedQuestion[];
+  readonly leftOut: { name: string; why: string }[];
+}
+
+const plan = (planner: Planner, text: string): Promise<Report> => planner.plan({ text, name: 'The dashboard' });
+
+const reportSql = (questions: readonly PlannedQuestion[], choice: Choice): string =>
+  [`-- Dashboard, ${periodText(choice)}`, ...questions.map(({ text }) => text)].join('\n\n');
+
+const planEachAlone = async (
+  planner: Planner,
+  questions: readonly SavedQuestion[],
+  choice: Choice,
+): Promise<Selection> => {
+  const selection: Selection = { included: [], leftOut: [] };
+  for (const { name, sql } of questions) {
+    try {
+      const report = await plan(planner, await withinPeriod(planner, sql, choice));
+      const text = await statementsOf(planner, name, report, choice);
+      selection.included.push({ name, text, tables: report.tables });
+    } catch (error) {
+      selection.leftOut.push({ name, why: refusalOf(error) });
+    }
+  }
+  return selection;
+};
+
+/** If the whole report is refused, adds the questions one by one to find those that fit. */
+const planTogether = async (planner: Planner, questions: PlannedQuestion[], choice: Choice): Promise<Selection> => {
+  const whyRefused = (candidates: readonly PlannedQuestion[]): Promise<string | undefined> =>
+    plan(planner, reportSql(candidates, choice)).then(() => undefined, refusalOf);
+  const allFit = questions.length === 0 || (await whyRefused(questions)) === undefined;
+  if (allFit) return { included: questions, leftOut: [] };
+
+  const selection: Selection = { included: [], leftOut: [] };
+  for (const question of questions) {
+    const why = await whyRefused([...selection.included, question]);
+    if (why === undefined) selection.included.push(question);
+    else selection.leftOut.push({ name: question.name, why });
+  }
+  return selection;
 };
 
 /**
@@ -84,35 +138,14 @@ export const dashboardOf = async (
   const choice = request(Choice, input);
   if (choice.first && choice.last && choice.last < choice.first)
     throw new UsageError('The period ends before it begins.');
-  const plan = (text: string): Promise<Report> => planner.plan({ text, name: 'The dashboard' });
-  const title = `Dashboard, ${periodText(choice)}`;
-  const reportOf = (texts: readonly string[]): string => [`-- ${title}`, ...texts].join('\n\n');
-
-  const parts: { name: string; text: string; tables: readonly Table[] }[] = [];
-  const leftOut: { name: string; why: string }[] = [];
-  for (const { name, sql } of saved.filter((one) => !choice.without.includes(one.name)))
-    try {
-      const report = await plan(await withinPeriod(planner, sql, choice));
-      parts.push({ name, text: await statementsOf(planner, name, report, choice), tables: report.tables });
-    } catch (error) {
-      leftOut.push({ name, why: refusalOf(error) });
-    }
-
-  const refusalTo = (candidates: typeof parts): Promise<string | undefined> =>
-    plan(reportOf(candidates.map(({ text }) => text))).then(() => undefined, refusalOf);
-  // If the whole report is refused, add the questions one by one to find those that fit.
-  const fitTogether = parts.length === 0 || (await refusalTo(parts)) === undefined;
-  const included = fitTogether ? parts : [];
-  for (const part of fitTogether ? [] : parts) {
-    const why = await refusalTo([...included, part]);
-    if (why === undefined) included.push(part);
-    else leftOut.push({ name: part.name, why });
-  }
-  const tables = included.flatMap((part) => part.tables);
+  const chosen = saved.filter(({ name }) => !choice.without.includes(name));
+  const alone = await planEachAlone(planner, chosen, choice);
+  const together = await planTogether(planner, alone.included, choice);
+  const tables = together.included.flatMap((question) => question.tables);
   return {
-    sql: included.length > 0 ? reportOf(included.map(({ text }) => text)) : '',
-    leftOut,
-    dates: [...new Set(tables.flatMap(datesOf))],
-    filtered: [...new Set(tables.flatMap((table) => dateOf(table, choice) ?? []))],
+    sql: together.included.length > 0 ? reportSql(together.included, choice) : '',
+    leftOut: [...alone.leftOut, ...together.leftOut],
+    dates: [...new Set(tables.flatMap(dateColumnsOf))],
+    filtered: [...new Set(tables.flatMap((table) => periodColumnOf(table, choice) ?? []))],
   };
 };

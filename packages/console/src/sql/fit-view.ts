@@ -1,4 +1,7 @@
-/** Presents a fit and its forecast to the page, with the figures that the terminal prints. */
+/**
+ * Presents a fit (a regression or survival model) and the forecast of its accuracy to the page,
+ * with the figures that the terminal prints.
+ */
 import { distinctNotes, textsOf } from '@scs/protocol/core';
 import {
   briefFitWarnings,
@@ -38,20 +41,26 @@ export const fitEstimateView = (quote: FitQuote): SqlEstimate => {
   };
 };
 
-const filesOf = (answer: FitAnswer, { now }: Pick<ConsoleSettings, 'now'>): FitView['files'] => {
-  const { coefficients, curves, lookalike, model } = answer.statistics;
-  const formats = [
-    ...(lookalike || coefficients.length + curves.length > 0 ? (['csv'] as const) : []),
-    'json' as const,
-    ...(model ? (['onnx', 'model'] as const) : []),
-  ];
-  return formats.map((format) => {
-    const chunks: Uint8Array[] = [];
-    const outBytes = (bytes: Uint8Array) => void chunks.push(bytes);
-    const out = (text: string) => outBytes(Buffer.from(`${text}\n`));
-    printFit({ now, out, outBytes, err: () => undefined }, format, answer);
-    return { format, content: Buffer.concat(chunks).toString('base64') };
-  });
+type Download = FitView['files'][number];
+
+const downloadFormats = ({ statistics }: FitAnswer): Download['format'][] => {
+  const { coefficients, curves, lookalike, model } = statistics;
+  const formats: Download['format'][] = [];
+  if (lookalike || coefficients.length > 0 || curves.length > 0) formats.push('csv');
+  formats.push('json');
+  if (model) formats.push('onnx', 'model');
+  return formats;
+};
+
+/** Captures what the terminal would print in this format. */
+const downloadOf = (answer: FitAnswer, format: Download['format'], { now }: Pick<ConsoleSettings, 'now'>): Download => {
+  const chunks: Uint8Array[] = [];
+  const outBytes = (bytes: Uint8Array): void => {
+    chunks.push(bytes);
+  };
+  const out = (text: string): void => outBytes(Buffer.from(`${text}\n`));
+  printFit({ now, out, outBytes, err: () => undefined }, format, answer);
+  return { format, content: Buffer.concat(chunks).toString('base64') };
 };
 
 export const RATIOS: Partial<Record<string, EffectsView['measure']>> = {
@@ -62,11 +71,12 @@ export const RATIOS: Partial<Record<string, EffectsView['measure']>> = {
 
 /** An intercept is no effect, and would dwarf the others. */
 export const effectsOf = ({ fit: { kind }, statistics }: FitAnswer): EffectsView | undefined => {
-  const effects = statistics.coefficients.slice(kind === 'cox' ? 0 : 1).map((one) => {
-    const ratio = one.hazardRatio ?? one.oddsRatio ?? one.rateRatio;
-    const span = ratio ?? one;
-    const isBounded = Number.isFinite(ratio ? ratio.high / ratio.low : one.high - one.low);
-    return { term: one.term, text: effectText(span, ratio !== undefined), span: isBounded ? span : undefined };
+  const hasIntercept = kind !== 'cox';
+  const effects = statistics.coefficients.slice(hasIntercept ? 1 : 0).map((coefficient) => {
+    const ratio = coefficient.hazardRatio ?? coefficient.oddsRatio ?? coefficient.rateRatio;
+    const span = ratio ?? coefficient;
+    const isBounded = Number.isFinite(ratio ? ratio.high / ratio.low : coefficient.high - coefficient.low);
+    return { term: coefficient.term, text: effectText(span, ratio !== undefined), span: isBounded ? span : undefined };
   });
   return effects.some(({ span }) => span) ? { measure: RATIOS[kind] ?? 'coefficient', effects } : undefined;
 };
@@ -84,23 +94,21 @@ export const curvesOf = ({ statistics }: FitAnswer): CurveView[] =>
 export const fitAnswerView = (answer: FitAnswer, settings: Pick<ConsoleSettings, 'now'>): AnswerView => {
   const { fit, statistics, notes, tasks } = answer;
   const curves = curvesOf(answer);
-  const shown = statistics.people ? notes : [];
+  const shownNotes = statistics.people ? notes : [];
   const warnings = briefFitWarnings(answer, 'console');
-  const verdict = warnings.findIndex(({ severity }) => severity === 'critical');
+  const firstCritical = warnings.findIndex(({ severity }) => severity === 'critical');
+  const allNotes = [...distinctNotes(fitWarnings(answer), warnings), ...shownNotes];
   return {
     warnings: textsOf(warnings).map(withFieldNames),
-    ...(verdict >= 0 && { verdict }),
+    ...(firstCritical >= 0 && { verdict: firstCritical }),
     tables: [],
     fit: {
       title: fitTitle(fit, statistics.lookalike !== undefined),
       summary: summaryLines(answer, 'Fitted'),
       figure: curves.length > 0 ? { time: fit.time ?? '', curves } : effectsOf(answer),
       tables: fitTables(answer).map(({ title, columns, below }) => ({ title, rows: rowsOf(columns), below })),
-      ...notesView(briefNotes(shown, { tool: 'console' }), clippingOfFit(shown), [
-        ...distinctNotes(fitWarnings(answer), warnings),
-        ...shown,
-      ]),
-      files: filesOf(answer, settings),
+      ...notesView(briefNotes(shownNotes, { tool: 'console' }), clippingOfFit(shownNotes), allNotes),
+      files: downloadFormats(answer).map((format) => downloadOf(answer, format, settings)),
     },
     ...originOf({ ...answer, tables: [] }, settings.now()),
     tasks: tasks.map(({ task }) => task),

@@ -55,18 +55,28 @@ const AskingId = z.object({ id: z.string().max(64) });
 const PaidQuestion = Question.extend({ ...AskingId.shape, maxFee: z.string().regex(/^\d{1,10}(\.\d{1,8})?$/) });
 const KEPT_ANSWERS = 20;
 
-/** Takes "2.5", "±1,000" and "5 %". A comma that might be a decimal point is refused. */
+const MAX_ACCURACY = 1e18;
+const MAX_QUESTIONS = 1_000_000;
+const MAX_QUORUM = 1000;
+/** Matches 2.5 and 1,000. A comma that might be a decimal point does not match. */
+const NUMBER = /^(\d*\.?\d+|[1-9]\d{0,2}(,\d{3})+)$/;
+
+/** Takes "2.5", "±1,000" and "5 %". An empty field gives undefined. Throws UsageError. */
 const numberOf = (text: string, maximum: number, problem: string): number | undefined => {
   const bare = text.replace(/^\s*±|%\s*$/, '').trim();
   if (bare === '') return undefined;
-  const number = /^(\d*\.?\d+|[1-9]\d{0,2}(,\d{3})+)$/.test(bare) ? Number(bare.replaceAll(',', '')) : 0;
-  if (number > 0 && number <= maximum) return number;
+  const number = Number(bare.replaceAll(',', ''));
+  if (NUMBER.test(bare) && number > 0 && number <= maximum) return number;
   throw new UsageError(problem);
+};
+const wholeNumberOf = (text: string, maximum: number, problem: string): number | undefined => {
+  if (text.includes('.')) throw new UsageError(problem);
+  return numberOf(text, maximum, problem);
 };
 const accuracyOf = (text: string): QuoteOptions['within'] => {
   const isShare = text.trimEnd().endsWith('%');
   const problem = "The accuracy is a share such as 2%, or a number above 0 in the column's unit, such as 100.";
-  const number = numberOf(text, isShare ? 100 : 1e18, problem);
+  const number = numberOf(text, isShare ? 100 : MAX_ACCURACY, problem);
   return isShare && number !== undefined ? `${number}%` : number;
 };
 const optionsOf = ({ budget, within, questions, quorum, ...plain }: z.infer<typeof Question>): QuoteOptions => ({
@@ -76,11 +86,11 @@ const optionsOf = ({ budget, within, questions, quorum, ...plain }: z.infer<type
   fresh: plain.fresh,
   budget: numberOf(budget, 100, 'The budget is a percentage above 0 and up to 100, such as 2.5.'),
   within: accuracyOf(within),
-  // Replacing the point makes `numberOf` refuse a fraction.
-  questions: numberOf(questions.replace('.', 'x'), 1_000_000, '"Questions to come" is a whole number, such as 200.'),
-  quorum: numberOf(quorum.replace(/^all$/, '').replace('.', 'x'), 1000, '"Fewest Vaults" is a whole number, or all.'),
+  questions: wholeNumberOf(questions, MAX_QUESTIONS, '"Questions to come" is a whole number, such as 200.'),
+  quorum:
+    quorum === 'all' ? undefined : wholeNumberOf(quorum, MAX_QUORUM, '"Fewest Vaults" is a whole number, or all.'),
 });
-const sourceOf = ({ sql }: Pick<SqlQuestion, 'sql'>) => ({ text: sql, name: 'The statement' });
+const sourceOf = ({ sql }: Pick<SqlQuestion, 'sql'>): SqlSource => ({ text: sql, name: 'The statement' });
 
 const fitOptionsOf = ({ kind, label, time, event, by, until }: FitChoice, options: QuoteOptions): FitOptions => {
   const { within: _within, questions: _questions, ...shared } = options;
@@ -142,12 +152,16 @@ export class Askings {
     const { id, maxFee, ...question } = request(PaidQuestion, input);
     if (!this.#byId.has(id)) {
       const options = { ...optionsOf(question), maxFee };
-      const ended = [...this.#byId].filter(([, { outcome }]) => outcome);
-      for (const [old] of ended.slice(0, -KEPT_ANSWERS)) this.#byId.delete(old);
+      this.#forgetOldAnswers();
       this.#byId.set(id, { question });
       void this.#run(id, question, options);
     }
     return this.#byId.get(id)!;
+  }
+
+  #forgetOldAnswers(): void {
+    const ended = [...this.#byId].filter(([, asking]) => asking.outcome);
+    for (const [id] of ended.slice(0, -KEPT_ANSWERS)) this.#byId.delete(id);
   }
 
   async #run(id: string, question: SqlQuestion, options: QuoteOptions): Promise<void> {

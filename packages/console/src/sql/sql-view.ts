@@ -1,7 +1,6 @@
 /** Presents tables, quotes of SQL, and answers to the page. */
 import { lineageOf, type Catalogue } from '@scs/protocol/catalogue';
 import { noteOf, textsOf, type Note } from '@scs/protocol/core';
-import type { Constant } from '@scs/protocol/sql';
 import { ScsError } from '@scs/client/core';
 import {
   boundLines,
@@ -12,11 +11,8 @@ import {
   CLIPPED_COLUMN,
   showsClipped,
   answerCsv,
-  figuresOf,
   forecastIn,
   granularityText,
-  isMarked,
-  mayBeBiased,
   JOIN_QUESTIONS,
   JOIN_STARTERS,
   joinStarter,
@@ -24,29 +20,18 @@ import {
   leftOutWarnings,
   needsEarlierTasks,
   percentOfEpoch,
-  plainText,
   sqlTypeOf,
   taskNotes,
   typeName,
   type PrintableAnswer,
   type PrintableTable,
   type Quote,
-  type ResultColumn,
-  type ResultValue,
   type ShownTable,
   type Tool,
 } from '@scs/client/sql';
-import type {
-  AnswerRow,
-  AnswerTable,
-  AnswerValue,
-  AnswerView,
-  JoinStarterView,
-  SqlEstimate,
-  TableView,
-  Unit,
-} from '../api-sql.ts';
+import type { AnswerTable, AnswerView, ColumnView, JoinStarterView, SqlEstimate, TableView, Unit } from '../api-sql.ts';
 import { lossView, priceText } from '../cost-view.ts';
+import { answerRowsOf } from './answer-rows.ts';
 
 const CURRENCIES = [
   ['$', /\b(dollars?|USD)\b/i],
@@ -65,9 +50,17 @@ export const unitsIn = (catalogue: Catalogue, ...domains: readonly string[]): Un
   const amounts = catalogue.queryAttributes.filter((one) => lineage.includes(one.domain) && isCents(one.unit));
   const described = signsIn(amounts.map(({ description }) => description).join(' '));
   return (unit) => {
+    if (!isCents(unit)) return { unit };
     const signs = unit === 'cents' ? described : signsIn(unit ?? '');
-    return isCents(unit) ? { unit, currency: signs.length === 1 ? signs[0] : '' } : { unit };
+    return { unit, currency: signs.length === 1 ? signs[0] : '' };
   };
+};
+
+const columnView = (column: ShownTable['table']['columns'][number], quoted: (name: string) => string): ColumnView => {
+  const { name, unit, values, range, groupable, attribute } = column;
+  const description = `${attribute.state === 'deprecated' ? 'Deprecated. ' : ''}${attribute.description}`;
+  const granularity = range ? `${range.low} to ${range.high}` : granularityText(column);
+  return { name, sqlName: quoted(name), type: sqlTypeOf(column), unit, values, groupable, description, granularity };
 };
 
 const SUBJECT = { name: 'subject', sqlName: 'subject', type: 'key', description: 'The person or household.' };
@@ -85,21 +78,7 @@ export const tableView = ({ table, vaults, rules }: ShownTable, quoted: (name: s
       groupable: false,
       granularity: KEY_USE,
     })),
-    ...table.columns.map((column) => {
-      const { name, unit, values, range, groupable, attribute } = column;
-      const description = `${attribute.state === 'deprecated' ? 'Deprecated. ' : ''}${attribute.description}`;
-      const granularity = range ? `${range.low} to ${range.high}` : granularityText(column);
-      return {
-        name,
-        sqlName: quoted(name),
-        type: sqlTypeOf(column),
-        unit,
-        values,
-        groupable,
-        description,
-        granularity,
-      };
-    }),
+    ...table.columns.map((column) => columnView(column, quoted)),
   ],
   vaults: vaults?.map(({ vault, period }) => ({ vault, period: period && `${period.first} to ${period.last}` })),
   rules,
@@ -140,7 +119,7 @@ export const costView = ({ quoteContext, cost, obstacle, isStored }: Priced): Co
 export const estimateView = (quote: Quote, catalogue: Catalogue): SqlEstimate => {
   const { preparation, quoteContext } = quote;
   const pace = quote.warnings.filter(({ code }) => code === 'budget-pace');
-  const general = [...leftOutWarnings(quoteContext), ...pace];
+  const reportWarnings = [...leftOutWarnings(quoteContext), ...pace];
   const { tables } = preparation.report;
   const unitOf = unitsIn(catalogue, ...tables.map(({ name }) => name));
   return {
@@ -149,7 +128,7 @@ export const estimateView = (quote: Quote, catalogue: Catalogue): SqlEstimate =>
     statements: forecastIn(preparation, quoteContext).map(({ statement, cells, columns, warnings }, i) => ({
       title: statement.title,
       cells,
-      warnings: warningTexts([...(i === 0 ? general : []), ...warnings]),
+      warnings: warningTexts(i === 0 ? [...reportWarnings, ...warnings] : warnings),
       errors: columns.flatMap(({ name, isSum, sums }) =>
         sums.map(({ label, unit, halfWidth, timesBound, percent }) => ({
           column: name,
@@ -162,51 +141,6 @@ export const estimateView = (quote: Quote, catalogue: Catalogue): SqlEstimate =>
       ),
     })),
   };
-};
-
-const valueOf = (column: ResultColumn, shown: ResultValue): AnswerValue => {
-  const { text, interval } = shown;
-  if (text === null) return null;
-  if (interval) {
-    const { low, high, ...figures } = figuresOf(text, interval);
-    const end = (number: number): number | null => (Number.isFinite(number) ? number : null);
-    return {
-      ...figures,
-      low: end(low),
-      high: end(high),
-      mostlyNoise: isMarked(shown),
-      noiseOnly: mayBeBiased(column, shown),
-      ...(shown.trial && { truth: shown.trial.truth }),
-    };
-  }
-  const type = typeName(column);
-  return type === 'number' ? Number(text) : type === 'boolean' ? text.startsWith('t') : plainText(column, text);
-};
-
-/**
- * Where the rows are the statement's cells, the suppressed cells join them: at their places if the
- * rows are in the order of the cells, and otherwise at the end.
- */
-const rowsOf = ({ groupBy, result: { columns, rows, suppressed, cells } }: PrintableTable): AnswerRow[] => {
-  const shown = rows.map((row) => ({ values: row.map((value, i) => valueOf(columns[i]!, value)) }));
-  if (cells === 1 && suppressed.length === 1) return shown.map((row) => ({ ...row, suppressed: true }));
-  if (!groupBy || rows.length + suppressed.length !== cells) return shown;
-  const showing = groupBy.map(({ key }) => columns.findIndex((column) => column.key === key));
-  if (showing.includes(-1)) return shown;
-
-  const keyOf = (column: ResultColumn, key: Constant = null) =>
-    valueOf(column, { text: key === null ? null : String(key) });
-  const gaps = suppressed.map((own) => ({
-    values: columns.map((column) => (column.key === undefined ? null : keyOf(column, own[column.key]))),
-    suppressed: true,
-  }));
-  const ranks = showing.map(
-    (at, i) => new Map(groupBy[i]!.values.map((key, rank) => [keyOf(columns[at]!, key), rank])),
-  );
-  const cellOf = ({ values }: AnswerRow): number =>
-    showing.reduce((cell, at, i) => cell * ranks[i]!.size + (ranks[i]!.get(values[at]!) ?? NaN), 0);
-  const isInOrder = shown.every((row, i) => i === 0 || cellOf(shown[i - 1]!) < cellOf(row));
-  return isInOrder ? [...shown, ...gaps].toSorted((a, b) => cellOf(a) - cellOf(b)) : [...shown, ...gaps];
 };
 
 export const notesView = (
@@ -231,13 +165,50 @@ export const originOf = (answer: PrintableAnswer, now: Date): Pick<AnswerView, '
   return { origin: [...stored, ...textsOf(notes.filter(({ code }) => code !== 'task-cost'))], costs };
 };
 
-/** Adds a column of clipped values for each whose own intervals are far wider. */
-const withClipped = (result: PrintableTable['result']): PrintableTable['result'] => {
-  const wide = [...result.columns.entries()].filter(([i]) => showsClipped(result, i));
+/** Adds a column "x clipped" for each column x whose intervals are far wider than when clipped. */
+const withClippedColumns = (result: PrintableTable['result']): PrintableTable['result'] => {
+  const { columns, rows } = result;
+  const wideIndexes = [...columns.keys()].filter((i) => showsClipped(result, i));
+  const clippedColumns = wideIndexes.map((i) => ({ ...columns[i]!, name: `${columns[i]!.name} clipped` }));
   return {
     ...result,
-    columns: [...result.columns, ...wide.map(([, column]) => ({ ...column, name: `${column.name} clipped` }))],
-    rows: result.rows.map((row) => [...row, ...wide.map(([i]) => row[i]!.clipped ?? { text: null })]),
+    columns: [...columns, ...clippedColumns],
+    rows: rows.map((row) => [...row, ...wideIndexes.map((i) => row[i]!.clipped ?? { text: null })]),
+  };
+};
+
+const noIntervalNotes = ({ columns }: PrintableTable['result']): Note[] => {
+  const withoutInterval = columns.filter((column) => column.noised && typeName(column) !== 'number');
+  const names = withoutInterval.map(({ name }) => name).join(', ');
+  if (!names) return [];
+  return [noteOf('no-interval', `These columns follow from noised numbers and have no interval: ${names}.`)];
+};
+
+const answerTableView = (
+  answer: PrintableAnswer,
+  table: PrintableTable,
+  unitOf: UnitReader,
+  tool: Tool,
+): AnswerTable => {
+  const result = withClippedColumns(table.result);
+  const intervalNotes = noIntervalNotes(result);
+  const boundNotes = boundLines(table.result).map((text) => noteOf('stated-bounds', text));
+  const hasClippedColumns = result.columns.length > table.result.columns.length;
+  const clippedNotes = hasClippedColumns ? [noteOf('stated-bounds', CLIPPED_COLUMN)] : [];
+  const briefNotes = [...intervalNotes, ...briefNotesOf(table, tool), ...clippedNotes];
+  const allNotes = [...intervalNotes, ...table.notes, ...boundNotes, ...clippedNotes];
+  return {
+    title: table.title,
+    sql: table.sql,
+    csv: answerCsv({ ...answer, tables: [table] }),
+    columns: result.columns.map((column) => ({
+      name: column.name,
+      type: typeName(column),
+      noised: column.noised,
+      ...unitOf(column.unit),
+    })),
+    rows: answerRowsOf({ ...table, result }),
+    ...notesView(briefNotes, clippingIn([table]), allNotes),
   };
 };
 
@@ -251,36 +222,7 @@ export const answerView = (
   const unitOf = unitsIn(catalogue, ...answering.flatMap(({ domains }) => domains));
   return {
     warnings: warningTexts(answer.warnings),
-    tables: answer.tables.map((table) => {
-      const { title, sql, notes } = table;
-      const result = withClipped(table.result);
-      const loose = result.columns.filter((column) => column.noised && typeName(column) !== 'number');
-      const names = loose.map(({ name }) => name).join(', ');
-      const before = names
-        ? [noteOf('no-interval', `These columns follow from noised numbers and have no interval: ${names}.`)]
-        : [];
-      const bounds = boundLines(table.result).map((text) => noteOf('stated-bounds', text));
-      const after =
-        result.columns.length > table.result.columns.length ? [noteOf('stated-bounds', CLIPPED_COLUMN)] : [];
-      return {
-        title,
-        sql,
-        csv: answerCsv({ ...answer, tables: [table] }),
-        columns: result.columns.map((column) => ({
-          name: column.name,
-          type: typeName(column),
-          noised: column.noised,
-          ...unitOf(column.unit),
-        })),
-        rows: rowsOf({ ...table, result }),
-        ...notesView([...before, ...briefNotesOf(table, tool), ...after], clippingIn([table]), [
-          ...before,
-          ...notes,
-          ...bounds,
-          ...after,
-        ]),
-      };
-    }),
+    tables: answer.tables.map((table) => answerTableView(answer, table, unitOf, tool)),
     ...originOf(answer, now),
     tasks: answer.trial ? [] : [...new Set(answering.map(({ task }) => task))],
   };

@@ -31,6 +31,8 @@ export interface CsvRow {
 export const MAX_ROW_LENGTH = 1024 ** 2;
 const DELIMITERS = [',', ';', '\t', '|'];
 const LINES_SEARCHED = 50;
+/** So many rows are compared with the header's width. */
+const ROWS_COMPARED = 20;
 const LINE_END = /\r\n?|\n/g;
 const END_OF_DOS = '\x1a';
 const OPEN_QUOTE = 'a quote is not closed, or text follows it; a quote within quotes is written twice';
@@ -53,22 +55,23 @@ const footerIn = (cells: readonly string[]): RegExpExecArray | null =>
   cells.every((cell, i) => i === 0 || isBlank(cell)) ? FOOTER.exec(cells[0]!.trim()) : null;
 const isRecord = (cells: readonly string[]): boolean => !cells.every(isBlank) && !isRuler(cells) && !footerIn(cells);
 
-interface Split {
+interface ParsedRow {
   readonly cells: string[];
+  /** The offset after its line end. */
   readonly end: number;
 }
 /**
  * Returns a function that parses the row at `at`, or gives undefined if the row is incomplete. A
  * quote within an unquoted cell is text: `5" nail`.
  */
-const splitter = (delimiter: string): ((text: string, at: number) => Split | undefined) => {
+const splitter = (delimiter: string): ((text: string, at: number) => ParsedRow | undefined) => {
   const escaped = escapeForRegex(delimiter);
   const pad = delimiter === ' ' ? '' : ' *';
-  // The groups are a quoted cell, an unquoted cell, and the delimiter or line end that follows.
-  const cell = new RegExp(
-    `(?:${pad}"([^"]*(?:""[^"]*)*)"${pad}|(?!${pad}")([^${escaped}\\r\\n]*))(${escaped}|\\r?\\n|\\r(?!$))`,
-    'y',
-  );
+  // Each of the three parts captures one group.
+  const quotedCell = `${pad}"([^"]*(?:""[^"]*)*)"${pad}`;
+  const unquotedCell = `(?!${pad}")([^${escaped}\\r\\n]*)`;
+  const delimiterOrLineEnd = `(${escaped}|\\r?\\n|\\r(?!$))`;
+  const cell = new RegExp(`(?:${quotedCell}|${unquotedCell})${delimiterOrLineEnd}`, 'y');
   return (text, at) => {
     const cells: string[] = [];
     cell.lastIndex = at;
@@ -81,7 +84,7 @@ const splitter = (delimiter: string): ((text: string, at: number) => Split | und
 };
 const firstRows = (text: string, at: number, delimiter: string, max: number): readonly string[][] => {
   const split = splitter(delimiter);
-  const rows = [] as string[][];
+  const rows: string[][] = [];
   for (let next = split(text, at); next && rows.length < max; next = split(text, next.end))
     if (isRecord(next.cells)) rows.push(next.cells);
   return rows;
@@ -112,11 +115,74 @@ const endOfHeaders = (text: string, end: number, delimiter: string): number => {
  * R's write.table quotes a name before each row, and gives those no heading. Among commas, such a
  * row could as well have a number with a decimal comma.
  */
-const hasRowNames = (text: string, { cells, end }: Split, delimiter: string): boolean =>
+const hasRowNames = (text: string, { cells, end }: ParsedRow, delimiter: string): boolean =>
   delimiter !== ',' &&
   text.startsWith(cells.map((name) => `"${name}"`).join(delimiter)) &&
   text[end] === '"' &&
-  firstRows(text, end, delimiter, 20).every((row) => row.length === cells.length + 1 && row.at(-1) !== '');
+  firstRows(text, end, delimiter, ROWS_COMPARED).every((row) => row.length === cells.length + 1 && row.at(-1) !== '');
+
+/** A line that may be the header, split by one delimiter. */
+interface HeaderCandidate extends ParsedRow {
+  readonly delimiter: string;
+  readonly linesAbove: number;
+}
+type ScoredHeader = HeaderCandidate & { readonly score: number };
+
+/** Splits each of the first lines by each delimiter. */
+const headerCandidates = (text: string, delimiters: readonly string[]): HeaderCandidate[] => {
+  const lineEnds = [...text.matchAll(LINE_END)].slice(0, LINES_SEARCHED);
+  const lineStarts = [0, ...lineEnds.map((end) => end.index + end[0].length)];
+  const candidates: HeaderCandidate[] = [];
+  for (const [linesAbove, start] of lineStarts.entries())
+    for (const delimiter of delimiters) {
+      const row = splitter(delimiter)(text, start);
+      if (row && !row.cells.every(isBlank)) candidates.push({ ...row, delimiter, linesAbove });
+    }
+  return candidates;
+};
+
+/** `widest` is the most cells that any candidate has. */
+const isAsWideAsTable = (text: string, { cells, end, delimiter }: HeaderCandidate, widest: number): boolean => {
+  const below = firstRows(text, end, delimiter, 1)[0] ?? cells;
+  const isMostlyFilled = cells.filter((cell) => !isBlank(cell)).length * 2 > cells.length;
+  if (!isMostlyFilled || cells.length < 2 || below.length < 2) return false;
+  if (Math.abs(below.length - cells.length) > 1) return false;
+  if (cells.length * 2 > widest) return true;
+  // A list such as a;b;c in a cell makes its line look wider than the table. The last row that
+  // was read may be cut short.
+  const rows = firstRows(text, end, delimiter, LINES_SEARCHED + 1).slice(0, -1);
+  return rows.length > 0 && rows.every((row) => row.length === cells.length);
+};
+
+const findHeader = (
+  text: string,
+  wanted: readonly string[],
+  { delimiter, columns }: NonNullable<Mapping['csv']>,
+): ScoredHeader | undefined => {
+  const candidates = headerCandidates(text, delimiter === undefined ? DELIMITERS : [delimiter]);
+  const widest = Math.max(...candidates.map(({ cells }) => cells.length));
+  const known = new Set(wanted.map(foldColumnName));
+  const scoreOf = (candidate: HeaderCandidate): number => {
+    if (columns) return Number(candidate.cells.length === columns.length);
+    if (known.size > 0) return new Set(candidate.cells.map(foldColumnName).filter((name) => known.has(name))).size;
+    return Number(isAsWideAsTable(text, candidate, widest));
+  };
+  return candidates
+    .map((candidate) => ({ ...candidate, score: scoreOf(candidate) }))
+    .toSorted((a, b) => b.score - a.score || a.linesAbove - b.linesAbove || b.cells.length - a.cells.length)[0];
+};
+
+/** One wanted name is not enough in a line that also has a number or an e-mail address. */
+const assertHasWantedNames = ({ cells, delimiter, score }: ScoredHeader, wanted: readonly string[]): void => {
+  const looksLikeRecord = cells.some((cell) => /^\d|@/.test(cell));
+  const namesNeeded = looksLikeRecord ? 2 : 1;
+  if (score >= namesNeeded) return;
+  // Such a line may be somebody's record, so the message does not quote it.
+  throw new HeaderError(
+    `the first line is taken as the header, but its ${cells.length} cells, ${delimitedBy(delimiter)}, are not ${formatColumnNames(wanted)}`,
+    'import --check proposes a mapping, and mapping.csv.columns names the columns of a file without a header',
+  );
+};
 
 /**
  * Detects a file's layout. The header is the first line with the most `wanted` names or, if none
@@ -131,62 +197,32 @@ export const csvLayout = async (
   const text = `${head.text}\n`;
   const { encoding } = head;
   const { columns } = options;
-  const known = new Set(wanted.map(foldColumnName));
-  const scoreOf = ({ cells, end }: Split, delimiter: string): number => {
-    if (columns) return Number(cells.length === columns.length);
-    if (known.size > 0) return new Set(cells.map(foldColumnName).filter((name) => known.has(name))).size;
-    const below = firstRows(text, end, delimiter, 1)[0] ?? cells;
-    const isMostlyFilled = cells.filter((cell) => !isBlank(cell)).length * 2 > cells.length;
-    if (!isMostlyFilled || cells.length < 2 || below.length < 2 || Math.abs(below.length - cells.length) > 1) return 0;
-    if (cells.length * 2 > widest) return 1;
-    // A list such as a;b;c in a cell makes its line look wider than the table. The last row that
-    // was read may be cut short.
-    const rows = firstRows(text, end, delimiter, LINES_SEARCHED + 1).slice(0, -1);
-    return Number(rows.length > 0 && rows.every((row) => row.length === cells.length));
-  };
-  // Try each of the first lines as the header, with each delimiter. `before` counts the lines
-  // above.
-  const starts = [0, ...[...text.matchAll(LINE_END)].slice(0, LINES_SEARCHED).map((end) => end.index + end[0].length)];
-  const candidates = starts.flatMap((at, before) =>
-    (options.delimiter === undefined ? DELIMITERS : [options.delimiter]).flatMap((delimiter) => {
-      const split = splitter(delimiter)(text, at);
-      return split && !split.cells.every(isBlank) ? [{ ...split, delimiter, before }] : [];
-    }),
-  );
-  const widest = Math.max(...candidates.map(({ cells }) => cells.length));
-  const [best] = candidates
-    .map((candidate) => ({ ...candidate, score: scoreOf(candidate, candidate.delimiter) }))
-    .toSorted((a, b) => b.score - a.score || a.before - b.before || b.cells.length - a.cells.length);
-  if (!best) throw unreadableFileError('csv', 'it has no line of names');
-  const { cells, delimiter, before, end, score } = best;
+  const header = findHeader(text, wanted, options);
+  if (!header) throw unreadableFileError('csv', 'it has no line of names');
+  const { cells, delimiter, linesAbove, end } = header;
   if (columns) return { encoding, delimiter, names: columns, width: columns.length, lead: '', notes: [] };
+
   // Find where the rows begin, below any underline or further header rows.
   const below = splitter(delimiter)(text, end);
   const ruler = below && isRuler(below.cells) ? below : undefined;
   const lead = text.slice(0, ruler?.end ?? endOfHeaders(text, end, delimiter));
   if (lead.includes('\ufffd')) throw unreadableFileError('csv', wrongEncodingMessage(encoding), ', in its header');
-  // Such a line may be somebody's record, so the message does not quote it.
-  if (known.size > 0 && (score === 0 || (score === 1 && cells.some((cell) => /^\d|@/.test(cell)))))
-    throw new HeaderError(
-      `the first line is taken as the header, but its ${cells.length} cells, ${delimitedBy(delimiter)}, are not ${formatColumnNames(wanted)}`,
-      'import --check proposes a mapping, and mapping.csv.columns names the columns of a file without a header',
+  if (wanted.length > 0) assertHasWantedNames(header, wanted);
+  const withRowNames = hasRowNames(text, header, delimiter);
+  const names = withRowNames ? ['row.names', ...cells] : cells;
+  const width = widthOf(names, firstRows(text, lead.length, delimiter, ROWS_COMPARED));
+
+  const notes: ImportNote[] = [];
+  if (linesAbove > 0)
+    notes.push(
+      importNote('header-below-top')`the header is line ${String(linesAbove + 1)}; what stands above it is not read`,
     );
-  const names = hasRowNames(text, best, delimiter) ? ['row.names', ...cells] : cells;
-  const width = widthOf(names, firstRows(text, lead.length, delimiter, 20));
-  const notes = [
-    ...(before > 0
-      ? [importNote('header-below-top')`the header is line ${String(before + 1)}; what stands above it is not read`]
-      : []),
-    ...(lead.length > end && !ruler
-      ? [importNote('header-rows-skipped')`Qualtrics' further header rows are not read`]
-      : []),
-    ...(names === cells
-      ? []
-      : [importNote('row-names')`the first cell of each row has no heading, and is read as R's row.names`]),
-    ...(width > names.length
-      ? [importNote('trailing-delimiter')`each row ends with a delimiter that the header lacks`]
-      : []),
-  ];
+  if (lead.length > end && !ruler)
+    notes.push(importNote('header-rows-skipped')`Qualtrics' further header rows are not read`);
+  if (withRowNames)
+    notes.push(importNote('row-names')`the first cell of each row has no heading, and is read as R's row.names`);
+  if (width > names.length)
+    notes.push(importNote('trailing-delimiter')`each row ends with a delimiter that the header lacks`);
   return { encoding, delimiter, names: names.slice(0, width), width, lead, notes };
 };
 
@@ -197,7 +233,9 @@ export const csvLayout = async (
 export const parseCsv = function* (content: string): Generator<Omit<CsvRow, 'row'>, void> {
   const text = `${content}\n`;
   const split = splitter(',');
-  for (let at = 0, line = 1; at < text.length;) {
+  let at = 0;
+  let line = 1;
+  while (at < text.length) {
     const next = split(text, at);
     if (!next) throw new ImportError('FormatInvalid', `line ${line}: ${OPEN_QUOTE}`);
     if (next.cells.length > 1 || !next.cells.every(isBlank)) yield { cells: next.cells, line };
@@ -206,63 +244,105 @@ export const parseCsv = function* (content: string): Generator<Omit<CsvRow, 'row
   }
 };
 
+type OnRaggedRow = (fault: ImportError) => void;
+
+/** Parses consecutive chunks of a file, and keeps an incomplete last row for the next chunk. */
+class ChunkParser {
+  readonly #layout: CsvLayout;
+  readonly #onRaggedRow: OnRaggedRow | undefined;
+  readonly #split: ReturnType<typeof splitter>;
+  #unparsed = '';
+  /** The characters of the layout's `lead` that are still to come. */
+  #toSkip: number;
+  /** The position of the next row. */
+  #row = 1;
+  #line: number;
+  #rowsBeforeLastFooter = 0;
+
+  constructor(layout: CsvLayout, onRaggedRow: OnRaggedRow | undefined) {
+    this.#layout = layout;
+    this.#onRaggedRow = onRaggedRow;
+    this.#split = splitter(layout.delimiter);
+    this.#toSkip = layout.lead.length;
+    this.#line = linesIn(layout.lead) + 1;
+  }
+
+  get hasUnparsedText(): boolean {
+    return this.#unparsed !== '';
+  }
+
+  fault(why: string): ImportError {
+    return unreadableFileError('csv', why, describeRowPosition({ row: this.#row, line: this.#line }));
+  }
+
+  parse(chunk: string): readonly CsvRow[] {
+    const { names, width } = this.#layout;
+    const text = this.#unparsed + chunk;
+    const rows: CsvRow[] = [];
+    let at = this.#toSkip;
+    for (let next = this.#split(text, at); next; next = this.#split(text, at)) {
+      const { cells, end } = next;
+      if (!isRecord(cells)) this.#checkFooter(cells);
+      else if (!names.every((name, i) => cells[i]?.trim() === name.trim())) {
+        // The row is no repeated header.
+        const cellCount = cells.length;
+        const surplus = cells.splice(names.length);
+        if (cellCount === width && surplus.every(isBlank)) rows.push({ cells, row: this.#row, line: this.#line });
+        else this.#reportRaggedRow(cellCount);
+        this.#row++;
+      }
+      this.#line += linesIn(text.slice(at, end));
+      at = end;
+    }
+    this.#unparsed = text.slice(at);
+    this.#toSkip = Math.max(0, at - text.length);
+    if (this.#unparsed.length > MAX_ROW_LENGTH)
+      throw this.fault(`it has more than ${MAX_ROW_LENGTH} characters, or ${OPEN_QUOTE}`);
+    return rows;
+  }
+
+  /** The last row may lack its line end. */
+  parseLastRow(): readonly CsvRow[] {
+    if (this.#unparsed.endsWith(END_OF_DOS)) this.#unparsed = this.#unparsed.slice(0, -1);
+    return this.parse('\n');
+  }
+
+  #checkFooter(cells: readonly string[]): void {
+    const statedRows = footerIn(cells)?.slice(1).find(Boolean);
+    if (statedRows === undefined) return;
+    const rowsSoFar = this.#row - 1;
+    if (this.#rowsBeforeLastFooter + Number(statedRows) !== rowsSoFar)
+      throw this.fault(
+        'this line counts another number of rows than stand above it; export them again, or remove the line',
+      );
+    this.#rowsBeforeLastFooter = rowsSoFar;
+  }
+
+  #reportRaggedRow(cellCount: number): void {
+    const { names, width, delimiter } = this.#layout;
+    const expected = cellCount === names.length ? `the rows above have ${width}` : `the header has ${names.length}`;
+    let why = `it has ${cellCount} cells and ${expected}, ${delimitedBy(delimiter)}`;
+    if (cellCount > names.length) why += '; a value that has the delimiter in it needs quotes';
+    if (this.#row === 1 && cellCount === names.length + 1) why += ", and R's row names need a heading";
+    if (!this.#onRaggedRow) throw this.fault(why);
+    this.#onRaggedRow(this.fault(why));
+  }
+}
+
 /**
  * Yields the rows in batches of a few thousand, skipping repeated headers. Throws ImportError
  * FormatInvalid with the row's number. With `onRaggedRow`, it skips the rows of another width.
  */
 export const csvRows = async function* (
   path: string,
-  { encoding, delimiter, names, width, lead }: CsvLayout,
-  onRaggedRow?: (fault: ImportError) => void,
+  layout: CsvLayout,
+  onRaggedRow?: OnRaggedRow,
 ): AsyncGenerator<readonly CsvRow[], void> {
-  const split = splitter(delimiter);
-  let text = '';
-  let at = lead.length;
-  let row = 1;
-  let line = linesIn(lead) + 1;
-  const fault = (why: string): ImportError => unreadableFileError('csv', why, describeRowPosition({ row, line }));
-  let rowsBeforeLastFooter = 0;
-  const checkFooter = (cells: readonly string[]): void => {
-    const stated = footerIn(cells)?.slice(1).find(Boolean);
-    if (stated === undefined) return;
-    if (rowsBeforeLastFooter + Number(stated) !== row - 1)
-      throw fault('this line counts another number of rows than stand above it; export them again, or remove the line');
-    rowsBeforeLastFooter = row - 1;
-  };
-  const parseChunk = (more: string): readonly CsvRow[] => {
-    const rows: CsvRow[] = [];
-    text += more;
-    for (let next = split(text, at); next; next = split(text, at)) {
-      const { cells, end } = next;
-      if (!isRecord(cells)) checkFooter(cells);
-      else if (!names.every((name, i) => cells[i]?.trim() === name.trim())) {
-        const count = cells.length;
-        if (count !== width || !cells.splice(names.length).every(isBlank)) {
-          const advice = count > names.length ? '; a value that has the delimiter in it needs quotes' : '';
-          const rowNamesAdvice = row === 1 && count === names.length + 1 ? ", and R's row names need a heading" : '';
-          const expectedWidth =
-            count === names.length ? `the rows above have ${width}` : `the header has ${names.length}`;
-          const ragged = fault(
-            `it has ${count} cells and ${expectedWidth}, ${delimitedBy(delimiter)}${advice}${rowNamesAdvice}`,
-          );
-          if (!onRaggedRow) throw ragged;
-          onRaggedRow(ragged);
-        } else rows.push({ cells, row, line });
-        row++;
-      }
-      line += linesIn(text.slice(at, end));
-      at = end;
-    }
-    // Keep the incomplete last row for the next chunk.
-    [text, at] = [text.slice(at), Math.max(0, at - text.length)];
-    if (text.length > MAX_ROW_LENGTH) throw fault(`it has more than ${MAX_ROW_LENGTH} characters, or ${OPEN_QUOTE}`);
-    return rows;
-  };
-  for await (const piece of readTextChunks(path, encoding)) {
-    if (piece === undefined) throw fault(wrongEncodingMessage(encoding));
-    yield parseChunk(piece);
+  const parser = new ChunkParser(layout, onRaggedRow);
+  for await (const piece of readTextChunks(path, layout.encoding)) {
+    if (piece === undefined) throw parser.fault(wrongEncodingMessage(layout.encoding));
+    yield parser.parse(piece);
   }
-  if (text.endsWith(END_OF_DOS)) text = text.slice(0, -1);
-  yield parseChunk('\n');
-  if (text !== '') throw fault(OPEN_QUOTE);
+  yield parser.parseLastRow();
+  if (parser.hasUnparsedText) throw parser.fault(OPEN_QUOTE);
 };

@@ -13,19 +13,24 @@ const MAX_DEPTH = 16;
 const LIST = { problem: 'has lists; export one row for each element' };
 const NO_OBJECT = "it is no JSON object; each line must be one, as jq -c '.[]' writes them of a list";
 
+const STRING_OR_NAN = /"[^"\\]*(?:\\.[^"\\]*)*"?|NaN/g;
+const LONG_NUMBER = /[:,[]\s*-?\d{16}/;
+/** A final carriage return may get its line feed in the next chunk. */
+const LINE_END = /\r?\n|\r(?!$)/;
+
+type JsonObject = Readonly<Record<string, unknown>>;
+
 /** A double can't hold an id of 16 digits or more, so such a number stays text. */
 const keepDigits = (_: string, value: unknown, context?: { readonly source?: string }): unknown =>
   typeof value === 'number' && /^-?\d{16,}$/.test(context?.source ?? '') ? context!.source : value;
-const isObject = (value: unknown): value is Readonly<Record<string, unknown>> =>
+const isObject = (value: unknown): value is JsonObject =>
   typeof value === 'object' && value !== null && !Array.isArray(value);
 /** Replaces NaN outside strings by null. Python writes a missing float as NaN, which JSON lacks. */
 const withoutNaN = (line: string): string =>
-  line.includes('NaN')
-    ? line.replaceAll(/"[^"\\]*(?:\\.[^"\\]*)*"?|NaN/g, (token) => (token === 'NaN' ? 'null' : token))
-    : line;
-const objectIn = (line: string): Readonly<Record<string, unknown>> | undefined => {
+  line.includes('NaN') ? line.replaceAll(STRING_OR_NAN, (token) => (token === 'NaN' ? 'null' : token)) : line;
+const objectIn = (line: string): JsonObject | undefined => {
   try {
-    const value: unknown = JSON.parse(withoutNaN(line), /[:,[]\s*-?\d{16}/.test(line) ? keepDigits : undefined);
+    const value: unknown = JSON.parse(withoutNaN(line), LONG_NUMBER.test(line) ? keepDigits : undefined);
     return isObject(value) ? value : undefined;
   } catch {
     // The parser's message is dropped, because it quotes the data.
@@ -33,57 +38,77 @@ const objectIn = (line: string): Readonly<Record<string, unknown>> | undefined =
   }
 };
 
-/** Reads the file once to find its columns and their types. Throws ImportError. */
-export const jsonLines = async (path: string, wanted: readonly string[], givenEncoding?: string): Promise<FileRows> => {
-  const { encoding } = await readFileHead(path, givenEncoding, 'jsonl');
-  const names = [] as string[];
-  const columnIndexes = new Map<string, number>();
-  const inner = new Set<string>();
-  const needed = new Set(wanted.map(foldColumnName));
-  const flatten = (object: Readonly<Record<string, unknown>>, cells: TypedCell[], prefix = '', depth = 0) => {
+/** Turns objects into rows. It adds a column for each key that it meets for the first time. */
+class Flattener {
+  readonly names: string[] = [];
+  /** The names that come from inner objects. */
+  readonly innerNames = new Set<string>();
+  readonly #indexes = new Map<string, number>();
+  readonly #wanted: ReadonlySet<string>;
+
+  constructor(wanted: readonly string[]) {
+    this.#wanted = new Set(wanted.map(foldColumnName));
+  }
+
+  /** Writes each value into `cells`, at the index of its column. */
+  flatten(object: JsonObject, cells: TypedCell[], prefix = '', depth = 0): TypedCell[] {
     for (const [key, value] of Object.entries(object)) {
       const name = prefix + key;
       if (isObject(value)) {
-        if (depth < MAX_DEPTH) flatten(value, cells, `${name}.`, depth + 1);
+        if (depth < MAX_DEPTH) this.flatten(value, cells, `${name}.`, depth + 1);
         continue;
       }
-      if (!columnIndexes.has(name)) {
-        if (names.length >= MAX_COLUMNS && !needed.has(foldColumnName(name))) continue;
-        columnIndexes.set(name, names.push(name) - 1);
-        if (depth > 0) inner.add(name);
+      if (!this.#indexes.has(name)) {
+        if (this.names.length >= MAX_COLUMNS && !this.#wanted.has(foldColumnName(name))) continue;
+        this.#indexes.set(name, this.names.length);
+        this.names.push(name);
+        if (depth > 0) this.innerNames.add(name);
       }
-      cells[columnIndexes.get(name)!] = Array.isArray(value) ? LIST : ((value ?? undefined) as TypedCell);
+      cells[this.#indexes.get(name)!] = Array.isArray(value) ? LIST : ((value ?? undefined) as TypedCell);
     }
     return cells;
-  };
-  const read = async function* (): AsyncGenerator<readonly TypedRow[], void> {
-    let partialLine = '';
-    let line = 0;
-    const fault = (why: string) => unreadableFileError('jsonl', why, `, line ${line}`);
-    const rowsOf = (lines: readonly string[]): readonly TypedRow[] =>
-      lines.flatMap((text) => {
-        line++;
-        // Files that were joined have a byte order mark each, which `trim` removes.
-        const trimmed = text.trim();
-        if (trimmed === '') return [];
-        const object = objectIn(trimmed);
-        if (!object) throw fault(NO_OBJECT);
-        return [{ cells: flatten(object, []), line }];
-      });
-    for await (const piece of readTextChunks(path, encoding)) {
-      const lines = (partialLine + (piece ?? '')).split(/\r?\n|\r(?!$)/);
-      partialLine = lines.pop()!;
-      yield rowsOf(lines);
-      if (piece !== undefined && partialLine.length <= MAX_ROW_LENGTH) continue;
-      line++;
-      throw fault(piece === undefined ? wrongEncodingMessage(encoding) : `it has over ${MAX_ROW_LENGTH} characters`);
-    }
-    yield rowsOf([partialLine]);
-  };
-  const { columns, batches } = await typedRows(names, read);
+  }
+}
+
+const lineError = (line: number, why: string): Error => unreadableFileError('jsonl', why, `, line ${line}`);
+
+const parseLines = (lines: readonly string[], firstLine: number, flattener: Flattener): TypedRow[] =>
+  lines.flatMap((text, i) => {
+    const line = firstLine + i;
+    // Files that were joined have a byte order mark each, which `trim` removes.
+    const trimmed = text.trim();
+    if (trimmed === '') return [];
+    const object = objectIn(trimmed);
+    if (!object) throw lineError(line, NO_OBJECT);
+    return [{ cells: flattener.flatten(object, []), line }];
+  });
+
+const readRows = async function* (
+  path: string,
+  encoding: string,
+  flattener: Flattener,
+): AsyncGenerator<readonly TypedRow[], void> {
+  let partialLine = '';
+  let nextLine = 1;
+  for await (const piece of readTextChunks(path, encoding)) {
+    const lines = (partialLine + (piece ?? '')).split(LINE_END);
+    partialLine = lines.pop()!;
+    yield parseLines(lines, nextLine, flattener);
+    nextLine += lines.length;
+    if (piece === undefined) throw lineError(nextLine, wrongEncodingMessage(encoding));
+    if (partialLine.length > MAX_ROW_LENGTH) throw lineError(nextLine, `it has over ${MAX_ROW_LENGTH} characters`);
+  }
+  yield parseLines([partialLine], nextLine, flattener);
+};
+
+/** Reads the file once to find its columns and their types. Throws ImportError. */
+export const jsonLines = async (path: string, wanted: readonly string[], givenEncoding?: string): Promise<FileRows> => {
+  const { encoding } = await readFileHead(path, givenEncoding, 'jsonl');
+  const flattener = new Flattener(wanted);
+  const { columns, batches } = await typedRows(flattener.names, () => readRows(path, encoding, flattener));
   if (columns.length === 0) throw unreadableFileError('jsonl', 'it is empty');
   return {
-    columns: columns.map((column) => ({ ...column, isInner: inner.has(column.name) })),
+    columns: columns.map((column) => ({ ...column, isInner: flattener.innerNames.has(column.name) })),
     batches,
     description: `JSON Lines in ${encoding}.`,
     shape: '',

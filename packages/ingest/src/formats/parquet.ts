@@ -33,11 +33,18 @@ const problemOf = ({ codec, encodings, type }: ColumnMetaData): string | undefin
 };
 
 type Read = (position: number, length: number) => Promise<Buffer>;
+/** The bytes that follow a page's header. `checksum` is a number if the writer stored one. */
+interface Page {
+  readonly start: number;
+  readonly size: number;
+  readonly checksum: unknown;
+}
+
 /**
  * Parses a page's header. Fields 3 and 4 of a PageHeader are the size of the page as stored, and
  * its CRC-32.
  */
-const pageAt = async (read: Read, position: number) => {
+const pageAt = async (read: Read, position: number): Promise<Page | undefined> => {
   for (const length of HEADER_BYTES) {
     const bytes = await read(position, length);
     const reader = { view: new DataView(bytes.buffer, bytes.byteOffset, bytes.length), offset: 0 };
@@ -50,6 +57,12 @@ const pageAt = async (read: Read, position: number) => {
   }
   return undefined;
 };
+
+const damagedPageError = (chunk: ColumnMetaData): Error => {
+  const column = chunk.path_in_schema.join('.').slice(0, 60);
+  return unreadableFileError('parquet', `it is damaged: a page of column ${column} does not match its checksum`);
+};
+
 /**
  * Checks each page's checksum, and returns whether the file has checksums. A writer gives them to
  * all pages or to none. Throws ImportError at a mismatch.
@@ -60,23 +73,23 @@ const verifyPages = async (path: string, chunks: readonly ColumnMetaData[]): Pro
     const { size: fileSize } = await file.stat();
     const read: Read = async (position, length) => {
       const buffer = Buffer.allocUnsafe(Math.max(0, Math.min(length, fileSize - position)));
-      return buffer.subarray(0, (await file.read({ buffer, position: Math.max(0, position) })).bytesRead);
+      const { bytesRead } = await file.read({ buffer, position: Math.max(0, position) });
+      return buffer.subarray(0, bytesRead);
     };
     let hasChecksums = false;
     for (const chunk of chunks.filter(({ num_values: values }) => values > 0n)) {
-      const first = Number(chunk.dictionary_page_offset || chunk.data_page_offset);
-      for (let at = first; at < first + Number(chunk.total_compressed_size);) {
+      let at = Number(chunk.dictionary_page_offset || chunk.data_page_offset);
+      const end = at + Number(chunk.total_compressed_size);
+      while (at < end) {
         const page = await pageAt(read, at);
         if (!hasChecksums && typeof page?.checksum !== 'number') return false;
         hasChecksums = true;
-        const isWrong =
-          !page ||
-          (typeof page.checksum === 'number' && (crc32(await read(page.start, page.size)) | 0) !== page.checksum);
-        if (isWrong)
-          throw unreadableFileError(
-            'parquet',
-            `it is damaged: a page of column ${chunk.path_in_schema.join('.').slice(0, 60)} does not match its checksum`,
-          );
+        if (!page) throw damagedPageError(chunk);
+        if (typeof page.checksum === 'number') {
+          // The header stores the checksum as a signed 32-bit integer.
+          const signedChecksum = crc32(await read(page.start, page.size)) | 0;
+          if (signedChecksum !== page.checksum) throw damagedPageError(chunk);
+        }
         at = page.start + page.size;
       }
     }
@@ -124,13 +137,14 @@ export const CONTROL_CHARACTER = '[\\x00-\\x08\\x0e-\\x1f]';
 const SHORTEST_ID = 8;
 /**
  * Decides how a column of bytes is read. Old writers store text as bytes, and others store hashes
- * or UUIDs, whose values all have one length.
+ * or UUIDs, whose values all have one length. `least` and `most` are lengths in bytes.
  */
 export const bytesReading = (
   name: string,
   values: { readonly isUtf8: boolean; readonly hasControls: boolean; readonly least: number; readonly most: number },
 ): Pick<FileColumn, 'type' | 'note' | 'problem'> & { readonly isHex: boolean } => {
-  const isHex = (!values.isUtf8 || values.hasControls) && values.least === values.most && values.least >= SHORTEST_ID;
+  const isBinary = !values.isUtf8 || values.hasControls;
+  const isHex = isBinary && values.least === values.most && values.least >= SHORTEST_ID;
   if (isHex)
     return {
       type: 'VARCHAR',

@@ -9,22 +9,26 @@ import { CONVERSIONS, withPathInCommand } from './conversions.ts';
 import { ImportError } from '../import-error.ts';
 
 export const MAX_FILE_BYTES = 16 * 1024 ** 3;
+const SIGNATURE_BYTES = 256;
 const CHUNK_BYTES = 256 * 1024;
 
 export type FileFormat = (typeof fileFormats)[number];
-const BOM = '^(\xef\xbb\xbf)?\\s*';
+/** Matches the start of a text, with any byte order mark and white space. */
+const TEXT_START = '^(\xef\xbb\xbf)?\\s*';
 const packedBy = (codec: string): string => `it is compressed by ${codec}; unpack it, or compress it by gzip`;
 /** Binary bytes follow the magic word, unlike in a header that begins with PARENT. */
 export const ENCRYPTED_PARQUET = /^PARE.{0,3}[^\t\n\r -\xff]/s;
+type Signature = readonly [begins: RegExp | string, what: string, format?: FileFormat];
 /** The first bytes of files that are not CSV, with advice, and the format if a Vault reads it. */
-const SIGNATURES: readonly (readonly [begins: RegExp | string, what: string, format?: FileFormat])[] = [
+const SIGNATURES: readonly Signature[] = [
   [/^$/, 'it is empty'],
-  ...['PAR1', ENCRYPTED_PARQUET].map((begins) => [begins, 'it is Parquet; set format: parquet', 'parquet'] as const),
+  ['PAR1', 'it is Parquet; set format: parquet', 'parquet'],
+  [ENCRYPTED_PARQUET, 'it is Parquet; set format: parquet', 'parquet'],
   ['PK\x03\x04', 'it is no text, but an Excel workbook or a ZIP archive; set format: xlsx, or unpack it', 'xlsx'],
-  [new RegExp(`${BOM}\\{\\s*"`), 'it is JSON; if each line is an object, set format: jsonl', 'jsonl'],
-  [new RegExp(`${BOM}\\[\\s*\\{\\s*"`), "it is JSON with a list; write one object a line, as jq -c '.[]' does"],
+  [new RegExp(`${TEXT_START}\\{\\s*"`), 'it is JSON; if each line is an object, set format: jsonl', 'jsonl'],
+  [new RegExp(`${TEXT_START}\\[\\s*\\{\\s*"`), "it is JSON with a list; write one object a line, as jq -c '.[]' does"],
   [
-    new RegExp(`${BOM}<(!doctype|html|\\?xml|head|table)`, 'i'),
+    new RegExp(`${TEXT_START}<(!doctype|html|\\?xml|head|table)`, 'i'),
     "it is HTML or XML, such as a download's page for signing in",
   ],
   [
@@ -48,11 +52,11 @@ const SIGNATURES: readonly (readonly [begins: RegExp | string, what: string, for
   [/^(age-encryption\.org|Salted__)/, 'it is encrypted; decrypt it'],
   [/^version https:\/\/git-lfs/, 'it is a pointer of Git LFS; fetch the file itself'],
 ];
-const signatureOf = (start: string) =>
+const signatureOf = (start: string): Signature | undefined =>
   SIGNATURES.find(([begins]) => (typeof begins === 'string' ? start.startsWith(begins) : begins.test(start)));
 /** Returns the file's first 256 bytes, one character for each. */
 export const readFileStart = async (path: string): Promise<string> =>
-  (await buffer(createReadStream(path, { end: 255 }))).toString('latin1');
+  (await buffer(createReadStream(path, { end: SIGNATURE_BYTES - 1 }))).toString('latin1');
 /** Describes a file whose first bytes show that it is neither CSV nor of the format `expected`. */
 export const describeOtherFormat = (start: string, expected?: FileFormat): string | undefined => {
   const [, what, format] = signatureOf(start) ?? [];
@@ -67,24 +71,24 @@ export const conversionAdvice = async (path: string): Promise<string | undefined
 export const unreadableFileError = (format: string, why: string, where = ''): ImportError =>
   new ImportError('FormatInvalid', `the file can't be read as ${format}${where}: ${why}`);
 
+const codeOf = (error: unknown): string => (error instanceof Error && 'code' in error ? String(error.code) : '');
+
 /** Yields the file's bytes, decompressed if it is gzip. Throws ImportError. */
 export const readFileChunks = async function* (path: string, pieceBytes = CHUNK_BYTES): AsyncGenerator<Buffer, void> {
   const isGzip = (await readFileStart(path)).startsWith('\x1f\x8b');
   const file = createReadStream(path, { highWaterMark: pieceBytes });
   let size = 0;
   try {
-    for await (const piece of (isGzip
-      ? pipeline(file, createGunzip({ chunkSize: CHUNK_BYTES }), () => undefined)
-      : file) as AsyncIterable<Buffer>) {
+    const stream = isGzip ? pipeline(file, createGunzip({ chunkSize: CHUNK_BYTES }), () => undefined) : file;
+    for await (const piece of stream as AsyncIterable<Buffer>) {
       size += piece.length;
       if (size > MAX_FILE_BYTES)
         throw new ImportError('FileTooLarge', `the file has more than ${MAX_FILE_BYTES} bytes; split it`);
       yield piece;
     }
   } catch (error) {
-    throw error instanceof Error && 'code' in error && String(error.code).startsWith('Z_')
-      ? unreadableFileError('gzip', 'it is cut short or damaged')
-      : error;
+    const isZlibError = codeOf(error).startsWith('Z_');
+    throw isZlibError ? unreadableFileError('gzip', 'it is cut short or damaged') : error;
   }
 };
 
@@ -97,8 +101,9 @@ const firstChunk = async (path: string): Promise<Buffer> => {
  * is damaged gzip.
  */
 export const formatOfFile = async (path: string): Promise<FileFormat> => {
-  const start = (await firstChunk(path)).toString('latin1', 0, 256);
-  return signatureOf(start)?.[2] ?? 'csv';
+  const start = (await firstChunk(path)).toString('latin1', 0, SIGNATURE_BYTES);
+  const [, , format] = signatureOf(start) ?? [];
+  return format ?? 'csv';
 };
 /** Checks whether the file has nothing but white space and a byte order mark, packed or not. */
 export const isEmptyFile = async (path: string): Promise<boolean> => {
@@ -132,7 +137,7 @@ export const readFileHead = async (
   format: FileFormat = 'csv',
 ): Promise<FileHead> => {
   const start = await firstChunk(path);
-  const other = describeOtherFormat(start.toString('latin1', 0, 256), format);
+  const other = describeOtherFormat(start.toString('latin1', 0, SIGNATURE_BYTES), format);
   if (other !== undefined) throw unreadableFileError(format, other);
   const encoding = encodingOf(start, given);
   const text = new TextDecoder(encoding).decode(start, { stream: true });
@@ -142,6 +147,13 @@ export const readFileHead = async (
 
 export const wrongEncodingMessage = (encoding: string): string =>
   `it is not in the encoding ${encoding}; name its own in mapping.csv.encoding or by --encoding, such as windows-1252 (Latin-1)`;
+
+/** A chunk may begin in the middle of a character, so its first three bytes may seem invalid. */
+const textBeforeInvalidByte = (chunk: Buffer, encoding: string): string => {
+  const withReplacementCharacters = new TextDecoder(encoding).decode(chunk);
+  return /^\ufffd{0,3}[^\ufffd]*/.exec(withReplacementCharacters)![0];
+};
+
 /**
  * Yields the text without a byte order mark. At an invalid byte, it yields `undefined` and ends.
  */
@@ -150,15 +162,17 @@ export const readTextChunks = async function* (
   encoding: string,
 ): AsyncGenerator<string | undefined, void> {
   const decoder = new TextDecoder(encoding, { fatal: true });
-  let piece: Buffer = Buffer.alloc(0);
+  let undecoded: Buffer = Buffer.alloc(0);
   try {
-    for await (piece of readFileChunks(path)) yield decoder.decode(piece, { stream: true });
-    piece = Buffer.alloc(0);
+    for await (const piece of readFileChunks(path)) {
+      undecoded = piece;
+      yield decoder.decode(piece, { stream: true });
+    }
+    undecoded = Buffer.alloc(0);
     yield decoder.decode();
   } catch (error) {
-    if (!(error instanceof Error && 'code' in error && error.code === 'ERR_ENCODING_INVALID_ENCODED_DATA')) throw error;
-    // Yield the text up to the invalid byte. A chunk may begin in the middle of a character.
-    yield /^\ufffd{0,3}[^\ufffd]*/.exec(new TextDecoder(encoding).decode(piece))![0];
+    if (codeOf(error) !== 'ERR_ENCODING_INVALID_ENCODED_DATA') throw error;
+    yield textBeforeInvalidByte(undecoded, encoding);
     yield undefined;
   }
 };

@@ -25,67 +25,88 @@ const MAX_PARTS = 10_000;
 
 const withoutPrefix = (name: string): string => name.slice(name.indexOf(':') + 1);
 /** Reports any error as a damaged file, except an ImportError or an error of the file system. */
-const refusal = (error: unknown): unknown =>
-  error instanceof ImportError ||
-  (error instanceof Error && 'code' in error && /^E(NOENT|ACCES|IO|MFILE)$/.test(String(error.code)))
-    ? error
-    : unreadableFileError('xlsx', 'it is cut short or damaged');
+const refusal = (error: unknown): unknown => {
+  const isOfFileSystem =
+    error instanceof Error && 'code' in error && /^E(NOENT|ACCES|IO|MFILE)$/.test(String(error.code));
+  if (error instanceof ImportError || isOfFileSystem) return error;
+  return unreadableFileError('xlsx', 'it is cut short or damaged');
+};
 
-/** Opens the archive, which the caller must close. Throws ImportError. */
-export const openWorkbook = async (path: string): Promise<WorkbookParts> => {
+interface Archive {
+  readonly zip: Awaited<ReturnType<typeof openPromise>>;
+  /** By their names in lower case. */
+  readonly entries: ReadonlyMap<string, Entry>;
+}
+
+const openArchive = async (path: string): Promise<Archive> => {
   const entries = new Map<string, Entry>();
-  const archive = await openPromise(path, { autoClose: false }).catch((error: unknown) => {
+  const zip = await openPromise(path, { autoClose: false }).catch((error: unknown) => {
     throw refusal(error);
   });
   try {
-    if (archive.entryCount > MAX_PARTS) throw unreadableFileError('xlsx', `it has more than ${MAX_PARTS} parts`);
-    for await (const entry of archive.eachEntry()) entries.set(entry.fileName.toLowerCase(), entry);
+    if (zip.entryCount > MAX_PARTS) throw unreadableFileError('xlsx', `it has more than ${MAX_PARTS} parts`);
+    for await (const entry of zip.eachEntry()) entries.set(entry.fileName.toLowerCase(), entry);
     if (!entries.has('xl/workbook.xml'))
       throw unreadableFileError('xlsx', 'it is a ZIP archive without a workbook; unpack it, or save it as .xlsx');
   } catch (error) {
-    archive.close();
+    zip.close();
     throw refusal(error);
   }
-  const stream: WorkbookParts['stream'] = async function* (name, maxBytes, { open, text, close }) {
-    const entry = entries.get(name.toLowerCase());
-    if (!entry) throw unreadableFileError('xlsx', `it is damaged: it lacks ${name.slice(0, 60)}`);
-    if (entry.isEncrypted()) throw unreadableFileError('xlsx', 'it is encrypted; save it without a password');
-    if (entry.uncompressedSize > maxBytes)
-      throw new ImportError('FileTooLarge', `${name} has more than ${maxBytes} bytes; save the sheet as CSV`);
-    const parser = new SaxesParser();
-    const decoder = new TextDecoder();
-    let checksum = 0;
-    let bytesSinceTag = 0;
-    parser.on('opentag', ({ name: element, attributes }) => {
-      bytesSinceTag = 0;
-      open?.(
-        withoutPrefix(element),
-        (wanted) =>
-          attributes[wanted] ?? Object.entries(attributes).find(([key]) => withoutPrefix(key) === wanted)?.[1],
-      );
-    });
-    if (close) parser.on('closetag', (tag) => close(withoutPrefix(tag.name)));
-    if (text) for (const event of ['text', 'cdata'] as const) parser.on(event, text);
-    try {
-      for await (const piece of (await archive.openReadStreamPromise(entry)) as AsyncIterable<Buffer>) {
-        checksum = crc32(piece, checksum);
-        bytesSinceTag += piece.length;
-        if (bytesSinceTag > MAX_ROW_LENGTH)
-          throw unreadableFileError('xlsx', `a cell has over ${MAX_ROW_LENGTH} bytes`);
-        parser.write(decoder.decode(piece, { stream: true }));
-        yield;
-      }
-      parser.close();
-      if (checksum !== entry.crc32) throw unreadableFileError('xlsx', `${name} does not match its checksum`);
-    } catch (error) {
-      throw refusal(error);
+  return { zip, entries };
+};
+
+const readableEntry = ({ entries }: Archive, name: string, maxBytes: number): Entry => {
+  const entry = entries.get(name.toLowerCase());
+  if (!entry) throw unreadableFileError('xlsx', `it is damaged: it lacks ${name.slice(0, 60)}`);
+  if (entry.isEncrypted()) throw unreadableFileError('xlsx', 'it is encrypted; save it without a password');
+  if (entry.uncompressedSize > maxBytes)
+    throw new ImportError('FileTooLarge', `${name} has more than ${maxBytes} bytes; save the sheet as CSV`);
+  return entry;
+};
+
+const streamPart = async function* (
+  archive: Archive,
+  name: string,
+  maxBytes: number,
+  { open, text, close }: XmlVisitor,
+): AsyncGenerator<void, void> {
+  const entry = readableEntry(archive, name, maxBytes);
+  const parser = new SaxesParser();
+  const decoder = new TextDecoder();
+  let checksum = 0;
+  let bytesSinceTag = 0;
+  parser.on('opentag', ({ name: element, attributes }) => {
+    bytesSinceTag = 0;
+    const attribute = (wanted: string): string | undefined =>
+      attributes[wanted] ?? Object.entries(attributes).find(([key]) => withoutPrefix(key) === wanted)?.[1];
+    open?.(withoutPrefix(element), attribute);
+  });
+  if (close) parser.on('closetag', (tag) => close(withoutPrefix(tag.name)));
+  if (text) for (const event of ['text', 'cdata'] as const) parser.on(event, text);
+  try {
+    for await (const piece of (await archive.zip.openReadStreamPromise(entry)) as AsyncIterable<Buffer>) {
+      checksum = crc32(piece, checksum);
+      bytesSinceTag += piece.length;
+      if (bytesSinceTag > MAX_ROW_LENGTH) throw unreadableFileError('xlsx', `a cell has over ${MAX_ROW_LENGTH} bytes`);
+      parser.write(decoder.decode(piece, { stream: true }));
+      yield;
     }
-  };
+    parser.close();
+    if (checksum !== entry.crc32) throw unreadableFileError('xlsx', `${name} does not match its checksum`);
+  } catch (error) {
+    throw refusal(error);
+  }
+};
+
+/** Opens the archive, which the caller must close. Throws ImportError. */
+export const openWorkbook = async (path: string): Promise<WorkbookParts> => {
+  const archive = await openArchive(path);
   return {
-    stream,
+    stream: (name, maxBytes, visitor) => streamPart(archive, name, maxBytes, visitor),
     read: async (name, visitor) => {
-      if (name !== undefined) for await (const _ of stream(name, MAX_HELD_BYTES, visitor)) continue;
+      if (name === undefined) return;
+      for await (const _ of streamPart(archive, name, MAX_HELD_BYTES, visitor)) continue;
     },
-    close: () => archive.close(),
+    close: () => archive.zip.close(),
   };
 };

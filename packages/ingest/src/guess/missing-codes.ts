@@ -7,12 +7,14 @@ import { settingText } from './settings.ts';
 const CODE = /^(-\d|[789]|-?(9+[6-9]|7{2,}|8{2,}|9{2,}\.9+))$/;
 /** A code lies at least this many of the usual steps away from the other numbers. */
 const MIN_STEPS = 3;
+/** These limits are relative to the rows of an average usual number. */
+const RARE_BELOW = 0.1;
+const FREQUENT_ABOVE = 2;
 
-/** Names the numbers that look like codes and stand apart. It continues "column x ...". */
-export const missingCodeNotes = (
-  { name, heading }: { readonly name: string; readonly heading: string },
-  numbers: readonly (CountedValue & { readonly number: number })[],
-): readonly Note[] => {
+type CountedNumber = CountedValue & { readonly number: number };
+
+/** On a scale from 1 to 5, a 99 is a code. A 7 is too near, and widens the scale instead. */
+const codesAmong = (numbers: readonly CountedNumber[]): CountedNumber[] => {
   const { suspects = [], usual = [] } = Object.groupBy(numbers, ({ number }) =>
     CODE.test(String(number)) ? 'suspects' : 'usual',
   );
@@ -21,21 +23,35 @@ export const missingCodeNotes = (
   let most = Math.max(...distinct);
   let least = Math.min(...distinct);
   const step = (most - least) / (distinct.size - 1);
-  const codes = suspects
-    .toSorted((a, b) => Math.abs(a.number) - Math.abs(b.number))
-    .filter(({ number, rows }) => {
-      const gap = Math.max(least - number, number - most);
-      // The suspect's rows, relative to those of an average usual number.
-      const frequency = rows / (rowsOf(usual) / distinct.size);
-      // A distant number is a code if it is very far away, or not rare.
-      if (gap >= MIN_STEPS * step) return gap > most - least || (rows > 1 && frequency >= 0.1);
-      // So is a frequent negative number where no other is negative.
-      if (number < 0 && least >= 0 && frequency > 2) return true;
+  const averageRows = rowsOf(usual) / distinct.size;
+
+  const codes: CountedNumber[] = [];
+  for (const suspect of suspects.toSorted((a, b) => Math.abs(a.number) - Math.abs(b.number))) {
+    const { number, rows } = suspect;
+    const gap = Math.max(least - number, number - most);
+    const frequency = rows / averageRows;
+    if (gap >= MIN_STEPS * step) {
+      const isVeryFar = gap > most - least;
+      const isCommon = rows > 1 && frequency >= RARE_BELOW;
+      if (isVeryFar || isCommon) codes.push(suspect);
+    } else if (number < 0 && least >= 0 && frequency > FREQUENT_ABOVE) {
+      // A frequent negative number is a code where no other is negative.
+      codes.push(suspect);
+    } else {
       // The number belongs to the scale, which may run on to 9, or down to -3.
       least = Math.min(least, number);
       most = Math.max(most, number);
-      return false;
-    });
+    }
+  }
+  return codes;
+};
+
+/** Names the numbers that look like codes and stand apart. It continues "column x ...". */
+export const missingCodeNotes = (
+  { name, heading }: { readonly name: string; readonly heading: string },
+  numbers: readonly CountedNumber[],
+): readonly Note[] => {
+  const codes = codesAmong(numbers);
   if (codes.length === 0) return [];
   const missing = [...new Set(codes.map(({ value }) => value))];
   return [

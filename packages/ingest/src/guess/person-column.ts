@@ -26,6 +26,7 @@ const PERSON_NUMBER = new RegExp(`^((${PERSON})(${NUMBER})|id(${PERSON})|u?subji
 const ROW_OR_PERSON = /^(id|uuid)$/;
 /** An earlier pattern wins. */
 const SUBJECT_HEADINGS = [/^subject$/, PERSON_NUMBER, new RegExp(`^(${PERSON})$`), ROW_OR_PERSON, /^email(address)?$/];
+/** Matches the end of a heading such as billing_customer_id or pat_no. */
 const PERSON_REFERENCE = new RegExp(
   `(${PERSON}|patienten|beneficiary|loyalty|^(pat|pt|subj|bene|mbr|usr))(${NUMBER}|email|hash)$`,
 );
@@ -35,6 +36,7 @@ const LASTING_NUMBER = new RegExp(`^(${PERSON})(${LASTING})(${NUMBER})$`);
 /** These headings number participants in REDCap and Qualtrics, but rows in other systems. */
 const SURVEY_RECORD = /^(record|response|study)id$/;
 const PLACE = /site|store|shop|branch|hospital|clinic|ward|school|class|region|country|city|department|concept|type/;
+/** Matches a file's name such as customers_2024.csv. */
 const PEOPLE_FILE = new RegExp(`^(${PERSON}|people)s?[\\W\\d_]*\\.`, 'i');
 /** Matches the last word of a key's heading. Turkey, hockey and whiskey only end like one. */
 const KEY_WORD = new RegExp(
@@ -62,17 +64,22 @@ export const isPersonHeading = (heading: string): boolean =>
 export const mayNamePeople = (heading: string): boolean =>
   isPersonHeading(heading) || LASTING_NUMBER.test(compact(heading));
 
-/**
- * Whether the cells are addresses, hashes, links (Patient/7) or serials with one prefix (H7001).
- */
+/** Captures the prefix of a serial number: the H of H7001, or the zero that pads 012345. */
+const SERIAL = /^(\p{L}+[-_]?|0(?=\d{5}))\d+$/u;
+/** A link looks like Patient/7. */
+const ADDRESS_HASH_OR_LINK = /\S@\S|[\da-f-]{24}|^\p{L}+\/\S*\d/iu;
+
 const hasReferences = (profile: Sketch): boolean => {
   const cells = examplesOf(profile).filter(isPresent);
-  const prefixes = new Set(cells.map((cell) => /^(\p{L}+[-_]?|0(?=\d{5}))\d+$/u.exec(cell)?.[1]));
-  if (prefixes.size === 1 && !prefixes.has(undefined)) return true;
-  return cells.length > 0 && cells.every((cell) => /\S@\S|[\da-f-]{24}|^\p{L}+\/\S*\d/iu.test(cell));
+  const prefixes = new Set(cells.map((cell) => SERIAL.exec(cell)?.[1]));
+  const isOneSeries = prefixes.size === 1 && !prefixes.has(undefined);
+  return isOneSeries || (cells.length > 0 && cells.every((cell) => ADDRESS_HASH_OR_LINK.test(cell)));
 };
 
-/** Returns the columns that seem to name who has several of the values of `subject`. */
+/**
+ * Returns the columns that may be the real person, because they look like ids and repeat. In a file
+ * of orders, customer_id repeats while `subject`, the order's id, does not.
+ */
 export const repeatedReferences = <C extends SketchedColumn>(subject: C, columns: readonly C[]): readonly C[] => {
   const isUnique = subject.profile.distinct >= NEARLY_ALL * subject.profile.rows;
   return columns.filter(({ heading, profile }) => {
@@ -107,25 +114,30 @@ export const doubtAbout = (heading: string, path: string): string | undefined =>
       `If each ${heading} is another person, add --subject ${sqlNameOf(heading)}. Otherwise name the person with --subject COLUMN.`
     : undefined;
 
+/** Accepts the column, unless it may only number the rows and another looks like the person. */
+const unlessRivalled = <C extends SketchedColumn>(column: C, columns: readonly C[], path: string): SubjectGuess<C> => {
+  const rivals = doubtAbout(column.heading, path) ? repeatedReferences(column, columns) : [];
+  const rival = rivals.find(({ heading }) => isPersonHeading(heading)) ?? rivals[0];
+  if (!rival) return { column };
+  const question =
+    `Which column of ${path} names the person? ${column.heading} may only number the rows, since the values of ${headingsOf(rivals)} repeat. ` +
+    `Give ${subjectFlag(rival)} if that is the person, or ${subjectFlag(column)} if each ${column.heading} is another person.`;
+  return { question, isDoubt: true };
+};
+
 /** Returns the person's column, or a question for the user. `path` names the file in a question. */
 export const guessSubject = <C extends SketchedColumn>(columns: readonly C[], path: string): SubjectGuess<C> => {
   const rows = Math.max(...columns.map(({ profile }) => profile.rows));
-  const varied = columns.filter(({ profile }) => profile.variety > Math.min(MAX_CATEGORIES, rows / 10));
+  // A short file has few people, so the limit shrinks with it.
+  const maxCategories = Math.min(MAX_CATEGORIES, rows / 10);
+  const varied = columns.filter(({ profile }) => profile.variety > maxCategories);
   for (const pattern of SUBJECT_HEADINGS) {
     const candidates = varied.filter(({ heading }) => pattern.test(compact(heading)));
-    const [column, second] = candidates;
-    if (!column) continue;
-    if (second) {
-      const question = `Several columns of ${path} could name the person: ${headingsOf(candidates)}. Choose one, as in ${subjectFlag(column)}.`;
+    if (candidates.length === 1) return unlessRivalled(candidates[0]!, columns, path);
+    if (candidates.length > 1) {
+      const question = `Several columns of ${path} could name the person: ${headingsOf(candidates)}. Choose one, as in ${subjectFlag(candidates[0]!)}.`;
       return { question, isDoubt: true };
     }
-    const rivals = doubtAbout(column.heading, path) ? repeatedReferences(column, columns) : [];
-    const rival = rivals.find(({ heading }) => isPersonHeading(heading)) ?? rivals[0];
-    if (!rival) return { column };
-    const question =
-      `Which column of ${path} names the person? ${column.heading} may only number the rows, since the values of ${headingsOf(rivals)} repeat. ` +
-      `Give ${subjectFlag(rival)} if that is the person, or ${subjectFlag(column)} if each ${column.heading} is another person.`;
-    return { question, isDoubt: true };
   }
   const question =
     `No column of ${path} seems to name the person whom a row is about. ${adviceOn(columns, rows)}. ` +

@@ -91,6 +91,11 @@ const PLAIN_NUMBER = /^[+-]?\d*\.?\d+([eE][+-]?\d+)?$/;
 const CODE = /^(0\d|\+\d{8}|[A-Z]{3}\d|\d+[A-Z]{3}$|\d[eE]\d+$)/;
 const BIRTH = /birth|born|dob|brth|bday|geb|naiss|nacim/i;
 
+const SURELY_DECIMAL_COMMA = /^-?[\d.]+,\d\d?$/;
+const SURELY_DECIMAL_POINT = /^-?([\d,]+\.\d\d?|0\.\d+)$/;
+const SURELY_DAY_FIRST = /^(1[3-9]|[23]\d)[-/.]\d\d?[-/.]\d\d/;
+const SURELY_MONTH_FIRST = /^\d\d?[-/.](1[3-9]|[23]\d)[-/.]\d\d/;
+
 /**
  * Detects a file's decimal mark and order of day and month, from cells that allow only one reading,
  * such as 4,99 and 31/01/24. `cells` are those of the file's columns of text. Locales with a
@@ -103,32 +108,36 @@ export const habitsOf = (
 ): Habits => {
   const has = (pattern: RegExp): boolean => cells.some((cell) => pattern.test(cell));
   return {
-    hasDecimalComma: (delimiter === ';' || has(/^-?[\d.]+,\d\d?$/)) && !has(/^-?([\d,]+\.\d\d?|0\.\d+)$/),
-    isDayFirst: has(/^(1[3-9]|[23]\d)[-/.]\d\d?[-/.]\d\d/) && !has(/^\d\d?[-/.](1[3-9]|[23]\d)[-/.]\d\d/),
+    hasDecimalComma: (delimiter === ';' || has(SURELY_DECIMAL_COMMA)) && !has(SURELY_DECIMAL_POINT),
+    isDayFirst: has(SURELY_DAY_FIRST) && !has(SURELY_MONTH_FIRST),
     markers: missing ?? [...MARKERS, ...DOUBTFUL_MARKERS],
   };
 };
 
-/** The reading of a column that is no text. Its markers don't apply to other columns. */
+/** In a column that is no text, markers such as "?" are missing values of that column alone. */
 export const markedReading = ({ cells, habits, given }: WrittenColumn): Reading => {
   const newMarkers = cells.filter((cell) => isMarker(cell) && !habits.markers.includes(cell)).toSorted();
   const missing = [...(given.missing ?? []), ...newMarkers];
   return { spelling: newMarkers.length > 0 ? { missing } : {}, doubts: [] };
 };
 /** Notes that a cell has two readings, and names the setting that chooses the other. */
-const otherWay = ({ name, heading }: WrittenColumn, cell: string, value: unknown, other: Spelling): Note =>
+const twoReadingsNote = ({ name, heading }: WrittenColumn, cell: string, value: unknown, other: Spelling): Note =>
   noteOf(
     'two-readings',
     `can be read in two ways: ${cell} is read as ${String(value)}; for the other, give the mapping ${settingText(name, heading, other)}`,
   );
 
-/** The places that the cell needs. A float's last digits are an artefact, as in 0.1 + 0.2. */
+/** A float's further digits are an artefact, as in 0.1 + 0.2. */
+const RELIABLE_DIGITS = 13;
+
+/** Returns the decimal places that the cell needs, or Infinity beyond `MAX_PLACES`. */
 const placesOf = (cell: string, mark: string): number => {
-  const written = /^\d*/.exec(cell.split(mark)[1] ?? '')?.[0] ?? '';
-  if (written.length <= MAX_PLACES && !/\d[eE]/.test(cell)) return written === '0' ? 0 : written.length;
-  const number = Number(Number(cell.replace(mark, '.')).toPrecision(13));
-  const exact = Array.from({ length: MAX_PLACES + 1 }, (_, places) => Number(number.toFixed(places)) === number);
-  return exact.includes(true) ? exact.indexOf(true) : Infinity;
+  const fraction = /^\d*/.exec(cell.split(mark)[1] ?? '')?.[0] ?? '';
+  const mayBeFloat = fraction.length > MAX_PLACES || /\d[eE]/.test(cell);
+  if (!mayBeFloat) return fraction === '0' ? 0 : fraction.length;
+  const number = Number(Number(cell.replace(mark, '.')).toPrecision(RELIABLE_DIGITS));
+  for (let places = 0; places <= MAX_PLACES; places++) if (Number(number.toFixed(places)) === number) return places;
+  return Infinity;
 };
 
 /** Tries to read the column as numbers with this decimal mark. */
@@ -140,10 +149,12 @@ const readingWith = (column: WrittenColumn, decimal: 'point' | 'comma'): NumberR
   const scale = given.scale ?? places;
   const round = needed > scale;
   const isPercent = cells.length > 0 && cells.every((cell) => cell.endsWith('%'));
-  const { currency = isPercent ? '%' : undefined } = given;
+  const currency = given.currency ?? (isPercent ? '%' : undefined);
   const parse = cellReader({ kind: 'integer', scale, decimal, round, currency });
   // A mapping that names a mark or a currency means that the other cells do not map.
-  if (!((given.decimal ?? given.currency) ? cells.some(parse) : cells.every(parse))) return undefined;
+  const isFormatGiven = Boolean(given.decimal ?? given.currency);
+  const fits = isFormatGiven ? cells.some(parse) : cells.every(parse);
+  if (!fits) return undefined;
   const isPlain = decimal === 'point' && cells.every((cell) => PLAIN_NUMBER.test(cell));
   return {
     spelling: { ...(!isPlain && { decimal }), ...(currency && { currency }), ...markedReading(column).spelling },
@@ -172,7 +183,7 @@ export const numberReading = (column: WrittenColumn): NumberReading | undefined 
   const best = habits.hasDecimalComma ? comma : point;
   return {
     ...best,
-    doubts: [otherWay(column, example, best.read(example), { decimal: best === comma ? 'point' : 'comma' })],
+    doubts: [twoReadingsNote(column, example, best.read(example), { decimal: best === comma ? 'point' : 'comma' })],
   };
 };
 
@@ -181,15 +192,19 @@ const centuryReading = (column: WrittenColumn, dateFormat: string): Reading => {
   const latestYear = new Date().getUTCFullYear();
   const parse = cellReader({ kind: 'date', dateFormat });
   const isCenturyUnknown = dateFormat.includes('%y') && column.given.latestYear === undefined;
-  if (isCenturyUnknown && BIRTH.test(column.heading))
+  if (!isCenturyUnknown) return { spelling: {}, doubts: [] };
+  if (BIRTH.test(column.heading))
     return {
       spelling: { latestYear },
       doubts: [
         noteOf('century-guessed', `has years of two digits, which are read as ${latestYear - 99} to ${latestYear}`),
       ],
     };
-  const future = isCenturyUnknown && column.cells.find((cell) => Number(parse(cell)?.slice(0, 4)) > latestYear);
-  return { spelling: {}, doubts: future ? [otherWay(column, future, parse(future), { dateFormat, latestYear })] : [] };
+  const future = column.cells.find((cell) => Number(parse(cell)?.slice(0, 4)) > latestYear);
+  return {
+    spelling: {},
+    doubts: future ? [twoReadingsNote(column, future, parse(future), { dateFormat, latestYear })] : [],
+  };
 };
 
 /**
@@ -207,45 +222,64 @@ const typedTimeReading = ({ cells, given }: WrittenColumn): Reading => {
   };
 };
 
+const dateParser = (dateFormat: string): CellParser => cellReader({ kind: 'date', dateFormat });
+
+/** Reads dates by the likeliest of the formats. Each other one that disagrees becomes a doubt. */
+const formatReading = (column: WrittenColumn, formats: readonly string[]): Reading | undefined => {
+  const dayFirst = column.habits.isDayFirst ? formats.find((format) => format.startsWith('%d')) : undefined;
+  const dateFormat = dayFirst ?? formats[0];
+  if (dateFormat === undefined) return undefined;
+  const century = centuryReading(column, dateFormat);
+  const parseChosen = dateParser(dateFormat);
+  const parseWithCentury = cellReader({ kind: 'date', dateFormat, ...century.spelling });
+  const cells = column.cells.filter(isPresent);
+  const doubts: Note[] = [];
+  for (const rival of formats.filter((format) => format !== dateFormat)) {
+    const parseRival = dateParser(rival);
+    const example = cells.find((cell) => parseRival(cell) !== parseChosen(cell));
+    if (example !== undefined)
+      doubts.push(twoReadingsNote(column, example, parseWithCentury(example), { dateFormat: rival }));
+  }
+  return {
+    spelling: { dateFormat, ...century.spelling, ...markedReading(column).spelling },
+    doubts: [...doubts, ...century.doubts],
+  };
+};
+
+/** Returns the formats that read every cell: the simplest one for each way to write the day. */
+const fittingFormats = (cells: readonly string[]): string[] => {
+  if (!cells.every((cell) => MAY_BE_DATE.test(cell))) return [];
+  const readable = DATE_FORMATS.filter((format) => cells.every(dateParser(format)));
+  return Array.from(Map.groupBy(readable, dayFormatOf).values(), ([simplest]) => simplest!);
+};
+
+// ISO's form would take PM for a time zone.
+const areIsoDates = (cells: readonly string[]): boolean =>
+  cells.every(cellReader({ kind: 'date' })) && !cells.some((cell) => / [AP]M$/i.test(cell));
+
+/** A format has a time if it names hours or counts seconds. Excel writes a time as a fraction. */
+const formatHasTime = (format: string, cells: readonly string[]): boolean =>
+  format === 'excel' ? /\.0*[1-9]/.test(cells.join()) : /%-?[HIT]|^unix-[sm]/.test(format);
+
 /**
  * Finds how the column spells dates. Undefined unless every cell is a date in one format. Midnight
  * counts as no time of day.
  */
 export const dateReading = (column: WrittenColumn): DateReading | undefined => {
   const cells = column.cells.filter(isPresent);
-  const marked = markedReading(column);
   const hasTime = cells.some((cell) => /[1-9]/.test(CLOCK.exec(cell)?.[0] ?? ''));
   if (isTime(column.type)) return { ...typedTimeReading(column), hasTime };
   const { dateFormat: given } = column.given;
-  if (given !== undefined && !DATE_FORMATS.includes(given))
-    return {
-      ...marked,
-      hasTime: /%-?[HIT]|^unix-[sm]/.test(given) || (given === 'excel' && /\.0*[1-9]/.test(cells.join())),
-    };
-  if (given === undefined && !cells.every((cell) => /\d/.test(cell) && /\D/.test(cell))) return undefined;
-  // ISO's form would take PM for a time zone.
-  const isIso = cells.every(cellReader({ kind: 'date' })) && !cells.some((cell) => / [AP]M$/i.test(cell));
-  if (given === undefined && isIso) return { ...marked, hasTime };
-  if (given === undefined && !cells.every((cell) => MAY_BE_DATE.test(cell))) return undefined;
-  const parse = (dateFormat: string): CellParser => cellReader({ kind: 'date', dateFormat });
-  const readable = given === undefined ? DATE_FORMATS.filter((format) => cells.every(parse(format))) : [given];
-  const fitting = Array.from(Map.groupBy(readable, dayFormatOf).values(), ([simplest]) => simplest!);
-  const dateFormat = fitting.find((format) => column.habits.isDayFirst && format.startsWith('%d')) ?? fitting[0];
-  if (dateFormat === undefined) return undefined;
-  const century = centuryReading(column, dateFormat);
-  const parseChosen = parse(dateFormat);
-  const read = cellReader({ kind: 'date', dateFormat, ...century.spelling });
-  const rivals = fitting.filter((format) => format !== dateFormat);
-  const doubts = rivals.flatMap((other) => {
-    const parseOther = parse(other);
-    const example = cells.find((cell) => parseOther(cell) !== parseChosen(cell));
-    return example === undefined ? [] : otherWay(column, example, read(example), { dateFormat: other });
-  });
-  return {
-    spelling: { dateFormat, ...century.spelling, ...marked.spelling },
-    hasTime,
-    doubts: [...doubts, ...century.doubts],
-  };
+  if (given === undefined) {
+    const mixDigitsAndSeparators = cells.every((cell) => /\d/.test(cell) && /\D/.test(cell));
+    if (!mixDigitsAndSeparators) return undefined;
+    if (areIsoDates(cells)) return { ...markedReading(column), hasTime };
+  } else if (!DATE_FORMATS.includes(given)) {
+    return { ...markedReading(column), hasTime: formatHasTime(given, cells) };
+  }
+  const reading = formatReading(column, given === undefined ? fittingFormats(cells) : [given]);
+  if (!reading) return undefined;
+  return { spelling: reading.spelling, hasTime, doubts: reading.doubts };
 };
 
 /**

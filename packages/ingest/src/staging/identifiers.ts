@@ -26,30 +26,39 @@ import { asText, cellOf, readField, regexMatchSql, type FieldReader } from './co
 const DIGESTS = 'digests';
 const CELLS_PER_PAGE = 50_000;
 
-/** Returns a condition that holds only for cells in their normal form, and their SHA-256 in hex. */
-const plainlyNormal = ({ identifier, hashed }: IdentifierReading): readonly [holds: string, hex: string] => {
-  if (hashed) return [`strlen(written) = 64 AND ${regexMatchSql('written', '[0-9a-fA-F]+')}`, 'written'];
+/** SQL over the column `written`. */
+interface FastPath {
+  /** Holds only for cells in their normal form. */
+  readonly isNormal: string;
+  /** The SHA-256 of such a cell. */
+  readonly hex: string;
+}
+
+const fastPathOf = ({ identifier, hashed }: IdentifierReading): FastPath => {
+  if (hashed)
+    return { isNormal: `strlen(written) = 64 AND ${regexMatchSql('written', '[0-9a-fA-F]+')}`, hex: 'written' };
   if (identifier.kind === 'code')
-    return [`NOT contains(written, '+') AND NOT ${needsNormalizingSql('written')}`, 'sha256(written)'];
+    return { isNormal: `NOT contains(written, '+') AND NOT ${needsNormalizingSql('written')}`, hex: 'sha256(written)' };
   if (identifier.kind === 'email') {
-    const mayHaveDots = "regexp_matches(written, '(?i)[.+].*@g(oogle)?mail[.]com$')";
-    return [
-      `${regexMatchSql('written', '[A-Za-z0-9._+-]+@[A-Za-z0-9.-]+')} AND NOT ${mayHaveDots}`,
-      'sha256(lower(written))',
-    ];
+    const isPlainAddress = regexMatchSql('written', '[A-Za-z0-9._+-]+@[A-Za-z0-9.-]+');
+    const isGmailWithDotOrPlus = "regexp_matches(written, '(?i)[.+].*@g(oogle)?mail[.]com$')";
+    return { isNormal: `${isPlainAddress} AND NOT ${isGmailWithDotOrPlus}`, hex: 'sha256(lower(written))' };
   }
   const digits = identifier.normalization === 'meta' ? 'written[2:]' : 'written';
-  return [isPlainPhoneSql('written'), `sha256(${digits})`];
+  return { isNormal: isPlainPhoneSql('written'), hex: `sha256(${digits})` };
 };
+
+/** A row of `digests`, as it is sent in JSON. */
+type DigestRow = [written: string, digest: string | null, says: string | null, former?: string | null];
 
 /** Adds the cells that SQL passed over, and returns what the invalid ones were expected to be. */
 const readDoubtful = async (sql: Sql, name: string, reading: IdentifierReading): Promise<readonly string[]> => {
   const expectations = new Set<string>();
-  for (let from = 1, isFull = true; isFull; from += CELLS_PER_PAGE) {
+  for (let from = 1; ; from += CELLS_PER_PAGE) {
     const page = await sql.texts(
       `SELECT written FROM doubtful WHERE number >= ${from} AND number < ${from + CELLS_PER_PAGE}`,
     );
-    const cells = page.map((written) => {
+    const cells = page.map((written): DigestRow => {
       const tidy = normalizeName(written);
       const outcome = readIdentifier(tidy, reading);
       if (outcome === null || typeof outcome === 'string') {
@@ -63,9 +72,8 @@ const readDoubtful = async (sql: Sql, name: string, reading: IdentifierReading):
       `INSERT INTO ${DIGESTS} SELECT $name, c[1], c[2], c[3], c[4] FROM unnest(from_json($cells, '[["VARCHAR"]]')) t(c)`,
       { name, cells: JSON.stringify(cells) },
     );
-    isFull = page.length === CELLS_PER_PAGE;
+    if (page.length < CELLS_PER_PAGE) return [...expectations];
   }
-  return [...expectations];
 };
 
 export interface IdentifierInput {
@@ -81,6 +89,62 @@ export interface DigestReader extends FieldReader {
   readonly former: string | undefined;
 }
 
+/**
+ * Hashes a field's cells: those in normal form in SQL, and the doubtful ones in JavaScript. Returns
+ * what the invalid ones were expected to be.
+ */
+const insertDigests = async (
+  sql: Sql,
+  source: string,
+  { field, cell, type }: IdentifierInput,
+): Promise<readonly string[]> => {
+  const { name } = field;
+  const reading = { ...field, identifier: field.identifier! };
+  const { isNormal, hex } = fastPathOf(reading);
+  const text = asText(`(${cell})`, type);
+  await sql.run(
+    `CREATE OR REPLACE TEMP TABLE spelled AS SELECT written, ${isNormal} AS is_normal
+         FROM (SELECT DISTINCT ${text} AS written FROM ${source}) WHERE written IS NOT NULL`,
+  );
+  await sql.run(
+    `INSERT INTO ${DIGESTS} SELECT $name, written, digest, NULL, NULL FROM (SELECT written, left(${hex}, 32)::UUID AS digest FROM spelled WHERE is_normal)
+         WHERE digest NOT IN (SELECT unnest(string_split($placeholders, ','))::UUID)`,
+    { name, placeholders: [...placeholderDigests()].join() },
+  );
+  await sql.run(
+    'CREATE OR REPLACE TEMP TABLE doubtful AS SELECT row_number() OVER () AS number, written FROM spelled WHERE NOT is_normal',
+  );
+  const expectations = await readDoubtful(sql, name, reading);
+  await sql.run('DROP TABLE spelled; DROP TABLE doubtful');
+  return expectations;
+};
+
+const digestReader = (
+  { field, type }: IdentifierInput,
+  expectations: readonly string[],
+  hasFormer: boolean,
+): DigestReader => {
+  const { name } = field;
+  const written = quoteIdentifier(`written/${name}`);
+  const digest = quoteIdentifier(`digest/${name}`);
+  const says = quoteIdentifier(`says/${name}`);
+  const former = quoteIdentifier(`was/${name}`);
+  return {
+    value: digest,
+    former: hasFormer ? `if(${former} IS NULL, ${digest}, try_cast(${former} AS UUID))` : undefined,
+    checks: [
+      ...readField({ ...field, kind: 'string' }, type).checks,
+      ...expectations.map((text) => ({
+        reason: 'TypeInvalid' as const,
+        wrong: `${says} = ${quoteLiteral(text)}`,
+        says: text,
+      })),
+    ],
+    join: `LEFT JOIN (SELECT written AS ${written}, digest AS ${digest}, says AS ${says}, former AS ${former} FROM ${DIGESTS} WHERE field = ${quoteLiteral(name)})
+        ON ${written} = ${asText(cellOf(name), type)}`,
+  };
+};
+
 /** Fills `digests` from the rows of `source`, and returns a reader for each field, by its name. */
 export const digestReaders = async (
   sql: Sql,
@@ -92,43 +156,11 @@ export const digestReaders = async (
   await sql.run(
     `CREATE OR REPLACE TEMP TABLE ${DIGESTS} (field VARCHAR, written VARCHAR, digest UUID, says VARCHAR, former VARCHAR)`,
   );
-  for (const { field, cell, type } of inputs) {
-    const { name } = field;
-    const reading = { ...field, identifier: field.identifier! };
-    // Hash the cells in normal form in SQL, and the doubtful ones in JavaScript.
-    const [isNormal, hex] = plainlyNormal(reading);
-    await sql.run(
-      `CREATE OR REPLACE TEMP TABLE spelled AS SELECT written, ${isNormal} AS is_normal
-         FROM (SELECT DISTINCT ${asText(`(${cell})`, type)} AS written FROM ${source}) WHERE written IS NOT NULL`,
-    );
-    await sql.run(
-      `INSERT INTO ${DIGESTS} SELECT $name, written, digest, NULL, NULL FROM (SELECT written, left(${hex}, 32)::UUID AS digest FROM spelled WHERE is_normal)
-         WHERE digest NOT IN (SELECT unnest(string_split($placeholders, ','))::UUID)`,
-      { name, placeholders: [...placeholderDigests()].join() },
-    );
-    await sql.run(
-      'CREATE OR REPLACE TEMP TABLE doubtful AS SELECT row_number() OVER () AS number, written FROM spelled WHERE NOT is_normal',
-    );
-    const expectations = await readDoubtful(sql, name, reading);
-    await sql.run('DROP TABLE spelled; DROP TABLE doubtful');
-    const [written, digest, says, was] = ['written', 'digest', 'says', 'was'].map((part) =>
-      quoteIdentifier(`${part}/${name}`),
-    );
-    const isReread = await sql.hasRows(`${DIGESTS} WHERE field = $name AND former IS NOT NULL`, { name });
-    readers.set(name, {
-      value: digest!,
-      former: isReread ? `if(${was} IS NULL, ${digest}, try_cast(${was} AS UUID))` : undefined,
-      checks: [
-        ...readField({ ...field, kind: 'string' }, type).checks,
-        ...expectations.map((text) => ({
-          reason: 'TypeInvalid' as const,
-          wrong: `${says} = ${quoteLiteral(text)}`,
-          says: text,
-        })),
-      ],
-      join: `LEFT JOIN (SELECT written AS ${written}, digest AS ${digest}, says AS ${says}, former AS ${was} FROM ${DIGESTS} WHERE field = ${quoteLiteral(name)})
-        ON ${written} = ${asText(cellOf(name), type)}`,
-    });
+  for (const input of inputs) {
+    const { name } = input.field;
+    const expectations = await insertDigests(sql, source, input);
+    const hasFormer = await sql.hasRows(`${DIGESTS} WHERE field = $name AND former IS NOT NULL`, { name });
+    readers.set(name, digestReader(input, expectations, hasFormer));
   }
   return readers;
 };

@@ -13,13 +13,13 @@ import { isDeletionName } from '../column-names.ts';
 import type { Finding } from '../findings.ts';
 import type { RejectedRows } from '../check.ts';
 import type { Sql } from './database/sql.ts';
-import { changeLogNotes } from './cells/change-log.ts';
-import { check } from './cells/checked.ts';
-import { inputOf, isKeptSql, tidyCell, withMarksOfFile } from './cells/inputs.ts';
+import { changeLogNotes, type ChangeRules } from './cells/change-log.ts';
+import { check, type CheckedRows } from './cells/checked.ts';
+import { inputOf, isKeptSql, tidyCell, withMarksOfFile, type FieldInput } from './cells/inputs.ts';
 import type { ExpectedField } from './columns.ts';
 import type { Computing } from './computed/columns.ts';
 import { findingsOf } from './findings.ts';
-import { assertNoSharedIdentifier, digestReaders } from './identifiers.ts';
+import { assertNoSharedIdentifier, digestReaders, type IdentifierInput } from './identifiers.ts';
 import { countLocal, type LocalCount } from './local-counts.ts';
 import { partialKeyNotes, stagedPlaceholderNotes } from './rows/merged-people.ts';
 import { withFormatErrors, type FileTable, type TableColumn } from './table.ts';
@@ -62,16 +62,16 @@ export interface StagedFile {
   readonly local: readonly LocalCount[];
 }
 
+const ATTRIBUTE_NAME = /^[a-z_]+\.[a-z_]+$/;
+
 /**
  * A file is imported only once, so a column that looks like an attribute is rejected rather than
  * skipped. It may be a typo, or belong to a later catalogue.
  */
 const unreadNotes = (columns: readonly TableColumn[], { expected }: StagingRules): readonly ImportNote[] => {
   const unread = columns.map(({ name }) => name);
-  const unknown = expected.some(({ optional }) => optional)
-    ? columns.find(({ name, isInner }) => !isInner && /^[a-z_]+\.[a-z_]+$/.test(name))?.name
-    : undefined;
-  if (unknown !== undefined)
+  const unknown = columns.find(({ name, isInner }) => !isInner && ATTRIBUTE_NAME.test(name))?.name;
+  if (unknown !== undefined && expected.some(({ optional }) => optional))
     throw new ImportError(
       'ColumnUnknown',
       `column ${unknown} is not known; expected ${formatColumnNames(expected.map(({ from }) => from))}`,
@@ -83,26 +83,39 @@ const unreadNotes = (columns: readonly TableColumn[], { expected }: StagingRules
 
 const FILLS_NOTHING = "is not read; give it the name of one of the table's columns";
 
-const changeRulesOf = (expected: readonly ExpectedField[]) => ({
+const changeRulesOf = (expected: readonly ExpectedField[]): ChangeRules => ({
   hasKey: expected.some(({ name }) => name === 'key'),
   handled: expected.filter(({ deleted, filter }) => deleted ?? filter).map(({ from }) => from),
 });
 
-const deletionNotes = (unread: readonly TableColumn[], expected: readonly ExpectedField[]): readonly ImportNote[] =>
-  expected.some(({ of }) => of) && !expected.some(({ name }) => name === 'deleted')
-    ? unread
-        .filter(({ name }) => isDeletionName(name))
-        .map(({ name }) => importNote('deletions-unmapped', { column: name })`column ${name} ${deletionNote(name)}`)
-    : [];
+const deletionNotes = (unread: readonly TableColumn[], expected: readonly ExpectedField[]): readonly ImportNote[] => {
+  const expectsAttributes = expected.some(({ of }) => of);
+  const mapsDeletions = expected.some(({ name }) => name === 'deleted');
+  if (!expectsAttributes || mapsDeletions) return [];
+  return unread
+    .filter(({ name }) => isDeletionName(name))
+    .map(({ name }) => importNote('deletions-unmapped', { column: name })`column ${name} ${deletionNote(name)}`);
+};
 
-/** The file's column for each expected field, in the order of those fields. */
-type MatchedColumns = readonly (TableColumn | undefined)[];
-type CheckedRows = Awaited<ReturnType<typeof check>>;
 interface ColumnUse {
-  readonly matched: MatchedColumns;
+  /** The file's column for each expected field, in the order of those fields. */
+  readonly matched: readonly (TableColumn | undefined)[];
+  /** The fields that the file has. */
+  readonly present: readonly { readonly field: ExpectedField; readonly column: TableColumn }[];
   readonly unread: readonly TableColumn[];
+  /** A file of consents has none. */
   readonly hasAttributes: boolean;
 }
+
+const columnUseOf = (table: FileTable, expected: readonly ExpectedField[]): ColumnUse => {
+  const matched = matchColumns(expected, table.columns, table.shape);
+  const present = expected.flatMap((field, i) => {
+    const column = matched[i];
+    return column ? [{ field, column }] : [];
+  });
+  const unread = unreadColumns(table.columns, matched).filter(({ isInput }) => !isInput);
+  return { matched, present, unread, hasAttributes: present.some(({ field }) => field.of) };
+};
 
 /** Returns the notes on how the file's columns fit the expected fields. Throws ImportError. */
 const mappingNotes = async (
@@ -112,26 +125,52 @@ const mappingNotes = async (
   { matched, unread, hasAttributes }: ColumnUse,
 ): Promise<ImportNote[]> => {
   const { expected, others } = rules;
-  return [
-    ...table.notes,
-    ...absentNotes(expected, matched),
-    ...columnNotes(expected, matched),
-    ...unread.flatMap(({ name, expression }) =>
-      expression && hasAttributes
-        ? importNote('computed-unread', { column: name })`computed column ${name} ${FILLS_NOTHING}`
-        : [],
-    ),
-    ...deletionNotes(unread, expected),
-    ...(hasAttributes ? await changeLogNotes(sql, table, changeRulesOf(expected)) : []),
-    ...(others === 'note' ? unreadNotes(unread, rules) : []),
-  ];
+  const notes = [...table.notes, ...absentNotes(expected, matched), ...columnNotes(expected, matched)];
+  for (const { name, expression } of unread)
+    if (expression && hasAttributes)
+      notes.push(importNote('computed-unread', { column: name })`computed column ${name} ${FILLS_NOTHING}`);
+  notes.push(...deletionNotes(unread, expected));
+  if (hasAttributes) notes.push(...(await changeLogNotes(sql, table, changeRulesOf(expected))));
+  if (others === 'note') notes.push(...unreadNotes(unread, rules));
+  return notes;
+};
+
+/** Warns if one name in `staged` seems to stand for several people. */
+const mergedPeopleNotes = async (
+  sql: Sql,
+  table: FileTable,
+  { present, hasAttributes }: ColumnUse,
+): Promise<ImportNote[]> => {
+  const column = present.find(({ field }) => field.name === 'subject')?.column;
+  if (!column || !hasAttributes) return [];
+  return [...(await partialKeyNotes(sql, table, column)), ...(await stagedPlaceholderNotes(sql, column.name))];
 };
 
 /** Returns the columns to report (S3). They include the local attributes that this Vault keeps. */
-const nonCanonicalColumns = (table: FileTable, expected: readonly ExpectedField[], matched: MatchedColumns) => {
-  const canonical = matched.filter((_, i) => expected[i]!.optional !== 'local');
+const nonCanonicalColumns = (table: FileTable, { present }: ColumnUse): TableColumn[] => {
+  const canonical = present.filter(({ field }) => field.optional !== 'local').map(({ column }) => column);
   return table.columns.filter((column) => !column.isInner && !column.problem && !canonical.includes(column));
 };
+
+/** Separates the fields that are staged from those that only filter rows. */
+const inputsOf = async (
+  sql: Sql,
+  table: FileTable,
+  { present }: ColumnUse,
+): Promise<Record<'inputs' | 'filters', FieldInput[]>> => {
+  const asMapped = present.map(({ field, column }) => inputOf(field, column));
+  const withDecimalMarks = await withMarksOfFile(sql, table, asMapped);
+  return {
+    inputs: withDecimalMarks.filter(({ field }) => !field.filter),
+    filters: withDecimalMarks.filter(({ field }) => field.filter),
+  };
+};
+
+const identifiersAmong = (inputs: readonly FieldInput[]): IdentifierInput[] =>
+  inputs.filter(({ field }) => field.identifier).map((input) => ({ ...input, cell: tidyCell(input) }));
+
+const computedFields = ({ present }: ColumnUse): StagedFile['computed'] =>
+  present.flatMap(({ field, column }) => (column.expression ? { field: field.name, sql: column.expression } : []));
 
 const stagedViewSql = ({ hidden, isWhole }: CheckedRows, producer: string | undefined): string => {
   const producerColumn = producer === undefined ? '' : `, ${quoteLiteral(producer)} AS producer`;
@@ -157,50 +196,38 @@ const lossesOf = ({ rejected, faults }: CheckedRows): RejectedRows[] =>
  */
 export const stage = (sql: Sql, table: FileTable, rules: StagingRules): Promise<StagedFile> =>
   withFormatErrors(table, async () => {
-    const { expected, others } = rules;
-    const matched = matchColumns(expected, table.columns, table.shape);
-    const present = expected.flatMap((field, i) => (matched[i] ? inputOf(field, matched[i]) : []));
-    const inputsAndFilters = await withMarksOfFile(sql, table, present);
-    const producer = inputsAndFilters.some(({ field }) => field.name === 'producer') ? undefined : rules.producer;
-    const inputs = inputsAndFilters.filter(({ field }) => !field.filter);
+    const use = columnUseOf(table, rules.expected);
+    const { inputs, filters } = await inputsOf(sql, table, use);
     const fields = inputs.map(({ field }) => field);
-    const unread = unreadColumns(table.columns, matched).filter(({ isInput }) => !isInput);
-    const attributes = fields.flatMap(({ of }) => of ?? []);
-    const hasAttributes = attributes.length > 0;
+    const digests = await digestReaders(sql, table.source, identifiersAmong(inputs));
+    const notes = await mappingNotes(sql, table, rules, use);
 
-    const isKept = isKeptSql(inputsAndFilters.filter(({ field }) => field.filter));
-    const identifiers = inputs.flatMap((input) =>
-      input.field.identifier ? [{ ...input, cell: tidyCell(input) }] : [],
-    );
-    const digests = await digestReaders(sql, table.source, identifiers);
-    const failures = expected.flatMap((field, i) => (matched[i]?.failed ? { field, failed: matched[i].failed } : []));
-    const currencies = currencyColumns(fields, rules.skipsFindings ? unread : table.columns);
-    const notes = await mappingNotes(sql, table, rules, { matched, unread, hasAttributes });
-
-    const checked = await check(sql, table, { expected, inputs, isKept, currencies, digests, failures });
+    const checked = await check(sql, table, {
+      expected: rules.expected,
+      inputs,
+      isKept: isKeptSql(filters),
+      currencies: currencyColumns(fields, rules.skipsFindings ? use.unread : table.columns),
+      digests,
+      failures: use.present.flatMap(({ field, column }) => (column.failed ? { field, failed: column.failed } : [])),
+    });
+    const producer = fields.some(({ name }) => name === 'producer') ? undefined : rules.producer;
     await sql.run(stagedViewSql(checked, producer));
     await assertNoSharedIdentifier(sql, fields);
-    const subjectColumn = matched[expected.findIndex(({ name }) => name === 'subject')];
-    if (subjectColumn && hasAttributes && !rules.skipsFindings)
-      notes.push(
-        ...(await partialKeyNotes(sql, table, subjectColumn)),
-        ...(await stagedPlaceholderNotes(sql, subjectColumn.name)),
-      );
+
+    if (!rules.skipsFindings) notes.push(...(await mergedPeopleNotes(sql, table, use)));
+    const attributes = fields.flatMap(({ of }) => of ?? []);
     return {
       rows: (checked.valid?.['rows'] as bigint | undefined) ?? 0n,
       subjects: Math.max(1, Number(checked.valid?.['subjects'] ?? 1)),
       fields,
       tidied: checked.tidied,
-      computed: expected.flatMap(({ name }, i) =>
-        matched[i]?.expression ? { field: name, sql: matched[i].expression } : [],
-      ),
+      computed: computedFields(use),
       losses: lossesOf(checked),
       reread: [...digests].flatMap(([name, { former }]) => (former ? [name] : [])),
-      unread: unread.map(({ name }) => name),
+      unread: use.unread.map(({ name }) => name),
       notes: [...notes, ...checked.notes],
       findings: rules.skipsFindings ? [] : await findingsOf(sql, attributes, checked.tooPrecise),
       producer,
-      local:
-        others === 'report' ? await countLocal(sql, table.source, nonCanonicalColumns(table, expected, matched)) : [],
+      local: rules.others === 'report' ? await countLocal(sql, table.source, nonCanonicalColumns(table, use)) : [],
     };
   });

@@ -74,28 +74,31 @@ const ROW_NUMBER_SQL = 'row_number() OVER ()';
 /** Escapes glob characters, or DuckDB would match `sales[1].csv` to `sales1.csv`. */
 const fileSql = (path: string): string => quoteLiteral(path.replaceAll(/[*?[]/g, '[$&]'));
 
-type Ask = (select: string) => Promise<readonly Row[]>;
+type Query = (select: string) => Promise<readonly Row[]>;
 /**
  * Lists the columns of `source`, or the fields of `parent`. A structure is followed by its fields.
  */
-const columnsIn = async (ask: Ask, source: string, parent?: TableColumn): Promise<readonly TableColumn[]> => {
+const columnsIn = async (query: Query, source: string, parent?: TableColumn): Promise<readonly TableColumn[]> => {
   const columns: TableColumn[] = [];
-  for (const row of await ask(`DESCRIBE SELECT ${parent ? `unnest(${parent.sql})` : '*'} FROM ${source}`)) {
+  const selected = parent ? `unnest(${parent.sql})` : '*';
+  for (const row of await query(`DESCRIBE SELECT ${selected} FROM ${source}`)) {
     const name = String(row['column_name']);
     const type = String(row['column_type']);
     const column = parent
       ? { name: `${parent.name}.${name}`, type, sql: `${parent.sql}[${quoteLiteral(name)}]`, isInner: true }
       : { name, type, sql: quoteIdentifier(name) };
-    columns.push(column, ...(/^STRUCT.*\)$/s.test(type) ? await columnsIn(ask, source, column) : []));
+    columns.push(column);
+    const isStructure = /^STRUCT.*\)$/s.test(type);
+    if (isStructure) columns.push(...(await columnsIn(query, source, column)));
   }
-  return columns.filter(
-    ({ name, isInner }) => !isInner || !columns.some((existing) => !existing.isInner && existing.name === name),
-  );
+  // A column that is itself called `customer.id` hides the field of that name.
+  const outerNames = new Set(columns.filter(({ isInner }) => !isInner).map(({ name }) => name));
+  return columns.filter(({ name, isInner }) => !isInner || !outerNames.has(name));
 };
 /** Makes a BLOB column readable, as text or as hex, by what its values look like. */
-const withBytesRead = async (ask: Ask, source: string, column: TableColumn): Promise<TableColumn> => {
+const withBytesRead = async (query: Query, source: string, column: TableColumn): Promise<TableColumn> => {
   const { sql, name } = column;
-  const [row] = await ask(
+  const [row] = await query(
     `SELECT count(try(decode(${sql}))) = count(${sql}) AS utf8, min(octet_length(${sql})) AS least, max(octet_length(${sql})) AS most,
        bool_or(regexp_matches(try(decode(${sql})), '${CONTROL_CHARACTER}')) AS controls FROM ${source}`,
   );
@@ -111,14 +114,15 @@ const parquetTable = async (store: TableHost, path: string, wanted?: readonly st
   const format = 'parquet';
   const facts = await inspectParquet(path);
   const source = `read_parquet(${fileSql(path)}, hive_partitioning = false)`;
-  const ask: Ask = (select) => store.database.read((sql) => withFormatErrors({ format }, () => sql.rows(select)));
+  const query: Query = (select) => store.database.read((sql) => withFormatErrors({ format }, () => sql.rows(select)));
   const columns: TableColumn[] = [];
-  for (const described of await columnsIn(ask, source)) {
+  for (const described of await columnsIn(query, source)) {
     const column = { ...described, ...facts.columns.get(described.name) };
-    const isRead = !column.problem && (wanted?.map(foldColumnName).includes(foldColumnName(column.name)) ?? true);
-    columns.push(isRead && column.type === 'BLOB' ? await withBytesRead(ask, source, column) : column);
+    const isWanted = !wanted || wanted.map(foldColumnName).includes(foldColumnName(column.name));
+    const needsDecoding = isWanted && !column.problem && column.type === 'BLOB';
+    columns.push(needsDecoding ? await withBytesRead(query, source, column) : column);
   }
-  const [stated] = await ask(`SELECT num_rows FROM parquet_file_metadata(${fileSql(path)})`);
+  const [stated] = await query(`SELECT num_rows FROM parquet_file_metadata(${fileSql(path)})`);
   // Parquet's own row numbers allow parallel reads, unless a column of the same name hides them.
   const number = columns.some(({ name }) => foldColumnName(name) === 'file_row_number')
     ? ROW_NUMBER_SQL
@@ -128,7 +132,8 @@ const parquetTable = async (store: TableHost, path: string, wanted?: readonly st
 /** `path` has the rows as strict CSV. */
 const csvTable = (path: string, delimiter: string, format: FileFormat, rows: FileRows): FileTable => {
   const columns = rows.columns.map((column, i) => ({ ...column, sql: `c${i}` }));
-  const source = `read_csv(${fileSql(path)}, header = true, auto_detect = false, columns = {${columns.map(({ sql, type }) => `${sql}: '${type}'`).join(', ')}},
+  const types = columns.map(({ sql, type }) => `${sql}: '${type}'`).join(', ');
+  const source = `read_csv(${fileSql(path)}, header = true, auto_detect = false, columns = {${types}},
     delim = ${quoteLiteral(delimiter)}, quote = '"', escape = '"', strict_mode = true, compression = 'none', hive_partitioning = false, max_line_size = ${MAX_ROW_LENGTH})`;
   return {
     format,
@@ -180,7 +185,41 @@ export interface OpenTable {
   readonly located: (error: unknown) => Promise<unknown>;
   readonly close: () => Promise<void>;
 }
+
+/** A file that DuckDB can read: the user's own, or a copy. */
+interface StrictCsv {
+  readonly path: string;
+  readonly delimiter: string;
+  readonly rowCount: number;
+}
+
+/** Undefined unless the file is strict CSV as it is. */
+const asStrictCsv = async (path: string, { layout }: FileRows): Promise<StrictCsv | undefined> => {
+  if (!layout) return undefined;
+  const rowCount = await countStrictCsv(path, layout);
+  return rowCount === undefined ? undefined : { path, delimiter: layout.delimiter, rowCount };
+};
+
 const CHUNKS_PER_PROGRESS_LINE = 400;
+const writeStrictCsv = async (
+  store: TableHost,
+  path: string,
+  rows: FileRows,
+  progress: Progress,
+): Promise<StrictCsv> => {
+  let chunks = 0;
+  let rowCount = 0;
+  const beforeChunk = async (chunkRows: number): Promise<void> => {
+    rowCount += chunkRows;
+    if (!(await store.hasFreeSpace())) throw storageFullError();
+    chunks++;
+    if (chunks % CHUNKS_PER_PROGRESS_LINE === 0) progress('still reading the file', LOGGED);
+  };
+  await writeFile(path, rewriteAsStrictCsv(rows, beforeChunk), { mode: 0o600 });
+  return { path, delimiter: ',', rowCount };
+};
+
+/** `inputs` names the columns that the computed columns read. */
 const openFile = async (
   store: TableHost,
   { file, name, rules, onColumns, onRaggedRow }: TableRequest,
@@ -198,24 +237,15 @@ const openFile = async (
   const rows = await textRows({ path, format }, wanted ?? [], reading, onRaggedRow);
   onColumns?.(rows.columns);
   const copy = join(store.folders.incoming, randomUUID());
-  const opened = (csv: string, delimiter: string, count?: number): OpenTable => ({
-    table: partitioned({ ...csvTable(csv, delimiter, format, rows), ...(count && { rows: BigInt(count) }) }, name),
-    located: (error) => withLine(error, rows),
-    close: () => rm(copy, { force: true }),
-  });
-  let pieces = 0;
-  let copied = 0;
-  const beforeChunk = async (more: number): Promise<void> => {
-    copied += more;
-    if (!(await store.hasFreeSpace())) throw storageFullError();
-    if (++pieces % CHUNKS_PER_PROGRESS_LINE === 0) progress('still reading the file', LOGGED);
-  };
   try {
-    const { layout } = rows;
-    const count = layout && (await countStrictCsv(path, layout));
-    if (layout && count !== undefined) return opened(path, layout.delimiter, count);
-    await writeFile(copy, rewriteAsStrictCsv(rows, beforeChunk), { mode: 0o600 });
-    return opened(copy, ',', copied);
+    const csv = (await asStrictCsv(path, rows)) ?? (await writeStrictCsv(store, copy, rows, progress));
+    const table = csvTable(csv.path, csv.delimiter, format, rows);
+    const counted = csv.rowCount > 0 ? { ...table, rows: BigInt(csv.rowCount) } : table;
+    return {
+      table: partitioned(counted, name),
+      located: (error) => withLine(error, rows),
+      close: () => rm(copy, { force: true }),
+    };
   } catch (error) {
     await rm(copy, { force: true });
     throw await withLine(error, rows);

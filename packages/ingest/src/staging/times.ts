@@ -1,9 +1,10 @@
-/** SQL that parses a timestamp. */
+/** SQL that parses a day or a timestamp, and converts an instant to the field's time zone. */
 import { quoteLiteral } from '@scs/protocol/core';
 import {
   COMPACT_DAY,
   COUNT,
   formsOf,
+  ISO_DAY,
   ISO_TIME,
   NUMERIC_DATE_FORMATS,
   NUMERIC_OFFSET,
@@ -11,14 +12,31 @@ import {
   offsetPatterns,
   withoutOffset,
 } from '../spelling.ts';
-import { INSTANT_TYPE, isTime, type ImportField } from '../fields.ts';
+import { INSTANT_TYPE, isTime, movesEveryOffset, type ImportField } from '../fields.ts';
+
+export interface ParsedSql {
+  /** It is NULL if the value is out of range. */
+  readonly value: string;
+  readonly isMalformed: string;
+}
+/** The SQL of a cell, the SQL of the cell as text, and its DuckDB type. */
+type CellSql = Readonly<Record<'cell' | 'text' | 'type', string>>;
+
+const mismatchSql = (text: string, pattern: string): string =>
+  `NOT regexp_full_match(${text}, ${quoteLiteral(pattern)})`;
+/** A compact day must have all 8 digits. The parser alone judges other formats. */
+const wrongLengthSql = (text: string, format: string): string =>
+  format === COMPACT_DAY ? `strlen(${text}) <> 8` : 'false';
 
 /** Tests for the common form 2024-03-01 21:30:00, which has no room for an offset. */
 const isPlainSql = (text: string): string => `${text} LIKE '_____________:__:__'`;
 /** Builds the SQL of a final offset such as -05:30 in microseconds, 60,000,000 for each minute. */
-export const offsetMicrosSql = (text: string): string => {
+const offsetMicrosSql = (text: string): string => {
   const part = (group: number): string => `regexp_extract(${text}, ${quoteLiteral(NUMERIC_OFFSET)}, ${group})`;
-  return `(${part(1)} || '60000000')::BIGINT * (60 * ${part(2)}::BIGINT + ('0' || ${part(3)})::BIGINT)`;
+  const sign = part(1);
+  const hours = part(2);
+  const minutes = part(3);
+  return `(${sign} || '60000000')::BIGINT * (60 * ${hours}::BIGINT + ('0' || ${minutes})::BIGINT)`;
 };
 
 /**
@@ -34,40 +52,94 @@ export const strptimeSql = (text: string, format: string, latestYear: number | u
   return latestYear === undefined ? time : `(${time} - to_centuries(ceil((year(${time}) - ${latestYear}) / 100)::INT))`;
 };
 
-/**
- * Returns a TIMESTAMP on the clock of the mapping's time zone, and a condition that holds if the
- * cell is malformed. `text` is the cell as text.
- */
-export const clockSql = (
-  { dateFormat, timeZone, latestYear }: ImportField,
-  { cell, text, type }: Readonly<Record<'cell' | 'text' | 'type', string>>,
-): readonly [value: string, misshapen: string] => {
-  const inZone = (instant: string): string => `try(timezone(${quoteLiteral(timeZone ?? 'UTC')}, ${instant}))`;
-  const differsFrom = (pattern: string): string => `NOT regexp_full_match(${text}, ${quoteLiteral(pattern)})`;
-  if (isTime(type)) return [type === INSTANT_TYPE ? inZone(cell) : `try_cast(${cell} AS TIMESTAMP)`, 'false'];
-  const numericFormat = NUMERIC_DATE_FORMATS.get(dateFormat);
+/** Undefined stands for ISO 8601, the default for texts. A number is read as 20240301. */
+const formatOf = ({ dateFormat }: ImportField, type: string): string | undefined =>
+  dateFormat ?? (type === 'VARCHAR' ? undefined : COMPACT_DAY);
+
+/** Only a text has an offset, and only a field with a time zone converts it. */
+const convertibleOffsets = ({ dateFormat, timeZone }: ImportField, type: string): ReturnType<typeof offsetPatterns> =>
+  timeZone !== undefined && type === 'VARCHAR' ? offsetPatterns(dateFormat) : {};
+
+const instantSql = (time: string, offsetMicros: string): string =>
+  `make_timestamptz(epoch_us(${time}) - ${offsetMicros})`;
+const timeInZone = ({ timeZone = 'UTC' }: ImportField, instant: string): string =>
+  `try(timezone(${quoteLiteral(timeZone)}, ${instant}))`;
+const dayInZone = ({ timeZone = 'UTC' }: ImportField, instant: string): string =>
+  `try(timezone(${quoteLiteral(timeZone)}, ${instant})::DATE)`;
+
+/** `time` is the cell as written. It is converted if the cell ends with an offset. */
+const localTimeSql = (field: ImportField, { text, type }: CellSql, time: string): string => {
+  const { utc, other } = convertibleOffsets(field, type);
+  if (utc === undefined) return time;
+  const when = (pattern: string, offsetMicros: string): string =>
+    `WHEN regexp_matches(${text}, ${quoteLiteral(pattern)}) THEN ${timeInZone(field, instantSql(time, offsetMicros))}`;
+  const whenOther = other === undefined ? '' : when(other, offsetMicrosSql(text));
+  return `CASE ${when(utc, '0')} ${whenOther} ELSE ${time} END`;
+};
+
+/** Parses a cell as a TIMESTAMP on the clock of the mapping's time zone. */
+export const timestampSql = (field: ImportField, input: CellSql): ParsedSql => {
+  const { cell, text, type } = input;
+  if (type === INSTANT_TYPE) return { value: timeInZone(field, cell), isMalformed: 'false' };
+  if (isTime(type)) return { value: `try_cast(${cell} AS TIMESTAMP)`, isMalformed: 'false' };
+  const numericFormat = NUMERIC_DATE_FORMATS.get(field.dateFormat);
   if (numericFormat) {
-    const micros = `try(round((try_cast(${text} AS DOUBLE) - ${numericFormat.zero}) * ${numericFormat.unit})::BIGINT * 1000)`;
-    return [
-      numericFormat.instant ? inZone(`make_timestamptz(${micros})`) : `try(make_timestamp(${micros}))`,
-      differsFrom(COUNT),
-    ];
+    const { zero, unit, instant } = numericFormat;
+    const micros = `try(round((try_cast(${text} AS DOUBLE) - ${zero}) * ${unit})::BIGINT * 1000)`;
+    const value = instant ? timeInZone(field, `make_timestamptz(${micros})`) : `try(make_timestamp(${micros}))`;
+    return { value, isMalformed: mismatchSql(text, COUNT) };
   }
-  const format = dateFormat ?? (type === 'VARCHAR' ? undefined : COMPACT_DAY);
-  const { utc, other } = timeZone === undefined || type !== 'VARCHAR' ? {} : offsetPatterns(format);
-  const moved = (clock: string): string => {
-    const when = (pattern: string | undefined, offset: string): string =>
-      pattern === undefined
-        ? ''
-        : `WHEN regexp_matches(${text}, ${quoteLiteral(pattern)}) THEN ${inZone(`make_timestamptz(epoch_us(${clock}) - ${offset})`)}`;
-    return utc === undefined ? clock : `CASE ${when(utc, '0')} ${when(other, offsetMicrosSql(text))} ELSE ${clock} END`;
-  };
+  const format = formatOf(field, type);
   if (format === undefined) {
-    const local = `try_cast(regexp_extract(${text}, '^.{10}(.[0-9]+:[0-9:.]+)?') AS TIMESTAMP)`;
-    return [
-      `CASE WHEN ${isPlainSql(text)} THEN try_cast(${text} AS TIMESTAMP) ELSE ${moved(local)} END`,
-      differsFrom(ISO_TIME),
-    ];
+    const dayAndClock = `try_cast(regexp_extract(${text}, '^.{10}(.[0-9]+:[0-9:.]+)?') AS TIMESTAMP)`;
+    const local = localTimeSql(field, input, dayAndClock);
+    return {
+      value: `CASE WHEN ${isPlainSql(text)} THEN try_cast(${text} AS TIMESTAMP) ELSE ${local} END`,
+      isMalformed: mismatchSql(text, ISO_TIME),
+    };
   }
-  return [moved(strptimeSql(text, format, latestYear)), format === COMPACT_DAY ? `strlen(${text}) <> 8` : 'false'];
+  const time = strptimeSql(text, format, field.latestYear);
+  return { value: localTimeSql(field, input, time), isMalformed: wrongLengthSql(text, format) };
+};
+
+/**
+ * An instant in UTC has its day in the mapping's time zone. So has a time with another offset, in
+ * the field of a table's file. Any other time has the day as written. `day` and `time` are the cell
+ * as written.
+ */
+const localDaySql = (field: ImportField, { text, type }: CellSql, day: string, time: string): string => {
+  const { utc, other } = convertibleOffsets(field, type);
+  if (utc === undefined) return day;
+  const when = (pattern: string, instant: string): string =>
+    `WHEN strlen(${text}) > 10 AND regexp_matches(${text}, ${quoteLiteral(pattern)}) THEN ${dayInZone(field, instant)}`;
+  const whenUtc = when(utc, `make_timestamptz(epoch_us(${time}))`);
+  const whenOther =
+    other !== undefined && movesEveryOffset(field) ? when(other, instantSql(time, offsetMicrosSql(text))) : '';
+  return `CASE ${whenUtc} ${whenOther} ELSE ${day} END`;
+};
+
+/** Parses a cell as a DATE. YYYY-MM-DD has 10 characters, so a longer text may have a time. */
+export const daySql = (field: ImportField, input: CellSql): ParsedSql => {
+  const { cell, text, type } = input;
+  if (type === INSTANT_TYPE) return { value: dayInZone(field, cell), isMalformed: 'false' };
+  if (isTime(type)) return { value: `${cell}::DATE`, isMalformed: 'false' };
+  const numericFormat = NUMERIC_DATE_FORMATS.get(field.dateFormat);
+  if (numericFormat) {
+    const { zero, unit, instant } = numericFormat;
+    const micros = `try_cast(floor((try_cast(${text} AS DOUBLE) - ${zero}) * ${unit}) * 1000 AS BIGINT)`;
+    const value = instant ? dayInZone(field, `make_timestamptz(${micros})`) : `try(make_timestamp(${micros})::DATE)`;
+    return { value, isMalformed: mismatchSql(text, COUNT) };
+  }
+  const format = formatOf(field, type);
+  if (format === undefined) {
+    const day = `try_cast(CASE WHEN strlen(${text}) > 10 THEN left(${text}, 10) ELSE ${text} END AS DATE)`;
+    const clock = `try_cast(regexp_extract(${text}, '[T ]([0-9]+:[0-9]+)', 1) AS TIME)`;
+    const isPlainDay = `${day}::VARCHAR = ${text} AND strlen(${text}) = 10`;
+    return {
+      value: localDaySql(field, input, day, `${day} + ${clock}`),
+      isMalformed: `CASE WHEN ${isPlainDay} THEN false ELSE ${mismatchSql(text, ISO_DAY)} END`,
+    };
+  }
+  const time = strptimeSql(text, format, field.latestYear);
+  return { value: localDaySql(field, input, `${time}::DATE`, time), isMalformed: wrongLengthSql(text, format) };
 };

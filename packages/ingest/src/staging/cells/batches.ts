@@ -1,6 +1,10 @@
 /**
  * DuckDB takes tens of milliseconds to plan the checks of one column, and more among many.
- * In a wide file, the columns that are read alike therefore form a list, and share their SQL.
+ * In a wide file, the columns that are read alike therefore form a list, and share their SQL:
+ *
+ *   parse(c1), parse(c2), ...   becomes   list_transform([c1, c2, ...], lambda cell: parse(cell))
+ *
+ * Within the lambda of `map`, `member_place` is the index in the list. A batch of one has no list.
  */
 import { cellOf } from '../columns.ts';
 import type { FieldInput } from './inputs.ts';
@@ -37,7 +41,8 @@ export class Batch {
   /** Builds the least of `expression` plus the member's offset. */
   least(expression: string, offsets: readonly number[]): string {
     if (!this.#isList) return `${expression} + ${offsets[0]}`;
-    return `list_min(${this.map(`${expression} + [${offsets.join(', ')}][member_place]`)})`;
+    const withOffset = `${expression} + [${offsets.join(', ')}][member_place]`;
+    return `list_min(${this.map(withOffset)})`;
   }
 
   /** Within `map` or `least`, it reads the same member's part of an earlier column. */
@@ -52,17 +57,19 @@ export class Batch {
 }
 
 /** Returns a text that is equal for the attributes whose SQL differs in their names alone. */
-const readingOf = ({ field, type }: FieldInput): string => {
-  // These properties don't affect the shared SQL, so the comparison overwrites them.
-  const names = { name: 0, from: 0, attribute: 0, column: 0, optional: 0, replacements: 0 };
+const batchKeyOf = ({ field, type }: FieldInput): string => {
   const isAlone = !field.of || field.identifier !== undefined || field.read !== undefined;
-  return isAlone ? field.name : JSON.stringify({ ...field, ...names, type, of: field.of?.field !== undefined });
+  if (isAlone) return field.name;
+  // These properties don't affect the shared SQL, so the comparison overwrites them.
+  const ignored = { name: 0, from: 0, attribute: 0, column: 0, optional: 0, replacements: 0 };
+  const hasShortName = field.of?.field !== undefined;
+  return JSON.stringify({ ...field, ...ignored, type, of: hasShortName });
 };
 
-const isBatched = ({ length }: readonly FieldInput[], rows = 0n): boolean =>
-  length > MAX_NARROW_FIELDS && rows <= MAX_ROWS;
+const isBatched = (inputs: readonly FieldInput[], rows = 0n): boolean =>
+  inputs.length > MAX_NARROW_FIELDS && rows <= MAX_ROWS;
 
 export const batchesOf = (inputs: readonly FieldInput[], rows?: bigint): readonly Batch[] =>
   isBatched(inputs, rows)
-    ? Array.from(Map.groupBy(inputs, readingOf).values(), (members) => new Batch(members))
+    ? Array.from(Map.groupBy(inputs, batchKeyOf).values(), (members) => new Batch(members))
     : inputs.map((input) => new Batch([input]));

@@ -1,24 +1,28 @@
-/** One pass over a file, which parses and checks every cell. */
+/**
+ * One pass over a file, which parses and checks every cell. It creates `checked`, with a row for
+ * each of the file's rows. The column `wrong` is NULL in a valid row. In a rejected row, it is an
+ * index into the list of all possible faults. `batch-sql.ts` writes the SQL of each field.
+ */
 import { distinctNotes, quoteIdentifier } from '@scs/protocol/core';
 import { filteredNote } from '../../notes.ts';
-import { importNote } from '../../import-note.ts';
-import { NOT_MISSING, type CellProblem } from '../../fields.ts';
-import type { Sql } from '../database/sql.ts';
-import { normalizeNameSql } from '../name-sql.ts';
-import { among, asText, cellOf, readField, type ExpectedField } from '../columns.ts';
+import { importNote, type ImportNote } from '../../import-note.ts';
+import type { Row, Sql } from '../database/sql.ts';
+import { asText, type ExpectedField } from '../columns.ts';
 import { NOT_COMPUTED } from '../computed/columns.ts';
 import type { DigestReader } from '../identifiers.ts';
 import { damaged, type FileTable, type TableColumn } from '../table.ts';
-import { batchesOf, type Batch } from './batches.ts';
-import { cellNotes, flagsSql, type FlagCounts } from './cell-notes.ts';
-import { hasValidMarkers, tidyCell, type FieldInput } from './inputs.ts';
+import { batchSql, type BatchSql, type Fault, type FieldSql, type Layers } from './batch-sql.ts';
+import { batchesOf } from './batches.ts';
+import { cellNotes, type FlagCounts } from './cell-notes.ts';
+import type { FieldInput } from './inputs.ts';
 import { notNullChecks } from './not-null.ts';
-import { plainValueSql } from './plain-cells.ts';
-import { currencyRemark, remarksOn, tooPreciseSql } from './remarks.ts';
+import { currencyRemark, type Remark } from './remarks.ts';
 
 export const originalColumn = (field: string): string => quoteIdentifier(`written/${field}`);
 export const preciseColumn = (field: string): string => quoteIdentifier(`precise/${field}`);
 export const formerColumn = (field: string): string => quoteIdentifier(`former/${field}`);
+const remarkColumn = (index: number): string => `"remark/${index}"`;
+const currencyColumn = (index: number): string => `"currency/${index}"`;
 const flagsColumn = (field: string): string => quoteIdentifier(`flags/${field}`);
 
 /** The value of `wrong` in the rows that `mapping.where` leaves out. */
@@ -28,6 +32,7 @@ export const FILTERED_ROWS = `checked WHERE wrong = ${FILTERED}`;
 interface Pass {
   readonly expected: readonly ExpectedField[];
   readonly inputs: readonly FieldInput[];
+  /** The condition under which `mapping.where` keeps a row. */
   readonly isKept: string;
   /** The columns that name a currency. */
   readonly currencies: readonly TableColumn[];
@@ -36,179 +41,201 @@ interface Pass {
   readonly failures: readonly { readonly field: ExpectedField; readonly failed: string }[];
 }
 
-/**
- * Builds the fast path for plainly spelled cells. It excludes markers, which may look plain: -99.
- */
-const unmarkedPlainSql = (input: FieldInput): string | undefined => {
-  const { field, type } = input;
-  const plain = plainValueSql(field, type);
-  if (!plain || !(hasValidMarkers(input) || field.kind === 'boolean')) return plain;
-  return `CASE WHEN NOT ${among(cellOf(field.name), field.markers)} THEN ${plain} END`;
-};
+/** The parts from which the columns of `checked` are built. */
+interface Layout {
+  readonly batches: readonly BatchSql[];
+  /** In the order of the inputs. The next three lists are subsets. */
+  readonly fields: readonly FieldSql[];
+  readonly textFields: readonly FieldSql[];
+  /** The subject and the key, which are also kept as written. */
+  readonly nameFields: readonly FieldSql[];
+  /** The fields whose cells may be more precise than is stored. */
+  readonly preciseFields: readonly FieldSql[];
+  readonly remarks: readonly Remark[];
+  readonly isView: boolean;
+}
 
-/** The columns that a batch adds to each layer of the statement, and what its members read. */
-const batchSql = (batch: Batch, digests: Pass['digests'], mayBeUntidy: boolean) => {
-  const { field, type } = batch.first;
-  const column = (role: string): string => quoteIdentifier(`${role}/${field.name}`);
-  const define = (role: string, expression: string | undefined): string[] =>
-    expression === undefined ? [] : [`${batch.map(expression)} AS ${column(role)}`];
-  const reader = digests.get(field.name) ?? field.read?.(type);
-  const { value, checks: typeChecks } = reader ?? readField(field, type);
-  const missing = { wrong: `${cellOf(field.name)} IS NULL`, reason: 'Missing', says: NOT_MISSING } as const;
-  const checks: typeof typeChecks = field.isRequired ? [missing, ...typeChecks] : typeChecks;
-  const plainSql = reader ? undefined : unmarkedPlainSql(batch.first);
-  const plain = batch.own(column('plain'));
-  const unlessPlain = (expression: string): string =>
-    plainSql ? `CASE WHEN ${plain} IS NULL THEN ${expression} END` : expression;
-  // Each check yields the index of its fault. A special message takes the index after it.
-  const faults: CellProblem[] = [];
-  const cases = checks.map(({ wrong, special, ...fault }) => {
-    const index = faults.push(fault) - 1;
-    if (special) faults.push({ ...fault, says: special.says });
-    return `WHEN ${wrong} THEN ${special ? `CASE WHEN ${special.when} THEN ${index + 1} ELSE ${index} END` : index}`;
-  });
-  const cell = cellOf(field.name);
-  const tidies = mayBeUntidy && type === 'VARCHAR';
-  const tidy = batch.own(column('tidy'));
-  const whenPlain = plainSql ? `WHEN ${plain} IS NOT NULL THEN ${cell}` : '';
-  const unmarked = `CASE ${whenPlain} WHEN NOT ${among(tidy, field.markers)} THEN ${tidy} END`;
-  const parsed = batch.own(column('value'));
-  const precise = tooPreciseSql(field, type, parsed);
-  const remarksOf = (member: FieldInput) => (field.read ? [] : remarksOn(member.field, type, parsed));
+/** The cells of the `clean` inputs need no tidying. */
+const layoutOf = (
+  table: FileTable,
+  { inputs, digests, currencies }: Pass,
+  clean: readonly FieldInput[] = [],
+): Layout => {
+  const batches = batchesOf(inputs, table.rows).map((batch) => batchSql(batch, digests, !clean.includes(batch.first)));
+  const fields = batches
+    .flatMap(({ members }) => members)
+    .toSorted((a, b) => inputs.indexOf(a.input) - inputs.indexOf(b.input));
   return {
-    batch,
-    wrong: cases.length > 0 ? unlessPlain(`CASE ${cases.join(' ')} END`) : undefined,
-    cells: `${batch.cells(type === 'VARCHAR' ? ({ raw }) => raw : tidyCell)} AS ${cell}`,
-    plain: define('plain', plainSql),
-    tidy: tidies ? define('tidy', field.isVerbatim ? cell : unlessPlain(normalizeNameSql(cell))) : [],
-    flags: tidies ? define('flag', unlessPlain(flagsSql(field, cell, tidy))) : [],
-    tidyCells: tidies ? define('cell', unmarked) : [],
-    values: define('value', plainSql ? `coalesce(${plain}, ${value})` : value),
+    batches,
+    fields,
+    textFields: fields.filter(({ input }) => input.type === 'VARCHAR'),
+    nameFields: fields.filter(({ input }) => input.field.kind === 'name'),
+    preciseFields: fields.filter(({ precise }) => precise),
     remarks: [
-      ...define('excess', precise && unlessPlain(precise)),
-      ...remarksOf(batch.first).flatMap(({ ofRow }, i) => define(`remark${i}`, ofRow)),
+      ...fields.flatMap(({ remarks }) => remarks),
+      ...currencies.map(({ name }, i) => currencyRemark(name, currencyColumn(i), 'names')),
     ],
-    members: batch.members.map((input) => ({
-      input,
-      name: input.field.name,
-      faults: faults.map((fault): CellProblem & { field: ExpectedField } => ({ ...fault, field: input.field })),
-      value: batch.partOf(column('value'), input),
-      flags: tidies ? batch.partOf(column('flag'), input) : 'NULL::TINYINT',
-      precise: precise && batch.partOf(column('excess'), input),
-      remarks: remarksOf(input).map((remark, i) => ({ ...remark, ofRow: batch.partOf(column(`remark${i}`), input) })),
-    })),
+    // A view of a wide file would parse a whole batch for each column that is read from it.
+    isView: table.format === 'parquet' && batches.length === inputs.length,
   };
 };
 
-/** Builds the statement that creates `checked`. The cells of the `clean` inputs need no tidying. */
-const checkedSql = (table: FileTable, pass: Pass, clean: readonly FieldInput[] = []) => {
-  const { expected, inputs, isKept, currencies, digests, failures } = pass;
-  const batches = batchesOf(inputs, table.rows).map((batch) => batchSql(batch, digests, !clean.includes(batch.first)));
-  const reads = batches
-    .flatMap(({ members }) => members)
-    .toSorted((a, b) => inputs.indexOf(a.input) - inputs.indexOf(b.input));
-  // List all possible faults. A row's `wrong` is an index into this list.
-  const notNull = notNullChecks(expected, new Map(reads.map(({ name, value }) => [name, value])));
-  const uncomputed = failures.map((one) => ({ ...one, reason: 'TypeInvalid' as const, says: NOT_COMPUTED }));
-  const faults = [...reads.flatMap((read) => read.faults), ...notNull, ...uncomputed];
-  const whenFailed = (one: (typeof uncomputed)[number]): string => `WHEN ${one.failed} THEN ${faults.indexOf(one)}`;
-  const unchecked = [
+/** All possible faults, and the three steps of SQL that find a row's first one. */
+interface FaultsSql {
+  readonly faults: readonly Fault[];
+  /** Step 1 finds the rows that are filtered out, or whose computed columns fail. */
+  readonly unchecked: string;
+  /** Step 2 adds the checks of each cell. */
+  readonly withCellChecks: string;
+  /** Step 3 adds the checks of the columns that must not be NULL. */
+  readonly withNullChecks: string;
+}
+
+const faultsSql = ({ expected, failures, isKept }: Pass, { batches, fields }: Layout): FaultsSql => {
+  const notNull = notNullChecks(expected, new Map(fields.map(({ name, value }) => [name, value])));
+  const uncomputed = failures.map((failure) => ({ ...failure, reason: 'TypeInvalid' as const, says: NOT_COMPUTED }));
+  const faults: Fault[] = [...fields.flatMap((field) => field.faults), ...notNull, ...uncomputed];
+
+  const whenFailed = (fault: (typeof uncomputed)[number]): string =>
+    `WHEN ${fault.failed} THEN ${faults.indexOf(fault)}`;
+  const uncheckedCases = [
     ...uncomputed.filter(({ field }) => field.filter).map(whenFailed),
     `WHEN NOT (${isKept}) THEN ${FILTERED}`,
     ...uncomputed.filter(({ field }) => !field.filter).map(whenFailed),
   ];
-  const firstFault = ['wrong', ...notNull.map((one) => `CASE WHEN ${one.wrong} THEN ${faults.indexOf(one)} END`)];
-  const firstFaultOf = ({ field }: FieldInput): number =>
-    Math.max(
-      0,
-      faults.findIndex((fault) => fault.field === field),
-    );
-  const wrong = batches.flatMap(({ batch, wrong: faultSql }) =>
-    faultSql ? batch.least(faultSql, batch.members.map(firstFaultOf)) : [],
+  // A batch numbers each field's faults from 0, so it adds the field's offset in `faults`.
+  const offsetOf = ({ field }: FieldInput): number => {
+    const index = faults.findIndex((fault) => fault.field === field);
+    return Math.max(0, index);
+  };
+  const cellChecks = batches.flatMap(({ batch, wrong }) =>
+    wrong ? batch.least(wrong, batch.members.map(offsetOf)) : [],
   );
-  // `cells` are the columns of the innermost SELECT, and `values` those of the outermost.
-  const names = inputs.filter(({ field }) => field.kind === 'name');
-  const cells = [
-    ...batches.map((batch) => batch.cells),
-    ...names.map(({ field, raw, type }) => `${asText(raw, type)} AS ${originalColumn(field.name)}`),
-    ...currencies.map((column, i) => `upper(trim(${column.sql})) AS "currency/${i}"`),
-  ];
-  const remarks = [
-    ...reads.flatMap((read) => read.remarks),
-    ...currencies.map(({ name }, i) => currencyRemark(name, `"currency/${i}"`, 'names')),
-  ];
-  const precise = reads.filter((read) => read.precise);
-  const texts = reads.filter(({ input }) => input.type === 'VARCHAR');
-  const values = [
-    ...texts.map(({ name, flags }) => `${flags} AS ${flagsColumn(name)}`),
-    ...precise.map((read) => `${read.precise} AS ${preciseColumn(read.name)}`),
-    ...reads.map(({ name, value }) => `${value} AS ${quoteIdentifier(name)}`),
-    ...names.map(({ field }) => originalColumn(field.name)),
-    ...[...digests].flatMap(([name, { former }]) => (former ? [`${former} AS ${formerColumn(name)}`] : [])),
-    ...remarks.map(({ ofRow }, i) => `${ofRow} AS "remark/${i}"`),
-  ];
-  const layer = (name: 'plain' | 'tidy' | 'flags' | 'values' | 'remarks', earlier = '*'): string =>
-    [earlier, ...batches.flatMap((batch) => batch[name])].join(', ');
-  const tidyCells = batches.flatMap((batch) => batch.tidyCells).join(', ');
-  // A view of a wide file would parse a whole batch for each column that is read from it.
-  const isView = table.format === 'parquet' && batches.length === inputs.length;
-  const create = `CREATE OR REPLACE TEMP ${isView ? 'VIEW' : 'TABLE'} checked AS SELECT ${values.join(', ')}, coalesce(${firstFault.join(', ')}) AS wrong, number FROM (
-       SELECT ${layer('remarks')} FROM (
-         SELECT ${layer('values')}, coalesce(unchecked, least(${['NULL::INT', ...wrong].join(', ')})) AS wrong
-         FROM (SELECT ${layer('flags', tidyCells ? `* REPLACE (${tidyCells})` : '*')}
-           FROM (SELECT ${layer('tidy')}
-             FROM (SELECT ${layer('plain')}
-               FROM (SELECT ${cells.join(', ')}, CASE ${unchecked.join(' ')} END AS unchecked, ${table.number} AS number FROM ${table.source}))))
-         ${Array.from(digests.values(), ({ join }) => join).join(' ')}))`;
-  return { create, isView, faults, precise, remarks, names, texts: texts.map(({ input }) => input) };
+  const nullChecks = notNull.map((fault) => `CASE WHEN ${fault.wrong} THEN ${faults.indexOf(fault)} END`);
+  return {
+    faults,
+    unchecked: `CASE ${uncheckedCases.join(' ')} END`,
+    withCellChecks: `coalesce(unchecked, least(${['NULL::INT', ...cellChecks].join(', ')}))`,
+    withNullChecks: `coalesce(${['wrong', ...nullChecks].join(', ')})`,
+  };
 };
 
-/**
- * Creates `checked`, whose column `wrong` is the index of a row's first failed check, and counts
- * the rows by it.
- */
-export const check = async (sql: Sql, table: FileTable, pass: Pass) => {
-  const { create, isView, faults, precise, remarks, names, texts } = checkedSql(table, pass);
-  await sql.run(create);
-  const subjects = pass.inputs.some(({ field }) => field.name === 'subject') ? 'approx_count_distinct(subject)' : '1';
-  const flags = texts.map(({ field }) => flagsColumn(field.name));
-  const counts = await sql.rows(
-    `SELECT wrong, count(*) AS rows, min(number) AS first, ${subjects} AS subjects
-       ${flags.map((column) => `, histogram(nullif(${column}, 0)) AS ${column}`).join('')}
-       ${precise.map(({ name }) => `, count(${preciseColumn(name)}) AS ${preciseColumn(name)}`).join('')}
-       ${remarks.map(({ count }, i) => `, ${count(`"remark/${i}"`)} AS remark${i}`).join('')} FROM checked GROUP BY wrong ORDER BY first`,
+const innermostColumns = ({ currencies }: Pass, { batches, nameFields }: Layout): string[] => [
+  ...batches.flatMap(({ layers }) => layers.cells),
+  ...nameFields.map(({ name, input }) => `${asText(input.raw, input.type)} AS ${originalColumn(name)}`),
+  ...currencies.map((column, i) => `upper(trim(${column.sql})) AS ${currencyColumn(i)}`),
+];
+
+const outermostColumns = ({ digests }: Pass, layout: Layout): string[] => [
+  ...layout.textFields.map(({ name, flags }) => `${flags} AS ${flagsColumn(name)}`),
+  ...layout.preciseFields.map(({ name, precise }) => `${precise} AS ${preciseColumn(name)}`),
+  ...layout.fields.map(({ name, value }) => `${value} AS ${quoteIdentifier(name)}`),
+  ...layout.nameFields.map(({ name }) => originalColumn(name)),
+  ...[...digests].flatMap(([name, { former }]) => (former ? [`${former} AS ${formerColumn(name)}`] : [])),
+  ...layout.remarks.map(({ ofRow }, i) => `${ofRow} AS ${remarkColumn(i)}`),
+];
+
+const createSql = (table: FileTable, pass: Pass, layout: Layout, wrong: FaultsSql): string => {
+  const columnsOf = (name: keyof Layers): string[] => layout.batches.flatMap(({ layers }) => layers[name]);
+  const layer = (name: keyof Layers, earlier = '*'): string => [earlier, ...columnsOf(name)].join(', ');
+  const tidyCells = columnsOf('tidyCells').join(', ');
+  const withTidyCells = tidyCells ? `* REPLACE (${tidyCells})` : '*';
+  const innermost = innermostColumns(pass, layout).join(', ');
+  const outermost = outermostColumns(pass, layout).join(', ');
+  const digestJoins = Array.from(pass.digests.values(), ({ join }) => join).join(' ');
+  return `CREATE OR REPLACE TEMP ${layout.isView ? 'VIEW' : 'TABLE'} checked AS SELECT ${outermost}, ${wrong.withNullChecks} AS wrong, number FROM (
+       SELECT ${layer('remarks')} FROM (
+         SELECT ${layer('values')}, ${wrong.withCellChecks} AS wrong
+         FROM (SELECT ${layer('flags', withTidyCells)}
+           FROM (SELECT ${layer('tidy')}
+             FROM (SELECT ${layer('plain')}
+               FROM (SELECT ${innermost}, ${wrong.unchecked} AS unchecked, ${table.number} AS number FROM ${table.source}))))
+         ${digestJoins}))`;
+};
+
+/** Selects one row of counts for each value of `wrong`. */
+const countsSql = ({ fields, textFields, preciseFields, remarks }: Layout): string => {
+  const subjects = fields.some(({ name }) => name === 'subject') ? 'approx_count_distinct(subject)' : '1';
+  const flagCounts = textFields.map(
+    ({ name }) => `, histogram(nullif(${flagsColumn(name)}, 0)) AS ${flagsColumn(name)}`,
   );
-  if (counts.reduce((sum, row) => sum + (row['rows'] as bigint), 0n) < (table.rows ?? 0n)) throw damaged(table.format);
-  const valid = counts.find((row) => row['wrong'] === null);
-  const filtered = counts.find((row) => row['wrong'] === FILTERED);
-  const flagsIn = (rows: typeof counts, { field }: FieldInput): FlagCounts =>
-    rows.flatMap((row) => (row[`flags/${field.name}`] ?? []) as FlagCounts);
-  const clean = texts.filter((input) => flagsIn(counts, input).length === 0);
-  // A view is computed again for each later step, which need not look for what is not there.
-  if (isView && clean.length > 0) await sql.run(checkedSql(table, pass, clean).create);
-  const tidied = names.some((input) => flagsIn(counts, input).length > 0);
-  const kept = counts.filter((row) => row !== filtered);
+  const preciseCounts = preciseFields.map(({ name }) => `, count(${preciseColumn(name)}) AS ${preciseColumn(name)}`);
+  const remarkCounts = remarks.map(({ count }, i) => `, ${count(remarkColumn(i))} AS remark${i}`);
+  return `SELECT wrong, count(*) AS rows, min(number) AS first, ${subjects} AS subjects
+       ${flagCounts.join('')}
+       ${preciseCounts.join('')}
+       ${remarkCounts.join('')} FROM checked GROUP BY wrong ORDER BY first`;
+};
+
+const isValid = (count: Row): boolean => count['wrong'] === null;
+const isFiltered = (count: Row): boolean => count['wrong'] === FILTERED;
+const flagsIn = (counts: readonly Row[], { name }: FieldSql): FlagCounts =>
+  counts.flatMap((count) => (count[`flags/${name}`] ?? []) as FlagCounts);
+
+const notesOf = ({ textFields, remarks }: Layout, counts: readonly Row[]): ImportNote[] => {
+  const kept = counts.filter((count) => !isFiltered(count));
+  const onCells = textFields.flatMap((text) => cellNotes(text.input.field, flagsIn(kept, text)));
+  const notes = distinctNotes(onCells);
+  const filtered = counts.find(isFiltered);
+  if (filtered) notes.push(filteredNote(filtered['rows'] as bigint));
+  const valid = counts.find(isValid);
+  for (const [i, { note }] of remarks.entries()) {
+    const found = valid?.[`remark${i}`];
+    if (found) notes.push(note(found as bigint));
+  }
+  if (counts.length === 0) notes.push(importNote('no-rows')`the file has no rows`);
+  return notes;
+};
+
+const hiddenColumns = ({ textFields, nameFields, preciseFields, remarks }: Layout, tidied: boolean): string[] => [
+  'wrong',
+  ...textFields.map(({ name }) => flagsColumn(name)),
+  ...(tidied ? [] : nameFields.map(({ name }) => originalColumn(name))),
+  ...preciseFields.map(({ name }) => preciseColumn(name)),
+  ...remarks.map((_, i) => remarkColumn(i)),
+];
+
+export interface CheckedRows {
+  /** Whether a subject or key was normalized. */
+  readonly tidied: boolean;
+  readonly faults: readonly Fault[];
+  /** The counts of the rows that pass every check. */
+  readonly valid: Row | undefined;
+  /** The counts of the rejected rows, for each fault. */
+  readonly rejected: readonly Row[];
+  /** Whether no row is rejected or filtered out. */
+  readonly isWhole: boolean;
+  /** The fields that lose precision in a valid row. */
+  readonly tooPrecise: readonly string[];
+  /** The columns of `checked` that `staged` leaves out. */
+  readonly hidden: readonly string[];
+  readonly notes: readonly ImportNote[];
+}
+
+/** Creates `checked`, and counts its rows by their first fault. */
+export const check = async (sql: Sql, table: FileTable, pass: Pass): Promise<CheckedRows> => {
+  const layout = layoutOf(table, pass);
+  const wrong = faultsSql(pass, layout);
+  await sql.run(createSql(table, pass, layout, wrong));
+  const counts = await sql.rows(countsSql(layout));
+  const rowsRead = counts.reduce((sum, count) => sum + (count['rows'] as bigint), 0n);
+  if (rowsRead < (table.rows ?? 0n)) throw damaged(table.format);
+
+  const isClean = (field: FieldSql): boolean => flagsIn(counts, field).length === 0;
+  const clean = layout.textFields.filter(isClean).map(({ input }) => input);
+  // A view is computed again for each later step, so it stops tidying the columns that are clean.
+  if (layout.isView && clean.length > 0) await sql.run(createSql(table, pass, layoutOf(table, pass, clean), wrong));
+
+  const tidied = !layout.nameFields.every(isClean);
+  const valid = counts.find(isValid);
   return {
     tidied,
-    faults,
-    /** The counts of the rows that pass every check. */
+    faults: wrong.faults,
     valid,
-    /** The counts of the rejected rows, for each fault. */
-    rejected: counts.filter((row) => row !== valid && row !== filtered),
-    isWhole: counts.every((row) => row === valid),
-    tooPrecise: precise.map(({ name }) => name).filter((name) => valid?.[`precise/${name}`]),
-    hidden: [
-      'wrong',
-      ...flags,
-      ...(tidied ? [] : names.map(({ field }) => originalColumn(field.name))),
-      ...precise.map(({ name }) => preciseColumn(name)),
-      ...remarks.map((_, i) => `"remark/${i}"`),
-    ],
-    notes: [
-      ...distinctNotes(texts.flatMap((input) => cellNotes(input.field, flagsIn(kept, input)))),
-      ...(filtered ? [filteredNote(filtered['rows'] as bigint)] : []),
-      ...remarks.flatMap(({ note }, i) => (valid?.[`remark${i}`] ? [note(valid[`remark${i}`] as bigint)] : [])),
-      ...(counts.length === 0 ? [importNote('no-rows')`the file has no rows`] : []),
-    ],
+    rejected: counts.filter((count) => !isValid(count) && !isFiltered(count)),
+    isWhole: counts.every(isValid),
+    tooPrecise: layout.preciseFields.map(({ name }) => name).filter((name) => valid?.[`precise/${name}`]),
+    hidden: hiddenColumns(layout, tidied),
+    notes: notesOf(layout, counts),
   };
 };

@@ -21,6 +21,7 @@ export const inputOf = (field: ExpectedField, column: TableColumn): FieldInput =
     const text = asText(sql, column.type);
     return { field, raw: meantSql(normalizeNameSql(text), field.replacements, text), type: 'VARCHAR' };
   }
+  // The types differ only for Spark's timestamps, which are instants in UTC.
   if (type !== column.type) return { field, raw: inUtcSql(sql), type };
   if (type === '"NULL"') return { field, raw: 'NULL::VARCHAR', type: 'VARCHAR' };
   // NaN becomes NULL. A comparison would not find it: the statistics that pandas writes omit NaN,
@@ -57,18 +58,20 @@ export const tidyCell = (input: FieldInput): string => {
   return `CASE WHEN NOT ${among(asText(cell, type), field.markers)} THEN ${cell} END`;
 };
 
+const filterSql = (input: FieldInput): string => {
+  const { values, keeps } = input.field.filter!;
+  const text = asText(`(${tidyCell(input)})`, input.type);
+  const operator = keeps ? 'IN' : 'NOT IN';
+  return `lower(coalesce(${text}, '')) ${operator} (${values.map(quoteLiteral).join(', ')})`;
+};
 /** Builds the condition under which `mapping.where` keeps a row. */
 export const isKeptSql = (filters: readonly FieldInput[]): string =>
-  filters
-    .map((input) => {
-      const { values, keeps } = input.field.filter!;
-      const text = `lower(coalesce(${asText(`(${tidyCell(input)})`, input.type)}, ''))`;
-      return `${text} ${keeps ? 'IN' : 'NOT IN'} (${values.map(quoteLiteral).join(', ')})`;
-    })
-    .join(' AND ') || 'true';
+  filters.length === 0 ? 'true' : filters.map(filterSql).join(' AND ');
+
 /** Returns the table of the rows that `mapping.where` keeps. Throws ImportError. */
 export const keptRows = (table: FileTable, { where, missing }: Partial<Mapping>): FileTable => {
   if (!where?.length) return table;
+  // Filters depend on no table, so its name and attributes stay empty.
   const filters = fieldsOf('', [], Mapping.parse({ where, missing })).filter(({ filter }) => filter);
   const inputs = matchColumns(filters, table.columns, table.shape).map((column, i) => inputOf(filters[i]!, column!));
   const { rows: _, ...uncounted } = table;
@@ -81,5 +84,6 @@ const UNSET_FLAGS = "'false', 'f', 'no', 'n', '0'";
 export const deletedSql = ({ deleted }: Partial<Mapping>, column = 'deleted'): string => {
   if (!deleted) return 'false';
   const listed = deleted.values?.map((value) => `lower(${quoteLiteral(value.trim())})`).join(', ');
-  return `coalesce(lower(${column}) ${listed ? `IN (${listed})` : `NOT IN (${UNSET_FLAGS})`}, false)`;
+  const meansDeleted = listed ? `IN (${listed})` : `NOT IN (${UNSET_FLAGS})`;
+  return `coalesce(lower(${column}) ${meansDeleted}, false)`;
 };

@@ -29,6 +29,17 @@ export const currencyRemark = (column: string, currency: string, how: 'signs' | 
   note: () => currenciesNote(column, how),
 });
 
+/** Searches only the texts that are longer than a day's 10 characters, and so may have a time. */
+const timeMatchesSql = (cell: string, pattern: string): string =>
+  `CASE WHEN strlen(${cell}) > 10 THEN regexp_matches(${cell}, ${quoteLiteral(pattern)}) END`;
+
+/** Undefined for a type in which no time of day is looked for. */
+const hasTimeOfDaySql = (cell: string, type: string): string | undefined => {
+  if (type === INSTANT_TYPE) return 'true';
+  if (type === 'VARCHAR') return timeMatchesSql(cell, TIME_OF_DAY);
+  return isTime(type) && type !== 'DATE' ? `try(${cell}::TIMESTAMP <> ${cell}::DATE)` : undefined;
+};
+
 /**
  * Builds the SQL of the cell as text where it is more precise than its attribute, if it can be.
  * The times of dates are only counted, so their text is empty.
@@ -37,21 +48,19 @@ export const tooPreciseSql = (field: ImportField, type: string, value: string): 
   const cell = cellOf(field.name);
   if (!field.of || field.values?.length) return undefined;
   if (field.places !== undefined) return `CASE WHEN ${isInexactSql(field, cell, type)} THEN ${cell}::VARCHAR END`;
-  if (field.kind !== 'date' || type === 'DATE') return undefined;
-  const when = (hasTime: string): string => `CASE WHEN ${hasTime} AND ${value} IS NOT NULL THEN '' END`;
-  if (isTime(type)) return when(type === INSTANT_TYPE ? 'true' : `try(${cell}::TIMESTAMP <> ${cell}::DATE)`);
-  return type === 'VARCHAR'
-    ? when(`CASE WHEN strlen(${cell}) > 10 THEN regexp_matches(${cell}, ${quoteLiteral(TIME_OF_DAY)}) END`)
-    : undefined;
+  if (field.kind !== 'date') return undefined;
+  const hasTime = hasTimeOfDaySql(cell, type);
+  return hasTime === undefined ? undefined : `CASE WHEN ${hasTime} AND ${value} IS NOT NULL THEN '' END`;
 };
 
 /** With more different days in the far future, the dates have been shifted there. */
 const MAX_FUTURE_PLACEHOLDERS = 3;
+/** Counts days such as 1900-01-01 and 9999-12-31, which often stand for "none". */
 const placeholderRemark = (field: ImportField, day: string): Remark => {
   const { upTo, from, shiftedUpTo, others } = PLACEHOLDER_DAYS;
-  const tests = [`<= '${upTo}'`, `>= '${from}'`, ...others.map((other) => `= '${other}'`)];
+  const tests = [`${day} <= '${upTo}'`, `${day} >= '${from}'`, ...others.map((other) => `${day} = '${other}'`)];
   return {
-    ofRow: `CASE WHEN ${tests.map((test) => `${day} ${test}`).join(' OR ')} THEN ${day} END`,
+    ofRow: `CASE WHEN ${tests.join(' OR ')} THEN ${day} END`,
     count: (column) => {
       const future = `CASE WHEN ${column} BETWEEN '${from}' AND '${shiftedUpTo}' THEN ${column} END`;
       return `count(${column}) - if(approx_count_distinct(${future}) > ${MAX_FUTURE_PLACEHOLDERS}, count(${future}), 0)`;
@@ -64,15 +73,16 @@ const placeholderRemark = (field: ImportField, day: string): Remark => {
 export const remarksOn = (field: ImportField, type: string, value: string): readonly Remark[] => {
   const cell = cellOf(field.name);
   if (field.identifier) return [counted(field, 'unidentified', `${cell} IS NOT NULL AND ${value} IS NULL`)];
+  const remarks: Remark[] = [];
   if (field.kind === 'date' || field.kind === 'timestamp') {
-    const ownDay = field.kind === 'date' ? value : `try(make_timestamp(${value})::DATE)`;
-    const [note, pattern] = unmovedInstants(field, type) ?? [];
-    const isUnmoved = `CASE WHEN strlen(${cell}) > 10 THEN regexp_matches(${cell}, ${quoteLiteral(pattern ?? '')}) END`;
-    return [placeholderRemark(field, ownDay), ...(note ? [counted(field, note, isUnmoved)] : [])];
+    const day = field.kind === 'date' ? value : `try(make_timestamp(${value})::DATE)`;
+    remarks.push(placeholderRemark(field, day));
+    const unmoved = unmovedInstants(field, type);
+    if (unmoved) remarks.push(counted(field, unmoved.note, timeMatchesSql(cell, unmoved.pattern)));
+  } else if (isAmount(field) && !field.values?.length) {
+    if (field.round && field.places === undefined)
+      remarks.push(counted(field, 'rounded', isInexactSql(field, cell, type)));
+    if (type === 'VARCHAR') remarks.push(currencyRemark(field.from, currencySql(cell), 'signs'));
   }
-  if (!isAmount(field) || field.values?.length) return [];
-  return [
-    ...(field.round && field.places === undefined ? [counted(field, 'rounded', isInexactSql(field, cell, type))] : []),
-    ...(type === 'VARCHAR' ? [currencyRemark(field.from, currencySql(cell), 'signs')] : []),
-  ];
+  return remarks;
 };

@@ -1,4 +1,7 @@
-/** Adds a mapping's computed columns to a file's table. Later steps read them as any other. */
+/**
+ * Adds a mapping's computed columns, such as `hb / 0.6206`, to a file's table. Later steps read
+ * them as any other. An inner SELECT tidies the input cells, and an outer one computes from them.
+ */
 import { quoteLiteral } from '@scs/protocol/core';
 import { columnFinder } from '../../column-names.ts';
 import { DOUBTFUL_MARKERS, MARKERS, normalizeName } from '../../spelling.ts';
@@ -22,7 +25,8 @@ export const NOT_COMPUTED =
  * part of an expression out of TRY, but not out of CASE.
  */
 const ALWAYS = '"computed/always"';
-const WITH_COMMA = '[+-]?([0-9]+|[1-9][0-9]{0,2}(\\.[0-9]{3})+)(,[0-9]+)?';
+/** Matches a number such as 1.234,50. */
+const DECIMAL_COMMA_NUMBER = '[+-]?([0-9]+|[1-9][0-9]{0,2}(\\.[0-9]{3})+)(,[0-9]+)?';
 
 const inputColumn = (table: FileTable, name: string, { column: computed }: ComputedColumn): TableColumn => {
   const [column, second] = columnFinder(table.columns)(name)?.columns ?? [];
@@ -34,18 +38,22 @@ const inputColumn = (table: FileTable, name: string, { column: computed }: Compu
   return column;
 };
 
+const isText = (type: string): boolean => type !== 'BOOLEAN' && !['number', 'time'].includes(kindOf(type));
+
 const tidySql = ({ name, sql, type, isInt96 }: TableColumn, timeZone: string | undefined): string => {
   if (type === INSTANT_TYPE || isInt96) {
     if (timeZone === undefined) throw new Untranslatable(`column ${name} has instants; set mapping.timeZone`);
     return `timezone(${quoteLiteral(timeZone)}, ${isInt96 ? inUtcSql(sql) : sql})`;
   }
-  // The FLOAT 4.99 would become the DOUBLE 4.98999977.
-  if (isFloat(type)) return `CASE WHEN NOT isnan(${sql}) THEN ${sql}${type === 'FLOAT' ? '::VARCHAR' : ''}::DOUBLE END`;
+  if (isFloat(type)) {
+    // The FLOAT 4.99 would become the DOUBLE 4.98999977.
+    const double = type === 'FLOAT' ? `${sql}::VARCHAR::DOUBLE` : `${sql}::DOUBLE`;
+    return `CASE WHEN NOT isnan(${sql}) THEN ${double} END`;
+  }
   // A product of small integers would overflow their type.
   if (/^U?(TINYINT|SMALLINT|INTEGER)$/.test(type)) return `${sql}::BIGINT`;
   return isText(type) ? normalizeNameSql(`${sql}::VARCHAR`) : sql;
 };
-const isText = (type: string): boolean => type !== 'BOOLEAN' && !['number', 'time'].includes(kindOf(type));
 
 /**
  * Makes an operand of an input column, with missing values as NULL. `cell` is the SQL of the tidied
@@ -56,14 +64,18 @@ const termOf = (cell: string, { type }: TableColumn, { missing }: Computing, att
     const markers = ['', ...(missing ?? defaults), ...(attribute?.missing ?? [])].map(normalizeName);
     return `(CASE WHEN NOT ${among(asText(cell, type), markers)} THEN ${cell} END)`;
   };
-  if (!isText(type)) return { sql: (missing ?? attribute?.missing) ? unlessMarker([]) : cell, kind: kindOf(type) };
-  const typed = unlessMarker([...MARKERS, ...DOUBTFUL_MARKERS]);
+  if (!isText(type)) {
+    const listsMarkers = missing !== undefined || attribute?.missing !== undefined;
+    return { sql: listsMarkers ? unlessMarker([]) : cell, kind: kindOf(type) };
+  }
+  // NA may be real text, but it is no number and no time.
+  const numberOrTime = unlessMarker([...MARKERS, ...DOUBTFUL_MARKERS]);
   // The question mark makes the cast fail on a number with a decimal point.
-  const ofComma = `(CASE WHEN ${regexMatchSql(cell, WITH_COMMA)} THEN translate(${typed}, ',.', '.') ELSE ${typed} || '?' END)`;
+  const commaNumber = `(CASE WHEN ${regexMatchSql(cell, DECIMAL_COMMA_NUMBER)} THEN translate(${numberOrTime}, ',.', '.') ELSE ${numberOrTime} || '?' END)`;
   return {
     sql: unlessMarker(MARKERS),
     kind: 'text',
-    spelledAs: { time: typed, number: attribute?.decimal === 'comma' ? ofComma : typed },
+    spelledAs: { time: numberOrTime, number: attribute?.decimal === 'comma' ? commaNumber : numberOrTime },
   };
 };
 
@@ -84,30 +96,74 @@ const typeOf = async (sql: Sql, value: string, rows: string): Promise<string> =>
   return String(row!['type']);
 };
 
-/** Translates one computed column. Returns the SQL of its input `cells` and of its `result`. */
-const compile = async (sql: Sql, table: FileTable, computing: Computing, computed: ComputedColumn, place: number) => {
+/** Reads the list in which an expression's value lies, so that a failure differs from NULL. */
+const unwrappedSql = (list: string, type: string): Pick<TableColumn, 'sql' | 'failed'> => {
+  if (!isFloat(type)) return { sql: `${list}[1]`, failed: `(${list} IS NULL)` };
+  const failed = `(${list} IS NULL OR isfinite(${list}[1]) IS FALSE)`;
+  return { sql: `(CASE WHEN NOT ${failed} THEN ${list}[1] END)`, failed };
+};
+
+interface CompiledColumn {
+  readonly column: TableColumn;
+  /** The file's column of the same name. */
+  readonly replaced: TableColumn | undefined;
+  readonly inputs: readonly TableColumn[];
+  /** Its entries in the inner SELECT. */
+  readonly cells: readonly string[];
+  /** Its entry in the outer SELECT. */
+  readonly result: string;
+}
+
+/** `place` is the column's index in `mapping.computed`, which keeps its SQL names apart. */
+const compile = async (
+  sql: Sql,
+  table: FileTable,
+  computing: Computing,
+  computed: ComputedColumn,
+  place: number,
+): Promise<CompiledColumn> => {
   const expression = await parseExpression(sql, computed);
   const names = columnsRead(expression);
   const inputs = names.map((name) => inputColumn(table, name, computed));
   const replaced = columnFinder(table.columns)(computed.column)?.columns[0];
   const name = replaced?.name ?? computed.column;
   const attribute = computing.attributes?.find(({ column }) => columnFinder([{ name }])(column));
-  const cellAt = (i: number): string => `"input/${place}/${i}"`;
-  const cells = inputs.map((input, i) => `${tidySql(input, computing.timeZone)} AS ${cellAt(i)}`);
-  // A code such as -99 must be missing before it is converted to another unit.
-  const terms = inputs.map((input, i) =>
-    termOf(cellAt(i), input, computing, input === replaced || inputs.length === 1 ? attribute : undefined),
-  );
-  const value = translate(expression, (wanted) => terms[names.indexOf(wanted)]!).sql;
+
+  const cells: string[] = [];
+  const terms = new Map<string, Term>();
+  for (const [i, input] of inputs.entries()) {
+    const cell = `"input/${place}/${i}"`;
+    cells.push(`${tidySql(input, computing.timeZone)} AS ${cell}`);
+    // A code such as -99 must be missing before it is converted to another unit.
+    const sharesSettings = input === replaced || inputs.length === 1;
+    terms.set(names[i]!, termOf(cell, input, computing, sharesSettings ? attribute : undefined));
+  }
+
+  const value = translate(expression, (wanted) => terms.get(wanted)!).sql;
   const type = await typeOf(sql, value, `(SELECT ${[...cells, '1'].join(', ')} FROM ${table.source})`);
   const problem = problemOf({ name, type });
   if (problem) throw new Untranslatable(`it ${problem}`);
-  // The value lies in a list, so that a failure differs from NULL.
-  const result = `"computed/${place}"`;
-  const failed = `(${result} IS NULL${isFloat(type) ? ` OR isfinite(${result}[1]) IS FALSE` : ''})`;
-  const valueSql = isFloat(type) ? `(CASE WHEN NOT ${failed} THEN ${result}[1] END)` : `${result}[1]`;
-  const column: TableColumn = { name, type, sql: valueSql, failed, expression: computed.sql };
-  return { column, replaced, inputs, cells, result: `CASE WHEN ${ALWAYS} THEN try([${value}]) END AS ${result}` };
+  const list = `"computed/${place}"`;
+  const column: TableColumn = { name, type, ...unwrappedSql(list, type), expression: computed.sql };
+  return { column, replaced, inputs, cells, result: `CASE WHEN ${ALWAYS} THEN try([${value}]) END AS ${list}` };
+};
+
+const sourceWith = (table: FileTable, additions: readonly CompiledColumn[]): string => {
+  // The star leaves out Parquet's row numbers.
+  const rowNumber = table.number.startsWith('file_row_number') ? ['file_row_number'] : [];
+  const inner = [...additions.flatMap(({ cells }) => cells), `true AS ${ALWAYS}`, ...rowNumber, '*'];
+  const outer = additions.map(({ result }) => result);
+  return `(SELECT ${outer.join(', ')}, * FROM (SELECT ${inner.join(', ')} FROM ${table.source}))`;
+};
+
+/** A computed column takes the place of the one that it replaces, or else comes last. */
+const columnsWith = (table: FileTable, additions: readonly CompiledColumn[]): TableColumn[] => {
+  const inputs = new Set(additions.flatMap((addition) => addition.inputs));
+  const existing = table.columns.map((column) => {
+    const replacement = additions.find(({ replaced }) => replaced === column);
+    return replacement?.column ?? { ...column, isInput: inputs.has(column) };
+  });
+  return [...existing, ...additions.filter(({ replaced }) => !replaced).map(({ column }) => column)];
 };
 
 /**
@@ -115,7 +171,7 @@ const compile = async (sql: Sql, table: FileTable, computing: Computing, compute
  * a replaced column. Throws ImportError.
  */
 export const withComputed = async (sql: Sql, table: FileTable, computing: Computing): Promise<FileTable> => {
-  const additions: Awaited<ReturnType<typeof compile>>[] = [];
+  const additions: CompiledColumn[] = [];
   for (const [place, computed] of (computing.computed ?? []).entries()) {
     const compiled = await compile(sql, table, computing, computed, place).catch((cause: unknown) => {
       throw cause instanceof Untranslatable ? invalidExpression(computed, cause.message) : cause;
@@ -125,17 +181,5 @@ export const withComputed = async (sql: Sql, table: FileTable, computing: Comput
     additions.push(compiled);
   }
   if (additions.length === 0) return table;
-  const inputs = new Set(additions.flatMap((one) => one.inputs));
-  const kept = table.columns.map(
-    (column) =>
-      additions.find(({ replaced }) => replaced === column)?.column ?? { ...column, isInput: inputs.has(column) },
-  );
-  // The star leaves out Parquet's row numbers.
-  const hidden = table.number.startsWith('file_row_number') ? ['file_row_number'] : [];
-  const cells = [...additions.flatMap((one) => one.cells), `true AS ${ALWAYS}`, ...hidden, '*'];
-  return {
-    ...table,
-    source: `(SELECT ${additions.map(({ result }) => result).join(', ')}, * FROM (SELECT ${cells.join(', ')} FROM ${table.source}))`,
-    columns: [...kept, ...additions.filter(({ replaced }) => !replaced).map(({ column }) => column)],
-  };
+  return { ...table, source: sourceWith(table, additions), columns: columnsWith(table, additions) };
 };

@@ -34,17 +34,21 @@ const MAX_WIDTH = 256;
 /** A checked division repeats its divisor, so nested ones double the length. */
 const MAX_SQL_LENGTH = 100_000;
 
+/** A number loses the trailing zeros of its fraction: 1.50 becomes 1.5, and 17.0 becomes 17. */
 const asText = ({ sql, kind }: Term): string =>
   kind === 'number' ? `regexp_replace(${sql}::VARCHAR, '(\\.[0-9]*[1-9])0+$|\\.0+$', '\\1')` : `${sql}::VARCHAR`;
-const spelled = (term: Term, type: string): string => term.spelledAs?.[kindOf(type)] ?? term.sql;
-const parsedAs = (type: string) => (term: Term) =>
-  term.kind === 'text' ? `${spelled(term, type)}::${type}` : term.sql;
+const spellingFor = (term: Term, type: string): string => term.spelledAs?.[kindOf(type)] ?? term.sql;
+const parsedAs =
+  (type: string) =>
+  (term: Term): string =>
+    term.kind === 'text' ? `${spellingFor(term, type)}::${type}` : term.sql;
 
+/** Builds the SQL of an argument, for each kind of parameter. */
 const CONVERT = {
   text: asText,
   number: parsedAs('DOUBLE'),
   time: parsedAs('TIMESTAMP'),
-  whole: (term: Term) => `${spelled(term, 'INTEGER')}::INTEGER`,
+  whole: (term: Term) => `${spellingFor(term, 'INTEGER')}::INTEGER`,
   any: ({ sql }: Term) => sql,
   width: ({ sql, constant }: Term) => {
     if (Number(constant) <= MAX_WIDTH) return sql;
@@ -81,10 +85,9 @@ const SIGNATURES: readonly (readonly [names: string, result: Kind, ...Parameter[
 
 type Translation = (args: readonly Term[]) => Term;
 
-const commonKind = (terms: readonly Term[]) =>
+const commonKind = (terms: readonly Term[]): 'time' | 'number' | 'text' | undefined =>
   (['time', 'number', 'text'] as const).find((kind) => terms.some((term) => term.kind === kind));
-/** Converts all terms to their common kind. */
-const alike = (terms: readonly Term[]): Term[] => {
+const toCommonKind = (terms: readonly Term[]): Term[] => {
   const kind = commonKind(terms);
   return terms.map((term) => ({ sql: CONVERT[kind ?? 'any'](term), kind: kind ?? term.kind }));
 };
@@ -92,48 +95,56 @@ const alike = (terms: readonly Term[]): Term[] => {
  * Converts terms for ordering. It refuses texts unless one is a constant word: as texts, 9 comes
  * after 10, and 02-JAN-24 before 2023-07-01.
  */
-const ordered = (terms: readonly Term[]): Term[] => {
-  if (commonKind(terms) !== 'text' || terms.some(({ constant = '' }) => /^\p{L}/u.test(constant))) return alike(terms);
+const forOrdering = (terms: readonly Term[]): Term[] => {
+  if (commonKind(terms) !== 'text' || terms.some(({ constant = '' }) => /^\p{L}/u.test(constant)))
+    return toCommonKind(terms);
   throw new Untranslatable('it would order numbers or dates as texts; cast one side, as in x::date or x::numeric');
 };
 /** Converts terms for equality. Long codes are compared as text, since doubles would merge them. */
-const equated = (terms: readonly Term[]): Term[] =>
+const forEquality = (terms: readonly Term[]): Term[] =>
   terms.some(({ kind, constant = '' }) => kind === 'number' && /^\d{16,}$/.test(constant))
     ? terms.map((term) => ({ sql: asText(term), kind: 'text' }))
-    : alike(terms);
+    : toCommonKind(terms);
 
 const joined = (terms: readonly Term[], between = ', '): string => terms.map(({ sql }) => sql).join(between);
 const condition = (sql: string): Term => ({ sql: `(${sql})`, kind: 'other' });
 const comparison =
-  (operator: string, convert: typeof alike): Translation =>
+  (operator: string, convert: typeof toCommonKind): Translation =>
   (args) =>
     condition(joined(convert(args), ` ${operator} `));
 const membership =
   (operator: string): Translation =>
   (args) => {
-    const terms = equated(args);
+    const terms = forEquality(args);
     return condition(`${terms[0]?.sql} ${operator} (${joined(terms.slice(1))})`);
   };
 const infix =
   (operator: string, parameter: Parameter, kind: Kind = 'other'): Translation =>
-  (args) => ({ sql: `(${args.map(CONVERT[parameter]).join(` ${operator} `)})`, kind });
+  (args) => {
+    const operation = args.map(CONVERT[parameter]).join(` ${operator} `);
+    return { sql: `(${operation})`, kind };
+  };
 const choice =
-  (name: string, convert: typeof alike): Translation =>
+  (name: string, convert: typeof toCommonKind): Translation =>
   (args) => ({ sql: `${name}(${joined(convert(args))})`, kind: commonKind(args) ?? 'other' });
-const has = (args: readonly Term[], kind: Kind): boolean => args.some((term) => term.kind === kind);
+const hasKind = (args: readonly Term[], kind: Kind): boolean => args.some((term) => term.kind === kind);
+
+const timeOrDaysSql = (term: Term): string =>
+  term.kind === 'text' || term.kind === 'number' ? `floor(${CONVERT.number(term)})::INTEGER` : term.sql;
 
 /** Translates + or -. A number beside a time counts days. */
 const sum =
   (operator: string): Translation =>
   (args) => {
     if (args.length === 1) return { sql: `(${operator} ${CONVERT.number(args[0]!)})`, kind: 'number' };
-    if (has(args, 'interval')) return infix(operator, 'time', commonKind(args) ? 'time' : 'interval')(args);
-    if (!has(args, 'time') || args.every(({ kind }) => kind === 'time'))
-      return infix(operator, 'number', 'number')(args);
-    const withDays = args.map((term) =>
-      term.kind === 'text' || term.kind === 'number' ? `floor(${CONVERT.number(term)})::INTEGER` : term.sql,
-    );
-    return { sql: `(${withDays.join(` ${operator} `)})`, kind: 'time' };
+    if (hasKind(args, 'interval')) {
+      const resultKind = commonKind(args) ? 'time' : 'interval';
+      return infix(operator, 'time', resultKind)(args);
+    }
+    const shiftsTime = hasKind(args, 'time') && args.some(({ kind }) => kind !== 'time');
+    if (!shiftsTime) return infix(operator, 'number', 'number')(args);
+    const operation = args.map(timeOrDaysSql).join(` ${operator} `);
+    return { sql: `(${operation})`, kind: 'time' };
   };
 
 /** Translates / or %. DuckDB divides by zero without an error, so ln(0) is used to raise one. */
@@ -142,9 +153,9 @@ const division =
   (args) => {
     const [dividend, divisor] = args.map(CONVERT.number);
     const quotient = `(${dividend} ${operator} ${divisor})`;
-    const isSafe = Math.abs(Number(args[1]?.constant)) > 0;
+    const isNonZeroConstant = Math.abs(Number(args[1]?.constant)) > 0;
     return {
-      sql: isSafe ? quotient : `(CASE WHEN isfinite(ln(abs(${divisor}))) THEN ${quotient} END)`,
+      sql: isNonZeroConstant ? quotient : `(CASE WHEN isfinite(ln(abs(${divisor}))) THEN ${quotient} END)`,
       kind: 'number',
     };
   };
@@ -154,7 +165,7 @@ const division =
  * ELSE.
  */
 const branches: Translation = (args) => {
-  const results = alike(args.filter((_, i) => i % 2 === 1 || i === args.length - 1));
+  const results = toCommonKind(args.filter((_, i) => i % 2 === 1 || i === args.length - 1));
   const cases = results.slice(0, -1).map(({ sql }, i) => `WHEN ${args[2 * i]?.sql} THEN ${sql}`);
   return { sql: `(CASE ${cases.join(' ')} ELSE ${results.at(-1)?.sql} END)`, kind: results[0]?.kind ?? 'other' };
 };
@@ -162,7 +173,7 @@ const branches: Translation = (args) => {
 const OPERATORS: Readonly<Record<string, Translation>> = {
   '+': sum('+'),
   '-': sum('-'),
-  '*': (args) => infix('*', 'number', has(args, 'interval') ? 'interval' : 'number')(args),
+  '*': (args) => infix('*', 'number', hasKind(args, 'interval') ? 'interval' : 'number')(args),
   '/': division('/'),
   '%': division('%'),
   '^': infix('^', 'number', 'number'),
@@ -171,18 +182,18 @@ const OPERATORS: Readonly<Record<string, Translation>> = {
   '!~~': infix('NOT LIKE', 'text'),
   '~~*': infix('ILIKE', 'text'),
   '!~~*': infix('NOT ILIKE', 'text'),
-  compare_equal: comparison('=', equated),
-  compare_notequal: comparison('<>', equated),
-  compare_distinct_from: comparison('IS DISTINCT FROM', equated),
-  compare_not_distinct_from: comparison('IS NOT DISTINCT FROM', equated),
-  compare_lessthan: comparison('<', ordered),
-  compare_lessthanorequalto: comparison('<=', ordered),
-  compare_greaterthan: comparison('>', ordered),
-  compare_greaterthanorequalto: comparison('>=', ordered),
+  compare_equal: comparison('=', forEquality),
+  compare_notequal: comparison('<>', forEquality),
+  compare_distinct_from: comparison('IS DISTINCT FROM', forEquality),
+  compare_not_distinct_from: comparison('IS NOT DISTINCT FROM', forEquality),
+  compare_lessthan: comparison('<', forOrdering),
+  compare_lessthanorequalto: comparison('<=', forOrdering),
+  compare_greaterthan: comparison('>', forOrdering),
+  compare_greaterthanorequalto: comparison('>=', forOrdering),
   compare_in: membership('IN'),
   compare_not_in: membership('NOT IN'),
   between: (args) => {
-    const terms = ordered(args);
+    const terms = forOrdering(args);
     return condition(`${terms[0]?.sql} BETWEEN ${joined(terms.slice(1), ' AND ')}`);
   },
   conjunction_and: infix('AND', 'any'),
@@ -190,22 +201,26 @@ const OPERATORS: Readonly<Record<string, Translation>> = {
   operator_not: (args) => condition(`NOT ${joined(args)}`),
   operator_is_null: (args) => condition(`${joined(args)} IS NULL`),
   operator_is_not_null: (args) => condition(`${joined(args)} IS NOT NULL`),
-  operator_coalesce: choice('coalesce', alike),
-  nullif: choice('nullif', alike),
-  least: choice('least', ordered),
-  greatest: choice('greatest', ordered),
+  operator_coalesce: choice('coalesce', toCommonKind),
+  nullif: choice('nullif', toCommonKind),
+  least: choice('least', forOrdering),
+  greatest: choice('greatest', forOrdering),
   case: branches,
 };
 
+const functionCall =
+  (name: string, kind: Kind, parameters: readonly Parameter[]): Translation =>
+  (args) => {
+    const converted = args.map((term, i) => {
+      const parameter = parameters[i] ?? parameters.at(-1)!;
+      return CONVERT[parameter](term);
+    });
+    const sql = `"${name}"(${converted.join(', ')})`;
+    return { sql: name.endsWith('strptime') ? `${sql}::TIMESTAMP` : sql, kind };
+  };
+
 const FUNCTIONS = SIGNATURES.flatMap(([names, kind, ...parameters]) =>
-  names.split(' ').map((name): [string, Translation] => [
-    name,
-    (args) => {
-      const converted = args.map((term, i) => CONVERT[parameters[i] ?? parameters.at(-1)!](term));
-      const sql = `"${name}"(${converted.join(', ')})`;
-      return { sql: name.endsWith('strptime') ? `${sql}::TIMESTAMP` : sql, kind };
-    },
-  ]),
+  names.split(' ').map((name): [string, Translation] => [name, functionCall(name, kind, parameters)]),
 );
 export const FUNCTION_NAMES = FUNCTIONS.map(([name]) => name);
 const TRANSLATIONS = new Map([...Object.entries(OPERATORS), ...FUNCTIONS]);
@@ -219,8 +234,8 @@ const WIDER: Readonly<Record<string, string>> = { 'DECIMAL(18,3)': 'DECIMAL(38,1
  */
 const castInput = (term: Term, type: string): string =>
   term.kind === 'text' && isInteger(type)
-    ? `regexp_extract(${spelled(term, type)}, '^ *([+-]?[0-9]+)(\\.0*)? *$', 1)`
-    : spelled(term, type);
+    ? `regexp_extract(${spellingFor(term, type)}, '^ *([+-]?[0-9]+)(\\.0*)? *$', 1)`
+    : spellingFor(term, type);
 
 /** Translates an expression. `column` resolves a column's name. Throws Untranslatable. */
 export const translate = (expression: Expression, column: (name: string) => Term): Term => {

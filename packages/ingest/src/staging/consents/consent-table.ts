@@ -42,21 +42,23 @@ export interface ConsentReading {
 }
 const among = (text: string, values: readonly string[]): string =>
   values.length === 0 ? 'false' : `${text} IN (${values.map(quoteLiteral).join(', ')})`;
-const inUtc = (instant: string): string => `strftime(timezone('UTC', ${instant}), '%Y-%m-%dT%H:%M:%S.%gZ')`;
+const utcTextOf = (instant: string): string => `strftime(timezone('UTC', ${instant}), '%Y-%m-%dT%H:%M:%S.%gZ')`;
 const textOf = ({ sql, type, isInt96 }: TableColumn): string => {
-  if (type === INSTANT_TYPE || isInt96) return inUtc(isInt96 ? inUtcSql(sql) : sql);
+  if (type === INSTANT_TYPE || isInt96) return utcTextOf(isInt96 ? inUtcSql(sql) : sql);
   const text = normalizeNameSql(asText(sql, type));
   return `CASE WHEN NOT ${among(text, EMPTY_CELLS)} THEN ${text} END`;
 };
-/** Rewrites a time in ISO 8601. Text that does not have the format stays as it is. */
+/** Rewrites a time in ISO 8601. It gives NULL for a text that does not have the format. */
 const isoTimeOf = (text: string, format: string): string => {
-  const unit = UNIX_TIMES.get(format);
+  const unitMs = UNIX_TIMES.get(format);
+  if (unitMs !== undefined) {
+    const instant = `make_timestamptz((try_cast(${text} AS DOUBLE) * ${unitMs * 1000})::BIGINT)`;
+    return `try(${utcTextOf(instant)})`;
+  }
   const parsed = `try_strptime(${text}, ${quoteLiteral(format)})`;
-  let time = /%-?[HI]/.test(format) ? `${parsed}::VARCHAR` : `${parsed}::DATE::VARCHAR`;
-  if (unit !== undefined)
-    time = `try(${inUtc(`make_timestamptz((try_cast(${text} AS DOUBLE) * ${unit * 1000})::BIGINT)`)})`;
-  else if (format.includes('%z')) time = inUtc(parsed);
-  return `coalesce(${time}, ${text})`;
+  if (format.includes('%z')) return utcTextOf(parsed);
+  const hasHours = /%-?[HI]/.test(format);
+  return hasHours ? `${parsed}::VARCHAR` : `${parsed}::DATE::VARCHAR`;
 };
 
 /** Maps the name of a column in the file to its name and type in the table `exported`. */
@@ -72,8 +74,11 @@ const firstTimeSql = (
   const times = columns
     .flatMap((column) => cells.get(column) ?? [])
     .map(({ name, type }) => {
-      const time = timeFormat === undefined || isTime(type) ? name : isoTimeOf(name, timeFormat);
-      return none === undefined ? time : `CASE WHEN NOT ${regexMatchSql(`lower(${name})`, none)} THEN ${time} END`;
+      const time =
+        timeFormat === undefined || isTime(type) ? name : `coalesce(${isoTimeOf(name, timeFormat)}, ${name})`;
+      if (none === undefined) return time;
+      const isEmpty = regexMatchSql(`lower(${name})`, none);
+      return `CASE WHEN NOT ${isEmpty} THEN ${time} END`;
     });
   return `coalesce(${[...times, 'NULL::VARCHAR'].join(', ')})`;
 };
@@ -146,65 +151,81 @@ const decisionsSql = ({ mapping, now, offsets }: ConsentReading, reading: UsageR
     FROM (${judged}) WHERE has_ended OR stated IS NOT NULL`;
 };
 
+interface ExportedColumns {
+  readonly subject: TableColumn;
+  readonly cells: Cells;
+  /** The mapping's columns that the file lacks. */
+  readonly absent: readonly string[];
+}
+
+const createExported = async (sql: Sql, table: FileTable, mapping: ConsentMapping): Promise<ExportedColumns> => {
+  const fields = consentFieldsOf(mapping);
+  const [subject, ...otherColumns] = matchColumns(fields, table.columns, table.shape);
+  const selected = [`${table.number} AS number`, `${subject!.sql} AS subject`];
+  const cells = new Map<string, { name: string; type: string }>();
+  const absent: string[] = [];
+  for (const [i, { from }] of fields.slice(1).entries()) {
+    const column = otherColumns[i];
+    if (column) {
+      selected.push(`${textOf(column)} AS cell${i}`);
+      cells.set(from, { name: `cell${i}`, type: column.type });
+    } else absent.push(from);
+  }
+  await sql.run(`CREATE OR REPLACE TEMP TABLE exported AS SELECT ${selected.join(', ')} FROM ${table.source}`);
+  return { subject: subject!, cells, absent };
+};
+
+/** Counts the rows that decide nothing, and the grants that begin or end in the future. */
+const createDecisions = async (
+  sql: Sql,
+  reading: ConsentReading,
+  cells: Cells,
+): Promise<Record<'silent' | 'early' | 'ending', number>> => {
+  const decisions = usageReadings(reading.mapping).map((usage) => decisionsSql(reading, usage, cells));
+  await sql.run(`CREATE OR REPLACE TEMP TABLE decisions AS ${decisions.join(' UNION ALL ')}`);
+  const silent = await sql.countRows('exported WHERE number NOT IN (SELECT number FROM decisions)');
+  const early = await sql.deleteRows('decisions WHERE is_early');
+  const ending = await sql.countRows("decisions WHERE ends_later AND state = 'granted'");
+  return { silent: Number(silent), early: Number(early), ending: Number(ending) };
+};
+
+const stageDecisions = async (
+  sql: Sql,
+  table: FileTable,
+  { mapping, now, offsets }: ConsentReading,
+  subject: TableColumn,
+): Promise<StagedFile> => {
+  const names = {
+    subject: mapping.subject,
+    usage: '(usage)',
+    state: columnsNamed(mapping, 'state'),
+    time: columnsNamed(mapping, 'time'),
+  };
+  const expected = consentColumns(now, offsets, {
+    names,
+    state: STATE_EXPECTED,
+    time: TIME_EXPECTED,
+    zone: ZONE_EXPECTED,
+  });
+  const columns = expected.map(({ name, from }): TableColumn =>
+    name === 'subject' ? { ...subject, name: from, sql: name } : { type: 'VARCHAR', name: from, sql: name },
+  );
+  // The file's count of rows does not apply to the decisions.
+  const { rows: _stated, ...file } = table;
+  const decisions = { ...file, source: 'decisions', number: 'number', columns };
+  const staged = await stage(sql, decisions, { expected, others: 'ignore', unmatched: mapping.unmatched });
+  const losses = staged.losses.map((loss) =>
+    loss.reason === 'Missing' && loss.column === names.time ? { ...loss, ...untimedGrant(mapping) } : loss,
+  );
+  return { ...staged, losses };
+};
+
 /** Like `stage`, for an export of consents. Throws ImportError. */
 export const stageConsents = (sql: Sql, table: FileTable, reading: ConsentReading): Promise<StagedFile> =>
   withFormatErrors(table, async () => {
-    const { mapping, now, offsets } = reading;
-
-    // Step 1.
-    const fields = consentFieldsOf(mapping);
-    const [subject, ...others] = matchColumns(fields, table.columns, table.shape);
-    const present = others.flatMap((column, i) =>
-      column ? [{ column, from: fields[i + 1]!.from, name: `cell${i}` }] : [],
-    );
-    const selected = [
-      `${table.number} AS number`,
-      `${subject!.sql} AS subject`,
-      ...present.map(({ column, name }) => `${textOf(column)} AS ${name}`),
-    ];
-    await sql.run(`CREATE OR REPLACE TEMP TABLE exported AS SELECT ${selected.join(', ')} FROM ${table.source}`);
-
-    // Step 2.
-    const cells = new Map(present.map(({ from, name, column }) => [from, { name, type: column.type }]));
-    const decisions = usageReadings(mapping).map((usage) => decisionsSql(reading, usage, cells));
-    await sql.run(`CREATE OR REPLACE TEMP TABLE decisions AS ${decisions.join(' UNION ALL ')}`);
-    const silent = await sql.countRows('exported WHERE number NOT IN (SELECT number FROM decisions)');
-    const early = await sql.deleteRows('decisions WHERE is_early');
-    const ending = await sql.countRows("decisions WHERE ends_later AND state = 'granted'");
+    const { subject, cells, absent } = await createExported(sql, table, reading.mapping);
+    const counts = await createDecisions(sql, reading, cells);
     await sql.dropTables('exported');
-
-    // Step 3.
-    const names = {
-      subject: mapping.subject,
-      usage: '(usage)',
-      state: columnsNamed(mapping, 'state'),
-      time: columnsNamed(mapping, 'time'),
-    };
-    const expected = consentColumns(now, offsets, {
-      names,
-      state: STATE_EXPECTED,
-      time: TIME_EXPECTED,
-      zone: ZONE_EXPECTED,
-    });
-    const columns = expected.map(({ name, from }) => ({
-      ...(name === 'subject' ? subject! : { type: 'VARCHAR' }),
-      name: from,
-      sql: name,
-    }));
-    const absent = fields
-      .slice(1)
-      .filter((_, i) => !others[i])
-      .map(({ from }) => from);
-    const counts = { silent: Number(silent), early: Number(early), ending: Number(ending) };
     const notes = [...table.notes, ...consentNotes(absent, counts)];
-    const { rows: _stated, ...file } = table;
-    const staged = await stage(
-      sql,
-      { ...file, source: 'decisions', number: 'number', columns, notes },
-      { expected, others: 'ignore', unmatched: mapping.unmatched },
-    );
-    const losses = staged.losses.map((loss) =>
-      loss.reason === 'Missing' && loss.column === names.time ? { ...loss, ...untimedGrant(mapping) } : loss,
-    );
-    return { ...staged, losses };
+    return stageDecisions(sql, { ...table, notes }, reading, subject);
   });

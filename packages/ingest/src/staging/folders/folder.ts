@@ -34,15 +34,19 @@ const NUMBERED_PART = /^([^.]*\d[^.]*|.*\.(csv|tsv|json|parquet)[_.-]?\d[\d_part
  */
 const WAREHOUSE_PART = /^(\d{8}_\d{6}_\d{5}_|\d{6}_\d)|\d{4}_part_\d\d/;
 /** The files of these tables include deleted and replaced rows, which only their logs identify. */
-const TABLES = [
-  [/(^|\/)_delta_log\//, 'a Delta table (_delta_log)', "set format: delta, and path to the table's folder"],
-  [/(^|\/)\.hoodie\//, 'a Hudi table (.hoodie)', 'export the table as plain Parquet'],
-  [
-    /(^|\/)metadata\/[^/]*\.metadata\.json/,
-    'an Iceberg table (metadata)',
-    "set format: iceberg, and path to the table's folder",
-  ],
-] as const;
+const LOGGED_TABLES = [
+  {
+    log: /(^|\/)_delta_log\//,
+    kind: 'a Delta table (_delta_log)',
+    advice: "set format: delta, and path to the table's folder",
+  },
+  { log: /(^|\/)\.hoodie\//, kind: 'a Hudi table (.hoodie)', advice: 'export the table as plain Parquet' },
+  {
+    log: /(^|\/)metadata\/[^/]*\.metadata\.json/,
+    kind: 'an Iceberg table (metadata)',
+    advice: "set format: iceberg, and path to the table's folder",
+  },
+];
 
 export const mayBeData = (name: string): boolean => !NO_DATA.test(name) && !MANIFEST.test(name);
 
@@ -55,7 +59,10 @@ const Commit = z.object({ added: z.array(z.string()).default([]), removed: z.arr
  * leaves `_started_ID` there, and then `_committed_ID`, which lists the parts that it added and
  * those that it replaced. Returns the parts that Databricks itself would not read.
  */
-const uncommittedParts = async (names: readonly string[], readText: (name: string) => Promise<string>) => {
+const uncommittedParts = async (
+  names: readonly string[],
+  readText: (name: string) => Promise<string>,
+): Promise<Set<string>> => {
   const present = new Set(names);
   const added = new Set<string>();
   const removed = new Set<string>();
@@ -73,22 +80,39 @@ const uncommittedParts = async (names: readonly string[], readText: (name: strin
 };
 
 /** Finds a table that only its log makes readable. `folder` is the path to it. */
-export const loggedTableIn = (names: readonly string[]) =>
-  TABLES.flatMap(([sign, kind, advice]) => {
-    const name = names.find((one) => sign.test(one));
-    return name === undefined ? [] : { kind, advice, folder: name.slice(0, name.search(sign)) };
-  }).at(0);
+export const loggedTableIn = (
+  names: readonly string[],
+): { kind: string; advice: string; folder: string } | undefined => {
+  for (const { log, kind, advice } of LOGGED_TABLES) {
+    const logFile = names.find((name) => log.test(name));
+    if (logFile !== undefined) return { kind, advice, folder: logFile.slice(0, logFile.search(log)) };
+  }
+  return undefined;
+};
+
+interface SortedFiles {
+  readonly data: string[];
+  /** The parts that Databricks has not committed, or has replaced. */
+  readonly pending: string[];
+  /** The files that have another ending, and are no numbered parts. */
+  readonly others: string[];
+  /** The hidden files that may hold records, so the user should hear of them. */
+  readonly hidden: string[];
+}
+
+/** Matches a file or folder that begins with a dot or an underscore, unless it is a partition. */
+const HIDDEN_SEGMENT = /(^|\/)[._][^/=]*(\/|$)/;
 
 /** Sorts a folder's files into its data and those that are not read. Throws ImportError. */
 export const sortedFiles = async (
   names: readonly string[],
   hasEnding: (name: string) => boolean,
   readText: (name: string) => Promise<string>,
-) => {
+): Promise<SortedFiles> => {
   const candidates = names.filter(mayBeData).toSorted();
-  const hidden = names.filter((name) => NO_DATA.test(name) && /(^|\/)[._][^/=]*(\/|$)/.test(name) && !isLeftover(name));
-  const isMixed = candidates.some(hasEnding);
-  const isPart = (name: string): boolean => NUMBERED_PART.test(name) && (!isMixed || WAREHOUSE_PART.test(name));
+  const hidden = names.filter((name) => NO_DATA.test(name) && HIDDEN_SEGMENT.test(name) && !isLeftover(name));
+  const someHaveEnding = candidates.some(hasEnding);
+  const isPart = (name: string): boolean => NUMBERED_PART.test(name) && (!someHaveEnding || WAREHOUSE_PART.test(name));
   const uncommitted = await uncommittedParts(names, readText);
   const {
     data = [],
@@ -137,11 +161,13 @@ export const dataFiles = async (
     );
   const hasEnding = (name: string): boolean => endsIn(name, ENDINGS[format]);
   const { data, pending, others, hidden } = await sortedFiles(names, hasEnding, readText);
-  if (data.length + pending.length === 0)
+  if (data.length + pending.length === 0) {
+    const contents = others.length > 0 ? `has ${firstNames(others)}` : 'is empty';
     throw new ImportError(
       'NothingMapped',
-      `no file was found that ends in ${ENDINGS[format].join(', ')}, or has a number and no ending; the folder ${others.length > 0 ? `has ${firstNames(others)}` : 'is empty'}`,
+      `no file was found that ends in ${ENDINGS[format].join(', ')}, or has a number and no ending; the folder ${contents}`,
     );
+  }
   sayUnread(say, 'for their endings', others);
   sayUnread(say, 'because their names mark them as hidden or temporary', hidden);
   sayUnread(say, 'because Databricks did not commit them or replaced them', pending);

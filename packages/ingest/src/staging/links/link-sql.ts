@@ -1,4 +1,7 @@
-/** The queries that follow links, for a Vault and for a trial. `rows` is a table or a subquery. */
+/**
+ * The queries that follow links (foreign keys), for a Vault and for a trial. A path is a chain of
+ * links, as from an order's line to its product to its brand. `rows` is a table or a subquery.
+ */
 import type { StoredLink, StoredTable } from '@scs/protocol/catalogue';
 import { quoteIdentifier } from '@scs/protocol/core';
 import { linkedField, type LinkPath } from '@scs/protocol/sql';
@@ -6,7 +9,10 @@ import { ImportError } from '../../import-error.ts';
 import type { Sql } from '../database/sql.ts';
 
 export const fieldsSql = (fields: readonly string[], alias?: string): string[] =>
-  fields.map((field) => `${alias ? `${alias}.` : ''}${quoteIdentifier(field)}`);
+  fields.map((field) => (alias ? `${alias}.${quoteIdentifier(field)}` : quoteIdentifier(field)));
+
+const allPresentSql = (values: readonly string[]): string =>
+  values.map((value) => `${value} IS NOT NULL`).join(' AND ');
 
 /** Holds if the row `from` links to the row `to`. A missing value links to nothing. */
 export const linksToSql = ({ fields, key }: Pick<StoredLink, 'fields' | 'key'>, from: string, to: string): string =>
@@ -20,16 +26,25 @@ export const withOwnersSql = (link: StoredLink, rows: string, parentRows: string
      SELECT ${fieldsSql(link.key).join(', ')}, min(o.subject) AS subject FROM ${parentRows} o
      GROUP BY ALL HAVING min(o.subject) = max(o.subject)) p ON ${linksToSql(link, 'r', 'p')}`;
 
-/** The rows among which a step finds one at most, whatever a bridge table holds. */
-const stepRowsSql = ({ key, nth }: LinkPath['steps'][number], rows: string): string =>
-  nth
-    ? `(FROM ${rows} QUALIFY row_number() OVER (PARTITION BY ${fieldsSql(key).join()} ORDER BY ${fieldsSql(nth.order).join()}) = ${nth.place})`
-    : rows;
+/** A bridge table has several rows for a key. A step keeps only the nth, to find one at most. */
+const stepRowsSql = ({ key, nth }: LinkPath['steps'][number], rows: string): string => {
+  if (!nth) return rows;
+  const place = `row_number() OVER (PARTITION BY ${fieldsSql(key).join()} ORDER BY ${fieldsSql(nth.order).join()})`;
+  return `(FROM ${rows} QUALIFY ${place} = ${nth.place})`;
+};
+
+/** Reads a path's field from its last table. A path without a field gives 1 if it finds a row. */
+const pathValueSql = ({ field, steps }: LinkPath, lastAlias: string): string => {
+  if (field) return `${lastAlias}.${quoteIdentifier(field)}`;
+  const [keyColumn] = fieldsSql(steps.at(-1)?.key ?? [], lastAlias);
+  return `(${keyColumn} IS NOT NULL)::BIGINT`;
+};
 
 /** Adds the column of each path to the rows. Paths that begin alike share their joins. */
 export const withLinkedSql = (rows: string, paths: readonly LinkPath[], rowsOf: (table: string) => string): string => {
   const joins = new Map<string, { alias: string; join: string }>();
-  const columns = paths.map((path) => {
+  const columns = new Set(['r.*']);
+  for (const path of paths) {
     let previous = 'r';
     for (const step of path.steps) {
       const joinKey = JSON.stringify([previous, step]);
@@ -38,10 +53,10 @@ export const withLinkedSql = (rows: string, paths: readonly LinkPath[], rowsOf: 
       joins.set(joinKey, { alias, join: `LEFT JOIN ${target} ${alias} ON ${linksToSql(step, previous, alias)}` });
       previous = alias;
     }
-    const [value] = fieldsSql(path.field ? [path.field] : (path.steps.at(-1)?.key ?? []), previous);
-    return `${path.field ? value : `(${value} IS NOT NULL)::BIGINT`} AS ${quoteIdentifier(linkedField(path))}`;
-  });
-  return `SELECT ${['r.*', ...new Set(columns)].join(', ')} FROM ${rows} r ${Array.from(joins.values(), ({ join }) => join).join(' ')}`;
+    columns.add(`${pathValueSql(path, previous)} AS ${quoteIdentifier(linkedField(path))}`);
+  }
+  const joinClauses = Array.from(joins.values(), ({ join }) => join);
+  return `SELECT ${[...columns].join(', ')} FROM ${rows} r ${joinClauses.join(' ')}`;
 };
 
 /**
@@ -59,7 +74,7 @@ export const assertUniqueKey = async (
   const [counts] = await sql.rows(
     `SELECT count(*) AS repeated, count(*) FILTER (is_shared) AS shared FROM (
        SELECT ${withoutPeople ? 'false' : 'min(subject) <> max(subject)'} AS is_shared FROM ${rows}
-       WHERE ${fields.map((field) => `${field} IS NOT NULL`).join(' AND ')} GROUP BY ${fields.join(', ')} HAVING count(*) > 1)`,
+       WHERE ${allPresentSql(fields)} GROUP BY ${fields.join(', ')} HAVING count(*) > 1)`,
   );
   const repeated = Number(counts?.['repeated']);
   const shared = Number(counts?.['shared']);
@@ -74,7 +89,7 @@ export const assertUniqueKey = async (
 /** Gives `most`, the largest number of rows that agree in these values. */
 export const mostMatchesSql = (values: readonly string[], rows: string): string =>
   `SELECT coalesce(max(n), 0) AS most FROM (SELECT count(*) AS n FROM ${rows} r
-     WHERE ${values.map((value) => `${value} IS NOT NULL`).join(' AND ')} GROUP BY ${values.join()})`;
+     WHERE ${allPresentSql(values)} GROUP BY ${values.join()})`;
 
 /** Throws ImportError TooManyMatches beyond a link's limit, because a join would miss matches. */
 export const assertMatchLimits = async (sql: Sql, { name, links }: StoredTable, rows: string): Promise<void> => {

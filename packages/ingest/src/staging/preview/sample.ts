@@ -1,32 +1,38 @@
-/** Copies a sample of a table's files into DuckDB, and summarizes each column of it. */
-import { quoteLiteral } from '@scs/protocol/core';
+/**
+ * Copies a sample of a table's files into DuckDB, and summarizes each column of it.
+ *
+ * 1. `Sample.of` takes the sample, and `sketched` gives enough to guess the person's column.
+ * 2. `countPeopleBy` names that column. `countAllRows` may then extend the counts to all rows.
+ * 3. `profiled` gives each column's commonest values and shapes.
+ *
+ * `sample-sql.ts` explains the columns of the queries.
+ */
 import { MAX_LISTED_VALUES } from '@scs/protocol/catalogue';
 import { columnFinder } from '../../column-names.ts';
 import { examplesOf, type Profile, type Sketch } from '../../guess/profile.ts';
 import type { CountedName } from '../../guess/placeholders.ts';
 import { habitsOf, type Habits } from '../../guess/readings.ts';
-import { INSTANT_TYPE, staysVerbatim } from '../../fields.ts';
-import { MARKERS, normalizeName } from '../../spelling.ts';
-import type { MappedAttribute, MappingPreset } from '../../guess/settings.ts';
 import type { Row, Sql } from '../database/sql.ts';
 import { normalizeNameSql } from '../name-sql.ts';
-import { asText, meantSql } from '../columns.ts';
 import { keptRows } from '../cells/inputs.ts';
-import type { FileTable, TableColumn } from '../table.ts';
+import {
+  commonestShapes,
+  EXAMPLES,
+  isPresentSql,
+  personSql,
+  textOrNullSql,
+  textSql,
+  topRowsSql,
+  valueColumnsSql,
+  valueCountsSql,
+  type RankedQuery,
+  type SampledColumn,
+  type SourceColumn,
+  type SourceFile,
+} from './sample-sql.ts';
 
-export interface SourceFile {
-  readonly path: string;
-  readonly table: FileTable;
-  readonly settings: MappingPreset;
-}
-export interface SourceColumn extends TableColumn {
-  /** Its entry in the file's settings. */
-  readonly given?: MappedAttribute | undefined;
-}
-interface SampledColumn {
-  /** A file may lack the column. */
-  readonly inFiles: readonly (SourceColumn | undefined)[];
-}
+export type { SourceColumn, SourceFile };
+
 interface Sampling {
   readonly maxRows?: number;
   /** Takes the first rows that have this column, which saves a pass over a long file. */
@@ -36,16 +42,11 @@ export type Profiled<C> = C & { readonly profile: Profile };
 
 const MAX_ROWS = 200_000;
 const MAX_CELLS = 5_000_000;
-const MAX_SHAPES = 300;
-/** Twenty dates all but surely include a day above 12, which tells days from months. */
-const EXAMPLES = 20;
 const SAMPLE = 'inference_sample';
 /** Each different cell of each column and file, with its rows and people. */
 const TALLY = 'inference_tally';
 /** A value in one of so many rows is always in a profile, since it may be a code such as -99. */
 const FREQUENT_ONE_IN = 500;
-/** Every digit becomes a nine. DuckDB's `translate` takes several times as long. */
-const SHAPE = [0, 1, 2, 3, 4, 5, 6, 7, 8].reduce((text, digit) => `replace(${text}, '${digit}', '9')`, 'value');
 
 /** Returns the file's columns, each with its settings. */
 export const withSettings = ({ table, settings }: SourceFile): readonly SourceColumn[] => {
@@ -54,15 +55,7 @@ export const withSettings = ({ table, settings }: SourceFile): readonly SourceCo
   return table.columns.map((column) => ({ ...column, given: given.get(column) }));
 };
 
-const textSql = ({ sql, type, given, declared }: SourceColumn): string => {
-  const text =
-    type === INSTANT_TYPE
-      ? `coalesce(make_timestamp(epoch_us(${sql}))::VARCHAR || 'Z', ${sql}::VARCHAR)`
-      : asText(declared?.hasNonFinite ? `if(isfinite(${sql}), ${sql}, NULL)` : sql, type);
-  const values = [...(given?.values ?? []), ...(given?.missing ?? []).map((from) => ({ from, to: '' }))];
-  return values.length > 0 ? meantSql(normalizeNameSql(text), values, text) : text;
-};
-
+/** Each row of `shapes` repeats the totals of the whole column. */
 const profileOf = (values: readonly Row[] = [], shapes: readonly Row[] = []): Profile => ({
   values: values.map(({ value, rows, by_file: byFile, people, one, other }) => ({
     value: String(value),
@@ -119,23 +112,29 @@ export class Sample implements AsyncDisposable {
     await sql.rows(
       `CREATE OR REPLACE TEMP TABLE ${SAMPLE} (file INT, person UBIGINT, ${columns.map((_, i) => `v${i} VARCHAR`).join()})`,
     );
-    for (const [file, { table, settings }] of files.entries()) {
-      const { source, rows: stated } = keptRows(table, settings);
-      const fileColumns = columns.map(({ inFiles }) => inFiles[file]);
-      const insert = `INSERT INTO ${SAMPLE} SELECT ${file}, NULL, ${fileColumns.map((column) => (column ? textSql(column) : 'NULL')).join()} FROM ${source}`;
-      const total = Number(stated ?? (await sample.#count(`SELECT count(*) FROM ${source}`)));
-      const oneIn = Math.ceil(total / limit);
-      const filled = firstWith?.inFiles[file];
-      const selection = filled
-        ? `WHERE ${filled.sql} IS NOT NULL LIMIT ${limit}`
-        : `WHERE hash(${fileColumns.map((column) => column?.sql ?? 'NULL').join()}) % ${oneIn} = 0 LIMIT ${2 * limit}`;
-      const rows = oneIn > 1 ? await sample.#count(`${insert} ${selection}`) : await sample.#count(insert);
-      // A long file that repeats a few rows may have none among the chosen.
-      sample.rows.push(rows > 0 ? rows : await sample.#count(`${insert} LIMIT ${limit}`));
-      sample.#totals.push(total);
-      sample.isWhole &&= oneIn <= 1;
-    }
+    for (const file of files.keys()) await sample.#insertFile(file, limit, firstWith?.inFiles[file]);
     return sample;
+  }
+
+  /** Samples about `limit` rows of one file. */
+  async #insertFile(file: number, limit: number, firstWith: SourceColumn | undefined): Promise<void> {
+    const { table, settings } = this.#files[file]!;
+    const { source, rows: statedRows } = keptRows(table, settings);
+    const columns = this.#columns.map(({ inFiles }) => inFiles[file]);
+    const texts = columns.map((column) => (column ? textSql(column) : 'NULL'));
+    const insert = `INSERT INTO ${SAMPLE} SELECT ${file}, NULL, ${texts.join()} FROM ${source}`;
+    const total = Number(statedRows ?? (await this.#count(`SELECT count(*) FROM ${source}`)));
+
+    const oneIn = Math.ceil(total / limit);
+    const rowHash = `hash(${columns.map((column) => column?.sql ?? 'NULL').join()})`;
+    const selection = firstWith
+      ? `WHERE ${firstWith.sql} IS NOT NULL LIMIT ${limit}`
+      : `WHERE ${rowHash} % ${oneIn} = 0 LIMIT ${2 * limit}`;
+    const inserted = await this.#count(oneIn > 1 ? `${insert} ${selection}` : insert);
+    // A long file that repeats a few rows may have none among the chosen.
+    this.rows.push(inserted > 0 ? inserted : await this.#count(`${insert} LIMIT ${limit}`));
+    this.#totals.push(total);
+    this.isWhole &&= oneIn <= 1;
   }
 
   /** The number of rows in the whole files. */
@@ -157,29 +156,8 @@ export class Sample implements AsyncDisposable {
     return `v${this.#place(column)}`;
   }
 
-  /** Whether the cell of `file` and `place` is a text that an import stores as it is. */
-  get #isVerbatim(): string {
-    const ofFiles = this.#files.flatMap(({ settings }, file) => {
-      const places = this.#columns.flatMap(({ inFiles: { [file]: own } }, place) =>
-        own?.type === 'VARCHAR' && staysVerbatim(settings, own.given) ? place : [],
-      );
-      const markers = (settings.missing ?? []).map(quoteLiteral).join();
-      return places.length > 0
-        ? `file = ${file} AND place IN (${places.join()}) AND NOT list_contains([${markers}]::VARCHAR[], cell)`
-        : [];
-    });
-    return `(${ofFiles.join(' OR ') || 'false'})`;
-  }
-
-  get #value(): string {
-    return `${this.#isVerbatim} AS is_verbatim, if(is_verbatim, cell, ${normalizeNameSql('cell')}) AS value`;
-  }
-
-  #isPresent(text: string): string {
-    const lists = this.#files.map(({ settings: { missing = MARKERS } }) =>
-      ['', ...missing].map(normalizeName).map(quoteLiteral),
-    );
-    return `CASE file ${lists.map((list, i) => `WHEN ${i} THEN NOT list_contains([${list.join()}], ${text})`).join(' ')} END`;
+  get #valueColumns(): string {
+    return valueColumnsSql(this.#files, this.#columns);
   }
 
   /**
@@ -188,31 +166,25 @@ export class Sample implements AsyncDisposable {
    */
   async countPeopleBy(subject: SampledColumn): Promise<{ readonly people: number; readonly hasOneRowEach: boolean }> {
     const name = normalizeNameSql(this.#cell(subject));
-    this.hasUnnamedRows = (await this.#count(`DELETE FROM ${SAMPLE} WHERE ${this.#isPresent(name)} IS NOT TRUE`)) > 0;
-    const named = await this.#count(`UPDATE ${SAMPLE} SET person = hash(lower(${name}))`);
+    this.hasUnnamedRows =
+      (await this.#count(`DELETE FROM ${SAMPLE} WHERE ${isPresentSql(this.#files, name)} IS NOT TRUE`)) > 0;
+    const namedRows = await this.#count(`UPDATE ${SAMPLE} SET person = hash(lower(${name}))`);
     const people = await this.#count(`SELECT count(DISTINCT person) FROM ${SAMPLE}`);
-    if (people === named) return { people, hasOneRowEach: true };
+    if (people === namedRows) return { people, hasOneRowEach: true };
     this.#people = 'count(DISTINCT person)';
-    return {
-      people,
-      hasOneRowEach: named === (await this.#count(`SELECT count(DISTINCT (file, person)) FROM ${SAMPLE}`)),
-    };
+    const peopleSummedOverFiles = await this.#count(`SELECT count(DISTINCT (file, person)) FROM ${SAMPLE}`);
+    return { people, hasOneRowEach: namedRows === peopleSummedOverFiles };
   }
 
   /** The cells of these columns in all rows of a file that have a person. */
   #allCells(file: number, subject: SampledColumn, columns: readonly SampledColumn[]): string {
     const { table, settings } = this.#files[file]!;
-    const textOf = ({ inFiles }: SampledColumn): string => (inFiles[file] ? textSql(inFiles[file]) : 'NULL::VARCHAR');
-    const subjectColumn = subject.inFiles[file];
-    const text = textOf(subject);
-    // Trimming and comparing each row's name would take as long as all the rest.
-    const [name, person, isNamed] =
-      subjectColumn?.type === 'BIGINT' && !subjectColumn.given
-        ? [subjectColumn.sql, 'hash(name)', 'name IS NOT NULL']
-        : [`if(contains(${text}, ' '), trim(${text}), ${text})`, 'hash(lower(name))', this.#isPresent('name')];
-    return `SELECT ${file} AS file, person, unnest([${columns.map((column) => this.#place(column)).join()}]) AS place, unnest(cells) AS cell FROM (
+    const { name, person, isNamed } = personSql(this.#files, subject.inFiles[file]);
+    const places = columns.map((column) => this.#place(column));
+    const texts = columns.map(({ inFiles }) => textOrNullSql(inFiles[file]));
+    return `SELECT ${file} AS file, person, unnest([${places.join()}]) AS place, unnest(cells) AS cell FROM (
       SELECT ${person} AS person, cells FROM (
-        SELECT ${file} AS file, ${name} AS name, [${columns.map(textOf).join()}] AS cells
+        SELECT ${file} AS file, ${name} AS name, [${texts.join()}] AS cells
         FROM ${keptRows(table, settings).source}) WHERE ${isNamed})`;
   }
 
@@ -221,14 +193,17 @@ export class Sample implements AsyncDisposable {
    * people are lower bounds, which tell whether a listable value has `enough` people.
    */
   async countAllRows(subject: SampledColumn, columns: readonly SampledColumn[], enough: number): Promise<void> {
-    for (const file of this.#files.keys())
+    for (const file of this.#files.keys()) {
+      const createOrInsert = file === 0 ? `CREATE OR REPLACE TEMP TABLE ${TALLY} AS` : `INSERT INTO ${TALLY}`;
+      // Each person sets one of 63 bits in `seen`. The subject column keeps only repeated names.
       await this.#sql.rows(
-        `${file === 0 ? `CREATE OR REPLACE TEMP TABLE ${TALLY} AS` : `INSERT INTO ${TALLY}`}
-         SELECT * EXCLUDE (cell), ${this.#value} FROM (
+        `${createOrInsert}
+         SELECT * EXCLUDE (cell), ${this.#valueColumns} FROM (
            SELECT ${file}::INT AS file, place, cell, count(*) AS n, min(person) AS one, max(person) AS other, bit_or(1::UBIGINT << (person % 63)) AS seen
            FROM (${this.#allCells(file, subject, [subject, ...columns])}) GROUP BY ALL
            HAVING place <> ${this.#place(subject)} OR count(*) > 1)`,
       );
+    }
     this.#tallied = { subject, enough };
     this.rows.splice(0, Infinity, ...this.#totals);
     this.isWhole = true;
@@ -247,7 +222,7 @@ export class Sample implements AsyncDisposable {
     if (doubtful.length === 0) return values;
     const cells = this.#files.map((_, file) => this.#allCells(file, subject, [column])).join(' UNION ALL ');
     const exact = await this.#sql.rows(
-      `SELECT hash(value) AS digest, count(DISTINCT person) AS people FROM (SELECT person, ${this.#value} FROM (${cells}))
+      `SELECT hash(value) AS digest, count(DISTINCT person) AS people FROM (SELECT person, ${this.#valueColumns} FROM (${cells}))
          WHERE digest IN (${doubtful.join()}) GROUP BY 1`,
     );
     return values.map((row) => ({ ...row, ...exact.find(({ digest }) => digest === row['digest']) }));
@@ -263,7 +238,7 @@ export class Sample implements AsyncDisposable {
            SELECT ${textSql(subject.inFiles[file]!)} AS cell, count(*) AS n FROM ${keptRows(table, settings).source} GROUP BY 1)`,
         );
     const rows = await this.#sql.rows(
-      `SELECT arg_max(name, n) AS spelling, max(n) AS most FROM (${counts.join(' UNION ALL ')}) WHERE ${this.#isPresent('name')}
+      `SELECT arg_max(name, n) AS spelling, max(n) AS most FROM (${counts.join(' UNION ALL ')}) WHERE ${isPresentSql(this.#files, 'name')}
          GROUP BY lower(name) ORDER BY most DESC, spelling LIMIT ${people}`,
     );
     // The tally leaves out the people with one row, who may be millions.
@@ -283,7 +258,7 @@ export class Sample implements AsyncDisposable {
         `SELECT place, count(*) AS rows, count(DISTINCT hash(value)) AS variety,
            ${this.#files.length > 1 ? 'count(DISTINCT hash(file, value))' : 'variety'} AS different,
            min_by(value, hash(line), ${5 * EXAMPLES}) FILTER (file = 0) AS examples
-         FROM (SELECT *, ${normalizeNameSql('cell')} AS value FROM (${cells})) WHERE ${this.#isPresent('value')} GROUP BY place`,
+         FROM (SELECT *, ${normalizeNameSql('cell')} AS value FROM (${cells})) WHERE ${isPresentSql(this.#files, 'value')} GROUP BY place`,
       );
       for (const [place, column] of batch.entries()) {
         const own = counts.find((row) => row['place'] === place) ?? {};
@@ -310,57 +285,48 @@ export class Sample implements AsyncDisposable {
 
   async profiled<C extends SampledColumn>(columns: readonly C[]): Promise<Profiled<C>[]> {
     const profiled: Profiled<C>[] = [];
-    for (const batch of this.#batchesOf(columns)) profiled.push(...(await this.#profiled(batch)));
+    for (const batch of this.#batchesOf(columns)) profiled.push(...(await this.#profileBatch(batch)));
     return profiled;
   }
 
-  async #profiled<C extends SampledColumn>(columns: readonly C[]): Promise<Profiled<C>[]> {
+  /** Builds the FROM clause of the cells that have a value: in the tally, or else in the sample. */
+  #presentCells(columns: readonly SampledColumn[]): string {
     const places = columns.map((column) => this.#place(column));
     const source = this.#tallied
       ? `FROM ${TALLY} WHERE place IN (${places.join()})`
-      : `SELECT *, ${this.#value}, 1 AS n, person AS one, person AS other FROM (
+      : `SELECT *, ${this.#valueColumns}, 1 AS n, person AS one, person AS other FROM (
           SELECT file, coalesce(person, rowid::UBIGINT) AS person, unnest([${places.join()}]) AS place,
             unnest([${columns.map((column) => this.#cell(column)).join()}]) AS cell FROM ${SAMPLE})`;
-    const cells = `FROM (${source}) WHERE is_verbatim OR ${this.#isPresent('value')}`;
-    const byColumn = async (select: string, order: string, limit: number) => {
-      const limitClause =
-        columns.length > 1
-          ? `QUALIFY row_number() OVER (PARTITION BY place ORDER BY ${order}) <= ${limit} ORDER BY ${order}`
-          : `ORDER BY ${order} LIMIT ${limit}`;
-      return Map.groupBy(await this.#sql.rows(`FROM (${select}) ${limitClause}`), ({ place }) => Number(place));
-    };
+    return `FROM (${source}) WHERE is_verbatim OR ${isPresentSql(this.#files, 'value')}`;
+  }
+
+  /** One value more than a list can hold shows that a column has too many. */
+  #commonestValues(cells: string): RankedQuery {
+    const limit = MAX_LISTED_VALUES + 1;
+    if (!this.#tallied)
+      return { select: valueCountsSql(cells, this.#people, this.#files), order: 'people DESC, digest', limit };
     const frequent = this.rows.reduce((sum, rows) => sum + rows) / FREQUENT_ONE_IN;
-    const values = await byColumn(
-      `SELECT place::INT AS place, value, hash(value) AS digest, sum(n)::INT AS rows, min(one) AS one, max(other) AS other,
-         ${this.#tallied ? 'bit_count(bit_or(seen)::BIGINT)' : this.#people}::INT AS people,
-         concat_ws(',', ${this.rows.map((_, i) => `sum(if(file = ${i}, n, 0))`).join()}) AS by_file ${cells} GROUP BY 1, 2`,
-      this.#tallied
-        ? `if(rows > ${frequent}, rows, 0) DESC, least(people, ${this.#tallied.enough}) DESC, digest`
-        : 'people DESC, digest',
-      MAX_LISTED_VALUES + 1,
-    );
-    // Nearly every free text has a shape of its own, and DuckDB can't spill lists of examples to
-    // disk. So the commonest shapes are chosen first, and only they get examples.
-    const shapes = await byColumn(
-      `WITH counted AS MATERIALIZED (SELECT *, hash(${SHAPE}) AS shape FROM (
-         SELECT place, file, value, sum(n)::BIGINT AS n, min(one) < max(other) AS is_shared ${cells} GROUP BY ALL)),
-       totals AS (SELECT place, sum(n) AS total, count(*) AS different, max(length(value)) AS longest,
-         bool_or(is_shared) AS shared FROM counted GROUP BY place),
-       commonest AS (FROM (SELECT place, file, shape, sum(n)::INT AS rows, min(value) AS lowest FROM counted GROUP BY ALL)
-         QUALIFY row_number() OVER (PARTITION BY place ORDER BY rows DESC, lowest) <= ${MAX_SHAPES})
-       FROM totals JOIN (
-         SELECT place, file, shape, rows, [min(value), max(value)] || min_by(value, hash(value), ${EXAMPLES}) AS examples
-         FROM counted JOIN commonest USING (place, file, shape) GROUP BY ALL) USING (place)`,
-      'rows DESC, examples[1]',
-      MAX_SHAPES,
-    );
+    return {
+      select: valueCountsSql(cells, 'bit_count(bit_or(seen)::BIGINT)', this.#files),
+      order: `if(rows > ${frequent}, rows, 0) DESC, least(people, ${this.#tallied.enough}) DESC, digest`,
+      limit,
+    };
+  }
+
+  async #topRowsByPlace(query: RankedQuery, columnCount: number): Promise<Map<number, Row[]>> {
+    const rows = await this.#sql.rows(topRowsSql(query, columnCount));
+    return Map.groupBy(rows, ({ place }) => Number(place));
+  }
+
+  async #profileBatch<C extends SampledColumn>(columns: readonly C[]): Promise<Profiled<C>[]> {
+    const cells = this.#presentCells(columns);
+    const values = await this.#topRowsByPlace(this.#commonestValues(cells), columns.length);
+    const shapes = await this.#topRowsByPlace(commonestShapes(cells), columns.length);
     const profiled: Profiled<C>[] = [];
     for (const column of columns) {
       const place = this.#place(column);
-      profiled.push({
-        ...column,
-        profile: profileOf(await this.#recounted(column, values.get(place)), shapes.get(place)),
-      });
+      const recounted = await this.#recounted(column, values.get(place));
+      profiled.push({ ...column, profile: profileOf(recounted, shapes.get(place)) });
     }
     return profiled;
   }

@@ -17,12 +17,18 @@ export const findRepeats = async (
   rows: string,
   { key, values, rule }: { readonly key: string; readonly values: string; readonly rule: ChangeRule },
 ): Promise<number | undefined> => {
+  const repeatedKeysSql = `SELECT ${key} FROM ${rows} GROUP BY ALL HAVING count(*) > 1`;
+  const lastDeletion = `max(number) FILTER (deleted) OVER (PARTITION BY ${key})`;
+  // The first row of each window `same` stays. Under `add`, rows with other values have a window of
+  // their own. Under `replace`, the file's last row comes first.
+  const byContent = rule === 'add' ? ', content' : '';
+  const direction = rule === 'replace' ? 'DESC' : '';
   await sql.run(
     `CREATE OR REPLACE TEMP TABLE repeats AS
        SELECT number, NOT deleted AND NOT deleted_later AND content <> first_value(content) OVER same AS differs FROM (
-         SELECT *, coalesce(number < max(number) FILTER (deleted) OVER (PARTITION BY ${key}), false) AS deleted_later, hash(${values}) AS content
-         FROM ${rows} SEMI JOIN (SELECT ${key} FROM ${rows} GROUP BY ALL HAVING count(*) > 1) USING (${key}))
-       WINDOW same AS (PARTITION BY ${key}, deleted, deleted_later ${rule === 'add' ? ', content' : ''} ORDER BY number ${rule === 'replace' ? 'DESC' : ''})
+         SELECT *, coalesce(number < ${lastDeletion}, false) AS deleted_later, hash(${values}) AS content
+         FROM ${rows} SEMI JOIN (${repeatedKeysSql}) USING (${key}))
+       WINDOW same AS (PARTITION BY ${key}, deleted, deleted_later ${byContent} ORDER BY number ${direction})
        QUALIFY row_number() OVER same > 1 OR deleted_later`,
   );
   const [row] = await sql.rows('SELECT min(number) AS first FROM repeats WHERE differs');

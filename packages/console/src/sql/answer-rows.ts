@@ -1,0 +1,91 @@
+/**
+ * Turns a statement's result into the page's rows. A cell is one combination of the GROUP BY keys.
+ * A cell with too few people is suppressed, and the page shows it as a row with only its keys.
+ */
+import type { Constant } from '@scs/protocol/sql';
+import {
+  figuresOf,
+  isMarked,
+  mayBeBiased,
+  plainText,
+  typeName,
+  type PrintableTable,
+  type ResultColumn,
+  type ResultValue,
+} from '@scs/client/sql';
+import type { AnswerRow, AnswerValue } from '../api-sql.ts';
+
+const finiteOrNull = (number: number): number | null => (Number.isFinite(number) ? number : null);
+
+const answerValueOf = (column: ResultColumn, value: ResultValue): AnswerValue => {
+  const { text, interval } = value;
+  if (text === null) return null;
+  if (interval) {
+    const { low, high, ...figures } = figuresOf(text, interval);
+    return {
+      ...figures,
+      low: finiteOrNull(low),
+      high: finiteOrNull(high),
+      mostlyNoise: isMarked(value),
+      noiseOnly: mayBeBiased(column, value),
+      ...(value.trial && { truth: value.trial.truth }),
+    };
+  }
+  const type = typeName(column);
+  if (type === 'number') return Number(text);
+  if (type === 'boolean') return text.startsWith('t');
+  return plainText(column, text);
+};
+
+const keyValueOf = (column: ResultColumn, key: Constant = null): AnswerValue =>
+  answerValueOf(column, { text: key === null ? null : String(key) });
+
+const suppressedRow = (columns: readonly ResultColumn[], keys: readonly Constant[]): AnswerRow => ({
+  values: columns.map((column) => (column.key === undefined ? null : keyValueOf(column, keys[column.key]))),
+  suppressed: true,
+});
+
+/** A column that shows a GROUP BY key. */
+interface KeyColumn {
+  readonly index: number;
+  /** The position of each value among all values of the key. */
+  readonly ranks: ReadonlyMap<AnswerValue, number>;
+}
+
+/** Undefined unless the result has a column for every key. */
+const keyColumnsOf = (
+  groupBy: NonNullable<PrintableTable['groupBy']>,
+  columns: readonly ResultColumn[],
+): KeyColumn[] | undefined => {
+  const isShown = (key: number): boolean => columns.some((column) => column.key === key);
+  if (!groupBy.every(({ key }) => isShown(key))) return undefined;
+  return groupBy.map(({ key, values }) => {
+    const index = columns.findIndex((column) => column.key === key);
+    return { index, ranks: new Map(values.map((value, rank) => [keyValueOf(columns[index]!, value), rank])) };
+  });
+};
+
+/** Numbers the cells so that the last key changes fastest. An unknown key gives NaN. */
+const cellNumberOf = ({ values }: AnswerRow, keyColumns: readonly KeyColumn[]): number => {
+  let cell = 0;
+  for (const { index, ranks } of keyColumns) cell = cell * ranks.size + (ranks.get(values[index]!) ?? NaN);
+  return cell;
+};
+
+/**
+ * Where the rows are the statement's cells, the suppressed cells join them: at their places if the
+ * rows are in the order of the cells, and otherwise at the end.
+ */
+export const answerRowsOf = ({ groupBy, result }: PrintableTable): AnswerRow[] => {
+  const { columns, rows, suppressed, cells } = result;
+  const resultRows = rows.map((row) => ({ values: row.map((value, i) => answerValueOf(columns[i]!, value)) }));
+  if (cells === 1 && suppressed.length === 1) return resultRows.map((row) => ({ ...row, suppressed: true }));
+  if (!groupBy || rows.length + suppressed.length !== cells) return resultRows;
+  const keyColumns = keyColumnsOf(groupBy, columns);
+  if (!keyColumns) return resultRows;
+
+  const allRows = [...resultRows, ...suppressed.map((keys) => suppressedRow(columns, keys))];
+  const byCell = (a: AnswerRow, b: AnswerRow): number => cellNumberOf(a, keyColumns) - cellNumberOf(b, keyColumns);
+  const isInCellOrder = resultRows.every((row, i) => i === 0 || byCell(resultRows[i - 1]!, row) < 0);
+  return isInCellOrder ? allRows.toSorted(byCell) : allRows;
+};

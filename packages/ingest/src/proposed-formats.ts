@@ -1,0 +1,167 @@
+/** Proposes how the cells of one column are read: a format of numbers or dates, or a hash. */
+import { identifierName, type IdentifierForm } from '@scs/protocol/catalogue';
+import { noteOf, type Note } from '@scs/protocol/core';
+import type { ImportAttribute } from './attributes.ts';
+import { cellReader } from './cells.ts';
+import { wordsOf } from './column-names.ts';
+import { hasFractions, readingOf, type FileColumn } from './fields.ts';
+import { missingCodeNotes } from './guess/missing-codes.ts';
+import { isPresent, type Profile } from './guess/profile.ts';
+import {
+  DATE_FORMATS,
+  dateReading,
+  markedReading,
+  numberReading,
+  serialReading,
+  type Reading,
+  type WrittenColumn,
+} from './guess/readings.ts';
+import { toYamlFlow, type MappedAttribute } from './guess/settings.ts';
+import { readIdentifier } from './identifiers.ts';
+import { isNationalNumber } from './phone-numbers.ts';
+import { isAmount, isFlag, type CellFormat } from './spelling.ts';
+
+export interface SampledColumn extends FileColumn {
+  readonly heading: string;
+  readonly profile: Profile;
+  /** The cells of the first rows. */
+  readonly cells: readonly string[];
+  /** The words of its name, in lower case. */
+  readonly words: readonly string[];
+}
+
+/** The shape of a recent date in each numeric format. */
+const NUMERIC_DATE_SHAPES: readonly (readonly [string, RegExp])[] = [
+  ['excel', /^[34]\d{4}(\.|$)/],
+  ['unix-days', /^[12]\d{4}$/],
+  ['unix-seconds', /^1\d{9}(\.|$)/],
+  ['unix-millis', /^1\d{12}$/],
+];
+const DECIMAL_MARKS = ['point', 'comma'] as const;
+const NONZERO_FRACTION = /\.0*[1-9]/;
+
+export const presentCells = ({ cells }: SampledColumn): readonly string[] => cells.filter(isPresent);
+export const hasDays = ({ type }: ImportAttribute): boolean => type === 'date' || type === 'timestamp';
+
+const dateFormats = (column: SampledColumn): CellFormat[] => {
+  const firstCell = presentCells(column)[0] ?? '';
+  const numeric = NUMERIC_DATE_SHAPES.filter(([, shape]) => shape.test(firstCell)).map(([format]) => format);
+  return [...DATE_FORMATS, ...numeric].map((dateFormat) => ({ dateFormat }));
+};
+
+/** Lists the formats in which the column may spell the attribute, the likeliest first. */
+const candidateFormats = (attribute: ImportAttribute, column: SampledColumn): readonly CellFormat[] => {
+  const plain: CellFormat = {};
+  if (attribute.type === 'decimal') return [plain, { decimal: 'point' }, { decimal: 'comma' }];
+  if (hasDays(attribute)) return [plain, ...dateFormats(column)];
+  const unscaled = DECIMAL_MARKS.map((decimal) => ({ scale: 0, decimal }));
+  if (!attribute.name.endsWith('cents')) return [plain, ...unscaled];
+  // Scale 2 turns 4.99 into 499 cents.
+  const toCents = DECIMAL_MARKS.map((decimal) => ({ scale: 2, decimal }));
+  const isInCents = column.words.some((word) => /^cents?$/.test(word));
+  if (isInCents) return [plain, ...unscaled, ...toCents];
+  return [...toCents, plain, ...toCents.map((format) => ({ ...format, round: true }))];
+};
+
+const isPlainFormat = (format: CellFormat): boolean => Object.keys(format).length === 0;
+
+/**
+ * Returns the format that parses the most cells, and any rival that parses as many to different
+ * values. Undefined if no format parses half of the cells.
+ */
+const bestFormatOf = (
+  attribute: ImportAttribute,
+  column: SampledColumn,
+): { readonly best: CellFormat; readonly rival: CellFormat | undefined } | undefined => {
+  const cells = [...new Set(presentCells(column))];
+  const tried = candidateFormats(attribute, column)
+    .map((format) => {
+      const read = cellReader(readingOf(attribute, format), column.type);
+      return { format, values: cells.map(read).filter((value) => typeof value === 'string') };
+    })
+    .toSorted((a, b) => b.values.length - a.values.length);
+  const { format: best, values } = tried[0]!;
+  if (values.length * 2 < cells.length) return undefined;
+  const rival = tried.find(
+    (other) => other.values.length === values.length && other.values.join() !== values.join(),
+  )?.format;
+  return { best, rival: isPlainFormat(best) ? undefined : rival };
+};
+
+export const mayHold = (attribute: ImportAttribute, column: SampledColumn): boolean => {
+  if (attribute.type === 'boolean') return presentCells(column).every(isFlag);
+  if (attribute.type === 'string') return !hasFractions(column.type) || !NONZERO_FRACTION.test(column.cells.join());
+  return bestFormatOf(attribute, column) !== undefined;
+};
+
+/** Returns the reading that inference gives the column, if that suits the attribute. */
+const inferredReading = (
+  { name, type }: ImportAttribute,
+  { profile }: SampledColumn,
+  written: WrittenColumn,
+): Reading | undefined => {
+  if (type === 'string') return { spelling: {}, doubts: [] };
+  if (type === 'boolean') return markedReading(written);
+  if (type === 'date' || type === 'timestamp') return dateReading(written) ?? serialReading(written);
+  // Inference does not find the scale that turns an amount into cents.
+  if (name.endsWith('cents') && !isAmount(written.given)) return undefined;
+  const reading = numberReading(written);
+  if (!reading || (type === 'integer' && reading.places > 0)) return undefined;
+  const numbers = profile.values.flatMap((one) => {
+    const number = reading.read(one.value);
+    return number === undefined ? [] : { ...one, number };
+  });
+  return { ...reading, doubts: [...reading.doubts, ...missingCodeNotes(written, numbers)] };
+};
+
+/** If inference fails, some cells may be wrong, so the format that reads most is proposed. */
+export const proposeReading = (attribute: ImportAttribute, column: SampledColumn, written: WrittenColumn): Reading => {
+  const inferred = inferredReading(attribute, column, written);
+  if (inferred) return inferred;
+  const { best, rival } = bestFormatOf(attribute, column) ?? {};
+  const spelling = { ...best, ...markedReading(written).spelling };
+  if (!rival) return { spelling, doubts: [] };
+  const otherWay = isPlainFormat(rival) ? 'without a scale' : `with ${toYamlFlow(rival)}`;
+  return { spelling, doubts: [noteOf('reading-unsure', `can also be read ${otherWay}; check which is right`)] };
+};
+
+type IdentifierFormat = Pick<MappedAttribute, 'hashed' | 'countryCode'>;
+
+/** Returns the first format that reads most cells: hashes, plain values, or national numbers. */
+const identifierFormatOf = (identifier: IdentifierForm, cells: readonly string[]): IdentifierFormat | undefined => {
+  const hashed = identifier.kind === 'code' ? 'exact' : (identifier.normalization ?? 'uid2');
+  const formats: IdentifierFormat[] = [{ hashed }, {}];
+  if (identifier.kind === 'phone') formats.push({ countryCode: 1 });
+  const reads = (format: IdentifierFormat, cell: string): boolean =>
+    typeof readIdentifier(cell, { ...format, identifier }) === 'string' ||
+    (format.countryCode !== undefined && isNationalNumber(cell));
+  return formats.find((format) => 2 * cells.filter((cell) => reads(format, cell)).length > cells.length);
+};
+
+/** Maps an identifier to a column that has its name. That column may name the subject too. */
+export const proposeIdentifier = (
+  { name, field, identifier }: ImportAttribute,
+  columns: readonly SampledColumn[],
+): MappedAttribute | undefined => {
+  if (!identifier) return undefined;
+  const wanted = wordsOf(identifierName(name)).join('');
+  for (const column of columns) {
+    if (!column.words.join('').includes(wanted)) continue;
+    const format = identifierFormatOf(identifier, presentCells(column));
+    if (format) return { attribute: field ?? name, column: column.name, ...format, values: [] };
+  }
+  return undefined;
+};
+
+/** Asks about the settings that `proposeIdentifier` can only guess. */
+export const identifierQuestions = ({ column, countryCode, hashed }: MappedAttribute): Note[] => {
+  if (countryCode !== undefined) {
+    const text = `Column ${column} has numbers without a calling code. Is countryCode 1 theirs?`;
+    return [noteOf('calling-code-guessed', text, { columns: [column] })];
+  }
+  if (hashed !== undefined) {
+    const text = `Column ${column} has hashes. Were they made by the rules "${hashed}", without a salt?`;
+    return [noteOf('hash-rules-guessed', text, { columns: [column] })];
+  }
+  return [];
+};
