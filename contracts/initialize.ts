@@ -1,5 +1,7 @@
 /**
  * The publisher's transactions (rules G7, K7). They need no compiler, so the plugin sends them too.
+ * They set up two Move packages on Aptos: the contracts, which hold the group's money, and the
+ * register, which records the order of the blocks in the masters' log.
  */
 import {
   AptosApiError,
@@ -81,7 +83,7 @@ const initializeAbi: EntryFunctionABI = {
   ].map((t) => parseTypeTag(t)),
 };
 
-const argumentsOf = (genesis: ContractGenesis) => [
+const initializeArguments = (genesis: ContractGenesis) => [
   MoveVector.U8(`0x${genesis.digest}`),
   new MoveVector(genesis.masters.map((key) => MoveVector.U8(`0x${key}`))),
   new MoveVector(genesis.recoveryKeys.map((key) => MoveVector.U8(`0x${key}`))),
@@ -104,7 +106,7 @@ const isInitialized = async (aptos: Aptos, contract: string): Promise<boolean> =
   });
   return answer === true;
 };
-const genesisOf = async (aptos: Aptos, contract: string): Promise<string> => {
+const genesisDigestOnChain = async (aptos: Aptos, contract: string): Promise<string> => {
   const [digest] = await aptos.view<MoveValue[]>({
     payload: { function: `${contract}::committee::genesis`, functionArguments: [], abi: viewAbi('vector<u8>', 'bool') },
   });
@@ -126,14 +128,18 @@ export const publishedModule = async (aptos: Aptos, contract: string, name: stri
   }
 };
 
+const checkPublished = async (aptos: Aptos, contract: string): Promise<void> => {
+  const bytecode = await publishedModule(aptos, contract, 'committee');
+  if (bytecode === undefined) throw new ContractsError({ code: 'NotPublished', contract });
+};
+
 /**
  * Throws ContractsError unless contracts of this genesis are published and initialised at
  * `contract`.
  */
 export const checkContracts = async (aptos: Aptos, contract: string, expected: string): Promise<void> => {
-  if ((await publishedModule(aptos, contract, 'committee')) === undefined)
-    throw new ContractsError({ code: 'NotPublished', contract });
-  const got = (await isInitialized(aptos, contract)) ? await genesisOf(aptos, contract) : 'none';
+  await checkPublished(aptos, contract);
+  const got = (await isInitialized(aptos, contract)) ? await genesisDigestOnChain(aptos, contract) : 'none';
   if (got !== expected) throw new ContractsError({ code: 'WrongGenesis', contract, expected, got });
 };
 
@@ -148,15 +154,14 @@ export const initializeScs = async (input: {
 }): Promise<string | undefined> => {
   const { aptos, publisher, genesis } = input;
   const contract = publisher.accountAddress.toStringLong();
-  if ((await publishedModule(aptos, contract, 'committee')) === undefined)
-    throw new ContractsError({ code: 'NotPublished', contract });
+  await checkPublished(aptos, contract);
   if (await isInitialized(aptos, contract)) {
     await checkContracts(aptos, contract, genesis.digest);
     return undefined;
   }
   const data = {
     function: `${contract}::genesis::initialize` as const,
-    functionArguments: argumentsOf(genesis),
+    functionArguments: initializeArguments(genesis),
     abi: initializeAbi,
   };
   const { hash } = await sendTransaction(aptos, publisher, (options) =>
@@ -194,15 +199,17 @@ export const startOrder = async (
   { contract, register }: { readonly contract: string; readonly register: string },
 ): Promise<void> => {
   const [heads] = await aptos.view<MoveValue[]>({
-    payload: { function: `${register as `0x${string}`}::order::head`, functionArguments: [] },
+    payload: { function: `${register}::order::head`, functionArguments: [] },
   });
-  const [highest] = await aptos.view<MoveValue[]>({
-    payload: { function: `${contract as `0x${string}`}::committee::highest`, functionArguments: [] },
+  const [certifiedHeight] = await aptos.view<MoveValue[]>({
+    payload: { function: `${contract}::committee::highest`, functionArguments: [] },
   });
+  // The view gives an empty list until the order has begun.
   if (!Array.isArray(heads) || heads.length > 0) return;
-  const name = highest === '0' ? 'start' : 'initialize';
-  if (name === 'initialize' && (await registerExists(aptos, register))) return;
-  const data = { function: `${register as `0x${string}`}::order::${name}` as const, functionArguments: [] };
+  const isNewGroup = certifiedHeight === '0';
+  if (!isNewGroup && (await registerExists(aptos, register))) return;
+  const entryFunction = isNewGroup ? 'start' : 'initialize';
+  const data = { function: `${register}::order::${entryFunction}` as const, functionArguments: [] };
   await sendTransaction(aptos, sender, (options) =>
     aptos.transaction.build.simple({ sender: sender.accountAddress, data, options }),
   );
@@ -237,6 +244,7 @@ export const fundOnDevnet = async (aptos: Aptos, genesis: Genesis): Promise<void
     ...masters.map(({ rewardAddress }) => rewardAddress),
     ...[...actors, ...(chain.holders ?? [])].map(({ address }) => address),
   ];
+  // The faucet is at the node's address without /v1. The SDK's type makes this field read-only.
   Object.assign(aptos.config, { faucet: aptos.config.fullnode?.replace(/\/v1\/?$/, '') });
   for (const accountAddress of new Set(payers))
     await aptos.fundAccount({ accountAddress, amount: DEVNET_GAS, options: { waitForIndexer: false } });

@@ -4,7 +4,7 @@
  */
 import { bytesOf } from './bytes.ts';
 import { overlay, type Overlay } from './state/overlay.ts';
-import { splitKey } from './state/state-keys.ts';
+import { splitKey, type EntryKind } from './state/state-keys.ts';
 import type { RawEvent } from './vm/vm.ts';
 
 /** Both are in Aptos' internal gas. */
@@ -25,7 +25,7 @@ export const watched = (below: Overlay['read']): WatchedState => {
   return { ...top, reads };
 };
 
-const PER_VM_GAS = 1_000;
+const APTOS_GAS_PER_VM_GAS = 1_000;
 const PAGE_BYTES = 4_096;
 /** Aptos' prices, in its internal gas. */
 const APTOS = {
@@ -43,31 +43,57 @@ const VM = {
 
 const priced = ({ base, perByte }: { base: number; perByte: number }, bytes: number): number =>
   base + perByte * Math.max(0, bytes);
-const kindOf = (key: string) => splitKey(bytesOf(key))?.kind;
+const kindOf = (key: string): EntryKind | undefined => splitKey(bytesOf(key))?.kind;
 /** The VM's internal entries are not state on Aptos. */
 export const isState = (key: string): boolean => ['module', 'resource', 'tableItem'].includes(kindOf(key) ?? '');
 
-/** Replaces the VM's storage charges in a call's gas with Aptos' own prices. */
-export const aptosGas = (
-  { reads, writes }: WatchedState,
-  call: { readonly vmGas: bigint; readonly bytes: number; readonly events: readonly RawEvent[] },
-): AptosGas => {
-  let vmGas = Number(call.vmGas);
-  let execution = priced(APTOS.transaction, call.bytes - APTOS.transaction.freeBytes);
-  let io = APTOS.write.perByte * call.events.reduce((sum, { data }) => sum + data.length, call.bytes);
+interface MeteredCall {
+  readonly vmGas: bigint;
+  /** The size of the transaction. */
+  readonly bytes: number;
+  readonly events: readonly RawEvent[];
+}
+
+/** Returns the part of a call's VM gas that the VM charged for storage. */
+const vmStorageGas = ({ reads, writes }: WatchedState): number => {
+  let gas = 0;
   for (const [key, bytes = 0] of reads) {
-    const price = priced(APTOS.read, Math.ceil(bytes / PAGE_BYTES) * PAGE_BYTES);
-    // Aptos loads a table's item in a native function, so that read counts as execution.
-    if (kindOf(key) === 'tableItem') execution += price;
-    if (kindOf(key) !== 'resource') continue;
-    io += price;
-    vmGas -= priced(VM.read, bytes);
+    if (kindOf(key) === 'resource') gas += priced(VM.read, bytes);
   }
   for (const [key, value] of writes) {
-    const bytes = key.length + (value?.length ?? 0);
-    if (isState(key)) io += priced(APTOS.write, bytes);
+    if (!value) continue;
     const isNew = kindOf(key) !== 'tableItem' && reads.get(key) === undefined;
-    if (value) vmGas -= priced(isNew ? VM.create : VM.change, bytes - VM.freeBytes);
+    gas += priced(isNew ? VM.create : VM.change, key.length + value.length - VM.freeBytes);
   }
-  return { execution: execution + PER_VM_GAS * Math.max(0, vmGas), io };
+  return gas;
+};
+
+/** Prices the reads of one kind of entry. Aptos charges for whole pages. */
+const aptosReadGas = ({ reads }: WatchedState, kind: EntryKind): number => {
+  let gas = 0;
+  for (const [key, bytes = 0] of reads) {
+    if (kindOf(key) === kind) gas += priced(APTOS.read, Math.ceil(bytes / PAGE_BYTES) * PAGE_BYTES);
+  }
+  return gas;
+};
+
+/** Prices the writing of the transaction itself, its events and its state entries. */
+const aptosWriteGas = ({ writes }: WatchedState, call: MeteredCall): number => {
+  const eventBytes = call.events.reduce((sum, { data }) => sum + data.length, 0);
+  let gas = APTOS.write.perByte * (call.bytes + eventBytes);
+  for (const [key, value] of writes) {
+    if (isState(key)) gas += priced(APTOS.write, key.length + (value?.length ?? 0));
+  }
+  return gas;
+};
+
+/** Replaces the VM's storage charges in a call's gas with Aptos' own prices. */
+export const aptosGas = (state: WatchedState, call: MeteredCall): AptosGas => {
+  const intrinsic = priced(APTOS.transaction, call.bytes - APTOS.transaction.freeBytes);
+  const instructions = APTOS_GAS_PER_VM_GAS * Math.max(0, Number(call.vmGas) - vmStorageGas(state));
+  return {
+    // Aptos loads a table's item in a native function, so that read counts as execution.
+    execution: intrinsic + aptosReadGas(state, 'tableItem') + instructions,
+    io: aptosReadGas(state, 'resource') + aptosWriteGas(state, call),
+  };
 };

@@ -1,3 +1,7 @@
+/**
+ * Verifies a transaction's signatures as Aptos does. Besides its sender, a transaction may have
+ * secondary signers (multi-agent) and a fee payer. Each has an authenticator: keys and signatures.
+ */
 import { createPublicKey, verify, type KeyObject } from 'node:crypto';
 import {
   AccountAuthenticatorEd25519,
@@ -26,6 +30,7 @@ export type TransactionSigner = { readonly address: Uint8Array; readonly authent
 /** The signers passed to the VM, in order, and the gas payer. */
 export type Signers = { readonly senders: readonly TransactionSigner[]; readonly payer: TransactionSigner };
 
+/** The claim that the authenticator signs one of the messages for this address. */
 type SignatureClaim = {
   readonly address: Uint8Array;
   readonly authenticator: AccountAuthenticator;
@@ -94,52 +99,70 @@ const publicKeyOf = (authenticator: AccountAuthenticator): { authKey: () => { to
   throw invalidInput('The devnet verifies single keys, multi keys and multi Ed25519 only');
 };
 
-/** Lists each signer with the messages that it may have signed. A fee payer comes last. */
-const claims = (tx: SignedTransaction): readonly SignatureClaim[] => {
-  const { authenticator } = tx;
-  const raw = concat(rawPrefix, tx.rawBytes);
-  const singleClaim = (account: AccountAuthenticator): SignatureClaim[] => [
-    { address: tx.sender, authenticator: account, messages: [raw] },
-  ];
-  if (authenticator instanceof TransactionAuthenticatorEd25519)
-    return singleClaim(new AccountAuthenticatorEd25519(authenticator.public_key, authenticator.signature));
-  if (authenticator instanceof TransactionAuthenticatorMultiEd25519)
-    return singleClaim(new AccountAuthenticatorMultiEd25519(authenticator.public_key, authenticator.signature));
-  if (authenticator instanceof TransactionAuthenticatorSingleSender) return singleClaim(authenticator.sender);
-  if (!(
-    authenticator instanceof TransactionAuthenticatorMultiAgent ||
-    authenticator instanceof TransactionAuthenticatorFeePayer
-  ))
-    throw invalidInput('Unknown kind of authenticator');
-  const { secondary_signer_addresses: addresses, secondary_signers: secondary } = authenticator;
+type WithSecondarySigners = TransactionAuthenticatorMultiAgent | TransactionAuthenticatorFeePayer;
+
+const singleSenderClaims = (tx: SignedTransaction, authenticator: AccountAuthenticator): SignatureClaim[] => [
+  { address: tx.sender, authenticator, messages: [concat(rawPrefix, tx.rawBytes)] },
+];
+
+/** Returns the claims of the sender and the secondary signers, who all sign the same messages. */
+const senderClaims = (
+  tx: SignedTransaction,
+  authenticator: WithSecondarySigners,
+  messages: readonly Uint8Array[],
+): SignatureClaim[] => {
+  const { sender, secondary_signer_addresses: addresses, secondary_signers: secondary } = authenticator;
   if (addresses.length !== secondary.length || addresses.length > maxSecondarySigners)
     throw invalidTransaction('INVALID_SIGNATURE');
-  const withData = (variant: Uint8Array, tail: Uint8Array): Uint8Array =>
-    concat(withDataPrefix, variant, tx.rawBytes, addressesBytes(addresses), tail);
-  const senderClaims = (messages: readonly Uint8Array[]): SignatureClaim[] => [
-    { address: tx.sender, authenticator: authenticator.sender, messages },
-    ...secondary.map((account, i): SignatureClaim => ({
-      address: addresses[i]?.toUint8Array() ?? zeroAddress,
-      authenticator: account,
-      messages,
-    })),
-  ];
-  if (authenticator instanceof TransactionAuthenticatorMultiAgent)
-    return senderClaims([withData(multiAgentVariant, new Uint8Array())]);
-  // Senders may sign with the zero address as payer. The payer signs with its own address.
-  const payer = authenticator.fee_payer.address.toUint8Array();
-  const messageWithPayer = withData(feePayerVariant, payer);
   return [
-    ...senderClaims([messageWithPayer, withData(feePayerVariant, zeroAddress)]),
+    { address: tx.sender, authenticator: sender, messages },
+    ...secondary.map((account, i) => ({ address: addresses[i]!.toUint8Array(), authenticator: account, messages })),
+  ];
+};
+
+const multiAgentClaims = (
+  tx: SignedTransaction,
+  authenticator: TransactionAuthenticatorMultiAgent,
+): SignatureClaim[] => {
+  const secondaryAddresses = addressesBytes(authenticator.secondary_signer_addresses);
+  const message = concat(withDataPrefix, multiAgentVariant, tx.rawBytes, secondaryAddresses);
+  return senderClaims(tx, authenticator, [message]);
+};
+
+/** Senders may sign with the zero address as payer. The payer signs with its own address. */
+const feePayerClaims = (tx: SignedTransaction, authenticator: TransactionAuthenticatorFeePayer): SignatureClaim[] => {
+  const secondaryAddresses = addressesBytes(authenticator.secondary_signer_addresses);
+  const messageStart = concat(withDataPrefix, feePayerVariant, tx.rawBytes, secondaryAddresses);
+  const payer = authenticator.fee_payer.address.toUint8Array();
+  const messageWithPayer = concat(messageStart, payer);
+  return [
+    ...senderClaims(tx, authenticator, [messageWithPayer, concat(messageStart, zeroAddress)]),
     { address: payer, authenticator: authenticator.fee_payer.authenticator, messages: [messageWithPayer] },
   ];
 };
 
-const legacyEd25519 = Uint8Array.of(0);
+/** Lists each signer with the messages that it may have signed. A fee payer comes last. */
+const claims = (tx: SignedTransaction): readonly SignatureClaim[] => {
+  const { authenticator } = tx;
+  if (authenticator instanceof TransactionAuthenticatorEd25519)
+    return singleSenderClaims(tx, new AccountAuthenticatorEd25519(authenticator.public_key, authenticator.signature));
+  if (authenticator instanceof TransactionAuthenticatorMultiEd25519)
+    return singleSenderClaims(
+      tx,
+      new AccountAuthenticatorMultiEd25519(authenticator.public_key, authenticator.signature),
+    );
+  if (authenticator instanceof TransactionAuthenticatorSingleSender)
+    return singleSenderClaims(tx, authenticator.sender);
+  if (authenticator instanceof TransactionAuthenticatorFeePayer) return feePayerClaims(tx, authenticator);
+  if (authenticator instanceof TransactionAuthenticatorMultiAgent) return multiAgentClaims(tx, authenticator);
+  throw invalidInput('Unknown kind of authenticator');
+};
+
+const ed25519SchemeByte = Uint8Array.of(0);
 /** Uses the native hash for the most common key type, because the SDK's is JavaScript. */
 const authenticationKeyOf = (authenticator: AccountAuthenticator, key: ReturnType<typeof publicKeyOf>): Uint8Array =>
   authenticator instanceof AccountAuthenticatorEd25519
-    ? sha3(authenticator.public_key.toUint8Array(), legacyEd25519)
+    ? sha3(authenticator.public_key.toUint8Array(), ed25519SchemeByte)
     : key.authKey().toUint8Array();
 
 const signerOf = (claim: SignatureClaim): TransactionSigner => {

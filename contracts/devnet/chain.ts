@@ -1,3 +1,7 @@
+/**
+ * The devnet's chain. A submitted transaction waits in the mempool until a block executes it. As on
+ * Aptos, each executed transaction gets the next version, and each block the next height.
+ */
 import { readAccount, readGas } from './accounts.ts';
 import { openAbortNames } from './vm/abort-names.ts';
 import { authenticate, claimedSigners, type Signers } from './authenticate.ts';
@@ -59,7 +63,7 @@ export type DevnetChain = {
   readonly close: () => void;
 };
 
-const openGenesis = async (store: DevnetStore, vm: Vm, options: ChainOptions, timeUs: number): Promise<void> => {
+const ensureGenesis = async (store: DevnetStore, vm: Vm, options: ChainOptions, timeUs: number): Promise<void> => {
   if (store.tip() === undefined) {
     writeGenesis(store, vm, {
       chainId: options.chainId,
@@ -119,13 +123,13 @@ const include = (
   const executed = execute(ledger.vm, block.read, { ...at, transactionHash: tx.hash }, tx, signers);
   for (const [key, value] of executed.writes) block.writes.set(key, value);
   ledger.root = nextStateRoot(ledger.root, tx.hash, executed.writes);
-  const outline = {
+  const summary = {
     version: at.version,
     timeUs: at.timeUs,
     stateRoot: ledger.root,
     vmStatus: statusOf(ledger, block.read, executed),
   };
-  const record = JSON.stringify(renderExecuted(tx, executed, outline, ledger.modules, block.read));
+  const record = JSON.stringify(renderExecuted(tx, executed, summary, ledger.modules, block.read));
   return {
     ...at,
     hash: tx.hash,
@@ -137,42 +141,42 @@ const include = (
   };
 };
 
+/** Stores the executed transactions as the next block, and moves the tip to it. */
+const commitBlock = (ledger: DevnetLedger, rows: readonly TransactionRow[], timeUs: number): void => {
+  const parent = ledger.tip;
+  const height = parent.height + 1;
+  const block = {
+    height,
+    timeUs,
+    hash: blockHash(parent.hash, height, timeUs, ledger.root),
+    firstVersion: parent.lastVersion + 1,
+    lastVersion: parent.lastVersion + rows.length,
+  };
+  ledger.store.commit(block, rows);
+  ledger.tip = block;
+};
+
 /** Produces one block from the ready transactions. Returns whether there were any. */
 const produceBlock = (ledger: DevnetLedger): boolean => {
   const timeUs = ledger.nowUs();
   for (const { tx } of ledger.mempool.expired(ledger.clockSecs())) drop(ledger, tx);
+
   const block = overlay(ledger.readStored);
-  const rows: TransactionRow[] = [];
-  const done: SignedTransaction[] = [];
-  const until = performance.now() + limits.blockBudgetMs;
-  const ready = ledger.mempool.ready(
-    (sender) => readAccount(block.read, sender).sequenceNumber,
-    limits.blockTransactions,
-  );
-  for (const pending of ready) {
-    const row = include(ledger, pending, block, {
-      height: ledger.tip.height + 1,
-      timeUs,
-      version: ledger.tip.lastVersion + 1 + rows.length,
-    });
-    done.push(pending.tx);
-    if (row !== undefined) rows.push(row);
-    if (performance.now() > until) break;
+  const included: TransactionRow[] = [];
+  const attempted: SignedTransaction[] = [];
+  const deadlineMs = performance.now() + limits.blockBudgetMs;
+  const nextSequence = (sender: Uint8Array): bigint => readAccount(block.read, sender).sequenceNumber;
+  for (const pending of ledger.mempool.ready(nextSequence, limits.blockTransactions)) {
+    const version = ledger.tip.lastVersion + 1 + included.length;
+    const row = include(ledger, pending, block, { height: ledger.tip.height + 1, timeUs, version });
+    attempted.push(pending.tx);
+    if (row !== undefined) included.push(row);
+    if (performance.now() > deadlineMs) break;
   }
-  if (rows.length > 0) {
-    const height = ledger.tip.height + 1;
-    const next = {
-      height,
-      timeUs,
-      hash: blockHash(ledger.tip.hash, height, timeUs, ledger.root),
-      firstVersion: ledger.tip.lastVersion + 1,
-      lastVersion: ledger.tip.lastVersion + rows.length,
-    };
-    ledger.store.commit(next, rows);
-    ledger.tip = next;
-  }
-  for (const tx of done) drop(ledger, tx);
-  return done.length > 0;
+
+  if (included.length > 0) commitBlock(ledger, included, timeUs);
+  for (const tx of attempted) drop(ledger, tx);
+  return attempted.length > 0;
 };
 
 /** Checks a signed transaction and adds it to the mempool. Throws `DevnetApiError`. */
@@ -195,6 +199,11 @@ const renderPending = (ledger: DevnetLedger, tx: SignedTransaction): ReturnType<
   ...renderRequest(tx, ledger.modules, ledger.readStored),
 });
 
+const withinGasLimits = (units: bigint): bigint => {
+  if (units < limits.minGasAmount) return limits.minGasAmount;
+  return units > limits.maxGasAmount ? limits.maxGasAmount : units;
+};
+
 const withEstimates = (
   ledger: DevnetLedger,
   tx: SignedTransaction,
@@ -203,8 +212,7 @@ const withEstimates = (
   const gasUnitPrice = estimate.gasUnitPrice === true ? limits.minGasUnitPrice : tx.gasUnitPrice;
   if (estimate.maxGasAmount !== true || gasUnitPrice === 0n) return { ...tx, gasUnitPrice };
   const affordable = readGas(ledger.readStored, tx.sender) / gasUnitPrice;
-  const maxGasAmount = [affordable, limits.minGasAmount].reduce((a, b) => (a > b ? a : b));
-  return { ...tx, gasUnitPrice, maxGasAmount: maxGasAmount < limits.maxGasAmount ? maxGasAmount : limits.maxGasAmount };
+  return { ...tx, gasUnitPrice, maxGasAmount: withinGasLimits(affordable) };
 };
 
 /** As on Aptos, a simulation reports a discarded transaction as a failed one. */
@@ -220,12 +228,9 @@ const dryRun = (
     checkAccounts(tx, signers, read);
   } catch (error) {
     if (!(error instanceof DevnetApiError) || error.vmCode === undefined) throw error;
-    return {
-      failure: { kind: 'discarded', status: error.message.split(' ').at(-1) ?? '' },
-      events: [],
-      gasUsed: 0n,
-      writes: new Map(),
-    };
+    // The message ends with the name of the validation code, such as BAD_CHAIN_ID.
+    const status = error.message.split(' ').at(-1) ?? '';
+    return { failure: { kind: 'discarded', status }, events: [], gasUsed: 0n, writes: new Map() };
   }
   return execute(ledger.vm, read, { height: ledger.tip.height + 1, timeUs, transactionHash: tx.hash }, tx, signers);
 };
@@ -236,15 +241,15 @@ const simulate = (ledger: DevnetLedger, body: Uint8Array, estimate: GasEstimateO
   const timeUs = ledger.nowUs();
   const read = ledger.readStored;
   const executed = dryRun(ledger, tx, signers, read, timeUs);
-  const top = overlay(read);
-  for (const [key, value] of executed.writes) top.writes.set(key, value);
-  const outline = {
+  const stateAfter = overlay(read);
+  for (const [key, value] of executed.writes) stateAfter.writes.set(key, value);
+  const summary = {
     version: ledger.tip.lastVersion,
     timeUs,
     stateRoot: ledger.root,
-    vmStatus: statusOf(ledger, top.read, executed),
+    vmStatus: statusOf(ledger, stateAfter.read, executed),
   };
-  return { ...renderExecuted(tx, executed, outline, ledger.modules, top.read), changes: [] };
+  return { ...renderExecuted(tx, executed, summary, ledger.modules, stateAfter.read), changes: [] };
 };
 
 /**
@@ -278,9 +283,9 @@ export const openChain = async (options: ChainOptions): Promise<DevnetChain> => 
   const store = openStore(options.dataDir);
   const vm = openVm();
   const clock = options.clock ?? Date.now;
-  let offsetUs = Number(store.meta('time_offset_us') ?? '0');
-  const clockUs = (): number => clock() * 1000 + offsetUs;
-  await openGenesis(store, vm, options, clockUs());
+  let timeTravelUs = Number(store.meta('time_offset_us') ?? '0');
+  const clockUs = (): number => clock() * 1000 + timeTravelUs;
+  await ensureGenesis(store, vm, options, clockUs());
 
   const abortName = openAbortNames();
   const ledger: DevnetLedger = {
@@ -316,8 +321,8 @@ export const openChain = async (options: ChainOptions): Promise<DevnetChain> => 
     },
     nextSequence: (address) => mempool.following(address, readAccount(ledger.readStored, address).sequenceNumber),
     advanceTime: (seconds) => {
-      offsetUs += seconds * 1_000_000;
-      store.setMeta('time_offset_us', String(offsetUs));
+      timeTravelUs += seconds * 1_000_000;
+      store.setMeta('time_offset_us', String(timeTravelUs));
     },
     close: () => {
       producer.stop();

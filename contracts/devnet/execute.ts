@@ -1,12 +1,16 @@
+/**
+ * Checks, runs and charges one transaction. The VM meters its work in VM gas, which is rounded up
+ * to gas units. The fee is those units times the transaction's price, in the devnet's coin.
+ */
 import { readAccount, readGas, writeAccount, writeGas } from './accounts.ts';
-import { aptosGas, isState, watched, type AptosGas } from './aptos-gas.ts';
+import { aptosGas, isState, watched, type AptosGas, type WatchedState } from './aptos-gas.ts';
 import type { Signers } from './authenticate.ts';
 import * as limits from './limits.ts';
 import { callForVm } from './vm/module-metadata.ts';
 import { overlay, type Overlay } from './state/overlay.ts';
 import { invalidTransaction } from './api-error.ts';
 import type { SignedTransaction } from './transaction.ts';
-import type { VmEnvironment, RawEvent, Vm } from './vm/vm.ts';
+import type { GasMetered, VmEnvironment, RawEvent, Vm } from './vm/vm.ts';
 import { parseVmError, type VmFailure } from './vm/vm-status.ts';
 
 /** A transaction that was executed and goes into a block, whether or not it succeeded. */
@@ -78,7 +82,7 @@ const checkWork = ({ execution, io }: AptosGas): VmFailure | undefined => {
   );
 };
 
-const unitsOf = (vmGas: bigint): bigint => (vmGas + limits.vmGasPerUnit - 1n) / limits.vmGasPerUnit;
+const divideRoundingUp = (amount: bigint, divisor: bigint): bigint => (amount + divisor - 1n) / divisor;
 
 /** Prices new entries and added bytes. A new entry's key counts among its bytes. */
 export const storageFee = (writes: Overlay['writes'], read: Read): bigint => {
@@ -86,9 +90,9 @@ export const storageFee = (writes: Overlay['writes'], read: Read): bigint => {
   for (const [key, value] of writes) {
     if (value === undefined || !isState(key)) continue;
     const before = read(key);
-    const grown = value.length - (before?.length ?? -key.length);
-    fee +=
-      (before === undefined ? limits.storageFeePerEntry : 0n) + limits.storageFeePerByte * BigInt(Math.max(0, grown));
+    if (before === undefined) fee += limits.storageFeePerEntry;
+    const addedBytes = before === undefined ? key.length + value.length : value.length - before.length;
+    if (addedBytes > 0) fee += limits.storageFeePerByte * BigInt(addedBytes);
   }
   return fee;
 };
@@ -97,21 +101,35 @@ export const storageFee = (writes: Overlay['writes'], read: Read): bigint => {
  * Advances the sequence number and charges the fee, even for a failed transaction. Returns false,
  * and changes nothing, if the payer lacks the fee.
  */
-const settle = (top: Overlay, tx: SignedTransaction, payer: Uint8Array, fee: bigint): boolean => {
-  const gas = readGas(top.read, payer);
+const settle = (state: Overlay, tx: SignedTransaction, payer: Uint8Array, fee: bigint): boolean => {
+  const gas = readGas(state.read, payer);
   if (gas < fee) return false;
-  const account = readAccount(top.read, tx.sender);
-  writeAccount(top.write, tx.sender, { ...account, sequenceNumber: tx.sequenceNumber + 1n });
-  writeGas(top.write, payer, gas - fee);
+  const account = readAccount(state.read, tx.sender);
+  writeAccount(state.write, tx.sender, { ...account, sequenceNumber: tx.sequenceNumber + 1n });
+  writeGas(state.write, payer, gas - fee);
   return true;
 };
 
 const outOfGas: VmFailure = { kind: 'out-of-gas' };
-const feeGone: VmFailure = {
+const feeSpentByCall: VmFailure = {
   kind: 'failure',
   status: 'INSUFFICIENT_BALANCE_FOR_TRANSACTION_FEE',
   place: '',
   detail: 'the call spent the gas that pays for it',
+};
+
+/** Returns the VM's own failure, or else the first of Aptos' limits that the call exceeds. */
+const callFailureOf = (
+  { outcome, gasUsed }: GasMetered<readonly RawEvent[]>,
+  state: WatchedState,
+  tx: SignedTransaction,
+): VmFailure | undefined => {
+  if (!outcome.ok) return parseVmError(outcome.error);
+  const events = outcome.value;
+  return (
+    checkOutput(state.writes, events) ??
+    checkWork(aptosGas(state, { vmGas: gasUsed, bytes: tx.rawBytes.length, events }))
+  );
 };
 
 /**
@@ -125,21 +143,26 @@ export const execute = (
   tx: SignedTransaction,
   signers: Signers,
 ): ExecutedTransaction => {
-  const top = watched(read);
-  const senders = signers.senders.map((s) => s.address);
-  const { outcome, gasUsed } = vm.execute(top, env, senders, callForVm(tx.call), tx.maxGasAmount * limits.vmGasPerUnit);
-  const callFailure = outcome.ok
-    ? (checkOutput(top.writes, outcome.value) ??
-      checkWork(aptosGas(top, { vmGas: gasUsed, bytes: tx.rawBytes.length, events: outcome.value })))
-    : parseVmError(outcome.error);
-  const storage = callFailure === undefined ? storageFee(top.writes, read) : 0n;
-  const neededUnits = unitsOf(gasUsed) + (storage + tx.gasUnitPrice - 1n) / tx.gasUnitPrice;
-  const failure = callFailure ?? (neededUnits > tx.maxGasAmount ? outOfGas : undefined);
-  const units = neededUnits > tx.maxGasAmount ? tx.maxGasAmount : neededUnits;
+  const state = watched(read);
+  const senders = signers.senders.map(({ address }) => address);
+  const call = vm.execute(state, env, senders, callForVm(tx.call), tx.maxGasAmount * limits.vmGasPerUnit);
+  let failure = callFailureOf(call, state, tx);
+
+  let units = divideRoundingUp(call.gasUsed, limits.vmGasPerUnit);
+  if (failure === undefined) units += divideRoundingUp(storageFee(state.writes, read), tx.gasUnitPrice);
+  if (units > tx.maxGasAmount) {
+    units = tx.maxGasAmount;
+    failure ??= outOfGas;
+  }
   const fee = units * tx.gasUnitPrice;
-  if (failure === undefined && outcome.ok && settle(top, tx, signers.payer.address, fee))
-    return { failure, events: outcome.value, gasUsed: units, writes: top.writes };
+
+  if (failure === undefined && call.outcome.ok) {
+    const isPaid = settle(state, tx, signers.payer.address, fee);
+    if (isPaid) return { failure, events: call.outcome.value, gasUsed: units, writes: state.writes };
+    failure = feeSpentByCall;
+  }
+  // Discard the call's writes, and charge the state from before it.
   const feeOnly = overlay(read);
   settle(feeOnly, tx, signers.payer.address, fee);
-  return { failure: failure ?? feeGone, events: [], gasUsed: units, writes: feeOnly.writes };
+  return { failure, events: [], gasUsed: units, writes: feeOnly.writes };
 };

@@ -1,8 +1,9 @@
+/** Creates a new devnet's first block, whose only transaction writes the initial state. */
 import { writeAccount, writeChain, writeGas } from './accounts.ts';
-import { bcsVector, concat, sha3 } from './bytes.ts';
+import { bcsVector, sha3 } from './bytes.ts';
 import { faucetAddress } from './faucet-key.ts';
 import type { FrameworkBundle } from './framework.ts';
-import { overlay } from './state/overlay.ts';
+import { overlay, type Overlay } from './state/overlay.ts';
 import { knownAddress, resourceKey, structType } from './state/state-keys.ts';
 import type { DevnetStore } from './state/store.ts';
 import type { Vm } from './vm/vm.ts';
@@ -18,56 +19,61 @@ export type GenesisOptions = {
 
 /** This is enough for any tests and far from overflow. */
 const faucetGas = 1_000_000_000_000_000_000n;
-const framework = knownAddress('0x1');
+const frameworkAddress = knownAddress('0x1');
+/** Stands for the state root and the block before the genesis. */
+const zeroHash = new Uint8Array(32);
+
+/** The genesis transaction as the API shows it. */
+const genesisRecord = {
+  type: 'genesis_transaction',
+  version: '0',
+  success: true,
+  vm_status: 'Executed successfully',
+  gas_used: '0',
+  events: [],
+  payload: { type: 'write_set_payload' },
+};
+
+const createAccount = (state: Overlay, address: Uint8Array, gas: bigint): void => {
+  writeAccount(state.write, address, { authenticationKey: address, sequenceNumber: 0n, guidCreationNumber: 0n });
+  writeGas(state.write, address, gas);
+};
+
+const initialState = (
+  vm: Vm,
+  { chainId, framework, gas, timeUs }: GenesisOptions,
+  transactionHash: Uint8Array,
+): Overlay => {
+  const state = overlay(() => undefined);
+  const outcome = vm.initialize(state, { height: 0, timeUs, transactionHash }, framework.modules);
+  if (!outcome.ok) throw new Error(`The VM refuses the framework: ${outcome.error}`);
+  state.write(resourceKey(frameworkAddress, structType('0x1::code::PackageRegistry')), bcsVector(framework.metadata));
+
+  const faucet = faucetAddress(chainId);
+  writeChain(state.write, chainId, faucet);
+  for (const [address, amount] of gas) createAccount(state, knownAddress(address), amount);
+  createAccount(state, faucet, faucetGas);
+  return state;
+};
 
 /** Writes version 0: the framework at 0x1, the chain id, the faucet and the initial gas. */
 export const writeGenesis = (store: DevnetStore, vm: Vm, options: GenesisOptions): void => {
-  const top = overlay(() => undefined);
-  const hash = sha3(Buffer.from('scs devnet genesis'), Uint8Array.of(options.chainId));
-  const outcome = vm.initialize(
-    top,
-    { height: 0, timeUs: options.timeUs, transactionHash: hash },
-    options.framework.modules,
-  );
-  if (!outcome.ok) throw new Error(`The VM refuses the framework: ${outcome.error}`);
-  const faucet = faucetAddress(options.chainId);
-  top.write(resourceKey(framework, structType('0x1::code::PackageRegistry')), bcsVector(options.framework.metadata));
-  writeChain(top.write, options.chainId, faucet);
-  const gas = new Map(
-    [...options.gas].map(([address, amount]): [Uint8Array, bigint] => [knownAddress(address), amount]),
-  );
-  for (const [address, amount] of [...gas, [faucet, faucetGas] as const]) {
-    writeAccount(top.write, address, { authenticationKey: address, sequenceNumber: 0n, guidCreationNumber: 0n });
-    writeGas(top.write, address, amount);
-  }
-  const stateRoot = nextStateRoot(new Uint8Array(32), hash, top.writes);
-  const record = {
-    type: 'genesis_transaction',
-    version: '0',
-    success: true,
-    vm_status: 'Executed successfully',
-    gas_used: '0',
-    events: [],
-    payload: { type: 'write_set_payload' },
-  };
-  const block = {
-    height: 0,
-    hash: blockHash(new Uint8Array(32), 0, options.timeUs, stateRoot),
-    timeUs: options.timeUs,
-    firstVersion: 0,
-    lastVersion: 0,
-  };
-  const row = {
+  const { chainId, timeUs } = options;
+  const hash = sha3(Buffer.from('scs devnet genesis'), Uint8Array.of(chainId));
+  const { writes } = initialState(vm, options, hash);
+  const stateRoot = nextStateRoot(zeroHash, hash, writes);
+  const block = { height: 0, hash: blockHash(zeroHash, 0, timeUs, stateRoot), timeUs, firstVersion: 0, lastVersion: 0 };
+  const transaction = {
     version: 0,
     hash,
-    sender: concat(framework),
+    sender: frameworkAddress,
     sequence: 0n,
     height: 0,
-    timeUs: options.timeUs,
+    timeUs,
     stateRoot,
-    record: JSON.stringify(record),
-    writes: top.writes,
+    record: JSON.stringify(genesisRecord),
+    writes,
   };
-  store.setMeta('chain_id', String(options.chainId));
-  store.commit(block, [row]);
+  store.setMeta('chain_id', String(chainId));
+  store.commit(block, [transaction]);
 };

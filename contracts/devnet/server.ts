@@ -1,3 +1,4 @@
+/** The devnet's HTTP server. It routes requests to the handlers in `api/`, and answers in JSON. */
 import { once } from 'node:events';
 import http from 'node:http';
 import type { IncomingMessage, ServerResponse } from 'node:http';
@@ -53,6 +54,7 @@ const timeTravelRoutes: readonly Route[] = [
 ];
 
 type CompiledRoute = { readonly route: Route; readonly pattern: RegExp; readonly names: readonly string[] };
+/** Turns each path, such as `/accounts/:address`, into a pattern that captures its parameters. */
 const compile = (prefix: string, routes: readonly Route[]): CompiledRoute[] =>
   routes.map((route) => {
     const names = [...route.path.matchAll(/:(\w+)/g)].map((m) => m[1] ?? '');
@@ -128,7 +130,7 @@ const withoutIndexer = (): ApiResponse => {
   throw new DevnetApiError(500, 'internal_error', 'Indexer reader is None');
 };
 
-const answer = async (
+const dispatch = async (
   chain: DevnetChain,
   routes: readonly CompiledRoute[],
   request: IncomingMessage,
@@ -151,26 +153,22 @@ const answer = async (
   });
 };
 
+const routesOf = ({ timeTravel, indexer, faucet = true }: ServerOptions): CompiledRoute[] => {
+  const api = [...ledgerRoutes, ...accountRoutes, ...transactionRoutes, ...viewRoutes, ...tableRoutes];
+  if (timeTravel) api.push(...timeTravelRoutes);
+  const served = api.map((route) => (route.indexed && !indexer ? { ...route, handle: withoutIndexer } : route));
+  const routes = compile('/v1', served);
+  if (faucet) routes.push(...compile('', faucetRoutes));
+  return routes;
+};
+
 /** Serves the chain as an Aptos fullnode would, under /v1. Resolves when it listens. */
 export const serve = async (chain: DevnetChain, options: ServerOptions = {}): Promise<DevnetServer> => {
-  const api = [
-    ...ledgerRoutes,
-    ...accountRoutes,
-    ...transactionRoutes,
-    ...viewRoutes,
-    ...tableRoutes,
-    ...(options.timeTravel === true ? timeTravelRoutes : []),
-  ];
-  const unlessIndexerMissing = (route: Route): Route =>
-    route.indexed && !options.indexer ? { ...route, handle: withoutIndexer } : route;
-  const routes = [
-    ...compile('/v1', api.map(unlessIndexerMissing)),
-    ...(options.faucet === false ? [] : compile('', faucetRoutes)),
-  ];
+  const routes = routesOf(options);
   const server = http.createServer(
     { requestTimeout: requestTimeoutMs, headersTimeout: requestTimeoutMs, keepAliveTimeout: 30_000 },
     (request, response) => {
-      answer(chain, routes, request)
+      dispatch(chain, routes, request)
         .catch(errorAnswer)
         .then((result) => send(chain, response, result))
         .catch((error: unknown) => {
@@ -183,9 +181,11 @@ export const serve = async (chain: DevnetChain, options: ServerOptions = {}): Pr
   const host = options.host ?? '127.0.0.1';
   await once(server.listen(options.port ?? 0, host), 'listening');
   const { port } = server.address() as AddressInfo;
+  const isIpv6 = host.includes(':');
+  const urlHost = isIpv6 ? `[${host}]` : host;
   return {
     port,
-    url: `http://${host.includes(':') ? `[${host}]` : host}:${port}`,
+    url: `http://${urlHost}:${port}`,
     close: () =>
       new Promise((resolve) => {
         server.close(() => resolve());

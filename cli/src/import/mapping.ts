@@ -1,12 +1,23 @@
-/** Reads `--mapping` in the forms in which people have a mapping. */
+/**
+ * Reads `--mapping`, which says how a file's columns become a table's fields. Its value is YAML or
+ * JSON, inline or in a file, and holds one of these:
+ *
+ * - a bare mapping, such as `timeZone: UTC`;
+ * - an entry of a Vault's `spec.sources`, with the mapping under `mapping` or `consents`;
+ * - the whole output of `table check`, which proposes such an entry.
+ */
 import * as z from 'zod';
 import { ConsentMapping, Mapping } from '@scs/protocol/resources';
 import { parseWithSchema, parseYaml, readText, ScsError, unknownFields } from '@scs/client/core';
 import type { FileMapping } from '@scs/trial';
 import type { Invocation, Options } from '../shell/command.ts';
 
-/** Cuts the proposed entry out of all that a check printed. Any other text stays as it is. */
-const proposalIn = (text: string): string => /^\S.* spec\.sources:\r?\n((?: .*(?:\r?\n|$))+)/m.exec(text)?.[1] ?? text;
+/** Captures the indented lines below a sentence that ends in "spec.sources:". */
+const PROPOSED_ENTRY = /^\S.* spec\.sources:\r?\n((?: .*(?:\r?\n|$))+)/m;
+/** A leading bracket or a colon before a space marks YAML, not a file's name. */
+const INLINE_YAML = /^\s*[{[]|:\s/;
+/** Matches FILE=MAPPING. An equals sign after a colon or a brace belongs to inline YAML. */
+const FILE_AND_MAPPING = /^([^=:{]+)=(.+)$/s;
 
 const Fields = z.record(z.string(), z.unknown());
 const Entry = z.looseObject({
@@ -26,25 +37,27 @@ export interface GivenMapping {
   readonly query: string | undefined;
 }
 
-/**
- * `given` is YAML or JSON, or the name of a file with it. It has a mapping, an entry of
- * `spec.sources`, or the output of a check. Throws ScsError.
- */
-export const readMapping = async (given: string): Promise<GivenMapping> => {
-  // A leading bracket or a colon before a space marks YAML, not a file's name.
-  const isInline = /^\s*[{[]|:\s/.test(given);
-  const where = isInline ? '--mapping' : given;
-  const { value } = parseYaml(
-    proposalIn(isInline ? given : await readText(given, 'a mapping')),
-    where,
-    'MappingInvalid',
-  );
-  const entry = Entry.safeParse(Array.isArray(value) && value.length === 1 ? value[0] : value).data;
+/** Reads the option's value as an entry. A bare mapping passes too, as all fields are optional. */
+const readEntry = async (given: string): Promise<z.infer<typeof Entry>> => {
+  const isInline = INLINE_YAML.test(given);
+  const origin = isInline ? '--mapping' : given;
+  const text = isInline ? given : await readText(given, 'a mapping');
+  const yaml = PROPOSED_ENTRY.exec(text)?.[1] ?? text;
+  const { value } = parseYaml(yaml, origin, 'MappingInvalid');
+  const unwrapped: unknown = Array.isArray(value) && value.length === 1 ? value[0] : value;
+  const entry = Entry.safeParse(unwrapped).data;
   if (!entry)
-    throw new ScsError('MappingInvalid', `${where} has no mapping. Give one entry, as table check prints it.`);
+    throw new ScsError('MappingInvalid', `${origin} has no mapping. Give one entry, as table check prints it.`);
+  return entry;
+};
+
+/** Reads the option's value without checking the mapping's fields. Throws ScsError. */
+export const readMapping = async (given: string): Promise<GivenMapping> => {
+  const entry = await readEntry(given);
   const { domain, mapping, consents } = entry;
-  const isBare = !['domain', 'format', 'path'].some((field) => field in entry);
-  const json = JSON.stringify(mapping ?? consents ?? (isBare ? entry : {}));
+  const isSourceEntry = ['domain', 'format', 'path'].some((field) => field in entry);
+  const bareMapping = isSourceEntry ? {} : entry;
+  const json = JSON.stringify(mapping ?? consents ?? bareMapping);
   return { json, domain, isOfConsents: consents !== undefined, query: entry.postgres?.query };
 };
 
@@ -111,7 +124,7 @@ export const mappingsOption = async (
     ...preset,
   ];
   for (const option of texts('mapping')) {
-    const [, file, given = option] = /^([^=:{]+)=(.+)$/s.exec(option) ?? [];
+    const [, file, given = option] = FILE_AND_MAPPING.exec(option) ?? [];
     mappings.push({ file, settings: await readSettings(given) });
   }
   return mappings;

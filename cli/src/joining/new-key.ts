@@ -56,19 +56,54 @@ export interface PermittingVault {
   readonly status?: Pick<VaultStatus, 'actors'> | undefined;
 }
 
-/** Lists the addresses that a Vault serves, each with the manifest's word for it. */
-export const servedKeys = ({ spec, status }: PermittingVault): { listedAs: string; address: string }[] =>
+interface ServedKey {
+  /** The name or the address that the Vault's manifest lists. */
+  readonly listedAs: string;
+  /** The address that it stands for, after the key changes that the owners have accepted. */
+  readonly address: string;
+}
+
+const isAddress = (nameOrAddress: string): boolean => nameOrAddress.startsWith('0x');
+
+/** Lists the keys that a Vault serves. It leaves out a name that its status has no address for. */
+export const servedKeys = ({ spec, status }: PermittingVault): ServedKey[] =>
   permittedActors(spec).flatMap((listedAs) => {
-    const listedAddress = listedAs.startsWith('0x')
+    const listedAddress = isAddress(listedAs)
       ? listedAs
       : status?.actors?.find(({ name }) => name === listedAs)?.address;
-    return listedAddress === undefined ? [] : [{ listedAs, address: currentAddress(listedAddress, spec.keyChanges) }];
+    if (listedAddress === undefined) return [];
+    return [{ listedAs, address: currentAddress(listedAddress, spec.keyChanges) }];
   });
 
 /**
- * Returns the entries that `spec.keyChanges` lacks. A pilot's masters may show false members, so
- * the new key must not take over what the manifest gives to anybody else. `given` is the owner's
- * word for the submitter, and only a caller that changes nothing leaves it out. Throws ScsError.
+ * A pilot's masters may show false members, so the new key of `name` must not take over what the
+ * manifest gives to anybody else.
+ */
+const checkReplacesOnlyOwnKey = (replaced: readonly ServedKey[], name: string): void => {
+  const hasSeveralKeys = new Set(replaced.map(({ address }) => address)).size > 1;
+  const hasOtherName = replaced.some(({ listedAs }) => !isAddress(listedAs) && listedAs !== name);
+  if (!hasSeveralKeys && !hasOtherName) return;
+  const holders = replaced.map(({ listedAs }) => listedAs).join(' and ');
+  throw new ScsError(
+    'WrongKey',
+    `The new key of ${name} would take over the access of ${holders}, so nothing was changed. If these are all ${name}'s, keep one in the manifest. Otherwise tell the other owners.`,
+  );
+};
+
+/** Checks that the owner has named the submitter exactly as the manifest lists it. */
+const checkNamedAsListed = (replaced: readonly ServedKey[], given: string, newAddress: string): void => {
+  const [first] = replaced;
+  if (!first || replaced.some(({ listedAs }) => listedAs === given)) return;
+  throw new ScsError(
+    'WrongKey',
+    `Only the masters say that ${first.listedAs} in your manifest is ${given}, so nothing was changed. If your own records agree, give ${first.listedAs}=${newAddress}.`,
+  );
+};
+
+/**
+ * Returns the entries that `spec.keyChanges` lacks to lead from the member's former keys to its new
+ * one. `given` is the name or address that the owner typed for the submitter. Only a caller that
+ * changes nothing leaves it out. Throws ScsError.
  */
 export const missingKeyChanges = (
   vault: PermittingVault,
@@ -85,20 +120,8 @@ export const missingKeyChanges = (
     );
   const former = new Set(formerAddressesOf(member, members).map((address) => currentAddress(address, keyChanges)));
   former.delete(to);
-  const inherited = servedKeys(vault).filter(({ address }) => former.has(address));
-  const affectsOthers =
-    new Set(inherited.map(({ address }) => address)).size > 1 ||
-    inherited.some(({ listedAs }) => !listedAs.startsWith('0x') && listedAs !== name);
-  if (affectsOthers)
-    throw new ScsError(
-      'WrongKey',
-      `The new key of ${name} would take over the access of ${inherited.map(({ listedAs }) => listedAs).join(' and ')}, so nothing was changed. If these are all ${name}'s, keep one in the manifest. Otherwise tell the other owners.`,
-    );
-  const [listed] = inherited;
-  if (listed && given !== undefined && !inherited.some(({ listedAs }) => listedAs === given))
-    throw new ScsError(
-      'WrongKey',
-      `Only the masters say that ${listed.listedAs} in your manifest is ${given}, so nothing was changed. If your own records agree, give ${listed.listedAs}=${to}.`,
-    );
+  const replaced = servedKeys(vault).filter(({ address }) => former.has(address));
+  checkReplacesOnlyOwnKey(replaced, name);
+  if (given !== undefined) checkNamedAsListed(replaced, given, to);
   return [...former].map((from) => ({ from, to }));
 };

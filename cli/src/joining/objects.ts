@@ -1,4 +1,8 @@
-/** Reads and writes Actor and Registration objects (rules N3, N4). All functions throw ScsError. */
+/**
+ * Reads and writes Actor and Registration objects (rules N3, N4). A Registration holds a member's
+ * numbered statement: register, amend or leave. The masters show the outcome in the member's Actor,
+ * whose status counts the statements. All functions throw ScsError.
+ */
 import { AuthenticationV1Api } from '@kubernetes/client-node';
 import * as z from 'zod';
 import {
@@ -66,19 +70,23 @@ export const readActorStanding = async (
   address: string,
 ): Promise<ActorStanding | undefined> => {
   const { items } = await listActors(invocation, { fieldSelector: `spec.address=${address}` });
-  return items.flatMap(({ status }) => status ?? []).toSorted((a, b) => (b.statements ?? 0) - (a.statements ?? 0))[0];
+  const standings = items.flatMap(({ status }) => status ?? []);
+  const [newest] = standings.toSorted((a, b) => (b.statements ?? 0) - (a.statements ?? 0));
+  return newest;
 };
+
 export const waitForActor = (
   invocation: Invocation,
   address: string,
   what: string,
   holds: (standing: ActorStanding) => boolean,
 ): Promise<ActorStanding> =>
-  waitFor(invocation, what, () =>
-    readActorStanding(invocation, address).then((standing) => (standing && holds(standing) ? standing : undefined)),
-  );
+  waitFor(invocation, what, async () => {
+    const standing = await readActorStanding(invocation, address);
+    return standing && holds(standing) ? standing : undefined;
+  });
 
-const KIND = { group: GROUP, version: VERSION, plural: 'registrations' };
+const REGISTRATIONS = { group: GROUP, version: VERSION, plural: 'registrations' };
 export const statusOf = async (
   invocation: Invocation,
   spec: RegistrationSpec,
@@ -86,9 +94,24 @@ export const statusOf = async (
   const name = registrationName(spec);
   const object = z.object({ status: RegistrationStatus.optional() });
   const asked = requestClusterObject(invocation, `registration ${name}`, object, (api) =>
-    api.getClusterCustomObject({ ...KIND, name }),
+    api.getClusterCustomObject({ ...REGISTRATIONS, name }),
   );
   return (await asked.catch(ignoring('NotFound')))?.status;
+};
+
+/** Creates the Registration, unless an earlier run has done so. */
+const createRegistration = async (invocation: Invocation, name: string, spec: RegistrationSpec): Promise<void> => {
+  const body = { apiVersion: API_VERSION, kind: 'Registration', metadata: { name }, spec };
+  const created = requestClusterObject(invocation, `registration ${name}`, z.unknown(), (api) =>
+    api.createClusterCustomObject({ ...REGISTRATIONS, body }),
+  );
+  await created.catch(ignoring('AlreadyExists')).catch((cause: unknown) => {
+    if (!(cause instanceof ScsError) || cause.code !== 'Forbidden') throw cause;
+    throw new ScsError(
+      cause.code,
+      "You may not create Registrations. Ask the cluster's administrator for the ClusterRole scs-applicant.",
+    );
+  });
 };
 
 /** Submits the statement to the masters, and waits until the Actor shows it. */
@@ -98,18 +121,7 @@ export const declareRegistration = async (
   spec: RegistrationSpec,
 ): Promise<ActorStanding> => {
   const name = registrationName(spec);
-  const request = { ...KIND, body: { apiVersion: API_VERSION, kind: 'Registration', metadata: { name }, spec } };
-  await requestClusterObject(invocation, `registration ${name}`, z.unknown(), (api) =>
-    api.createClusterCustomObject(request),
-  )
-    .catch(ignoring('AlreadyExists'))
-    .catch((cause: unknown) => {
-      if (!(cause instanceof ScsError) || cause.code !== 'Forbidden') throw cause;
-      throw new ScsError(
-        cause.code,
-        "You may not create Registrations. Ask the cluster's administrator for the ClusterRole scs-applicant.",
-      );
-    });
+  await createRegistration(invocation, name, spec);
   const status = await waitFor(invocation, `look at registration ${name}`, () => statusOf(invocation, spec));
   const { state, reason = 'Refused', message } = status;
   if (state === 'Waiting')

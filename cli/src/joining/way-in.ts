@@ -18,18 +18,20 @@ import { Invitation, kubeconfigOf } from './invitation.ts';
 
 type ApiServer = Invitation['cluster'];
 
-const BALANCER_SECONDS = 300;
+const BALANCER_WAIT_SECONDS = 300;
 const HANDSHAKE_MS = 10_000;
 /** An API server takes a moment to learn of a new account and its roles. */
 const TOKEN_PAUSES_MS = [250, 1_000, 3_000];
 /** Every API server has this name in its certificate, which may lack the public one. */
 const INNER_NAME = 'kubernetes.default.svc';
+const LOOPBACK_URL = /^https:\/\/(localhost|127\.|\[::1\])/;
+const PEM_CERTIFICATES = /-+BEGIN CERTIFICATE-+[^-]+-+END CERTIFICATE-+/g;
 
 const servicesOf = (invocation: Invocation): Promise<V1Service[]> =>
   mastersServices(invocation, invocation.required('system-namespace'));
 
-const balancedMasters = async (invocation: Invocation): Promise<readonly string[]> => {
-  for (let seconds = 0; seconds < BALANCER_SECONDS; seconds++) {
+const waitForBalancers = async (invocation: Invocation): Promise<readonly string[]> => {
+  for (let seconds = 0; seconds < BALANCER_WAIT_SECONDS; seconds++) {
     const addresses = balancersAmong(await servicesOf(invocation)).flatMap((one) => addressOfBalancer(one) ?? []);
     if (addresses.length === SEATS.length) return addresses;
     if (seconds === 0) invocation.err(`Waiting for the addresses of the masters' load balancers. ${WITHOUT_BALANCERS}`);
@@ -47,7 +49,7 @@ export const mastersOf = async (invocation: Invocation<'masters'>): Promise<read
   const services = await servicesOf(invocation);
   const domain = publicDomainOf(services);
   if (domain) return SEATS.map((seat) => `master-${seat}.${domain}:443`);
-  if (balancersAmong(services).length > 0) return balancedMasters(invocation);
+  if (balancersAmong(services).length > 0) return waitForBalancers(invocation);
   invocation.err(
     'Warning: the masters have no load balancers and no publicDomain, so this enterprise must run in their cluster.',
   );
@@ -56,11 +58,12 @@ export const mastersOf = async (invocation: Invocation<'masters'>): Promise<read
 
 const authorityIn = async (file: string): Promise<string> => {
   // The file may also hold a private key, which must stay out of the invitation.
-  const certificates = (await readText(file, 'a certificate')).match(/-+BEGIN CERTIFICATE-+[^-]+-+END CERTIFICATE-+/g);
+  const certificates = (await readText(file, 'a certificate')).match(PEM_CERTIFICATES);
   if (!certificates) throw new UsageError(`${file} holds no certificate in PEM.`);
   return Buffer.from(`${certificates.join('\n')}\n`).toString('base64');
 };
 
+/** Returns the request's error as a value. An interrupt or a bug is still thrown. */
 const problemOf = (request: Promise<unknown>): Promise<ScsError | undefined> =>
   request.then(
     () => undefined,
@@ -81,26 +84,35 @@ const handshakeProblem = async ({ signal }: Invocation, cluster: ApiServer): Pro
   return problem?.code === 'ClusterUnreachable' ? withoutKubeconfigAdvice(problem) : undefined;
 };
 
-/** Lists the ways to trust the server, the best first, and the likeliest if none can be tried. */
-const candidatesOf = async (
-  invocation: Invocation<'server' | 'server-ca'>,
-): Promise<{ all: ApiServer[]; likeliest: ApiServer }> => {
+/** The kubeconfig entries with which a member might trust the API server's certificate. */
+interface TrustCandidates {
+  readonly bestFirst: readonly ApiServer[];
+  /** The invitation gets this entry if none can be tried. */
+  readonly likeliest: ApiServer;
+}
+
+const trustCandidates = async (invocation: Invocation<'server' | 'server-ca'>): Promise<TrustCandidates> => {
   const operatorCluster = kubeConfig(invocation).getCurrentCluster()!;
   const services = await servicesOf(invocation).catch(ignoring('Forbidden'));
   const domain = publicDomainOf(services ?? []);
-  const server = invocation.text('server') ?? (domain ? `https://api.${domain}` : operatorCluster.server);
+  const defaultServer = domain ? `https://api.${domain}` : operatorCluster.server;
+  const server = invocation.text('server') ?? defaultServer;
+
   const givenCaFile = invocation.text('server-ca');
-  const file = givenCaFile ?? operatorCluster.caFile;
-  const authority = file ? await authorityIn(file) : operatorCluster.caData;
-  const byOwnName = { server, ...(authority && { 'certificate-authority-data': authority }) };
-  const byInnerName = {
-    ...byOwnName,
-    'tls-server-name': domain ? INNER_NAME : (operatorCluster.tlsServerName ?? INNER_NAME),
-  };
-  if (givenCaFile) return { all: [byOwnName, byInnerName], likeliest: byOwnName };
-  if (server !== operatorCluster.server) return { all: [byOwnName, byInnerName, { server }], likeliest: byInnerName };
-  const asOperator = operatorCluster.tlsServerName ? byInnerName : byOwnName;
-  return { all: [asOperator], likeliest: asOperator };
+  const caFile = givenCaFile ?? operatorCluster.caFile;
+  const authority = caFile ? await authorityIn(caFile) : operatorCluster.caData;
+
+  const byHostName: ApiServer = authority ? { server, 'certificate-authority-data': authority } : { server };
+  const innerName = domain ? INNER_NAME : (operatorCluster.tlsServerName ?? INNER_NAME);
+  const byInnerName = { ...byHostName, 'tls-server-name': innerName };
+  const byPublicAuthority = { server };
+
+  if (givenCaFile) return { bestFirst: [byHostName, byInnerName], likeliest: byHostName };
+  if (server !== operatorCluster.server)
+    return { bestFirst: [byHostName, byInnerName, byPublicAuthority], likeliest: byInnerName };
+  // The member uses the operator's own address, so it trusts the server as the operator does.
+  const asOperator = operatorCluster.tlsServerName ? byInnerName : byHostName;
+  return { bestFirst: [asOperator], likeliest: asOperator };
 };
 
 /**
@@ -124,25 +136,24 @@ export const distrustOf = (server: string, problems: readonly string[]): string 
 export const apiServerOf = async (
   invocation: Invocation<'server' | 'server-ca'>,
 ): Promise<{ cluster: ApiServer; isReached: boolean }> => {
-  const { all: candidates, likeliest } = await candidatesOf(invocation);
+  const { bestFirst, likeliest } = await trustCandidates(invocation);
   const { server } = likeliest;
   parseWithSchema(Invitation.pick({ cluster: true }), { cluster: likeliest }, 'The invitation', 'InvitationInvalid');
-  if (/^https:\/\/(localhost|127\.|\[::1\])/.test(server))
+  if (LOOPBACK_URL.test(server))
     invocation.err(`Warning: only this machine reaches ${server}. For a member elsewhere, give --server URL.`);
   invocation.err(`Trying ${server} as the member would ...`);
-  const problems = await Promise.all(candidates.map((cluster) => handshakeProblem(invocation, cluster)));
-  const cluster = candidates[problems.indexOf(undefined)];
-  if (cluster) return { cluster, isReached: true };
-  const distrust = distrustOf(
-    server,
-    problems.filter((problem) => problem !== undefined),
-  );
+  const outcomes = await Promise.all(bestFirst.map((cluster) => handshakeProblem(invocation, cluster)));
+  const firstWorking = bestFirst.find((_, i) => outcomes[i] === undefined);
+  if (firstWorking) return { cluster: firstWorking, isReached: true };
+
+  const problems = outcomes.filter((problem) => problem !== undefined);
+  const distrust = distrustOf(server, problems);
   if (distrust) throw new ScsError('InvitationUnusable', distrust);
   invocation.err(`Warning: this machine does not reach ${server}, so the invitation is untried. ${problems[0]}`);
   return { cluster: likeliest, isReached: false };
 };
 
-/** Makes the first request of `join`. Throws ScsError if that fails. */
+/** Makes the first request of `join`, and again after each pause. Throws ScsError if all fail. */
 export const tryInvitation = async (
   invocation: Invocation,
   invitation: Invitation,

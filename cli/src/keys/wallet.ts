@@ -53,11 +53,10 @@ export const openWallet = async (invocation: Invocation<'wallet-secret'>): Promi
   if (folder && secret) throw new UsageError('--keys and --wallet-secret name two wallets. Give one.');
   if (folder) return fromFolder(folder);
   if (secret) return fromSecret(secret, connect(invocation));
-  const key = invocation.variable('SCS_WALLET_KEY');
-  const keys = invocation.variable('SCS_KEYS');
-  if (key && keys)
+  const seedText = invocation.variable('SCS_WALLET_KEY');
+  if (seedText && invocation.variable('SCS_KEYS'))
     throw new ScsError('WalletAmbiguous', '$SCS_WALLET_KEY and $SCS_KEYS name two wallets. Unset one, or give --keys.');
-  if (key) return fromSeed(seedOf(key, '$SCS_WALLET_KEY'));
+  if (seedText) return fromSeed(seedOf(seedText, '$SCS_WALLET_KEY'));
   const defaultFolder = keysIfGiven(invocation);
   if (defaultFolder) return fromFolder(defaultFolder);
   throw new ScsError(
@@ -100,11 +99,14 @@ const fromSeed = (seed: string): Wallet => ({
   seed: () => Promise.resolve(seed),
 });
 
-/** Matches [NAMESPACE/]NAME[:KEY]. The parts are groups 1, 3 and 5. */
-const SECRET =
-  /^(?:([a-z0-9]([-a-z0-9]{0,61}[a-z0-9])?)\/)?([a-z0-9]([-a-z0-9.]{0,251}[a-z0-9])?)(?::([-._a-zA-Z0-9]{1,253}))?$/;
+const NAMESPACE = '[a-z0-9](?:[-a-z0-9]{0,61}[a-z0-9])?';
+const SECRET_NAME = '[a-z0-9](?:[-a-z0-9.]{0,251}[a-z0-9])?';
+const SECRET_KEY = '[-._a-zA-Z0-9]{1,253}';
+/** Matches [NAMESPACE/]NAME[:KEY]. */
+const SECRET_REFERENCE = new RegExp(`^(?:(${NAMESPACE})/)?(${SECRET_NAME})(?::(${SECRET_KEY}))?$`);
+
 const fromSecret = async (reference: string, kube: KubeAccess): Promise<Wallet> => {
-  const [, namespace = kube.namespace, , name = '', , key = 'actor.key'] = SECRET.exec(reference) ?? [];
+  const [, namespace = kube.namespace, name, key = 'actor.key'] = SECRET_REFERENCE.exec(reference) ?? [];
   if (!name) throw new UsageError(`--wallet-secret takes [NAMESPACE/]NAME[:KEY], not ${reference}.`);
   const secretData = await kube.secret(namespace, name);
   if (!secretData) throw new ScsError('WalletMissing', `There is no Secret ${namespace}/${name}.`);

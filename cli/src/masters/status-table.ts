@@ -32,14 +32,20 @@ export interface GroupSummary {
 }
 
 const AWAY = 'MasterAway';
+
+const conditionOf = (metrics: NonNullable<MasterMetricValues>): string => {
+  const reported = labelOf(metrics, 'scs_agreement_condition', 'code');
+  if (reported !== undefined) return reported;
+  if (metrics.get('scs_log_halted') === 1) return 'MasterHalted';
+  // A master that has not read its state yet serves only the metrics of its process.
+  return metrics.has('scs_log_height') ? 'fine' : 'Starting';
+};
+
 const summarizeMaster = (metrics: MasterMetricValues, master: number): MasterSummary => {
   if (!metrics) return { master, condition: AWAY, primary: false };
-  const halted = metrics.get('scs_log_halted') === 1;
-  // A master that has not read its state yet serves only the metrics of its process.
-  const ifRunning = metrics.has('scs_log_height') ? 'fine' : 'Starting';
   return {
     master,
-    condition: labelOf(metrics, 'scs_agreement_condition', 'code') ?? (halted ? 'MasterHalted' : ifRunning),
+    condition: conditionOf(metrics),
     primary: metrics.get('scs_log_primary') === 1,
     ...figure(metrics, 'height', 'scs_log_height'),
     ...figure(metrics, 'liveFrom', 'scs_log_live_from'),
@@ -55,35 +61,32 @@ const MAX_LAG_BLOCKS = 20;
 const withLag = (summary: MasterSummary, summaries: readonly MasterSummary[]): MasterSummary => {
   const newest = Math.max(summary.chainHeight ?? 0, ...summaries.map(({ height = 0 }) => height));
   const behind = newest - (summary.height ?? newest);
-  return behind > MAX_LAG_BLOCKS
-    ? { ...summary, behind, condition: summary.condition === 'fine' ? 'MasterBehind' : summary.condition }
-    : summary;
+  if (behind > MAX_LAG_BLOCKS) {
+    const condition = summary.condition === 'fine' ? 'MasterBehind' : summary.condition;
+    return { ...summary, behind, condition };
+  }
+  return summary;
 };
 const lagNote = ({ master, behind }: MasterSummary): readonly string[] =>
   behind ? [`Master ${master} is ${behind} blocks behind.`] : [];
 
+const ARCHIVE_GAPS = [
+  { metric: 'scs_archive_missing_blocks', items: 'decided blocks' },
+  { metric: 'scs_archive_missing_folds', items: 'files of forgotten records' },
+];
 /** Describes a master that lacks blocks. It fetches them itself if another master has them (X1). */
 const missingBlocksNotes = (metrics: MasterMetricValues, index: number): readonly string[] => {
-  const lacks = (metric: string, what: string): string[] => {
+  const notes: string[] = [];
+  for (const { metric, items } of ARCHIVE_GAPS) {
     const missing = metrics?.get(metric) ?? 0;
-    return missing > 0
-      ? [
-          `Master ${index} lacks ${missing} ${what} and asks the others. See ArchiveIncomplete in docs/troubleshooting.md.`,
-        ]
-      : [];
-  };
-  return [
-    ...lacks('scs_archive_missing_blocks', 'decided blocks'),
-    ...lacks('scs_archive_missing_folds', 'files of forgotten records'),
-  ];
+    if (missing > 0)
+      notes.push(
+        `Master ${index} lacks ${missing} ${items} and asks the others. See ArchiveIncomplete in docs/troubleshooting.md.`,
+      );
+  }
+  return notes;
 };
-/** Indexed by the number of masters that are fine. */
-const VERDICTS = [
-  'Fewer than two take part: the group is read-only.',
-  'Fewer than two take part: the group is read-only.',
-  'Two of three take part: one more lost, and nothing is decided.',
-  'One of three may fail.',
-];
+
 /**
  * Says whether the group can decide. Masters that don't answer here may still work together, unless
  * one says that it is alone.
@@ -91,22 +94,27 @@ const VERDICTS = [
 const verdictOn = (masters: readonly MasterSummary[]): string => {
   const count = (wanted: string): number => masters.filter(({ condition }) => condition === wanted).length;
   const fine = count('fine');
-  const isUnknown = fine < 2 && count(AWAY) > 1 && count('PeersAway') === 0;
-  return isUnknown ? 'Fewer than two answer, so it is not known whether the group decides.' : (VERDICTS[fine] ?? '');
+  if (fine === 3) return 'One of three may fail.';
+  if (fine === 2) return 'Two of three take part: one more lost, and nothing is decided.';
+  if (count(AWAY) > 1 && count('PeersAway') === 0)
+    return 'Fewer than two answer, so it is not known whether the group decides.';
+  return 'Fewer than two take part: the group is read-only.';
 };
 const VOTED_TWICE_NOTE =
   'There is proof that a master voted for two blocks at one height. See MasterVotedTwice in docs/troubleshooting.md.';
 
 /** Takes the metrics of masters 0, 1 and 2. */
 export const summarizeGroup = (metrics: readonly MasterMetricValues[]): GroupSummary => {
-  const masters = metrics.map(summarizeMaster).map((master, _, summaries) => withLag(master, summaries));
+  const summaries = metrics.map(summarizeMaster);
+  const masters = summaries.map((summary) => withLag(summary, summaries));
   const conditions = new Set(masters.map(({ condition }) => condition));
   conditions.delete('fine');
   const runbooks = [...conditions].map((code) => `${code}: see docs/troubleshooting.md#${code.toLowerCase()}`);
   const hasOffence = metrics.some((masterMetrics) => (masterMetrics?.get('scs_offences') ?? 0) > 0);
+  const isChainless = metrics.some((masterMetrics) => masterMetrics?.get('scs_log_chainless') === 1);
   return {
     masters,
-    ...(metrics.some((masterMetrics) => masterMetrics?.get('scs_log_chainless') === 1) && { chainless: true }),
+    ...(isChainless && { chainless: true }),
     notes: [
       verdictOn(masters),
       ...runbooks,
@@ -133,8 +141,10 @@ const cellsOf = (summary: MasterSummary): readonly string[] => {
     condition,
   } = summary;
   if (condition === AWAY) return [String(master), 'does not answer', ''];
-  const role = [...(proposes ? ['proposes'] : []), ...(primary ? ['writes'] : [])].join(', ');
-  return [master, height, chainHeight, liveFrom, mebibytes(archiveBytes), role, condition].map(String);
+  const roles: string[] = [];
+  if (proposes) roles.push('proposes');
+  if (primary) roles.push('writes');
+  return [master, height, chainHeight, liveFrom, mebibytes(archiveBytes), roles.join(', '), condition].map(String);
 };
 
 /** A table of the masters, and the notes below it. */

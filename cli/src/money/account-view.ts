@@ -3,7 +3,14 @@
  */
 import { formatSym } from '@scs/protocol/core';
 import { stakeRoles } from '@scs/protocol/economy';
-import { formatChainTime, parseChainInteger, readBond, type Bond, type Ledger } from '@scs/client/cluster';
+import {
+  formatChainTime,
+  parseChainInteger,
+  readBond,
+  type Bond,
+  type Ledger,
+  type LedgerPoint,
+} from '@scs/client/cluster';
 import { alignColumns } from '@scs/runtime';
 
 /** The output of `-o json`. Amounts are decimal strings in SYM, and times are in RFC 3339. */
@@ -41,21 +48,31 @@ const stakeOf = (role: string, { bonded, since, unbonding, ripensAt, offences, e
   expelled,
 });
 
+/** Reads the account's stake in each role, and leaves out the roles with nothing to show. */
+const readStakes = async (ledger: Ledger, address: string, point: LedgerPoint): Promise<StakeOutput[]> => {
+  const bonds = await Promise.all(
+    Object.entries(stakeRoles).map(async ([role, roleNumber]) => ({
+      role,
+      bond: await readBond(ledger, roleNumber, address, point),
+    })),
+  );
+  return bonds
+    .filter(({ bond }) => bond.bonded > 0n || bond.unbonding > 0n || bond.offences > 0n)
+    .map(({ role, bond }) => stakeOf(role, bond));
+};
+
+/** The return values of the contract's view `escrow::account`. */
 type Escrow = [held: bigint, withdrawing: bigint, ripensAt: bigint, expiresAt: bigint, debt: bigint];
 
 /** Throws ScsError if the chain is unreachable or is the wrong one. */
 export const readAccount = async (ledger: Ledger, address: string): Promise<AccountOutput> => {
   const point = await ledger.check();
-  const stakesAs = async ([role, number]: [string, number]): Promise<StakeOutput[]> => {
-    const bond = await readBond(ledger, number, address, point);
-    return bond.bonded + bond.unbonding + bond.offences > 0n ? [stakeOf(role, bond)] : [];
-  };
   const [[balance], escrow, [claimable], gas, stakes] = await Promise.all([
     ledger.view('sym::balance', [address], point),
     ledger.view('escrow::account', [address], point),
     ledger.view('rewards::claimable', [address], point),
     ledger.gasBalance(address),
-    Promise.all(Object.entries(stakeRoles).map(stakesAs)),
+    readStakes(ledger, address, point),
   ]);
   const [held, withdrawing, ripensAt, expiresAt, debt] = escrow.map(parseChainInteger) as Escrow;
   return {
@@ -67,17 +84,20 @@ export const readAccount = async (ledger: Ledger, address: string): Promise<Acco
     debt: formatSym(debt),
     claimable: formatSym(parseChainInteger(claimable)),
     gas: formatSym(gas),
-    stakes: stakes.flat(),
+    stakes,
   };
 };
 
-const stakeText = ({ bonded, since, unbonding, ripensAt, offences, expelled }: StakeOutput): string =>
-  [
-    `${bonded} SYM bonded${since ? ` since ${since}` : ''}`,
-    ...(ripensAt ? [`${unbonding} SYM unbonding, to be collected from ${ripensAt}`] : []),
-    ...(offences > 0 ? [`${offences} ${offences === 1 ? 'offence' : 'offences'}`] : []),
-    ...(expelled ? ['expelled'] : []),
-  ].join('; ');
+const stakeText = ({ bonded, since, unbonding, ripensAt, offences, expelled }: StakeOutput): string => {
+  const parts = [since ? `${bonded} SYM bonded since ${since}` : `${bonded} SYM bonded`];
+  if (ripensAt) parts.push(`${unbonding} SYM unbonding, to be collected from ${ripensAt}`);
+  if (offences > 0) parts.push(`${offences} ${offences === 1 ? 'offence' : 'offences'}`);
+  if (expelled) parts.push('expelled');
+  return parts.join('; ');
+};
+
+const withdrawalText = ({ withdrawing, ripensAt, expiresAt }: AccountOutput): string =>
+  ripensAt ? `${withdrawing} SYM, to be collected from ${ripensAt} until ${expiresAt}` : `${withdrawing} SYM`;
 
 export const accountLines = (view: AccountOutput, locked?: string): string[] =>
   alignColumns([
@@ -85,10 +105,7 @@ export const accountLines = (view: AccountOutput, locked?: string): string[] =>
     ['balance', `${view.balance} SYM`],
     ['escrow', `${view.escrow} SYM`],
     ...(locked === undefined ? [] : [['locked', locked]]),
-    [
-      'withdrawing',
-      `${view.withdrawing} SYM${view.ripensAt ? `, to be collected from ${view.ripensAt} until ${view.expiresAt}` : ''}`,
-    ],
+    ['withdrawing', withdrawalText(view)],
     ['debt', `${view.debt} SYM`],
     ['claimable', `${view.claimable} SYM`],
     ...view.stakes.map((stake) => [`stake, ${stake.role}`, stakeText(stake)]),

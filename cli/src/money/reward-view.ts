@@ -1,6 +1,6 @@
 /**
  * Shows an account's unclaimed earnings, funded or still owed, and the dividend pot (rules K2, K3,
- * K6).
+ * K6). Dividends are published as Merkle roots, and an account claims its leaf with a proof.
  */
 import { formatSym } from '@scs/protocol/core';
 import { parseChainInteger, type AssessedClaim, type Ledger } from '@scs/client/cluster';
@@ -48,54 +48,59 @@ export const readRewards = async (ledger: Ledger, address: string): Promise<Rewa
   };
 };
 
+const readDividendPot = async (ledger: Ledger): Promise<RewardsOutput['dividends']> => {
+  const point = await ledger.check();
+  const [treasuryTotals, [promised]] = await Promise.all([
+    ledger.view('treasury::totals', [], point),
+    ledger.view('dividends::promised', [], point),
+  ]);
+  const [_reserve, pot, _owedToRewards, owedToPot] = treasuryTotals;
+  return {
+    pot: formatSym(parseChainInteger(pot)),
+    promised: formatSym(parseChainInteger(promised)),
+    next: formatSym(parseChainInteger(pot) - parseChainInteger(promised)),
+    owed: formatSym(parseChainInteger(owedToPot)),
+  };
+};
+
+const claimsOutput = (claims: readonly AssessedClaim[]): { proofs: ClaimOutput[]; claimable: string } => ({
+  proofs: claims.map(toClaimOutput),
+  claimable: formatSym(claims.reduce((sum, { pays }) => sum + pays, 0n)),
+});
+
 export const readRewardsOutput = async (
   ledger: Ledger,
   account: string,
   claims: readonly AssessedClaim[] | undefined,
 ): Promise<RewardsOutput> => {
   const { claimable, funded } = await readRewards(ledger, account);
-  const point = await ledger.check();
-  const [[, pot, , owed], [promised]] = await Promise.all([
-    ledger.view('treasury::totals', [], point),
-    ledger.view('dividends::promised', [], point),
-  ]);
+  const pot = await readDividendPot(ledger);
   return {
     account,
     claimable: formatSym(claimable),
     funded: formatSym(funded),
     owed: formatSym(claimable - funded),
-    dividends: {
-      pot: formatSym(parseChainInteger(pot)),
-      promised: formatSym(parseChainInteger(promised)),
-      next: formatSym(parseChainInteger(pot) - parseChainInteger(promised)),
-      owed: formatSym(parseChainInteger(owed)),
-      ...(claims && {
-        proofs: claims.map(toClaimOutput),
-        claimable: formatSym(claims.reduce((sum, { pays }) => sum + pays, 0n)),
-      }),
-    },
+    dividends: claims ? { ...pot, ...claimsOutput(claims) } : pot,
   };
 };
 
-export const rewardLines = ({ account, claimable, funded, owed, dividends }: RewardsOutput): string[] => [
-  ...alignColumns([
+const proofTable = (proofs: readonly ClaimOutput[]): string[] =>
+  alignColumns([
+    ['root', 'leaf', 'SYM', 'pays you', 'state'],
+    ...proofs.map(({ number, index, amount, pays, state }) => [number, `${index}`, amount, pays, state]),
+  ]);
+
+export const rewardLines = ({ account, claimable, funded, owed, dividends }: RewardsOutput): string[] => {
+  const rows = [
     ['account', account],
     ['rewards', `${claimable} SYM: ${funded} can be claimed now, ${owed} not funded yet`],
     [
       'next dividends',
       `${dividends.next} SYM wait in the pot for the next roots; ${dividends.promised} are promised by roots already`,
     ],
-    ...(dividends.claimable === undefined
-      ? []
-      : [['dividends', `${dividends.claimable} SYM can be claimed by this file`]]),
-  ]),
-  ...(dividends.proofs
-    ? [
-        '',
-        ...alignColumns([
-          ['root', 'leaf', 'SYM', 'pays you', 'state'],
-          ...dividends.proofs.map((p) => [p.number, `${p.index}`, p.amount, p.pays, p.state]),
-        ]),
-      ]
-    : []),
-];
+  ];
+  if (dividends.claimable !== undefined)
+    rows.push(['dividends', `${dividends.claimable} SYM can be claimed by this file`]);
+  const summary = alignColumns(rows);
+  return dividends.proofs ? [...summary, '', ...proofTable(dividends.proofs)] : summary;
+};

@@ -8,38 +8,42 @@ import { leafOf, type SettledBatch, type SettlementObject } from '@scs/client/cl
 import { ScsError } from '@scs/client/core';
 import { alignColumns } from '@scs/runtime';
 
+interface ChainView {
+  readonly settled: boolean;
+  readonly epoch?: string;
+  readonly tasksRoot?: string;
+  readonly taskCount?: string;
+  readonly transaction?: string;
+  readonly ledgerVersion?: string;
+}
+interface MastersView {
+  readonly state: string;
+  readonly epoch: number;
+  readonly taskCount: number;
+  readonly tasksRoot?: string;
+  readonly taken?: string;
+  readonly distributed?: string;
+  readonly transaction?: string;
+  /** Whether two of the three masters signed it, and the reason if not. */
+  readonly certified: boolean;
+  readonly problem?: string;
+}
+interface TaskView {
+  readonly uid: string;
+  readonly task?: string;
+  readonly state?: string;
+  readonly charged?: string;
+}
+
 /** The output of `-o json`. */
 export interface SettlementOutput {
   readonly batch: string;
   /** Absent when no chain was asked. */
-  readonly chain?: {
-    readonly settled: boolean;
-    readonly epoch?: string;
-    readonly tasksRoot?: string;
-    readonly taskCount?: string;
-    readonly transaction?: string;
-    readonly ledgerVersion?: string;
-  };
+  readonly chain?: ChainView;
   /** Absent when no cluster was asked, or it shows no such batch. */
-  readonly masters?: {
-    readonly state: string;
-    readonly epoch: number;
-    readonly taskCount: number;
-    readonly tasksRoot?: string;
-    readonly taken?: string;
-    readonly distributed?: string;
-    readonly transaction?: string;
-    /** Whether two of the three masters signed it, and the reason if not. */
-    readonly certified: boolean;
-    readonly problem?: string;
-  };
+  readonly masters?: MastersView;
   /** The tasks that the masters' proof lists, or that name this batch in the namespace. */
-  readonly tasks: readonly {
-    readonly uid: string;
-    readonly task?: string;
-    readonly state?: string;
-    readonly charged?: string;
-  }[];
+  readonly tasks: readonly TaskView[];
   /** The differences between chain and masters, if both were asked. Empty if they agree. */
   readonly differences: readonly string[];
 }
@@ -47,12 +51,13 @@ export interface SettlementOutput {
 const BatchOfTasks = z.looseObject({ number: z.bigint(), tasks: z.array(z.string().max(64)).max(10_000) });
 type ProofObject = z.infer<typeof Proof>;
 
-/** Returns the uids that two masters certified, or the reason why the proof fails. */
-const certifiedTasks = (
-  proof: ProofObject | undefined,
-  number: bigint,
-  genesis: Genesis,
-): { uids: readonly string[]; problem?: string } => {
+/** The uids of the tasks that two masters certified, or the reason why the proof fails. */
+interface CertifiedTasks {
+  readonly uids: readonly string[];
+  readonly problem?: string;
+}
+
+const certifiedTasks = (proof: ProofObject | undefined, number: bigint, genesis: Genesis): CertifiedTasks => {
   if (!proof) return { uids: [], problem: 'the object carries no proof' };
   if (proof.key !== `settlement/${number}`) return { uids: [], problem: `the proof is of ${proof.key}` };
   const committee = committeeOf(genesis);
@@ -62,53 +67,34 @@ const certifiedTasks = (
   return record?.number === number ? { uids: record.tasks } : { uids: [], problem: 'the proof holds no batch' };
 };
 
+interface BatchOnChain {
+  readonly batch: SettledBatch;
+  readonly transaction: { hash: string; version: string } | undefined;
+}
 export interface SettlementSources {
   readonly number: bigint;
   /** Undefined if only the chain is asked. */
   readonly genesis: Genesis | undefined;
   /** Undefined if no chain was asked, and null if it has accepted no such batch. */
-  readonly chain:
-    | { readonly batch: SettledBatch; readonly transaction: { hash: string; version: string } | undefined }
-    | null
-    | undefined;
+  readonly chain: BatchOnChain | null | undefined;
+  /** The masters' Settlement object in the cluster. */
   readonly object: SettlementObject | undefined;
   readonly tasks: readonly Task[];
 }
 
-export const toSettlementOutput = (sources: SettlementSources): SettlementOutput => {
-  const { number, genesis, chain, object, tasks } = sources;
-  const proof = object && genesis && certifiedTasks(object.status?.proof, number, genesis);
-  const inBatch = tasks.filter(
-    ({ status, metadata }) => status?.settlement?.batch === Number(number) || proof?.uids.includes(metadata.uid ?? ''),
-  );
-  const uids = [...new Set([...(proof?.uids ?? []), ...inBatch.map(({ metadata }) => metadata.uid ?? '')])].filter(
-    (uid) => uid !== '',
-  );
+const chainView = (chain: BatchOnChain | null): ChainView => {
+  if (chain === null) return { settled: false };
+  const { batch, transaction } = chain;
   return {
-    batch: `${number}`,
-    ...(chain === null && { chain: { settled: false } }),
-    ...(chain && {
-      chain: {
-        settled: true,
-        epoch: `${chain.batch.epoch}`,
-        tasksRoot: chain.batch.tasksRoot,
-        taskCount: `${chain.batch.taskCount}`,
-        ...(chain.transaction && { transaction: chain.transaction.hash, ledgerVersion: chain.transaction.version }),
-      },
-    }),
-    ...(object && {
-      masters: {
-        ...mastersFields(object),
-        certified: proof?.problem === undefined,
-        ...(proof?.problem && { problem: proof.problem }),
-      },
-    }),
-    tasks: uids.map((uid) => taskLine(uid, inBatch)),
-    differences: differences(sources),
+    settled: true,
+    epoch: `${batch.epoch}`,
+    tasksRoot: batch.tasksRoot,
+    taskCount: `${batch.taskCount}`,
+    ...(transaction && { transaction: transaction.hash, ledgerVersion: transaction.version }),
   };
 };
 
-const mastersFields = ({ spec, status }: SettlementObject) => ({
+const mastersView = ({ spec, status }: SettlementObject, problem: string | undefined): MastersView => ({
   state: status?.state ?? 'unknown',
   epoch: spec.epoch,
   taskCount: spec.taskCount,
@@ -116,8 +102,11 @@ const mastersFields = ({ spec, status }: SettlementObject) => ({
   ...(status?.taken && { taken: status.taken }),
   ...(status?.distributed && { distributed: status.distributed }),
   ...(status?.transaction && { transaction: status.transaction }),
+  certified: problem === undefined,
+  ...(problem && { problem }),
 });
-const taskLine = (uid: string, tasks: readonly Task[]) => {
+
+const taskView = (uid: string, tasks: readonly Task[]): TaskView => {
   const task = tasks.find(({ metadata }) => metadata.uid === uid);
   const { state, fee } = task?.status ?? {};
   return {
@@ -128,55 +117,76 @@ const taskLine = (uid: string, tasks: readonly Task[]) => {
   };
 };
 
-const differences = ({ chain, object }: SettlementSources): string[] => {
+/** Lists the certified tasks, and then any others whose status names this batch. */
+const taskViews = ({ number, tasks }: SettlementSources, certifiedUids: readonly string[]): TaskView[] => {
+  const uidOf = (task: Task): string => task.metadata.uid ?? '';
+  const inBatch = tasks.filter(
+    (task) => task.status?.settlement?.batch === Number(number) || certifiedUids.includes(uidOf(task)),
+  );
+  const uids = new Set([...certifiedUids, ...inBatch.map(uidOf)]);
+  uids.delete('');
+  return [...uids].map((uid) => taskView(uid, inBatch));
+};
+
+const differencesOf = ({ chain, object }: SettlementSources): string[] => {
   if (!object || chain === undefined) return [];
   const { spec, status } = object;
   if (chain === null)
     return status?.state === 'finalized' ? ['the masters show it finalized; the chain has not accepted it'] : [];
   const { batch, transaction } = chain;
+  const differences: string[] = [];
+  if (spec.tasksRoot !== batch.tasksRoot) differences.push('the root of the tasks');
+  if (BigInt(spec.taskCount) !== batch.taskCount) differences.push('the number of tasks');
+  if (BigInt(spec.epoch) !== batch.epoch) differences.push('the epoch');
+  if (status?.transaction && transaction && status.transaction !== transaction.hash)
+    differences.push('the transaction');
+  return differences;
+};
+
+export const toSettlementOutput = (sources: SettlementSources): SettlementOutput => {
+  const { number, genesis, chain, object } = sources;
+  const certified = object && genesis ? certifiedTasks(object.status?.proof, number, genesis) : undefined;
+  return {
+    batch: `${number}`,
+    ...(chain !== undefined && { chain: chainView(chain) }),
+    ...(object && { masters: mastersView(object, certified?.problem) }),
+    tasks: taskViews(sources, certified?.uids ?? []),
+    differences: differencesOf(sources),
+  };
+};
+
+const chainRows = (chain: ChainView): string[][] => {
+  if (!chain.settled) return [['chain', 'not accepted yet']];
+  const transaction = chain.transaction
+    ? `${chain.transaction}, ledger version ${chain.ledgerVersion}`
+    : 'the node no longer serves it';
   return [
-    ...(spec.tasksRoot === batch.tasksRoot ? [] : ['the root of the tasks']),
-    ...(BigInt(spec.taskCount) === batch.taskCount ? [] : ['the number of tasks']),
-    ...(BigInt(spec.epoch) === batch.epoch ? [] : ['the epoch']),
-    ...(!status?.transaction || !transaction || status.transaction === transaction.hash ? [] : ['the transaction']),
+    ['chain', `settled for good: ${chain.taskCount} tasks of epoch ${chain.epoch}`],
+    ['tasks root', chain.tasksRoot ?? ''],
+    ['transaction', transaction],
   ];
 };
 
-export const settlementLines = ({
-  batch,
-  chain,
-  masters,
-  tasks,
-  differences: differing,
-}: SettlementOutput): string[] => [
-  ...alignColumns([
-    ['batch', batch],
-    ...(!chain ? [] : chain.settled ? chainRows(chain) : [['chain', 'not accepted yet']]),
-    ...(masters ? mastersRows(masters) : []),
-    ...(differing.length > 0 ? [['DIFFER', differing.join(', ')]] : []),
-  ]),
-  ...(tasks.length === 0
-    ? []
-    : alignColumns([
-        ['TASK', 'UID', 'STATE', 'CHARGED'],
-        ...tasks.map((row) => [row.task ?? '-', row.uid, row.state ?? '-', row.charged ?? '-']),
-      ])),
-];
-const chainRows = (chain: NonNullable<SettlementOutput['chain']>): string[][] => [
-  ['chain', `settled for good: ${chain.taskCount} tasks of epoch ${chain.epoch}`],
-  ['tasks root', chain.tasksRoot ?? ''],
-  [
-    'transaction',
-    chain.transaction ? `${chain.transaction}, ledger version ${chain.ledgerVersion}` : 'the node no longer serves it',
-  ],
-];
-const mastersRows = (masters: NonNullable<SettlementOutput['masters']>): string[][] => [
-  [
-    'masters',
-    `${masters.state}; ${masters.certified ? 'two of three signed for it' : `NOT certified: ${masters.problem}`}`,
-  ],
-  ...(masters.taken ? [['taken', `${masters.taken} SYM from escrows, ${masters.distributed} distributed`]] : []),
-];
+const mastersRows = (masters: MastersView): string[][] => {
+  const verdict = masters.certified ? 'two of three signed for it' : `NOT certified: ${masters.problem}`;
+  const rows = [['masters', `${masters.state}; ${verdict}`]];
+  if (masters.taken) rows.push(['taken', `${masters.taken} SYM from escrows, ${masters.distributed} distributed`]);
+  return rows;
+};
+
+const taskTable = (tasks: readonly TaskView[]): string[] => {
+  if (tasks.length === 0) return [];
+  const rows = tasks.map((row) => [row.task ?? '-', row.uid, row.state ?? '-', row.charged ?? '-']);
+  return alignColumns([['TASK', 'UID', 'STATE', 'CHARGED'], ...rows]);
+};
+
+export const settlementLines = ({ batch, chain, masters, tasks, differences }: SettlementOutput): string[] => {
+  const rows = [['batch', batch]];
+  if (chain) rows.push(...chainRows(chain));
+  if (masters) rows.push(...mastersRows(masters));
+  if (differences.length > 0) rows.push(['DIFFER', differences.join(', ')]);
+  return [...alignColumns(rows), ...taskTable(tasks)];
+};
 
 /** Accepts "3", "settlement-3" or "settlement/settlement-3". Throws ScsError `BatchInvalid`. */
 export const batchNumberOf = (word: string): bigint => {

@@ -12,8 +12,8 @@ export interface SupplyBalances {
   readonly minted: bigint;
   readonly due: bigint;
   /** Each balance by the contracts' bookkeeping, and the amount that its store really holds. */
-  readonly held: Readonly<Record<SupplyPool, bigint>>;
-  readonly stored: Readonly<Record<SupplyPool, bigint>>;
+  readonly held: Readonly<Record<Purse, bigint>>;
+  readonly stored: Readonly<Record<Purse, bigint>>;
   readonly debts: bigint;
   readonly owedToRewards: bigint;
   readonly owedToDividends: bigint;
@@ -21,57 +21,72 @@ export interface SupplyBalances {
   readonly claimable: bigint;
   readonly promised: bigint;
 }
-export const purses = ['escrow', 'staking', 'rewards', 'reserve', 'dividends', 'bootstrap'] as const;
-export type SupplyPool = (typeof purses)[number];
+/** The parts of the supply that the contracts hold. */
+const purses = ['escrow', 'staking', 'rewards', 'reserve', 'dividends', 'bootstrap'] as const;
+type Purse = (typeof purses)[number];
 
-const VIEWS = [
-  'settlement::supply',
-  'inflation::schedule',
-  'inflation::due',
-  'treasury::totals',
-  'rewards::totals',
-  'dividends::promised',
-  'escrow::stored',
-  'staking::stored',
-  'rewards::stored',
-  'treasury::stored',
-  'inflation::stored',
-] as const;
+/** The contracts' views that are read, each with the names of its return values in their order. */
+const VIEWS = {
+  'settlement::supply': ['total', 'escrow', 'rewards', 'reserve', 'dividends', 'staking', 'bootstrap'],
+  'inflation::schedule': ['startedAt', 'genesis', 'minted', 'pot'],
+  'inflation::due': ['amount'],
+  'treasury::totals': ['reserve', 'dividends', 'owedToRewards', 'owedToDividends', 'debts'],
+  'rewards::totals': ['held', 'claimable'],
+  'dividends::promised': ['amount'],
+  'escrow::stored': ['amount'],
+  'staking::stored': ['amount'],
+  'rewards::stored': ['amount'],
+  'treasury::stored': ['reserve', 'dividends'],
+  'inflation::stored': ['amount'],
+} as const;
+type Views = typeof VIEWS;
 
 export const readSupply = async (ledger: Ledger): Promise<SupplyBalances> => {
   const point = await ledger.check();
-  const ask = async (name: string) => [name, (await ledger.view(name, [], point)).map(parseChainInteger)] as const;
-  const answers = new Map(await Promise.all(VIEWS.map(ask)));
-  const returnValue = (view: (typeof VIEWS)[number], i: number): bigint => answers.get(view)?.[i] ?? 0n;
+  const ask = async (view: string): Promise<[string, bigint[]]> => {
+    const values = await ledger.view(view, [], point);
+    return [view, values.map(parseChainInteger)];
+  };
+  const answers = new Map(await Promise.all(Object.keys(VIEWS).map(ask)));
+  const returnValue = <View extends keyof Views>(view: View, name: Views[View][number]): bigint => {
+    const names: readonly string[] = VIEWS[view];
+    return answers.get(view)?.[names.indexOf(name)] ?? 0n;
+  };
   return {
     point,
-    total: returnValue('settlement::supply', 0),
-    genesis: returnValue('inflation::schedule', 1),
-    minted: returnValue('inflation::schedule', 2),
-    due: returnValue('inflation::due', 0),
+    total: returnValue('settlement::supply', 'total'),
+    genesis: returnValue('inflation::schedule', 'genesis'),
+    minted: returnValue('inflation::schedule', 'minted'),
+    due: returnValue('inflation::due', 'amount'),
     held: {
-      escrow: returnValue('settlement::supply', 1),
-      rewards: returnValue('settlement::supply', 2),
-      reserve: returnValue('settlement::supply', 3),
-      dividends: returnValue('settlement::supply', 4),
-      staking: returnValue('settlement::supply', 5),
-      bootstrap: returnValue('settlement::supply', 6),
+      escrow: returnValue('settlement::supply', 'escrow'),
+      rewards: returnValue('settlement::supply', 'rewards'),
+      reserve: returnValue('settlement::supply', 'reserve'),
+      dividends: returnValue('settlement::supply', 'dividends'),
+      staking: returnValue('settlement::supply', 'staking'),
+      bootstrap: returnValue('settlement::supply', 'bootstrap'),
     },
     stored: {
-      escrow: returnValue('escrow::stored', 0),
-      staking: returnValue('staking::stored', 0),
-      rewards: returnValue('rewards::stored', 0),
-      reserve: returnValue('treasury::stored', 0),
-      dividends: returnValue('treasury::stored', 1),
-      bootstrap: returnValue('inflation::stored', 0),
+      escrow: returnValue('escrow::stored', 'amount'),
+      staking: returnValue('staking::stored', 'amount'),
+      rewards: returnValue('rewards::stored', 'amount'),
+      reserve: returnValue('treasury::stored', 'reserve'),
+      dividends: returnValue('treasury::stored', 'dividends'),
+      bootstrap: returnValue('inflation::stored', 'amount'),
     },
-    debts: returnValue('treasury::totals', 4),
-    owedToRewards: returnValue('treasury::totals', 2),
-    owedToDividends: returnValue('treasury::totals', 3),
-    claimable: returnValue('rewards::totals', 1),
-    promised: returnValue('dividends::promised', 0),
+    debts: returnValue('treasury::totals', 'debts'),
+    owedToRewards: returnValue('treasury::totals', 'owedToRewards'),
+    owedToDividends: returnValue('treasury::totals', 'owedToDividends'),
+    claimable: returnValue('rewards::totals', 'claimable'),
+    promised: returnValue('dividends::promised', 'amount'),
   };
 };
+
+interface SupplyCheck {
+  readonly name: string;
+  readonly holds: boolean;
+  readonly says: string;
+}
 
 /** The output of `-o json`, in SYM. */
 export interface SupplyOutput {
@@ -82,62 +97,65 @@ export interface SupplyOutput {
   readonly minted: string;
   /** The amount that anyone could mint by now, but that has not been minted. */
   readonly due: string;
-  readonly parts: Readonly<Record<SupplyPool | 'accounts', string>>;
+  readonly parts: Readonly<Record<Purse | 'accounts', string>>;
   /** Receivables, which are not part of the supply. */
   readonly debts: string;
   readonly owed: { readonly rewards: string; readonly dividends: string };
-  readonly checks: readonly { readonly name: string; readonly holds: boolean; readonly says: string }[];
+  readonly checks: readonly SupplyCheck[];
 }
 
 const sumOf = (amounts: readonly bigint[]): bigint => amounts.reduce((sum, n) => sum + n, 0n);
+
+const heldByContracts = ({ held }: SupplyBalances): bigint => sumOf(purses.map((purse) => held[purse]));
+
+const genesisCheck = (balances: SupplyBalances, genesis: Genesis): SupplyCheck => {
+  const allotted = sumOf(allocationsOf(genesis).map(({ amount }) => amount)) + chainOf(genesis).treasuryReserve;
+  return {
+    name: 'genesis',
+    holds: balances.genesis === allotted,
+    says: 'the genesis supply is what the genesis file allots',
+  };
+};
+
+const storesCheck = ({ stored, held }: SupplyBalances): SupplyCheck => {
+  const underfunded = purses.filter((purse) => stored[purse] < held[purse]);
+  const holds = underfunded.length === 0;
+  const exceptions = holds ? '' : `: not ${underfunded.join(', ')}`;
+  return { name: 'stores', holds, says: `every purse holds at least what is accounted for${exceptions}` };
+};
 
 /**
  * Runs the checks of rule K9. The accounts' own holdings are taken as the remainder, because
  * counting them would mean asking every account.
  */
-export const supplyChecks = (balances: SupplyBalances, genesis: Genesis | undefined): SupplyOutput['checks'] => {
-  const allotted =
-    genesis && sumOf(allocationsOf(genesis).map(({ amount }) => amount)) + chainOf(genesis).treasuryReserve;
-  const inContracts = sumOf(purses.map((purse) => balances.held[purse]));
-  const underfunded = purses.filter((purse) => balances.stored[purse] < balances.held[purse]);
-  const check = (name: string, holds: boolean, says: string) => ({ name, holds, says });
-  return [
-    ...(genesis
-      ? [check('genesis', balances.genesis === allotted, 'the genesis supply is what the genesis file allots')]
-      : []),
-    check(
-      'minted',
-      balances.total === balances.genesis + balances.minted,
-      'total = genesis + minted; nothing else ever mints or burns',
-    ),
-    check(
-      'parts',
-      inContracts <= balances.total,
-      'escrow, staking, rewards, treasury and bootstrap pot are no more than the total',
-    ),
-    check(
-      'stores',
-      underfunded.length === 0,
-      `every purse holds at least what is accounted for${underfunded.length > 0 ? `: not ${underfunded.join(', ')}` : ''}`,
-    ),
-    check(
-      'rewards',
-      balances.claimable === balances.held.rewards + balances.owedToRewards,
-      'claimable rewards = funded + owed by the treasury',
-    ),
-    check(
-      'dividends',
-      balances.promised <= balances.held.dividends,
-      'published roots promise no more than the dividend pot holds',
-    ),
-  ];
-};
+export const supplyChecks = (balances: SupplyBalances, genesis: Genesis | undefined): readonly SupplyCheck[] => [
+  ...(genesis ? [genesisCheck(balances, genesis)] : []),
+  {
+    name: 'minted',
+    holds: balances.total === balances.genesis + balances.minted,
+    says: 'total = genesis + minted; nothing else ever mints or burns',
+  },
+  {
+    name: 'parts',
+    holds: heldByContracts(balances) <= balances.total,
+    says: 'escrow, staking, rewards, treasury and bootstrap pot are no more than the total',
+  },
+  storesCheck(balances),
+  {
+    name: 'rewards',
+    holds: balances.claimable === balances.held.rewards + balances.owedToRewards,
+    says: 'claimable rewards = funded + owed by the treasury',
+  },
+  {
+    name: 'dividends',
+    holds: balances.promised <= balances.held.dividends,
+    says: 'published roots promise no more than the dividend pot holds',
+  },
+];
 
 export const toSupplyOutput = (balances: SupplyBalances, genesis: Genesis | undefined): SupplyOutput => {
-  const parts = Object.fromEntries(purses.map((purse) => [purse, formatSym(balances.held[purse])])) as Record<
-    SupplyPool,
-    string
-  >;
+  const amounts = purses.map((purse) => [purse, formatSym(balances.held[purse])]);
+  const parts = Object.fromEntries(amounts) as Record<Purse, string>;
   return {
     ledgerVersion: `${balances.point.version}`,
     time: formatChainTime(balances.point.seconds),
@@ -145,14 +163,14 @@ export const toSupplyOutput = (balances: SupplyBalances, genesis: Genesis | unde
     genesis: formatSym(balances.genesis),
     minted: formatSym(balances.minted),
     due: formatSym(balances.due),
-    parts: { accounts: formatSym(balances.total - sumOf(purses.map((purse) => balances.held[purse]))), ...parts },
+    parts: { accounts: formatSym(balances.total - heldByContracts(balances)), ...parts },
     debts: formatSym(balances.debts),
     owed: { rewards: formatSym(balances.owedToRewards), dividends: formatSym(balances.owedToDividends) },
     checks: supplyChecks(balances, genesis),
   };
 };
 
-const labels: Readonly<Record<SupplyPool | 'accounts', string>> = {
+const labels: Readonly<Record<Purse | 'accounts', string>> = {
   accounts: "accounts' own",
   escrow: 'escrow',
   staking: 'staking',
@@ -166,7 +184,7 @@ export const supplyLines = (output: SupplyOutput): string[] => [
     ['supply', `${output.total} SYM at ledger version ${output.ledgerVersion}, ${output.time}`],
     ['genesis', `${output.genesis} SYM`],
     ['minted', `${output.minted} SYM; ${output.due} more are due and not minted`],
-    ...(Object.keys(labels) as (SupplyPool | 'accounts')[]).map((part) => [
+    ...(Object.keys(labels) as (Purse | 'accounts')[]).map((part) => [
       `  ${labels[part]}`,
       `${output.parts[part]} SYM`,
     ]),

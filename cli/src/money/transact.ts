@@ -66,12 +66,15 @@ export const transact = async (
   const calls = await callsFor(opened);
   const seed = await wallet.seed();
   const dryRun = invocation.flag('dry-run');
-  const receipts: CallOutcome[] = [];
-  if (dryRun || calls.length > 1) for (const call of calls) receipts.push(await ledger.simulate(seed, call));
-  if (!dryRun) {
-    receipts.length = 0;
-    for (const call of calls) receipts.push(await ledger.call(seed, call));
+  const simulated: CallOutcome[] = [];
+  if (dryRun || calls.length > 1) {
+    for (const call of calls) simulated.push(await ledger.simulate(seed, call));
   }
+  const sent: CallOutcome[] = [];
+  if (!dryRun) {
+    for (const call of calls) sent.push(await ledger.call(seed, call));
+  }
+  const receipts = dryRun ? simulated : sent;
   print({
     dryRun,
     transactions: receipts.map(toTransactionOutput),

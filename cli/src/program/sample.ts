@@ -1,4 +1,7 @@
-/** Groups and sorts a program author's sample records, as a slice would. */
+/**
+ * Reads the CSV file on which an author tries a program. The records are grouped by subject (a
+ * person) and sorted, as the program would get them in a Vault's slice.
+ */
 import { ImportError, parseCsv } from '@scs/ingest';
 import { dayNumber } from '@scs/protocol/core';
 import { MISSING } from '@scs/protocol/plan';
@@ -13,49 +16,78 @@ const numberOf = (text: string): number | undefined => {
   if (!/^-?\d+$/.test(text)) return dayNumber(text);
   return Math.abs(Number(text)) < 2 ** 31 ? Number(text) : undefined;
 };
-const byValues = (a: readonly number[], b: readonly number[]): number => {
-  const first = a.findIndex((value, i) => value !== b[i]);
-  return first < 0 ? 0 : a[first]! - b[first]!;
+const lexicographically = (a: readonly number[], b: readonly number[]): number => {
+  const firstDifference = a.findIndex((value, i) => value !== b[i]);
+  return firstDifference < 0 ? 0 : a[firstDifference]! - b[firstDifference]!;
+};
+
+const MAX_QUOTED_CHARS = 40;
+const invalidSample = (file: string, problem: string): ScsError =>
+  new ScsError('RecordsInvalid', `${file}: ${problem}.`);
+
+interface Row {
+  readonly line: number;
+  readonly cells: readonly string[];
+}
+
+function* trimmedRows(text: string, file: string): Generator<Row> {
+  try {
+    for (const { cells, line } of parseCsv(text)) yield { line, cells: cells.map((cell) => cell.trim()) };
+  } catch (cause) {
+    if (cause instanceof ImportError) throw invalidSample(file, `Quote Not Closed: ${cause.message}`);
+    throw cause;
+  }
+}
+
+const checkHeader = (header: readonly string[], inputs: readonly string[], file: string): void => {
+  const wanted = ['subject', ...inputs];
+  for (const name of wanted) {
+    const occurrences = header.filter((column) => column === name).length;
+    if (occurrences !== 1)
+      throw invalidSample(file, `the first line must name the column ${name} once, as in ${wanted.join(',')}`);
+  }
+};
+
+/** Returns a row's subject, and its values in the order of `inputs`. */
+const parseRecord = (
+  { line, cells }: Row,
+  header: readonly string[],
+  inputs: readonly string[],
+  file: string,
+): { subject: string; values: number[] } => {
+  if (cells.length !== header.length)
+    throw invalidSample(file, `line ${line} has ${cells.length} cells and the header has ${header.length}`);
+  const cellOf = (name: string): string => cells[header.indexOf(name)]!;
+  const subject = cellOf('subject');
+  if (!subject) throw invalidSample(file, `line ${line} has no subject`);
+  const values = inputs.map((name) => {
+    const value = numberOf(cellOf(name));
+    if (value !== undefined) return value;
+    const quoted = JSON.stringify(cellOf(name).slice(0, MAX_QUOTED_CHARS));
+    throw invalidSample(
+      file,
+      `line ${line}, column ${name}: ${quoted} is neither a 32-bit integer nor a day such as 2017-03-02. ` +
+        'Write a bucket as its number, which kubectl symphony resolve shows',
+    );
+  });
+  return { subject, values };
 };
 
 /** Throws ScsError that names the line and the column. */
 export const readSample = (text: string, file: string, inputs: readonly string[]): SampleRecords => {
-  const invalid = (problem: string): never => {
-    throw new ScsError('RecordsInvalid', `${file}: ${problem}.`);
-  };
-  const wanted = ['subject', ...inputs];
-  const checkHeader = (names: readonly string[]): readonly string[] => {
-    const missingOrRepeated = wanted.find((name) => names.filter((column) => column === name).length !== 1);
-    return missingOrRepeated === undefined
-      ? names
-      : invalid(`the first line must name the column ${missingOrRepeated} once, as in ${wanted.join(',')}`);
-  };
   const subjects = new Map<string, number[][]>();
-  const addRecord = (header: readonly string[], cells: readonly string[], line: number): void => {
-    if (cells.length !== header.length)
-      invalid(`line ${line} has ${cells.length} cells and the header has ${header.length}`);
-    const cellOf = (name: string): string => cells[header.indexOf(name)]!;
-    const subject = cellOf('subject') || invalid(`line ${line} has no subject`);
-    const refuseCell = (name: string): never =>
-      invalid(
-        `line ${line}, column ${name}: ${JSON.stringify(cellOf(name).slice(0, 40))} is neither a 32-bit integer nor a day such as 2017-03-02. ` +
-          'Write a bucket as its number, which kubectl symphony resolve shows',
-      );
-    if (!subjects.has(subject)) subjects.set(subject, []);
-    subjects.get(subject)!.push(inputs.map((name) => numberOf(cellOf(name)) ?? refuseCell(name)));
-  };
-  try {
-    let header: readonly string[] | undefined;
-    for (const { cells, line } of parseCsv(text)) {
-      const trimmed = cells.map((cell) => cell.trim());
-      if (header) addRecord(header, trimmed, line);
-      else header = checkHeader(trimmed);
+  let header: readonly string[] | undefined;
+  for (const row of trimmedRows(text, file)) {
+    if (!header) {
+      header = row.cells;
+      checkHeader(header, inputs, file);
+      continue;
     }
-  } catch (cause) {
-    if (cause instanceof ImportError) invalid(`Quote Not Closed: ${cause.message}`);
-    throw cause;
+    const { subject, values } = parseRecord(row, header, inputs, file);
+    if (!subjects.has(subject)) subjects.set(subject, []);
+    subjects.get(subject)!.push(values);
   }
-  if (subjects.size === 0) invalid('there are no records');
-  for (const records of subjects.values()) records.sort(byValues);
+  if (subjects.size === 0) throw invalidSample(file, 'there are no records');
+  for (const records of subjects.values()) records.sort(lexicographically);
   return subjects;
 };

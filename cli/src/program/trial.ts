@@ -1,4 +1,8 @@
-/** Runs a program on sample records, with a slice's sandbox and clipping. */
+/**
+ * Runs a WebAssembly program on sample records, with a slice's sandbox and clipping. It runs once
+ * for each subject, and fuel measures its work. An output vector that is longer than the bound is
+ * clipped, which limits one person's effect on the sum.
+ */
 import {
   ClippedSum,
   euclideanNorm,
@@ -27,10 +31,14 @@ export interface ProgramTrial {
   readonly sum?: readonly number[];
 }
 
-const shapeOf = (program: Program, { vector, features }: Compute['output']): ProgramShape => ({
+const outputCount = ({ vector, features }: Compute['output']): number => {
+  if (vector) return vector.length ?? vector.names?.length ?? 1;
+  return features?.names?.length ?? 1;
+};
+const shapeOf = (program: Program, outputSpec: Compute['output']): ProgramShape => ({
   ...program,
   columns: program.inputs.length,
-  outputs: vector?.length ?? (vector ?? features)?.names?.length ?? 1,
+  outputs: outputCount(outputSpec),
   parameters: program.parameters?.length ?? 0,
 });
 const clippedSum = (rows: readonly (readonly number[])[], bound: number): number[] => {
@@ -57,55 +65,70 @@ export const tryProgram = (
     const row = new Int32Array(shape.outputs);
     writeRow(returned, row);
     const output = [...row];
-    const clipping = bound !== undefined && euclideanNorm(row) > bound && { clipped: clippedSum([output], bound) };
-    return { subject, records: records.length, fuel, output, ...clipping, ...(failure !== undefined && { failure }) };
+    const exceedsBound = bound !== undefined && euclideanNorm(row) > bound;
+    return {
+      subject,
+      records: records.length,
+      fuel,
+      output,
+      ...(exceedsBound && { clipped: clippedSum([output], bound) }),
+      ...(failure !== undefined && { failure }),
+    };
   });
+  if (bound === undefined) return { subjects };
   const outputs = subjects.map(({ output }) => output);
-  return { subjects, ...(bound !== undefined && { sum: clippedSum(outputs, bound) }) };
+  return { subjects, sum: clippedSum(outputs, bound) };
 };
 
-const MAX_SHOWN = 20;
-const shortList = (items: readonly (number | string)[]): string =>
-  [...items.slice(0, 12), ...(items.length > 12 ? ['...'] : [])].join(', ');
-const outcomeOf = ({ output, clipped, failure }: SubjectRun): string =>
-  failure === undefined
-    ? `${shortList(output)}${clipped ? ` (clipped to ${shortList(clipped)})` : ''}`
-    : `zeros: ${failure}`;
+const MAX_SHOWN_SUBJECTS = 20;
+const MAX_SHOWN_VALUES = 12;
 
-/** Formats a row for each subject. Subjects for whom the program failed come first. */
-const table = (subjects: readonly SubjectRun[]): string[] => {
-  const shown = subjects.toSorted((a, b) => Number(!a.failure) - Number(!b.failure)).slice(0, MAX_SHOWN);
-  const width = Math.max(7, ...shown.map(({ subject }) => subject.length));
+const shortList = (values: readonly (number | string)[]): string => {
+  const list = values.slice(0, MAX_SHOWN_VALUES).join(', ');
+  return values.length > MAX_SHOWN_VALUES ? `${list}, ...` : list;
+};
+
+const outcomeOf = ({ output, clipped, failure }: SubjectRun): string => {
+  if (failure !== undefined) return `zeros: ${failure}`;
+  return clipped ? `${shortList(output)} (clipped to ${shortList(clipped)})` : shortList(output);
+};
+
+const subjectTable = (runs: readonly SubjectRun[]): string[] => {
+  const failedFirst = [...runs.filter((run) => run.failure), ...runs.filter((run) => !run.failure)];
+  const shown = failedFirst.slice(0, MAX_SHOWN_SUBJECTS);
+  const width = Math.max('SUBJECT'.length, ...shown.map(({ subject }) => subject.length));
   const line = (subject: string, records: string, fuel: string, output: string): string =>
     `${subject.padEnd(width)}  ${records.padStart(7)}  ${fuel.padStart(8)}  ${output}`;
-  return [
+  const lines = [
     line('SUBJECT', 'RECORDS', 'FUEL', 'OUTPUT'),
-    ...shown.map((one) => line(one.subject, `${one.records}`, `${one.fuel}`, outcomeOf(one))),
-    ...(subjects.length > MAX_SHOWN ? [`... and ${subjects.length - MAX_SHOWN} more; -o json shows all`] : []),
+    ...shown.map((run) => line(run.subject, `${run.records}`, `${run.fuel}`, outcomeOf(run))),
+  ];
+  if (runs.length > shown.length) lines.push(`... and ${runs.length - shown.length} more; -o json shows all`);
+  return lines;
+};
+
+const sumLines = ({ subjects, sum }: ProgramTrial, { vector }: Compute['output']): string[] => {
+  if (!sum) return [];
+  const clippedCount = subjects.filter(({ clipped }) => clipped).length;
+  const namedSums = sum.map((value, i) => (vector?.names ? `${vector.names[i]} ${value}` : value));
+  return [
+    `clipped   ${clippedCount} of ${subjects.length} subjects to length ${vector?.bound}`,
+    `sum       ${shortList(namedSums)}, before noise`,
   ];
 };
 
-export const trialLines = (
-  { subjects, sum }: ProgramTrial,
-  program: Program,
-  { vector }: Compute['output'],
-): string[] => {
-  const shareText = (matches: (one: SubjectRun) => unknown): string =>
-    `${subjects.filter(matches).length} of ${subjects.length} subjects`;
+export const trialLines = (trial: ProgramTrial, program: Program, outputSpec: Compute['output']): string[] => {
+  const { subjects } = trial;
   const costliest = subjects.reduce((a, b) => (b.fuel > a.fuel ? b : a));
-  const namedSums = sum?.map((value, i) => (vector?.names ? `${vector.names[i]} ${value}` : value));
+  const cutCount = subjects.filter(({ records }) => records > program.mostRecords).length;
+  const secondsPerMillion = Math.ceil(programMs(program, 1_000_000) / 1000);
   return [
-    ...table(subjects),
+    ...subjectTable(subjects),
     '',
     `fuel      at most ${costliest.fuel} of ${program.fuel}, for ${costliest.subject}`,
-    `cut       ${shareText(({ records }) => records > program.mostRecords)} to ${program.mostRecords} records`,
-    ...(namedSums
-      ? [
-          `clipped   ${shareText(({ clipped }) => clipped)} to length ${vector?.bound}`,
-          `sum       ${shortList(namedSums)}, before noise`,
-        ]
-      : []),
-    `time      ${Math.ceil(programMs(program, 1_000_000) / 1000)} s for a million subjects, by the declared fuel and pages`,
+    `cut       ${cutCount} of ${subjects.length} subjects to ${program.mostRecords} records`,
+    ...sumLines(trial, outputSpec),
+    `time      ${secondsPerMillion} s for a million subjects, by the declared fuel and pages`,
     `digest    ${program.digest}`,
   ];
 };

@@ -92,8 +92,10 @@ export const outputOption = (help: string): Option & { readonly value: string } 
 });
 
 /** For example `-f, --file FILE`. */
-export const spellingOf = (name: string, { short, value }: Option): string =>
-  `${short ? `-${short}, ` : ''}--${name}${value ? ` ${value}` : ''}`;
+export const spellingOf = (name: string, { short, value }: Option): string => {
+  const flags = short ? `-${short}, --${name}` : `--${name}`;
+  return value ? `${flags} ${value}` : flags;
+};
 
 const HELP_COLUMN = 24;
 
@@ -104,10 +106,14 @@ const optionHelp = ([name, option]: readonly [string, Option]): string =>
   `  ${spellingOf(name, option)} `.padEnd(HELP_COLUMN) +
   meaningOf(option).replaceAll('\n', `\n${' '.repeat(HELP_COLUMN)}`);
 
-export const optionsHelp = (options: Options): string =>
-  groupedOptions(Object.entries(options))
-    .map(({ heading, members }) => [...(heading ? [`${heading}:`] : []), ...members.map(optionHelp)].join('\n'))
-    .join('\n\n');
+export const optionsHelp = (options: Options): string => {
+  const sections = groupedOptions(Object.entries(options)).map(({ heading, members }) => {
+    const lines = members.map(optionHelp);
+    if (heading) lines.unshift(`${heading}:`);
+    return lines.join('\n');
+  });
+  return sections.join('\n\n');
+};
 
 export const withHelp = (command: Omit<CliCommand, 'help'>): CliCommand => {
   const { usage, about, options, footer } = command;
@@ -138,6 +144,42 @@ const parserOptions = (options: Options): ParseArgsOptionsConfig => {
 /** Keeps control characters in untrusted text, such as a label, from reaching the terminal. */
 export const printable = (line: string): string => line.replace(/(?![\n\t])[\p{Cc}\p{Bidi_Control}]/gu, '\ufffd');
 
+const refuseUsage = (command: NamedCommand, problem: string): never => {
+  throw new UsageError(`${problem} See kubectl symphony ${command.words.join(' ')} --help.`);
+};
+
+/** Matches two dashes that a space follows, or a line break before any equals sign. */
+const LEADING_SQL_COMMENT = /^--(\s|[^=\n]*\n)/;
+/** An argument that begins with a SQL comment is no option. A leading space tells the parser so. */
+const escapeSqlComment = (arg: string): string => (LEADING_SQL_COMMENT.test(arg) ? ` ${arg}` : arg);
+
+/** Turns the error of Node's parser into one line, which suggests a similar option if any. */
+const explainParseError = async ({ message }: TypeError, optionNames: string[]): Promise<string> => {
+  const unknown = /^Unknown option '--([^']+)'/.exec(message)?.[1];
+  const { nearestWord } = await import('./suggestion.ts');
+  const suggestion = unknown && nearestWord(unknown, optionNames);
+  if (suggestion) return `Unknown option '--${unknown}'. Did you mean --${suggestion}?`;
+  const withoutAdvice = message.split('. To specify')[0]!;
+  const firstLine = withoutAdvice.replace(/\.?\n.*$/s, '');
+  return `${firstLine}.`;
+};
+
+interface ParsedArguments {
+  /** Each option's list of texts, or `true` for each use of a flag. */
+  readonly values: Readonly<Record<string, unknown>>;
+  readonly positionals: readonly string[];
+}
+
+const parse = async (command: NamedCommand, args: readonly string[]): Promise<ParsedArguments> => {
+  const options = parserOptions(command.options);
+  try {
+    return parseArgs({ args: args.map(escapeSqlComment), options, allowPositionals: true, strict: true });
+  } catch (cause) {
+    if (!(cause instanceof TypeError)) throw cause;
+    return refuseUsage(command, await explainParseError(cause, Object.keys(options)));
+  }
+};
+
 /** Parses the arguments. Throws UsageError. */
 export const invocationOf = async (
   command: NamedCommand,
@@ -147,9 +189,11 @@ export const invocationOf = async (
   const { values, positionals } = await parse(command, args);
   const surplus = positionals[command.arguments ?? 0];
   if (surplus !== undefined) refuseUsage(command, `Unexpected argument '${surplus}'.`);
-  const valuesOf = (name: string) => {
+  const valuesOf = (name: string): unknown[] => {
     const option = command.options[name];
-    return option ? [values[name], option.formerly && values[option.formerly]].flat() : [];
+    if (!option) return [];
+    const spellings = option.formerly ? [name, option.formerly] : [name];
+    return spellings.flatMap((spelling) => values[spelling]);
   };
   const texts = (name: string): string[] => valuesOf(name).filter((value) => typeof value === 'string');
   const text = (name: string): string | undefined => texts(name).at(-1);
@@ -171,28 +215,6 @@ export const invoke = async (
   args: readonly string[],
   processIo: ProcessIo,
 ): Promise<void> => command.run(await invocationOf(command, args, processIo));
-
-const parse = async (command: NamedCommand, args: readonly string[]) => {
-  const options = parserOptions(command.options);
-  try {
-    // An argument that begins with a SQL comment is no option. A space in front tells the parser
-    // so.
-    const escaped = args.map((arg) => (/^--(\s|[^=\n]*\n)/.test(arg) ? ` ${arg}` : arg));
-    return parseArgs({ args: escaped, options, allowPositionals: true, strict: true });
-  } catch (cause) {
-    if (!(cause instanceof TypeError)) throw cause;
-    const unknown = /^Unknown option '--([^']+)'/.exec(cause.message)?.[1];
-    const { nearestWord } = await import('./suggestion.ts');
-    const suggestion = unknown && nearestWord(unknown, Object.keys(options));
-    if (suggestion) return refuseUsage(command, `Unknown option '--${unknown}'. Did you mean --${suggestion}?`);
-    // Keep the first line of Node's message, without its advice.
-    return refuseUsage(command, `${cause.message.split('. To specify')[0]!.replace(/\.?\n.*$/s, '')}.`);
-  }
-};
-
-const refuseUsage = (command: NamedCommand, problem: string): never => {
-  throw new UsageError(`${problem} See kubectl symphony ${command.words.join(' ')} --help.`);
-};
 
 /**
  * Wraps a command so that it reports no error after an interrupt, which makes the reading of files

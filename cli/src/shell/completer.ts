@@ -8,52 +8,74 @@ import { spellingsOf, type LoadedCommand } from './listed-command.ts';
 export const quoted = (text: string): string => `'${text.replaceAll("'", `'\\''`)}'`;
 const offer = (candidates: readonly string[]): string => `offer ${candidates.map(quoted).join(' ')}`;
 
-/** The words that may follow `start`, each with its summary where it ends a command. */
-const wordsAfter = (commands: readonly LoadedCommand[], start: readonly string[]): string[] => {
-  const below = commands.filter(
-    ({ words }) => words.length > start.length && start.every((word, i) => words[i] === word),
-  );
-  return [...Map.groupBy(below, ({ words }) => words[start.length]!)].map(([word, subcommands]) => {
-    const exact = subcommands.find(({ words }) => words.length === start.length + 1);
-    return `${word}\t${exact?.summary ?? [...new Set(subcommands.map(({ words }) => words[start.length + 1]))].join(', ')}`;
+/**
+ * Lists the words that may follow `typed`. After a tab, each has its summary if it ends a command,
+ * or else the words that may follow it in turn.
+ */
+const wordsAfter = (commands: readonly LoadedCommand[], typed: readonly string[]): string[] => {
+  const depth = typed.length;
+  const matching = commands.filter(({ words }) => words.length > depth && typed.every((word, i) => words[i] === word));
+  const byNextWord = Map.groupBy(matching, ({ words }) => words[depth]!);
+  return [...byNextWord].map(([word, subcommands]) => {
+    const completed = subcommands.find(({ words }) => words.length === depth + 1);
+    const laterWords = new Set(subcommands.map(({ words }) => words[depth + 1]));
+    const description = completed?.summary ?? [...laterWords].join(', ');
+    return `${word}\t${description}`;
   });
 };
+
+/** A usage line has these before the command's own words. */
+const PROGRAM_WORDS = ['kubectl', 'symphony'];
+const CHOICE_OF_WORDS = /^[a-z-]+(\|[a-z-]+)+$/;
 
 /**
  * Returns the shell line that completes a command's argument. The first line of a command's usage
  * names its argument: a task, a Vault, or a choice like `bash|zsh`.
  */
-const argumentsOf = (
+const argumentCompletion = (
   commands: readonly LoadedCommand[],
   { words, usage, arguments: maxArguments }: LoadedCommand,
 ): string => {
-  const firstArgument = usage.split(/\s+/)[2 + words.length] ?? '';
+  const firstArgument = usage.split(/\s+/)[PROGRAM_WORDS.length + words.length] ?? '';
   if (firstArgument.includes('task/')) return 'objects tasks.scp.symphony.foundation task/';
   if (words[0] === 'vault') return 'objects vaults.scp.symphony.foundation';
-  const choices = [
-    ...(/^[a-z-]+(\|[a-z-]+)+$/.test(firstArgument) ? firstArgument.split('|') : []),
-    ...wordsAfter(commands, words),
-  ];
-  return choices.length === 0 && maxArguments ? 'files' : offer(choices);
+  const choices = CHOICE_OF_WORDS.test(firstArgument) ? firstArgument.split('|') : [];
+  const candidates = [...choices, ...wordsAfter(commands, words)];
+  return candidates.length === 0 && maxArguments ? 'files' : offer(candidates);
 };
+
+const flagsWithValue = ({ options }: LoadedCommand): string[] =>
+  Object.entries(options)
+    .filter(([, option]) => option.value)
+    .flatMap(([name, { short }]) => (short ? [`--${name}`, `-${short}`] : [`--${name}`]));
 
 /** Returns a command's branch of the script's `case` statement. */
-const caseOf = (commands: readonly LoadedCommand[], command: LoadedCommand): string => {
-  const options = Object.entries(command.options);
-  const flagsWithValue = options.flatMap(([name, { value, short }]) =>
-    value ? [`--${name}`, ...(short ? [`-${short}`] : [])] : [],
-  );
+const commandBranch = (commands: readonly LoadedCommand[], command: LoadedCommand): string => {
   const patterns = spellingsOf(command).map((words) => `'${words.join(' ')} '*`);
+  const wordsBeforeFile = ['--', ...flagsWithValue(command)];
+  const longFlags = [...Object.keys(command.options), 'help'].map((name) => `--${name}`);
   return `  ${patterns.join('|')})
-    case $previous in ${['--', ...flagsWithValue].join('|')}) files ;; esac
-    case $current in -*) ${offer([...options.map(([name]) => `--${name}`), '--help'])} ;; esac
-    ${argumentsOf(commands, command)} ;;`;
+    case $previous in ${wordsBeforeFile.join('|')}) files ;; esac
+    case $current in -*) ${offer(longFlags)} ;; esac
+    ${argumentCompletion(commands, command)} ;;`;
 };
 
-export const completer = (commands: readonly LoadedCommand[]): string => {
-  const nouns = new Set(commands.flatMap(({ words }) => (words.length > 1 ? [words.slice(0, -1).join(' ')] : [])));
+/** Returns a branch for each noun, such as `vault`, that has subcommands but is no command. */
+const nounBranches = (commands: readonly LoadedCommand[]): string[] => {
+  const subcommands = commands.filter(({ words }) => words.length > 1);
+  const nouns = new Set(subcommands.map(({ words }) => words.slice(0, -1).join(' ')));
   for (const { words } of commands) nouns.delete(words.join(' '));
+  return [...nouns].map((noun) => `  '${noun} ') ${offer(wordsAfter(commands, noun.split(' ')))} ;;`);
+};
+
+/**
+ * Returns the script. `$current` is the word to complete, `$typed` all words before it, and
+ * `$previous` the last of those. `files`, `offer` and `objects` each print an answer and exit.
+ */
+export const completer = (commands: readonly LoadedCommand[]): string => {
+  // The shell takes the first branch that matches.
   const longestFirst = commands.toSorted((a, b) => b.words.length - a.words.length);
+  const commandBranches = longestFirst.map((command) => commandBranch(commands, command));
   return `#!/bin/sh
 # Written by kubectl symphony completion.
 typed= previous= namespace= context= kubeconfig=
@@ -76,8 +98,8 @@ objects() {
 case $previous in -n|--namespace) objects namespaces ;; esac
 case $typed in
   ''|'help ') ${offer(wordsAfter(commands, []))} ;;
-${[...nouns].map((noun) => `  '${noun} ') ${offer(wordsAfter(commands, noun.split(' ')))} ;;`).join('\n')}
-${longestFirst.map((command) => caseOf(commands, command)).join('\n')}
+${nounBranches(commands).join('\n')}
+${commandBranches.join('\n')}
 esac
 offer`;
 };

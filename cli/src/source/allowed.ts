@@ -1,5 +1,6 @@
 /**
- * Parses the values of `--allow` and `--retire`. Host data has 32 bytes, and a measurement has 48.
+ * Parses the values of `--allow` and `--retire`, which say what an enclave may attest. Their length
+ * tells the two kinds apart: host data has 32 bytes, and a measurement has 48.
  */
 import type { ChangeOf } from '@scs/protocol/governance';
 import { UsageError } from '@scs/client/core';
@@ -21,20 +22,24 @@ export const parseFullCommit = (text: string): string => {
   return text;
 };
 
-const isHostData = (value: string): boolean => value.length === 64;
+const HOST_DATA_HEX_DIGITS = 64;
+const isHostData = (value: string): boolean => value.length === HOST_DATA_HEX_DIGITS;
 
-/** Splits the values into measurements and host data, by their length. Throws UsageError. */
+/** Parses HEX[=COMMIT]. A policy calls the commit `source`. */
+const parseBuild = (text: string): { value: string; source?: string } => {
+  const [value = '', ...afterEquals] = text.toLowerCase().split('=');
+  if (afterEquals.length === 0) return { value };
+  return { value, source: parseFullCommit(afterEquals.join('=')) };
+};
+
+/** Splits the values into measurements and host data. Throws UsageError. */
 export const parseAllowOption = (texts: readonly string[]): AllowedBuilds => {
-  const entries = texts.map((text) => {
-    const [value = '', ...commit] = text.toLowerCase().split('=');
-    return { value, named: commit.length > 0 && { source: parseFullCommit(commit.join('=')) } };
-  });
-  const allow = entries.flatMap(({ value, named: sourceField }) =>
-    isHostData(value) ? [] : [{ measurement: value, ...sourceField }],
-  );
-  const allowHostData = entries.flatMap(({ value, named: sourceField }) =>
-    isHostData(value) ? [{ hostData: value, ...sourceField }] : [],
-  );
+  const allow: { measurement: string; source?: string }[] = [];
+  const allowHostData: { hostData: string; source?: string }[] = [];
+  for (const { value, ...sourceIfGiven } of texts.map(parseBuild)) {
+    if (isHostData(value)) allowHostData.push({ hostData: value, ...sourceIfGiven });
+    else allow.push({ measurement: value, ...sourceIfGiven });
+  }
   return { ...(allow.length > 0 && { allow }), ...(allowHostData.length > 0 && { allowHostData }) };
 };
 

@@ -22,28 +22,26 @@ type RebuildContext = Pick<Invocation<'initdata'>, 'err' | 'signal' | 'texts'>;
 const HIDDEN_VARIABLES = /^(SCS_(KEYS|CHAIN_API_KEY)|KUBECONFIG|GIT_(DIR|WORK_TREE|INDEX_FILE)|MAKEFLAGS|MAKELEVEL)$/;
 const QUIET_MS = 15_000;
 
-/**
- * Runs a program with its output on standard error. If it fails, throws ScsError with `otherwise`.
- */
+/** Runs a program with its output on standard error. Throws ScsError if it fails. */
 const run = async (
   program: string,
   args: readonly string[],
-  otherwise: string,
+  failureMessage: string,
   { err, signal }: RebuildContext,
 ): Promise<void> => {
   const env = Object.fromEntries(Object.entries(process.env).filter(([name]) => !HIDDEN_VARIABLES.test(name)));
   const child = spawn(program, args, { env, signal, stdio: ['ignore', 'pipe', 'pipe'] });
-  const waiting = setInterval(() => err(`  ${program} is still at work`), QUIET_MS);
+  const heartbeat = setInterval(() => err(`  ${program} is still at work`), QUIET_MS);
   for (const input of [child.stdout, child.stderr])
     createInterface({ input }).on('line', (line) => {
-      waiting.refresh();
+      heartbeat.refresh();
       err(`  ${line}`);
     });
   const started = await once(child, 'close').catch(() => false);
-  clearInterval(waiting);
+  clearInterval(heartbeat);
   if (signal.aborted) throw new ScsError('Interrupted', 'Interrupted.');
   if (!started) throw new ScsError('RebuildFailed', `--rebuild runs ${program}, which is not on the PATH.`);
-  if (child.exitCode !== 0) throw new ScsError('RebuildFailed', otherwise);
+  if (child.exitCode !== 0) throw new ScsError('RebuildFailed', failureMessage);
 };
 
 /**
@@ -67,34 +65,49 @@ const difference = async (
 
 /** Returns the images that the --initdata file with this digest allows. */
 const pinnedBy = async (hostData: string, { texts }: RebuildContext): Promise<readonly string[]> => {
-  const found = (await Promise.all(texts('initdata').map(readInitdata))).find((one) => one.hostData === hostData);
+  const files = await Promise.all(texts('initdata').map(readInitdata));
+  const found = files.find((file) => file.hostData === hostData);
   if (!found)
     throw new ScsError('InitdataMissing', `Give --initdata FILE: the group's initdata whose SHA-256 is ${hostData}.`);
   return found.images;
 };
 
-const rebuild = async (
+/**
+ * A clone has only the commits of branches and tags. A fetch by hash could also get a stranger's
+ * commit from a fork.
+ */
+const checkOutCommit = async (
+  repository: string,
+  commit: string,
+  folder: string,
+  context: RebuildContext,
+): Promise<void> => {
+  const clone = ['clone', '--quiet', '--no-local', '--no-checkout', '--config=core.autocrlf=false'];
+  await run(
+    'git',
+    [...clone, '--', repository, folder],
+    "git can't clone the repository that --rebuild names.",
+    context,
+  );
+  const checkOut = ['-C', folder, 'switch', '--quiet', '--detach', commit];
+  await run('git', checkOut, `No branch or tag of that repository has commit ${commit}.`, context);
+};
+
+/** Builds one commit in a temporary folder. Returns how it differs from the attested build. */
+const rebuildAndCompare = async (
   build: AttestedBuild,
   repository: string,
   context: RebuildContext,
 ): Promise<string | undefined> => {
   const commit = parseFullCommit(build.commit ?? '');
   const pinned = build.field === 'host data' ? await pinnedBy(build.value, context) : undefined;
-  const names = pinned ? ENCLAVE_IMAGES.join(' ') : ENCLAVE_IMAGES[0];
+  // A simulated measurement covers the sidecar alone.
+  const [sidecar] = ENCLAVE_IMAGES;
+  const names = pinned ? ENCLAVE_IMAGES.join(' ') : sidecar;
   const folder = await mkdtemp(join(tmpdir(), 'scs-rebuild-'));
   try {
     context.err(`Building ${names} from commit ${commit}, in ${folder}`);
-    // A clone has only the commits of branches and tags. A fetch by hash could also get a
-    // stranger's commit from a fork.
-    const clone = ['clone', '--quiet', '--no-local', '--no-checkout', '--config=core.autocrlf=false'];
-    await run(
-      'git',
-      [...clone, '--', repository, folder],
-      "git can't clone the repository that --rebuild names.",
-      context,
-    );
-    const checkOut = ['-C', folder, 'switch', '--quiet', '--detach', commit];
-    await run('git', checkOut, `No branch or tag of that repository has commit ${commit}.`, context);
+    await checkOutCommit(repository, commit, folder, context);
     const make = ['--no-print-directory', '-C', folder, 'images', `IMAGES=${names}`, 'DIST=dist'];
     await run('make', make, `make images fails in commit ${commit}, so nothing was compared.`, context);
     return await difference(join(folder, 'dist'), build, pinned);
@@ -113,6 +126,6 @@ export const rebuildProblem = async (
   context: RebuildContext,
 ): Promise<string | undefined> => {
   let problem = missingCommitProblem(builds);
-  for (const build of builds) problem ??= await rebuild(build, repository, context);
+  for (const build of builds) problem ??= await rebuildAndCompare(build, repository, context);
   return problem;
 };

@@ -1,4 +1,7 @@
-/** Prices, rehearses or runs a study's file. */
+/**
+ * Prices, rehearses or runs a study's file. A rehearsal answers from the user's own files
+ * (`--data`) and spends nothing. A run asks the group's Vaults, and spends privacy budget.
+ */
 import { formatSym, parseSym, type Note } from '@scs/protocol/core';
 import { isOffline } from '@scs/client/cluster';
 import { keysIfGiven, keysOf, readText, UsageError } from '@scs/client/core';
@@ -31,45 +34,62 @@ export type StudyOutcome =
   | { readonly quote: StudyQuote }
   | { readonly result: StudyResult; readonly report: string | undefined };
 
-const warn = ({ err }: StudyInvocation, quote: StudyQuote): void => {
+const printWarnings = ({ err }: StudyInvocation, quote: StudyQuote): void => {
   for (const warning of quoteWarnings(quote)) err(warning);
 };
 
 /** Returns all SQL of a study. A trial loads only the tables and columns that these texts name. */
-const textsOf = ({ spec: { cohort, steps } }: StudyFile): string[] => [
+const sqlTextsOf = ({ spec: { cohort, steps } }: StudyFile): string[] => [
   cohort.sql,
   ...Object.values(cohort.criteria).map((condition) => `SELECT ${condition}`),
   ...Object.values(steps).flatMap((step) => {
     if (step.kind === 'sql') return step.sql;
-    return step.kind === 'flow' || step.where === undefined ? [] : `SELECT ${step.where}`;
+    if (step.kind === 'flow' || step.where === undefined) return [];
+    return `SELECT ${step.where}`;
   }),
 ];
+
+/** Reports the start of each step. With `--runs`, it also reports a run every PROGRESS_MS. */
+const rehearsalProgress = (
+  { now }: StudyInvocation,
+  runs: number | undefined,
+  hooks: TrialHooks,
+): ((step: string, runsDone: number) => void) => {
+  let lastReportMs = 0;
+  const report = (line: string): void => {
+    lastReportMs = now().getTime();
+    hooks.progress?.(line);
+  };
+  return (step, runsDone) => {
+    if (runsDone === 0) report(`Rehearsing ${step}.`);
+    else if (runs && now().getTime() - lastReportMs >= PROGRESS_MS)
+      report(`Rehearsing ${step}: run ${runsDone} of ${runs}.`);
+  };
+};
 
 const rehearse = async (invocation: StudyInvocation, request: Request, hooks: TrialHooks): Promise<StudyOutcome> => {
   const { signal, now } = invocation;
   const runs = runsOption(invocation);
   // Imported here, because help and a group's studies must work where DuckDB is not installed.
   const { Rehearsal, studyPolicy } = await import('@scs/trial');
-  const policy = await (await import('../try/policy.ts')).policyOption(invocation);
+  const { policyOption } = await import('../try/policy.ts');
+  const policy = await policyOption(invocation);
   const { openFiles } = await import('../try/open.ts');
+
   const fileNotes: Note[] = [];
   const onNotes = (notes: readonly Note[]): void => {
     fileNotes.push(...notes);
     hooks.onNotes?.(notes);
   };
-  using records = await openFiles(invocation, textsOf(request.file).join('\n;'), { ...hooks, onNotes });
+  using records = await openFiles(invocation, sqlTextsOf(request.file).join('\n;'), { ...hooks, onNotes });
+
   const rehearsal = new Rehearsal(records, policy ?? studyPolicy(), now);
   if (!policy)
     hooks.progress?.("This assumes the policy study, where your budget is a year's. --policy names another.");
   const quote = await rehearsal.quote(request.file);
   if (invocation.flag('explain')) return { quote };
-  warn(invocation, quote);
-  let lastProgressMs = 0;
-  const onProgress = (step: string, done: number): void => {
-    if (done > 0 && (!runs || now().getTime() - lastProgressMs < PROGRESS_MS)) return;
-    lastProgressMs = now().getTime();
-    hooks.progress?.(`Rehearsing ${step}${done > 0 ? `: run ${done} of ${runs}` : ''}.`);
-  };
+  printWarnings(invocation, quote);
+  const onProgress = rehearsalProgress(invocation, runs, hooks);
   const result = await rehearsal.run(quote, { runs, signal, onProgress, fileNotes });
   await request.folder?.writeRehearsal(result, now());
   return { result, report: request.folder?.report };
@@ -97,7 +117,7 @@ const askGroup = async (invocation: StudyInvocation, request: Request): Promise<
       'Give --explain for the cost, --data PATH for a rehearsal, or --out FOLDER to spend the budget.',
     );
   const onQuote = (quote: StudyQuote): Promise<void> => {
-    warn(invocation, quote);
+    printWarnings(invocation, quote);
     return folder.create();
   };
   const finished = await new GroupStudy(file, invocation, { ...options, onQuote }).run();

@@ -1,4 +1,11 @@
-/** Checks a study's folder: the steps' proofs, and that the other files follow from them. */
+/**
+ * Checks a study's folder in stages. Each stage runs only if those before it have passed:
+ *
+ * 1. each Task's proof holds;
+ * 2. each step's Task asked what the study's file says;
+ * 3. the total privacy loss follows from the proofs;
+ * 4. the report's files follow from the proven results.
+ */
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import * as z from 'zod';
@@ -21,6 +28,7 @@ import {
   totalChecks,
   type PlannedStudy,
   type SavedRuns,
+  type StudyRecord,
 } from '@scs/client/study';
 import { failedChecks, verifyProof, type ProofCheck, type VerifiedProof } from '@scs/client/tasks';
 import { VERSION } from '../shell/version.ts';
@@ -29,32 +37,81 @@ import { estimatesProblem } from './stored-estimates.ts';
 
 const invalid = (message: string): ScsError => new ScsError('SavedResultInvalid', message);
 
-/**
- * Merges the checks of all Tasks. A fit has hundreds of checks, so those of one name make one line.
- * A failure names its Task.
- */
-const mergedChecks = (byTask: ReadonlyMap<string, VerifiedProof>): ProofCheck[] => {
-  const taskChecks = [...byTask].flatMap(([task, { checks }]) =>
-    checks.map(({ round: _round, ...check }) => ({
-      ...check,
-      task,
-      problem: check.problem && `task/${task}: ${check.problem}`,
-    })),
-  );
-  return [...Map.groupBy(taskChecks, ({ name }) => name).values()].map((sameName) => {
-    const { task: _task, ...worst } =
-      sameName.find(({ problem }) => problem) ?? sameName.find(({ skipped }) => skipped) ?? sameName[0]!;
-    const isAlike = sameName.every(({ proves }) => proves === worst.proves);
-    return isAlike
-      ? worst
-      : {
-          ...worst,
-          proves: `holds in all ${new Set(sameName.map(({ task }) => task)).size} Tasks that have this check`,
-        };
-  });
+/** A results folder, as it was read. */
+interface SavedStudy extends SavedRuns {
+  readonly folder: string;
+  /** The version of the plugin that wrote the folder. */
+  readonly release: string;
+  readonly record: StudyRecord;
+  readonly newestTask: string;
+}
+
+/** The submitter's present and former key folders, which open the sealed results. */
+interface KeyFolders {
+  readonly keys: string;
+  readonly oldKeys: readonly string[];
+}
+
+/** Reads the record and all proofs, also those of Tasks that the record does not list. */
+const readSavedStudy = async (folder: string): Promise<SavedStudy> => {
+  const { notPrivate, release = VERSION, study: record } = await readRecord(folder);
+  if (notPrivate) throw invalid(`${folder} holds a rehearsal, which has no proof and is not private.`);
+  const runs = record?.runs ?? [];
+  const listed = runs.map(({ task }) => task);
+  const unlisted = (await tasksSavedIn(folder)).filter((task) => !listed.includes(task));
+  const proofs = await proofsIn(folder, [...unlisted, ...listed]);
+  const newestTask = [...proofs.keys()].at(-1);
+  if (!record || newestTask === undefined) throw invalid(`${folder} holds no results. Run the study again.`);
+  return { folder, release, record, runs, proofs, newestTask };
 };
 
-const stepChecks = (study: PlannedStudy, { runs, proofs }: SavedRuns): ProofCheck[] =>
+const isWrittenByRelease7 = ({ release, runs }: SavedStudy): boolean =>
+  release.startsWith('0.7.') && runs.every(isOfRelease7);
+
+interface TaskCheck {
+  readonly task: string;
+  readonly check: ProofCheck;
+}
+
+/** Merges checks of one name into the one with the worst outcome. A failure names its Task. */
+const mergeChecks = (sameName: readonly TaskCheck[]): ProofCheck => {
+  const worst =
+    sameName.find(({ check }) => check.problem) ?? sameName.find(({ check }) => check.skipped) ?? sameName[0]!;
+  const { round: _round, ...withoutRound } = worst.check;
+  const problem = worst.check.problem && `task/${worst.task}: ${worst.check.problem}`;
+  const merged = { ...withoutRound, problem };
+  if (sameName.every(({ check }) => check.proves === merged.proves)) return merged;
+  const taskCount = new Set(sameName.map(({ task }) => task)).size;
+  return { ...merged, proves: `holds in all ${taskCount} Tasks that have this check` };
+};
+
+/** Verifies each Task's proof. A fit has hundreds of checks, so those of one name make one line. */
+const verifyProofs = async (
+  settings: Settings,
+  saved: SavedStudy,
+  keyFolders: KeyFolders | undefined,
+): Promise<VerifiedProof> => {
+  const byTask = new Map<string, VerifiedProof>();
+  for (const [task, proof] of saved.proofs) {
+    const keys = keyFolders?.keys && (await folderFor(proof.task, keyFolders));
+    byTask.set(task, await verifyProof(withTexts(settings, { keys }), () => Promise.resolve(proof)));
+  }
+  const taskChecks = [...byTask].flatMap(([task, { checks }]) => checks.map((check) => ({ task, check })));
+  const byName = Map.groupBy(taskChecks, ({ check }) => check.name);
+  return { ...byTask.get(saved.newestTask)!, checks: [...byName.values()].map(mergeChecks) };
+};
+
+/** Plans the folder's copy of the study, with the catalogue of the newest Task. */
+const planAgain = async (saved: SavedStudy, { genesis }: VerifiedProof): Promise<PlannedStudy> => {
+  const catalogue = catalogueOf(saved.proofs.get(saved.newestTask)!.bundle, genesis);
+  if (!catalogue) throw invalid(`The catalogue of task/${saved.newestTask} is not in this genesis or its proof.`);
+  const path = join(saved.folder, STUDY_COPY);
+  const file = readStudy(await readText(path, 'a study'), path);
+  const cohort = planCohort({ file, catalogue, postgres: await loadPostgres() });
+  return asAnswered(planSteps(cohort, saved.record.sites), saved.runs);
+};
+
+const checkSteps = (study: PlannedStudy, { runs, proofs }: SavedRuns): ProofCheck[] =>
   study.steps.map((step) => {
     const check = {
       name: `step ${step.name}`,
@@ -65,7 +122,8 @@ const stepChecks = (study: PlannedStudy, { runs, proofs }: SavedRuns): ProofChec
     try {
       const problems = runsAnswering(study, step, runs).flatMap((run) => {
         const proof = proofs.get(run.task);
-        return proof ? (runProblem(run, proof, sites) ?? []) : `tasks/${run.task}.json is missing`;
+        if (!proof) return `tasks/${run.task}.json is missing`;
+        return runProblem(run, proof, sites) ?? [];
       });
       return { ...check, problem: problems[0] };
     } catch (error) {
@@ -74,11 +132,22 @@ const stepChecks = (study: PlannedStudy, { runs, proofs }: SavedRuns): ProofChec
     }
   });
 
+const checkTotalLoss = (
+  study: PlannedStudy,
+  { record, runs, proofs }: SavedStudy,
+  { genesis }: VerifiedProof,
+): ProofCheck[] => {
+  const answeringRuns = study.steps.flatMap((step) => runsAnswering(study, step, runs));
+  const usedProofs = answeringRuns.map(({ task }) => proofs.get(task)!);
+  return totalChecks(record, proofs, provenUnits(study, genesis, usedProofs));
+};
+
 const FILES_CHECK = {
   name: 'files',
   basis: 'recomputation',
   proves: 'the report, its tables and its figures follow from the proven results and the record',
 } as const;
+const filesSkipped = (why: string): ProofCheck => ({ ...FILES_CHECK, skipped: why });
 
 const differingFiles = async (
   folder: string,
@@ -109,69 +178,57 @@ const checksOfRelease7 = async (folder: string, release: string, recomputed: str
   ];
 };
 
+/** Opens the results, computes the report again, and compares the files. */
+const checkFiles = async (
+  study: PlannedStudy,
+  saved: SavedStudy,
+  keyFolders: KeyFolders | undefined,
+): Promise<ProofCheck[]> => {
+  if (!keyFolders) return [filesSkipped("no --keys given, so the report's numbers are NOT checked")];
+  const { folder, release, record, proofs } = saved;
+  const result = await resultOfRuns(study, record, {
+    ...keyFolders,
+    proofOf: (task) => Promise.resolve(proofs.get(task)!),
+  });
+  const time = new Date(record.time);
+  if (isWrittenByRelease7(saved)) return checksOfRelease7(folder, release, studyJson(result, time));
+  const files = await resultFiles(result, time);
+  return [{ ...FILES_CHECK, problem: await differingFiles(folder, files) }];
+};
+
+const anyFailed = (checks: readonly ProofCheck[]): boolean => failedChecks(checks).length > 0;
+
+/** Runs the stages after the proofs, which need the study's plan. */
+const checkAgainstPlan = async (
+  saved: SavedStudy,
+  verified: VerifiedProof,
+  keyFolders: KeyFolders | undefined,
+): Promise<ProofCheck[]> => {
+  if (saved.release !== VERSION && !isWrittenByRelease7(saved)) {
+    const why = `steps, numbers and the privacy loss are NOT checked, which needs release ${saved.release} of the plugin`;
+    return [filesSkipped(why)];
+  }
+  const study = await planAgain(saved, verified);
+  const stepChecks = checkSteps(study, saved);
+  if (anyFailed(stepChecks)) return [...stepChecks, filesSkipped('a step failed its check')];
+  const lossChecks = checkTotalLoss(study, saved, verified);
+  if (anyFailed(lossChecks)) return [...stepChecks, filesSkipped('the total failed its check'), ...lossChecks];
+  const fileChecks = await checkFiles(study, saved, keyFolders);
+  return [...stepChecks, ...fileChecks, ...lossChecks];
+};
+
 /** A check that fails is returned. Throws ScsError if the checks can't run. */
 export const verifyFolder = async (
   settings: Settings,
   folder: string,
   oldKeys: readonly string[],
 ): Promise<VerifiedProof> => {
-  const { notPrivate, release = VERSION, study: record } = await readRecord(folder);
-  if (notPrivate) throw invalid(`${folder} holds a rehearsal, which has no proof and is not private.`);
-  const runs = record?.runs ?? [];
-  const listed = runs.map(({ task }) => task);
-  const unlisted = (await tasksSavedIn(folder)).filter((task) => !listed.includes(task));
-  const saved = { runs, proofs: await proofsIn(folder, [...unlisted, ...listed]) };
-  const newest = [...saved.proofs.keys()].at(-1);
-  if (!record || newest === undefined) throw invalid(`${folder} holds no results. Run the study again.`);
-  // Verify each Task's proof.
-  const byTask = new Map<string, VerifiedProof>();
+  const saved = await readSavedStudy(folder);
   const keys = keysIfGiven(settings);
-  for (const [task, proof] of saved.proofs) {
-    const keyFolder = keys && (await folderFor(proof.task, { keys, oldKeys }));
-    byTask.set(task, await verifyProof(withTexts(settings, { keys: keyFolder }), () => Promise.resolve(proof)));
-  }
-  const verified = { ...byTask.get(newest)!, checks: mergedChecks(byTask) };
+  const keyFolders = keys === undefined ? undefined : { keys, oldKeys };
+  const verified = await verifyProofs(settings, saved, keyFolders);
   // Only a text whose proofs hold is worth planning.
-  if (failedChecks(verified.checks).length > 0) return verified;
-  const isRelease7 = release.startsWith('0.7.') && runs.every(isOfRelease7);
-  if (release !== VERSION && !isRelease7) {
-    const skipped = `steps, numbers and the privacy loss are NOT checked, which needs release ${release} of the plugin`;
-    return { ...verified, checks: [...verified.checks, { ...FILES_CHECK, skipped }] };
-  }
-
-  // Plan the study again, and check that each step's Task asked that plan.
-  const catalogue = catalogueOf(saved.proofs.get(newest)!.bundle, verified.genesis);
-  if (!catalogue) throw invalid(`The catalogue of task/${newest} is not in this genesis or its proof.`);
-  const path = join(folder, STUDY_COPY);
-  const file = readStudy(await readText(path, 'a study'), path);
-  const study = asAnswered(
-    planSteps(planCohort({ file, catalogue, postgres: await loadPostgres() }), record.sites),
-    runs,
-  );
-  const ofSteps = stepChecks(study, saved);
-  const withFiles = (outcome: Partial<ProofCheck>, ofTotal: readonly ProofCheck[] = []): VerifiedProof => ({
-    ...verified,
-    checks: [...verified.checks, ...ofSteps, { ...FILES_CHECK, ...outcome }, ...ofTotal],
-  });
-  if (failedChecks(ofSteps).length > 0) return withFiles({ skipped: 'a step failed its check' });
-  // Check the total privacy loss.
-  const usedProofs = study.steps
-    .flatMap((step) => runsAnswering(study, step, runs))
-    .map(({ task }) => saved.proofs.get(task)!);
-  const ofTotal = totalChecks(record, saved.proofs, provenUnits(study, verified.genesis, usedProofs));
-  if (failedChecks(ofTotal).length > 0) return withFiles({ skipped: 'the total failed its check' }, ofTotal);
-  if (keys === undefined)
-    return withFiles({ skipped: "no --keys given, so the report's numbers are NOT checked" }, ofTotal);
-  // Open the results, compute the report again, and compare the files.
-  const result = await resultOfRuns(study, record, {
-    keys,
-    oldKeys,
-    proofOf: (task) => Promise.resolve(saved.proofs.get(task)!),
-  });
-  if (isRelease7) {
-    const ofFiles = await checksOfRelease7(folder, release, studyJson(result, new Date(record.time)));
-    return { ...verified, checks: [...verified.checks, ...ofSteps, ...ofFiles, ...ofTotal] };
-  }
-  const files = await resultFiles(result, new Date(record.time));
-  return withFiles({ problem: await differingFiles(folder, files) }, ofTotal);
+  if (anyFailed(verified.checks)) return verified;
+  const planChecks = await checkAgainstPlan(saved, verified, keyFolders);
+  return { ...verified, checks: [...verified.checks, ...planChecks] };
 };

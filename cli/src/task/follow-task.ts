@@ -10,13 +10,36 @@ import type { Invocation } from '../shell/command.ts';
 const POLL_MS = 500;
 const ENDED = new Set(['completed', 'rejected', 'timed_out']);
 
-/** Lists the steps so far, each with a unique key. A training's rounds follow its dispatch. */
-const stepsOf = ({ history = [], training }: Task['status'] = {}): (readonly [key: string, step: string])[] => {
-  const rounds = (training?.rounds ?? []).filter(({ outcome }) => outcome !== 'running');
-  return history.flatMap(({ state, reason }, i) => [
-    [String(i), reason ? `${state} (${reason})` : state] as const,
-    ...(state === 'dispatched' ? rounds.map(({ task, outcome }) => [task, `  ${task} ${outcome}`] as const) : []),
-  ]);
+interface Step {
+  /** Identifies the step from one poll to the next. */
+  readonly key: string;
+  readonly text: string;
+}
+
+/** Lists the steps so far. A training's finished rounds follow its dispatch. */
+const stepsOf = ({ history = [], training }: Task['status'] = {}): Step[] => {
+  const roundSteps = (training?.rounds ?? [])
+    .filter(({ outcome }) => outcome !== 'running')
+    .map(({ task, outcome }) => ({ key: task, text: `  ${task} ${outcome}` }));
+  return history.flatMap(({ state, reason }, i) => {
+    const transition: Step = { key: String(i), text: reason ? `${state} (${reason})` : state };
+    return state === 'dispatched' ? [transition, ...roundSteps] : [transition];
+  });
+};
+
+/** Says why the task is paused, or else warns of the Vaults that it lacks. */
+const noteOn = (task: Task): string | undefined => {
+  const { status } = task;
+  const isPaused = waitsForOwners(task) || status?.reason === 'WaitingForReturn';
+  return isPaused ? status?.message : coverageWarning(coverageOfStatus(status));
+};
+
+/** Prints a completed task's fee. Throws ScsError if the task has ended in another state. */
+const reportEnd = ({ out }: Invocation, task: Task, state: string): void => {
+  const { reason, message, fee } = task.status ?? {};
+  if (state !== 'completed')
+    throw approvalError(task) ?? relayedError(reason ?? state, message ?? `The task ended ${state}.`);
+  if (fee?.charged) out(`charged ${fee.charged} SYM of at most ${fee.maximum}`);
 };
 
 /**
@@ -27,30 +50,23 @@ export const followTaskToEnd = async (invocation: Invocation, read: () => Promis
   const printed = new Set<string>();
   while (!invocation.signal.aborted) {
     const task = await read().catch((cause: unknown) => {
-      if (printed.size === 0 || !(cause instanceof ScsError) || cause.code !== 'NotFound') throw cause;
+      const wasDeleted = printed.size > 0 && cause instanceof ScsError && cause.code === 'NotFound';
+      if (!wasDeleted) throw cause;
       throw new ScsError('NotFound', 'Somebody deleted the task. kubectl symphony status task/NAME says what it cost.');
     });
-    const { status } = task;
-    for (const [key, step] of stepsOf(status).filter(([known]) => !printed.has(known))) {
+    const newSteps = stepsOf(task.status).filter(({ key }) => !printed.has(key));
+    for (const { key, text } of newSteps) {
       const elapsed = ((invocation.now().getTime() - start) / 1000).toFixed(1).padStart(6);
-      invocation.out(`${elapsed} s  ${step}`);
+      invocation.out(`${elapsed} s  ${text}`);
       printed.add(key);
     }
-    const isPaused = waitsForOwners(task) || status?.reason === 'WaitingForReturn';
-    const note = isPaused ? status?.message : coverageWarning(coverageOfStatus(status));
+    const note = noteOn(task);
     if (note && !printed.has(note)) {
       invocation.out(note);
       printed.add(note);
     }
-    if (status?.state && ENDED.has(status.state)) {
-      if (status.state !== 'completed')
-        throw (
-          approvalError(task) ??
-          relayedError(status.reason ?? status.state, status.message ?? `The task ended ${status.state}.`)
-        );
-      if (status.fee?.charged) invocation.out(`charged ${status.fee.charged} SYM of at most ${status.fee.maximum}`);
-      return;
-    }
+    const state = task.status?.state;
+    if (state && ENDED.has(state)) return reportEnd(invocation, task, state);
     await sleep(POLL_MS, invocation.signal);
   }
   throw new ScsError('Interrupted', 'Stopped watching; the task goes on.');

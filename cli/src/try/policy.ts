@@ -11,29 +11,56 @@ const CHOICES = "--policy takes production, study, or the file of a policy's pro
 const SHIPPED = { production: productionPolicy, study: studyPolicy };
 const ShippedName = z.enum(['production', 'study']);
 
+const [PolicyProposal] = Change.options;
+/** Gives a document's top-level fields, or none if it is no object. */
+const TopLevelFields = z.looseObject({}).catch({});
+
+interface PolicyFile {
+  readonly path: string;
+  readonly text: string;
+}
+
+const parseAs = <S extends z.ZodType>(schema: S, { path, text }: PolicyFile): z.infer<S> =>
+  parseYamlWithSchema(schema, text, path, 'PolicyInvalid');
+
+const invalidPolicy = (path: string, problem: string): ScsError =>
+  new ScsError('PolicyInvalid', `${path}: ${problem}.`);
+
+/** Applies a proposal to the production policy. */
+const proposedPolicy = (file: PolicyFile): Policy => {
+  const policyOrProblem = changedPolicy(productionPolicy(), parseAs(PolicyProposal, file));
+  if (typeof policyOrProblem === 'string') throw invalidPolicy(file.path, policyOrProblem);
+  return policyOrProblem;
+};
+
 /**
- * Returns a file's policy, or a text that says why it has none. A proposal is applied to the
- * production policy.
+ * Reads the field `policy` of a group's or a genesis' file. Its `privacy` either names a preset or
+ * has its own limits. Only beside its own limits do the file's fees count.
  */
-const policyInFile = async (file: string): Promise<Policy | string> => {
-  const text = await readText(file, 'YAML').catch((cause: unknown) => {
-    throw cause instanceof ScsError ? new UsageError(`${cause.message} ${CHOICES}`) : cause;
-  });
-  const read = <S extends z.ZodType>(schema: S) => parseYamlWithSchema(schema, text, file, 'PolicyInvalid');
-  const { kind, policy } = read(z.looseObject({}).catch({}));
-  if (kind === 'policy') return changedPolicy(productionPolicy(), read(Change.options[0]));
-  if (policy === undefined) throw new UsageError(`${file} holds no policy. ${CHOICES}`);
+const configuredPolicy = async (file: PolicyFile): Promise<Policy> => {
   const { GroupPolicy, privacyConfigOf } = await import('../founding/group-file.ts');
   const { GenesisConfig } = await import('../genesis/config.ts');
   const { privacyOf } = await import('../genesis/build.ts');
-  const { fees, privacy } = GenesisConfig.shape.policy.shape;
-  const ofGroup = read(z.object({ policy: GroupPolicy })).policy;
-  if (typeof ofGroup.privacy === 'string') {
-    const shipped = ofGroup.privacy === 'study' ? studyPolicy() : productionPolicy();
-    return { ...shipped, privacy: privacyOf(privacy.parse(privacyConfigOf(ofGroup))) };
+  const { fees: Fees, privacy: Privacy } = GenesisConfig.shape.policy.shape;
+  const configured = parseAs(z.object({ policy: GroupPolicy }), file).policy;
+  let base = configured.privacy === 'study' ? studyPolicy() : productionPolicy();
+  if (typeof configured.privacy !== 'string') {
+    const OwnLimits = z.object({ policy: z.object({ fees: Fees.exactOptional(), privacy: Privacy }) });
+    const { fees = base.fees } = parseAs(OwnLimits, file).policy;
+    base = { ...base, fees };
   }
-  const given = read(z.object({ policy: z.object({ fees: fees.exactOptional(), privacy }) })).policy;
-  return { ...productionPolicy(), ...given, privacy: privacyOf(privacy.parse(privacyConfigOf(ofGroup))) };
+  return { ...base, privacy: privacyOf(Privacy.parse(privacyConfigOf(configured))) };
+};
+
+const policyInFile = async (path: string): Promise<Policy> => {
+  const text = await readText(path, 'YAML').catch((cause: unknown) => {
+    throw cause instanceof ScsError ? new UsageError(`${cause.message} ${CHOICES}`) : cause;
+  });
+  const file = { path, text };
+  const { kind, policy } = parseAs(TopLevelFields, file);
+  if (kind === 'policy') return proposedPolicy(file);
+  if (policy === undefined) throw new UsageError(`${path} holds no policy. ${CHOICES}`);
+  return configuredPolicy(file);
 };
 
 /** Throws ScsError, also for a limit that the masters would refuse. */
@@ -43,7 +70,7 @@ export const policyOption = async ({ text }: Pick<Invocation<'policy'>, 'text'>)
   const shipped = ShippedName.safeParse(name);
   if (shipped.success) return SHIPPED[shipped.data]();
   const policy = await policyInFile(name);
-  const checked = typeof policy === 'string' ? policy : (ceilingProblem(policy) ?? policy);
-  if (typeof checked === 'string') throw new ScsError('PolicyInvalid', `${name}: ${checked}.`);
-  return checked;
+  const problem = ceilingProblem(policy);
+  if (problem !== undefined) throw invalidPolicy(name, problem);
+  return policy;
 };

@@ -7,8 +7,13 @@ import type { Invocation, Terminal } from '../shell/command.ts';
 
 const HELP = 'End a statement with a semicolon. \\d describes the tables, \\d NAME one of them, and \\q ends.';
 const QUIT_COMMAND = /^(\\q|quit|exit);?$/i;
+const DESCRIBE_COMMAND = /^\\d\b/;
+/** Any unknown command with a backslash also gets the help. */
+const HELP_COMMAND = /^(\\|help;?$)/i;
 
-const describe = async (trial: Trial, name: string): Promise<string> => {
+/** Answers `\d` or `\d NAME`. For an unknown name, it returns the planner's message. */
+const describeTables = async (trial: Trial, command: string): Promise<string> => {
+  const name = command.replace(DESCRIBE_COMMAND, '').replace(';', '').trim();
   const tables = await trial.tables();
   const definitions = tables.map(({ table }) => table);
   const match = name === '' ? undefined : findTable(name, definitions);
@@ -29,11 +34,14 @@ export const runPrompt = async (
   let pending = '';
   for await (const line of terminal(() => (pending === '' ? 'try> ' : '...> '))) {
     // Inside an unfinished statement, only a line that begins with a backslash is a command.
-    const command = pending === '' || line.startsWith('\\') ? line.trim() : '';
-    if (QUIT_COMMAND.test(command)) return;
-    if (/^\\d\b/.test(command)) out(await describe(trial, command.slice(2).replace(';', '').trim()));
-    else if (/^(\\|help;?$)/i.test(command)) err(HELP);
-    else if (pending !== '' || command !== '') pending += `${line}\n`;
+    const isInStatement = pending !== '' && !line.startsWith('\\');
+    const trimmed = line.trim();
+    if (isInStatement) pending += `${line}\n`;
+    else if (QUIT_COMMAND.test(trimmed)) return;
+    else if (DESCRIBE_COMMAND.test(trimmed)) out(await describeTables(trial, trimmed));
+    else if (HELP_COMMAND.test(trimmed)) err(HELP);
+    else if (trimmed !== '') pending = `${line}\n`;
+
     if (!pending.trimEnd().endsWith(';')) continue;
     const text = pending;
     pending = '';

@@ -1,9 +1,12 @@
-/** Runs `try`: one report, the prompt or the console. */
+/**
+ * Runs `try`, which answers SQL on this machine, from the user's files or from dummy data. It
+ * prints one report, or opens a prompt or the browser's console.
+ */
 import type { Note } from '@scs/protocol/core';
 import { UsageError } from '@scs/client/core';
 import type { SqlSource } from '@scs/client/planner';
 import { loadPostgres } from '@scs/client/postgres';
-import { Trial, type TrialOptions } from '@scs/trial';
+import { Trial, type TrialOptions, type TrialRecords } from '@scs/trial';
 import { briefNotes, FORMATS, printAnswer, type PrintableAnswer } from '@scs/client/sql';
 import { lacking, quietIfInterrupted, type Invocation, type InvocationOf } from '../shell/command.ts';
 import { formatOf } from '../shell/options.ts';
@@ -16,6 +19,8 @@ import { runPrompt } from './prompt.ts';
 import type { TrialHooks } from './hooks.ts';
 import { isBrief, printerOf } from '../sql/notes-option.ts';
 
+const DATA_FILE_NAME = /^\S+\.(csv|tsv|parquet|jsonl|xlsx|gz)$/i;
+
 /** Returns the statements to answer, or undefined if the user will type them. */
 const sourceOf = async (invocation: Invocation<'file' | 'lookup', 'console'>): Promise<SqlSource | undefined> => {
   const { positionals, text, flag, terminal } = invocation;
@@ -23,10 +28,11 @@ const sourceOf = async (invocation: Invocation<'file' | 'lookup', 'console'>): P
   if (isGiven && flag('console')) throw new UsageError('Give a statement or --console, not both.');
   if (flag('console') && invocation.texts('lookup').length > 0)
     throw new UsageError('The console takes no --lookup. Write the list as VALUES.');
-  if (/^\S+\.(csv|tsv|parquet|jsonl|xlsx|gz)$/i.test(positionals[0] ?? ''))
+  if (DATA_FILE_NAME.test(positionals[0] ?? ''))
     throw new UsageError(`Give each file its own --data, as in --data ${positionals[0]}.`);
   if (isGiven) return sourceOption(invocation, 'try');
-  return flag('console') || terminal ? undefined : { text: await invocation.input(), name: 'Standard input' };
+  if (flag('console') || terminal) return undefined;
+  return { text: await invocation.input(), name: 'Standard input' };
 };
 
 type TryInvocation = InvocationOf<typeof TRY_OPTIONS>;
@@ -46,12 +52,22 @@ const trialOptions = (invocation: TryInvocation, hooks: TrialHooks): TrialOption
   };
 };
 
-/** Opens the records and a trial on them. Disposing of the result closes the records. */
-const openTrial = async (invocation: TryInvocation, source: SqlSource | undefined, hooks: TrialHooks) => {
+/** A trial and its records. Disposing of it closes the records. */
+interface OpenTrial extends Disposable {
+  readonly trial: Trial;
+  readonly records: TrialRecords;
+}
+
+const openTrial = async (
+  invocation: TryInvocation,
+  source: SqlSource | undefined,
+  hooks: TrialHooks,
+): Promise<OpenTrial> => {
   const policy = await policyOption(invocation);
   // PostgreSQL starts here while DuckDB reads in its threads. A failure shows at its first use.
   loadPostgres().catch(() => undefined);
   const opened = await openRecords(invocation, source?.text, hooks);
+  // The stack closes the records if the constructor throws. Otherwise the caller takes it over.
   using stack = new DisposableStack();
   const records = stack.use(opened.records);
   const trial = new Trial(records, policy ?? opened.policy, invocation.now);
@@ -70,6 +86,11 @@ export const tryReport = async (
   return await opened.trial.ask({ ...source, lookups }, options);
 };
 
+const runConsole = async (invocation: TryInvocation, { trial, records }: OpenTrial): Promise<void> => {
+  const { runTrialConsole } = await import('@scs/console/trial');
+  await runTrialConsole({ ...invocation, opensBrowser: !invocation.flag('no-open') }, trial, records);
+};
+
 const run = async (invocation: TryInvocation): Promise<void> => {
   const { terminal } = invocation;
   const format = formatOf(invocation, FORMATS);
@@ -83,15 +104,15 @@ const run = async (invocation: TryInvocation): Promise<void> => {
   const source = await sourceOf(invocation);
   const lookups = await lookupsOption(invocation);
   using opened = await openTrial(invocation, source, hooks);
-  const { trial, records } = opened;
-  const answer = async (one: SqlSource) =>
-    printAnswer(printerOf(invocation), format, { ...(await trial.ask({ ...one, lookups }, options)), fileNotes });
-  if (source) await answer(source);
-  else if (invocation.flag('console') || !terminal)
-    await (
-      await import('@scs/console/trial')
-    ).runTrialConsole({ ...invocation, opensBrowser: !invocation.flag('no-open') }, trial, records);
-  else await runPrompt(invocation, terminal, trial, (text) => answer({ text, name: 'The statement' }));
+
+  const askAndPrint = async (statements: SqlSource): Promise<void> => {
+    const printer = printerOf(invocation);
+    const answer = await opened.trial.ask({ ...statements, lookups }, options);
+    printAnswer(printer, format, { ...answer, fileNotes });
+  };
+  if (source) await askAndPrint(source);
+  else if (invocation.flag('console') || !terminal) await runConsole(invocation, opened);
+  else await runPrompt(invocation, terminal, opened.trial, (text) => askAndPrint({ text, name: 'The statement' }));
 };
 
 export const runTry = quietIfInterrupted(run);

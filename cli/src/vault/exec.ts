@@ -18,19 +18,22 @@ export interface VaultCall {
   readonly read: (output: Readable) => Promise<void>;
 }
 
+/** Captures the Vault's `Code: message`, which stands before kubectl's line on the exit code. */
+const VAULT_ERROR = /^(?!Warning:)([A-Z]\w+): (.*?)\.?\ncommand terminated with exit code \d+$/ms;
+/** These are the exit codes of SIGKILL and SIGTERM. */
+const KILLED = /exit code (137|143)$/;
+
 /**
  * Turns a failed exec into an error. kubectl's standard error has the Vault's `Code: message` if
  * the command ran, and otherwise kubectl's own error.
  */
 export const failureOf = (vault: string, stderr: string): ScsError => {
-  const [, code, message] =
-    /^(?!Warning:)([A-Z]\w+): (.*?)\.?\ncommand terminated with exit code \d+$/ms.exec(stderr) ?? [];
+  const [, code, message] = VAULT_ERROR.exec(stderr) ?? [];
   const unknownUsage = message && unknownUsageIn(message);
   if (unknownUsage)
     return new ScsError('VaultTooOld', `Vault ${vault} is older than this plugin: ${unknownUsage}. Upgrade its chart.`);
   if (code !== undefined) return relayedError(code, `Vault ${vault}: ${message}.`);
-  // 137 and 143 are the exit codes of SIGKILL and SIGTERM.
-  if (/exit code 1(37|43)$/.test(stderr.trim()))
+  if (KILLED.test(stderr.trim()))
     return new ScsError(
       'VaultStopped',
       `Vault ${vault} was stopped before the command was done; see kubectl describe pod vault-${vault}-0. Run the same command again; an import is stored whole or not at all, and never twice.`,
@@ -52,15 +55,17 @@ export const failureOf = (vault: string, stderr: string): ScsError => {
   );
 };
 
-/** Throws ScsError, with the Vault's own code where the Vault refused. */
-export const execInVault = async (invocation: Invocation, { vault, args, input, read }: VaultCall): Promise<void> => {
-  const pod = [
-    ...forwardedArguments(invocation, ['kubeconfig', 'context', 'namespace']),
-    `vault-${vault}-0`,
-    '--container=vault',
-  ];
+const execArguments = (invocation: Invocation, { vault, args, input }: VaultCall): string[] => {
+  const stdin = input ? ['--stdin'] : [];
+  const cluster = forwardedArguments(invocation, ['kubeconfig', 'context', 'namespace']);
   const command = ['/usr/local/bin/node', '/app/main.mjs', ...args];
-  const child = startProgram(invocation, 'kubectl', ['exec', ...(input ? ['--stdin'] : []), ...pod, '--', ...command]);
+  return ['exec', ...stdin, ...cluster, `vault-${vault}-0`, '--container=vault', '--', ...command];
+};
+
+/** Throws ScsError, with the Vault's own code where the Vault refused. */
+export const execInVault = async (invocation: Invocation, call: VaultCall): Promise<void> => {
+  const { vault, input, read } = call;
+  const child = startProgram(invocation, 'kubectl', execArguments(invocation, call));
   const ended = once(child, 'close').catch(() => {
     throw invocation.signal.aborted
       ? new ScsError('Interrupted', 'Interrupted. The Vault finishes what it has begun.')
@@ -69,12 +74,13 @@ export const execInVault = async (invocation: Invocation, { vault, args, input, 
   // A Vault that rejects the input stops reading, and its error says more than the broken pipe.
   void pipeline(input ?? [], child.stdin).catch(() => undefined);
   // A connection that breaks ends the output in the middle of its JSON, and kubectl may know why.
+  // So this error is returned, and thrown only if kubectl reports none.
   const reading = read(child.stdout).catch((error: unknown) => {
     if (!(error instanceof SyntaxError)) throw error;
     child.stdout.resume();
     return new ScsError('VaultUnreachable', `The answer of Vault ${vault} was cut short. Run the command again.`);
   });
-  const [stderr, cutShort] = await Promise.all([text(child.stderr), reading, ended]);
+  const [stderr, cutShortError] = await Promise.all([text(child.stderr), reading, ended]);
   if (child.exitCode !== 0) throw failureOf(vault, stderr);
-  if (cutShort) throw cutShort;
+  if (cutShortError) throw cutShortError;
 };

@@ -9,6 +9,7 @@ const Report = z.object({
   domain: z.string(),
   file: z.string(),
   source: z.string().default(''),
+  /** Set if the Vault lacks this import's rows. `waived` is when its owner gave them up. */
   lost: z.object({ id: z.string(), waived: z.string().nullable() }).optional(),
   rows: z.string(),
   stored: z.string(),
@@ -31,6 +32,8 @@ const Report = z.object({
     .default([]),
   producers: z.array(z.object({ records: z.coerce.number(), completeness: z.number() })).default([]),
 });
+type Report = z.infer<typeof Report>;
+
 /** A Vault lists at most this many producers of one file. */
 const MAX_LISTED = 100;
 
@@ -39,13 +42,12 @@ const counted = (count: string | number, noun: string): string =>
 
 const withoutFraction = (time: string): string => time.replace(/\.\d+/, '');
 
-const qualityLines = (producers: z.infer<typeof Report>['producers']): string[] => {
+const qualityLines = (producers: Report['producers']): string[] => {
   const records = producers.reduce((sum, producer) => sum + producer.records, 0);
   if (records === 0) return [];
   // The mean completeness, weighted by records. The report gives it in basis points.
-  const percent = Math.floor(
-    producers.reduce((sum, producer) => sum + producer.records * producer.completeness, 0) / records / 100,
-  );
+  const weightedSum = producers.reduce((sum, producer) => sum + producer.records * producer.completeness, 0);
+  const percent = Math.floor(weightedSum / records / 100);
   const whose =
     producers.length < MAX_LISTED ? counted(producers.length, 'producer') : `the ${MAX_LISTED} largest producers`;
   return [`held: ${counted(records, 'record')} of ${whose}, ${percent} % complete`];
@@ -62,36 +64,42 @@ const MISSING_ADVICE = [
 export const missingAdvice = (printed: readonly unknown[]): string[] =>
   printed.some((one) => Report.parse(one).lost?.waived === null) ? MISSING_ADVICE : [];
 
-type Report = z.infer<typeof Report>;
 const lostLines = ({ time, domain, file, source }: Report, { id, waived }: NonNullable<Report['lost']>): string[] => {
   const what = time
     ? `${withoutFraction(time)}  ${domain}  ${file || '(standard input)'}`
     : `${domain}  (an earlier release noted no name or time)`;
-  return [
-    `${waived ? 'lost' : 'MISSING'} ${id}  ${what}`,
-    ...(source ? [`  source: ${source}`] : []),
-    ...(waived ? [`  waived: ${withoutFraction(waived)}`] : []),
-  ];
+  const lines = [`${waived ? 'lost' : 'MISSING'} ${id}  ${what}`];
+  if (source) lines.push(`  source: ${source}`);
+  if (waived) lines.push(`  waived: ${withoutFraction(waived)}`);
+  return lines;
 };
+
+const headline = ({ id, time, kind, domain, file }: Report): string => {
+  const description = `${withoutFraction(time)}  ${domain || kind}  ${file || '(standard input)'}`;
+  return id ? `import ${id}  ${description}` : description;
+};
+
+const storageLines = ({ rows, stored, duplicates, replaced, deleted, takenBack }: Report): string[] => {
+  const storedCount = BigInt(stored).toLocaleString('en');
+  const lines = [`stored: ${storedCount} of ${counted(rows, 'row')}, ${counted(duplicates, 'duplicate')}`];
+  if (replaced !== '0') lines.push(`replaced: ${counted(replaced, 'earlier record')}`);
+  if (deleted !== '0') lines.push(`deleted: ${counted(deleted, 'earlier record')}`);
+  if (takenBack) lines.push(`taken back: ${withoutFraction(takenBack)}`);
+  return lines;
+};
+
+const unmatchedLine = ({ column, rows, firstRow, reason }: Report['unmatched'][number]): string =>
+  `not mapped: ${column} in ${counted(rows, 'row')}, first in row ${firstRow} (${reason})`;
 
 export const importLines = (printed: unknown): string[] => {
   const report = Report.parse(printed);
   if (report.lost) return lostLines(report, report.lost);
-  const { id, time, kind, domain, file, rows, stored, duplicates, replaced, deleted, takenBack } = report;
-  return [
-    `${id ? `import ${id}  ` : ''}${withoutFraction(time)}  ${domain || kind}  ${file || '(standard input)'}`,
-    ...[
-      `stored: ${BigInt(stored).toLocaleString('en')} of ${counted(rows, 'row')}, ${counted(duplicates, 'duplicate')}`,
-      ...Object.entries({ replaced, deleted }).flatMap(([what, count]) =>
-        count === '0' ? [] : `${what}: ${counted(count, 'earlier record')}`,
-      ),
-      ...(takenBack ? [`taken back: ${withoutFraction(takenBack)}`] : []),
-      ...report.unmatched.map(
-        (unmatched) =>
-          `not mapped: ${unmatched.column} in ${counted(unmatched.rows, 'row')}, first in row ${unmatched.firstRow} (${unmatched.reason})`,
-      ),
-      ...[...report.notes, ...report.findings.map(findingLine)].map((note) => `note: ${note}`),
-      ...qualityLines(report.producers),
-    ].map((line) => `  ${line}`),
+  const notes = [...report.notes, ...report.findings.map(findingLine)];
+  const details = [
+    ...storageLines(report),
+    ...report.unmatched.map(unmatchedLine),
+    ...notes.map((note) => `note: ${note}`),
+    ...qualityLines(report.producers),
   ];
+  return [headline(report), ...details.map((line) => `  ${line}`)];
 };

@@ -1,4 +1,8 @@
-/** Prints a request for approval. A submitter wrote parts of it, so each stays within its line. */
+/**
+ * Prints a submitter's request that a Vault's owner approve a statement or a study. The page is a
+ * list of facts, each a label with its lines. A fact without lines is not printed. The submitter
+ * wrote some of the texts, so each is escaped to stay within its line.
+ */
 import { percentText } from '@scs/protocol/core';
 import { needsCoins, type Policy } from '@scs/protocol/governance';
 import { personLossText, privacyLoss } from '@scs/protocol/privacy';
@@ -22,10 +26,13 @@ const PRELIMINARY = 'this plan only finds values that the statement needs; its a
 const PLAN_ONLY = 'add --plan-only, or the approval may allow all of a text that you have not seen';
 
 const timeText = (time: number): string => `${new Date(time).toISOString().slice(0, 16)}Z`;
-const rows = (name: string, values: readonly string[]): string[] =>
-  values.map((value, i) => {
-    const indentation = /^ */.exec(value)?.[0];
-    return `  ${(i === 0 ? name : '').padEnd(14)}${indentation}${inOneLine(value).trim()}`;
+
+const LABEL_WIDTH = 14;
+const labelledLines = (label: string, lines: readonly string[]): string[] =>
+  lines.map((line, i) => {
+    const margin = (i === 0 ? label : '').padEnd(LABEL_WIDTH);
+    const indentation = /^ */.exec(line)?.[0];
+    return `  ${margin}${indentation}${inOneLine(line).trim()}`;
   });
 
 const stateText = (request: ReviewedRequest, now: Date): string => {
@@ -35,65 +42,101 @@ const stateText = (request: ReviewedRequest, now: Date): string => {
   return `${state} on ${timeText(state === 'expired' ? deadline : decidedAt)}`;
 };
 
+/** A Vault's privacy budget for one usage, in millionths of rho. */
+interface VaultBudget {
+  readonly limit: bigint;
+  readonly usage: string;
+}
+
+const lossText = (microRho: bigint, { limit, usage }: VaultBudget, policy: Policy | undefined): string => {
+  const ofVault = `${percentText(microRho, limit)} of this Vault's budget for ${usage}`;
+  if (!policy) return ofVault;
+  const { deltaExponent, actorShareBasisPoints } = policy.privacy;
+  const submitterLimit = (limit * BigInt(actorShareBasisPoints)) / 10_000n;
+  const ofSubmitter = percentText(microRho, submitterLimit);
+  const loss = personLossText(privacyLoss({ microRho, vaults: 1 }, deltaExponent), 1);
+  return `${ofSubmitter} of the submitter's budget, which is ${ofVault}; ${loss}`;
+};
+
 /**
  * Returns the privacy loss and the earnings. The requesting Task often only finds bounds, so the
  * most that the submitter can spend is shown too.
  */
 const costFacts = ({ cost, share, usage }: ReviewedRequest, policy: Policy | undefined): Fact[] => {
   if (!cost) return [];
-  const lossText = (amount: string): string => {
-    const microRho = BigInt(amount);
-    const ofVault = `${percentText(microRho, BigInt(cost.limit))} of this Vault's budget for ${usage}`;
-    if (!policy) return ofVault;
-    const { deltaExponent, actorShareBasisPoints } = policy.privacy;
-    const ofSubmitter = percentText(microRho, (BigInt(cost.limit) * BigInt(actorShareBasisPoints)) / 10_000n);
-    const loss = personLossText(privacyLoss({ microRho, vaults: 1 }, deltaExponent), 1);
-    return `${ofSubmitter} of the submitter's budget, which is ${ofVault}; ${loss}`;
-  };
-  const maximumLines = share === undefined ? [] : [`all its Tasks, until budgets come back: up to ${lossText(share)}`];
+  const budget = { limit: BigInt(cost.limit), usage };
+  const lossLines = [`that Task: ${lossText(BigInt(cost.microRho), budget, policy)}`];
+  if (share !== undefined)
+    lossLines.push(`all its Tasks, until budgets come back: up to ${lossText(BigInt(share), budget, policy)}`);
+  const isFree = policy !== undefined && !needsCoins(policy);
   return [
-    ['privacy loss', [`that Task: ${lossText(cost.microRho)}`, ...maximumLines]],
-    ['earnings', policy && !needsCoins(policy) ? [] : [`${cost.earnings} SYM for that Task`]],
+    ['privacy loss', lossLines],
+    ['earnings', isFree ? [] : [`${cost.earnings} SYM for that Task`]],
   ];
 };
 
 export const spentOfStudy = ({ taken = '0', microRho }: NonNullable<ReviewedRequest['study']>): string =>
   `${percentText(BigInt(taken), BigInt(microRho))} of its approved total`;
 
-export const factLines = (facts: readonly Fact[]): string[] => facts.flatMap(([name, lines]) => rows(name, lines));
+export const factLines = (facts: readonly Fact[]): string[] =>
+  facts.flatMap(([label, lines]) => labelledLines(label, lines));
 
-/** All that an owner is told beside the statement and its plan. The texts are not escaped yet. */
-export const requestFacts = (request: ReviewedRequest, policy: Policy | undefined): Fact[] => {
-  const { task, partners, parameters, reason, study } = request;
-  const origin: Fact = ['manifest', request.entry ? [`the entry ${request.entry.name} of spec.approvals`] : []];
-  const reasons: Fact = ['reason', reason === undefined ? [] : [reason]];
-  if (study) return [...study.page, ['spent', study.taken === undefined ? [] : [spentOfStudy(study)]], origin, reasons];
-  const columns = request.tables.map((table) => {
-    const read = request.reads.filter((one) => one.table === table).map(({ column }) => column);
-    return `${table}: ${read.join(', ') || 'no column'}`;
+const columnsByTable = ({ tables, reads }: ReviewedRequest): string[] =>
+  tables.map((table) => {
+    const columns = reads.filter((read) => read.table === table).map(({ column }) => column);
+    return `${table}: ${columns.join(', ') || 'no column'}`;
   });
+
+const studyFacts = (study: NonNullable<ReviewedRequest['study']>): Fact[] => [
+  ...study.page,
+  ['spent', study.taken === undefined ? [] : [spentOfStudy(study)]],
+];
+
+const statementFacts = (request: ReviewedRequest, policy: Policy | undefined): Fact[] => {
+  const { task, partners, parameters } = request;
   return [
     marksFact(request.statement === undefined ? request.plan : [request.statement]),
     ['preliminary', request.planned?.isPreliminary ? [PRELIMINARY] : []],
     ...templateFacts(approvalOf(request)),
-    ['reads', columns],
+    ['reads', columnsByTable(request)],
     ['parameters', parameters.map(parameterText)],
     ['partners', partners.length > 0 ? [partners.join(', ')] : []],
     ['asked by', task === undefined ? [] : [`task ${task}`]],
     ...costFacts(request, policy),
-    origin,
-    reasons,
   ];
 };
 
-export const requestLines = (request: ReviewedRequest, { now, policy, nameOf, showsPlan }: RequestView): string[] => {
-  const { number, submitter, usage, statement, problem, summary, plan } = request;
-  const isAsWritten = request.planned && !request.planned.isPreliminary && approvalOf(request).isTextChecked;
+/** All that an owner is told beside the statement and its plan. The texts are not escaped yet. */
+export const requestFacts = (request: ReviewedRequest, policy: Policy | undefined): Fact[] => {
+  const { study, entry, reason } = request;
+  const facts = study ? studyFacts(study) : statementFacts(request, policy);
   return [
-    inOneLine(`Request ${number} of ${nameOf(submitter)}, for ${usage}, ${stateText(request, now)}`),
-    ...rows('statement', statement?.split('\n') ?? (problem ? [`not shown, because ${problem}`] : [])),
-    ...rows('runs', [summary, ...(showsPlan || !(request.study ?? isAsWritten) ? plan : [])]),
-    ...rows('to approve', problem && request.state !== 'approved' ? [PLAN_ONLY] : []),
-    ...factLines(requestFacts(request, policy)),
+    ...facts,
+    ['manifest', entry ? [`the entry ${entry.name} of spec.approvals`] : []],
+    ['reason', reason === undefined ? [] : [reason]],
   ];
+};
+
+const statementLines = ({ statement, problem }: ReviewedRequest): string[] => {
+  if (statement !== undefined) return statement.split('\n');
+  return problem ? [`not shown, because ${problem}`] : [];
+};
+
+/** An owner must see the plan, unless a study's page or a checked text says what would run. */
+const needsPlan = (request: ReviewedRequest): boolean => {
+  if (request.study) return false;
+  if (!request.planned || request.planned.isPreliminary) return true;
+  return !approvalOf(request).isTextChecked;
+};
+
+export const requestLines = (request: ReviewedRequest, { now, policy, nameOf, showsPlan }: RequestView): string[] => {
+  const { number, submitter, usage, problem, summary, plan } = request;
+  const heading = `Request ${number} of ${nameOf(submitter)}, for ${usage}, ${stateText(request, now)}`;
+  const facts: Fact[] = [
+    ['statement', statementLines(request)],
+    ['runs', showsPlan || needsPlan(request) ? [summary, ...plan] : [summary]],
+    ['to approve', problem && request.state !== 'approved' ? [PLAN_ONLY] : []],
+    ...requestFacts(request, policy),
+  ];
+  return [inOneLine(heading), ...factLines(facts)];
 };

@@ -26,7 +26,7 @@ interface ReviewContext extends Pick<RulesInForce, 'catalogue' | 'policy'> {
   readonly submitter: string;
 }
 
-const IN_A_PILOT =
+const PILOT_REGRESSION_LINE =
   "in this pilot, other noised sums over a regression's rows, if the aggregator's host chooses a round's model";
 
 const caveatsOf = (genesis: Genesis): string[] => {
@@ -34,23 +34,33 @@ const caveatsOf = (genesis: Genesis): string[] => {
   return genesis.enclave.kind === 'hardware' ? [] : ["This group's enclaves are simulated, and protect nothing."];
 };
 
-const replacedFacts = (earlier: StatementRequest | undefined): Fact[] =>
-  earlier?.study
-    ? [
-        [
-          earlier.entry ? 'adds to' : 'replaces',
-          [`request ${earlier.number}. Its spending counts towards the new total: ${spentOfStudy(earlier.study)}`],
-        ],
-      ]
-    : [];
+/**
+ * Says how the study relates to the submitter's earlier version of it, if there is one. It replaces
+ * a version that was approved by a command, and adds to one that is an entry of the manifest.
+ */
+const earlierVersionFacts = (requests: readonly StatementRequest[], submitter: string, studyName: string): Fact[] => {
+  const versions = requests.filter((request) => request.submitter === submitter && request.study?.name === studyName);
+  const earlier = versions.find(({ entry }) => !entry) ?? versions.at(-1);
+  if (!earlier?.study) return [];
+  const label = earlier.entry ? 'adds to' : 'replaces';
+  const line = `request ${earlier.number}. Its spending counts towards the new total: ${spentOfStudy(earlier.study)}`;
+  return [[label, [line]]];
+};
+
+/** Lists the kinds of numbers that the approval of one step lets the submitter obtain. */
+const allowedByStep = ({ kind, question, spec }: PlannedStudy['steps'][number], genesis: Genesis): string[] => {
+  if (kind === 'fit') return isPilot(genesis) && spec.kind !== 'survival' ? [PILOT_REGRESSION_LINE] : [];
+  const approved = { ...question, parameters: [], isTextChecked: true };
+  return releasedLines(templateOf(approved)!, approved);
+};
 
 /** Returns the page, the plans and the total that a Vault stores for a study. */
-export const studyForOwners = (planned: PlannedStudy, context: QuoteContext, genesis: Genesis) => {
-  const allows = planned.steps.flatMap(({ kind, question, spec }) => {
-    const approved = { ...question, parameters: [], isTextChecked: true };
-    if (kind !== 'fit') return releasedLines(templateOf(approved)!, approved);
-    return isPilot(genesis) && spec.kind !== 'survival' ? IN_A_PILOT : [];
-  });
+export const studyForOwners = (
+  planned: PlannedStudy,
+  context: QuoteContext,
+  genesis: Genesis,
+): ReturnType<typeof studyToApprove> => {
+  const allows = planned.steps.flatMap((step) => allowedByStep(step, genesis));
   return studyToApprove(planned, context, { allows: [...new Set(allows)], limits: caveatsOf(genesis) });
 };
 
@@ -67,9 +77,8 @@ export const reviewStudy = async (
   const planned = planSteps(cohort, vaultNamesOf(context));
   const study = studyForOwners(planned, context, genesis);
   const requests = await listRequests(invocation, vault);
-  const versions = requests.filter((one) => one.submitter === submitter && one.study?.name === study.name);
-  const earlier = versions.find(({ entry }) => !entry) ?? versions.at(-1);
   const decision = { kind: 'study', submitter, usage: file.spec.usage, study } as const;
   const digest = hash('sha256', JSON.stringify(decision));
-  return { decision, digest, facts: [...study.page, ...replacedFacts(earlier), ['digest', [digest]]] };
+  const facts: Fact[] = [...study.page, ...earlierVersionFacts(requests, submitter, study.name), ['digest', [digest]]];
+  return { decision, digest, facts };
 };

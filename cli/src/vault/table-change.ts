@@ -7,10 +7,11 @@ import { connectionDifference, fullName, tableDifference, type Catalogue } from 
 import { ScsError } from '@scs/client/core';
 import { inOneLine } from '@scs/client/sql';
 
+/** A catalogue's lists of definitions, each with the noun that owners know. */
 const LAYERS = [
-  ['table', 'domains'],
-  ['field', 'canonicalAttributes'],
-  ['column', 'queryAttributes'],
+  { layer: 'domains', noun: 'table' },
+  { layer: 'canonicalAttributes', noun: 'field' },
+  { layer: 'queryAttributes', noun: 'column' },
 ] as const;
 type Definition = Catalogue[keyof Catalogue][number];
 type Properties = Readonly<Record<string, unknown>>;
@@ -21,27 +22,43 @@ const byName = (definitions: readonly Definition[]): ReadonlyMap<string, Definit
   throw new ScsError('CatalogueInvalid', "The group's tables define a name twice. Tell the group's operator.");
 };
 
-const propertyLines = (old: Properties | undefined, updated: Properties): string[] =>
-  Object.keys({ ...old, ...updated })
-    .filter((key) => !isDeepStrictEqual(old?.[key], updated[key]))
-    .map(
-      (key) =>
-        `${key}: ${(old ? [old, updated] : [updated]).map((properties) => JSON.stringify(properties[key]) ?? 'none').join(' -> ')}`,
-    );
+const valueText = (value: unknown): string => JSON.stringify(value) ?? 'none';
 
-const changedDefinitions = (before: Catalogue, after: Catalogue) =>
-  LAYERS.flatMap(([kind, layer]) => {
+/** Lists the properties that differ, as `key: old -> new`. A new definition has `key: value`. */
+const changedProperties = (old: Properties | undefined, updated: Properties): string => {
+  const keys = Object.keys({ ...old, ...updated });
+  const changedKeys = keys.filter((key) => !isDeepStrictEqual(old?.[key], updated[key]));
+  const changes = changedKeys.map((key) => {
+    const newValue = valueText(updated[key]);
+    return old ? `${key}: ${valueText(old[key])} -> ${newValue}` : `${key}: ${newValue}`;
+  });
+  return changes.join(', ');
+};
+
+const changeLine = (title: string, old: Definition | undefined, updated: Definition | undefined): string => {
+  if (!updated) return `removed ${title}`;
+  return `${old ? 'changed' : 'new'} ${title} { ${changedProperties(old, updated)} }`;
+};
+
+interface DefinitionChange {
+  readonly table: string;
+  readonly line: string;
+}
+
+const changedDefinitions = (before: Catalogue, after: Catalogue): DefinitionChange[] => {
+  const changes: DefinitionChange[] = [];
+  for (const { layer, noun } of LAYERS) {
     const old = byName(before[layer]);
     const updated = byName(after[layer]);
-    return [...new Map([...old, ...updated])]
-      .filter(([name]) => !isDeepStrictEqual(old.get(name), updated.get(name)))
-      .map(([name, definition]) => ({
-        table: 'domain' in definition ? definition.domain : name,
-        line: updated.has(name)
-          ? `${old.has(name) ? 'changed' : 'new'} ${kind} ${name} { ${propertyLines(old.get(name), definition).join(', ')} }`
-          : `removed ${kind} ${name}`,
-      }));
-  });
+    const inEither = new Map([...old, ...updated]);
+    for (const [name, definition] of inEither) {
+      if (isDeepStrictEqual(old.get(name), updated.get(name))) continue;
+      const table = 'domain' in definition ? definition.domain : name;
+      changes.push({ table, line: changeLine(`${noun} ${name}`, old.get(name), updated.get(name)) });
+    }
+  }
+  return changes;
+};
 
 /** Returns the change in words, and then as exact definitions. Throws ScsError. */
 export const tableChangeLines = (before: Catalogue, after: Catalogue): string[] => {

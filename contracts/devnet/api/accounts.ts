@@ -1,3 +1,4 @@
+/** The Aptos API's routes under /accounts: an account, its resources, modules and balance. */
 import { BcsReader } from '../bcs-reader.ts';
 import { readAccount, readGas } from '../accounts.ts';
 import { addressText, bytesOf, fromHex, hex, keyOf } from '../bytes.ts';
@@ -13,11 +14,20 @@ import type { ApiRequest, ApiResponse, Route } from './request.ts';
 
 const entriesPage = { usual: 9999, most: 9999 } as const;
 
+/** A state key has 32 bytes of address and one of kind before the entry's name. */
+const nameOffset = 33;
+const nameReader = (key: Uint8Array): BcsReader => new BcsReader(key.subarray(nameOffset));
+
+type Page = {
+  readonly rows: readonly { key: Uint8Array; value: Uint8Array }[];
+  readonly headers: Readonly<Record<string, string>>;
+};
+
 /** Returns one page of an account's entries, with a cursor header if there are more. */
-const page = (chain: DevnetChain, request: ApiRequest, kind: 'resource' | 'module') => {
+const page = (chain: DevnetChain, request: ApiRequest, kind: 'resource' | 'module'): Page => {
   const prefix = entryPrefix(addressParam(request), kind);
-  const from = request.query.get('start');
-  const start = from === null ? prefix : fromHex(from);
+  const cursor = request.query.get('start');
+  const start = cursor === null ? prefix : fromHex(cursor);
   if (start === undefined || !keyOf(start).startsWith(keyOf(prefix)))
     throw invalidInput('start is no cursor of this list');
   const limit = limitQuery(request, entriesPage);
@@ -50,7 +60,7 @@ const resources = (chain: DevnetChain, request: ApiRequest): ApiResponse => {
   const { rows, headers } = page(chain, request, 'resource');
   return {
     headers,
-    json: rows.map(({ key, value }) => renderResource(readStructTag(new BcsReader(key.subarray(33))), value, layouts)),
+    json: rows.map(({ key, value }) => renderResource(readStructTag(nameReader(key)), value, layouts)),
   };
 };
 
@@ -69,8 +79,7 @@ const modules = (chain: DevnetChain, request: ApiRequest): ApiResponse => {
   const { read } = readerOf(chain, request);
   const address = addressParam(request);
   const { rows, headers } = page(chain, request, 'module');
-  // A key has 32 bytes of address and one of kind before the name.
-  const names = rows.map(({ key }) => new BcsReader(key.subarray(33)).string());
+  const names = rows.map(({ key }) => nameReader(key).string());
   return {
     headers,
     json: names.map((name) => ({
@@ -99,7 +108,7 @@ const balance = (chain: DevnetChain, request: ApiRequest): ApiResponse => {
 
 /** Legacy event handles are always empty. Module events appear in their transactions. */
 const noEvents = (_chain: DevnetChain, request: ApiRequest): ApiResponse => {
-  addressParam(request);
+  addressParam(request); // Throws for a malformed address.
   return { json: [] };
 };
 

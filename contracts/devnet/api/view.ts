@@ -1,3 +1,4 @@
+/** Serves POST /view, which calls a read-only Move function. The request is in BCS or in JSON. */
 import * as z from 'zod';
 import { BcsReader } from '../bcs-reader.ts';
 import { addressBytes } from '../bytes.ts';
@@ -24,13 +25,17 @@ const JsonView = z.object({
 
 type View = { readonly call: FunctionCall; readonly typeArguments: readonly MoveType[] };
 
-const functionOf = (
-  chain: DevnetChain,
-  read: ReadEntry,
-  address: Uint8Array,
-  module: string,
-  name: string,
-): FunctionAbi => {
+type FunctionId = Pick<FunctionCall, 'address' | 'module' | 'name'>;
+
+const parseFunctionId = (text: string): FunctionId => {
+  const [addressText = '', module = '', name = '', ...surplus] = text.split('::');
+  const address = addressBytes(addressText);
+  if (address === undefined || !isIdentifier(module) || !isIdentifier(name) || surplus.length > 0)
+    throw invalidInput('function is address::module::name');
+  return { address, module, name };
+};
+
+const abiOf = (chain: DevnetChain, read: ReadEntry, { address, module, name }: FunctionId): FunctionAbi => {
   const abi = chain.modules.function(read, address, module, name);
   if (abi === undefined) throw invalidInput(`There is no public function ${module}::${name} at that address`);
   return abi;
@@ -44,26 +49,26 @@ const fromBcs = (request: ApiRequest): View => {
 };
 
 const fromJson = (chain: DevnetChain, read: ReadEntry, layouts: Layouts, request: ApiRequest): View => {
-  const parsed = JsonView.safeParse(jsonBody(request));
-  if (!parsed.success) throw invalidInput('The body is no view request');
-  const [at = '', module = '', name = '', ...more] = parsed.data.function.split('::');
-  const address = addressBytes(at);
-  if (address === undefined || !isIdentifier(module) || !isIdentifier(name) || more.length > 0)
-    throw invalidInput('function is address::module::name');
-  const typeArguments = parsed.data.type_arguments.map(parseType);
-  const abi = functionOf(chain, read, address, module, name);
-  if (abi.params.length !== parsed.data.arguments.length)
-    throw invalidInput(`${name} takes ${abi.params.length} arguments`);
-  const args = parsed.data.arguments.map((value, i) =>
-    encodeValue(value, substitute(parseType(abi.params[i] ?? ''), typeArguments), layouts),
-  );
-  return {
-    typeArguments,
-    call: { address, module, name, typeArguments: typeArguments.map(typeTagBytes), arguments: args },
-  };
+  const body = JsonView.safeParse(jsonBody(request)).data;
+  if (!body) throw invalidInput('The body is no view request');
+  const id = parseFunctionId(body.function);
+  const typeArguments = body.type_arguments.map(parseType);
+  const { params } = abiOf(chain, read, id);
+  if (params.length !== body.arguments.length) throw invalidInput(`${id.name} takes ${params.length} arguments`);
+  const args = body.arguments.map((value, i) => {
+    const type = substitute(parseType(params[i] ?? ''), typeArguments);
+    return encodeValue(value, type, layouts);
+  });
+  return { typeArguments, call: { ...id, typeArguments: typeArguments.map(typeTagBytes), arguments: args } };
 };
 
-const results = (text: string, abi: FunctionAbi, typeArguments: readonly MoveType[], layouts: Layouts): Json[] => {
+/** The VM gives a single return value bare, and several as a list. Aptos always gives a list. */
+const renderResults = (
+  text: string,
+  abi: FunctionAbi,
+  typeArguments: readonly MoveType[],
+  layouts: Layouts,
+): Json[] => {
   const value: Json = JSON.parse(text);
   const values = abi.return.length === 1 ? [value] : value;
   if (!Array.isArray(values)) throw new MoveJsonError('The VM gave no list of results');
@@ -81,7 +86,7 @@ const runView = (chain: DevnetChain, request: ApiRequest): ApiResponse => {
   const layouts = layoutsOf(chain.modules, read);
   const view = request.contentType.startsWith(bcsView) ? fromBcs(request) : fromJson(chain, read, layouts, request);
   const { call, typeArguments } = view;
-  const abi = functionOf(chain, read, call.address, call.module, call.name);
+  const abi = abiOf(chain, read, call);
   if (!abi.is_view) throw invalidInput(`${call.module}::${call.name} is not a view function`);
   const env = {
     height: chain.tip().height,
@@ -90,7 +95,7 @@ const runView = (chain: DevnetChain, request: ApiRequest): ApiResponse => {
   };
   const { outcome } = chain.vm.view(overlay(read), env, call, viewGas);
   if (!outcome.ok) throw invalidInput(chain.explainFailure(read, parseVmError(outcome.error)));
-  return { json: results(outcome.value, abi, typeArguments, layouts) };
+  return { json: renderResults(outcome.value, abi, typeArguments, layouts) };
 };
 
 export const viewRoutes: readonly Route[] = [{ method: 'POST', path: '/view', handle: parsingMove(runView) }];

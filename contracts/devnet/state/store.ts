@@ -1,6 +1,10 @@
+/**
+ * Keeps the chain in SQLite. Each write adds a row of `state` under its transaction's version, so
+ * every earlier version stays readable. A NULL value marks a removal.
+ */
 import { mkdirSync } from 'node:fs';
 import path from 'node:path';
-import { DatabaseSync } from 'node:sqlite';
+import { DatabaseSync, type StatementSync } from 'node:sqlite';
 import { bytesOf, keyOf } from '../bytes.ts';
 
 /** Maps latin1 keys to written values, or to undefined for removed ones. */
@@ -66,7 +70,35 @@ const schema = `
   CREATE TABLE IF NOT EXISTS meta (name TEXT PRIMARY KEY, value TEXT NOT NULL);
 `;
 
-/** The cache is cleared when it reaches this size. */
+const queries = {
+  latestValue: 'SELECT value FROM state WHERE key = ? ORDER BY version DESC LIMIT 1',
+  valueAsOf: 'SELECT value FROM state WHERE key = ? AND version <= ? ORDER BY version DESC LIMIT 1',
+  valueWrittenAt: 'SELECT value FROM state WHERE key = ? AND version = ?',
+  scan: `SELECT key, value FROM state AS s WHERE key >= ? AND key < ? AND value IS NOT NULL
+         AND version = (SELECT MAX(version) FROM state AS t WHERE t.key = s.key AND t.version <= ?) ORDER BY key LIMIT ?`,
+  insertValue: 'INSERT INTO state (key, version, value) VALUES (?, ?, ?)',
+  insertTransaction:
+    'INSERT INTO transactions (version, hash, sender, sequence, height, time_us, state_root, keys, record) VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?)',
+  insertBlock: 'INSERT INTO blocks (height, hash, time_us, first_version, last_version) VALUES (?, ?, ?, ?, ?)',
+  tip: 'SELECT * FROM blocks ORDER BY height DESC LIMIT 1',
+  root: 'SELECT state_root FROM transactions ORDER BY version DESC LIMIT 1',
+  writtenKeys: 'SELECT keys FROM transactions WHERE version = ?',
+  byHash: 'SELECT version, height, time_us, record FROM transactions WHERE hash = ?',
+  byVersion: 'SELECT version, height, time_us, record FROM transactions WHERE version = ?',
+  range: 'SELECT version, height, time_us, record FROM transactions WHERE version >= ? ORDER BY version LIMIT ?',
+  bySender:
+    'SELECT version, height, time_us, record FROM transactions WHERE sender = ? AND sequence >= ? ORDER BY sequence LIMIT ?',
+  blockByHeight: 'SELECT * FROM blocks WHERE height = ?',
+  blockByVersion: 'SELECT * FROM blocks WHERE first_version <= ? ORDER BY height DESC LIMIT 1',
+  meta: 'SELECT value FROM meta WHERE name = ?',
+  setMeta: 'INSERT INTO meta (name, value) VALUES (?, ?) ON CONFLICT (name) DO UPDATE SET value = excluded.value',
+};
+type Statements = Readonly<Record<keyof typeof queries, StatementSync>>;
+
+const prepareStatements = (db: DatabaseSync): Statements =>
+  Object.fromEntries(Object.entries(queries).map(([name, query]) => [name, db.prepare(query)])) as Statements;
+
+/** The cache of the newest values is cleared when it reaches this size. */
 const cacheEntries = 200_000;
 
 type Row = Readonly<Record<string, unknown>>;
@@ -86,6 +118,8 @@ const text = (row: Row, name: string): string => {
   return value;
 };
 
+const valueOf = (row: Row | undefined): Uint8Array | undefined =>
+  row === undefined || row['value'] === null ? undefined : bytes(row, 'value');
 const blockOf = (row: Row): BlockRow => ({
   height: integer(row, 'height'),
   hash: bytes(row, 'hash'),
@@ -101,7 +135,7 @@ const storedOf = (row: Row): StoredTransaction => ({
 });
 
 /** Returns the first key after all keys with the prefix. */
-const after = (prefix: Uint8Array): Uint8Array => {
+const prefixEnd = (prefix: Uint8Array): Uint8Array => {
   const out = Buffer.from(prefix);
   for (let i = out.length - 1; i >= 0; i -= 1) {
     if (out[i] !== 0xff) {
@@ -144,46 +178,14 @@ const open = (dataDir: string | undefined): DatabaseSync => {
 /** Opens or creates the store in a folder, or in memory. Throws if another process has it open. */
 export const openStore = (dataDir?: string): DevnetStore => {
   const db = open(dataDir);
-  const sql = {
-    latest: db.prepare('SELECT value FROM state WHERE key = ? ORDER BY version DESC LIMIT 1'),
-    at: db.prepare('SELECT value FROM state WHERE key = ? AND version <= ? ORDER BY version DESC LIMIT 1'),
-    exactly: db.prepare('SELECT value FROM state WHERE key = ? AND version = ?'),
-    scan: db.prepare(
-      `SELECT key, value FROM state AS s WHERE key >= ? AND key < ? AND value IS NOT NULL
-         AND version = (SELECT MAX(version) FROM state AS t WHERE t.key = s.key AND t.version <= ?) ORDER BY key LIMIT ?`,
-    ),
-    put: db.prepare('INSERT INTO state (key, version, value) VALUES (?, ?, ?)'),
-    transaction: db.prepare(
-      'INSERT INTO transactions (version, hash, sender, sequence, height, time_us, state_root, keys, record) VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?)',
-    ),
-    block: db.prepare('INSERT INTO blocks (height, hash, time_us, first_version, last_version) VALUES (?, ?, ?, ?, ?)'),
-    tip: db.prepare('SELECT * FROM blocks ORDER BY height DESC LIMIT 1'),
-    root: db.prepare('SELECT state_root FROM transactions ORDER BY version DESC LIMIT 1'),
-    keys: db.prepare('SELECT keys FROM transactions WHERE version = ?'),
-    byHash: db.prepare('SELECT version, height, time_us, record FROM transactions WHERE hash = ?'),
-    byVersion: db.prepare('SELECT version, height, time_us, record FROM transactions WHERE version = ?'),
-    range: db.prepare(
-      'SELECT version, height, time_us, record FROM transactions WHERE version >= ? ORDER BY version LIMIT ?',
-    ),
-    bySender: db.prepare(
-      'SELECT version, height, time_us, record FROM transactions WHERE sender = ? AND sequence >= ? ORDER BY sequence LIMIT ?',
-    ),
-    blockAt: db.prepare('SELECT * FROM blocks WHERE height = ?'),
-    blockWith: db.prepare('SELECT * FROM blocks WHERE first_version <= ? ORDER BY height DESC LIMIT 1'),
-    meta: db.prepare('SELECT value FROM meta WHERE name = ?'),
-    setMeta: db.prepare(
-      'INSERT INTO meta (name, value) VALUES (?, ?) ON CONFLICT (name) DO UPDATE SET value = excluded.value',
-    ),
-  };
+  const sql = prepareStatements(db);
   const cache = new Map<string, Uint8Array | undefined>();
   const remember = (key: string, value: Uint8Array | undefined): void => {
     if (cache.size >= cacheEntries) cache.clear();
     cache.set(key, value);
   };
-  const valueOf = (row: Row | undefined): Uint8Array | undefined =>
-    row === undefined || row['value'] === null ? undefined : bytes(row, 'value');
 
-  const inTransaction = (body: () => void): void => {
+  const atomically = (body: () => void): void => {
     db.exec('BEGIN IMMEDIATE');
     try {
       body();
@@ -194,44 +196,44 @@ export const openStore = (dataDir?: string): DevnetStore => {
       throw error;
     }
   };
-  const insert = (t: TransactionRow): void => {
-    for (const [key, value] of t.writes) {
-      sql.put.run(bytesOf(key), t.version, value ?? null);
+  const insert = ({
+    version,
+    hash,
+    sender,
+    sequence,
+    height,
+    timeUs,
+    stateRoot,
+    writes,
+    record,
+  }: TransactionRow): void => {
+    for (const [key, value] of writes) {
+      sql.insertValue.run(bytesOf(key), version, value ?? null);
       remember(key, value);
     }
-    sql.transaction.run(
-      t.version,
-      t.hash,
-      t.sender,
-      t.sequence,
-      t.height,
-      t.timeUs,
-      t.stateRoot,
-      packKeys(t.writes),
-      t.record,
-    );
+    sql.insertTransaction.run(version, hash, sender, sequence, height, timeUs, stateRoot, packKeys(writes), record);
   };
   return {
     read: (key, version) => {
-      if (version !== undefined) return valueOf(sql.at.get(bytesOf(key), version));
+      if (version !== undefined) return valueOf(sql.valueAsOf.get(bytesOf(key), version));
       if (cache.has(key)) return cache.get(key);
-      const value = valueOf(sql.latest.get(bytesOf(key)));
+      const value = valueOf(sql.latestValue.get(bytesOf(key)));
       remember(key, value);
       return value;
     },
     scan: (prefix, version, limit, start = prefix) =>
       sql.scan
-        .all(start, after(prefix), version, limit)
+        .all(start, prefixEnd(prefix), version, limit)
         .map((row) => ({ key: bytes(row, 'key'), value: bytes(row, 'value') })),
     writesOf: (version) => {
-      const row = sql.keys.get(version);
+      const row = sql.writtenKeys.get(version);
       const keys = row === undefined ? [] : unpackKeys(bytes(row, 'keys'));
-      return new Map(keys.map((key) => [key, valueOf(sql.exactly.get(bytesOf(key), version))]));
+      return new Map(keys.map((key) => [key, valueOf(sql.valueWrittenAt.get(bytesOf(key), version))]));
     },
     commit: (block, transactions) =>
-      inTransaction(() => {
+      atomically(() => {
         transactions.forEach(insert);
-        sql.block.run(block.height, block.hash, block.timeUs, block.firstVersion, block.lastVersion);
+        sql.insertBlock.run(block.height, block.hash, block.timeUs, block.firstVersion, block.lastVersion);
       }),
     tip: () => {
       const row = sql.tip.get();
@@ -248,9 +250,11 @@ export const openStore = (dataDir?: string): DevnetStore => {
     transactions: (start, limit) => sql.range.all(start, limit).map(storedOf),
     transactionsOf: (sender, start, limit) => sql.bySender.all(sender, start, limit).map(storedOf),
     block: (at) => {
-      const row = 'height' in at ? sql.blockAt.get(at.height) : sql.blockWith.get(at.version);
-      const block = row === undefined ? undefined : blockOf(row);
-      return block !== undefined && 'version' in at && block.lastVersion < at.version ? undefined : block;
+      const row = 'height' in at ? sql.blockByHeight.get(at.height) : sql.blockByVersion.get(at.version);
+      if (row === undefined) return undefined;
+      const block = blockOf(row);
+      const isFutureVersion = 'version' in at && at.version > block.lastVersion;
+      return isFutureVersion ? undefined : block;
     },
     meta: (name) => {
       const row = sql.meta.get(name);

@@ -1,3 +1,7 @@
+/**
+ * Finds the name of a Move abort code, which the VM reports only as a number. An account's package
+ * registry holds gzipped source with constants such as `const E_NOT_FOUND: u64 = 3;`.
+ */
 import { gunzipSync } from 'node:zlib';
 import { unlessMalformed } from '@scs/protocol/core';
 import { PackageMetadata } from '../../toolchain/package-metadata.ts';
@@ -10,28 +14,26 @@ import type { AbortName, VmFailure } from './vm-status.ts';
 const Registry = bcs.struct('PackageRegistry', { packages: bcs.vector(PackageMetadata) });
 const registryType = structType('0x1::code::PackageRegistry');
 const maxSourceBytes = 1024 * 1024;
-const cachedRegistries = 100;
+const maxCachedRegistries = 100;
 /** Matches an abort constant, and captures its doc comment, name and value. */
 const abortConstant = /((?:^[ \t]*\/\/\/.*\n)*)^[ \t]*const (E\w*): u64 = (0x[0-9a-fA-F]+|\d+);/gm;
 
+/** The keys are `MODULE:CODE`. */
 type Names = ReadonlyMap<string, AbortName>;
 
-const namesIn = (source: string): [bigint, AbortName][] =>
-  [...source.matchAll(abortConstant)].map((m) => {
-    const description = (m[1] ?? '')
-      .replace(/^[ \t]*\/\/\/ ?/gm, '')
-      .trim()
-      .replace(/\n/g, ' ');
-    return [BigInt(m[3] ?? '0'), { name: m[2] ?? '', description }];
-  });
+const docCommentText = (comment: string): string => {
+  const withoutSlashes = comment.replace(/^[ \t]*\/\/\/ ?/gm, '');
+  return withoutSlashes.trim().replace(/\n/g, ' ');
+};
 
-const namesOf = (registry: Uint8Array): Names => {
+const parseNames = (registry: Uint8Array): Names => {
   const names = new Map<string, AbortName>();
   for (const { modules } of Registry.parse(registry).packages) {
     for (const module of modules) {
       if (module.source.length === 0) continue;
       const source = gunzipSync(module.source, { maxOutputLength: maxSourceBytes }).toString('utf8');
-      for (const [code, name] of namesIn(source)) names.set(`${module.name}:${code}`, name);
+      for (const [, comment = '', name = '', code = '0'] of source.matchAll(abortConstant))
+        names.set(`${module.name}:${BigInt(code)}`, { name, description: docCommentText(comment) });
     }
   }
   return names;
@@ -45,14 +47,14 @@ const reasonMask = 0xffffn;
  * Unreadable metadata gives no names and no error, because publishers may omit it.
  */
 export const openAbortNames = (): ((read: ReadEntry, failure: VmFailure) => AbortName | undefined) => {
-  const parsed = new Map<string, Names>();
-  const names = (registry: Uint8Array): Names => {
+  const cache = new Map<string, Names>();
+  const cachedNames = (registry: Uint8Array): Names => {
     const digest = keyOf(sha3(registry));
-    const known = parsed.get(digest);
+    const known = cache.get(digest);
     if (known !== undefined) return known;
-    if (parsed.size >= cachedRegistries) parsed.clear();
-    const found: Names = unlessMalformed(() => namesOf(registry)) ?? new Map();
-    parsed.set(digest, found);
+    if (cache.size >= maxCachedRegistries) cache.clear();
+    const found: Names = unlessMalformed(() => parseNames(registry)) ?? new Map();
+    cache.set(digest, found);
     return found;
   };
   return (read, failure) => {
@@ -60,9 +62,9 @@ export const openAbortNames = (): ((read: ReadEntry, failure: VmFailure) => Abor
     const address = addressBytes(failure.address);
     const registry = address === undefined ? undefined : read(resourceKey(address, registryType));
     if (registry === undefined) return undefined;
-    const table = names(registry);
+    const names = cachedNames(registry);
     return (
-      table.get(`${failure.module}:${failure.code}`) ?? table.get(`${failure.module}:${failure.code & reasonMask}`)
+      names.get(`${failure.module}:${failure.code}`) ?? names.get(`${failure.module}:${failure.code & reasonMask}`)
     );
   };
 };

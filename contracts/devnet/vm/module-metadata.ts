@@ -9,8 +9,10 @@ import type { FunctionCall } from './vm.ts';
 
 export const APTOS_KEY = 'aptos::metadata_v1';
 export const VM_KEY = 'initia::metadata_v0';
-/** Views and events are the only attributes that both know. */
-const KNOWN_KINDS: ReadonlySet<number> = new Set([1, 4]);
+const VIEW_KIND = 1;
+const EVENT_KIND = 4;
+/** These are the only attributes that both know. */
+const KNOWN_KINDS: ReadonlySet<number> = new Set([VIEW_KIND, EVENT_KIND]);
 
 const Attributes = bcs.vector(bcs.struct('Attribute', { kind: bcs.u8(), args: bcs.vector(bcs.string()) }));
 export const ModuleMetadata = bcs.struct('ModuleMetadata', {
@@ -23,56 +25,63 @@ type Entry = readonly [key: string, value: Uint8Array];
 const HEADER_BYTES = 8;
 const METADATA_TABLE = 0x10;
 
-/** Replaces each entry of the module's metadata. Throws BcsError for a malformed module. */
+const mapEntries = (table: Uint8Array, change: (entry: Entry) => Entry): Uint8Array => {
+  const reader = new BcsReader(table);
+  const parts: Uint8Array[] = [];
+  while (reader.remaining > 0) {
+    const key = keyOf(reader.lengthPrefixed());
+    const value = reader.lengthPrefixed();
+    const [newKey, newValue] = change([key, value]);
+    parts.push(bcsBytes(Buffer.from(newKey)), bcsBytes(newValue));
+  }
+  return concat(...parts);
+};
+
+/**
+ * Replaces each entry of the module's metadata. A compiled module has a header, a directory of its
+ * tables, and then their content. Throws BcsError for a malformed module.
+ */
 export const mapMetadata = (module: Uint8Array, change: (entry: Entry) => Entry): Uint8Array => {
   const reader = new BcsReader(module);
-  const start = reader.bytes(HEADER_BYTES);
+  const header = reader.bytes(HEADER_BYTES);
   const tables = reader.vector(() => ({ kind: reader.u8(), offset: reader.uleb128(), length: reader.uleb128() }));
   const content = reader.bytes(reader.remaining);
   const metadataTable = tables.find(({ kind }) => kind === METADATA_TABLE);
   if (metadataTable === undefined) return module;
-  const entryReader = new BcsReader(
-    content.subarray(metadataTable.offset, metadataTable.offset + metadataTable.length),
-  );
-  const entries: Uint8Array[] = [];
-  while (entryReader.remaining > 0) {
-    const [key, value] = change([keyOf(entryReader.lengthPrefixed()), entryReader.lengthPrefixed()]);
-    entries.push(bcsBytes(Buffer.from(key)), bcsBytes(value));
-  }
-  const changed = concat(...entries);
+
+  const start = metadataTable.offset;
+  const end = start + metadataTable.length;
+  const changed = mapEntries(content.subarray(start, end), change);
   const addedBytes = changed.length - metadataTable.length;
   // The tables after the metadata move by the bytes that it gained.
-  const headers = tables.map(({ kind, offset, length }) =>
+  const directory = tables.map(({ kind, offset, length }) =>
     concat(
       Uint8Array.of(kind),
-      uleb128(offset > metadataTable.offset ? offset + addedBytes : offset),
+      uleb128(offset > start ? offset + addedBytes : offset),
       uleb128(kind === METADATA_TABLE ? changed.length : length),
     ),
   );
-  return concat(
-    start,
-    bcsVector(headers),
-    content.subarray(0, metadataTable.offset),
-    changed,
-    content.subarray(metadataTable.offset + metadataTable.length),
-  );
+  return concat(header, bcsVector(directory), content.subarray(0, start), changed, content.subarray(end));
 };
 
-const forVm = (module: Uint8Array): Uint8Array =>
-  mapMetadata(module, ([key, value]) => {
-    if (key !== APTOS_KEY) return [key, value];
-    const knownOnly = (attributesByName: ReadonlyMap<string, readonly { kind: number; args: string[] }[]>) =>
-      new Map(
-        [...attributesByName]
-          .map(([name, list]) => [name, list.filter(({ kind }) => KNOWN_KINDS.has(kind))] as const)
-          .filter(([, list]) => list.length > 0),
-      );
-    const { errors, structs, functions } = ModuleMetadata.parse(value);
-    return [
-      VM_KEY,
-      ModuleMetadata.serialize({ errors, structs: knownOnly(structs), functions: knownOnly(functions) }).toBytes(),
-    ];
-  });
+type Attribute = { kind: number; args: string[] };
+
+/** Drops the unknown attributes, and the names that have no others. */
+const knownOnly = (attributesByName: ReadonlyMap<string, readonly Attribute[]>): Map<string, Attribute[]> => {
+  const kept = new Map<string, Attribute[]>();
+  for (const [name, attributes] of attributesByName) {
+    const known = attributes.filter(({ kind }) => KNOWN_KINDS.has(kind));
+    if (known.length > 0) kept.set(name, known);
+  }
+  return kept;
+};
+
+const entryForVm = ([key, value]: Entry): Entry => {
+  if (key !== APTOS_KEY) return [key, value];
+  const { errors, structs, functions } = ModuleMetadata.parse(value);
+  const metadata = { errors, structs: knownOnly(structs), functions: knownOnly(functions) };
+  return [VM_KEY, ModuleMetadata.serialize(metadata).toBytes()];
+};
 
 /** Translates the metadata of modules being published. The VM rejects malformed ones itself. */
 export const callForVm = (call: FunctionCall): FunctionCall => {
@@ -82,7 +91,8 @@ export const callForVm = (call: FunctionCall): FunctionCall => {
   try {
     const reader = new BcsReader(code);
     const modules = reader.vector(() => reader.lengthPrefixed());
-    return { ...call, arguments: [metadata, bcsVector(modules.map((module) => bcsBytes(forVm(module))))] };
+    const translated = modules.map((module) => mapMetadata(module, entryForVm));
+    return { ...call, arguments: [metadata, bcsVector(translated.map(bcsBytes))] };
   } catch {
     return call;
   }

@@ -1,3 +1,4 @@
+/** Looks up published Move modules in the state: their bytecode, functions and structs. */
 import * as z from 'zod';
 import { addressBytes, keyOf, sha3 } from '../bytes.ts';
 import { parseType, substitute, type MoveType, type StructType } from './move-types.ts';
@@ -44,29 +45,36 @@ export type Modules = {
   readonly fields: (read: ReadEntry, type: StructType) => readonly StructField[] | undefined;
 };
 
-const cachedModules = 500;
+const maxCachedModules = 500;
+
+const decodeAbi = (vm: Vm, bytecode: Uint8Array): ModuleAbi => {
+  const decoded = vm.moduleAbi(bytecode);
+  if (!decoded.ok) throw new Error(`The VM can't decode a module that it stored: ${decoded.error}`);
+  return Abi.parse(JSON.parse(decoded.value));
+};
+
+const cachingDecoder = (vm: Vm): ((bytecode: Uint8Array) => ModuleAbi) => {
+  const byDigest = new Map<string, ModuleAbi>();
+  // The store returns the same array each time, so this avoids hashing it again.
+  const byIdentity = new WeakMap<Uint8Array, ModuleAbi>();
+  return (bytecode) => {
+    const known = byIdentity.get(bytecode);
+    if (known !== undefined) return known;
+    const digest = keyOf(sha3(bytecode));
+    let abi = byDigest.get(digest);
+    if (abi === undefined) {
+      abi = decodeAbi(vm, bytecode);
+      if (byDigest.size >= maxCachedModules) byDigest.clear();
+      byDigest.set(digest, abi);
+    }
+    byIdentity.set(bytecode, abi);
+    return abi;
+  };
+};
 
 /** Reads modules' ABIs, decoding each bytecode once. */
 export const openModules = (vm: Vm): Modules => {
-  const abis = new Map<string, ModuleAbi>();
-  // The store returns the same array each time, so this avoids hashing it again.
-  const seen = new WeakMap<Uint8Array, ModuleAbi>();
-  const decode = (bytecode: Uint8Array): ModuleAbi => {
-    const known = seen.get(bytecode) ?? decodeNew(bytecode);
-    seen.set(bytecode, known);
-    return known;
-  };
-  const decodeNew = (bytecode: Uint8Array): ModuleAbi => {
-    const digest = keyOf(sha3(bytecode));
-    const known = abis.get(digest);
-    if (known !== undefined) return known;
-    const decoded = vm.moduleAbi(bytecode);
-    if (!decoded.ok) throw new Error(`The VM can't decode a module that it stored: ${decoded.error}`);
-    const abi = Abi.parse(JSON.parse(decoded.value));
-    if (abis.size >= cachedModules) abis.clear();
-    abis.set(digest, abi);
-    return abi;
-  };
+  const decode = cachingDecoder(vm);
   const bytecode: Modules['bytecode'] = (read, address, name) => read(moduleKey(address, name));
   const abi: Modules['abi'] = (read, address, name) => {
     const code = bytecode(read, address, name);
@@ -79,8 +87,8 @@ export const openModules = (vm: Vm): Modules => {
       abi(read, address, module)?.exposed_functions.find((f) => f.name === name),
     fields: (read, type) => {
       const address = addressBytes(type.address);
-      const struct =
-        address === undefined ? undefined : abi(read, address, type.module)?.structs.find((s) => s.name === type.name);
+      if (address === undefined) return undefined;
+      const struct = abi(read, address, type.module)?.structs.find((s) => s.name === type.name);
       return struct?.fields.map((f): StructField => ({ name: f.name, type: substitute(parseType(f.type), type.args) }));
     },
   };

@@ -1,3 +1,4 @@
+/** Converts Move values between three forms: BCS, the Aptos API's JSON, and the VM's own JSON. */
 import { BcsReader } from '../bcs-reader.ts';
 import { addressBytes, addressText, bcsString, bcsVector, concat, fromHex, hex, uleb128 } from '../bytes.ts';
 import { typeText, type MoveType, type Primitive, type StructType } from './move-types.ts';
@@ -16,7 +17,14 @@ export class MoveJsonError extends Error {
   readonly code = 'InvalidMoveJson';
 }
 
-const sizes: Readonly<Partial<Record<Primitive, number>>> = { u8: 1, u16: 2, u32: 4, u64: 8, u128: 16, u256: 32 };
+const integerBytes: Readonly<Partial<Record<Primitive, number>>> = {
+  u8: 1,
+  u16: 2,
+  u32: 4,
+  u64: 8,
+  u128: 16,
+  u256: 32,
+};
 const isStd = (type: StructType, module: string, name: string): boolean =>
   type.address === '0x1' && type.module === module && type.name === name;
 const isString = (type: StructType): boolean => isStd(type, 'string', 'String');
@@ -33,7 +41,8 @@ const layoutOf = (layouts: Layouts, type: StructType): readonly StructField[] =>
 
 const decodePrimitive = (reader: BcsReader, name: Primitive): Json => {
   if (name === 'bool') return reader.bool();
-  const size = sizes[name];
+  const size = integerBytes[name];
+  // The other primitives are `address` and `signer`.
   if (size === undefined) return addressText(reader.bytes(32));
   const value = reader.unsigned(size);
   return size <= 4 ? Number(value) : value.toString();
@@ -63,9 +72,12 @@ export const decodeValue = (bytes: Uint8Array, type: MoveType, layouts: Layouts)
   return value;
 };
 
+/** The largest u256 has 78 digits. */
+const integerDigits = /^\d{1,78}$/;
+
 const unsignedBytes = (value: Json, size: number): Uint8Array => {
   const digits = typeof value === 'number' ? value.toString() : value;
-  if (typeof digits !== 'string' || !/^\d{1,78}$/.test(digits))
+  if (typeof digits !== 'string' || !integerDigits.test(digits))
     throw new MoveJsonError('An integer is a number or a string of digits');
   let rest = BigInt(digits);
   const out = new Uint8Array(size);
@@ -77,8 +89,10 @@ const unsignedBytes = (value: Json, size: number): Uint8Array => {
   return out;
 };
 
+const withHexPrefix = (text: string): string => (text.startsWith('0x') ? text : `0x${text}`);
+
 const encodeAddress = (value: Json): Uint8Array => {
-  const bytes = typeof value === 'string' ? addressBytes(value.startsWith('0x') ? value : `0x${value}`) : undefined;
+  const bytes = typeof value === 'string' ? addressBytes(withHexPrefix(value)) : undefined;
   if (bytes === undefined) throw new MoveJsonError('An address is a hex string');
   return bytes;
 };
@@ -88,7 +102,7 @@ const encodePrimitive = (value: Json, name: Primitive): Uint8Array => {
     if (typeof value !== 'boolean') throw new MoveJsonError('A bool is true or false');
     return Uint8Array.of(value ? 1 : 0);
   }
-  const size = sizes[name];
+  const size = integerBytes[name];
   return size === undefined ? encodeAddress(value) : unsignedBytes(value, size);
 };
 
@@ -97,18 +111,24 @@ const isRecord = (value: Json): value is { readonly [name: string]: Json } =>
 const isList = (value: Json): value is readonly Json[] => Array.isArray(value);
 
 const encodeBytes = (value: Json): Uint8Array => {
-  const bytes = typeof value === 'string' ? fromHex(value.startsWith('0x') ? value : `0x${value}`) : undefined;
+  const bytes = typeof value === 'string' ? fromHex(withHexPrefix(value)) : undefined;
   if (bytes === undefined) throw new MoveJsonError('Bytes are a hex string');
   return concat(uleb128(bytes.length), bytes);
+};
+
+/** An option may be written as null, as `{ "vec": [...] }`, or as its bare value. */
+const optionItems = (value: Json): readonly Json[] => {
+  if (value === null) return [];
+  const vec = isRecord(value) ? value['vec'] : undefined;
+  return vec !== undefined && isList(vec) ? vec : [value];
 };
 
 const encodeOption = (value: Json, type: StructType, layouts: Layouts): Uint8Array => {
   const inner = type.args[0];
   if (inner === undefined) throw new MoveJsonError('An option has a type');
-  const items = isRecord(value) && isList(value['vec'] ?? null) ? value['vec'] : value === null ? [] : [value];
-  if (!isList(items ?? null) || (items as readonly Json[]).length > 1)
-    throw new MoveJsonError('An option holds one value or none');
-  return bcsVector((items as readonly Json[]).map((item) => encodeValue(item, inner, layouts)));
+  const items = optionItems(value);
+  if (items.length > 1) throw new MoveJsonError('An option holds one value or none');
+  return bcsVector(items.map((item) => encodeValue(item, inner, layouts)));
 };
 
 const encodeStruct = (value: Json, type: StructType, layouts: Layouts): Uint8Array => {
@@ -138,6 +158,25 @@ export const encodeValue = (value: Json, type: MoveType, layouts: Layouts): Uint
   }
 };
 
+/** The compiler gives an empty struct this field, which is always false. */
+const emptyStructField = 'dummy_field';
+
+const structFromVmJson = (value: Json, type: StructType, layouts: Layouts): Json => {
+  if (isString(type)) return value;
+  if (isOption(type)) {
+    const [inner] = type.args;
+    if (value === null || inner === undefined) return { vec: [] };
+    return { vec: [fromVmJson(value, inner, layouts)] };
+  }
+  if (isObject(type)) return { inner: addressText(encodeAddress(value)) };
+  if (!isRecord(value)) throw new MoveJsonError('The VM gave no object for a struct');
+  const entries = layoutOf(layouts, type).map((field): [string, Json] => {
+    if (field.name === emptyStructField) return [field.name, false];
+    return [field.name, fromVmJson(value[field.name] ?? null, field.type, layouts)];
+  });
+  return Object.fromEntries(entries);
+};
+
 /**
  * Converts the VM's JSON for events and view results to Aptos' JSON. The VM writes bytes as hex
  * without 0x (or an empty list), an option as its value or null, and an object as its address.
@@ -150,13 +189,5 @@ export const fromVmJson = (value: Json, type: MoveType, layouts: Layouts): Json 
     return value.map((item) => fromVmJson(item, type.of, layouts));
   }
   if (type.kind === 'parameter') throw new MoveJsonError('A type parameter has no value');
-  if (isString(type)) return value;
-  if (isOption(type))
-    return { vec: value === null || type.args[0] === undefined ? [] : [fromVmJson(value, type.args[0], layouts)] };
-  if (isObject(type)) return { inner: addressText(encodeAddress(value)) };
-  if (!isRecord(value)) throw new MoveJsonError('The VM gave no object for a struct');
-  const fields = layoutOf(layouts, type);
-  return Object.fromEntries(
-    fields.map((f) => [f.name, f.name === 'dummy_field' ? false : fromVmJson(value[f.name] ?? null, f.type, layouts)]),
-  );
+  return structFromVmJson(value, type, layouts);
 };

@@ -1,6 +1,6 @@
+/** Parses Move types as the API writes them, such as `0x1::option::Option<u64>`. */
 import { addressBytes, addressText } from '../bytes.ts';
 
-/** Parses Move types as the API writes them, such as `0x1::option::Option<u64>`. */
 export type Primitive = (typeof primitives)[number];
 export type StructType = {
   readonly kind: 'struct';
@@ -17,7 +17,7 @@ export type MoveType =
 
 const primitives = ['bool', 'u8', 'u16', 'u32', 'u64', 'u128', 'u256', 'address', 'signer'] as const;
 export const isPrimitive = (name: string | undefined): name is Primitive =>
-  primitives.some((parseOne) => parseOne === name);
+  primitives.some((primitive) => primitive === name);
 const identifier = /^[A-Za-z_][A-Za-z0-9_]{0,127}$/;
 
 /** Checks a module, struct or function name. The VM ends the process on an invalid one. */
@@ -31,52 +31,84 @@ export class MoveTypeError extends Error {
   readonly code = 'InvalidMoveType';
 }
 
-const tokens = (text: string): string[] => text.match(/::|[<>,&]|[^\s<>,&:]+/g) ?? [];
+/** A token is `::`, one of `<>,&`, or a word. */
+const tokenPattern = /::|[<>,&]|[^\s<>,&:]+/g;
+/** An ABI calls its type parameters T0, T1 and so on. */
+const typeParameter = /^T(\d{1,2})$/;
+
+class Tokens {
+  readonly #text: string;
+  readonly #tokens: readonly string[];
+  #position = 0;
+
+  constructor(text: string) {
+    this.#text = text;
+    this.#tokens = text.match(tokenPattern) ?? [];
+  }
+
+  peek(): string | undefined {
+    return this.#tokens[this.#position];
+  }
+
+  /** Returns an empty text after the last token. */
+  next(): string {
+    const token = this.peek() ?? '';
+    this.#position += 1;
+    return token;
+  }
+
+  expect(token: string): void {
+    if (this.next() !== token) throw this.syntaxError();
+  }
+
+  syntaxError(): MoveTypeError {
+    return new MoveTypeError(`Not a Move type: ${this.#text}`);
+  }
+}
+
+/** Reads `<A, B>`, if it follows. */
+const readTypeArguments = (tokens: Tokens, depth: number): MoveType[] => {
+  if (tokens.peek() !== '<') return [];
+  tokens.next();
+  const types = [readType(tokens, depth + 1)];
+  while (tokens.peek() === ',') {
+    tokens.next();
+    types.push(readType(tokens, depth + 1));
+  }
+  tokens.expect('>');
+  return types;
+};
+
+/** Reads the `::module::Name<A, B>` that follows a struct's address. */
+const readStruct = (tokens: Tokens, address: string, depth: number): StructType => {
+  const bytes = addressBytes(address);
+  tokens.expect('::');
+  const module = tokens.next();
+  tokens.expect('::');
+  const name = tokens.next();
+  if (bytes === undefined || !isIdentifier(module) || !isIdentifier(name)) throw tokens.syntaxError();
+  return { kind: 'struct', address: addressText(bytes), module, name, args: readTypeArguments(tokens, depth) };
+};
+
+const readType = (tokens: Tokens, depth: number): MoveType => {
+  if (depth > maxTypeDepth) throw new MoveTypeError('The type is nested too deep');
+  while (tokens.peek() === '&' || tokens.peek() === 'mut') tokens.next();
+  const head = tokens.next();
+  if (isPrimitive(head)) return { kind: 'primitive', name: head };
+  const index = typeParameter.exec(head)?.[1];
+  if (index !== undefined && tokens.peek() !== '::') return { kind: 'parameter', index: Number(index) };
+  if (head !== 'vector') return readStruct(tokens, head, depth);
+  const [element, ...surplus] = readTypeArguments(tokens, depth);
+  if (element === undefined || surplus.length > 0) throw tokens.syntaxError();
+  return { kind: 'vector', of: element };
+};
 
 /** Parses one complete type and drops a reference's `&`. Throws `MoveTypeError`. */
 export const parseType = (text: string): MoveType => {
   if (text.length > maxTypeLength) throw new MoveTypeError('The type is too long');
-  const tokenList = tokens(text);
-  let position = 0;
-  const expect = (token: string): void => {
-    if (tokenList[position++] !== token) throw new MoveTypeError(`Not a Move type: ${text}`);
-  };
-  const parseArguments = (depth: number): MoveType[] => {
-    const items: MoveType[] = [];
-    if (tokenList[position] !== '<') return items;
-    position += 1;
-    for (;;) {
-      items.push(parseOne(depth + 1));
-      if (tokenList[position] === ',') position += 1;
-      else break;
-    }
-    expect('>');
-    return items;
-  };
-  const parseStruct = (address: string, depth: number): StructType => {
-    const bytes = addressBytes(address);
-    expect('::');
-    const module = tokenList[position++] ?? '';
-    expect('::');
-    const name = tokenList[position++] ?? '';
-    if (bytes === undefined || !isIdentifier(module) || !isIdentifier(name))
-      throw new MoveTypeError(`Not a Move type: ${text}`);
-    return { kind: 'struct', address: addressText(bytes), module, name, args: parseArguments(depth) };
-  };
-  const parseOne = (depth: number): MoveType => {
-    if (depth > maxTypeDepth) throw new MoveTypeError('The type is nested too deep');
-    while (tokenList[position] === '&' || tokenList[position] === 'mut') position += 1;
-    const head = tokenList[position++] ?? '';
-    if (isPrimitive(head)) return { kind: 'primitive', name: head };
-    const parameter = /^T(\d{1,2})$/.exec(head)?.[1];
-    if (parameter !== undefined && tokenList[position] !== '::') return { kind: 'parameter', index: Number(parameter) };
-    if (head !== 'vector') return parseStruct(head, depth);
-    const [of, ...more] = parseArguments(depth);
-    if (of === undefined || more.length > 0) throw new MoveTypeError(`Not a Move type: ${text}`);
-    return { kind: 'vector', of };
-  };
-  const type = parseOne(0);
-  if (position !== tokenList.length) throw new MoveTypeError(`Not a Move type: ${text}`);
+  const tokens = new Tokens(text);
+  const type = readType(tokens, 0);
+  if (tokens.peek() !== undefined) throw tokens.syntaxError();
   return type;
 };
 

@@ -1,3 +1,4 @@
+/** Translates the VM's error messages into the `vm_status` texts of Aptos. */
 import { addressText } from '../bytes.ts';
 
 /** A call's failure, parsed from the VM's error message. */
@@ -14,28 +15,24 @@ const placePattern = /location=([0-9a-f]{64})::(\w+), function=\d+, code_offset=
 
 const shortAddress = (digits: string): string => addressText(Buffer.from(digits, 'hex'));
 
+/** Returns " in 0x1::m at code offset 7", or an empty text if the error names no place. */
+const placeIn = (text: string): string => {
+  const match = placePattern.exec(text);
+  if (match === null) return '';
+  const [, address = '', module, offset] = match;
+  return ` in ${shortAddress(address)}::${module} at code offset ${offset}`;
+};
+
 export const parseVmError = (text: string): VmFailure => {
   const aborted = abortPattern.exec(text);
-  if (aborted !== null)
-    return {
-      kind: 'abort',
-      address: shortAddress(aborted[1] ?? ''),
-      module: aborted[2] ?? '',
-      code: BigInt(aborted[3] ?? '0'),
-    };
-  const statusMatch = statusPattern.exec(text);
-  if (statusMatch?.[1] === 'OUT_OF_GAS') return { kind: 'out-of-gas' };
-  const placeMatch = placePattern.exec(text);
-  const where =
-    placeMatch === null
-      ? ''
-      : ` in ${shortAddress(placeMatch[1] ?? '')}::${placeMatch[2]} at code offset ${placeMatch[3]}`;
-  return {
-    kind: 'failure',
-    status: statusMatch?.[1] ?? 'UNKNOWN_STATUS',
-    place: where,
-    detail: statusMatch?.[2] ?? text.split('\n')[0] ?? '',
-  };
+  if (aborted !== null) {
+    const [, address = '', module = '', code = '0'] = aborted;
+    return { kind: 'abort', address: shortAddress(address), module, code: BigInt(code) };
+  }
+  const [, status = 'UNKNOWN_STATUS', message] = statusPattern.exec(text) ?? [];
+  if (status === 'OUT_OF_GAS') return { kind: 'out-of-gas' };
+  const [firstLine = ''] = text.split('\n');
+  return { kind: 'failure', status, place: placeIn(text), detail: message ?? firstLine };
 };
 
 /** An abort code's constant name and doc comment. */
@@ -53,7 +50,9 @@ export const formatVmStatus = (failure: VmFailure, name?: AbortName): string => 
       return 'Out of gas';
     case 'discarded':
       return `Transaction Executed and Committed with Error ${failure.status}`;
-    case 'failure':
-      return `Execution failed${failure.place} with status ${failure.status}${failure.detail === '' ? '' : `: ${failure.detail}`}`;
+    case 'failure': {
+      const summary = `Execution failed${failure.place} with status ${failure.status}`;
+      return failure.detail === '' ? summary : `${summary}: ${failure.detail}`;
+    }
   }
 };

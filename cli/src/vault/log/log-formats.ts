@@ -1,10 +1,17 @@
-/** Prints a Vault's log for people and for spreadsheets. */
+/** Prints a Vault's log for people and for spreadsheets. A use is one Task's entry in the log. */
 import { textField } from '@scs/client/sql';
 import { needsCoins, type Policy } from '@scs/protocol/governance';
 import { needsRuns, openingLines, spendingText, type ShownUse } from '@scs/console/api';
 
-const row = (name: string, values: readonly string[]): string[] =>
-  values.map((value, i) => `  ${(i === 0 ? name : '').padEnd(11)}${value}`);
+const LABEL_WIDTH = 11;
+/** Puts the label before the first line. Without lines, the label is not printed either. */
+const labelled = (label: string, lines: readonly string[]): string[] =>
+  lines.map((line, i) => {
+    const margin = (i === 0 ? label : '').padEnd(LABEL_WIDTH);
+    return `  ${margin}${line}`;
+  });
+
+const toWholeSeconds = (isoTime: string): string => `${isoTime.slice(0, 19)}Z`;
 
 const tablesReadLines = ({ tables, columns }: ShownUse): string[] =>
   tables.map((table) => {
@@ -18,7 +25,7 @@ const costText = (use: ShownUse, policy: Policy): string => {
   const { microRho, earnings } = use;
   const budget = microRho === '0' ? 'no budget' : spendingText(use);
   if (!needsCoins(policy)) return budget;
-  return `${budget}; ${earnings === null ? 'earnings are not known yet' : `earned ${earnings} SYM`}`;
+  return earnings === null ? `${budget}; earnings are not known yet` : `${budget}; earned ${earnings} SYM`;
 };
 
 const VERDICTS = {
@@ -27,24 +34,38 @@ const VERDICTS = {
   failed: 'FAIL',
 };
 
+const verdictLines = ({ verified, problem }: ShownUse): string[] => {
+  if (!verified) return [];
+  return [problem === undefined ? VERDICTS[verified] : `${VERDICTS[verified]}: ${problem}`];
+};
+
+const planLines = (use: ShownUse, showsPlan: boolean): string[] => {
+  if (use.runs === null) return [];
+  if (showsPlan) return [use.runs, ...use.plan];
+  return needsRuns(use) ? [use.runs] : [];
+};
+
+const reasonLines = ({ code, reason }: ShownUse): string[] => {
+  if (code === null) return [];
+  return [reason === null ? code : `${reason} (${code})`];
+};
+
 export const useLines = (use: ShownUse, policy: Policy, showsPlan: boolean): string[] => {
-  const { time, submitter, outcome, task, uid, statement, runs, plan, partners, code, reason, verified, problem } = use;
-  const when = time === null ? 'time unknown' : `${time.slice(0, 19)}Z`;
+  const { time, submitter, outcome, task, uid, statement, partners, outputTime } = use;
+  const when = time === null ? 'time unknown' : toWholeSeconds(time);
+  const differences = use.differences.map((difference) => `the masters certified ${difference}`);
   return [
     `${when}  ${submitter}  ${outcome}  ${task ?? uid}`,
-    ...row('statement', statement?.split('\n') ?? []),
-    ...row('runs', runs !== null && (needsRuns(use) || showsPlan) ? [runs, ...(showsPlan ? plan : [])] : []),
-    ...row('reads', tablesReadLines(use)),
-    ...row('partners', partners.length > 0 ? [partners.join(', ')] : []),
-    ...row('cost', [costText(use, policy)]),
-    ...row('reason', code === null ? [] : [reason === null ? code : `${reason} (${code})`]),
-    ...row('opened', openingLines(use)),
-    ...row('output', use.outputTime === null ? [] : [`${use.outputTime.slice(0, 19)}Z`]),
-    ...row(
-      'DIFFERS',
-      use.differences.map((difference) => `the masters certified ${difference}`),
-    ),
-    ...row('verified', verified ? [[VERDICTS[verified], problem ?? []].flat().join(': ')] : []),
+    ...labelled('statement', statement?.split('\n') ?? []),
+    ...labelled('runs', planLines(use, showsPlan)),
+    ...labelled('reads', tablesReadLines(use)),
+    ...labelled('partners', partners.length > 0 ? [partners.join(', ')] : []),
+    ...labelled('cost', [costText(use, policy)]),
+    ...labelled('reason', reasonLines(use)),
+    ...labelled('opened', openingLines(use)),
+    ...labelled('output', outputTime === null ? [] : [toWholeSeconds(outputTime)]),
+    ...labelled('DIFFERS', differences),
+    ...labelled('verified', verdictLines(use)),
   ];
 };
 

@@ -27,9 +27,29 @@ export const entryName = (actor: string, file: string): string => {
   return words?.join('-') ?? 'report';
 };
 
-/** Two made-up sets of Vaults. If a study plans alike for both, its Vaults don't matter. */
-const SOME_VAULTS = ['a/a', 'b/b'];
-const OTHER_VAULTS = ['c/c', 'd/d'];
+type PlannedCohort = ReturnType<typeof planCohort>;
+
+/** Plans the study for two made-up sets of Vaults. If it plans alike, its Vaults don't matter. */
+const dependsOnVaults = (cohort: PlannedCohort): boolean => {
+  const questionsAt = (vaults: readonly string[]): unknown[] =>
+    planSteps(cohort, vaults).steps.map(({ question }) => question);
+  return !isDeepStrictEqual(questionsAt(['a/a', 'b/b']), questionsAt(['c/c', 'd/d']));
+};
+
+/** Asks the cluster which Vaults the actor's study would ask. Each is named NAMESPACE/NAME. */
+const vaultsOfStudy = async (
+  invocation: Invocation,
+  cohort: PlannedCohort,
+  actor: string,
+  { policy, genesis }: GroupRules,
+): Promise<string[]> => {
+  if (isOffline(invocation))
+    throw invalidEntry("A formula has the term vault, and only the cluster knows the study's Vaults. Add --context.");
+  const inGroup = besideVault(invocation);
+  const members = await membersOf(inGroup, genesis);
+  const submitter = addressOf(actor, members.all);
+  return vaultNamesOf(await cohortContext(cohort, policy, connect(inGroup), submitter));
+};
 
 /**
  * Returns a study's entry without its plan. Asks the cluster only if the study's plans depend on
@@ -39,20 +59,17 @@ export const studyEntry = async (
   invocation: Invocation,
   source: SqlSource,
   { actor, vault }: Readonly<Record<'actor' | 'vault', string>>,
-  { catalogue, policy, genesis }: GroupRules,
+  group: GroupRules,
 ): Promise<EntryText> => {
   const study = asBlock(source.text);
   const file = readStudy(study, source.name);
   const heading = { name: entryName(actor, file.spec.name), actor, usage: file.spec.usage };
-  const cohort = planCohort({ file, catalogue, postgres: await loadPostgres() });
-  const questionsAt = (sites: readonly string[]) => planSteps(cohort, sites).steps.map(({ question }) => question);
-  if (isDeepStrictEqual(questionsAt(SOME_VAULTS), questionsAt(OTHER_VAULTS))) return { ...heading, study };
-  if (isOffline(invocation))
-    throw invalidEntry("A formula has the term vault, and only the cluster knows the study's Vaults. Add --context.");
-  const inGroup = besideVault(invocation);
-  const submitter = addressOf(actor, (await membersOf(inGroup, genesis)).all);
-  const vaults = vaultNamesOf(await cohortContext(cohort, policy, connect(inGroup), submitter));
-  if (vaults.includes(`${vaultObjects(invocation, vault).namespace}/${vault}`)) return { ...heading, vaults, study };
+  const cohort = planCohort({ file, catalogue: group.catalogue, postgres: await loadPostgres() });
+  if (!dependsOnVaults(cohort)) return { ...heading, study };
+
+  const vaults = await vaultsOfStudy(invocation, cohort, actor, group);
+  const { namespace } = vaultObjects(invocation, vault);
+  if (vaults.includes(`${namespace}/${vault}`)) return { ...heading, vaults, study };
   throw invalidEntry(
     `A formula has the term vault, and Vault ${vault} is not among the study's Vaults. Apply its manifest with the rule for ${actor} first, and wait until it is Ready.`,
   );

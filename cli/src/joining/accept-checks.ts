@@ -1,0 +1,99 @@
+/** The checks that `join --invitation` makes before it writes a file. Each throws if it fails. */
+import { existsSync } from 'node:fs';
+import { genesisDigest, type Genesis } from '@scs/protocol/governance';
+import { proxyFor, reachMaster } from '@scs/runtime';
+import { readText, ScsError, SETTINGS_FILE, UsageError } from '@scs/client/core';
+import type { GroupFolder } from '../founding/group-folder.ts';
+import { printGenesis } from '../genesis/print.ts';
+import type { Invocation } from '../shell/command.ts';
+import { confirm } from '../shell/confirm.ts';
+import { checkInviters, invitationDigest, type Invitation } from './invitation.ts';
+import type { Actor } from './objects.ts';
+
+/** Checks the invitation's genesis against the folder's, and against --digest or by asking. */
+export const compareGenesis = async (
+  invocation: Invocation<'digest'>,
+  folder: GroupFolder,
+  genesis: Genesis,
+): Promise<void> => {
+  const digest = genesisDigest(genesis);
+  // The two digests differ once a master was replaced. Only this one covers the current masters.
+  const digestToCompare = invitationDigest(genesis);
+  const expected = invocation.text('digest')?.toLowerCase();
+  const advice = "Do not join, and tell the group's operator.";
+  if (expected !== undefined && expected !== digest && expected !== digestToCompare)
+    throw new ScsError(
+      'WrongGenesis',
+      `The invitation is to another group, or from masters that were replaced: its digest is ${digestToCompare}. ${advice}`,
+    );
+  const earlier = await folder.genesis();
+  if (earlier && genesisDigest(earlier) !== digest)
+    throw new ScsError('WrongGenesis', `${folder.path} holds another group's genesis. Give --out with a new folder.`);
+  if (earlier) checkInviters(genesis, earlier);
+  printGenesis(genesis, invocation);
+  if (expected !== undefined && expected !== digestToCompare)
+    invocation.err(
+      "Warning: the genesis' digest does not show whether a replaced master has signed. Give --digest what invite printed.",
+    );
+  if (expected) return;
+  invocation.out(`\nCompare this digest with the one that the operator told you in another way: ${digestToCompare}`);
+  if (!invocation.ask) invocation.err('Warning: nobody has compared the digest. In a script, give --digest.');
+  await confirm(invocation, 'Are they the same?', `Nothing was made. ${advice}`);
+};
+
+/**
+ * Whether this machine can try the address. Only a pod can try a Service of the cluster, or the way
+ * through its proxy, as `doctor` does.
+ */
+const canProbe = (address: string): boolean =>
+  !/\.svc[.:]/.test(address) && !proxyFor(new URL(`https://${address}`), process.env);
+
+export const checkMasters = async ({ masters }: Invitation, genesis: Genesis): Promise<void> => {
+  const outcomes = await Promise.allSettled(
+    masters.map(async (address, i) => {
+      if (canProbe(address)) await reachMaster(address, genesis.masters[i]!.tlsAuthority);
+    }),
+  );
+  const unreachable = masters.filter((_, i) => outcomes[i]?.status === 'rejected');
+  if (unreachable.length > 0)
+    throw new ScsError(
+      'MastersUnavailable',
+      `No master answers at ${unreachable.join(', ')}. Have that way opened, and run this again. If only your cluster has it, add --no-probe.`,
+    );
+};
+
+/** Checks that the name is free, or held by `ownAddress`, the key in the member's folder. */
+export const checkName = (name: string, holder: Actor | undefined, ownAddress: string | undefined): void => {
+  if (!holder) return;
+  const { address, role } = holder.spec;
+  if (role === 'submitter' && holder.status?.state === 'left')
+    throw new ScsError(
+      'ActorNotActive',
+      `${name} was dismissed. To come back, add --new-key, and --out with a new folder.`,
+    );
+  if (address === ownAddress) return;
+  const orNewKey = role === 'submitter' ? ', or add --new-key if its key is lost or stolen' : '';
+  throw new ScsError(
+    'NameTaken',
+    `The name ${name} belongs to ${address}. If that is you, give --out with your folder${orNewKey}. Otherwise ask for an invitation under another name.`,
+  );
+};
+
+export const checkNewKey = (name: string, holder: Actor | undefined, ownAddress: string | undefined): void => {
+  if (holder?.spec.role !== 'submitter')
+    throw new UsageError(`--new-key replaces a submitter's key, and none is called ${name}. Leave it out.`);
+  if (holder.spec.address === ownAddress)
+    throw new UsageError(
+      `This folder has the present key of ${name}. Keep it for its results, and give --out with a new folder.`,
+    );
+};
+
+/** Refuses another party's folder, whose token, Secrets and values would be overwritten. */
+export const checkFolder = async (folder: GroupFolder, keys: string): Promise<void> => {
+  const file = folder.at(SETTINGS_FILE);
+  if (!existsSync(file)) return;
+  // The path must end there, so that keys/submitter-ann does not match keys/submitter-anna.
+  const ownKeysPath = new RegExp(`${keys}(?![\\w-])`);
+  if (!ownKeysPath.test(await readText(file, "a group's settings")))
+    throw new UsageError(`${folder.path} is another party's folder. Give --out with a new one.`);
+};

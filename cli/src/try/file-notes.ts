@@ -1,0 +1,88 @@
+/** Sums up the files that a trial has read, and selects the notes that concern a statement. */
+import { noteOf, type Note, type NoteCode } from '@scs/protocol/core';
+import { formatNumber } from '@scs/client/sql';
+import type { FileRecords } from '@scs/trial';
+
+/** Such a note on a column says which rows or people count, so it concerns every statement. */
+const ABOUT_ROWS = new Set<NoteCode>([
+  'other-people',
+  'deletions-unmapped',
+  'change-log',
+  'rows-left-out',
+  'person-placeholder',
+  'person-key-partial',
+  'computed-unread',
+]);
+
+/**
+ * Keeps only letters and digits, in lower case. A heading and its name in SQL differ in case,
+ * spaces and punctuation.
+ */
+const folded = (text: string): string => text.toLowerCase().replaceAll(/[^\p{L}\p{N}]/gu, '');
+
+/** A star, as in SELECT * or t.*, may ask any column. */
+const SELECTS_STAR = /(select|[.,])\s*\*/i;
+
+/** Returns the columns of the notes that the statement mentions, or that name the person. */
+const askedColumns = ({ notes, files }: FileRecords, statement: string): ReadonlySet<string> => {
+  const personColumns = files.map(({ subject }) => subject);
+  const searchedText = folded([statement, ...personColumns].join());
+  const isMentioned = (name: string): boolean => searchedText.includes(folded(name));
+  // A note that has both a heading and its name in SQL makes each stand for the other.
+  const spellings = notes.map(({ about }) => about.columns ?? []);
+  return new Set(spellings.filter((names) => names.some(isMentioned)).flat());
+};
+
+/** Leaves out the notes on columns that the statement does not ask. */
+export const notesFor = (records: FileRecords, statement: string | undefined): readonly Note[] => {
+  const { notes } = records;
+  if (statement === undefined || SELECTS_STAR.test(statement)) return notes;
+  const asked = askedColumns(records, statement);
+  return notes.filter(
+    ({ code, about: { columns } }) => !columns || ABOUT_ROWS.has(code) || columns.some((name) => asked.has(name)),
+  );
+};
+
+const rowCountText = (files: FileRecords['files']): string => {
+  const count = files.reduce((sum, { rows }) => sum + rows, 0);
+  return `${formatNumber(count)} ${count === 1 ? 'row' : 'rows'}`;
+};
+
+/** For example "people by customer_id: 800 in north/main, 650 in south/main". */
+const peopleText = (records: FileRecords, isGuess: boolean): string => {
+  const personColumns = [...new Set(records.files.flatMap(({ subject }) => subject ?? []))];
+  const caveat = isGuess ? ' (a guess; see --subject)' : '';
+  const counts = records.vaults().map(({ vault, people }) => `${formatNumber(people)} in ${vault}`);
+  return `people by ${personColumns.join(' and ')}${caveat}: ${counts.join(', ')}`;
+};
+
+/** Says in one line what was read. Without a statement, it also names the tables to ask. */
+export const briefSummary = (records: FileRecords, hasStatement: boolean): string => {
+  const { files, notes } = records;
+  const tables = [...new Set(files.map(({ table }) => table))];
+  const inTables = hasStatement ? '' : ` in ${tables.join(', ')}`;
+  const isGuess = notes.some(({ code }) => code === 'person-guessed' || code === 'people-guessed');
+  return `Read ${rowCountText(files)}${inTables}, and ${peopleText(records, isGuess)}.`;
+};
+
+const detailSentences = ({ rates, unneeded, documents }: FileRecords): string[] => {
+  const sentences: string[] = [];
+  if (rates.length > 0) sentences.push(`Match rates: ${rates.join(', ')}.`);
+  if (unneeded.length > 0) sentences.push(`Not needed: ${unneeded.join(', ')}.`);
+  if (documents.length > 0) sentences.push(`Not data: ${documents.join(', ')}.`);
+  return sentences;
+};
+
+/** Says what was read for each table, and which files were left out. */
+export const summaryNote = (records: FileRecords, hasStatement: boolean): Note => {
+  const filesByTable = Map.groupBy(records.files, ({ table }) => table);
+  const details = detailSentences(records);
+  // A statement may call the only table by any name.
+  const omitsTableName = hasStatement && filesByTable.size === 1 && details.length === 0;
+  const sizes = [...filesByTable].map(([table, files]) =>
+    omitsTableName ? rowCountText(files) : `${rowCountText(files)} in table ${table}`,
+  );
+  const isGuess = records.notes.some(({ code }) => code === 'person-guessed');
+  const overview = `Read ${sizes.join(', ')}, and ${peopleText(records, isGuess)}.`;
+  return noteOf(isGuess ? 'person-guessed' : 'files-read', [overview, ...details].join(' '));
+};
