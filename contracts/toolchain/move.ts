@@ -1,3 +1,4 @@
+/** Builds and tests Move packages. Each call runs the compiler in a process of its own. */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdtemp, open, readFile, readdir, rm } from 'node:fs/promises';
@@ -55,17 +56,19 @@ const runCompiler = async (request: CompilerRequest): Promise<{ ok: boolean; out
   const [code, signal] = (await once(child, 'close')) as [number | null, string | null];
   const output = Buffer.alloc(Math.min((await log.stat()).size, outputLimitBytes));
   await log.read(output, 0, output.length, 0);
-  const died = code === 0 || code === 1 ? '' : `\nThe compiler process ended with ${signal ?? code}.`;
-  return { ok: code === 0, output: stripVTControlCharacters(output.toString('utf8')).trim() + died };
+  const text = stripVTControlCharacters(output.toString('utf8')).trim();
+  const hasCrashed = code !== 0 && code !== 1;
+  if (hasCrashed) return { ok: false, output: `${text}\nThe compiler process ended with ${signal ?? code}.` };
+  return { ok: code === 0, output: text };
 };
 
 const readModules = async (folder: string): Promise<Map<string, Uint8Array>> => {
   const files = (await readdir(folder)).filter((f) => f.endsWith('.mv')).toSorted();
-  return new Map(
-    await Promise.all(
-      files.map(async (f): Promise<[string, Uint8Array]> => [f.slice(0, -3), await readFile(path.join(folder, f))]),
-    ),
-  );
+  const readModule = async (file: string): Promise<[name: string, bytecode: Uint8Array]> => [
+    path.basename(file, '.mv'),
+    await readFile(path.join(folder, file)),
+  ];
+  return new Map(await Promise.all(files.map(readModule)));
 };
 
 const readSources = async (packageDir: string): Promise<CompiledPackage['sources']> => {
@@ -81,20 +84,30 @@ const packageName = async (packageDir: string): Promise<string> => {
   return name;
 };
 
+/** Matches `module scs::escrow`, and captures `escrow`. */
 const moduleHeader = /^\s*module\s+\w+::(\w+)/gm;
 const moduleUse = (name: string): RegExp => new RegExp(`\\b\\w+::${name}\\b`);
+const friendDeclaration = /^\s*friend\s.*$/gm;
+const lineComment = /\/\/.*$/gm;
+
+/** Returns those of `names` that a source uses. Friend declarations and comments don't count. */
+const modulesUsedIn = (source: string, names: readonly string[]): string[] => {
+  const code = source.replace(friendDeclaration, '').replace(lineComment, '');
+  return names.filter((name) => moduleUse(name).test(code));
+};
 
 /** Sorts modules by their dependencies, and ties by name so that the order is stable. */
 const publishOrder = (names: readonly string[], sources: CompiledPackage['sources']): string[] => {
-  const textOf = new Map<string, string>();
-  for (const { text } of sources) for (const header of text.matchAll(moduleHeader)) textOf.set(header[1] ?? '', text);
+  const sourceByModule = new Map<string, string>();
+  for (const { text } of sources) {
+    for (const [, name = ''] of text.matchAll(moduleHeader)) sourceByModule.set(name, text);
+  }
   const order: string[] = [];
   const seen = new Set<string>();
   const visit = (name: string): void => {
     if (seen.has(name)) return;
     seen.add(name);
-    const text = (textOf.get(name) ?? '').replace(/^\s*friend\s.*$/gm, '').replace(/\/\/.*$/gm, '');
-    for (const other of names) if (other !== name && moduleUse(other).test(text)) visit(other);
+    for (const used of modulesUsedIn(sourceByModule.get(name) ?? '', names)) visit(used);
     order.push(name);
   };
   for (const name of names) visit(name);
@@ -135,6 +148,7 @@ export const buildPackage = async (
     return { name, sources, modules: order.map((n) => ({ name: n, bytecode: modules.get(n) ?? new Uint8Array() })) };
   });
 
+/** Matches `[ PASS ] 0x1::escrow::locks`, and captures the verdict and the test's name. */
 const resultLine = /^\[\s*(PASS|FAIL|TIMEOUT)\s*\]\s+(\S+)/gm;
 
 /** Runs the package's `#[test]` functions. Compile errors and failures are reported, not thrown. */
@@ -150,9 +164,9 @@ export const testPackage = async (
       namedAddresses: options.namedAddresses ?? {},
       ...(options.filter === undefined ? {} : { filter: options.filter }),
     });
-    const tests = [...output.matchAll(resultLine)].map((m): MoveTest => ({
-      name: m[2] ?? '',
-      passed: m[1] === 'PASS',
+    const tests = [...output.matchAll(resultLine)].map(([, verdict, name = '']): MoveTest => ({
+      name,
+      passed: verdict === 'PASS',
     }));
     return { ok: ok && tests.every((t) => t.passed), tests, output };
   });

@@ -35,7 +35,7 @@ export const sumOutputs = (outputs: readonly SliceOutput[]): readonly bigint[] =
  * Returns a measure's value in a cell: a grid value for a quantile, otherwise the sum. For a mean,
  * the reader divides that sum by the count.
  */
-const valueOf = (sums: readonly bigint[], cell: number, { measure, offset, width }: OutputPart): bigint => {
+const measureValue = (sums: readonly bigint[], cell: number, { measure, offset, width }: OutputPart): bigint => {
   const numbers = sums.slice(offset + cell * width, offset + (cell + 1) * width);
   if (measure?.kind !== 'quantile') return numbers[0]!;
   const rank = { numerator: BigInt(measure.rank.numerator), denominator: BigInt(measure.rank.denominator) };
@@ -43,23 +43,42 @@ const valueOf = (sums: readonly bigint[], cell: number, { measure, offset, width
 };
 
 /**
- * Returns the vector with null for each suppressed element. An element of a vector may come from
- * very few subjects. It is shown only if reaching it takes at least the minimum number of subjects,
- * each contributing the maximum (S5, ADR 0058).
+ * An element of a vector may come from very few subjects. It is shown only if reaching its sum
+ * takes at least the minimum number of subjects, each contributing the maximum (S5, ADR 0058).
+ */
+const isElementSuppressed = (plan: Plan, vector: PlanVector, index: number, sum: bigint): boolean => {
+  const { program } = plan.compute!;
+  const feature = program.kind === 'features' ? program.features[index] : undefined;
+  // A feature without a condition describes all who take part, whose count has been tested.
+  if (feature?.where.length === 0 && feature.kind !== 'column') return false;
+  const maxOfProgram = program.kind === 'rule' ? 1 : (feature?.most ?? Infinity);
+  const maxContribution = Math.min(vector.bound, maxOfProgram);
+  const magnitude = program.kind === 'module' && sum < 0n ? -sum : sum;
+  return isSuppressed(magnitude / BigInt(maxContribution), plan);
+};
+
+/**
+ * Returns the vector with null for each suppressed element, or without values if all are
+ * suppressed. `sums` has the count of subjects, and then the elements.
  */
 const suppressVector = (plan: Plan, vector: PlanVector, sums: readonly bigint[]): NonNullable<TaskResult['vector']> => {
-  const { program, round } = plan.compute!;
+  if (isSuppressed(sums[0]!, plan)) return vector;
+  const elements = sums.slice(1);
   // The sums of a round are steps of a model over all its subjects, and `verify` needs every one.
-  if (round) return { ...vector, values: [...sums] };
-  const values = sums.map((sum, i) => {
-    const feature = program.kind === 'features' ? program.features[i] : undefined;
-    // A feature without a condition describes all who take part, whose count has been tested.
-    if (feature?.where.length === 0 && feature.kind !== 'column') return sum;
-    const maxContribution = Math.min(vector.bound, program.kind === 'rule' ? 1 : (feature?.most ?? Infinity));
-    const magnitude = program.kind === 'module' && sum < 0n ? -sum : sum;
-    return isSuppressed(magnitude / BigInt(maxContribution), plan) ? null : sum;
-  });
+  if (plan.compute!.round) return { ...vector, values: elements };
+  const values = elements.map((sum, index) => (isElementSuppressed(plan, vector, index, sum) ? null : sum));
   return values.every((value) => value === null) ? vector : { ...vector, values };
+};
+
+/** Returns each cell's count and measures. A suppressed cell has only its label. */
+const resultCells = (plan: Plan, sums: readonly bigint[]): TaskResult['cells'] => {
+  const measures = outputParts(plan).filter(({ measure }) => measure);
+  return plan.group.cells.map(({ label }, cell): TaskResult['cells'][number] => {
+    const count = sums[cell]!;
+    if (isSuppressed(count, plan)) return { label };
+    if (measures.length === 0) return { label, count };
+    return { label, count, values: measures.map((part) => measureValue(sums, cell, part)) };
+  });
 };
 
 /** Builds the result from `sums`, the added outputs of `vaults` Vaults. */
@@ -70,19 +89,12 @@ export const combine = (envelope: string, plan: Plan, sums: readonly bigint[], v
     const numbers = suppressCells(report, sums, minShownCount(plan));
     return { envelope, cells: plan.group.cells.map(({ label }) => ({ label })), ...terms, numbers };
   }
-  const measures = outputParts(plan).filter(({ measure }) => measure);
   const vector = vectorOf(plan);
-  const visibleCell = (label: string, cell: number, count: bigint): TaskResult['cells'][number] =>
-    measures.length === 0
-      ? { label, count }
-      : { label, count, values: measures.map((part) => valueOf(sums, cell, part)) };
   return {
     envelope,
-    cells: plan.group.cells.map(({ label }, cell) =>
-      isSuppressed(sums[cell]!, plan) ? { label } : visibleCell(label, cell, sums[cell]!),
-    ),
+    cells: resultCells(plan, sums),
     ...terms,
-    ...(vector && { vector: isSuppressed(sums[0]!, plan) ? vector : suppressVector(plan, vector, sums.slice(1)) }),
+    ...(vector && { vector: suppressVector(plan, vector, sums) }),
     ...(hasThreshold(plan) && { threshold: true }),
     ...(plan.measures && { measures: plan.measures }),
   };

@@ -12,6 +12,7 @@ import {
   grpcClient,
   VaultNode,
   type GrpcClient,
+  type TlsFiles,
 } from '@scs/proto';
 import { parseHostPort, realClock, waitForTask } from '@scs/runtime';
 import { runAggregator } from './aggregator/aggregator.ts';
@@ -24,7 +25,7 @@ import { runHelper } from './slice/helper.ts';
 import { runReview } from './slice/review.ts';
 import { requireMemory } from './slice/scratch.ts';
 import type { EnclaveEnding, EnclaveSession } from './session.ts';
-import { runSlice } from './slice/slice.ts';
+import { runSlice, type SliceSession } from './slice/slice.ts';
 import { followTask } from './task-view.ts';
 import { ExecutorQueue } from './slice/work-queue.ts';
 import type { Turns } from './warm/turns.ts';
@@ -39,32 +40,53 @@ interface Role extends AsyncDisposable {
   readonly run: (session: EnclaveSession) => Promise<EnclaveEnding>;
 }
 
+/** One connection to the Vault for each enterprise, which the tasks of the process share. */
+class VaultClientPool {
+  readonly #address: string;
+  readonly #tls: TlsFiles;
+  readonly #clients = new Map<string, GrpcClient<typeof VaultNode>>();
+
+  constructor(address: string, tls: TlsFiles) {
+    this.#address = address;
+    this.#tls = tls;
+  }
+
+  /** Returns a client whose `close` leaves the shared connection open. */
+  borrow({ genesis }: EnclaveSession, enterprise: string): ReturnType<SliceSession['connectVault']> {
+    let client = this.#clients.get(enterprise);
+    if (!client) {
+      const authorities = authoritiesFor(genesis, this.#tls);
+      const credentials = clientCredentials(this.#tls, authorities, enterpriseIdentity(enterprise));
+      client = grpcClient(VaultNode, this.#address, credentials);
+      this.#clients.set(enterprise, client);
+    }
+    return { ...client, close: () => undefined };
+  }
+
+  close(): void {
+    for (const client of this.#clients.values()) client.close();
+  }
+}
+
+const runSliceAs = (role: Environment['SCS_ROLE'], session: SliceSession): Promise<EnclaveEnding> => {
+  if (role === 'helper') return runHelper(session);
+  if (role === 'review') return runReview(session);
+  return runSlice(session);
+};
+
 /** Prepares a slice, a helper or a slice's review: serves the executor, and pools Vault clients. */
 const sliceRole = async (environment: Environment, turns: Turns | undefined): Promise<Role> => {
   await requireMemory(environment.SCS_SCRATCH);
   const desk = new ExecutorQueue(randomInt(1, 2 ** 31));
   const server = await serveExecutor(turns ?? desk, environment.SCS_SOCKET);
-  const tls = readTls(environment.SCS_TLS);
-  const vaults = new Map<string, GrpcClient<typeof VaultNode>>();
-  const runRole =
-    environment.SCS_ROLE === 'helper' ? runHelper : environment.SCS_ROLE === 'review' ? runReview : runSlice;
+  const vaults = new VaultClientPool(environment.SCS_VAULT_ADDRESS ?? '', readTls(environment.SCS_TLS));
   const run: Role['run'] = async (session) => {
-    const connectVault = (enterprise: string) => {
-      const vault =
-        vaults.get(enterprise) ??
-        grpcClient(
-          VaultNode,
-          environment.SCS_VAULT_ADDRESS ?? '',
-          clientCredentials(tls, authoritiesFor(session.genesis, tls), enterpriseIdentity(enterprise)),
-        );
-      vaults.set(enterprise, vault);
-      return { ...vault, close: () => undefined };
-    };
-    const ending = await runRole({
+    const ending = await runSliceAs(environment.SCS_ROLE, {
       ...session,
       desk,
+      // In a warm pod, each task gets a `desk` of its own and waits for its turn at the executor.
       ...turns?.join(),
-      connectVault,
+      connectVault: (enterprise) => vaults.borrow(session, enterprise),
       scratch: environment.SCS_SCRATCH,
       executorMemoryBytes: BigInt(environment.SCS_EXECUTOR_MEMORY),
     });
@@ -74,15 +96,49 @@ const sliceRole = async (environment: Environment, turns: Turns | undefined): Pr
     return ending;
   };
   const close = (): Promise<void> => {
-    for (const vault of vaults.values()) vault.close();
+    vaults.close();
     return server.close();
   };
   return { run, [Symbol.asyncDispose]: close };
 };
+
+/** Prepares an aggregator or the review of a join. Neither has an executor or a Vault. */
 const aggregatorRole = ({ SCS_ROLE, SCS_JOIN_BUCKETS: joinBuckets }: Environment): Role => ({
-  run: (session) => (SCS_ROLE === 'review' ? runJoinReview : runAggregator)({ ...session, joinBuckets }),
+  run: (session) => {
+    const runRole = SCS_ROLE === 'review' ? runJoinReview : runAggregator;
+    return runRole({ ...session, joinBuckets });
+  },
   [Symbol.asyncDispose]: () => Promise.resolve(),
 });
+
+/** The part of a session that all tasks of the process share. */
+type SharedSession = Omit<EnclaveSession, 'task' | 'signal' | 'keys' | 'view' | 'log'> & { readonly log: Logger };
+
+/** Runs the role for one task, with new keys that are wiped at its end. */
+const runTask = async (
+  role: Role,
+  shared: SharedSession,
+  task: string,
+  signal: AbortSignal,
+): Promise<EnclaveEnding> => {
+  const taskEnded = new AbortController();
+  const context = {
+    ...shared,
+    task,
+    log: shared.log.child({ role: shared.role, task, subject: shared.subject }),
+    signal: AbortSignal.any([signal, taskEnded.signal]),
+  };
+  const keys = await generateKeys();
+  const following = followTask(context);
+  try {
+    return await role.run({ ...context, keys, view: following.view });
+  } finally {
+    taskEnded.abort();
+    keys.wipe();
+    shared.enter('ended');
+    await following.ended;
+  }
+};
 
 export interface Enclaves extends AsyncDisposable {
   /** Serves a task with new keys. Throws EnclaveFault on a permanent failure. */
@@ -116,28 +172,19 @@ export const openEnclaves = async (
   const closed = new AbortController();
   // The first call is the slowest, so this opens the connection before a task arrives.
   if (environment.SCS_TASK === undefined) masters.getLeaf('meta', { signal: closed.signal }).catch(() => undefined);
-  const enter: Health['enter'] = (phase) => health?.enter(phase);
-  const countOverrun = (): void => health?.countOverrun();
-  const shared = { role, subject, genesis, genesisDigest, masters, tee, clock: realClock, enter, countOverrun };
-
-  const run: Enclaves['run'] = async (task, signal) => {
-    const over = new AbortController();
-    const taskContext = {
-      task,
-      log: log.child({ role, task, subject }),
-      signal: AbortSignal.any([signal, over.signal]),
-    };
-    const keys = await generateKeys();
-    const { view, ended } = followTask({ ...shared, ...taskContext });
-    try {
-      return await preparedRole.run({ ...shared, ...taskContext, keys, view });
-    } finally {
-      over.abort();
-      keys.wipe();
-      enter('ended');
-      await ended;
-    }
+  const shared: SharedSession = {
+    role,
+    subject,
+    genesis,
+    genesisDigest,
+    masters,
+    tee,
+    clock: realClock,
+    log,
+    enter: (phase) => health?.enter(phase),
+    countOverrun: () => health?.countOverrun(),
   };
+  const run: Enclaves['run'] = (task, signal) => runTask(preparedRole, shared, task, signal);
   const close = async (): Promise<void> => {
     closed.abort();
     masters.close();

@@ -44,7 +44,8 @@ const modelBefore = async (
     const sealed = decodeRecord('model', value);
     return sealedModelDigest(sealed) === modelDigest ? sealed : undefined;
   };
-  const sealed = await readLeaf(session, `model/${session.role === 'review' ? session.task : round.of}`, matchingModel);
+  const storedUnder = session.role === 'review' ? session.task : round.of;
+  const sealed = await readLeaf(session, `model/${storedUnder}`, matchingModel);
   return sealed && openModel(sealed, round, keys);
 };
 
@@ -68,8 +69,19 @@ export interface AggregateOutcome {
   readonly result: TaskResult;
   /** The model after a round, even if the result suppresses it. */
   readonly model?: ModelState;
+  /** The same model, sealed for the next round if there is one. */
   readonly next?: SealedModel;
 }
+
+/** Collects the model keys that the slices sent with their outputs. */
+const modelKeysOf = (payloads: readonly Omit<SlicePayload, 'output'>[]): ModelKeys => {
+  const keys = new Map<string, string>();
+  for (const { evidence: signed, modelKey } of payloads) {
+    if (modelKey) keys.set(signed.evidence.vault, modelKey);
+  }
+  return keys;
+};
+
 /**
  * Builds a task's result from its sums. For a round it also updates the model, which uses only
  * noised sums and so costs no budget. Returns undefined if the session aborts.
@@ -77,13 +89,13 @@ export interface AggregateOutcome {
 export const outcomeOf = async (
   session: EnclaveSession,
   { envelope, plan, quantileRanges, survivors = [], spec: { round } }: DispatchedTask,
-  summed: readonly bigint[],
+  unroundedSums: readonly bigint[],
   payloads: readonly Omit<SlicePayload, 'output'>[],
 ): Promise<AggregateOutcome | undefined> => {
   const training = trainingOf(plan.compute);
   const vector = vectorOf(plan);
   const vaults = payloads.length;
-  const sums = roundedSums(plan, summed);
+  const sums = roundedSums(plan, unroundedSums);
   const noiseShares = noiseSharesOf(plan, survivors);
   const resultOf = (numbers: readonly bigint[]): TaskResult => ({
     ...combine(envelope, plan, numbers, vaults),
@@ -91,19 +103,18 @@ export const outcomeOf = async (
   });
   if (quantileRanges) return { result: withQuantileRanges(resultOf(sums), plan, sums) };
   if (!round || !training || !vector) return { result: resultOf(sums) };
-  const keys = new Map(
-    payloads.flatMap(({ evidence, modelKey }) => (modelKey ? [[evidence.evidence.vault, modelKey]] : [])),
-  );
+
+  const keys = modelKeysOf(payloads);
   const before = await modelBefore(session, plan, keys);
   if (session.signal.aborted) return undefined;
   const model = trainingStep(training, before, { sums, vaults, noiseShares, microRho: vector.microRho });
+  // The output of a round has no count of its own, and `combine` expects one before the vector.
   const count = BigInt(model.subjects.all);
   const result = resultOf([count, ...sums]);
   if (isSuppressed(count, plan)) return { result, model };
   const hasNextRound = !model.stop && round.number < training.rounds;
-  return {
-    result: { ...result, model },
-    model,
-    ...(hasNextRound && { next: sealModel(model, { of: round.of, number: round.number + 1 }, keys) }),
-  };
+  const outcome = { result: { ...result, model }, model };
+  if (!hasNextRound) return outcome;
+  const nextRound = { of: round.of, number: round.number + 1 };
+  return { ...outcome, next: sealModel(model, nextRound, keys) };
 };

@@ -93,20 +93,26 @@ export const runWhile = async <Session extends EnclaveSession, T>(
 };
 
 /**
- * Runs `work` once for each mailbox of the task, until the session's signal aborts. A new set or a
- * replaced enclave gives a new mailbox, and aborts the work for the old one.
+ * Runs `work` once for each mailbox of the task, until the session's signal aborts. A mailbox is
+ * the suffix of the blob names that the aggregator waits for. A new set or a replaced enclave gives
+ * a new mailbox, and aborts the work for the old one.
  */
 export const forEachMailbox = async <Session extends EnclaveSession>(
   session: Session,
   work: (session: Session, record: TaskRecord, mailbox: string) => Promise<void>,
 ): Promise<void> => {
-  for (let served: string | undefined; ;) {
-    const record = await session.view.until((now) => (mailboxOf(now) ?? served) !== served, session.signal);
+  let servedMailbox: string | undefined;
+  const hasNewMailbox = (record: TaskRecord): boolean => {
+    const mailbox = mailboxOf(record);
+    return mailbox !== undefined && mailbox !== servedMailbox;
+  };
+  for (;;) {
+    const record = await session.view.until(hasNewMailbox, session.signal);
     const mailbox = record && mailboxOf(record);
     if (!record || !mailbox) return;
     const isCurrent = (now: TaskRecord): boolean => mailboxOf(now) === mailbox;
     await runWhile(session, isCurrent, (current) => work(current, record, mailbox));
-    served = mailbox;
+    servedMailbox = mailbox;
     session.enter('waiting');
   }
 };
@@ -129,7 +135,7 @@ export const submit = (session: EnclaveSession, command: Command): Promise<Submi
 
 /** Refusals after which the same command may still be decided. */
 const RETRYABLE_CODES = new Set(['TaskNotInState', 'TaskUnknown', 'NotDue']);
-const REPLACED = new Set(['EnclaveReplaced', 'NotTheAggregator']);
+const REPLACED_CODES = new Set(['EnclaveReplaced', 'NotTheAggregator']);
 export type SubmitOutcome = 'decided' | EnclaveEnding;
 
 /** The time that the certified record has to confirm a command that a master reports as decided. */
@@ -169,19 +175,21 @@ export const submitUntilDecided = async (
       continue;
     }
     if (submitted.code === 'TooLate') return 'TaskEnded';
-    if (REPLACED.has(submitted.code)) return 'Replaced';
+    if (REPLACED_CODES.has(submitted.code)) return 'Replaced';
     if (!RETRYABLE_CODES.has(submitted.code)) throw new EnclaveFault(submitted.code, submitted.message);
     session.log.warn({ code: submitted.code, command: command.type }, 'the masters do not take the command yet');
     await backOff(failures, session);
   }
 };
 
+const MAX_ATTESTATION_RETRIES = 5;
+
 export const attestWithRetry = (session: EnclaveSession): Promise<Attestation> =>
-  retry(withBackoff(session), async (count) => {
+  retry(withBackoff(session), async (attempt) => {
     try {
       return await session.tee.attest(identityOf(session));
     } catch (error) {
-      if (error instanceof EnclaveFault || count > 5) throw error;
+      if (error instanceof EnclaveFault || attempt > MAX_ATTESTATION_RETRIES) throw error;
       session.log.warn({ code: errorCode(error) }, 'the report could not be had; trying again');
       return AGAIN;
     }
@@ -192,11 +200,9 @@ const listsThisEnclave =
   ({ role, subject, keys: { sealKey } }: EnclaveSession) =>
   (record: TaskRecord): boolean => {
     const part = record.parts.find(({ vault }) => vault === subject);
-    const [now, former] =
-      role === 'aggregator'
-        ? [record.aggregatorEnclave, record.formerAggregatorEnclaves]
-        : [part?.enclave, part?.formerEnclaves];
-    return now?.sealKey === sealKey || former?.includes(sealKey) === true || hasEnded(record);
+    const current = role === 'aggregator' ? record.aggregatorEnclave : part?.enclave;
+    const formerKeys = role === 'aggregator' ? record.formerAggregatorEnclaves : part?.formerEnclaves;
+    return current?.sealKey === sealKey || formerKeys?.includes(sealKey) === true || hasEnded(record);
   };
 
 /** Attests this enclave and has the masters decide its keys. */

@@ -31,10 +31,12 @@ const uniform = (): number => {
   return (((bits ^ (bits >>> 14)) >>> 0) + 0.5) / 2 ** 32;
 };
 const chance = (probability: number): boolean => uniform() < probability;
-const below = (limit: number): number => Math.floor(uniform() * limit);
+const randomBelow = (limit: number): number => Math.floor(uniform() * limit);
+/** A standard normal number, by the Box-Muller transform. */
 const normal = (): number => Math.sqrt(-2 * Math.log(uniform())) * Math.cos(2 * Math.PI * uniform());
+/** The exponentially distributed wait for an event. */
 const daysUntil = (yearlyRate: number): number => (-365.25 * Math.log(uniform())) / yearlyRate;
-const within = (low: number, high: number, value: number): number => Math.min(high, Math.max(low, value));
+const clamp = (low: number, high: number, value: number): number => Math.min(high, Math.max(low, value));
 /** Each item is twice as likely as the next, and the last takes what is left. */
 const pick = (items: readonly string[]): string =>
   items[Math.min(items.length - 1, Math.floor(-Math.log2(uniform())))] ?? '';
@@ -49,10 +51,10 @@ interface Patient {
 
 const aPatient = (): Patient => {
   const isMale = chance(0.48);
-  const age = within(18, 100, Math.round(58 + 15 * normal()));
+  const age = clamp(18, 100, Math.round(58 + 15 * normal()));
   const hasDiabetes = chance(0.004 * age + (isMale ? 0.03 : 0));
   const typical = (isMale ? 1.02 : 0.8) * Math.exp(0.004 * (age - 60)) * (hasDiabetes ? 1.2 : 1);
-  const creatinine = Number(within(0.4, 2.5, typical * Math.exp(0.27 * normal())).toFixed(2));
+  const creatinine = Number(clamp(0.4, 2.5, typical * Math.exp(0.27 * normal())).toFixed(2));
   return { isMale, age, smokes: chance(isMale ? 0.24 : 0.17), hasDiabetes, creatinine };
 };
 
@@ -82,25 +84,46 @@ const ILLNESSES: readonly Illness[] = [
 
 /** There are 5,000 further codes, and most of them are rare. */
 const aRareIllness = (): Illness => {
+  // The rank, from 0 to 4,999, has a chance that is about proportional to 1 / (rank + 10).
   const rank = Math.floor(10 * 501 ** uniform()) - 10;
+  // A code such as R07.3 has one of 5 letters, 100 categories and 10 subcategories.
+  const letter = 'KRSTZ'[rank % 5];
   const category = String(Math.floor(rank / 5) % 100).padStart(2, '0');
-  return { risk: () => 1, codes: [`${'KRSTZ'[rank % 5]}${category}.${Math.floor(rank / 500)}`] };
+  const subcategory = Math.floor(rank / 500);
+  return { risk: () => 1, codes: [`${letter}${category}.${subcategory}`] };
 };
 
-const writePatient = (id: string, write: Write): void => {
+/** A patient who is in the study from the day `enrolled` on, for `followUp` days. */
+interface Participant {
+  readonly id: string;
+  readonly patient: Patient;
+  readonly enrolled: number;
+  readonly followUp: number;
+  readonly died: boolean;
+}
+
+const aParticipant = (id: string): Participant => {
   const patient = aPatient();
-  const enrolled = below(ENROLMENT_DAYS);
+  const enrolled = randomBelow(ENROLMENT_DAYS);
   const death = daysUntil(yearlyDeathRate(patient));
   const lastContact = Math.min(STUDY_DAYS - enrolled, daysUntil(YEARLY_DROPOUT_RATE));
   const followUp = Math.ceil(Math.min(death, lastContact));
+  return { id, patient, enrolled, followUp, died: death < lastContact };
+};
+
+const writePatient = ({ id, patient, enrolled, followUp, died }: Participant, write: Write): void => {
   const { isMale, age, smokes, creatinine } = patient;
   // Some patients were not asked whether they smoke.
   const smoker = chance(0.05) ? '' : smokes;
-  write('patient', id, isMale ? 'M' : 'F', age, smoker, creatinine, dayOf(enrolled), followUp, death < lastContact);
+  write('patient', id, isMale ? 'M' : 'F', age, smoker, creatinine, dayOf(enrolled), followUp, died);
+};
 
+/** Each illness gives a visit with a diagnosis, and may give a second visit and a prescription. */
+const writeIllnesses = ({ id, patient, enrolled, followUp }: Participant, write: Write): void => {
   let visits = 0;
   const writeVisit = (day: number): string => {
-    const visit = `${id}-${++visits}`;
+    visits++;
+    const visit = `${id}-${visits}`;
     const ward = pick(['outpatient', 'emergency', 'inpatient']);
     const admitted = day + uniform();
     const stay = uniform() * (ward === 'inpatient' ? 9 : 0.2);
@@ -109,21 +132,27 @@ const writePatient = (id: string, write: Write): void => {
   };
   const illnesses = [...ILLNESSES, aRareIllness()].filter(({ risk }) => chance(risk(patient)));
   for (const { codes, drugs } of illnesses) {
-    const seen = enrolled + below(followUp);
-    write('diagnosis', id, writeVisit(seen), pick(codes), dayOf(seen));
-    if (chance(0.2)) writeVisit(seen + below(enrolled + followUp - seen));
+    const seen = enrolled + randomBelow(followUp);
+    const visit = writeVisit(seen);
+    write('diagnosis', id, visit, pick(codes), dayOf(seen));
+    if (chance(0.2)) writeVisit(seen + randomBelow(enrolled + followUp - seen));
     // Some drugs were started before the hospital recorded the diagnosis.
-    const started = seen - 5 + below(45);
+    const started = seen - 5 + randomBelow(45);
     if (drugs && chance(0.9) && started <= enrolled + followUp) write('prescription', id, pick(drugs), dayOf(started));
   }
 };
 
 for (const [hospital, patients] of Object.entries(HOSPITALS)) {
   const lines = new Map(Object.entries(HEADINGS).map(([table, headings]) => [table, [headings]]));
-  for (let number = 1; number <= patients; number++)
-    writePatient(`${hospital}-${number}`, (table, ...cells) => lines.get(table)?.push(cells.join(',')));
+  const write: Write = (table, ...cells) => lines.get(table)?.push(cells.join(','));
+  for (let number = 1; number <= patients; number++) {
+    const participant = aParticipant(`${hospital}-${number}`);
+    writePatient(participant, write);
+    writeIllnesses(participant, write);
+  }
   const folder = join(process.argv[2] ?? '.', hospital);
   mkdirSync(folder, { recursive: true });
   for (const [table, rows] of lines) writeFileSync(join(folder, `study.${table}.csv`), `${rows.join('\n')}\n`);
-  console.log(`${folder}: ${[...lines].map(([table, rows]) => `${rows.length - 1} of study.${table}`).join(', ')}`);
+  const counts = [...lines].map(([table, rows]) => `${rows.length - 1} of study.${table}`);
+  console.log(`${folder}: ${counts.join(', ')}`);
 }

@@ -42,40 +42,44 @@ const columnFault = (column: string, columns: Columns, fits: (type: string) => b
   return fits(type) ? undefined : failed('ColumnTypeUnfit', `Column ${column} is ${type}${rule}.`);
 };
 
-const predicateFault = (p: PlanPredicate, columns: Columns): Fault => {
-  if (p.op === 'days')
-    return (
-      columnFault(p.column, columns, (type) => type === 'DATE', ', but days need DATE') ??
-      (isDay(p.from) && isDay(p.until) ? undefined : failed('PlanUnfit', `The days on ${p.column} are no dates.`))
-    );
-  if (p.op === 'range')
-    return columnFault(p.column, columns, (type) => INTEGERS.has(type), '; only integers have ranges');
-  const use = p.op === 'hash' ? 'hashed' : 'compared';
-  return columnFault(p.column, columns, hasOneText, `; only text, integers and dates are ${use}`);
+const firstFault = <Item>(items: readonly Item[], faultOf: (item: Item) => Fault): Fault =>
+  items.map(faultOf).find((fault) => fault !== undefined);
+
+/** Checks a column of dates, and the days that the plan compares it with. */
+const dateFault = (column: string, columns: Columns, days: readonly string[] = []): Fault => {
+  const fault = columnFault(column, columns, (type) => type === 'DATE', ', but days need DATE');
+  if (fault) return fault;
+  return days.every(isDay) ? undefined : failed('PlanUnfit', `The days on ${column} are no dates.`);
 };
 
-const whereFault = (where: Plan['where'], columns: Columns): Fault =>
-  where
-    .flat()
-    .map((p) => predicateFault(p, columns))
-    .find((f) => f !== undefined);
+const rangeFault = (column: string, columns: Columns): Fault =>
+  columnFault(column, columns, (type) => INTEGERS.has(type), '; only integers have ranges');
 
-const dateFault = (column: string, columns: Columns, day = '1970-01-01'): Fault =>
-  predicateFault({ op: 'days', column, from: day, until: day }, columns);
+const textFault = (column: string, columns: Columns, use: 'hashed' | 'compared' | 'grouped'): Fault =>
+  columnFault(column, columns, hasOneText, `; only text, integers and dates are ${use}`);
 
 const measureFault = ({ column }: Pick<PlanMeasure, 'column'>, columns: Columns): Fault =>
   columnFault(column, columns, (type) => SUMMABLE.has(type), '; only integers are measured');
 
-const planFault = (plan: Plan, columns: Columns): Fault => {
-  const subject = columns.get('subject');
-  if (subject === undefined || !identifiesSubjects(subject))
-    return failed('ColumnMissing', 'The snapshot has no column subject of text or integers.');
-  const { column, cells } = plan.group;
-  if (column === undefined)
-    return cells.length === 1 && cells[0]?.values === undefined
-      ? undefined
-      : failed('PlanUnfit', 'Without a group column there is one cell.');
-  return columnFault(column, columns, hasOneText, '; only text, integers and dates are grouped');
+const predicateFault = (predicate: PlanPredicate, columns: Columns): Fault => {
+  if (predicate.op === 'days') return dateFault(predicate.column, columns, [predicate.from, predicate.until]);
+  if (predicate.op === 'range') return rangeFault(predicate.column, columns);
+  return textFault(predicate.column, columns, predicate.op === 'hash' ? 'hashed' : 'compared');
+};
+
+const whereFault = (where: Plan['where'], columns: Columns): Fault =>
+  firstFault(where.flat(), (predicate) => predicateFault(predicate, columns));
+
+const subjectFault = (columns: Columns): Fault => {
+  const type = columns.get('subject');
+  if (type !== undefined && identifiesSubjects(type)) return undefined;
+  return failed('ColumnMissing', 'The snapshot has no column subject of text or integers.');
+};
+
+const groupFault = ({ column, cells }: Plan['group'], columns: Columns): Fault => {
+  if (column !== undefined) return textFault(column, columns, 'grouped');
+  if (cells.length === 1 && cells[0]?.values === undefined) return undefined;
+  return failed('PlanUnfit', 'Without a group column there is one cell.');
 };
 
 const STORED_NUMBERS = new Set(['number', 'listedNumbers', 'nullableBoolean', 'timestamp']);
@@ -83,8 +87,8 @@ const STORED_NUMBERS = new Set(['number', 'listedNumbers', 'nullableBoolean', 't
 const sourceFault = ({ derivation }: ColumnSource, columns: Columns): Fault => {
   const column = derivation.from;
   if (STORED_NUMBERS.has(derivation.kind)) return measureFault({ column }, columns);
-  if (derivation.kind === 'threshold') return predicateFault({ op: 'range', column }, columns);
-  if (derivation.kind !== 'aggregate') return predicateFault({ op: 'in', column, values: [] }, columns);
+  if (derivation.kind === 'threshold') return rangeFault(column, columns);
+  if (derivation.kind !== 'aggregate') return textFault(column, columns, 'compared');
   return derivation.unit === 'day' ? dateFault(column, columns) : measureFault({ column }, columns);
 };
 
@@ -102,20 +106,20 @@ const tablesFault = (plan: Plan, columns: Columns): Fault =>
  * Returns undefined if the snapshot has the columns that the plan reads. The answer depends only on
  * types, never on anyone's values (B4).
  */
-export const unfitness = (plan: Plan, columns: Columns): Fault =>
-  planFault(plan, columns) ??
+export const planColumnsFault = (plan: Plan, columns: Columns): Fault =>
+  subjectFault(columns) ??
+  groupFault(plan.group, columns) ??
   identifierFault(plan, columns) ??
   tablesFault(plan, columns) ??
-  sourcesRead(plan)
-    .map((source) => sourceFault(source, columns))
-    .find((fault) => fault !== undefined) ??
-  plan.measures?.map((m) => measureFault(m, columns)).find((f) => f !== undefined) ??
+  firstFault(sourcesRead(plan), (source) => sourceFault(source, columns)) ??
+  firstFault(plan.measures ?? [], (measure) => measureFault(measure, columns)) ??
   whereFault(plan.where, columns);
 
 export const featureFault = ({ kind, column = '', where, until }: PlanFeature, columns: Columns): Fault => {
   const fault = whereFault(where, columns);
   if (fault || kind === 'count' || kind === 'column') return fault;
-  return kind === 'sum' ? measureFault({ column }, columns) : dateFault(column, columns, until);
+  if (kind === 'sum') return measureFault({ column }, columns);
+  return dateFault(column, columns, until === undefined ? [] : [until]);
 };
 
 export const inputFault = (input: PlanInput, columns: Columns): Fault => {

@@ -98,17 +98,21 @@ const viewNs = (kind: 'text' | 'key', view: TextView, comparisons: number): numb
 
 /** The time to decode one record of a table. `comparisons` are those that rank one text. */
 const decodingNs = (columns: readonly ScanColumn[], comparisons: number): number => {
-  const texts = new Map<string, number>();
+  // Several views of one transformed text pay for the transformation once.
+  const transformNsByText = new Map<string, number>();
   let ns = 0;
   for (const column of columns) {
-    ns += column.kind === 'listed' && column.texts.length > MAX_SEARCHED ? JOINED_NS : COLUMN_NS[column.kind];
+    const isLongList = column.kind === 'listed' && column.texts.length > MAX_SEARCHED;
+    ns += isLongList ? JOINED_NS : COLUMN_NS[column.kind];
     if (!('view' in column)) continue;
     const { kind, from, steps, view } = column;
     ns += viewNs(kind, view, comparisons);
-    if (kind === 'text' && view.kind !== 'isPresent')
-      texts.set(JSON.stringify([from, steps]), CUT_NS + sumOf(steps.map(([name]) => STEP_NS[name])));
+    if (kind === 'text' && view.kind !== 'isPresent') {
+      const transformNs = CUT_NS + sumOf(steps.map(([name]) => STEP_NS[name]));
+      transformNsByText.set(JSON.stringify([from, steps]), transformNs);
+    }
   }
-  return ns + sumOf(texts.values());
+  return ns + sumOf(transformNsByText.values());
 };
 
 const listedTextCount = (column: ScanColumn): number => {
@@ -119,6 +123,7 @@ const listedTextCount = (column: ScanColumn): number => {
 const setUpNs = (columns: readonly ScanColumn[]): number =>
   sumOf(columns.map((column) => NS.column + NS.listedText * listedTextCount(column)));
 
+/** The comparisons that rank one text: the logarithm of the most texts that one person can have. */
 const comparisonsOf = ({ columns, publicColumns }: Program, { recordsPerPerson }: RunCapacity): number => {
   const publicTexts = sumOf(publicColumns.values().map(({ region }) => region.length));
   return Math.log2(recordsPerPerson * (1 + columns.size) * (1 + publicTexts));
@@ -138,20 +143,18 @@ const linksNs = (program: Program, { records }: RangeSizes, capacity: RunCapacit
 const engineScanNs = (program: Program, { records }: RangeSizes, capacity: RunCapacity): number => {
   const columns = scannedColumns(program);
   const comparisons = comparisonsOf(program, capacity);
-  const tables = program.tables.map((_, index) =>
-    decodingNs(
-      columns.filter(({ table }) => table === index),
-      comparisons,
-    ),
-  );
+  const tables = program.tables.length;
+  const decodingNsByTable = program.tables.map((_, index) => {
+    const tableColumns = columns.filter(({ table }) => table === index);
+    return decodingNs(tableColumns, comparisons);
+  });
+  const recordNs = NS.record + NS.otherTable * (tables - 1) + Math.max(...decodingNsByTable);
   const batches = mostBatches(records, capacity);
-  const eachBatch = NS.query * tables.length + setUpNs(columns);
+  const batchNs = NS.query * tables + setUpNs(columns);
   // DuckDB skips whole row groups, so a batch reads up to two more.
-  const readAgain = Math.min(records, 2 * ROW_GROUP) * sumOf(columns.map(({ kind }) => COLUMN_NS[kind]));
-  const splitting = batches === 1 ? 0 : records * NS.record + batches * readAgain;
-  return (
-    records * (NS.record + NS.otherTable * (tables.length - 1) + Math.max(...tables)) + batches * eachBatch + splitting
-  );
+  const readAgainNs = Math.min(records, 2 * ROW_GROUP) * sumOf(columns.map(({ kind }) => COLUMN_NS[kind]));
+  const splittingNs = batches === 1 ? 0 : records * NS.record + batches * readAgainNs;
+  return records * recordNs + batches * batchNs + splittingNs;
 };
 
 /**
@@ -163,30 +166,47 @@ export const scatteredNs = (program: Program, { records }: RangeSizes, capacity:
   const tables = program.tables.length;
   const columns = scannedColumns(program);
   const batches = mostBatches(records, capacity);
-  const stored = new Map(columns.map(({ from, kind }) => [from, COLUMN_NS[kind]]));
-  const openingNs = MAX_RANGE_SEGMENTS * tables * (NS.segment + NS.segmentColumn * stored.size);
-  const passingNs = NS.record + NS.otherTable * tables + sumOf(stored.values());
+  const nsByStoredColumn = new Map(columns.map(({ from, kind }) => [from, COLUMN_NS[kind]]));
+  const openingNs = MAX_RANGE_SEGMENTS * tables * (NS.segment + NS.segmentColumn * nsByStoredColumn.size);
+  const passingNs = NS.record + NS.otherTable * tables + sumOf(nsByStoredColumn.values());
   return batches * openingNs + (batches - 1) * records * passingNs;
 };
 
+/** The highest cost of a person with `from` records or more, up to the next sample. */
+interface CostSample {
+  readonly from: number;
+  readonly cost: number;
+}
+const SAMPLE_GROWTH = 1.05;
+
+/** Samples a rising cost in intervals that grow by 5%, each at its upper end. */
+const sampleCost = (costAt: (records: number) => number, maxRecords: number): CostSample[] => {
+  const samples: CostSample[] = [];
+  let from = 0;
+  while (from <= maxRecords) {
+    const to = Math.min(maxRecords, Math.floor(from * SAMPLE_GROWTH));
+    samples.push({ from, cost: costAt(to) });
+    from = to + 1;
+  }
+  return samples;
+};
+
 /**
- * Bounds the sum of a rising cost over all people, however the records are spread among them. Any
- * line that lies above the cost gives a bound, and this takes the best of several.
+ * Bounds the sum of a rising cost over all people, however the records are spread among them. If a
+ * line `perPerson + perRecord * n` lies above the cost of n records, the sum is at most
+ * `subjects * perPerson + records * perRecord`. This tries each sampled cost as `perPerson`, with
+ * the least slope that stays above all samples, and takes the best.
  */
 export const boundOverPeople = (
   costAt: (records: number) => number,
   { records, subjects }: RangeSizes,
   maxRecordsPerPerson: number,
 ): number => {
-  // Sample the cost in steps of 5%, each at its upper end.
-  const points: { readonly from: number; readonly cost: number }[] = [];
-  for (let from = 0; from <= maxRecordsPerPerson;) {
-    const to = Math.min(maxRecordsPerPerson, Math.floor(from * 1.05));
-    points.push({ from, cost: costAt(to) });
-    from = to + 1;
-  }
-  const bounds = points.map(({ cost: perPerson }) => {
-    const perRecord = Math.max(0, ...points.slice(1).map(({ from, cost }) => (cost - perPerson) / from));
+  const samples = sampleCost(costAt, maxRecordsPerPerson);
+  const samplesWithRecords = samples.slice(1);
+  const bounds = samples.map(({ cost: perPerson }) => {
+    const slopes = samplesWithRecords.map(({ from, cost }) => (cost - perPerson) / from);
+    const perRecord = Math.max(0, ...slopes);
     return subjects * perPerson + records * perRecord;
   });
   return Math.min(...bounds);
@@ -198,24 +218,25 @@ export const searchesNs = (program: Program, sizes: RangeSizes, { recordsPerPers
     ? 0
     : NS.miss * boundOverPeople((records) => program.misses(records), sizes, recordsPerPerson);
 
+/** The time to call one routine and to use its workspace, apart from its steps. */
+const routineNs = (workspaceBytes: number): number => {
+  const uncachedBytes = Math.max(0, workspaceBytes - CACHE_BYTES);
+  return NS.routine + NS.wipedByte * workspaceBytes + NS.uncachedByte * uncachedBytes;
+};
+
+/** The time to read a range, to run the program for all its people, and to set up its memory. */
 export const worstCaseMs = (
   { program, nsPerPerson = 0 }: Job<unknown>,
   sizes: RangeSizes,
   capacity: RunCapacity,
 ): number => {
   const personNs = (records: number): number =>
-    NS.person +
-    nsPerPerson +
-    NS.step * program.steps(records) +
-    sumOf(
-      program
-        .workspaces(records)
-        .map((bytes) => NS.routine + NS.wipedByte * bytes + NS.uncachedByte * Math.max(0, bytes - CACHE_BYTES)),
-    );
+    NS.person + nsPerPerson + NS.step * program.steps(records) + sumOf(program.workspaces(records).map(routineNs));
   const scanNs = capacity.isDirect ? directScanNs : engineScanNs;
   // A direct run touches its memory before the padded time begins.
   const freshBytes = capacity.isDirect ? 0 : Math.max(0, ...program.workspaces(capacity.recordsPerPerson));
   const memoryNs = NS.freshByte * freshBytes + NS.regionByte * program.regionBytes;
   const readingNs = scanNs(program, sizes, capacity) + linksNs(program, sizes, capacity);
-  return (readingNs + boundOverPeople(personNs, sizes, capacity.recordsPerPerson) + memoryNs) / 1e6;
+  const peopleNs = boundOverPeople(personNs, sizes, capacity.recordsPerPerson);
+  return (readingNs + peopleNs + memoryNs) / 1e6;
 };

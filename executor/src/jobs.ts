@@ -1,5 +1,7 @@
 /**
- * Compiles a plan: it puts the plan's operators behind the kernel's bound for that kind of plan.
+ * Compiles a plan into a job: a program that runs once for each person, and a collector that reads
+ * its results. The plan's operators (`sql/`) compute a person's contribution, and the kernel
+ * (`kernel/`) bounds it in the way that fits the kind of plan.
  */
 import { partialShapes } from '@scs/proto';
 import { reportOf, tablesRead, type Plan } from '@scs/protocol/plan';
@@ -13,6 +15,8 @@ import {
   unitsOf,
   type ResolvedJoin,
   type ResolvedSql,
+  type RowField,
+  type Statement,
 } from '@scs/protocol/sql';
 import { JOIN_KEY_BYTES, joinRowBytes } from '@scs/protocol/task';
 import { builtInJob } from './compute/built-in.ts';
@@ -20,8 +24,8 @@ import { moduleJob } from './compute/module.ts';
 import type { Job, PlanResult } from './execution-context.ts';
 import { Program } from './kernel/program.ts';
 import { addQuery } from './kernel/query-cells.ts';
-import { addRow } from './kernel/rows.ts';
-import { addStatement } from './kernel/statements.ts';
+import { addRow, type ColumnRange } from './kernel/rows.ts';
+import { addStatement, type StatementTotals } from './kernel/statements.ts';
 import { capacityOf, SLICE_MEMORY_BYTES } from './scan/capacity.ts';
 import { statementOperators } from './sql/contributions.ts';
 import { identifierOf, partialFields } from './sql/join-side.ts';
@@ -39,22 +43,23 @@ const cappedCount = ({ recordCap }: Plan, people: number): bigint[] =>
 
 const compileReport = (report: ResolvedSql & PersonPart, keepsUnclipped: boolean): Job<ReportResult> => {
   const program = new Program(tablesIn(report));
+  const compile = (statement: Statement): StatementTotals =>
+    addStatement(program, statement, statementOperators(report, statement), { keepsUnclipped });
+  const compiled = report.statements.map((statement) => ({
+    totals: compile(statement),
+    peopleAboveLimit: clippedCounts({ statements: [statement] }).map(compile),
+  }));
   // The output has a statement's count of people above a limit right after its other numbers.
-  const totals = report.statements.map((statement) =>
-    [statement, ...clippedCounts({ statements: [statement] })].map((one) =>
-      addStatement(program, one, statementOperators(report, one), { keepsUnclipped }),
-    ),
-  );
-  return {
-    program,
-    collect: (memory, { plan }) => ({
-      result: (capped) => ({
-        cells: [...totals.flat().flatMap(({ output }) => output(memory)), ...cappedCount(plan, capped)],
-        audience: new Uint8Array(),
-        ...(keepsUnclipped && { unclipped: totals.map(([statementTotals]) => statementTotals!.unclipped(memory)) }),
-      }),
-    }),
-  };
+  const inOutputOrder = compiled.flatMap(({ totals, peopleAboveLimit }) => [totals, ...peopleAboveLimit]);
+  const collect: Job<ReportResult>['collect'] = (memory, { plan }) => ({
+    result: (capped) => {
+      const cells = [...inOutputOrder.flatMap(({ output }) => output(memory)), ...cappedCount(plan, capped)];
+      const audience = new Uint8Array();
+      if (!keepsUnclipped) return { cells, audience };
+      return { cells, audience, unclipped: compiled.map(({ totals }) => totals.unclipped(memory)) };
+    },
+  });
+  return { program, collect };
 };
 
 interface ReportOptions {
@@ -74,8 +79,18 @@ export const reportJob = (
   return compileReport(report, keepsUnclipped);
 };
 
+/** A row of a join is a key of so many uint32, and then a double for each field. */
 const KEY_PARTS = JOIN_KEY_BYTES / Uint32Array.BYTES_PER_ELEMENT;
 const FIRST_FIELD = JOIN_KEY_BYTES / Float64Array.BYTES_PER_ELEMENT;
+const UINT32: ColumnRange = { low: 0, high: 2 ** 32 - 1 };
+/** The time to copy one double of a row out of the kernel. */
+const COPY_NS = 20;
+
+/** The range of a field begins at the number that stands for NULL, if it has one. */
+const rangeOfField = (field: RowField): ColumnRange => {
+  const ifNull = field.kind === 'value' ? field.ifNull : undefined;
+  return { low: ifNull ?? field.low, high: field.high };
+};
 
 /**
  * Compiles one side of a join. The rows are the result's `features`. Its sums are zeros, to which
@@ -86,30 +101,28 @@ const joinSideJob = (join: ResolvedJoin, domain: string): Job => {
   const part = sidePlan(join, side);
   const program = new Program(tablesIn(part));
   const fields = rowLayout(join, side);
-  const ranges = [
-    ...Array.from({ length: KEY_PARTS }, () => ({ low: 0, high: 2 ** 32 - 1 })),
-    ...fields.map((field) => ({
-      low: (field.kind === 'value' ? field.ifNull : undefined) ?? field.low,
-      high: field.high,
-    })),
-  ];
-  const rowIn = addRow(program, ranges, (person) => [
-    ...identifierOf(person, program.tables.length, join.identifier),
-    ...partialShapes(join, side).flatMap((shape, i) =>
-      partialFields(person, part, join.sides[side]!.carries[i]!.input, shape),
-    ),
-  ]);
-  const width = joinRowBytes(fields.length) / Float64Array.BYTES_PER_ELEMENT;
+  const ranges = [...Array.from({ length: KEY_PARTS }, () => UINT32), ...fields.map(rangeOfField)];
+  const rowIn = addRow(program, ranges, (person) => {
+    const { carries } = join.sides[side]!;
+    const key = identifierOf(person, program.tables.length, join.identifier);
+    const values = partialShapes(join, side).flatMap((shape, i) =>
+      partialFields(person, part, carries[i]!.input, shape),
+    );
+    return [...key, ...values];
+  });
+  const doublesPerRow = joinRowBytes(fields.length) / Float64Array.BYTES_PER_ELEMENT;
   const collect: Job['collect'] = (memory, { plan, sizes }) => {
     const row = rowIn(memory);
-    const doubles = new Float64Array(sizes.subjects * width);
+    const doubles = new Float64Array(sizes.subjects * doublesPerRow);
     const keys = new Uint32Array(doubles.buffer);
     return {
       afterPerson: (place, isCapped) => {
         // A row without an identifier never reaches the joiner.
         if (isCapped) return;
-        for (let i = 0; i < KEY_PARTS; i++) keys[2 * place * width + i] = row[i]!;
-        for (let i = 0; i < fields.length; i++) doubles[place * width + FIRST_FIELD + i] = row[KEY_PARTS + i]!;
+        const firstDouble = place * doublesPerRow;
+        const firstUint32 = 2 * firstDouble;
+        for (let i = 0; i < KEY_PARTS; i++) keys[firstUint32 + i] = row[i]!;
+        for (let i = 0; i < fields.length; i++) doubles[firstDouble + FIRST_FIELD + i] = row[KEY_PARTS + i]!;
       },
       result: (capped) => ({
         cells: [...Array.from({ length: outputSize(join) }, () => 0n), ...cappedCount(plan, capped)],
@@ -118,7 +131,7 @@ const joinSideJob = (join: ResolvedJoin, domain: string): Job => {
       }),
     };
   };
-  return { program, nsPerPerson: 20 * width, collect };
+  return { program, nsPerPerson: COPY_NS * doublesPerRow, collect };
 };
 
 const queryJob = (plan: Plan): Job => {
@@ -127,10 +140,12 @@ const queryJob = (plan: Plan): Job => {
   const collect: Job['collect'] = (memory, { sizes }) => {
     const entered = totals.entered(memory);
     const audience = new Uint8Array(plan.audience ? Math.ceil(sizes.subjects / 8) : 0);
-    const afterPerson = (place: number, isCapped: boolean): void => {
+    const result = (): PlanResult => ({ cells: totals.output(memory), audience });
+    if (!plan.audience) return { result };
+    const setAudienceBit = (place: number, isCapped: boolean): void => {
       if (!isCapped) audience[place >> 3]! |= entered[0]! << (place & 7);
     };
-    return { ...(plan.audience && { afterPerson }), result: () => ({ cells: totals.output(memory), audience }) };
+    return { afterPerson: setAudienceBit, result };
   };
   return { program, collect };
 };

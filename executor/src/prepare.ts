@@ -1,11 +1,14 @@
-/** All that happens before a record is read. Each refusal here follows from public things (B4). */
+/**
+ * Checks and compiles a plan and allocates its memory, before any record is read. Each refusal here
+ * follows from public facts, such as column types and sizes (B4).
+ */
 import { acceptsModel, featuresOf, isScoringModel, trainingOf, type Plan, type PlanCompute } from '@scs/protocol/plan';
 import { PlanError } from '@scs/protocol/sql';
-import { featureFault, unfitness } from './column-checks.ts';
+import { featureFault, planColumnsFault } from './column-checks.ts';
 import { moduleFault } from './compute/module.ts';
 import type { ExecutionContext, Job } from './execution-context.ts';
 import { done, failed, type ExecutorOutcome } from './fault.ts';
-import { batchBytes } from './kernel/batch.ts';
+import { batchBytes, type Memory } from './kernel/batch.ts';
 import { openLinks } from './scan/links/files.ts';
 import { addLookups } from './scan/links/lookups.ts';
 import { returnMemory, takeMemory } from './run-memory.ts';
@@ -16,6 +19,7 @@ import { columnsOf, footersOf, sizesOf } from './scan/files.ts';
 import { bufferBytes } from './scan/parquet/buffers.ts';
 import { Run } from './scan/run.ts';
 
+/** The part of the context that the caller knows before the files are opened. */
 export type Given = Omit<ExecutionContext, 'footers' | 'columns' | 'sizes'>;
 
 /** Disposing of it gives its memory to the next run. */
@@ -63,13 +67,39 @@ const roomFor = (
   return undefined;
 };
 
-const compiled = <Result>(plan: Plan, compile: (plan: Plan) => Job<Result>): ExecutorOutcome<Job<Result>> => {
+const tryCompile = <Result>(plan: Plan, compile: (plan: Plan) => Job<Result>): ExecutorOutcome<Job<Result>> => {
   try {
     return done(compile(plan));
   } catch (thrown) {
     if (thrown instanceof PlanError) return failed('PlanUnfit', `The plan is too large: ${thrown.message}.`);
     throw thrown;
   }
+};
+
+/** Takes the memory for a batch, and for the buffers of a run that reads its files directly. */
+const allocateMemory = (
+  { program }: Job<unknown>,
+  execution: ExecutionContext,
+  capacity: RunCapacity,
+): Promise<Memory> => {
+  const kernelBytes = batchBytes(program, capacity);
+  // The buffers take the part of the pod's memory that DuckDB would.
+  const readerBytes = capacity.isDirect ? bufferBytes(bufferSizesOf(program, execution)) : 0;
+  const otherBytes = bytesOf(program, capacity) - kernelBytes;
+  return takeMemory(kernelBytes + readerBytes, otherBytes);
+};
+
+/** Runs the job for every person, and returns its result. */
+const readRecords = async <Result>(
+  job: Job<Result>,
+  execution: ExecutionContext,
+  run: Run,
+): Promise<ExecutorOutcome<Result>> => {
+  const { afterPerson, result } = job.collect(run.batch.memory, execution);
+  await run.forEachPerson(afterPerson, job.fuel ?? job.nsPerPerson);
+  if (run.capped > 0 && execution.plan.recordCap === undefined)
+    return failed('MemoryExceeded', "The slice's memory limit is too small for one person's records.");
+  return done(result(run.capped));
 };
 
 /**
@@ -83,20 +113,23 @@ export const prepare = async <Result>(
   const { database, plan, files } = given;
   // Read the columns' types.
   const footers = footersOf(files);
-  const stored = await columnsOf(database, files.snapshot, footers.segments[0]!);
-  const links = await openLinks(given, stored);
-  const columns = links?.columns ?? stored;
-  const eligible = await columnsOf(database, files.eligible, footers.eligible);
+  const storedColumns = await columnsOf(database, files.snapshot, footers.segments[0]!);
+  const links = await openLinks(given, storedColumns);
+  const columns = links?.columns ?? storedColumns;
+  const eligibleColumns = await columnsOf(database, files.eligible, footers.eligible);
   // Both files must use the same type, because a conversion could merge two subjects.
-  if (eligible.get('subject') !== columns.get('subject'))
+  if (eligibleColumns.get('subject') !== columns.get('subject'))
     return failed('ColumnTypeUnfit', "The eligible subjects are not of the snapshot's type of subject.");
   const execution = { ...given, footers, columns, sizes: sizesOf(footers) };
-  // Check the plan against the columns, and compile it.
-  const built = unfitness(plan, columns) ?? programFault(execution) ?? compiled(plan, compile);
-  if (!built.ok) return built;
 
-  const job = built.value;
+  // Check the plan against the columns, and compile it.
+  const fault = planColumnsFault(plan, columns) ?? programFault(execution);
+  if (fault) return fault;
+  const compiled = tryCompile(plan, compile);
+  if (!compiled.ok) return compiled;
+  const job = compiled.value;
   if (links) addLookups(job.program, plan, links.sizes);
+
   // Size and allocate the memory.
   const room = roomFor(job, execution);
   if (!room)
@@ -105,18 +138,9 @@ export const prepare = async <Result>(
       "One person's rows might not fit into a slice's memory. Sort, join or read fewer columns in one Task.",
     );
   const capacity = { ...room, isDirect: canReadDirectly(job.program, execution) };
-  const bytes = batchBytes(job.program, capacity);
-  // The buffers take the part of the pod's memory that DuckDB would.
-  const buffers = capacity.isDirect ? bufferBytes(bufferSizesOf(job.program, execution)) : 0;
-  const memory = await takeMemory(bytes + buffers, bytesOf(job.program, capacity) - bytes);
+  const memory = await allocateMemory(job, execution, capacity);
   const run = await Run.prepare(execution, job.program, capacity, memory);
-  const finish = async (): Promise<ExecutorOutcome<Result>> => {
-    const { afterPerson, result } = job.collect(run.batch.memory, execution);
-    await run.forEachPerson(afterPerson, job.fuel ?? job.nsPerPerson);
-    return run.capped > 0 && plan.recordCap === undefined
-      ? failed('MemoryExceeded', "The slice's memory limit is too small for one person's records.")
-      : done(result(run.capped));
-  };
+  const finish = (): Promise<ExecutorOutcome<Result>> => readRecords(job, execution, run);
   return done({ execution, job, capacity, run, finish, [Symbol.dispose]: () => returnMemory(memory) });
 };
 

@@ -24,17 +24,17 @@ const moduleMs = ({ compute }: Plan, { shareSubjects, bandSubjects = 0 }: PlanIn
   compute?.program.kind === 'module' ? programMs(compute.program, shareSubjects ?? bandSubjects) : 0;
 
 /** An answer that waits for no more than this part of the window can still be released in it. */
-const LAST_CLASS = 3 / 4;
+const LAST_RELEASE_FRACTION = 3 / 4;
 
 /**
  * Returns when to release an answer that took `busyMs` and has the padded time `publicMs`. An
- * overrun goes to the next doubling of the padded time, or to the last class of the policy's
+ * overrun goes to the next doubling of the padded time, or to three quarters of the policy's
  * window. The task's deadline plays no part, because the submitter chooses it.
  */
 export const releaseMs = (publicMs: number, busyMs: number, windowMs: number): number => {
   if (busyMs <= publicMs) return publicMs;
   const doubledMs = publicMs * 2 ** Math.ceil(Math.log2(busyMs / publicMs));
-  const lastMs = LAST_CLASS * windowMs;
+  const lastMs = LAST_RELEASE_FRACTION * windowMs;
   return busyMs <= lastMs ? Math.min(doubledMs, lastMs) : doubledMs;
 };
 
@@ -58,48 +58,95 @@ export interface Hold extends Disposable {
   readonly end: () => number;
 }
 
-/**
- * Computes the padded time, and starts its clock. Call it before any record is read. `onOverrun` is
- * called once at most.
- */
-export const beginHold = async (
-  { execution, job, capacity, run }: Prepared<unknown>,
-  machine: Machine,
-  onOverrun?: OnOverrun,
-): Promise<Hold> => {
-  const { database, plan, files, timeoutMs } = execution;
+/** The worst-case time of a run on the reference machine, apart from a module and from hashing. */
+const referenceMsOf = ({ execution, job, capacity }: Prepared<unknown>): number => {
   const sizes = paddedSizes(execution.sizes);
   const addedNs =
     textsNs(job.program, execution, capacity) +
     scatteredNs(job.program, sizes, capacity) +
     searchesNs(job.program, sizes, capacity);
-  const referenceMs = OPENING_MS + worstCaseMs(job, sizes, capacity) + addedNs / 1e6;
+  return OPENING_MS + worstCaseMs(job, sizes, capacity) + addedNs / 1e6;
+};
+
+/** A file's dictionary decides how many values are hashed. No condition of a plan does. */
+const hashingMs = (hashedValues: number, slowness: number): number =>
+  hashedValues === 0 ? 0 : slowness * HASH_MS * paddedCount(hashedValues, HASH_STEP);
+
+interface Timing {
+  readonly allowedMs: number;
+  readonly busyMs: number;
+  readonly cause: OverrunCause | undefined;
+}
+
+/** Times a run from its construction on, and reports the first overrun. */
+class OverrunWatch {
+  readonly #machine: Machine;
+  readonly #allowedMs: () => number;
+  readonly #onOverrun: OnOverrun | undefined;
+  readonly #began: number;
+  readonly #cpuBegan: number;
+  readonly #polling: NodeJS.Timeout | undefined;
+  #hasReported = false;
+
+  constructor(machine: Machine, allowedMs: () => number, onOverrun: OnOverrun | undefined) {
+    this.#machine = machine;
+    this.#allowedMs = allowedMs;
+    this.#onOverrun = onOverrun;
+    this.#began = machine.now();
+    this.#cpuBegan = machine.cpuMs?.() ?? 0;
+    // A submitter who sees no answer after the padding can cancel, so the report can't wait.
+    this.#polling = machine.cpuMs ? setInterval(() => this.#poll(), WATCH_MS).unref() : undefined;
+  }
+
+  finish(): Timing {
+    this.stopPolling();
+    const timing = this.#measure();
+    if (timing.cause) this.#reportOnce(timing.cause);
+    return timing;
+  }
+
+  stopPolling(): void {
+    clearInterval(this.#polling);
+  }
+
+  #poll(): void {
+    if (this.#measure().cause === 'work') this.#reportOnce('work');
+  }
+
+  #measure(): Timing {
+    const machine = this.#machine;
+    const allowedMs = this.#allowedMs();
+    const busyMs = machine.now() - this.#began;
+    const cpuMs = machine.cpuMs ? machine.cpuMs() - this.#cpuBegan : busyMs;
+    return { allowedMs, busyMs, cause: overrunCause(allowedMs, busyMs, cpuMs) };
+  }
+
+  #reportOnce(cause: OverrunCause): void {
+    if (this.#hasReported) return;
+    this.#onOverrun?.(cause);
+    this.#hasReported = true;
+  }
+}
+
+/**
+ * Computes the padded time, and starts its clock. Call it before any record is read. `onOverrun` is
+ * called once at most.
+ */
+export const beginHold = async (
+  prepared: Prepared<unknown>,
+  machine: Machine,
+  onOverrun?: OnOverrun,
+): Promise<Hold> => {
+  const { database, plan, files, timeoutMs } = prepared.execution;
+  const referenceMs = referenceMsOf(prepared);
   // Only a task's first range needs fresh pages, so the others should not be padded for them.
-  if (capacity.isDirect) touchPages(run.batch.memory);
+  if (prepared.capacity.isDirect) touchPages(prepared.run.batch.memory);
   const slowness = await machine.slowness(database);
   const publicMs = slowness * referenceMs + moduleMs(plan, files);
-  const began = machine.now();
-  const cpuBegan = machine.cpuMs?.() ?? 0;
-  let reportedCause: OverrunCause | undefined;
-  const measure = () => {
-    // A file's dictionary decides how many values are hashed. No condition of a plan does.
-    const hashingMs = database.hashedValues && slowness * HASH_MS * paddedCount(database.hashedValues, HASH_STEP);
-    const allowedMs = publicMs + hashingMs;
-    const busyMs = machine.now() - began;
-    const cpuMs = machine.cpuMs ? machine.cpuMs() - cpuBegan : busyMs;
-    return { allowedMs, busyMs, cause: overrunCause(allowedMs, busyMs, cpuMs) };
-  };
-  const reportOnce = (cause: OverrunCause | undefined): void => {
-    if (cause && !reportedCause) onOverrun?.(cause);
-    reportedCause ??= cause;
-  };
-  // A submitter who sees no answer after the padding can cancel, so the report can't wait.
-  const watch = machine.cpuMs && setInterval(() => measure().cause === 'work' && reportOnce('work'), WATCH_MS).unref();
+  const watch = new OverrunWatch(machine, () => publicMs + hashingMs(database.hashedValues, slowness), onOverrun);
   const end: Hold['end'] = () => {
-    clearInterval(watch);
-    const { allowedMs, busyMs, cause } = measure();
-    reportOnce(cause);
+    const { allowedMs, busyMs } = watch.finish();
     return releaseMs(allowedMs, busyMs, timeoutMs) - busyMs;
   };
-  return { publicMs, end, [Symbol.dispose]: () => clearInterval(watch) };
+  return { publicMs, end, [Symbol.dispose]: () => watch.stopPolling() };
 };

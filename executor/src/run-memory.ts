@@ -9,7 +9,9 @@ import { runInNewContext } from 'node:vm';
 import { newMemory, type Memory } from './kernel/batch.ts';
 import { SLICE_MEMORY_BYTES } from './scan/capacity.ts';
 
+/** The memory of the last run, which the next may reuse. */
 let spare: Memory | undefined;
+/** The bytes that runs have allocated or dropped, and that only a garbage collection frees. */
 let uncollectedBytes = 0;
 
 /** Frees all that earlier runs have left, and with it their records. */
@@ -25,9 +27,12 @@ export const freeRunMemory = async (): Promise<void> => {
 /** Memory of at least `bytes`, for a run that allocates `otherBytes` beside it. */
 export const takeMemory = async (bytes: number, otherBytes: number): Promise<Memory> => {
   const spareBytes = spare?.buffer.byteLength ?? 0;
-  const reused = spareBytes >= bytes && spareBytes + otherBytes <= SLICE_MEMORY_BYTES ? spare : undefined;
+  const spareFits = spareBytes >= bytes && spareBytes + otherBytes <= SLICE_MEMORY_BYTES;
+  const reused = spareFits ? spare : undefined;
   spare = undefined;
-  if (uncollectedBytes + spareBytes + (reused ? 0 : bytes) + otherBytes > SLICE_MEMORY_BYTES) await freeRunMemory();
+  const newBytes = reused ? 0 : bytes;
+  const peakBytes = uncollectedBytes + spareBytes + newBytes + otherBytes;
+  if (peakBytes > SLICE_MEMORY_BYTES) await freeRunMemory();
   else if (!reused) uncollectedBytes += spareBytes;
   uncollectedBytes += otherBytes;
   return reused ?? newMemory(bytes);

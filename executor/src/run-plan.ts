@@ -53,7 +53,7 @@ interface Pace {
   readonly onOverrun?: OnOverrun | undefined;
 }
 
-const tooLong = (publicMs: number, timeoutMs: number): ExecutorOutcome<never> =>
+const paddingExceedsTimeout = (publicMs: number, timeoutMs: number): ExecutorOutcome<never> =>
   failed(
     'ExecutorTimeout',
     `At this Vault's size the plan takes up to ${Math.ceil(publicMs)} ms, and a slice has ${timeoutMs}. Split the report, compute less for each record, or have the Vault's operator lower spec.resources.rangeRecords.`,
@@ -74,37 +74,46 @@ export const runPlan = async (
 ): Promise<ExecutorOutcome<PlanResult>> => {
   let expired = false;
   let database: LockedDatabase | undefined;
-  const waited = Promise.withResolvers<void>();
-  const cancelTimer = timer(limits.timeoutMs, () => {
+  const waitEnded = Promise.withResolvers<void>();
+  const cancelTimeout = timer(limits.timeoutMs, () => {
     expired = true;
-    waited.resolve();
+    waitEnded.resolve();
     database?.interrupt();
   });
-  const tooSlow = () => failed('ExecutorTimeout', `The query did not end within ${limits.timeoutMs} ms.`);
+  const timedOut = (): ExecutorOutcome<never> =>
+    failed('ExecutorTimeout', `The query did not end within ${limits.timeoutMs} ms.`);
   const close = (): void => {
     database?.[Symbol.dispose]();
     database = undefined;
   };
   try {
     const threads = await threadsFor(files, limits.threads);
-    database = await (await started).lock(inputPaths(files), { ...limits, threads });
-    if (expired) return tooSlow();
+    const unlocked = await started;
+    database = await unlocked.lock(inputPaths(files), { ...limits, threads });
+    if (expired) return timedOut();
     const given = { ...limits, database, plan, files };
-    if (!pace) return await evaluate(given).then((outcome) => (expired ? tooSlow() : outcome));
+    if (!pace) {
+      const unpadded = await evaluate(given);
+      return expired ? timedOut() : unpadded;
+    }
+
     const prepared = await prepare(given, jobOf);
     if (!prepared.ok) return prepared;
     using ready = prepared.value;
     using hold = await beginHold(ready, pace.machine, pace.onOverrun);
-    if (hold.publicMs >= limits.timeoutMs) return tooLong(hold.publicMs, limits.timeoutMs);
+    if (hold.publicMs >= limits.timeoutMs) return paddingExceedsTimeout(hold.publicMs, limits.timeoutMs);
     const outcome = await ready.finish().catch(readFault);
     // The time of closing follows from the memory that was used, so it is held too.
     close();
-    await waited.promise.finally(timer(hold.end(), waited.resolve));
-    return expired ? tooSlow() : outcome;
+    // Wait for the rest of the padded time, or for the timeout if that comes first.
+    const remainingMs = hold.end();
+    const cancelPadding = timer(remainingMs, waitEnded.resolve);
+    await waitEnded.promise.finally(cancelPadding);
+    return expired ? timedOut() : outcome;
   } catch (thrown) {
-    return expired ? tooSlow() : readFault(thrown);
+    return expired ? timedOut() : readFault(thrown);
   } finally {
-    cancelTimer();
+    cancelTimeout();
     // Closing takes as long as a small query, so the caller gets the answer first.
     setImmediate(close);
   }
@@ -136,7 +145,8 @@ export class PlanRunner {
   ): Promise<ExecutorOutcome<PlanResult>> {
     const started = this.#next;
     this.#next = undefined;
-    // A slice's next range follows at once. Starting its database would disturb the measure.
+    // A slice's next range follows at once, so its database starts early. It starts only after the
+    // machine's speed is measured, because it would disturb that measure.
     const slowness: Machine['slowness'] = (database) =>
       this.#machine.slowness(database).finally(() => void this.prepare());
     const machine = { ...this.#machine, slowness };

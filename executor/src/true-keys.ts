@@ -1,4 +1,7 @@
-/** The people who have each value of a free text, without noise. No slice calls it. */
+/**
+ * Counts the people who have each value of a free text, without noise. No slice calls it. Operators
+ * hold no text, so the people are counted by its hash, and DuckDB then looks up each hash's text.
+ */
 import { isKeyBits, MAX_SUBJECT_PAIRS, tablesIn, type ResolvedSql, type Statement } from '@scs/protocol/sql';
 import type { ExecutionContext, Job } from './execution-context.ts';
 import { Program } from './kernel/program.ts';
@@ -18,41 +21,51 @@ import { wordOf } from './sql/whole.ts';
 const MAX_VALUES = 10_000;
 const HASH = { kind: 'hash' } as const;
 const NO_TEXT = -1;
+const HASH_RANGE = { low: NO_TEXT, high: 2 ** 53 };
 
-/** Replaces the commonest hashes by their texts, which DuckDB looks up. Operators hold no text. */
+const commonestFirst = <Key>(counts: Iterable<readonly [Key, number]>): (readonly [Key, number])[] =>
+  [...counts].toSorted(([, a], [, b]) => b - a);
+
+const listParameter = (sql: ColumnSql, values: readonly string[]): string => `${sql.parameters.add(values)}::VARCHAR[]`;
+
+/** Selects all texts of one origin: a list in the plan, a linked file, or a snapshot's column. */
+const textsSql = (sql: ColumnSql, { plan, files }: ExecutionContext, { of, steps }: TextOrigin): string => {
+  if ('texts' in of)
+    return `SELECT ${withSteps('text', steps)} AS text FROM unnest(${listParameter(sql, of.texts)}) r(text)`;
+  const text = sql.textOf(of.from, steps);
+  const linkedRows = linkedValuesSql({ plan, files }, of.from, (path) => sql.parameters.add(path));
+  const rows = linkedRows ?? `FROM read_parquet(${listParameter(sql, segmentPaths(files))}, union_by_name = true)`;
+  return `SELECT ${text} AS text FROM (${rows}) r`;
+};
+
+/** Replaces the commonest hashes by their texts. */
 const withTexts = async (
-  { database, plan, files }: ExecutionContext,
+  execution: ExecutionContext,
   origins: readonly TextOrigin[],
-  people: ReadonlyMap<number, number>,
+  peopleByHash: ReadonlyMap<number, number>,
 ): Promise<Map<string, number>> => {
-  const commonest = [...people].toSorted(([, a], [, b]) => b - a).slice(0, MAX_VALUES);
+  const commonest = commonestFirst(peopleByHash)
+    .slice(0, MAX_VALUES)
+    .map(([hash]) => String(hash));
   const sql = new ColumnSql('');
-  const list = (values: readonly string[]): string => `${sql.parameters.add(values)}::VARCHAR[]`;
-  const rowsWith = (from: string): string =>
-    linkedValuesSql({ plan, files }, from, (path) => sql.parameters.add(path)) ??
-    `FROM read_parquet(${list(segmentPaths(files))}, union_by_name = true)`;
-  const texts = origins.map(({ of, steps }) =>
-    'texts' in of
-      ? `SELECT ${withSteps('text', steps)} AS text FROM unnest(${list(of.texts)}) r(text)`
-      : `SELECT ${sql.textOf(of.from, steps)} AS text FROM (${rowsWith(of.from)}) r`,
-  );
-  const hashes = list(commonest.map(([hash]) => String(hash)));
-  const rows = await database.rows({
+  const texts = origins.map((origin) => textsSql(sql, execution, origin));
+  const hashes = listParameter(sql, commonest);
+  const rows = await execution.database.rows({
     sql: `SELECT DISTINCT text, ${sql.view('text', HASH)} AS hash FROM (${texts.join(' UNION ALL ')})
       WHERE hash IN (SELECT unnest(${hashes}::BIGINT[])) ORDER BY text`,
     parameters: sql.parameters.list,
   });
-  return new Map(
-    rows.map(([text, hash]) => [String(text), people.get(Number(hash))!] as const).toSorted(([, a], [, b]) => b - a),
-  );
+  const peopleByText = rows.map(([text, hash]) => [String(text), peopleByHash.get(Number(hash))!] as const);
+  return new Map(commonestFirst(peopleByText));
 };
 
 /** Compiles a job that counts the people who have each text. The statement must search keys. */
 export const peopleByKeyJob = (plan: ResolvedSql, statement: Statement): Job<Promise<Map<string, number>>> => {
   const program = new Program(tablesIn(plan));
   const searched = contributionsOf(statement).find(isKeyBits)!;
+  // `addRows` compiles the operators at once, which tells where the text comes from.
   let origins: readonly TextOrigin[] = [];
-  const rowsIn = addRows(program, [{ low: NO_TEXT, high: 2 ** 53 }], 2 * MAX_SUBJECT_PAIRS, (person) => {
+  const rowsIn = addRows(program, [HASH_RANGE], 2 * MAX_SUBJECT_PAIRS, (person) => {
     const { rows, at } = compileRelation(person, plan, statement.input, [searched]);
     const valuesAt = (index: Word): Word[] => {
       const text = argumentIn(at(index), searched);
@@ -61,18 +74,18 @@ export const peopleByKeyJob = (plan: ResolvedSql, statement: Statement): Job<Pro
     };
     return { rows, valuesAt };
   });
-  return {
-    program,
-    collect: (memory, execution) => {
-      const rows = rowsIn(memory);
-      const people = new Map<number, number>();
-      return {
-        afterPerson: (_, isCapped) => {
-          for (const hash of new Set(isCapped ? [] : rows.subarray(1, 1 + rows[0]!)))
-            if (hash !== NO_TEXT) people.set(hash, (people.get(hash) ?? 0) + 1);
-        },
-        result: () => withTexts(execution, origins, people),
-      };
-    },
+  const collect: Job<Promise<Map<string, number>>>['collect'] = (memory, execution) => {
+    const countAndHashes = rowsIn(memory);
+    const peopleByHash = new Map<number, number>();
+    const afterPerson = (_: number, isCapped: boolean): void => {
+      if (isCapped) return;
+      const count = countAndHashes[0]!;
+      const distinctHashes = new Set(countAndHashes.subarray(1, 1 + count));
+      for (const hash of distinctHashes) {
+        if (hash !== NO_TEXT) peopleByHash.set(hash, (peopleByHash.get(hash) ?? 0) + 1);
+      }
+    };
+    return { afterPerson, result: () => withTexts(execution, origins, peopleByHash) };
   };
+  return { program, collect };
 };

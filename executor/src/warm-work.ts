@@ -19,10 +19,14 @@ const forOneTask = ({ enclave, sleep, stopped }: ExecutorPorts, accepts: (work: 
   const getWork: Sidecar['getWork'] = async (request, options): Promise<Work> => {
     while (!stopped()) {
       const work = await enclave.getWork(request, options).catch(() => undefined);
-      if (work && (ownTask ??= work.task) === work.task && accepts(work)) return work;
+      if (work) {
+        ownTask ??= work.task;
+        if (work.task === ownTask && accepts(work)) return work;
+      }
       if (ownTask !== undefined) break;
       await sleep(PAUSE_MS);
     }
+    // A sidecar gives this status after its release, so it ends `workUntilReleased`.
     throw Object.assign(new Error('the task is over'), { code: status.ALREADY_EXISTS });
   };
   return { ...enclave, getWork };
@@ -33,11 +37,11 @@ const forOneTask = ({ enclave, sleep, stopped }: ExecutorPorts, accepts: (work: 
  * work again. With `alwaysFresh`, every task is treated like a module.
  */
 export const workInWarmPod = async (ports: ExecutorPorts, alwaysFresh: boolean): Promise<ExecutorEnding> => {
-  for (let isFresh = true; ; isFresh = false) {
+  for (let tasksServed = 0; ; tasksServed++) {
     let needsOwnProcess = alwaysFresh;
     const accepts = ({ module }: Work): boolean => {
-      needsOwnProcess ||= module.length > 0;
-      return isFresh || !needsOwnProcess;
+      if (module.length > 0) needsOwnProcess = true;
+      return tasksServed === 0 || !needsOwnProcess;
     };
     const ending = await workUntilReleased({ ...ports, enclave: forOneTask(ports, accepts) });
     if (needsOwnProcess || ending.code === 'Failed' || ports.stopped()) return ending;

@@ -51,24 +51,33 @@ const evaluate = async (
   return plans.run(plan, work, { memoryBytes, timeoutMs: work.timeoutMs }, timer, onOverrun);
 };
 
-const reportOverrun = async ({ task, round: number }: Work, { enclave, log }: ExecutorPorts): Promise<void> => {
+const reportOverrun = async ({ task, round }: Work, { enclave, log }: ExecutorPorts): Promise<void> => {
   try {
-    await enclave.reportOverrun({ round: number }, LONG_TIMEOUT);
+    await enclave.reportOverrun({ round }, LONG_TIMEOUT);
   } catch (error) {
     log.warn({ task, status: statusOf(error) }, 'the sidecar did not take the report of an overrun');
   }
 };
 
-/** Returns a timer that also fires when the work is withdrawn, so the query stops at once. */
-const whileWanted = ({ round: number }: Work, { enclave, log }: ExecutorPorts) => {
-  const done = new AbortController();
+interface WithdrawalWatch {
+  /** This timer also fires when the work is withdrawn, so the query stops at once. */
+  readonly timer: Timer;
+  readonly isWithdrawn: () => boolean;
+  readonly stop: () => void;
+}
+
+/** Keeps a call to the sidecar open, which it answers when it withdraws the work. */
+const watchForWithdrawal = ({ round }: Work, { enclave, log }: ExecutorPorts): WithdrawalWatch => {
+  const stopped = new AbortController();
   const withdrawn = new AbortController();
-  enclave.withdrawn({ round: number }, { ...LONG_TIMEOUT, signal: done.signal }).then(
-    () => done.signal.aborted || withdrawn.abort(),
-    (error: unknown) =>
-      done.signal.aborted ||
-      log.warn({ status: statusOf(error) }, 'the sidecar does not say whether the work is wanted'),
-  );
+  const onAnswer = (): void => {
+    if (!stopped.signal.aborted) withdrawn.abort();
+  };
+  const onError = (error: unknown): void => {
+    if (stopped.signal.aborted) return;
+    log.warn({ status: statusOf(error) }, 'the sidecar does not say whether the work is wanted');
+  };
+  enclave.withdrawn({ round }, { ...LONG_TIMEOUT, signal: stopped.signal }).then(onAnswer, onError);
   const timer: Timer = (ms, fire) => {
     const cancelTimer = realTimer(ms, fire);
     if (withdrawn.signal.aborted) fire();
@@ -78,35 +87,46 @@ const whileWanted = ({ round: number }: Work, { enclave, log }: ExecutorPorts) =
       withdrawn.signal.removeEventListener('abort', fire);
     };
   };
-  return { timer, over: () => withdrawn.signal.aborted, done: () => done.abort() };
+  return { timer, isWithdrawn: () => withdrawn.signal.aborted, stop: () => stopped.abort() };
+};
+
+/** Sends the result or the fault to the sidecar, and returns its reply. */
+const handIn = (
+  { round }: Work,
+  { enclave, program }: ExecutorPorts,
+  outcome: ExecutorOutcome<PlanResult>,
+  overran: boolean,
+): Promise<{ readonly released: boolean; readonly code: string; readonly message: string }> => {
+  if (!outcome.ok) return enclave.fail({ ...outcome.fault, round }, LONG_TIMEOUT);
+  const result = outcome.value;
+  return enclave.finish({ ...result, cells: result.cells.map(String), program, round, overran }, LONG_TIMEOUT);
 };
 
 /** Runs one round. Returns undefined if another is needed. gRPC errors propagate. */
-const round = async (ports: ExecutorPorts): Promise<ExecutorEnding | undefined> => {
+const runRound = async (ports: ExecutorPorts): Promise<ExecutorEnding | undefined> => {
   void ports.plans.prepare();
   const work = await ports.enclave.getWork({ readsLaterSegments: true }, LONG_TIMEOUT);
   ports.log.info({ task: work.task }, 'work received');
-  const wanted = whileWanted(work, ports);
+
+  const watch = watchForWithdrawal(work, ports);
   const begun = performance.now();
   let overran = false;
-  let reported: Promise<void> | undefined;
-  const outcome = await evaluate(work, ports, wanted.timer, (cause) => {
+  let overrunReport: Promise<void> | undefined;
+  const onOverrun: OnOverrun = (cause) => {
     overran = true;
-    if (cause === 'work') reported = reportOverrun(work, ports);
-  }).finally(wanted.done);
-  await reported;
+    if (cause === 'work') overrunReport = reportOverrun(work, ports);
+  };
+  const outcome = await evaluate(work, ports, watch.timer, onOverrun).finally(watch.stop);
+  await overrunReport;
   logIfSlow(ports.log, 'query', performance.now() - begun);
-  if (wanted.over()) {
+  if (watch.isWithdrawn()) {
     ports.log.info({ task: work.task }, 'the work was withdrawn');
     return undefined;
   }
   if (overran) ports.log.warn({ task: work.task, code: 'Overrun' }, 'the plan took longer than its padded time');
   if (!outcome.ok) ports.log.warn({ task: work.task, code: outcome.fault.code }, 'the plan gave no answer');
-  const { enclave, program } = ports;
-  const finish = (result: PlanResult) =>
-    enclave.finish({ ...result, cells: result.cells.map(String), program, round: work.round, overran }, LONG_TIMEOUT);
-  const fail = (fault: ExecutorFault) => enclave.fail({ ...fault, round: work.round }, LONG_TIMEOUT);
-  const reply = await (outcome.ok ? finish(outcome.value) : fail(outcome.fault));
+
+  const reply = await handIn(work, ports, outcome, overran);
   if (reply.released) return { code: 'Released' };
   if (reply.code === 'RunAgain') return undefined;
   return { code: 'Failed', fault: outcome.ok ? { code: reply.code, message: reply.message } : outcome.fault };
@@ -114,14 +134,16 @@ const round = async (ports: ExecutorPorts): Promise<ExecutorEnding | undefined> 
 
 /** Works until the sidecar needs nothing more. A restarted sidecar offers the work again. */
 export const workUntilReleased = async (ports: ExecutorPorts): Promise<ExecutorEnding> => {
-  for (let failures = 0; !ports.stopped();) {
+  let failures = 0;
+  while (!ports.stopped()) {
     try {
-      const ending = await round(ports);
+      const ending = await runRound(ports);
       if (ending) return ending;
       failures = 0;
     } catch (error) {
       if (statusOf(error) === status.ALREADY_EXISTS) return { code: 'AlreadyReleased' };
-      if (++failures === 1)
+      failures++;
+      if (failures === 1)
         ports.log.warn({ status: statusOf(error) }, 'the enclave sidecar does not answer; trying again');
       await ports.sleep(backoffMs(failures, RETRY_BACKOFF));
     }

@@ -102,25 +102,26 @@ const sealAndSignResult = async (
 /** Adds the slices' outputs and builds the result. Returns undefined if this set yields none. */
 const aggregateBySum = async (session: EnclaveSession, record: DispatchedTask): Promise<Aggregated | undefined> => {
   const setSum = await (record.maskSet ? sumOfSet(session, record, record.maskSet) : sumWithoutMasks(session, record));
-  const outcome = setSum && (await outcomeOf(session, record, setSum.sum.numbers, setSum.payloads));
-  if (!setSum || !outcome) return undefined;
+  if (!setSum) return undefined;
   const { sum, payloads, proof } = setSum;
-  return {
-    ...outcome,
-    ...(proof && { sum: proof, result: withOpening(outcome.result, record.plan, proof.commitment, sum) }),
-    slices: payloads.map(({ evidence }) => evidence),
-  };
+  const outcome = await outcomeOf(session, record, sum.numbers, payloads);
+  if (!outcome) return undefined;
+  const slices = payloads.map(({ evidence }) => evidence);
+  if (!proof) return { ...outcome, slices };
+  const result = withOpening(outcome.result, record.plan, proof.commitment, sum);
+  return { ...outcome, sum: proof, result, slices };
 };
 
 /** Joins the slices' rows. Returns undefined if this set yields no result. */
 const aggregateByJoin = async (session: EnclaveSession, record: DispatchedTask): Promise<Aggregated | undefined> => {
   const outcome = await joinSet(session, record);
-  if (outcome?.kind === 'misfit')
+  if (!outcome) return undefined;
+  if (outcome.kind === 'misfit')
     return reportOnSet(
       { session, set: record.maskSet! },
       { kind: 'drop', code: 'OutputMisfit', vaults: outcome.vaults },
     );
-  return outcome && { result: outcome.result, joined: outcome.commitment, slices: outcome.slices };
+  return { result: outcome.result, joined: outcome.commitment, slices: outcome.slices };
 };
 
 /** Computes the current set's result, stores it sealed, and submits its evidence. */
@@ -132,7 +133,7 @@ const aggregateSet = async (
   session.enter('collecting');
   const record = await withPartsOf(session, followed, { vaults: ['*'] });
   if (!record) return;
-  const aggregated = await (record.plan.join ? aggregateByJoin : aggregateBySum)(session, record);
+  const aggregated = record.plan.join ? await aggregateByJoin(session, record) : await aggregateBySum(session, record);
   if (!aggregated) return;
   const { blob, command } = await sealAndSignResult(session, attestation, record, aggregated);
   session.enter('submitting');
@@ -141,26 +142,24 @@ const aggregateSet = async (
   session.log.info({ slices: aggregated.slices.length }, 'aggregate evidence submitted');
 };
 
+const setNumberOf = (record: TaskRecord): number => record.maskSet?.number ?? 0;
+
 /** Aggregates each mask set in turn until the session aborts. An unmasked task needs one pass. */
 export const aggregate = async (session: EnclaveSession, attestation: Attestation): Promise<void> => {
   if (session.view.latest?.plan?.join)
     return forEachMailbox(session, async (current, record) => {
       if (wasDispatched(record)) await aggregateSet(current, attestation, record);
     });
-  const setNumberOf = (record: TaskRecord): number => record.maskSet?.number ?? 0;
-  for (let setNumber = -1; ;) {
+  let setNumber = -1;
+  const hasNewSet = (record: TaskRecord): boolean =>
+    isOurs(record, session) && record.survivors !== undefined && setNumberOf(record) > setNumber;
+  const hasSameSet = (record: TaskRecord): boolean => setNumberOf(record) === setNumber;
+  for (;;) {
     session.enter('waiting');
-    const record = await session.view.until(
-      (r) => isOurs(r, session) && r.survivors !== undefined && setNumberOf(r) > setNumber,
-      session.signal,
-    );
+    const record = await session.view.until(hasNewSet, session.signal);
     if (!record || !wasDispatched(record)) return;
     setNumber = setNumberOf(record);
-    await runWhile(
-      session,
-      (r) => setNumberOf(r) === setNumber,
-      (current) => aggregateSet(current, attestation, record),
-    );
+    await runWhile(session, hasSameSet, (current) => aggregateSet(current, attestation, record));
   }
 };
 
@@ -169,16 +168,14 @@ export const aggregate = async (session: EnclaveSession, attestation: Attestatio
  * failure.
  */
 export const runAggregator = async (session: EnclaveSession): Promise<EnclaveEnding> => {
-  const mayStart = (r: TaskRecord): boolean => hasEnded(r) || (isDispatched(r) && mayAggregate(r, session.subject));
+  const mayStart = (record: TaskRecord): boolean =>
+    hasEnded(record) || (isDispatched(record) && mayAggregate(record, session.subject));
   const first = await session.view.until(mayStart, session.signal);
   if (!first) return 'Stopped';
   if (hasEnded(first)) return 'TaskEnded';
   const { decided, attestation } = await becomeReady(session);
   if (decided !== 'decided') return decided;
-  await runWhile(
-    session,
-    (r) => !hasEnded(r) && !wasReplaced(r, session),
-    (wanted) => aggregate(wanted, attestation),
-  );
+  const isNeeded = (record: TaskRecord): boolean => !hasEnded(record) && !wasReplaced(record, session);
+  await runWhile(session, isNeeded, (current) => aggregate(current, attestation));
   return currentEnding(session);
 };

@@ -3,8 +3,9 @@
  *
  *   collect masked outputs -> check them -> have the set closed -> collect keys -> unmask
  *
- * A fixed set needs only the first two steps. If a member fails, the aggregator reports it to the
- * masters, who certify another set or end the task.
+ * Each member hides its output under pair masks, which cancel in the sum, and under an own mask,
+ * which the keys remove. A fixed set has no own masks, and so needs only the first two steps. If a
+ * member fails, the aggregator reports it to the masters, who certify another set or end the task.
  */
 import { decodeCanonical } from '@scs/protocol/core';
 import { State } from '@scs/protocol/log';
@@ -56,7 +57,7 @@ interface SumContext {
   readonly set: MaskSet;
   readonly downloads: ConcurrencyLimiter;
 }
-interface Received {
+interface ReceivedOutput {
   readonly payload: Omit<SlicePayload, 'output'> & Pick<Addend, 'masked'>;
   readonly signed: SignedMasks;
 }
@@ -64,6 +65,12 @@ type SetFinding = SetReport['finding'];
 
 /** A message has up to 250 KiB, so a thousand at once would not fit into the enclave's memory. */
 const MAX_DOWNLOADS = 64;
+const MAX_POLL_PAUSE_MS = 500;
+/**
+ * A member counts as silent after so many late polls. Each poll asks another master first, so no
+ * single master can make a member seem silent.
+ */
+const MAX_LATE_POLLS = 3;
 
 /**
  * Polls for a member's message until `read` accepts one. Returns undefined if the masters have none
@@ -80,16 +87,16 @@ const awaitMessage = async <T>(
   const name = sliceBlobName(vault, mailboxOf(record)!);
   const aad = sliceOutputAad(record.envelope, vault);
   let latePolls = 0;
-  // A member counts as silent after three late polls. Each poll asks another master first, so no
-  // single master can make a member seem silent.
-  return retry<T | undefined>(withBackoff(session, 500), async () => {
-    if (latePolls >= 3 || signal.aborted) return undefined;
+  return retry<T | undefined>(withBackoff(session, MAX_POLL_PAUSE_MS), async () => {
+    if (latePolls >= MAX_LATE_POLLS || signal.aborted) return undefined;
     const isLate = monotonic(clock) >= due;
     try {
       const blob = await downloads.run(() => masters.getBlob(task, name, { signal }));
       if (isLate) latePolls++;
-      if (blob)
-        return read(decodeCanonical(await open(keys.sealPrivateKey(), 'slice-output', unpackSealed(blob), aad)));
+      if (blob) {
+        const plain = await open(keys.sealPrivateKey(), 'slice-output', unpackSealed(blob), aad);
+        return read(decodeCanonical(plain));
+      }
     } catch (error) {
       if (!signal.aborted)
         log.warn({ code: errorCode(error), vault }, "could not read a slice's message; asking again");
@@ -101,26 +108,26 @@ const wrongSenderFault = (): EnclaveFault =>
   new EnclaveFault('EvidenceInvalid', 'The letter is not from the member of the set.');
 
 /** Returns every member's masked output, or the silent members if the task can do without them. */
-const collectOutputs = async (summing: SumContext): Promise<readonly Received[] | SetFinding | undefined> => {
+const collectOutputs = async (summing: SumContext): Promise<readonly ReceivedOutput[] | SetFinding | undefined> => {
   const { session, record, set } = summing;
   const digest = setDigest(record, set);
   const due = monotonic(session.clock) + maskingMs(taskPolicy(session));
-  const signedBy = (signKey: string) => (message: unknown) => {
+  const readOutput = (message: unknown, signKey: string): ReceivedOutput => {
     const { payload, signature } = MaskedOutputMessage.parse(message);
     const signed = { ...masksOf(payload), signature };
     if (!verifyMasksSignature(signed, signKey, digest, session.genesisDigest)) throw wrongSenderFault();
     return { payload: { ...payload, masked: withPackedShares(payload.masked) }, signed };
   };
-  const received: (Received | undefined)[] = [];
+  const received: (ReceivedOutput | undefined)[] = [];
   while (!session.signal.aborted) {
     await Promise.all(
-      set.members.map(
-        async ({ vault, signKey }, i) => (received[i] ??= await awaitMessage(summing, vault, signedBy(signKey), due)),
-      ),
+      set.members.map(async ({ vault, signKey }, member) => {
+        received[member] ??= await awaitMessage(summing, vault, (message) => readOutput(message, signKey), due);
+      }),
     );
-    const vaults = set.members.filter((_, i) => !received[i]).map(({ vault }) => vault);
-    if (vaults.length === 0) return received.filter((one) => one !== undefined);
-    if (canSpare(record, vaults.length)) return { kind: 'drop', code: 'OutputMissing', vaults };
+    const silent = set.members.filter((_, member) => !received[member]).map(({ vault }) => vault);
+    if (silent.length === 0) return received.filter((output) => output !== undefined);
+    if (canSpare(record, silent.length)) return { kind: 'drop', code: 'OutputMissing', vaults: silent };
   }
   return undefined;
 };
@@ -132,6 +139,7 @@ const collectKeys = async (
   addends: readonly Addend[],
 ): Promise<MaskedSumResult | undefined> => {
   const enough = new AbortController();
+  // The keys arrive in the mailbox of the closed set.
   const closed: SumContext = {
     session: { ...session, signal: AbortSignal.any([session.signal, enough.signal]) },
     record: { ...record, maskSet: { ...set, stage: 'closed' } },
@@ -140,14 +148,19 @@ const collectKeys = async (
   };
   const keysByHolder = new Map<number, ReturnType<typeof packedKeys>>();
   let unmasked: MaskedSumResult | undefined;
-  const takeFrom = (holder: number) => (message: unknown) => {
+  const acceptKeys = (message: unknown, holder: number): void => {
     const keys = ShareKeysMessage.parse(message);
     // Only the member knows the key to its share of its own mask, so this authenticates it.
     if (unlockedShare(addends[holder]!, holder, keys[holder]) === undefined) throw wrongSenderFault();
-    unmasked ??= unmask(sum, addends, keysByHolder.set(holder, packedKeys(keys)));
+    if (!unmasked) {
+      keysByHolder.set(holder, packedKeys(keys));
+      unmasked = unmask(sum, addends, keysByHolder);
+    }
     if (unmasked) enough.abort();
   };
-  await Promise.all(set.members.map(({ vault }, holder) => awaitMessage(closed, vault, takeFrom(holder))));
+  await Promise.all(
+    set.members.map(({ vault }, holder) => awaitMessage(closed, vault, (message) => acceptKeys(message, holder))),
+  );
   return unmasked;
 };
 
@@ -161,8 +174,9 @@ export const reportOnSet = async (
     session.log.warn({ set: set.number, ...finding }, 'the set has no sum; telling the masters why');
   const statement: SetReport = { task: session.task, set: set.number, finding };
   const signature = session.keys.sign('set.report', session.genesisDigest, statement);
-  const shows = (record: TaskRecord): boolean => hasEnded(record) || (finding.kind === 'complete' && isClosed(record));
-  await submitUntilDecided(session, { type: 'set.report', statement, signature }, shows);
+  const isConfirmed = (record: TaskRecord): boolean =>
+    hasEnded(record) || (finding.kind === 'complete' && isClosed(record));
+  await submitUntilDecided(session, { type: 'set.report', statement, signature }, isConfirmed);
 };
 
 const findingOf = (added: Exclude<MaskedSumResult, { kind: 'added' }>, { members }: MaskSet): SetFinding => {
@@ -171,19 +185,33 @@ const findingOf = (added: Exclude<MaskedSumResult, { kind: 'added' }>, { members
   return { kind: 'drop', code: added.kind === 'misfit' ? 'OutputMisfit' : 'MasksDisputed', vaults };
 };
 
-/** Checks each member's evidence, adds the masked outputs, and removes the remaining masks. */
-const verifyAndAdd = async (
-  summing: SumContext,
-  payloads: readonly Received['payload'][],
-): Promise<MaskedSumResult | undefined> => {
-  const { session, record, set } = summing;
-  const parts = survivingParts(record);
+/** Returns the indices of the members whose evidence the masters' rule rejects. */
+const membersWithInvalidEvidence = (
+  { session, record }: SumContext,
+  payloads: readonly ReceivedOutput['payload'][],
+): number[] => {
   // The rule reads only the task's policy from the masters' state.
   const genesis = { ...session.genesis, policy: taskPolicy(session) };
   const context = { genesis, genesisDigest: session.genesisDigest, state: new State(), time: 0, height: 0n };
-  const unproven = parts.flatMap((part, i) => (sliceFault(record, part, payloads[i]?.evidence, context) ? [i] : []));
+  const members: number[] = [];
+  for (const [member, part] of survivingParts(record).entries()) {
+    if (sliceFault(record, part, payloads[member]?.evidence, context)) members.push(member);
+  }
+  return members;
+};
+
+/** Checks each member's evidence, adds the masked outputs, and removes the remaining masks. */
+const verifyAndAdd = async (
+  summing: SumContext,
+  payloads: readonly ReceivedOutput['payload'][],
+): Promise<MaskedSumResult | undefined> => {
+  const { record, set } = summing;
+  const unproven = membersWithInvalidEvidence(summing, payloads);
   if (unproven.length > 0) return { kind: 'misfit', members: unproven };
-  const addends = parts.map(({ release }, i) => ({ output: release.outputCommitment, masked: payloads[i]!.masked }));
+  const addends = survivingParts(record).map(({ release }, i) => ({
+    output: release.outputCommitment,
+    masked: payloads[i]!.masked,
+  }));
   const added = addMasked(addends, outputLength(record.plan), maskTerms(set));
   if (added.kind !== 'added' || set.stage === 'fixed') return added;
   await reportOnSet(summing, { kind: 'complete' });
@@ -201,10 +229,12 @@ export const sumOfSet = async (
 ): Promise<SetSum | undefined> => {
   const summing = { session, record, set, downloads: new ConcurrencyLimiter(MAX_DOWNLOADS) };
   const received = await collectOutputs(summing);
-  if (!received || 'kind' in received) return received && reportOnSet(summing, received);
+  if (!received) return undefined;
+  if ('kind' in received) return reportOnSet(summing, received);
   const payloads = received.map(({ payload }) => payload);
   const added = await verifyAndAdd(summing, payloads);
-  if (added?.kind !== 'added') return added && reportOnSet(summing, findingOf(added, set));
+  if (!added) return undefined;
+  if (added.kind !== 'added') return reportOnSet(summing, findingOf(added, set));
   const proof = { set: set.number, commitment: releasedSum(record)!, members: received.map(({ signed }) => signed) };
   return { sum: added.sum, payloads, proof };
 };

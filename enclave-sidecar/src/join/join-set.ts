@@ -37,32 +37,50 @@ export interface Joining<Session extends EnclaveSession = EnclaveSession> {
   readonly set: JoinSet;
 }
 
+const roleAt = ({ isReplay }: JoinSet, step: string): EnclaveSession['role'] => {
+  if (isReplay) return 'review';
+  return step === JOIN ? 'aggregator' : 'slice';
+};
+
+/** Checks one enclave's attestation. `step` is a member's Vault, or `JOIN` for the joiner. */
+const isEnclaveAttested = async (
+  { session, record, set }: Joining,
+  enclave: JoinEnclave,
+  step: string,
+): Promise<boolean> => {
+  const { task, genesis, genesisDigest, keys, log } = session;
+  const isThisEnclave = enclave.sealKey === keys.sealKey;
+  if (isThisEnclave) return true;
+  const judged = set.isReplay ? runningReview(record, step)?.judged : undefined;
+  const policy = judged ? await policyFor(judged, session) : taskPolicy(session);
+  const subject = step === JOIN ? enclave.subject : step;
+  const identity = identityOf({ ...enclave, task, role: roleAt(set, step), subject }, genesisDigest);
+  const { attestation, period } = enclave;
+  if (policy && attestation && !attestationFault(attestation, identity, genesis, policy, period)) return true;
+  log.warn({ code: 'AttestationInvalid', step }, 'an enclave does not prove itself; nothing is joined');
+  return false;
+};
+
 /**
  * Whether the joiner and all members are attested. The masters have checked every attestation, but
  * an enclave trusts only its own check.
  */
-export const isAttested = async ({ session, record, set }: Joining): Promise<boolean> => {
-  const { task, genesis, genesisDigest, keys, log } = session;
-  const attests = async (enclave: JoinEnclave, step: string): Promise<boolean> => {
-    if (enclave.sealKey === keys.sealKey) return true;
-    const judged = set.isReplay ? runningReview(record, step)?.judged : undefined;
-    const policy = judged ? await policyFor(judged, session) : taskPolicy(session);
-    const role = set.isReplay ? 'review' : step === JOIN ? 'aggregator' : 'slice';
-    const identity = identityOf({ ...enclave, task, role, ...(step !== JOIN && { subject: step }) }, genesisDigest);
-    const { attestation, period } = enclave;
-    if (policy && attestation && !attestationFault(attestation, identity, genesis, policy, period)) return true;
-    log.warn({ code: 'AttestationInvalid', step }, 'an enclave does not prove itself; nothing is joined');
-    return false;
-  };
-  const verdicts = await Promise.all([attests(set.joiner, JOIN), ...set.members.map((one) => attests(one, one.vault))]);
+export const isAttested = async (joining: Joining): Promise<boolean> => {
+  const { joiner, members } = joining.set;
+  const verdicts = await Promise.all([
+    isEnclaveAttested(joining, joiner, JOIN),
+    ...members.map((member) => isEnclaveAttested(joining, member, member.vault)),
+  ]);
   return verdicts.every(Boolean);
 };
 
-export const sizeOf = ({ session, record }: Joining, vault: string, sizeClass: number): JoinSideSize => ({
-  sizeClass,
-  ranges: pseudonymRanges(Math.max(...record.parts.map(({ sizeBand }) => bandSubjects(taskPolicy(session), sizeBand)))),
-  fields: fieldCount(record.plan!, vault),
-});
+/** The padded size of a Vault's rows. The largest size band decides the ranges of all sides. */
+export const sizeOf = ({ session, record }: Joining, vault: string, sizeClass: number): JoinSideSize => {
+  const maxSubjects = Math.max(...record.parts.map(({ sizeBand }) => bandSubjects(taskPolicy(session), sizeBand)));
+  return { sizeClass, ranges: pseudonymRanges(maxSubjects), fields: fieldCount(record.plan!, vault) };
+};
+
+const MAX_RETRY_PAUSE_MS = 500;
 
 /**
  * Repeats an attempt that throws or finds nothing. Throws once the session's signal has aborted.
@@ -72,7 +90,7 @@ export const persist = <T>(
   failure: string,
   attempt: () => Promise<T | undefined>,
 ): Promise<T> =>
-  retry<T>(withBackoff({ clock, signal }, 500), async () => {
+  retry<T>(withBackoff({ clock, signal }, MAX_RETRY_PAUSE_MS), async () => {
     signal.throwIfAborted();
     try {
       const result = await attempt();
@@ -99,13 +117,17 @@ const JoinHead = z.strictObject({
 export type JoinHead = z.infer<typeof JoinHead>;
 export const SignedHead = z.strictObject({ head: JoinHead, signature: z.string() });
 
-const statementOf = ({ mailbox }: JoinSet, head: JoinHead) => ({ mailbox, head: sha256Hex(encodeCanonical(head)) });
+const statementOf = ({ mailbox }: JoinSet, head: JoinHead): { mailbox: string; head: string } => ({
+  mailbox,
+  head: sha256Hex(encodeCanonical(head)),
+});
 
 /** Signs and encodes a head, padded so that its length does not depend on the cells. */
 export const encodeHead = ({ session: { keys, genesisDigest }, set }: Joining, head: JoinHead): Uint8Array => {
   const signature = keys.sign('slice.rows', genesisDigest, statementOf(set, head));
-  const output = { ...head.output, cells: head.output.cells.map(() => WIDEST_SUM) };
-  return encodePadded({ head, signature }, { head: { ...head, output }, signature });
+  const widestOutput = { ...head.output, cells: head.output.cells.map(() => WIDEST_SUM) };
+  const widestMessage = { head: { ...head, output: widestOutput }, signature };
+  return encodePadded({ head, signature }, widestMessage);
 };
 
 /**

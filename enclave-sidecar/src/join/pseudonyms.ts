@@ -2,6 +2,12 @@
  * Turns a slice's rows into what the joiner reads: one row for each identifier, under its
  * pseudonym, sorted, and padded range by range (ADR 0079). The slice's host owns these records, so
  * this code need not hide its accesses.
+ *
+ * A row is `width` words of 32 bits: a key of four words, and then its fields. The key is first the
+ * identifier's digest, and then its pseudonym. There are two passes:
+ *
+ *   1. `placesByRange` lists the rows whose pseudonyms fall into each range.
+ *   2. For each range, those rows are copied, given their pseudonyms, sorted and padded.
  */
 import { createCipheriv } from 'node:crypto';
 import { joinRowBytes, rangeCapacity, type JoinSideSize } from '@scs/protocol/task';
@@ -11,6 +17,7 @@ import { KEY_WORDS, LEADING_WORD, ROWS_AT_ONCE, SortedRange } from './sorted-ran
 const wordsIn = ({ buffer, byteOffset, length }: Uint8Array): Int32Array =>
   new Int32Array(buffer, byteOffset, length / 4);
 
+/** Copies the key of each row between two arrays whose rows differ in width. */
 const copyKeys = (from: Int32Array, fromWidth: number, into: Int32Array, intoWidth: number): void => {
   for (let at = 0, to = 0; at < from.length; at += fromWidth, to += intoWidth) {
     into[to] = from[at]!;
@@ -33,7 +40,7 @@ const pseudonymsUnder = (key: Uint8Array, width: number): PseudonymsOf => {
   };
 };
 
-/** The subjects' rows. A row's place is its part, shifted by `rowBits`, and its index there. */
+/** The subjects' rows, in several parts. A row's place is `(part << rowBits) + indexInPart`. */
 interface Source {
   readonly parts: readonly Int32Array[];
   /** The words of a row. */
@@ -41,53 +48,69 @@ interface Source {
   readonly rowBits: number;
 }
 
+const sourceOf = (subjectRows: readonly Uint8Array[], width: number): Source => {
+  const parts = subjectRows.map(wordsIn);
+  const maxRowsInPart = Math.max(...parts.map(({ length }) => length / width));
+  return { parts, width, rowBits: 32 - Math.clz32(maxRowsInPart) };
+};
+
 /** Notes and counts each row's range. Rows without an identifier go to the last of `counts`. */
-const putRanges = (
+const assignRanges = (
   rows: Int32Array,
   width: number,
   pseudonyms: Int32Array,
-  into: Int32Array,
+  rowRanges: Int32Array,
   counts: Int32Array,
 ): void => {
   const ranges = counts.length - 1;
   for (let row = 0, at = 0; at < rows.length; row++, at += width) {
     const hasIdentifier = (rows[at]! | rows[at + 1]! | rows[at + 2]! | rows[at + 3]!) !== 0;
     const fraction = (pseudonyms[KEY_WORDS * row + LEADING_WORD]! >>> 0) / 2 ** 32;
-    into[row] = hasIdentifier ? Math.floor(fraction * ranges) : ranges;
-    counts[into[row]!]!++;
+    const range = hasIdentifier ? Math.floor(fraction * ranges) : ranges;
+    rowRanges[row] = range;
+    counts[range]!++;
   }
 };
 
 /** Appends each row's place to the list of its range. `first` is the place of row 0. */
-const putPlaces = (rowRanges: Int32Array, first: number, places: readonly Int32Array[], filled: Int32Array): void => {
+const appendPlaces = (
+  rowRanges: Int32Array,
+  first: number,
+  places: readonly Int32Array[],
+  filled: Int32Array,
+): void => {
   for (let row = 0; row < rowRanges.length; row++) {
     const range = rowRanges[row]!;
-    places[range]![filled[range]!++] = first + row;
+    const end = filled[range]!;
+    places[range]![end] = first + row;
+    filled[range] = end + 1;
   }
 };
 
 /** Returns the places of the rows in each range of pseudonyms, in ascending order. */
 const placesByRange = ({ parts, width, rowBits }: Source, pseudonymsOf: PseudonymsOf, ranges: number): Int32Array[] => {
   const counts = new Int32Array(ranges + 1);
-  const rowRanges = parts.map((words) => {
-    const ofPart = new Int32Array(words.length / width);
-    for (let first = 0; first < ofPart.length; first += ROWS_AT_ONCE) {
+  const rowRangesByPart = parts.map((words) => {
+    const rowRanges = new Int32Array(words.length / width);
+    for (let first = 0; first < rowRanges.length; first += ROWS_AT_ONCE) {
       const rows = words.subarray(first * width, (first + ROWS_AT_ONCE) * width);
-      putRanges(rows, width, pseudonymsOf(rows), ofPart.subarray(first), counts);
+      assignRanges(rows, width, pseudonymsOf(rows), rowRanges.subarray(first), counts);
     }
-    return ofPart;
+    return rowRanges;
   });
   const places = Array.from(counts, (count) => new Int32Array(count));
   const filled = new Int32Array(ranges + 1);
-  for (const [part, ofPart] of rowRanges.entries()) putPlaces(ofPart, part << rowBits, places, filled);
+  for (const [part, rowRanges] of rowRangesByPart.entries()) appendPlaces(rowRanges, part << rowBits, places, filled);
   return places.slice(0, ranges);
 };
 
 /** Copies every `step`th word of the rows at these places. */
 const copyWords = ({ parts, width, rowBits }: Source, places: Int32Array, into: Int32Array, step: number): void => {
   for (let row = 0, to = 0; row < places.length; row++, to += width) {
-    const words = parts[places[row]! >>> rowBits]!;
-    const from = (places[row]! & ((1 << rowBits) - 1)) * width;
+    const place = places[row]!;
+    const words = parts[place >>> rowBits]!;
+    const indexInPart = place & ((1 << rowBits) - 1);
+    const from = indexInPart * width;
     for (let word = 0; word < width; word += step) into[to + word] = words[from + word]!;
   }
 };
@@ -103,6 +126,7 @@ const fetchRows = (source: Source, places: Int32Array, into: Int32Array): void =
 
 /** Fills `rows` with padding, which has the greatest key and zeros for its fields. */
 const pad = (rows: Int32Array, width: number): void => {
+  // Write one row, and then double the written part until it covers all rows.
   rows.fill(-1, 0, KEY_WORDS).fill(0, KEY_WORDS, width);
   for (let filled = width; filled < rows.length; filled *= 2) rows.copyWithin(filled, 0, filled);
 };
@@ -118,8 +142,7 @@ export function* pseudonymousRanges(
   pool: PoolRows,
 ): Generator<Uint8Array, void> {
   const width = joinRowBytes(size.fields) >> 2;
-  const parts = subjectRows.map(wordsIn);
-  const source = { parts, width, rowBits: 32 - Math.clz32(Math.max(...parts.map(({ length }) => length / width))) };
+  const source = sourceOf(subjectRows, width);
   const pseudonymsOf = pseudonymsUnder(key, width);
   const sorted = new SortedRange(size, pool);
   const padded = new Int32Array(rangeCapacity(size) * width);
@@ -131,7 +154,8 @@ export function* pseudonymousRanges(
       copyKeys(pseudonymsOf(rows), KEY_WORDS, rows, width);
       sorted.add(batch.length);
     }
-    pad(padded.subarray(sorted.moveTo(padded)), width);
+    const filledWords = sorted.moveTo(padded);
+    pad(padded.subarray(filledWords), width);
     yield new Uint8Array(padded.buffer);
   }
 }

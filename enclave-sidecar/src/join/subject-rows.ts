@@ -11,6 +11,25 @@ interface RangeRows {
   digest?: Buffer;
 }
 
+/**
+ * Removes the rows at the ascending indices `dropped`. It moves the other rows together in place,
+ * and wipes the bytes that become free.
+ */
+const removeRows = ({ subjects, rows }: RangeRows, dropped: readonly number[], rowBytes: number): RangeRows => {
+  const keptSubjects = subjects.slice();
+  for (const [droppedBefore, row] of dropped.entries()) {
+    // Move the run of kept rows that lies between this dropped row and the next.
+    const runStart = row + 1;
+    const runEnd = dropped[droppedBefore + 1] ?? subjects.length;
+    const target = row - droppedBefore;
+    keptSubjects.copyWithin(target, runStart, runEnd);
+    rows.copyWithin(target * rowBytes, runStart * rowBytes, runEnd * rowBytes);
+  }
+  const count = subjects.length - dropped.length;
+  rows.fill(0, count * rowBytes);
+  return { subjects: keptSubjects.subarray(0, count), rows: rows.subarray(0, count * rowBytes) };
+};
+
 export class SubjectRows {
   readonly rowBytes: number;
   readonly #ranges: RangeRows[] = [];
@@ -28,24 +47,17 @@ export class SubjectRows {
 
   /** Stores a range. It may keep and change `rows`, which is a view of a larger message. */
   add(range: number, subjects: Uint32Array, rows: Uint8Array): void {
-    this.#ranges[range] = { subjects, rows: rows.byteOffset % 8 === 0 ? rows : new Uint8Array(rows) };
+    const isAligned = rows.byteOffset % Float64Array.BYTES_PER_ELEMENT === 0;
+    this.#ranges[range] = { subjects, rows: isAligned ? rows : new Uint8Array(rows) };
   }
 
   /** Drops the rows of subjects who are not eligible. An unchanged range keeps its digest. */
   keep(eligible: SubjectSet): void {
-    for (const [range, { subjects, rows }] of this.#ranges.entries()) {
+    for (const [range, stored] of this.#ranges.entries()) {
+      const { subjects } = stored;
       const dropped: number[] = [];
       for (let row = 0; row < subjects.length; row++) if (!eligible.has(subjects[row]!)) dropped.push(row);
-      if (dropped.length === 0) continue;
-      const kept = subjects.slice();
-      for (const [droppedBefore, row] of dropped.entries()) {
-        const next = dropped[droppedBefore + 1] ?? subjects.length;
-        kept.copyWithin(row - droppedBefore, row + 1, next);
-        rows.copyWithin((row - droppedBefore) * this.rowBytes, (row + 1) * this.rowBytes, next * this.rowBytes);
-      }
-      const count = subjects.length - dropped.length;
-      rows.fill(0, count * this.rowBytes);
-      this.#ranges[range] = { subjects: kept.subarray(0, count), rows: rows.subarray(0, count * this.rowBytes) };
+      if (dropped.length > 0) this.#ranges[range] = removeRows(stored, dropped, this.rowBytes);
     }
   }
 
@@ -55,7 +67,10 @@ export class SubjectRows {
    */
   digest(): string {
     const hash = createHash('sha256');
-    for (const range of this.#ranges) hash.update((range.digest ??= createHash('sha256').update(range.rows).digest()));
+    for (const range of this.#ranges) {
+      range.digest ??= createHash('sha256').update(range.rows).digest();
+      hash.update(range.digest);
+    }
     return hash.digest('hex');
   }
 }

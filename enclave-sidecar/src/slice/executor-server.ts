@@ -18,26 +18,29 @@ import type { ExecutorDesk, WorkResult } from './work-queue.ts';
 
 /** Matches an exact integer. Sums may be negative, and they never exceed 128 bits. */
 const NUMBER = /^(0|-?[1-9]\d{0,38})$/;
-const CODE = /^[A-Z][A-Za-z]{2,60}$/;
+const FAULT_CODE = /^[A-Z][A-Za-z]{2,60}$/;
+const DIGEST = /^[0-9a-f]{64}$/;
+const MAX_FAULT_MESSAGE_LENGTH = 500;
+const SHUTDOWN_GRACE_MS = 1_000;
 
 const resultOf = ({ cells, audience, features, program, overran }: FinishRequest): WorkResult => {
-  const fits =
-    cells.length <= MAX_OUTPUT_VALUES && cells.every((c) => NUMBER.test(c)) && /^[0-9a-f]{64}$/.test(program);
-  return fits
-    ? {
-        kind: 'cells',
-        cells: cells.map(BigInt),
-        audience,
-        program,
-        ...(features.length > 0 && { features }),
-        ...(overran && { overran }),
-      }
-    : { kind: 'failed', code: 'ExecutorFaulty', message: 'The executor handed in what is no list of integers.' };
+  const isWellFormed =
+    cells.length <= MAX_OUTPUT_VALUES && cells.every((cell) => NUMBER.test(cell)) && DIGEST.test(program);
+  if (!isWellFormed)
+    return { kind: 'failed', code: 'ExecutorFaulty', message: 'The executor handed in what is no list of integers.' };
+  return {
+    kind: 'cells',
+    cells: cells.map(BigInt),
+    audience,
+    program,
+    ...(features.length > 0 && { features }),
+    ...(overran && { overran }),
+  };
 };
 const failureOf = ({ code, message }: FailRequest): WorkResult => ({
   kind: 'failed',
-  code: CODE.test(code) ? code : 'ExecutorFaulty',
-  message: message.slice(0, 500),
+  code: FAULT_CODE.test(code) ? code : 'ExecutorFaulty',
+  message: message.slice(0, MAX_FAULT_MESSAGE_LENGTH),
 });
 
 /** Ends a call for work with a status that the executor acts on. */
@@ -50,7 +53,7 @@ class NoWork extends Error {
 }
 
 /** Maps an error to a gRPC status. All but `NoWork` become INTERNAL, without their message. */
-const statusOf = (error: unknown) =>
+const statusOf = (error: unknown): { code: status; details: string } =>
   error instanceof NoWork
     ? { code: error.code, details: error.message }
     : { code: status.INTERNAL, details: 'the slice failed' };
@@ -64,9 +67,11 @@ const answersOf = (queue: ExecutorDesk): UnaryAnswers<typeof Enclave> => ({
   getWork: async ({ readsLaterSegments }, signal) => {
     const answer = await queue.getWork(signal);
     if (!answer) throw new NoWork(status.CANCELLED, '');
-    if (!('task' in answer))
+    const isSliceOver = !('task' in answer);
+    if (isSliceOver)
       throw new NoWork(answer.released ? status.ALREADY_EXISTS : status.FAILED_PRECONDITION, answer.code);
-    if (readsLaterSegments || !answer.laterSegments?.length) return answer;
+    const canReadAllSegments = readsLaterSegments || !answer.laterSegments?.length;
+    if (canReadAllSegments) return answer;
     await queue.finish(TOO_OLD, answer.round, signal);
     throw new NoWork(status.FAILED_PRECONDITION, TOO_OLD.code);
   },
@@ -75,6 +80,16 @@ const answersOf = (queue: ExecutorDesk): UnaryAnswers<typeof Enclave> => ({
   withdrawn: ({ round }, signal) => queue.withdrawn(round, signal).then(() => ({})),
   reportOverrun: ({ round }) => queue.reportOverrun(round).then(() => ({})),
 });
+
+/** Waits for the running calls, and cancels those that outlast the grace period. */
+const shutDown = (server: Server): Promise<void> =>
+  new Promise((resolve) => {
+    server.tryShutdown(() => resolve());
+    setTimeout(() => {
+      server.forceShutdown();
+      resolve();
+    }, SHUTDOWN_GRACE_MS).unref();
+  });
 
 export interface LocalServer {
   close(): Promise<void>;
@@ -90,11 +105,5 @@ export const serveExecutor = async (queue: ExecutorDesk, socket: string): Promis
   rmSync(socket, { force: true });
   await bindServer(server, `unix:${socket}`, ServerCredentials.createInsecure());
   chmodSync(socket, 0o600);
-  return {
-    close: () =>
-      new Promise((resolve) => {
-        server.tryShutdown(() => resolve());
-        setTimeout(() => (server.forceShutdown(), resolve()), 1_000).unref();
-      }),
-  };
+  return { close: () => shutDown(server) };
 };

@@ -8,7 +8,7 @@
  * It adds no noise and tells the masters nothing. It keeps its sums while the slice runs, because a
  * replacement of the certified enclave needs them sealed again.
  */
-import { runningReview, type HelperEnclave, type TaskRecord } from '@scs/protocol/task';
+import { runningReview, type HelperEnclave, type Review, type TaskRecord, type VaultPart } from '@scs/protocol/task';
 import { attestWithRetry, runWhile, type EnclaveEnding } from '../session.ts';
 import { RangeCounter } from './ranges/range-counter.ts';
 import { isPeer, sealRangeSum, signRangeSum } from './ranges/sealed-sums.ts';
@@ -16,20 +16,34 @@ import { recordsFolder } from './scratch.ts';
 import { isSnapshotReplaced, VaultLink, type SliceSession } from './vault-link.ts';
 
 /** Returns the part or the review that has ranges to count, if there is one. */
-const workOf = (record: TaskRecord, vault: string) =>
-  record.state === 'dispatched'
-    ? record.parts.find((part) => part.vault === vault && (part.state === 'reserved' || part.state === 'ready'))
-    : runningReview(record, vault);
+const workOf = (record: TaskRecord, vault: string): VaultPart | Review | undefined => {
+  if (record.state !== 'dispatched') return runningReview(record, vault);
+  return record.parts.find((part) => part.vault === vault && (part.state === 'reserved' || part.state === 'ready'));
+};
 
 /** Signed sums by their range, for each snapshot's commitment. */
 type KeptSums = Map<string, Map<number, Uint8Array>>;
+
+/** Asks the Vault for the next range to count. Returns undefined if none is left. */
+type ClaimRange = (until: AbortSignal) => Promise<number | undefined>;
+
+/** Gives `first`, which is claimed already, before it claims further ranges. */
+const startingWith = (first: number | undefined, claim: ClaimRange): ClaimRange => {
+  let isFirstCall = true;
+  return async (until) => {
+    if (!isFirstCall) return claim(until);
+    isFirstCall = false;
+    return first;
+  };
+};
 
 /** Claims and counts ranges until none is left, and seals each sum to the seal key `lead`. */
 const help = async (vault: VaultLink, thisEnclave: HelperEnclave, lead: string, kept: KeptSums): Promise<void> => {
   const { session, port } = vault;
   const opened = await vault.openAsHelper(lead, thisEnclave);
   const { snapshot } = opened;
-  if (snapshot.ranges.length === 1 || vault.expected.plan.join) return;
+  const leadCountsAlone = snapshot.ranges.length === 1 || vault.expected.plan.join;
+  if (leadCountsAlone) return;
   const sums = kept.get(snapshot.commitment) ?? new Map<number, Uint8Array>();
   kept.set(snapshot.commitment, sums);
   const requestBase = { task: session.task, snapshot: snapshot.commitment, lead };
@@ -37,18 +51,19 @@ const help = async (vault: VaultLink, thisEnclave: HelperEnclave, lead: string, 
     const sum = await sealRangeSum(vault, lead, signed);
     return vault.retry((options) => port.handInSum({ ...requestBase, sum }, options));
   };
-  const claim = async (until: AbortSignal): Promise<number | undefined> => {
+  const claim: ClaimRange = async (until) => {
     const request = { ...requestBase, sealKey: thisEnclave.sealKey, counted: [...sums.keys()] };
     const { range } = await vault.retry((options) => port.claimRange(request, options), until);
     return range !== undefined && range < snapshot.ranges.length ? range : undefined;
   };
   // The first claim tells the Vault at once which ranges need not be counted again.
-  const claimed = [await claim(session.signal)];
+  const firstRange = await claim(session.signal);
   for (const signed of sums.values()) await handIn(signed);
   if (sums.size > 0) session.log.info({ ranges: sums.size }, 'the sums were sealed again');
-  const next = async (until: AbortSignal) => (claimed.length > 0 ? claimed.pop() : claim(until));
+
   await using folder = await recordsFolder(session.scratch);
-  for await (const sum of new RangeCounter(vault, opened, folder).ranges(next)) {
+  const counter = new RangeCounter(vault, opened, folder);
+  for await (const sum of counter.ranges(startingWith(firstRange, claim))) {
     const signed = signRangeSum(vault, thisEnclave, snapshot, sum);
     sums.set(sum.range, signed);
     await handIn(signed);
@@ -61,14 +76,19 @@ const helpEachLead = async (session: SliceSession): Promise<void> => {
   const { subject, keys, view, signal } = session;
   session.enter('attesting');
   const thisEnclave = { signKey: keys.signKey, sealKey: keys.sealKey, attestation: await attestWithRetry(session) };
-  const leadOf = (record: TaskRecord) => workOf(record, subject)?.enclave;
   const kept: KeptSums = new Map();
-  for (let served: string | undefined; ;) {
+  const leadKeyOf = (record: TaskRecord): string | undefined => workOf(record, subject)?.enclave?.sealKey;
+  let servedLead: string | undefined;
+  const hasNewLead = (record: TaskRecord): boolean => {
+    const lead = leadKeyOf(record);
+    return lead !== undefined && lead !== servedLead;
+  };
+  for (;;) {
     session.enter('waiting');
-    const record = await view.until((now) => (leadOf(now)?.sealKey ?? served) !== served, signal);
+    const record = await view.until(hasNewLead, signal);
     if (!record) return;
-    const { signKey, sealKey, attestation } = leadOf(record)!;
-    served = sealKey;
+    const { signKey, sealKey, attestation } = workOf(record, subject)!.enclave!;
+    servedLead = sealKey;
     if (!attestation || !(await isPeer(session, thisEnclave.attestation, { signKey, sealKey, attestation }))) {
       session.log.warn(
         { code: 'AttestationInvalid' },
@@ -76,18 +96,18 @@ const helpEachLead = async (session: SliceSession): Promise<void> => {
       );
       continue;
     }
-    await runWhile(
-      session,
-      (now) => leadOf(now)?.sealKey === sealKey,
-      async (whileLead) => {
-        using vault = new VaultLink(whileLead, record);
-        await help(vault, thisEnclave, sealKey, kept).catch(async (error: unknown) => {
-          await vault.incidents.onError(error);
-          if (isSnapshotReplaced(error)) served = undefined;
-          else if (!whileLead.signal.aborted) throw error;
-        });
-      },
-    );
+    const hasSameLead = (latest: TaskRecord): boolean => leadKeyOf(latest) === sealKey;
+    await runWhile(session, hasSameLead, async (whileLead) => {
+      using vault = new VaultLink(whileLead, record);
+      try {
+        await help(vault, thisEnclave, sealKey, kept);
+      } catch (error) {
+        await vault.incidents.onError(error);
+        // The same lead needs help again with the new snapshot.
+        if (isSnapshotReplaced(error)) servedLead = undefined;
+        else if (!whileLead.signal.aborted) throw error;
+      }
+    });
   }
 };
 

@@ -24,23 +24,41 @@ export const noisedOutput = (
   return output;
 };
 
-/** Selects the best part by everybody's scores, if the plan asks for it (ADR 0058). */
+/** Returns the first `count` bits of a bitmap as one byte each, lowest bit first. */
+const unpackBits = (bitmap: Uint8Array, count: number): Uint8Array =>
+  new Uint8Array(count).map((_, i) => (bitmap[i >> 3]! >> (i & 7)) & 1);
+
+/**
+ * If the plan asks for the subjects with the best scores, selects them as the audience (ADR 0058).
+ * In `exact`, the features are then everybody's scores, and the audience marks who takes part.
+ */
 export const withBestPart = ({ plan, noiseSeed }: SnapshotInput, exact: ExactResult): ExactResult => {
   const output = plan.compute?.output;
   if (output?.kind !== 'audience' || output.bestPerMillion === undefined) return exact;
   const { atLeast = -Infinity, bestPerMillion } = output;
   const scores = new Int32Array(Uint8Array.from(exact.features).buffer);
-  const parts = new Uint8Array(scores.length).map((_, i) => (exact.audience[i >> 3]! >> (i & 7)) & 1);
+  const parts = unpackBits(exact.audience, scores.length);
   const seed = selectionSeed(noiseSeed);
   const candidates = { parts, scores, tieBreakers: tieBreakersOf(seed, scores.length) };
+  const selection = selectBest(seed, candidates, bestPerMillion, thresholdEpsilon(plan));
   const audience = new Uint8Array(exact.audience.length);
   let members = 0;
-  selectBest(seed, candidates, bestPerMillion, thresholdEpsilon(plan)).forEach((selected, i) => {
-    const member = selected & Number(scores[i]! >= atLeast);
-    audience[i >> 3]! |= member << (i & 7);
-    members += member;
+  selection.forEach((isSelected, i) => {
+    const isMember = isSelected & Number(scores[i]! >= atLeast);
+    audience[i >> 3]! |= isMember << (i & 7);
+    members += isMember;
   });
   return { ...exact, cells: [BigInt(members)], audience, features: new Uint8Array() };
+};
+
+/** Returns the audience or the features for the Vault, or undefined if the plan keeps neither. */
+const keptAudience = (
+  { plan, noiseSeed }: SnapshotInput,
+  { audience, features }: ExactResult,
+): KeptAudience | undefined => {
+  const membership = { bitmap: hex(audience), nonce: audienceNonce(noiseSeed) };
+  if (featuresToKeep(plan)) return { ...membership, features: Buffer.from(features).toString('base64') };
+  return plan.audience ? membership : undefined;
 };
 
 export interface ReleasedOutput {
@@ -49,16 +67,9 @@ export interface ReleasedOutput {
 }
 /** Returns the noised output, and the audience or features if the plan keeps any. */
 export const outputOf = (input: SnapshotInput, exact: ExactResult, isMasked: boolean): ReleasedOutput => {
-  const { plan, noiseSeed } = input;
-  const { cells, audience, features } = withBestPart(input, exact);
-  const membership = { bitmap: hex(audience), nonce: audienceNonce(noiseSeed) };
-  return {
-    output: {
-      ...noisedOutput(input, cells),
-      ...(exact.rows ? { rows: exact.rows.digest() } : isMasked && { additive: true }),
-    },
-    audience: featuresToKeep(plan)
-      ? { ...membership, features: Buffer.from(features).toString('base64') }
-      : plan.audience && membership,
-  };
+  const result = withBestPart(input, exact);
+  const output = noisedOutput(input, result.cells);
+  if (exact.rows) output.rows = exact.rows.digest();
+  else if (isMasked) output.additive = true;
+  return { output, audience: keptAudience(input, result) };
 };

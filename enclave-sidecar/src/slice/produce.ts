@@ -1,7 +1,8 @@
 /**
  * Counts a slice's snapshot once, and asks for the release until the Vault has stored an output
  * (rules A3, B3, B6, C2; ADR 0070). When subjects revoke meanwhile, their part is subtracted, and
- * the noise is drawn again from the seed of the shorter list.
+ * the noise is drawn again from the seed of the shorter list. If revocations keep overtaking the
+ * release, the slice asks for a hold, during which the Vault delays them.
  */
 import type { Attestation } from '@scs/protocol/attestation';
 import { encodeCanonical, paddedDurationMs } from '@scs/protocol/core';
@@ -24,8 +25,8 @@ import { outputOf, type ReleasedOutput } from './output.ts';
 import { countSnapshot, subtractRevoked } from './ranges/count-snapshot.ts';
 import { RangeCounter } from './ranges/range-counter.ts';
 import type { ExactResult, Tally } from './ranges/tally.ts';
-import { recordsFolder } from './scratch.ts';
-import type { OpenedSnapshot } from './sealed-input.ts';
+import { recordsFolder, type ScratchFolder } from './scratch.ts';
+import type { OpenedSnapshot, Snapshot } from './sealed-input.ts';
 import {
   isSnapshotReplaced,
   MAX_VAULT_REFUSALS,
@@ -67,6 +68,50 @@ interface Count {
   readonly holdsFrom: number;
   /** The consent commitment of the Vault's attempt that the tally follows. */
   readonly consent: string;
+}
+
+/** Counts a snapshot once, and corrects that count for each later attempt to release. */
+class SliceCounter {
+  readonly #vault: VaultLink;
+  readonly #attestation: Attestation;
+  readonly #folder: ScratchFolder;
+  #count: Count | undefined;
+
+  constructor(vault: VaultLink, attestation: Attestation, folder: ScratchFolder) {
+    this.#vault = vault;
+    this.#attestation = attestation;
+    this.#folder = folder;
+  }
+
+  get countedSnapshot(): Snapshot | undefined {
+    return this.#count?.counter.opened.snapshot;
+  }
+
+  mayHold(): boolean {
+    return this.#count !== undefined && monotonic(this.#vault.session.clock) >= this.#count.holdsFrom;
+  }
+
+  /**
+   * Counts the snapshot if it is new, and subtracts the subjects who have revoked. Returns
+   * undefined if the slice must be opened again first.
+   */
+  async exactResult(opened: OpenedSnapshot): Promise<ExactResult | undefined> {
+    const { clock } = this.#vault.session;
+    const consent = opened.input.consent.commitment;
+    if (!this.#count || this.countedSnapshot !== opened.snapshot) {
+      const began = monotonic(clock);
+      const counter = new RangeCounter(this.#vault, opened, this.#folder);
+      const tally = await countSnapshot(counter, this.#attestation);
+      this.#count = { counter, tally, consent, holdsFrom: began + paddedDurationMs(monotonic(clock) - began) };
+      // A helper that opened later has a shorter list than this one.
+      if (opened.eligible.without(tally.counted).size > 0) return undefined;
+    }
+    const count = this.#count;
+    const isNewAttempt = consent !== count.consent;
+    await subtractRevoked(count.counter, count.tally, opened.eligible, isNewAttempt);
+    this.#count = { ...count, consent };
+    return count.tally.result(opened.eligible);
+  }
 }
 
 /** Adds the noise to an exact result, and signs the evidence for the output. */
@@ -128,7 +173,7 @@ const payloadOf = (
  * Checks that the computed output is the released one, and returns it. A Vault stores no rows of a
  * join, so a restarted slice has computed them again (B6).
  */
-const recomputed = ({ output }: Computed, released: SignedSliceEvidence): SlicePayload => {
+const checkedAgainstRelease = ({ output }: Computed, released: SignedSliceEvidence): SlicePayload => {
   if (outputCommitment(output) === released.evidence.outputCommitment) return { output, evidence: released };
   throw new EnclaveFault('VaultFaulty', "The Vault's records do not give the rows that it has released.");
 };
@@ -140,56 +185,41 @@ const recomputed = ({ output }: Computed, released: SignedSliceEvidence): SliceP
 export const produce = async (vault: VaultLink, attestation: Attestation): Promise<Produced | 'TaskEnded'> => {
   const { session, expected } = vault;
   await using folder = await recordsFolder(session.scratch);
-  let count: Count | undefined;
-
-  /**
-   * Counts the snapshot if it is new, and subtracts the subjects who have revoked. Returns
-   * undefined if the slice must be opened again first.
-   */
-  const exactResult = async (opened: OpenedSnapshot): Promise<ExactResult | undefined> => {
-    const consent = opened.input.consent.commitment;
-    if (count?.counter.opened.snapshot !== opened.snapshot) {
-      const began = monotonic(session.clock);
-      const counter = new RangeCounter(vault, opened, folder);
-      const tally = await countSnapshot(counter, attestation);
-      count = { counter, tally, consent, holdsFrom: began + paddedDurationMs(monotonic(session.clock) - began) };
-      // A helper that opened later has a shorter list than this one.
-      if (opened.eligible.without(tally.counted).size > 0) return undefined;
-    }
-    await subtractRevoked(count.counter, count.tally, opened.eligible, consent !== count.consent);
-    count = { ...count, consent };
-    return count.tally.result(opened.eligible);
-  };
-
+  const counter = new SliceCounter(vault, attestation, folder);
   let consentChanges = 0;
   let failures = 0;
   let refusals = 0;
   for (;;) {
-    const hold =
-      count !== undefined && consentChanges >= RELEASES_BEFORE_HOLD && monotonic(session.clock) >= count.holdsFrom;
-    const opened = await vault.open(count?.counter.opened.snapshot, hold);
+    const hold = consentChanges >= RELEASES_BEFORE_HOLD && counter.mayHold();
+    const opened = await vault.open(counter.countedSnapshot, hold);
     // The Vault has stored an output of this slice already.
     if ('kind' in opened) return payloadOf(opened, opened);
-    const exact = await exactResult(opened).catch((error: unknown) => {
+    const exact = await counter.exactResult(opened).catch((error: unknown) => {
       if (!isSnapshotReplaced(error)) throw error;
       return backOff(failures++, session);
     });
     if (!exact) continue;
+
     const computed = noiseAndSign(vault, opened.input, exact, attestation);
     const { input } = opened;
     const { rows } = exact;
-    if (input.released && rows) return { ...recomputed(computed, input.released), rows, input };
+    if (input.released && rows) return { ...checkedAgainstRelease(computed, input.released), rows, input };
+
     const { code, message } = await askRelease(vault, computed);
     session.log.info({ verdict: code || 'released', vault: expected.vault }, 'release asked');
-    if (code === '' || code === 'AlreadyDecided')
-      return { ...payloadOf(computed, input), ...(rows && { rows, input }) };
+    if (code === '' || code === 'AlreadyDecided') {
+      const payload = payloadOf(computed, input);
+      return rows ? { ...payload, rows, input } : payload;
+    }
     if (code === 'TooLate') return 'TaskEnded';
     if (code === 'ConsentChanged') {
       consentChanges++;
       continue;
     }
-    if (PERMANENT_REFUSALS.has(code) || (!TEMPORARY_REFUSALS.has(code) && ++refusals > MAX_VAULT_REFUSALS))
+    if (!TEMPORARY_REFUSALS.has(code)) refusals++;
+    if (PERMANENT_REFUSALS.has(code) || refusals > MAX_VAULT_REFUSALS)
       throw vaultRefusal(expected.vault, code, message);
-    await backOff(++failures, session);
+    failures++;
+    await backOff(failures, session);
   }
 };

@@ -28,13 +28,28 @@ import { outputOf } from './output.ts';
 import { countSnapshot } from './ranges/count-snapshot.ts';
 import { RangeCounter } from './ranges/range-counter.ts';
 import { attestedProgram } from './ranges/sealed-sums.ts';
-import { recordsFolder } from './scratch.ts';
-import { VaultFault } from './sealed-input.ts';
+import { recordsFolder, type ScratchFolder } from './scratch.ts';
+import { VaultFault, type OpenedSnapshot } from './sealed-input.ts';
 import { VaultLink, type SliceSession } from './vault-link.ts';
 
 type ReplayFinding = ReplayReport['finding'];
-/** A join's replay that matches gives its rows. */
-type Replayed = ReplayFinding | ReleasedRows;
+interface Replayed {
+  readonly finding: ReplayFinding;
+  /** Set if the replay of a join matches. */
+  readonly joinRows?: ReleasedRows | undefined;
+}
+const WITHHELD: Replayed = { finding: 'InputsWithheld' };
+
+interface Commitments {
+  readonly outputCommitment: string;
+  readonly audienceCommitment?: string | undefined;
+}
+interface Recomputed extends Commitments {
+  readonly joinRows: ReleasedRows | undefined;
+}
+
+const haveSameCommitments = (a: Commitments, b: Commitments): boolean =>
+  a.outputCommitment === b.outputCommitment && a.audienceCommitment === b.audienceCommitment;
 
 /** Returns the evidence named in the Vault's release statement, if it commits to these inputs. */
 const evidenceFor = (
@@ -55,41 +70,50 @@ const unlessWithheld = <T>(reading: Promise<T>): Promise<T | undefined> =>
     throw error;
   });
 
+/** Counts the snapshot and adds the noise once more. Returns undefined if inputs are withheld. */
+const recompute = async (
+  vault: VaultLink,
+  opened: OpenedSnapshot<SnapshotInput>,
+  folder: ScratchFolder,
+  ownAttestation: Attestation,
+): Promise<Recomputed | undefined> => {
+  const { input, eligible } = opened;
+  const tally = await unlessWithheld(countSnapshot(new RangeCounter(vault, opened, folder), ownAttestation));
+  if (!tally) return undefined;
+  const exact = tally.result(eligible);
+  const { output, audience } = outputOf(input, exact, true);
+  return {
+    outputCommitment: outputCommitment(output),
+    audienceCommitment: audience && audienceCommitment(audience),
+    joinRows: exact.rows && { output, evidence: input.released!, rows: exact.rows, input },
+  };
+};
+
 /** Replays the slice on its final list of subjects. Throws once the session's signal aborts. */
 const replay = async (session: SliceSession, record: TaskRecord, ownAttestation: Attestation): Promise<Replayed> => {
   const part = survivingParts(record).find(({ vault }) => vault === session.subject)!;
   using vault = new VaultLink(session, record);
   const opened = await unlessWithheld(vault.open());
-  if (!opened || 'kind' in opened) return 'InputsWithheld';
+  if (!opened || 'kind' in opened) return WITHHELD;
   const evidence = evidenceFor(opened.input, part);
-  if (!evidence) return 'InputsWithheld';
+  if (!evidence) return WITHHELD;
   await using folder = await recordsFolder(session.scratch);
-  let joined: ReleasedRows | undefined;
-  /** Returns the commitments as one comparable text, or undefined if inputs are withheld. */
-  const replayOnce = async (): Promise<string | undefined> => {
-    const tally = await unlessWithheld(countSnapshot(new RangeCounter(vault, opened, folder), ownAttestation));
-    if (!tally) return undefined;
-    const exact = tally.result(opened.eligible);
-    const { output, audience } = outputOf(opened.input, exact, true);
-    joined = exact.rows && { output, evidence: opened.input.released!, rows: exact.rows, input: opened.input };
-    return [outputCommitment(output), audience && audienceCommitment(audience)].join();
-  };
-  const first = await replayOnce();
-  if (first === undefined) return 'InputsWithheld';
-  if (first === [evidence.outputCommitment, evidence.audienceCommitment].join()) return joined ?? 'ReplayMatches';
+  const first = await recompute(vault, opened, folder, ownAttestation);
+  if (!first) return WITHHELD;
+  if (haveSameCommitments(first, evidence)) return { finding: 'ReplayMatches', joinRows: first.joinRows };
   // A stake is at risk only if the same program gives the same bytes on every run (H3).
   if (attestedProgram(ownAttestation, record) !== attestedProgram(evidence.attestation, record))
-    return 'ReleaseDiffers';
-  const second = await replayOnce();
-  if (second === undefined) return 'InputsWithheld';
-  return first === second ? 'ReplayDiffers' : 'ReplayUnstable';
+    return { finding: 'ReleaseDiffers' };
+  const second = await recompute(vault, opened, folder, ownAttestation);
+  if (!second) return WITHHELD;
+  return { finding: haveSameCommitments(first, second) ? 'ReplayDiffers' : 'ReplayUnstable' };
 };
 
 const review = async (session: SliceSession, record: TaskRecord): Promise<void> => {
   const { task, subject: vault, keys, clock, signal } = session;
   const { decided, attestation } = await becomeReady(
     session,
-    (now) => runningReview(now, vault)?.enclave?.sealKey === keys.sealKey,
+    (latest) => runningReview(latest, vault)?.enclave?.sealKey === keys.sealKey,
   );
   if (decided !== 'decided') return;
   const began = monotonic(clock);
@@ -100,11 +124,14 @@ const review = async (session: SliceSession, record: TaskRecord): Promise<void> 
   const tookMs = monotonic(clock) - began;
   await clock.sleep(paddedDurationMs(tookMs) - tookMs, signal);
   if (!replayed || signal.aborted) return;
-  const finding = typeof replayed === 'string' ? replayed : 'ReplayMatches';
+  const { finding, joinRows } = replayed;
   session.log.info({ finding }, 'the slice was reviewed');
-  const isTaken = (now: TaskRecord) => !runningReview(now, vault) || runningReview(now, vault)!.finding !== undefined;
-  await reportReplay(session, { task, vault, finding }, isTaken);
-  if (typeof replayed !== 'string') await forEachMailbox(session, (current, now) => sendRows(current, now, replayed));
+  const isFindingRecorded = (latest: TaskRecord): boolean => {
+    const running = runningReview(latest, vault);
+    return !running || running.finding !== undefined;
+  };
+  await reportReplay(session, { task, vault, finding }, isFindingRecorded);
+  if (joinRows) await forEachMailbox(session, (current, latest) => sendRows(current, latest, joinRows));
 };
 
 /**

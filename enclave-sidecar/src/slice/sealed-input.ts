@@ -61,24 +61,28 @@ export const receiveInput = async (
   let input: SliceInput | undefined;
   let padded = new Uint8Array();
   let filled = 0;
-  let length = 0;
+  let fileBytes = 0;
   for await (const chunk of chunks) {
     context ??= await openContext(privateKey, 'slice-input', chunk.enc);
     const plain = await context.open(chunk.ciphertext, envelopeAad(envelope));
-    if (input) {
-      if (filled + plain.length > padded.length) throw vaultFault(vault, 'more bytes than it announced');
-      padded.set(plain, filled);
-      filled += plain.length;
+    if (!input) {
+      // The first chunk is the header. A stored output has no file.
+      input = decodeSliceInput(plain);
+      if (input.kind !== 'stored') {
+        fileBytes = input.fileBytes;
+        padded = new Uint8Array(paddedFileSize(fileBytes));
+      }
       continue;
     }
-    input = decodeSliceInput(plain);
-    if (input.kind !== 'stored') [padded, length] = [new Uint8Array(paddedFileSize(input.fileBytes)), input.fileBytes];
+    if (filled + plain.length > padded.length) throw vaultFault(vault, 'more bytes than it announced');
+    padded.set(plain, filled);
+    filled += plain.length;
   }
   if (!input || filled < padded.length) throw vaultFault(vault, 'fewer bytes than it announced');
   // The padding must be all zeros. A `SubjectSet` drops trailing zeros.
-  if (SubjectSet.fromBytes(padded).bytes.length > length) throw vaultFault(vault, 'more bytes than it announced');
+  if (SubjectSet.fromBytes(padded).bytes.length > fileBytes) throw vaultFault(vault, 'more bytes than it announced');
   if (input.envelope !== envelope || input.vault !== vault) throw vaultFault(vault, 'a slice of another task');
-  return { input, file: padded.subarray(0, length) };
+  return { input, file: padded.subarray(0, fileBytes) };
 };
 
 const rangesProblem = ({ commitment, nonce, ranges, linked }: Snapshot): string | undefined => {
@@ -86,17 +90,29 @@ const rangesProblem = ({ commitment, nonce, ranges, linked }: Snapshot): string 
   if (ranges.some(({ segments }) => segments[0]!.removes)) return 'a range that begins without records';
   // A whole file is checked against the commitment when it is read.
   if (isWholeFile(ranges) && linked.length === 0) return undefined;
-  return snapshotCommitment(nonce, ranges, linked) === commitment
-    ? undefined
-    : 'a snapshot that does not open its commitment';
+  if (snapshotCommitment(nonce, ranges, linked) !== commitment) return 'a snapshot that does not open its commitment';
+  return undefined;
 };
-const inputProblem = ({ plan, consent }: CountableInput, eligible: SubjectSet, expected: ExpectedSlice) => {
+
+const inputProblem = (
+  { plan, consent }: CountableInput,
+  eligible: SubjectSet,
+  expected: ExpectedSlice,
+): string | undefined => {
   if (!equalBytes(encodePlan(plan), encodePlan(expected.plan))) return 'another plan than the certified one';
   if (consentCommitment(consent.nonce, consent.receipt) !== consent.commitment)
     return 'a consent receipt that does not open its commitment';
-  return (listOfReceipt(consent.receipt) ?? eligible.digest()) === eligible.digest()
-    ? undefined
-    : 'other subjects than its consent receipt names';
+  const namedList = listOfReceipt(consent.receipt);
+  if (namedList !== undefined && namedList !== eligible.digest())
+    return 'other subjects than its consent receipt names';
+  return undefined;
+};
+
+/** Returns the snapshot that the input names, or undefined if its ranges are unknown. */
+const snapshotOf = (input: CountableInput, held: Snapshot | undefined): Snapshot | undefined => {
+  const { commitment, nonce, ranges, linked = [] } = input.snapshot;
+  if (held?.commitment === commitment) return held;
+  return ranges ? { commitment, nonce, ranges, linked } : undefined;
 };
 
 /**
@@ -109,11 +125,12 @@ export const checkedSnapshot = <Input extends CountableInput>(
   expected: ExpectedSlice,
   held: Snapshot | undefined,
 ): OpenedSnapshot<Input> => {
-  const { commitment, nonce, ranges, linked = [] } = input.snapshot;
-  const snapshot = held?.commitment === commitment ? held : ranges && { commitment, nonce, ranges, linked };
+  const snapshot = snapshotOf(input, held);
   if (!snapshot) throw vaultFault(expected.vault, 'no ranges, and this slice holds none');
   const eligible = SubjectSet.fromBytes(file);
-  const problem = inputProblem(input, eligible, expected) ?? (snapshot === held ? undefined : rangesProblem(snapshot));
+  let problem = inputProblem(input, eligible, expected);
+  // The ranges of a held snapshot were checked when they arrived.
+  if (snapshot !== held) problem ??= rangesProblem(snapshot);
   if (problem) throw vaultFault(expected.vault, problem);
   return { input, snapshot, eligible };
 };

@@ -3,6 +3,8 @@
  *
  *   check the enclaves -> agree on the pseudonyms' key -> store the sealed rows
  *   -> exchange their digests -> have the Vault bind the join -> store the head
+ *
+ * The head is the slice's signed message to the joiner, with the key and the location of the rows.
  */
 import { randomBytes } from 'node:crypto';
 import { guestOf } from '@scs/protocol/attestation';
@@ -23,11 +25,14 @@ import { VaultLink, type SliceSession } from './vault-link.ts';
 import { bindingOf, hashedInto, sideHash } from '../join/binding.ts';
 import { putObject } from '../join/bucket.ts';
 import { exchange, keyWith, putBlob } from '../join/exchange.ts';
-import { encodeHead, isAttested, persist, sizeOf, type Joining } from '../join/join-set.ts';
+import { encodeHead, isAttested, persist, sizeOf, type Joining, type JoinHead } from '../join/join-set.ts';
 import { pseudonymousRanges } from '../join/pseudonyms.ts';
 import { partCount, sealedParts } from '../join/sealed-parts.ts';
 import { poolingOf } from '../join/side.ts';
 import type { SubjectRows } from '../join/subject-rows.ts';
+
+/** Among a member's blobs at the masters, the head has this number and the rows follow it. */
+const HEAD_PART = 0;
 
 type Sending = Joining<SliceSession>;
 type JoinInput = Pick<SnapshotInput, 'envelope' | 'plan' | 'noiseSeed' | 'joinerMeasurements' | 'bindsJoin'>;
@@ -102,25 +107,47 @@ const putIntoBucket = async (
   return getUrls;
 };
 
+const putAtMasters = async (sending: Sending, parts: Iterable<Uint8Array>): Promise<void> => {
+  let number = HEAD_PART;
+  for (const part of parts) {
+    number++;
+    await putBlob(sending, number, part);
+  }
+};
+
+/** Seals the head to the joiner, and stores it at the masters. */
+const putHead = async (sending: Sending, head: JoinHead): Promise<void> => {
+  const { session, record, set } = sending;
+  const aad = sliceOutputAad(record.envelope!, session.subject);
+  const sealed = await seal(set.joiner.sealKey, 'join-head', encodeHead(sending, head), aad);
+  await putBlob(sending, HEAD_PART, packSealed(sealed));
+};
+
 const send = async (sending: Sending, { rows, output, evidence, input }: ReleasedRows): Promise<void> => {
   const { session, record, set } = sending;
-  if (!set.members.some(({ sealKey }) => sealKey === session.keys.sealKey) || !(await isAttested(sending))) return;
+  const isMember = set.members.some(({ sealKey }) => sealKey === session.keys.sealKey);
+  if (!isMember || !(await isAttested(sending))) return;
   mustBeAccepted(sending, input.joinerMeasurements);
+
   const size = sizeOf(sending, session.subject, joinSizeClass(rows.count));
   const pool = poolingOf(record.plan!, session.subject);
   const ranges = pseudonymousRanges(rows.ranges, await pseudonymKey(sending, input), size, pool);
   const key = randomBytes(32);
   const hash = sideHash(output, size);
+  // The parts are made one by one as they are stored, so the hash is complete only afterwards.
   const parts = sealedParts(hashedInto(hash, ranges), key, size);
-  const urls = passesThroughMasters(size) ? [] : await putIntoBucket(sending, parts, partCount(size));
-  let place = 0;
-  if (passesThroughMasters(size)) for (const part of parts) await putBlob(sending, ++place, part);
+  let urls: string[] = [];
+  if (passesThroughMasters(size)) await putAtMasters(sending, parts);
+  else urls = await putIntoBucket(sending, parts, partCount(size));
+
+  const head: JoinHead = { output, evidence, sizeClass: size.sizeClass, key: hex(key), urls };
   // The parts may be stored before the binding, because only the head has their key.
-  const binding = input.bindsJoin && (await bindAtVault(sending, hash.digest()));
-  if (input.bindsJoin && !binding) return;
-  const head = { output, evidence, sizeClass: size.sizeClass, key: hex(key), urls, ...(binding && { binding }) };
-  const aad = sliceOutputAad(record.envelope!, session.subject);
-  await putBlob(sending, 0, packSealed(await seal(set.joiner.sealKey, 'join-head', encodeHead(sending, head), aad)));
+  if (input.bindsJoin) {
+    const binding = await bindAtVault(sending, hash.digest());
+    if (!binding) return;
+    head.binding = binding;
+  }
+  await putHead(sending, head);
   session.log.info({ parts: partCount(size), bucket: urls.length > 0 }, 'rows sealed to the joiner');
 };
 

@@ -1,5 +1,10 @@
 /**
- * The built-in programs: the kernel gives each subject's features, and a function makes its row.
+ * Compiles the built-in programs. The kernel computes each subject's features, and the program
+ * decides which row goes on to the plan's output (`outputs.ts`):
+ *
+ *   features, training   the features themselves
+ *   rule                 1 if every feature is in its range, and else 0
+ *   score                the model's score of the features
  */
 import {
   featuresOf,
@@ -22,17 +27,20 @@ import { outputOf } from './outputs.ts';
 type Rule = Extract<BuiltInProgram, { kind: 'rule' }>;
 
 /** Returns 1 if every feature is in its range. It runs in the kernel, where nothing can fail. */
-const ruleHolds = ({ features, ranges }: Rule, values: readonly Word[]): Word =>
-  ranges.reduce<Word>((holds, { feature, atLeast = 0, below = 2 ** 31 }) => {
-    const value = greatest(0, least(features[feature]!.most, values[feature]!));
-    return and(holds, and(isLess(atLeast - 1, value), isLess(value, below)));
-  }, 1);
+const ruleHolds = ({ features, ranges }: Rule, values: readonly Word[]): Word => {
+  let holds: Word = 1;
+  for (const { feature, atLeast = 0, below = 2 ** 31 } of ranges) {
+    const clamped = greatest(0, least(features[feature]!.most, values[feature]!));
+    const isInRange = and(isLess(atLeast - 1, clamped), isLess(clamped, below));
+    holds = and(holds, isInRange);
+  }
+  return holds;
+};
 
-/** Returns the function that makes a subject's row of the kernel's. Only a score computes more. */
-const rowMaker = (
-  program: BuiltInProgram,
-  scratch: Scratch,
-): ((values: Int32Array) => { values: Int32Array | Float64Array }) => {
+/** Turns the values that the kernel gives for a subject into that subject's row. */
+type MakeRow = (values: Int32Array) => { values: Int32Array | Float64Array };
+
+const rowMaker = (program: BuiltInProgram, scratch: Scratch): MakeRow => {
   if (program.kind !== 'score') return (values) => ({ values });
   const scoreOf = scorer(program.model, scratch);
   const score = scratch(1);
@@ -43,38 +51,47 @@ const rowMaker = (
 const FAILURE_NS = 20_000;
 /** The time to score a subject by the trees of one earlier round, twice. */
 const TREES_NS = 700;
+const COPY_FEATURE_NS = 40;
+const SCORING_NS = { feature: 200, parameter: 3 };
+const TRAINING_NS = { subject: 5_000, outputNumber: 40, pairOfItems: 20 };
 
 /** The worst-case cost of one subject's row, outside of the kernel. */
 const rowCostNs = ({ compute }: Plan, program: BuiltInProgram): number => {
   const { length: features } = featuresOf(program);
-  if (program.kind === 'score') return FAILURE_NS + 200 * features + 3 * program.model.parameters.length;
-  if (program.kind !== 'training') return 40 * features;
+  if (program.kind === 'score')
+    return FAILURE_NS + SCORING_NS.feature * features + SCORING_NS.parameter * program.model.parameters.length;
+  if (program.kind !== 'training') return COPY_FEATURE_NS * features;
   const { training } = program;
   const round = compute?.round?.index ?? 0;
   const pairs = training.kind === 'items' ? features ** 2 : 0;
-  const trees = training.kind === 'trees' ? TREES_NS * round : 0;
-  return FAILURE_NS + 5_000 + 40 * roundOf(training, round).length + 20 * pairs + trees;
+  const treesNs = training.kind === 'trees' ? TREES_NS * round : 0;
+  const outputNs = TRAINING_NS.outputNumber * roundOf(training, round).length;
+  return FAILURE_NS + TRAINING_NS.subject + outputNs + TRAINING_NS.pairOfItems * pairs + treesNs;
 };
 
 export const builtInJob = (plan: Plan, compute: PlanCompute, builtIn: BuiltInProgram, collectorOf = outputOf): Job => {
   const features = featuresOf(builtIn);
   const program = new Program(tablesRead(plan));
-  const highs = builtIn.kind === 'rule' ? [1] : features.map(({ most }) => most);
+  const maxValues = builtIn.kind === 'rule' ? [1] : features.map(({ most }) => most);
   // The kernel's row begins with a flag that says whether the subject takes part.
-  const ranges = [1, ...highs].map((high) => ({ low: 0, high }));
+  const ranges = [1, ...maxValues].map((high) => ({ low: 0, high }));
   const rowIn = addRow(program, ranges, (person) => {
     const row = featureRow(person, plan, features);
-    return builtIn.kind === 'rule' ? [row[0]!, ruleHolds(builtIn, row.slice(1))] : row;
+    if (builtIn.kind !== 'rule') return row;
+    const [takesPart, ...values] = row;
+    return [takesPart!, ruleHolds(builtIn, values)];
   });
   const collect: Job['collect'] = (memory, { sizes, files, onFailure }) => {
     const kernelRow = rowIn(memory);
     const output = collectorOf(compute, sizes.subjects, files.parameters ?? [], onFailure);
     const guard = new PersonGuard();
     const rowOf = rowMaker(builtIn, guard.scratch);
-    const values = new Int32Array(highs.length);
+    // All subjects use these two arrays in turn.
+    const values = new Int32Array(maxValues.length);
     const row = { values: new Int32Array(builtIn.kind === 'score' ? 1 : values.length) };
     return {
       afterPerson: (_, isCapped) => {
+        // The kernel does not run for a capped subject, so its row is still somebody else's.
         if (isCapped) kernelRow.fill(0);
         for (let i = 0; i < values.length; i++) values[i] = kernelRow[1 + i]!;
         const takesPart = kernelRow[0]! | 0;

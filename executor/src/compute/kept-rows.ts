@@ -1,5 +1,8 @@
-/** Keeps a fit's rows between its rounds. Only a trial may, because a slice forgets each task. */
-import { featuresOf, tablesRead, type Plan } from '@scs/protocol/plan';
+/**
+ * Caches the people's features between the rounds of a training, so that the records are read once.
+ * Only a trial may do so, because a slice forgets each task.
+ */
+import { featuresOf, tablesRead, type Plan, type PlanCompute } from '@scs/protocol/plan';
 import type { PlanResult } from '../execution-context.ts';
 import { done, type ExecutorOutcome } from '../fault.ts';
 import { runJob, type Given } from '../prepare.ts';
@@ -7,14 +10,52 @@ import { failuresFault } from '../run-plan.ts';
 import { builtInJob } from './built-in.ts';
 import { outputOf, type RowCollector } from './outputs.ts';
 
+interface FeatureTable {
+  /** The cache key, which covers all parts of the plan that decide the rows. */
+  readonly key: string;
+  /** The number of features in a row. */
+  readonly width: number;
+  people: number;
+  /** The features of each person who takes part, one row after the other. */
+  rows: Int32Array;
+}
+
 const keyOf = (plan: Plan, features: unknown): string =>
   JSON.stringify([tablesRead(plan), plan.sql, plan.where, plan.recordCap, features], (_, value: unknown) =>
     typeof value === 'bigint' ? String(value) : value,
   );
 
+/** Returns a collector that computes nothing, and stores the participants' rows in `table`. */
+const collectInto = (table: FeatureTable, subjects: number): RowCollector => {
+  table.rows = new Int32Array(subjects * table.width);
+  return {
+    take: (takesPart, { values }) => {
+      if (takesPart !== 1) return;
+      table.rows.set(values, table.width * table.people);
+      table.people++;
+    },
+    found: () => ({ cells: [], audience: new Uint8Array() }),
+  };
+};
+
+const trainOn = (
+  { people, rows, width }: FeatureTable,
+  compute: PlanCompute,
+  parameters: readonly number[],
+): ExecutorOutcome<PlanResult> => {
+  const failures: string[] = [];
+  const output = outputOf(compute, people, parameters, (failure) => failures.push(failure));
+  const row = { values: new Int32Array(width) };
+  for (let person = 0; person < people; person++) {
+    for (let i = 0; i < width; i++) row.values[i] = rows[person * width + i]!;
+    output.take(1, row);
+  }
+  const result = output.found();
+  return failuresFault(failures) ?? done(result);
+};
+
 export class KeptRows {
-  /** The features of each person who takes part in the latest fit, one after the other. */
-  #last: { readonly key: string; readonly people: number; readonly rows: Int32Array } | undefined;
+  #last: FeatureTable | undefined;
 
   /**
    * Runs a round of training, and reads the rows only if they are not kept already. Returns
@@ -26,32 +67,14 @@ export class KeptRows {
     if (compute?.program.kind !== 'training') return undefined;
     const { program } = compute;
     const features = featuresOf(program);
-    const width = features.length;
     const key = keyOf(plan, features);
     if (this.#last?.key !== key) {
-      const kept = { key, people: 0, rows: new Int32Array() };
-      const keepingCollector = (_: unknown, subjects: number): RowCollector => {
-        kept.rows = new Int32Array(subjects * width);
-        return {
-          take: (part, { values }) => {
-            if (part === 1) kept.rows.set(values, width * kept.people++);
-          },
-          found: () => ({ cells: [], audience: new Uint8Array() }),
-        };
-      };
-      const read = await runJob(given, () => builtInJob(plan, compute, program, keepingCollector));
+      const table: FeatureTable = { key, width: features.length, people: 0, rows: new Int32Array() };
+      const collectorOf = (_: PlanCompute, subjects: number): RowCollector => collectInto(table, subjects);
+      const read = await runJob(given, () => builtInJob(plan, compute, program, collectorOf));
       if (!read.ok) return read;
-      this.#last = kept;
+      this.#last = table;
     }
-    const { people, rows } = this.#last;
-    const failures: string[] = [];
-    const output = outputOf(compute, people, parameters, (failure) => failures.push(failure));
-    const row = { values: new Int32Array(width) };
-    for (let person = 0; person < people; person++) {
-      for (let i = 0; i < width; i++) row.values[i] = rows[person * width + i]!;
-      output.take(1, row);
-    }
-    const result = output.found();
-    return failuresFault(failures) ?? done(result);
+    return trainOn(this.#last, compute, parameters);
   }
 }

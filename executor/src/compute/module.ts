@@ -13,6 +13,7 @@ import {
   type Plan,
   type PlanCompute,
   type PlanProgram,
+  type ProgramShape,
 } from '@scs/protocol/plan';
 import { inputFault } from '../column-checks.ts';
 import type { ExecutionContext, Job } from '../execution-context.ts';
@@ -24,10 +25,18 @@ import { outputOf } from './outputs.ts';
 
 type ModuleProgram = Extract<PlanProgram, { kind: 'module' }>;
 
-const NOTHING = { values: new Int32Array() };
+const EMPTY_ROW = { values: new Int32Array() };
+const FLAG = { low: 0, high: 1 };
 const INT32 = { low: -(2 ** 31), high: 2 ** 31 - 1 };
 
-const setUp = ({ files }: ExecutionContext, compute: PlanCompute, program: ModuleProgram) => {
+interface SandboxInputs {
+  readonly module: Uint8Array;
+  readonly shape: ProgramShape;
+  /** In a round of training, these are the round's index and then the model's parameters. */
+  readonly parameters: readonly number[];
+}
+
+const sandboxInputs = ({ files }: ExecutionContext, compute: PlanCompute, program: ModuleProgram): SandboxInputs => {
   const parameters = compute.round ? [compute.round.index, ...(files.parameters ?? [])] : program.parameters;
   const sizes = { columns: program.inputs.length, outputs: rowLength(compute), parameters: parameters.length };
   return { module: files.module ?? new Uint8Array(), shape: { ...program, ...sizes }, parameters };
@@ -39,7 +48,7 @@ export const moduleFault = (
   compute: PlanCompute,
   program: ModuleProgram,
 ): ExecutorOutcome<never> | undefined => {
-  const { module, shape, parameters } = setUp(execution, compute, program);
+  const { module, shape, parameters } = sandboxInputs(execution, compute, program);
   const { bandSubjects = 0 } = execution.files;
   const unfit = program.inputs.map((input) => inputFault(input, execution.columns)).find(Boolean);
   if (unfit) return unfit;
@@ -56,32 +65,37 @@ export const moduleFault = (
   return problem === undefined ? undefined : failed('ProgramRefused', problem);
 };
 
-export const moduleJob = (plan: Plan, compute: PlanCompute, given: ModuleProgram): Job => {
-  const { inputs, mostRecords, fuel } = given;
+/** Compiles a job in which the kernel lists a subject's records, and the module makes a row. */
+export const moduleJob = (plan: Plan, compute: PlanCompute, moduleProgram: ModuleProgram): Job => {
+  const { inputs, mostRecords, fuel } = moduleProgram;
   const width = inputs.length;
   const program = new Program(tablesRead(plan));
-  const ranges = [{ low: 0, high: 1 }, ...inputs.map(() => INT32)];
+  // A row of the kernel has a flag that says whether the record matches, and then its inputs.
+  const ranges = [FLAG, ...inputs.map(() => INT32)];
   const rowsIn = addRows(program, ranges, mostRecords, recordOperators(plan, inputs));
   const collect: Job['collect'] = (memory, execution) => {
-    const { module, shape, parameters } = setUp(execution, compute, given);
+    const { module, shape, parameters } = sandboxInputs(execution, compute, moduleProgram);
     const sandbox = new Sandbox(module, shape, parameters);
     const output = outputOf(compute, execution.sizes.subjects, execution.files.parameters ?? []);
     const rows = rowsIn(memory);
-    const numbers = new Int32Array(mostRecords * width);
+    const moduleInput = new Int32Array(mostRecords * width);
     const guard = new PersonGuard();
-    const run = (records: number) => sandbox.run(numbers.subarray(0, records * width), records);
+    const run = (records: number): ReturnType<Sandbox['run']> =>
+      sandbox.run(moduleInput.subarray(0, records * width), records);
     return {
       afterPerson: (_, isCapped) => {
-        // `rows` begins with its number of rows, and each row with a flag. The next row overwrites
-        // one whose flag is 0, which filters the records without a branch.
+        // `rows` begins with its number of rows.
+        const rowCount = isCapped ? 0 : rows[0]!;
         let records = 0;
-        for (let row = 0; row < (isCapped ? 0 : rows[0]!); row++) {
-          const at = 1 + row * ranges.length;
-          for (let i = 0; i < width; i++) numbers[records * width + i] = rows[at + 1 + i]!;
-          records += rows[at]! | 0;
+        for (let row = 0; row < rowCount; row++) {
+          const flagAt = 1 + row * ranges.length;
+          const inputsAt = flagAt + 1;
+          for (let i = 0; i < width; i++) moduleInput[records * width + i] = rows[inputsAt + i]!;
+          // The next row overwrites one whose flag is 0, which filters without a branch.
+          records += rows[flagAt]! | 0;
         }
         if (records > 0) output.take(1, guard.vectorOrZeros(run, records));
-        else output.take(0, NOTHING);
+        else output.take(0, EMPTY_ROW);
       },
       result: output.found,
     };

@@ -11,8 +11,9 @@ import {
 import type { PlanResult } from '../execution-context.ts';
 
 export interface RowCollector {
-  /** Takes each eligible subject in turn. `part` is 1 if it takes part, and otherwise 0. */
-  readonly take: (part: number, row: SubjectOutput) => void;
+  /** Takes each eligible subject in turn. `takesPart` is 1 or 0. */
+  readonly take: (takesPart: number, row: SubjectOutput) => void;
+  /** Returns the result, after the last subject. */
   readonly found: () => PlanResult;
 }
 type Sum = Pick<ClippedSum, 'add' | 'total'>;
@@ -21,18 +22,20 @@ type Sum = Pick<ClippedSum, 'add' | 'total'>;
  * Sums the rows. With `withCount`, the number of participants comes first. Non-participants are
  * added to a discarded sum, so that they take the same time.
  */
-const sumCollector = (newSum: (part: number) => Sum, withCount: boolean): RowCollector => {
-  const sums = [newSum(0), newSum(1)] as const;
-  let subjects = 0;
+const sumCollector = (newSum: (isKept: boolean) => Sum, withCount: boolean): RowCollector => {
+  const discarded = newSum(false);
+  const kept = newSum(true);
+  const sumByFlag = [discarded, kept];
+  let participants = 0;
   return {
-    take: (part, row) => {
-      subjects += part;
-      sums[part]!.add(row);
+    take: (takesPart, row) => {
+      participants += takesPart;
+      sumByFlag[takesPart]!.add(row);
     },
-    found: () => ({
-      cells: [...(withCount ? [BigInt(subjects)] : []), ...sums[1].total()],
-      audience: new Uint8Array(),
-    }),
+    found: () => {
+      const count = withCount ? [BigInt(participants)] : [];
+      return { cells: [...count, ...kept.total()], audience: new Uint8Array() };
+    },
   };
 };
 
@@ -40,26 +43,45 @@ const sumCollector = (newSum: (part: number) => Sum, withCount: boolean): RowCol
 const perSubjectCollector = (
   subjects: number,
   width: number,
-  resultOf: (parts: Uint8Array, rows: Int32Array) => PlanResult,
+  resultOf: (participation: Uint8Array, rows: Int32Array) => PlanResult,
 ): RowCollector => {
-  const parts = new Uint8Array(subjects);
+  const participation = new Uint8Array(subjects);
   const rows = new Int32Array(subjects * width);
   let next = 0;
   return {
-    take: (part, row) => {
+    take: (takesPart, row) => {
       writeRow(row, rows, next * width);
-      for (let i = 0; i < width; i++) rows[next * width + i]! *= part;
-      parts[next++] = part;
+      for (let i = 0; i < width; i++) rows[next * width + i]! *= takesPart;
+      participation[next++] = takesPart;
     },
-    found: () => resultOf(parts, rows),
+    found: () => resultOf(participation, rows),
   };
 };
 
-const asAudience = (members: Uint8Array): PlanResult => {
-  const audience = new Uint8Array(Math.ceil(members.length / 8));
-  members.forEach((member, i) => (audience[i >> 3]! |= member << (i & 7)));
-  return { cells: [BigInt(members.reduce((count, member) => count + member, 0))], audience };
+/** Packs one flag for each subject into a bitmap. The only cell counts the members. */
+const asAudience = (flags: Uint8Array): PlanResult => {
+  const audience = new Uint8Array(Math.ceil(flags.length / 8));
+  let members = 0;
+  for (let i = 0; i < flags.length; i++) {
+    audience[i >> 3]! |= flags[i]! << (i & 7);
+    members += flags[i]!;
+  }
+  return { cells: [BigInt(members)], audience };
 };
+
+/** Collects the audience of the participants whose score is at least `minScore`. */
+const audienceCollector = (subjects: number, minScore: number): RowCollector =>
+  perSubjectCollector(subjects, 1, (participation, scores) => {
+    const isMember = participation.map((takesPart, i) => takesPart & Number(scores[i]! >= minScore));
+    return asAudience(isMember);
+  });
+
+/** Collects every row as it is. The audience marks the participants. */
+const featuresCollector = (subjects: number, width: number): RowCollector =>
+  perSubjectCollector(subjects, width, (participation, rows) => ({
+    ...asAudience(participation),
+    features: new Uint8Array(rows.buffer),
+  }));
 
 /**
  * Returns the collector for the plan's kind of output. `parameters` are those that a round of
@@ -71,22 +93,19 @@ export const outputOf = (
   parameters: readonly number[],
   onFailure?: OnFailure,
 ): RowCollector => {
-  if (output.kind === 'audience' && output.bestPerMillion === undefined) {
-    const { atLeast = -Infinity } = output;
-    return perSubjectCollector(subjects, 1, (parts, scores) =>
-      asAudience(parts.map((part, i) => part & Number(scores[i]! >= atLeast))),
-    );
-  }
-  // The best part depends on the scores of all ranges, so the sidecar selects it.
-  if (output.kind !== 'vector')
-    return perSubjectCollector(subjects, rowLength({ output }), (parts, rows) => ({
-      ...asAudience(parts),
-      features: new Uint8Array(rows.buffer),
-    }));
-  if (program.kind !== 'training') return sumCollector(() => new ClippedSum(output.length, output.bound), !round);
-  return sumCollector((part) => {
-    const report: OnFailure = (failure) => part === 1 && onFailure?.(failure);
-    const { add, total } = roundSums(program.training, round?.index ?? 0, parameters, report);
+  if (output.kind === 'audience' && output.bestPerMillion === undefined)
+    return audienceCollector(subjects, output.atLeast ?? -Infinity);
+  // An audience of the best scores depends on all ranges, so the sidecar selects it from the rows.
+  if (output.kind !== 'vector') return featuresCollector(subjects, rowLength({ output }));
+  const withCount = !round;
+  if (program.kind !== 'training') return sumCollector(() => new ClippedSum(output.length, output.bound), withCount);
+  const { training } = program;
+  const newTrainingSum = (isKept: boolean): Sum => {
+    const report: OnFailure = (failure) => {
+      if (isKept) onFailure?.(failure);
+    };
+    const { add, total } = roundSums(training, round?.index ?? 0, parameters, report);
     return { add: ({ values }) => add(values), total };
-  }, !round);
+  };
+  return sumCollector(newTrainingSum, withCount);
 };

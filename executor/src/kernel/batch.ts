@@ -5,10 +5,14 @@
  * Records stay where the scan put them, from place 1 on. Record 0 is NULL in every column.
  * `order` lists the records by person and table, and `starts` says where each such group begins.
  * The program's first routines may sort a person's part of `order` (sort-records.ts).
+ *
+ * For example, with one table, if records 1 and 3 are person 1's and record 2 is person 0's:
+ *
+ *   groups = [-, 1, 0, 1]   order = [0, 2, 1, 3]   starts = [1, 2, 4]
  */
 import type { ScanColumn } from './columns.ts';
 import type { Width } from './memory.ts';
-import type { Program } from './program.ts';
+import type { ColumnPlace, Program } from './program.ts';
 
 export interface Capacity {
   readonly records: number;
@@ -29,24 +33,33 @@ export interface BatchColumn {
 export interface Memory {
   readonly buffer: ArrayBuffer;
 }
-type Compiled = (person: number) => number;
+/** Runs for one person of the batch, and returns the steps that it took. */
+type CompiledRoutine = (person: number) => number;
 declare const WebAssembly: {
   readonly Memory: new (pages: { initial: number; maximum: number }) => Memory;
   readonly Module: new (code: Uint8Array) => object;
-  readonly Instance: new (module: object, imports: object) => { readonly exports: Record<string, Compiled> };
+  readonly Instance: new (module: object, imports: object) => { readonly exports: Record<string, CompiledRoutine> };
 };
 
 const PAGE_BYTES = 65_536;
+const INT32_BYTES = 4;
 
 export const newMemory = (bytes: number): Memory => {
   const pages = Math.ceil(bytes / PAGE_BYTES);
   return new WebAssembly.Memory({ initial: pages, maximum: pages });
 };
 
-/**
- * Returns the address of each array in a batch's memory, aligned to 8 bytes, and the total size.
- */
-const layoutOf = (program: Program, { records, people, recordsPerPerson }: Capacity) => {
+/** The address of each array in a batch's memory, aligned to 8 bytes, and the total size. */
+interface BatchLayout {
+  readonly workspace: number;
+  readonly starts: number;
+  readonly order: number;
+  readonly groups: number;
+  readonly columns: readonly (ColumnPlace & { readonly numbers: number; readonly known: number })[];
+  readonly bytes: number;
+}
+
+const layoutOf = (program: Program, { records, people, recordsPerPerson }: Capacity): BatchLayout => {
   let end = program.regionBytes;
   const reserve = (bytes: number): number => {
     const start = end;
@@ -55,9 +68,9 @@ const layoutOf = (program: Program, { records, people, recordsPerPerson }: Capac
   };
   return {
     workspace: reserve(Math.max(0, ...program.workspaces(recordsPerPerson))),
-    starts: reserve(4 * (people * program.tables.length + 1)),
-    order: reserve(4 * (records + 1)),
-    groups: reserve(4 * (records + 1)),
+    starts: reserve(INT32_BYTES * (people * program.tables.length + 1)),
+    order: reserve(INT32_BYTES * (records + 1)),
+    groups: reserve(INT32_BYTES * (records + 1)),
     columns: Array.from(program.columns.values(), (place) => ({
       ...place,
       numbers: reserve(place.width * (records + 1)),
@@ -68,6 +81,15 @@ const layoutOf = (program: Program, { records, people, recordsPerPerson }: Capac
 };
 
 export const batchBytes = (program: Program, capacity: Capacity): number => layoutOf(program, capacity).bytes;
+
+/** Clears the regions, and writes into them the arrays' addresses and the constant tables. */
+const initializeRegions = (program: Program, layout: BatchLayout, memory: ArrayBuffer): void => {
+  const { starts, order, workspace, columns } = layout;
+  new Uint8Array(memory).fill(0, 0, program.regionBytes);
+  program.index.words(memory).set([starts, order, workspace].map(BigInt));
+  for (const { addresses, numbers, known } of columns) addresses.words(memory).set([numbers, known].map(BigInt));
+  for (const { region, entries } of program.constants.values()) region.words(memory).set(entries);
+};
 
 /** Counts each group's records. They mostly lie side by side, so this goes run by run. */
 const countRecords = (groups: Int32Array, counts: Int32Array): void => {
@@ -83,7 +105,11 @@ const listRecords = (groups: Int32Array, ends: Int32Array, order: Int32Array): v
   for (let record = groups.length - 1; record > 0;) {
     const group = groups[record]!;
     let end = ends[group]!;
-    while (record > 0 && groups[record] === group) order[--end] = record--;
+    while (record > 0 && groups[record] === group) {
+      end--;
+      order[end] = record;
+      record--;
+    }
     ends[group] = end;
   }
 };
@@ -110,11 +136,12 @@ export class Batch {
   readonly #order: Int32Array;
   readonly #tables: number;
   readonly #recordsPerPerson: number;
-  readonly #routines: readonly Compiled[];
+  readonly #routines: readonly CompiledRoutine[];
 
   /** The memory has `batchBytes` at least, and may hold anything. */
   constructor(program: Program, capacity: Capacity, memory: Memory) {
-    const { workspace, starts, order, groups, columns } = layoutOf(program, capacity);
+    const layout = layoutOf(program, capacity);
+    const { starts, order, groups, columns } = layout;
     const module = compileModule(program.code, capacity.records);
     const { exports } = new WebAssembly.Instance(module, { kernel: { memory } });
     const records = capacity.records + 1;
@@ -123,29 +150,32 @@ export class Batch {
     this.#tables = program.tables.length;
     this.#recordsPerPerson = capacity.recordsPerPerson;
     this.#starts = new Int32Array(this.memory, starts, capacity.people * this.#tables + 1);
-    this.#order = new Int32Array(this.memory, order, records).fill(0, 0, 1);
+    this.#order = new Int32Array(this.memory, order, records);
     this.groups = new Int32Array(this.memory, groups, records);
     this.columns = columns.map(({ column, width, numbers, known }) => ({
       column,
       width,
-      numbers: new Int32Array(this.memory, numbers, (records * width) / 4),
-      known: new Uint8Array(this.memory, known, records).fill(0, 0, 1),
+      numbers: new Int32Array(this.memory, numbers, (records * width) / INT32_BYTES),
+      known: new Uint8Array(this.memory, known, records),
     }));
 
-    // Clear the regions, and write into them the arrays' addresses and the constant tables.
-    new Uint8Array(this.memory).fill(0, 0, program.regionBytes);
-    program.index.words(this.memory).set([starts, order, workspace].map(BigInt));
-    for (const { addresses, numbers, known } of columns) addresses.words(this.memory).set([numbers, known].map(BigInt));
-    for (const { region, entries } of program.constants.values()) region.words(this.memory).set(entries);
+    // Set up record 0, the NULL record.
+    this.#order[0] = 0;
+    for (const { known } of this.columns) known[0] = 0;
+    initializeRegions(program, layout, this.memory);
   }
 
   /** Orders the first so many records by a counting sort, so the files may have any order. */
   arrange(records: number, people: number): void {
     const groups = this.groups.subarray(0, records + 1);
     const starts = this.#starts.subarray(0, people * this.#tables + 1).fill(0);
+    // `starts` holds first each group's count, then its end, and at last its start.
     countRecords(groups, starts);
     let end = 1;
-    for (let group = 0; group < starts.length - 1; group++) starts[group] = end += starts[group]!;
+    for (let group = 0; group < starts.length - 1; group++) {
+      end += starts[group]!;
+      starts[group] = end;
+    }
     if (end !== records + 1) throw new RangeError('a record belongs to nobody of its batch');
     starts[starts.length - 1] = end;
     listRecords(groups, starts, this.#order);

@@ -4,7 +4,7 @@
  */
 import { encodeVector, sized, unsigned } from '@scs/protocol/plan';
 import { PlanError } from '@scs/protocol/sql';
-import { ownSteps, type Block, type Operand, type Routine } from './routine.ts';
+import { ownSteps, type Assignment, type Block, type Loop, type Operand, type Routine } from './routine.ts';
 import type { Register } from './words.ts';
 
 type Code = readonly number[];
@@ -21,42 +21,70 @@ export interface Finished {
 const TYPE = { i32: 0x7f, i64: 0x7e, f64: 0x7c, none: 0x40, function: 0x60 };
 const OP = { block: 0x02, loop: 0x03, end: 0x0b, br: 0x0c, brIf: 0x0d, localGet: 0x20, localSet: 0x21 };
 const I64 = { const: 0x42, geUnsigned: 0x5a, add: 0x7c, fromI32: 0xad, toF64: 0xb9 };
+const MAGIC_AND_VERSION = '\0asm\x01\0\0\0';
+const SECTION = { type: 1, import: 2, function: 3, export: 7, code: 10 };
+/** The kinds of imports and exports. */
+const KIND = { function: 0, memory: 2 };
+/** The limits of a memory that has no maximum, and a minimum of 0 pages. */
+const ANY_SIZE = [0, 0];
+/** The targets of a branch, in a `loop` that is wrapped in a `block`. */
+const LABEL = { repeat: 0, exit: 1 };
 
-/** Encodes an integer as signed LEB128. */
-const signed = (value: bigint): number[] =>
-  value >= -64n && value < 64n ? [Number(value & 127n)] : [Number(value & 127n) | 128, ...signed(value >> 7n)];
+/** Encodes an integer as signed LEB128: 7 bits in a byte, whose top bit says that more follow. */
+const signed = (value: bigint): number[] => {
+  const lowBits = Number(value & 0x7fn);
+  const isLastByte = value >= -64n && value < 64n;
+  return isLastByte ? [lowBits] : [lowBits | 0x80, ...signed(value >> 7n)];
+};
 
 /**
  * Gives each register a local variable from `first` on. It walks backward, so a register takes one
  * at its last use and frees it where it is computed. Each depth has locals of its own, because a
  * register from outside of a loop is needed in every turn.
  */
-const allocate = ({ routine, results = [] }: Finished, first: number) => {
-  const locals = new Map<Register, number>();
-  const free: number[][] = [];
-  let count = first;
-  const assignLocal = (operand: Operand): void => {
-    if (typeof operand === 'bigint' || locals.has(operand)) return;
-    const reused = operand.isVariable ? undefined : free[operand.scope.depth]?.pop();
-    locals.set(operand, reused ?? count++);
-  };
-  const walk = (block: Block): void => {
-    for (const line of block.toReversed())
+class Locals {
+  /** The number of locals, with those below `first`. */
+  count: number;
+  readonly #indices = new Map<Register, number>();
+  readonly #freeByDepth: number[][] = [];
+
+  constructor({ routine, results = [] }: Finished, first: number) {
+    this.count = first;
+    for (const operand of [...routine.parameters, ...results]) this.#assign(operand);
+    this.#walkBackward(routine.block);
+  }
+
+  indexOf(register: Register): number {
+    return this.#indices.get(register)!;
+  }
+
+  #walkBackward(block: Block): void {
+    for (const line of block.toReversed()) {
       if ('body' in line) {
-        assignLocal(line.index);
-        assignLocal(line.count);
-        walk(line.body);
+        this.#assign(line.index);
+        this.#assign(line.count);
+        this.#walkBackward(line.body);
       } else {
-        line.results.forEach(assignLocal);
-        for (const result of line.results)
-          if (!result.isVariable) (free[result.scope.depth] ??= []).push(locals.get(result)!);
-        line.args.forEach(assignLocal);
+        for (const result of line.results) this.#assign(result);
+        for (const result of line.results) this.#free(result);
+        for (const arg of line.args) this.#assign(arg);
       }
-  };
-  [...routine.parameters, ...results].forEach(assignLocal);
-  walk(routine.block);
-  return { locals, count };
-};
+    }
+  }
+
+  #assign(operand: Operand): void {
+    if (typeof operand === 'bigint' || this.#indices.has(operand)) return;
+    const reused = operand.isVariable ? undefined : this.#freeByDepth[operand.scope.depth]?.pop();
+    this.#indices.set(operand, reused ?? this.count++);
+  }
+
+  #free(register: Register): void {
+    if (register.isVariable) return;
+    const { depth } = register.scope;
+    this.#freeByDepth[depth] ??= [];
+    this.#freeByDepth[depth].push(this.indexOf(register));
+  }
+}
 
 /** V8 compiles no function with more local variables. Its parameters count too. */
 const MAX_LOCALS = 50_000;
@@ -67,59 +95,120 @@ const MAX_LOCALS = 50_000;
  */
 export const checkLocals = (routine: Routine): void => {
   const first = routine.parameters.length + 1;
-  if (first + routine.registers > MAX_LOCALS && allocate({ routine }, first).count > MAX_LOCALS)
+  if (first + routine.registers > MAX_LOCALS && new Locals({ routine }, first).count > MAX_LOCALS)
     throw new PlanError('TooLarge', 'a statement needs too many values at once');
 };
+
+/** Collects the instructions of one function. Each block adds its steps to `stepCounter`. */
+class BodyWriter {
+  readonly code: number[] = [];
+  readonly #locals: Locals;
+  readonly #stepCounter: number;
+
+  constructor(locals: Locals, stepCounter: number) {
+    this.#locals = locals;
+    this.#stepCounter = stepCounter;
+  }
+
+  emit(...bytes: Code): void {
+    this.code.push(...bytes);
+  }
+
+  /** Puts an operand on WebAssembly's stack. */
+  push(operand: Operand): void {
+    if (typeof operand === 'bigint') this.emit(I64.const, ...signed(operand));
+    else this.emit(OP.localGet, ...unsigned(this.#locals.indexOf(operand)));
+  }
+
+  popInto(register: Register): void {
+    this.emit(OP.localSet, ...unsigned(this.#locals.indexOf(register)));
+  }
+
+  block(block: Block): void {
+    this.emit(OP.localGet, this.#stepCounter);
+    this.push(BigInt(ownSteps(block)));
+    this.emit(I64.add, OP.localSet, this.#stepCounter);
+    for (const line of block) {
+      if ('body' in line) this.#loop(line);
+      else this.#assignment(line);
+    }
+  }
+
+  /** Writes `for (index = 0; index < count; index++) body`. */
+  #loop({ index, count, body }: Loop): void {
+    this.push(0n);
+    this.popInto(index);
+    this.emit(OP.block, TYPE.none, OP.loop, TYPE.none);
+
+    this.push(index);
+    this.push(count);
+    this.emit(I64.geUnsigned, OP.brIf, LABEL.exit);
+
+    this.block(body);
+
+    this.push(index);
+    this.push(1n);
+    this.emit(I64.add);
+    this.popInto(index);
+    this.emit(OP.br, LABEL.repeat, OP.end, OP.end);
+  }
+
+  #assignment({ instruction, args, results }: Assignment): void {
+    for (const [i, arg] of args.entries()) {
+      this.push(arg);
+      this.emit(...(instruction.conversions[i] ?? []));
+    }
+    this.emit(...instruction.code());
+    for (const result of results.toReversed()) this.popInto(result);
+  }
+}
 
 /** Encodes a function's body. The first local after the parameters counts the steps. */
 const bodyOf = (finished: Finished): Code => {
   const { routine, results } = finished;
   const stepCounter = routine.parameters.length;
-  const { locals, count } = allocate(finished, stepCounter + 1);
-  const code = [1, ...unsigned(count - stepCounter), TYPE.i64];
-  const push = (operand: Operand): Code =>
-    typeof operand === 'bigint' ? [I64.const, ...signed(operand)] : [OP.localGet, ...unsigned(locals.get(operand)!)];
-  const pop = (register: Register): Code => [OP.localSet, ...unsigned(locals.get(register)!)];
-  const write = (block: Block): void => {
-    code.push(OP.localGet, stepCounter, ...push(BigInt(ownSteps(block))), I64.add, OP.localSet, stepCounter);
-    for (const line of block)
-      if ('body' in line) {
-        code.push(...push(0n), ...pop(line.index), OP.block, TYPE.none, OP.loop, TYPE.none);
-        code.push(...push(line.index), ...push(line.count), I64.geUnsigned, OP.brIf, 1);
-        write(line.body);
-        code.push(...push(line.index), ...push(1n), I64.add, ...pop(line.index), OP.br, 0, OP.end, OP.end);
-      } else {
-        for (const [i, arg] of line.args.entries()) code.push(...push(arg), ...(line.instruction.conversions[i] ?? []));
-        code.push(...line.instruction.code(), ...line.results.toReversed().flatMap(pop));
-      }
-  };
-  for (const [i, parameter] of routine.parameters.entries())
-    code.push(OP.localGet, i, ...(results ? [] : [I64.fromI32]), ...pop(parameter));
-  write(routine.block);
-  code.push(...(results?.flatMap(push) ?? [OP.localGet, stepCounter, I64.toF64]), OP.end);
-  return sized(code);
+  const locals = new Locals(finished, stepCounter + 1);
+  const writer = new BodyWriter(locals, stepCounter);
+  // Declare the locals behind the parameters as one group of i64.
+  writer.emit(1, ...unsigned(locals.count - stepCounter), TYPE.i64);
+  for (const [i, parameter] of routine.parameters.entries()) {
+    writer.emit(OP.localGet, i);
+    if (!results) writer.emit(I64.fromI32);
+    writer.popInto(parameter);
+  }
+  writer.block(routine.block);
+  if (results) {
+    for (const result of results) writer.push(result);
+  } else {
+    writer.emit(OP.localGet, stepCounter, I64.toF64);
+  }
+  writer.emit(OP.end);
+  return sized(writer.code);
 };
 
-const signatureOf = ({ routine, results }: Finished): Code => [
-  TYPE.function,
-  ...sized(routine.parameters.map(() => (results ? TYPE.i64 : TYPE.i32))),
-  ...sized(results ? results.map(() => TYPE.i64) : [TYPE.f64]),
-];
+const signatureOf = ({ routine, results }: Finished): Code => {
+  const parameterTypes = routine.parameters.map(() => (results ? TYPE.i64 : TYPE.i32));
+  const resultTypes = results ? results.map(() => TYPE.i64) : [TYPE.f64];
+  return [TYPE.function, ...sized(parameterTypes), ...sized(resultTypes)];
+};
 
 const section = (id: number, items: readonly Code[]): Code => [id, ...sized(encodeVector(items))];
 const name = (text: string): Code => sized(Buffer.from(text));
 
 /** The module imports `kernel.memory`, and exports each routine that is no subroutine. */
 export const encodeModule = (functions: readonly Finished[]): Uint8Array<ArrayBuffer> => {
-  const signatures = functions.map((_, index) => unsigned(index));
-  const exported = functions.flatMap(({ results }, i) => (results ? [] : [[...name(String(i)), 0, ...unsigned(i)]]));
+  const typeIndices = functions.map((_, index) => unsigned(index));
+  const memoryImport = [...name('kernel'), ...name('memory'), KIND.memory, ...ANY_SIZE];
+  const exported: Code[] = [];
+  for (const [index, { results }] of functions.entries()) {
+    if (!results) exported.push([...name(String(index)), KIND.function, ...unsigned(index)]);
+  }
   return Uint8Array.from([
-    // The header, then the sections: type (1), import (2), function (3), export (7), code (10).
-    ...Buffer.from('\0asm\x01\0\0\0'),
-    ...section(1, functions.map(signatureOf)),
-    ...section(2, [[...name('kernel'), ...name('memory'), 2, 0, 0]]),
-    ...section(3, signatures),
-    ...section(7, exported),
-    ...section(10, functions.map(bodyOf)),
+    ...Buffer.from(MAGIC_AND_VERSION),
+    ...section(SECTION.type, functions.map(signatureOf)),
+    ...section(SECTION.import, [memoryImport]),
+    ...section(SECTION.function, typeIndices),
+    ...section(SECTION.export, exported),
+    ...section(SECTION.code, functions.map(bodyOf)),
   ]);
 };

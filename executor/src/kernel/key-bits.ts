@@ -1,7 +1,11 @@
 /**
- * The sums that find keys (protocol/src/sql/key-search.ts). A person's texts are counted in each
- * run, and that vector of counts decides the person's factor. The bits of a text have the norm 1,
- * so the vector of bits is no longer than the vector of counts (rule B7).
+ * The sums that find the common values of a free text (protocol/src/sql/key-search.ts). The output
+ * is split into runs, which have a total for each bit of some bytes. A text adds an amount to one
+ * run: plus for each bit that is set, and minus for each other.
+ *
+ * A person's texts are counted in each run, and that vector of counts decides the person's clipping
+ * factor. The bits of a text have the norm 1, so the vector of bits is no longer than the vector of
+ * counts (rule B7).
  */
 import { runsOf, type KeyBits } from '@scs/protocol/sql';
 import { TEXT_WORD_BYTES } from './columns.ts';
@@ -13,6 +17,26 @@ import type { Entry } from './vectors.ts';
 import { add, and, double, isLess, lookup, multiply, select, shiftRight, type Word } from './words.ts';
 import type { WorkArray } from './workspace.ts';
 
+const BYTE_VALUES = 256;
+/** A run's norm is taken as this much larger, so that no rounding makes a vector longer. */
+const NORM_MARGIN = 1e-6;
+
+/**
+ * Turns a histogram of each byte's values into a total for each of its bits, highest bit first. A
+ * bit's total is the amount of the values that have it set, minus that of the others.
+ */
+const bitTotals = (histograms: Float64Array, bytes: number): bigint[] => {
+  const totals: bigint[] = [];
+  for (let byte = 0; byte < bytes; byte++) {
+    const amounts = histograms.subarray(BYTE_VALUES * byte, BYTE_VALUES * (byte + 1));
+    for (let bitMask = 0x80; bitMask > 0; bitMask >>= 1) {
+      const total = amounts.reduce((sum, amount, value) => sum + (value & bitMask ? amount : -amount), 0);
+      totals.push(BigInt(total));
+    }
+  }
+  return totals;
+};
+
 export class KeyBitTotals {
   readonly #program: Program;
   readonly #routine: Routine;
@@ -21,6 +45,7 @@ export class KeyBitTotals {
   readonly #rows: Size;
   /** Each row's run, or -1 if the row does not count. */
   readonly #runOfRow: WorkArray;
+  /** Each row's bytes, `TEXT_WORD_BYTES` to a word. */
   readonly #words: readonly WorkArray[];
 
   constructor(program: Program, routine: Routine, person: Person, keyBits: KeyBits, rows: Size) {
@@ -34,47 +59,54 @@ export class KeyBitTotals {
   }
 
   /** Stores a row. The counts and the bits are both read from this copy, after the operators. */
-  keep(row: Word, { place, value: [counts = 0], bytes = [] }: Entry): void {
-    this.#runOfRow.set(row, select(counts, place, -1));
+  keep(row: Word, { place, value, bytes = [] }: Entry): void {
+    const isCounted = value[0] ?? 0;
+    this.#runOfRow.set(row, select(isCounted, place, -1));
     for (const [i, words] of this.#words.entries()) words.set(row, bytes[i] ?? 0);
   }
 
+  /** Returns a stored row's entry in the vector of counts. */
   entryAt(row: Word): Entry {
     return { place: this.#runOfRow.at(row), value: [1] };
   }
 
   /**
    * Adds the person's rows, each as so many output units. It adds them up by the value of each
-   * byte, which takes an eighth of the steps that bits would.
+   * byte, which takes an eighth of the steps that bits would. Returns the reader of the totals.
    */
   add(units: Word): (memory: ArrayBuffer) => bigint[] {
     const routine = this.#routine;
     // A last run without bytes takes the rows that don't count.
     const runs = [...this.#runs, 0];
-    let bytes = 0;
-    const starts = runs.map((length) => BigInt((bytes += length) - length));
-    // A little more than the norm of a run's bits, so that no rounding makes a vector longer.
-    const norms = runs.map((length) => double.of(Math.sqrt(8 * length) + 1e-6));
-    const byValue = this.#program.region(256 * (bytes + 1));
+    const starts: bigint[] = [];
+    let totalBytes = 0;
+    for (const length of runs) {
+      starts.push(BigInt(totalBytes));
+      totalBytes += length;
+    }
+    const norms = runs.map((length) => double.of(Math.sqrt(8 * length) + NORM_MARGIN));
+    // Every row takes the steps of the longest run. A spare histogram takes its surplus bytes.
+    const spareHistogram = totalBytes;
+    const histograms = this.#program.region(BYTE_VALUES * (totalBytes + 1));
     routine.loop(this.#rows, (row) => {
       const run = this.#runOfRow.at(row);
       const start = lookup(starts, run);
       const length = lookup(runs.map(BigInt), run);
       const amount = double.toSigned(double.divide(units, lookup(norms, run)));
       for (let byte = 0; byte < Math.max(...runs); byte++) {
-        const word = this.#words[Math.floor(byte / TEXT_WORD_BYTES)]!.at(row);
-        const value = and(shiftRight(word, 8 * (TEXT_WORD_BYTES - 1 - (byte % TEXT_WORD_BYTES))), 255);
-        const place = add(multiply(select(isLess(byte, length), add(start, byte), bytes), 256), value);
-        routine.write(byValue.store(place, add(routine.read(byValue.load(place)), amount)));
+        const histogram = select(isLess(byte, length), add(start, byte), spareHistogram);
+        const place = add(multiply(histogram, BYTE_VALUES), this.#byteAt(row, byte));
+        const before = routine.read(histograms.load(place));
+        routine.write(histograms.store(place, add(before, amount)));
       }
     });
-    // A bit's total is the amount of the byte values that have it set, minus that of the others.
-    return (memory) => {
-      const amounts = Float64Array.from(byValue.words(memory), Number);
-      return Array.from({ length: 8 * bytes }, (_, bit) => {
-        const ofByte = amounts.subarray(256 * (bit >> 3), 256 * (bit >> 3) + 256);
-        return BigInt(ofByte.reduce((sum, amount, value) => sum + (value & (128 >> (bit & 7)) ? amount : -amount), 0));
-      });
-    };
+    return (memory) => bitTotals(Float64Array.from(histograms.words(memory), Number), totalBytes);
+  }
+
+  /** Returns one byte of a stored row. A word's first byte is its highest. */
+  #byteAt(row: Word, byte: number): Word {
+    const word = this.#words[Math.floor(byte / TEXT_WORD_BYTES)]!.at(row);
+    const lowerBytes = TEXT_WORD_BYTES - 1 - (byte % TEXT_WORD_BYTES);
+    return and(shiftRight(word, 8 * lowerBytes), 0xff);
   }
 }

@@ -2,6 +2,8 @@
  * All that a plan's operators can reach (rules A2, B4, B7). They read one person's columns, and
  * read and write a workspace that is wiped before that person. So even a wrong operator learns
  * nothing of anybody else, and can't touch the totals.
+ *
+ * The functions here run while a plan is compiled. A `Word` is an expression in the compiled code.
  */
 import type { PublicColumn, ScanColumn } from './columns.ts';
 import { newFold, type Fold, type FoldShape } from './folds.ts';
@@ -43,22 +45,52 @@ export interface Layout {
   readonly publicPlaceOf: (column: PublicColumn) => Region;
 }
 
+/** The words of `Layout.index`, and of a column's `addresses`. Each has an array's address. */
+const INDEX_SLOT = { starts: 0, order: 1, workspace: 2 };
+const COLUMN_SLOT = { numbers: 0, known: 1 };
+const INT32_BYTES = 4;
+const FLAG_BYTES = 1;
+/** This entry of the batch's `order` lists the record that is NULL in every column. */
+const NULL_ENTRY = 0;
+
 const ABSOLUTE = new Addresses(() => 0);
 const loadEntry = (address: Word, index: Word, width: Width): Word =>
   ABSOLUTE.load(word.add(address, word.multiply(index, width)), width);
 
 /** The index in the batch's `order` at which a person's records of a table begin. */
-const startOf = (layout: Layout, person: Word, table: number): Word =>
-  loadEntry(layout.index.load(0), word.add(word.multiply(person, layout.tables.length), table), 4);
+const startOf = (layout: Layout, person: Word, table: number): Word => {
+  const group = word.add(word.multiply(person, layout.tables.length), table);
+  return loadEntry(layout.index.load(INDEX_SLOT.starts), group, INT32_BYTES);
+};
+
+const recordCount = (layout: Layout, person: Word, table: number): Size => {
+  const count = word.subtract(startOf(layout, person, table + 1), startOf(layout, person, table));
+  return new Size(count, (records) => records);
+};
 
 /** The part of the batch's `order` that lists a person's records of a table. No row is checked. */
 export const listedRecords = (layout: Layout, person: Word, table: number): Pick<Region, 'load' | 'store'> => {
-  const first = word.add(layout.index.load(1), word.multiply(startOf(layout, person, table), 4));
-  const address = (row: Word): Word => word.add(first, word.multiply(row, 4));
+  const offset = word.multiply(startOf(layout, person, table), INT32_BYTES);
+  const first = word.add(layout.index.load(INDEX_SLOT.order), offset);
+  const address = (row: Word): Word => word.add(first, word.multiply(row, INT32_BYTES));
   return {
-    load: (row) => ABSOLUTE.load(address(row), 4),
-    store: (row, record) => ABSOLUTE.store(address(row), 4, record),
+    load: (row) => ABSOLUTE.load(address(row), INT32_BYTES),
+    store: (row, record) => ABSOLUTE.store(address(row), INT32_BYTES, record),
   };
+};
+
+/** Reads one record's value. The column joins the program only if one of the words is used. */
+const loadColumn = (layout: Layout, column: ScanColumn, record: Word): ReturnType<Person['column']> => {
+  const known = word.deferred(() => {
+    const { addresses } = layout.placeOf(column);
+    return loadEntry(addresses.load(COLUMN_SLOT.known), record, FLAG_BYTES);
+  });
+  const stored = word.deferred(() => {
+    const { addresses, width } = layout.placeOf(column);
+    return loadEntry(addresses.load(COLUMN_SLOT.numbers), record, width);
+  });
+  // Multiplying makes a NULL 0. Under a NULL, DuckDB leaves whatever an earlier record had.
+  return { known, number: word.multiply(stored, known) };
 };
 
 const columnsOf = (
@@ -70,18 +102,14 @@ const columnsOf = (
   column: (column, row) => {
     const { table } = column;
     const record = word.deferred(() => {
-      const index = order.noteRead(column, row);
-      if (index !== undefined) return listedRecords(layout, person, table).load(index);
+      const loopIndex = order.noteRead(column, row);
+      // A loop over the table stays within the person's records. Any other row must be checked.
+      if (loopIndex !== undefined) return listedRecords(layout, person, table).load(loopIndex);
       const isOwn = word.isBelow(row, counts[table]!.word);
-      return loadEntry(layout.index.load(1), word.select(isOwn, word.add(startOf(layout, person, table), row), 0), 4);
+      const entry = word.select(isOwn, word.add(startOf(layout, person, table), row), NULL_ENTRY);
+      return loadEntry(layout.index.load(INDEX_SLOT.order), entry, INT32_BYTES);
     });
-    const known = word.deferred(() => loadEntry(layout.placeOf(column).addresses.load(1), record, 1));
-    const stored = word.deferred(() => {
-      const { addresses, width } = layout.placeOf(column);
-      return loadEntry(addresses.load(0), record, width);
-    });
-    // Multiplying makes a NULL 0. Under a NULL, DuckDB leaves whatever an earlier record had.
-    return { known, number: word.multiply(stored, known) };
+    return loadColumn(layout, column, record);
   },
   publicColumn: (column, index) =>
     word.deferred(() => {
@@ -90,56 +118,53 @@ const columnsOf = (
     }),
 });
 
+/** Tells `order` of each write, because it can pass state from one turn of a loop to the next. */
+const trackedArray = (array: WorkArray, order: RecordOrder): WorkArray => ({
+  ...array,
+  set: (index, value) => {
+    order.noteState();
+    array.set(index, value);
+  },
+});
+
+/** Like `trackedArray`, for a variable that has just been declared. */
+const trackedVariable = ({ get, set }: Variable, order: RecordOrder): Variable => {
+  // Each turn of the loops around a variable begins it again, so it carries nothing for those.
+  const enclosingLoops = order.openLoops;
+  return {
+    get,
+    set: (value) => {
+      order.noteState(enclosingLoops);
+      set(value);
+    },
+  };
+};
+
 /**
  * Lets `build` write a routine for one person. Returns the bytes of its workspace, for a person who
  * has so many records in each table.
  */
 export const forOnePerson = (routine: Routine, layout: Layout, build: BuildRoutine): ((records: number) => number) => {
   const personIndex = routine.parameters[0]!;
-  const counts = layout.tables.map(
-    (_, table) =>
-      new Size(word.subtract(startOf(layout, personIndex, table + 1), startOf(layout, personIndex, table)), Number),
-  );
+  const counts = layout.tables.map((_, table) => recordCount(layout, personIndex, table));
   const order = new RecordOrder(routine, counts);
   const workspace = new Workspace(routine, () => layout.regionBytes);
-  const array: Person['array'] = (size, width) => {
-    const items = workspace.array(size, width);
-    return {
-      ...items,
-      set: (index, value) => {
-        order.noteState();
-        items.set(index, value);
-      },
-    };
-  };
-  const variable: Person['variable'] = (initial) => {
-    const { get, set } = routine.variable(initial);
-    // Each turn of the loops around a variable begins it again, so it carries nothing for those.
-    const around = order.openLoops;
-    return {
-      get,
-      set: (value) => {
-        order.noteState(around);
-        set(value);
-      },
-    };
-  };
   const computed: Person['computed'] = (rows, numberAt) => {
-    const numbers = workspace.array(rows, 4);
+    const numbers = workspace.array(rows, INT32_BYTES);
     const { indexOf } = order.derive(rows, (row, index) => numbers.set(index, numberAt(row)));
     return (row) => numbers.at(indexOf(row));
   };
   const person: Person = {
     ...columnsOf(layout, personIndex, counts, order),
     records: (table) => counts[table]!,
-    array,
-    variable,
+    array: (size, width) => trackedArray(workspace.array(size, width), order),
+    variable: (initial) => trackedVariable(routine.variable(initial), order),
     computed,
     sort: (rows, keyAt) => mergeSort(routine, workspace, order, rows, keyAt),
     fold: (shape) => newFold(routine, workspace, order, shape),
     loop: (size, body) => order.loop(size, (row) => body(row)),
   };
   build(person, routine, order);
-  workspace.wipeInPrologue(layout.index.load(2));
+  workspace.wipeInPrologue(layout.index.load(INDEX_SLOT.workspace));
   return (records) => workspace.bytesAt(records);
 };

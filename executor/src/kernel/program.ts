@@ -13,9 +13,26 @@ import type { Subroutine } from './words.ts';
 
 const CALL_OPCODE = 0x10;
 const CALL_STEPS = 30;
+/** `index` has the addresses of the batch's `starts` and `order`, and of the workspace. */
+const INDEX_WORDS = 3;
+/** A column has the addresses of its numbers and of its flags. */
+const COLUMN_WORDS = 2;
 
-const memoized = <Key, Value>(cache: Map<Key, Value>, key: Key, make: () => Value): Value =>
-  cache.get(key) ?? cache.set(key, make()).get(key)!;
+const memoized = <Key, Value>(cache: Map<Key, Value>, key: Key, make: () => Value): Value => {
+  if (!cache.has(key)) cache.set(key, make());
+  return cache.get(key)!;
+};
+
+/** Equal columns have one key, in whatever order their properties stand. */
+const columnKey = (column: ScanColumn): string =>
+  JSON.stringify(Object.entries(column).toSorted(([a], [b]) => (a < b ? -1 : 1)));
+
+/** A column that the program reads. A batch writes into `addresses` where its values lie. */
+export interface ColumnPlace {
+  readonly column: ScanColumn;
+  readonly addresses: Region;
+  readonly width: Width;
+}
 
 /** The steps and the workspace are for a person who has so many records in each table. */
 interface PersonRoutine extends Finished {
@@ -28,7 +45,7 @@ export class Program implements Layout, Linker {
   /** The names of the tables that it reads. */
   readonly tables: readonly string[];
   readonly index: Region;
-  readonly columns = new Map<string, { column: ScanColumn; addresses: Region; width: Width }>();
+  readonly columns = new Map<string, ColumnPlace>();
   readonly publicColumns = new Map<string, { column: PublicColumn; region: Region }>();
   readonly constants = new Map<string, { entries: readonly bigint[]; region: Region }>();
   /** Each person's records are sorted by these columns before any other routine runs. */
@@ -36,12 +53,13 @@ export class Program implements Layout, Linker {
   readonly #subroutines: Finished[] = [];
   readonly #calls = new Map<Subroutine, ReturnType<Linker['callOf']>>();
   readonly #added: PersonRoutine[] = [];
+  /** The routines that sort by `sortedBy`. They are built on demand, and again after `add`. */
   #sorts: readonly PersonRoutine[] | undefined;
   #regionBytes = 0;
 
   constructor(tables: readonly string[]) {
     this.tables = tables;
-    this.index = this.region(3);
+    this.index = this.region(INDEX_WORDS);
   }
 
   get regionBytes(): number {
@@ -69,12 +87,13 @@ export class Program implements Layout, Linker {
 
   /** The routines in the order in which they run. */
   get #routines(): readonly PersonRoutine[] {
-    this.#sorts ??= recordSorts(this, [...this.sortedBy]).map((build) => this.#built(build));
+    this.#sorts ??= recordSorts(this, [...this.sortedBy]).map((build) => this.#compile(build));
     return [...this.#sorts, ...this.#added];
   }
 
+  /** Adds a routine. Records are then also sorted by the columns whose order it could observe. */
   add(build: BuildRoutine): void {
-    const built = this.#built((person, routine, order) => {
+    const built = this.#compile((person, routine, order) => {
       build(person, routine, order);
       for (const column of order.observed) this.sortedBy.add(this.placeOf(column).column);
     });
@@ -82,7 +101,7 @@ export class Program implements Layout, Linker {
     this.#sorts = undefined;
   }
 
-  #built(build: BuildRoutine): PersonRoutine {
+  #compile(build: BuildRoutine): PersonRoutine {
     const routine = new Routine(this, 1);
     const workspace = forOnePerson(routine, this, build);
     checkLocals(routine);
@@ -96,20 +115,20 @@ export class Program implements Layout, Linker {
     return region;
   }
 
-  placeOf(column: ScanColumn): { column: ScanColumn; addresses: Region; width: Width } {
-    const make = () => ({ column, addresses: this.region(2), width: widthOf(column) });
-    return memoized(
-      this.columns,
-      JSON.stringify(Object.entries(column).toSorted(([a], [b]) => (a < b ? -1 : 1))),
-      make,
-    );
+  placeOf(column: ScanColumn): ColumnPlace {
+    return memoized(this.columns, columnKey(column), () => ({
+      column,
+      addresses: this.region(COLUMN_WORDS),
+      width: widthOf(column),
+    }));
   }
 
   publicPlaceOf(column: PublicColumn): Region {
-    const make = () => ({ column, region: this.region(column.texts.length) });
-    return memoized(this.publicColumns, JSON.stringify(column), make).region;
+    const key = JSON.stringify(column);
+    return memoized(this.publicColumns, key, () => ({ column, region: this.region(column.texts.length) })).region;
   }
 
+  /** Returns the region of a lookup table of constants. */
   table(entries: readonly bigint[]): Region {
     return memoized(this.constants, entries.join(), () => ({ entries, region: this.region(entries.length) })).region;
   }
@@ -119,7 +138,9 @@ export class Program implements Layout, Linker {
     return memoized(this.#calls, subroutine, () => {
       const routine = new Routine(this, args);
       const results = subroutine(...routine.parameters).map((result) => routine.operand(result));
-      const index = this.#subroutines.push({ routine, results }) - 1;
+      const index = this.#subroutines.length;
+      this.#subroutines.push({ routine, results });
+      // A subroutine has no loop, so its steps are the same for any number of records.
       const steps = CALL_STEPS + stepsOf(routine.block)(0);
       return {
         instruction: { code: () => [CALL_OPCODE, ...unsigned(index)], conversions: [], steps },

@@ -1,11 +1,13 @@
 /**
- * The contribution bounds of `spec.query` (rules S8, B7). A person enters the first k of their
- * cells, and their totals there are clamped.
+ * The contribution bounds of `spec.query` (rules S8, B7). A person enters only the first
+ * `cellsPerSubject` of the cells in which they have records, and their totals there are clamped.
  */
 import { outputLength, outputParts, type OutputPart, type Plan } from '@scs/protocol/plan';
 import { addIntegers } from './integers.ts';
+import type { Region } from './memory.ts';
 import type { Person } from './person.ts';
 import type { Program } from './program.ts';
+import type { Routine } from './routine.ts';
 import { fixedSize } from './sizes.ts';
 import type { Output } from './statements.ts';
 import { add, and, double, greatest, isLess, least, multiply, type Word } from './words.ts';
@@ -21,21 +23,48 @@ export interface QueryTotals {
   readonly entered: (memory: ArrayBuffer) => Float64Array;
 }
 
-/** The place within the cell's numbers that a total adds to, and the amount. */
-const entryOf = ({ measure }: OutputPart, total: Word): readonly [bin: Word, amount: Word] => {
-  if (!measure) return [0, 1];
-  if (measure.kind !== 'quantile') return [0, greatest(measure.low, least(measure.high, total))];
-  return [measure.grid.slice(1).reduce<Word>((bin, value) => add(bin, isLess(value - 1, total)), 0), 1];
+/** The amount that a person adds to one of a cell's numbers. Only a quantile has several bins. */
+interface BinEntry {
+  readonly bin: Word;
+  readonly amount: Word;
+}
+
+const entryOf = ({ measure }: OutputPart, total: Word): BinEntry => {
+  if (!measure) return { bin: 0, amount: 1 };
+  if (measure.kind !== 'quantile') return { bin: 0, amount: greatest(measure.low, least(measure.high, total)) };
+  let bin: Word = 0;
+  for (const edge of measure.grid.slice(1)) {
+    const reachesEdge = isLess(edge - 1, total);
+    bin = add(bin, reachesEdge);
+  }
+  return { bin, amount: 1 };
 };
 
-/** Adds a query's routine to the program. Each total has 128 bits: a lower and an upper word. */
+/** An array of sums that have 128 bits each: a lower and an upper word. */
+interface WideSums {
+  readonly lower: Region;
+  readonly upper: Region;
+}
+
+const addToSum = (routine: Routine, { lower, upper }: WideSums, place: Word, amount: Word): void => {
+  const before = [routine.read(lower.load(place)), routine.read(upper.load(place))];
+  const [lowerWord, upperWord] = addIntegers(before, [amount]);
+  routine.write(lower.store(place, lowerWord!));
+  routine.write(upper.store(place, upperWord!));
+};
+
+const readSums = ({ lower, upper }: WideSums, memory: ArrayBuffer): bigint[] => {
+  const lowerWords = lower.words(memory);
+  return Array.from(upper.words(memory), (upperWord, i) => (upperWord << 64n) + BigInt.asUintN(64, lowerWords[i]!));
+};
+
+/** Adds a query's routine to the program, and returns the readers of its results. */
 export const addQuery = (
   program: Program,
   plan: Pick<Plan, 'group' | 'measures' | 'cellsPerSubject'>,
   operators: QueryOperators,
 ): QueryTotals => {
-  const lower = program.region(outputLength(plan));
-  const upper = program.region(outputLength(plan));
+  const sums = { lower: program.region(outputLength(plan)), upper: program.region(outputLength(plan)) };
   const entered = program.region(1);
   program.add((person, routine) => {
     const cellAt = operators(person);
@@ -45,19 +74,17 @@ export const addQuery = (
       const enters = and(isPresent, isLess(cellsEntered.get(), plan.cellsPerSubject));
       cellsEntered.set(add(cellsEntered.get(), enters));
       for (const [i, part] of outputParts(plan).entries()) {
-        const [bin, amount] = entryOf(part, totals[i - 1] ?? 0);
+        // Part 0 counts people, and so has no total. The measures follow it.
+        const { bin, amount } = entryOf(part, totals[i - 1] ?? 0);
         const place = add(add(multiply(cell, part.width), bin), part.offset);
-        const before = [routine.read(lower.load(place)), routine.read(upper.load(place))];
-        const after = addIntegers(before, [multiply(amount, enters)]);
-        routine.write(lower.store(place, after[0]!));
-        routine.write(upper.store(place, after[1]!));
+        addToSum(routine, sums, place, multiply(amount, enters));
       }
     });
-    routine.write(entered.store(0, double.fromSigned(least(cellsEntered.get(), 1))));
+    const hasEntered = least(cellsEntered.get(), 1);
+    routine.write(entered.store(0, double.fromSigned(hasEntered)));
   });
   return {
-    output: (memory) =>
-      Array.from(upper.words(memory), (word, i) => (word << 64n) + BigInt.asUintN(64, lower.words(memory)[i]!)),
+    output: (memory) => readSums(sums, memory),
     entered: (memory) => entered.doubles(memory),
   };
 };

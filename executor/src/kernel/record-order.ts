@@ -7,6 +7,12 @@
  * 2. it passes nothing to its next turn, and only adds to totals that ignore the order.
  *
  * A number that such a loop derives from each record counts as the columns that the loop has read.
+ *
+ * For example, a sum of prices observes no order. A loop that keeps the last price in a variable
+ * does, so the records are sorted by price.
+ *
+ * All this happens while a plan is compiled. The callback of a `deferred` word runs only when the
+ * compiled code uses that word, and that is how a use is noticed.
  */
 import type { ScanColumn } from './columns.ts';
 import type { Routine } from './routine.ts';
@@ -54,7 +60,8 @@ export class RecordOrder {
   loop(size: Size, build: (row: Word, index: Word) => void): void {
     const table = this.#counts.indexOf(size);
     this.#routine.loop(size, (index) => {
-      if (table < 0) return build(index, index);
+      const isOverRecords = table >= 0;
+      if (!isOverRecords) return build(index, index);
       const loop: RecordLoop = { table, index, columns: new Set(), seesOrder: false };
       const row = deferred(() => {
         loop.seesOrder = true;
@@ -85,6 +92,7 @@ export class RecordOrder {
       deferred(() => {
         const reader = this.#loops.get(row);
         if (!source || source.seesOrder || reader?.table !== source.table) return observing(row);
+        // A loop over the same table reads its own record's number, as if it read those columns.
         for (const column of source.columns) reader.columns.add(column);
         return reader.index;
       });
@@ -105,8 +113,11 @@ export class RecordOrder {
    */
   noteRead(column: ScanColumn, row: Word): Word | undefined {
     const loop = this.#loops.get(row);
-    const tableLoop = loop?.table === column.table ? loop : undefined;
-    (tableLoop?.columns ?? this.observed).add(column);
-    return tableLoop?.index;
+    if (loop?.table === column.table) {
+      loop.columns.add(column);
+      return loop.index;
+    }
+    this.observed.add(column);
+    return undefined;
   }
 }

@@ -3,11 +3,14 @@
  * bit of the columns whose order operators could observe, so they can't tell tied records apart.
  */
 import { bitsOf, type ScanColumn } from './columns.ts';
-import { INDEX_BITS, packFields } from './merge-sort.ts';
-import { listedRecords, type BuildRoutine, type Layout } from './person.ts';
+import { INDEX_BITS, packFields, type PackedKey } from './merge-sort.ts';
+import { listedRecords, type BuildRoutine, type Layout, type Person } from './person.ts';
+import type { Routine } from './routine.ts';
+import type { Word } from './words.ts';
 
 /** A longer key takes several stable sorts, so that the workspace does not grow with it. */
-const MAX_KEY_BITS = 4 * 64 - INDEX_BITS;
+const MAX_KEY_WORDS = 4;
+const MAX_KEY_BITS = MAX_KEY_WORDS * 64 - INDEX_BITS;
 
 /** Splits the columns into keys, each of one table. A column takes one more bit for NULL. */
 const keysOf = (columns: readonly ScanColumn[]): ScanColumn[][] => {
@@ -22,24 +25,34 @@ const keysOf = (columns: readonly ScanColumn[]): ScanColumn[][] => {
   return keys;
 };
 
-/** Returns a routine for each key, which reorders the person's part of the batch's `order`. */
-export const recordSorts = (layout: Layout, columns: readonly ScanColumn[]): BuildRoutine[] =>
-  keysOf(columns).map((key) => (person, routine) => {
-    const { table } = key[0]!;
-    const rows = person.records(table);
-    const { rowAt } = person.sort(rows, (row) =>
-      packFields(
-        key.flatMap((column) => {
-          const { known, number } = person.column(column, row);
-          return [
-            { value: known, bits: 1 },
-            { value: number, bits: bitsOf(column) },
-          ];
-        }),
-      ),
-    );
-    const listed = listedRecords(layout, routine.parameters[0]!, table);
-    const sorted = person.array(rows, 4);
-    routine.loop(rows, (position) => sorted.set(position, routine.read(listed.load(rowAt(position)))));
-    routine.loop(rows, (position) => routine.write(listed.store(position, sorted.get(position))));
+/** Packs a row's sort key: for each column, a bit that is 0 for NULL and then its number. */
+const packKey = (person: Person, key: readonly ScanColumn[], row: Word): PackedKey => {
+  const fields = key.flatMap((column) => {
+    const { known, number } = person.column(column, row);
+    return [
+      { value: known, bits: 1 },
+      { value: number, bits: bitsOf(column) },
+    ];
   });
+  return packFields(fields);
+};
+
+/** Emits the code that reorders the person's part of the batch's `order` by one key. */
+const sortByKey = (layout: Layout, key: readonly ScanColumn[], person: Person, routine: Routine): void => {
+  const { table } = key[0]!;
+  const rows = person.records(table);
+  const { rowAt } = person.sort(rows, (row) => packKey(person, key, row));
+  const personIndex = routine.parameters[0]!;
+  const listed = listedRecords(layout, personIndex, table);
+  // Writing in place would overwrite entries that are still to be read, so a copy comes first.
+  const sorted = person.array(rows, 4);
+  routine.loop(rows, (position) => {
+    const record = routine.read(listed.load(rowAt(position)));
+    sorted.set(position, record);
+  });
+  routine.loop(rows, (position) => routine.write(listed.store(position, sorted.get(position))));
+};
+
+/** Returns a routine for each key into which the columns are split. */
+export const recordSorts = (layout: Layout, columns: readonly ScanColumn[]): BuildRoutine[] =>
+  keysOf(columns).map((key) => (person, routine) => sortByKey(layout, key, person, routine));

@@ -2,6 +2,12 @@
  * Clips each person's vectors of a statement, and adds them up (rule B7). Sizes and contribution
  * bounds come from the signed statement, as those of the noise do. Entries are cut to whole output
  * units, and scaled toward zero by a factor in fixed point, so the output is exact.
+ *
+ * The functions here emit the code of a routine, which does this for each person:
+ *
+ *   merge their rows into vectors -> measure each norm -> clip and sum, or count in a histogram
+ *
+ * Doubles without a sign are ordered as their bits are, so `least` and `isLess` also compare them.
  */
 import {
   binCount,
@@ -20,6 +26,7 @@ import { KeyBitTotals } from './key-bits.ts';
 import type { Region } from './memory.ts';
 import type { Person } from './person.ts';
 import type { Program } from './program.ts';
+import type { RecordOrder } from './record-order.ts';
 import type { Routine } from './routine.ts';
 import type { Size } from './sizes.ts';
 import { PersonVector, type Entry } from './vectors.ts';
@@ -53,61 +60,131 @@ export const contributionsOf = (statement: Statement): readonly Contribution[] =
 const increase = (routine: Routine, totals: Region, place: Word, by: Word, plus = add): void =>
   routine.write(totals.store(place, plus(routine.read(totals.load(place)), by)));
 
+/** The routine that is being written, and the program that holds its totals. */
+interface Target {
+  readonly program: Program;
+  readonly routine: Routine;
+}
+
 /** One contribution of a person, merged over their rows. */
 interface Merged {
+  readonly contribution: Contribution;
   readonly vector: PersonVector;
+  /** Set in a search for keys. The vector then only counts the texts. */
   readonly bits: KeyBitTotals | undefined;
-  /** As `PersonVector.finish`. */
-  readonly norm: (convert: (sum: Word) => Word) => Word;
+  /** Everybody's sums before clipping, if they were asked for. */
+  readonly unclipped: Region | undefined;
+  /** As `Entry.usesRow`. */
+  readonly usesRow: boolean | undefined;
 }
+
+/** Emits the loops that add each row's entries to the person's vectors. */
+const mergeRows = (
+  routine: Routine,
+  order: RecordOrder,
+  { rows, entriesAt }: ReturnType<StatementOperators>,
+  merged: readonly Merged[],
+): void => {
+  // Merging adds integers, and the norm adds exact squares, so neither shows the rows' order.
+  // Entries that compute with their row do see it, and so get a loop of their own.
+  const loops = Map.groupBy(merged.keys(), (i) => merged[i]!.usesRow);
+  for (const indices of loops.values()) {
+    order.loop(rows, (row, rowIndex) => {
+      const entries = entriesAt(row);
+      for (const i of indices) {
+        const { vector, bits } = merged[i]!;
+        if (bits) bits.keep(row, entries[i]!);
+        else vector.merge(rowIndex, entries[i]!);
+      }
+    });
+  }
+  // No operator runs from here on.
+  for (const { vector, bits } of merged) {
+    if (bits) routine.loop(rows, (row) => vector.merge(row, bits.entryAt(row)));
+  }
+};
+
+/** Keeps `convert` of each of the person's sums as the vector's entry, and returns the L2 norm. */
+const finishVector = (
+  routine: Routine,
+  { contribution, vector, unclipped }: Merged,
+  convert: (sum: Word) => Word,
+): Word =>
+  vector.finish((total, place) => {
+    const sum = contribution.fn === 'people' ? least(total, double.of(1)) : total;
+    if (unclipped) increase(routine, unclipped, place, sum, double.add);
+    return convert(sum);
+  });
+
+/** A vector whose entries are whole output units. */
+interface Measured extends Merged {
+  /** The number 1 in output units. */
+  readonly multiplier: Word;
+  /** The clipping factor min(1, bound / norm), in fixed point. */
+  readonly ownFactor: Word;
+}
+
+const measure = (routine: Routine, merged: Merged, decimalBound: string): Measured => {
+  const units = unitsOf(decimalBound);
+  const multiplier = double.of(powerOfTwo(units.shift));
+  const storedOne = merged.vector.unit;
+  const norm = finishVector(routine, merged, (sum) => {
+    const scaled = double.multiply(sum, multiplier);
+    return double.trunc(storedOne === 1 ? scaled : double.divide(scaled, double.of(storedOne)));
+  });
+  const bound = Number(units.bound);
+  const divisor = greatest(double.of(bound), double.ceil(norm));
+  const ownFactor = double.floor(double.divide(double.of(bound * FULL_FACTOR), divisor));
+  return { ...merged, multiplier, ownFactor };
+};
+
+/** Adds the vector, times a factor in fixed point, to new totals. Returns their reader. */
+const addScaled = ({ program, routine }: Target, { vector, bits, multiplier }: Measured, fixedPoint: Word): Output => {
+  const factor = double.multiply(fixedPoint, double.of(1 / FULL_FACTOR));
+  if (bits) return bits.add(double.multiply(multiplier, factor));
+  // The last place takes the entries that are dropped.
+  const totals = program.region(vector.size + 1);
+  vector.forEach((entry, place) => increase(routine, totals, place, double.toSigned(double.multiply(entry, factor))));
+  return (memory) => [...totals.words(memory).subarray(0, -1)];
+};
+
+/**
+ * The factor that measures how much clipping took: 2 * lost - kept. As 0 <= lost <= kept, it is at
+ * most `kept` in size.
+ */
+const centredLossFactor = (kept: Word): Word => {
+  const lost = least(double.subtract(double.of(FULL_FACTOR), kept), kept);
+  return double.subtract(double.add(lost, lost), kept);
+};
+
+/** Counts the people who are clipped by any of these factors. */
+const countClipped = ({ program, routine }: Target, factors: readonly Word[]): Output => {
+  const count = program.region(1);
+  const isClipped = factors.map((factor) => isLess(factor, double.of(FULL_FACTOR))).reduce((a, b) => or(a, b));
+  increase(routine, count, 0, isClipped);
+  return (memory) => [count.words(memory)[0]! * PERSON];
+};
 
 /** Emits the code that clips each vector to its bound, and adds it to the totals. */
 const clippedSums = (
-  program: Program,
-  routine: Routine,
+  target: Target,
   { sums, scaledDown, losses = [] }: SumsStatement,
   merged: readonly Merged[],
 ): Output => {
-  const units = sums.map(({ length }) => unitsOf(length));
-  const multipliers = units.map(({ shift }) => double.of(powerOfTwo(shift)));
-  // Each vector's clipping factor is min(1, bound / norm), in fixed point.
-  const ownFactors = merged.map(({ vector: { unit }, norm }, s) => {
-    const length = norm((sum) => {
-      const scaled = double.multiply(sum, multipliers[s]!);
-      return double.trunc(unit === 1 ? scaled : double.divide(scaled, double.of(unit)));
-    });
-    const bound = Number(units[s]!.bound);
-    return double.floor(double.divide(double.of(bound * FULL_FACTOR), greatest(double.of(bound), double.ceil(length))));
-  });
+  const measured = sums.map(({ length }, sum) => measure(target.routine, merged[sum]!, length));
   // Vectors that share a factor all take the smallest of theirs.
-  const factors = sums.map(({ sharedFactor }, s) =>
-    ownFactors
-      .filter((_, other) => other === s || (sharedFactor !== undefined && sums[other]!.sharedFactor === sharedFactor))
-      .reduce((a, b) => least(a, b)),
-  );
-
-  const addScaled = (s: number, fixedPoint: Word): Output => {
-    const { vector, bits } = merged[s]!;
-    const factor = double.multiply(fixedPoint, double.of(1 / FULL_FACTOR));
-    if (bits) return bits.add(double.multiply(multipliers[s]!, factor));
-    const totals = program.region(vector.size + 1);
-    vector.forEach((entry, place) => increase(routine, totals, place, double.toSigned(double.multiply(entry, factor))));
-    return (memory) => [...totals.words(memory).subarray(0, -1)];
-  };
-  const outputs = factors.map((factor, s) => addScaled(s, factor));
-  // As 0 <= lost <= kept, twice the lost less the kept is at most the kept in size.
-  const centredLosses = losses.map(({ sum }) => {
-    const kept = factors[sum]!;
-    const lost = least(double.subtract(double.of(FULL_FACTOR), kept), kept);
-    return addScaled(sum, double.subtract(double.add(lost, lost), kept));
+  const factors = sums.map(({ sharedFactor }, sum) => {
+    if (sharedFactor === undefined) return measured[sum]!.ownFactor;
+    const sharing = measured.filter((_, other) => sums[other]!.sharedFactor === sharedFactor);
+    return sharing.map(({ ownFactor }) => ownFactor).reduce((a, b) => least(a, b));
   });
-  const clippedPeople = scaledDown.map((counted): Output => {
-    const count = program.region(1);
-    const isClipped = counted.sums.map((s) => isLess(factors[s]!, double.of(FULL_FACTOR))).reduce((a, b) => or(a, b));
-    increase(routine, count, 0, isClipped);
-    return (memory) => [count.words(memory)[0]! * PERSON];
+  const totals = factors.map((factor, sum) => addScaled(target, measured[sum]!, factor));
+  const centredLosses = losses.map(({ sum }) => addScaled(target, measured[sum]!, centredLossFactor(factors[sum]!)));
+  const clippedPeople = scaledDown.map((counter) => {
+    const countedFactors = counter.sums.map((sum) => factors[sum]!);
+    return countClipped(target, countedFactors);
   });
-  return (memory) => [...outputs, ...clippedPeople, ...centredLosses].flatMap((output) => output(memory));
+  return (memory) => [...totals, ...clippedPeople, ...centredLosses].flatMap((output) => output(memory));
 };
 
 /**
@@ -115,20 +192,31 @@ const clippedSums = (
  * each histogram, or nothing.
  */
 const normHistograms = (
-  program: Program,
-  routine: Routine,
+  { program, routine }: Target,
   { histograms }: NormsStatement,
   merged: readonly Merged[],
 ): Output => {
-  const regions = merged.map(({ vector, norm }, h) => {
-    const edges = histograms[h]!.edges.map((edge) => Number(parseDecimal(edge)) / (Number(DECIMAL_ONE) / vector.unit));
-    const length = norm((sum) => sum);
-    const bin = edges.reduce<Word>((passed, edge) => add(passed, isLess(double.of(edge), length)), 0);
+  const regions = histograms.map((histogram, i) => {
+    const billionthsPerUnit = Number(DECIMAL_ONE) / merged[i]!.vector.unit;
+    const edges = histogram.edges.map((edge) => Number(parseDecimal(edge)) / billionthsPerUnit);
+    const norm = finishVector(routine, merged[i]!, (sum) => sum);
+    let bin: Word = 0;
+    for (const edge of edges) bin = add(bin, isLess(double.of(edge), norm));
     const bins = program.region(edges.length + 1);
-    increase(routine, bins, bin, isLess(0, length));
+    increase(routine, bins, bin, isLess(0, norm));
     return bins;
   });
   return (memory) => regions.flatMap((bins) => Array.from(bins.words(memory), (count) => count * PERSON));
+};
+
+const readUnclipped = (merged: readonly Merged[], memory: ArrayBuffer): number[][] => {
+  const vectors: number[][] = [];
+  for (const { unclipped, vector } of merged) {
+    if (!unclipped) continue;
+    const sums = unclipped.doubles(memory).subarray(0, vector.size);
+    vectors.push(Array.from(sums, (sum) => sum / vector.unit));
+  }
+  return vectors;
 };
 
 /** Adds a statement's routine to the program, and returns the readers of its totals. */
@@ -138,43 +226,26 @@ export const addStatement = (
   operators: StatementOperators,
   { keepsUnclipped = false } = {},
 ): StatementTotals => {
-  const unclipped: { readonly totals: Region; readonly unit: number }[] = [];
+  // `program.add` runs its callback at once, which sets these two.
+  let merged: readonly Merged[] = [];
   let output: Output = () => [];
   program.add((person, routine, order) => {
     const { rows, entriesAt } = operators(person);
+    // The entries of any row show the form of all.
     const samples = entriesAt(0);
-    const merged = contributionsOf(statement).map((of, i): Merged => {
-      const bits = isKeyBits(of) ? new KeyBitTotals(program, routine, person, of, rows) : undefined;
-      const size = isKeyBits(of) ? runsOf(of).length : cellCount(statement) * binCount(of);
-      const vector = new PersonVector(program, routine, size, rows, bits?.entryAt(0) ?? samples[i]!);
-      if (keepsUnclipped) unclipped.push({ totals: program.region(size + 1), unit: vector.unit });
-      const norm: Merged['norm'] = (convert) =>
-        vector.finish((total, place) => {
-          const sum = of.fn === 'people' ? least(total, double.of(1)) : total;
-          if (keepsUnclipped) increase(routine, unclipped[i]!.totals, place, sum, double.add);
-          return convert(sum);
-        });
-      return { vector, bits, norm };
+    merged = contributionsOf(statement).map((contribution, i): Merged => {
+      const sample = samples[i]!;
+      const bits = isKeyBits(contribution) ? new KeyBitTotals(program, routine, person, contribution, rows) : undefined;
+      const size = isKeyBits(contribution)
+        ? runsOf(contribution).length
+        : cellCount(statement) * binCount(contribution);
+      const vector = new PersonVector(program, routine, size, rows, bits?.entryAt(0) ?? sample);
+      const unclipped = keepsUnclipped ? program.region(size + 1) : undefined;
+      return { contribution, vector, bits, unclipped, usesRow: sample.usesRow };
     });
-
-    // Merging adds integers, and the norm adds exact squares, so neither shows the rows' order.
-    for (const together of Map.groupBy(merged.entries(), ([i]) => samples[i]!.usesRow).values())
-      order.loop(rows, (row, index) => {
-        const entries = entriesAt(row);
-        for (const [i, { vector, bits }] of together)
-          if (bits) bits.keep(row, entries[i]!);
-          else vector.merge(index, entries[i]!);
-      });
-    // No operator runs from here on.
-    for (const { vector, bits } of merged) if (bits) routine.loop(rows, (row) => vector.merge(row, bits.entryAt(row)));
-    output =
-      statement.kind === 'sums'
-        ? clippedSums(program, routine, statement, merged)
-        : normHistograms(program, routine, statement, merged);
+    mergeRows(routine, order, { rows, entriesAt }, merged);
+    if (statement.kind === 'sums') output = clippedSums({ program, routine }, statement, merged);
+    else output = normHistograms({ program, routine }, statement, merged);
   });
-  return {
-    output,
-    unclipped: (memory) =>
-      unclipped.map(({ totals, unit }) => Array.from(totals.doubles(memory).subarray(0, -1), (sum) => sum / unit)),
-  };
+  return { output, unclipped: (memory) => readUnclipped(merged, memory) };
 };

@@ -1,6 +1,9 @@
 /**
  * Writes the joiner's WebAssembly (Core Specification 2.0, section 5). JavaScript would not do: V8
  * specialises it for the values that it has seen, and recompiles it when others come.
+ *
+ * Each function returns the bytes of an instruction with its operands, so calls nest like an
+ * expression: `set(0, i32.add(get(0), i32.of(8)))` adds 8 to local 0.
  */
 import { encodeVector, signed, sized, unsigned } from '@scs/protocol/plan';
 
@@ -13,11 +16,17 @@ export const V128 = 0x7b;
 const SIMD = 0xfd;
 const NO_RESULT = 0x40;
 const END = 0x0b;
+const LOOP = 0x03;
+/** Branches to the innermost label: the start of a loop, or else the end of the function. */
+const BRANCH_IF: Code = [0x0d, 0];
+const I64_CONST = 0x42;
+const I64_FROM_I32 = 0xad;
+const I64_SUBTRACT = 0x7d;
 
 const op =
   (...opcode: Code) =>
   (...operands: readonly Code[]): Code => [...operands.flat(), ...opcode];
-const simd = (opcode: number) => op(SIMD, ...unsigned(opcode));
+const simd = (opcode: number): ReturnType<typeof op> => op(SIMD, ...unsigned(opcode));
 /** Builds a load or a store. The 0 after the opcode is its alignment hint. */
 const access =
   (...opcode: Code) =>
@@ -28,10 +37,17 @@ export const set = (local: number, value: Code): Code => [...value, 0x21, local]
 export const call = (index: number, ...args: readonly Code[]): Code => [...args.flat(), 0x10, index];
 /** Calls the function whose index the last operand gives. */
 export const callIndirect = op(0x11, 0, 0);
-export const returnIf = (condition: Code): Code => [...condition, 0x0d, 0];
+/** Leaves the function. It must stand outside of all loops. */
+export const returnIf = (condition: Code): Code => [...condition, ...BRANCH_IF];
 /** Runs `body` at least once, and again while `condition` holds. */
-export const repeat = (body: readonly Code[], condition: Code): Code =>
-  [[0x03, NO_RESULT], ...body, condition, [0x0d, 0, END]].flat();
+export const repeat = (body: readonly Code[], condition: Code): Code => [
+  LOOP,
+  NO_RESULT,
+  ...body.flat(),
+  ...condition,
+  ...BRANCH_IF,
+  END,
+];
 
 export const i32 = {
   of: (number: number): Code => [0x41, ...signed(number)],
@@ -49,7 +65,7 @@ export const i32 = {
   shiftRight: op(0x76),
 };
 export const i64 = {
-  of: (number: number): Code => [0x42, ...signed(number)],
+  of: (number: number): Code => [I64_CONST, ...signed(number)],
   load: access(0x29),
   store: access(0x37),
   isZero: op(0x50),
@@ -59,8 +75,8 @@ export const i64 = {
   or: op(0x84),
   xor: op(0x85),
   shiftRight: op(0x88),
-  /** Turns a condition's 0 or 1 into no bits or all bits. */
-  mask: (condition: Code): Code => [0x42, 0, ...condition, 0xad, 0x7d],
+  /** Turns a condition's 0 or 1 into no bits or all bits, by subtracting it from 0. */
+  mask: (condition: Code): Code => [I64_CONST, 0, ...condition, I64_FROM_I32, I64_SUBTRACT],
 };
 export const f64 = { load: access(0x2b), store: access(0x39), add: op(0xa0) };
 export const v128 = {
@@ -70,6 +86,7 @@ export const v128 = {
   xor: simd(0x51),
   /** Takes the first operand's bits where the third has ones, and else the second's. */
   blend: simd(0x52),
+  /** Puts one i64 into both halves (`i64x2.splat`). */
   twice: simd(0x12),
 };
 /** Operations on two doubles at once. A comparison gives no bits or all bits. */
@@ -95,29 +112,45 @@ export interface WasmFunction {
   readonly body: readonly Code[];
 }
 
+const MAGIC_AND_VERSION: Code = [0x00, 0x61, 0x73, 0x6d, 1, 0, 0, 0];
+const SECTION = { type: 1, import: 2, function: 3, table: 4, export: 7, element: 9, code: 10 };
+/** The kinds of imports and exports. */
+const KIND = { function: 0, memory: 2 };
+const FUNCTION_TYPE = 0x60;
+const FUNCTION_REFERENCE = 0x70;
+/** The index of the type that all functions share. */
+const SHARED_TYPE = 0;
+/** Begins an element segment that fills the module's table from index 0 on. */
+const FILL_TABLE: Code = [0, ...i32.of(0), END];
+
 const section = (id: number, ...items: readonly Code[]): Code => [id, ...sized(encodeVector(items))];
 const name = (text: string): Code => sized(Buffer.from(text));
+/** The limits of a memory or a table that has no maximum size. */
+const atLeast = (size: number): Code => [0, size];
+
+const encodeFunction = ({ locals, body }: WasmFunction): Code => {
+  const countsAndTypes = locals.map((type) => [1, type]);
+  return sized([...encodeVector(countsAndTypes), ...body.flat(), END]);
+};
 
 /**
  * Encodes a module. The module imports `joiner.memory`, and exports each function. Indices follow
  * their order.
  */
 export const assemble = (functions: Readonly<Record<string, WasmFunction>>): Uint8Array => {
-  const entries = Object.entries(functions);
-  const code = ({ locals, body }: WasmFunction): Code =>
-    sized([...encodeVector(locals.map((type) => [1, type])), ...body.flat(), END]);
+  const names = Object.keys(functions);
+  const parameterTypes = sized(Array.from({ length: PARAMETERS }, () => I32));
+  const resultTypes = sized([]);
   return Uint8Array.from(
     [
-      // The magic number and the version, then the sections: type (1), import (2), function (3),
-      // table (4), export (7), element (9) and code (10).
-      [0x00, 0x61, 0x73, 0x6d, 1, 0, 0, 0],
-      section(1, [0x60, ...sized(Array.from({ length: PARAMETERS }, () => I32)), 0]),
-      section(2, [...name('joiner'), ...name('memory'), 2, 0, 0]),
-      section(3, ...entries.map(() => [0])),
-      section(4, [0x70, 0, entries.length]),
-      section(7, ...entries.map(([text], index) => [...name(text), 0, index])),
-      section(9, [0, ...i32.of(0), END, ...sized([...entries.keys()])]),
-      section(10, ...entries.map(([, each]) => code(each))),
+      MAGIC_AND_VERSION,
+      section(SECTION.type, [FUNCTION_TYPE, ...parameterTypes, ...resultTypes]),
+      section(SECTION.import, [...name('joiner'), ...name('memory'), KIND.memory, ...atLeast(0)]),
+      section(SECTION.function, ...names.map(() => [SHARED_TYPE])),
+      section(SECTION.table, [FUNCTION_REFERENCE, ...atLeast(names.length)]),
+      section(SECTION.export, ...names.map((text, index) => [...name(text), KIND.function, index])),
+      section(SECTION.element, [...FILL_TABLE, ...sized([...names.keys()])]),
+      section(SECTION.code, ...Object.values(functions).map(encodeFunction)),
     ].flat(),
   );
 };

@@ -29,48 +29,71 @@ export class RowsUnsorted extends Error {
   }
 }
 
+const ALIGNMENT_BYTES = 64;
+
+/** The addresses from `start` up to `end`. */
+interface Span {
+  readonly start: number;
+  readonly end: number;
+}
+
+/** The parts of the memory that lie behind the program's own. */
+interface Layout {
+  readonly steps: Span;
+  /** A double for each number of the output. */
+  readonly output: Span;
+  /** The flag that `findDisorder` sets. */
+  readonly disorder: Span;
+  readonly inboxes: readonly Span[];
+  /** The address of each Vault's first row among the merged rows, and of their end. */
+  readonly sideStarts: readonly number[];
+  readonly bytes: number;
+}
+
+const layoutOf = (program: Program, sides: readonly JoinSideSize[], stride: number): Layout => {
+  let { end } = program;
+  const allocate = (bytes: number): Span => {
+    const start = ALIGNMENT_BYTES * Math.ceil(end / ALIGNMENT_BYTES);
+    end = start + bytes;
+    return { start, end };
+  };
+  const steps = allocate(program.steps.byteLength);
+  const output = allocate(Float64Array.BYTES_PER_ELEMENT * program.outputs);
+  const disorder = allocate(BigInt64Array.BYTES_PER_ELEMENT);
+  const inboxes = sides.map((side) => allocate(rangeCapacity(side) * joinRowBytes(side.fields)));
+  const capacities = sides.map(rangeCapacity);
+  // The last batch runs on into rows of zeros, which add nothing.
+  const mergedRows = allocate((sum(capacities) + BATCH) * stride);
+  const sideStarts = [mergedRows.start];
+  for (const rows of capacities) sideStarts.push(sideStarts.at(-1)! + rows * stride);
+  return { steps, output, disorder, inboxes, sideStarts, bytes: end };
+};
+
 export class ObliviousJoin implements Disposable {
   /** Where each Vault's rows of the next range belong. */
   readonly inboxes: readonly Uint8Array[];
   readonly #memory: Uint8Array;
+  readonly #layout: Layout;
   readonly #kernels: Movers;
+  /** The bytes from one merged row to the next. */
   readonly #stride: number;
   readonly #rowBytes: readonly number[];
-  /** The address of each Vault's first row among the merged rows, and of their end. */
-  readonly #starts: readonly number[];
-  readonly #steps: readonly [from: number, below: number];
   readonly #numbers: Float64Array;
-  /** The address at which `findDisorder` reports. */
-  readonly #disorder: number;
 
-  constructor(program: Program, sides: readonly JoinSideSize[], start: Instantiate = instantiate) {
+  constructor(program: Program, sides: readonly JoinSideSize[], instantiateModule: Instantiate = instantiate) {
     this.#stride = strideOf(Math.max(...sides.map(({ fields }) => fields)));
     this.#rowBytes = sides.map(({ fields }) => joinRowBytes(fields));
-    const capacities = sides.map(rangeCapacity);
-    let { end } = program;
-    // Lay out the memory behind the program's. Each allocation is aligned to 64 bytes.
-    const allocate = (bytes: number): number => {
-      const address = end + (-end & 63);
-      end = address + bytes;
-      return address;
-    };
-    const steps = allocate(program.steps.byteLength);
-    const numbers = allocate(8 * program.outputs);
-    this.#disorder = allocate(8);
-    const inboxes = capacities.map((rows, side) => ({ at: allocate(rows * this.#rowBytes[side]!), end }));
-    // The last batch runs on into rows of zeros, which add nothing.
-    const rows = allocate((sum(capacities) + BATCH) * this.#stride);
-    this.#starts = [0, ...capacities].map((_, side) => rows + sum(capacities.slice(0, side)) * this.#stride);
+    this.#layout = layoutOf(program, sides, this.#stride);
+    const { steps, output, inboxes, bytes } = this.#layout;
 
-    // Create the memory, and load the program's steps and constants into it.
-    requireRoom(end);
-    const memory = memoryOf(end);
-    this.#kernels = start(joinerModule(this.#stride), memory) as Movers;
+    requireRoom(bytes);
+    const memory = memoryOf(bytes);
+    this.#kernels = instantiateModule(joinerModule(this.#stride), memory) as Movers;
     this.#memory = new Uint8Array(memory.buffer);
-    this.inboxes = inboxes.map((inbox) => this.#memory.subarray(inbox.at, inbox.end));
-    this.#numbers = new Float64Array(memory.buffer, numbers, program.outputs);
-    this.#steps = [steps, steps + program.steps.byteLength];
-    new Int32Array(memory.buffer, steps).set(program.steps);
+    this.inboxes = inboxes.map(({ start, end }) => this.#memory.subarray(start, end));
+    this.#numbers = new Float64Array(memory.buffer, output.start, program.outputs);
+
+    new Int32Array(memory.buffer, steps.start).set(program.steps);
     for (const { address, constant } of program.constants)
       new Float64Array(memory.buffer, address, BATCH).fill(constant);
   }
@@ -81,33 +104,37 @@ export class ObliviousJoin implements Disposable {
     const middle = (first + below) >> 1;
     this.#merge(first, middle);
     this.#merge(middle, below);
-    const start = this.#starts[first]!;
-    this.#kernels.reverse(start, this.#starts[middle]! - this.#stride);
-    this.#kernels.merge(start, (this.#starts[below]! - start) / this.#stride);
+    const { sideStarts } = this.#layout;
+    const start = sideStarts[first]!;
+    // A bitonic merge needs rows that first descend and then ascend.
+    this.#kernels.reverse(start, sideStarts[middle]! - this.#stride);
+    this.#kernels.merge(start, (sideStarts[below]! - start) / this.#stride);
   }
 
   /** Adds the people of the range that is in the inboxes. Throws RowsUnsorted. */
   addRange(): void {
     const kernels = this.#kernels;
-    const starts = this.#starts;
+    const { sideStarts, steps, disorder } = this.#layout;
     for (const [side, { byteOffset, length }] of this.inboxes.entries()) {
-      kernels.spread(starts[side]!, byteOffset, byteOffset + length, this.#rowBytes[side]!, side);
-      kernels.findDisorder(starts[side]!, starts[side + 1]! - this.#stride, this.#disorder);
-      if (this.#memory[this.#disorder]) throw new RowsUnsorted(side);
+      kernels.spread(sideStarts[side]!, byteOffset, byteOffset + length, this.#rowBytes[side]!, side);
+      kernels.findDisorder(sideStarts[side]!, sideStarts[side + 1]! - this.#stride, disorder.start);
+      if (this.#memory[disorder.start]) throw new RowsUnsorted(side);
     }
     this.#merge(0, this.inboxes.length);
-    const end = starts.at(-1)!;
-    kernels.link(starts[0]!, end);
-    for (let batch = starts[0]!; batch < end; batch += BATCH * this.#stride) kernels.run(...this.#steps, batch);
+    const end = sideStarts.at(-1)!;
+    kernels.link(sideStarts[0]!, end);
+    for (let batch = sideStarts[0]!; batch < end; batch += BATCH * this.#stride)
+      kernels.run(steps.start, steps.end, batch);
   }
 
   /** Returns the output's numbers with this noise added. Any numbers beyond them pass through. */
   finish(noise: readonly bigint[]): bigint[] {
     // A broken slice could choose a noise so large that a double would round the others' away.
-    const low = noise.slice(0, this.#numbers.length).map((number) => BigInt.asIntN(EXACT_BITS, number));
-    this.#numbers.set(low.map(Number));
+    // So the kernel adds only the noise's low bits, and the rest is added as a bigint.
+    const lowNoise = noise.slice(0, this.#numbers.length).map((number) => BigInt.asIntN(EXACT_BITS, number));
+    this.#numbers.set(lowNoise.map(Number));
     this.#kernels.addTotals(0, TOTAL_BYTES * this.#numbers.length, this.#numbers.byteOffset);
-    const totals = Array.from(this.#numbers, (number, i) => BigInt(number) + noise[i]! - low[i]!);
+    const totals = Array.from(this.#numbers, (number, i) => BigInt(number) + noise[i]! - lowNoise[i]!);
     return [...totals, ...noise.slice(totals.length)];
   }
 

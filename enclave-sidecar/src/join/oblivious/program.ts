@@ -29,12 +29,15 @@ type Argument = Value | number;
 
 /** The memory begins with a pair of doubles for each number of the output. */
 export const TOTAL_BYTES = 16;
+const ALIGNMENT_BYTES = 64;
+/** One person in output units. */
 const PERSON = Number(unitsOf('1').bound);
 /** The factor that leaves a vector as it is. A bound has at most 25 bits in output units. */
 const FULL_FACTOR = 2 ** 28;
 /** Adding 2^13 large squares loses 2^-40 of their sum at most, which this margin covers. */
 const BELOW_ONE = 1 - 2 ** -38;
 
+/** Collects a program's steps. Each is a call of a kernel (kernels.ts) on values or numbers. */
 class Steps {
   readonly list: { readonly kernel: Kernel; readonly args: readonly Argument[] }[] = [];
   readonly constants = new Map<number, Value>();
@@ -45,30 +48,44 @@ class Steps {
   }
 
   /** Reserves memory, and returns its address. */
-  take(bytes: number): number {
-    return (this.end += bytes) - bytes;
+  reserve(bytes: number): number {
+    const address = this.end;
+    this.end += bytes;
+    return address;
   }
+
   constant(constant: number): Value {
     if (!this.constants.has(constant)) this.constants.set(constant, { constant, lastStep: 0 });
     return this.constants.get(constant)!;
   }
+
   #push(kernel: Kernel, args: readonly Argument[]): void {
     for (const arg of args) if (typeof arg !== 'number') arg.lastStep = this.list.length;
     this.list.push({ kernel, args });
   }
-  value(kernel: Kernel, ...args: readonly Argument[]): Value {
+
+  /** Adds a step, and returns the value that it computes. */
+  emit(kernel: Kernel, ...args: readonly Argument[]): Value {
     const result = { lastStep: 0 };
     this.#push(kernel, [result, ...args]);
     return result;
   }
+
+  /** Adds a step that sums `entry * factor` over all rows into one number of the output. */
   tally(output: number, entry: Value, factor: Value): void {
     if (entry.constant !== 0) this.#push('tally', [TOTAL_BYTES * output, entry, factor]);
   }
+
   squaredLength(entries: readonly Value[]): Value {
-    return entries.reduce(
-      (sum, entry) => (entry.constant === 0 ? sum : this.value('addSquare', entry, sum)),
-      this.constant(0),
-    );
+    let sum = this.constant(0);
+    for (const entry of entries) {
+      if (entry.constant !== 0) sum = this.emit('addSquare', entry, sum);
+    }
+    return sum;
+  }
+
+  minimum(values: readonly Value[]): Value {
+    return values.reduce((a, b) => this.emit('min', a, b));
   }
 }
 
@@ -78,12 +95,14 @@ const valuesOf = (steps: Steps, gates: readonly Gate[]): readonly Value[] => {
   const valueOf = (gate: Gate): Value => {
     if (gate.op === 'constant') return steps.constant(gate.low);
     if (gate.op === 'input') {
+      const fieldOffset = joinRowBytes(gate.field);
+      const carryAddress = steps.reserve(Float64Array.BYTES_PER_ELEMENT);
+      const field = steps.emit('pick', fieldOffset, gate.member, carryAddress);
       // The circuit and the noise rely on the field's range, which a broken slice may exceed.
-      const field = steps.value('pick', joinRowBytes(gate.field), gate.member, steps.take(8));
-      return steps.value('clamp', field, steps.constant(gate.low), steps.constant(gate.high));
+      return steps.emit('clamp', field, steps.constant(gate.low), steps.constant(gate.high));
     }
     const operands = gate.op === 'select' ? [gate.a, gate.b, gate.c] : [gate.a, gate.b];
-    return steps.value(gate.op, ...operands.map((operand) => values[operand]!));
+    return steps.emit(gate.op, ...operands.map((operand) => values[operand]!));
   };
   for (const gate of gates) values.push(valueOf(gate));
   return values;
@@ -98,46 +117,59 @@ interface TallyInput {
   readonly person: Value;
 }
 
+interface ScaledVector {
+  /** The entries in whole output units. */
+  readonly entries: readonly Value[];
+  /** The clipping factor min(1, bound / norm), where `FULL_FACTOR` stands for 1. */
+  readonly factor: Value;
+}
+
+/** Adds the steps that convert a vector to output units, and find its clipping factor. */
+const scaleVector = (steps: Steps, vector: readonly Value[], decimalBound: string): ScaledVector => {
+  const units = unitsOf(decimalBound);
+  const bound = Number(units.bound);
+  const unit = steps.constant(2 ** units.shift);
+  const entries = vector.map((entry) => (entry.constant === 0 ? entry : steps.emit('scale', entry, unit)));
+  const squaredNorm = steps.squaredLength(entries);
+  const divisor = steps.emit('max', steps.emit('root', squaredNorm), steps.constant(bound));
+  const factorIfClipped = steps.emit('divide', steps.constant(bound * FULL_FACTOR * BELOW_ONE), divisor);
+  const exceedsBound = steps.emit('less', steps.constant(bound ** 2), squaredNorm);
+  return { entries, factor: steps.emit('select', exceedsBound, factorIfClipped, steps.constant(FULL_FACTOR)) };
+};
+
 /** Adds the steps that clip each person's vectors, sum them, and count who was clipped. */
 const tallySums = ({ sums, scaledDown }: SumsStatement, { steps, vectors, offsets, person }: TallyInput): void => {
   const full = steps.constant(FULL_FACTOR);
-  const scaled = sums.map(({ length }, s) => {
-    const units = unitsOf(length);
-    const bound = Number(units.bound);
-    const unit = steps.constant(2 ** units.shift);
-    const entries = vectors[s]!.map((entry) => (entry.constant === 0 ? entry : steps.value('scale', entry, unit)));
-    const squares = steps.squaredLength(entries);
-    const longer = steps.value('max', steps.value('root', squares), steps.constant(bound));
-    const factor = steps.value('divide', steps.constant(bound * FULL_FACTOR * BELOW_ONE), longer);
-    return {
-      entries,
-      factor: steps.value('select', steps.value('less', steps.constant(bound ** 2), squares), factor, full),
-    };
+  const scaled = sums.map(({ length }, sum) => scaleVector(steps, vectors[sum]!, length));
+  // Vectors that share a factor all take the smallest of theirs.
+  const factors = sums.map(({ sharedFactor }, sum) => {
+    if (sharedFactor === undefined) return scaled[sum]!.factor;
+    const sharing = scaled.filter((_, other) => sums[other]!.sharedFactor === sharedFactor);
+    return steps.minimum(sharing.map(({ factor }) => factor));
   });
-  const factors = sums.map(({ sharedFactor }, s) =>
-    scaled
-      .filter((_, other) => other === s || (sharedFactor !== undefined && sums[other]!.sharedFactor === sharedFactor))
-      .map(({ factor }) => factor)
-      .reduce((a, b) => steps.value('min', a, b)),
-  );
-  for (const [s, { entries }] of scaled.entries()) {
-    const factor = steps.value('atLastRow', steps.value('multiply', factors[s]!, steps.constant(1 / FULL_FACTOR)));
-    for (const [i, entry] of entries.entries()) steps.tally(offsets[s]! + i, entry, factor);
+  for (const [sum, { entries }] of scaled.entries()) {
+    const fraction = steps.emit('multiply', factors[sum]!, steps.constant(1 / FULL_FACTOR));
+    const oncePerPerson = steps.emit('atLastRow', fraction);
+    for (const [i, entry] of entries.entries()) steps.tally(offsets[sum]! + i, entry, oncePerPerson);
   }
-  for (const [c, counted] of scaledDown.entries()) {
-    const least = counted.sums.map((s) => factors[s]!).reduce((a, b) => steps.value('min', a, b));
-    steps.tally(offsets[sums.length + c]!, steps.value('less', least, full), person);
+  for (const [i, counter] of scaledDown.entries()) {
+    const smallestFactor = steps.minimum(counter.sums.map((sum) => factors[sum]!));
+    const isClipped = steps.emit('less', smallestFactor, full);
+    steps.tally(offsets[sums.length + i]!, isClipped, person);
   }
 };
 
 /** Adds the steps that count people in a histogram by the length of their vector. */
 const tallyNorms = ({ histograms }: NormsStatement, { steps, vectors, offsets, person }: TallyInput): void => {
-  for (const [h, { edges }] of histograms.entries()) {
-    const length = steps.value('root', steps.squaredLength(vectors[h]!));
+  for (const [histogram, { edges }] of histograms.entries()) {
+    const length = steps.emit('root', steps.squaredLength(vectors[histogram]!));
     const bounds = [0, ...edges.map((edge) => Number(parseDecimal(edge)) / Number(DECIMAL_ONE))];
-    const isAbove = bounds.map((bound) => steps.value('less', steps.constant(bound), length));
-    for (const [bin, above] of isAbove.entries())
-      steps.tally(offsets[h]! + bin, steps.value('subtract', above, isAbove[bin + 1] ?? steps.constant(0)), person);
+    const isAbove = bounds.map((bound) => steps.emit('less', steps.constant(bound), length));
+    for (const [bin, isAboveLower] of isAbove.entries()) {
+      const isAboveUpper = isAbove[bin + 1] ?? steps.constant(0);
+      const isInBin = steps.emit('subtract', isAboveLower, isAboveUpper);
+      steps.tally(offsets[histogram]! + bin, isInBin, person);
+    }
   }
 };
 
@@ -156,19 +188,20 @@ export interface Program {
  * first, so that most steps work within the cache.
  */
 const allocateRegisters = (steps: Steps): Omit<Program, 'outputs'> => {
-  // Align the registers to 64 bytes.
-  steps.take(-steps.end & 63);
-  const constants = Array.from(steps.constants, ([constant, value]) => ({
-    address: (value.address = steps.take(REGISTER_BYTES)),
-    constant,
-  }));
+  steps.end = ALIGNMENT_BYTES * Math.ceil(steps.end / ALIGNMENT_BYTES);
+  const constants = Array.from(steps.constants, ([constant, value]) => {
+    value.address = steps.reserve(REGISTER_BYTES);
+    return { address: value.address, constant };
+  });
   const free: number[] = [];
+  const encodeArgument = (arg: Argument): number => {
+    if (typeof arg === 'number') return arg;
+    arg.address ??= free.pop() ?? steps.reserve(REGISTER_BYTES);
+    return arg.address;
+  };
   const words = new Int32Array(STEP_WORDS * steps.list.length);
   for (const [step, { kernel, args }] of steps.list.entries()) {
-    const addresses = args.map((arg) =>
-      typeof arg === 'number' ? arg : (arg.address ??= free.pop() ?? steps.take(REGISTER_BYTES)),
-    );
-    words.set([KERNELS.indexOf(kernel), ...addresses], STEP_WORDS * step);
+    words.set([KERNELS.indexOf(kernel), ...args.map(encodeArgument)], STEP_WORDS * step);
     for (const arg of new Set(args))
       if (typeof arg !== 'number' && arg.constant === undefined && arg.lastStep === step) free.push(arg.address!);
   }
@@ -179,10 +212,12 @@ export const programOf = (plan: ResolvedJoin, circuit: Circuit): Program => {
   const outputs = outputSize(plan);
   const steps = new Steps(outputs);
   const values = valuesOf(steps, circuit.gates);
-  const person = steps.value('atLastRow', steps.constant(PERSON));
+  const person = steps.emit('atLastRow', steps.constant(PERSON));
   for (const [index, statement] of plan.statements.entries()) {
     const { vectors, clipped } = circuit.statements[index]!;
-    const offsets = outputVectors(plan).flatMap((vector) => (vector.statement === index ? [vector.offset] : []));
+    const offsets = outputVectors(plan)
+      .filter((vector) => vector.statement === index)
+      .map(({ offset }) => offset);
     const tallyInput = { steps, vectors: vectors.map((gates) => gates.map((gate) => values[gate]!)), offsets, person };
     if (statement.kind === 'sums') tallySums(statement, tallyInput);
     else tallyNorms(statement, tallyInput);

@@ -11,63 +11,97 @@ import type { RangeCounter } from './range-counter.ts';
 import { openRangeSum } from './sealed-sums.ts';
 import { Tally } from './tally.ts';
 
-/** A helper has this long for its last ranges, and three times what the slowest range took here. */
+/** A helper has this long for its last ranges, plus so many times the slowest range's time here. */
 const PATIENCE_MS = 3_000;
+const PATIENCE_RANGES = 3;
 const CALL_TIMEOUT_MS = 30_000;
 
-const claimFromList = (ranges: readonly number[]): (() => Promise<number | undefined>) => {
+/** Gives the next range to count, or undefined if none is left. */
+type ClaimRange = (until: AbortSignal) => Promise<number | undefined>;
+
+const claimFromList = (ranges: readonly number[]): ClaimRange => {
   const remaining = [...ranges];
   return () => Promise.resolve(remaining.shift());
 };
 
-/** Returns the tally of all ranges. Throws as `RangeCounter` does. */
-export const countSnapshot = async (counter: RangeCounter, ownAttestation: Attestation): Promise<Tally> => {
-  const { vault, opened } = counter;
-  const { session, expected } = vault;
-  const { snapshot } = opened;
-  if (expected.plan.join) requireRoom(sliceBytes(expected.plan, expected.vault, opened.eligible.size));
-  const tally = new Tally(expected.plan, expected.vault, snapshot.ranges);
-  let slowestMs = 0;
-  let countedHere = 0;
-  const count = async (claim: Parameters<RangeCounter['ranges']>[0]): Promise<void> => {
-    let since = monotonic(session.clock);
-    for await (const sum of counter.ranges(claim)) {
-      tally.add(sum);
-      countedHere++;
-      slowestMs = Math.max(slowestMs, monotonic(session.clock) - since);
-      since = monotonic(session.clock);
+interface ClaimReply {
+  readonly range: number | undefined;
+  readonly hasHelperSums: boolean;
+}
+
+/** Fills a tally with the sums that this enclave counts, and with those of its helpers. */
+class SumCollector {
+  countedHere = 0;
+  readonly #counter: RangeCounter;
+  readonly #tally: Tally;
+  readonly #ownAttestation: Attestation;
+  #slowestRangeMs = 0;
+
+  constructor(counter: RangeCounter, tally: Tally, ownAttestation: Attestation) {
+    this.#counter = counter;
+    this.#tally = tally;
+    this.#ownAttestation = ownAttestation;
+  }
+
+  async countHere(claim: ClaimRange): Promise<void> {
+    const { clock } = this.#counter.vault.session;
+    let since = monotonic(clock);
+    for await (const sum of this.#counter.ranges(claim)) {
+      this.#tally.add(sum);
+      this.countedHere++;
+      this.#slowestRangeMs = Math.max(this.#slowestRangeMs, monotonic(clock) - since);
+      since = monotonic(clock);
     }
-  };
-  /** Claims a range, and adds the helpers' sums in the reply. `heard` says if there were any. */
-  const ask = async (waitMs: number, until?: AbortSignal): Promise<{ range?: number; heard: boolean }> => {
-    const { sealKey } = session.keys;
-    const request = { task: expected.task, snapshot: snapshot.commitment, lead: sealKey, sealKey, waitMs };
+  }
+
+  /** Claims a range, and adds the helpers' sums that come with the Vault's reply. */
+  async claimFromVault(waitMs: number, until?: AbortSignal): Promise<ClaimReply> {
+    const { vault } = this.#counter;
+    const { snapshot } = this.#counter.opened;
+    const { sealKey } = vault.session.keys;
+    const request = { task: vault.expected.task, snapshot: snapshot.commitment, lead: sealKey, sealKey, waitMs };
     const { range, sums } = await vault.retry(
       (options) =>
-        vault.port.claimRange({ ...request, counted: tally.added }, { ...options, timeoutMs: CALL_TIMEOUT_MS }),
+        vault.port.claimRange({ ...request, counted: this.#tally.added }, { ...options, timeoutMs: CALL_TIMEOUT_MS }),
       until,
     );
     for (const sealed of sums) {
-      const sum = await openRangeSum(vault, ownAttestation, snapshot, sealed);
-      if (sum) tally.add(sum);
-      else session.log.warn({ code: 'AttestationInvalid' }, 'a partial sum is not of a helper of this slice');
+      const sum = await openRangeSum(vault, this.#ownAttestation, snapshot, sealed);
+      if (sum) this.#tally.add(sum);
+      else vault.session.log.warn({ code: 'AttestationInvalid' }, 'a partial sum is not of a helper of this slice');
     }
-    return { ...(range !== undefined && range < snapshot.ranges.length && { range }), heard: sums.length > 0 };
-  };
-
-  // The rows of a join are too large to pass through the Vault, so it has no helpers.
-  if (snapshot.ranges.length === 1 || expected.plan.join) await count(claimFromList(tally.missing));
-  else await count(async (until) => (await ask(0, until)).range);
-  // Wait for the helpers' last sums. While none arrives, count their ranges here.
-  for (let isPatient = true; tally.missing.length > 0;) {
-    const { range, heard } = await ask(isPatient ? Math.ceil(PATIENCE_MS + 3 * slowestMs) : 0);
-    isPatient = heard;
-    // The ranges that were dealt first are the longest overdue.
-    const next = range ?? (heard ? undefined : tally.missing[0]);
-    if (next !== undefined) await count(claimFromList([next]));
+    const isValidRange = range !== undefined && range < snapshot.ranges.length;
+    return { range: isValidRange ? range : undefined, hasHelperSums: sums.length > 0 };
   }
+
+  /** Waits for the helpers' last sums. While none arrives, it counts their ranges here. */
+  async collectMissing(): Promise<void> {
+    let areHelpersActive = true;
+    while (this.#tally.missing.length > 0) {
+      const patienceMs = Math.ceil(PATIENCE_MS + PATIENCE_RANGES * this.#slowestRangeMs);
+      const reply: ClaimReply = await this.claimFromVault(areHelpersActive ? patienceMs : 0);
+      areHelpersActive = reply.hasHelperSums;
+      // The ranges that were dealt first are the longest overdue.
+      const overdue = areHelpersActive ? undefined : this.#tally.missing[0];
+      const next = reply.range ?? overdue;
+      if (next !== undefined) await this.countHere(claimFromList([next]));
+    }
+  }
+}
+
+/** Returns the tally of all ranges. Throws as `RangeCounter` does. */
+export const countSnapshot = async (counter: RangeCounter, ownAttestation: Attestation): Promise<Tally> => {
+  const { session, expected } = counter.vault;
+  const { snapshot, eligible } = counter.opened;
+  if (expected.plan.join) requireRoom(sliceBytes(expected.plan, expected.vault, eligible.size));
+  const tally = new Tally(expected.plan, expected.vault, snapshot.ranges);
+  const collector = new SumCollector(counter, tally, ownAttestation);
+  // The rows of a join are too large to pass through the Vault, so it has no helpers.
+  if (snapshot.ranges.length === 1 || expected.plan.join) await collector.countHere(claimFromList(tally.missing));
+  else await collector.countHere(async (until) => (await collector.claimFromVault(0, until)).range);
+  await collector.collectMissing();
   if (snapshot.ranges.length > 1)
-    session.log.info({ ranges: snapshot.ranges.length, countedHere }, 'all ranges are counted');
+    session.log.info({ ranges: snapshot.ranges.length, countedHere: collector.countedHere }, 'all ranges are counted');
   return tally;
 };
 

@@ -18,10 +18,12 @@ import type { VaultLink } from '../vault-link.ts';
 /** A bucket that takes longer to begin its reply, or stalls for as long, is given up. */
 const BUCKET_PATIENCE_MS = 5_000;
 
-type Take = (length: number) => AsyncIterable<Uint8Array>;
+/** A segment, and the path in scratch for its plaintext. */
+type SegmentFile = Segment & { readonly path: string };
+type TakeBytes = (length: number) => AsyncIterable<Uint8Array>;
 
 /** Returns a function that takes the next so many bytes of a stream, or fewer at its end. */
-const reader = (next: () => Promise<Uint8Array | undefined>, first: Uint8Array = new Uint8Array()): Take => {
+const reader = (next: () => Promise<Uint8Array | undefined>, first: Uint8Array = new Uint8Array()): TakeBytes => {
   let unread = first;
   return async function* (length) {
     for (let left = length; left > 0;) {
@@ -41,15 +43,17 @@ const reader = (next: () => Promise<Uint8Array | undefined>, first: Uint8Array =
  * Reads the padding to its end. A stream that was cut before its padding would show the size that
  * the padding hides (B4).
  */
-const skipPadding = async (take: Take, bytes: number): Promise<void> => {
-  for await (const _ of take(paddedFileSize(bytes) - bytes + 1));
+const skipPadding = async (take: TakeBytes, bytes: number): Promise<void> => {
+  const paddingBytes = paddedFileSize(bytes) - bytes;
+  // Asking for one byte more makes the reader wait for the end of the stream.
+  for await (const _ of take(paddingBytes + 1));
 };
 
 /**
  * Opens a URL as a stream. Node's `fetch` would end the process if a server closes its connection
  * while the reader is behind.
  */
-const download = async (url: string, signal: AbortSignal): Promise<Take> => {
+const openUrl = async (url: string, signal: AbortSignal): Promise<TakeBytes> => {
   const response = await httpRequest(url, { signal, timeout: BUCKET_PATIENCE_MS });
   const chunks: AsyncIterator<Uint8Array, undefined> = response[Symbol.asyncIterator]();
   return reader(async () => (await chunks.next()).value);
@@ -62,7 +66,9 @@ const writeSegment = async (
   { nonce, commitment }: Snapshot,
   path: string,
 ): Promise<boolean> => {
-  const hash = createHash(segment.digest === undefined ? 'sha3-256' : 'sha256');
+  // A snapshot that is one whole file lists no digest, so its commitment is checked directly.
+  const isWholeFile = segment.digest === undefined;
+  const hash = createHash(isWholeFile ? 'sha3-256' : 'sha256');
   const hashed = async function* (): AsyncGenerator<Uint8Array, void> {
     for await (const chunk of openSegment(sealed, segment)) {
       hash.update(chunk);
@@ -76,9 +82,8 @@ const writeSegment = async (
     if (error instanceof SealError) return false;
     throw error;
   }
-  return segment.digest === undefined
-    ? wholeFileCommitment(nonce, hash.digest()) === commitment
-    : hash.digest('hex') === segment.digest;
+  if (isWholeFile) return wholeFileCommitment(nonce, hash.digest()) === commitment;
+  return hash.digest('hex') === segment.digest;
 };
 
 /** Fetches the ranges of one snapshot, from the Vault's bucket until that fails once. */
@@ -111,43 +116,49 @@ export class RangeFetcher {
     for (const [i, file] of linked.entries()) {
       if (!wanted.some(({ name }) => name === file.name)) continue;
       const path = join(folder, `linked-${i}.parquet`);
+      // The linked files are numbered like further ranges.
       await this.#download(ranges.length + i, [{ ...file, path }], session.signal);
       fetched.push({ name: file.name, path });
     }
     return fetched;
   }
 
-  #download(range: number, files: readonly (Segment & { readonly path: string })[], until: AbortSignal): Promise<void> {
+  #download(range: number, files: readonly SegmentFile[], until: AbortSignal): Promise<void> {
+    return this.#vault.retry(({ signal }) => this.#attemptDownload(range, files, signal), until);
+  }
+
+  async #attemptDownload(range: number, files: readonly SegmentFile[], signal: AbortSignal): Promise<void> {
     const { port, expected, session } = this.#vault;
-    const { commitment } = this.#snapshot;
-    const write = async (take: Take, file: (typeof files)[number]): Promise<number> => {
-      const bytes = file.bytes + SEGMENT_TAG_BYTES;
-      if (await writeSegment(take(bytes), file, this.#snapshot, file.path)) return bytes;
-      throw vaultFault(expected.vault, 'a segment that does not open its commitment');
-    };
-    const attempt = async ({ signal }: { readonly signal: AbortSignal }): Promise<void> => {
-      const request = { task: expected.task, snapshot: commitment, range, takesUrls: this.#takesUrls };
-      const stream: AsyncIterator<RangeChunk, undefined> = port.readRange(request, { signal })[Symbol.asyncIterator]();
-      const { bytes, urls = [] } = (await stream.next()).value ?? {};
-      // The Vault's first chunk either begins the bytes, or gives URLs into its bucket.
-      if (urls.length === 0 || !this.#takesUrls) {
-        const take = reader(async () => (await stream.next()).value?.bytes, bytes);
-        let total = 0;
-        for (const file of files) total += await write(take, file);
-        return skipPadding(take, total);
+    const request = { task: expected.task, snapshot: this.#snapshot.commitment, range, takesUrls: this.#takesUrls };
+    const stream: AsyncIterator<RangeChunk, undefined> = port.readRange(request, { signal })[Symbol.asyncIterator]();
+    // The Vault's first chunk either begins the bytes, or gives URLs into its bucket.
+    const { bytes, urls = [] } = (await stream.next()).value ?? {};
+    if (urls.length === 0 || !this.#takesUrls) {
+      const take = reader(async () => (await stream.next()).value?.bytes, bytes);
+      return this.#writeFiles(take, files);
+    }
+    try {
+      for (const [i, file] of files.entries()) {
+        const take = await openUrl(urls[i] ?? '', signal);
+        await this.#writeFiles(take, [file]);
       }
-      try {
-        for (const [i, file] of files.entries()) {
-          const take = await download(urls[i] ?? '', signal);
-          await skipPadding(take, await write(take, file));
-        }
-      } catch (error) {
-        signal.throwIfAborted();
-        session.log.warn({ code: errorCode(error) }, 'the bucket does not give a segment; reading from the Vault');
-        this.#takesUrls = false;
-        return attempt({ signal });
-      }
-    };
-    return this.#vault.retry(attempt, until);
+    } catch (error) {
+      signal.throwIfAborted();
+      session.log.warn({ code: errorCode(error) }, 'the bucket does not give a segment; reading from the Vault');
+      this.#takesUrls = false;
+      return this.#attemptDownload(range, files, signal);
+    }
+  }
+
+  /** Reads a stream that has these sealed segments one after the other, and then padding. */
+  async #writeFiles(take: TakeBytes, files: readonly SegmentFile[]): Promise<void> {
+    let totalBytes = 0;
+    for (const file of files) {
+      const sealedBytes = file.bytes + SEGMENT_TAG_BYTES;
+      const isGenuine = await writeSegment(take(sealedBytes), file, this.#snapshot, file.path);
+      if (!isGenuine) throw vaultFault(this.#vault.expected.vault, 'a segment that does not open its commitment');
+      totalBytes += sealedBytes;
+    }
+    await skipPadding(take, totalBytes);
   }
 }

@@ -27,8 +27,21 @@ export interface ExactResult extends Omit<ExactSum, 'subjects'> {
 }
 
 const VALUE_BYTES = Int32Array.BYTES_PER_ELEMENT;
-const rowBytes = (plan: Plan): number =>
-  VALUE_BYTES * (hasThreshold(plan) ? 1 : (featuresToKeep(plan)?.names.length ?? 0));
+/** The bitmap of counted subjects grows by this factor beyond its need, to be copied less often. */
+const BITMAP_HEADROOM = 1.25;
+
+/** The bytes of one subject's features. A plan with a threshold has one value, the score. */
+const featureBytes = (plan: Plan): number => {
+  if (hasThreshold(plan)) return VALUE_BYTES;
+  return VALUE_BYTES * (featuresToKeep(plan)?.names.length ?? 0);
+};
+
+const liesWithin = (subjects: Uint32Array, { from, below }: SnapshotRange): boolean => {
+  const first = subjects[0] ?? from;
+  const last = subjects.at(-1) ?? 0;
+  return first >= from && last < below;
+};
+
 const unfit = (problem: string): EnclaveFault => new EnclaveFault('ExecutorFaulty', `A partial sum ${problem}.`);
 
 export class Tally {
@@ -67,19 +80,18 @@ export class Tally {
   add(sum: RangeSum): void {
     if (this.#added.has(sum.range)) return;
     const bounds = this.#ranges[sum.range];
-    const first = sum.subjects[0];
-    const last = sum.subjects.at(-1);
-    if (!bounds || (first ?? bounds.from) < bounds.from || (last ?? 0) >= bounds.below)
-      throw unfit('has subjects outside of its range');
-    const keeps = keepsInVault(this.#plan);
-    const { length } = sum.subjects;
-    const hasRowsOf = (bytes: number): boolean => sum.features.length === length * bytes;
-    const fitsVault = !keeps || (sum.audience.length === Math.ceil(length / 8) && hasRowsOf(rowBytes(this.#plan)));
-    const fitsJoin = !this.#joinRows || hasRowsOf(this.#joinRows.rowBytes);
-    if (!fitsVault || !fitsJoin) throw unfit('has not one row for each subject');
+    if (!bounds || !liesWithin(sum.subjects, bounds)) throw unfit('has subjects outside of its range');
+    if (!this.#hasRowForEachSubject(sum)) throw unfit('has not one row for each subject');
     this.#apply(sum, 1n);
     this.#joinRows?.add(sum.range, sum.subjects, sum.features);
-    this.#added.set(sum.range, keeps ? sum : undefined);
+    this.#added.set(sum.range, keepsInVault(this.#plan) ? sum : undefined);
+  }
+
+  #hasRowForEachSubject({ subjects, audience, features }: ExactSum): boolean {
+    const count = subjects.length;
+    if (this.#joinRows && features.length !== count * this.#joinRows.rowBytes) return false;
+    if (!keepsInVault(this.#plan)) return true;
+    return audience.length === Math.ceil(count / 8) && features.length === count * featureBytes(this.#plan);
   }
 
   /** Takes the part of some counted subjects out again. Throws EnclaveFault as `add` does. */
@@ -90,21 +102,28 @@ export class Tally {
   /** Adds (`sign` 1) or subtracts (-1) a sum, and flips its subjects' bits in `#counted`. */
   #apply({ subjects, cells, program }: ExactSum, sign: bigint): void {
     if (cells.length !== this.#cells.length) throw unfit('has another number of cells than the plan');
-    if (program !== (this.#program ??= program)) throw unfit('is of another executor than the others');
+    this.#program ??= program;
+    if (program !== this.#program) throw unfit('is of another executor than the others');
+    this.#flipCounted(subjects, sign < 0n);
+    for (let i = 0; i < cells.length; i++) this.#cells[i]! += sign * cells[i]!;
+  }
+
+  /** Flips the subjects' bits. Throws if a bit was not as `wereCounted` says. */
+  #flipCounted(subjects: Uint32Array, wereCounted: boolean): void {
     const neededBytes = ((subjects.at(-1) ?? 0) >>> 3) + 1;
     if (neededBytes > this.#counted.length) {
-      const grown = new Uint8Array(Math.ceil(1.25 * neededBytes));
+      const grown = new Uint8Array(Math.ceil(BITMAP_HEADROOM * neededBytes));
       grown.set(this.#counted);
       this.#counted = grown;
     }
     const bits = this.#counted;
-    const expectedBit = Number(sign < 0n);
+    const expectedBit = Number(wereCounted);
     for (let i = 0; i < subjects.length; i++) {
       const id = subjects[i]!;
-      if (((bits[id >>> 3]! >> (id & 7)) & 1) !== expectedBit) throw unfit('would count a subject other than once');
+      const bit = (bits[id >>> 3]! >> (id & 7)) & 1;
+      if (bit !== expectedBit) throw unfit('would count a subject other than once');
       bits[id >>> 3]! ^= 1 << (id & 7);
     }
-    cells.forEach((cell, i) => (this.#cells[i]! += sign * cell));
   }
 
   /** Throws EnclaveFault unless exactly the eligible subjects are counted, each of them once. */
@@ -113,21 +132,28 @@ export class Tally {
       throw new EnclaveFault('VaultFaulty', 'The sums of the ranges do not cover the eligible subjects exactly once.');
     const rows = this.#joinRows;
     rows?.keep(eligible);
-    return { cells: [...this.#cells], ...this.#rows(eligible), program: this.#program!, ...(rows && { rows }) };
+    return {
+      cells: [...this.#cells],
+      ...this.#audienceAndFeatures(eligible),
+      program: this.#program!,
+      ...(rows && { rows }),
+    };
   }
 
-  /** Joins the ranges' rows, without those of the subjects who were subtracted. */
-  #rows(eligible: SubjectSet): Pick<ExactResult, 'audience' | 'features'> {
+  /** Concatenates the ranges' rows, without those of the subjects who were subtracted. */
+  #audienceAndFeatures(eligible: SubjectSet): Pick<ExactResult, 'audience' | 'features'> {
     const count = keepsInVault(this.#plan) ? eligible.size : 0;
-    const width = rowBytes(this.#plan);
+    const width = featureBytes(this.#plan);
     const audience = new Uint8Array(Math.ceil(count / 8));
     const features = new Uint8Array(count * width);
     let place = 0;
     for (const range of this.#ranges.keys()) {
       const sum = this.#added.get(range);
-      for (let row = 0; sum && row < sum.subjects.length; row++) {
+      if (!sum) continue;
+      for (let row = 0; row < sum.subjects.length; row++) {
         if (!eligible.has(sum.subjects[row]!)) continue;
-        audience[place >>> 3]! |= ((sum.audience[row >>> 3]! >> (row & 7)) & 1) << (place & 7);
+        const isMember = (sum.audience[row >>> 3]! >> (row & 7)) & 1;
+        audience[place >>> 3]! |= isMember << (place & 7);
         for (let byte = 0; byte < width; byte++) features[place * width + byte] = sum.features[row * width + byte]!;
         place++;
       }
