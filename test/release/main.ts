@@ -3,7 +3,7 @@
  * release of the last commit.
  */
 import assert from 'node:assert/strict';
-import { mkdtempDisposableSync, readFileSync } from 'node:fs';
+import { copyFileSync, mkdtempDisposableSync, readFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { pathToFileURL } from 'node:url';
@@ -14,6 +14,7 @@ import { tryDashboard } from './dashboard.ts';
 import { tryPartners } from './install/partners.ts';
 import { trySigner } from './install/signer.ts';
 import { onTwoClusters, tryInstall } from './install/trial.ts';
+import { tryTutorials } from './tutorials.ts';
 import { groupUpgrade } from './upgrade/group.ts';
 import { pilotUpgrade } from './upgrade/pilot.ts';
 import { tryUpgrade } from './upgrade/releases.ts';
@@ -52,11 +53,9 @@ const fromGit = async (_: string, folder: string): Promise<void> => {
       `kubectl symphony ${version},`,
     ),
   );
-  const plugin = join(folder, 'lib/node_modules/symphony-core-system/cli/build');
-  assert.match(
-    await run(process.execPath, ['-p', "require('@duckdb/node-bindings').library_version()"], { cwd: plugin }),
-    /^v\d/,
-  );
+  copyFileSync(join(repository, 'examples/try/north.csv'), join(folder, 'north.csv'));
+  const question = ['try', '--data', 'north.csv', 'SELECT sex, count(*) FROM patient GROUP BY 1'];
+  assert.match(await run(join(folder, 'bin/kubectl-symphony'), question, { cwd: folder }), /^F +\d/m);
   const library = "process.stdout.write(typeof (await import('symphony-core-system')).connect)";
   assert.equal(
     await run(process.execPath, ['--input-type=module', '-e', library], { cwd: join(folder, 'lib') }),
@@ -89,6 +88,7 @@ const trials = [
     title: 'a running pilot of release 7 is upgraded',
     work: (_: string, folder: string) => tryUpgrade(pilotUpgrade, folder),
   },
+  { name: 'tutorials', title: 'the demo, the first question and the tour', work: tryTutorials },
 ];
 
 const [release, ...chosen] = process.argv.slice(2);
