@@ -2,6 +2,8 @@
  * Merges one person's rows into a vector, and measures its norm (rule B7). Operators may name any
  * place and any value in a row. Rows with one place are always added up before the norm is taken,
  * and a place outside of the vector is dropped.
+ *
+ * The methods compute nothing themselves. They emit the code that the routine runs for each person.
  */
 import { DECIMAL_ONE } from '@scs/protocol/sql';
 import { addIntegers, toDouble, type Integer } from './integers.ts';
@@ -23,7 +25,9 @@ export interface Entry {
   readonly bytes?: readonly Word[];
 }
 
-const EXPONENT_BITS = 0x7ffn << 52n;
+/** A double's exponent is the 11 bits from this one on. */
+const EXPONENT_SHIFT = 52n;
+const EXPONENT_MASK = 0x7ffn << EXPONENT_SHIFT;
 /** Entries are rounded up to 20 bits of the largest, so that 2^13 squares add up exactly. */
 const FRACTION_BITS = 19n;
 
@@ -78,9 +82,17 @@ export class PersonVector {
       // Doubles without a sign are ordered as their bits are.
       largest.set(greatest(largest.get(), double.abs(entry)));
     });
+    return this.#roundedUpNorm(largest.get());
+  }
 
+  /**
+   * Rounds each entry's magnitude up to a whole number of steps, and returns the norm of those.
+   * `largest` is a double that no magnitude exceeds.
+   */
+  #roundedUpNorm(largest: Word): Word {
+    const routine = this.#routine;
     // `step` is the largest entry's power of two, divided by 2^FRACTION_BITS.
-    const step = subtract(and(largest.get(), EXPONENT_BITS), FRACTION_BITS << 52n);
+    const step = subtract(and(largest, EXPONENT_MASK), FRACTION_BITS << EXPONENT_SHIFT);
     const perStep = double.divide(double.of(1), step);
     const squares = routine.variable(0);
     routine.loop(this.#rows.atMost(this.size), (i) => {

@@ -16,8 +16,12 @@ export interface WorkArray {
   readonly at: (index: Word) => Word;
 }
 
+const WORD_BYTES = 8;
 /** The words of one line of the processor's cache. */
 const LINE_WORDS = 8;
+const LINE_BYTES = WORD_BYTES * LINE_WORDS;
+/** Depths of a routine's scopes. The prologue runs before the body. */
+const DEPTH = { prologue: 0, body: 1 };
 
 export class Workspace {
   readonly #routine: Routine;
@@ -33,12 +37,12 @@ export class Workspace {
   constructor(routine: Routine, base: () => number) {
     this.#routine = routine;
     this.#base = base;
-    this.#afterPrologue = routine.register(1, true);
+    this.#afterPrologue = routine.register(DEPTH.body, true);
   }
 
   /** Unchecked loads and stores, so many words behind an address. */
   addresses(words = 0): Addresses {
-    this.#addresses[words] ??= new Addresses(() => this.#base() + 8 * words);
+    this.#addresses[words] ??= new Addresses(() => this.#base() + WORD_BYTES * words);
     return this.#addresses[words];
   }
 
@@ -51,6 +55,7 @@ export class Workspace {
     return start;
   }
 
+  /** Returns the index if it lies within the items, and otherwise that of the spare item. */
   clamped(index: Word, items: Size): Word {
     return indexUpTo(index, add(items.word, this.#afterPrologue));
   }
@@ -62,9 +67,9 @@ export class Workspace {
   /** An array of words. Those of one size lie item by item, so that they share cache misses. */
   interleaved(items: Size): WorkArray {
     if (!this.#unused.get(items)?.length) {
-      const start = this.reserve(items, 8 * LINE_WORDS);
+      const start = this.reserve(items, LINE_BYTES);
       const arrays = Array.from({ length: LINE_WORDS }, (_, i) =>
-        this.#arrayAt(start, items, 8 * LINE_WORDS, 8, this.addresses(i)),
+        this.#arrayAt(start, items, LINE_BYTES, WORD_BYTES, this.addresses(i)),
       );
       this.#unused.set(items, arrays);
     }
@@ -84,8 +89,8 @@ export class Workspace {
   /** Emits the code that wipes all arrays. Call it after the last. `base` is their address. */
   wipeInPrologue(base: Word): void {
     if (this.#reserved.length === 0) return;
-    this.#routine.assign(this.#afterPrologue, 0, 0);
-    this.#routine.write(wipe(base, this.#end), 0);
+    this.#routine.assign(this.#afterPrologue, 0, DEPTH.prologue);
+    this.#routine.write(wipe(base, this.#end), DEPTH.prologue);
   }
 
   /** The size for a person who has so many records in each table. */

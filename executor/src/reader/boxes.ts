@@ -19,32 +19,46 @@ const OVERLAP = 32;
 const MIN_PIXEL_PROBABILITY = 0.3;
 const MIN_MEAN_PROBABILITY = 0.55;
 const FEWEST_POINTS = 12;
+/** The first pass enlarges a page by this factor at most. */
+const MAX_FIRST_SCALE = 3;
+const MAX_SIDE = MAX_AREA / 256;
+/** The network needs sides that are multiples of this. */
+const SIDE_STEP = 32;
+/** A core counts as long above this elongation, which is 0 for a circle and 1 for a line. */
+const LONG_ELONGATION = 0.8;
+const MAX_BEND_RADIANS = 0.3;
+/** A core is smaller than its line, so each edge moves out by this times area over perimeter. */
+const GROWTH_RATIO = 1.6;
+/** The second pass looks so many line heights beyond the text that the first has found. */
+const SEARCH_MARGIN_LINES = 5;
+
+/** A tile's extent along one axis. Its first `overlap` pixels belong to the tile before it. */
+interface TileSpan {
+  readonly from: number;
+  readonly size: number;
+  readonly overlap: number;
+}
+
+const tileSpans = (side: number): TileSpan[] =>
+  Array.from({ length: Math.ceil(side / TILE) }, (_, i) => {
+    const from = Math.max(0, i * TILE - OVERLAP);
+    const end = Math.min(side, (i + 1) * TILE + OVERLAP);
+    return { from, size: end - from, overlap: i * TILE - from };
+  });
 
 /** Returns each pixel's probability of being text, computed tile by tile. */
 const textMap = async (models: Models, picture: Picture): Promise<Float32Array> => {
   const map = new Float32Array(picture.grey.length);
-  const spans = (side: number) =>
-    Array.from({ length: Math.ceil(side / TILE) }, (_, i) => {
-      const from = Math.max(0, i * TILE - OVERLAP);
-      return { from, size: Math.min(side, (i + 1) * TILE + OVERLAP) - from, skip: i * TILE - from };
-    });
-  for (const down of spans(picture.height))
-    for (const across of spans(picture.width)) {
+  for (const down of tileSpans(picture.height))
+    for (const across of tileSpans(picture.width)) {
       const width = across.size;
       const height = down.size;
-      const tile = await models.detection(
-        resampleBox(
-          picture,
-          { x: across.from + width / 2, y: down.from + height / 2, width, height, angle: 0 },
-          width,
-          height,
-        ),
-      );
-      for (let y = down.skip; y < height; y++)
-        map.set(
-          tile.subarray(y * width + across.skip, (y + 1) * width),
-          (down.from + y) * picture.width + across.from + across.skip,
-        );
+      const box = { x: across.from + width / 2, y: down.from + height / 2, width, height, angle: 0 };
+      const tile = await models.detection(resampleBox(picture, box, width, height));
+      for (let y = down.overlap; y < height; y++) {
+        const row = tile.subarray(y * width + across.overlap, (y + 1) * width);
+        map.set(row, (down.from + y) * picture.width + across.from + across.overlap);
+      }
     }
   return map;
 };
@@ -63,6 +77,7 @@ const coresOf = (map: Float32Array, width: number): readonly (readonly number[])
       points.push(point);
     };
     visit(start);
+    // A flood fill: the loop also reaches the points that `visit` appends.
     for (const point of points) {
       if (point % width > 0) visit(point - 1);
       if (point % width < width - 1) visit(point + 1);
@@ -74,63 +89,93 @@ const coresOf = (map: Float32Array, width: number): readonly (readonly number[])
   return cores;
 };
 
-const rangeOf = (values: readonly number[]): readonly [middle: number, size: number] => {
+interface Extent {
+  readonly middle: number;
+  readonly size: number;
+}
+
+const extentOf = (values: readonly number[]): Extent => {
   const least = values.reduce((a, b) => Math.min(a, b));
   const most = values.reduce((a, b) => Math.max(a, b));
-  return [(least + most) / 2, most - least + 1];
+  return { middle: (least + most) / 2, size: most - least + 1 };
+};
+
+/** The centre of the pixel at an index into a map of this width. */
+const xOf = (point: number, width: number): number => (point % width) + 0.5;
+const yOf = (point: number, width: number): number => Math.floor(point / width) + 0.5;
+
+interface OrientedCore {
+  readonly points: readonly number[];
+  /** Twice the angle of its long axis. Doubling makes both directions of an axis equal. */
+  readonly doubledAngle: number;
+  /** Its say in the page's angle, which grows with its length. */
+  readonly weight: number;
+  readonly isLong: boolean;
+}
+
+/** A core's second moments give the cosine and sine of twice its angle, scaled by its length. */
+const orientCore = (points: readonly number[], width: number): OrientedCore => {
+  const meanX = sumOf(points, (p) => xOf(p, width)) / points.length;
+  const meanY = sumOf(points, (p) => yOf(p, width)) / points.length;
+  const xx = sumOf(points, (p) => (xOf(p, width) - meanX) ** 2);
+  const yy = sumOf(points, (p) => (yOf(p, width) - meanY) ** 2);
+  const xy = sumOf(points, (p) => (xOf(p, width) - meanX) * (yOf(p, width) - meanY));
+  const cos = xx - yy;
+  const sin = 2 * xy;
+  return {
+    points,
+    doubledAngle: Math.atan2(sin, cos),
+    weight: Math.cbrt(Math.hypot(cos, sin)),
+    isLong: Math.hypot(cos, sin) > LONG_ELONGATION * (xx + yy),
+  };
+};
+
+const meanAngleOf = (cores: readonly OrientedCore[]): number => {
+  const sin = sumOf(cores, ({ doubledAngle, weight }) => Math.sin(doubledAngle) * weight);
+  const cos = sumOf(cores, ({ doubledAngle, weight }) => Math.cos(doubledAngle) * weight);
+  return Math.atan2(sin, cos) / 2;
+};
+
+/** A long line keeps its own angle, because paper bends. */
+const lineAngleOf = ({ doubledAngle, isLong }: OrientedCore, pageAngle: number): number => {
+  // atan(tan(x)) wraps the difference to a quarter turn either way.
+  const bend = Math.atan(Math.tan(doubledAngle / 2 - pageAngle));
+  return isLong && Math.abs(bend) < MAX_BEND_RADIANS ? pageAngle + bend : pageAngle;
+};
+
+const boxAround = (points: readonly number[], width: number, angle: number): Box => {
+  const cos = Math.cos(angle);
+  const sin = Math.sin(angle);
+  const along = extentOf(points.map((p) => xOf(p, width) * cos + yOf(p, width) * sin));
+  const across = extentOf(points.map((p) => yOf(p, width) * cos - xOf(p, width) * sin));
+  const margin = (GROWTH_RATIO * along.size * across.size) / (along.size + across.size);
+  return {
+    x: along.middle * cos - across.middle * sin,
+    y: along.middle * sin + across.middle * cos,
+    width: along.size + margin,
+    height: across.size + margin,
+    angle,
+  };
 };
 
 /** Fits a rotated rectangle around each core of the map. */
 const boxesOf = (map: Float32Array, width: number): readonly Box[] => {
-  const xOf = (point: number) => (point % width) + 0.5;
-  const yOf = (point: number) => Math.floor(point / width) + 0.5;
-  // A core's second moments give the cosine and sine of twice its angle, scaled by its length.
-  const cores = coresOf(map, width).map((points) => {
-    const x = sumOf(points, xOf) / points.length;
-    const y = sumOf(points, yOf) / points.length;
-    const xx = sumOf(points, (p) => (xOf(p) - x) ** 2);
-    const yy = sumOf(points, (p) => (yOf(p) - y) ** 2);
-    const cos = xx - yy;
-    const sin = 2 * sumOf(points, (p) => (xOf(p) - x) * (yOf(p) - y));
-    return {
-      points,
-      twice: Math.atan2(sin, cos),
-      weight: Math.cbrt(Math.hypot(cos, sin)),
-      long: Math.hypot(cos, sin) > 0.8 * (xx + yy),
-    };
-  });
-  const pageAngle =
-    Math.atan2(
-      sumOf(cores, (c) => Math.sin(c.twice) * c.weight),
-      sumOf(cores, (c) => Math.cos(c.twice) * c.weight),
-    ) / 2;
-  return cores.map(({ points, twice, long }) => {
-    // A long line keeps its own angle, because paper bends.
-    const deviation = Math.atan(Math.tan(twice / 2 - pageAngle));
-    const angle = long && Math.abs(deviation) < 0.3 ? pageAngle + deviation : pageAngle;
-    const cos = Math.cos(angle);
-    const sin = Math.sin(angle);
-    const [u, along] = rangeOf(points.map((p) => xOf(p) * cos + yOf(p) * sin));
-    const [v, across] = rangeOf(points.map((p) => yOf(p) * cos - xOf(p) * sin));
-    // A core is smaller than its line, so the box grows in proportion to area over perimeter.
-    const margin = (1.6 * along * across) / (along + across);
-    return { x: u * cos - v * sin, y: u * sin + v * cos, width: along + margin, height: across + margin, angle };
-  });
+  const cores = coresOf(map, width).map((points) => orientCore(points, width));
+  const pageAngle = meanAngleOf(cores);
+  return cores.map((core) => boxAround(core.points, width, lineAngleOf(core, pageAngle)));
 };
 
-/** Finds the boxes in a part of the page. The network needs sides that are multiples of 32. */
+/** Finds the boxes in a part of the page, and returns them in the page's coordinates. */
 const detectBoxes = async (models: Models, page: Picture, part: Box, wantedScale: number): Promise<readonly Box[]> => {
   const scale = Math.min(
     wantedScale,
     Math.sqrt(MAX_AREA / (part.width * part.height)),
-    MAX_AREA / 256 / Math.max(part.width, part.height),
+    MAX_SIDE / Math.max(part.width, part.height),
   );
-  const width = Math.ceil((part.width * scale) / 32) * 32;
-  const height = Math.ceil((part.height * scale) / 32) * 32;
-  const map = await textMap(
-    models,
-    resampleBox(page, { ...part, width: width / scale, height: height / scale }, width, height),
-  );
+  const width = Math.ceil((part.width * scale) / SIDE_STEP) * SIDE_STEP;
+  const height = Math.ceil((part.height * scale) / SIDE_STEP) * SIDE_STEP;
+  const paddedPart = { ...part, width: width / scale, height: height / scale };
+  const map = await textMap(models, resampleBox(page, paddedPart, width, height));
   return boxesOf(map, width).map((box) => ({
     x: part.x + (box.x - width / 2) / scale,
     y: part.y + (box.y - height / 2) / scale,
@@ -140,25 +185,29 @@ const detectBoxes = async (models: Models, page: Picture, part: Box, wantedScale
   }));
 };
 
+/** The upright part of the page that holds all boxes, with a margin. */
+const regionAround = (boxes: readonly Box[], page: Picture, margin: number): Box => {
+  const endsOf = (centre: number, length: number, side: number): number[] => {
+    const reach = Math.abs(length) / 2 + margin;
+    return [Math.max(0, centre - reach), Math.min(side, centre + reach)];
+  };
+  const across = extentOf(boxes.flatMap(({ x, width, angle }) => endsOf(x, Math.cos(angle) * width, page.width)));
+  const down = extentOf(boxes.flatMap(({ y, width, angle }) => endsOf(y, Math.sin(angle) * width, page.height)));
+  return { x: across.middle, y: down.middle, width: across.size, height: down.size, angle: 0 };
+};
+
 /**
  * Returns a box for each line of text. All boxes point in the same direction, which may be upside
  * down.
  */
 export const findBoxes = async (models: Models, page: Picture): Promise<readonly Box[]> => {
   const { width, height } = page;
-  const scale = Math.min(3, Math.max(Math.sqrt(FIRST_AREA / (width * height)), NARROWEST / Math.min(width, height)));
+  const wantedScale = Math.max(Math.sqrt(FIRST_AREA / (width * height)), NARROWEST / Math.min(width, height));
+  const scale = Math.min(MAX_FIRST_SCALE, wantedScale);
   const boxes = await detectBoxes(models, page, { x: width / 2, y: height / 2, width, height, angle: 0 }, scale);
   const medianHeight = boxes.map((box) => box.height).toSorted((a, b) => a - b)[boxes.length >> 1];
   if (medianHeight === undefined || medianHeight * scale >= SMALL_HEIGHT) return boxes;
   // The text is small, so enlarge the region that has text, and search it again.
-  const extent = (axis: 'x' | 'y', share: (angle: number) => number, side: number) =>
-    rangeOf(
-      boxes.flatMap((box) => {
-        const reach = Math.abs(share(box.angle) * box.width) / 2 + 5 * medianHeight;
-        return [Math.max(0, box[axis] - reach), Math.min(side, box[axis] + reach)];
-      }),
-    );
-  const [x, across] = extent('x', Math.cos, width);
-  const [y, down] = extent('y', Math.sin, height);
-  return detectBoxes(models, page, { x, y, width: across, height: down, angle: 0 }, CLEAR_HEIGHT / medianHeight);
+  const region = regionAround(boxes, page, SEARCH_MARGIN_LINES * medianHeight);
+  return detectBoxes(models, page, region, CLEAR_HEIGHT / medianHeight);
 };

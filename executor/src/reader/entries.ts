@@ -57,6 +57,8 @@ const WITH_CENTS = amount(
 );
 /** Matches amounts of currencies without cents, such as 12.000 or ¥850. */
 const IN_THOUSANDS = amount(String.raw`(?<whole>\d{1,3}(?:[.,] ?\d{3}){1,3}|(?<=(?:[¥₩]|  )-?)\d{1,6}(?=\D?$))`);
+/** Matches a row that hints at a currency without cents. */
+const HINT_OF_NO_CENTS = /\d[.,]\d{3}\D?$|[¥₩]\d+$|\d円/;
 /** Matches a whole number at the end of a row. */
 const PLAIN = amount(String.raw`(?<![\w#])(?<whole>\d{1,3}(?:,\d{3}){1,2}|\d{1,6})(?=\D?$)`);
 
@@ -69,24 +71,35 @@ export const hasWord = (text: string): boolean =>
 /** Chooses the format of amounts, which is the same throughout a receipt. */
 const patternOf = (rows: readonly TextRow[]): RegExp => {
   const count = (pattern: RegExp): number => rows.filter(({ text }) => text.search(pattern) >= 0).length;
-  if (count(/\d[.,]\d{3}\D?$|[¥₩]\d+$|\d円/) > count(WITH_CENTS)) return IN_THOUSANDS;
+  if (count(HINT_OF_NO_CENTS) > count(WITH_CENTS)) return IN_THOUSANDS;
   return count(WITH_CENTS) > 0 ? WITH_CENTS : PLAIN;
 };
 
-export const entriesOf = (rows: readonly TextRow[]): readonly ReceiptEntry[] => {
-  const pattern = patternOf(rows);
-  const entries = rows.map((row): ReceiptEntry => {
-    const label = row.text.replaceAll(pattern, ' ').replaceAll(/ +/g, ' ').trim();
-    const amounts = [...row.text.matchAll(pattern)].map(({ groups }) => {
-      const { before, whole = '', cents = 0, after } = groups!;
-      const value = Number(whole.replaceAll(/\D/g, '')) * 100 + Number(cents);
-      return (before ?? after) ? 0 - value : value;
-    });
-    const [role] =
-      WORDS.find(([name, words]) => words.test(foldText(label)) && (name !== 'heading' || amounts.length === 0)) ?? [];
-    return { ...row, label, amounts, role };
-  });
-  // An amount may be printed slightly above or below its label.
+const centsOf = ({ groups }: RegExpExecArray): number => {
+  const { before, whole = '', cents = 0, after } = groups!;
+  const value = Number(whole.replaceAll(/\D/g, '')) * 100 + Number(cents);
+  const minusSign = before ?? after;
+  // Unlike a negation, the subtraction never gives -0.
+  return minusSign ? 0 - value : value;
+};
+
+const roleOf = (label: string, amounts: readonly number[]): EntryRole | undefined => {
+  const text = foldText(label);
+  for (const [role, words] of WORDS) {
+    if (role === 'heading' && amounts.length > 0) continue;
+    if (words.test(text)) return role;
+  }
+  return undefined;
+};
+
+const entryOf = (row: TextRow, amountPattern: RegExp): ReceiptEntry => {
+  const label = row.text.replaceAll(amountPattern, ' ').replaceAll(/ +/g, ' ').trim();
+  const amounts = [...row.text.matchAll(amountPattern)].map(centsOf);
+  return { ...row, label, amounts, role: roleOf(label, amounts) };
+};
+
+/** Joins a label such as "Total" with an amount that is printed slightly above or below it. */
+const joinBareAmounts = (entries: readonly ReceiptEntry[]): readonly ReceiptEntry[] => {
   const bareAmounts = new Set(entries.filter(({ label, amounts }) => amounts.length === 1 && !hasWord(label)));
   const taken = new Set<ReceiptEntry>();
   const joined = entries.map((entry, i) => {
@@ -99,4 +112,9 @@ export const entriesOf = (rows: readonly TextRow[]): readonly ReceiptEntry[] => 
     return { ...entry, amounts: near.amounts };
   });
   return joined.filter((entry) => !taken.has(entry));
+};
+
+export const entriesOf = (rows: readonly TextRow[]): readonly ReceiptEntry[] => {
+  const amountPattern = patternOf(rows);
+  return joinBareAmounts(rows.map((row) => entryOf(row, amountPattern)));
 };

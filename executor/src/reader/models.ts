@@ -36,37 +36,52 @@ export interface Models {
   readonly alphabet: readonly string[];
 }
 
-/** Reads the metadata `character` near the end of the file, a length-prefixed protobuf string. */
-const alphabetOf = (model: Buffer): readonly string[] => {
-  const key = '\n\tcharacter\x12';
-  let at = model.lastIndexOf(key) + key.length;
+/** The protobuf bytes of the metadata key `character`, and the tag of the value that follows. */
+const ALPHABET_KEY = '\n\tcharacter\x12';
+
+/** Reads a protobuf string. Its length comes first, in 7 bits a byte. The eighth means "more". */
+const protobufStringAt = (bytes: Buffer, start: number): string => {
+  let at = start;
   let length = 0;
-  for (let shift = 0, more = true; more; shift += 7) {
-    length |= (model[at]! & 127) << shift;
-    more = model[at++]! > 127;
+  for (let shift = 0, hasMore = true; hasMore; shift += 7) {
+    const byte = bytes[at++]!;
+    length |= (byte & 127) << shift;
+    hasMore = byte > 127;
   }
-  return [
-    '',
-    ...model
-      .toString('utf8', at, at + length)
-      .replace(/\n$/, '')
-      .split('\n'),
-    ' ',
-  ];
+  return bytes.toString('utf8', at, at + length);
+};
+
+/** The metadata near the end of the file lists one character a line, without blank and space. */
+const alphabetOf = (model: Buffer): readonly string[] => {
+  const listed = protobufStringAt(model, model.lastIndexOf(ALPHABET_KEY) + ALPHABET_KEY.length);
+  return ['', ...listed.replace(/\n$/, '').split('\n'), ' '];
+};
+
+const readWeights = (folder: string, kind: keyof typeof MODEL_FILES): Buffer => {
+  const { name, sha256 } = MODEL_FILES[kind];
+  const path = join(folder, name);
+  const bytes = readFileSync(path);
+  if (hash('sha256', bytes) !== sha256) throw new Error(`${path} is not the model with the SHA-256 ${sha256}`);
+  return bytes;
+};
+
+/** The networks take three colour planes, with values from -1 to 1. */
+const colourPlanesOf = (grey: Uint8Array): Float32Array => {
+  const planes = new Float32Array(3 * grey.length);
+  for (let i = 0; i < grey.length; i++) {
+    const value = grey[i]! / 127.5 - 1;
+    planes[i] = value;
+    planes[i + grey.length] = value;
+    planes[i + 2 * grey.length] = value;
+  }
+  return planes;
 };
 
 /** Throws if a file is missing or has the wrong checksum. */
 export const loadModels = async (folder: string): Promise<Models> => {
-  const weights = (kind: keyof typeof MODEL_FILES): Buffer => {
-    const { name, sha256 } = MODEL_FILES[kind];
-    const bytes = readFileSync(join(folder, name));
-    if (hash('sha256', bytes) !== sha256)
-      throw new Error(`${join(folder, name)} is not the model with the SHA-256 ${sha256}`);
-    return bytes;
-  };
-  const detection = weights('detection');
-  const direction = weights('direction');
-  const recognition = weights('recognition');
+  const detection = readWeights(folder, 'detection');
+  const direction = readWeights(folder, 'direction');
+  const recognition = readWeights(folder, 'recognition');
   // ONNX Runtime sends telemetry unless this variable is set when it loads. It does not see a
   // worker thread's variables.
   if (!isMainThread) throw new Error('the reader runs in the main thread of its process');
@@ -80,13 +95,8 @@ export const loadModels = async (folder: string): Promise<Models> => {
       logSeverityLevel: 3,
     });
     return async ({ width, height, grey }) => {
-      // The networks take three colour planes, with values from -1 to 1.
-      const colours = new Float32Array(3 * grey.length);
-      for (let i = 0; i < grey.length; i++)
-        colours[i] = colours[i + grey.length] = colours[i + 2 * grey.length] = grey[i]! / 127.5 - 1;
-      const outputs = await session.run({
-        [session.inputNames[0]!]: new Tensor('float32', colours, [1, 3, height, width]),
-      });
+      const input = new Tensor('float32', colourPlanesOf(grey), [1, 3, height, width]);
+      const outputs = await session.run({ [session.inputNames[0]!]: input });
       return outputs[session.outputNames[0]!]!.data as Float32Array;
     };
   };

@@ -6,15 +6,19 @@ import { READING_LIMITS, type ReadReceipt, type ReceiptReading } from '@scs/prot
 import { currencyOf } from './currency.ts';
 import { dateOf } from './date.ts';
 import { entriesOf, type ReceiptEntry } from './entries.ts';
-import { itemsOf } from './items.ts';
+import { itemsOf, type Items } from './items.ts';
 import type { TextLine } from './lines.ts';
 import { merchantOf } from './merchant.ts';
 import { sumOf } from './picture.ts';
-import { field, rowsOf } from './rows.ts';
+import { field, rowsOf, type ReadField, type TextRow } from './rows.ts';
 import { taxOf, totalOf } from './total.ts';
 
 /** Tills round to five cents. */
 const ROUNDING_CENTS = 5;
+/** A till's labels have fewer characters than this. */
+const LONG_LABEL = 40;
+/** Factors for the OCR's confidence in an item, by whether the items add up to a printed sum. */
+const ITEM_CERTAINTY = { confirmed: 0.95, unconfirmed: 0.7 };
 
 const isSum = ({ role, amounts }: ReceiptEntry): boolean =>
   amounts.length > 0 && (role === 'total' || role === 'due' || role === 'subtotal');
@@ -27,6 +31,35 @@ const aboveTaxTable = (entries: readonly ReceiptEntry[]): readonly ReceiptEntry[
   return at > 0 && entries.slice(0, at).some(isSum) ? entries.slice(0, at) : entries;
 };
 
+/** A menu has prices and a letter has a date, but only a receipt also has a till's short rows. */
+const looksLikeReceipt = (entries: readonly ReceiptEntry[], hasItemsOrDate: boolean): boolean => {
+  const tillRows = entries.filter(
+    ({ role, amounts, label }) => role !== undefined && amounts.length > 0 && label.length < LONG_LABEL,
+  );
+  return tillRows.length >= (hasItemsOrDate ? 1 : 2);
+};
+
+/** Whether the pages that have both a date and a total differ in that total. */
+const hasSeveralReceipts = (
+  pages: readonly (readonly TextRow[])[],
+  currency: ReadField<string> | undefined,
+): boolean => {
+  const pagesWithTotal = pages
+    .filter((page) => dateOf(page, currency).date)
+    .map((page) => aboveTaxTable(entriesOf(page)))
+    .filter((page) => page.some(({ role, amounts }) => (role === 'total' || role === 'due') && amounts.length > 0));
+  return new Set(pagesWithTotal.map((page) => totalOf(page, 0)?.value)).size > 1;
+};
+
+/** Gives each item its confidence in percent. It is higher if they add up to one of the sums. */
+const ratedItems = ({ items, takenOff, mayBeShifted }: Items, sums: readonly number[]): ReadReceipt['items'] => {
+  const itemsTotal = sumOf(items, ({ cents }) => cents);
+  const matchesSum = (cents: number): boolean => sums.some((sum) => Math.abs(sum - cents) < ROUNDING_CENTS);
+  const isConfirmed = !mayBeShifted && (matchesSum(itemsTotal) || matchesSum(itemsTotal - takenOff));
+  const certainty = isConfirmed ? ITEM_CERTAINTY.confirmed : ITEM_CERTAINTY.unconfirmed;
+  return items.map((item) => ({ ...item, confidence: field(item, item.confidence * certainty).confidence }));
+};
+
 export const readingOf = (format: ReadReceipt['format'], pages: readonly (readonly TextLine[])[]): ReceiptReading => {
   const byPage = pages.map(rowsOf);
   const rows = byPage.flat();
@@ -37,34 +70,24 @@ export const readingOf = (format: ReadReceipt['format'], pages: readonly (readon
     return noReceipt('No text was found. If this is a receipt, take the picture again, closer and in good light.');
 
   const entries = aboveTaxTable(entriesOf(rows));
-  const { items, takenOff, mayBeShifted } = itemsOf(entries);
-  const itemsTotal = sumOf(items, ({ cents }) => cents);
+  const purchases = itemsOf(entries);
+  const itemsTotal = sumOf(purchases.items, ({ cents }) => cents);
   const total = totalOf(entries, itemsTotal);
   const currency = currencyOf(text);
   const merchant = merchantOf(entries);
   const when = dateOf(rows, currency);
-  // A menu has prices and a letter has a date, but only a receipt also has a till's short rows.
-  const tillRows = entries.filter(
-    ({ role, amounts, label }) => role !== undefined && amounts.length > 0 && label.length < 40,
-  ).length;
-  if (!total || tillRows === 0 || tillRows + Number(items.length > 0) + Number(when.date !== undefined) < 2)
+  if (!total || !looksLikeReceipt(entries, purchases.items.length > 0 || when.date !== undefined))
     return noReceipt(
       'This does not look like a receipt: no total was found. If it is one, take a picture that shows all of it.',
     );
   const sums = entries.filter(isSum).map(({ amounts }) => amounts.at(-1)!);
   if (sums.includes(-total.value) && !sums.includes(total.value))
     return noReceipt('The total is below zero, so this is a refund and no purchase.');
-  const pagesWithTotal = byPage
-    .filter((page) => dateOf(page, currency).date)
-    .map((page) => aboveTaxTable(entriesOf(page)))
-    .filter((page) => page.some(({ role, amounts }) => (role === 'total' || role === 'due') && amounts.length > 0));
-  if (new Set(pagesWithTotal.map((page) => totalOf(page, 0)?.value)).size > 1)
+  if (hasSeveralReceipts(byPage, currency))
     return noReceipt('Several pages have a date and a total of their own. Save each receipt as a file of its own.');
 
   const tax = taxOf(entries, total.value, itemsTotal);
-  const printed = [...sums, total.value, total.value - (tax?.value ?? 0)];
-  const isPrinted = (cents: number): boolean => printed.some((sum) => Math.abs(sum - cents) < ROUNDING_CENTS);
-  const itemsAddUp = !mayBeShifted && (isPrinted(itemsTotal) || isPrinted(itemsTotal - takenOff));
+  const totalBeforeTax = total.value - (tax?.value ?? 0);
   return {
     kind: 'receipt',
     ...document,
@@ -73,9 +96,6 @@ export const readingOf = (format: ReadReceipt['format'], pages: readonly (readon
     ...(currency && { currency }),
     total,
     ...(tax && { tax }),
-    items: items.map((item) => ({
-      ...item,
-      confidence: field(item, item.confidence * (itemsAddUp ? 0.95 : 0.7)).confidence,
-    })),
+    items: ratedItems(purchases, [...sums, total.value, totalBeforeTax]),
   };
 };

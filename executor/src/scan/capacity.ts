@@ -9,22 +9,25 @@ import { rankingBytes } from './text-ranks.ts';
 export const SLICE_MEMORY_BYTES = 512 * 1024 ** 2;
 /** Addresses are signed numbers of 32 bits. */
 const MAX_MEMORY_BYTES = 2 ** 31 - 1;
+/** A batch that does not fit shrinks by this factor for the next try. */
+const SHRINK_FACTOR = 0.75;
+/** In DuckDB's result: the widest value, a value's NULL flag, and a record's subject number. */
+const RESULT_BYTES = { widestValue: 16, nullFlag: 1, subject: 4 };
 
 export const paddedSizes = ({ records, subjects }: RangeSizes): RangeSizes => ({
   records: paddedCount(records, 8_192),
   subjects: paddedCount(subjects, 1_024),
 });
 
-/**
- * The memory of a scan's whole result. DuckDB's result has at most 16 bytes for a value, and its
- * chunks may be copies.
- */
-const resultBytes = ({ columns }: Program, records: number): number =>
-  2 *
-  records *
-  columns
-    .values()
-    .reduce((bytes, { column, width }) => bytes + 1 + (column.kind === 'integer' || width === 4 ? width : 16), 5);
+/** The memory of a scan's whole result. It counts twice, because DuckDB's chunks may be copies. */
+const resultBytes = ({ columns }: Program, records: number): number => {
+  let recordBytes = RESULT_BYTES.nullFlag + RESULT_BYTES.subject;
+  for (const { column, width } of columns.values()) {
+    const valueBytes = column.kind === 'integer' || width === 4 ? width : RESULT_BYTES.widestValue;
+    recordBytes += RESULT_BYTES.nullFlag + valueBytes;
+  }
+  return 2 * records * recordBytes;
+};
 
 export interface RunCapacity extends Capacity {
   /** Set if the records come as a stream, because a whole result of DuckDB has no room. */
@@ -33,9 +36,11 @@ export interface RunCapacity extends Capacity {
   readonly isDirect?: boolean;
 }
 
-export const bytesOf = (program: Program, capacity: RunCapacity): number =>
-  batchBytes(program, capacity) +
-  (capacity.isStreamed || capacity.isDirect ? rankingBytes : resultBytes)(program, capacity.records);
+export const bytesOf = (program: Program, capacity: RunCapacity): number => {
+  const batch = batchBytes(program, capacity);
+  if (capacity.isStreamed || capacity.isDirect) return batch + rankingBytes(program, capacity.records);
+  return batch + resultBytes(program, capacity.records);
+};
 
 /**
  * The largest batches that fit, or undefined if even one person might not. Without a cap, all
@@ -51,11 +56,14 @@ export const capacityOf = (
   const fits = (capacity: RunCapacity): boolean =>
     bytesOf(program, capacity) <= Math.min(memoryBytes, MAX_MEMORY_BYTES);
   const whole = { records, people: subjects, recordsPerPerson, isStreamed: false };
-  if (rankingBytes(program, 1) === 0 && fits(whole)) return whole;
-  for (let batchRecords = records; ; batchRecords = Math.max(recordsPerPerson, Math.floor(0.75 * batchRecords))) {
+  const ranksTexts = rankingBytes(program, 1) !== 0;
+  if (!ranksTexts && fits(whole)) return whole;
+  let batchRecords = records;
+  for (;;) {
     const capacity = { ...whole, records: batchRecords, isStreamed: true };
     if (fits(capacity)) return capacity;
     if (batchRecords === recordsPerPerson) return undefined;
+    batchRecords = Math.max(recordsPerPerson, Math.floor(SHRINK_FACTOR * batchRecords));
   }
 };
 
@@ -63,7 +71,8 @@ export const capacityOf = (
  * The most batches that so many records can need. Any two in a row hold more than one could. Each
  * batch may decode all records, because a small segment has everybody in one row group.
  */
-export const mostBatches = (records: number, capacity: Capacity): number =>
-  records <= capacity.records
-    ? 1
-    : Math.ceil(records / Math.max(capacity.records - capacity.recordsPerPerson, capacity.records / 2));
+export const mostBatches = (records: number, capacity: Capacity): number => {
+  if (records <= capacity.records) return 1;
+  const leastMeanRecords = Math.max(capacity.records - capacity.recordsPerPerson, capacity.records / 2);
+  return Math.ceil(records / leastMeanRecords);
+};

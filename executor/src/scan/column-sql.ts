@@ -22,21 +22,49 @@ export const MAX_SEARCHED = 4;
 
 /** Keys are ordered by so many of their bytes, and then by their MD5 digest. */
 const ORDERED_KEY_BYTES = 128;
+const MD5_BYTES = 16;
 /** The most bytes of a value that is ranked. */
-export const RANKED_BYTES = { text: 4 * MAX_TEXT_CHARACTERS, key: ORDERED_KEY_BYTES + 16 };
+export const RANKED_BYTES = { text: 4 * MAX_TEXT_CHARACTERS, key: ORDERED_KEY_BYTES + MD5_BYTES };
 
 const MAX_BIGINT = 2n ** 63n - 1n;
+/** A hash keeps 53 of its 64 bits, so that a double can hold it. */
+const DROPPED_HASH_BITS = 11;
+/** Spaces fill a text up to at least 255 bytes, rounded up to whole words. */
+const PADDING_SPACES = 259;
 
 /** A text is written in hexadecimal, so nothing of a plan reaches the SQL as it is. */
 const constantSql = (value: number | string): string =>
   typeof value === 'number' ? String(value) : `decode(unhex('${Buffer.from(value).toString('hex')}'))`;
 
-export const withSteps = (text: string, steps: readonly TextStep[]): string =>
-  steps.reduce(
-    (sql, [name, ...constants]) =>
-      `${name}(${[sql, ...(name === 'trim' ? ["' '"] : constants.map(constantSql))].join()})`,
-    text,
-  );
+/** Wraps the SQL of a text in the call of each step, as in `lower(trim(text,' '))`. */
+export const withSteps = (text: string, steps: readonly TextStep[]): string => {
+  let sql = text;
+  for (const [name, ...constants] of steps) {
+    const args = name === 'trim' ? ["' '"] : constants.map(constantSql);
+    sql = `${name}(${[sql, ...args].join()})`;
+  }
+  return sql;
+};
+
+/** Casts to BIGINT. An unsigned number that is too large saturates, since its cast would fail. */
+const bigintSql = (cell: string, type: string | undefined): string => {
+  const bounded = type === 'UBIGINT' ? `if(${cell} > ${MAX_BIGINT}, ${MAX_BIGINT}, ${cell})` : cell;
+  return `CAST(${bounded} AS BIGINT)`;
+};
+
+/** Five bytes: four of the text's MD5 digest, and its length (255 at most) XOR the fourth. */
+const fingerprintSql = (text: string): string => {
+  const digest = `CAST('0x' || left(md5(${text}), 8) AS BIGINT)`;
+  return `256 * ${digest} + xor(least(strlen(${text}), 255), ${digest} & 255)`;
+};
+
+/** The bytes of a text's word at an index, as a number whose highest byte is the first. */
+const textWordSql = (text: string, index: number): string => {
+  const first = index * TEXT_WORD_BYTES + 1;
+  const last = (index + 1) * TEXT_WORD_BYTES;
+  const bytes = `encode(${text} || repeat(' ', ${PADDING_SPACES}))[${first}:${last}]`;
+  return `CAST('0x' || hex(${bytes}) AS BIGINT)`;
+};
 
 /** SQL that parses the text `t` as a number: its syntax, its whole part and its fraction. */
 const NUMBER = String.raw` *[+-]?(\d{1,18}(\.\d{0,20})?|\.\d{1,20})([eE][+-]?\d{1,2})? *`;
@@ -99,9 +127,9 @@ export class ColumnSql {
       case 'identifier':
         return cell;
       case 'integer':
-        return `CAST(${type === 'UBIGINT' ? `if(${cell} > ${MAX_BIGINT}, ${MAX_BIGINT}, ${cell})` : cell} AS BIGINT)`;
+        return bigintSql(cell, type);
       case 'hashGroup':
-        return `${GROUP_OF}(${text}, ${this.#text(column.key)}, ${column.groups})`;
+        return `${GROUP_OF}(${text}, ${this.#textParameter(column.key)}, ${column.groups})`;
       case 'listed':
         return this.#place(text, column);
       case 'text':
@@ -110,7 +138,7 @@ export class ColumnSql {
         if (column.kind === 'text') return this.view(this.textOf(column.from, column.steps), column.view);
         if (areKeysNumbers && column.view.kind === 'digest') return cell;
         // The keys of two tables may differ in their type, so they are compared as texts.
-        return this.#key(cell, !types.has(TABLE_COLUMN) && /INT/.test(type!), column.view);
+        return this.#keyView(cell, !types.has(TABLE_COLUMN) && /INT/.test(type!), column.view);
     }
   }
 
@@ -142,17 +170,13 @@ export class ColumnSql {
       case 'billionths':
         return numberSql(text, `TRY_CAST(${FRACTION} * 1e9 + ${BILLIONTHS_OFFSET} AS INTEGER)`);
       case 'hash':
-        return `CAST(md5_number_lower(${text}) >> 11 AS BIGINT)`;
-      case 'fingerprint': {
-        const digest = `CAST('0x' || left(md5(${text}), 8) AS BIGINT)`;
-        return `256 * ${digest} + xor(least(strlen(${text}), 255), ${digest} & 255)`;
-      }
-      case 'bytes': {
-        const part = `encode(${text} || repeat(' ', 259))[${view.word * TEXT_WORD_BYTES + 1}:${(view.word + 1) * TEXT_WORD_BYTES}]`;
-        return `CAST('0x' || hex(${part}) AS BIGINT)`;
-      }
+        return `CAST(md5_number_lower(${text}) >> ${DROPPED_HASH_BITS} AS BIGINT)`;
+      case 'fingerprint':
+        return fingerprintSql(text);
+      case 'bytes':
+        return textWordSql(text, view.word);
       case 'compare': {
-        const other = this.#text(view.text);
+        const other = this.#textParameter(view.text);
         return `CAST(${text} > ${other} AS INTEGER) - CAST(${text} < ${other} AS INTEGER)`;
       }
       case 'place':
@@ -162,11 +186,11 @@ export class ColumnSql {
     }
   }
 
-  #text(value: string): string {
+  #textParameter(value: string): string {
     return `CAST(${this.parameters.add(value)} AS VARCHAR)`;
   }
 
-  #key(cell: string, isNumber: boolean, view: TextView): string {
+  #keyView(cell: string, isNumber: boolean, view: TextView): string {
     const text = `CAST(${cell} AS VARCHAR)`;
     if (view.kind !== 'rank') return this.view(text, view);
     // With this added, every number has twenty digits.
@@ -183,7 +207,7 @@ export class ColumnSql {
     const prefix = prefixOf(parts);
     return prefix === undefined
       ? `regexp_full_match(${text}, '(?s)${parts.map(regexOf).join('')}')`
-      : `starts_with(${text}, ${this.#text(prefix)})`;
+      : `starts_with(${text}, ${this.#textParameter(prefix)})`;
   }
 
   /** Returns the expression for a text's position in a list, from 1 on, or NULL. */

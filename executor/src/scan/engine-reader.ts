@@ -9,10 +9,16 @@ import { SqlParameters } from '../statement.ts';
 import type { RunCapacity } from './capacity.ts';
 import { ColumnSql, saltOf } from './column-sql.ts';
 import { NUMBER, peopleOf } from './people.ts';
-import { areKeysNumbers, scannedOfTable, type RangeReader } from './reader.ts';
+import { areKeysNumbers, scannedOfTable, type Places, type RangeReader } from './reader.ts';
 import { numbersOf } from './vectors.ts';
 
-/** Writes each record's entry of `Batch.groups`, from its subject's number. */
+/** The query of one table's records, and the vector of its result that fills each column. */
+interface TableScan {
+  readonly query: Parameters<ExecutionContext['database']['scan']>[0];
+  readonly outputs: readonly { readonly target: BatchColumn; readonly vectorIndex: number }[];
+}
+
+/** Writes each record's entry of `Batch.groups`: its person in the batch * tables + its table. */
 const copyGroups = (
   numbers: Int32Array,
   places: Int32Array,
@@ -51,37 +57,38 @@ export const engineReader = async (
     return counts;
   };
 
+  const scanOf = (table: number, places: Places): TableScan => {
+    const sql = new ColumnSql(salt);
+    const columns = scannedOfTable(program, batch, table).map((target) => ({
+      target,
+      expression: sql.column(target.column, types, asNumbers),
+    }));
+    // Both parts of a text's identity come from one expression.
+    const selected = [NUMBER, ...new Set(columns.map(({ expression }) => expression))];
+    const rows = `(${recordsSql(places, sql.parameters)}) r`;
+    const from = [rows, ...sql.joins, whereTableIn([tables[table]!], sql.parameters)].join(' ');
+    return {
+      query: { selected, from, parameters: sql.parameters.list },
+      outputs: columns.map(({ target, expression }) => ({ target, vectorIndex: selected.indexOf(expression) })),
+    };
+  };
+
   const decode: RangeReader['decode'] = async (places) => {
     let records = 0;
-    for (const [table, name] of tables.entries()) {
-      const sql = new ColumnSql(salt);
-      const tableColumns = scannedOfTable(program, batch, table);
-      const expressions = tableColumns.map(({ column }) => sql.column(column, types, asNumbers));
-      // Both parts of a text's identity come from one expression.
-      const selected = [NUMBER, ...new Set(expressions)];
-      const sources = expressions.map((expression) => selected.indexOf(expression));
-      const from = [
-        `(${recordsSql(places, sql.parameters)}) r`,
-        ...sql.joins,
-        whereTableIn([name], sql.parameters),
-      ].join(' ');
-      await database[capacity.isStreamed ? 'stream' : 'scan'](
-        { selected, from, parameters: sql.parameters.list },
-        (vectors) => {
-          const numbers = numbersOf(vectors[0]!, 1);
-          const at = records + 1;
-          records += numbers.length;
-          if (records > capacity.records) throw new RangeError('the files have more records than they say');
-          copyGroups(
-            numbers,
-            placeOfNumber,
-            batch.groups.subarray(at),
-            tables.length,
-            table - places.first * tables.length,
-          );
-          for (const [i, target] of tableColumns.entries()) copy(vectors[sources[i]!]!, target, at);
-        },
-      );
+    for (const table of tables.keys()) {
+      const { query, outputs } = scanOf(table, places);
+      const groupOffset = table - places.first * tables.length;
+      const copyChunk = (vectors: readonly DuckDBVector[]): void => {
+        const numbers = numbersOf(vectors[0]!, 1);
+        // A batch's record 0 stays NULL.
+        const at = records + 1;
+        records += numbers.length;
+        if (records > capacity.records) throw new RangeError('the files have more records than they say');
+        copyGroups(numbers, placeOfNumber, batch.groups.subarray(at), tables.length, groupOffset);
+        for (const { target, vectorIndex } of outputs) copy(vectors[vectorIndex]!, target, at);
+      };
+      if (capacity.isStreamed) await database.stream(query, copyChunk);
+      else await database.scan(query, copyChunk);
     }
     return records;
   };

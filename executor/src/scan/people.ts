@@ -1,6 +1,8 @@
 /**
  * Finds the records of the eligible subjects. Nothing of a plan is computed on any other (rule A2).
- * A subject's place counts the eligible ones before it.
+ * A subject's place counts the eligible ones before it. A query gives each record a number that
+ * leads to this place: the place itself after a join, or else the subject's index in a bit mask.
+ * The eligible subjects 10, 11 and 14 have the mask 11001, and the numbers 0, 1 and 4.
  */
 import { rangeRowsSql } from '@scs/proto';
 import type { ExecutionContext } from '../execution-context.ts';
@@ -20,6 +22,7 @@ export const NUMBER = '"subject/number"';
 /** Subjects that lie further apart are joined instead. */
 const MAX_MASK_BITS = 2n ** 23n;
 const DIGIT_ZERO = '0'.charCodeAt(0);
+const DIGIT_ONE = '1'.charCodeAt(0);
 
 const peopleByJoin = ({ files, sizes }: ExecutionContext): People => ({
   placeOfNumber: new Int32Array(sizes.subjects).map((_, place) => place),
@@ -31,6 +34,28 @@ const peopleByJoin = ({ files, sizes }: ExecutionContext): People => ({
       WHERE ${NUMBER} >= ${first} AND ${NUMBER} < ${end} AND ${NUMBER} NOT IN (${[-1, ...skipped].join()})`;
   },
 });
+
+/** Maps a mask's indices to places and back. A number that is not eligible has the next place. */
+const indexMask = (digits: Buffer, subjects: number): { placeOfNumber: Int32Array; numberOfPlace: Int32Array } => {
+  const placeOfNumber = new Int32Array(digits.length);
+  const numberOfPlace = new Int32Array(subjects + 1).fill(digits.length);
+  let place = 0;
+  for (let number = 0; number < digits.length; number++) {
+    placeOfNumber[number] = place;
+    numberOfPlace[place] = number;
+    place += digits[number]! - DIGIT_ZERO;
+  }
+  return { placeOfNumber, numberOfPlace };
+};
+
+/** The condition that a subject has a 1 in `bits`, whose first digit is that of subject `from`. */
+const isInMaskSql = (bits: Buffer, from: bigint, parameters: SqlParameters): string => {
+  const isInRange = `subject BETWEEN ${from} AND ${from + BigInt(bits.length - 1)}`;
+  if (!bits.includes(DIGIT_ZERO)) return isInRange;
+  const mask = parameters.add(bits.toString('latin1'));
+  const index = `CAST(least(greatest(subject - ${from}, 0), ${bits.length - 1}) AS INTEGER)`;
+  return `${isInRange} AND get_bit(CAST(${mask} AS BIT), ${index}) = 1`;
+};
 
 /**
  * Selects the eligible subjects by a bit for each of the `span` IDs from `least` on. DuckDB tests a
@@ -48,28 +73,20 @@ const peopleByBitMask = async (
       from: 'read_parquet($1) WHERE subject IS NOT NULL',
       parameters: [files.eligible],
     },
-    ([vector]) => numbersOf(vector!, 1).forEach((number) => (digits[number] = DIGIT_ZERO + 1)),
+    ([vector]) =>
+      numbersOf(vector!, 1).forEach((number) => {
+        digits[number] = DIGIT_ONE;
+      }),
   );
-  const placeOfNumber = new Int32Array(span);
-  const numberOfPlace = new Int32Array(sizes.subjects + 1).fill(span);
-  for (let number = 0, place = 0; number < span; number++) {
-    placeOfNumber[number] = place;
-    numberOfPlace[place] = number;
-    place += digits[number]! - DIGIT_ZERO;
-  }
+  const { placeOfNumber, numberOfPlace } = indexMask(digits, sizes.subjects);
   const recordsSql: People['recordsSql'] = ({ first, end, skipped }, parameters) => {
     const text = (value: string): string => parameters.add(value);
     const start = numberOfPlace[first]!;
     const bits = Buffer.from(digits.subarray(start, numberOfPlace[end]));
     for (const place of skipped) bits[numberOfPlace[place]! - start] = DIGIT_ZERO;
-    const from = least + BigInt(start);
-    const conditions = [`subject BETWEEN ${from} AND ${from + BigInt(bits.length - 1)}`];
-    if (bits.includes(DIGIT_ZERO)) {
-      const bit = `CAST(least(greatest(subject - ${from}, 0), ${bits.length - 1}) AS INTEGER)`;
-      conditions.push(`get_bit(CAST(${text(bits.toString('latin1'))} AS BIT), ${bit}) = 1`);
-    }
+    const isWanted = isInMaskSql(bits, least + BigInt(start), parameters);
     // DuckDB moves a condition that could fail into a scan only if it stands right beside it.
-    const rows = rangeRowsSql(segmentsOf(files), text, conditions.join(' AND '));
+    const rows = rangeRowsSql(segmentsOf(files), text, isWanted);
     return `SELECT *, CAST(subject - ${least} AS INTEGER) AS ${NUMBER} FROM (${rows})`;
   };
   return { placeOfNumber, recordsSql };
@@ -82,7 +99,7 @@ export const peopleOf = async (execution: ExecutionContext): Promise<People> => 
     sql: 'SELECT min(subject), max(subject) FROM read_parquet($1)',
     parameters: [files.eligible],
   });
-  return typeof least === 'bigint' && typeof greatest === 'bigint' && least >= 0n && greatest - least < MAX_MASK_BITS
-    ? peopleByBitMask(execution, least, Number(greatest - least) + 1)
-    : peopleByJoin(execution);
+  if (typeof least !== 'bigint' || typeof greatest !== 'bigint') return peopleByJoin(execution);
+  const fitsMask = least >= 0n && greatest - least < MAX_MASK_BITS;
+  return fitsMask ? peopleByBitMask(execution, least, Number(greatest - least) + 1) : peopleByJoin(execution);
 };

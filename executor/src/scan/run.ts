@@ -22,6 +22,27 @@ const STEPS_PER_TURN = 100_000_000;
 
 type Target = Pick<BatchColumn, 'numbers' | 'known'> & { readonly column: ScanColumn | PublicColumn };
 
+/** A column of the plan's own texts. `indices` says which text each decoded row belongs to. */
+type PublicTarget = Omit<Target, 'column'> & { readonly column: PublicColumn; readonly indices: number[] };
+
+/** Fills batch after batch with whole people. A person with too many records is skipped. */
+const packBatches = (recordCounts: Int32Array, capacity: RunCapacity): readonly Places[] => {
+  const batches: { first: number; end: number; skipped: number[]; records: number }[] = [];
+  recordCounts.forEach((count, place) => {
+    const isSkipped = count > capacity.recordsPerPerson;
+    const records = isSkipped ? 0 : count;
+    let batch = batches.at(-1);
+    if (!batch || batch.records + records > capacity.records) {
+      batch = { first: place, end: place, skipped: [], records: 0 };
+      batches.push(batch);
+    }
+    batch.end++;
+    batch.records += records;
+    if (isSkipped) batch.skipped.push(place);
+  });
+  return batches;
+};
+
 export class Run {
   readonly batch: Batch;
   /** The people so far who had more records than the cap. */
@@ -81,7 +102,8 @@ export class Run {
     const { batch } = this;
     const ranked = batch.columns.filter(({ column }) => isRanked(column));
     let place = from;
-    for (let until = batch.steps + STEPS_PER_TURN; place < end && batch.steps < until; place++, until -= ownSteps) {
+    let stepLimit = batch.steps + STEPS_PER_TURN;
+    while (place < end && batch.steps < stepLimit) {
       const person = place - first;
       const isCapped = batch.isCapped(person) || skipped.includes(place);
       if (isCapped) this.capped++;
@@ -90,6 +112,8 @@ export class Run {
         batch.run(person);
       }
       afterPerson?.(place, isCapped);
+      stepLimit -= ownSteps;
+      place++;
     }
     return place;
   }
@@ -100,24 +124,14 @@ export class Run {
    */
   async #batchesOf(reader: RangeReader): Promise<readonly Places[]> {
     const { sizes } = this.#execution;
-    const { records: room, recordsPerPerson } = this.#capacity;
-    if (sizes.records <= room) return [{ first: 0, end: sizes.subjects, skipped: [] }];
-
-    const counts = await reader.count();
-    const batches: { first: number; end: number; skipped: number[]; records: number }[] = [];
-    counts.forEach((count, place) => {
-      const records = count > recordsPerPerson ? 0 : count;
-      if ((batches.at(-1)?.records ?? Infinity) + records > room)
-        batches.push({ first: place, end: place, skipped: [], records: 0 });
-      const last = batches.at(-1)!;
-      last.end++;
-      last.records += records;
-      if (records < count) last.skipped.push(place);
-    });
-    return batches;
+    if (sizes.records <= this.#capacity.records) return [{ first: 0, end: sizes.subjects, skipped: [] }];
+    return packBatches(await reader.count(), this.#capacity);
   }
 
-  /** Copies a DuckDB vector into a column from index `at` on, converted as its view requires. */
+  /**
+   * Copies a DuckDB vector into a column from index `at` on, converted as its view requires. A
+   * text's identity is three int32: the view `identity` takes two, and `identityEnd` the third.
+   */
   #copy(vector: DuckDBVector, target: Target, at: number): void {
     const { column, numbers, known } = target;
     const perItem = widthOf(column) / 4;
@@ -140,22 +154,24 @@ export class Run {
       numbers: new Int32Array(2 * region.length),
       known: new Uint8Array(region.length),
     }));
-    for (const target of targets) {
-      const { texts, steps, view } = target.column;
-      const sql = new ColumnSql(this.#salt);
-      const selected = ['CAST(r.index - 1 AS INTEGER)', sql.view(withSteps('r.text', steps), view)];
-      const list = sql.parameters.add(texts);
-      const from = [`unnest(${list}::VARCHAR[]) WITH ORDINALITY r(text, index)`, ...sql.joins].join(' ');
-      await this.#execution.database.scan({ selected, from, parameters: sql.parameters.list }, ([indices, vector]) => {
-        this.#copy(vector!, target, target.indices.length);
-        target.indices.push(...numbersOf(indices!, 1));
-      });
-    }
+    for (const target of targets) await this.#scanPublicColumn(target);
     this.#ranks.rankPublic(targets.filter(({ column }) => isRanked(column)).map(({ numbers }) => numbers));
     for (const { column, region, indices, numbers, known } of targets) {
       const decoded = widthOf(column) === 8 ? new BigInt64Array(numbers.buffer) : numbers;
       const words = region.words(this.batch.memory);
       for (const [i, index] of indices.entries()) words[index] = known[i] ? BigInt(decoded[i]!) : 0n;
     }
+  }
+
+  async #scanPublicColumn(target: PublicTarget): Promise<void> {
+    const { texts, steps, view } = target.column;
+    const sql = new ColumnSql(this.#salt);
+    const selected = ['CAST(r.index - 1 AS INTEGER)', sql.view(withSteps('r.text', steps), view)];
+    const list = sql.parameters.add(texts);
+    const from = [`unnest(${list}::VARCHAR[]) WITH ORDINALITY r(text, index)`, ...sql.joins].join(' ');
+    await this.#execution.database.scan({ selected, from, parameters: sql.parameters.list }, ([indices, vector]) => {
+      this.#copy(vector!, target, target.indices.length);
+      target.indices.push(...numbersOf(indices!, 1));
+    });
   }
 }

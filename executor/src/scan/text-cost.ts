@@ -8,7 +8,7 @@ import type { ScanColumn } from '../kernel/columns.ts';
 import type { Program } from '../kernel/program.ts';
 import { mostBatches, paddedSizes, type RunCapacity } from './capacity.ts';
 import { readingsOf } from './direct/cost.ts';
-import type { Chunk } from './parquet/footer.ts';
+import type { Chunk, RowGroup } from './parquet/footer.ts';
 import { storedValuesOf } from './parquet/pages.ts';
 import { scannedColumns } from './reader.ts';
 
@@ -31,27 +31,41 @@ const sumOf = (numbers: readonly number[]): number => numbers.reduce((sum, numbe
 const mostOfOneTable = (columns: readonly ScanColumn[]): number =>
   Math.max(0, ...Array.from(Map.groupBy(columns, ({ table }) => table).values(), ({ length }) => length));
 
+const chunksOf = ({ from }: ScanColumn, rowGroups: readonly RowGroup[]): Chunk[] =>
+  rowGroups.flatMap(({ chunks }) => chunks.get(from) ?? []);
+
+/** The time to search a column's stored values in the plan's lists. */
+const searchNs = (column: ScanColumn, rowGroups: readonly RowGroup[], records: number): number => {
+  const stored = chunksOf(column, rowGroups).map(storedValuesOf);
+  const neededNs = sumOf(stored.map(({ count, bytes }) => NS.search * count + NS.byte * bytes));
+  return doubledUpTo(Math.max(LISTED_NS.least, LISTED_NS.perRecord * records), neededNs);
+};
+
+/** The free texts and keys among the columns. Each comes once, however many views it has. */
+const freeTextsAndKeys = (columns: readonly ScanColumn[]): ScanColumn[] => {
+  const viewed = columns.filter((column) => 'view' in column);
+  const byStoredColumn = new Map(viewed.map((column) => [`${column.table} ${column.from}`, column]));
+  return [...byStoredColumn.values()];
+};
+
+const readBytesNs = (columns: readonly ScanColumn[], rowGroups: readonly RowGroup[], records: number): number => {
+  if (columns.length === 0) return 0;
+  const chunks = columns.flatMap((column) => chunksOf(column, rowGroups));
+  const bytes = sumOf(chunks.map(({ plainBytes }) => plainBytes));
+  return NS.byte * doubledUpTo(BYTES_PER_RECORD * records * mostOfOneTable(columns), bytes);
+};
+
 export const textsNs = (program: Program, execution: ExecutionContext, capacity: RunCapacity): number => {
   const { footers, columns: types } = execution;
   const { records } = paddedSizes(execution.sizes);
   const rowGroups = footers.segments.flatMap((segment) => segment.rowGroups);
-  const chunksOf = ({ from }: ScanColumn): Chunk[] => rowGroups.flatMap(({ chunks }) => chunks.get(from) ?? []);
   const columns = scannedColumns(program).filter(({ kind, from }) => kind === 'text' || types.get(from) !== 'BIGINT');
+  const listedColumns = readingsOf(columns.filter(({ kind }) => kind === 'listed'));
+  const textColumns = freeTextsAndKeys(columns);
 
-  const listedNs = readingsOf(columns.filter(({ kind }) => kind === 'listed')).map((column) => {
-    const stored = chunksOf(column).map(storedValuesOf);
-    const ns = sumOf(stored.map(({ count, bytes }) => NS.search * count + NS.byte * bytes));
-    return doubledUpTo(Math.max(LISTED_NS.least, LISTED_NS.perRecord * records), ns);
-  });
-
-  const viewed = columns.filter((column) => 'view' in column);
-  const textColumns = [...new Map(viewed.map((column) => [`${column.table} ${column.from}`, column])).values()];
-  const bytes = sumOf(textColumns.flatMap(chunksOf).map(({ plainBytes }) => plainBytes));
-  const bytesNs =
-    textColumns.length === 0
-      ? 0
-      : NS.byte * doubledUpTo(BYTES_PER_RECORD * records * mostOfOneTable(textColumns), bytes);
+  const listedNs = sumOf(listedColumns.map((column) => searchNs(column, rowGroups, records)));
+  const bytesNs = readBytesNs(textColumns, rowGroups, records);
   const digestsNs = NS.digest * records * mostOfOneTable(textColumns.filter(({ kind }) => kind === 'key'));
-  const readings = 1 + (mostBatches(records, capacity) - 1) * (capacity.isDirect ? 1 : PASSING_SHARE);
-  return readings * (sumOf(listedNs) + bytesNs + digestsNs);
+  const passes = 1 + (mostBatches(records, capacity) - 1) * (capacity.isDirect ? 1 : PASSING_SHARE);
+  return passes * (listedNs + bytesNs + digestsNs);
 };

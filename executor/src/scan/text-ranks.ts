@@ -4,6 +4,9 @@
  *
  * The upper half of a rank places the text among the plan's texts. It is odd if the text is one of
  * them. Otherwise the lower half counts the person's texts up to this one.
+ *
+ * If the plan has the text "m", a person's "a", "b", "m" and "z" get the ranks (upper, lower) of
+ * (0, 0), (0, 1), (1, 0) and (2, 3). A column has two int32 for each record, the lower half first.
  */
 import { DuckDBBlobVector, type DuckDBVector } from '@duckdb/node-api';
 import type { Batch, BatchColumn } from '../kernel/batch.ts';
@@ -30,6 +33,7 @@ export const rankingBytes = ({ columns, publicColumns }: Program, records: numbe
 export class TextRanks {
   /** Each text's length in bytes, and then its bytes. Zeros fill its last entry up. */
   readonly #pool: Int32Array;
+  /** Two more views of the pool's memory. */
   readonly #bytes: Uint8Array;
   readonly #view: DataView;
   #used = 0;
@@ -47,9 +51,11 @@ export class TextRanks {
   keep(vector: DuckDBVector, { numbers, known }: Pick<BatchColumn, 'numbers' | 'known'>, at: number): void {
     if (!(vector instanceof DuckDBBlobVector)) throw new TypeError('not a column of texts');
     const pool = this.#pool;
+    // DuckDB has four int32 for each text: its length, and then a short text's own bytes.
     const items = numbersOf(vector, 4);
     for (let i = 0; i < items.length / 4; i++) {
       const place = this.#used;
+      // A NULL counts as an empty text.
       const length = known[at + i]! * items[4 * i]!;
       const entries = (length + 3) >> 2;
       pool[place + entries] = 0;
@@ -68,7 +74,7 @@ export class TextRanks {
       .flatMap((numbers) => Array.from(numbers).filter((_, i) => i % 2 === 0))
       .toSorted((a, b) => this.#compare(a, b));
     for (const numbers of columns)
-      for (let i = 0; i < numbers.length; i += 2) numbers.set([0, this.#amongPublic(numbers[i]!)], i);
+      for (let i = 0; i < numbers.length; i += 2) numbers.set([0, this.#upperHalf(numbers[i]!)], i);
   }
 
   /** Makes room for the next batch. */
@@ -81,24 +87,33 @@ export class TextRanks {
     const places: number[] = [];
     for (const { column, numbers } of columns)
       for (const record of batch.recordsOf(person, column.table)) places.push(numbers[2 * record]!);
-    const order = places.map((_, i) => i).toSorted((a, b) => this.#compare(places[a]!, places[b]!));
-    const ranks = places.map(() => 0);
-    for (let i = 1; i < order.length; i++) {
-      const isNew = this.#compare(places[order[i - 1]!]!, places[order[i]!]!) !== 0;
-      ranks[order[i]!] = ranks[order[i - 1]!]! + Number(isNew);
-    }
+    const lowerHalves = this.#denseRanks(places);
     let next = 0;
     for (const { column, numbers } of columns)
       for (const record of batch.recordsOf(person, column.table)) {
-        const upper = this.#amongPublic(places[next]!);
-        numbers[2 * record] = upper % 2 === 1 ? 0 : ranks[next]!;
+        const upper = this.#upperHalf(places[next]!);
+        const isPublic = upper % 2 === 1;
+        numbers[2 * record] = isPublic ? 0 : lowerHalves[next]!;
         numbers[2 * record + 1] = upper;
         next++;
       }
   }
 
+  /** For the text at each of these places, the number of distinct smaller texts among them. */
+  #denseRanks(places: readonly number[]): number[] {
+    const order = places.map((_, i) => i).toSorted((a, b) => this.#compare(places[a]!, places[b]!));
+    const ranks = places.map(() => 0);
+    for (let i = 1; i < order.length; i++) {
+      const previous = order[i - 1]!;
+      const current = order[i]!;
+      const isNew = this.#compare(places[previous]!, places[current]!) !== 0;
+      ranks[current] = ranks[previous]! + Number(isNew);
+    }
+    return ranks;
+  }
+
   /** The upper half of a rank: twice the number of smaller public texts, plus 1 if one is equal. */
-  #amongPublic(place: number): number {
+  #upperHalf(place: number): number {
     const texts = this.#public;
     let less = 0;
     for (let end = texts.length; less < end;) {
@@ -109,6 +124,7 @@ export class TextRanks {
     return 2 * less + Number(less < texts.length && this.#compare(texts[less]!, place) === 0);
   }
 
+  /** Compares the texts at two places, four bytes at a time. Big-endian numbers sort as bytes. */
   #compare(a: number, b: number): number {
     const pool = this.#pool;
     const entries = (Math.min(pool[a]!, pool[b]!) + 3) >> 2;

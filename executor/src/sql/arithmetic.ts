@@ -22,7 +22,9 @@ import {
   type Whole,
 } from './whole.ts';
 
+/** The decimal 1. A decimal is a whole number of billionths. */
 const ONE = literal(DECIMAL_ONE);
+/** A product of this magnitude fits into two words. */
 const MAX_PRODUCT = 2n ** 126n;
 
 export const toDecimal = (value: Value): Value =>
@@ -31,13 +33,16 @@ export const toDecimal = (value: Value): Value =>
 /** A product that is exact up to `limit`, and at least that large wherever the exact one is. */
 const productUpTo = (a: Whole, b: Whole, limit: bigint): Whole => {
   if (magnitude(a) * magnitude(b) <= MAX_PRODUCT) return times(a, b);
+  // The exact product could overflow, so a double says whether it is needed. The factors 2 and 3
+  // leave room for that double's rounding.
   const estimate = double.multiply(toDouble(a.words), toDouble(b.words));
   const isBeyond = double.isLess(double.of(Number(2n * limit)), double.abs(estimate));
   const exact = whole(multiplyIntegers(resized(a.words, 2), resized(b.words, 2)), {
     low: -3n * limit,
     high: 3n * limit,
   });
-  return choose(isBeyond, negatedIf(word.isLess(estimate, 0), literal(limit)), exact);
+  const signedLimit = negatedIf(word.isLess(estimate, 0), literal(limit));
+  return choose(isBeyond, signedLimit, exact);
 };
 
 export const multiply = (a: Value, b: Value): Value => {
@@ -49,15 +54,13 @@ export const multiply = (a: Value, b: Value): Value => {
 
 /** Both operands have one type. */
 export const divide = (op: 'divide' | 'modulo', a: Value, b: Value): Value => {
-  const isZero = b.low > 0n || b.high < 0n ? 0 : isEqual(b, ZERO);
+  const isNeverZero = b.low > 0n || b.high < 0n;
+  const isZero = isNeverZero ? 0 : isEqual(b, ZERO);
   const divisor = choose(isZero, literal(1n), b);
   const known = all(a.known, b.known, not(isZero));
   if (op === 'modulo') return saturated(a.type, remainder(a, divisor), known);
-  return saturated(
-    a.type,
-    a.type === 'decimal' ? roundedQuotient(times(a, ONE), divisor) : quotient(a, divisor),
-    known,
-  );
+  if (a.type === 'decimal') return saturated(a.type, roundedQuotient(times(a, ONE), divisor), known);
+  return saturated(a.type, quotient(a, divisor), known);
 };
 
 const ROUNDINGS = {

@@ -1,5 +1,7 @@
 /**
  * The last step of a statement: each row's cell, and what it adds there. The kernel does the rest.
+ * A cell is one combination of the dimensions' values, and a contribution is one aggregate. For
+ * `SELECT city, sum(spend)`, a row's entry has its city's cell as place and its spend as value.
  */
 import {
   binCount,
@@ -18,18 +20,19 @@ import {
   TEXT_WORD_BYTES,
   word,
   type Entry,
+  type Person,
   type StatementOperators,
   type Word,
 } from '../kernel/for-operators.ts';
 import { modulo } from './dates.ts';
 import { compileExpression, indexAmong } from './expressions.ts';
-import { argumentIn, type Row } from './frames.ts';
+import { argumentIn, type Frame, type Row } from './frames.ts';
 import { viewOf } from './free-text.ts';
 import { compileRelation, type PersonPart } from './relations.ts';
 import { mapped, rankAmong } from './search.ts';
 import { distinctValues, onceForEach } from './sorting.ts';
 import type { Value } from './values.ts';
-import { all, masked, totalRange, whole, wordOf } from './whole.ts';
+import { all, masked, totalRange, whole, wordOf, type Whole } from './whole.ts';
 
 /** Returns the index of a row's cell, or the number of cells if the row is in none. */
 const cellOf = (statement: Statement, { columns }: Row): Word => {
@@ -48,7 +51,9 @@ const cellOf = (statement: Statement, { columns }: Row): Word => {
 const edgeNumbers = ({ type }: Value, edges: readonly string[]): readonly bigint[] =>
   edges.map((text) => {
     const edge = parseDecimal(text)!;
-    return type === 'decimal' ? edge : edge / DECIMAL_ONE + BigInt(edge % DECIMAL_ONE > 0n);
+    if (type === 'decimal') return edge;
+    const roundsUp = edge % DECIMAL_ONE > 0n;
+    return edge / DECIMAL_ONE + BigInt(roundsUp);
   });
 
 /** The text's run, and the bytes that it adds there (protocol/src/sql/key-search.ts). */
@@ -76,35 +81,42 @@ const entryOf = (contribution: Contribution, cell: Word, value: Value): Entry =>
   return { place: cell, value: words, isDecimal: value.type === 'decimal' };
 };
 
+/** Gives a contribution's entry for the row at an index, whose cell is `cell`. */
+type EntryAt = (index: Word, cell: Word) => Entry;
+
+const compileContribution = (
+  person: Person,
+  statement: Statement,
+  { rows, at }: Frame,
+  contribution: Contribution,
+): EntryAt => {
+  const cells = { low: 0n, high: BigInt(cellCount(statement)) };
+  const cellAt = (index: Word): Whole => whole([cellOf(statement, at(index))], cells);
+  const valueAt = (index: Word): Value => argumentIn(at(index), contribution);
+  if (contribution.fn === 'countDistinct') {
+    // These entries come in sorted order, so each brings its own cell.
+    const distinctAt = distinctValues(person, rows, (index) => ({ place: cellAt(index), value: valueAt(index) }));
+    return (position) => {
+      const { place, isNew } = distinctAt(position);
+      return { place, value: [isNew], usesRow: true };
+    };
+  }
+  if (isKeyBits(contribution)) {
+    const isFirst = onceForEach(person, rows, (index) => ({ keys: [cellAt(index)], value: valueAt(index) }));
+    return (index) => ({ ...bitsOf(contribution, valueAt(index)), value: [isFirst(index)] });
+  }
+  return (index, cell) => entryOf(contribution, cell, valueAt(index));
+};
+
 export const statementOperators =
   (part: PersonPart, statement: Statement): StatementOperators =>
   (person) => {
     const contributions = contributionsOf(statement);
-    const { rows, at } = compileRelation(person, part, statement.input, [...statement.dimensions, ...contributions]);
-    const cells = { low: 0n, high: BigInt(cellCount(statement)) };
-    const placedAt = (contribution: Contribution, index: Word) => ({
-      place: whole([cellOf(statement, at(index))], cells),
-      value: argumentIn(at(index), contribution),
-    });
-    const entries = contributions.map((contribution): ((index: Word, cell: Word) => Entry) => {
-      if (contribution.fn === 'countDistinct') {
-        const distinctAt = distinctValues(person, rows, (index) => placedAt(contribution, index));
-        return (position) => {
-          const { place, isNew } = distinctAt(position);
-          return { place, value: [isNew], usesRow: true };
-        };
-      }
-      if (!isKeyBits(contribution))
-        return (index, cell) => entryOf(contribution, cell, argumentIn(at(index), contribution));
-      const isFirst = onceForEach(person, rows, (index) => {
-        const { place, value } = placedAt(contribution, index);
-        return { keys: [place], value };
-      });
-      return (index) => ({ ...bitsOf(contribution, argumentIn(at(index), contribution)), value: [isFirst(index)] });
-    });
+    const input = compileRelation(person, part, statement.input, [...statement.dimensions, ...contributions]);
+    const compiled = contributions.map((contribution) => compileContribution(person, statement, input, contribution));
     const entriesAt = (index: Word): Entry[] => {
-      const cell = cellOf(statement, at(index));
-      return entries.map((entryAt) => entryAt(index, cell));
+      const cell = cellOf(statement, input.at(index));
+      return compiled.map((entryAt) => entryAt(index, cell));
     };
-    return { rows, entriesAt };
+    return { rows: input.rows, entriesAt };
   };

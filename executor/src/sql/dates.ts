@@ -12,29 +12,42 @@ const MONTHS = { low: 12n, high: 9999n * 12n + 11n };
  * The days from 1 March of the year 0 to 1970. A year that begins in March ends with its leap day.
  */
 const MARCH_TO_EPOCH = 719_468;
+const DAYS_IN_400_YEARS = 146_097;
+const DAYS_IN_4_YEARS = 1461;
+/** From March on, the months' lengths repeat: 31, 30, 31, 30, 31. */
+const DAYS_IN_5_MONTHS = 153;
+/** The number of March within its year. */
+const MARCH = 2;
 
 const roundedDown = (number: Word, step: Word): Word => multiply(divide(number, step), step);
 export const modulo = (number: Word, step: Word): Word => subtract(number, roundedDown(number, step));
 
+/** The whole months in so many days since 1 March: (5 * days + 2) / 153. */
+const monthsIn = (days: Word): Word => divide(add(multiply(days, 5), 2), DAYS_IN_5_MONTHS);
+/** The days in so many months since 1 March: (153 * months + 2) / 5. */
+const daysIn = (months: Word): Word => divide(add(multiply(months, DAYS_IN_5_MONTHS), 2), 5);
+
 /**
- * The month of a day since 1970. 400 years have 146,097 days, four years have 1,461, and each five
- * months from March on have 153.
+ * The month of a day since 1970. It counts quarters of days, so that a mean century and a mean year
+ * have whole lengths. A day stands for its last quarter, which is number 3.
  */
 const monthOf = (day: Word): Word => {
-  const quarterDays = add(multiply(day, 4), 4 * MARCH_TO_EPOCH + 3);
-  const inCentury = word.or(modulo(quarterDays, 146_097), 3);
-  const year = add(multiply(divide(quarterDays, 146_097), 100), divide(inCentury, 1461));
-  const inYear = word.shiftRight(modulo(inCentury, 1461), 2);
-  return add(multiply(year, 12), add(divide(add(multiply(inYear, 5), 2), 153), 2));
+  const quarters = add(multiply(day, 4), 4 * MARCH_TO_EPOCH + 3);
+  const century = divide(quarters, DAYS_IN_400_YEARS);
+  const quartersInCentury = word.or(modulo(quarters, DAYS_IN_400_YEARS), 3);
+  const year = add(multiply(century, 100), divide(quartersInCentury, DAYS_IN_4_YEARS));
+  const daysSinceMarch = word.shiftRight(modulo(quartersInCentury, DAYS_IN_4_YEARS), 2);
+  return add(multiply(year, 12), add(monthsIn(daysSinceMarch), MARCH));
 };
 
 /** The first day of a month, in days since 1970. */
 const firstDayOf = (month: Word): Word => {
-  const sinceMarch = subtract(month, 2);
+  const sinceMarch = subtract(month, MARCH);
   const year = divide(sinceMarch, 12);
   const centuries = divide(year, 100);
+  // year / 4 - year / 100 + year / 400
   const leapDays = add(subtract(word.shiftRight(year, 2), centuries), word.shiftRight(centuries, 2));
-  const inYear = divide(add(multiply(modulo(sinceMarch, 12), 153), 2), 5);
+  const inYear = daysIn(modulo(sinceMarch, 12));
   return add(add(multiply(year, 365), leapDays), subtract(inYear, MARCH_TO_EPOCH));
 };
 
@@ -48,7 +61,7 @@ const STARTS: Readonly<Record<Period, (day: Word) => Word>> = {
   year: (day) => firstDayOf(roundedDown(monthOf(day), 12)),
 };
 
-const since = (period: Period, day: Word): Word => subtract(day, STARTS[period](day));
+const daysInto = (period: Period, day: Word): Word => subtract(day, STARTS[period](day));
 /** A week belongs to the year of its Thursday. */
 const thursdayOf = (day: Word): Word => add(STARTS.week(day), 3);
 
@@ -57,11 +70,11 @@ const PARTS: Readonly<Record<DatePart, (day: Word) => Word>> = {
   isoyear: (day) => PARTS.year(thursdayOf(day)),
   quarter: (day) => add(divide(modulo(monthOf(day), 12), 3), 1),
   month: (day) => add(modulo(monthOf(day), 12), 1),
-  week: (day) => add(divide(since('year', thursdayOf(day)), 7), 1),
-  day: (day) => add(since('month', day), 1),
+  week: (day) => add(divide(daysInto('year', thursdayOf(day)), 7), 1),
+  day: (day) => add(daysInto('month', day), 1),
   dow: (day) => sinceMonday(add(day, 1)),
   isodow: (day) => add(sinceMonday(day), 1),
-  doy: (day) => add(since('year', day), 1),
+  doy: (day) => add(daysInto('year', day), 1),
 };
 
 /** Wraps a number computed from a date as a value. It is an attribute if the date is one. */
@@ -79,7 +92,7 @@ export const datePart = (part: DatePart, value: Value): Value =>
   periodOf(value, 'integer', PARTS[part](wordOf(value)), { low: 0n, high: 10_000n });
 
 /** Numbers a day as 32 * month + day of the month. The days then never add up to another month. */
-const placeInCalendar = (day: Word): Word[] => [add(multiply(monthOf(day), 32), since('month', day))];
+const placeInCalendar = (day: Word): Word[] => [add(multiply(monthOf(day), 32), daysInto('month', day))];
 
 /** The whole spans of so many months in PostgreSQL's age(later, earlier). */
 export const spansBetween = (later: Value, earlier: Value, months: bigint): Value => {
@@ -93,7 +106,7 @@ export const spansBetween = (later: Value, earlier: Value, months: bigint): Valu
 
 /** As in PostgreSQL, a day that the new month lacks becomes its last day. */
 const sameDayIn = (month: Word, day: Word): Word[] => [
-  word.least(add(firstDayOf(month), since('month', day)), subtract(firstDayOf(add(month, 1)), 1)),
+  word.least(add(firstDayOf(month), daysInto('month', day)), subtract(firstDayOf(add(month, 1)), 1)),
 ];
 
 export const addMonths = (value: Value, months: Value): Value => {

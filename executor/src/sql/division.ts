@@ -1,4 +1,7 @@
-/** Division of whole numbers that takes the same steps for all values (rule B4). */
+/**
+ * Division of whole numbers that takes the same steps for all values (rule B4). A number has one or
+ * two words of 64 bits, the lower one first. The operands' public ranges choose the method.
+ */
 import { addIntegers, double, resized, toDouble, word, type Integer, type Word } from '../kernel/for-operators.ts';
 import {
   absolute,
@@ -39,20 +42,22 @@ const longQuotient = (...words: Word[]): Integer => {
     quotientSoFar = addIntegers(quotientSoFar, multiplyIntegers(digit, [unit, unit >> 64n]));
     remainderSoFar = subtractIntegers(dividend, multiplyIntegers(quotientSoFar, divisor));
   }
-  const isTooLow = word.isLess(-1, subtractIntegers(remainderSoFar, divisor)[1]!);
-  return addIntegers(quotientSoFar, [word.subtract(isTooLow, word.isLess(remainderSoFar[1]!, 0))]);
+  // The upper word has the sign. A right quotient leaves a remainder from 0 to below the divisor.
+  const excess = subtractIntegers(remainderSoFar, divisor);
+  const isTooLow = word.isLess(-1, excess[1]!);
+  const isTooHigh = word.isLess(remainderSoFar[1]!, 0);
+  return addIntegers(quotientSoFar, [word.subtract(isTooLow, isTooHigh)]);
 };
 
-/** Division of two words by half a word, half a word at a time. */
+const fromHalves = (upper: Word, lower: Word): Word => word.or(word.shiftLeft(upper, 32), lower);
+
+/** Division of two words by half a word. Each step carries its remainder to the next half word. */
 const shortQuotient = ([lower = 0, upper = 0]: Integer, divisor: Word): Integer => {
-  const carried = (part: Word, digit: Word): Word =>
-    word.or(word.shiftLeft(word.subtract(part, word.multiply(word.divide(part, divisor), divisor)), 32), digit);
-  const middle = carried(upper, word.shiftRight(lower, 32));
-  const last = carried(middle, word.and(lower, HALF_WORD_MASK));
-  return [
-    word.or(word.shiftLeft(word.divide(middle, divisor), 32), word.divide(last, divisor)),
-    word.divide(upper, divisor),
-  ];
+  const quotientOf = (part: Word): Word => word.divide(part, divisor);
+  const remainderOf = (part: Word): Word => word.subtract(part, word.multiply(quotientOf(part), divisor));
+  const middle = fromHalves(remainderOf(upper), word.shiftRight(lower, 32));
+  const last = fromHalves(remainderOf(middle), word.and(lower, HALF_WORD_MASK));
+  return [fromHalves(quotientOf(middle), quotientOf(last)), quotientOf(upper)];
 };
 
 const unsignedQuotient = (a: Whole, b: Whole): Integer => {
@@ -61,6 +66,7 @@ const unsignedQuotient = (a: Whole, b: Whole): Integer => {
   return [0, 1].map((result) => word.call(longQuotient, [...resized(a.words, 2), ...resized(b.words, 2)], result));
 };
 
+/** Computes (|dividend| + roundingOffset) / |divisor|, and gives that the quotient's sign. */
 const signedQuotient = (dividend: Whole, divisor: Whole, roundingOffset: Whole): Whole => {
   const size = plus(absolute(dividend), roundingOffset);
   const high = size.high / maxOf(divisor.low, 1n) + 1n;
@@ -71,12 +77,16 @@ const signedQuotient = (dividend: Whole, divisor: Whole, roundingOffset: Whole):
 /** Divides toward zero. The divisor is never zero. */
 export const quotient = (dividend: Whole, divisor: Whole): Whole => signedQuotient(dividend, divisor, ZERO);
 
-/** Rounds half away from zero. */
-export const roundedQuotient = (dividend: Whole, divisor: Whole): Whole => {
-  const [lower = 0, upper = 0] = absolute(divisor).words;
-  const half = [word.or(word.shiftRight(lower, 1), word.shiftLeft(upper, 63)), word.shiftRight(upper, 1)];
-  return signedQuotient(dividend, divisor, whole(half, { low: 0n, high: magnitude(divisor) }));
+/** Shifts the magnitude right by one bit, across both words. */
+const halfMagnitude = (number: Whole): Whole => {
+  const [lower = 0, upper = 0] = absolute(number).words;
+  const words = [word.or(word.shiftRight(lower, 1), word.shiftLeft(upper, 63)), word.shiftRight(upper, 1)];
+  return whole(words, { low: 0n, high: magnitude(number) });
 };
+
+/** Rounds half away from zero. */
+export const roundedQuotient = (dividend: Whole, divisor: Whole): Whole =>
+  signedQuotient(dividend, divisor, halfMagnitude(divisor));
 
 /** The remainder of `quotient`. It has the dividend's sign. */
 export const remainder = (dividend: Whole, divisor: Whole): Whole => {

@@ -1,4 +1,8 @@
-/** Compiles the expressions of a checked plan. */
+/**
+ * Compiles the expressions of a checked plan into code without branches. Each value is a number and
+ * a flag `known`, which is 0 for NULL. A listed text's number is its code: its place in `texts`,
+ * from 1 on. A free text has `open` set, and only the scan can look into it (free-text.ts).
+ */
 import {
   caseParts,
   commonType,
@@ -46,22 +50,24 @@ const constant = (type: ValueType, value: Constant): Value => {
 /** The text of each code, with NULL first. */
 const textsByCode = ({ texts = [] }: Value): readonly (string | null)[] => [null, ...texts];
 
-/**
- * Converts values to their common type. Texts get one list, so that their codes compare as they do.
- */
-export const unify = (values: readonly Value[]): readonly Value[] => {
-  const type = commonType(values.map((value) => value.type));
-  if (type === 'decimal') return values.map(toDecimal);
-  if (type !== 'text') return values;
+/** Gives texts one list, so that their codes compare as they do. */
+const unifyTexts = (values: readonly Value[]): readonly Value[] => {
   const texts = sortedTexts(values.flatMap((value) => value.texts ?? []));
   const codes = codesOf(texts);
   const recoded = values.map((value): Value => {
     if (value.open) return value;
     const table = textsByCode(value).map((text) => BigInt(text === null ? 0 : codes.get(text)!));
     const code = value.low === value.high ? literal(table[Number(value.low)]!) : lookUp(wordOf(value), table);
-    return { type, ...code, known: value.known, texts };
+    return { type: 'text', ...code, known: value.known, texts };
   });
   return values.some(({ open }) => open) ? withSameOrigins(recoded) : recoded;
+};
+
+/** Converts values to their common type. */
+export const unify = (values: readonly Value[]): readonly Value[] => {
+  const type = commonType(values.map((value) => value.type));
+  if (type === 'decimal') return values.map(toDecimal);
+  return type === 'text' ? unifyTexts(values) : values;
 };
 
 const COMPARISONS = {
@@ -76,13 +82,18 @@ type Comparison = keyof typeof COMPARISONS;
 
 /** Two numbers that compare as the values do. The scan compares a free text with a constant. */
 const comparable = (op: Comparison, args: readonly Value[]): readonly Whole[] => {
-  const text = args.find(({ texts }) => texts?.length === 1)?.texts![0];
-  if (text !== undefined && args.some(({ open }) => open))
-    return args.map((arg) => (arg.open ? viewOf(arg, { kind: 'compare', text }) : ZERO));
-  const listed = args.find(({ texts = [] }) => texts.length > 1);
-  if (text !== undefined && listed && (op === 'eq' || op === 'ne'))
-    return [listed, literal(BigInt(listed.texts!.indexOf(text) + 1))];
-  return unify(args).map(op === 'eq' || op === 'ne' ? identityOf : orderOf);
+  const isEquality = op === 'eq' || op === 'ne';
+  const constantText = args.find(({ texts }) => texts?.length === 1)?.texts![0];
+  if (constantText !== undefined) {
+    if (args.some(({ open }) => open))
+      return args.map((arg) => (arg.open ? viewOf(arg, { kind: 'compare', text: constantText }) : ZERO));
+    const listed = args.find(({ texts = [] }) => texts.length > 1);
+    if (listed && isEquality) {
+      const code = listed.texts!.indexOf(constantText) + 1;
+      return [listed, literal(BigInt(code))];
+    }
+  }
+  return unify(args).map(isEquality ? identityOf : orderOf);
 };
 
 const knownFlags = (values: readonly Value[]): readonly Word[] => values.map(({ known }) => known);
@@ -95,10 +106,18 @@ const compare = (op: Comparison, args: readonly Value[]): Value => {
 
 const isFalse = (value: Value): Word => all(value.known, not(wordOf(value)));
 
-/** AND or OR in SQL's three-valued logic. */
-const logical = (op: 'and' | 'or', args: readonly Value[]): Value => {
-  const isTrue = (op === 'and' ? all : any)(...args.map(wordOf));
-  return boolean(isTrue, any(all(...knownFlags(args)), ...(op === 'and' ? args.map(isFalse) : [isTrue])));
+/** SQL's AND. One false argument decides it, even beside a NULL. */
+const conjunction = (args: readonly Value[]): Value => {
+  const isTrue = all(...args.map(wordOf));
+  const areAllKnown = all(...knownFlags(args));
+  return boolean(isTrue, any(areAllKnown, ...args.map(isFalse)));
+};
+
+/** SQL's OR. One true argument decides it, even beside a NULL. */
+const disjunction = (args: readonly Value[]): Value => {
+  const isTrue = any(...args.map(wordOf));
+  const areAllKnown = all(...knownFlags(args));
+  return boolean(isTrue, any(areAllKnown, isTrue));
 };
 
 /** `a` where the flag is 1, and else `b`. They have one type. */
@@ -120,7 +139,8 @@ export const extreme = (fn: 'min' | 'max', values: readonly Value[]): Value => {
   const range = spanning(...values);
   const best = foldBalanced(values, (a, b) => {
     const isBetter = fn === 'min' ? isLess(orderOf(a), orderOf(b)) : isLess(orderOf(b), orderOf(a));
-    return { ...either(all(a.known, any(isBetter, not(b.known))), a, b), known: any(a.known, b.known) };
+    const takesFirst = all(a.known, any(isBetter, not(b.known)));
+    return { ...either(takesFirst, a, b), known: any(a.known, b.known) };
   });
   const { words } = choose(best.known, best, literal(fn === 'min' ? range.high : range.low));
   return sameKind(best, whole(words, range), best.known);
@@ -133,7 +153,8 @@ const sumOrDifference =
   (args) => {
     const types = args.map((arg) => arg.type);
     const [a, b] = unify(args);
-    return saturated(resultType(op, types)!, (op === 'add' ? plus : minus)(a!, b!), all(...knownFlags(args)));
+    const result = op === 'add' ? plus(a!, b!) : minus(a!, b!);
+    return saturated(resultType(op, types)!, result, all(...knownFlags(args)));
   };
 const division =
   (op: 'divide' | 'modulo'): Compile =>
@@ -143,8 +164,8 @@ const division =
   };
 
 const FUNCTIONS: Readonly<Record<FunctionName, Compile>> = {
-  and: (args) => logical('and', args),
-  or: (args) => logical('or', args),
+  and: conjunction,
+  or: disjunction,
   not: ([value]) => boolean(isFalse(value!), value!.known),
   isNull: ([value]) => boolean(not(value!.known)),
   eq: (args) => compare('eq', args),
@@ -194,16 +215,20 @@ export const indexAmong = (given: Value, constants: readonly Constant[]): Word =
   const indexOf = (one: Constant): number => indices.get(one) ?? constants.length;
   if (value.texts) return wordOf(lookUp(wordOf(value), textsByCode(value).map(indexOf).map(BigInt)));
   const type = commonType([value.type])!;
-  const numbers = constants.flatMap((one, i) => (one === null ? [] : [[constantNumber(type, one)!, i] as const]));
-  return word.select(value.known, mapped(value, new Map(numbers), constants.length), indexOf(null));
+  const indexOfNumber = new Map<bigint, number>();
+  for (const [index, one] of constants.entries())
+    if (one !== null) indexOfNumber.set(constantNumber(type, one)!, index);
+  return word.select(value.known, mapped(value, indexOfNumber, constants.length), indexOf(null));
 };
 
 /** `results[index]` as a value. */
 const resultAt = (index: Word, results: readonly Constant[], type: ValueType): Value => {
   const texts = type === 'text' ? sortedTexts(results.filter((result) => typeof result === 'string')) : undefined;
   const codes = codesOf(texts ?? []);
-  const numberOf = (result: Constant): bigint =>
-    texts ? BigInt(result === null ? 0 : codes.get(String(result))!) : constant(type, result).low;
+  const numberOf = (result: Constant): bigint => {
+    if (!texts) return constant(type, result).low;
+    return result === null ? 0n : BigInt(codes.get(String(result))!);
+  };
   const isKnown = results.map((result) => BigInt(result !== null));
   return { type, known: wordOf(lookUp(index, isKnown)), texts, ...lookUp(index, results.map(numberOf)) };
 };
@@ -229,20 +254,20 @@ export const compileExpression = (columns: ReadonlyMap<string, Value>, expressio
   }
 };
 
-/** The column and the constant, if the condition only compares those two. */
-const equalityIn = (condition: Expression): readonly [Expression, Constant] | undefined => {
-  if (condition.op === 'in') return condition.list.length === 1 ? [condition.value, condition.list[0]!] : undefined;
+/** The scan's own flag for `column = 'text'` or `column IN ('text')`, if it has one. */
+const scannedFlag = (columns: ReadonlyMap<string, Value>, condition: Expression): Word | undefined => {
+  const flagOf = (value: Expression, text: Constant): Word | undefined =>
+    value.op === 'column' && typeof text === 'string' ? scannedEquality(columns.get(value.name)!, text) : undefined;
+  if (condition.op === 'in')
+    return condition.list.length === 1 ? flagOf(condition.value, condition.list[0]!) : undefined;
   if (condition.op !== 'eq') return undefined;
-  const [value, other] = condition.args;
-  return other!.op === 'constant' ? [value!, other!.value] : undefined;
+  const [left, right] = condition.args;
+  return right!.op === 'constant' ? flagOf(left!, right!.value) : undefined;
 };
 
 /** 1 where the condition is true. It need not tell false from NULL, which can save a column. */
 export const compileCondition = (columns: ReadonlyMap<string, Value>, condition: Expression): Word => {
   if (condition.op === 'and' || (condition.op === 'or' && condition.args.length === 1))
     return all(...condition.args.map((arg) => compileCondition(columns, arg)));
-  const [value, text] = equalityIn(condition) ?? [];
-  const scanned =
-    value?.op === 'column' && typeof text === 'string' ? scannedEquality(columns.get(value.name)!, text) : undefined;
-  return scanned ?? wordOf(compileExpression(columns, condition));
+  return scannedFlag(columns, condition) ?? wordOf(compileExpression(columns, condition));
 };

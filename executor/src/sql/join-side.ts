@@ -1,10 +1,14 @@
-/** A person's row on one side of a join across Vaults, in the fields of `rowLayout` (ADR 0079). */
+/**
+ * A person's row on one side of a join across Vaults, in the fields of `rowLayout` (ADR 0079). The
+ * row has a fixed width. It carries an identifier, by which the joiner matches people, and a fixed
+ * number of slots for the person's groups of each partial aggregate.
+ */
 import type { CarriedColumn, PartialShape } from '@scs/proto';
 import type { Aggregate } from '@scs/protocol/sql';
 import { word, type Person, type Word } from '../kernel/for-operators.ts';
 import { compileAggregate } from './groups/aggregate.ts';
 import { indexAmong } from './expressions.ts';
-import { ONE_ROW, type Frame } from './frames.ts';
+import { ONE_ROW, type Frame, type Row } from './frames.ts';
 import { column } from './lowering.ts';
 import { compileRelation, type PersonPart } from './relations.ts';
 import { total } from './groups/totals.ts';
@@ -41,30 +45,45 @@ const carried = (value: Value, { low, high, texts }: CarriedColumn): Value => {
   return { type: 'integer', ...whole([index], range), known: all(value.known, word.isLess(index, texts.length)) };
 };
 
+const carriedRow = (row: Row, shape: PartialShape): Row => {
+  const columns = new Map<string, Value>();
+  for (const carriedColumn of shape.columns) {
+    const name = carriedColumn.column;
+    columns.set(name, carried(row.columns.get(name)!, carriedColumn));
+  }
+  return { ...row, exists: row.live, columns };
+};
+
 /**
  * Groups the rows again by their carried keys. Keys that differ can be carried as one, such as two
  * texts that the plan does not name.
  */
-const pooled = (person: Person, frame: Frame, { keys, columns }: PartialShape): Frame => {
-  const at: Frame['at'] = (index) => {
-    const row = frame.at(index);
-    const values = columns.map(
-      (carriedColumn) =>
-        [carriedColumn.column, carried(row.columns.get(carriedColumn.column)!, carriedColumn)] as const,
-    );
-    return { ...row, exists: row.live, columns: new Map(values) };
-  };
-  if (frame.rows === ONE_ROW) return { ...frame, at };
-  const aggregates = columns.slice(keys).map(({ column: name, fn }): Aggregate => ({
+const regrouped = (person: Person, frame: Frame, shape: PartialShape): Frame => {
+  const carriedFrame: Frame = { ...frame, at: (index) => carriedRow(frame.at(index), shape) };
+  if (frame.rows === ONE_ROW) return carriedFrame;
+  const keys = shape.columns.slice(0, shape.keys).map(({ column: name }) => name);
+  const aggregates = shape.columns.slice(shape.keys).map(({ column: name, fn }): Aggregate => ({
     name,
     fn: fn === 'min' || fn === 'max' ? fn : 'sum',
     value: column(name),
   }));
-  return compileAggregate(
-    person,
-    { ...frame, at },
-    { keys: columns.slice(0, keys).map((carriedColumn) => carriedColumn.column), aggregates },
-  );
+  return compileAggregate(person, carriedFrame, { keys, aggregates });
+};
+
+const countLive = (person: Person, frame: Frame): Word => {
+  const count = person.variable(0);
+  person.loop(frame.rows, (index) => count.set(word.add(count.get(), frame.at(index).live)));
+  return count.get();
+};
+
+/** The fields of a slot, which holds a group counted from the last. A slot without one has 0s. */
+const slotFields = (groups: Frame, count: Word, slot: number, shape: PartialShape): Word[] => {
+  const { columns } = groups.at(word.subtract(count, slot + 1));
+  return shape.columns.map((carriedColumn) => {
+    const value = carried(columns.get(carriedColumn.column)!, carriedColumn);
+    const field = word.select(value.known, wordOf(value), carriedColumn.ifNull ?? carriedColumn.low);
+    return word.select(word.isLess(slot, count), field, 0);
+  });
 };
 
 /** The number of groups of a partial aggregate, and then its greatest groups. */
@@ -75,20 +94,8 @@ export const partialFields = (
   shape: PartialShape,
 ): readonly Word[] => {
   const readers = shape.columns.map((carriedColumn) => ({ value: column(carriedColumn.column) }));
-  const groups = pooled(person, compileRelation(person, part, input, readers), shape);
-  const counter = person.variable(0);
-  person.loop(groups.rows, (index) => counter.set(word.add(counter.get(), groups.at(index).live)));
-  const count = counter.get();
-  const slots = Array.from({ length: shape.limit }, (_, slot) => {
-    const { columns } = groups.at(word.subtract(count, slot + 1));
-    return shape.columns.map((carriedColumn) => {
-      const value = carried(columns.get(carriedColumn.column)!, carriedColumn);
-      return word.select(
-        word.isLess(slot, count),
-        word.select(value.known, wordOf(value), carriedColumn.ifNull ?? carriedColumn.low),
-        0,
-      );
-    });
-  });
+  const groups = regrouped(person, compileRelation(person, part, input, readers), shape);
+  const count = countLive(person, groups);
+  const slots = Array.from({ length: shape.limit }, (_, slot) => slotFields(groups, count, slot, shape));
   return [count, ...slots.flat()];
 };

@@ -1,9 +1,11 @@
 /**
  * Joins within one person (ADR 0110). The right side is sorted by the join's keys, and each row of
  * the left side searches it. Rows are paired whether they are live or not (rule B4).
+ *
+ * An index counts the rows of a side, a position the sorted right rows, and a place the output.
  */
 import { MAX_SUBJECT_PAIRS, type Relation } from '@scs/protocol/sql';
-import { word, type Person, type Word } from '../kernel/for-operators.ts';
+import { word, type Person, type Size, type Word } from '../kernel/for-operators.ts';
 import { unify } from './expressions.ts';
 import { ONE_ROW, rowArray, stored, type Frame, type Row } from './frames.ts';
 import { identityOf } from './free-text.ts';
@@ -19,14 +21,22 @@ export interface Sides {
   readonly right: Frame;
 }
 
+/** Gives the keys that order right rows whose join keys are equal. */
+type RowOrder = (row: Row) => readonly Whole[];
+
+interface RightIndex {
+  readonly sorted: Sorted;
+  /** The keys under which a left row finds its partners. */
+  readonly soughtBy: (row: Row) => Whole[];
+}
+
+const LEFT = 0;
+const RIGHT = 1;
+
 /** Sorts the right side by the keys of `on`, and rows with equal keys by `orderOf`. */
-const indexRightSide = (
-  person: Person,
-  on: Join['on'],
-  { left, right }: Sides,
-  orderOf: (row: Row) => readonly Whole[],
-) => {
-  const keysOf = (side: 0 | 1, a: Row, b: Row): Whole[] =>
+const indexRightSide = (person: Person, on: Join['on'], { left, right }: Sides, orderOf: RowOrder): RightIndex => {
+  // Both sides need keys of one type and range, so the other side gives row 0 as a sample.
+  const keysOf = (side: typeof LEFT | typeof RIGHT, a: Row, b: Row): Whole[] =>
     on.flatMap((pair) => {
       const values = unify([a.columns.get(pair.left)!, b.columns.get(pair.right)!]);
       const numbers = values.map((value) => masked(identityOf(value), value.known));
@@ -34,9 +44,9 @@ const indexRightSide = (
     });
   const sorted = sortRows(person, right.rows, (index) => {
     const row = right.at(index);
-    return [flag(not(row.exists)), ...keysOf(1, left.at(0), row), ...orderOf(row)];
+    return [flag(not(row.exists)), ...keysOf(RIGHT, left.at(0), row), ...orderOf(row)];
   });
-  return { sorted, soughtBy: (row: Row): Whole[] => [flag(0), ...keysOf(0, row, right.at(0))] };
+  return { sorted, soughtBy: (row: Row): Whole[] => [flag(0), ...keysOf(LEFT, row, right.at(0))] };
 };
 
 /**
@@ -79,7 +89,7 @@ const firstPartners = (
   person: Person,
   on: Join['on'],
   sides: Sides,
-  orderOf: (row: Row) => readonly Whole[],
+  orderOf: RowOrder,
   copied?: readonly string[],
 ): ((index: Word) => Row) => {
   const { left, right } = sides;
@@ -121,12 +131,18 @@ const keptFirst = ({ live, columns, ties }: Row, isRead: (name: string) => boole
       : [minus(ZERO, value), flagKey(not(value.known))];
   const dates: Whole[] = [];
   const others: Whole[] = [];
-  for (const [, value] of [...columns].filter(([name]) => isRead(name))) {
+  for (const [name, value] of columns) {
+    if (!isRead(name)) continue;
     const keys = keysOf(value);
-    // A computed date is compared by its number first, and only in its turn by being NULL.
-    const early = value.type !== 'date' ? 0 : value.isAttribute ? keys.length : 1;
-    dates.push(...keys.slice(0, early));
-    others.push(...keys.slice(early));
+    if (value.type !== 'date') {
+      others.push(...keys);
+    } else if (value.isAttribute) {
+      dates.push(...keys);
+    } else {
+      // A computed date is compared by its number first, and only in its turn by being NULL.
+      dates.push(keys[0]!);
+      others.push(...keys.slice(1));
+    }
   }
   return [flagKey(not(live)), ...dates, ...others, ...ties.flatMap(keysOf)];
 };
@@ -170,43 +186,40 @@ const pairsPerRow = (person: Person, left: Frame, limit: number): Word => {
   return word.least(limit, word.divide(MAX_SUBJECT_PAIRS, count.get()));
 };
 
-/**
- * Compiles a join in which a left row can have several partners, `limit` at most. `needed` has the
- * columns that are read after the product.
- */
-export const compileProduct = (
-  person: Person,
-  { on, limit, paired }: Product,
-  sides: Sides,
-  needed: ReadonlySet<string>,
-): Frame => {
-  const { columns, ties } = sides.right.at(0);
-  const isCompared = (name: string): boolean => {
-    const value = columns.get(name)!;
-    // A key or a date that breaks a later window's ties counts as read.
-    const isRead = needed.has(name) || (ties.includes(value) && ['key', 'date'].includes(value.type));
-    return isRead && !on.some((pair) => pair.right === name);
-  };
-  const orderOf = (row: Row): readonly Whole[] => (limit === undefined ? [] : keptFirst(row, isCompared));
-  if (limit === 1) {
-    const read = [...columns.keys()].filter((name) => needed.has(name));
-    // A free text or a key points to its record, so copying one would observe the order too.
-    const isPlain = ties.length === 0 && !read.some((name) => columns.get(name)!.open);
-    const isCopied = sides.right.isFoldable && isPlain && read.length <= MAX_FOLDED_COLUMNS;
-    return productWithOne(sides.left, firstPartners(person, on, sides, orderOf, isCopied ? read : undefined), paired);
-  }
+type NumberArray = ReturnType<Person['array']>;
 
-  // Sort the right side, and size the output.
-  const left = stored(person, sides.left);
-  const right = stored(person, sides.right);
-  const { sorted, soughtBy } = indexRightSide(person, on, { left, right }, orderOf);
+/** The room for a product's output. */
+interface OutputSize {
+  readonly rows: Size;
+  readonly maxPairsPerRow: Word;
+  /** 1 if a left row has a place for itself alone before its pairs, and else 0. */
+  readonly unpairedPlaces: number;
+}
+
+const outputSizeOf = (person: Person, { limit, paired }: Product, { left, right }: Sides): OutputSize => {
   const maxPairsPerRow = limit === undefined ? right.rows.word : pairsPerRow(person, left, limit);
   const pairs = limit === undefined ? right.rows : left.rows.times(right.rows.atMost(limit)).atMost(MAX_SUBJECT_PAIRS);
   const unpairedPlaces = Number(paired !== undefined);
-  const rows = pairs.plus(left.rows.times(unpairedPlaces));
+  return { rows: pairs.plus(left.rows.times(unpairedPlaces)), maxPairsPerRow, unpairedPlaces };
+};
 
-  // Give each left row a run of output places, and mark the first of them. The mark of a row
-  // without any places is overwritten by the next.
+/** Each left row's run of output places. */
+interface Runs {
+  /** The left row at each place. Until `fillRuns`, only a run's first place has it. */
+  readonly leftRows: NumberArray;
+  /** For each left row, its first place and the position of its first partner. */
+  readonly firstPlaces: NumberArray;
+  readonly firstPositions: NumberArray;
+  readonly usedPlaces: () => Word;
+}
+
+/**
+ * Gives each left row a run of output places, and marks the first of them. The mark of a row
+ * without any places is overwritten by the next.
+ */
+const reserveRuns = (person: Person, on: Join['on'], left: Frame, rightIndex: RightIndex, size: OutputSize): Runs => {
+  const { sorted, soughtBy } = rightIndex;
+  const { rows, maxPairsPerRow, unpairedPlaces } = size;
   const leftRows = person.array(rows.plus(1), 4);
   const firstPlaces = person.array(left.rows, 4);
   const firstPositions = person.array(left.rows, 4);
@@ -222,8 +235,12 @@ export const compileProduct = (
     firstPositions.set(index, start);
     filled.set(word.least(word.add(place, places), rows.word));
   });
+  return { leftRows, firstPlaces, firstPositions, usedPlaces: filled.get };
+};
 
-  // Carry each mark forward through its run, and find each place's right row (-1 for none).
+/** Carries each mark forward through its run. Returns each place's right row, or -1 for none. */
+const fillRuns = (person: Person, runs: Runs, sorted: Sorted, { rows, unpairedPlaces }: OutputSize): NumberArray => {
+  const { leftRows, firstPlaces, firstPositions } = runs;
   const rightRows = person.array(rows, 4);
   const current = person.variable(0);
   person.loop(rows, (place) => {
@@ -231,23 +248,60 @@ export const compileProduct = (
     const match = word.subtract(word.subtract(place, firstPlaces.at(index)), unpairedPlaces);
     current.set(index);
     leftRows.set(place, index);
-    rightRows.set(
-      place,
-      word.select(word.isLess(match, 0), -1, sorted.rowAt(word.add(firstPositions.at(index), match))),
-    );
+    const partner = sorted.rowAt(word.add(firstPositions.at(index), match));
+    rightRows.set(place, word.select(word.isLess(match, 0), -1, partner));
   });
-  const count = filled.get();
+  return rightRows;
+};
+
+const productWithMany = (person: Person, product: Product, sides: Sides, orderOf: RowOrder): Frame => {
+  const { on, paired } = product;
+  const left = stored(person, sides.left);
+  const right = stored(person, sides.right);
+  const rightIndex = indexRightSide(person, on, { left, right }, orderOf);
+  const size = outputSizeOf(person, product, { left, right });
+  const runs = reserveRuns(person, on, left, rightIndex, size);
+  const rightRows = fillRuns(person, runs, rightIndex.sorted, size);
+  const count = runs.usedPlaces();
   return {
-    rows,
+    rows: size.rows,
     at: (place) => {
       const isPair = paired === undefined ? 1 : word.isLess(-1, rightRows.at(place));
-      return pairOf(
-        left.at(leftRows.at(place)),
-        right.at(rightRows.at(place)),
-        paired,
-        isPair,
-        word.isLess(place, count),
-      );
+      const leftRow = left.at(runs.leftRows.at(place));
+      const rightRow = right.at(rightRows.at(place));
+      return pairOf(leftRow, rightRow, paired, isPair, word.isLess(place, count));
     },
   };
+};
+
+/** The order in which the product's limit keeps right rows such as this sample. */
+const partnerOrder = ({ on, limit }: Product, { columns, ties }: Row, needed: ReadonlySet<string>): RowOrder => {
+  if (limit === undefined) return () => [];
+  const isCompared = (name: string): boolean => {
+    const value = columns.get(name)!;
+    // A key or a date that breaks a later window's ties counts as read.
+    const isRead = needed.has(name) || (ties.includes(value) && ['key', 'date'].includes(value.type));
+    return isRead && !on.some((pair) => pair.right === name);
+  };
+  return (row) => keptFirst(row, isCompared);
+};
+
+/** The needed columns of a right row, or undefined if `firstPartners` should not copy them. */
+const columnsToCopy = ({ columns, ties }: Row, needed: ReadonlySet<string>): string[] | undefined => {
+  const read = [...columns.keys()].filter((name) => needed.has(name));
+  // A free text or a key points to its record, so copying one would observe the order too.
+  const isPlain = ties.length === 0 && !read.some((name) => columns.get(name)!.open);
+  return isPlain && read.length <= MAX_FOLDED_COLUMNS ? read : undefined;
+};
+
+/**
+ * Compiles a join in which a left row can have several partners, `limit` at most. `needed` has the
+ * columns that are read after the product.
+ */
+export const compileProduct = (person: Person, product: Product, sides: Sides, needed: ReadonlySet<string>): Frame => {
+  const rightSample = sides.right.at(0);
+  const orderOf = partnerOrder(product, rightSample, needed);
+  if (product.limit !== 1) return productWithMany(person, product, sides, orderOf);
+  const copied = sides.right.isFoldable ? columnsToCopy(rightSample, needed) : undefined;
+  return productWithOne(sides.left, firstPartners(person, product.on, sides, orderOf, copied), product.paired);
 };

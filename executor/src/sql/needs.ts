@@ -23,35 +23,40 @@ const readBy = (readers: readonly Reader[]): readonly string[] =>
 export const neededAggregates = (aggregates: readonly Aggregate[], needed: ReadonlySet<string>): Aggregate[] =>
   aggregates.filter(({ name, fn }) => needed.has(name) || fn === 'countDistinct');
 
-/** The names that a relation needs of each input. They may include names that the input lacks. */
-const neededBy = (
-  relation: Relation,
-  needed: ReadonlySet<string>,
-): readonly (readonly [number, readonly string[]])[] => {
+/** The names that a relation needs of one input. They may include names that the input lacks. */
+interface InputNeed {
+  readonly input: number;
+  readonly names: readonly string[];
+}
+
+const neededBy = (relation: Relation, needed: ReadonlySet<string>): readonly InputNeed[] => {
   switch (relation.op) {
     case 'scan':
     case 'anybody':
       return [];
     case 'filter':
-      return [[relation.input, [...needed, ...columnsIn(relation.where)]]];
+      return [{ input: relation.input, names: [...needed, ...columnsIn(relation.where)] }];
     case 'project': {
       const read = readBy(relation.columns.filter(({ name }) => needed.has(name)));
-      return [[relation.input, needed.has(TIES) ? [TIES, ...read] : read]];
+      return [{ input: relation.input, names: needed.has(TIES) ? [TIES, ...read] : read }];
     }
     case 'aggregate':
-      return [[relation.input, [...relation.keys, ...readBy(neededAggregates(relation.aggregates, needed))]]];
+      return [
+        { input: relation.input, names: [...relation.keys, ...readBy(neededAggregates(relation.aggregates, needed))] },
+      ];
     case 'window': {
       const { input, partition, order, functions } = relation;
-      const read =
-        functions.length > 0 ? [TIES, ...partition.flatMap(columnsIn), ...readBy([...order, ...functions])] : [];
-      return [[input, [...needed, ...read]]];
+      if (functions.length === 0) return [{ input, names: [...needed] }];
+      const read = [TIES, ...partition.flatMap(columnsIn), ...readBy([...order, ...functions])];
+      return [{ input, names: [...needed, ...read] }];
     }
     case 'join':
     case 'product': {
+      // Only a product passes on the ties of its right side.
       const ofRight = [...needed].filter((name) => name !== TIES || relation.op === 'product');
       return [
-        [relation.left, [...needed, ...relation.on.map(({ left }) => left)]],
-        [relation.right, [...ofRight, ...relation.on.map(({ right }) => right)]],
+        { input: relation.left, names: [...needed, ...relation.on.map(({ left }) => left)] },
+        { input: relation.right, names: [...ofRight, ...relation.on.map(({ right }) => right)] },
       ];
     }
   }
@@ -66,7 +71,8 @@ export const needsOf = (
   const needs = new Map([[output, new Set(readBy(readers))]]);
   for (let index = output; index >= 0; index--) {
     const needed = needs.get(index);
-    for (const [input, names] of needed ? neededBy(relations[index]!, needed) : [])
+    if (!needed) continue;
+    for (const { input, names } of neededBy(relations[index]!, needed))
       needs.set(input, new Set([...(needs.get(input) ?? []), ...names]));
   }
   return needs;

@@ -15,6 +15,8 @@ import { clamp, masked, not, wordOf, type Whole } from './whole.ts';
 type RowsPart = PersonPart & Pick<RowsPlan, 'rows'>;
 type Where = Pick<Plan, 'where'>;
 
+const INT32 = { low: -(2n ** 31n), high: 2n ** 31n - 1n };
+
 const clamped = (value: Expression, low: number, high: number): Expression =>
   call('greatest', integer(low), call('least', integer(high), value));
 
@@ -53,17 +55,13 @@ export const featureRow = (
 };
 
 type Listing = Extract<PlanPredicate, { op: 'in' | 'notIn' }>;
-const listsOneColumn = (groups: Plan['where']): groups is Listing[][] =>
-  groups
-    .flat()
-    .every(
-      (predicate) => (predicate.op === 'in' || predicate.op === 'notIn') && predicate.column === groups[0]![0]!.column,
-    );
+const listsOneColumn = (groups: Plan['where']): groups is Listing[][] => {
+  const isListing = ({ op }: PlanPredicate): boolean => op === 'in' || op === 'notIn';
+  return groups.flat().every((predicate) => isListing(predicate) && predicate.column === groups[0]![0]!.column);
+};
 
-/** The place of the first group that holds. A hundred lists of one column become one lookup. */
-const groupPlace = (groups: Plan['where'], lowering: Lowering): Expression => {
-  if (!listsOneColumn(groups))
-    return call('case', ...groups.flatMap((anyOf, i) => [lowering.condition([anyOf]), integer(i)]), integer(MISSING));
+/** Finds the group of each listed value in advance. All other values share one result. */
+const groupLookup = (groups: readonly Listing[][], lowering: Lowering): Expression => {
   const sets = groups.map((anyOf) =>
     anyOf.map(({ op, values }) => ({ within: op === 'in', set: new Set<string | undefined>(values) })),
   );
@@ -73,11 +71,26 @@ const groupPlace = (groups: Plan['where'], lowering: Lowering): Expression => {
   };
   const from = [...new Set(groups.flat().flatMap(({ values }) => values))];
   const value = lowering.text(groups[0]![0]!.column, from);
-  return call(
-    'coalesce',
-    { op: 'lookup', value, from, to: from.map((listed) => String(placeOf(listed))), type: 'integer' },
-    integer(placeOf()),
-  );
+  const to = from.map((listed) => String(placeOf(listed)));
+  const placeOfUnlisted = integer(placeOf());
+  return call('coalesce', { op: 'lookup', value, from, to, type: 'integer' }, placeOfUnlisted);
+};
+
+/** The place of the first group that holds. A hundred lists of one column become one lookup. */
+const groupPlace = (groups: Plan['where'], lowering: Lowering): Expression => {
+  if (listsOneColumn(groups)) return groupLookup(groups, lowering);
+  const branches = groups.flatMap((anyOf, i) => [lowering.condition([anyOf]), integer(i)]);
+  return call('case', ...branches, integer(MISSING));
+};
+
+/** Rounds a day down to `origin` plus a multiple of `stepDays`. */
+const startOfStep = (day: Expression, origin: number, stepDays: number): Expression => {
+  if (stepDays === 1) return day;
+  const step = integer(stepDays);
+  const remainder = call('modulo', call('subtract', day, integer(origin)), step);
+  // The second modulo keeps the days positive before the origin.
+  const daysIntoStep = call('modulo', call('add', remainder, step), step);
+  return call('subtract', day, daysIntoStep);
 };
 
 const inputOf = (input: PlanInput, lowering: Lowering): Expression => {
@@ -87,14 +100,8 @@ const inputOf = (input: PlanInput, lowering: Lowering): Expression => {
     return call('case', call('isNull', value), integer(MISSING), clamped(value, input.low, input.high));
   }
   const day = call('subtract', lowering.day(input.column), date('1970-01-01'));
-  const step = integer(input.step);
-  // The days since the step began. The second modulo keeps that positive before the origin.
-  const intoStep = call(
-    'modulo',
-    call('add', call('modulo', call('subtract', day, integer(input.origin)), step), step),
-    step,
-  );
-  return call('greatest', input.step === 1 ? day : call('subtract', day, intoStep), integer(MISSING));
+  // `greatest` skips a NULL, which so becomes MISSING.
+  return call('greatest', startOfStep(day, input.origin, input.step), integer(MISSING));
 };
 
 /** A row for each record: 1 if it matches, and its inputs. The matching ones come first, sorted. */
@@ -106,9 +113,7 @@ export const recordOperators =
     const readers = inputs.map((input) => ({ value: inputOf(input, lowering) }));
     const { rows, at } = compileRelation(person, lowering.part, matching, readers);
     const inputsAt = (index: Word): Whole[] =>
-      readers.map(({ value }) =>
-        clamp(compileExpression(at(index).columns, value), { low: -(2n ** 31n), high: 2n ** 31n - 1n }),
-      );
+      readers.map(({ value }) => clamp(compileExpression(at(index).columns, value), INT32));
     const sorted = sortRows(person, rows, (index) => [flagKey(not(at(index).live)), ...inputsAt(index)]);
     const valuesAt = (position: Word): Word[] => {
       const index = sorted.rowAt(position);

@@ -25,6 +25,7 @@ import {
 
 const { of, add, subtract, multiply, divide, floor } = double;
 
+/** Decimals count billionths. This is their 1, as a double. */
 const ONE = of(Number(DECIMAL_ONE));
 const RESULTS = { low: 0n, high: MAX_MAGNITUDE * DECIMAL_ONE };
 
@@ -34,6 +35,7 @@ const RESULTS = { low: 0n, high: MAX_MAGNITUDE * DECIMAL_ONE };
  */
 const wordsAsDouble = ([lower = 0, upper]: Integer): Word => {
   if (upper === undefined) return double.fromSigned(lower);
+  // With an upper word of -1, the sum of both words would cancel. So compute -1 - NOT lower.
   const nearZero = subtract(of(-1), toDouble([word.xor(lower, -1), 0]));
   const otherwise = add(toDouble([lower, 0]), multiply(double.fromSigned(upper), of(2 ** 64)));
   return word.select(word.isEqual(upper, -1), nearZero, otherwise);
@@ -83,18 +85,25 @@ const twoTo = (exponent: number): number => (exponent < 0 ? 1 / twoTo(-exponent)
 const lastDigitAt = (exponent: number): bigint =>
   10n ** BigInt(Math.max(0, String(DECIMAL_ONE << BigInt(exponent)).length - SIGNIFICANT_DIGITS));
 
-/** e to the power of a double, in billionths. */
+/** Beyond these arguments, the result of exp is zero or saturates. */
+const EXP_ARGUMENTS = { low: of(-23), high: of(42) };
+
+/**
+ * e to the power of a double, in billionths. It uses e^x = 2^k * e^r, where k is the whole number
+ * nearest to x / ln 2, and r = x - k ln 2. Tables give the factors that depend on k.
+ */
 const exponentialRoutine = (given: Word): Integer => {
-  // Beyond these limits the result is zero, or saturates.
-  const raised = word.select(double.isLess(given, of(-23)), of(-23), given);
-  const x = word.select(double.isLess(of(42), given), of(42), raised);
+  const { low, high } = EXP_ARGUMENTS;
+  const raised = word.select(double.isLess(given, low), low, given);
+  const x = word.select(double.isLess(high, given), high, raised);
   const exponent = nearest(multiply(x, of(Math.LOG2E)));
   const byExponent = (entryOf: (exponent: number) => bigint): Word =>
     word.lookup(EXPONENTS.map(entryOf), word.subtract(exponent, EXPONENTS[0]!));
   const reduced = subtract(x, multiply(double.fromSigned(exponent), of(Math.LN2)));
   const scale = byExponent((k) => of((twoTo(k) * Number(DECIMAL_ONE)) / Number(lastDigitAt(k))));
-  const digits = nearest(multiply(series(reduced, EXPONENTIAL), scale));
-  return clamp(times(whole([digits], ONE_WORD), whole([byExponent(lastDigitAt)], ONE_WORD)), RESULTS).words;
+  const digits = whole([nearest(multiply(series(reduced, EXPONENTIAL), scale))], ONE_WORD);
+  const lastDigit = whole([byExponent(lastDigitAt)], ONE_WORD);
+  return clamp(times(digits, lastDigit), RESULTS).words;
 };
 const exponential = (x: Word): Whole =>
   whole([word.call(exponentialRoutine, [x], 0), word.call(exponentialRoutine, [x], 1)], RESULTS);
@@ -108,7 +117,8 @@ const MAX_ROUNDED = 10n ** 11n * DECIMAL_ONE;
  */
 const rounded = (x: Word, known: Word): Value => {
   const wholePart = times(whole([double.toSigned(floor(x))], ONE_WORD), literal(DECIMAL_ONE));
-  const { words } = plus(wholePart, whole([nearest(multiply(subtract(x, floor(x)), ONE))], ONE_WORD));
+  const billionths = nearest(multiply(subtract(x, floor(x)), ONE));
+  const { words } = plus(wholePart, whole([billionths], ONE_WORD));
   return { type: 'decimal', words, low: -MAX_ROUNDED, high: MAX_ROUNDED, known };
 };
 
@@ -130,16 +140,21 @@ export const sqrt = (value: Value): Value =>
 
 const hasFraction = (x: Word): Word => not(double.isEqual(floor(x), x));
 
+/** Computes x^y as e^(y ln |x|), with a minus if x is negative and y is odd. */
 export const power = (base: Value, exponent: Value): Value => {
   const x = asDouble(base);
   const y = asDouble(exponent);
   const isNegative = double.isLess(x, 0);
   const isZero = double.isEqual(x, 0);
-  const hasNoValue = any(all(isNegative, hasFraction(y)), all(isZero, double.isLess(y, 0)));
-  const size = masked(exponential(multiply(y, logarithm(x))), not(all(isZero, double.isLess(0, y))));
+  const isRootOfNegative = all(isNegative, hasFraction(y));
+  const dividesByZero = all(isZero, double.isLess(y, 0));
+  const hasNoValue = any(isRootOfNegative, dividesByZero);
+  const isResultZero = all(isZero, double.isLess(0, y));
+  const isOdd = hasFraction(multiply(y, of(0.5)));
+  const magnitude = masked(exponential(multiply(y, logarithm(x))), not(isResultZero));
   return {
     type: 'decimal',
-    ...negatedIf(all(isNegative, hasFraction(multiply(y, of(0.5)))), size),
+    ...negatedIf(all(isNegative, isOdd), magnitude),
     known: all(base.known, exponent.known, not(hasNoValue)),
   };
 };

@@ -13,28 +13,38 @@ type Read = (decoding: Decoding) => ReturnType<Person['column']>;
 const integerIn = (range: Range, read: Read): Value => {
   const { number, known } = read({ kind: 'integer' });
   const clamped = clamp(whole([number], ONE_WORD), range);
-  return { type: 'integer', ...masked(clamped, range.low <= 0n && range.high >= 0n ? 1 : known), known };
+  // A NULL is read as 0, and must stay 0 even if the clamp has moved it.
+  const keepsZero = range.low <= 0n && range.high >= 0n;
+  return { type: 'integer', ...masked(clamped, keepsZero ? 1 : known), known };
 };
 
 const listedInteger = (listed: readonly bigint[], read: Read): Value => {
   const stored = integerIn(ONE_WORD, read);
-  const known = all(stored.known, mapped(stored, new Map(listed.map((number) => [number, 1])), 0));
-  return { type: 'integer', ...masked(whole(stored.words, spanning(...listed.map(literal))), known), known };
+  const isListed = mapped(stored, new Map(listed.map((number) => [number, 1])), 0);
+  const known = all(stored.known, isListed);
+  const range = spanning(...listed.map(literal));
+  return { type: 'integer', ...masked(whole(stored.words, range), known), known };
+};
+
+/** A number as it is stored, in units of its last decimal place. */
+const storedNumber = (rule: Rule<'number' | 'listedNumbers'>, read: Read): Value => {
+  const scaled = (text: string): bigint => scaledNumber(text, rule.places);
+  if (rule.kind === 'listedNumbers') return listedInteger(rule.values.map(scaled), read);
+  if (!rule.range) return integerIn(ONE_WORD, read);
+  return integerIn({ low: scaled(rule.range.low), high: scaled(rule.range.high) }, read);
 };
 
 const declaredNumber = (rule: Rule<'number' | 'listedNumbers'>, read: Read): Value => {
-  const scaled = (text: string): bigint => scaledNumber(text, rule.places);
-  const stored =
-    rule.kind === 'listedNumbers'
-      ? listedInteger(rule.values.map(scaled), read)
-      : integerIn(rule.range ? { low: scaled(rule.range.low), high: scaled(rule.range.high) } : ONE_WORD, read);
+  const stored = storedNumber(rule, read);
   if (!rule.places) return stored;
   return { ...stored, type: 'decimal', ...times(stored, literal(10n ** BigInt(DECIMAL_DIGITS - rule.places))) };
 };
 
 const day = (read: Read): Value => {
   const stored = read({ kind: 'day' });
-  const known = all(stored.known, word.isBelow(word.subtract(stored.number, DAYS.low), DAYS.high - DAYS.low + 1n));
+  // One unsigned comparison checks both ends of the range.
+  const isInCalendar = word.isBelow(word.subtract(stored.number, DAYS.low), DAYS.high - DAYS.low + 1n);
+  const known = all(stored.known, isInCalendar);
   return { type: 'date', ...masked(whole([stored.number], DAYS), known), known };
 };
 
@@ -51,6 +61,10 @@ const labelled = (rule: ColumnSource['derivation'], index: Word, labels: readonl
 const inGroup = (rule: Rule<'threshold' | 'hash'>, group: Word, known: Word): Value =>
   labelled(rule, word.select(known, word.add(group, 1), 0), [undefined, ...groupNames(rule)]);
 
+const isOneOf = (texts: readonly string[], read: Read): Value =>
+  boolean(word.isLess(0, read({ kind: 'listed', texts }).number));
+
+/** The tests of `scannedEquality`. Their key is a value's words, which its copies share. */
 const scanTests = new WeakMap<Value['words'], (text: string) => Word | undefined>();
 
 /**
@@ -80,8 +94,7 @@ export const sourceValue = (person: Person, source: ColumnSource, table: number,
   const { from } = rule;
   const read: Read = (decoding) => person.column({ ...decoding, table, from }, row);
   // Read as an integer, a link's match would take 64 bits in each sort of the records.
-  if (source.linked && !source.linked.field)
-    return boolean(word.isLess(0, read({ kind: 'listed', texts: ['1'] }).number));
+  if (source.linked && !source.linked.field) return isOneOf(['1'], read);
   switch (rule.kind) {
     case 'number':
     case 'listedNumbers':
@@ -93,7 +106,7 @@ export const sourceValue = (person: Person, source: ColumnSource, table: number,
     case 'aggregate':
       return rule.unit === 'day' ? day(read) : integerIn(ONE_WORD, read);
     case 'boolean':
-      return boolean(word.isLess(0, read({ kind: 'listed', texts: sortedTexts(rule.values) }).number));
+      return isOneOf(sortedTexts(rule.values), read);
     case 'values':
     case 'bucket':
       return listedText(rule, read);

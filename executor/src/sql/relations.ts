@@ -1,6 +1,6 @@
 /** Compiles the relations of a checked plan, for one person (rule B4, ADR 0131). */
 import type { ColumnSource, Relation } from '@scs/protocol/sql';
-import type { Person } from '../kernel/for-operators.ts';
+import type { Person, Word } from '../kernel/for-operators.ts';
 import { compileAggregate } from './groups/aggregate.ts';
 import { compileCondition, compileExpression } from './expressions.ts';
 import { ONE_ROW, type Frame, type Row } from './frames.ts';
@@ -20,6 +20,7 @@ export interface PersonPart {
 }
 
 const compileScan = (person: Person, part: PersonPart, scan: Extract<Relation, { op: 'scan' }>): Frame => {
+  // A scan without a table reads the plan's domain, which is table 0.
   const table = [undefined, ...(part.tables ?? [])].indexOf(scan.table);
   const sources = part.sources.filter((source) => source.table === scan.table && scan.columns.includes(source.name));
   return {
@@ -46,7 +47,7 @@ const mapRows = ({ rows, isFoldable, at }: Frame, changesOf: (row: Row) => Parti
 
 /** Keeps only what is needed, and builds the expressions of a row once. */
 const narrowed = ({ rows, isFoldable, at }: Frame, needed: ReadonlySet<string>): Frame => {
-  const built = new Map<unknown, Row>();
+  const built = new Map<Word, Row>();
   const narrow = (row: Row): Row => {
     const ties = needed.has(TIES) ? row.ties : [];
     return {
@@ -55,7 +56,57 @@ const narrowed = ({ rows, isFoldable, at }: Frame, needed: ReadonlySet<string>):
       columns: new Map([...row.columns].filter(([name, value]) => needed.has(name) || ties.includes(value))),
     };
   };
-  return { rows, isFoldable, at: (index) => built.get(index) ?? built.set(index, narrow(at(index))).get(index)! };
+  const cachedAt = (index: Word): Row => {
+    if (!built.has(index)) built.set(index, narrow(at(index)));
+    return built.get(index)!;
+  };
+  return { rows, isFoldable, at: cachedAt };
+};
+
+const compileProjection = (
+  projection: Extract<Relation, { op: 'project' }>,
+  input: Frame,
+  needed: ReadonlySet<string>,
+): Frame =>
+  mapRows(input, ({ columns }) => {
+    const kept = projection.columns.filter(({ name, value }) =>
+      value.op === 'column' ? columns.has(value.name) : needed.has(name),
+    );
+    return { columns: new Map(kept.map(({ name, value }) => [name, compileExpression(columns, value)])) };
+  });
+
+/** Compiles one relation. `frames` has its inputs, by their indices. */
+const compileOperator = (
+  person: Person,
+  part: PersonPart,
+  relation: Relation,
+  frames: readonly Frame[],
+  needed: ReadonlySet<string>,
+): Frame => {
+  switch (relation.op) {
+    case 'scan':
+      return compileScan(person, part, relation);
+    case 'anybody':
+      return { rows: ONE_ROW, at: () => ({ columns: new Map(), ties: [], exists: 1, live: 1 }) };
+    case 'join':
+      return compileJoin(person, relation, { left: frames[relation.left]!, right: frames[relation.right]! });
+    case 'product':
+      return compileProduct(person, relation, { left: frames[relation.left]!, right: frames[relation.right]! }, needed);
+    case 'filter':
+      return mapRows(frames[relation.input]!, ({ columns, live }) => ({
+        live: all(live, compileCondition(columns, relation.where)),
+      }));
+    case 'project':
+      return compileProjection(relation, frames[relation.input]!, needed);
+    case 'aggregate': {
+      const { keys } = relation;
+      const keptKeys = keys.filter((name) => needed.has(name) || needed.has(TIES));
+      const aggregates = neededAggregates(relation.aggregates, needed);
+      return compileAggregate(person, frames[relation.input]!, { keys, aggregates }, keptKeys);
+    }
+    case 'window':
+      return compileWindow(person, relation, frames[relation.input]!);
+  }
 };
 
 /** The relation with the index `output`, with the columns that the readers need. */
@@ -66,47 +117,10 @@ export const compileRelation = (
   readers: readonly Reader[],
 ): Frame => {
   const frames: Frame[] = [];
-  const compile = (relation: Relation, needed: ReadonlySet<string>): Frame => {
-    if (relation.op === 'scan') return compileScan(person, part, relation);
-    if (relation.op === 'anybody')
-      return { rows: ONE_ROW, at: () => ({ columns: new Map(), ties: [], exists: 1, live: 1 }) };
-    if ('left' in relation) {
-      const sides = { left: frames[relation.left]!, right: frames[relation.right]! };
-      return relation.op === 'join'
-        ? compileJoin(person, relation, sides)
-        : compileProduct(person, relation, sides, needed);
-    }
-    const input = frames[relation.input]!;
-    switch (relation.op) {
-      case 'filter':
-        return mapRows(input, ({ columns, live }) => ({
-          live: all(live, compileCondition(columns, relation.where)),
-        }));
-      case 'project':
-        return mapRows(input, ({ columns }) => {
-          const kept = relation.columns.filter(({ name, value }) =>
-            value.op === 'column' ? columns.has(value.name) : needed.has(name),
-          );
-          return { columns: new Map(kept.map(({ name, value }) => [name, compileExpression(columns, value)])) };
-        });
-      case 'aggregate': {
-        const { keys } = relation;
-        const kept = keys.filter((name) => needed.has(name) || needed.has(TIES));
-        return compileAggregate(
-          person,
-          input,
-          { keys, aggregates: neededAggregates(relation.aggregates, needed) },
-          kept,
-        );
-      }
-      case 'window':
-        return compileWindow(person, relation, input);
-    }
-  };
   const needs = needsOf(part.relations, output, readers);
   for (const [index, relation] of part.relations.entries()) {
     const needed = needs.get(index);
-    if (needed) frames[index] = narrowed(compile(relation, needed), needed);
+    if (needed) frames[index] = narrowed(compileOperator(person, part, relation, frames, needed), needed);
   }
   return frames[output]!;
 };

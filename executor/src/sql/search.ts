@@ -21,14 +21,27 @@ export const ascending = (a: bigint, b: bigint): number => Number(a - b);
 /** The number of ascending edges that are at most this number. */
 export const rankAmong = (number: Whole, edges: readonly bigint[]): Word => {
   const edgeAt = tableOf(edges);
+  // A binary search, whose first step is the largest power of two within the number of edges.
+  const firstStep = 2 ** (31 - Math.clz32(edges.length));
   let rank: Word = 0;
-  for (let step = 2 ** (31 - Math.clz32(edges.length)); step >= 1; step /= 2)
-    rank = word.select(isLess(number, edgeAt(word.add(rank, step - 1))), rank, word.add(rank, step));
+  for (let step = firstStep; step >= 1; step /= 2) {
+    const edge: Whole = edgeAt(word.add(rank, step - 1));
+    rank = word.select(isLess(number, edge), rank, word.add(rank, step));
+  }
   return word.least(rank, edges.length);
 };
 
 /** Keys that lie so far apart on average get a table with a place for each number between them. */
 const MAX_GAP = 32n;
+
+/** Looks into a table of all numbers from `first` to `beyond`. Any other counts as `beyond`. */
+const denseLookup = (number: Whole, first: bigint, beyond: bigint, resultOf: (key: bigint) => bigint): Word => {
+  const table = Array.from({ length: Number(beyond - first) + 1 }, (_, i) => resultOf(first + BigInt(i)));
+  // The index is one word, so a wider number is clamped first.
+  const fitsOneWord = [number, literal(beyond), literal(first)].every(({ words }) => words.length === 1);
+  const bounded = fitsOneWord ? number : clamp(number, { low: first - 1n, high: beyond });
+  return word.lookup(table, wordOf(minus(bounded, literal(first))));
+};
 
 /** The result that belongs to the number, or `otherwise` if it is none of the keys. */
 export const mapped = (number: Whole, results: ReadonlyMap<bigint, number>, otherwise: number): Word => {
@@ -39,16 +52,9 @@ export const mapped = (number: Whole, results: ReadonlyMap<bigint, number>, othe
   if (keys.length === 1) return word.select(isEqual(number, literal(first)), resultOf(first), otherwise);
 
   const beyond = keys.at(-1)! + 1n;
-  if (beyond - first <= MAX_GAP * BigInt(keys.length)) {
-    const table = Array.from({ length: Number(beyond - first) + 1 }, (_, i) => resultOf(first + BigInt(i)));
-    const fitsOneWord =
-      number.words.length === 1 && literal(beyond).words.length === 1 && literal(first).words.length === 1;
-    return word.lookup(
-      table,
-      wordOf(minus(fitsOneWord ? number : clamp(number, { low: first - 1n, high: beyond }), literal(first))),
-    );
-  }
+  if (beyond - first <= MAX_GAP * BigInt(keys.length)) return denseLookup(number, first, beyond, resultOf);
   // The keys are too sparse for a table, so use a binary search.
   const index = word.subtract(rankAmong(number, keys), 1);
-  return word.select(isEqual(number, tableOf(keys)(index)), word.lookup(keys.map(resultOf), index), otherwise);
+  const keyAt = tableOf(keys);
+  return word.select(isEqual(number, keyAt(index)), word.lookup(keys.map(resultOf), index), otherwise);
 };

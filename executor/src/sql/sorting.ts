@@ -1,4 +1,8 @@
-/** Sorts one person's rows by SQL values. Groups, distinct counts, joins and windows rest on it. */
+/**
+ * Sorts one person's rows by SQL values. Groups, distinct counts, joins and windows rest on it.
+ * A row's keys are packed into words of 64 bits, with the first key in the highest bits. Each takes
+ * only the bits that its range needs. So rows with equal first keys have an equal prefix of bits.
+ */
 import {
   INDEX_BITS,
   packFields,
@@ -63,17 +67,39 @@ export interface Sorted {
   readonly search: (keys: readonly Whole[], side: 'start' | 'end') => Word;
 }
 
+/** The words that hold the first so many bits, with all later bits cleared. */
+const prefixOf = (words: readonly Word[], bits: number): Word[] =>
+  words.slice(0, Math.ceil(bits / 64)).map((part, i) => {
+    const laterBits = Math.max(0, 64 * (i + 1) - bits);
+    return word.and(part, ~ones(laterBits));
+  });
+
+const agree = (a: readonly Word[], b: readonly Word[]): Word =>
+  all(...a.map((wordOfA, i) => word.isEqual(wordOfA, b[i]!)));
+
+/**
+ * Returns the first position at which `isPassed` gives 0. The number of turns is fixed, and each
+ * decides one bit of the position.
+ */
+const binarySearch = (person: Person, rows: Size, isPassed: (position: Word) => Word): Word => {
+  const turns = rows.plus(1).doublings;
+  const rowsPassed = person.variable(0);
+  person.loop(turns, (turn) => {
+    const before = rowsPassed.get();
+    const bit = word.subtract(word.subtract(turns.word, 1), turn);
+    const after = word.add(before, word.shiftLeft(1, bit));
+    const last = word.subtract(after, 1);
+    const isLastPassed = isPassed(last);
+    rowsPassed.set(word.select(all(word.isLess(last, rows.word), isLastPassed), after, before));
+  });
+  return rowsPassed.get();
+};
+
 /** Sorts the rows by their keys. Keys must have the same ranges in each row and in each search. */
 export const sortRows = (person: Person, rows: Size, keysAt: (row: Word) => readonly Whole[]): Sorted => {
   const sample = keysAt(0);
   const { wordsAt, rowAt, ranks } = person.sort(rows, (row) => packed(keysAt(row)));
-  /** The words of the first so many bits of a record. */
-  const prefixAt = (position: Word, bits: number): Word[] =>
-    wordsAt(position)
-      .slice(0, Math.ceil(bits / 64))
-      .map((part, i) => word.and(part, ~ones(Math.max(0, 64 * (i + 1) - bits))));
-  const agree = (a: readonly Word[], b: readonly Word[]): Word =>
-    all(...a.map((wordOfA, i) => word.isEqual(wordOfA, b[i]!)));
+  const prefixAt = (position: Word, bits: number): Word[] => prefixOf(wordsAt(position), bits);
   return {
     rowAt,
     wordsAt,
@@ -92,19 +118,10 @@ export const sortRows = (person: Person, rows: Size, keysAt: (row: Word) => read
     },
     search: (keys, side) => {
       const { words, bits } = packed(keys);
-      // A binary search with a fixed number of turns. Each turn decides one bit of the position.
-      const halvings = rows.plus(1).doublings;
-      const rowsPassed = person.variable(0);
-      person.loop(halvings, (turn) => {
-        const before = rowsPassed.get();
-        const after = word.add(before, word.shiftLeft(1, word.subtract(word.subtract(halvings.word, 1), turn)));
-        const last = word.subtract(after, 1);
-        // A search for the end follows one for the start, which has cached its rows.
-        const probed = prefixAt(side === 'start' ? word.uncached(last) : last, bits);
-        const isPassed = side === 'start' ? precedes(probed, words) : not(precedes(words, probed));
-        rowsPassed.set(word.select(all(word.isLess(last, rows.word), isPassed), after, before));
-      });
-      return rowsPassed.get();
+      if (side === 'start')
+        return binarySearch(person, rows, (position) => precedes(prefixAt(word.uncached(position), bits), words));
+      // A search for the end follows one for the start, which has cached its rows.
+      return binarySearch(person, rows, (position) => not(precedes(words, prefixAt(position, bits))));
     },
   };
 };
@@ -126,7 +143,8 @@ export const distinctValues = (
   const { bits } = packed(keysAt(0).slice(0, 2));
   return (position) => {
     const placeAndKnown = wordOf(leadingBits(wordsAt(position), bits));
-    return { place: word.shiftRight(placeAndKnown, 1), isNew: all(word.and(placeAndKnown, 1), startsRun(position)) };
+    const known = word.and(placeAndKnown, 1);
+    return { place: word.shiftRight(placeAndKnown, 1), isNew: all(known, startsRun(position)) };
   };
 };
 

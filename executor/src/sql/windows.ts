@@ -13,6 +13,8 @@ import { sameKind, saturated, type Value } from './values.ts';
 import { all, choose, isLess, literal, minus, not, totalRange, whole, wordOf, ZERO, type Whole } from './whole.ts';
 
 type Window = Extract<Relation, { op: 'window' }>;
+/** The bounds of a window's frame, as offsets from the current row. Null means unbounded. */
+type FrameBounds = WindowFunction['frame'];
 /** Gives something of the row at a position of the sorted order. */
 type At<T> = (position: Word) => T;
 
@@ -53,7 +55,7 @@ const runsOf = (person: Person, rows: Size, startsRun: At<Word>): At<Span> => {
   return (position) => ({ start: starts.at(position), end: ends.at(position) });
 };
 
-const frameAt = (sorted: SortedRows, { start, end, peers }: WindowFunction['frame'], position: Word): Span => {
+const frameAt = (sorted: SortedRows, { start, end, peers }: FrameBounds, position: Word): Span => {
   const partition = sorted.partitionAt(position);
   const current = peers ? sorted.peersAt(position) : { start: position, end: after(position) };
   const within = (place: Word): Word => word.greatest(partition.start, word.least(partition.end, place));
@@ -74,27 +76,37 @@ const sumsOf = ({ person, rows }: SortedRows, valueAt: At<Value>): ((span: Span)
   return ({ start, end }) => whole(minus(totals.at(end), totals.at(start)).words, totals.at(0));
 };
 
+/** The start of a position's block. An unbounded frame has the whole partition as its block. */
+const blockStartAt = ({ partitionAt, peersAt }: SortedRows, frame: FrameBounds, position: Word): Word => {
+  const { start } = partitionAt(position);
+  if (frame.start === null || frame.end === null) return start;
+  if (frame.peers) return peersAt(position).start;
+  const width = frame.end - frame.start + 1;
+  const block = word.divide(word.subtract(position, start), width);
+  return word.add(start, word.multiply(block, width));
+};
+
 /**
  * Returns a function that gives a frame's minimum or maximum. The rows are cut into blocks as wide
  * as a frame. A frame is then the tail of one block and the head of the next, and running extremes
  * from both ends of each block give its own.
  */
-const extremesOf = (sorted: SortedRows, fn: 'min' | 'max', frame: WindowFunction['frame'], valueAt: At<Value>) => {
-  const { person, rows, partitionAt, peersAt } = sorted;
-  const blockStart = (position: Word): Word => {
-    const { start } = partitionAt(position);
-    if (frame.start === null || frame.end === null) return start;
-    if (frame.peers) return peersAt(position).start;
-    const width = frame.end - frame.start + 1;
-    return word.add(start, word.multiply(word.divide(word.subtract(position, start), width), width));
-  };
+const extremesOf = (
+  sorted: SortedRows,
+  fn: 'min' | 'max',
+  frame: FrameBounds,
+  valueAt: At<Value>,
+): ((span: Span) => Value) => {
+  const { person, rows } = sorted;
   const runningFrom = (side: 'head' | 'tail'): At<Value> => {
     const running = accumulator(person, fn, valueAt(0));
     const results = valueArray(person, rows, running.result());
     person.loop(rows, (turn) => {
       const position = side === 'head' ? turn : fromEnd(rows, turn);
       const border = side === 'head' ? position : after(position);
-      running.add(valueAt(position), not(word.isEqual(blockStart(border), border)));
+      const value = valueAt(position);
+      const entersBlock = word.isEqual(blockStartAt(sorted, frame, border), border);
+      running.add(value, not(entersBlock));
       results.set(position, running.result());
     });
     return results.at;
@@ -102,19 +114,20 @@ const extremesOf = (sorted: SortedRows, fn: 'min' | 'max', frame: WindowFunction
   const headTo = runningFrom('head');
   const tailFrom = runningFrom('tail');
   return ({ start, end }: Span): Value => {
-    const lastBlock = blockStart(before(end));
-    const unless = (isLeftOut: Word, value: Value): Value => ({
+    const lastBlock = blockStartAt(sorted, frame, before(end));
+    const nullIf = (isLeftOut: Word, value: Value): Value => ({
       ...value,
       known: all(value.known, word.isLess(start, end), not(isLeftOut)),
     });
-    const head = unless(word.isLess(lastBlock, start), headTo(before(end)));
-    return extreme(fn, [head, unless(word.isEqual(lastBlock, start), tailFrom(start))]);
+    const head = nullIf(word.isLess(lastBlock, start), headTo(before(end)));
+    const tail = nullIf(word.isEqual(lastBlock, start), tailFrom(start));
+    return extreme(fn, [head, tail]);
   };
 };
 
-const count = (number: Word): Value => saturated('integer', whole([number], totalRange(literal(1n))), 1);
+const asCount = (number: Word): Value => saturated('integer', whole([number], totalRange(literal(1n))), 1);
 const rowNumberAt = ({ partitionAt }: SortedRows, position: Word): Value =>
-  count(word.subtract(after(position), partitionAt(position).start));
+  asCount(word.subtract(after(position), partitionAt(position).start));
 
 const compileFunction = (sorted: SortedRows, call: WindowFunction): At<Value> => {
   const { fn, frame } = call;
@@ -133,7 +146,7 @@ const compileFunction = (sorted: SortedRows, call: WindowFunction): At<Value> =>
       return (position) => rowNumberAt(sorted, peersAt(position).start);
     case 'denseRank': {
       const runsIn = sumsOf(sorted, (position) => counting(word.isEqual(peersAt(position).start, position)));
-      return (position) => count(wordOf(runsIn({ start: partitionAt(position).start, end: after(position) })));
+      return (position) => asCount(wordOf(runsIn({ start: partitionAt(position).start, end: after(position) })));
     }
     case 'first':
     case 'last':
@@ -144,7 +157,7 @@ const compileFunction = (sorted: SortedRows, call: WindowFunction): At<Value> =>
       });
     case 'count': {
       const countOf = counted();
-      return overFrame((span) => count(wordOf(countOf(span))));
+      return overFrame((span) => asCount(wordOf(countOf(span))));
     }
     case 'sum': {
       const countOf = counted();
@@ -157,9 +170,8 @@ const compileFunction = (sorted: SortedRows, call: WindowFunction): At<Value> =>
   }
 };
 
-export const compileWindow = (person: Person, { partition, order, functions }: Window, given: Frame): Frame => {
-  if (functions.length === 0) return given;
-  const input = stored(person, given);
+/** Sorts the rows by partition, order and ties, and finds each one's partition and peers. */
+const sortForWindow = (person: Person, { partition, order }: Window, input: Frame): SortedRows => {
   const { rows } = input;
   const partitionKeys = ({ columns, exists, live }: Row): Whole[] => [
     flagKey(not(exists)),
@@ -176,16 +188,22 @@ export const compileWindow = (person: Person, { partition, order, functions }: W
   });
   const runsBy = (keysOf: typeof peerKeys): At<Span> =>
     runsOf(person, rows, (position) => startsRun(position, keysOf(input.at(0)).length));
-  const sorted: SortedRows = {
+  return {
     person,
     rows,
     rowAt: (position) => input.at(rowAt(position)),
     partitionAt: runsBy(partitionKeys),
     peersAt: runsBy(peerKeys),
   };
+};
+
+export const compileWindow = (person: Person, relation: Window, input: Frame): Frame => {
+  const { functions } = relation;
+  if (functions.length === 0) return input;
+  const sorted = sortForWindow(person, relation, stored(person, input));
   const results = functions.map((call) => ({ name: call.name, resultAt: compileFunction(sorted, call) }));
   return {
-    rows,
+    rows: sorted.rows,
     at: (position) => {
       const row = sorted.rowAt(position);
       const added = results.map(({ name, resultAt }) => [name, resultAt(position)] as const);

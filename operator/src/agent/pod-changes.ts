@@ -32,8 +32,16 @@ const keeps = (admitted: unknown, wanted: unknown): boolean => {
   return admitted === undefined && wanted === '';
 };
 
-const changedFields = <T>(wanted: T, admitted: T, kept: readonly (keyof T)[], unset: readonly (keyof T)[] = []) =>
-  [...kept.filter((key) => !keeps(admitted[key], wanted[key])), ...unset.filter((key) => admitted[key])].map(String);
+const changedFields = <T>(
+  wanted: T,
+  admitted: T,
+  kept: readonly (keyof T)[],
+  unset: readonly (keyof T)[] = [],
+): string[] => {
+  const altered = kept.filter((key) => !keeps(admitted[key], wanted[key]));
+  const introduced = unset.filter((key) => admitted[key]);
+  return [...altered, ...introduced].map(String);
+};
 
 const containersOf = ({ initContainers = [], containers }: PodSpec): Container[] => [...initContainers, ...containers];
 
@@ -54,14 +62,20 @@ const additions = (wanted: Container, admitted: Container): string[] => [
   ...added(wanted.volumeMounts, admitted.volumeMounts).map(({ name }) => `volume ${name}`),
 ];
 
+const changedContainerFields = (wanted: Container, admitted: Container, isGuest: boolean): string[] => {
+  const fields = changedFields(wanted, admitted, KEPT_IN_CONTAINER, UNSET_IN_CONTAINER);
+  const keepsImage = isGuest ? admitted.image === wanted.image : isMirrored(wanted.image, admitted.image);
+  if (!keepsImage) fields.push('image');
+  if (memoryLimit(admitted) < memoryLimit(wanted)) fields.push('resources.limits.memory');
+  if (admitted.securityContext?.capabilities?.add) fields.push('capabilities');
+  return fields;
+};
+
 const ownContainerChanges = (wanted: PodSpec, admitted: PodSpec, isGuest: boolean): string[] =>
   containersOf(wanted).flatMap((original) => {
     const actual = containersOf(admitted).find(({ name }) => name === original.name);
     if (!actual) return `removes container ${original.name}`;
-    const fields = changedFields(original, actual, KEPT_IN_CONTAINER, UNSET_IN_CONTAINER);
-    if (isGuest ? actual.image !== original.image : !isMirrored(original.image, actual.image)) fields.push('image');
-    if (memoryLimit(actual) < memoryLimit(original)) fields.push('resources.limits.memory');
-    if (actual.securityContext?.capabilities?.add) fields.push('capabilities');
+    const fields = changedContainerFields(original, actual, isGuest);
     // A Vault names a service account so that its cloud injects a token and its variables.
     const extras = wanted.serviceAccountName === undefined ? additions(original, actual) : [];
     return [

@@ -7,10 +7,12 @@ export type PodSpec = NonNullable<Pod['spec']>;
 export type Container = PodSpec['containers'][number];
 export type Volume = NonNullable<PodSpec['volumes']>[number];
 
+const NONROOT_ID = 65_532;
+
 /** Meets the Pod Security level `restricted`. */
 export const podSecurity = (clusterAssignsIds = false): PodSpec['securityContext'] => ({
   runAsNonRoot: true,
-  ...(!clusterAssignsIds && { runAsUser: 65_532, runAsGroup: 65_532, fsGroup: 65_532 }),
+  ...(!clusterAssignsIds && { runAsUser: NONROOT_ID, runAsGroup: NONROOT_ID, fsGroup: NONROOT_ID }),
   seccompProfile: { type: 'RuntimeDefault' },
 });
 export const containerSecurity = (): Container['securityContext'] => ({
@@ -25,7 +27,8 @@ type Resources = NonNullable<Container['resources']>;
 export const withResources = (own: Resources, given: Resources = {}): Resources => {
   const request = own.requests?.['cpu'] ?? '0';
   const limit = given.limits?.['cpu'];
-  const fitted = limit !== undefined && coresOf(limit) < coresOf(request) && { cpu: limit };
+  const exceedsLimit = limit !== undefined && coresOf(limit) < coresOf(request);
+  const fitted: Resources['requests'] = exceedsLimit ? { cpu: limit } : {};
   return { requests: { ...own.requests, ...fitted, ...given.requests }, limits: { ...own.limits, ...given.limits } };
 };
 
@@ -56,16 +59,13 @@ export const commonEnv = (masters: readonly string[]): { name: string; value: st
  * The proxy's variables. gRPC reads them in lower case only, and Node's own clients only when they
  * are told to.
  */
-export const proxyEnv = ({ proxy }: Pick<AgentConfig, 'proxy'>): NonNullable<Container['env']> =>
-  proxy
-    ? [
-        proxy.secret
-          ? { name: 'https_proxy', valueFrom: { secretKeyRef: { name: proxy.secret, key: 'url' } } }
-          : { name: 'https_proxy', value: proxy.url },
-        { name: 'no_proxy', value: proxy.except },
-        { name: 'NODE_USE_ENV_PROXY', value: '1' },
-      ]
-    : [];
+export const proxyEnv = ({ proxy }: Pick<AgentConfig, 'proxy'>): NonNullable<Container['env']> => {
+  if (!proxy) return [];
+  const url = proxy.secret
+    ? { name: 'https_proxy', valueFrom: { secretKeyRef: { name: proxy.secret, key: 'url' } } }
+    : { name: 'https_proxy', value: proxy.url };
+  return [url, { name: 'no_proxy', value: proxy.except }, { name: 'NODE_USE_ENV_PROXY', value: '1' }];
+};
 
 export const trustedCaParts = ({ trustedCa }: Pick<AgentConfig, 'trustedCa'>) => {
   const [name, key] = trustedCa?.split('/') ?? [];

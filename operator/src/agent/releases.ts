@@ -31,16 +31,42 @@ export const configUnder = (releases: Releases, policy: Pick<Policy, 'enclave'>)
   // A pilot has one release, so a malformed policy can't keep its agent from applying a manifest.
   if (releases.length === 1 || newest.identity === undefined) return newest.config;
   const allowed = [...policy.enclave.measurements, ...(policy.enclave.hostData ?? [])];
-  return (
-    releases.find(({ identity }) => identity !== undefined && allowed.includes(identity)) ??
-    // Release 3 and earlier did not say their measurement.
-    releases.find(({ identity }) => identity === undefined) ??
-    newest
-  ).config;
+  const allowedRelease = releases.find(({ identity }) => identity !== undefined && allowed.includes(identity));
+  // Release 3 and earlier did not say their measurement.
+  const unidentified = releases.find(({ identity }) => identity === undefined);
+  return (allowedRelease ?? unidentified ?? newest).config;
 };
 
 const hasSidecarOf = ({ images }: AgentConfig, { config }: Release): boolean =>
   config.images.sidecar === images.sidecar;
+
+const revisionOf = ({ metadata }: ReplicaSet): number => Number(metadata.annotations?.[REVISION]);
+
+/** Returns the ReplicaSet's release, if that is an earlier one which can run. */
+const releaseOf = (
+  { spec }: ReplicaSet,
+  config: AgentConfig,
+  initdata: Uint8Array | undefined,
+): Release | undefined => {
+  const env = new Map(spec?.template?.spec?.containers[0]?.env?.map(({ name, value }) => [name, value]));
+  const sidecar = env.get('SCS_IMAGE_SIDECAR');
+  const executor = env.get('SCS_IMAGE_EXECUTOR');
+  if (!sidecar || !executor) return undefined;
+  const earlier = {
+    ...config,
+    images: { ...config.images, sidecar, executor, reader: env.get('SCS_IMAGE_READER') ?? config.images.reader },
+    // A sidecar of release 3 can't be a helper.
+    helpers: { ...config.helpers, mostPods: Number(env.get('SCS_MOST_PODS') ?? 1) },
+  };
+  if (!config.guest) {
+    if (sidecar === config.images.sidecar) return undefined;
+    return { identity: env.get('SCS_MEASUREMENT'), config: earlier };
+  }
+  // On hardware the initdata can change alone, as it does with Kata's rules.
+  const hostData = spec?.template?.metadata?.annotations?.[INITDATA_DIGEST];
+  if (!initdata || hostDataOf(initdata) !== hostData) return undefined;
+  return { identity: hostData, config: { ...earlier, guest: guestAnnotations(initdata, config.runtimeClass) } };
+};
 
 /**
  * Reads the earlier releases from the agent's ReplicaSets. On hardware an earlier release can run
@@ -52,24 +78,8 @@ export const earlierReleases = (
   initdata: Uint8Array | undefined,
 ): readonly Release[] =>
   sets
-    .toSorted((a, b) => Number(b.metadata.annotations?.[REVISION]) - Number(a.metadata.annotations?.[REVISION]))
-    .flatMap(({ spec }) => {
-      const env = new Map(spec?.template?.spec?.containers[0]?.env?.map(({ name, value }) => [name, value]));
-      const sidecar = env.get('SCS_IMAGE_SIDECAR');
-      const executor = env.get('SCS_IMAGE_EXECUTOR');
-      const hostData = spec?.template?.metadata?.annotations?.[INITDATA_DIGEST];
-      if (!sidecar || !executor) return [];
-      // On hardware the initdata can change alone, as it does with Kata's rules.
-      if (config.guest ? !initdata || hostDataOf(initdata) !== hostData : sidecar === config.images.sidecar) return [];
-      const earlier = {
-        ...config,
-        images: { ...config.images, sidecar, executor, reader: env.get('SCS_IMAGE_READER') ?? config.images.reader },
-        ...(config.guest && initdata && { guest: guestAnnotations(initdata, config.runtimeClass) }),
-        // A sidecar of release 3 can't be a helper.
-        helpers: { ...config.helpers, mostPods: Number(env.get('SCS_MOST_PODS') ?? 1) },
-      };
-      return [{ identity: config.guest ? hostData : env.get('SCS_MEASUREMENT'), config: earlier }];
-    })
+    .toSorted((a, b) => revisionOf(b) - revisionOf(a))
+    .flatMap((set) => releaseOf(set, config, initdata) ?? [])
     // Releases with the current sidecar image go last. An upgrade that forgot the new initdata has
     // left the new images beside the earlier file.
     .toSorted((a, b) => Number(hasSidecarOf(config, a)) - Number(hasSidecarOf(config, b)));

@@ -1,4 +1,8 @@
-/** Copies chosen rows of a stored column into columns of fixed width. */
+/**
+ * Copies chosen rows of a stored column into columns of fixed width. Parquet pages give values, and
+ * for each row a code that points to one. Each value is converted once, into the buffer `entries`.
+ * WebAssembly loops then copy `entries[code]` for each chosen row.
+ */
 import type { BatchColumn } from '../../kernel/batch.ts';
 import type { Buffers } from '../parquet/buffers.ts';
 import type { Chunk } from '../parquet/footer.ts';
@@ -19,6 +23,16 @@ export interface Source {
   readonly targets: readonly Target[];
 }
 
+/** The chosen rows that lie in one page. */
+interface PageRows {
+  readonly count: number;
+  readonly rowsAddress: number;
+  /** The address at which the code of the chunk's row 0 would lie. */
+  readonly codesAddress: number;
+}
+
+const INT32_BYTES = 4;
+
 export class ColumnCopier {
   readonly #buffers: Buffers;
   readonly #pages: PageReader;
@@ -31,31 +45,38 @@ export class ColumnCopier {
   /** Fills the targets from `at` on. `rows` is one of the buffers, and ascends. */
   copy(chunk: Chunk, { convert, targets }: Source, rows: Int32Array, at: number): void {
     if (targets.some(({ known }) => at + rows.length > known.length)) throw new RangeError('the rows have no room');
-    const { loops, entries, translation } = this.#buffers;
-    // The first entry is that of NULL.
-    const converted = entries.fill(0, 0, 2).subarray(targets[0]!.width / 4);
+    // The first entry is that of NULL, and takes one int32 or two.
+    const entries = this.#buffers.entries.fill(0, 0, 2);
+    const converted = entries.subarray(targets[0]!.width / INT32_BYTES);
     let done = 0;
     this.#pages.read(chunk, {
       values: (values) => convert(values, converted),
       codes: (codes, first) => {
         const end = 1 + rows.findLastIndex((row) => row < first + codes.length);
-        const sourceArgs = [
-          end - done,
-          rows.byteOffset + 4 * done,
-          codes.byteOffset - 4 * first,
-          entries.byteOffset,
-        ] as const;
-        for (const target of targets) {
-          const { width, numbers, known } = target;
-          const targetArgs = [numbers.byteOffset + width * (at + done), known.byteOffset + at + done] as const;
-          if (target.translation) {
-            translation.set(target.translation);
-            loops.gatherThrough(...sourceArgs, ...targetArgs, translation.byteOffset);
-          } else loops[width === 8 ? 'gatherWide' : 'gatherNarrow'](...sourceArgs, ...targetArgs);
-        }
+        const pageRows = {
+          count: end - done,
+          rowsAddress: rows.byteOffset + INT32_BYTES * done,
+          codesAddress: codes.byteOffset - INT32_BYTES * first,
+        };
+        for (const target of targets) this.#gather(pageRows, target, at + done);
         done = end;
       },
     });
     for (const { known, isAlwaysKnown } of targets) if (isAlwaysKnown) known.fill(1, at, at + rows.length);
+  }
+
+  #gather({ count, rowsAddress, codesAddress }: PageRows, target: Target, at: number): void {
+    const { loops, entries, translation } = this.#buffers;
+    const numbersAddress = target.numbers.byteOffset + target.width * at;
+    const knownAddress = target.known.byteOffset + at;
+    const args = [count, rowsAddress, codesAddress, entries.byteOffset, numbersAddress, knownAddress] as const;
+    if (target.translation) {
+      translation.set(target.translation);
+      loops.gatherThrough(...args, translation.byteOffset);
+    } else if (target.width === 8) {
+      loops.gatherWide(...args);
+    } else {
+      loops.gatherNarrow(...args);
+    }
   }
 }

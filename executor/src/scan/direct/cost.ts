@@ -29,33 +29,38 @@ const sumOf = <T>(items: readonly T[], nsOf: (item: T) => number): number =>
   items.reduce((sum, item) => sum + nsOf(item), 0);
 
 /** Returns one column for each read. All lists of a stored column share one read. */
-export const readingsOf = (columns: readonly ScanColumn[]): readonly ScanColumn[] => [
-  ...new Map(columns.map((one) => [one.kind === 'listed' ? `${one.table} ${one.from}` : one, one])).values(),
-];
+export const readingsOf = (columns: readonly ScanColumn[]): readonly ScanColumn[] => {
+  const readings = new Map<string | ScanColumn, ScanColumn>();
+  for (const column of columns) {
+    const key = column.kind === 'listed' ? `${column.table} ${column.from}` : column;
+    readings.set(key, column);
+  }
+  return [...readings.values()];
+};
+
+/**
+ * The time to decode one record of a table. Tables can share a row group. Each then reads its
+ * columns in the rows of the others too.
+ */
+const recordNs = (columns: readonly ScanColumn[], table: number): number => {
+  const tableColumns = columns.filter((column) => column.table === table);
+  const stored = new Set(tableColumns.map(({ from }) => from));
+  const valuesNs = sumOf(readingsOf(columns), ({ from, kind }) => (stored.has(from) ? VALUE_NS[kind] : NS.otherColumn));
+  const listsNs = sumOf(tableColumns, ({ kind }) => (kind === 'listed' ? NS.list : 0));
+  return valuesNs + listsNs;
+};
+
+const openingNs = (column: ScanColumn, batches: number): number =>
+  batches * NS.column + (column.kind === 'listed' ? NS.listedText * column.texts.length : 0);
 
 export const directScanNs = (program: Program, { records, subjects }: RangeSizes, capacity: RunCapacity): number => {
   const { tables } = program;
   const columns = scannedColumns(program);
-  const readings = readingsOf(columns);
-  // Tables can share a row group. Each then reads its columns in the rows of the others too.
-  const recordNs = tables.map((_, table) => {
-    const tableColumns = columns.filter((column) => column.table === table);
-    const stored = new Set(tableColumns.map(({ from }) => from));
-    return (
-      sumOf(readings, ({ from, kind }) => (stored.has(from) ? VALUE_NS[kind] : NS.otherColumn)) +
-      sumOf(tableColumns, ({ kind }) => (kind === 'listed' ? NS.list : 0))
-    );
-  });
-  const ownerNs = NS.record + (tables.length === 1 ? 0 : VALUE_NS.listed + NS.table * tables.length);
+  const slowestRecordNs = Math.max(...tables.map((_, table) => recordNs(columns, table)));
+  const personAndTableNs = NS.record + (tables.length === 1 ? 0 : VALUE_NS.listed + NS.table * tables.length);
   const batches = mostBatches(records, capacity);
   // With several batches, a first pass counts each person's records.
   const passes = batches === 1 ? 1 : batches + 1;
-  return (
-    records * (passes * ownerNs + batches * Math.max(...recordNs)) +
-    subjects * NS.subject +
-    sumOf(
-      columns,
-      (column) => batches * NS.column + (column.kind === 'listed' ? NS.listedText * column.texts.length : 0),
-    )
-  );
+  const allRecordsNs = records * (passes * personAndTableNs + batches * slowestRecordNs);
+  return allRecordsNs + subjects * NS.subject + sumOf(columns, (column) => openingNs(column, batches));
 };

@@ -1,6 +1,12 @@
 /**
  * Copies records from the pages of their segments into a batch, without DuckDB. Only those of
  * eligible subjects reach the batch (rule A2). The files may have any order.
+ *
+ * For each row group, the reader:
+ * 1. fills the buffers `people` and `tables` with each row's subject and table;
+ * 2. lists each table's rows whose subject is wanted;
+ * 3. copies those rows of each column.
+ * Both buffers count from 1, because 0 stands for a subject or a table that takes no part.
  */
 import { setImmediate } from 'node:timers/promises';
 import { paddedCount } from '@scs/protocol/core';
@@ -19,14 +25,13 @@ import { listedSource, sourcesOf } from './sources.ts';
 const mostRows = (groups: readonly RowGroup[]): number => groups.reduce((most, { rows }) => Math.max(most, rows), 0);
 
 /** The buffers' sizes. They are padded, so that the next range mostly fits into the same memory. */
-export const bufferSizesOf = (program: Program, { footers, sizes }: ExecutionContext): BufferSizes => ({
-  rows: paddedCount(mostRows([footers.eligible, ...footers.segments].flatMap(({ rowGroups }) => rowGroups)), 8_192),
-  subjects: paddedSizes(sizes).subjects,
-  texts: scannedColumns(program).reduce(
-    (sum, column) => sum + (column.kind === 'listed' ? column.texts.length : 0),
-    program.tables.length,
-  ),
-});
+export const bufferSizesOf = (program: Program, { footers, sizes }: ExecutionContext): BufferSizes => {
+  const rowGroups = [footers.eligible, ...footers.segments].flatMap((footer) => footer.rowGroups);
+  // The names of the tables are a list of texts too.
+  let texts = program.tables.length;
+  for (const column of scannedColumns(program)) if (column.kind === 'listed') texts += column.texts.length;
+  return { rows: paddedCount(mostRows(rowGroups), 8_192), subjects: paddedSizes(sizes).subjects, texts };
+};
 
 /** A column that a file lacks is NULL, as it is for DuckDB. */
 const writeNulls = ({ targets }: Source, first: number, end: number): void => {
@@ -74,7 +79,10 @@ export class DirectReader implements RangeReader {
     const { people } = this.#buffers;
     const counts = new Int32Array(this.#execution.sizes.subjects);
     await this.#forEachPart({ first: 0, end: counts.length, skipped: [] }, (rows) => {
-      for (let i = 0; i < rows.length; i++) counts[people[rows[i]!]! - 1]!++;
+      for (let i = 0; i < rows.length; i++) {
+        const place = people[rows[i]!]! - 1;
+        counts[place]!++;
+      }
     });
     return counts;
   }
@@ -83,9 +91,11 @@ export class DirectReader implements RangeReader {
     const { loops, people } = this.#buffers;
     const { groups } = this.#batch;
     const tables = this.#sourcesByTable.length;
+    // A batch's record 0 stays NULL.
     let at = 1;
     await this.#forEachPart(places, (rows, table, { chunks }) => {
       if (at + rows.length > groups.length) throw new RangeError('the files have more records than they say');
+      // Write each record's group: its person in the batch * tables + its table.
       const offset = table - (places.first + 1) * tables;
       loops.scale(rows.length, rows.byteOffset, people.byteOffset, tables, offset, groups.byteOffset + 4 * at);
       for (const source of this.#sourcesByTable[table]!) {
@@ -99,14 +109,10 @@ export class DirectReader implements RangeReader {
   }
 
   /** Visits these subjects' rows, for each row group and each table that has some. */
-  async #forEachPart(
-    { first, end, skipped }: Places,
-    visit: (rows: Int32Array, table: number, group: RowGroup) => void,
-  ): Promise<void> {
+  async #forEachPart(places: Places, visit: (rows: Int32Array, table: number, group: RowGroup) => void): Promise<void> {
     const { footers, database } = this.#execution;
     const { people } = this.#buffers;
-    const isWanted = asBytes(this.#buffers.isWanted.fill(0)).fill(1, first + 1, end + 1);
-    for (const place of skipped) isWanted[place + 1] = 0;
+    const isWanted = this.#markWanted(places);
     // The newest segment comes first, so that a tombstone hides the segments before it.
     for (const { rowGroups, removes } of footers.segments.toReversed())
       for (const group of rowGroups) {
@@ -123,6 +129,14 @@ export class DirectReader implements RangeReader {
           if (rows.length > 0) visit(rows, table, group);
         }
       }
+  }
+
+  /** Fills the buffer `isWanted` with a flag for each subject, and returns it. */
+  #markWanted({ first, end, skipped }: Places): Uint8Array {
+    const isWanted = asBytes(this.#buffers.isWanted.fill(0));
+    isWanted.fill(1, first + 1, end + 1);
+    for (const place of skipped) isWanted[place + 1] = 0;
+    return isWanted;
   }
 
   #copyAll({ rows, chunks }: RowGroup, source: Source): void {

@@ -3,11 +3,15 @@ import type { Buffers } from '../parquet/buffers.ts';
 import type { Footer } from '../parquet/footer.ts';
 import { PageReader, type Values } from '../parquet/pages.ts';
 
+/** An odd multiplier from MurmurHash3's finalizer. */
+const HASH_MULTIPLIER = 0x85ebca6b;
+
 /** Whether the 64-bit numbers, given as pairs of a lower and an upper half, strictly ascend. */
 const ascends = (halves: Int32Array): boolean => {
   for (let at = 2; at < halves.length; at += 2) {
-    const rise = halves[at + 1]! - halves[at - 1]! || (halves[at]! >>> 0) - (halves[at - 2]! >>> 0);
-    if (rise <= 0) return false;
+    const upperRise = halves[at + 1]! - halves[at - 1]!;
+    const lowerRise = (halves[at]! >>> 0) - (halves[at - 2]! >>> 0);
+    if (upperRise < 0 || (upperRise === 0 && lowerRise <= 0)) return false;
   }
   return true;
 };
@@ -17,12 +21,14 @@ const copyPresent = (codes: Int32Array, pairs: Int32Array, into: Int32Array, sta
   let end = start;
   for (let row = 0; row < codes.length; row++) {
     if (codes[row] === 0) continue;
-    into[end++] = pairs[2 * codes[row]! - 2]!;
-    into[end++] = pairs[2 * codes[row]! - 1]!;
+    const valueIndex = codes[row]! - 1;
+    into[end++] = pairs[2 * valueIndex]!;
+    into[end++] = pairs[2 * valueIndex + 1]!;
   }
   return end;
 };
 
+/** Reads the file's subjects, and returns their halves in the subjects' ascending order. */
 const distinctSubjects = ({ rows, rowGroups }: Footer, buffers: Buffers): Int32Array => {
   const halves = new Int32Array(2 * rows);
   const pages = new PageReader(buffers);
@@ -30,7 +36,9 @@ const distinctSubjects = ({ rows, rowGroups }: Footer, buffers: Buffers): Int32A
   for (const { chunks } of rowGroups)
     pages.read(chunks.get('subject')!, {
       values: () => undefined,
-      codes: (codes) => void (end = copyPresent(codes, buffers.pairs, halves, end)),
+      codes: (codes) => {
+        end = copyPresent(codes, buffers.pairs, halves, end);
+      },
     });
   // A sidecar's list always ascends.
   if (ascends(halves.subarray(0, end))) return halves.subarray(0, end);
@@ -44,13 +52,14 @@ export class Eligible {
   /** A hash table with chaining. Its entries are places plus 1, and 0 ends a chain. */
   readonly #heads: Int32Array;
   readonly #next: Int32Array;
-  readonly #bits: number;
+  readonly #slotBits: number;
 
   constructor(file: Footer, buffers: Buffers) {
     this.#halves = distinctSubjects(file, buffers);
     const length = this.#halves.length / 2;
-    this.#bits = 33 - Math.clz32(length);
-    this.#heads = new Int32Array(2 ** this.#bits);
+    // One bit more than the length has, so that the table is less than half full.
+    this.#slotBits = 33 - Math.clz32(length);
+    this.#heads = new Int32Array(2 ** this.#slotBits);
     this.#next = new Int32Array(length + 1);
     for (let place = 0; place < length; place++) {
       const slot = this.#slotOf(this.#halves[2 * place]!, this.#halves[2 * place + 1]!);
@@ -74,6 +83,6 @@ export class Eligible {
 
   /** The hash function. Subjects are numbered in turn, and neighbours get neighbouring slots. */
   #slotOf(low: number, high: number): number {
-    return (low + Math.imul((low >> this.#bits) ^ high, 0x85ebca6b)) & (this.#heads.length - 1);
+    return (low + Math.imul((low >> this.#slotBits) ^ high, HASH_MULTIPLIER)) & (this.#heads.length - 1);
   }
 }

@@ -11,35 +11,41 @@ import type { Source, Target } from './column-copier.ts';
 import { conversionOf } from './conversions.ts';
 import { TextIndex } from './text-index.ts';
 
+/** Whether the file has the column with the expected type, and in pages that can be read. */
+const hasReadable = (file: Footer, name: string, types: Columns): boolean =>
+  types.has(name) &&
+  file.types.get(name) === types.get(name) &&
+  file.rowGroups.every(({ chunks }) => isReadable(chunks.get(name)!));
+
+/** The stored columns that a run reads from a segment of records. */
+const namesReadFrom = (file: Footer, program: Program, types: Columns): string[] => {
+  const required = types.has(TABLE_COLUMN) ? ['subject', TABLE_COLUMN] : ['subject'];
+  const scanned = scannedColumns(program).map(({ from }) => from);
+  // A trial has a file for each table, which lacks the columns of the others.
+  return [...required, ...scanned.filter((name) => file.types.has(name))];
+};
+
+const canConvertAll = (program: Program, types: Columns): boolean => {
+  const asNumbers = areKeysNumbers(program, types);
+  return scannedColumns(program).every((column) => {
+    const type = types.get(column.from);
+    return column.kind === 'listed' ? type === 'VARCHAR' : conversionOf(column, type, asNumbers) !== undefined;
+  });
+};
+
 /**
  * Whether the direct reader can decode all that the program reads. The answer follows from the
  * plan, the columns' types and the writer's options (rule B4).
  */
 export const canReadDirectly = (program: Program, { columns: types, footers }: ExecutionContext): boolean => {
-  const columns = scannedColumns(program);
-  const asNumbers = areKeysNumbers(program, types);
-  const ownerColumns = ['subject', ...(types.has(TABLE_COLUMN) ? [TABLE_COLUMN] : [])];
-  // A trial has a file for each table, which lacks the columns of the others.
-  const namesIn = (file: Footer): string[] => [
-    ...ownerColumns,
-    ...columns.map(({ from }) => from).filter((name) => file.types.has(name)),
-  ];
-  const hasReadable = (file: Footer, name: string): boolean =>
-    types.has(name) &&
-    file.types.get(name) === types.get(name) &&
-    file.rowGroups.every(({ chunks }) => isReadable(chunks.get(name)!));
-  return (
-    types.get('subject') === 'BIGINT' &&
-    (types.get(TABLE_COLUMN) ?? 'VARCHAR') === 'VARCHAR' &&
-    hasReadable(footers.eligible, 'subject') &&
-    footers.segments.every((file) =>
-      (file.removes ? ['subject'] : namesIn(file)).every((name) => hasReadable(file, name)),
-    ) &&
-    columns.every((column) => {
-      const type = types.get(column.from);
-      return column.kind === 'listed' ? type === 'VARCHAR' : conversionOf(column, type, asNumbers) !== undefined;
-    })
-  );
+  if (types.get('subject') !== 'BIGINT') return false;
+  if ((types.get(TABLE_COLUMN) ?? 'VARCHAR') !== 'VARCHAR') return false;
+  if (!hasReadable(footers.eligible, 'subject', types)) return false;
+  for (const file of footers.segments) {
+    const names = file.removes ? ['subject'] : namesReadFrom(file, program, types);
+    if (!names.every((name) => hasReadable(file, name, types))) return false;
+  }
+  return canConvertAll(program, types);
 };
 
 /**

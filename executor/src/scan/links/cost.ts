@@ -14,35 +14,44 @@ const NS = {
 };
 
 const ROW_STEP = 2_048;
+const MIN_FILE_BYTES = 2 ** 20;
 /** A row takes at most 9 bytes in one pass, so these fit into a core's own cache of 256 KiB. */
 const CACHED_ROWS = 2 ** 14;
 
 const sumOf = (numbers: readonly number[]): number => numbers.reduce((sum, number) => sum + number, 0);
 
-const readingNs = ({ rows, bytes }: SizedFile): number =>
-  NS.query + NS.row * paddedCount(rows, ROW_STEP) + NS.byte * 2 ** Math.ceil(Math.log2(Math.max(bytes, 2 ** 20)));
+/** The time to read a file once. Its rows are padded, and its bytes rounded up to a power of 2. */
+const readingNs = ({ rows, bytes }: SizedFile): number => {
+  const paddedBytes = 2 ** Math.ceil(Math.log2(Math.max(bytes, MIN_FILE_BYTES)));
+  return NS.query + NS.row * paddedCount(rows, ROW_STEP) + NS.byte * paddedBytes;
+};
 
 /** The time to reach one row's place in an array. */
 const reachingNs = ({ rows }: SizedFile): number => (rows <= CACHED_ROWS ? NS.inOrder : NS.uncached);
 
 const isRanked = (column: ScanColumn): boolean => 'view' in column && column.view.kind === 'rank';
 
-/** The time of all lookups. `decodingNs` gives the time to decode one value into these columns. */
-export const lookupsNs = (
-  lookups: readonly Lookup[],
-  { records, batches }: { readonly records: number; readonly batches: number },
-  decodingNs: (columns: readonly ScanColumn[]) => number,
-): number =>
-  sumOf(
-    lookups.map(({ hops, values, columns }) => {
-      const followingNs = sumOf(hops.map((hop) => batches * readingNs(hop) + records * reachingNs(hop)));
-      const sharedNs = followingNs + records * NS.inOrder * (2 + columns.length);
-      if (!values) return sharedNs;
-      // Texts are ranked among those of their person, so each record costs its own time.
-      const decoded = columns.some(isRanked)
-        ? records
-        : Math.min(records, batches * paddedCount(values.rows, ROW_STEP));
-      const copyingNs = reachingNs(values) * (2 * records + columns.length * (records + decoded));
-      return sharedNs + batches * readingNs(values) + decoded * decodingNs(columns) + copyingNs;
-    }),
-  );
+interface RunSize {
+  readonly records: number;
+  readonly batches: number;
+}
+/** Gives the time to decode one value into these columns. */
+type DecodingNs = (columns: readonly ScanColumn[]) => number;
+
+const lookupNs = ({ hops, values, columns }: Lookup, { records, batches }: RunSize, decodingNs: DecodingNs): number => {
+  const hopsNs = sumOf(hops.map((hop) => batches * readingNs(hop) + records * reachingNs(hop)));
+  // Two passes prepare the records' row numbers, and one writes each column.
+  const passesNs = records * NS.inOrder * (2 + columns.length);
+  if (!values) return hopsNs + passesNs;
+
+  const mostRowsInUse = Math.min(records, batches * paddedCount(values.rows, ROW_STEP));
+  // Texts are ranked among those of their person, so each record costs its own time.
+  const decodedValues = columns.some(isRanked) ? records : mostRowsInUse;
+  // Each record marks its row and finds its place. Each column then stores and gathers its values.
+  const accesses = 2 * records + columns.length * (records + decodedValues);
+  const copyingNs = reachingNs(values) * accesses;
+  return hopsNs + passesNs + batches * readingNs(values) + decodedValues * decodingNs(columns) + copyingNs;
+};
+
+export const lookupsNs = (lookups: readonly Lookup[], size: RunSize, decodingNs: DecodingNs): number =>
+  sumOf(lookups.map((lookup) => lookupNs(lookup, size, decodingNs)));

@@ -7,6 +7,7 @@
  *
  * A value follows from its row alone, so it does not matter who else links to it. No condition of
  * a plan changes which rows are in use, and the arrays' sizes follow from the numbers of rows.
+ * The loops over records don't branch on values: `x & -flag` is x if the flag is 1, and else 0.
  */
 import type { DuckDBVector } from '@duckdb/node-api';
 import { quoteIdentifier } from '@scs/protocol/core';
@@ -39,6 +40,7 @@ const readStarts = ({ numbers, known }: BatchColumn, rows: Int32Array): void => 
   for (let i = 0; i < rows.length; i++) rows[i] = numbers[2 * i]! & -known[i]!;
 };
 
+/** Replaces each row number by its entry in `next`. */
 const follow = (rows: Int32Array, next: Int32Array): void => {
   for (let i = 0; i < rows.length; i++) rows[i] = next[within(rows[i]!, next.length)]!;
 };
@@ -57,6 +59,7 @@ const notePlaces = (rows: Int32Array, places: Int32Array, first: number): void =
  * list of the one value 1, which `sql/records.ts` asks for.
  */
 const writeFound = (rows: Int32Array, { numbers, known }: BatchColumn): void => {
+  // The sign bit of the negated row number is 1 for every row above 0.
   for (let i = 0; i < rows.length; i++) numbers[i] = -rows[i]! >>> 31;
   known.set(numbers);
 };
@@ -68,6 +71,7 @@ type Values = Pick<BatchColumn, 'numbers' | 'known'>;
  * last are all of them.
  */
 const gather = (places: Int32Array, from: Values, { width, numbers, known }: BatchColumn): void => {
+  // The index of a value's last number: 0 for a width of 4 bytes, and 1 for 8.
   const last = width >> 3;
   for (let i = 0; i < places.length; i++) {
     const place = places[i]!;
@@ -82,11 +86,13 @@ export class LinkFiller {
   readonly #program: Program;
   readonly #batch: Batch;
   readonly #copy: Copy;
-  readonly #ofRecords: Int32Array;
-  readonly #ofRows: Int32Array;
-  readonly #digits: Buffer;
+  /** Each record's row number in the table that its lookup has reached. */
+  readonly #rowOfRecord: Int32Array;
+  /** For each row of a file, its row in the next table or its place among the decoded values. */
+  readonly #nextOfRow: Int32Array;
+  readonly #usedMask: Buffer;
   /** One column's values of the rows in use, from place 1 on. Place 0 is NULL. */
-  readonly #used: Values;
+  readonly #usedValues: Values;
 
   constructor(execution: ExecutionContext, program: Program, batch: Batch, copy: Copy) {
     const lookups = lookupsOf(program);
@@ -96,23 +102,19 @@ export class LinkFiller {
     this.#program = program;
     this.#batch = batch;
     this.#copy = copy;
-    this.#ofRecords = new Int32Array(lookups.length > 0 ? batch.groups.length : 0);
-    this.#ofRows = new Int32Array(mostRows);
-    this.#digits = Buffer.alloc(mostRows);
+    this.#rowOfRecord = new Int32Array(lookups.length > 0 ? batch.groups.length : 0);
+    this.#nextOfRow = new Int32Array(mostRows);
+    this.#usedMask = Buffer.alloc(mostRows);
     const places = 1 + Math.min(mostRows, batch.groups.length);
-    this.#used = { numbers: new Int32Array(2 * places), known: new Uint8Array(places) };
+    this.#usedValues = { numbers: new Int32Array(2 * places), known: new Uint8Array(places) };
   }
 
   /** Fills the linked columns of the batch's first `records` records. */
   async fill(records: number): Promise<void> {
-    const rows = this.#ofRecords.subarray(0, records);
+    const rows = this.#rowOfRecord.subarray(0, records);
     // Record 0 must stay NULL.
     const groups = this.#batch.groups.subarray(1);
-    const partOf = (column: ScanColumn): BatchColumn => {
-      const { width, numbers, known } = this.#batch.columns.find((one) => one.column === column)!;
-      const recordNumbers = numbers.subarray(width / 4, ((records + 1) * width) / 4);
-      return { column, width, numbers: recordNumbers, known: known.subarray(1, records + 1) };
-    };
+    const partOf = (column: ScanColumn): BatchColumn => this.#recordsOf(column, records);
     const lookups = lookupsOf(this.#program);
     const tables = this.#program.tables.length;
     if (tables > 1)
@@ -125,10 +127,18 @@ export class LinkFiller {
     }
   }
 
+  /** A view of a column's first so many records, without record 0. */
+  #recordsOf(column: ScanColumn, records: number): BatchColumn {
+    const { width, numbers, known } = this.#batch.columns.find((one) => one.column === column)!;
+    const perValue = width / 4;
+    const end = records + 1;
+    return { column, width, numbers: numbers.subarray(perValue, end * perValue), known: known.subarray(1, end) };
+  }
+
   /** Returns the next table's row for each row. */
   async #readHop({ name, rows }: SizedFile): Promise<Int32Array> {
     const { database, files } = this.#execution;
-    const next = this.#ofRows.subarray(0, rows).fill(0);
+    const next = this.#nextOfRow.subarray(0, rows).fill(0);
     const selected = [ROW_NUMBER, 'coalesce(TRY_CAST(value AS INTEGER), 0)'];
     const query = { selected, from: 'read_parquet($1) r', parameters: [linkedPath(files, name)!] };
     await database.stream(query, (vectors) => {
@@ -141,12 +151,26 @@ export class LinkFiller {
 
   /** Steps 2 to 4. They overwrite `rows`. */
   async #decode(file: SizedFile, rows: Int32Array, targets: readonly BatchColumn[]): Promise<void> {
-    const { database, files, columns: types } = this.#execution;
-    const digits = this.#digits.subarray(0, file.rows).fill(DIGIT_ZERO);
+    const digits = this.#usedMask.subarray(0, file.rows).fill(DIGIT_ZERO);
     markUsed(rows, digits);
     // A row that the file lacks keeps place 0.
-    const places = this.#ofRows.subarray(0, file.rows).fill(0);
+    const places = this.#nextOfRow.subarray(0, file.rows).fill(0);
+    const count = await this.#decodeUsed(file, digits, places, targets);
+    follow(rows, places);
+    for (const target of targets) gather(rows, this.#setAside(target, count), target);
+  }
 
+  /**
+   * Decodes the rows that `digits` marks into the start of each target, and notes their `places`.
+   * Returns the number of those rows.
+   */
+  async #decodeUsed(
+    file: SizedFile,
+    digits: Buffer,
+    places: Int32Array,
+    targets: readonly BatchColumn[],
+  ): Promise<number> {
+    const { database, files, columns: types } = this.#execution;
     const sql = new ColumnSql(saltOf(this.#program));
     const expressions = targets.map(({ column }) => sql.column(column, types, areKeysNumbers(this.#program, types)));
     const selected = [ROW_NUMBER, ...new Set(expressions)];
@@ -161,13 +185,16 @@ export class LinkFiller {
       notePlaces(numbersOf(vectors[0]!, 1), places, 1 + count);
       count += vectors[0]!.itemCount;
     });
+    return count;
+  }
 
-    follow(rows, places);
-    for (const target of targets) {
-      const perValue = target.width / 4;
-      this.#used.numbers.fill(0, 0, perValue).set(target.numbers.subarray(0, count * perValue), perValue);
-      this.#used.known.set(target.known.subarray(0, count), 1);
-      gather(rows, this.#used, target);
-    }
+  /** Copies a target's decoded values out of it, because `gather` overwrites them. */
+  #setAside(target: BatchColumn, count: number): Values {
+    const { numbers, known } = this.#usedValues;
+    const perValue = target.width / 4;
+    numbers.fill(0, 0, perValue);
+    numbers.set(target.numbers.subarray(0, count * perValue), perValue);
+    known.set(target.known.subarray(0, count), 1);
+    return this.#usedValues;
   }
 }

@@ -27,6 +27,8 @@ export const readCodes = (
   let sum = 0;
   let maximum = -1;
   for (let at = 0; at < into.length;) {
+    // A header's lowest bit tells packed codes from a run of one code. Its other bits count the
+    // packed groups of 8 codes, or the repeats.
     const head = cursor.varint() | 0;
     const isPacked = (head & 1) === 1;
     const count = Math.min(into.length - at, (head >>> 1) * (isPacked ? 8 : 1));
@@ -38,7 +40,9 @@ export const readCodes = (
       sum += results[0]!;
       maximum = Math.max(maximum, results[1]!);
     } else {
-      const code = cursor.view.getInt32(cursor.skip((bits + 7) >> 3), true) & ((1 << bits) - 1);
+      const start = cursor.skip((bits + 7) >> 3);
+      const codeMask = (1 << bits) - 1;
+      const code = cursor.view.getInt32(start, true) & codeMask;
       if (count >= MIN_FILLED) into.fill(code + offset, at, at + count);
       else for (let i = 0; i < count; i++) into[at + i] = code + offset;
       sum += code * count;
@@ -51,21 +55,30 @@ export const readCodes = (
   return sum;
 };
 
-/** Reads DELTA_BINARY_PACKED. For integers of 32 bits, only the lower halves are right. */
+/**
+ * Reads DELTA_BINARY_PACKED: a header with the first value, and then blocks of packed deltas. For
+ * integers of 32 bits, only the lower halves are right.
+ */
 export const readDeltas = (cursor: Cursor, into: Int32Array, { loops, packedBytes, results }: Buffers): void => {
   const blockSize = cursor.varint();
   const miniblocks = cursor.varint();
   const count = cursor.varint();
-  const size = blockSize / miniblocks;
-  check(size > 0 && size % MIN_MINIBLOCK === 0 && 2 * count === into.length, 'the deltas do not fit their page');
-  into.set(cursor.zigzag());
+  const miniblockSize = blockSize / miniblocks;
+  check(
+    miniblockSize > 0 && miniblockSize % MIN_MINIBLOCK === 0 && 2 * count === into.length,
+    'the deltas do not fit their page',
+  );
+  const firstValue = cursor.zigzag();
+  into.set(firstValue);
   for (let done = 1; done < count;) {
-    results.set(cursor.zigzag());
-    for (const bits of cursor.take(miniblocks)) {
+    const leastDelta = cursor.zigzag();
+    results.set(leastDelta);
+    const bitsOfMiniblocks = cursor.take(miniblocks);
+    for (const bits of bitsOfMiniblocks) {
       if (done >= count) break;
       check(bits <= 64, 'the deltas are too wide');
-      const used = Math.min(size, count - done);
-      const start = cursor.skip((size / 8) * bits);
+      const used = Math.min(miniblockSize, count - done);
+      const start = cursor.skip((miniblockSize / 8) * bits);
       packedBytes.set(cursor.bytes.subarray(start, start + Math.ceil((used * bits) / 8)));
       loops.addDeltas(used, packedBytes.byteOffset, bits, results.byteOffset, into.byteOffset + 8 * done);
       done += used;

@@ -79,39 +79,63 @@ const typeOf = (element: Struct): StoredType | undefined => {
   }
 };
 
-/** Throws MalformedParquet, also for nested columns, which no snapshot has. */
-export const readFooter = (path: string): Footer => {
-  const end = statSync(path).size - TRAILER_BYTES;
+interface SchemaColumn extends Pick<Chunk, 'type' | 'isNullable'> {
+  readonly name: string;
+}
+interface ParquetFile {
+  readonly path: string;
+  /** The offset of the trailer. */
+  readonly end: number;
+}
+
+const readMetadata = ({ path, end }: ParquetFile): Struct => {
   const trailer = readAt(path, end, new Uint8Array(TRAILER_BYTES));
   const length = trailer.int32();
   const magic = trailer.int32();
   check(magic === MAGIC && length >= 0 && length <= end, 'the file has no footer');
-  const file = new Struct(readAt(path, end - length, new Uint8Array(length)));
-  const [_root, ...elements] = file.structs(FILE.schema);
-  const columns = elements.map((element) => {
-    const repetition = element.number(ELEMENT.repetition);
-    check(repetition <= OPTIONAL, 'a column is nested');
-    return { name: element.text(ELEMENT.name), type: typeOf(element), isNullable: repetition === OPTIONAL };
-  });
+  return new Struct(readAt(path, end - length, new Uint8Array(length)));
+};
 
-  const rowGroups = file.structs(FILE.rowGroups).map((group): RowGroup => {
-    const rows = group.number(ROW_GROUP.rows);
-    const listed = group.structs(ROW_GROUP.chunks);
-    check(listed.length === columns.length, 'a row group lacks a column');
-    const chunks = columns.map(({ name, type, isNullable }, i): [string, Chunk] => {
-      const chunk = listed[i]!.struct(CHUNK_METADATA);
-      const offset = chunk.number(chunk.has(CHUNK.dictionaryOffset) ? CHUNK.dictionaryOffset : CHUNK.dataOffset);
-      const bytes = chunk.number(CHUNK.bytes);
-      check(offset + bytes <= end, 'a column lies outside of the file');
-      const codec = chunk.number(CHUNK.codec);
-      const statistics = chunk.has(CHUNK.statistics) ? chunk.struct(CHUNK.statistics) : undefined;
-      const present = rows - (statistics?.has(NULL_COUNT) ? statistics.number(NULL_COUNT) : 0);
-      const plainBytes = chunk.number(CHUNK.plainBytes);
-      return [name, { path, type, isNullable, rows, present, codec, offset, bytes, plainBytes }];
-    });
-    return { rows, chunks: new Map(chunks) };
-  });
-  const rows = file.number(FILE.rows);
+const columnOf = (element: Struct): SchemaColumn => {
+  const repetition = element.number(ELEMENT.repetition);
+  check(repetition <= OPTIONAL, 'a column is nested');
+  return { name: element.text(ELEMENT.name), type: typeOf(element), isNullable: repetition === OPTIONAL };
+};
+
+const chunkOf = (
+  chunk: Struct,
+  { type, isNullable }: SchemaColumn,
+  rows: number,
+  { path, end }: ParquetFile,
+): Chunk => {
+  const offset = chunk.number(chunk.has(CHUNK.dictionaryOffset) ? CHUNK.dictionaryOffset : CHUNK.dataOffset);
+  const bytes = chunk.number(CHUNK.bytes);
+  check(offset + bytes <= end, 'a column lies outside of the file');
+  const codec = chunk.number(CHUNK.codec);
+  const statistics = chunk.has(CHUNK.statistics) ? chunk.struct(CHUNK.statistics) : undefined;
+  const present = rows - (statistics?.has(NULL_COUNT) ? statistics.number(NULL_COUNT) : 0);
+  const plainBytes = chunk.number(CHUNK.plainBytes);
+  return { path, type, isNullable, rows, present, codec, offset, bytes, plainBytes };
+};
+
+const rowGroupOf = (group: Struct, columns: readonly SchemaColumn[], file: ParquetFile): RowGroup => {
+  const rows = group.number(ROW_GROUP.rows);
+  const listed = group.structs(ROW_GROUP.chunks);
+  check(listed.length === columns.length, 'a row group lacks a column');
+  const chunks = new Map<string, Chunk>();
+  for (const [i, column] of columns.entries())
+    chunks.set(column.name, chunkOf(listed[i]!.struct(CHUNK_METADATA), column, rows, file));
+  return { rows, chunks };
+};
+
+/** Throws MalformedParquet, also for nested columns, which no snapshot has. */
+export const readFooter = (path: string): Footer => {
+  const file = { path, end: statSync(path).size - TRAILER_BYTES };
+  const metadata = readMetadata(file);
+  const [_root, ...elements] = metadata.structs(FILE.schema);
+  const columns = elements.map(columnOf);
+  const rowGroups = metadata.structs(FILE.rowGroups).map((group) => rowGroupOf(group, columns, file));
+  const rows = metadata.number(FILE.rows);
   check(rows === rowGroups.reduce((sum, group) => sum + group.rows, 0), 'the row groups do not add up');
   return { rows, rowGroups, types: new Map(columns.map(({ name, type }) => [name, type])) };
 };

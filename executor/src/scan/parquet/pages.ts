@@ -11,6 +11,7 @@ import { readCodes, readDeltas, readDeltaTexts, readPlainInt32, readPlainInt64, 
 import { readAt, type Chunk, type StoredType } from './footer.ts';
 import { Struct } from './thrift.ts';
 
+/** The numbers of fields and of enumerations' members in parquet.thrift. */
 const HEADER = { kind: 1, plainBytes: 2, bytes: 3, data: 5, dictionary: 7 };
 const CONTENT = { count: 1, encoding: 2, levelEncoding: 3 };
 const DICTIONARY_PAGE = 2;
@@ -73,7 +74,10 @@ const decompress = (stored: Uint8Array, bytes: number): Uint8Array => {
 
 export class PageReader {
   readonly #buffers: Buffers;
+  /** Holds the bytes of the current chunk. */
   #stored = new Uint8Array();
+  /** The number of values in the current dictionary, or 0 once other values have replaced it. */
+  #dictionarySize = 0;
 
   constructor(buffers: Buffers) {
     this.#buffers = buffers;
@@ -84,11 +88,8 @@ export class PageReader {
    * MalformedParquet.
    */
   read(chunk: Chunk, visitor: PageVisitor): void {
-    const buffers = this.#buffers;
-    check(chunk.rows <= buffers.codes.length, 'a row group has too many rows');
-    if (this.#stored.length < chunk.bytes + SLACK_BYTES) this.#stored = new Uint8Array(2 * chunk.bytes + SLACK_BYTES);
-    const cursor = readAt(chunk.path, chunk.offset, this.#stored.subarray(0, chunk.bytes));
-    let dictionarySize = 0;
+    const cursor = this.#load(chunk);
+    this.#dictionarySize = 0;
     for (let first = 0; first < chunk.rows;) {
       const header = new Struct(cursor);
       const isDictionary = header.number(HEADER.kind) === DICTIONARY_PAGE;
@@ -100,26 +101,42 @@ export class PageReader {
       const page = new Cursor(isCompressed ? decompress(stored, header.number(HEADER.plainBytes)) : stored);
       if (isDictionary) {
         visitor.values(this.#values(chunk, page, ENCODING.plain, count));
-        dictionarySize = count;
+        this.#dictionarySize = count;
       } else {
-        const present = chunk.isNullable ? this.#readLevels(page, content) : count;
-        const codes = buffers.codes.subarray(0, present);
-        const encoding = content.number(CONTENT.encoding);
-        if (encoding !== ENCODING.dictionary && encoding !== ENCODING.plainDictionary) {
-          visitor.values(this.#values(chunk, page, encoding, present));
-          dictionarySize = 0;
-          buffers.loops.ascend(present, codes.byteOffset, 1);
-        } else if (present > 0)
-          readCodes(page, codes, buffers, { bits: page.byte(), limit: dictionarySize, offset: 1 });
-        // A page stores no codes for NULLs, so insert a 0 for each.
-        const levels = buffers.levels.subarray(0, count);
-        if (present < count) buffers.loops.spread(count, codes.byteOffset, levels.byteOffset);
-        visitor.codes(present < count ? levels : codes, first);
+        visitor.codes(this.#readDataPage(chunk, page, content, visitor), first);
         first += count;
       }
       // Freed at once, a page's memory serves the next one too. Node 20 lacks `transfer`.
       if (isCompressed && page.bytes.buffer instanceof ArrayBuffer) page.bytes.buffer.transfer?.(0);
     }
+  }
+
+  #load({ path, offset, bytes, rows }: Chunk): Cursor {
+    check(rows <= this.#buffers.codes.length, 'a row group has too many rows');
+    if (this.#stored.length < bytes + SLACK_BYTES) this.#stored = new Uint8Array(2 * bytes + SLACK_BYTES);
+    return readAt(path, offset, this.#stored.subarray(0, bytes));
+  }
+
+  /** Returns each row's code. If the page has values of its own, the visitor gets them first. */
+  #readDataPage(chunk: Chunk, page: Cursor, content: Struct, visitor: PageVisitor): Int32Array {
+    const buffers = this.#buffers;
+    const rows = content.number(CONTENT.count);
+    const present = chunk.isNullable ? this.#readLevels(page, content) : rows;
+    const codes = buffers.codes.subarray(0, present);
+    const encoding = content.number(CONTENT.encoding);
+    const hasOwnValues = encoding !== ENCODING.dictionary && encoding !== ENCODING.plainDictionary;
+    if (hasOwnValues) {
+      visitor.values(this.#values(chunk, page, encoding, present));
+      this.#dictionarySize = 0;
+      buffers.loops.ascend(present, codes.byteOffset, 1);
+    } else if (present > 0) {
+      readCodes(page, codes, buffers, { bits: page.byte(), limit: this.#dictionarySize, offset: 1 });
+    }
+    if (present >= rows) return codes;
+    // A page stores no codes for NULLs. Their levels are 0, so put the codes in place of the 1s.
+    const levels = buffers.levels.subarray(0, rows);
+    buffers.loops.spread(rows, codes.byteOffset, levels.byteOffset);
+    return levels;
   }
 
   /** A row's definition level is 1 if it has a value. Returns the number of such rows. */

@@ -34,7 +34,7 @@ export const accumulator = (person: Person, fn: Reduction, like: Value): Accumul
 export const counting = (counts: Word): Value => ({ type: 'integer', ...flag(counts), known: 1 });
 
 /** Says whether a flag is set in any row of the group so far. */
-const runningAny = (person: Person) => {
+const runningAny = (person: Person): { add: (isSet: Word, continues: Word) => void; get: () => Word } => {
   const { get, set } = person.variable(0);
   return { add: (isSet: Word, continues: Word) => set(any(all(get(), continues), isSet)), get };
 };
@@ -50,10 +50,11 @@ const valuesIn = ({ columns }: Row, names: readonly string[]): Value[] => names.
  * An upper bound on the number of groups. Each key has the values of its range, and NULL. Rows that
  * don't exist make one more group.
  */
-const mostGroups = ({ rows, at }: Frame, keys: readonly string[]): Size =>
-  rows.atMost(
-    1 + valuesIn(at(0), keys).reduce((groups, { low, high }) => Math.min(2 ** 32, groups * Number(high - low + 2n)), 1),
-  );
+const mostGroups = ({ rows, at }: Frame, keys: readonly string[]): Size => {
+  let groups = 1;
+  for (const { low, high } of valuesIn(at(0), keys)) groups = Math.min(2 ** 32, groups * Number(high - low + 2n));
+  return rows.atMost(1 + groups);
+};
 
 /** The keys that sort rows into groups. Rows that don't exist come last, as one group. */
 const sortKeys = (row: Row, keys: readonly string[]): Whole[] => [
@@ -82,35 +83,50 @@ const foldedGroups = (person: Person, input: Frame, { keys, aggregates }: Groupi
   return groups;
 };
 
+/** An aggregate's total over the rows of the current group so far. */
+interface RunningAggregate {
+  readonly name: string;
+  readonly add: (row: Row, index: Word, continues: Word) => void;
+  readonly result: () => Value;
+}
+/** Gives the value that the row at an index adds to an aggregate. */
+type TermOf = (row: Row, index: Word) => Value;
+
+const compileTerm = (person: Person, input: Frame, keys: readonly string[], aggregate: Aggregate): TermOf => {
+  if (aggregate.fn === 'count') return (row) => counting(argumentIn(row, aggregate).known);
+  if (aggregate.fn !== 'countDistinct') return (row) => argumentIn(row, aggregate);
+  const isFirst = onceForEach(person, input.rows, (index) => {
+    const row = input.at(index);
+    return { keys: valuesIn(row, keys).flatMap(groupKeys), value: argumentIn(row, aggregate) };
+  });
+  return (_row, index) => counting(isFirst(index));
+};
+
+const runningAggregate = (person: Person, { name, fn }: Aggregate, termOf: TermOf, sample: Row): RunningAggregate => {
+  const isCount = fn === 'count' || fn === 'countDistinct';
+  const running = accumulator(person, isCount ? 'sum' : fn, termOf(sample, 0));
+  return {
+    name,
+    add: (row, index, continues) => running.add(termOf(row, index), continues),
+    result: () => {
+      const value = running.result();
+      if (fn === 'min' || fn === 'max') return value;
+      return saturated(value.type, value, isCount ? 1 : value.known);
+    },
+  };
+};
+
 /** Goes through the rows in the order of their keys, with one running total for each aggregate. */
 const sortedGroups = (person: Person, input: Frame, { keys, aggregates }: Grouping): Frame => {
   const sample = input.at(0);
-  const parts = aggregates.map((aggregate) => {
-    const { name, fn } = aggregate;
-    const isCount = fn === 'count' || fn === 'countDistinct';
-    const isFirst =
-      fn === 'countDistinct'
-        ? onceForEach(person, input.rows, (index) => {
-            const row = input.at(index);
-            return { keys: valuesIn(row, keys).flatMap(groupKeys), value: argumentIn(row, aggregate) };
-          })
-        : undefined;
-    const valueIn = (row: Row, index: Word): Value =>
-      isCount ? counting(isFirst?.(index) ?? argumentIn(row, aggregate).known) : argumentIn(row, aggregate);
-    const like = valueIn(sample, 0);
-    const running = accumulator(person, isCount ? 'sum' : fn, like);
-    const result = (): Value => {
-      const value = running.result();
-      return fn === 'min' || fn === 'max' ? value : saturated(value.type, value, isCount ? 1 : value.known);
-    };
-    return { name, valueIn, running, result };
-  });
-
+  const totals = aggregates.map((aggregate) =>
+    runningAggregate(person, aggregate, compileTerm(person, input, keys, aggregate), sample),
+  );
   const exists = runningAny(person);
   const live = runningAny(person);
   const addToGroup = (index: Word, continues: Word): Row => {
     const row = input.at(index);
-    for (const { running, valueIn } of parts) running.add(valueIn(row, index), continues);
+    for (const total of totals) total.add(row, index, continues);
     exists.add(row.exists, continues);
     live.add(row.live, continues);
     return row;
@@ -118,7 +134,7 @@ const sortedGroups = (person: Person, input: Frame, { keys, aggregates }: Groupi
   const groupOf = (row: Row): Row => ({
     columns: new Map([
       ...keys.map((name) => [name, row.columns.get(name)!] as const),
-      ...parts.map(({ name, result }) => [name, result()] as const),
+      ...totals.map(({ name, result }) => [name, result()] as const),
     ]),
     exists: exists.get(),
     live: live.get(),
@@ -135,7 +151,10 @@ const sortedGroups = (person: Person, input: Frame, { keys, aggregates }: Groupi
   person.loop(input.rows, (position) => {
     const starts = sorted.startsRun(position);
     group.set(word.add(group.get(), starts));
-    groups.set(group.get(), groupOf(addToGroup(sorted.rowAt(position), not(starts))));
+    const groupIndex = group.get();
+    const row = addToGroup(sorted.rowAt(position), not(starts));
+    // Every row writes its group's totals so far, and the last one's remain.
+    groups.set(groupIndex, groupOf(row));
   });
   return groups;
 };

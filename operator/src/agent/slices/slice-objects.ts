@@ -38,10 +38,14 @@ export const NODE_LABELS = [
 ] as const;
 
 const AGGREGATOR = 'aggregator';
+/** The characters that a Slice's name has for its task and for its Vault. */
+const MAX_TASK_PART = 28;
+const MAX_VAULT_PART = 18;
+
 /** Shortens a Vault's name for use in other names. A digest keeps shortened names unique. */
 export const partName = (vault: string | undefined): string => {
   if (vault === undefined) return AGGREGATOR;
-  if (vault.length <= 18 && !vault.includes('.') && vault !== AGGREGATOR) return vault;
+  if (vault.length <= MAX_VAULT_PART && !vault.includes('.') && vault !== AGGREGATOR) return vault;
   return `${vault.slice(0, 10).replaceAll('.', '-')}-${digest('slice-name', utf8(vault)).slice(0, 7)}`;
 };
 
@@ -53,11 +57,12 @@ export const sliceName = (
   record: Pick<TaskRecord, 'name' | 'uid'>,
   vault: string | undefined,
   role?: SliceSpec['role'],
-): string =>
-  `${role === 'review' ? 'review-' : ''}${record.name
-    .slice(0, role === 'review' ? 21 : 28)
-    .replace(/[-.]+$/, '')
-    .replaceAll('.', '-')}-${record.uid.slice(0, 8)}-${partName(vault)}`.replace(/-+$/, '');
+): string => {
+  const prefix = role === 'review' ? 'review-' : '';
+  const shortened = record.name.slice(0, MAX_TASK_PART - prefix.length);
+  const task = shortened.replace(/[-.]+$/, '').replaceAll('.', '-');
+  return `${prefix}${task}-${record.uid.slice(0, 8)}-${partName(vault)}`.replace(/-+$/, '');
+};
 
 export const sliceSpec = (record: TaskRecord, role: SliceSpec['role'], vault: string | undefined): SliceSpec => ({
   taskUid: record.uid,
@@ -155,7 +160,6 @@ interface PodAssignment {
 export const slicePodSpec = (assignment: PodAssignment, options: SlicePodOptions): NonNullable<Pod['spec']> => {
   const { config, simulated } = options;
   const sidecar = sidecarContainer(assignment, options);
-  const affinity = config.placement?.affinity ?? {};
   const executors = assignment.vault === undefined ? [] : [executorContainer(assignment, config)];
   return {
     automountServiceAccountToken: false,
@@ -165,11 +169,7 @@ export const slicePodSpec = (assignment: PodAssignment, options: SlicePodOptions
     // Kata's policy names the user, and one policy serves all enterprises.
     securityContext: podSecurity(config.isOpenShift && simulated)!,
     ...placementOf(config, 'scs-slice'),
-    affinity: {
-      ...affinity,
-      ...(!(simulated && config.anyNode) && teeAffinity(affinity)),
-      ...(assignment.role === 'helper' && apartFromTask(affinity, assignment.task!)),
-    },
+    affinity: affinityOf(assignment, options),
     ...(config.runtimeClass && { runtimeClassName: config.runtimeClass }),
     ...(config.guest && { resources: guestSize([sidecar, ...executors]) }),
     ...(assignment.vault !== undefined
@@ -212,6 +212,14 @@ export const isEnclaveOf = (pod: Pod, vault: string | undefined): boolean => {
 
 type Affinity = NonNullable<PodSpec['affinity']>;
 
+const affinityOf = ({ role, task }: PodAssignment, { config, simulated }: SlicePodOptions): Affinity => {
+  const given = config.placement?.affinity ?? {};
+  const mayRunAnywhere = simulated && config.anyNode;
+  const forNodes = mayRunAnywhere ? {} : teeAffinity(given);
+  const forHelper = role === 'helper' ? apartFromTask(given, task!) : {};
+  return { ...given, ...forNodes, ...forHelper };
+};
+
 /** Also requires a node that can launch SEV-SNP or TDX guests. Terms are ORed, so each gets it. */
 const teeAffinity = ({ nodeAffinity }: Affinity): Affinity => {
   const given = nodeAffinity?.requiredDuringSchedulingIgnoredDuringExecution?.nodeSelectorTerms ?? [{}];
@@ -241,51 +249,57 @@ const apartFromTask = ({ podAntiAffinity }: Affinity, task: string): Affinity =>
   },
 });
 
+type Env = NonNullable<Container['env']>;
+
 /** The variable is absent by default, so that a Kata policy for release 3 still admits the pod. */
-const freshProcessesEnv = ({ freshProcesses }: AgentConfig) =>
+const freshProcessesEnv = ({ freshProcesses }: AgentConfig): Env =>
   freshProcesses ? [{ name: 'SCS_FRESH_PROCESSES', value: 'true' }] : [];
 
-const sidecarContainer = (
-  { namespace, role, vault, task, subjects, holdsManyRows = false }: PodAssignment,
+const sidecarEnv = (
+  { namespace, role, vault, task }: PodAssignment,
   { config, enterprise, simulated }: SlicePodOptions,
-): Container => ({
-  name: 'enclave-sidecar',
-  image: config.images.sidecar,
-  imagePullPolicy: config.images.pullPolicy,
-  env: [
-    ...commonEnv(config.masters),
-    ...proxyEnv(config),
-    { name: 'SCS_ROLE', value: role },
-    ...(task === undefined
-      ? [{ name: 'SCS_WARM_LISTEN', value: `0.0.0.0:${WORKER_PORT}` }, ...freshProcessesEnv(config)]
-      : [{ name: 'SCS_TASK', value: task }]),
-    { name: 'SCS_SUBJECT', value: vault !== undefined ? `${namespace}/${vault}` : enterprise },
-    ...(vault ? [{ name: 'SCS_VAULT_ADDRESS', value: vaultAddress(namespace, vault) }] : []),
-    ...(!vault && config.joinBuckets ? [{ name: 'SCS_JOIN_BUCKETS', value: config.joinBuckets }] : []),
-    ...(simulated ? [{ name: 'SCS_CHIP', value: '/etc/scs/chip/chip.json' }] : []),
-    { name: 'SCS_SCRATCH', value: '/scratch' },
-    { name: 'SCS_SOCKET', value: '/scratch/enclave.sock' },
-  ],
-  ports: [HEALTH_PORT, ...(task === undefined ? [{ name: 'worker', containerPort: WORKER_PORT }] : [])],
-  securityContext: containerSecurity()!,
-  terminationMessagePolicy: 'File',
-  resources: withResources(sidecarResources(subjects, config, holdsManyRows), config.resources?.sidecar),
-  livenessProbe: httpProbe('/livez', {
-    periodSeconds: 30,
-    timeoutSeconds: 30,
-    failureThreshold: 6,
-    initialDelaySeconds: 5,
-  }),
-  ...(task === undefined && { readinessProbe: httpProbe('/readyz', { periodSeconds: 3, timeoutSeconds: 5 }) }),
-  volumeMounts: [
-    GENESIS_MOUNT,
-    TLS_MOUNT,
-    { name: 'scratch', mountPath: '/scratch' },
-    simulated
-      ? { name: 'chip', mountPath: '/etc/scs/chip', readOnly: true }
-      : { name: 'collateral', mountPath: '/etc/scs/collateral', readOnly: true },
-  ],
-});
+): Env => {
+  const env: Env = [...commonEnv(config.masters), ...proxyEnv(config), { name: 'SCS_ROLE', value: role }];
+  if (task !== undefined) env.push({ name: 'SCS_TASK', value: task });
+  else env.push({ name: 'SCS_WARM_LISTEN', value: `0.0.0.0:${WORKER_PORT}` }, ...freshProcessesEnv(config));
+  env.push({ name: 'SCS_SUBJECT', value: vault !== undefined ? `${namespace}/${vault}` : enterprise });
+  if (vault) env.push({ name: 'SCS_VAULT_ADDRESS', value: vaultAddress(namespace, vault) });
+  else if (config.joinBuckets) env.push({ name: 'SCS_JOIN_BUCKETS', value: config.joinBuckets });
+  if (simulated) env.push({ name: 'SCS_CHIP', value: '/etc/scs/chip/chip.json' });
+  env.push({ name: 'SCS_SCRATCH', value: '/scratch' }, { name: 'SCS_SOCKET', value: '/scratch/enclave.sock' });
+  return env;
+};
+
+const sidecarContainer = (assignment: PodAssignment, options: SlicePodOptions): Container => {
+  const { task, subjects, holdsManyRows = false } = assignment;
+  const { config, simulated } = options;
+  const isWarm = task === undefined;
+  return {
+    name: 'enclave-sidecar',
+    image: config.images.sidecar,
+    imagePullPolicy: config.images.pullPolicy,
+    env: sidecarEnv(assignment, options),
+    ports: isWarm ? [HEALTH_PORT, { name: 'worker', containerPort: WORKER_PORT }] : [HEALTH_PORT],
+    securityContext: containerSecurity()!,
+    terminationMessagePolicy: 'File',
+    resources: withResources(sidecarResources(subjects, config, holdsManyRows), config.resources?.sidecar),
+    livenessProbe: httpProbe('/livez', {
+      periodSeconds: 30,
+      timeoutSeconds: 30,
+      failureThreshold: 6,
+      initialDelaySeconds: 5,
+    }),
+    ...(isWarm && { readinessProbe: httpProbe('/readyz', { periodSeconds: 3, timeoutSeconds: 5 }) }),
+    volumeMounts: [
+      GENESIS_MOUNT,
+      TLS_MOUNT,
+      { name: 'scratch', mountPath: '/scratch' },
+      simulated
+        ? { name: 'chip', mountPath: '/etc/scs/chip', readOnly: true }
+        : { name: 'collateral', mountPath: '/etc/scs/collateral', readOnly: true },
+    ],
+  };
+};
 
 const executorContainer = ({ task, subjects = 0 }: PodAssignment, config: AgentConfig): Container => ({
   name: 'executor',

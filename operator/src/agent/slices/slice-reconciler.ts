@@ -11,7 +11,14 @@ import { ownerUid } from '../../kube/owner.ts';
 import type { Requeue } from '../../kube/work-queue.ts';
 import { whyNotAdmitted } from '../admission-guard.ts';
 import type { AgentConfig } from '../config.ts';
-import { decideSlice, isPodFinished, refusedStatus, waitingStatus, type SliceDecision } from './decide-slice.ts';
+import {
+  decideSlice,
+  isPodFinished,
+  refusedStatus,
+  waitingStatus,
+  type SliceDecision,
+  type SliceInput,
+} from './decide-slice.ts';
 import { isCounting, isHelper, missingHelpers } from './helper-pods.ts';
 import { hasMissedRecovery } from './recoveries.ts';
 import type { SliceIndex } from './slice-index.ts';
@@ -69,10 +76,8 @@ export const reconcileTask = async (
     if (!existing.has(sliceName(record, vault, role)))
       await cluster.apply(sliceObject(config.namespace, record, role, vault, owner), { signal });
   // The Slice without a Vault: the aggregator, or in a review the replay of a joiner.
-  const [enterpriseRole, isWanted] =
-    role === 'review'
-      ? ([role, reviewAt(record, enterprise) !== undefined] as const)
-      : (['aggregator', mayAggregate(record, enterprise)] as const);
+  const enterpriseRole = role === 'review' ? 'review' : 'aggregator';
+  const isWanted = role === 'review' ? reviewAt(record, enterprise) !== undefined : mayAggregate(record, enterprise);
   if (isWanted && !existing.has(sliceName(record, undefined, enterpriseRole)))
     await cluster.apply(sliceObject(config.namespace, record, enterpriseRole, undefined, owner), { signal });
 };
@@ -81,6 +86,15 @@ export const reconcileTask = async (
 interface Attempts {
   readonly made: number;
   readonly notBefore: number;
+}
+
+/** The facts and the decision of one reconcile. */
+interface SlicePlan {
+  readonly input: SliceInput;
+  readonly decision: SliceDecision;
+  readonly options: SlicePodOptions;
+  /** The pods that the Slice owns, with its helpers. */
+  readonly owned: readonly Pod[];
 }
 
 export class SliceReconciler {
@@ -95,67 +109,93 @@ export class SliceReconciler {
 
   /** Gathers the Slice's pods and task, carries out `decideSlice`, and reports the status. */
   async reconcile(slice: Slice, signal: AbortSignal): Promise<Requeue> {
-    const { cluster, tasks, enterprise, now, configAt, warm } = this.#context;
+    const { tasks, warm } = this.#context;
     if (slice.metadata.deletionTimestamp) return {};
-    const uid = slice.metadata.uid!;
+    const owned = this.#ownedPods(slice);
+    let pod = latestAttempt(owned);
     // A review always gets a new pod (H3).
-    const isReview = slice.spec.role === 'review';
-    const owned = this.#context
-      .pods()
-      .filter((p) => p.metadata.labels?.[SLICE_LABEL] === slice.metadata.name && ownerUid(p) === uid);
-    const pods = owned.filter((p) => !isHelper(p));
-    const pod =
-      pods.toSorted((a, b) => attemptOf(b) - attemptOf(a))[0] ??
-      (isReview ? undefined : await warm.find(slice, signal));
+    if (!pod && slice.spec.role !== 'review') pod = await warm.find(slice, signal);
     const task = await tasks.find(slice.spec.taskUid, signal);
+
+    const plan = this.#plan(slice, task?.record, pod, owned);
+    if (hasLeftQueue(plan.decision, pod)) warm.passOver(slice);
+    return plan.decision.pod === 'create' ? this.#startAttempt(plan, signal) : this.#keepOrDelete(plan, signal);
+  }
+
+  #ownedPods({ metadata: { name, uid } }: Slice): Pod[] {
+    return this.#context.pods().filter((pod) => pod.metadata.labels?.[SLICE_LABEL] === name && ownerUid(pod) === uid);
+  }
+
+  #plan(slice: Slice, record: TaskRecord | undefined, pod: Pod | undefined, owned: readonly Pod[]): SlicePlan {
+    const { enterprise, now, configAt, warm } = this.#context;
     // A task stays under the policy that admitted it. A review is judged by the one in force.
-    const config = configAt(isReview ? undefined : task?.record.policyVersion);
+    const config = configAt(slice.spec.role === 'review' ? undefined : record?.policyVersion);
+    const attempts = this.#attempts.get(slice.metadata.uid!);
     const input = {
       slice,
-      record: task?.record,
+      record,
       enterprise,
       pod,
       fault: pod && warm.faultOf(slice, pod),
       outdated: pod !== undefined && hasOtherImages(pod, config),
       missedRecovery: pod !== undefined && hasMissedRecovery(pod, config),
-      made: Math.max(this.#attempts.get(uid)?.made ?? 0, pod ? attemptOf(pod) : 0),
-      notBefore: this.#attempts.get(uid)?.notBefore ?? 0,
+      made: Math.max(attempts?.made ?? 0, pod ? attemptOf(pod) : 0),
+      notBefore: attempts?.notBefore ?? 0,
     };
     const decision = decideSlice(input, now());
-    const options = { ...this.#podOptions(slice, task?.record), config };
-    // Helpers outlast a pod that is being replaced, and keep their sums for the next.
-    const needsHelpers = task !== undefined && decision.status.reason !== 'NotOurs' && isCounting(slice, task.record);
-    const tendHelpers = () => this.#tendHelpers(slice, needsHelpers, owned.filter(isHelper), options, signal);
-    if (hasLeftQueue(decision, pod)) warm.passOver(slice);
-    if (decision.pod === 'create' && (await this.#isPodAlive(slice, decision.attempt - 1, signal)))
-      return { requeueAfterMs: FIRST_BACKOFF_MS };
-    if (decision.pod === 'create') {
-      // Retries use a dedicated pod, whose status shows the cause if it fails again.
-      const mayBeWarm = decision.attempt === 1 && !isReview && !options.holdsManyRows && config === configAt(undefined);
-      const warmPod = mayBeWarm ? await warm.take(slice, signal) : undefined;
-      if (warmPod === 'waiting')
-        return { requeueAfterMs: (await this.#statusWriter.report(slice, waitingStatus(input, now()))) ?? RECHECK_MS };
-      const refusal =
-        !warmPod && (await this.#create(slicePod(slice, decision.attempt, options), signal).catch(whyNotAdmitted));
+    return { input, decision, options: { ...this.#podOptions(slice, record), config }, owned };
+  }
+
+  /** Gives the slice a place in a warm pod, or else a dedicated pod. */
+  async #startAttempt(plan: SlicePlan, signal: AbortSignal): Promise<Requeue> {
+    const { now, warm } = this.#context;
+    const { input, decision, options } = plan;
+    const { slice } = input;
+    if (await this.#isPodAlive(slice, decision.attempt - 1, signal)) return { requeueAfterMs: FIRST_BACKOFF_MS };
+
+    const warmPod = this.#mayBeWarm(plan) ? await warm.take(slice, signal) : undefined;
+    if (warmPod === 'waiting') {
+      const statusDueMs = await this.#statusWriter.report(slice, waitingStatus(input, now()));
+      return { requeueAfterMs: statusDueMs ?? RECHECK_MS };
+    }
+    if (!warmPod) {
+      const refusal = await this.#create(slicePod(slice, decision.attempt, options), signal).catch(whyNotAdmitted);
       if (refusal) {
         await this.#statusWriter.report(slice, refusedStatus(input, now(), refusal, decision.attempt - 1));
         return { requeueAfterMs: RECHECK_MS };
       }
-      this.#recordAttempt(uid, decision.attempt);
-      await tendHelpers();
-      if (warmPod) return { requeueAfterMs: STATUS_DELAY_MS };
-    } else await tendHelpers();
-    if (decision.pod === 'delete') {
+    }
+    this.#recordAttempt(slice.metadata.uid!, decision.attempt);
+    await this.#tendHelpers(plan, signal);
+    return warmPod ? { requeueAfterMs: STATUS_DELAY_MS } : this.#reportStatus(plan);
+  }
+
+  #mayBeWarm({ input, decision, options }: SlicePlan): boolean {
+    // Retries use a dedicated pod, whose status shows the cause if it fails again.
+    if (decision.attempt !== 1 || input.slice.spec.role === 'review' || options.holdsManyRows) return false;
+    // Warm pods run the release of the newest policy.
+    return options.config === this.#context.configAt(undefined);
+  }
+
+  async #keepOrDelete(plan: SlicePlan, signal: AbortSignal): Promise<Requeue> {
+    const { cluster, warm } = this.#context;
+    const { slice, pod } = plan.input;
+    await this.#tendHelpers(plan, signal);
+    if (plan.decision.pod === 'delete') {
       await warm.leave(slice, pod && isWarm(pod) ? pod : undefined, signal);
-      for (const old of pods) await deletePod(cluster, old, signal);
+      for (const old of plan.owned) if (!isHelper(old)) await deletePod(cluster, old, signal);
     }
-    if (decision.deleteSlice) {
-      this.#attempts.delete(uid);
-      this.#statusWriter.forget(uid);
-      await cluster.delete(kinds.refOf(slice, kinds.scpKind('Slice')), { uid, signal });
-      return {};
-    }
-    const statusDueMs = await this.#statusWriter.report(slice, decision.status);
+    if (!plan.decision.deleteSlice) return this.#reportStatus(plan);
+
+    const uid = slice.metadata.uid!;
+    this.#attempts.delete(uid);
+    this.#statusWriter.forget(uid);
+    await cluster.delete(kinds.refOf(slice, kinds.scpKind('Slice')), { uid, signal });
+    return {};
+  }
+
+  async #reportStatus({ input, decision }: SlicePlan): Promise<Requeue> {
+    const statusDueMs = await this.#statusWriter.report(input.slice, decision.status);
     return { requeueAfterMs: Math.min(statusDueMs ?? RECHECK_MS, decision.requeueAfterMs ?? RECHECK_MS) };
   }
 
@@ -172,21 +212,19 @@ export class SliceReconciler {
   }
 
   /** Creates the missing helper pods, or deletes all of them if they are not needed. */
-  async #tendHelpers(
-    slice: Slice,
-    areNeeded: boolean,
-    pods: readonly Pod[],
-    options: SlicePodOptions,
-    signal: AbortSignal,
-  ): Promise<void> {
+  async #tendHelpers({ input, decision, options, owned }: SlicePlan, signal: AbortSignal): Promise<void> {
     const { cluster, events } = this.#context;
-    const { config } = options;
+    const { slice, record } = input;
+    const pods = owned.filter(isHelper);
+    // Helpers outlast a pod that is being replaced, and keep their sums for the next.
+    const areNeeded = record !== undefined && decision.status.reason !== 'NotOurs' && isCounting(slice, record);
     if (!areNeeded) {
       for (const pod of pods) await deletePod(cluster, pod, signal);
       return;
     }
     try {
-      for (const { helper, attempt } of missingHelpers(sliceSize(options.subjects ?? 0, config).pods - 1, pods))
+      const wanted = sliceSize(options.subjects ?? 0, options.config).pods - 1;
+      for (const { helper, attempt } of missingHelpers(wanted, pods))
         await this.#create(slicePod(slice, attempt, options, helper), signal);
     } catch (thrown) {
       // A quota may refuse a helper. The slice then goes on with the pods that it has.
@@ -222,6 +260,8 @@ const hasLeftQueue = (decision: SliceDecision, pod: Pod | undefined): boolean =>
   decision.pod === 'create' ? decision.attempt > 1 : decision.pod === 'keep' && !(pod && isWarm(pod));
 /** Reads the attempt from the pod's name. A warm pod is only ever used for the first attempt. */
 const attemptOf = (pod: Pod): number => (isWarm(pod) ? 1 : Number(/-(\d+)$/.exec(pod.metadata.name)?.[1] ?? 0));
+const latestAttempt = (owned: readonly Pod[]): Pod | undefined =>
+  owned.filter((pod) => !isHelper(pod)).toSorted((a, b) => attemptOf(b) - attemptOf(a))[0];
 const deletePod = async (cluster: Pick<Cluster, 'delete'>, pod: Pod, signal: AbortSignal): Promise<void> => {
   if (pod.metadata.deletionTimestamp) return;
   await cluster.delete(kinds.refOf(pod, kinds.Pod), { uid: pod.metadata.uid!, signal });

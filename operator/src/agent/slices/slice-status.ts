@@ -37,7 +37,7 @@ const statusKey = ({ reason, pod }: SliceStatus): string => `${reason} ${pod}`;
 export class SliceStatusWriter {
   readonly #context: StatusContext;
   /** The unwritten status of each Slice and when it began, keyed by uid. */
-  readonly #waiting = new Map<string, { readonly word: string; readonly since: number }>();
+  readonly #waiting = new Map<string, { readonly key: string; readonly since: number }>();
   constructor(context: StatusContext) {
     this.#context = context;
   }
@@ -47,13 +47,8 @@ export class SliceStatusWriter {
     const uid = slice.metadata.uid!;
     if (sameJson(slice.status, status)) return this.forget(uid);
     const isNormal = NORMAL_REASONS.has(status.reason ?? '');
-    const word = statusKey(status);
     const now = this.#context.now();
-    const known = this.#waiting.get(uid);
-    const since = known?.word === word ? known.since : now;
-    this.#waiting.set(uid, { word, since });
-    const dueAt =
-      since + Math.max(STATUS_DELAY_MS, Math.min(BACKLOG_DELAY.mostMs, this.#waiting.size * BACKLOG_DELAY.eachMs));
+    const dueAt = this.#waitingSince(uid, status, now) + this.#delayMs();
     if (isNormal && now < dueAt) return dueAt - now;
     await this.#context.cluster.applyStatus(statusPatch('Slice', slice, status)).catch(ignoring('NotFound'));
     const reason = status.reason ?? 'Unknown';
@@ -62,7 +57,22 @@ export class SliceStatusWriter {
       this.#context.events.record({ regarding: identityOf(slice), type: 'Warning', reason, action: 'Reconcile', note });
     return this.forget(uid);
   }
+
   forget(uid: string): undefined {
     this.#waiting.delete(uid);
+  }
+
+  /** Notes the status as unwritten, and returns when it began. */
+  #waitingSince(uid: string, status: SliceStatus, now: number): number {
+    const key = statusKey(status);
+    const known = this.#waiting.get(uid);
+    const since = known?.key === key ? known.since : now;
+    this.#waiting.set(uid, { key, since });
+    return since;
+  }
+
+  #delayMs(): number {
+    const backlogMs = Math.min(BACKLOG_DELAY.mostMs, this.#waiting.size * BACKLOG_DELAY.eachMs);
+    return Math.max(STATUS_DELAY_MS, backlogMs);
   }
 }

@@ -1,6 +1,8 @@
 /**
  * Manages warm pods (ADR 0035), which start before there is a task and serve many. A pod does not
  * trust the agent: it follows the certified record of each task.
+ *
+ * Each Vault has a pool of pods and a line of tasks. `vault` is undefined for the aggregators'.
  */
 import { randomBytes } from 'node:crypto';
 import type { Slice, Vault } from '@scs/protocol/resources';
@@ -12,7 +14,7 @@ import type { Requeue } from '../../kube/work-queue.ts';
 import { NotAdmitted } from '../admission-guard.ts';
 import type { AgentConfig } from '../config.ts';
 import { isReady, startFailure, type Diagnosis } from '../pod-diagnosis.ts';
-import { decidePool, poolSize } from './decide-pool.ts';
+import { decidePool, poolSize, type PoolBacklog, type WarmPodState } from './decide-pool.ts';
 import { isPodFinished } from './decide-slice.ts';
 import type { QueuedTask } from './warm-queue.ts';
 import { isWarmFor, templateOf, warmPod, type WarmPodOptions } from './warm-objects.ts';
@@ -57,16 +59,20 @@ const MAX_MOVES = 256;
 /** An older pod is replaced, which ends whatever its tasks left in its processes' memory. */
 const MAX_AGE_MS = 24 * 3_600_000;
 
+/** The demand for one pool's pods. */
 interface Demand {
+  /** The tasks that have asked for a place, and have not left. */
   readonly tasks: Set<string>;
   /** The members of `tasks` that have a dedicated pod. */
   readonly cold: Set<string>;
   /** When the latest tasks got their places, oldest first. */
   readonly movedAt: number[];
   lastTaskAt: number;
+  /** The pool's target size. */
   size: number;
   /** When all pods were last in use. */
   neededAt: number;
+  /** No pod is created before this time, as a backoff after a failure. */
   notBefore: number;
   /** When the pods were last asked for failed tasks. */
   checkedAt: number;
@@ -78,7 +84,7 @@ export class WarmPods {
   readonly #demands = new Map<string | undefined, Demand>();
   readonly #templates = new Map<string, string | undefined>();
   /** The settings from which `#templates` were made. They change with the policy (ADR 0091). */
-  #templatesOf: AgentConfig | undefined;
+  #templatesConfig: AgentConfig | undefined;
   /** Pods that we created or removed, until the watch shows the change. */
   readonly #made = new Map<string, Pod>();
   readonly #removed = new Set<string>();
@@ -115,17 +121,27 @@ export class WarmPods {
     for (const pod of this.#podsOf(vault)) await this.#discoverTasks(pod, signal);
     const pod = this.#nextAssignments(vault).get(taskUid);
     if (pod) {
-      if (demand.movedAt.push(now()) > MAX_MOVES) demand.movedAt.shift();
+      demand.movedAt.push(now());
+      if (demand.movedAt.length > MAX_MOVES) demand.movedAt.shift();
       if (await this.#ask(pod, taskUid, signal)) return pod;
     }
-    const since = this.#context.line(vault).find(({ task }) => task === taskUid)?.since;
-    if (since !== undefined && config.warm.least > 0) {
-      const isPodStarting =
-        this.#isOpen(vault) && now() >= demand.notBefore && now() - since < Math.min(patienceMs, STARTS_WITHIN_MS);
-      if (isPodStarting || this.#usablePods(vault).length > 0) return 'waiting';
-    }
+    if (this.#shouldWait(slice, demand, { patienceMs, config })) return 'waiting';
     this.passOver(slice);
     return undefined;
+  }
+
+  /** Whether a slice in line can expect a place, in a pod that is ready or starting. */
+  #shouldWait(
+    { spec: { vault, taskUid } }: Slice,
+    demand: Demand,
+    { patienceMs, config }: Pick<WarmContext, 'patienceMs' | 'config'>,
+  ): boolean {
+    const { now } = this.#context;
+    const since = this.#context.line(vault).find(({ task }) => task === taskUid)?.since;
+    if (since === undefined || config.warm.least <= 0) return false;
+    const isPodStarting =
+      this.#isOpen(vault) && now() >= demand.notBefore && now() - since < Math.min(patienceMs, STARTS_WITHIN_MS);
+    return isPodStarting || this.#usablePods(vault).length > 0;
   }
 
   /** Records that the slice uses dedicated pods, so that no warm pod is held for it. */
@@ -159,12 +175,7 @@ export class WarmPods {
     this.#callNext(vault);
     const demand = this.#demandOf(vault);
     this.#resize(vault);
-    const states = pods.map((pod) => ({
-      name: pod.metadata.name,
-      task: this.#workers.placesOf(pod) === undefined ? undefined : (this.tasksOf(pod.metadata.name)[0] ?? ''),
-      current: this.#isCurrent(pod, vault),
-      over: startFailure(pod) ? this.#ageMs(pod) >= KEEP_UNSTARTED_MS : isPodFinished(pod),
-    }));
+    const states = pods.map((pod) => this.#stateOf(pod, vault));
     const decision = decidePool({ ...demand, pods: states, open: this.#isOpen(vault) }, config.warm, now());
     // Keep a pod that received a task in the meantime.
     for (const pod of pods)
@@ -173,18 +184,15 @@ export class WarmPods {
     if (states.some(({ over }) => over)) demand.notBefore = now() + AFTER_FAILURE_MS;
     try {
       for (let i = 0; i < decision.create; i++) {
-        const made = await cluster.create(this.#make(vault, randomBytes(3).toString('hex')), { signal });
+        const made = await cluster.create(this.#buildPod(vault, randomBytes(3).toString('hex')), { signal });
         this.#made.set(made.metadata.name, made);
       }
     } catch (thrown) {
       if (!(thrown instanceof NotAdmitted)) throw thrown;
       demand.notBefore = now() + AFTER_FAILURE_MS;
     }
-    this.#forget();
-    if (now() - demand.checkedAt >= WHILE_BUSY_MS) {
-      demand.checkedAt = now();
-      for (const pod of pods) this.#workers.checkFaults(pod, this.#context.onNews);
-    }
+    this.#forgetGonePods();
+    this.#checkFaultsIfDue(pods, demand);
     const isBusy = this.#unserved(vault).length > 0 || states.some(({ task }) => task);
     return { requeueAfterMs: isBusy ? WHILE_BUSY_MS : RECHECK_MS };
   }
@@ -194,26 +202,49 @@ export class WarmPods {
     return this.#workers.tasksOf(pod);
   }
 
+  #stateOf(pod: Pod, vault: string | undefined): WarmPodState {
+    const { name } = pod.metadata;
+    const hasAnswered = this.#workers.placesOf(pod) !== undefined;
+    return {
+      name,
+      task: hasAnswered ? (this.tasksOf(name)[0] ?? '') : undefined,
+      current: this.#isCurrent(pod, vault),
+      over: startFailure(pod) ? this.#ageMs(pod) >= KEEP_UNSTARTED_MS : isPodFinished(pod),
+    };
+  }
+
+  #checkFaultsIfDue(pods: readonly Pod[], demand: Demand): void {
+    const { now, onNews } = this.#context;
+    if (now() - demand.checkedAt < WHILE_BUSY_MS) return;
+    demand.checkedAt = now();
+    for (const pod of pods) this.#workers.checkFaults(pod, onNews);
+  }
+
   #ageMs({ metadata }: Pod): number {
     return this.#context.now() - Date.parse(metadata.creationTimestamp ?? '');
   }
+
   #isCurrent(pod: Pod, vault: string | undefined): boolean {
     const isOld = this.#ageMs(pod) >= MAX_AGE_MS;
     return !isOld && templateOf(pod) === this.#template(vault);
   }
+
   /** Returns the pods that can take a task, at once or after their current ones. */
   #usablePods(vault: string | undefined): Pod[] {
     return this.#podsOf(vault).filter((pod) => !isPodFinished(pod) && isReady(pod) && this.#isCurrent(pod, vault));
   }
+
   /** Wakes the reconcilers of the tasks for which a place is free. */
   #callNext(vault: string | undefined): void {
     for (const task of this.#nextAssignments(vault).keys()) this.#context.onNews(task);
   }
+
   /** Pairs the next tasks in the queue with pods that have a place for them. */
   #nextAssignments(vault: string | undefined): ReadonlyMap<string, Pod> {
     const line = this.#unserved(vault).map(({ task }) => task);
     return assignPlaces(line, this.#placesOf(vault), (task) => this.#context.loadOf(task, vault));
   }
+
   #placesOf(vault: string | undefined): PodPlaces<Pod>[] {
     return this.#usablePods(vault).map((pod) => ({
       pod,
@@ -221,61 +252,71 @@ export class WarmPods {
       tasks: this.tasksOf(pod.metadata.name),
     }));
   }
+
   /** Returns the queued tasks that have no pod yet. */
   #unserved(vault: string | undefined): QueuedTask[] {
     const served = new Set(this.#podsOf(vault).flatMap(({ metadata }) => this.tasksOf(metadata.name)));
     const { cold } = this.#demandOf(vault);
     return this.#context.line(vault).filter(({ task }) => !served.has(task) && !cold.has(task));
   }
+
   /** Updates the pool's target size from its queue. */
   #resize(vault: string | undefined): void {
-    const { now, patienceMs, executionMs, config } = this.#context;
+    const { now, config } = this.#context;
     const demand = this.#demandOf(vault);
     const line = this.#unserved(vault);
     if (demand.tasks.size >= demand.size) demand.neededAt = now();
     if (now() - demand.neededAt > SCALE_DOWN_AFTER_MS) demand.size = demand.tasks.size;
-    const [first] = line;
-    if (!first) demand.size = Math.min(demand.size, config.warm.most);
-    else if (this.#nextAssignments(vault).size === 0) {
-      const backlog = {
-        waitedMs: now() - first.since,
-        stillMs: now() - Math.max(demand.movedAt.at(-1) ?? 0, first.since),
-        served: demand.movedAt.filter((at) => at >= first.since).length,
-        behindShort: isBehindShort(first.task, this.#placesOf(vault), (task) => this.#context.loadOf(task, vault)),
-        soonMs: Math.min(STARTS_WITHIN_MS, executionMs / 3),
-        patienceMs,
-      };
-      demand.size = poolSize(
-        demand.size,
-        { ...backlog, waiting: line.length, ready: this.#usablePods(vault).length },
-        config.warm.most,
-      );
-    }
+    if (line.length === 0) demand.size = Math.min(demand.size, config.warm.most);
+    else if (this.#nextAssignments(vault).size === 0)
+      demand.size = poolSize(demand.size, this.#backlogOf(vault, line, demand), config.warm.most);
   }
+
+  /** Describes a line that is not empty. */
+  #backlogOf(vault: string | undefined, line: readonly QueuedTask[], { movedAt }: Demand): PoolBacklog {
+    const { now, patienceMs, executionMs } = this.#context;
+    const first = line[0]!;
+    return {
+      waitedMs: now() - first.since,
+      stillMs: now() - Math.max(movedAt.at(-1) ?? 0, first.since),
+      served: movedAt.filter((at) => at >= first.since).length,
+      behindShort: isBehindShort(first.task, this.#placesOf(vault), (task) => this.#context.loadOf(task, vault)),
+      soonMs: Math.min(STARTS_WITHIN_MS, executionMs / 3),
+      patienceMs,
+      waiting: line.length,
+      ready: this.#usablePods(vault).length,
+    };
+  }
+
+  /** The pool's pods, with our own changes that the watch has yet to show. */
   #podsOf(vault: string | undefined): Pod[] {
     const watched = new Map(this.#context.pods().map((pod) => [pod.metadata.name, pod]));
     for (const name of this.#made.keys()) if (watched.has(name) || this.#removed.has(name)) this.#made.delete(name);
     const knownPods = [...watched.values(), ...this.#made.values()];
     return knownPods.filter((pod) => isWarmFor(pod, vault) && !this.#removed.has(pod.metadata.name));
   }
+
   /** Drops all state about pods that no longer exist. */
-  #forget(): void {
+  #forgetGonePods(): void {
     const names = new Set([...this.#context.pods().map(({ metadata }) => metadata.name), ...this.#made.keys()]);
     for (const name of this.#removed) if (!names.has(name)) this.#removed.delete(name);
     this.#workers.keepOnly(names);
   }
-  #make(vault: string | undefined, mark: string): Pod {
+
+  #buildPod(vault: string | undefined, mark: string): Pod {
     return warmPod({ ...this.#context, vault, subjects: this.#context.subjectsOf?.(vault), mark });
   }
+
   /** Returns the digest of the pool's current pod template. */
   #template(vault: string | undefined): string | undefined {
     const { config } = this.#context;
-    if (config !== this.#templatesOf) this.#templates.clear();
-    this.#templatesOf = config;
+    if (config !== this.#templatesConfig) this.#templates.clear();
+    this.#templatesConfig = config;
     const key = `${vault ?? ''} ${this.#context.subjectsOf?.(vault)}`;
-    if (!this.#templates.has(key)) this.#templates.set(key, templateOf(this.#make(vault, '')));
+    if (!this.#templates.has(key)) this.#templates.set(key, templateOf(this.#buildPod(vault, '')));
     return this.#templates.get(key);
   }
+
   /** Whether the pool can get tasks: its Vault is registered, or the enterprise aggregates. */
   #isOpen(vault: string | undefined): boolean {
     if (vault === undefined) return this.#context.aggregates;
@@ -287,6 +328,7 @@ export class WarmPods {
     if (this.#workers.placesOf(pod) === undefined && !isPodFinished(pod) && isReady(pod))
       await this.#ask(pod, '', signal);
   }
+
   /** Asks the pod to serve `task`, and returns whether it does. A silent pod is removed. */
   async #ask(pod: Pod, task: string, signal: AbortSignal): Promise<boolean> {
     try {
@@ -300,6 +342,7 @@ export class WarmPods {
       return false;
     }
   }
+
   async #remove({ metadata }: Pod, signal: AbortSignal): Promise<void> {
     // The pod's other tasks need pods of their own.
     for (const task of this.tasksOf(metadata.name)) this.#context.onNews(task);
@@ -324,6 +367,7 @@ export class WarmPods {
     this.#demands.set(vault, demand);
     return demand;
   }
+
   #addDemand(vault: string | undefined, task: string): Demand {
     const demand = this.#demandOf(vault);
     if (demand.tasks.has(task)) return demand;

@@ -1,0 +1,77 @@
+/** A Vault's offer: the part of its manifest that it registers with the masters (rules C5, N3). */
+import { versionHas } from '@scs/protocol/core';
+import type { VaultOffer } from '@scs/protocol/log';
+import { permittedActors, VaultSpec, type Matching } from '@scs/protocol/resources';
+import { sameOffer, wholeMicroRho } from '@scs/protocol/rules';
+import { withFields, withoutFields, withUnsupplied, type UnsuppliedByTable } from './offered-fields.ts';
+import type { JudgedInput, VaultHealth, VaultInput } from './vault-input.ts';
+
+const MAX_OFFERED_ACTORS = 1000;
+
+/** The reported rules whose actor the manifest has a rule for, if the version can offer them. */
+export const sealedRules = ({ vault, health, protocolVersion = 1 }: VaultInput): VaultOffer['rules'] => {
+  const rules = health?.rules?.rules.filter(({ actor }) => vault.spec.rules?.some((rule) => rule.actor === actor));
+  return versionHas(protocolVersion, 'sealedRules') && rules?.length ? rules : undefined;
+};
+
+/**
+ * Builds the offer that registers the Vault with the masters.
+ *
+ * The revision is the manifest's generation, so an older manifest cannot overwrite a newer one. An
+ * offer takes the next revision if it differs for another reason:
+ * - the Vault was removed, or recreated under the same name;
+ * - an import changed its local attributes (S3);
+ * - somebody registered the Vault with a stolen key.
+ */
+export const offerOf = (
+  { vault, enterprise, certified, unenforced, protocolVersion = 1 }: JudgedInput,
+  health: VaultHealth,
+  rules: VaultOffer['rules'],
+  unsupplied: UnsuppliedByTable = {},
+): VaultOffer => {
+  const spec = VaultSpec.parse(vault.spec);
+  const domains = versionHas(protocolVersion, 'offeredFields') ? withFields(spec) : withoutFields(spec);
+  const isOutdated = unenforced?.reason === 'VaultOutdated';
+  const offer = {
+    vault: `${vault.metadata.namespace}/${vault.metadata.name}`,
+    uid: vault.metadata.uid!,
+    enterprise,
+    publicKey: health.publicKey,
+    noiseKeyCommitment: health.noiseKeyCommitment,
+    domains: versionHas(protocolVersion, 'unsuppliedColumns') ? withUnsupplied(domains, unsupplied) : domains,
+    // An outdated Vault can't be told to stop, so the masters must stop asking it.
+    actors: isOutdated ? [] : permittedActors(spec).slice(0, MAX_OFFERED_ACTORS),
+    sizeBand: spec.sizeBand,
+    revision: certified?.revision ?? 0,
+    journal: health.journal,
+    ...(spec.limits.length > 0 && { limits: spec.limits.map(publicLimit) }),
+    ...(spec.attributes.length > 0 && { attributes: spec.attributes }),
+    ...(versionHas(protocolVersion, 'offeredPrograms') && publicPrograms(spec)),
+    ...(versionHas(protocolVersion, 'offeredPeriod') && spec.period && { period: spec.period }),
+    ...(versionHas(protocolVersion, 'joins') &&
+      spec.matching && { matching: publicMatching(spec.matching, protocolVersion) }),
+    ...(versionHas(protocolVersion, 'chosenVaults') && spec.labels && { labels: spec.labels }),
+    ...(versionHas(protocolVersion, 'sharedNoise') && spec.sharedNoise && { sharedNoise: spec.sharedNoise }),
+    ...(rules && !isOutdated && { rules }),
+    ...(health.localAttributes?.length && { localAttributes: [...health.localAttributes] }),
+  };
+  const keepsRevision = certified === undefined || (certified.removedAt === undefined && sameOffer(certified, offer));
+  return { ...offer, revision: Math.max(vault.metadata.generation ?? 0, offer.revision + (keepsRevision ? 0 : 1)) };
+};
+/** Under an older version the masters don't know of `neutralHost`, and the Vault alone refuses. */
+const publicMatching = ({ neutralHost, ...lists }: Matching, version: number): Matching =>
+  neutralHost && versionHas(version, 'neutralHosts') ? { ...lists, neutralHost } : lists;
+const publicPrograms = ({ programs }: VaultSpec): Pick<VaultOffer, 'programs'> => {
+  if (programs?.allow === 'all') return { programs: 'all' };
+  return programs?.allow === 'listed' ? { programs: programs.digests ?? [] } : {};
+};
+/** Publishes a Vault's own limit, so that the public odometers match the Vault's (C5, B4). */
+const publicLimit = ({
+  usage,
+  microRho,
+  replenishEvery,
+}: VaultSpec['limits'][number]): NonNullable<VaultOffer['limits']>[number] => ({
+  usage,
+  ...(microRho !== undefined && { microRho: wholeMicroRho(microRho) }),
+  ...(replenishEvery !== undefined && { replenishEvery }),
+});
