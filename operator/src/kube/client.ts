@@ -4,7 +4,7 @@ import * as z from 'zod';
 import { ApiError, ignoring, isApiError } from './errors.ts';
 import { type ObjectRef, type ResourceKind, collectionPath, kindOf, objectPath, refOf } from './kinds.ts';
 import type { KubeObject } from './objects.ts';
-import { type HttpRequest, createTransport } from './transport.ts';
+import { type HttpRequest, type Transport, createTransport } from './transport.ts';
 import { type WatchEvent, type WatchOptions, watchEvents } from './watch.ts';
 import { type TransformOption, type ListBounds, type ObjectSelection, asObject, listAll } from './wire.ts';
 
@@ -74,6 +74,7 @@ export interface ClusterOptions {
 }
 
 const SelfReview = z.object({ status: z.object({ userInfo: z.object({ username: z.string() }) }) });
+const DEFAULT_ATTEMPTS = 4;
 const BACKOFF = { baseMs: 200, capMs: 5_000 };
 /** A longer Retry-After is left to the caller's queue, so that the call does not block. */
 const MAX_WAIT_IN_CALL_MS = 10_000;
@@ -85,6 +86,26 @@ function isRetryable(error: ApiError, idempotent: boolean): boolean {
   return idempotent && (error.code === 'Network' || error.code === 'Internal');
 }
 
+/** Sends a request and returns the reply's JSON. A request counts as idempotent by default. */
+type Send = (request: HttpRequest, call?: ApiCallOptions, traits?: { idempotent: boolean }) => Promise<unknown>;
+
+function withRetries(transport: Transport, clock: Clock, random: () => number): Send {
+  return async (request, call = {}, { idempotent } = { idempotent: true }) => {
+    const { signal, timeoutMs, attempts = DEFAULT_ATTEMPTS } = call;
+    let delayMs = 0;
+    return retry({ clock, signal, delayMs: () => delayMs }, async (attempt) => {
+      try {
+        return await transport.send({ ...request, signal, timeoutMs });
+      } catch (thrown) {
+        if (!(thrown instanceof ApiError) || attempt >= attempts || !isRetryable(thrown, idempotent)) throw thrown;
+        delayMs = Math.max(thrown.retryAfterMs ?? 0, backoffMs(attempt, BACKOFF, random));
+        if (delayMs > MAX_WAIT_IN_CALL_MS) throw thrown;
+        return AGAIN;
+      }
+    });
+  };
+}
+
 /**
  * Creates a client that uses raw JSON, so times stay strings and no field is dropped. Throws a
  * TypeError if the kubeconfig names no cluster.
@@ -93,93 +114,88 @@ export function createCluster(kubeConfig: KubeConfig, options: ClusterOptions = 
   const { fieldManager = 'symphony-scs', userAgent = 'symphony-scs', requestTimeoutMs = 30_000 } = options;
   const { clock = realClock, random = Math.random } = options;
   const transport = createTransport(kubeConfig, { userAgent, requestTimeoutMs, clock });
-  const send = async (request: HttpRequest, call: ApiCallOptions = {}, idempotent = true): Promise<unknown> => {
-    let delayMs = 0;
-    return retry({ clock, signal: call.signal, delayMs: () => delayMs }, async (attempt) => {
-      try {
-        return await transport.send({ ...request, signal: call.signal, timeoutMs: call.timeoutMs });
-      } catch (thrown) {
-        if (!(thrown instanceof ApiError) || attempt >= (call.attempts ?? 4) || !isRetryable(thrown, idempotent))
-          throw thrown;
-        delayMs = Math.max(thrown.retryAfterMs ?? 0, backoffMs(attempt, BACKOFF, random));
-        if (delayMs > MAX_WAIT_IN_CALL_MS) throw thrown;
-        return AGAIN;
-      }
-    });
-  };
-
-  const writeQuery = (write: WriteOptions = {}): Record<string, string> => ({
-    fieldManager,
-    fieldValidation: 'Strict',
-    ...(write.dryRun === true ? { dryRun: 'All' } : {}),
-  });
-
-  const replaceAt = async <T extends KubeObject>(
-    object: T,
-    write: WriteOptions | undefined,
-    subresource?: 'status',
-  ): Promise<T> => {
-    if (object.metadata.resourceVersion === undefined)
-      throw new TypeError('replace needs the resourceVersion that it builds on');
-    const path = objectPath(refOf(object, write?.kind), subresource);
-    return asObject<T>(
-      await send({ method: 'PUT', path, query: writeQuery(write), body: JSON.stringify(object) }, write, false),
-    );
-  };
-
-  const applyTo = async <T extends KubeObject>(
-    path: string,
-    object: T,
-    force: boolean,
-    write?: WriteOptions,
-  ): Promise<T> => {
-    const request: HttpRequest = {
-      method: 'PATCH',
-      path,
-      query: { ...writeQuery(write), force: String(force) },
-      contentType: 'application/apply-patch+yaml', // JSON is valid YAML.
-      body: JSON.stringify(object),
-    };
-    return asObject<T>(await send(request, write));
-  };
-
+  const send = withRetries(transport, clock, random);
+  const writer = new ObjectWriter(send, fieldManager);
   return {
     get: async <T extends KubeObject>(ref: ObjectRef, call?: ApiCallOptions) =>
       send({ method: 'GET', path: objectPath(ref) }, call).then(asObject<T>, ignoring('NotFound')),
-    list: (kind, list) =>
-      listAll(kind, list ?? {}, (query) =>
-        send({ method: 'GET', path: collectionPath(kind, list?.namespace), query }, list),
-      ),
-    apply: (object, apply) => applyTo(objectPath(refOf(object, apply?.kind)), object, apply?.force ?? true, apply),
-    applyStatus: (object, write) => applyTo(objectPath(refOf(object, write?.kind), 'status'), object, true, write),
-    create: async <T extends KubeObject>(object: T, write?: WriteOptions) => {
-      const path = collectionPath(write?.kind ?? kindOf(object), object.metadata.namespace);
-      return asObject<T>(
-        await send({ method: 'POST', path, query: writeQuery(write), body: JSON.stringify(object) }, write, false),
-      );
-    },
-    user: async () => {
-      const body = JSON.stringify({ apiVersion: 'authentication.k8s.io/v1', kind: 'SelfSubjectReview' });
-      const review = await send({ method: 'POST', path: '/apis/authentication.k8s.io/v1/selfsubjectreviews', body });
-      return SelfReview.parse(review).status.userInfo.username;
-    },
-    replace: (object, write) => replaceAt(object, write),
-    replaceStatus: (object, write) => replaceAt(object, write, 'status'),
-    delete: async (ref, { uid, resourceVersion, propagation = 'Background', ...call } = {}) => {
-      const body = JSON.stringify({
-        apiVersion: 'v1',
-        kind: 'DeleteOptions',
-        propagationPolicy: propagation,
-        ...(uid !== undefined && { preconditions: { uid, resourceVersion } }),
-      });
-      try {
-        await send({ method: 'DELETE', path: objectPath(ref), body }, call);
-        return 'deleted';
-      } catch (thrown) {
-        if (isApiError(thrown, 'NotFound') || (uid !== undefined && isApiError(thrown, 'Conflict'))) return 'gone';
-        throw thrown;
-      }
-    },
-    rawWatch: (kind, watch) => watchEvents(transport, kind, watch),
+    list: (kind, call = {}) =>
+      listAll(kind, call, (query) => send({ method: 'GET', path: collectionPath(kind, call.namespace), query }, call)),
+    apply: (object, call) => writer.apply(pathOf(object, call), object, call),
+    applyStatus: (object, call) => writer.apply(pathOf(object, call, 'status'), object, { ...call, force: true }),
+    create: (object, call) => writer.create(object, call),
+    user: () => reviewOwnUser(send),
+    replace: (object, call) => writer.replace(object, call),
+    replaceStatus: (object, call) => writer.replace(object, call, 'status'),
+    delete: (ref, call) => writer.delete(ref, call),
+    rawWatch: (kind, call) => watchEvents(transport, kind, call),
   };
+}
+
+const pathOf = (object: KubeObject, call?: WriteOptions, subresource?: 'status'): string =>
+  objectPath(refOf(object, call?.kind), subresource);
+
+async function reviewOwnUser(send: Send): Promise<string> {
+  const body = JSON.stringify({ apiVersion: 'authentication.k8s.io/v1', kind: 'SelfSubjectReview' });
+  const review = await send({ method: 'POST', path: '/apis/authentication.k8s.io/v1/selfsubjectreviews', body });
+  return SelfReview.parse(review).status.userInfo.username;
+}
+
+/** The requests of `Cluster` that change objects. */
+class ObjectWriter {
+  readonly #send: Send;
+  readonly #fieldManager: string;
+
+  constructor(send: Send, fieldManager: string) {
+    this.#send = send;
+    this.#fieldManager = fieldManager;
+  }
+
+  async apply<T extends KubeObject>(path: string, object: T, call?: ApplyOptions): Promise<T> {
+    const request: HttpRequest = {
+      method: 'PATCH',
+      path,
+      query: { ...this.#query(call), force: String(call?.force ?? true) },
+      contentType: 'application/apply-patch+yaml', // JSON is valid YAML.
+      body: JSON.stringify(object),
+    };
+    return asObject<T>(await this.#send(request, call));
+  }
+
+  async create<T extends KubeObject>(object: T, call?: WriteOptions): Promise<T> {
+    const path = collectionPath(call?.kind ?? kindOf(object), object.metadata.namespace);
+    const request: HttpRequest = { method: 'POST', path, query: this.#query(call), body: JSON.stringify(object) };
+    return asObject<T>(await this.#send(request, call, { idempotent: false }));
+  }
+
+  async replace<T extends KubeObject>(object: T, call?: WriteOptions, subresource?: 'status'): Promise<T> {
+    if (object.metadata.resourceVersion === undefined)
+      throw new TypeError('replace needs the resourceVersion that it builds on');
+    const path = pathOf(object, call, subresource);
+    const request: HttpRequest = { method: 'PUT', path, query: this.#query(call), body: JSON.stringify(object) };
+    return asObject<T>(await this.#send(request, call, { idempotent: false }));
+  }
+
+  async delete(ref: ObjectRef, options: DeleteOptions = {}): Promise<'deleted' | 'gone'> {
+    const { uid, resourceVersion, propagation = 'Background', ...call } = options;
+    const body = JSON.stringify({
+      apiVersion: 'v1',
+      kind: 'DeleteOptions',
+      propagationPolicy: propagation,
+      ...(uid !== undefined && { preconditions: { uid, resourceVersion } }),
+    });
+    try {
+      await this.#send({ method: 'DELETE', path: objectPath(ref), body }, call);
+      return 'deleted';
+    } catch (thrown) {
+      const hasPreconditionFailed = uid !== undefined && isApiError(thrown, 'Conflict');
+      if (hasPreconditionFailed || isApiError(thrown, 'NotFound')) return 'gone';
+      throw thrown;
+    }
+  }
+
+  #query({ dryRun }: WriteOptions = {}): Record<string, string> {
+    const query = { fieldManager: this.#fieldManager, fieldValidation: 'Strict' };
+    return dryRun === true ? { ...query, dryRun: 'All' } : query;
+  }
 }

@@ -114,12 +114,17 @@ const positive = (value: unknown): number | undefined =>
 /** Caps Retry-After, so that a server cannot stall us indefinitely. */
 const MAX_RETRY_AFTER_MS = 60_000;
 
-/** Parses `Retry-After` in seconds. API servers do not use its date form. */
-function headerMs(header: string | undefined): number | undefined {
-  return header !== undefined && /^\d{1,9}$/.test(header) ? Number(header) * 1000 : undefined;
+/** API servers give `Retry-After` in seconds, and never as a date. */
+const WHOLE_SECONDS = /^\d{1,9}$/;
+
+/** Returns the wait that the header asks for, or else the one in `Status.details`. */
+function retryAfterMsOf(header: string | undefined, details: Readonly<Record<string, unknown>>): number | undefined {
+  const hasHeader = header !== undefined && WHOLE_SECONDS.test(header);
+  const seconds = hasHeader ? Number(header) : positive(details['retryAfterSeconds']);
+  return seconds === undefined ? undefined : Math.min(seconds * 1000, MAX_RETRY_AFTER_MS);
 }
 
-function parsed(body: string): unknown {
+function tryParseJson(body: string): unknown {
   try {
     return JSON.parse(body);
   } catch {
@@ -131,6 +136,13 @@ function parsed(body: string): unknown {
 const isSchemaMismatch = (statusCode: number, message: string | undefined): boolean =>
   statusCode === 500 && message?.startsWith('failed to create typed patch object') === true;
 
+function codeOf(statusCode: number, reason: string | undefined, message: string | undefined): ApiErrorCode {
+  if (isSchemaMismatch(statusCode, message)) return 'Invalid';
+  const listed = codeByReason[reason ?? ''] ?? codeByStatus[statusCode];
+  if (listed) return listed;
+  return statusCode >= 500 || statusCode === 0 ? 'Internal' : 'BadRequest';
+}
+
 /** Converts a `metav1.Status` from a reply's body or from a watch's ERROR event. */
 export function errorFromStatus(status: unknown, httpStatus = 0, retryAfterHeader?: string): ApiError {
   const fields = isRecord(status) ? status : {};
@@ -138,27 +150,18 @@ export function errorFromStatus(status: unknown, httpStatus = 0, retryAfterHeade
   const statusCode = httpStatus !== 0 ? httpStatus : (positive(fields['code']) ?? 0);
   const reason = nonEmptyText(fields['reason']);
   const message = nonEmptyText(fields['message']);
-  const code = isSchemaMismatch(statusCode, message)
-    ? 'Invalid'
-    : (codeByReason[reason ?? ''] ??
-      codeByStatus[statusCode] ??
-      (statusCode >= 500 || statusCode === 0 ? 'Internal' : 'BadRequest'));
-  const seconds = positive(details['retryAfterSeconds']);
-  const wait = headerMs(retryAfterHeader) ?? (seconds === undefined ? undefined : seconds * 1000);
-  return new ApiError(code, statusCode, message ?? `the API server answered ${statusCode}`, {
-    reason,
-    retryAfterMs: wait === undefined ? undefined : Math.min(wait, MAX_RETRY_AFTER_MS),
-  });
+  const code = codeOf(statusCode, reason, message);
+  const retryAfterMs = retryAfterMsOf(retryAfterHeader, details);
+  return new ApiError(code, statusCode, message ?? `the API server answered ${statusCode}`, { reason, retryAfterMs });
 }
 
 /** Converts an HTTP error reply. */
 export const errorFromReply = (httpStatus: number, body: string, retryAfterHeader?: string): ApiError =>
-  errorFromStatus(parsed(body), httpStatus, retryAfterHeader);
+  errorFromStatus(tryParseJson(body), httpStatus, retryAfterHeader);
 
 /** Builds the error for a missing or partial reply. The request may have taken effect. */
 export function networkError(cause: unknown): ApiError {
   const code = isRecord(cause) ? nonEmptyText(cause['code']) : undefined;
-  return new ApiError('Network', 0, `no answer from the API server${code === undefined ? '' : ` (${code})`}`, {
-    cause,
-  });
+  const suffix = code === undefined ? '' : ` (${code})`;
+  return new ApiError('Network', 0, `no answer from the API server${suffix}`, { cause });
 }

@@ -44,14 +44,15 @@ export interface EventRecorderOptions {
   readonly logger: Logger;
 }
 
-const noteBytes = 1024;
-const nameBytes = 128;
+const MAX_NOTE_BYTES = 1024;
+const MAX_NAME_BYTES = 128;
 /** A series ends after this much quiet, and the next occurrence starts a new event. */
-const seriesMs = 6 * 60_000;
+const SERIES_QUIET_MS = 6 * 60_000;
 const MAX_SERIES = 4096;
 /** A stopping process has little time, but its last events explain why it stopped. */
-const stopMs = 2_000;
+const STOP_FLUSH_MS = 2_000;
 
+/** Identical occurrences, which share one event. */
 interface Series {
   readonly event: KubeEvent;
   readonly once: boolean;
@@ -70,97 +71,104 @@ const microTime = (ms: number): string => new Date(ms).toISOString().replace('Z'
  * limit is counted in its series or dropped.
  */
 export function createEventRecorder(options: EventRecorderOptions): EventRecorder {
-  const { cluster, controller, instance, clock = realClock, logger, maxWaiting = 1000 } = options;
-  const isWithinRate = rateLimit({ perSecond: options.perSecond ?? 5, burst: options.burst ?? 25 }, clock);
-  const series = new BoundedMap<string, Series>(MAX_SERIES);
-  const dirty = new Set<Series>();
-  const counts = { written: 0, failed: 0, dropped: 0 };
-  const givingUp = new AbortController();
-  let pumping: Promise<void> | undefined;
+  return new BackgroundRecorder(options);
+}
 
-  const seriesOf = (occurrence: EventOccurrence): Series => {
-    const key = seriesKey(occurrence);
-    const now = clock.now();
-    const known = series.get(key);
-    const current = known !== undefined && now - known.lastAt < seriesMs ? known : begin(key, occurrence, now);
-    current.count += 1;
-    current.lastAt = now;
-    series.set(key, current);
-    return current;
-  };
+/** Writes a series at counts 1, 2, 4, 8 and so on, which limits load on the API server. */
+const isWorthWriting = ({ written, once, count }: Series): boolean => written === 0 || (!once && count >= written * 2);
 
-  const begin = (key: string, occurrence: EventOccurrence, now: number): Series => ({
-    event: eventFor(key, occurrence, now, controller, instance),
-    once: occurrence.once === true,
-    count: 0,
-    lastAt: now,
-    written: 0,
-  });
+class BackgroundRecorder implements EventRecorder {
+  readonly #options: EventRecorderOptions;
+  readonly #clock: Clock;
+  readonly #isWithinRate: (caller: string) => boolean;
+  readonly #seriesByKey = new BoundedMap<string, Series>(MAX_SERIES);
+  readonly #waiting = new Set<Series>();
+  readonly #counts = { written: 0, failed: 0, dropped: 0 };
+  readonly #givingUp = new AbortController();
+  /** Set while `#writeWaiting` runs. */
+  #writing: Promise<void> | undefined;
 
-  /** Writes a series at counts 1, 2, 4, 8 and so on, which limits load on the API server. */
-  const worthWriting = (entry: Series): boolean =>
-    entry.written === 0 || (!entry.once && entry.count >= entry.written * 2);
+  constructor(options: EventRecorderOptions) {
+    const { clock = realClock, perSecond = 5, burst = 25 } = options;
+    this.#options = options;
+    this.#clock = clock;
+    this.#isWithinRate = rateLimit({ perSecond, burst }, clock);
+  }
 
-  const write = async (entry: Series): Promise<void> => {
-    const { count } = entry;
-    const { signal } = givingUp;
-    const repeated = count < 2 ? {} : { series: { count, lastObservedTime: microTime(entry.lastAt) } };
+  record(occurrence: EventOccurrence): void {
     try {
-      if (entry.once) await cluster.create(entry.event, { signal }).catch(ignoring('AlreadyExists'));
-      else await cluster.apply<KubeEvent>({ ...entry.event, ...repeated }, { signal });
-      entry.written = count;
-      counts.written += 1;
+      this.#enqueue(this.#addToSeries(occurrence));
     } catch (thrown) {
-      counts.failed += 1;
-      logger.warn({ reason: entry.event.reason, ...errorFields(thrown) }, 'an event could not be written');
+      this.#counts.failed += 1;
+      this.#options.logger.error({ reason: occurrence.reason, ...errorFields(thrown) }, 'an event could not be made');
     }
-  };
+  }
 
-  const pump = async (): Promise<void> => {
-    for (const entry of dirty) {
-      dirty.delete(entry);
-      await write(entry);
+  async flush(): Promise<void> {
+    while (this.#writing !== undefined) await this.#writing;
+  }
+
+  async stop(): Promise<void> {
+    const timer = new AbortController();
+    await Promise.race([this.flush(), this.#clock.sleep(STOP_FLUSH_MS, timer.signal)]);
+    timer.abort();
+    this.#givingUp.abort();
+    this.#counts.dropped += this.#waiting.size;
+    this.#waiting.clear();
+  }
+
+  counts(): ReturnType<EventRecorder['counts']> {
+    return { ...this.#counts };
+  }
+
+  #addToSeries(occurrence: EventOccurrence): Series {
+    const key = seriesKey(occurrence);
+    const now = this.#clock.now();
+    let series = this.#seriesByKey.get(key);
+    if (series === undefined || now - series.lastAt >= SERIES_QUIET_MS) {
+      const event = eventFor(key, occurrence, now, this.#options);
+      series = { event, once: occurrence.once === true, count: 0, lastAt: now, written: 0 };
     }
-    pumping = undefined;
-  };
+    series.count += 1;
+    series.lastAt = now;
+    this.#seriesByKey.set(key, series);
+    return series;
+  }
 
-  const enqueue = (occurrence: EventOccurrence): void => {
-    const entry = seriesOf(occurrence);
-    if (dirty.has(entry) || !worthWriting(entry)) return;
-    if (givingUp.signal.aborted || dirty.size >= maxWaiting || !isWithinRate(instance)) {
-      counts.dropped += 1;
+  #enqueue(series: Series): void {
+    const { instance, maxWaiting = 1000 } = this.#options;
+    if (this.#waiting.has(series) || !isWorthWriting(series)) return;
+    if (this.#givingUp.signal.aborted || this.#waiting.size >= maxWaiting || !this.#isWithinRate(instance)) {
+      this.#counts.dropped += 1;
       return;
     }
-    dirty.add(entry);
-    pumping ??= pump();
-  };
+    this.#waiting.add(series);
+    this.#writing ??= this.#writeWaiting();
+  }
 
-  const flush = async (): Promise<void> => {
-    while (pumping !== undefined) await pumping;
-  };
+  async #writeWaiting(): Promise<void> {
+    for (const series of this.#waiting) {
+      this.#waiting.delete(series);
+      await this.#write(series);
+    }
+    this.#writing = undefined;
+  }
 
-  const stop = async (): Promise<void> => {
-    const over = new AbortController();
-    await Promise.race([flush(), clock.sleep(stopMs, over.signal)]);
-    over.abort();
-    givingUp.abort();
-    counts.dropped += dirty.size;
-    dirty.clear();
-  };
-
-  return {
-    record: (occurrence) => {
-      try {
-        enqueue(occurrence);
-      } catch (thrown) {
-        counts.failed += 1;
-        logger.error({ reason: occurrence.reason, ...errorFields(thrown) }, 'an event could not be made');
-      }
-    },
-    flush,
-    stop,
-    counts: () => ({ ...counts }),
-  };
+  async #write(series: Series): Promise<void> {
+    const { cluster, logger } = this.#options;
+    const { signal } = this.#givingUp;
+    const { event, count } = series;
+    const repeated = count < 2 ? {} : { series: { count, lastObservedTime: microTime(series.lastAt) } };
+    try {
+      if (series.once) await cluster.create(event, { signal }).catch(ignoring('AlreadyExists'));
+      else await cluster.apply<KubeEvent>({ ...event, ...repeated }, { signal });
+      series.written = count;
+      this.#counts.written += 1;
+    } catch (thrown) {
+      this.#counts.failed += 1;
+      logger.warn({ reason: event.reason, ...errorFields(thrown) }, 'an event could not be written');
+    }
+  }
 }
 
 const seriesKey = ({ regarding, type, reason, action, note }: EventOccurrence): string => {
@@ -173,8 +181,7 @@ function eventFor(
   key: string,
   { regarding, type, reason, action, note, once }: EventOccurrence,
   now: number,
-  controller: string,
-  instance: string,
+  { controller, instance }: EventRecorderOptions,
 ): KubeEvent {
   const { name, namespace, uid, resourceVersion } = regarding.metadata;
   return {
@@ -186,12 +193,12 @@ function eventFor(
       namespace: namespace ?? 'default',
     },
     eventTime: microTime(now),
-    reportingController: cutUtf8(controller, nameBytes),
-    reportingInstance: cutUtf8(instance, nameBytes),
+    reportingController: cutUtf8(controller, MAX_NAME_BYTES),
+    reportingInstance: cutUtf8(instance, MAX_NAME_BYTES),
     type,
-    reason: cutUtf8(reason, nameBytes),
-    action: cutUtf8(action, nameBytes),
-    note: cutUtf8(note, noteBytes),
+    reason: cutUtf8(reason, MAX_NAME_BYTES),
+    action: cutUtf8(action, MAX_NAME_BYTES),
+    note: cutUtf8(note, MAX_NOTE_BYTES),
     regarding: {
       ...(regarding.apiVersion === undefined ? {} : { apiVersion: regarding.apiVersion }),
       ...(regarding.kind === undefined ? {} : { kind: regarding.kind }),

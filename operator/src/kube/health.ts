@@ -46,10 +46,27 @@ export function createRegistry(): Registry {
  */
 const CHECK_INTERVAL_MS = 1_000;
 
+interface WatchedLoop extends LivenessCheck {
+  /** The value of `lastProgressAt` at the last check, and for how long it has been the same. */
+  seen?: number;
+  stillMs: number;
+}
+
+async function trackProgress(loops: ReadonlySet<WatchedLoop>, clock: Clock, signal: AbortSignal): Promise<void> {
+  while (!signal.aborted) {
+    for (const loop of loops) {
+      const progress = loop.lastProgressAt();
+      loop.stillMs = progress === loop.seen ? loop.stillMs + CHECK_INTERVAL_MS : 0;
+      loop.seen = progress;
+    }
+    await clock.sleep(CHECK_INTERVAL_MS, signal);
+  }
+}
+
 /** Serves /livez, /readyz and /metrics. Rejects if the port is taken. */
 export async function startHealth(options: HealthOptions): Promise<Health> {
   const { clock = realClock, registry = createRegistry(), ...address } = options;
-  const loops = new Set<LivenessCheck & { seen?: number; stillMs: number }>();
+  const loops = new Set<WatchedLoop>();
   const conditions = new Set<ReadinessCheck>();
   const register = <C>(set: Set<C>, check: C): (() => void) => {
     set.add(check);
@@ -67,16 +84,7 @@ export async function startHealth(options: HealthOptions): Promise<Health> {
     address,
   );
   const closing = new AbortController();
-  const checking = (async () => {
-    while (!closing.signal.aborted) {
-      for (const loop of loops) {
-        const progress = loop.lastProgressAt();
-        loop.stillMs = progress === loop.seen ? loop.stillMs + CHECK_INTERVAL_MS : 0;
-        loop.seen = progress;
-      }
-      await clock.sleep(CHECK_INTERVAL_MS, closing.signal);
-    }
-  })();
+  const checking = trackProgress(loops, clock, closing.signal);
   return {
     ...server,
     close: async () => {

@@ -4,6 +4,7 @@ import { ApiError, isApiError, isTransient } from './errors.ts';
 import type { ResourceKind } from './kinds.ts';
 import type { KubeObject } from './objects.ts';
 import { type Change, createObjectStore } from './object-store.ts';
+import type { WatchEvent } from './watch.ts';
 import type { ObjectSelection, TransformOption } from './wire.ts';
 
 export type { Change } from './object-store.ts';
@@ -52,6 +53,10 @@ export interface Informer<T extends KubeObject> {
 /** An empty watch that ends sooner than this counts as a failure, to avoid a busy loop. */
 const MIN_HEALTHY_WATCH_MS = 1_000;
 
+const DEFAULT_INACTIVITY_MS = 120_000;
+const DEFAULT_RESYNC_MS = 600_000;
+/** The server ends a watch after a random time, so that informers don't reconnect together. */
+const WATCH_SECONDS = { min: 270, spread: 60 } as const;
 const DEFAULT_BACKOFF: Backoff = { baseMs: 500, capMs: 30_000 };
 
 /**
@@ -85,7 +90,7 @@ class Reflector<T extends KubeObject> {
     this.#clock = options.clock ?? realClock;
     this.#random = options.random ?? Math.random;
     this.#keep = options.keep ?? ((object) => object);
-    this.#inactivityMs = options.inactivityMs ?? 120_000;
+    this.#inactivityMs = options.inactivityMs ?? DEFAULT_INACTIVITY_MS;
     const { namespace, labelSelector, fieldSelector } = options;
     this.#selection = { namespace, labelSelector, fieldSelector };
     this.lastProgressAt = this.#clock.now();
@@ -138,7 +143,9 @@ class Reflector<T extends KubeObject> {
   }
 
   #scheduleResync(): void {
-    this.#resyncAt = monotonic(this.#clock) + (this.#options.resyncMs ?? 600_000) * (0.9 + this.#random() * 0.2);
+    const { resyncMs = DEFAULT_RESYNC_MS } = this.#options;
+    const jitterFactor = 0.9 + this.#random() * 0.2;
+    this.#resyncAt = monotonic(this.#clock) + resyncMs * jitterFactor;
   }
 
   /** Redelivers all objects. An unbroken watch has missed nothing, so that needs no request. */
@@ -151,44 +158,48 @@ class Reflector<T extends KubeObject> {
   }
 
   /** Aborts the watch when it is inactive or a resync is due, with one timer per watch. */
-  async #abortWhenDue(watch: AbortController, over: AbortSignal): Promise<void> {
+  async #abortWhenDue(watch: AbortController, watchEnded: AbortSignal): Promise<void> {
     for (;;) {
       const now = monotonic(this.#clock);
       const waitMs = Math.min(this.#lastActivity + this.#inactivityMs, this.#resyncAt) - now;
       if (waitMs <= 0) return watch.abort();
-      await this.#clock.sleep(waitMs, over);
-      if (over.aborted) return;
+      await this.#clock.sleep(waitMs, watchEnded);
+      if (watchEnded.aborted) return;
     }
+  }
+
+  #openWatch(resourceVersion: string, signal: AbortSignal): AsyncIterable<WatchEvent<T>> {
+    const { cluster, kind, maxLineBytes } = this.#options;
+    const timeoutSeconds = Math.round(WATCH_SECONDS.min + this.#random() * WATCH_SECONDS.spread);
+    return cluster.rawWatch<T>(kind, { ...this.#selection, resourceVersion, timeoutSeconds, signal, maxLineBytes });
+  }
+
+  #handleEvent(event: WatchEvent<T>): void {
+    this.#noteActivity();
+    this.#failures = 0;
+    this.#options.observer?.event();
+    if (event.type === 'BOOKMARK') {
+      this.#resourceVersion = event.resourceVersion;
+      return;
+    }
+    this.#resourceVersion = event.object.metadata.resourceVersion ?? this.#resourceVersion;
+    this.store.take(event.type, this.#keep(event.object));
   }
 
   async #watchOnce(from: string): Promise<void> {
     const watch = new AbortController();
-    const over = new AbortController();
+    const watchEnded = new AbortController();
     const stop = (): void => watch.abort();
     this.#signal.addEventListener('abort', stop, { once: true });
     const startedAt = monotonic(this.#clock);
     this.#lastActivity = startedAt;
     let events = 0;
-    const guarded = this.#abortWhenDue(watch, over.signal);
+    const watchdog = this.#abortWhenDue(watch, watchEnded.signal);
     try {
-      const stream = this.#options.cluster.rawWatch<T>(this.#options.kind, {
-        ...this.#selection,
-        resourceVersion: from,
-        timeoutSeconds: Math.round(270 + this.#random() * 60),
-        signal: watch.signal,
-        maxLineBytes: this.#options.maxLineBytes,
-      });
-      for await (const event of stream) {
+      for await (const event of this.#openWatch(from, watch.signal)) {
         if (this.#stopped()) return;
-        this.#noteActivity();
         events += 1;
-        this.#failures = 0;
-        this.#options.observer?.event();
-        this.#resourceVersion =
-          event.type === 'BOOKMARK'
-            ? event.resourceVersion
-            : (event.object.metadata.resourceVersion ?? this.#resourceVersion);
-        if (event.type !== 'BOOKMARK') this.store.take(event.type, this.#keep(event.object));
+        this.#handleEvent(event);
       }
     } catch (thrown) {
       if (!watch.signal.aborted || this.#stopped()) throw thrown;
@@ -196,9 +207,9 @@ class Reflector<T extends KubeObject> {
       this.#failures = 0;
       return;
     } finally {
-      over.abort();
+      watchEnded.abort();
       this.#signal.removeEventListener('abort', stop);
-      await guarded;
+      await watchdog;
     }
     if (events === 0 && monotonic(this.#clock) - startedAt < MIN_HEALTHY_WATCH_MS)
       throw new ApiError('Unavailable', 200, 'the watch ended as soon as it began');
@@ -215,8 +226,11 @@ class Reflector<T extends KubeObject> {
     this.#failures += 1;
     this.#hasFailedSinceList = true;
     this.#options.observer?.failed(isApiError(thrown) ? thrown.code : 'Unknown');
-    if (!isTransient(thrown) && !isApiError(thrown, 'Unauthorized', 'Forbidden')) this.#resourceVersion = undefined; // Only a new list can fix other errors.
-    if (isApiError(thrown, 'Gone') && this.#failures === 1) return; // This is normal after a compaction, so relist at once.
+    // Only a new list can fix other errors than these.
+    const canResumeWatch = isTransient(thrown) || isApiError(thrown, 'Unauthorized', 'Forbidden');
+    if (!canResumeWatch) this.#resourceVersion = undefined;
+    // One `Gone` is normal after a compaction, so relist at once.
+    if (isApiError(thrown, 'Gone') && this.#failures === 1) return;
     const waitMs = Math.max(
       backoffMs(this.#failures, this.#options.backoff ?? DEFAULT_BACKOFF, this.#random),
       isApiError(thrown) ? (thrown.retryAfterMs ?? 0) : 0,

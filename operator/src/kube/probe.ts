@@ -23,7 +23,7 @@ const reachApiServer = async (): Promise<void> => {
 };
 
 /** Runs a check, and again after each pause. Returns its last error, or '' once it passes. */
-export const problemOf = async (run: Check[1], pausesMs = PAUSES_MS): Promise<string> => {
+export const problemOf = async (run: () => Promise<unknown>, pausesMs = PAUSES_MS): Promise<string> => {
   try {
     await run();
     return '';
@@ -31,12 +31,14 @@ export const problemOf = async (run: Check[1], pausesMs = PAUSES_MS): Promise<st
     if (!(error instanceof Error)) throw error;
     const [pauseMs, ...later] = pausesMs;
     if (pauseMs !== undefined) return sleep(pauseMs).then(() => problemOf(run, later));
-    return (error.name !== 'AbortError' && error.message.slice(0, MAX_PROBLEM_LENGTH)) || 'No answer';
+    if (error.name === 'AbortError' || error.message === '') return 'No answer';
+    return error.message.slice(0, MAX_PROBLEM_LENGTH);
   }
 };
 
 const requireIsolation = async (): Promise<void> => {
-  if (!(await problemOf(reachApiServer, []))) throw new Error('A pod that may reach nothing reached the API server');
+  const problem = await problemOf(reachApiServer, []);
+  if (problem === '') throw new Error('A pod that may reach nothing reached the API server');
 };
 
 /** In the mode `isolated`, the pod's NetworkPolicy allows nothing. */

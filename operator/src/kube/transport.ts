@@ -31,6 +31,7 @@ export interface TransportOptions {
 }
 
 const MAX_BODY_BYTES = 64 * 1024 * 1024;
+const MAX_ERROR_BODY_BYTES = 1024 * 1024;
 const MAX_CONNECTIONS = 32;
 
 type Tls = Pick<https.AgentOptions, 'ca' | 'cert' | 'key' | 'rejectUnauthorized' | 'servername'>;
@@ -43,11 +44,13 @@ const tlsOf = (options: https.RequestOptions): Tls => ({
   ...(options.servername === undefined ? {} : { servername: options.servername }),
 });
 
-const credentials = (headers: https.RequestOptions['headers']): http.OutgoingHttpHeaders =>
+const credentialHeaders = (headers: https.RequestOptions['headers']): http.OutgoingHttpHeaders =>
   headers === undefined || Array.isArray(headers) ? {} : { ...(headers as http.OutgoingHttpHeaders) };
 
+type AgentPool = (tls: Tls) => http.Agent;
+
 /** Pools connections until the certificate changes. Watches and requests have separate pools. */
-function agentPool(secure: boolean, maxSockets: number): (tls: Tls) => http.Agent {
+function agentPool(secure: boolean, maxSockets: number): AgentPool {
   let agent: http.Agent | undefined;
   let madeFor: Tls | undefined;
   return (tls) => {
@@ -65,104 +68,120 @@ function agentPool(secure: boolean, maxSockets: number): (tls: Tls) => http.Agen
  * rejects a server without TLS unless the kubeconfig says `insecure-skip-tls-verify`.
  */
 export function createTransport(kubeConfig: KubeConfig, options: TransportOptions): Transport {
-  const target = kubeConfig.getCurrentCluster();
-  if (target === null) throw new TypeError('the kubeconfig has no current cluster');
-  const base = new URL(target.server);
-  const secure = base.protocol === 'https:';
-  if (!secure && target.skipTLSVerify !== true) throw new TypeError('the kubeconfig names a server without TLS');
-  const agentForRequests = agentPool(secure, MAX_CONNECTIONS);
-  const agentForStreams = agentPool(secure, Number.POSITIVE_INFINITY);
+  return new HttpTransport(kubeConfig, options);
+}
 
-  const start = async (
-    request: HttpRequest,
-    pool: (tls: Tls) => http.Agent,
-    signal: AbortSignal,
-  ): Promise<http.IncomingMessage> => {
-    const requestOptions: https.RequestOptions = {};
-    await kubeConfig.applyToHTTPSOptions(requestOptions).catch((cause: unknown) => {
-      throw new ApiError('Unauthorized', 0, `the kubeconfig's credentials can't be read or renewed`, { cause });
-    });
-    const url = new URL(base);
-    url.pathname = `${base.pathname.replace(/\/$/, '')}${request.path}`;
-    url.search = new URLSearchParams(request.query).toString();
-    const body = request.body === undefined ? undefined : Buffer.from(request.body);
-    const proxied = target.proxyUrl === undefined || target.proxyUrl === '' ? undefined : requestOptions.agent;
-    return new Promise((resolve, reject) => {
-      const outgoing = (secure ? https : http).request(url, {
-        method: request.method,
-        signal,
-        agent: proxied ?? pool(tlsOf(requestOptions)),
-        ...(requestOptions.auth === undefined || requestOptions.auth === null ? {} : { auth: requestOptions.auth }),
-        headers: {
-          ...credentials(requestOptions.headers),
-          accept: request.accept ?? 'application/json',
-          'user-agent': options.userAgent,
-          ...(body === undefined
-            ? {}
-            : { 'content-type': request.contentType ?? 'application/json', 'content-length': body.length }),
-        },
-      });
-      outgoing.on('response', resolve);
-      outgoing.on('error', reject); // This also catches an abort after the response.
-      outgoing.end(body);
-    });
-  };
+class HttpTransport implements Transport {
+  readonly #kubeConfig: KubeConfig;
+  readonly #options: TransportOptions;
+  readonly #server: URL;
+  readonly #isSecure: boolean;
+  readonly #hasProxy: boolean;
+  readonly #requestPool: AgentPool;
+  readonly #streamPool: AgentPool;
 
-  /**
-   * Runs `use` with the request's timeout and signal. A stream passes its own `stop`, which
-   * outlives the wait for the headers.
-   */
-  const bounded = async <T>(
+  constructor(kubeConfig: KubeConfig, options: TransportOptions) {
+    const target = kubeConfig.getCurrentCluster();
+    if (target === null) throw new TypeError('the kubeconfig has no current cluster');
+    this.#kubeConfig = kubeConfig;
+    this.#options = options;
+    this.#server = new URL(target.server);
+    this.#isSecure = this.#server.protocol === 'https:';
+    if (!this.#isSecure && target.skipTLSVerify !== true)
+      throw new TypeError('the kubeconfig names a server without TLS');
+    this.#hasProxy = target.proxyUrl !== undefined && target.proxyUrl !== '';
+    this.#requestPool = agentPool(this.#isSecure, MAX_CONNECTIONS);
+    this.#streamPool = agentPool(this.#isSecure, Number.POSITIVE_INFINITY);
+  }
+
+  send(request: HttpRequest): Promise<unknown> {
+    return this.#withTimeout(request, new AbortController(), async (signal) => {
+      const response = await requireSuccess(await this.#start(request, this.#requestPool, signal));
+      return parseJson(await readAll(response, MAX_BODY_BYTES));
+    });
+  }
+
+  async open(request: HttpRequest): Promise<AsyncIterable<Buffer>> {
+    // A stream's `stop` outlives the wait for the headers.
+    const stop = new AbortController();
+    const response = await this.#withTimeout(request, stop, async (signal) =>
+      requireSuccess(await this.#start(request, this.#streamPool, signal)),
+    );
+    return chunks(response, request, stop);
+  }
+
+  /** Runs `work`, and aborts `stop` if the request times out or its caller gives up meanwhile. */
+  async #withTimeout<T>(
     request: HttpRequest,
-    use: (signal: AbortSignal) => Promise<T>,
-    stop = new AbortController(),
-  ): Promise<T> => {
+    stop: AbortController,
+    work: (signal: AbortSignal) => Promise<T>,
+  ): Promise<T> {
+    const { clock, requestTimeoutMs } = this.#options;
     const done = new AbortController();
-    const unlink = link(request.signal, stop);
+    const stopForwarding = forwardAbort(request.signal, stop);
     let timedOut = false;
-    const expiry = options.clock.sleep(request.timeoutMs ?? options.requestTimeoutMs, done.signal).then(() => {
+    const expiry = clock.sleep(request.timeoutMs ?? requestTimeoutMs, done.signal).then(() => {
       if (done.signal.aborted) return;
       timedOut = true;
       stop.abort();
     });
     try {
-      return await use(stop.signal);
+      return await work(stop.signal);
     } catch (thrown) {
-      throw failure(thrown, request, timedOut);
+      throw asApiError(thrown, request, timedOut);
     } finally {
-      unlink();
+      stopForwarding();
       done.abort(WOKEN);
       await expiry;
     }
-  };
+  }
 
-  const accepted = async (response: http.IncomingMessage): Promise<http.IncomingMessage> => {
-    const status = response.statusCode ?? 0;
-    if (status >= 200 && status < 300) return response;
-    const body = await readAll(response, 1024 * 1024);
-    throw errorFromReply(status, body, response.headers['retry-after']);
-  };
+  /** Sends the request, and resolves when the reply's headers have come. */
+  async #start(request: HttpRequest, pool: AgentPool, signal: AbortSignal): Promise<http.IncomingMessage> {
+    const configured: https.RequestOptions = {};
+    await this.#kubeConfig.applyToHTTPSOptions(configured).catch((cause: unknown) => {
+      throw new ApiError('Unauthorized', 0, `the kubeconfig's credentials can't be read or renewed`, { cause });
+    });
+    const url = this.#urlOf(request);
+    const body = request.body === undefined ? undefined : Buffer.from(request.body);
+    const proxyAgent = this.#hasProxy ? configured.agent : undefined;
+    const requestOptions: http.RequestOptions = {
+      method: request.method,
+      signal,
+      agent: proxyAgent ?? pool(tlsOf(configured)),
+      headers: { ...credentialHeaders(configured.headers), ...this.#headersOf(request, body) },
+    };
+    if (configured.auth !== undefined && configured.auth !== null) requestOptions.auth = configured.auth;
+    return new Promise((resolve, reject) => {
+      const outgoing = (this.#isSecure ? https : http).request(url, requestOptions);
+      outgoing.on('response', resolve);
+      outgoing.on('error', reject); // This also catches an abort after the response.
+      outgoing.end(body);
+    });
+  }
 
-  return {
-    send: (request) =>
-      bounded(request, async (signal) => {
-        const response = await accepted(await start(request, agentForRequests, signal));
-        return parseJson(await readAll(response, MAX_BODY_BYTES));
-      }),
-    open: async (request) => {
-      const stop = new AbortController();
-      const response = await bounded(
-        request,
-        async (signal) => accepted(await start(request, agentForStreams, signal)),
-        stop,
-      );
-      return chunks(response, request, stop);
-    },
-  };
+  #urlOf({ path, query }: HttpRequest): URL {
+    const url = new URL(this.#server);
+    url.pathname = `${this.#server.pathname.replace(/\/$/, '')}${path}`;
+    url.search = new URLSearchParams(query).toString();
+    return url;
+  }
+
+  #headersOf(request: HttpRequest, body: Buffer | undefined): http.OutgoingHttpHeaders {
+    const headers = { accept: request.accept ?? 'application/json', 'user-agent': this.#options.userAgent };
+    if (body === undefined) return headers;
+    return { ...headers, 'content-type': request.contentType ?? 'application/json', 'content-length': body.length };
+  }
 }
 
-/** Converts a request's failure to an ApiError. */
-function failure(thrown: unknown, request: HttpRequest, timedOut: boolean): ApiError {
+async function requireSuccess(response: http.IncomingMessage): Promise<http.IncomingMessage> {
+  const status = response.statusCode ?? 0;
+  if (status >= 200 && status < 300) return response;
+  const body = await readAll(response, MAX_ERROR_BODY_BYTES);
+  throw errorFromReply(status, body, response.headers['retry-after']);
+}
+
+function asApiError(thrown: unknown, request: HttpRequest, timedOut: boolean): ApiError {
   if (thrown instanceof ApiError) return thrown;
   if (request.signal?.aborted === true) return new ApiError('Aborted', 0, 'the request was given up by its caller');
   if (timedOut) return new ApiError('Timeout', 0, `no answer to ${request.method} ${request.path} in time`);
@@ -170,7 +189,7 @@ function failure(thrown: unknown, request: HttpRequest, timedOut: boolean): ApiE
 }
 
 /** Aborts `stop` with `signal`. The returned function removes the listener to avoid a leak. */
-function link(signal: AbortSignal | undefined, stop: AbortController): () => void {
+function forwardAbort(signal: AbortSignal | undefined, stop: AbortController): () => void {
   const abort = (): void => stop.abort();
   if (signal?.aborted === true) abort();
   signal?.addEventListener('abort', abort, { once: true });
@@ -182,13 +201,13 @@ async function* chunks(
   request: HttpRequest,
   stop: AbortController,
 ): AsyncGenerator<Buffer> {
-  const unlink = link(request.signal, stop);
+  const stopForwarding = forwardAbort(request.signal, stop);
   try {
     yield* response as AsyncIterable<Buffer>;
   } catch (thrown) {
-    throw failure(thrown, request, false);
+    throw asApiError(thrown, request, false);
   } finally {
-    unlink();
+    stopForwarding();
     response.destroy();
   }
 }

@@ -4,6 +4,7 @@ import type { Cluster } from './client.ts';
 import { isApiError } from './errors.ts';
 import type { ResourceKind } from './kinds.ts';
 import type { KubeObject } from './objects.ts';
+import type { WatchEvent } from './watch.ts';
 import type { ObjectSelection } from './wire.ts';
 
 export interface MetadataWatch {
@@ -18,13 +19,26 @@ export interface MetadataWatch {
 }
 
 const WATCH_SECONDS = 300;
+/** The client ends a watch that the server has failed to end in time. */
+const CLIENT_TIMEOUT_MS = (WATCH_SECONDS + 30) * 1000;
 const PAUSE_MS = { ended: 1_000, failed: 10_000 } as const;
 
-/** Runs until the signal aborts. */
-export const watchMetadata = async (
-  { cluster, kind, selection, onChange, onGap, clock, logger }: MetadataWatch,
+const openWatch = (
+  { cluster, kind, selection }: MetadataWatch,
+  resourceVersion: string,
   signal: AbortSignal,
-): Promise<void> => {
+): AsyncIterable<WatchEvent<KubeObject>> =>
+  cluster.rawWatch(kind, {
+    ...selection,
+    metadataOnly: true,
+    resourceVersion,
+    timeoutSeconds: WATCH_SECONDS,
+    signal: AbortSignal.any([signal, AbortSignal.timeout(CLIENT_TIMEOUT_MS)]),
+  });
+
+/** Runs until the signal aborts. */
+export const watchMetadata = async (watch: MetadataWatch, signal: AbortSignal): Promise<void> => {
+  const { cluster, kind, selection, onChange, onGap, clock, logger } = watch;
   const { namespace } = selection;
   let version: string | undefined;
   while (!signal.aborted) {
@@ -32,19 +46,18 @@ export const watchMetadata = async (
     try {
       if (version === undefined) {
         // A list by name is the cheapest way to learn the version from which to watch.
-        version = (await cluster.list(kind, { namespace, fieldSelector: 'metadata.name=none', signal }))
-          .resourceVersion;
+        const list = await cluster.list(kind, { namespace, fieldSelector: 'metadata.name=none', signal });
+        version = list.resourceVersion;
         onGap?.();
       }
-      for await (const event of cluster.rawWatch(kind, {
-        ...selection,
-        metadataOnly: true,
-        resourceVersion: version,
-        timeoutSeconds: WATCH_SECONDS,
-        signal: AbortSignal.any([signal, AbortSignal.timeout((WATCH_SECONDS + 30) * 1000)]),
-      })) {
-        version = (event.type === 'BOOKMARK' ? event : event.object.metadata).resourceVersion ?? version;
-        if (event.type !== 'BOOKMARK') onChange(event.type, event.object.metadata);
+      const events: AsyncIterable<WatchEvent<KubeObject>> = openWatch(watch, version, signal);
+      for await (const event of events) {
+        if (event.type === 'BOOKMARK') {
+          version = event.resourceVersion;
+        } else {
+          version = event.object.metadata.resourceVersion ?? version;
+          onChange(event.type, event.object.metadata);
+        }
       }
     } catch (error) {
       if (isApiError(error, 'Gone')) version = undefined;

@@ -21,7 +21,8 @@ export interface TransformOption<T> {
   readonly keep?: (object: T) => T;
 }
 
-const pageSize = 500;
+const DEFAULT_PAGE_SIZE = 500;
+const MAX_LIST_ATTEMPTS = 3;
 
 const hasName = <T extends KubeObject>(value: unknown): value is T =>
   isRecord(value) && isRecord(value['metadata']) && typeof value['metadata']['name'] === 'string';
@@ -56,29 +57,37 @@ export const selectionQuery = ({ labelSelector, fieldSelector }: ObjectSelection
   ...(fieldSelector === undefined ? {} : { fieldSelector }),
 });
 
-/** Reads all pages. If the snapshot expires (410), it starts over, for three attempts in all. */
+/** Reads all pages. If the snapshot expires (410), it starts over. */
 export async function listAll<T extends KubeObject>(
   kind: ResourceKind,
   options: ObjectSelection & ListBounds & TransformOption<T>,
   fetchPage: (query: Record<string, string>) => Promise<unknown>,
 ): Promise<{ items: T[]; resourceVersion: string }> {
-  const { maxItems = 100_000, keep = (object) => object } = options;
-  for (let expired = 0; ; expired += 1) {
+  for (let attempt = 1; ; attempt += 1) {
     try {
-      const items: T[] = [];
-      let page: Page | undefined;
-      do {
-        const query: Record<string, string> = { ...selectionQuery(options), limit: String(options.limit ?? pageSize) };
-        if (page?.next !== undefined) query['continue'] = page.next;
-        page = asPage(await fetchPage(query));
-        for (const item of page.items)
-          items.push(keep({ ...asObject<T>(item), apiVersion: apiVersionOf(kind), kind: kind.kind }));
-        if (items.length > maxItems)
-          throw new ApiError('TooLarge', 200, `there are more than ${maxItems} ${kind.plural}`);
-      } while (page.next !== undefined);
-      return { items, resourceVersion: page.resourceVersion };
+      return await listSnapshot<T>(kind, options, fetchPage);
     } catch (thrown) {
-      if (!isApiError(thrown, 'Gone') || expired >= 2) throw thrown;
+      if (!isApiError(thrown, 'Gone') || attempt >= MAX_LIST_ATTEMPTS) throw thrown;
     }
   }
+}
+
+async function listSnapshot<T extends KubeObject>(
+  kind: ResourceKind,
+  options: ObjectSelection & ListBounds & TransformOption<T>,
+  fetchPage: (query: Record<string, string>) => Promise<unknown>,
+): Promise<{ items: T[]; resourceVersion: string }> {
+  const { limit = DEFAULT_PAGE_SIZE, maxItems = 100_000, keep = (object) => object } = options;
+  const items: T[] = [];
+  let page: Page | undefined;
+  do {
+    const query: Record<string, string> = { ...selectionQuery(options), limit: String(limit) };
+    if (page?.next !== undefined) query['continue'] = page.next;
+    page = asPage(await fetchPage(query));
+    // The items of a list may lack their apiVersion and kind.
+    for (const item of page.items)
+      items.push(keep({ ...asObject<T>(item), apiVersion: apiVersionOf(kind), kind: kind.kind }));
+    if (items.length > maxItems) throw new ApiError('TooLarge', 200, `there are more than ${maxItems} ${kind.plural}`);
+  } while (page.next !== undefined);
+  return { items, resourceVersion: page.resourceVersion };
 }

@@ -58,6 +58,14 @@ interface Group<K> {
   running: number;
 }
 
+interface Run {
+  /** Wall-clock time. */
+  readonly startedAt: number;
+  wasAddedAgain: boolean;
+}
+
+const DEFAULT_MAX_DEPTH = 100_000;
+const DEFAULT_BACKOFF: Backoff = { baseMs: 200, capMs: 60_000 };
 const silent: QueueObserver = { depth: () => {}, finished: () => {}, refused: () => {} };
 
 /**
@@ -70,117 +78,151 @@ const silent: QueueObserver = { depth: () => {}, finished: () => {}, refused: ()
  *              `------------------------------------------- due
  */
 export function createWorkQueue<K extends string>(options: WorkQueueOptions<K>): WorkQueue<K> {
-  const { reconcile, concurrency, clock = realClock, random = Math.random, logger, observer = silent } = options;
-  const maxDepth = options.maxDepth ?? 100_000;
-  const backoff = options.backoff ?? { baseMs: 200, capMs: 60_000 };
-  const waiting = new Set<K>();
-  const groups = new Map<string | undefined, Group<K>>();
-  const running = new Map<K, { readonly startedAt: number; again: boolean }>();
-  const delayed = new Map<K, { readonly dueAt: number; readonly cancel: AbortController }>();
-  const failures = new Map<K, number>();
-  const giveUp = new AbortController();
-  const idleWaiters = new Set<() => void>();
-  let open = true;
+  return new DeduplicatingQueue(options);
+}
 
-  const fits = (): boolean => {
-    if (open && waiting.size + delayed.size < maxDepth) return true;
-    if (open) observer.refused();
-    return false;
-  };
+class DeduplicatingQueue<K extends string> implements WorkQueue<K> {
+  readonly #options: WorkQueueOptions<K>;
+  readonly #clock: Clock;
+  readonly #observer: QueueObserver;
+  /** The waiting keys of all groups together. */
+  readonly #waiting = new Set<K>();
+  readonly #groups = new Map<string | undefined, Group<K>>();
+  readonly #running = new Map<K, Run>();
+  readonly #delayed = new Map<K, { readonly dueAt: number; readonly cancel: AbortController }>();
+  readonly #failuresInARow = new Map<K, number>();
+  readonly #giveUp = new AbortController();
+  readonly #idleWaiters = new Set<() => void>();
+  #isOpen = true;
 
-  const add = (key: K): boolean => {
-    const currentRun = running.get(key);
-    if (open && currentRun !== undefined) currentRun.again = true;
-    if (open && (currentRun !== undefined || waiting.has(key))) return true;
-    if (!fits()) return false;
-    const name = options.groupOf?.(key);
-    const group = groups.get(name) ?? { waiting: new Set<K>(), running: 0 };
-    groups.set(name, group);
+  constructor(options: WorkQueueOptions<K>) {
+    this.#options = options;
+    this.#clock = options.clock ?? realClock;
+    this.#observer = options.observer ?? silent;
+  }
+
+  add(key: K): boolean {
+    if (!this.#isOpen) return false;
+    const run = this.#running.get(key);
+    if (run) {
+      run.wasAddedAgain = true;
+      return true;
+    }
+    if (this.#waiting.has(key)) return true;
+    if (this.#isFull()) return this.#refuse();
+    const group = this.#groupOf(key);
     group.waiting.add(key);
-    waiting.add(key);
-    observer.depth(waiting.size);
-    startMore(group);
+    this.#waiting.add(key);
+    this.#observer.depth(this.#waiting.size);
+    this.#startMore(group);
     return true;
-  };
+  }
 
-  const addAfter = (key: K, ms: number): boolean => {
-    if (ms <= 0) return add(key);
-    const dueAt = monotonic(clock) + ms;
-    const earlier = delayed.get(key);
-    if (open && earlier !== undefined && earlier.dueAt <= dueAt) return true;
-    if (earlier === undefined && !fits()) return false;
-    if (!open) return false;
-    earlier?.cancel.abort(WOKEN);
+  addAfter(key: K, ms: number): boolean {
+    if (ms <= 0) return this.add(key);
+    if (!this.#isOpen) return false;
+    const dueAt = monotonic(this.#clock) + ms;
+    const existing = this.#delayed.get(key);
+    if (existing && existing.dueAt <= dueAt) return true;
+    if (!existing && this.#isFull()) return this.#refuse();
+    existing?.cancel.abort(WOKEN);
     const cancel = new AbortController();
-    delayed.set(key, { dueAt, cancel });
-    void clock.sleep(ms, cancel.signal).then(() => {
+    this.#delayed.set(key, { dueAt, cancel });
+    void this.#clock.sleep(ms, cancel.signal).then(() => {
       if (cancel.signal.aborted) return;
-      delayed.delete(key);
-      add(key);
+      this.#delayed.delete(key);
+      this.add(key);
     });
     return true;
-  };
+  }
 
-  const run = async (key: K, group: Group<K>): Promise<void> => {
-    const thisRun = { startedAt: clock.now(), again: false };
-    const beganAt = monotonic(clock);
-    running.set(key, thisRun);
+  depth(): number {
+    return this.#waiting.size;
+  }
+
+  lastProgressAt(): number {
+    const starts = [...this.#running.values()].map((run) => run.startedAt);
+    return Math.min(this.#clock.now(), ...starts);
+  }
+
+  async stop(graceMs = 10_000): Promise<number> {
+    this.#isOpen = false;
+    for (const { cancel } of this.#delayed.values()) cancel.abort();
+    this.#delayed.clear();
+    const timer = new AbortController();
+    const grace = this.#clock.sleep(graceMs, timer.signal);
+    await Promise.race([this.#untilIdle(), grace]);
+    timer.abort();
+    const abandoned = this.#running.size + this.#waiting.size;
+    this.#giveUp.abort();
+    this.#waiting.clear();
+    return abandoned;
+  }
+
+  #isFull(): boolean {
+    return this.#waiting.size + this.#delayed.size >= (this.#options.maxDepth ?? DEFAULT_MAX_DEPTH);
+  }
+
+  #refuse(): false {
+    this.#observer.refused();
+    return false;
+  }
+
+  #groupOf(key: K): Group<K> {
+    const name = this.#options.groupOf?.(key);
+    const group = this.#groups.get(name) ?? { waiting: new Set<K>(), running: 0 };
+    this.#groups.set(name, group);
+    return group;
+  }
+
+  #startMore(group: Group<K>): void {
+    for (const key of group.waiting) {
+      if (group.running >= this.#options.concurrency || this.#giveUp.signal.aborted) break;
+      this.#waiting.delete(key);
+      group.waiting.delete(key);
+      void this.#run(key, group);
+    }
+    this.#observer.depth(this.#waiting.size);
+    if (this.#running.size === 0) for (const wake of this.#idleWaiters) wake();
+  }
+
+  async #run(key: K, group: Group<K>): Promise<void> {
+    const run: Run = { startedAt: this.#clock.now(), wasAddedAgain: false };
+    const monotonicStart = monotonic(this.#clock);
+    this.#running.set(key, run);
     group.running += 1;
     let requeueAfterMs: number | undefined;
     let failed = false;
     try {
-      requeueAfterMs = (await reconcile(key, giveUp.signal))?.requeueAfterMs;
-      failures.delete(key);
-      observer.finished(requeueAfterMs === undefined ? 'done' : 'requeued', monotonic(clock) - beganAt);
+      requeueAfterMs = (await this.#options.reconcile(key, this.#giveUp.signal))?.requeueAfterMs;
+      this.#failuresInARow.delete(key);
+      const outcome = requeueAfterMs === undefined ? 'done' : 'requeued';
+      this.#observer.finished(outcome, monotonic(this.#clock) - monotonicStart);
     } catch (thrown) {
-      const count = (failures.get(key) ?? 0) + 1;
-      if (open) failures.set(key, count);
       failed = true;
-      requeueAfterMs = backoffMs(count, backoff, random);
-      observer.finished('failed', monotonic(clock) - beganAt);
-      logger.warn(
-        { key, failures: count, retryInMs: requeueAfterMs, ...errorFields(thrown) },
-        'reconcile failed; trying again',
-      );
+      requeueAfterMs = this.#recordFailure(key, thrown, monotonic(this.#clock) - monotonicStart);
     }
-    running.delete(key);
+    this.#running.delete(key);
     group.running -= 1;
-    if (requeueAfterMs !== undefined) addAfter(key, requeueAfterMs);
-    if (thisRun.again && !failed) add(key); // A failed key always waits for its backoff.
-    startMore(group);
-  };
+    if (requeueAfterMs !== undefined) this.addAfter(key, requeueAfterMs);
+    // A failed key always waits for its backoff.
+    if (run.wasAddedAgain && !failed) this.add(key);
+    this.#startMore(group);
+  }
 
-  const startMore = (group: Group<K>): void => {
-    for (const key of group.waiting) {
-      if (group.running >= concurrency || giveUp.signal.aborted) break;
-      waiting.delete(key);
-      group.waiting.delete(key);
-      void run(key, group);
-    }
-    observer.depth(waiting.size);
-    if (running.size === 0) for (const wake of idleWaiters) wake();
-  };
+  /** Returns the key's backoff. */
+  #recordFailure(key: K, thrown: unknown, tookMs: number): number {
+    const { backoff = DEFAULT_BACKOFF, random = Math.random, logger } = this.#options;
+    const failures = (this.#failuresInARow.get(key) ?? 0) + 1;
+    if (this.#isOpen) this.#failuresInARow.set(key, failures);
+    const retryInMs = backoffMs(failures, backoff, random);
+    this.#observer.finished('failed', tookMs);
+    logger.warn({ key, failures, retryInMs, ...errorFields(thrown) }, 'reconcile failed; trying again');
+    return retryInMs;
+  }
 
-  const settled = (): Promise<void> =>
-    running.size === 0 && waiting.size === 0 ? Promise.resolve() : new Promise((resolve) => idleWaiters.add(resolve));
-
-  return {
-    add,
-    addAfter,
-    depth: () => waiting.size,
-    lastProgressAt: () => Math.min(clock.now(), ...[...running.values()].map((r) => r.startedAt)),
-    stop: async (graceMs = 10_000) => {
-      open = false;
-      for (const { cancel } of delayed.values()) cancel.abort();
-      delayed.clear();
-      const over = new AbortController();
-      const grace = clock.sleep(graceMs, over.signal);
-      await Promise.race([settled(), grace]);
-      over.abort();
-      const left = running.size + waiting.size;
-      giveUp.abort();
-      waiting.clear();
-      return left;
-    },
-  };
+  #untilIdle(): Promise<void> {
+    if (this.#running.size === 0 && this.#waiting.size === 0) return Promise.resolve();
+    return new Promise((resolve) => this.#idleWaiters.add(resolve));
+  }
 }

@@ -11,9 +11,9 @@ import { isApiError } from '../kube/errors.ts';
 import type { ConditionReason } from './projection/conditions.ts';
 import type { TaskObject } from './task-objects.ts';
 
-const FORGED = 'scp-probe:somebody-else';
+const FORGED_SUBMITTER = 'scp-probe:somebody-else';
 const REFUSED = Symbol('refused by the policy');
-const RECHECK_MS = { refused: 60_000, not: 2_000 } as const;
+const RECHECK_MS = { passing: 60_000, failing: 2_000 } as const;
 /** A new policy takes some seconds to come into force, and longer with a new CRD. */
 const STARTING_MS = 20_000;
 const UNPROVEN: ConditionReason = {
@@ -28,6 +28,11 @@ const policyMissing = (task: string, namespace: string): ConditionReason => ({
 
 /** The API server has these words for the denials of admission policies and of webhooks. */
 const isDenial = (thrown: unknown): boolean => isApiError(thrown) && /denied (the )?request/.test(thrown.message);
+
+const isDenialOfSubmitter = (thrown: unknown): boolean =>
+  isApiError(thrown, 'Forbidden', 'Invalid') &&
+  thrown.message.includes(SUBMITTED_BY) &&
+  thrown.message.includes('denied request');
 
 const probeFailure = (thrown: unknown, namespace: string): ConditionReason => {
   const apiMessage = errorFields(thrown).message;
@@ -94,38 +99,38 @@ export class AdmissionProbe {
   }
 
   async run(signal: AbortSignal): Promise<void> {
-    await Promise.all(this.#namespaces.map((namespace) => this.#follow(namespace, signal)));
+    await Promise.all(this.#namespaces.map((namespace) => this.#keepProbing(namespace, signal)));
   }
 
-  async #follow(namespace: string, signal: AbortSignal): Promise<void> {
+  async #keepProbing(namespace: string, signal: AbortSignal): Promise<void> {
     while (!signal.aborted) {
-      const problem = await this.#problem(namespace).catch((thrown: unknown) => probeFailure(thrown, namespace));
+      const problem = await this.#probe(namespace).catch((thrown: unknown) => probeFailure(thrown, namespace));
       if (problem?.reason !== this.#problems.get(namespace)?.reason) {
         if (problem) this.#logger.warn({ namespace, code: problem.reason }, problem.message);
         else this.#logger.info({ namespace }, 'forged submitters are refused; tasks are admitted');
       }
       if (problem) this.#problems.set(namespace, problem);
       else this.#problems.delete(namespace);
-      await this.#clock.sleep(problem ? RECHECK_MS.not : RECHECK_MS.refused, signal);
+      await this.#clock.sleep(problem ? RECHECK_MS.failing : RECHECK_MS.passing, signal);
     }
   }
 
-  async #problem(namespace: string): Promise<ConditionReason | undefined> {
-    if ((await this.#nameStored(namespace, { [SUBMITTED_BY]: FORGED })) !== REFUSED)
-      return policyMissing(`A Task with a forged ${SUBMITTED_BY}`, namespace);
+  async #probe(namespace: string): Promise<ConditionReason | undefined> {
+    const forged = await this.#dryRunSubmitter(namespace, { [SUBMITTED_BY]: FORGED_SUBMITTER });
+    if (forged !== REFUSED) return policyMissing(`A Task with a forged ${SUBMITTED_BY}`, namespace);
     // A full quota refuses this one. Any refusal will do, since the rules reject an empty name too.
-    const stored = await this.#nameStored(namespace, {}).catch((thrown: unknown) => {
+    const nameOrRefusal = await this.#dryRunSubmitter(namespace, {}).catch((thrown: unknown) => {
       if (isApiError(thrown, 'Forbidden') || isDenial(thrown)) return REFUSED;
       throw thrown;
     });
-    return stored ? undefined : policyMissing('A Task that names no submitter', namespace);
+    return nameOrRefusal ? undefined : policyMissing('A Task that names no submitter', namespace);
   }
 
   /**
    * Creates a Task as a dry run, and returns the submitter that the API server would store. Returns
    * REFUSED only for a denial by the policy, because an RBAC denial proves nothing.
    */
-  async #nameStored(
+  async #dryRunSubmitter(
     namespace: string,
     annotations: Record<string, string>,
   ): Promise<string | typeof REFUSED | undefined> {
@@ -134,12 +139,7 @@ export class AdmissionProbe {
       const stored = await this.#cluster.create(probeTask(namespace, annotations), options);
       return stored.metadata.annotations?.[SUBMITTED_BY];
     } catch (thrown) {
-      if (
-        isApiError(thrown, 'Forbidden', 'Invalid') &&
-        thrown.message.includes(SUBMITTED_BY) &&
-        thrown.message.includes('denied request')
-      )
-        return REFUSED;
+      if (isDenialOfSubmitter(thrown)) return REFUSED;
       throw thrown;
     }
   }

@@ -2,11 +2,14 @@
  * Collects the commands that a master derives itself: admissions of new Tasks, cancellations of
  * deleted ones and chain readings (rules N5, T4, K2). Every master keeps these lists, so any of
  * them can propose next.
+ *
+ * A chain reading brings the submitters' escrow balances from the chain into the log. An admission
+ * waits until its namespace has room, and until those balances are fresh.
  */
 import { parseSym } from '@scs/protocol/core';
 import type { Command, State } from '@scs/protocol/log';
 import { freeBalanceOf, isTerminal } from '@scs/protocol/rules';
-import { awaitsReadmission } from '@scs/protocol/task';
+import { awaitsReadmission, type TaskRecord } from '@scs/protocol/task';
 import { errorFields, type Clock, type Logger } from '@scs/runtime';
 import type { Change } from '../kube/informer.ts';
 import type { Candidates } from './log/log.ts';
@@ -52,6 +55,7 @@ const REFILL_MS = 10_000;
 const RETRY_AFTER_MS = 2_000;
 /** How long an admission waits for the escrow that would cover it to be read from the chain. */
 const ESCROW_WAIT_MS = 3_000;
+const ESCROW_RECHECK_MS = 200;
 /** A reading must still be fresh at the time of its block. */
 const USABLE_AGE_FRACTION = 0.75;
 
@@ -77,8 +81,23 @@ interface NamespaceQueue {
 }
 
 /** Whether the task is new or awaits readmission. An evicted one has ended, so no disk is read. */
-const isToBeAdmitted = (state: State, uid: string): boolean =>
-  !state.map.has(`task/${uid}`) || (!state.map.isEvicted(`task/${uid}`) && awaitsReadmission(state.head(uid)));
+const isToBeAdmitted = (state: State, uid: string): boolean => {
+  if (!state.map.has(`task/${uid}`)) return true;
+  return !state.map.isEvicted(`task/${uid}`) && awaitsReadmission(state.head(uid));
+};
+
+/** Returns the task's record, unless it has ended or its cancellation is decided already. */
+const cancellableTask = (state: State, uid: string): TaskRecord | undefined => {
+  const record = state.get('task', uid);
+  return record && !isTerminal(record.state) && !record.cancelRequested ? record : undefined;
+};
+
+/** The circumstances of the block for which candidates are taken. */
+interface NextBlock {
+  readonly state: State;
+  readonly nowMs: number;
+  readonly hasFreshEscrows: boolean;
+}
 
 export class CandidateCollector implements Candidates {
   readonly #options: CandidateCollectorOptions;
@@ -102,7 +121,7 @@ export class CandidateCollector implements Candidates {
     if (type === 'deleted') {
       this.#admissionsOf(object.metadata).delete(uid);
       void this.checkGone(uid);
-    } else this.#offer(uid, object);
+    } else this.#queueAdmission(uid, object);
   }
 
   /** Drops decided admissions, and queues a second one for each task whose owners have agreed. */
@@ -112,36 +131,32 @@ export class CandidateCollector implements Candidates {
       if (command.type !== 'vault.answer' || command.statement.answer.kind !== 'willing') continue;
       const { task } = command.statement;
       const object = this.#options.tasks().byUid(task);
-      if (object) this.#offer(task, object);
+      if (object) this.#queueAdmission(task, object);
     }
   }
 
-  #offer(uid: string, object: TaskObject): void {
+  #queueAdmission(uid: string, object: TaskObject): void {
     const admissions = this.#admissionsOf(object.metadata);
-    if (
-      !admissions.has(uid) &&
-      admissions.size < MAX_WAITING &&
-      isToBeAdmitted(this.#options.state(), uid) &&
-      !this.#options.mayBeForgotten(object)
-    ) {
-      const seen = parseTaskObject(object, this.#options.state());
-      if (typeof seen === 'string') return this.#options.logger.warn({ uid }, `a Task can not be judged: ${seen}`);
-      const now = this.#options.clock.now();
-      admissions.set(uid, {
-        command: { type: 'task.admit', ...seen },
-        since: now,
-        notBefore: now,
-        needsRoom: !seen.spec.round && !this.#options.state().map.has(`task/${uid}`),
-        expiresAt: seen.spec.authorization ? Date.parse(seen.spec.authorization.expiry) : Infinity,
-      });
-      this.#options.wake();
-    }
+    if (admissions.has(uid) || admissions.size >= MAX_WAITING) return;
+    const state = this.#options.state();
+    if (!isToBeAdmitted(state, uid) || this.#options.mayBeForgotten(object)) return;
+    const task = parseTaskObject(object, state);
+    if (typeof task === 'string') return this.#options.logger.warn({ uid }, `a Task can not be judged: ${task}`);
+    const now = this.#options.clock.now();
+    admissions.set(uid, {
+      command: { type: 'task.admit', ...task },
+      since: now,
+      notBefore: now,
+      needsRoom: !task.spec.round && !state.map.has(`task/${uid}`),
+      expiresAt: task.spec.authorization ? Date.parse(task.spec.authorization.expiry) : Infinity,
+    });
+    this.#options.wake();
   }
 
   /** Queues the cancellation of an unfinished task if the API server confirms its deletion. */
   async checkGone(uid: string): Promise<void> {
-    const record = this.#options.state().get('task', uid);
-    if (!record || isTerminal(record.state) || record.cancelRequested || this.#cancels.size >= MAX_WAITING) return;
+    const record = cancellableTask(this.#options.state(), uid);
+    if (!record || this.#cancels.size >= MAX_WAITING) return;
     try {
       const object = await this.#options.tasks().read(record.namespace, record.name);
       if (object?.metadata.uid === uid) return;
@@ -156,7 +171,23 @@ export class CandidateCollector implements Candidates {
     }
   }
 
+  /** Returns a chain reading if there is one, then cancellations, then admissions. */
   take(state: State, nowMs: number): readonly Command[] {
+    const { reading, hasFreshEscrows } = this.#nextReading(state, nowMs);
+    const block: NextBlock = { state, nowMs, hasFreshEscrows };
+    const commands: Command[] = reading ? [reading] : [];
+    for (const [uid, waiting] of this.#cancels) {
+      if (!cancellableTask(state, uid)) this.#cancels.delete(uid);
+      else if (waiting.notBefore <= nowMs && commands.length < MAX_CANDIDATES) commands.push(waiting.command);
+    }
+    const queues = [...this.#queues].filter(([, { admissions }]) => admissions.size > 0);
+    const perNamespace = Math.ceil(MAX_CANDIDATES / queues.length);
+    for (const [namespace, queue] of queues)
+      commands.push(...this.#dueAdmissions(namespace, queue, block).take(perNamespace));
+    return commands;
+  }
+
+  #nextReading(state: State, nowMs: number): { reading: Command | undefined; hasFreshEscrows: boolean } {
     const reader = this.#options.reader();
     const maxAgeMs = this.#options.maxEscrowAgeMs();
     const isFresh = isChainReadingFresh(state, nowMs, maxAgeMs);
@@ -166,28 +197,11 @@ export class CandidateCollector implements Candidates {
     const reading = reader?.candidate();
     // A reading that changes no escrow makes those of the state fresh for the commands after it.
     const refreshesEscrows = reading?.escrows.length === 0 && !reading.partial && reading.time >= notBeforeMs;
-    const commands: Command[] = reading ? [reading] : [];
-    for (const [uid, waiting] of this.#cancels) {
-      const record = state.get('task', uid);
-      if (!record || isTerminal(record.state) || record.cancelRequested) this.#cancels.delete(uid);
-      else if (waiting.notBefore <= nowMs && commands.length < MAX_CANDIDATES) commands.push(waiting.command);
-    }
-    const queues = [...this.#queues].filter(([, { admissions }]) => admissions.size > 0);
-    const perNamespace = Math.ceil(MAX_CANDIDATES / queues.length);
-    for (const [namespace, queue] of queues)
-      commands.push(
-        ...this.#dueAdmissions(namespace, queue, state, nowMs, isFresh || refreshesEscrows).take(perNamespace),
-      );
-    return commands;
+    return { reading, hasFreshEscrows: isFresh || refreshesEscrows };
   }
 
-  *#dueAdmissions(
-    namespace: string,
-    queue: NamespaceQueue,
-    state: State,
-    nowMs: number,
-    isFresh: boolean,
-  ): Generator<Command> {
+  *#dueAdmissions(namespace: string, queue: NamespaceQueue, block: NextBlock): Generator<Command> {
+    const { state, nowMs } = block;
     if (!this.#options.mayAdmit(namespace)) return;
     let room = this.#options.roomIn(namespace);
     if (room <= 0) queue.fullAt = nowMs;
@@ -196,7 +210,7 @@ export class CandidateCollector implements Candidates {
       const extraRoom = expiresAt - nowMs <= EXPIRING_MS ? MAX_RUNNING_WITH_EXPIRING - MAX_RUNNING_TASKS : 0;
       if (needsRoom && room + extraRoom <= 0) continue;
       if (!isToBeAdmitted(state, uid)) queue.admissions.delete(uid);
-      else if (waiting.notBefore <= nowMs && !this.#waitsForEscrow(state, waiting, nowMs, isFresh)) {
+      else if (waiting.notBefore <= nowMs && !this.#waitsForEscrow(waiting, block)) {
         if (needsRoom) room -= 1;
         yield waiting.command;
       }
@@ -221,24 +235,28 @@ export class CandidateCollector implements Candidates {
    * yet, so this requests a chain reading before the task is rejected. Without a fresh reading,
    * admission waits indefinitely (K2).
    */
-  #waitsForEscrow(state: State, waiting: Admission, nowMs: number, fresh: boolean): boolean {
+  #waitsForEscrow(waiting: Admission, { state, nowMs, hasFreshEscrows }: NextBlock): boolean {
     const reader = this.#options.reader();
     if (!reader) return false;
     const { spec } = waiting.command;
     if (spec.round) return false; // The parent holds the lock.
     const escrow = state.get('escrow', spec.submitter);
-    if (fresh && nowMs - waiting.since > ESCROW_WAIT_MS) return false;
-    if (!escrow || (fresh && freeBalanceOf(escrow) >= parseSym(spec.maxFee))) return false;
-    if (fresh && !reader.candidate() && reader.lastReadAt() > waiting.since) return false; // The chain was read since, and the escrow is still too small.
-    if (fresh) waiting.notBefore = nowMs + 200;
+    if (!escrow) return false;
+    if (hasFreshEscrows) {
+      if (nowMs - waiting.since > ESCROW_WAIT_MS) return false;
+      if (freeBalanceOf(escrow) >= parseSym(spec.maxFee)) return false;
+      // The chain was read since, and the escrow is still too small.
+      if (!reader.candidate() && reader.lastReadAt() > waiting.since) return false;
+      waiting.notBefore = nowMs + ESCROW_RECHECK_MS;
+    }
     reader.request();
     return true;
   }
 
   refused(command: Command, code: string, message: string): void {
     if (command.type === 'chain.observed') this.#options.reader()?.drop();
-    const uid = command.type === 'task.admit' || command.type === 'task.cancel' ? command.uid : undefined;
-    if (uid === undefined) return;
+    if (command.type !== 'task.admit' && command.type !== 'task.cancel') return;
+    const { uid } = command;
     const list = command.type === 'task.admit' ? this.#admissionsOf(command) : this.#cancels;
     if (code === 'AlreadyDecided') list.delete(uid);
     const waiting = list.get(uid);

@@ -41,24 +41,47 @@ export interface MasterInputsOptions extends MasterOptions {
 /** Followers read the chain at this fraction of the maximum age. The primary does so at half. */
 const STALE_READING_FRACTION = 0.75;
 
-export const watchInputs = (o: MasterInputsOptions): MasterInputs => {
-  const { genesis, cluster, chain, clock, logger, namespaces, log } = o;
-  const maxEscrowAgeMs = (): number => policyInForce({ genesis, state: log().state() }).settlement.maxEscrowAgeMs;
-  const accounts = genesis.actors.filter((a) => a.role !== 'producer').map((a) => a.address);
-  const mayBeForgotten = (object: TaskObject): boolean =>
-    !log().state().map.has(`task/${object.metadata.uid}`) &&
-    (o.archiveBatches.mayHaveForgotten(object.metadata, log().state()) || hasEndedInLostBlock(object, o));
-  const shared = { ...o, accounts, mayBeForgotten, state: () => log().state() };
+const maxEscrowAgeMsOf = ({ genesis, log }: MasterInputsOptions): number =>
+  policyInForce({ genesis, state: log().state() }).settlement.maxEscrowAgeMs;
+
+/** Whether this master is the one to read the chain now. */
+const shouldReadChain = (options: MasterInputsOptions, activity: Activity): boolean => {
+  const log = options.log();
+  // When idle, the next proposer reads, so that the first task can take its reading along.
+  const isResponsible = activity.isIdle() ? log.nextProposer() === options.index : log.isPrimary();
+  if (isResponsible) return true;
+  // Followers step in, because a primary that does not read would leave paid tasks waiting.
+  const idleMaxAgeMs = activity.isIdle() ? 2 * IDLE_MS.decided : 0;
+  const overdueMs = Math.max(maxEscrowAgeMsOf(options), idleMaxAgeMs) * STALE_READING_FRACTION;
+  return !isChainReadingFresh(log.state(), options.clock.now(), overdueMs);
+};
+
+/** Whether the state lacks a Task that may nevertheless have been admitted before. */
+const mayHaveLeftState = (options: MasterInputsOptions, object: TaskObject): boolean => {
+  const state = options.log().state();
+  if (state.map.has(`task/${object.metadata.uid}`)) return false;
+  return options.archiveBatches.mayHaveForgotten(object.metadata, state) || hasEndedInLostBlock(object, options);
+};
+
+export const watchInputs = (options: MasterInputsOptions): MasterInputs => {
+  const { genesis, cluster, chain, clock, logger, namespaces, log } = options;
+  const maxEscrowAgeMs = (): number => maxEscrowAgeMsOf(options);
+  const shared = {
+    ...options,
+    accounts: genesis.actors.filter(({ role }) => role !== 'producer').map(({ address }) => address),
+    mayBeForgotten: (object: TaskObject) => mayHaveLeftState(options, object),
+    state: () => log().state(),
+  };
 
   const probe = new AdmissionProbe(cluster, namespaces, clock, logger);
   const mayAdmit = (namespace: string): boolean => !probe.problems().has(namespace);
   const objects: TaskObjects = new TaskObjects({
-    ...o,
-    observer: informerMetrics(o.registry, 'Task'),
-    isAdmitted: (uid) => log().state().map.has(`task/${uid}`) || o.archiveBatches.holds(uid),
+    ...options,
+    observer: informerMetrics(options.registry, 'Task'),
+    isAdmitted: (uid) => log().state().map.has(`task/${uid}`) || options.archiveBatches.holds(uid),
     onChange: (change) => {
       proposer.changed(change);
-      o.projector().taskChanged(change);
+      options.projector().taskChanged(change);
     },
   });
   const activity: Activity = new Activity({
@@ -66,8 +89,6 @@ export const watchInputs = (o: MasterInputsOptions): MasterInputs => {
     pending: () => log().pending(),
     waiting: () => proposer.waiting(),
   });
-  const overdueMs = (): number =>
-    Math.max(maxEscrowAgeMs(), activity.isIdle() ? 2 * IDLE_MS.decided : 0) * STALE_READING_FRACTION;
   const reader =
     chain &&
     new ChainReader({
@@ -75,11 +96,7 @@ export const watchInputs = (o: MasterInputsOptions): MasterInputs => {
       chain,
       isIdle: () => activity.isIdle(),
       maxAgeMs: maxEscrowAgeMs,
-      // Followers step in, because a primary that does not read would leave paid tasks waiting.
-      // When idle, the next proposer reads, so that the first task can take its reading along.
-      active: () =>
-        (activity.isIdle() ? log().nextProposer() === o.index : log().isPrimary()) ||
-        !isChainReadingFresh(log().state(), clock.now(), overdueMs()),
+      active: () => shouldReadChain(options, activity),
       onReading: () => log().wake(),
     });
   const proposer = new CandidateCollector({
@@ -89,7 +106,8 @@ export const watchInputs = (o: MasterInputsOptions): MasterInputs => {
     reader: () => reader,
     mayAdmit,
     // A group's only namespace delays nobody else.
-    roomIn: (namespace) => (namespaces.length > 1 ? MAX_RUNNING_TASKS - o.taskIndex().runningIn(namespace) : Infinity),
+    roomIn: (namespace) =>
+      namespaces.length > 1 ? MAX_RUNNING_TASKS - options.taskIndex().runningIn(namespace) : Infinity,
     wake: () => log().wake(),
   });
   const witness = createWitness({
@@ -97,9 +115,9 @@ export const watchInputs = (o: MasterInputsOptions): MasterInputs => {
     tasks: objects,
     chain,
     mayAdmit,
-    hasBlob: async (task, name) => (await o.blobs().find(task, name)) !== undefined,
-    checkSum: (state, task) => checkSum({ ...o, blobs: o.blobs() }, state, task),
-    registration: (command) => witnessRegistration(command, o),
+    hasBlob: async (task, name) => (await options.blobs().find(task, name)) !== undefined,
+    checkSum: (state, task) => checkSum({ ...options, blobs: options.blobs() }, state, task),
+    registration: (command) => witnessRegistration(command, options),
     pending: () => log().pending(),
   });
   return { activity, probe, objects, reader, proposer, witness, maxEscrowAgeMs };

@@ -17,6 +17,19 @@ const RATE_LIMITS = {
 /** A master needs one or two connections, but many enterprises may share an address. */
 const MAX_CONNECTIONS_PER_IP = { enterprises: 4_096, masters: 64 } as const;
 
+/** Calls the handler at once if members have joined since genesis, and whenever more do. */
+const onMembersAdmitted = (log: MastersApi['log'], handler: (state: State) => void): void => {
+  let knownCount = 0;
+  const check = (state: State): void => {
+    const count = state.get('index', ADMITTED)?.length ?? 0;
+    if (count === knownCount) return;
+    knownCount = count;
+    handler(state);
+  };
+  check(log.state());
+  log.onDecided(({ state }) => check(state));
+};
+
 /** Rejects if a port is in use. */
 export const startServers = async (
   { genesis, index, tls, listen, clock, logger }: MasterOptions,
@@ -33,25 +46,19 @@ export const startServers = async (
   const isPeer = (identity: string): boolean => [0, 1, 2].some((i) => i !== index && identity === masterIdentity(i));
   const forMasters = { service: Peers, methods: peersService(api.peers, context(RATE_LIMITS.masters, isPeer)) };
   const revocations = new Revocations(() => api.masters.log.state());
-  const anyone = { ...context(RATE_LIMITS.enterprises, () => true), revocations };
-  const forEnterprises = { service: Masters, methods: mastersService(api.masters, anyone) };
+  const publicContext = { ...context(RATE_LIMITS.enterprises, () => true), revocations };
+  const forEnterprises = { service: Masters, methods: mastersService(api.masters, publicContext) };
   const servers = {
     peers: await serve(listen.peers, credentials, authorities, MAX_CONNECTIONS_PER_IP.masters, [forMasters]),
     public: await serve(listen.public, credentials, authorities, MAX_CONNECTIONS_PER_IP.enterprises, [forEnterprises]),
   };
   // An enterprise may call from the block that admits it. It keeps access after leaving, because
   // its Vaults still owe their subjects dividends (N3).
-  let admitted = 0;
-  const trustNewMembers = (state: State): void => {
-    const { length } = state.get('index', ADMITTED) ?? [];
-    if (length === admitted) return;
-    admitted = length;
-    for (const [identity, pem] of authoritiesOf({ masters: [], actors: enterprisesIn(state, genesis) }))
-      authorities.set(identity, pem);
+  onMembersAdmitted(api.masters.log, (state) => {
+    const members = authoritiesOf({ masters: [], actors: enterprisesIn(state, genesis) });
+    for (const [identity, pem] of members) authorities.set(identity, pem);
     servers.public.renew(serverCredentials(tls, authorities));
-  };
-  trustNewMembers(api.masters.log.state());
-  api.masters.log.onDecided(({ state }) => trustNewMembers(state));
+  });
   api.masters.log.onDecided(() => revocations.endRevokedStreams());
   return servers;
 };

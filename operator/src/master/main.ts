@@ -14,7 +14,7 @@ import { Registry } from 'prom-client';
 import { publicKeyOf } from '@scs/protocol/core';
 import { genesisDigest, type Genesis } from '@scs/protocol/governance';
 import { committeeOf, decodeGenesisFile } from '@scs/protocol/log';
-import { parseHostPort, realClock } from '@scs/runtime';
+import { parseHostPort, realClock, type Logger } from '@scs/runtime';
 import { createCluster } from '../kube/client.ts';
 import { InheritedText, inheriting } from '../kube/inherited.ts';
 import { createRegistry, startHealth } from '../kube/health.ts';
@@ -25,6 +25,7 @@ import { startMaster, type Master } from './master.ts';
 import { MASTER_MANAGER } from './projection/results/result-files.ts';
 import { rollOut } from './rollout/rollout.ts';
 import { apiKeyOf, AptosNode } from './settlement/aptos-node.ts';
+import type { MasterOptions } from './startup/master-options.ts';
 import { describeStartupFailure } from './startup/startup-failure.ts';
 import { openStorage, type StorageOptions } from './storage.ts';
 import { orderingInCluster, orderingOnAptos } from './startup/ordering.ts';
@@ -40,17 +41,16 @@ const readSeed = async (folder: string, file: string): Promise<string> => {
 const durableSeed = async ({ SCS_KEYS, SCS_MASTER_INDEX }: MasterConfig, genesis: Genesis): Promise<string> => {
   const seed = await readSeed(SCS_KEYS, 'durable.key');
   const key = publicKeyOf(seed);
+  if (key === genesis.masters[SCS_MASTER_INDEX]?.publicKey) return seed;
   const { generation, former = [] } = committeeOf(genesis);
   const formerSeat = former.find(({ keys }) => keys[SCS_MASTER_INDEX] === key);
-  if (key !== genesis.masters[SCS_MASTER_INDEX]?.publicKey && formerSeat)
+  if (formerSeat)
     throw new Error(
       `durable.key was the key of master ${SCS_MASTER_INDEX} up to block ${formerSeat.last}; in generation ${generation} another has its seat. Mount that one's Secret, or let this process be. See docs/operate/recovery.md#replacing-a-master.`,
     );
-  if (key !== genesis.masters[SCS_MASTER_INDEX]?.publicKey)
-    throw new Error(
-      `durable.key is not the key that genesis names for master ${SCS_MASTER_INDEX}. Check SCS_MASTER_INDEX and the mounted Secret.`,
-    );
-  return seed;
+  throw new Error(
+    `durable.key is not the key that genesis names for master ${SCS_MASTER_INDEX}. Check SCS_MASTER_INDEX and the mounted Secret.`,
+  );
 };
 
 /** Loads the SDK only for a master that has a bucket. Each master has a prefix of its own. */
@@ -62,12 +62,14 @@ const bucketOf = async (config: MasterConfig): Promise<StorageOptions['bucketAt'
   return (part) => new S3Bucket({ ...place, prefix: `${place.prefix}master-${index}/${part}` }, { credentials });
 };
 
-const run = async (config: MasterConfig): Promise<void> => {
-  const logger = pino({ name: 'master', level: config.SCS_LOG_LEVEL, base: { master: config.SCS_MASTER_INDEX } });
-  const registry = createRegistry();
-  // The port opens first, so that the kubelet does not end a master that reads a large state.
-  const health = await startHealth({ ...parseHostPort(config.SCS_HEALTH_LISTEN), registry, logger });
-  const markStarted = health.require({ name: 'state-read', ready: () => false });
+const defaultKubeConfig = (): KubeConfig => {
+  const kubeConfig = new KubeConfig();
+  kubeConfig.loadFromDefault();
+  return kubeConfig;
+};
+
+/** Reads the genesis and the keys, opens the storage, and makes the API clients. */
+const prepareMaster = async (config: MasterConfig): Promise<Omit<MasterOptions, 'logger' | 'registry'>> => {
   const genesis = decodeGenesisFile(await readFile(config.SCS_GENESIS));
   const digest = genesisDigest(genesis);
   const [seed, certificatePem, keyPem] = await Promise.all([
@@ -76,8 +78,7 @@ const run = async (config: MasterConfig): Promise<void> => {
     readFile(join(config.SCS_TLS, 'tls.key'), 'utf8'),
   ]);
   mkdirSync(config.SCS_DATA, { recursive: true });
-  const kubeConfig = new KubeConfig();
-  kubeConfig.loadFromDefault();
+  const kubeConfig = defaultKubeConfig();
   const tls = { certificatePem, keyPem };
   const storage = openStorage({
     folder: config.SCS_DATA,
@@ -98,9 +99,7 @@ const run = async (config: MasterConfig): Promise<void> => {
   const ordering = genesis.chain
     ? orderingOnAptos(genesis, config, await readSeed(config.SCS_KEYS, 'gas.key'))
     : orderingInCluster(genesis, seat);
-  let tip: Master['log'] | undefined;
-  const logServer = await serveLog(config.SCS_DATA, storage.archive, logger, () => tip);
-  const master = await startMaster({
+  return {
     genesis,
     genesisDigest: digest,
     ...seat,
@@ -113,40 +112,52 @@ const run = async (config: MasterConfig): Promise<void> => {
     peers: config.SCS_PEERS,
     listen: { peers: config.SCS_PEERS_LISTEN, public: config.SCS_LISTEN },
     instance: `${hostname().slice(0, 60)}-${randomUUID().slice(0, 8)}`,
-    logger,
-    registry,
-  });
-  tip = master.log;
-  master.reportTo(health);
-  markStarted();
-  logger.info(
-    { genesis: digest, height: Number(master.log.height()), simulated: genesis.enclave.kind === 'simulated' },
-    'master started',
-  );
+  };
+};
 
+/** Runs `shutDown` once on SIGTERM or SIGINT, and then ends the process. */
+const exitOnSignal = (logger: Logger, shutDown: () => Promise<void>): void => {
   let stopping: Promise<void> | undefined;
   const stop = (signal: string): void => {
     logger.info({ signal }, 'stopping');
-    stopping ??= logServer
-      .close()
-      .then(() => master.stop())
-      .then(() => health.close())
-      .then(
-        () => process.exit(0),
-        (error: unknown) => {
-          logger.error({ error: error instanceof Error ? error.message : String(error) }, 'the stop failed');
-          process.exit(1);
-        },
-      );
+    stopping ??= shutDown().then(
+      () => process.exit(0),
+      (error: unknown) => {
+        logger.error({ error: error instanceof Error ? error.message : String(error) }, 'the stop failed');
+        process.exit(1);
+      },
+    );
   };
   process.once('SIGTERM', stop);
   process.once('SIGINT', stop);
 };
 
+const runMaster = async (config: MasterConfig): Promise<void> => {
+  const logger = pino({ name: 'master', level: config.SCS_LOG_LEVEL, base: { master: config.SCS_MASTER_INDEX } });
+  const registry = createRegistry();
+  // The port opens first, so that the kubelet does not end a master that reads a large state.
+  const health = await startHealth({ ...parseHostPort(config.SCS_HEALTH_LISTEN), registry, logger });
+  const markStarted = health.require({ name: 'state-read', ready: () => false });
+  const options = await prepareMaster(config);
+  // The log's socket serves blocks at once, and the state only when the master has started.
+  let startedLog: Master['log'] | undefined;
+  const logServer = await serveLog(config.SCS_DATA, options.archive, logger, () => startedLog);
+  const master = await startMaster({ ...options, logger, registry });
+  startedLog = master.log;
+  master.reportTo(health);
+  markStarted();
+  const simulated = options.genesis.enclave.kind === 'simulated';
+  logger.info({ genesis: options.genesisDigest, height: Number(master.log.height()), simulated }, 'master started');
+  exitOnSignal(logger, async () => {
+    await logServer.close();
+    await master.stop();
+    await health.close();
+  });
+};
+
 /** Restarts the masters after an upgrade. The health port keeps the process alive afterwards. */
 const runRollout = async ([namespace = '', mark = '']: readonly string[]): Promise<void> => {
-  const kubeConfig = new KubeConfig();
-  kubeConfig.loadFromDefault();
+  const kubeConfig = defaultKubeConfig();
   const log = pino({ name: 'rollout', base: {} });
   const health = await startHealth({ ...parseHostPort(HEALTH_LISTEN), registry: new Registry(), logger: log });
   const markDone = health.require({ name: 'masters', ready: () => false });
@@ -162,12 +173,13 @@ const runProbe = ([mode, chainId]: readonly string[]): Promise<void> => {
 };
 
 try {
-  const { SCS_DATA: data } = process.env;
-  if (process.argv[2] === 'log') await printLog(data ?? '/var/lib/scs', BigInt(process.argv[3] ?? 1), process.stdout);
-  else if (process.argv[2] === 'rollout') await runRollout(process.argv.slice(3));
-  else if (process.argv[2] === 'probe') await runProbe(process.argv.slice(3));
-  else if (process.argv[2] === 'state') await printState(data ?? '/var/lib/scs', process.stdout);
-  else await run(readConfig(process.env));
+  const [command, ...args] = process.argv.slice(2);
+  const { SCS_DATA: dataFolder = '/var/lib/scs' } = process.env;
+  if (command === 'log') await printLog(dataFolder, BigInt(args[0] ?? 1), process.stdout);
+  else if (command === 'rollout') await runRollout(args);
+  else if (command === 'probe') await runProbe(args);
+  else if (command === 'state') await printState(dataFolder, process.stdout);
+  else await runMaster(readConfig(process.env));
 } catch (error) {
   // The logger may not exist yet, so write one line that says what to change.
   process.stderr.write(`master: ${describeStartupFailure(error)}\n`);

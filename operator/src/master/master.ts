@@ -6,13 +6,13 @@ import { authoritiesOf } from '@scs/proto';
 import { errorFields } from '@scs/runtime';
 import type { Health } from '../kube/health.ts';
 import { keepAnnounced } from './announce-version.ts';
-import { connectPeer } from './api/peers.ts';
+import { connectPeer, type PeerConnection } from './api/peers.ts';
 import { ChallengeReconciler } from './challenges/reconciler.ts';
 import { watchForgotten } from './forgetting/watch-forgotten.ts';
 import { createLogConsumers, type LogConsumers } from './log-consumers.ts';
 import { successionLinksOf } from './links.ts';
 import { startServers } from './listen.ts';
-import { AnchoredLog } from './log/anchored-log.ts';
+import { AnchoredLog, type AnchoredLogOptions } from './log/anchored-log.ts';
 import { loadStateInTurns } from './log/storage/load-state.ts';
 import type { MasterOptions } from './startup/master-options.ts';
 import { followProposals } from './projection/proposal-reconciler.ts';
@@ -31,25 +31,30 @@ export interface Master {
 
 const STUCK_MS = 120_000;
 
-/** Starts a master. Rejects if a port is in use or the disk belongs to another master. */
-export const startMaster = async (o: MasterOptions): Promise<Master> => {
-  const { genesis, genesisDigest, index, tls, disk } = o;
-  const stored = await loadStateInTurns(disk);
-  const rules = rulesOf(genesis, genesisDigest);
-  const others = [0, 1, 2].filter((i) => i !== index);
-  const peers = others.map((i) => connectPeer(i, o.peers[i]!, tls, authoritiesOf(genesis)));
+interface MasterParts {
+  readonly inputs: MasterInputs;
+  readonly log: AnchoredLog;
+  readonly consumers: LogConsumers;
+}
 
+/** The three parts call each other, so each gets the later ones through functions. */
+const assemble = (
+  options: MasterOptions,
+  stored: AnchoredLogOptions['stored'],
+  rules: AnchoredLogOptions['rules'],
+  peers: readonly PeerConnection[],
+): MasterParts => {
   const inputs: MasterInputs = watchInputs({
-    ...o,
+    ...options,
     rules,
     log: () => log,
     blobs: () => consumers.blobs,
     taskIndex: () => consumers.tasks,
     projector: () => consumers.projector,
   });
-  const { activity, objects, proposer, reader, probe, witness } = inputs;
+  const { activity, proposer, reader, witness } = inputs;
   const log: AnchoredLog = new AnchoredLog({
-    ...o,
+    ...options,
     stored,
     rules,
     peers,
@@ -60,60 +65,100 @@ export const startMaster = async (o: MasterOptions): Promise<Master> => {
     onPrimary: () => consumers.projector.enqueueAll(),
     onStanding: () => consumers.projector.standingChanged(),
   });
-  const consumers: LogConsumers = createLogConsumers({ ...o, log, peers, world: inputs });
-  const { tasks, blobs, streams, projector, settlement, archivist, forgetting, events } = consumers;
+  const consumers: LogConsumers = createLogConsumers({ ...options, log, peers, world: inputs });
   log.onDecided(({ block }) => {
     activity.note(block.commands);
-    inputs.proposer.decided(block.commands);
+    proposer.decided(block.commands);
     if (block.commands.some((c) => c.type === 'chain.observed' || c.type === 'actor.register')) reader?.drop();
   });
 
-  const isAlone = (): boolean => log.condition()?.code === 'PeersAway';
-  const servers = await startServers(o, {
-    peers: { ...o, log, blobs, about: { register: o.register.address, genesis: genesisDigest } },
-    masters: { ...o, ...consumers, log, isAlone, genesis: genesisDigest, links: () => successionLinksOf(genesis, log) },
-  });
-  log.start();
-  projector.start();
-  const challenges = new ChallengeReconciler({ ...o, log, rules, tasks, blobs });
-  const stopping = new AbortController();
-  const { signal } = stopping;
+  return { inputs, log, consumers };
+};
+
+const hearsNoPeer = (log: AnchoredLog): boolean => log.condition()?.code === 'PeersAway';
+
+/** Runs the master's background work until the signal aborts. */
+const runLoops = (
+  options: MasterOptions,
+  { inputs, log, consumers }: MasterParts,
+  signal: AbortSignal,
+): Promise<unknown> => {
+  const { objects, proposer, probe } = inputs;
+  const { tasks, streams, projector, settlement, archivist, forgetting } = consumers;
   const settling = settlement ? [settlement.reader, settlement.effects, settlement.gas] : [];
   const isServed = (namespace: string): boolean =>
     objects.isSynced(namespace) && probe.problems().get(namespace)?.reason !== 'NamespaceUnavailable';
-  const loops = Promise.all([
-    sweep({ ...o, ...consumers, objects, proposer, log, isServed }, signal),
+  return Promise.all([
+    sweep({ ...options, ...consumers, objects, proposer, log, isServed }, signal),
     ...[probe, archivist, ...settling, ...forgetting].map((part) => part.run(signal)),
-    ...o.namespaces.map((namespace) => watchForgotten(o, namespace, signal)),
-    ...o.namespaces.map((namespace) => projector.watchResults(namespace, signal)),
-    ...o.buckets.map((bucket) => bucket.run(o, signal)),
-    tasks.countFinished(signal).catch((error: unknown) => o.logger.error(errorFields(error), 'tasks are not counted')),
-    streams.endWhile(isAlone, signal),
-    followProposals({ ...o, log }, signal),
-    reconcileRegistrations({ ...o, log }, signal),
-    keepAnnounced({ ...o, state: () => log.state(), propose: log.propose.bind(log) }, signal),
+    ...options.namespaces.map((namespace) => watchForgotten(options, namespace, signal)),
+    ...options.namespaces.map((namespace) => projector.watchResults(namespace, signal)),
+    ...options.buckets.map((bucket) => bucket.run(options, signal)),
+    tasks
+      .countFinished(signal)
+      .catch((error: unknown) => options.logger.error(errorFields(error), 'tasks are not counted')),
+    streams.endWhile(() => hearsNoPeer(log), signal),
+    followProposals({ ...options, log }, signal),
+    reconcileRegistrations({ ...options, log }, signal),
+    keepAnnounced({ ...options, state: () => log.state(), propose: log.propose.bind(log) }, signal),
   ]);
+};
+
+const addHealthChecks = (health: Health, { inputs, log, consumers }: MasterParts): void => {
+  const { projector, settlement } = consumers;
+  const watch = (name: string, loop: { lastProgressAt(): number }): void => {
+    health.watchLoop({ name, lastProgressAt: () => loop.lastProgressAt(), maxAgeMs: STUCK_MS });
+  };
+  watch('log', log);
+  watch('projection', projector);
+  if (settlement) {
+    watch('chain-reader', settlement.reader);
+    watch('settlement', settlement.effects);
+  }
+  health.require({ name: 'caught-up', ready: () => log.isCurrent() });
+  health.require({ name: 'log-going-on', ready: () => log.halted() === undefined });
+  health.require({ name: 'agreement', ready: () => log.isReady() });
+  health.require({ name: 'admission-policy', ready: () => inputs.probe.hasStarted() });
+};
+
+/** Starts a master. Rejects if a port is in use or the disk belongs to another master. */
+export const startMaster = async (options: MasterOptions): Promise<Master> => {
+  const { genesis, genesisDigest, index, tls, disk } = options;
+  const stored = await loadStateInTurns(disk);
+  const rules = rulesOf(genesis, genesisDigest);
+  const others = [0, 1, 2].filter((i) => i !== index);
+  const peers = others.map((i) => connectPeer(i, options.peers[i]!, tls, authoritiesOf(genesis)));
+
+  const parts = assemble(options, stored, rules, peers);
+  const { inputs, log, consumers } = parts;
+  const { tasks, blobs, projector, events } = consumers;
+
+  const isAlone = (): boolean => hearsNoPeer(log);
+  const servers = await startServers(options, {
+    peers: { ...options, log, blobs, about: { register: options.register.address, genesis: genesisDigest } },
+    masters: {
+      ...options,
+      ...consumers,
+      log,
+      isAlone,
+      genesis: genesisDigest,
+      links: () => successionLinksOf(genesis, log),
+    },
+  });
+  log.start();
+  projector.start();
+  const challenges = new ChallengeReconciler({ ...options, log, rules, tasks, blobs });
+  const stopping = new AbortController();
+  const loops = runLoops(options, parts, stopping.signal);
 
   return {
     log,
-    reportTo: (health) => {
-      const watched = {
-        log,
-        projection: projector,
-        ...(settlement && { 'chain-reader': settlement.reader, settlement: settlement.effects }),
-      };
-      for (const [name, loop] of Object.entries(watched))
-        health.watchLoop({ name, lastProgressAt: () => loop.lastProgressAt(), maxAgeMs: STUCK_MS });
-      health.require({ name: 'caught-up', ready: () => log.isCurrent() });
-      health.require({ name: 'log-going-on', ready: () => log.halted() === undefined });
-      health.require({ name: 'agreement', ready: () => log.isReady() });
-      health.require({ name: 'admission-policy', ready: () => probe.hasStarted() });
-    },
+    reportTo: (health) => addHealthChecks(health, parts),
     stop: async () => {
       stopping.abort();
       await log.stop();
       await Promise.all([servers.peers.stop(), servers.public.stop()]);
-      await Promise.all([projector.stop(), challenges.stop(), objects.stop(), loops]);
+      await Promise.all([projector.stop(), challenges.stop(), inputs.objects.stop(), loops]);
       await events.stop(); // This is last, because all other parts record events.
       for (const peer of peers) peer.close();
       disk.close();

@@ -42,18 +42,18 @@ const checkApplication = (
  */
 export const witnessRegistration = async (
   { type, statement, signature }: RegisterCommand | Extract<Command, { type: 'actor.amend' }>,
-  o: MasterNamespaces & { readonly cluster: Pick<Cluster, 'get'> },
+  options: MasterNamespaces & { readonly cluster: Pick<Cluster, 'get'> },
 ): Promise<WitnessObjection> => {
   const spec = type === 'actor.amend' ? { amend: statement, signature } : { register: statement, signature };
   const name = registrationName(spec);
-  const object = await o.cluster.get<RegistrationObject>(
+  const object = await options.cluster.get<RegistrationObject>(
     { kind: scpKind('Registration'), name },
     { timeoutMs: 2_000, attempts: 2 },
   );
   // The API server has checked only the presenter that stands in the object.
-  return object?.spec.signature === signature && object.spec.amend?.presenter === spec.amend?.presenter
-    ? spec.register && checkApplication(spec.register, o)
-    : invalid(`there is no Registration ${name}`);
+  const isPresented = object?.spec.signature === signature && object.spec.amend?.presenter === spec.amend?.presenter;
+  if (!isPresented) return invalid(`there is no Registration ${name}`);
+  return spec.register ? checkApplication(spec.register, options) : undefined;
 };
 
 const CATCHING_UP_MS = 1_000;
@@ -73,48 +73,66 @@ const statementStatus = (
   const actor = register ? addressOf(register.publicKey) : (amend?.actor ?? leave!.enterprise);
   const last = state.get('actor', actor)?.signed;
   if (last?.signature === signature) return 'decided';
-  return last && last.number > (register ?? amend ?? leave!).number ? 'outdated' : undefined;
+  const statement = register ?? amend ?? leave!;
+  return last && last.number > statement.number ? 'outdated' : undefined;
 };
 
 type Options = Pick<MasterOptions, 'cluster' | 'clock' | 'logger'> &
   MasterNamespaces & { readonly log: Pick<AnchoredLog, 'propose' | 'state' | 'isCurrent'> };
 
-const submitRegistration = async ({ metadata, spec }: RegistrationObject, o: Options): Promise<WitnessObjection> => {
+const commandTypeOf = ({ register, amend }: RegistrationSpec): Command['type'] => {
+  if (register) return 'actor.register';
+  return amend ? 'actor.amend' : 'enterprise.leave';
+};
+
+/** Proposes the object's statement. Returns undefined once it is decided. */
+const submitRegistration = async (
+  { metadata, spec }: RegistrationObject,
+  options: Options,
+): Promise<WitnessObjection> => {
   const { register, amend, leave, signature } = spec;
-  const command = Command.safeParse({
-    type: register ? 'actor.register' : amend ? 'actor.amend' : 'enterprise.leave',
-    statement: register ?? amend ?? leave,
-    signature,
-  });
-  if (!command.success)
-    return invalid(command.error.issues.map(({ path, message }) => `${path.join('.')}: ${message}`)[0]!);
+  const command = Command.safeParse({ type: commandTypeOf(spec), statement: register ?? amend ?? leave, signature });
+  if (!command.success) {
+    const { path, message } = command.error.issues[0]!;
+    return invalid(`${path.join('.')}: ${message}`);
+  }
   if (metadata.name !== registrationName(spec)) return invalid(`metadata.name must be ${registrationName(spec)}`);
-  const objection = register && checkApplication(register, o);
+  const objection = register && checkApplication(register, options);
   if (objection) return objection;
-  const decision = await o.log.propose(command.data);
+  const decision = await options.log.propose(command.data);
   return decision.ok || decision.code === 'AlreadyDecided' ? undefined : decision;
 };
 
-const reconcile = async (object: RegistrationObject, o: Options): Promise<Requeue> => {
-  if (!o.log.isCurrent()) return { requeueAfterMs: CATCHING_UP_MS };
-  const progress = statementStatus(o.log.state(), object.spec);
+const stateAfter = (objection: WitnessObjection): NonNullable<RegistrationStatus['state']> => {
+  if (!objection) return 'Decided';
+  return RETRY_MS[objection.code] ? 'Waiting' : 'Refused';
+};
+
+/** Writes the status, unless it says the same already. */
+const writeOutcome = async (
+  object: RegistrationObject,
+  objection: WitnessObjection,
+  { cluster, clock }: Options,
+): Promise<void> => {
+  const state = stateAfter(objection);
+  const reason = objection?.code ?? 'Decided';
+  const message = objection?.message ?? 'the masters have decided it';
+  if (object.status?.state === state && object.status.message === message) return;
+  const lastTransitionTime = new Date(clock.now()).toISOString();
+  const conditions = [{ type: 'Decided', status: objection ? 'False' : 'True', reason, message, lastTransitionTime }];
+  const observedGeneration = object.metadata.generation ?? 1;
+  await writeStatus(cluster, 'Registration', object, { observedGeneration, state, reason, message, conditions });
+};
+
+const reconcile = async (object: RegistrationObject, options: Options): Promise<Requeue> => {
+  if (!options.log.isCurrent()) return { requeueAfterMs: CATCHING_UP_MS };
+  const progress = statementStatus(options.log.state(), object.spec);
   if (progress === 'outdated' && object.status) return {};
-  const objection = progress === 'decided' ? undefined : await submitRegistration(object, o);
+  const objection = progress === 'decided' ? undefined : await submitRegistration(object, options);
   const requeueAfterMs = objection && RETRY_MS[objection.code];
   // Do not report this master's own failure, because the other two may have decided it.
   if (requeueAfterMs && objection.code !== 'TooManyRegistrations') return { requeueAfterMs };
-  const state = !objection ? 'Decided' : requeueAfterMs ? 'Waiting' : 'Refused';
-  const why = { reason: objection?.code ?? 'Decided', message: objection?.message ?? 'the masters have decided it' };
-  if (object.status?.state !== state || object.status.message !== why.message) {
-    const condition = {
-      type: 'Decided',
-      status: objection ? 'False' : 'True',
-      ...why,
-      lastTransitionTime: new Date(o.clock.now()).toISOString(),
-    };
-    const status = { observedGeneration: object.metadata.generation ?? 1, state, ...why, conditions: [condition] };
-    await writeStatus(o.cluster, 'Registration', object, status);
-  }
+  await writeOutcome(object, objection, options);
   return requeueAfterMs ? { requeueAfterMs } : {};
 };
 
@@ -122,15 +140,15 @@ const reconcile = async (object: RegistrationObject, o: Options): Promise<Requeu
 const REPAIR_MS = 5_000;
 
 /** Runs until the signal aborts. */
-export const reconcileRegistrations = async (o: Options, signal: AbortSignal): Promise<void> => {
-  const { cluster, clock, logger } = o;
+export const reconcileRegistrations = async (options: Options, signal: AbortSignal): Promise<void> => {
+  const { cluster, clock, logger } = options;
   const queue = createWorkQueue<string>({
     concurrency: 2,
     clock,
     logger,
     reconcile: async (name): Promise<Requeue> => {
       const object = objects.get(undefined, name);
-      return object ? reconcile(object, o) : {};
+      return object ? reconcile(object, options) : {};
     },
   });
   const objects = startInformer<RegistrationObject>({

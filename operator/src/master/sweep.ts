@@ -31,38 +31,46 @@ const FIRST_PAUSE_MS = 1_000;
  * master could hide a Task from it by `status.forgotten`.
  */
 const isDeleted = async ({ objects }: SweepOptions, { uid, namespace, name, spec }: TaskRecord): Promise<boolean> => {
-  const owners = [[name, uid], ...(spec.round ? [[signedName(name, spec), spec.round.of] as const] : [])] as const;
-  if (owners.some(([, owner]) => objects.byUid(owner))) return false;
+  const owners = [{ name, uid }];
+  if (spec.round) owners.push({ name: signedName(name, spec), uid: spec.round.of });
+  if (owners.some((owner) => objects.byUid(owner.uid))) return false;
   try {
-    for (const [ownerName, owner] of owners)
-      if ((await objects.read(namespace, ownerName))?.metadata.uid === owner) return false;
+    for (const owner of owners) {
+      const object = await objects.read(namespace, owner.name);
+      if (object?.metadata.uid === owner.uid) return false;
+    }
     return true;
   } catch {
     return false; // The API server does not tell, so the next sweep asks again.
   }
 };
 
-const sweepOnce = async (o: SweepOptions, signal: AbortSignal): Promise<void> => {
-  const { objects, tasks, proposer, blobs, disk, archiveBatches, clock, log, isServed } = o;
+const cancelDeletedTasks = async ({ objects, tasks, proposer, isServed }: SweepOptions): Promise<void> => {
   for (const uid of tasks.unfinished())
     if (!objects.byUid(uid) && isServed(tasks.record(uid)!.namespace)) await proposer.checkGone(uid);
+};
+
+const dropUnneededBlobs = async (options: SweepOptions, signal: AbortSignal): Promise<void> => {
+  const { objects, tasks, blobs, disk, archiveBatches, clock, log, isServed } = options;
   const deleted = new Set<string>();
   for (const uid of disk.blobTasks()) {
-    const record = objects.byUid(uid) || signal.aborted ? undefined : tasks.record(uid);
+    if (objects.byUid(uid) || signal.aborted) continue;
+    const record = tasks.record(uid);
     if (!record || !isServed(record.namespace)) continue;
-    if (await isDeleted(o, record)) deleted.add(uid);
+    if (await isDeleted(options, record)) deleted.add(uid);
+    // The Task may exist although the cache lacks it. A check repairs a false `status.forgotten`.
     else if (!record.spec.round) archiveBatches.checks.add([uid], clock.now());
   }
-  blobs.collectGarbage(
-    (uid) => !deleted.has(uid),
-    (uid) => archiveBatches.mayHold(uid, log.state()),
-  );
+  const objectExists = (uid: string): boolean => !deleted.has(uid);
+  const mayBeForgotten = (uid: string): boolean => archiveBatches.mayHold(uid, log.state());
+  blobs.collectGarbage(objectExists, mayBeForgotten);
 };
 
 /** Runs until the signal aborts. */
-export const sweep = async (o: SweepOptions, signal: AbortSignal): Promise<void> => {
+export const sweep = async (options: SweepOptions, signal: AbortSignal): Promise<void> => {
   for (let pauseMs = FIRST_PAUSE_MS; !signal.aborted; pauseMs = Math.min(EVERY_MS, 4 * pauseMs)) {
-    await sweepOnce(o, signal);
-    await o.clock.sleep(pauseMs, signal);
+    await cancelDeletedTasks(options);
+    await dropUnneededBlobs(options, signal);
+    await options.clock.sleep(pauseMs, signal);
   }
 };

@@ -1,5 +1,5 @@
 /** Indexes tasks by state. It follows the log's changes, so that nothing has to scan the state. */
-import { setImmediate as turn } from 'node:timers/promises';
+import { setImmediate as yieldToEventLoop } from 'node:timers/promises';
 import { awaitedVaults, isTerminal } from '@scs/protocol/rules';
 import { isHeld, type TaskRecord } from '@scs/protocol/task';
 import type { Log } from './log/log.ts';
@@ -14,12 +14,18 @@ const isRunning = (record: TaskRecord): boolean =>
   !(isHeld(record) && record.hold.hasWaited) &&
   awaitedVaults(record).length === 0;
 
+const addTo = <Key>(index: Map<Key, Set<string>>, key: Key, uid: string): void => {
+  const uids = index.get(key) ?? new Set<string>();
+  uids.add(uid);
+  index.set(key, uids);
+};
+
 export class TaskIndex {
   readonly #log: Pick<Log, 'state' | 'onDecided'>;
   readonly #unfinished = new Set<string>();
   /** The uids of each namespace's running tasks. */
   readonly #running = new Map<string, Set<string>>();
-  readonly #counts = new Map<TaskRecord['state'], Set<string>>();
+  readonly #uidsByState = new Map<TaskRecord['state'], Set<string>>();
 
   constructor(log: Pick<Log, 'state' | 'onDecided'>) {
     this.#log = log;
@@ -36,7 +42,7 @@ export class TaskIndex {
       if (signal.aborted) return;
       if (!key.startsWith('task/')) continue;
       this.#update(key);
-      await turn();
+      await yieldToEventLoop();
     }
   }
 
@@ -44,14 +50,14 @@ export class TaskIndex {
     if (!key.startsWith('task/')) return;
     const uid = key.slice('task/'.length);
     const record = this.#log.state().head(uid);
-    for (const uids of [...this.#counts.values(), ...this.#running.values()]) uids.delete(uid);
+    for (const uids of [...this.#uidsByState.values(), ...this.#running.values()]) uids.delete(uid);
     this.#unfinished.delete(uid);
     if (!record) return;
-    if (!isTerminal(record.state)) this.#unfinished.add(uid);
-    if (this.#unfinished.has(uid) && isRunning(this.record(uid)!))
-      this.#running.set(record.namespace, (this.#running.get(record.namespace) ?? new Set<string>()).add(uid));
-    const uids = this.#counts.get(record.state) ?? new Set();
-    this.#counts.set(record.state, uids.add(uid));
+    if (!isTerminal(record.state)) {
+      this.#unfinished.add(uid);
+      if (isRunning(this.record(uid)!)) addTo(this.#running, record.namespace, uid);
+    }
+    addTo(this.#uidsByState, record.state, uid);
   }
 
   record(uid: string): TaskRecord | undefined {
@@ -70,7 +76,7 @@ export class TaskIndex {
     return this.#running.get(namespace)?.size ?? 0;
   }
   counts(): ReadonlyMap<TaskRecord['state'], ReadonlySet<string>> {
-    return this.#counts;
+    return this.#uidsByState;
   }
 }
 

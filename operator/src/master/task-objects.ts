@@ -3,7 +3,7 @@
  * API server leaves out the Tasks of forgotten records, however many are kept (T9).
  */
 import { deflateRawSync, inflateRawSync } from 'node:zlib';
-import { encodeCanonical, INTRODUCED_IN, versionHas } from '@scs/protocol/core';
+import { encodeCanonical, INTRODUCED_IN, versionHas, type ProtocolFeature } from '@scs/protocol/core';
 import { needsWeightedFits } from '@scs/protocol/plan';
 import { Command, MAX_TASK_BYTES, type State } from '@scs/protocol/log';
 import { isUnsigned, SUBMITTED_BY, TaskSpec, type Task, type TaskStatus } from '@scs/protocol/resources';
@@ -31,31 +31,38 @@ export interface ObservedTask {
 /** Only the signer may write such a Task's status, even if an older master has rejected it. */
 export const isLeftToSigner = ({ spec }: TaskObject): boolean => spec !== undefined && isUnsigned(spec);
 
-/** An older master cannot parse a block with one of these fields, even to reject the task (X4). */
-const FEATURE_OF_FIELD = [
-  ['compute', 'allTaskClasses'],
-  ['train', 'allTaskClasses'],
-  ['module', 'allTaskClasses'],
-  ['round', 'allTaskClasses'],
-  ['sql', 'sqlReports'],
-  ['sqlPlan', 'sqlReports'],
-] as const;
+interface VersionedField {
+  readonly field: string;
+  readonly feature: ProtocolFeature;
+}
+
+/**
+ * Lists the spec's fields that need a later version of the protocol than the first. An older master
+ * cannot parse a block with one of them, even to reject the task (X4).
+ */
+const versionedFieldsOf = (spec: TaskSpec): VersionedField[] => {
+  const fields: VersionedField[] = [];
+  const rowsSection = rowsSectionOf(spec);
+  if (rowsSection) fields.push({ field: rowsSection, feature: 'sqlRows' });
+  if (spec.fit?.kind === 'cox') fields.push({ field: 'fit.kind cox', feature: 'coxModels' });
+  if (spec.round?.repeat) fields.push({ field: 'round.repeat', feature: 'repeatedRounds' });
+  if (spec.fit && needsWeightedFits(spec.fit)) fields.push({ field: 'fit.method', feature: 'weightedFits' });
+  if (spec.fit?.revision) fields.push({ field: 'fit.revision', feature: 'revisedFits' });
+  for (const field of ['compute', 'train', 'module', 'round'] as const)
+    if (spec[field] !== undefined) fields.push({ field, feature: 'allTaskClasses' });
+  for (const field of ['sql', 'sqlPlan'] as const)
+    if (spec[field] !== undefined) fields.push({ field, feature: 'sqlReports' });
+  if (spec.coordination.vaults) fields.push({ field: 'coordination.vaults', feature: 'chosenVaults' });
+  return fields;
+};
+
 /** Names the field of a valid spec that the group's version of the protocol lacks, if any. */
-const tooEarly = (spec: TaskSpec, state: State): string | undefined => {
-  const overRows = rowsSectionOf(spec);
-  const used = [
-    ...(overRows ? [[overRows, 'sqlRows'] as const] : []),
-    ...(spec.fit?.kind === 'cox' ? [['fit.kind cox', 'coxModels'] as const] : []),
-    ...(spec.round?.repeat ? [['round.repeat', 'repeatedRounds'] as const] : []),
-    ...(spec.fit && needsWeightedFits(spec.fit) ? [['fit.method', 'weightedFits'] as const] : []),
-    ...(spec.fit?.revision ? [['fit.revision', 'revisedFits'] as const] : []),
-    ...FEATURE_OF_FIELD.filter(([field]) => spec[field] !== undefined),
-    ...(spec.coordination.vaults ? [['coordination.vaults', 'chosenVaults'] as const] : []),
-  ];
-  const early = used.find(([, feature]) => !versionHas(state.must('meta').protocolVersion, feature));
-  return (
-    early && `spec.${early[0]} needs version ${INTRODUCED_IN[early[1]]} of the protocol, which this group has not begun`
+const versionProblem = (spec: TaskSpec, state: State): string | undefined => {
+  const lacking = versionedFieldsOf(spec).find(
+    ({ feature }) => !versionHas(state.must('meta').protocolVersion, feature),
   );
+  if (!lacking) return undefined;
+  return `spec.${lacking.field} needs version ${INTRODUCED_IN[lacking.feature]} of the protocol, which this group has not begun`;
 };
 
 /**
@@ -66,24 +73,24 @@ export const parseTaskObject = (object: TaskObject, state: State): ObservedTask 
   const { uid, namespace, name, annotations } = object.metadata;
   if (uid === undefined || namespace === undefined) return 'the object has no uid';
   const spec = TaskSpec.safeParse(object.spec);
-  if (!spec.success) return problems(spec.error);
-  const early = tooEarly(spec.data, state);
+  if (!spec.success) return describeIssues(spec.error);
+  const early = versionProblem(spec.data, state);
   if (early) return early;
   const seen: ObservedTask = { uid, namespace, name, spec: spec.data, user: annotations?.[SUBMITTED_BY] ?? '' };
   // A command that no block can hold would also block the commands behind it.
   const command = Command.safeParse({ type: 'task.admit', ...seen });
-  if (!command.success) return problems(command.error);
+  if (!command.success) return describeIssues(command.error);
   const { length } = encodeCanonical(command.data);
   return length <= MAX_TASK_BYTES ? seen : `the task has ${length} bytes, and may have ${MAX_TASK_BYTES}`;
 };
 /** Explains a message of `parseTaskObject`. A valid spec that comes too early waits for a vote. */
 export const whyUnjudged = (object: TaskObject, state: State, problem: string): { reason: string; message: string } => {
   const { data: spec } = TaskSpec.safeParse(object.spec);
-  return spec && tooEarly(spec, state)
+  return spec && versionProblem(spec, state)
     ? { reason: 'WaitingForProtocol', message: `${problem}. The task then runs, unless you delete it.` }
     : { reason: 'SpecInvalid', message: `The masters can not judge this spec: ${problem}` };
 };
-const problems = ({ issues }: z.ZodError): string =>
+const describeIssues = ({ issues }: z.ZodError): string =>
   issues
     .map((i) => `${i.path.join('.')}: ${i.message}`)
     .join('; ')
@@ -114,10 +121,11 @@ class EndedTask implements TaskObject {
 /**
  * Compacts a finished Task. A status can be forged, so the spec stays until the log has the task.
  */
-export const compactIfFinished = (object: TaskObject, isAdmitted: boolean): TaskObject =>
-  isAdmitted && !(object instanceof EndedTask) && object.status?.state && isTerminal(object.status.state)
-    ? new EndedTask(object)
-    : object;
+export const compactIfFinished = (object: TaskObject, isAdmitted: boolean): TaskObject => {
+  if (!isAdmitted || object instanceof EndedTask) return object;
+  const state = object.status?.state;
+  return state && isTerminal(state) ? new EndedTask(object) : object;
+};
 
 export interface TaskObjectsOptions {
   readonly isAdmitted: (uid: string) => boolean;

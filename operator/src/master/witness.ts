@@ -45,6 +45,7 @@ const MAX_PARALLEL_CHECKS = 64;
 /** An observed batch has this hash if the chain has pruned its transaction. */
 export const UNKNOWN_TRANSACTION = `0x${'0'.repeat(64)}`;
 
+/** The result of each check. Undefined means that the command passes. */
 export type WitnessObjection = { readonly code: string; readonly message: string } | undefined;
 type CheckedBlock = { readonly block: Block; readonly before: State; readonly after: State };
 const CONFIRMED: WitnessResult = { kind: 'fits' };
@@ -53,11 +54,13 @@ class NotYetKnown extends Error {}
 const chainReadsOtherwise = (message: string): WitnessObjection => ({ code: 'ChainReadsOtherwise', message });
 
 /** Returns whether a block has ended the task or the review that the command is for. */
-const hasExpired = (command: Command, taskBefore: TaskRecord, taskAfter: TaskRecord): boolean =>
-  command.type === 'review.replayed'
-    ? runningReview(taskBefore, command.statement.vault) !== undefined &&
-      runningReview(taskAfter, command.statement.vault) === undefined
-    : !isTerminal(taskBefore.state) && isTerminal(taskAfter.state) && !taskAfter.cancelRequested;
+const hasExpired = (command: Command, taskBefore: TaskRecord, taskAfter: TaskRecord): boolean => {
+  if (command.type === 'review.replayed') {
+    const { vault } = command.statement;
+    return runningReview(taskBefore, vault) !== undefined && runningReview(taskAfter, vault) === undefined;
+  }
+  return !isTerminal(taskBefore.state) && isTerminal(taskAfter.state) && !taskAfter.cancelRequested;
+};
 
 const checkAdmission = async (
   options: WitnessOptions,
@@ -72,11 +75,9 @@ const checkAdmission = async (
     throw new NotYetKnown('the block has no fresh reading of the escrows before it');
   if (!options.tasks.listed(namespace))
     return { code: 'NamespaceNotListed', message: `masters take no tasks from namespace ${namespace}` };
-  const known = options.tasks.byUid(uid);
-  const object =
-    known?.metadata.namespace === namespace && known.metadata.name === name
-      ? known
-      : await options.tasks.read(namespace, name);
+  const cached = options.tasks.byUid(uid);
+  const isCached = cached?.metadata.namespace === namespace && cached.metadata.name === name;
+  const object = isCached ? cached : await options.tasks.read(namespace, name);
   if (object?.metadata.uid !== uid)
     return { code: 'TaskNotSeen', message: `there is no Task ${namespace}/${name} with uid ${uid}` };
   // The rules would reject it, and that rejection would replace its status (T9).
@@ -111,13 +112,13 @@ const checkEscrows = async (
   const accounts = [...options.accounts, ...payersIn(before)];
   const own = await options.chain.observe(accounts, { ledgerVersion, timestampMs: BigInt(time) });
   const claimed = new Map(escrows.map((reading) => [reading.account, reading]));
-  for (const account of new Set([...(partial ? [] : accounts), ...claimed.keys()])) {
+  const compared = partial ? claimed.keys() : new Set([...accounts, ...claimed.keys()]);
+  for (const account of compared) {
     const actual = own.escrows[account];
     const expected = claimed.get(account) ?? before.get('escrow', account);
-    if (actual?.balance !== expected?.balance || actual?.withdrawing !== expected?.withdrawing)
-      return chainReadsOtherwise(
-        `the escrow of ${account} reads otherwise at version ${ledgerVersion}${claimed.has(account) ? '' : ', and is left out'}`,
-      );
+    if (actual?.balance === expected?.balance && actual?.withdrawing === expected?.withdrawing) continue;
+    const omission = claimed.has(account) ? '' : ', and is left out';
+    return chainReadsOtherwise(`the escrow of ${account} reads otherwise at version ${ledgerVersion}${omission}`);
   }
   return undefined;
 };
@@ -145,10 +146,10 @@ const checkObservation = async (
   for (const claim of settled) {
     const actual = await options.chain.settledBatch(claim.batch, claim.version);
     if (actual?.tasksRoot !== claim.tasksRoot) return chainReadsOtherwise(`batch ${claim.batch} is not settled so`);
-    if (
-      (actual.version ?? claim.version) !== claim.version ||
-      (actual.txHash ?? claim.transaction) !== claim.transaction
-    )
+    // A node that has pruned the transaction can't contradict the claim.
+    const version = actual.version ?? claim.version;
+    const transaction = actual.txHash ?? claim.transaction;
+    if (version !== claim.version || transaction !== claim.transaction)
       return chainReadsOtherwise(`batch ${claim.batch} landed with another transaction`);
   }
   return undefined;
@@ -190,22 +191,25 @@ const checkTick = async (
     const taskAfter = after.get('task', uid);
     if (!taskBefore || !taskAfter || !hasExpired(command, taskBefore, taskAfter)) continue;
     atTick ??= stateAt(options, block, tick, before);
-    if (
-      !options.rules.apply(atTick, command, block).ok ||
-      (command.type === 'aggregate.evidence' && (await checkResultStored(options, command)))
-    )
-      continue;
+    if (!options.rules.apply(atTick, command, block).ok) continue;
+    if (command.type === 'aggregate.evidence') {
+      const missingResult = await checkResultStored(options, command);
+      if (missingResult) continue;
+    }
     return { code: 'EvidencePending', message: `evidence of task ${uid} is here and waits to be decided` };
   }
   return undefined;
 };
 
 /** Returns the state before the command at `index`, in a block that the rules accept. */
-const stateAt = (options: WitnessOptions, block: Block, index: number, before: State): State =>
-  block.commands.slice(0, index).reduce((state, command) => {
+const stateAt = (options: WitnessOptions, block: Block, index: number, before: State): State => {
+  let state = before;
+  for (const command of block.commands.slice(0, index)) {
     const applied = options.rules.apply(state, command, block);
-    return applied.ok ? applied.state : state;
-  }, before);
+    if (applied.ok) state = applied.state;
+  }
+  return state;
+};
 
 const checkCommand = (
   options: WitnessOptions,
@@ -288,12 +292,12 @@ export const createWitness = (options: WitnessOptions): Witness => ({
     let unknown: WitnessResult | undefined;
     for (let from = 0; from < block.commands.length; from += MAX_PARALLEL_CHECKS) {
       const batch = block.commands.slice(from, from + MAX_PARALLEL_CHECKS);
-      const testimonies = await Promise.all(
+      const results = await Promise.all(
         batch.map((_, i) => witnessCommand(options, from + i, { block, before, after })),
       );
-      const refused = testimonies.find((t) => t.kind === 'refused');
+      const refused = results.find((t) => t.kind === 'refused');
       if (refused) return refused;
-      unknown ??= testimonies.find((t) => t.kind === 'unknown');
+      unknown ??= results.find((t) => t.kind === 'unknown');
     }
     return unknown ?? CONFIRMED;
   },

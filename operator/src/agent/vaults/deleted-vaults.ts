@@ -25,13 +25,12 @@ const registeredHere = async (context: DeletedVaultsContext, signal: AbortSignal
   const meta = await readRecord(context.masters, 'meta', '', { signal });
   if (!meta || !versionHas(meta.protocolVersion, 'vaultRemoval')) return [];
   const catalogue = await readRecord(context.masters, 'catalogue', meta.semanticVersion, { signal });
-  const offering = await Promise.all(
+  const vaultsByDomain = await Promise.all(
     (catalogue?.domains ?? []).map(({ name }) => readRecord(context.masters, 'index', offeringIndex(name), { signal })),
   );
-  const here = `${context.config.namespace}/`;
-  return [...new Set(offering.flatMap((vaults) => vaults ?? []))].flatMap((vault) =>
-    vault.startsWith(here) ? [vault.slice(here.length)] : [],
-  );
+  const vaults = new Set(vaultsByDomain.flatMap((offering) => offering ?? []));
+  const prefix = `${context.config.namespace}/`;
+  return [...vaults].filter((vault) => vault.startsWith(prefix)).map((vault) => vault.slice(prefix.length));
 };
 
 /** Throws MastersUnavailable or ApiError, after which the caller retries. */

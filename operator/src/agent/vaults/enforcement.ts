@@ -23,7 +23,9 @@ interface EnforcementFacts {
   readonly vault: Vault;
   readonly subjectRights: boolean;
   readonly pod: Pod | undefined;
+  /** The part of the manifest that did not take effect. */
   readonly unapplied?: Diagnosis | undefined;
+  /** The names in the manifest that the masters have yet to resolve. */
   readonly pendingNames?: readonly string[];
 }
 
@@ -37,6 +39,7 @@ export const signedDeclaration = (vault: Vault, seed: string, genesisDigest: str
 /** Agents up to release 7 put this digest on the pod, and so restarted it for every change. */
 const formerRestartDigest = (spec: VaultSpec): string => hash('sha256', JSON.stringify({ ...spec, sources: [] }));
 
+/** With these reasons, the agent could not apply all of the Vault's objects. */
 const STOPS_ROLLOUT = ['ObjectRefused', 'DataKeyMissing'];
 
 const notApplied = (message: string): Diagnosis => ({ reason: 'ManifestNotApplied', message: message.slice(0, 1024) });
@@ -55,28 +58,36 @@ export const rulesEnforced = (digest: string | undefined): NewCondition[] => {
   return digest ? [{ type: RULES_ENFORCED, status: 'True', reason: 'DigestMatches', message }] : [];
 };
 
+const outdatedVault = (advice = "Set the chart's image.vault to the agent's release."): Diagnosis => ({
+  reason: 'VaultOutdated',
+  message: `The Vault's release is older than its agent's and can't confirm its manifest, so it is offered to nobody. ${advice}`,
+});
+
 /** Returns undefined if the Vault enforces the present spec. */
 export const whyNotEnforced = (facts: EnforcementFacts, report: EnforcementReport): Diagnosis | undefined => {
   const { vault, pod, unapplied } = facts;
   const spec = VaultSpec.parse(withAllowedRights(vault, facts).spec);
   if (report.specDigest === specDigest(spec)) return awaitedNames(facts);
-  const refused = unapplied && STOPS_ROLLOUT.includes(unapplied.reason) ? unapplied.message : undefined;
+  const rolloutProblem = unapplied && STOPS_ROLLOUT.includes(unapplied.reason) ? unapplied.message : undefined;
+  // A Vault of an old release reports no digest, so only its pod tells which spec it has.
   if (report.specDigest === undefined) {
-    const startedFor = pod?.metadata.annotations?.[RESTART_DIGEST];
-    if (startedFor === formerRestartDigest(spec)) return undefined;
-    if (refused || startedFor === restartDigest(spec))
-      return {
-        reason: 'VaultOutdated',
-        message: `The Vault's release is older than its agent's and can't confirm its manifest, so it is offered to nobody. ${refused ?? "Set the chart's image.vault to the agent's release."}`,
-      };
+    const podDigest = pod?.metadata.annotations?.[RESTART_DIGEST];
+    if (podDigest === formerRestartDigest(spec)) return undefined;
+    if (rolloutProblem || podDigest === restartDigest(spec)) return outdatedVault(rolloutProblem);
   }
+  return whySpecDiffers(vault, report, rolloutProblem);
+};
+
+const whySpecDiffers = (vault: Vault, report: EnforcementReport, rolloutProblem: string | undefined): Diagnosis => {
   const { namespace, name } = vault.metadata;
   const describeCommand = `kubectl -n ${namespace} describe statefulset ${vaultObjectName(name)}`;
-  if (report.specProblem)
-    return notApplied(`Submitters are told: ${report.specProblem}. ${refused ?? `See: ${describeCommand}`}`);
-  if (refused) {
+  if (report.specProblem) {
+    const advice = rolloutProblem ?? `See: ${describeCommand}`;
+    return notApplied(`Submitters are told: ${report.specProblem}. ${advice}`);
+  }
+  if (rolloutProblem) {
     const meanwhile = report.specDigest ? 'serves Tasks under its present rules' : 'takes no Task';
-    return notApplied(`The Vault has not restarted for its changed manifest, and ${meanwhile}. ${refused}`);
+    return notApplied(`The Vault has not restarted for its changed manifest, and ${meanwhile}. ${rolloutProblem}`);
   }
   return {
     reason: 'ApplyingManifest',

@@ -9,7 +9,10 @@ export interface BackupFacts {
   readonly hasJournalCopy: boolean;
   /** The condition `Ready`. */
   readonly ready: Pick<NewCondition, 'reason'>;
-  /** Undefined while the Vault does not answer. */
+  /**
+   * Undefined while the Vault does not answer. The time is empty without a backup, and undefined if
+   * the Vault can't list its backups.
+   */
   readonly health: { readonly lastBackupTime?: string | undefined } | undefined;
 }
 const type = 'Restorable';
@@ -25,36 +28,46 @@ const BLOCKING: ReadonlySet<string> = new Set([
 ]);
 
 /** Keeps the last known time while the Vault is down, because that is when people need it. */
-export const lastBackupTime = ({ vault, health }: Pick<BackupFacts, 'vault' | 'health'>): string | undefined =>
-  (vault.spec.backup && (health?.lastBackupTime ?? vault.status?.lastBackupTime)) || undefined;
+export const lastBackupTime = ({ vault, health }: Pick<BackupFacts, 'vault' | 'health'>): string | undefined => {
+  if (!vault.spec.backup) return undefined;
+  const time = health?.lastBackupTime ?? vault.status?.lastBackupTime;
+  return time || undefined;
+};
+
+const notRestorable = (reason: string, message: string): NewCondition => ({ type, status: 'False', reason, message });
 
 export const restorableCondition = (facts: BackupFacts): NewCondition => {
   const { vault, hasJournalCopy, ready, health } = facts;
-  const no = (reason: string, message: string): NewCondition => ({ type, status: 'False', reason, message });
-  const where = `${vault.metadata.name} -n ${vault.metadata.namespace}`;
+  const vaultArguments = `${vault.metadata.name} -n ${vault.metadata.namespace}`;
   const time = lastBackupTime(facts);
-  const last = time === undefined ? '' : `The last backup was made at ${time}. `;
+  const lastBackupNote = time === undefined ? '' : `The last backup was made at ${time}. `;
   if (!hasJournalCopy)
-    return no('LocalOnly', `${last}A restore needs the journal's copy, and there is none. Set spec.journal.`);
+    return notRestorable(
+      'LocalOnly',
+      `${lastBackupNote}A restore needs the journal's copy, and there is none. Set spec.journal.`,
+    );
   if (BLOCKING.has(ready.reason))
-    return no(
+    return notRestorable(
       ready.reason,
-      `${last}A restore needs the journal's copy and the Vault's key; the condition Ready says what is wrong.`,
+      `${lastBackupNote}A restore needs the journal's copy and the Vault's key; the condition Ready says what is wrong.`,
     );
   if (!vault.spec.backup)
-    return no(
+    return notRestorable(
       'BackupNotConfigured',
       'No backups are made, so a lost volume loses all records. Add "backup: {}" to the spec, or name a bucket there.',
     );
   if (health?.lastBackupTime === '')
-    return no('BackupMissing', `There is no backup yet. To make one: kubectl symphony vault backup ${where}`);
+    return notRestorable(
+      'BackupMissing',
+      `There is no backup yet. To make one: kubectl symphony vault backup ${vaultArguments}`,
+    );
   if (time === undefined || (health && health.lastBackupTime === undefined))
     return {
       type,
       status: 'Unknown',
       reason: 'BackupsUnknown',
-      message: `${last}The Vault has not listed its backups.`,
+      message: `${lastBackupNote}The Vault has not listed its backups.`,
     };
-  const message = `${last}A restore keeps every later consent, revocation, erasure and charge; later records must be imported again. To restore: kubectl symphony vault restore ${where}`;
+  const message = `${lastBackupNote}A restore keeps every later consent, revocation, erasure and charge; later records must be imported again. To restore: kubectl symphony vault restore ${vaultArguments}`;
   return { type, status: 'True', reason: 'BackedUp', message };
 };

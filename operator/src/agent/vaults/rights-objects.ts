@@ -22,15 +22,33 @@ const TO_SPONSOR = {
   ports: [tcp(SPONSOR_PORT)],
 };
 
+type Rights = NonNullable<VaultSpec['rights']>;
+
+/** Lists the Secrets that the pod mounts. `name` is the volume's. */
+const secretsOf = ({ tlsSecret, oidc }: Rights): { name: string; secretName: string }[] => {
+  const clientSecret = oidc?.login?.clientSecret;
+  const secrets: { name: string; secretName: string }[] = [];
+  if (tlsSecret !== undefined) secrets.push({ name: 'rights-tls', secretName: tlsSecret });
+  if (clientSecret !== undefined) secrets.push({ name: 'rights-client', secretName: clientSecret });
+  return secrets;
+};
+
+const httpsPortOf = (url: string): number => Number(new URL(url).port || 443);
+
+/** Allows egress to the OIDC issuer's keys and, with a client secret, to its token endpoint. */
+const issuerEgress = ({ oidc }: Rights): { ports: ReturnType<typeof tcp>[] }[] => {
+  const { jwksUrl, login } = oidc ?? {};
+  const ports = new Set<number>();
+  if (jwksUrl) ports.add(httpsPortOf(jwksUrl));
+  if (login?.clientSecret && login.tokenEndpoint) ports.add(httpsPortOf(login.tokenEndpoint));
+  return ports.size === 0 ? [] : [{ ports: [...ports].map(tcp) }];
+};
+
 /** Returns parts of the pod and its network policy. All are empty without `rights`. */
 export const rightsParts = ({ rights }: Pick<VaultSpec, 'rights'>, sponsor?: string) => {
   if (!rights) return { env: [], ports: [], mounts: [], volumes: [], ingress: [], egress: [] };
-  const { jwksUrl, login } = rights.oidc ?? {};
-  const secrets = Object.entries({ 'rights-tls': rights.tlsSecret, 'rights-client': login?.clientSecret }).flatMap(
-    ([name, secretName]) => (secretName === undefined ? [] : [{ name, secretName }]),
-  );
-  const urls = [jwksUrl, login?.clientSecret && login.tokenEndpoint];
-  const ports = new Set(urls.flatMap((url) => (url ? [Number(new URL(url).port || 443)] : [])));
+  const secrets = secretsOf(rights);
+  const sponsorEgress = sponsor ? [TO_SPONSOR] : [];
   return {
     env: sponsor ? [{ name: 'SCS_SPONSOR', value: sponsor }] : [],
     ports: [{ name: 'rights', containerPort: RIGHTS_PORT }],
@@ -41,7 +59,7 @@ export const rightsParts = ({ rights }: Pick<VaultSpec, 'rights'>, sponsor?: str
       secret: { secretName, defaultMode: 0o440, optional: true },
     })),
     ingress: [{ ports: [tcp(RIGHTS_PORT)] }],
-    egress: [...(ports.size === 0 ? [] : [{ ports: [...ports].map(tcp) }]), ...(sponsor ? [TO_SPONSOR] : [])],
+    egress: [...issuerEgress(rights), ...sponsorEgress],
   };
 };
 

@@ -26,7 +26,8 @@ const namesIn = (table: Table, catalogue: Catalogue, { metadata, spec }: Vault):
 
 const advice = (name: string, known: readonly string[], command: string): string => {
   const nearest = nearestName(name, known);
-  return `${nearest ? `Did you mean ${nearest}?` : 'Correct or remove it.'} "kubectl symphony ${command}" lists the names.`;
+  const suggestion = nearest ? `Did you mean ${nearest}?` : 'Correct or remove it.';
+  return `${suggestion} "kubectl symphony ${command}" lists the names.`;
 };
 
 const tableProblem = ({ name, columns = [] }: RuledTable, catalogue: Catalogue, vault: Vault): string | undefined => {
@@ -35,11 +36,30 @@ const tableProblem = ({ name, columns = [] }: RuledTable, catalogue: Catalogue, 
   if (!table) return `the group has no table ${name}. ${advice(name, tables, 'tables')}`;
   const known = namesIn(table, catalogue, vault);
   const unknown = columns.find((column) => !known.includes(column));
-  return unknown && `${name} has no column ${unknown}. ${advice(unknown, known, `describe ${name}`)}`;
+  const command = `describe ${name}`;
+  return unknown && `${name} has no column ${unknown}. ${advice(unknown, known, command)}`;
 };
 
 /** Caches the catalogue. It can be large, and a Vault is reconciled every few seconds. */
 let lastRead: { readonly version: string; readonly catalogue: Catalogue } | undefined;
+
+/** Returns undefined if no master gives it. */
+const cachedCatalogue = async (
+  masters: Pick<MastersPort, 'getLeaf'>,
+  version: string,
+  signal: AbortSignal,
+): Promise<Catalogue | undefined> => {
+  if (lastRead?.version !== version) {
+    const leaf = await masters
+      .getLeaf(`catalogue/${version}`, { signal, timeoutMs: 5_000 })
+      .catch((thrown: unknown) => {
+        if (!(thrown instanceof MastersUnavailable)) throw thrown;
+      });
+    if (!leaf) return undefined;
+    lastRead = { version, catalogue: decodeRecord('catalogue', leaf.value) };
+  }
+  return lastRead.catalogue;
+};
 
 /**
  * Diagnoses the first unknown name in the Vault's rules. Returns undefined if there is none, or if
@@ -53,16 +73,8 @@ export const unknownRuleName = async (
 ): Promise<Diagnosis | undefined> => {
   const { rules = [] } = vault.spec;
   if (version === undefined || !rules.some(({ tables }) => tables)) return undefined;
-  if (lastRead?.version !== version) {
-    const leaf = await masters
-      .getLeaf(`catalogue/${version}`, { signal, timeoutMs: 5_000 })
-      .catch((thrown: unknown) => {
-        if (!(thrown instanceof MastersUnavailable)) throw thrown;
-      });
-    if (!leaf) return undefined;
-    lastRead = { version, catalogue: decodeRecord('catalogue', leaf.value) };
-  }
-  const { catalogue } = lastRead;
+  const catalogue = await cachedCatalogue(masters, version, signal);
+  if (!catalogue) return undefined;
   for (const [index, { tables = [] }] of rules.entries()) {
     const [problem] = tables.flatMap((table) => tableProblem(table, catalogue, vault) ?? []);
     if (problem) return { reason: 'RuleInvalid', message: `spec.rules[${index}]: ${problem}` };

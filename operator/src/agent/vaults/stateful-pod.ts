@@ -1,4 +1,8 @@
-/** Explains a StatefulSet's pod that is refused or harmed, of which its status says nothing. */
+/**
+ * Finds out whether the cluster's admission control refuses or alters a StatefulSet's pod, which
+ * the StatefulSet's status does not say. An existing pod is compared with the wanted one. A missing
+ * pod and its claims are created as a dry run.
+ */
 import type { Cluster } from '../../kube/client.ts';
 import * as kinds from '../../kube/kinds.ts';
 import type { PersistentVolumeClaim, Pod, StatefulSet } from '../../kube/objects.ts';
@@ -30,6 +34,15 @@ const objectsOf = (set: StatefulSet): { readonly pod: Pod; readonly claims: read
   return { pod: { apiVersion: 'v1', kind: 'Pod', metadata: { name, namespace, labels, annotations }, spec }, claims };
 };
 
+const hasLatestRevision = (pod: Pod, { metadata, status }: StatefulSet): boolean =>
+  status?.observedGeneration === metadata.generation &&
+  status?.updateRevision === pod.metadata.labels?.['controller-revision-hash'];
+
+const withController = (pod: Pod, { metadata: { name, uid } }: StatefulSet): Pod => {
+  const owner = { apiVersion: 'apps/v1', kind: 'StatefulSet', name, uid: uid!, controller: true };
+  return { ...pod, metadata: { ...pod.metadata, ownerReferences: [owner] } };
+};
+
 /** `wanted` is the StatefulSet as the agent has applied it, and `stored` the API server's reply. */
 export const diagnoseStatefulPod = async (
   cluster: Pick<Cluster, 'get'>,
@@ -41,20 +54,16 @@ export const diagnoseStatefulPod = async (
   const { pod, claims } = objectsOf(wanted);
   const found = await cluster.get<Pod>(kinds.refOf(pod), { signal });
   if (found) {
-    const isCurrent =
-      stored.status?.observedGeneration === stored.metadata.generation &&
-      stored.status?.updateRevision === found.metadata.labels?.['controller-revision-hash'];
-    const harm = isCurrent ? guard.harmTo(pod, found) : undefined;
+    if (!hasLatestRevision(found, stored)) return undefined;
+    const harm = guard.harmTo(pod, found);
     return harm && { ...harm, message: `${harm.message} Then delete pod ${pod.metadata.name}.` };
   }
   for (const claim of claims) {
-    const refusal = (await cluster.get(kinds.refOf(claim), { signal })) ? undefined : await guard.dryRun(claim, signal);
+    const existing = await cluster.get(kinds.refOf(claim), { signal });
+    if (existing) continue;
+    const refusal = await guard.dryRun(claim, signal);
     if (refusal) return refusal;
   }
   // A policy may refuse pods that have no controller.
-  const owner = { apiVersion: 'apps/v1', kind: 'StatefulSet', name: stored.metadata.name, uid: stored.metadata.uid! };
-  return guard.dryRun(
-    { ...pod, metadata: { ...pod.metadata, ownerReferences: [{ ...owner, controller: true }] } },
-    signal,
-  );
+  return guard.dryRun(withController(pod, stored), signal);
 };

@@ -10,7 +10,8 @@ import * as kinds from '../../kube/kinds.ts';
 import type { PersistentVolumeClaim, StatefulSet } from '../../kube/objects.ts';
 import { bytesOf } from '../../kube/quantity.ts';
 import type { Diagnosis } from '../pod-diagnosis.ts';
-import { unownedMetadata, vaultObjectName, type ClaimTemplate, type OwnClaims } from './vault-objects.ts';
+import type { OwnClaims } from './extra-volumes.ts';
+import { unownedMetadata, vaultObjectName, type ClaimTemplate } from './vault-objects.ts';
 
 type ClaimPurpose = keyof OwnClaims;
 const VOLUMES = ['data', 'journal', 'backup'] as const;
@@ -21,10 +22,14 @@ type VolumePurpose = (typeof VOLUMES)[number];
  * journal gets that volume's size: the Vault's file holds the journal too, so the copy never fills
  * first.
  */
-const defaultSize = ({ storage, backup }: VaultSpec, purpose: ClaimPurpose): string =>
-  purpose === 'backup' && backup
-    ? storage.size.replace(/[0-9.]+/, (number) => String(Math.ceil(Number(number) * (backup.keep + 1))))
-    : storage.size;
+const defaultSize = ({ storage, backup }: VaultSpec, purpose: ClaimPurpose): string => {
+  if (purpose !== 'backup' || !backup) return storage.size;
+  return multiplyQuantity(storage.size, backup.keep + 1);
+};
+
+/** Keeps the unit and rounds up: 1.5Gi times 3 is 5Gi. */
+const multiplyQuantity = (quantity: string, factor: number): string =>
+  quantity.replace(/[0-9.]+/, (number) => String(Math.ceil(Number(number) * factor)));
 
 const sizeOf = (spec: VaultSpec, purpose: VolumePurpose): string =>
   purpose === 'data' ? spec.storage.size : (spec[purpose]?.size ?? defaultSize(spec, purpose));
@@ -34,7 +39,12 @@ const claimName = ({ metadata }: Vault, purpose: VolumePurpose): string =>
 
 export const claimNames = (vault: Vault): string[] => VOLUMES.map((purpose) => claimName(vault, purpose));
 
-const claimOf = (cluster: Pick<Cluster, 'get'>, vault: Vault, purpose: VolumePurpose, signal: AbortSignal) =>
+const getClaim = (
+  cluster: Pick<Cluster, 'get'>,
+  vault: Vault,
+  purpose: VolumePurpose,
+  signal: AbortSignal,
+): Promise<PersistentVolumeClaim | undefined> =>
   cluster.get<PersistentVolumeClaim>(
     { kind: kinds.PersistentVolumeClaim, namespace: vault.metadata.namespace!, name: claimName(vault, purpose) },
     { signal },
@@ -46,7 +56,7 @@ export const existingClaim = async (
   vault: Vault,
   signal: AbortSignal,
 ): Promise<string | undefined> => {
-  for (const purpose of VOLUMES) if (await claimOf(cluster, vault, purpose, signal)) return claimName(vault, purpose);
+  for (const purpose of VOLUMES) if (await getClaim(cluster, vault, purpose, signal)) return claimName(vault, purpose);
   return undefined;
 };
 
@@ -74,6 +84,28 @@ export interface EnsuredClaims {
   readonly refused?: Diagnosis;
 }
 
+/** Creates the claim if it is missing, and returns its name. */
+const ensureClaim = async (
+  cluster: Pick<Cluster, 'get' | 'create'>,
+  vault: Vault,
+  purpose: ClaimPurpose,
+  signal: AbortSignal,
+): Promise<string> => {
+  const found = await getClaim(cluster, vault, purpose, signal);
+  if (!found) await cluster.create(ownClaim(vault, purpose), { signal }).catch(ignoring('AlreadyExists'));
+  return claimName(vault, purpose);
+};
+
+/** A journal's claim stays mounted until it is deleted, so that the Vault can move its entries. */
+const leftoverJournalClaim = async (
+  cluster: Pick<Cluster, 'get'>,
+  vault: Vault,
+  signal: AbortSignal,
+): Promise<string | undefined> => {
+  const found = await getClaim(cluster, vault, 'journal', signal);
+  return found && !found.metadata.deletionTimestamp ? claimName(vault, 'journal') : undefined;
+};
+
 /** Creates the missing claims, and never deletes one. Throws ApiError. */
 export const ensureClaims = async (
   cluster: Pick<Cluster, 'get' | 'create'>,
@@ -81,23 +113,20 @@ export const ensureClaims = async (
   journalByDefault: boolean,
   signal: AbortSignal,
 ): Promise<EnsuredClaims> => {
-  const ensure = async (purpose: ClaimPurpose, wanted: boolean): Promise<string | undefined> => {
-    const name = claimName(vault, purpose);
-    const found = await claimOf(cluster, vault, purpose, signal);
-    // A journal's claim stays mounted until it is deleted, so that the Vault can move its entries.
-    if (!wanted) return found && !found.metadata.deletionTimestamp ? name : undefined;
-    if (!found) await cluster.create(ownClaim(vault, purpose), { signal }).catch(ignoring('AlreadyExists'));
-    return name;
-  };
   const { journal, backup } = vault.spec;
-  const own = { backup: backup && !namesLocation(backup) ? await ensure('backup', true) : undefined };
+  const needsBackupClaim = backup && !namesLocation(backup);
+  const needsJournalClaim = journal ? !namesLocation(journal) : journalByDefault;
+  const backupClaim = needsBackupClaim ? await ensureClaim(cluster, vault, 'backup', signal) : undefined;
   try {
-    return { own: { ...own, journal: await ensure('journal', journal ? !namesLocation(journal) : journalByDefault) } };
+    const journalClaim = needsJournalClaim
+      ? await ensureClaim(cluster, vault, 'journal', signal)
+      : await leftoverJournalClaim(cluster, vault, signal);
+    return { own: { backup: backupClaim, journal: journalClaim } };
   } catch (thrown) {
     // A quota must not stop a Vault whose manifest never asked for this claim.
     if (journal || !isApiError(thrown, 'Forbidden')) throw thrown;
     return {
-      own,
+      own: { backup: backupClaim },
       refused: {
         reason: 'ClaimRefused',
         message: `The journal has no copy, because Kubernetes refuses its claim: ${thrown.message}`,
@@ -125,7 +154,8 @@ const growClaim = async (
 ): Promise<Diagnosis | undefined> => {
   // A claim has no capacity until it is bound, and can't grow before.
   const capacity = status?.capacity?.['storage'];
-  const isSmaller = (quantity = size): boolean => bytesOf(quantity) < bytesOf(size);
+  const isSmaller = (quantity: string | undefined): boolean =>
+    quantity !== undefined && bytesOf(quantity) < bytesOf(size);
   if (!isSmaller(capacity)) return undefined;
   const gap = `Claim ${name} has ${capacity}, and the manifest asks for ${size}.`;
   const larger: PersistentVolumeClaim = {
@@ -160,7 +190,7 @@ export const growClaims = async (
   };
   const gaps: Diagnosis[] = [];
   for (const purpose of VOLUMES.filter((volume) => isUsed[volume])) {
-    const claim = await claimOf(cluster, vault, purpose, signal);
+    const claim = await getClaim(cluster, vault, purpose, signal);
     const gap = claim && (await growClaim(cluster, claim, sizeOf(spec, purpose), signal));
     if (gap) gaps.push(gap);
   }

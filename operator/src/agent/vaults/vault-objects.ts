@@ -1,7 +1,6 @@
 /** Builds the Kubernetes objects of one Vault from its resource (rule C5). */
 import {
   AGENT_KEY_FILE,
-  bucketPlaceOf,
   GROUP,
   restartDigest,
   RESTORE_BACKUP,
@@ -9,7 +8,6 @@ import {
   VaultSpec,
   type Vault,
 } from '@scs/protocol/resources';
-import { parseHostPort } from '@scs/runtime';
 import { activationParts } from './activation-objects.ts';
 import { commonMetadata } from '../../kube/inherited.ts';
 import { scpKind } from '../../kube/kinds.ts';
@@ -32,10 +30,14 @@ import {
   tlsVolume,
   trustedCaParts,
   withResources,
+  type Container,
+  type PodSpec,
   type Volume,
 } from '../pod-parts.ts';
+import { extraVolumeParts, type OwnClaims } from './extra-volumes.ts';
 import { rightsObjectName, rightsParts, rightsServiceSpec } from './rights-objects.ts';
 import { databaseEgress, sourceSecretName } from './source-objects.ts';
+import { cloudEgress, mastersEgress, proxyEgress, usesAzureIdentity } from './vault-egress.ts';
 
 export const VAULT_PORT = 7445;
 export const vaultObjectName = (vault: string): string => `vault-${vault}`;
@@ -124,43 +126,6 @@ export const rightsService = (
   spec: rightsServiceSpec(labelsOf(vault), rightsServiceType),
 });
 
-const READ_ONLY = { readOnly: true };
-type VolumeSource = Omit<Volume, 'name'> | false;
-type ExtraVolume = [name: string, variable: string, path: string, source: VolumeSource, access?: typeof READ_ONLY];
-
-/** The names of the claims that the agent has made for a Vault. */
-export interface OwnClaims {
-  readonly journal?: string | undefined;
-  readonly backup?: string | undefined;
-}
-
-/** Returns the environment, mounts and volumes for the manifest's extra claims and Secrets. */
-const extraVolumesOf = ({ journal, backup, cloudSecret, importVolumeClaim, receipts }: VaultSpec, own: OwnClaims) => {
-  const journalClaim = bucketPlaceOf(journal) ? undefined : (journal?.volumeClaim ?? own.journal);
-  const formerClaim = own.journal === journalClaim ? undefined : own.journal;
-  const claim = (claimName: string | undefined, more?: typeof READ_ONLY) =>
-    claimName !== undefined && { persistentVolumeClaim: { claimName, ...more } };
-  const secret = (secretName: string | undefined, more?: { optional: true }) =>
-    secretName !== undefined && { secret: { secretName, defaultMode: 0o440, ...more } };
-  const candidates: readonly ExtraVolume[] = [
-    // This path is outside the data mount, so that a backup of the data never includes it (B8).
-    ['journal', 'SCS_JOURNAL', '/var/lib/scs-journal', claim(journalClaim)],
-    ['former-journal', 'SCS_FORMER_JOURNAL', '/var/lib/scs-former-journal', claim(formerClaim)],
-    ['backup', 'SCS_BACKUP', '/var/lib/scs-backup', claim(backup?.volumeClaim ?? own.backup)],
-    ['import', 'SCS_IMPORT', '/import', claim(importVolumeClaim, READ_ONLY), READ_ONLY],
-    ['cloud', 'SCS_CLOUD', '/etc/scs/cloud', secret(cloudSecret), READ_ONLY],
-    ['receipts', 'SCS_RECEIPTS', '/etc/scs/receipts', secret(receipts?.digestSecret, { optional: true }), READ_ONLY],
-  ];
-  const used = candidates.flatMap(([name, variable, path, source, access]) =>
-    source ? [{ name, variable, path, source, access }] : [],
-  );
-  return {
-    env: used.map(({ variable, path }) => ({ name: variable, value: path })),
-    mounts: used.map(({ name, path, access }) => ({ name, mountPath: path, ...access })),
-    volumes: used.map(({ name, source }) => ({ name, ...source })),
-  };
-};
-
 export type ClaimTemplate = NonNullable<NonNullable<StatefulSet['spec']>['volumeClaimTemplates']>[number];
 
 type PodSetting =
@@ -174,6 +139,104 @@ type PodSetting =
   | 'trustedCa'
   | 'sponsor'
   | 'vaultRequestPercent';
+type PodConfig = Pick<AgentConfig, PodSetting>;
+
+const vaultPodSpec = (vault: Vault, spec: VaultSpec, config: PodConfig, own: OwnClaims): PodSpec => {
+  const parts: OptionalParts = {
+    extraVolumes: extraVolumeParts(spec, own),
+    rights: rightsParts(spec, config.sponsor),
+    activation: activationParts(spec),
+    authorities: trustedCaParts(config),
+  };
+  return {
+    ...(spec.serviceAccountName !== undefined && { serviceAccountName: spec.serviceAccountName }),
+    ...placementOf(config, 'scs-vault'),
+    automountServiceAccountToken: false,
+    enableServiceLinks: false,
+    securityContext: podSecurity(config.isOpenShift)!,
+    terminationGracePeriodSeconds: 30,
+    containers: [vaultContainer(vault, spec, config, parts)],
+    volumes: vaultVolumes(vault, spec, parts),
+  };
+};
+
+/** The variables, mounts and volumes that each optional feature adds to the pod. */
+interface OptionalParts {
+  readonly extraVolumes: ReturnType<typeof extraVolumeParts>;
+  readonly rights: ReturnType<typeof rightsParts>;
+  readonly activation: ReturnType<typeof activationParts>;
+  readonly authorities: ReturnType<typeof trustedCaParts>;
+}
+
+const vaultContainer = (vault: Vault, { resources }: VaultSpec, config: PodConfig, parts: OptionalParts): Container => {
+  const { extraVolumes, rights, activation, authorities } = parts;
+  const requestMiB = Math.ceil((resources.memoryMiB * config.vaultRequestPercent) / 100);
+  return {
+    name: 'vault',
+    image: config.images.vault,
+    imagePullPolicy: config.images.pullPolicy,
+    env: [
+      ...commonEnv(config.masters),
+      { name: 'SCS_VAULT', value: `${vault.metadata.namespace}/${vault.metadata.name}` },
+      { name: 'SCS_VAULT_SPEC', value: '/etc/scs/vault/spec.json' },
+      { name: 'SCS_DATA', value: '/var/lib/scs' },
+      { name: 'SCS_DATA_KEY', value: '/etc/scs/data-key/key' },
+      // A statement takes a thread, so with Node's four, reads could stall the writer.
+      { name: 'UV_THREADPOOL_SIZE', value: '16' },
+      ...extraVolumes.env,
+      ...rights.env,
+      ...activation.env,
+      ...proxyEnv(config),
+      ...authorities.env,
+    ],
+    ports: [{ name: 'grpc', containerPort: VAULT_PORT }, HEALTH_PORT, ...rights.ports],
+    securityContext: containerSecurity()!,
+    resources: withResources(
+      { requests: { cpu: '50m', memory: `${requestMiB}Mi` }, limits: { memory: `${resources.memoryMiB}Mi` } },
+      config.resources?.vault,
+    ),
+    startupProbe: httpProbe('/livez', { periodSeconds: 2, timeoutSeconds: 5, failureThreshold: 300 }),
+    livenessProbe: httpProbe('/livez', { periodSeconds: 30, timeoutSeconds: 30, failureThreshold: 6 }),
+    readinessProbe: httpProbe('/readyz', { periodSeconds: 3, timeoutSeconds: 5 }),
+    volumeMounts: [
+      GENESIS_MOUNT,
+      TLS_MOUNT,
+      { name: 'spec', mountPath: '/etc/scs/vault', readOnly: true },
+      { name: 'data-key', mountPath: '/etc/scs/data-key', readOnly: true },
+      { name: 'sources', mountPath: '/etc/scs/sources', readOnly: true },
+      { name: 'data', mountPath: '/var/lib/scs' },
+      { name: 'tmp', mountPath: '/tmp' },
+      ...extraVolumes.mounts,
+      ...rights.mounts,
+      ...activation.mounts,
+      ...authorities.mounts,
+    ],
+  };
+};
+
+const vaultVolumes = (vault: Vault, spec: VaultSpec, parts: OptionalParts): Volume[] => {
+  const { extraVolumes, rights, activation, authorities } = parts;
+  const name = vaultObjectName(vault.metadata.name);
+  return [
+    genesisVolume(),
+    tlsVolume(),
+    { name: 'spec', configMap: { name } },
+    {
+      name: 'data-key',
+      secret: {
+        secretName: `${name}-data-key`,
+        defaultMode: 0o440,
+        ...(spec.encryption?.kms && { optional: true }),
+      },
+    },
+    { name: 'sources', secret: { secretName: sourceSecretName(name), defaultMode: 0o440, optional: true } },
+    memoryVolume('tmp', `${spec.resources.scratchMiB}Mi`),
+    ...extraVolumes.volumes,
+    ...rights.volumes,
+    ...activation.volumes,
+    ...authorities.volumes,
+  ];
+};
 
 /**
  * Builds the Vault's StatefulSet. `installed` is the claim template that it has already, which
@@ -182,26 +245,20 @@ type PodSetting =
  */
 export const vaultStatefulSet = (
   vault: Vault,
-  config: Pick<AgentConfig, PodSetting> & { readonly trustDigest: string },
+  config: PodConfig & { readonly trustDigest: string },
   own: OwnClaims = {},
   installed?: ClaimTemplate,
 ): StatefulSet => {
   const labels = labelsOf(vault);
   const spec = VaultSpec.parse(vault.spec);
-  const { storage, resources } = spec;
-  const requestMiB = Math.ceil((resources.memoryMiB * config.vaultRequestPercent) / 100);
-  const extraVolumes = extraVolumesOf(spec, own);
+  const { storage } = spec;
   const restoreRequest = vault.metadata.annotations?.[RESTORE_REQUEST];
-  const rights = rightsParts(spec, config.sponsor);
-  const activation = activationParts(spec);
-  const authorities = trustedCaParts(config);
-  const name = vaultObjectName(vault.metadata.name);
   return {
     apiVersion: 'apps/v1',
     kind: 'StatefulSet',
     metadata: metadataOf(vault),
     spec: {
-      serviceName: name,
+      serviceName: vaultObjectName(vault.metadata.name),
       replicas: 1,
       selector: { matchLabels: labels },
       persistentVolumeClaimRetentionPolicy: { whenDeleted: 'Retain', whenScaled: 'Retain' },
@@ -214,76 +271,7 @@ export const vaultStatefulSet = (
             ...(restoreRequest !== undefined && { [RESTORE_REQUEST]: restoreRequest }),
           },
         },
-        spec: {
-          ...(spec.serviceAccountName !== undefined && { serviceAccountName: spec.serviceAccountName }),
-          ...placementOf(config, 'scs-vault'),
-          automountServiceAccountToken: false,
-          enableServiceLinks: false,
-          securityContext: podSecurity(config.isOpenShift)!,
-          terminationGracePeriodSeconds: 30,
-          containers: [
-            {
-              name: 'vault',
-              image: config.images.vault,
-              imagePullPolicy: config.images.pullPolicy,
-              env: [
-                ...commonEnv(config.masters),
-                { name: 'SCS_VAULT', value: `${vault.metadata.namespace}/${vault.metadata.name}` },
-                { name: 'SCS_VAULT_SPEC', value: '/etc/scs/vault/spec.json' },
-                { name: 'SCS_DATA', value: '/var/lib/scs' },
-                { name: 'SCS_DATA_KEY', value: '/etc/scs/data-key/key' },
-                // A statement takes a thread, so with Node's four, reads could stall the writer.
-                { name: 'UV_THREADPOOL_SIZE', value: '16' },
-                ...extraVolumes.env,
-                ...rights.env,
-                ...activation.env,
-                ...proxyEnv(config),
-                ...authorities.env,
-              ],
-              ports: [{ name: 'grpc', containerPort: VAULT_PORT }, HEALTH_PORT, ...rights.ports],
-              securityContext: containerSecurity()!,
-              resources: withResources(
-                { requests: { cpu: '50m', memory: `${requestMiB}Mi` }, limits: { memory: `${resources.memoryMiB}Mi` } },
-                config.resources?.vault,
-              ),
-              startupProbe: httpProbe('/livez', { periodSeconds: 2, timeoutSeconds: 5, failureThreshold: 300 }),
-              livenessProbe: httpProbe('/livez', { periodSeconds: 30, timeoutSeconds: 30, failureThreshold: 6 }),
-              readinessProbe: httpProbe('/readyz', { periodSeconds: 3, timeoutSeconds: 5 }),
-              volumeMounts: [
-                GENESIS_MOUNT,
-                TLS_MOUNT,
-                { name: 'spec', mountPath: '/etc/scs/vault', readOnly: true },
-                { name: 'data-key', mountPath: '/etc/scs/data-key', readOnly: true },
-                { name: 'sources', mountPath: '/etc/scs/sources', readOnly: true },
-                { name: 'data', mountPath: '/var/lib/scs' },
-                { name: 'tmp', mountPath: '/tmp' },
-                ...extraVolumes.mounts,
-                ...rights.mounts,
-                ...activation.mounts,
-                ...authorities.mounts,
-              ],
-            },
-          ],
-          volumes: [
-            genesisVolume(),
-            tlsVolume(),
-            { name: 'spec', configMap: { name } },
-            {
-              name: 'data-key',
-              secret: {
-                secretName: `${name}-data-key`,
-                defaultMode: 0o440,
-                ...(spec.encryption?.kms && { optional: true }),
-              },
-            },
-            { name: 'sources', secret: { secretName: sourceSecretName(name), defaultMode: 0o440, optional: true } },
-            memoryVolume('tmp', `${resources.scratchMiB}Mi`),
-            ...extraVolumes.volumes,
-            ...rights.volumes,
-            ...activation.volumes,
-            ...authorities.volumes,
-          ],
-        },
+        spec: vaultPodSpec(vault, spec, config, own),
       },
       volumeClaimTemplates: [
         {
@@ -297,46 +285,6 @@ export const vaultStatefulSet = (
       ],
     },
   };
-};
-
-/**
- * Allows egress to the masters' ports, which may differ if they are in another cluster. A master
- * behind the proxy needs no rule, which would open its port at any address.
- */
-const mastersEgress = (masters: readonly string[], proxy: AgentConfig['proxy']): object[] => {
-  const direct = masters
-    .map((address) => parseHostPort(address))
-    .filter(({ host }) => !proxy || proxy.except.split(',').some((ending) => host.endsWith(ending)));
-  const ports = [...new Set(direct.map(({ port }) => port))];
-  return ports.length === 0 ? [] : [{ ports: ports.map(tcp) }];
-};
-
-/**
- * The credential endpoints of EKS Pod Identity and instance metadata. IRSA uses STS on port 443.
- */
-const ROLE_ADDRESSES = ['169.254.170.23/32', 'fd00:ec2::23/128', '169.254.169.254/32', 'fd00:ec2::254/128'];
-const roleEgress = [
-  { ports: [tcp(443)] },
-  { to: ROLE_ADDRESSES.map((cidr) => ({ ipBlock: { cidr } })), ports: [tcp(80)] },
-];
-
-const cloudPlaces = ({ encryption, journal, backup, segments, sources = [], receipts }: Partial<VaultSpec>) => {
-  const buckets = [journal, backup, segments, ...sources, ...(receipts?.folders ?? [])].map(bucketPlaceOf);
-  return [encryption?.kms, ...buckets].filter((place) => place !== undefined);
-};
-/** Azure's webhook gives a labelled pod a token, which the pod trades at Entra ID on port 443. */
-const usesAzureIdentity = (spec: Partial<VaultSpec>): boolean =>
-  spec.serviceAccountName !== undefined && cloudPlaces(spec).some((place) => 'container' in place);
-
-/** Allows egress to the manifest's buckets and KMS by port, as NetworkPolicy has no host names. */
-const cloudEgress = (spec: Partial<VaultSpec>): readonly { readonly ports: readonly object[] }[] => {
-  const places = cloudPlaces(spec);
-  const portOf = (endpoint = 'https://'): number =>
-    Number(/:(\d+)(\/|$)/.exec(endpoint)?.[1] ?? (endpoint.startsWith('https:') ? 443 : 80));
-  const named = places.map(({ endpoint }) => portOf(endpoint));
-  const ports = [...new Set(usesAzureIdentity(spec) ? [...named, 443] : named)].toSorted((a, b) => a - b);
-  const usesAwsRole = spec.cloudSecret === undefined && places.some((place) => 'region' in place);
-  return ports.length === 0 ? [] : [{ ports: ports.map(tcp) }, ...(usesAwsRole ? roleEgress : [])];
 };
 
 /**
@@ -378,7 +326,7 @@ export const vaultNetworkPolicy = (
       egress: [
         ...mastersEgress(masters, proxy),
         { to: dns, ports: [{ port: dnsPort, protocol: 'UDP' }, tcp(dnsPort)] },
-        ...(proxy ? [{ ports: [tcp(Number(new URL(proxy.url).port || 80))] }] : []),
+        ...proxyEgress(proxy),
         ...rights.egress,
         ...cloudEgress(vault.spec),
         ...databaseEgress(vault.spec),

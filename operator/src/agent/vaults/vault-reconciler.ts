@@ -1,17 +1,12 @@
 /** Reconciles a Vault: creates its objects, checks its health and registers it with the masters. */
-import { publicKeyOf, signStatement } from '@scs/protocol/core';
+import { signStatement } from '@scs/protocol/core';
 import type { VaultOffer } from '@scs/protocol/log';
 import type { Vault, VaultStatus } from '@scs/protocol/resources';
 import { MastersUnavailable, readRecord, type MastersPort } from '@scs/proto';
-import type { Cluster } from '../../kube/client.ts';
-import { isApiError, REFUSALS } from '../../kube/errors.ts';
-import type { EventRecorder } from '../../kube/events.ts';
 import * as kinds from '../../kube/kinds.ts';
-import type { Pod, Secret, Service, StatefulSet } from '../../kube/objects.ts';
+import type { Pod, Secret } from '../../kube/objects.ts';
 import { sameJson } from '../../kube/same-json.ts';
 import type { Requeue } from '../../kube/work-queue.ts';
-import type { AdmissionGuard } from '../admission-guard.ts';
-import type { AgentConfig } from '../config.ts';
 import {
   isActorName,
   namedActors,
@@ -21,43 +16,20 @@ import {
   type ActorDirectory,
 } from './actor-names.ts';
 import { predictRegistrationFailure } from './admission.ts';
-import { ensureDataKey, noteNeededKey } from './data-key.ts';
+import { noteNeededKey } from './data-key.ts';
 import { decideVault, isNormalReason, type VaultHealth, type VaultInput } from './decide-vault.ts';
 import { signedDeclaration, type SignedDeclaration } from './enforcement.ts';
 import type { Diagnosis } from '../pod-diagnosis.ts';
-import { readerStatefulSet } from './reader-objects.ts';
-import { relabel } from './relabel.ts';
+import { ensureObjects, type ObjectsContext } from './ensure-objects.ts';
 import { withAllowedRights } from './rights-objects.ts';
 import { unknownRuleName } from './rule-names.ts';
-import { ensureSourceSecret, sourceSecretName } from './source-objects.ts';
-import { isStale } from './stale-pod.ts';
-import { diagnoseStatefulPod } from './stateful-pod.ts';
-import { ensureClaims, growClaims, installedTemplate } from './vault-claims.ts';
-import {
-  metadataOf,
-  rightsService,
-  vaultAddress,
-  vaultConfigMap,
-  vaultNetworkPolicy,
-  vaultObjectName,
-  vaultService,
-  vaultStatefulSet,
-} from './vault-objects.ts';
+import { growClaims } from './vault-claims.ts';
+import { vaultAddress, vaultObjectName } from './vault-objects.ts';
 
-export interface VaultContext {
-  readonly cluster: Pick<Cluster, 'get' | 'apply' | 'applyStatus' | 'create' | 'replace' | 'delete'>;
+export interface VaultContext extends ObjectsContext {
   readonly masters: Pick<MastersPort, 'getLeaf' | 'submit' | 'isReadOnly'>;
-  readonly config: AgentConfig;
-  /** Without it, the status says nothing of refused or changed pods. */
-  readonly guard?: AdmissionGuard;
-  readonly events: Pick<EventRecorder, 'record'>;
-  readonly enterprise: { readonly address: string; readonly seed: string };
   readonly founders: ActorDirectory['founders'];
   readonly genesisDigest: string;
-  /** The SHA-256 of the whole genesis file and the TLS certificate, in hex. */
-  readonly trustDigest: string;
-  /** Whether the genesis names simulated enclaves. */
-  readonly simulated?: boolean;
   /** The number of size bands that the policy prices. */
   readonly sizeBands: number;
   readonly now: () => number;
@@ -78,63 +50,95 @@ const APPROVING_MS = 5_000;
 /** Under earlier protocol versions, a new Vault starts even if its rules have unknown names. */
 const STRICT_RULES_FROM = 6;
 
+interface ResolvedManifest {
+  /** The Vault as its owner wrote it, which may refer to actors by name. */
+  readonly written: Vault;
+  readonly actors: Awaited<ReturnType<typeof namedActors>>;
+  /** The same Vault with the actors' addresses. */
+  readonly vault: Vault;
+}
+
+/** `refusals` keeps the masters' last refusal of each Vault from one call to the next. */
 export const reconcileVault = async (
   context: VaultContext,
   written: Vault,
   refusals: Map<string, RegistrationFailure>,
   signal: AbortSignal,
 ): Promise<Requeue> => {
-  const { cluster, config, enterprise } = context;
   if (written.metadata.deletionTimestamp) return {};
   const actors = await namedActors(context, written, signal);
   const vault = withAddresses(written, actors);
   // Until a master answers, nobody knows whether the Vault is ours.
   if (isActorName(vault.spec.enterprise) && !actors.some(({ name }) => name === vault.spec.enterprise))
     return { requeueAfterMs: NOT_READY_MS };
+
+  const input = await applyAndObserve(context, { written, actors, vault }, refusals, signal);
+  const decision = decideVault(input, context.now());
+  if (decision.register && !input.mastersReadOnly) await register(context, decision.register, refusals, signal);
+  await writeStatus(context, vault, { ...decision.status, ...(actors.length > 0 && { actors }) });
+  return { requeueAfterMs: recheckMs(input, decision.status) };
+};
+
+const recheckMs = ({ vault, health }: VaultInput, status: VaultStatus): number => {
+  if (status.state !== 'Ready') return NOT_READY_MS;
+  const approves = vault.spec.rules?.some(({ statements }) => statements === 'approved');
+  return approves || health?.tables?.awaited.length ? APPROVING_MS : READY_MS;
+};
+
+/** Applies the manifest if the Vault is this enterprise's, and gathers the facts for its status. */
+const applyAndObserve = async (
+  context: VaultContext,
+  { written, actors, vault }: ResolvedManifest,
+  refusals: ReadonlyMap<string, RegistrationFailure>,
+  signal: AbortSignal,
+): Promise<VaultInput> => {
+  const { cluster, config, enterprise } = context;
   const key = `${vault.metadata.namespace}/${vault.metadata.name}`;
   const isOurs = vault.spec.enterprise === enterprise.address;
   const podName = `${vaultObjectName(vault.metadata.name)}-0`;
   const pod = await cluster.get<Pod>({ kind: kinds.Pod, namespace: config.namespace, name: podName }, { signal });
+
   // A running Vault gets its manifest first, so that neither a refused object nor an answer of the
   // masters holds up a rule (C5).
   const health = isOurs ? await declareSpec(context, vault, signal) : undefined;
   if (pod && health) noteNeededKey(vault, pod, health.wrappingKeyId);
   let unapplied = isOurs && pod ? await ensureObjects(context, vault, pod, signal) : undefined;
-  const mastersView = await certifiedVault(context, key, signal);
-  const misnamed = await unknownRuleName(context.masters, mastersView.semanticVersion, written, signal);
-  const isStrict = (mastersView.protocolVersion ?? 0) >= STRICT_RULES_FROM && !pod;
-  const refusalAhead =
-    isOurs && mastersView.mastersReachable && (!mastersView.certified || mastersView.certified.removedAt !== undefined)
-      ? ((await predictRegistrationFailure(context, vault, signal)) ?? (isStrict ? misnamed : undefined))
-      : undefined;
+
+  const mastersView = await readMastersView(context, key, signal);
+  const ruleProblem = await unknownRuleName(context.masters, mastersView.semanticVersion, written, signal);
+  let refusalAhead: Diagnosis | undefined;
+  if (isOurs && isKnownUnregistered(mastersView)) {
+    refusalAhead = await predictRegistrationFailure(context, vault, signal);
+    if (!pod && hasStrictRules(mastersView)) refusalAhead ??= ruleProblem;
+  }
   // Do not start a Vault that cannot be registered.
   if (isOurs && !pod && !refusalAhead) unapplied = await ensureObjects(context, vault, pod, signal);
-  const decision = decideVault(
-    {
-      vault,
-      enterprise: enterprise.address,
-      pod,
-      health,
-      ...mastersView,
-      refusal: refusals.get(key),
-      refusalAhead,
-      pendingNames: pendingNames(written, actors),
-      unapplied: unapplied ?? (health && (unknownActors(actors) ?? misnamed)),
-      enclaves: await context.guard?.troubleOf(vault.metadata.name, signal),
-      undersized: isOurs ? await growClaims(cluster, vault, signal) : undefined,
-      hasJournalClaim: hasJournalClaim(vault, pod, config.journalClaims && unapplied?.reason !== 'ClaimRefused'),
-      subjectRights: config.subjectRights,
-      simulated: context.simulated,
-      hasCertificate: isOurs && (await hasCertificate(context, vault, signal)),
-    },
-    context.now(),
-  );
-  if (decision.register && !mastersView.mastersReadOnly) await register(context, decision.register, refusals, signal);
-  await writeStatus(context, vault, { ...decision.status, ...(actors.length > 0 && { actors }) });
-  if (decision.status.state !== 'Ready') return { requeueAfterMs: NOT_READY_MS };
-  const approves = vault.spec.rules?.some(({ statements }) => statements === 'approved');
-  return { requeueAfterMs: approves || health?.tables?.awaited.length ? APPROVING_MS : READY_MS };
+
+  const getsDefaultClaim = config.journalClaims && unapplied?.reason !== 'ClaimRefused';
+  if (health) unapplied ??= unknownActors(actors) ?? ruleProblem;
+  return {
+    vault,
+    enterprise: enterprise.address,
+    pod,
+    health,
+    ...mastersView,
+    refusal: refusals.get(key),
+    refusalAhead,
+    pendingNames: pendingNames(written, actors),
+    unapplied,
+    enclaves: await context.guard?.troubleOf(vault.metadata.name, signal),
+    undersized: isOurs ? await growClaims(cluster, vault, signal) : undefined,
+    hasJournalClaim: hasJournalClaim(vault, pod, getsDefaultClaim),
+    subjectRights: config.subjectRights,
+    simulated: context.simulated,
+    hasCertificate: isOurs && (await hasCertificate(context, vault, signal)),
+  };
 };
+
+const isKnownUnregistered = ({ mastersReachable, certified }: MastersView): boolean =>
+  mastersReachable && (!certified || certified.removedAt !== undefined);
+
+const hasStrictRules = ({ protocolVersion = 0 }: MastersView): boolean => protocolVersion >= STRICT_RULES_FROM;
 
 const declareSpec = (context: VaultContext, vault: Vault, signal: AbortSignal): Promise<VaultHealth | undefined> => {
   const { config, enterprise, genesisDigest } = context;
@@ -151,75 +155,6 @@ export interface RegistrationFailure {
   readonly message: string;
 }
 
-/** Applies the Vault's objects. Returns the reason if part of the manifest has no effect. */
-const ensureObjects = async (
-  context: VaultContext,
-  asked: Vault,
-  pod: Pod | undefined,
-  signal: AbortSignal,
-): Promise<Diagnosis | undefined> => {
-  const { cluster, config, trustDigest, guard } = context;
-  const vault = withAllowedRights(asked, config);
-  try {
-    const keyProblem = await ensureDataKey(context, vault, pod, signal);
-    // The running pod may hold the last copy of the key, so nothing may replace it.
-    if (keyProblem) return keyProblem;
-    await relabel(cluster, vault, config.inherited, signal);
-    const secret = metadataOf(vault, sourceSecretName(vaultObjectName(vault.metadata.name)));
-    const passwordProblem = await ensureSourceSecret(cluster, vault, secret, signal);
-    await cluster.apply(vaultConfigMap(vault, publicKeyOf(context.enterprise.seed)), { signal });
-    await cluster.apply(vaultService(vault), { signal });
-    await ensureRightsService(context, vault, signal);
-    await cluster.apply(vaultNetworkPolicy(vault, config), { signal });
-    const { own, refused } = await ensureClaims(cluster, vault, config.journalClaims, signal);
-    const wanted = vaultStatefulSet(
-      vault,
-      { ...config, trustDigest },
-      own,
-      await installedTemplate(cluster, vault, signal),
-    );
-    const set = await cluster.apply(wanted, { signal });
-    if (isStale(set, pod)) {
-      // The pod is deleted only if it is unchanged, so one that has just become ready stays.
-      const { uid, resourceVersion } = pod.metadata;
-      await cluster.delete(kinds.refOf(pod, kinds.Pod), { uid, resourceVersion, signal });
-    }
-    const readersProblem = await ensureReaders(context, vault, signal);
-    const podProblem = guard && (await diagnoseStatefulPod(cluster, guard, { wanted, stored: set }, signal));
-    return (
-      (await missingSecret(cluster, vault, pod, signal)) ?? podProblem ?? refused ?? passwordProblem ?? readersProblem
-    );
-  } catch (thrown) {
-    if (!isApiError(thrown, ...REFUSALS)) throw thrown;
-    const advice = ['Forbidden', 'Internal'].includes(thrown.code)
-      ? "Meet that rule with the chart's values, or ask the cluster's administrator"
-      : "Correct the manifest or the chart's values, such as commonLabels, or ask the cluster's administrator";
-    return {
-      reason: 'ObjectRefused',
-      message: `Kubernetes refuses an object of this Vault: ${thrown.message.replace(/[.]$/, '')}. ${advice}.`,
-    };
-  }
-};
-
-/**
- * Applies the readers' StatefulSet. The agent may not delete StatefulSets, so it scales an unneeded
- * one to zero.
- */
-const ensureReaders = async (
-  context: VaultContext,
-  vault: Vault,
-  signal: AbortSignal,
-): Promise<Diagnosis | undefined> => {
-  const { cluster, guard } = context;
-  const wanted = readerStatefulSet(vault, context);
-  if (!vault.spec.receipts) {
-    const found = await cluster.get<StatefulSet>(kinds.refOf(wanted), { signal });
-    if (!found?.metadata.ownerReferences?.some(({ uid }) => uid === vault.metadata.uid)) return undefined;
-  }
-  const stored = await cluster.apply(wanted, { signal });
-  return guard && diagnoseStatefulPod(cluster, guard, { wanted, stored }, signal);
-};
-
 /** Returns whether the TLS certificate for serving subjects exists (C4). */
 const hasCertificate = async (context: VaultContext, vault: Vault, signal: AbortSignal): Promise<boolean> => {
   const { rights } = vault.spec;
@@ -229,35 +164,7 @@ const hasCertificate = async (context: VaultContext, vault: Vault, signal: Abort
   return ['tls.crt', 'tls.key'].every((entry) => found?.data?.[entry] !== undefined);
 };
 
-/** Checks for the cloud Secret, because a pod's status does not say that a Secret is missing. */
-const missingSecret = async (
-  cluster: VaultContext['cluster'],
-  { metadata: { namespace }, spec: { cloudSecret } }: Vault,
-  pod: Pod | undefined,
-  signal: AbortSignal,
-): Promise<Diagnosis | undefined> => {
-  if (cloudSecret === undefined || pod?.status?.phase !== 'Pending') return undefined;
-  if (await cluster.get<Secret>({ kind: kinds.Secret, namespace: namespace!, name: cloudSecret }, { signal }))
-    return undefined;
-  return {
-    reason: 'SecretMissing',
-    message: `spec.cloudSecret names Secret ${cloudSecret}, which isn't in namespace ${namespace}. Make it, with access-key-id and secret-access-key, or azure-account-key; the Vault starts by itself then.`,
-  };
-};
-
-/** Without `rights`, deletes the Service, but only if this Vault owns it. */
-const ensureRightsService = async (context: VaultContext, vault: Vault, signal: AbortSignal): Promise<void> => {
-  const { cluster, config } = context;
-  const wanted = rightsService(vault, config);
-  if (vault.spec.rights) return void (await cluster.apply(wanted, { signal }));
-  const ref = kinds.refOf(wanted);
-  const found = await cluster.get<Service>(ref, { signal });
-  const uid = found?.metadata?.uid;
-  if (uid === undefined || !found?.metadata?.ownerReferences?.some((owner) => owner.uid === vault.metadata.uid)) return;
-  await cluster.delete(ref, { uid, signal });
-};
-
-const certifiedVault = async ({ masters }: VaultContext, key: string, signal: AbortSignal): Promise<CertifiedVault> => {
+const readMastersView = async ({ masters }: VaultContext, key: string, signal: AbortSignal): Promise<MastersView> => {
   try {
     const certified = await readRecord(masters, 'vault', key, { signal, timeoutMs: 5_000 });
     const meta = await readRecord(masters, 'meta', '', { signal, timeoutMs: 5_000 });
@@ -269,7 +176,7 @@ const certifiedVault = async ({ masters }: VaultContext, key: string, signal: Ab
     throw thrown;
   }
 };
-interface CertifiedVault extends Pick<
+interface MastersView extends Pick<
   VaultInput,
   'mastersReachable' | 'mastersReadOnly' | 'certified' | 'protocolVersion'
 > {
@@ -297,12 +204,23 @@ const writeStatus = async ({ cluster, events }: VaultContext, vault: Vault, stat
   await cluster.applyStatus(kinds.statusPatch('Vault', vault, status));
   const record = (type: 'Normal' | 'Warning', { reason, message: note }: Diagnosis): void =>
     events.record({ regarding: kinds.identityOf(vault), type, reason, action: 'Reconcile', note });
-  const requested = status.conditions?.find(({ type }) => type === 'RequestsAnswered');
-  if (requested && (status.waitingRequests ?? 0) > (before?.waitingRequests ?? 0)) record('Normal', requested);
-  for (const warned of status.conditions?.filter(({ type }) => WARNED_CONDITIONS.includes(type)) ?? [])
-    if (!before?.conditions?.some(({ message }) => message === warned.message)) record('Warning', warned);
-  const readyOf = (of: Vault['status']) => of?.conditions?.find(({ type }) => type === 'Ready');
-  const ready = readyOf(status);
-  if (!ready || (before?.state === status.state && readyOf(before)?.reason === ready.reason)) return;
-  record(isNormalReason(ready.reason) ? 'Normal' : 'Warning', ready);
+
+  const requests = conditionIn(status, 'RequestsAnswered');
+  const hasMoreRequests = (status.waitingRequests ?? 0) > (before?.waitingRequests ?? 0);
+  if (requests && hasMoreRequests) record('Normal', requests);
+
+  for (const warning of newWarnings(before, status)) record('Warning', warning);
+
+  const ready = conditionIn(status, 'Ready');
+  if (!ready) return;
+  const hasChanged = before?.state !== status.state || conditionIn(before, 'Ready')?.reason !== ready.reason;
+  if (hasChanged) record(isNormalReason(ready.reason) ? 'Normal' : 'Warning', ready);
+};
+
+const conditionIn = (status: Vault['status'], type: string): Diagnosis | undefined =>
+  status?.conditions?.find((condition) => condition.type === type);
+
+const newWarnings = (before: Vault['status'], { conditions = [] }: VaultStatus): Diagnosis[] => {
+  const knownMessages = new Set(before?.conditions?.map(({ message }) => message));
+  return conditions.filter(({ type, message }) => WARNED_CONDITIONS.includes(type) && !knownMessages.has(message));
 };

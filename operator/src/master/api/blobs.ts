@@ -1,6 +1,9 @@
 /**
  * Stores tasks' sealed blobs (rules M3, M5, H5). The decided task limits what may be stored. At
  * least two masters hold each blob, and it is dropped with its task.
+ *
+ * A slice blob comes from the enclave that computes one Vault's part. Its mailbox names the
+ * recipient, such as the aggregator enclave. A result blob comes from the aggregator.
  */
 import { EventEmitter, once } from 'node:events';
 import { equalBytes } from '@scs/protocol/core';
@@ -34,14 +37,18 @@ const AWAITED_MS = 500;
 type BlobName =
   | { readonly kind: 'slice'; readonly vault: string; readonly mailbox: string; readonly isOfJoin: boolean }
   | { readonly kind: 'result'; readonly digest: string };
-/** Parses `slice/NAMESPACE/VAULT/MAILBOX`, with `/PART` for a join, or `result/DIGEST`. */
+/** `slice/NAMESPACE/VAULT/MAILBOX`. A join adds `/key`, `/digest` or the number of a chunk. */
+const SLICE_NAME = /^slice\/([a-z0-9-]{1,63}\/[a-z0-9.-]{1,63})\/([0-9a-f]{64})(?:\/(key|digest|0|[1-9]\d?))?$/;
+/** `result/DIGEST`. */
+const RESULT_NAME = /^result\/([0-9a-f]{64})$/;
+
 const parseName = (name: string): BlobName | undefined => {
-  const slice = /^slice\/([a-z0-9-]{1,63}\/[a-z0-9.-]{1,63})\/([0-9a-f]{64})(?:\/(key|digest|0|[1-9]\d?))?$/.exec(name);
+  const slice = SLICE_NAME.exec(name);
   if (slice) {
     const [, vault = '', mailbox = '', part] = slice;
     return Number(part) > MAX_JOIN_CHUNKS ? undefined : { kind: 'slice', vault, mailbox, isOfJoin: part !== undefined };
   }
-  const result = /^result\/([0-9a-f]{64})$/.exec(name);
+  const result = RESULT_NAME.exec(name);
   return result ? { kind: 'result', digest: result[1]! } : undefined;
 };
 
@@ -57,7 +64,7 @@ const takesBlob = ({ state, plan }: TaskRecord, name: BlobName): boolean =>
     : state === 'dispatched';
 
 /** Returns whether the blob is sealed to the current aggregator enclave, for the current set. */
-const isCurrent = (record: TaskRecord, name: BlobName | undefined): boolean =>
+const isForCurrentMailbox = (record: TaskRecord, name: BlobName | undefined): boolean =>
   name?.kind === 'slice' && name.mailbox === mailboxOf(record);
 
 /** Throws CallError unless this enterprise may upload the blob at this point. */
@@ -69,7 +76,7 @@ const mustOwn = (enterprise: string, record: TaskRecord, name: BlobName): void =
   }
   const part = record.parts.find((p) => p.vault === name.vault);
   if (part?.enterprise !== enterprise) throw denied(`${name.vault} is not a Vault of yours in this task`);
-  if (!isCurrent(record, name))
+  if (!isForCurrentMailbox(record, name))
     throw unavailableError('that is not the current aggregator’s seal key and set, as far as this master knows');
 };
 
@@ -101,18 +108,18 @@ export class Blobs {
 
   /** Validates and stores an enterprise's blob, and copies it to the peers. Throws CallError. */
   async put(enterprise: string, task: string, name: string, bytes: Uint8Array): Promise<string> {
-    const { record, parsed } = this.#acceptable(task, name, bytes);
+    const { record, parsed } = this.#validate(task, name, bytes);
     mustOwn(enterprise, record, parsed);
-    const held = parsed.kind === 'slice' && this.local(task, name);
+    const existingSlice = parsed.kind === 'slice' ? this.local(task, name) : undefined;
     this.#disk.transaction(true, () => {
-      if (parsed.kind === 'slice') this.#dropOthers(task, parsed);
+      if (parsed.kind === 'slice') this.#dropOtherMailboxes(task, parsed);
       // No result is decided yet, so drop the old ones to make room for the current aggregator.
-      else if (this.#results(task, name) >= MAX_RESULTS) this.#disk.dropBlobs(task, 'result/');
+      else if (this.#countOtherResults(task, name) >= MAX_RESULTS) this.#disk.dropBlobs(task, 'result/');
       this.#store({ task, name, bytes });
     });
     // Callers upload each slice blob to two masters, and the first has already copied it. Results
     // are kept for a long time, so both masters copy them.
-    if (held && equalBytes(held, bytes)) return blobDigest(bytes);
+    if (existingSlice && equalBytes(existingSlice, bytes)) return blobDigest(bytes);
     const stored = await firstDefined(this.#peers.map((peer) => this.#copyTo(peer, task, name, bytes)));
     if (!stored) throw unavailableError('no other master could store the blob');
     return blobDigest(bytes);
@@ -135,16 +142,16 @@ export class Blobs {
 
   /** Stores an untrusted peer's blob within limits, never replacing one. Throws CallError. */
   take(task: string, name: string, bytes: Uint8Array): string {
-    const { record, parsed } = this.#acceptable(task, name, bytes);
-    if (parsed.kind === 'result' && this.#results(task, name) >= MAX_RESULTS)
+    const { record, parsed } = this.#validate(task, name, bytes);
+    if (parsed.kind === 'result' && this.#countOtherResults(task, name) >= MAX_RESULTS)
       throw resourceExhausted('too many results of one task');
     // The two masters that received a slice blob sync it. This copy is synced with the next block.
-    this.#disk.transaction(parsed.kind === 'result', () => this.#keep(record, parsed, { task, name, bytes }));
+    this.#disk.transaction(parsed.kind === 'result', () => this.#storeIfAbsent(record, parsed, { task, name, bytes }));
     return blobDigest(bytes);
   }
 
   /** Drops the Vault's blobs for other mailboxes than this one and the `spared` one. */
-  #dropOthers(task: string, { vault, mailbox }: Extract<BlobName, { kind: 'slice' }>, spared?: string): void {
+  #dropOtherMailboxes(task: string, { vault, mailbox }: Extract<BlobName, { kind: 'slice' }>, spared?: string): void {
     for (const { name } of this.#disk.blobSizes(task)) {
       const other = parseName(name);
       if (other?.kind === 'slice' && other.vault === vault && other.mailbox !== mailbox && other.mailbox !== spared)
@@ -156,22 +163,23 @@ export class Blobs {
    * Stores a blob unless it exists. A Vault has at most two mailboxes: the current one, and one
    * that we may not know yet.
    */
-  #keep(record: TaskRecord, parsed: BlobName, blob: StoredBlob): void {
+  #storeIfAbsent(record: TaskRecord, parsed: BlobName, blob: StoredBlob): void {
     const { task, name } = blob;
     if (this.#disk.blob(task, name)) return;
-    if (parsed.kind === 'slice' && !isCurrent(record, parsed)) this.#dropOthers(task, parsed, mailboxOf(record));
+    if (parsed.kind === 'slice' && !isForCurrentMailbox(record, parsed))
+      this.#dropOtherMailboxes(task, parsed, mailboxOf(record));
     this.#store(blob);
   }
   #store(blob: StoredBlob): void {
     this.#disk.putBlob(blob);
     this.#arrivals.emit(`${blob.task}/${blob.name}`);
   }
-  /** Counts the task's other results. */
-  #results(task: string, name: string): number {
+
+  #countOtherResults(task: string, name: string): number {
     return this.#disk.blobSizes(task).filter((b) => b.name !== name && b.name.startsWith('result/')).length;
   }
 
-  #acceptable(task: string, name: string, bytes: Uint8Array): { record: TaskRecord; parsed: BlobName } {
+  #validate(task: string, name: string, bytes: Uint8Array): { record: TaskRecord; parsed: BlobName } {
     const parsed = parseName(name);
     if (!parsed) throw invalid('no such kind of blob');
     if (bytes.length === 0 || bytes.length > maxBytesOf(parsed))
@@ -189,7 +197,7 @@ export class Blobs {
   async get(enterprise: string, task: string, name: string): Promise<Uint8Array | undefined> {
     const record = this.#tasks.record(task);
     if (!record || !involvesEnterprise(record, enterprise)) throw denied('you have no part in that task');
-    if (isCurrent(record, parseName(name)) && !this.local(task, name))
+    if (isForCurrentMailbox(record, parseName(name)) && !this.local(task, name))
       // If it does not arrive in time, another master may still have it.
       await once(this.#arrivals, `${task}/${name}`, { signal: AbortSignal.timeout(AWAITED_MS) }).catch(() => undefined);
     return this.find(task, name);
@@ -212,23 +220,23 @@ export class Blobs {
     const record = this.#tasks.record(task);
     const parsed = parseName(name);
     if (!record || !parsed) return;
-    const decided = parsed.kind === 'result' && parsed.digest === record.sealedResult;
-    const open =
-      takesBlob(record, parsed) &&
-      (parsed.kind === 'slice' ? isCurrent(record, parsed) : this.#results(task, name) < MAX_RESULTS);
-    if (decided || open) this.#keep(record, parsed, { task, name, bytes });
+    if (this.#mayKeepFetched(record, parsed, { task, name }))
+      this.#storeIfAbsent(record, parsed, { task, name, bytes });
+  }
+
+  #mayKeepFetched(record: TaskRecord, parsed: BlobName, { task, name }: Pick<StoredBlob, 'task' | 'name'>): boolean {
+    if (parsed.kind === 'slice') return takesBlob(record, parsed) && isForCurrentMailbox(record, parsed);
+    const hasRoom = takesBlob(record, parsed) && this.#countOtherResults(task, name) < MAX_RESULTS;
+    return hasRoom || parsed.digest === record.sealedResult;
   }
 
   async #fetchFrom(peer: BlobPeer, task: string, name: string): Promise<Uint8Array | undefined> {
     try {
       const bytes = await peer.fetchBlob(task, name);
       const parsed = parseName(name);
-      const fits =
-        bytes &&
-        parsed &&
-        bytes.length <= maxBytesOf(parsed) &&
-        (parsed.kind === 'slice' || parsed.digest === blobDigest(bytes));
-      return fits ? bytes : undefined;
+      if (!bytes || !parsed || bytes.length > maxBytesOf(parsed)) return undefined;
+      if (parsed.kind === 'result' && parsed.digest !== blobDigest(bytes)) return undefined;
+      return bytes;
     } catch (thrown) {
       this.#logger.info({ peer: peer.index, ...errorFields(thrown) }, 'a blob could not be fetched from a peer');
       return undefined;
@@ -242,7 +250,9 @@ export class Blobs {
   collectGarbage(objectExists: (uid: string) => boolean, mayBeForgotten = (_uid: string) => false): void {
     for (const task of this.#disk.blobTasks()) {
       const ended = this.#tasks.hasEnded(task);
-      if (ended === false || (ended === undefined && mayBeForgotten(task))) continue;
+      const isInState = ended !== undefined;
+      const isStillNeeded = isInState ? !ended : mayBeForgotten(task);
+      if (isStillNeeded) continue;
       if (ended && objectExists(task)) this.#disk.dropBlobs(task, 'slice/');
       else this.#disk.dropBlobs(task);
     }

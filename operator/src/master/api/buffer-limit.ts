@@ -22,51 +22,89 @@ interface Incoming {
 }
 const isIncoming = (call: object): call is Incoming => 'stream' in call && 'incomingEncoding' in call;
 
+/** Counts one call's bytes towards its caller's total, and ends the call beyond the limit. */
+class CallMeter {
+  readonly #stream: ServerHttp2Stream;
+  readonly #caller: string;
+  readonly #bytesByCaller: Map<string, number>;
+  #callBytes = 0;
+  #wasRead = false;
+
+  constructor(stream: ServerHttp2Stream, caller: string, bytesByCaller: Map<string, number>) {
+    this.#stream = stream;
+    this.#caller = caller;
+    this.#bytesByCaller = bytesByCaller;
+  }
+
+  /** Notes that the handler has read the bytes so far. They stop counting with the next chunk. */
+  markRead(): void {
+    this.#wasRead = true;
+  }
+
+  addChunk(chunk: Buffer): void {
+    const unreadBytes = this.#wasRead ? 0 : this.#callBytes;
+    this.#wasRead = false;
+    this.#holdOrEnd(unreadBytes + chunk.length + CHUNK_OVERHEAD_BYTES);
+  }
+
+  addUnsentReply(): void {
+    this.#holdOrEnd(this.#callBytes + this.#stream.writableLength);
+  }
+
+  release(): void {
+    this.#hold(0);
+  }
+
+  #holdOrEnd(bytes: number): void {
+    const callerBytes = this.#hold(bytes);
+    if (callerBytes > MAX_BYTES) this.#stream.close(constants.NGHTTP2_ENHANCE_YOUR_CALM);
+  }
+
+  /** Sets the bytes that this call holds, and returns its caller's total. */
+  #hold(bytes: number): number {
+    const callerBytes = (this.#bytesByCaller.get(this.#caller) ?? 0) + bytes - this.#callBytes;
+    this.#callBytes = bytes;
+    if (callerBytes > 0) this.#bytesByCaller.set(this.#caller, callerBytes);
+    else this.#bytesByCaller.delete(this.#caller);
+    return callerBytes;
+  }
+}
+
+interface Caller {
+  readonly identity: string;
+  readonly auth: ReturnType<ServerInterceptingCall['getAuthContext']>;
+}
+
 /** Returns an interceptor that ends only the call that exceeds its caller's limit. */
 export const limitBufferedBytes = (authorities: Authorities): ServerInterceptor => {
   const bytesByCaller = new Map<string, number>();
-  const callers = new WeakMap<
-    object,
-    { readonly caller: string; readonly auth: ReturnType<ServerInterceptingCall['getAuthContext']> }
-  >();
+  const callerByConnection = new WeakMap<object, Caller>();
   return ({ requestStream, responseStream }, call) => {
     if (!isIncoming(call)) throw new TypeError('this version of grpc-js keeps the stream of a call elsewhere');
     const { stream, incomingEncoding } = call;
     const connection = stream.session ?? stream;
-    const { caller, auth } = callers.get(connection) ?? {
-      caller: callerIdentity(call, authorities) ?? '',
+    const caller = callerByConnection.get(connection) ?? {
+      identity: callerIdentity(call, authorities) ?? '',
       auth: call.getAuthContext(),
     };
-    callers.set(connection, { caller, auth });
-    let callBytes = 0;
-    let isRead = false;
-    /** Sets the bytes that this call holds, and returns its caller's total. */
-    const hold = (bytes: number): number => {
-      const callerBytes = (bytesByCaller.get(caller) ?? 0) + bytes - callBytes;
-      callBytes = bytes;
-      if (callerBytes > 0) bytesByCaller.set(caller, callerBytes);
-      else bytesByCaller.delete(caller);
-      return callerBytes;
-    };
+    callerByConnection.set(connection, caller);
+
+    const meter = new CallMeter(stream, caller.identity, bytesByCaller);
     // A request stream pauses until each message is read. A unary request is held to the end.
-    if (requestStream) stream.on('resume', () => (isRead = true));
-    const holdOrEnd = (bytes: number): void => {
-      if (hold(bytes) > MAX_BYTES) stream.close(constants.NGHTTP2_ENHANCE_YOUR_CALM);
-    };
-    stream.on('data', (piece: Buffer) => {
-      const before = isRead ? 0 : callBytes;
-      isRead = false;
-      holdOrEnd(before + piece.length + CHUNK_OVERHEAD_BYTES);
-    });
-    stream.once('close', () => hold(0));
+    if (requestStream) stream.on('resume', () => meter.markRead());
+    stream.on('data', (chunk: Buffer) => meter.addChunk(chunk));
+    stream.once('close', () => meter.release());
+
     const bounded = new ServerInterceptingCall(call, {
       start: (next) => (incomingEncoding === 'identity' ? next() : call.sendStatus(COMPRESSION_UNSUPPORTED)),
       sendMessage: (message, next) => {
         next(message);
-        if (!responseStream) holdOrEnd(callBytes + stream.writableLength); // Streaming handlers apply backpressure themselves.
+        // Streaming handlers apply backpressure themselves.
+        if (!responseStream) meter.addUnsentReply();
       },
     });
-    bounded.getAuthContext = () => auth; // Cache the connection's certificate, which grpc-js would parse again for each call.
+    // Cache the connection's certificate, which grpc-js would parse again for each call.
+    bounded.getAuthContext = () => caller.auth;
     return bounded;
   };
 };

@@ -10,7 +10,8 @@ import {
 import {
   Server,
   status,
-  type sendUnaryData,
+  type handleServerStreamingCall,
+  type handleUnaryCall,
   type ServerCredentials,
   type ServerUnaryCall,
   type ServerWritableStream,
@@ -36,7 +37,7 @@ export interface CallContext {
 
 type Message = MessageShape<DescMessage>;
 type Call = ServerUnaryCall<Message, Message> | ServerWritableStream<Message, Message>;
-const identified = (call: Call, context: CallContext): string => {
+const authorize = (call: Call, context: CallContext): string => {
   const identity = callerIdentity(call, context.authorities);
   if (identity === undefined || !context.admits(identity))
     throw denied('the certificate stands for nobody who may call this');
@@ -59,6 +60,27 @@ type Handler<M extends DescMethod, Caller> = M['methodKind'] extends 'server_str
   ? (call: ServerWritableStream<MessageShape<M['input']>, MessageShape<M['output']>>, caller: Caller) => unknown
   : (request: MessageShape<M['input']>, caller: Caller) => Promise<Reply<M>> | Reply<M>;
 
+/** Authorizes a call and runs its handler. The input is the request or, for a stream, the call. */
+type RunHandler = (input: Message | Call, call: Call) => Promise<Reply<DescMethod>>;
+
+const streamingMethod =
+  (run: RunHandler, context: CallContext): handleServerStreamingCall<Message, Message> =>
+  (call) => {
+    call.on('error', () => call.end()); // The client has disconnected. Writers check `destroyed`.
+    // grpc-js sends a status for an `error` event. Destroying the stream would hang the caller.
+    run(call, call).catch((thrown: unknown) => call.emit('error', asServiceError(thrown, call, context)));
+  };
+
+const unaryMethod =
+  (run: RunHandler, output: DescMessage, context: CallContext): handleUnaryCall<Message, Message> =>
+  (call, reply) => {
+    const answer = async (): Promise<Message> => create(output, await run(call.request, call));
+    answer().then(
+      (message) => reply(null, message),
+      (thrown: unknown) => reply(asServiceError(thrown, call, context)),
+    );
+  };
+
 /** Wraps a service's handlers. `callerOf` reads an admitted identity, and may throw CallError. */
 export const implement = <S extends DescService, Caller>(
   service: S,
@@ -66,28 +88,18 @@ export const implement = <S extends DescService, Caller>(
   callerOf: (identity: string) => Caller,
   handlers: { readonly [M in keyof S['method']]: Handler<S['method'][M], Caller> },
 ): UntypedServiceImplementation => {
-  const wrap = ({ localName, methodKind, output }: DescMethod) => {
+  const methods: UntypedServiceImplementation = {};
+  for (const { localName, methodKind, output } of service.methods) {
+    const isStream = methodKind === 'server_streaming';
     const handle = handlers[localName] as (input: Message | Call, caller: Caller) => Promise<Reply<DescMethod>>;
-    const run = async (input: Message | Call, call: Call) => {
-      const identity = identified(call, context);
-      if (methodKind === 'server_streaming') context.revocations?.track(call, identity);
+    const run: RunHandler = async (input, call) => {
+      const identity = authorize(call, context);
+      if (isStream) context.revocations?.track(call, identity);
       return handle(input, callerOf(identity));
     };
-    if (methodKind === 'server_streaming')
-      return (call: ServerWritableStream<Message, Message>): void => {
-        call.on('error', () => call.end()); // The client has disconnected. Writers check `destroyed`.
-        // grpc-js sends a status for an `error` event. Destroying the stream would hang the caller.
-        run(call, call).catch((thrown: unknown) => call.emit('error', asServiceError(thrown, call, context)));
-      };
-    return (call: Call, reply: sendUnaryData<Message>): void => {
-      const answer = async (): Promise<Message> => create(output, await run(call.request, call));
-      answer().then(
-        (message) => reply(null, message),
-        (thrown: unknown) => reply(asServiceError(thrown, call, context)),
-      );
-    };
-  };
-  return Object.fromEntries(service.methods.map((method) => [method.localName, wrap(method)]));
+    methods[localName] = isStream ? streamingMethod(run, context) : unaryMethod(run, output, context);
+  }
+  return methods;
 };
 
 export interface RunningGrpcServer {
@@ -113,7 +125,9 @@ export const serve = async (
   const listener = await listenWithLimit(address, maxConnectionsPerIp, (socket) => injector.injectConnection(socket));
   return {
     port: listener.port,
-    renew: (next) => void (injector = server.createConnectionInjector(next)),
+    renew: (next) => {
+      injector = server.createConnectionInjector(next);
+    },
     stop: (graceMs = 1_000) =>
       new Promise((resolve) => {
         listener.close();

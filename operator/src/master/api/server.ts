@@ -60,10 +60,24 @@ export const parseSubmittedCommand = (bytes: Uint8Array): Command => {
 const enterpriseOf = (identity: string): string | undefined =>
   /^scs:\/\/enterprise\/(0x[0-9a-f]{64})$/.exec(identity)?.[1];
 
-const enterprise = (identity: string): string => {
+const requireEnterprise = (identity: string): string => {
   const address = enterpriseOf(identity);
   if (!address) throw denied('only enterprises store and read blobs here');
   return address;
+};
+
+/** Matches the state's keys that belong to one task, and captures its uid. */
+const TASK_KEY = /^(?:task|envelope|piece)\/([^/]+)/;
+const MAX_KEY_LENGTH = 256;
+
+/** Throws CallError unless the caller may read the key. Masters may read all. */
+const requireReadAccess = (identity: string, key: string, view: CertifiedView): void => {
+  const enterprise = enterpriseOf(identity);
+  // Enterprises have the key for these marks and could test shop receipts against them (K4).
+  if (enterprise && key.startsWith('index/marks/')) throw denied('only masters read the marks of receipts');
+  const uid = TASK_KEY.exec(key)?.[1];
+  const record = uid === undefined ? undefined : view.state().get('task', uid);
+  if (enterprise && record && !involvesEnterprise(record, enterprise)) throw denied('you have no part in that task');
 };
 
 export interface MastersApi {
@@ -89,14 +103,6 @@ export const mastersService = (
     archiveBatches.recall(viewNow(log), [itemOf(key) ?? key]).catch((error: unknown) => {
       throw unavailableError(`the archive does not give ${key} now: ${errorCode(error)}`);
     });
-  const mustSee = (identity: string, key: string, view: CertifiedView): void => {
-    const enterprise = enterpriseOf(identity);
-    // Enterprises have the key for these marks and could test shop receipts against them (K4).
-    if (enterprise && key.startsWith('index/marks/')) throw denied('only masters read the marks of receipts');
-    const uid = /^(?:task|envelope|piece)\/([^/]+)/.exec(key)?.[1];
-    const record = uid === undefined ? undefined : view.state().get('task', uid);
-    if (enterprise && record && !involvesEnterprise(record, enterprise)) throw denied('you have no part in that task');
-  };
   const reserveQuota = inFlightLimiter(CALLER_QUOTA);
   return implement(Masters, context, (identity) => identity, {
     submit: async ({ command: bytes }, identity) => {
@@ -119,9 +125,9 @@ export const mastersService = (
       }
     },
     getLeaf: async ({ key, reading = {}, known }, identity) => {
-      if (key.length > 256) throw invalid('no such key');
+      if (key.length > MAX_KEY_LENGTH) throw invalid('no such key');
       const view = await viewWith(key);
-      mustSee(identity, key, view);
+      requireReadAccess(identity, key, view);
       const leaf = view.leaf(key);
       if (!leaf) throw notFound(key);
       const pieces = key.startsWith('task/')
@@ -131,10 +137,10 @@ export const mastersService = (
     },
     watchTasks: (call, identity) => streams.open(call, identity, enterpriseOf(identity)),
     putBlob: async ({ task, name, blob }, identity) => ({
-      digest: await blobs.put(enterprise(identity), task, name, blob),
+      digest: await blobs.put(requireEnterprise(identity), task, name, blob),
     }),
     getBlob: async ({ task, name }, identity) => {
-      const blob = await blobs.get(enterprise(identity), task, name);
+      const blob = await blobs.get(requireEnterprise(identity), task, name);
       if (!blob) throw notFound(name);
       return { blob };
     },

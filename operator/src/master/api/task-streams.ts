@@ -1,8 +1,11 @@
 /**
  * Implements WatchTasks. Leaves are built when they are sent, so each has the latest certified root
  * and repeated changes are coalesced. A stream queues at most one entry per task, and is closed if
- * its client stops reading. A stream hears of a wide task only when the task moves on, or when a
- * part that its reader named changes. Otherwise each Vault's statement would go to every other.
+ * its client stops reading.
+ *
+ * A wide task is one that asks many Vaults. A stream hears of it only when the task moves on, or
+ * when a part that its reader named changes. Otherwise each Vault's statement would go to every
+ * other.
  */
 import { create } from '@bufbuild/protobuf';
 import { status, type ServerWritableStream } from '@grpc/grpc-js';
@@ -22,12 +25,15 @@ interface Stream {
   /** Undefined for a master, which sees all tasks. */
   readonly enterprise: string | undefined;
   readonly reads: (vault: string) => boolean;
+  /** The uids of the tasks that are still to be sent. */
   readonly pending: Set<string>;
+  /** Set while the call's buffer is full. */
   blockedSince: number | undefined;
 }
+const ALL_TASKS = '';
 /** A task's uid, or empty for all tasks. */
 const UID = /^[0-9a-f-]{0,64}$/;
-const SLOW_MS = 30_000;
+const MAX_BLOCKED_MS = 30_000;
 const POLL_MS = 1_000;
 const MAX_STREAMS_PER_CALLER = 4_096;
 
@@ -38,7 +44,15 @@ const MAX_NAMED_VAULTS = 64;
  * with each Vault's step.
  */
 const stageOf = (record: TaskRecord): string => {
-  const { parts: _, leftOut: _l, survivors, maskSet, reviews: _r, deadline: _d, ...head } = record;
+  const {
+    parts: _parts,
+    leftOut: _leftOut,
+    survivors,
+    maskSet,
+    reviews: _reviews,
+    deadline: _deadline,
+    ...head
+  } = record;
   const set = [survivors?.length ?? 0, maskSet?.number ?? 0, maskSet?.stage ?? ''];
   return digest('stage', encodeCanonical([head, set, hasStarted(record)]));
 };
@@ -48,11 +62,12 @@ export class TaskStreams {
   readonly #tasks: TaskIndex;
   readonly #clock: Clock;
   /** The streams that watch all tasks, and those that watch one task, by its uid. */
-  readonly #ofAll = new Set<Stream>();
-  readonly #ofOne = new Map<string, Set<Stream>>();
-  readonly #open = new Map<string, number>();
+  readonly #watchingAll = new Set<Stream>();
+  readonly #watchingOne = new Map<string, Set<Stream>>();
+  readonly #countByCaller = new Map<string, number>();
   /** The stage of each unfinished wide task that all of its streams were last told of. */
   readonly #stages = new Map<string, string>();
+  /** All streams share the leaves that were built at the current height. */
   #leaves = { height: -1n, byUid: new Map<string, CertifiedLeaf | undefined>() };
 
   constructor(log: Pick<Log, 'leaf' | 'height' | 'onDecided'>, tasks: TaskIndex, clock: Clock) {
@@ -70,9 +85,9 @@ export class TaskStreams {
   open(call: Call, identity: string, enterprise: string | undefined): void {
     if (!UID.test(call.request.uid)) throw invalid('no such task');
     if (call.request.vaults.length > MAX_NAMED_VAULTS) throw invalid('too many Vaults');
-    const open = this.#open.get(identity) ?? 0;
-    if (open >= MAX_STREAMS_PER_CALLER) throw resourceExhausted('too many streams');
-    this.#open.set(identity, open + 1);
+    const count = this.#countByCaller.get(identity) ?? 0;
+    if (count >= MAX_STREAMS_PER_CALLER) throw resourceExhausted('too many streams');
+    this.#countByCaller.set(identity, count + 1);
     const { uid } = call.request;
     const stream: Stream = {
       call,
@@ -81,75 +96,82 @@ export class TaskStreams {
       pending: new Set(),
       blockedSince: undefined,
     };
-    const group = uid === '' ? this.#ofAll : (this.#ofOne.get(uid) ?? new Set());
-    group.add(stream);
-    if (uid !== '') this.#ofOne.set(uid, group);
+    this.#watchersOf(uid).add(stream);
     call.on('close', () => this.#close(stream, identity, uid));
     call.on('cancelled', () => call.end());
     call.on('drain', () => {
       stream.blockedSince = undefined;
-      this.#pump(stream);
+      this.#sendPending(stream);
     });
-    for (const task of uid === '' ? this.#tasks.unfinished() : [uid])
-      if (this.#sees(stream, task)) stream.pending.add(task);
-    this.#pump(stream);
+    const initialTasks = uid === ALL_TASKS ? this.#tasks.unfinished() : [uid];
+    for (const task of initialTasks) if (this.#maySee(stream, task)) stream.pending.add(task);
+    this.#sendPending(stream);
   }
 
   /** Ends all streams while this master is isolated, so that clients switch to another master. */
   async endWhile(isAlone: () => boolean, signal: AbortSignal): Promise<void> {
     while (!signal.aborted) {
-      const streams = isAlone() ? [this.#ofAll, ...this.#ofOne.values()].flatMap((group) => [...group]) : [];
+      const streams = isAlone()
+        ? [this.#watchingAll, ...this.#watchingOne.values()].flatMap((group) => [...group])
+        : [];
       for (const { call } of streams) call.end();
       await this.#clock.sleep(POLL_MS, signal);
     }
   }
 
-  #close(stream: Stream, identity: string, uid: string): void {
-    const group = uid === '' ? this.#ofAll : this.#ofOne.get(uid);
-    group?.delete(stream);
-    if (uid !== '' && group?.size === 0) this.#ofOne.delete(uid);
-    this.#open.set(identity, Math.max(0, (this.#open.get(identity) ?? 1) - 1));
+  #watchersOf(uid: string): Set<Stream> {
+    if (uid === ALL_TASKS) return this.#watchingAll;
+    const watchers = this.#watchingOne.get(uid) ?? new Set<Stream>();
+    this.#watchingOne.set(uid, watchers);
+    return watchers;
   }
 
-  #sees({ enterprise }: Stream, uid: string): boolean {
+  #close(stream: Stream, identity: string, uid: string): void {
+    const watchers = this.#watchersOf(uid);
+    watchers.delete(stream);
+    if (watchers.size === 0) this.#watchingOne.delete(uid);
+    this.#countByCaller.set(identity, Math.max(0, (this.#countByCaller.get(identity) ?? 1) - 1));
+  }
+
+  #maySee({ enterprise }: Stream, uid: string): boolean {
     const record = this.#tasks.record(uid);
     return record !== undefined && (enterprise === undefined || involvesEnterprise(record, enterprise));
   }
 
   /** Returns the Vaults whose parts changed, or undefined if the change concerns every reader. */
-  #concerned(uid: string, touched: readonly string[]): readonly string[] | undefined {
+  #changedVaults(uid: string, touched: readonly string[]): readonly string[] | undefined {
     const record = this.#tasks.record(uid);
     if (!record?.wide) return undefined;
     const before = this.#stages.get(uid);
     const stage = stageOf(record);
     if (isTerminal(record.state)) this.#stages.delete(uid);
     else this.#stages.set(uid, stage);
+    if (stage !== before) return undefined;
     const prefix = pieceKey(uid, partPiece(''));
-    return stage === before
-      ? touched.flatMap((key) => (key.startsWith(prefix) ? [key.slice(prefix.length)] : []))
-      : undefined;
+    return touched.filter((key) => key.startsWith(prefix)).map((key) => key.slice(prefix.length));
   }
 
   #changed(uids: readonly string[], touched: readonly string[]): void {
     const dirty = new Set<Stream>();
     for (const uid of uids) {
-      const vaults = this.#concerned(uid, touched);
-      for (const stream of [...this.#ofAll, ...(this.#ofOne.get(uid) ?? [])]) {
-        if (!this.#sees(stream, uid) || vaults?.some(stream.reads) === false) continue;
+      const vaults = this.#changedVaults(uid, touched);
+      for (const stream of [...this.#watchingAll, ...(this.#watchingOne.get(uid) ?? [])]) {
+        if (!this.#maySee(stream, uid)) continue;
+        if (vaults && !vaults.some(stream.reads)) continue;
         stream.pending.add(uid);
         dirty.add(stream);
       }
     }
-    for (const stream of dirty) this.#pump(stream);
+    for (const stream of dirty) this.#sendPending(stream);
   }
 
   /** Writes the stream's pending tasks until its buffer is full. */
-  #pump(stream: Stream): void {
+  #sendPending(stream: Stream): void {
     const { call, pending } = stream;
     if (call.destroyed || call.writableEnded) return;
     if (stream.blockedSince !== undefined) {
       // Emit an error, because a client is never told of a destroyed stream and would wait forever.
-      if (monotonic(this.#clock) - stream.blockedSince > SLOW_MS)
+      if (monotonic(this.#clock) - stream.blockedSince > MAX_BLOCKED_MS)
         call.emit(
           'error',
           Object.assign(resourceExhausted('the stream is not read'), { code: status.RESOURCE_EXHAUSTED }),
@@ -176,6 +198,6 @@ export class TaskStreams {
   }
 
   count(): number {
-    return [...this.#open.values()].reduce((a, b) => a + b, 0);
+    return [...this.#countByCaller.values()].reduce((a, b) => a + b, 0);
   }
 }

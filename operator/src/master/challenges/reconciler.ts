@@ -28,8 +28,19 @@ interface ChallengeReconcilerOptions
   readonly tasks: Pick<TaskIndex, 'counts'>;
 }
 type ChallengeObject = KubeObject & { readonly spec?: object; readonly status?: ChallengeStatus };
-/** `present` and `show` take namespace/name, `create` a record's id, and `sum` a task's uid. */
+/**
+ * The queue has four kinds of work:
+ * - `present/NAMESPACE/NAME` proposes a Challenge object to the log.
+ * - `show/NAMESPACE/NAME` writes the object's status.
+ * - `create/ID` makes the object for a challenge that the masters opened.
+ * - `sum/UID` checks the sum of a challenged task.
+ */
 type ChallengeKey = `${'present' | 'show' | 'create' | 'sum'}/${string}`;
+
+/** An object's status, or the command that still has to be decided. */
+type NextStep =
+  | { readonly kind: 'status'; readonly status: ChallengeStatus }
+  | { readonly kind: 'command'; readonly command: Command };
 
 const RETRY = { requeueAfterMs: 500 };
 const FOLLOW_MS = 4_000;
@@ -57,8 +68,8 @@ export class ChallengeReconciler {
     this.#informers = new Map(
       namespaces.map((namespace) => [namespace, startInformer<ChallengeObject>({ ...shared, namespace })]),
     );
-    for (const uid of tasks.counts().get('challenged') ?? []) this.#decided(`task/${uid}`);
-    this.#unsubscribe = log.onDecided(({ touched }) => touched.forEach((key) => this.#decided(key)));
+    for (const uid of tasks.counts().get('challenged') ?? []) this.#recordChanged(`task/${uid}`);
+    this.#unsubscribe = log.onDecided(({ touched }) => touched.forEach((key) => this.#recordChanged(key)));
   }
 
   async stop(): Promise<void> {
@@ -71,7 +82,7 @@ export class ChallengeReconciler {
   #enqueue(key: ChallengeKey): void {
     this.#queue.addAfter(key, this.#options.log.isPrimary() ? 0 : (this.#options.followMs ?? FOLLOW_MS));
   }
-  #decided(key: string): void {
+  #recordChanged(key: string): void {
     const [kind, name = ''] = key.split('/');
     if (kind === 'task' && this.#options.tasks.counts().get('challenged')?.has(name)) this.#enqueue(`sum/${name}`);
     if (kind !== 'challenge') return;
@@ -82,46 +93,58 @@ export class ChallengeReconciler {
 
   async #reconcile(key: ChallengeKey): Promise<Requeue | void> {
     if (!this.#options.log.isCurrent()) return RETRY;
-    const [verb, first = '', second = ''] = key.split('/');
-    if (verb === 'sum') return this.#checkSum(first);
-    if (verb === 'create') return this.#create(first);
-    const object = this.#informers.get(first)?.get(first, second);
+    const [verb, ...path] = key.split('/');
+    if (verb === 'sum') return this.#checkSum(path[0]!);
+    if (verb === 'create') return this.#create(path[0]!);
+    const [namespace = '', name = ''] = path;
+    const object = this.#informers.get(namespace)?.get(namespace, name);
     if (!object) return undefined;
-    const statusOrCommand = this.#nextStep(object);
-    if ('type' in statusOrCommand)
-      return verb === 'present' && !(await this.#options.log.propose(statusOrCommand)).ok ? RETRY : undefined;
+    return verb === 'present' ? this.#present(object) : this.#show(object);
+  }
+
+  async #present(object: ChallengeObject): Promise<Requeue | void> {
+    const next = this.#nextStep(object);
+    if (next.kind === 'command') {
+      const outcome = await this.#options.log.propose(next.command);
+      return outcome.ok ? undefined : RETRY;
+    }
     // The challenge may have become invalid while it waited, and no block would announce that.
-    if (verb === 'present' && !object.status?.state) this.#enqueue(`show/${first}/${second}`);
-    const { cluster, genesis, genesisDigest } = this.#options;
-    if (verb === 'show' && !sameStatus(object.status, statusOrCommand, genesisDigest, committeeOf(genesis)))
-      await writeStatus(cluster, 'Challenge', object, statusOrCommand);
+    if (!object.status?.state) this.#enqueue(`show/${object.metadata.namespace}/${object.metadata.name}`);
     return undefined;
   }
 
-  /** Returns the object's status, or the command that still has to be decided. */
-  #nextStep({ metadata: { namespace, name, creationTimestamp }, spec }: ChallengeObject): ChallengeStatus | Command {
+  async #show(object: ChallengeObject): Promise<void> {
+    const { cluster, genesis, genesisDigest } = this.#options;
+    const next = this.#nextStep(object);
+    if (next.kind === 'status' && !sameStatus(object.status, next.status, genesisDigest, committeeOf(genesis)))
+      await writeStatus(cluster, 'Challenge', object, next.status);
+  }
+
+  #nextStep({ metadata: { namespace, name, creationTimestamp }, spec }: ChallengeObject): NextStep {
     const { log, rules } = this.#options;
-    const refused = (reason: string, why: string): ChallengeStatus => {
+    const refused = (reason: string, why: string): NextStep => {
       const step = { state: 'refused', reason, message: `The masters do not take it: ${why}.` } as const;
-      return challengeStatus({ history: [{ ...step, time: Date.parse(creationTimestamp ?? '') || 0 }] });
+      const time = Date.parse(creationTimestamp ?? '') || 0;
+      return { kind: 'status', status: challengeStatus({ history: [{ ...step, time }] }) };
     };
     const { data: command, error } = Command.safeParse({ type: 'challenge.open', namespace, name, spec });
     if (command?.type !== 'challenge.open')
       return refused('SpecInvalid', `${error?.issues[0]?.path.join('.')} is not one line of printable text`);
     const id = challengeId(command);
     const record = log.state().get('challenge', id);
-    if (record) return challengeStatus(record, log.leaf(`challenge/${id}`));
-    const tried = rules.apply(log.state(), command, { time: log.time(), height: log.height() + 1n });
-    return tried.ok || tried.fault.code === 'NotDue' ? command : refused(tried.fault.code, tried.fault.message);
+    if (record) return { kind: 'status', status: challengeStatus(record, log.leaf(`challenge/${id}`)) };
+    const dryRun = rules.apply(log.state(), command, { time: log.time(), height: log.height() + 1n });
+    if (dryRun.ok || dryRun.fault.code === 'NotDue') return { kind: 'command', command };
+    return refused(dryRun.fault.code, dryRun.fault.message);
   }
 
   async #checkSum(uid: string): Promise<Requeue | void> {
     const { log } = this.#options;
     if (!runningReview(log.state().must('task', uid), AGGREGATION)) return undefined;
     const finding = await checkSum(this.#options, log.state(), uid);
-    return finding && (await log.propose({ type: 'review.checked', task: uid, finding })).ok
-      ? undefined
-      : { requeueAfterMs: FOLLOW_MS };
+    if (!finding) return { requeueAfterMs: FOLLOW_MS };
+    const outcome = await log.propose({ type: 'review.checked', task: uid, finding });
+    return outcome.ok ? undefined : { requeueAfterMs: FOLLOW_MS };
   }
 
   /** Creates the object for a challenge that the masters opened, in the Task's namespace. */

@@ -2,6 +2,9 @@
  * The part of a master's archive that holds what the state has forgotten (rule T9, ADR 0085). An
  * archive batch is stored with its block, and becomes a file afterwards. The file is read back
  * before the stored bytes go, so a crash at any point only repeats a step.
+ *
+ * An item, such as `task/UID`, stands for the entries of the state that are forgotten together.
+ * `batch-index.ts` lists the states of an archive batch, which stored names call a `fold`.
  */
 import { equalBytes, RecentCache, type Certificate, type CertifiedLeaf, type Committee } from '@scs/protocol/core';
 import type { State } from '@scs/protocol/log';
@@ -82,6 +85,7 @@ export class ArchiveBatches {
   #add(batch: ArchiveBatch, unfiled?: Uint8Array): void {
     this.#options.file.transaction(false, () => {
       this.#index.add(batch, unfiled);
+      // A negative time is due at once, and sorts a higher number first.
       this.checks.add(tasksOf(batch), -batch.number);
     });
   }
@@ -108,7 +112,7 @@ export class ArchiveBatches {
 
   /** Whether the index has the task, or has yet to learn of some archive batches. */
   mayHold(uid: string, state: State): boolean {
-    return this.holds(uid) || this.#unseen(state) > 0;
+    return this.holds(uid) || this.#countUnseen(state) > 0;
   }
   holds(uid: string): boolean {
     return this.#index.holding(`task/${uid}`) !== undefined;
@@ -118,11 +122,15 @@ export class ArchiveBatches {
    * fetching archive batches can rule that out only for a Task that is newer than all forgotten
    * ones.
    */
-  mayHaveForgotten({ uid = '', creationTimestamp = '' }: { uid?: string; creationTimestamp?: string }, state: State) {
+  mayHaveForgotten(
+    { uid = '', creationTimestamp = '' }: { uid?: string; creationTimestamp?: string },
+    state: State,
+  ): boolean {
     const isNewer = Date.parse(creationTimestamp) > forgottenIn(state).admittedUntil + CLOCK_MARGIN_MS;
     return isNewer ? this.holds(uid) : this.mayHold(uid, state);
   }
-  #unseen(state: State): number {
+  /** Counts the missing archive batches whose items the index has never had. */
+  #countUnseen(state: State): number {
     return this.missing(state) - this.#index.count('lost');
   }
   /** Returns the number of the state's archive batches that this master lacks. */
@@ -138,12 +146,14 @@ export class ArchiveBatches {
     const recalledByKey = new Map<string, { readonly entry: ArchivedEntry; readonly certificate: Certificate }>();
     const live = view.state();
     for (const item of items) {
-      const id = live.map.has(item) ? undefined : this.#index.holding(item);
+      if (live.map.has(item)) continue;
+      const id = this.#index.holding(item);
       if (!id) continue;
       const { certificate, items: held } = await this.#open(id);
       for (const entry of held.get(item) ?? []) recalledByKey.set(entry.key, { entry, certificate });
     }
-    const state = recalledByKey.values().reduce((merged, { entry }) => merged.putRaw(entry.key, entry.value), live);
+    let state = live;
+    for (const { entry } of recalledByKey.values()) state = state.putRaw(entry.key, entry.value);
     const leaf = (key: string): CertifiedLeaf | undefined => {
       const recalled = recalledByKey.get(key);
       return recalled ? certifiedLeafOf(recalled.entry, recalled.certificate) : view.leaf(key);

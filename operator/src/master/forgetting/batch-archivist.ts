@@ -25,10 +25,15 @@ const EVERY_MS = 5_000;
 /** One file is rechecked in ten minutes, as each of its tasks costs calls to the API server. */
 const TICKS_PER_CHECK = 120;
 
+const repeatWhileProgressing = async (step: () => Promise<boolean>, signal: AbortSignal): Promise<void> => {
+  let hasProgressed = true;
+  while (hasProgressed && !signal.aborted) hasProgressed = await step();
+};
+
 export class BatchArchivist {
   readonly #options: BatchArchivistOptions;
   #ticks = 0;
-  #checked = 0;
+  #lastCheckedBatch = 0;
   constructor(options: BatchArchivistOptions) {
     this.#options = options;
   }
@@ -47,27 +52,33 @@ export class BatchArchivist {
   /** Runs one maintenance pass. Rejects with the errors of the disk and the store. */
   async tick(signal: AbortSignal): Promise<void> {
     const { archiveBatches } = this.#options;
-    while (!signal.aborted && (await archiveBatches.fileNext()));
-    while (!signal.aborted && (await this.#fetchOne()));
+    await repeatWhileProgressing(() => archiveBatches.fileNext(), signal);
+    await repeatWhileProgressing(() => this.#fetchOne(), signal);
     this.#ticks += 1;
-    if (this.#ticks % TICKS_PER_CHECK === 0) this.#checked = await archiveBatches.recheck(this.#checked);
+    if (this.#ticks % TICKS_PER_CHECK === 0)
+      this.#lastCheckedBatch = await archiveBatches.recheck(this.#lastCheckedBatch);
   }
 
   async #fetchOne(): Promise<boolean> {
     const { archiveBatches, peers, state } = this.#options;
     for (const id of archiveBatches.wanted(state())) {
       // A master with a new volume may find its predecessor's files in the bucket.
-      if (await this.#take(id, () => archiveBatches.content(id.number))) return true;
-      for (const peer of peers) if (await this.#take(id, () => peer.archiveBatch(id.number), peer.index)) return true;
+      if (await this.#tryFetch(id, () => archiveBatches.content(id.number))) return true;
+      for (const peer of peers)
+        if (await this.#tryFetch(id, () => peer.archiveBatch(id.number), peer.index)) return true;
     }
     return false;
   }
-  async #take(id: ArchiveBatchId, ask: () => Promise<Uint8Array | undefined>, from?: number): Promise<boolean> {
+
+  /** Returns whether the batch came. `from` is a peer's index, or undefined for our own store. */
+  async #tryFetch(id: ArchiveBatchId, ask: () => Promise<Uint8Array | undefined>, from?: number): Promise<boolean> {
     const { archiveBatches, logger } = this.#options;
     try {
       const content = await ask();
-      if (content) await archiveBatches.fill(id, content, from === undefined);
-      return content !== undefined;
+      if (!content) return false;
+      const isStored = from === undefined;
+      await archiveBatches.fill(id, content, isStored);
+      return true;
     } catch (error) {
       if (error instanceof DiskError) throw error;
       logger.info(

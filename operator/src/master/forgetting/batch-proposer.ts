@@ -1,8 +1,9 @@
 /**
  * Proposes that an epoch's finished items be forgotten once their retention time has passed (rule
- * T9). The rules check each item, so this only has to find them.
+ * T9). The rules check each item, so this only has to find them. An item is a record of the
+ * state, such as a task or a settlement batch. To forget it is to move it into the archive.
  */
-import { setImmediate as turn } from 'node:timers/promises';
+import { setImmediate as yieldToEventLoop } from 'node:timers/promises';
 import { retentionMs, type Genesis } from '@scs/protocol/governance';
 import type { State } from '@scs/protocol/log';
 import { epochOfFinished, has, isEpochPastRetention, nextArchiveBatch, policyInForce } from '@scs/protocol/rules';
@@ -44,13 +45,14 @@ export class BatchProposer {
 
   constructor(options: BatchProposerOptions) {
     this.#options = options;
-    options.log.onDecided(({ touched }) => touched.forEach((key) => this.#note(key)));
+    options.log.onDecided(({ touched }) => touched.forEach((key) => this.#noteIfFinished(key)));
   }
 
   /** Runs until the signal aborts. */
   async run(signal: AbortSignal): Promise<void> {
     const { clock, logger } = this.#options;
-    for (let hasRead = false; !signal.aborted; await clock.sleep(EVERY_MS, signal))
+    let hasRead = false;
+    while (!signal.aborted) {
       try {
         if (!hasRead) await this.readState(signal);
         hasRead = true;
@@ -58,18 +60,21 @@ export class BatchProposer {
       } catch (error) {
         logger.error(errorFields(error), 'finished tasks could not be forgotten; it is tried again');
       }
+      await clock.sleep(EVERY_MS, signal);
+    }
   }
 
   /** Finds the items that had finished before this master started. */
   async readState(signal: AbortSignal): Promise<void> {
     let keys = 0;
     for (const key of this.#options.log.state().map.keys()) {
-      if (++keys % KEYS_PER_TURN === 0) await turn();
+      keys += 1;
+      if (keys % KEYS_PER_TURN === 0) await yieldToEventLoop();
       if (signal.aborted) return;
-      this.#note(key);
+      this.#noteIfFinished(key);
     }
   }
-  #note(item: string): void {
+  #noteIfFinished(item: string): void {
     const state = this.#options.log.state();
     const epoch = epochOfFinished(state, item);
     if (epoch === undefined) return;
@@ -82,14 +87,17 @@ export class BatchProposer {
   async proposeDue(signal: AbortSignal): Promise<void> {
     const { log, genesis, clock } = this.#options;
     if (!has(log.state(), 'forgetting')) return;
-    const patienceMs = Math.min(PATIENCE_MS, retentionMs(policyInForce({ genesis, state: log.state() })));
-    for (const [epoch, items] of [...this.#byEpoch].toSorted(([a], [b]) => a - b)) {
-      const time = clock.now() - (log.isPrimary() ? 0 : PATIENCE_MS);
-      if (clock.now() < items.notBefore || !isEpochPastRetention(epoch, { genesis, state: log.state(), time }))
-        continue;
-      if (!(await this.#forgetAll(items, time, signal))) return;
+    const retryAfterMs = Math.min(PATIENCE_MS, retentionMs(policyInForce({ genesis, state: log.state() })));
+    const oldestFirst = [...this.#byEpoch].toSorted(([a], [b]) => a - b);
+    for (const [epoch, items] of oldestFirst) {
+      const followerDelayMs = log.isPrimary() ? 0 : PATIENCE_MS;
+      const time = clock.now() - followerDelayMs;
+      if (clock.now() < items.notBefore) continue;
+      if (!isEpochPastRetention(epoch, { genesis, state: log.state(), time })) continue;
+      const hasSucceeded = await this.#forgetAll(items, time, signal);
+      if (!hasSucceeded) return;
       for (const item of items.ranks.keys()) if (!log.state().map.has(item)) items.ranks.delete(item);
-      items.notBefore = clock.now() + patienceMs;
+      items.notBefore = clock.now() + retryAfterMs;
       if (items.ranks.size === 0) this.#byEpoch.delete(epoch);
     }
   }
@@ -104,8 +112,10 @@ export class BatchProposer {
     while (!signal.aborted) {
       const command = nextArchiveBatch(remaining, { genesis, state: log.state(), time });
       if (!command) return true;
-      if (!(await log.propose(command)).ok) break;
-      remaining = remaining.slice(remaining.indexOf(command.items.at(-1)!) + 1);
+      const outcome = await log.propose(command);
+      if (!outcome.ok) return false;
+      const lastForgotten = command.items.at(-1)!;
+      remaining = remaining.slice(remaining.indexOf(lastForgotten) + 1);
     }
     return false;
   }

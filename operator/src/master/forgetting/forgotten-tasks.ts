@@ -51,6 +51,19 @@ const resultFile = (uid: string): string => `${uid}.sealed`;
 export const archivedResult = (results: ArchiveStore, uid: string): Promise<Uint8Array | undefined> =>
   results.get(resultFile(uid));
 
+/** A record's Task and, for a round, its training's Task. Each is undefined if there is none. */
+interface OwningTasks {
+  readonly task: TaskObject | undefined;
+  readonly parent: TaskObject | undefined;
+}
+
+/** A task that pays more accounts than fit into one settlement batch is paid in installments. */
+const maxInstallments = (vaultCount: number): number => {
+  const creditsPerBatch = MAX_TRANSFERS - 1; // One transfer is the submitter's debit.
+  if (vaultCount < creditsPerBatch - MASTERS) return 0;
+  return Math.ceil(vaultCount / creditsPerBatch) + 1;
+};
+
 export class ForgottenTasks {
   readonly #options: ForgottenTasksOptions;
   readonly #succession: string | undefined;
@@ -86,34 +99,50 @@ export class ForgottenTasks {
 
   /** Returns the time of the next check, if one is needed. */
   async #check(uid: string): Promise<number | undefined> {
-    const { archiveBatches, results, disk, namespaces, genesis, clock } = this.#options;
-    const log = viewNow(this.#options.log);
+    const { archiveBatches, blobs, namespaces, genesis, clock } = this.#options;
+    const liveView = viewNow(this.#options.log);
+    const state = liveView.state();
     const item = `task/${uid}`;
-    const isForgotten = !log.state().map.has(item);
+    const isForgotten = !state.map.has(item);
     // Another master may have applied the archive batch a moment earlier.
-    if (has(log.state(), 'forgetting') && isForgettable(item, { genesis, state: log.state(), time: clock.now() }))
+    if (has(state, 'forgetting') && isForgettable(item, { genesis, state, time: clock.now() }))
       return clock.now() + LATER_MS;
-    const view = await archiveBatches.recall(log, [item]);
+    const view = await archiveBatches.recall(liveView, [item]);
     const record = view.state().get('task', uid);
     if (!record || !namespaces.includes(record.namespace)) return undefined;
-    const [taskObject, parent] = await Promise.all([
-      this.#read(record.namespace, record.name, uid),
-      record.spec.round && this.#read(record.namespace, signedName(record.name, record.spec), record.spec.round.of),
-    ]);
-    if (!isForgotten) {
-      // Somebody has set `status.forgotten`, and so hidden the Task from the masters' caches.
-      if (taskObject?.status?.forgotten)
-        await this.#reconciler(log, [taskObject, parent], this.#options.blobs, false).reconcile(uid);
+    const owners = await this.#readOwners(record);
+    if (isForgotten) return this.#checkForgotten(view, record, owners);
+    // Somebody has set `status.forgotten`, and so hidden the Task from the masters' caches.
+    if (owners.task?.status?.forgotten)
+      await this.#reconciler(liveView, owners, { blobs, forgotten: false }).reconcile(uid);
+    return undefined;
+  }
+
+  /** Keeps the result while a Task owns it. Returns the time of the next check, like `#check`. */
+  async #checkForgotten(view: CertifiedView, record: TaskRecord, owners: OwningTasks): Promise<number | undefined> {
+    const { results, disk, clock } = this.#options;
+    const { uid } = record;
+    const isGone = owners.task ? await this.#deleteIfExpired(owners.task, record) : owners.parent === undefined;
+    if (isGone) {
+      if (record.sealedResult !== undefined) await results.drop(resultFile(uid));
+      disk.dropBlobs(uid);
       return undefined;
     }
-    const isKept = (taskObject ?? parent) !== undefined && !(taskObject && (await this.#expire(taskObject, record)));
-    if (isKept) {
-      const sealed = await this.#archiveResult(record);
-      const blobs = { find: () => Promise.resolve(sealed) };
-      await this.#reconciler(await this.#withBatch(view, record), [taskObject, parent], blobs, true).reconcile(uid);
-    } else if (record.sealedResult !== undefined) await results.drop(resultFile(uid));
+    const sealed = await this.#archiveResult(record);
+    const blobs = { find: () => Promise.resolve(sealed) };
+    const withSettlement = await this.#recallSettlement(view, record);
+    await this.#reconciler(withSettlement, owners, { blobs, forgotten: true }).reconcile(uid);
     disk.dropBlobs(uid);
-    return isKept && expiryOf(record) < Infinity ? Math.max(expiryOf(record), clock.now() + LATER_MS) : undefined;
+    const expiry = expiryOf(record);
+    return expiry < Infinity ? Math.max(expiry, clock.now() + LATER_MS) : undefined;
+  }
+
+  async #readOwners({ uid, namespace, name, spec }: TaskRecord): Promise<OwningTasks> {
+    const [task, parent] = await Promise.all([
+      this.#read(namespace, name, uid),
+      spec.round && this.#read(namespace, signedName(name, spec), spec.round.of),
+    ]);
+    return { task, parent };
   }
 
   async #read(namespace: string, name: string, uid: string): Promise<TaskObject | undefined> {
@@ -125,7 +154,7 @@ export class ForgottenTasks {
    * Deletes the Task if its time to live has ended, and returns whether it did. Every master may
    * delete by the log's time, because two of them have certified it.
    */
-  async #expire(object: TaskObject, record: TaskRecord): Promise<boolean> {
+  async #deleteIfExpired(object: TaskObject, record: TaskRecord): Promise<boolean> {
     const { log, cluster } = this.#options;
     if (expiryOf(record) > log.state().must('meta').time) return false;
     await cluster.delete(refOf(object, scpKind('Task')), { uid: record.uid });
@@ -136,16 +165,16 @@ export class ForgottenTasks {
   async #archiveResult({ uid, namespace, name, sealedResult }: TaskRecord): Promise<Uint8Array | undefined> {
     const { results, blobs, cluster } = this.#options;
     if (sealedResult === undefined) return undefined;
-    const ifDigestMatches = (bytes: Uint8Array | undefined) =>
+    const ifDigestMatches = (bytes: Uint8Array | undefined): Uint8Array | undefined =>
       bytes && blobDigest(bytes) === sealedResult ? bytes : undefined;
-    const delivered = async (): Promise<Uint8Array> => {
+    const fromConfigMap = async (): Promise<Uint8Array> => {
       const map = await cluster.get<ResultConfigMap>({ kind: ConfigMap, namespace, name: resultName(name) });
       return Buffer.from(map?.binaryData?.['result.sealed'] ?? '', 'base64');
     };
     const archived = ifDigestMatches(await archivedResult(results, uid));
     if (archived) return archived;
     const sealed =
-      ifDigestMatches(await blobs.find(uid, `result/${sealedResult}`)) ?? ifDigestMatches(await delivered());
+      ifDigestMatches(await blobs.find(uid, `result/${sealedResult}`)) ?? ifDigestMatches(await fromConfigMap());
     if (!sealed) throw new Error(`neither a master nor the cluster gave the result of Task ${namespace}/${name}`);
     await results.put(resultFile(uid), sealed);
     return sealed;
@@ -155,12 +184,11 @@ export class ForgottenTasks {
    * Recalls from the archive all that proves a task's settlement. A task's proof needs its batch,
    * all tasks of that batch, and the installments before it.
    */
-  async #withBatch(view: CertifiedView, { batch, parts }: TaskRecord): Promise<CertifiedView> {
+  async #recallSettlement(view: CertifiedView, { batch, parts }: TaskRecord): Promise<CertifiedView> {
     const { archiveBatches } = this.#options;
     if (batch === undefined) return view;
-    const credits = MAX_TRANSFERS - 1;
-    const earlierBatches = parts.length < credits - MASTERS ? 0 : Math.ceil(parts.length / credits) + 1;
-    const batches = Array.from({ length: 1 + earlierBatches }, (_, back) => `settlement/${batch - BigInt(back)}`);
+    const batchCount = 1 + maxInstallments(parts.length);
+    const batches = Array.from({ length: batchCount }, (_, back) => `settlement/${batch - BigInt(back)}`);
     const withRecord = await archiveBatches.recall(view, batches);
     const { tasks } = withRecord.state().must('settlement', String(batch));
     return archiveBatches.recall(
@@ -172,15 +200,14 @@ export class ForgottenTasks {
   /** Returns a reconciler that sees only these objects, and keeps nothing beyond one check. */
   #reconciler(
     view: CertifiedView,
-    objects: readonly (TaskObject | undefined)[],
-    blobs: Pick<Blobs, 'find'>,
-    forgotten: boolean,
+    { task, parent }: OwningTasks,
+    { blobs, forgotten }: { readonly blobs: Pick<Blobs, 'find'>; readonly forgotten: boolean },
   ): TaskReconciler {
     const { genesis, genesisDigest } = this.#options;
     return new TaskReconciler({
       ...this.#options,
       log: { state: () => view.state(), leaf: (key) => view.leaf(key), isPrimary: () => false },
-      tasks: () => ({ byUid: (uid) => objects.find((object) => object?.metadata.uid === uid) }),
+      tasks: () => ({ byUid: (uid) => [task, parent].find((object) => object?.metadata.uid === uid) }),
       blobs,
       forgotten,
       events: { record: () => {} },

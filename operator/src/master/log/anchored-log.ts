@@ -2,7 +2,7 @@
  * The masters' log, ordered by a register (docs/design/agreement.md). This file has
  * the main loop. A command passes through these steps:
  * 1. `waiting-commands` queues it.
- * 2. `block-proposer` puts it into a block.
+ * 2. `block-proposer` puts it into a block, when `proposal-scheduler` gives this master the turn.
  * 3. `block-signer` gets two masters' signatures.
  * 4. `register-watch` anchors the block in the register on the chain.
  * 5. `voting` collects the votes.
@@ -10,10 +10,10 @@
  */
 import type { CertificateVote, Committee, Head, MerklePart } from '@scs/protocol/core';
 import type { Genesis } from '@scs/protocol/governance';
-import { committeeOf, type Command } from '@scs/protocol/log';
-import { backoffMs, errorFields, monotonic, WOKEN, type Clock, type Logger } from '@scs/runtime';
+import { committeeOf, type Command, type State } from '@scs/protocol/log';
+import { errorFields, monotonic, WOKEN, type Clock, type Logger } from '@scs/runtime';
 import { catchUp } from './sync/catch-up.ts';
-import { type MasterCondition, conditionForSyncState, conditionOf, generationEndCondition } from './condition.ts';
+import { type MasterCondition, conditionOf, generationEndCondition } from './condition.ts';
 import { DiskError, type Disk, type StoredBlock } from './storage/disk.ts';
 import type { Candidates, CommandOutcome, Log, Witness } from './log.ts';
 import { CatchUpScheduler } from './sync/catch-up-scheduler.ts';
@@ -29,7 +29,8 @@ import { ReplicaLog } from './replica-log.ts';
 import type { Rules } from './rules-port.ts';
 import { BlockSigner } from './blocks/block-signer.ts';
 import { signBeginning } from './blocks/sign-beginning.ts';
-import { nextStanding, STARTING } from './standing.ts';
+import { LogHealth } from './log-health.ts';
+import { ProposalScheduler } from './proposal-scheduler.ts';
 import { afterBlock, primaryAt, proposerOrderAt, recentBlocksAt, type RecentBlocks } from './turns.ts';
 import { voteFor } from './voting.ts';
 import { VotePool } from './vote-pool.ts';
@@ -58,21 +59,19 @@ export interface AnchoredLogOptions extends Pick<ReplicaOptions, 'archiveBatches
   readonly isIdle?: () => boolean;
 }
 
-/** A turn lapses after this time and this many typical anchoring times without a block. */
-const TURN_TIMEOUT = { ms: 2_000, anchorings: 3 } as const;
 /** The second signer submits the block to the chain if the proposer has not done so by then. */
 const SECOND_SUBMITS_MS = 2_000;
-/** Undecided commands are forwarded this often, because the other masters may have missed them. */
-const FORWARD_INTERVAL_MS = 500;
-const MAX_FORWARDED = 200;
 /** Only the oldest commands are revalidated after a block, as each takes up to a millisecond. */
 const MAX_REVALIDATED = 100;
-/** The turn timer restarts after this much idle time. Callers retry a late command sooner. */
-const QUIET_MS = 10_000;
 /** Commands, votes and readings wake the loop, so an idle one has only deadlines to look for. */
 const PAUSE_MS = { busy: 50, idle: 250 } as const;
-/** The backoff between unsigned proposals. Each one stays on disk until its signature expires. */
-const REPROPOSE_BACKOFF = { baseMs: 50, capMs: 5_000 };
+
+/** The allowed clock skew. The genesis has the policy until the state has one. */
+const clockBoundMsIn = (state: State, genesis: Genesis): number => {
+  const version = state.get('meta')?.policyVersion;
+  const { policy } = state.get('policy', String(version)) ?? genesis;
+  return policy.windows.clockBoundMs;
+};
 
 export class AnchoredLog extends ReplicaLog implements Log, PeerHandlers {
   readonly #options: AnchoredLogOptions;
@@ -81,28 +80,19 @@ export class AnchoredLog extends ReplicaLog implements Log, PeerHandlers {
   readonly #votes: VotePool;
   readonly #watch: RegisterWatch;
   readonly #peerMonitor: PeerMonitor;
-  readonly #signing: BlockSigner;
-  readonly #proposing: BlockProposer;
+  readonly #signer: BlockSigner;
+  readonly #proposals: ProposalScheduler;
+  readonly #health: LogHealth;
   readonly #stopping = new AbortController();
   readonly #snapshots: ServedSnapshots;
-  readonly #following: CatchUpScheduler;
+  readonly #catchUps: CatchUpScheduler;
   #recentBlocks: RecentBlocks;
-  /** When work was first and last pending on top of the last block, on the monotonic clock. */
-  #dueSince = -Infinity;
-  #dueAt = -Infinity;
-  #forwardedAt = -Infinity;
-  /** The height that this master is proposing. */
-  #offering: bigint | undefined;
-  /** The number of refused proposals at this height. */
-  #refusals = 0;
   #woken = new AbortController();
   #running: Promise<unknown> | undefined;
   #halted: MasterCondition | undefined;
   /** A condition that clears with the next block. */
   #transientCondition: MasterCondition | undefined;
-  #standing = STARTING;
   #wasPrimary = false;
-  #loggedCode: string | undefined;
   #lastStepAt: number;
 
   /** Restores the log from disk. Throws DiskError or ReplicaError. */
@@ -121,9 +111,7 @@ export class AnchoredLog extends ReplicaLog implements Log, PeerHandlers {
       committee,
       genesis,
       register: register.address,
-      clockBoundMs: () =>
-        (this.state().get('policy', String(this.state().get('meta')?.policyVersion)) ?? group).policy.windows
-          .clockBoundMs,
+      clockBoundMs: () => clockBoundMsIn(this.state(), group),
       chainTime: () => this.#watch.seconds(),
     };
     this.#votes = new VotePool({
@@ -143,20 +131,34 @@ export class AnchoredLog extends ReplicaLog implements Log, PeerHandlers {
       holds: (c) => this.#votes.verifyCertificate(c),
       onAhead: () => this.wake(),
     });
-    this.#signing = new BlockSigner({
+    this.#signer = new BlockSigner({
       ...shared,
       place: () => this.#freshSyncState(),
-      mayPropose: (master) => this.#mayPropose(master),
+      mayPropose: (master) => this.#proposals.mayPropose(master),
       onSigned: (block) => this.#submit(block, SECOND_SUBMITS_MS),
     });
-    this.#proposing = new BlockProposer({
+    const proposer = new BlockProposer({
       ...shared,
       commands: this.#commands,
-      signing: this.#signing,
+      signing: this.#signer,
       onSigned: (block) => this.#submit(block, 0),
       isOver: () => this.#stopping.signal.aborted || this.#halted !== undefined || this.#syncState() !== 'level',
     });
-    this.#following = new CatchUpScheduler({
+    const sources = { ...options, replica: this.replica, watch: this.#watch, peerMonitor: this.#peerMonitor };
+    this.#proposals = new ProposalScheduler({
+      ...sources,
+      proposer,
+      commands: this.#commands,
+      signal: this.#stopping.signal,
+      turnOrder: () => this.#turnOrder(),
+      onFailure: (thrown) => this.#failed(thrown),
+    });
+    this.#health = new LogHealth({
+      ...sources,
+      syncState: () => this.#syncState(),
+      ownFault: () => this.#halted ?? this.#transientCondition,
+    });
+    this.#catchUps = new CatchUpScheduler({
       clock,
       follow: (peer) => catchUp({ replica: this.replica, logger, signal: this.#stopping.signal }, peer),
       onEnd: () => this.wake(),
@@ -191,7 +193,7 @@ export class AnchoredLog extends ReplicaLog implements Log, PeerHandlers {
       this.#commands.expire();
       let hasMoreWork = false;
       try {
-        this.#trackStanding();
+        this.#health.trackStanding();
         hasMoreWork = !this.#halted && (await this.#step());
       } catch (thrown) {
         this.#failed(thrown);
@@ -201,9 +203,11 @@ export class AnchoredLog extends ReplicaLog implements Log, PeerHandlers {
     }
   }
   #isIdle(): boolean {
-    const wasDue = monotonic(this.#options.clock) - this.#dueAt <= PAUSE_MS.idle;
-    const isUpToDate = this.#syncState() === 'level' && this.#peerMonitor.ahead(this.height()).length === 0;
-    return !wasDue && isUpToDate && this.#commands.size() === 0;
+    const wasDue = this.#proposals.wasDueWithin(PAUSE_MS.idle);
+    return !wasDue && this.#isUpToDate() && this.#commands.size() === 0;
+  }
+  #isUpToDate(): boolean {
+    return this.#syncState() === 'level' && this.#peerMonitor.ahead(this.height()).length === 0;
   }
   wake(): void {
     this.#woken.abort(WOKEN);
@@ -220,19 +224,23 @@ export class AnchoredLog extends ReplicaLog implements Log, PeerHandlers {
     this.#options.logger.error({ code }, message);
   }
 
-  /** Runs one step. Returns true if the next one can follow at once. */
+  /**
+   * Runs one step, which depends on what the register shows: the last decided block (`level`), the
+   * one after it (`next`), or a later one (`behind`). Returns true if a step can follow at once.
+   */
   async #step(): Promise<boolean> {
     // An ended generation still answers requests, but signs nothing (P5).
     const ended = generationEndCondition(this.state(), this.#committee.generation, this.#options.index);
     if (ended) this.#halted = ended;
     this.#trackPrimary();
-    this.#logCondition();
+    this.#health.logCondition();
     if (ended) return false;
     const syncState = this.#syncState();
     const ahead = this.#peerMonitor.ahead(this.height());
-    this.#following.next(syncState === 'behind' && ahead.length === 0 ? this.#options.peers : ahead);
+    // If only the register shows later blocks, any peer may have them.
+    this.#catchUps.next(syncState === 'behind' && ahead.length === 0 ? this.#options.peers : ahead);
     if (syncState === 'next') return this.#vote(this.#watch.latest()!.head!);
-    if (syncState === 'level' && ahead.length === 0) this.#propose();
+    if (syncState === 'level' && ahead.length === 0) this.#proposals.proposeIfDue();
     if (syncState === 'to-begin') await this.#begin();
     return false;
   }
@@ -260,67 +268,13 @@ export class AnchoredLog extends ReplicaLog implements Log, PeerHandlers {
     return false;
   }
 
-  /** Proposes at once in this master's turn, or later if the others let their turns lapse. */
-  #propose(): void {
-    if (this.#watch.expects(this.height() + 1n)) return;
-    const due = this.#proposing.due();
-    if (due.length === 0 && this.#commands.size() === 0) return;
-    const dueMs = this.#dueForMs();
-    const now = monotonic(this.#options.clock);
-    if (dueMs >= FORWARD_INTERVAL_MS && now - this.#forwardedAt >= FORWARD_INTERVAL_MS) {
-      this.#forwardedAt = now;
-      const withCallers = this.#commands.withCallers().map(({ command }) => command);
-      this.#peerMonitor.forward([...withCallers, ...due].slice(0, MAX_FORWARDED));
-    }
-    if (
-      this.#mayPropose(this.#options.index) &&
-      !this.#peerMonitor.allUnreachable() &&
-      !this.#proposing.shouldLinger(due, dueMs)
-    )
-      this.#offer(dueMs);
-  }
-  /** Proposes in the background, because peers may be slow and another block may win meanwhile. */
-  #offer(dueMs: number): void {
-    const height = this.height();
-    if (this.#offering === height) return;
-    this.#offering = height;
-    void this.#proposing
-      .next(dueMs)
-      .then(async (outcome) => {
-        if (outcome !== 'refused') return;
-        this.#refusals += 1;
-        await this.#options.clock.sleep(
-          backoffMs(this.#refusals, REPROPOSE_BACKOFF, this.#options.random),
-          this.#stopping.signal,
-        );
-      })
-      .catch((thrown: unknown) => this.#failed(thrown))
-      .finally(() => {
-        if (this.#offering === height) this.#offering = undefined;
-      });
-  }
-  /** Records that work is pending and returns for how long it has been. */
-  #dueForMs(): number {
-    const now = monotonic(this.#options.clock);
-    if (now - this.#dueAt > QUIET_MS) this.#dueSince = now;
-    this.#dueAt = now;
-    return now - this.#dueSince;
-  }
-  /**
-   * Whether the master's turn to propose has come. Each master in the turn order waits one timeout
-   * longer. Calling this marks work as pending.
-   */
-  #mayPropose(master: number): boolean {
-    const patienceMs = Math.max(TURN_TIMEOUT.ms, TURN_TIMEOUT.anchorings * this.#watch.typicalAnchoringMs());
-    return this.#dueForMs() >= proposerOrderAt(this.#recentBlocks, this.height() + 1n).indexOf(master) * patienceMs;
-  }
   #submit(block: AnchoredBlock, delayMs: number): void {
     this.#watch.submit(block, delayMs, this.#stopping.signal);
   }
 
   /** Begins this generation's order at the block in its genesis file. This needs two signatures. */
   async #begin(): Promise<void> {
-    const statement = this.#signing.beginning();
+    const statement = this.#signer.beginning();
     if (!statement || this.#watch.expects(statement.height)) return;
     const signed = await signBeginning(this.#options, this.#committee, statement);
     if (signed) this.#submit(signed, 0);
@@ -332,8 +286,7 @@ export class AnchoredLog extends ReplicaLog implements Log, PeerHandlers {
     this.wake();
   }
   #blockDecided(): void {
-    this.#dueAt = -Infinity;
-    this.#refusals = 0;
+    this.#proposals.blockDecided();
     this.#transientCondition = undefined;
     this.#votes.prune();
     this.#snapshots.dropIdle();
@@ -350,34 +303,6 @@ export class AnchoredLog extends ReplicaLog implements Log, PeerHandlers {
       if (!applied.ok) this.#commands.refused(command, applied.fault.code, applied.fault.message);
     }
   }
-  #logCondition(): void {
-    const current = this.condition() ?? this.warning();
-    if (current && current.code !== this.#loggedCode)
-      this.#options.logger.warn({ code: current.code }, current.message);
-    this.#loggedCode = current?.code;
-  }
-  #trackStanding(): void {
-    const before = this.#standing;
-    const codes = [this.#ownCode(), ...this.#peerMonitor.codes()];
-    this.#standing = nextStanding(before, { lag: this.#lag(), codes, nowMs: monotonic(this.#options.clock) });
-    if (before.isCurrent !== this.isCurrent() || before.isReadOnly !== this.isReadOnly()) this.#options.onStanding?.();
-  }
-  #ownCode(): string {
-    return (this.condition() ?? this.warning())?.code ?? (this.isCurrent() ? '' : 'MasterBehind');
-  }
-  /**
-   * How many blocks this master is behind, or undefined if that is unknown. The peers' heights
-   * alone count only while the register is away, as they may lag too.
-   */
-  #lag(): number | undefined {
-    const hearsPeer = this.#peerMonitor.hasHeard() && !this.#peerMonitor.allUnreachable();
-    const syncState = this.#syncState();
-    const isKnown = this.#watch.condition() ? hearsPeer : syncState !== undefined;
-    if (!isKnown || syncState === 'replaced') return undefined;
-    const heights = this.#options.peers.map(({ index }) => this.#peerMonitor.heightOf(index));
-    if (syncState === 'next' || syncState === 'behind') heights.push(this.registerHeight()!);
-    return Math.max(0, ...heights.map((height) => Number(height - this.height())));
-  }
   #trackPrimary(): void {
     const isPrimary = this.isPrimary();
     if (isPrimary && !this.#wasPrimary) this.#options.onPrimary?.();
@@ -391,7 +316,7 @@ export class AnchoredLog extends ReplicaLog implements Log, PeerHandlers {
     if (this.#stopping.signal.aborted) return { ok: false, code: 'Unavailable', message: 'this master is stopping' };
     try {
       const { decision, fresh } = this.#commands.addLocal(command);
-      if (fresh) this.#take(command);
+      if (fresh) this.#rejectOrForward(command);
       return await decision;
     } catch (thrown) {
       if (!(thrown instanceof RangeError)) throw thrown;
@@ -405,9 +330,8 @@ export class AnchoredLog extends ReplicaLog implements Log, PeerHandlers {
   /**
    * Rejects an invalid command at once, unless this master may lack a block that the caller saw.
    */
-  #take(command: Command): void {
-    const isUpToDate = this.#peerMonitor.ahead(this.height()).length === 0 && this.#syncState() === 'level';
-    if (isUpToDate) this.#rejectInvalid([command]);
+  #rejectOrForward(command: Command): void {
+    if (this.#isUpToDate()) this.#rejectInvalid([command]);
     if (!this.#commands.has(command)) return;
     this.#peerMonitor.forwardSoon(command);
     this.wake();
@@ -427,7 +351,7 @@ export class AnchoredLog extends ReplicaLog implements Log, PeerHandlers {
   }
   async sign(from: number, proposal: BlockProposal): Promise<SignResult> {
     if (this.#halted) return { ok: false, code: 'Unavailable', message: this.#halted.message };
-    return this.#signing.answer(from, proposal);
+    return this.#signer.answer(from, proposal);
   }
   vote(from: number, head: Head, vote: CertificateVote): VoteReply {
     const isNew = vote.master === from && this.#votes.add(head, vote);
@@ -445,7 +369,7 @@ export class AnchoredLog extends ReplicaLog implements Log, PeerHandlers {
     return this.#options.disk.signed(block);
   }
   last(): PeerTip {
-    return { certificate: this.certificate(), time: this.#options.clock.now(), condition: this.#ownCode() };
+    return { certificate: this.certificate(), time: this.#options.clock.now(), condition: this.#health.ownCode() };
   }
   snapshot(from: number): StoredBlock | undefined {
     const last = this.#options.disk.block(this.height());
@@ -471,14 +395,7 @@ export class AnchoredLog extends ReplicaLog implements Log, PeerHandlers {
   }
   /** Returns why this master is not taking part normally. */
   condition(): MasterCondition | undefined {
-    if (this.#halted ?? this.#transientCondition) return this.#halted ?? this.#transientCondition;
-    const { diagnosis } = this.#options.register;
-    const watched = diagnosis ? undefined : this.#watch.condition();
-    if (watched) return watched;
-    if (this.#peerMonitor.allUnreachable())
-      return conditionOf('PeersAway', 'No other master was heard for seconds; alone this one decides nothing.');
-    if (diagnosis) return diagnosis.condition({ height: this.height(), block: this.replica.parent() });
-    return conditionForSyncState(this.#syncState());
+    return this.#health.condition();
   }
   /** Returns whether it takes part. Conditions take seconds to show, so a start proves nothing. */
   isReady(): boolean {
@@ -486,15 +403,15 @@ export class AnchoredLog extends ReplicaLog implements Log, PeerHandlers {
   }
   /** Returns whether this master has caught up. Otherwise it would publish outdated state. */
   isCurrent(): boolean {
-    return this.#standing.isCurrent;
+    return this.#health.standing().isCurrent;
   }
   /** Returns whether too few masters take part for a block, as far as this one can tell. */
   isReadOnly(): boolean {
-    return this.#standing.isReadOnly;
+    return this.#health.standing().isReadOnly;
   }
   /** Returns a problem that the other two masters make up for. This master stays ready. */
   warning(): MasterCondition | undefined {
-    return this.#watch.warning() ?? this.#peerMonitor.clockWarning();
+    return this.#health.warning();
   }
   /** Returns how many blocks a peer is behind, by its last report. */
   lagOf(peer: number): number {
@@ -506,6 +423,9 @@ export class AnchoredLog extends ReplicaLog implements Log, PeerHandlers {
   }
   /** Returns the master that proposes the next block. */
   nextProposer(): number {
-    return proposerOrderAt(this.#recentBlocks, this.height() + 1n)[0]!;
+    return this.#turnOrder()[0]!;
+  }
+  #turnOrder(): readonly number[] {
+    return proposerOrderAt(this.#recentBlocks, this.height() + 1n);
   }
 }

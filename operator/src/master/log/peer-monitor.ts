@@ -11,6 +11,7 @@ export interface PeerMonitorOptions {
   readonly clock: Clock;
   /** The allowed clock skew (T5). */
   readonly clockBoundMs: () => number;
+  /** Returns whether a certificate is valid. */
   readonly holds: (certificate: Certificate) => boolean;
   /** Called when a peer reports a greater height than before. */
   readonly onAhead: () => void;
@@ -21,6 +22,13 @@ const UNREACHABLE_MS = 8_000;
 const BATCH_MS = 2;
 /** The most commands and bytes in one message. */
 const MAX_MESSAGE = { commands: 1_000, bytes: 8 * 1024 * 1024 } as const;
+
+/**
+ * Returns the least by which our clock leads a peer's, negative if it lags. The peer read its clock
+ * between request and reply, so only a time outside that span counts. A slow reply adds no skew.
+ */
+const provenLeadMs = (askedAt: number, peerTime: number, answeredAt: number): number =>
+  Math.max(0, askedAt - peerTime) + Math.min(0, answeredAt - peerTime);
 
 export class PeerMonitor {
   readonly #options: PeerMonitorOptions;
@@ -76,10 +84,9 @@ export class PeerMonitor {
     const { clock, holds, onAhead } = this.#options;
     while (!signal.aborted) {
       try {
-        const asked = clock.now();
-        const { certificate, time = asked, condition = '' } = await peer.last();
-        // The peer read its clock between request and reply, so a slow reply adds no skew.
-        this.#leadsMs.set(peer.index, Math.max(0, asked - time) + Math.min(0, clock.now() - time));
+        const askedAt = clock.now();
+        const { certificate, time = askedAt, condition = '' } = await peer.last();
+        this.#leadsMs.set(peer.index, provenLeadMs(askedAt, time, clock.now()));
         this.#heardAt = monotonic(clock);
         this.#conditions.set(peer.index, condition);
         const height = certificate && holds(certificate) ? certificate.head.height : 0n;
@@ -104,16 +111,20 @@ export class PeerMonitor {
   forward(commands: readonly Command[]): void {
     let batch: Uint8Array[] = [];
     let size = 0;
-    const send = (): void => {
-      const message = batch;
-      if (message.length > 0) for (const peer of this.#options.peers) void peer.bring(message).catch(() => {}); // A failure is harmless, because waiting commands are forwarded again.
-      [batch, size] = [[], 0];
-    };
     for (const bytes of commands.map(bytesOfCommand)) {
-      if (batch.length >= MAX_MESSAGE.commands || size + bytes.length > MAX_MESSAGE.bytes) send();
+      if (batch.length >= MAX_MESSAGE.commands || size + bytes.length > MAX_MESSAGE.bytes) {
+        this.#sendToPeers(batch);
+        batch = [];
+        size = 0;
+      }
       batch.push(bytes);
       size += bytes.length;
     }
-    send();
+    this.#sendToPeers(batch);
+  }
+  #sendToPeers(batch: readonly Uint8Array[]): void {
+    if (batch.length === 0) return;
+    // A failure is harmless, because waiting commands are forwarded again.
+    for (const peer of this.#options.peers) void peer.bring(batch).catch(() => {});
   }
 }

@@ -1,6 +1,7 @@
 /**
- * This master's view of the register. It polls often while a block is expected, and submits signed
- * blocks until they are accepted or expire. It trusts only blocks that two masters signed.
+ * This master's view of the register, which fixes the order of blocks. A block is anchored once the
+ * register has accepted it. The watch polls often while a block is expected, and submits signed
+ * blocks until they are anchored or expire. It trusts only blocks that two masters signed.
  */
 import { committeeIn, type Committee } from '@scs/protocol/core';
 import { AGAIN, backoffMs, errorFields, monotonic, retry, WOKEN, type Clock, type Logger } from '@scs/runtime';
@@ -30,28 +31,31 @@ const MIN_POLL_MS = 20;
 const MAX_POLL_MS = 500;
 /** The number of polls within the typical anchoring time. */
 const POLLS_PER_ANCHORING = 4;
+/** The weight of the latest anchoring time in their exponential moving average. */
+const SMOOTHING = 1 / 8;
 const UNREACHABLE_MS = 10_000;
 const BEHIND_MS = 10_000;
 const BACKOFF = { baseMs: 200, capMs: 5_000 };
 
 export class RegisterWatch {
   readonly #options: RegisterWatchOptions;
-  readonly #open = new Map<string, AnchoredBlock>();
+  /** The signed blocks that the register may still accept, by digest. */
+  readonly #unanchored = new Map<string, AnchoredBlock>();
   #reading: RegisterReading | undefined;
   #readAt: number;
   /** The last time at which the node had answered, and no further poll was due. */
-  #restedAt = -Infinity;
+  #pollSkippedAt = -Infinity;
   /** The offset of the chain's clock from this master's monotonic clock. */
-  #leadMs = -Infinity;
+  #chainOffsetMs = -Infinity;
   #forged = false;
   /** A decided block that the node does not show yet. */
-  #awaited: { readonly height: bigint; readonly since: number } | undefined;
-  #unpaid: MasterCondition | undefined;
+  #unshownBlock: { readonly height: bigint; readonly since: number } | undefined;
+  #outOfGas: MasterCondition | undefined;
   #currentRead: Promise<void> | undefined;
-  #asked = new AbortController();
+  #wakeUp = new AbortController();
   /** The greatest height that a peer is known to have seen, and when we learned it. */
-  #heard = { height: 0n, at: -Infinity };
-  #usualMs = MAX_POLL_MS;
+  #peersTip = { height: 0n, at: -Infinity };
+  #typicalAnchoringMs = MAX_POLL_MS;
 
   constructor(options: RegisterWatchOptions) {
     this.#options = options;
@@ -67,28 +71,28 @@ export class RegisterWatch {
    */
   seconds(): number {
     const { clock } = this.#options;
-    return Math.max(clock.now(), monotonic(clock) + this.#leadMs) / 1_000;
+    return Math.max(clock.now(), monotonic(clock) + this.#chainOffsetMs) / 1_000;
   }
   /** Returns the typical time from the second signature until the chain shows the block. */
   typicalAnchoringMs(): number {
-    return this.#usualMs;
+    return this.#typicalAnchoringMs;
   }
   /** Returns whether a fully signed block of this height may still be accepted. */
   expects(height: bigint): boolean {
-    return [...this.#open.values()].some((block) => block.height === height);
+    return [...this.#unanchored.values()].some((block) => block.height === height);
   }
 
   /** Polls until the node shows a height that a peer has seen, since this node may lag. */
   ask(height: bigint): void {
-    if (this.#shown() >= height) return;
-    this.#heard = {
-      height: height > this.#heard.height ? height : this.#heard.height,
+    if (this.#shownHeight() >= height) return;
+    this.#peersTip = {
+      height: height > this.#peersTip.height ? height : this.#peersTip.height,
       at: monotonic(this.#options.clock),
     };
-    this.#asked.abort(WOKEN);
+    this.#wakeUp.abort(WOKEN);
   }
   /** The height that the chain node last showed. */
-  #shown(): bigint {
+  #shownHeight(): bigint {
     return this.#reading?.head?.height ?? 0n;
   }
   /** Waits for a read that starts after this call. It also resolves if that read fails. */
@@ -105,10 +109,11 @@ export class RegisterWatch {
       this.#forged = keys !== undefined && reading.head !== undefined && isForged(keys, reading.head);
       this.#readAt = monotonic(clock);
       if (this.#forged) return logger.error({}, 'the chain node shows a block that two masters have not signed');
-      if (reading.seconds < (this.#reading?.seconds ?? 0n)) return; // This reply came from a lagging node behind the same address.
+      // An older reply comes from a lagging node behind the same address.
+      if (reading.seconds < (this.#reading?.seconds ?? 0n)) return;
       this.#reading = reading;
-      this.#leadMs = 1_000 * Number(reading.seconds) - this.#readAt;
-      for (const [id, block] of this.#open) if (isPast(block, reading)) this.#open.delete(id);
+      this.#chainOffsetMs = 1_000 * Number(reading.seconds) - this.#readAt;
+      for (const [id, block] of this.#unanchored) if (isPast(block, reading)) this.#unanchored.delete(id);
       onReading();
     } catch (thrown) {
       logger.warn(errorFields(thrown), 'the register can not be read');
@@ -119,20 +124,24 @@ export class RegisterWatch {
   async run(signal: AbortSignal): Promise<void> {
     const { clock } = this.#options;
     while (!signal.aborted) {
-      if (this.#mayRest()) this.#restedAt = monotonic(clock);
+      if (this.#maySkipPoll()) this.#pollSkippedAt = monotonic(clock);
       else await this.poll();
       this.#trackLag();
-      const fastPollMs = Math.min(MAX_POLL_MS, Math.max(MIN_POLL_MS, this.#usualMs / POLLS_PER_ANCHORING));
-      const isDue =
-        this.#open.size > 0 || (this.#shown() < this.#heard.height && monotonic(clock) - this.#heard.at < QUIET_MS);
-      await clock.sleep(isDue ? fastPollMs : QUIET_MS, AbortSignal.any([signal, this.#asked.signal]));
-      if (this.#asked.signal.aborted) this.#asked = new AbortController();
+      await clock.sleep(this.#pollIntervalMs(), AbortSignal.any([signal, this.#wakeUp.signal]));
+      if (this.#wakeUp.signal.aborted) this.#wakeUp = new AbortController();
     }
   }
+  #pollIntervalMs(): number {
+    const expectsPeersBlock =
+      this.#shownHeight() < this.#peersTip.height && monotonic(this.#options.clock) - this.#peersTip.at < QUIET_MS;
+    if (this.#unanchored.size === 0 && !expectsPeersBlock) return QUIET_MS;
+    return Math.min(MAX_POLL_MS, Math.max(MIN_POLL_MS, this.#typicalAnchoringMs / POLLS_PER_ANCHORING));
+  }
   /** Whether a poll can be skipped: the group is idle, in sync, and was polled recently. */
-  #mayRest(): boolean {
+  #maySkipPoll(): boolean {
     const { isIdle, decided, clock } = this.#options;
-    const isLevel = this.#open.size === 0 && this.#shown() === decided() && this.#shown() >= this.#heard.height;
+    const isLevel =
+      this.#unanchored.size === 0 && this.#shownHeight() === decided() && this.#shownHeight() >= this.#peersTip.height;
     return (
       this.#reading !== undefined &&
       !this.#forged &&
@@ -142,43 +151,46 @@ export class RegisterWatch {
     );
   }
   #trackLag(): void {
-    const shown = this.#shown();
-    if (this.#awaited && shown < this.#awaited.height) return;
+    const shown = this.#shownHeight();
+    if (this.#unshownBlock && shown < this.#unshownBlock.height) return;
     const height = this.#options.decided();
-    this.#awaited = shown < height ? { height, since: monotonic(this.#options.clock) } : undefined;
+    this.#unshownBlock = shown < height ? { height, since: monotonic(this.#options.clock) } : undefined;
   }
 
   /** Submits a fully signed block to the chain, after a delay that lets another master go first. */
   submit(block: AnchoredBlock, delayMs: number, signal: AbortSignal): void {
-    if (this.#open.has(block.block)) return;
-    this.#open.set(block.block, block);
+    if (this.#unanchored.has(block.block)) return;
+    this.#unanchored.set(block.block, block);
     void this.#submitUntilAnchored(block, delayMs, signal);
     // If the block has not appeared by the usual time, poll without waiting for the idle interval.
-    void this.#options.clock
-      .sleep(this.#usualMs, signal)
-      .then(() => this.#open.has(block.block) && this.#asked.abort(WOKEN));
+    void this.#options.clock.sleep(this.#typicalAnchoringMs, signal).then(() => {
+      if (this.#unanchored.has(block.block)) this.#wakeUp.abort(WOKEN);
+    });
   }
   async #submitUntilAnchored(block: AnchoredBlock, delayMs: number, signal: AbortSignal): Promise<void> {
     const { register, clock, random, logger } = this.#options;
     await clock.sleep(delayMs, signal);
     const began = monotonic(clock);
     await retry({ clock, signal, delayMs: (tries) => backoffMs(tries, BACKOFF, random) }, async () => {
-      if (signal.aborted || !this.#open.has(block.block)) return undefined;
+      if (signal.aborted || !this.#unanchored.has(block.block)) return undefined;
       try {
-        await (block.parent === '' ? register.begin(block) : register.anchor(block));
-        this.#unpaid = undefined;
+        const beginsGeneration = block.parent === '';
+        await (beginsGeneration ? register.begin(block) : register.anchor(block));
+        this.#outOfGas = undefined;
         await this.poll();
-        // Keep an exponential moving average of the anchoring time.
-        if (this.#reading?.head?.block === block.block) this.#usualMs += (monotonic(clock) - began - this.#usualMs) / 8;
+        if (this.#reading?.head?.block === block.block) {
+          const tookMs = monotonic(clock) - began;
+          this.#typicalAnchoringMs += (tookMs - this.#typicalAnchoringMs) * SMOOTHING;
+        }
       } catch (thrown) {
         if (thrown instanceof ChainError && thrown.fault.code === 'GasInsufficient')
-          this.#unpaid = conditionOf('GasUsedUp', thrown.message);
+          this.#outOfGas = conditionOf('GasUsedUp', thrown.message);
         logger.warn(
           { height: Number(block.height), ...errorFields(thrown) },
           'a signed block did not get into the register; tried again',
         );
       }
-      return this.#open.has(block.block) ? AGAIN : undefined;
+      return this.#unanchored.has(block.block) ? AGAIN : undefined;
     });
   }
 
@@ -188,18 +200,21 @@ export class RegisterWatch {
         'ChainNodeLies',
         'The chain node of this master shows a block that two masters have not signed.',
       );
-    if (monotonic(this.#options.clock) - Math.max(this.#readAt, this.#restedAt) < UNREACHABLE_MS) return undefined;
+    if (monotonic(this.#options.clock) - Math.max(this.#readAt, this.#pollSkippedAt) < UNREACHABLE_MS) return undefined;
     return conditionOf(
       'ChainAway',
       'The chain node of this master does not answer: it signs nothing and votes for nothing.',
     );
   }
   warning(): MasterCondition | undefined {
+    // A register that is on no chain names its own faults.
     if (this.#options.register.diagnosis) return undefined;
-    if (!this.#awaited || monotonic(this.#options.clock) - this.#awaited.since < BEHIND_MS) return this.#unpaid;
-    if (!this.#reading?.head && this.#awaited.height <= (this.#options.committee.base?.height ?? 0n))
+    if (!this.#unshownBlock || monotonic(this.#options.clock) - this.#unshownBlock.since < BEHIND_MS)
+      return this.#outOfGas;
+    const generationBase = this.#options.committee.base?.height ?? 0n;
+    if (!this.#reading?.head && this.#unshownBlock.height <= generationBase)
       return (
-        this.#unpaid ??
+        this.#outOfGas ??
         conditionOf(
           'OrderMissing',
           "This generation has not begun its order on the chain. Check that every master's gas account is funded.",
@@ -207,7 +222,7 @@ export class RegisterWatch {
       );
     return conditionOf(
       'ChainNodeBehind',
-      `The chain node of this master does not show block ${this.#awaited.height}, which is decided.`,
+      `The chain node of this master does not show block ${this.#unshownBlock.height}, which is decided.`,
     );
   }
 }

@@ -51,6 +51,7 @@ export type Evaluation =
 export class ReplicaError extends CodedError<ErrorCode> {}
 
 const KEPT_EVALUATIONS = 4;
+const REPLAY_PAGE_BLOCKS = 100;
 
 /** Returns an entry with its Merkle path, or undefined if it is absent or nothing is decided. */
 export const leafIn = (state: State, certificate: Certificate | undefined, key: string): CertifiedLeaf | undefined => {
@@ -62,7 +63,7 @@ export const leafIn = (state: State, certificate: Certificate | undefined, key: 
 
 export class Replica {
   readonly #options: ReplicaOptions;
-  readonly #shelf: FinishedRecords;
+  readonly #finishedRecords: FinishedRecords;
   readonly #handlers = new Set<(decided: DecidedBlock) => void>();
   #evaluations: readonly EvaluatedBlock[] = [];
   #state: State;
@@ -72,7 +73,7 @@ export class Replica {
 
   constructor({ stored, ...options }: ReplicaOptions) {
     this.#options = options;
-    this.#shelf = new FinishedRecords(options.disk);
+    this.#finishedRecords = new FinishedRecords(options.disk);
     this.#state = options.rules.initial();
     this.#restore(stored);
   }
@@ -95,6 +96,7 @@ export class Replica {
   halted(): ReplicaError | undefined {
     return this.#halted;
   }
+  /** Returns the digest that the next block must name as its parent. */
   parent(): string {
     return this.#last ? (this.#certificate?.head.block ?? '') : this.#options.genesis;
   }
@@ -118,13 +120,8 @@ export class Replica {
     try {
       block = decodeBlock(bytes);
     } catch (error) {
-      return {
-        ok: false,
-        fault: {
-          code: 'BlockMalformed',
-          message: error instanceof Error ? error.message.slice(0, 300) : 'not a block',
-        },
-      };
+      const message = error instanceof Error ? error.message.slice(0, 300) : 'not a block';
+      return { ok: false, fault: { code: 'BlockMalformed', message } };
     }
     const misfit = this.#linkProblem(block);
     if (misfit) return { ok: false, fault: { code: 'BlockMisfit', message: misfit } };
@@ -138,10 +135,8 @@ export class Replica {
 
   #linkProblem(block: Block): string | undefined {
     if (block.height !== this.height() + 1n) return `height ${block.height} does not follow ${this.height()}`;
-    if (
-      block.generation !==
-      generationAfter(this.#options.committee, { height: this.height(), stateRoot: hex(this.#state.root()) })
-    )
+    const tip = { height: this.height(), stateRoot: hex(this.#state.root()) };
+    if (block.generation !== generationAfter(this.#options.committee, tip))
       return `generation ${block.generation} does not follow`;
     if (block.parent !== this.parent()) return 'the parent is another block';
     return block.time < this.time() ? 'its time is before its parent’s' : undefined;
@@ -155,36 +150,31 @@ export class Replica {
     if (this.#halted) throw this.#halted;
     const fault = certificateFault(certificate, this.#options.genesis, this.#options.committee);
     if (fault) throw new ReplicaError('CertificateInvalid', `the certificate does not hold: ${fault.code}`);
-    if (certificate.head.height <= this.height()) return this.#compare(certificate);
+    if (certificate.head.height <= this.height()) return this.#checkForFork(certificate);
     const evaluation = this.evaluate(bytes);
-    if (!evaluation.ok) {
-      const { code, message } = evaluation.fault;
-      // The digest distinguishes a peer's garbage from a certified block that our rules reject.
-      if (
-        code === 'BlockMalformed' ||
-        code === 'BlockMisfit' ||
-        blockDigest(decodeBlock(bytes)) !== certificate.head.block
-      )
-        throw new ReplicaError('BlockInvalid', `${code}: ${message}`);
-      throw this.#halt(
-        new ReplicaError(
-          code === 'ProtocolVersionUnknown' ? code : 'StateRootMismatch',
-          `a certified block at ${certificate.head.height} is refused here: ${code}: ${message}`,
-        ),
-      );
-    }
+    if (!evaluation.ok) throw this.#refuseBlock(bytes, certificate.head, evaluation.fault);
     const { evaluated } = evaluation;
     if (evaluated.head.block !== certificate.head.block)
       throw new ReplicaError('BlockInvalid', 'the certificate is of another block');
     if (!sameHead(evaluated.head, certificate.head))
       throw this.#halt(
-        new ReplicaError(
-          'StateRootMismatch',
-          `block ${certificate.head.height} gives another state here than the certified one`,
-        ),
+        'StateRootMismatch',
+        `block ${certificate.head.height} gives another state here than the certified one`,
       );
     this.#append(evaluated, certificate);
     return 'decided';
+  }
+
+  /** Returns the error for bytes that don't evaluate. Halts if they are the certified block. */
+  #refuseBlock(bytes: Uint8Array, certified: Head, { code, message }: CommandFault): ReplicaError {
+    // The digest distinguishes a peer's garbage from a certified block that our rules reject.
+    const isGarbage =
+      code === 'BlockMalformed' || code === 'BlockMisfit' || blockDigest(decodeBlock(bytes)) !== certified.block;
+    if (isGarbage) return new ReplicaError('BlockInvalid', `${code}: ${message}`);
+    return this.#halt(
+      code === 'ProtocolVersionUnknown' ? code : 'StateRootMismatch',
+      `a certified block at ${certified.height} is refused here: ${code}: ${message}`,
+    );
   }
 
   #append({ block, bytes, state }: Pick<EvaluatedBlock, 'block' | 'bytes' | 'state'>, certificate: Certificate): void {
@@ -206,7 +196,7 @@ export class Replica {
     this.#setTip(block, certificate, state);
     this.#evaluations = [];
     for (const handler of this.#handlers) handler({ block, certificate, state, touched });
-    for (const key of touched) this.#shelf.evictIfFinished(map, key);
+    for (const key of touched) this.#finishedRecords.evictIfFinished(map, key);
   }
 
   /**
@@ -221,7 +211,7 @@ export class Replica {
       blockDigest(block) !== head.block
     )
       throw new ReplicaError('CertificateInvalid', `that is not the certified block ${head.height}`);
-    const map = await fetchState(peer, head, this.#state.map, this.#shelf);
+    const map = await fetchState(peer, head, this.#state.map, this.#finishedRecords);
     if (hex(map.root()) !== head.stateRoot || head.height <= this.height())
       throw new ReplicaError('CertificateInvalid', `that is not the state after block ${head.height}`);
     this.#append({ block, bytes, state: new State(map) }, certificate);
@@ -229,7 +219,7 @@ export class Replica {
   }
 
   /** Compares a certificate of a decided height with the stored one, and halts on a fork. */
-  #compare(certificate: Certificate): 'known' {
+  #checkForFork(certificate: Certificate): 'known' {
     const stored = this.#options.disk.block(certificate.head.height);
     if (!stored || sameHead(stored.certificate.head, certificate.head)) return 'known';
     const doubleVote = certificate.votes.find((v) => stored.certificate.votes.some((s) => s.master === v.master));
@@ -237,14 +227,13 @@ export class Replica {
     if (doubleVote)
       this.#options.disk.storeOffence({ master: doubleVote.master, height: certificate.head.height, proof });
     throw this.#halt(
-      new ReplicaError(
-        'Fork',
-        `two certificates at height ${certificate.head.height}: master ${doubleVote?.master ?? '?'} signed twice`,
-      ),
+      'Fork',
+      `two certificates at height ${certificate.head.height}: master ${doubleVote?.master ?? '?'} signed twice`,
     );
   }
 
-  #halt(error: ReplicaError): ReplicaError {
+  #halt(code: ErrorCode, message: string): ReplicaError {
+    const error = new ReplicaError(code, message);
     this.#halted = error;
     this.#options.logger.error({ code: error.code, height: Number(this.height()) }, error.message);
     return error;
@@ -280,8 +269,8 @@ export class Replica {
         `the stored state is damaged, and blocks below ${first.height} are not here to make it again`,
       );
     this.#options.logger.warn({}, 'the stored state does not have the certified root; applying all blocks again');
-    for (let from = 1n; ; from += 100n) {
-      const stored = this.#options.disk.blocks(from, 100);
+    for (let from = 1n; ; from += BigInt(REPLAY_PAGE_BLOCKS)) {
+      const stored = this.#options.disk.blocks(from, REPLAY_PAGE_BLOCKS);
       for (const { bytes, certificate } of stored) {
         const evaluation = this.evaluate(bytes);
         if (!evaluation.ok || !sameHead(evaluation.evaluated.head, certificate.head))
@@ -291,10 +280,10 @@ export class Replica {
           );
         this.#setTip(evaluation.evaluated.block, certificate, evaluation.evaluated.state);
       }
-      if (stored.length < 100) break;
+      if (stored.length < REPLAY_PAGE_BLOCKS) break;
     }
     this.#options.disk.replaceEntries(this.#state.map.entries());
-    for (const key of this.#state.map.keys()) this.#shelf.evictIfFinished(this.#state.map, key);
+    for (const key of this.#state.map.keys()) this.#finishedRecords.evictIfFinished(this.#state.map, key);
   }
 
   #setTip(block: Block, certificate: Certificate, state: State): void {

@@ -52,7 +52,7 @@ export class ArchiveIndex {
   }
   /** Returns the lowest height in the live file. */
   firstLiveHeight(): bigint | undefined {
-    return this.#liveFrom(1n);
+    return this.#firstLiveFrom(1n);
   }
   figures(): ArchiveStats {
     const row = this.#file.get(
@@ -86,30 +86,37 @@ export class ArchiveIndex {
 
   /** Returns the heights that are neither archived nor live, as after a start from a snapshot. */
   holes(upTo: bigint): readonly HeightRange[] {
-    const holes: HeightRange[] = [];
+    return this.#notArchived(upTo).flatMap((range) => this.#notLive(range));
+  }
+  #notArchived(upTo: bigint): readonly HeightRange[] {
+    const gaps: HeightRange[] = [];
     let next = 1n;
-    for (const { first, last } of [...this.ranges(), { first: upTo + 1n, last: upTo }]) {
-      if (next < first && next <= upTo)
-        holes.push(...this.#notLive({ first: next, last: first - 1n < upTo ? first - 1n : upTo }));
+    for (const { first, last } of this.ranges()) {
+      if (first > upTo) break;
+      if (next < first) gaps.push({ first: next, last: first - 1n });
       if (last >= next) next = last + 1n;
     }
-    return holes;
+    if (next <= upTo) gaps.push({ first: next, last: upTo });
+    return gaps;
   }
   #notLive({ first, last }: HeightRange): readonly HeightRange[] {
-    const holes: HeightRange[] = [];
-    for (let next = first; next <= last;) {
-      const live = this.#liveFrom(next) ?? last + 1n;
-      if (live > next) holes.push({ first: next, last: live - 1n < last ? live - 1n : last });
-      next = live > last ? live : this.#liveRun(live) + 1n;
+    const gaps: HeightRange[] = [];
+    let next = first;
+    while (next <= last) {
+      const live = this.#firstLiveFrom(next);
+      if (live === undefined || live > last) break;
+      if (next < live) gaps.push({ first: next, last: live - 1n });
+      next = this.#endOfLiveRun(live) + 1n;
     }
-    return holes;
+    if (next <= last) gaps.push({ first: next, last });
+    return gaps;
   }
-  #liveFrom(height: bigint): bigint | undefined {
+  #firstLiveFrom(height: bigint): bigint | undefined {
     const row = this.#file.get('SELECT min(height) AS height FROM blocks WHERE height >= ?', height);
     return typeof row?.['height'] === 'bigint' ? row['height'] : undefined;
   }
   /** Returns the last height of the consecutive live blocks that start at `from`. */
-  #liveRun(from: bigint): bigint {
+  #endOfLiveRun(from: bigint): bigint {
     const row = this.#file.get(
       'SELECT min(height) AS height FROM blocks AS b WHERE height >= ? AND NOT EXISTS (SELECT 1 FROM blocks WHERE height = b.height + 1)',
       from,

@@ -34,19 +34,21 @@ class Folder implements ArchiveStore {
     for await (const { name } of await opendir(this.#folder))
       if (name.endsWith(DRAFT)) await rm(join(this.#folder, name), { force: true });
   }
-  async #guarded<T>(work: () => Promise<T>): Promise<T> {
+  /** Runs `work` once the folder is prepared. A failed preparation is repeated by the next call. */
+  async #whenPrepared<T>(work: () => Promise<T>): Promise<T> {
     try {
-      await (this.#prepared ??= this.#prepare().catch((error: unknown) => {
+      this.#prepared ??= this.#prepare().catch((error: unknown) => {
         this.#prepared = undefined;
         throw error;
-      }));
+      });
+      await this.#prepared;
       return await work();
     } catch (error) {
       throw asDiskError(this.#folder, error);
     }
   }
   put(name: string, content: Uint8Array): Promise<void> {
-    return this.#guarded(async () => {
+    return this.#whenPrepared(async () => {
       const path = join(this.#folder, name);
       await writeFile(path + DRAFT, content, { flush: true });
       await rename(path + DRAFT, path);
@@ -54,7 +56,7 @@ class Folder implements ArchiveStore {
     });
   }
   get(name: string): Promise<Uint8Array | undefined> {
-    return this.#guarded(() =>
+    return this.#whenPrepared(() =>
       readFile(join(this.#folder, name)).catch((error: unknown) => {
         if (errorCode(error) === 'ENOENT') return undefined;
         throw error;
@@ -62,10 +64,12 @@ class Folder implements ArchiveStore {
     );
   }
   names(): Promise<readonly string[]> {
-    return this.#guarded(async () => (await readdir(this.#folder)).filter((name) => !name.endsWith(DRAFT)).toSorted());
+    return this.#whenPrepared(async () =>
+      (await readdir(this.#folder)).filter((name) => !name.endsWith(DRAFT)).toSorted(),
+    );
   }
   drop(name: string): Promise<void> {
-    return this.#guarded(() => rm(join(this.#folder, name), { force: true }));
+    return this.#whenPrepared(() => rm(join(this.#folder, name), { force: true }));
   }
 }
 /** The folder is created on first use. */

@@ -35,7 +35,7 @@ export class Archive {
   readonly #options: ArchiveOptions;
   readonly #index: ArchiveIndex;
   /** Caches the last file read, because readers go through blocks in order. */
-  #last: { readonly name: string; readonly blocks: readonly StoredBlock[] } | undefined;
+  #cachedFile: { readonly name: string; readonly blocks: readonly StoredBlock[] } | undefined;
 
   constructor(options: ArchiveOptions) {
     this.#options = options;
@@ -68,17 +68,19 @@ export class Archive {
    * ArchiveError and moves nothing.
    */
   async move(upTo: bigint): Promise<boolean> {
-    const blocks = this.#oldest(upTo);
+    const blocks = this.#oldestLiveBlocks(upTo);
     if (blocks.length === 0) return false;
     await this.#writeFile(blocks);
     return true;
   }
   /** Returns the blocks of a full file, or fewer if the live log has a gap. */
-  #oldest(upTo: bigint): readonly StoredBlock[] {
+  #oldestLiveBlocks(upTo: bigint): readonly StoredBlock[] {
     const { disk } = this.#options;
+    const first = this.#index.firstLiveHeight();
+    if (first === undefined) return [];
     const blocks: StoredBlock[] = [];
     let bytes = 0;
-    for (let height = this.#index.firstLiveHeight() ?? upTo + 1n; height <= upTo; height += 1n) {
+    for (let height = first; height <= upTo; height += 1n) {
       const block = disk.block(height);
       if (!block) return blocks;
       blocks.push(block);
@@ -100,12 +102,12 @@ export class Archive {
   /** Reads a range's blocks. On ArchiveError, its heights count as missing until `fill`. */
   async read(range: ArchivedRange): Promise<readonly StoredBlock[]> {
     const { name } = range;
-    if (this.#last?.name === name) return this.#last.blocks;
+    if (this.#cachedFile?.name === name) return this.#cachedFile.blocks;
     try {
       const content = await this.#options.store.get(name);
       if (!content) throw new ArchiveError('ArchiveMissing', `${name} is missing`);
       const { blocks } = await unpackFile(this.#options.genesis, name, content);
-      this.#last = { name, blocks };
+      this.#cachedFile = { name, blocks };
       return blocks;
     } catch (error) {
       if (error instanceof ArchiveError) this.#index.forget(range);
@@ -114,7 +116,7 @@ export class Archive {
   }
   /** Rereads a range's file and returns the error, if there is one. */
   async check(range: ArchivedRange): Promise<ArchiveError | undefined> {
-    this.#last = undefined;
+    this.#cachedFile = undefined;
     try {
       await this.read(range);
       return undefined;
@@ -131,15 +133,18 @@ export class Archive {
   async *blocks(from: bigint): AsyncGenerator<StoredBlock, void> {
     for (let next = from; ;) {
       const range = this.#index.at(next);
-      const page = range ? (await this.read(range)).filter(({ height }) => height >= next) : this.#live(next);
+      const page = range
+        ? (await this.read(range)).filter(({ height }) => height >= next)
+        : this.#consecutiveLiveBlocks(next);
       for (const block of page) {
         yield block;
         next = block.height + 1n;
       }
+      // An empty page is a gap, unless the archive has that height.
       if (page.length === 0 && !this.#index.at(next)) return;
     }
   }
-  #live(from: bigint): readonly StoredBlock[] {
+  #consecutiveLiveBlocks(from: bigint): readonly StoredBlock[] {
     const { disk } = this.#options;
     const page = disk.blocks(from, PAGE);
     return page.filter(({ height }, i) => height === from + BigInt(i));
@@ -178,18 +183,15 @@ export class Archive {
       if (known.has(name) || isAhead(name)) continue;
       const fate = await this.#adopt(name);
       if (fate === 'adopted') adopted.push(name);
-      if (fate !== 'useless') continue;
-      await store.drop(name);
-      dropped.push(name);
+      if (fate === 'redundant') {
+        await store.drop(name);
+        dropped.push(name);
+      }
     }
-    return {
-      adopted,
-      dropped,
-      missing: missing.map(({ name }) => name),
-      ...([...names].some(isAhead) && { ahead: true }),
-    };
+    const report = { adopted, dropped, missing: missing.map(({ name }) => name) };
+    return [...names].some(isAhead) ? { ...report, ahead: true } : report;
   }
-  async #adopt(name: string): Promise<'adopted' | 'useless' | 'unreadable'> {
+  async #adopt(name: string): Promise<'adopted' | 'redundant' | 'unreadable'> {
     const { store, disk, genesis } = this.#options;
     const content = await store.get(name);
     const file = content && (await unpackFile(genesis, name, content).catch(asUnreadable));
@@ -197,7 +199,7 @@ export class Archive {
     const { first, last } = file.range;
     const fillsHole = this.holes(disk.last()?.height ?? 0n).some((hole) => hole.first <= first && last <= hole.last);
     if (fillsHole) this.#index.add(file.range);
-    return fillsHole ? 'adopted' : 'useless';
+    return fillsHole ? 'adopted' : 'redundant';
   }
 
   /**
@@ -210,7 +212,8 @@ export class Archive {
     for await (const block of blocks) {
       const height = hole.first + BigInt(taken.length);
       if (block.height !== height) return `block ${block.height} came where ${height} was asked for`;
-      const fault = this.#certificateProblem([block]); // Check each block on arrival, because an invalid certificate can be of any size.
+      // Check each block on arrival, because an invalid certificate can be of any size.
+      const fault = this.#certificateProblem([block]);
       if (fault) return fault;
       taken.push(block);
       bytes += block.bytes.length;
@@ -218,7 +221,8 @@ export class Archive {
     }
     const end = taken.at(-1)?.height;
     if (end === undefined) return 'nothing came';
-    if (end !== hole.last && !endsFile(end, bytes)) return `it ended after ${taken.length} blocks`; // Reject short ranges, so that a peer cannot force one file per block.
+    // Reject short ranges, so that a peer cannot force one file per block.
+    if (end !== hole.last && !endsFile(end, bytes)) return `it ended after ${taken.length} blocks`;
     try {
       await this.#writeFile(taken);
       return undefined;

@@ -1,0 +1,103 @@
+/**
+ * Judges a master's health from its replica, the register and its peers:
+ * - A condition says why it is not taking part normally.
+ * - A warning is a problem that the other two masters make up for.
+ * - The standing says whether it has caught up, and whether the group can decide.
+ */
+import { monotonic, type Clock, type Logger } from '@scs/runtime';
+import { type MasterCondition, conditionForSyncState, conditionOf } from './condition.ts';
+import type { PeerMonitor } from './peer-monitor.ts';
+import type { Peer } from './peers.ts';
+import type { OrderRegister } from './register.ts';
+import type { RegisterWatch } from './register-watch.ts';
+import type { Replica } from './replica.ts';
+import { nextStanding, STARTING, type Standing } from './standing.ts';
+import type { SyncState } from './sync/sync-state.ts';
+
+interface LogHealthOptions {
+  readonly replica: Pick<Replica, 'height' | 'parent'>;
+  readonly register: OrderRegister;
+  readonly watch: RegisterWatch;
+  readonly peers: readonly Peer[];
+  readonly peerMonitor: PeerMonitor;
+  readonly syncState: () => SyncState | undefined;
+  /** Returns a condition that the log's main loop has met. It goes before all others. */
+  readonly ownFault: () => MasterCondition | undefined;
+  /** Called when `isCurrent` or `isReadOnly` of the standing changes. */
+  readonly onStanding?: () => void;
+  readonly clock: Clock;
+  readonly logger: Logger;
+}
+
+export class LogHealth {
+  readonly #options: LogHealthOptions;
+  #standing = STARTING;
+  #loggedCode: string | undefined;
+
+  constructor(options: LogHealthOptions) {
+    this.#options = options;
+  }
+
+  condition(): MasterCondition | undefined {
+    const { replica, register, watch, peerMonitor, syncState, ownFault } = this.#options;
+    const fault = ownFault();
+    if (fault) return fault;
+    // A register that is on no chain has a diagnosis of its own, in place of a chain node's.
+    const { diagnosis } = register;
+    const chainNodeFault = diagnosis ? undefined : watch.condition();
+    if (chainNodeFault) return chainNodeFault;
+    if (peerMonitor.allUnreachable())
+      return conditionOf('PeersAway', 'No other master was heard for seconds; alone this one decides nothing.');
+    if (diagnosis) return diagnosis.condition({ height: replica.height(), block: replica.parent() });
+    return conditionForSyncState(syncState());
+  }
+
+  warning(): MasterCondition | undefined {
+    const { watch, peerMonitor } = this.#options;
+    return watch.warning() ?? peerMonitor.clockWarning();
+  }
+
+  standing(): Standing {
+    return this.#standing;
+  }
+
+  /** Returns the code that this master reports to its peers. It is empty if all is well. */
+  ownCode(): string {
+    const problem = this.condition() ?? this.warning();
+    if (problem) return problem.code;
+    return this.#standing.isCurrent ? '' : 'MasterBehind';
+  }
+
+  /** Logs the condition or warning if its code is new. */
+  logCondition(): void {
+    const problem = this.condition() ?? this.warning();
+    if (problem && problem.code !== this.#loggedCode)
+      this.#options.logger.warn({ code: problem.code }, problem.message);
+    this.#loggedCode = problem?.code;
+  }
+
+  trackStanding(): void {
+    const { peerMonitor, clock, onStanding } = this.#options;
+    const before = this.#standing;
+    const codes = [this.ownCode(), ...peerMonitor.codes()];
+    const after = nextStanding(before, { lag: this.#lag(), codes, nowMs: monotonic(clock) });
+    this.#standing = after;
+    if (before.isCurrent !== after.isCurrent || before.isReadOnly !== after.isReadOnly) onStanding?.();
+  }
+
+  /**
+   * How many blocks this master is behind, or undefined if that is unknown. The peers' heights
+   * alone count only while the register is away, as they may lag too.
+   */
+  #lag(): number | undefined {
+    const { replica, watch, peers, peerMonitor } = this.#options;
+    const hearsPeer = peerMonitor.hasHeard() && !peerMonitor.allUnreachable();
+    const syncState = this.#options.syncState();
+    const isKnown = watch.condition() ? hearsPeer : syncState !== undefined;
+    if (!isKnown || syncState === 'replaced') return undefined;
+    const heights = peers.map(({ index }) => peerMonitor.heightOf(index));
+    const isRegisterAhead = syncState === 'next' || syncState === 'behind';
+    if (isRegisterAhead) heights.push(watch.latest()!.head!.height);
+    return Math.max(0, ...heights.map((height) => Number(height - replica.height())));
+  }
+}
