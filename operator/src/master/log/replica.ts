@@ -156,11 +156,10 @@ export class Replica {
     const { evaluated } = evaluation;
     if (evaluated.head.block !== certificate.head.block)
       throw new ReplicaError('BlockInvalid', 'the certificate is of another block');
-    if (!sameHead(evaluated.head, certificate.head))
-      throw this.#halt(
-        'StateRootMismatch',
-        `block ${certificate.head.height} gives another state here than the certified one`,
-      );
+    if (!sameHead(evaluated.head, certificate.head)) {
+      const message = `block ${certificate.head.height} gives another state here than the certified one`;
+      throw this.#halt(new ReplicaError('StateRootMismatch', message));
+    }
     this.#append(evaluated, certificate);
     return 'decided';
   }
@@ -171,10 +170,9 @@ export class Replica {
     const isGarbage =
       code === 'BlockMalformed' || code === 'BlockMisfit' || blockDigest(decodeBlock(bytes)) !== certified.block;
     if (isGarbage) return new ReplicaError('BlockInvalid', `${code}: ${message}`);
-    return this.#halt(
-      code === 'ProtocolVersionUnknown' ? code : 'StateRootMismatch',
-      `a certified block at ${certified.height} is refused here: ${code}: ${message}`,
-    );
+    const haltCode = code === 'ProtocolVersionUnknown' ? code : 'StateRootMismatch';
+    const haltMessage = `a certified block at ${certified.height} is refused here: ${code}: ${message}`;
+    return this.#halt(new ReplicaError(haltCode, haltMessage));
   }
 
   #append({ block, bytes, state }: Pick<EvaluatedBlock, 'block' | 'bytes' | 'state'>, certificate: Certificate): void {
@@ -226,14 +224,11 @@ export class Replica {
     const proof = encodeCanonical({ first: stored.certificate, second: certificate });
     if (doubleVote)
       this.#options.disk.storeOffence({ master: doubleVote.master, height: certificate.head.height, proof });
-    throw this.#halt(
-      'Fork',
-      `two certificates at height ${certificate.head.height}: master ${doubleVote?.master ?? '?'} signed twice`,
-    );
+    const message = `two certificates at height ${certificate.head.height}: master ${doubleVote?.master ?? '?'} signed twice`;
+    throw this.#halt(new ReplicaError('Fork', message));
   }
 
-  #halt(code: ErrorCode, message: string): ReplicaError {
-    const error = new ReplicaError(code, message);
+  #halt(error: ReplicaError): ReplicaError {
     this.#halted = error;
     this.#options.logger.error({ code: error.code, height: Number(this.height()) }, error.message);
     return error;
