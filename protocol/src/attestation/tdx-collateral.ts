@@ -2,6 +2,10 @@
  * Checks that Intel still trusts a TDX machine (rule A5). Its keys must not be revoked, and its
  * firmware, TDX module and quoting enclave must be at levels that the policy accepts. The steps
  * follow "Get TDX TCB Info" in Intel's PCS API.
+ *
+ * Collateral is the set of documents that Intel signs for a model of machine (FMSPC). A TCB level
+ * gives a status to a set of security version numbers (SVN). The PCK is the machine's own key, and
+ * the QE is the quoting enclave.
  */
 import { hex } from '../core/encoding/bytes.ts';
 import { datesProblem, type FirmwarePolicy, type ValidityPeriod } from './guest.ts';
@@ -34,15 +38,17 @@ type Check = (given: CollateralCheckInput) => string | undefined;
 export const isTcbSigner = (certificate: ParsedCertificate, root: ParsedCertificate): boolean =>
   issuedBy(certificate, root) && certificate.subject.split('\n').includes('CN=Intel SGX TCB Signing');
 
-const listOf = (base64: string, issuer: ParsedCertificate): RevocationList | undefined => {
+const readRevocationList = (base64: string, issuer: ParsedCertificate): RevocationList | undefined => {
   const der = Buffer.from(base64, 'base64');
   return der.toString('base64') === base64 ? revocationList(der, issuer) : undefined;
 };
+
+/** Returns the five documents with their signatures verified, or a sentence about the problem. */
 const readCollateral = (
   texts: readonly string[],
   { root, authority, fmspc, pceId }: TdxPlatform,
 ): Collateral | string => {
-  const [pem = '', tcbText = '', qeText = '', ofRoot = '', ofAuthority = '', ...more] = texts;
+  const [pem = '', tcbText = '', qeText = '', rootListText = '', pckListText = '', ...more] = texts;
   if (more.length > 0) return 'collateral has more than five parts';
   const signer = readCertificate(pem);
   if (!signer || !isTcbSigner(signer, root)) return "collateral lacks Intel's TCB signing certificate";
@@ -50,12 +56,11 @@ const readCollateral = (
   if (tcb?.fmspc !== fmspc || tcb.pceId !== pceId) return `collateral lacks Intel's signed TCB info for FMSPC ${fmspc}`;
   const qe = readQeIdentity(qeText, signer);
   if (!qe) return "collateral lacks Intel's signed QE identity";
-  const rootList = listOf(ofRoot, root);
-  const pckList = listOf(ofAuthority, authority);
+  const rootList = readRevocationList(rootListText, root);
+  const pckList = readRevocationList(pckListText, authority);
   if (!rootList) return "collateral lacks the root's signed revocation list";
-  return pckList
-    ? { signer, tcb, qe, rootList, pckList }
-    : "collateral lacks the PCK authority's signed revocation list";
+  if (!pckList) return "collateral lacks the PCK authority's signed revocation list";
+  return { signer, tcb, qe, rootList, pckList };
 };
 
 const notRevoked: Check = ({ pck, authority, signer, rootList, pckList }) => {
@@ -64,7 +69,7 @@ const notRevoked: Check = ({ pck, authority, signer, rootList, pckList }) => {
   return rootList.revokes(signer) ? 'the TCB signing certificate is revoked' : undefined;
 };
 
-const current: Check = ({ tcb, qe, rootList, pckList, pck, authority, signer, root, period }) =>
+const withinValidity: Check = ({ tcb, qe, rootList, pckList, pck, authority, signer, root, period }) =>
   Object.entries({
     'the TCB info': { from: tcb.issueDate, until: tcb.nextUpdate },
     'the QE identity': { from: qe.issueDate, until: qe.nextUpdate },
@@ -102,7 +107,7 @@ const statusProblem = (
 const matchesMasked = (value: Uint8Array, mask: string, expected: string): boolean =>
   (BigInt(`0x${hex(value)}`) & BigInt(`0x${mask}`)) === BigInt(`0x${expected}`);
 
-const quotingEnclave: Check = ({ quote, qe, policy }) => {
+const quotingEnclaveTrusted: Check = ({ quote, qe, policy }) => {
   const isIntels =
     hex(qeField(quote, 'mrSigner')) === qe.mrsigner &&
     littleEndian(qeField(quote, 'product')) === qe.isvprodid &&
@@ -114,33 +119,43 @@ const quotingEnclave: Check = ({ quote, qe, policy }) => {
 };
 
 /** A module with a major version above 0 has its own TCB levels. Version 0 uses the platform's. */
-const tdxModule: Check = ({ quote, tcb, policy }) => {
+const moduleTrusted: Check = ({ quote, tcb, policy }) => {
   const [svn = 0, major = 0] = bodyField(quote, 'teeTcbSvn');
-  const versioned = tcb.tdxModuleIdentities.find(({ id }) => id === `tdx_${hex(Uint8Array.of(major))}`);
+  const moduleId = `tdx_${hex(Uint8Array.of(major))}`;
+  const versioned = tcb.tdxModuleIdentities.find(({ id }) => id === moduleId);
   const identity = major === 0 ? tcb.tdxModule : versioned;
-  if (
-    identity?.mrsigner !== hex(bodyField(quote, 'mrSignerSeam')) ||
-    !matchesMasked(bodyField(quote, 'seamAttributes'), identity.attributesMask, identity.attributes)
-  )
-    return "the TDX module is not one of Intel's TCB info";
+  const isIntels =
+    identity !== undefined &&
+    identity.mrsigner === hex(bodyField(quote, 'mrSignerSeam')) &&
+    matchesMasked(bodyField(quote, 'seamAttributes'), identity.attributesMask, identity.attributes);
+  if (!isIntels) return "the TDX module is not one of Intel's TCB info";
+  if (major === 0) return undefined;
   const level = versioned?.tcbLevels.find((one) => svn >= one.tcb.isvsvn);
-  return major === 0 ? undefined : statusProblem('the TDX module', level, policy);
+  return statusProblem('the TDX module', level, policy);
 };
 
 /** Rates the platform by the first TCB level that it meets. Intel lists the highest level first. */
-const firmware: Check = ({ quote, tcb: { tcbLevels }, versions, policy }) => {
-  const tee = bodyField(quote, 'teeTcbSvn');
-  // From major version 1 on, the first two components are the module's, which `tdxModule` rates.
-  const ofModule = tee[1] === 0 ? 0 : 2;
+const firmwareTrusted: Check = ({ quote, tcb: { tcbLevels }, versions: sgxVersions, policy }) => {
+  const tdxVersions = bodyField(quote, 'teeTcbSvn');
+  const moduleMajor = tdxVersions[1];
+  // From major version 1 on, the first two components are the module's (see `moduleTrusted`).
+  const moduleComponents = moduleMajor === 0 ? 0 : 2;
   const level = tcbLevels.find(
     ({ tcb }) =>
-      [...tcb.sgxtcbcomponents, tcb.pcesvn].every((least, i) => versions[i]! >= least) &&
-      tcb.tdxtcbcomponents.every((least, i) => i < ofModule || tee[i]! >= least),
+      [...tcb.sgxtcbcomponents, tcb.pcesvn].every((least, i) => sgxVersions[i]! >= least) &&
+      tcb.tdxtcbcomponents.every((least, i) => i < moduleComponents || tdxVersions[i]! >= least),
   );
   return statusProblem('the platform', level, policy);
 };
 
-const checks: readonly Check[] = [notRevoked, quotingEnclave, tdxModule, firmware, recentlyEvaluated, current];
+const checks: readonly Check[] = [
+  notRevoked,
+  quotingEnclaveTrusted,
+  moduleTrusted,
+  firmwareTrusted,
+  recentlyEvaluated,
+  withinValidity,
+];
 
 /** Uses the quote's own root, which the caller must compare with the genesis. Never throws. */
 export const collateralProblem = (
@@ -149,6 +164,6 @@ export const collateralProblem = (
 ): string | undefined => {
   const collateral = readCollateral(texts, given);
   if (typeof collateral === 'string') return collateral;
-  const whole = { ...given, ...collateral };
-  return checks.map((check) => check(whole)).find((problem) => problem !== undefined);
+  const input = { ...given, ...collateral };
+  return checks.map((check) => check(input)).find((problem) => problem !== undefined);
 };

@@ -21,11 +21,20 @@ export interface TdxQuote {
   readonly chain: readonly string[];
 }
 
+const HEADER_BYTES = 48;
+/** In version 5, the body's type and size follow the header. */
+const BODY_DESCRIPTOR_BYTES = 6;
+const SIGNATURE_BYTES = 64;
+const KEY_BYTES = 64;
+const QE_REPORT_BYTES = 384;
+
 /** The header bytes after the version, which specify a P-256 attestation key and TDX. */
 const KEY_AND_TEE = '020081000000';
-const INTELS_QE = '939a7233f79c4ca9940a0db3957f0607';
+const INTEL_VENDOR_ID = '939a7233f79c4ca9940a0db3957f0607';
 /** The body's size by its type: 2 is TDX 1.0, 3 is TDX 1.5, and 4 extends 3. */
 const BODY_BYTES: Readonly<Record<number, number>> = { 2: 584, 3: 648, 4: 885 };
+const VERSION_4_BODY_TYPE = 2;
+/** The type numbers of the two innermost sections. */
 const QE_REPORT = 6;
 const PCK_CHAIN = 5;
 
@@ -33,34 +42,83 @@ export const littleEndian = (bytes: Uint8Array): number => bytes.reduceRight((n,
 const toLittleEndian = (value: number, length: number): Uint8Array =>
   Uint8Array.from({ length }, (_, i) => value >>> (8 * i));
 
+/** Reads bytes in order. A read beyond the end returns fewer bytes, and does not throw. */
+class ByteReader {
+  readonly #source: Uint8Array;
+  offset = 0;
+
+  constructor(source: Uint8Array) {
+    this.#source = source;
+  }
+
+  skip(length: number): void {
+    this.offset += length;
+  }
+  bytes(length: number): Uint8Array {
+    const start = this.offset;
+    this.skip(length);
+    return this.#source.subarray(start, this.offset);
+  }
+  u16(): number {
+    return littleEndian(this.bytes(2));
+  }
+  u32(): number {
+    return littleEndian(this.bytes(4));
+  }
+  /** Reads the size of a section, and returns the offset at which that section ends. */
+  sectionEnd(): number {
+    const size = this.u32();
+    return this.offset + size;
+  }
+}
+
+/** Reads up to the body. Returns the body's size, or undefined for an unsupported quote. */
+const readHeader = (reader: ByteReader): number | undefined => {
+  const version = reader.u16();
+  const keyAndTee = hex(reader.bytes(6));
+  reader.skip(4); // Reserved.
+  const vendorId = hex(reader.bytes(16));
+  reader.skip(20); // User data.
+  if (keyAndTee !== KEY_AND_TEE || vendorId !== INTEL_VENDOR_ID) return undefined;
+  if (version === 4) return BODY_BYTES[VERSION_4_BODY_TYPE];
+  if (version !== 5) return undefined;
+  const bodyType = reader.u16();
+  const bodySize = reader.u32();
+  return bodySize === BODY_BYTES[bodyType] ? bodySize : undefined;
+};
+
+/** Returns undefined unless the bytes are three certificates in PEM, and nothing else. */
+const parseChain = (bytes: Uint8Array): readonly string[] | undefined => {
+  // Some versions of Intel's library end the text with a NUL byte.
+  const withoutNul = bytes.at(-1) === 0 ? bytes.subarray(0, -1) : bytes;
+  const text = Buffer.from(withoutNul).toString('latin1');
+  const chain = pemsIn(text);
+  return chain.length === 3 && chain.join('') === text ? chain : undefined;
+};
+
 /** Parses the quote at the start of `raw`, as drivers return their whole buffer. Never throws. */
 export const parseTdxQuote = (raw: Uint8Array): TdxQuote | undefined => {
-  let at = 0;
-  const take = (length: number): Uint8Array => raw.subarray(at, (at += length));
-  const number = (length: number): number => littleEndian(take(length));
-  const endOfPart = (): number => number(4) + at;
+  const reader = new ByteReader(raw);
+  const bodySize = readHeader(reader);
+  if (bodySize === undefined) return undefined;
+  reader.skip(bodySize);
+  const signed = raw.subarray(0, reader.offset);
 
-  const version = number(2);
-  const header = hex(take(46));
-  if ((version !== 4 && version !== 5) || !header.startsWith(KEY_AND_TEE) || !header.startsWith(INTELS_QE, 20))
-    return undefined;
-  const size = BODY_BYTES[version === 4 ? 2 : number(2)];
-  if (size === undefined || (version === 5 && number(4) !== size)) return undefined;
-  const signed = raw.subarray(0, (at += size));
-  const end = endOfPart();
-  const signature = take(64);
-  const attestationKey = take(64);
-  if (end > raw.length || number(2) !== QE_REPORT || endOfPart() !== end) return undefined;
-  const qeReport = take(384);
-  const qeSignature = take(64);
-  const qeData = take(number(2));
-  if (number(2) !== PCK_CHAIN || endOfPart() !== end) return undefined;
-  // Some versions of Intel's library end the text with a NUL byte.
-  const text = Buffer.from(raw.subarray(at, raw[end - 1] === 0 ? end - 1 : end)).toString('latin1');
-  const chain = pemsIn(text);
-  return chain.length === 3 && chain.join('') === text
-    ? { signed, signature, attestationKey, qeReport, qeSignature, qeData, chain }
-    : undefined;
+  // Three nested sections follow, which all end where the quote ends.
+  const end = reader.sectionEnd();
+  if (end > raw.length) return undefined;
+  const signature = reader.bytes(SIGNATURE_BYTES);
+  const attestationKey = reader.bytes(KEY_BYTES);
+
+  if (reader.u16() !== QE_REPORT || reader.sectionEnd() !== end) return undefined;
+  const qeReport = reader.bytes(QE_REPORT_BYTES);
+  const qeSignature = reader.bytes(SIGNATURE_BYTES);
+  const qeData = reader.bytes(reader.u16());
+
+  if (reader.u16() !== PCK_CHAIN || reader.sectionEnd() !== end) return undefined;
+  const chain = parseChain(raw.subarray(reader.offset, end));
+  if (!chain) return undefined;
+  return { signed, signature, attestationKey, qeReport, qeSignature, qeData, chain };
 };
 
 const withLengthPrefix = (width: number, ...parts: readonly Uint8Array[]): Uint8Array => {
@@ -118,10 +176,11 @@ const QE = {
 const field = (bytes: Uint8Array, [offset, length]: readonly [number, number]): Uint8Array =>
   bytes.subarray(offset, offset + length);
 
-/**
- * Reads a field of the body, which follows a header of 48 bytes and in version 5 its type and size.
- */
-export const bodyField = ({ signed }: TdxQuote, name: keyof typeof BODY): Uint8Array =>
-  field(signed.subarray(signed[0] === 4 ? 48 : 54), BODY[name]);
+export const bodyField = ({ signed }: TdxQuote, name: keyof typeof BODY): Uint8Array => {
+  const version = signed[0];
+  const bodyOffset = version === 4 ? HEADER_BYTES : HEADER_BYTES + BODY_DESCRIPTOR_BYTES;
+  return field(signed.subarray(bodyOffset), BODY[name]);
+};
+/** Whether the body is of type 4. */
 export const isExtended = (quote: TdxQuote): boolean => bodyField(quote, 'vmId').length > 0;
 export const qeField = ({ qeReport }: TdxQuote, name: keyof typeof QE): Uint8Array => field(qeReport, QE[name]);

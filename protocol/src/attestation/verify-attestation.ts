@@ -77,31 +77,41 @@ export const paravisorProblem = ({ paravisor }: Guest, { azure }: Policy['enclav
     : undefined;
 };
 
-const measured: Check = ({ guest, policy }) =>
+const measurementAllowed: Check = ({ guest, policy }) =>
   policy.enclave.measurements.includes(guest.measurement)
     ? undefined
     : `measurement ${guest.measurement} is not in the policy`;
-const bound: Check = ({ guest, expected }) =>
+const reportDataMatches: Check = ({ guest, expected }) =>
   guest.reportData === expected ? undefined : 'report_data does not bind these keys, task, role and group';
+
+/** The vendor's name for the field that holds the host data. */
+const hostDataField = (guest: Guest, { kind }: Attestation): string => {
+  if (guest.paravisor) return 'PCR 8';
+  return kind === 'tdx' ? 'MRCONFIGID' : 'HOST_DATA';
+};
+const ZERO_HOST_DATA = '0'.repeat(64);
 const hostDataPinned: Check = ({ guest, policy, attestation }) => {
   const listed = policy.enclave.hostData;
   if (!listed && attestation.kind !== 'simulated') return 'the policy lists no HOST_DATA, which hardware needs';
-  const field = guest.paravisor ? 'PCR 8' : attestation.kind === 'tdx' ? 'MRCONFIGID' : 'HOST_DATA';
-  return listedHostData(guest, listed ?? ['0'.repeat(64)])
-    ? undefined
-    : `${field} ${guest.hostData} is not in the policy`;
+  if (listedHostData(guest, listed ?? [ZERO_HOST_DATA])) return undefined;
+  return `${hostDataField(guest, attestation)} ${guest.hostData} is not in the policy`;
 };
-const chipIsTheActors: Check = ({ guest: { chip, cloud }, identity, member, genesis, attestation }) => {
+
+/** `subject` is the enterprise's address, or the `namespace/name` of one of its Vaults. */
+const enterpriseInGenesis = ({ actors }: Genesis, subject: string): Actor | undefined => {
+  const [namespace] = subject.split('/');
+  return actors.find(
+    ({ address, enterprise }) => enterprise && (address === subject || enterprise.namespace === namespace),
+  );
+};
+
+const chipRegistered: Check = ({ guest: { chip, cloud }, identity, member, genesis, attestation }) => {
   if (chip === undefined) return 'the chip is masked';
-  // A trusted counter may run on any genuine chip, because its master's signature identifies it.
-  if (!identity) return cloud && 'the report is not signed by a VCEK';
-  const { subject: owner, signedChips } = identity;
-  const [namespace] = owner.split('/');
-  const actor =
-    member ??
-    genesis.actors.find(
-      ({ address, enterprise }) => enterprise && (address === owner || enterprise.namespace === namespace),
-    );
+  // A trusted counter has no identity. It may run on any genuine chip, because its master's
+  // signature identifies it. The chip's own key (VCEK) must sign, and not a cloud provider's.
+  if (!identity) return cloud ? 'the report is not signed by a VCEK' : undefined;
+  const { subject, signedChips } = identity;
+  const actor = member ?? enterpriseInGenesis(genesis, subject);
   // The chips of an enterprise that joined later are in the state, and the masters check them (ADR
   // 0046).
   if (!actor) return undefined;
@@ -109,20 +119,20 @@ const chipIsTheActors: Check = ({ guest: { chip, cloud }, identity, member, gene
     return 'the enterprise did not sign its amended chips';
   const chips = signedChips?.chips ?? actor.enterprise?.chips;
   if (!chips) return attestation.kind === 'simulated' ? undefined : 'no chips are registered to the enterprise';
-  return chips.includes(chip)
-    ? undefined
-    : `the ${cloud ? `cloud provider ${cloud}` : 'chip'} is not registered to the enterprise`;
+  if (chips.includes(chip)) return undefined;
+  const machine = cloud ? `cloud provider ${cloud}` : 'chip';
+  return `the ${machine} is not registered to the enterprise`;
 };
 
 /** The most helpful message comes first. The signature is checked last, because it costs most. */
 const checks: readonly Check[] = [
   ({ guest, policy }) => paravisorProblem(guest, policy.enclave),
   ({ guest, policy }) => guest.isolated(policy.enclave),
-  bound,
-  measured,
+  reportDataMatches,
+  measurementAllowed,
   hostDataPinned,
   ({ guest, policy }) => guest.upToDate(policy.enclave),
-  chipIsTheActors,
+  chipRegistered,
   ({ guest, genesis }) => guest.genuine(genesis.enclave),
 ];
 
@@ -153,10 +163,13 @@ export const attestationFault = (
  */
 const verifiedAttestations = new RecentCache<readonly unknown[]>(1024);
 
-/** Runs every check against the expected report_data. */
-export const claimFault = (about: Omit<Claim, 'guest'>, subject: string): AttestationFault | undefined => {
-  const { attestation, identity, member, period, genesis, policy, extendedQuotes = false } = about;
-  const inputs = [
+/** A claim whose report has not been parsed yet. */
+type RawClaim = Omit<Claim, 'guest'>;
+
+/** Lists the inputs of the checks as values that `===` can compare. */
+const checkInputsOf = (claim: RawClaim): readonly unknown[] => {
+  const { attestation, identity, member, period, genesis, policy, extendedQuotes = false } = claim;
+  return [
     genesis,
     policy,
     JSON.stringify(identity?.signedChips),
@@ -169,18 +182,29 @@ export const claimFault = (about: Omit<Claim, 'guest'>, subject: string): Attest
     JSON.stringify(attestation.tpm),
     ...attestation.collateral,
   ];
-  const known = verifiedAttestations.get(about.expected);
-  if (known?.length === inputs.length && known.every((value, i) => value === inputs[i])) return undefined;
-  const fault = (problem: string): AttestationFault => ({ code: 'AttestationInvalid', subject, problem });
+};
+
+const firstProblem = (raw: RawClaim): string | undefined => {
+  const { attestation, period, genesis, extendedQuotes = false } = raw;
   const wrongKind = enclaveKindProblem(attestation, genesis);
-  if (wrongKind) return fault(wrongKind);
+  if (wrongKind) return wrongKind;
   const guest = guestOf(attestation, period, extendedQuotes);
-  if (typeof guest === 'string') return fault(guest);
-  const claim: Claim = { ...about, guest };
+  if (typeof guest === 'string') return guest;
+  const claim: Claim = { ...raw, guest };
   for (const check of checks) {
     const problem = check(claim);
-    if (problem) return fault(problem);
+    if (problem) return problem;
   }
-  verifiedAttestations.keep(about.expected, inputs);
+  return undefined;
+};
+
+/** Runs every check against the expected report_data, unless the same inputs passed recently. */
+export const claimFault = (claim: RawClaim, subject: string): AttestationFault | undefined => {
+  const inputs = checkInputsOf(claim);
+  const verified = verifiedAttestations.get(claim.expected);
+  if (verified?.length === inputs.length && verified.every((value, i) => value === inputs[i])) return undefined;
+  const problem = firstProblem(claim);
+  if (problem !== undefined) return { code: 'AttestationInvalid', subject, problem };
+  verifiedAttestations.keep(claim.expected, inputs);
   return undefined;
 };

@@ -15,17 +15,18 @@ export const anyCertificate = (content: string | Uint8Array): ParsedCertificate 
   unlessMalformed(() => new X509Certificate(content));
 
 /** Caches parsed certificates, because all reports of a machine carry the same ones. */
-const known = new RecentCache<ParsedCertificate>(128);
+const parsedCertificates = new RecentCache<ParsedCertificate>(128);
 /** Accepts only the exact PEM that OpenSSL would write, so that no byte can differ unnoticed. */
 export const readCertificate = (pem: string): ParsedCertificate | undefined => {
-  const before = known.get(pem);
-  if (before) return before;
+  const cached = parsedCertificates.get(pem);
+  if (cached) return cached;
   const certificate = anyCertificate(pem);
-  return certificate?.toString() === pem ? known.keep(pem, certificate) : undefined;
+  return certificate?.toString() === pem ? parsedCertificates.keep(pem, certificate) : undefined;
 };
 export const pemsIn = (text: string): readonly string[] =>
   text.match(/-----BEGIN CERTIFICATE-----[^-]*-----END CERTIFICATE-----\n?/g) ?? [];
 
+/** Caches the verified issuer of each certificate. */
 const issuers = new WeakMap<ParsedCertificate, ParsedCertificate>();
 export const issuedBy = (certificate: ParsedCertificate, issuer: ParsedCertificate): boolean => {
   if (issuers.get(certificate) === issuer) return true;
@@ -84,33 +85,64 @@ export const withLowS = ({ order }: Curve, signature: Uint8Array): Uint8Array =>
   return concat(signature.subarray(0, half), fromHex((order - s).toString(16).padStart(2 * half, '0')));
 };
 
+// Tags of DER nodes.
+const INTEGER = 0x02;
 const SEQUENCE = 0x30;
 const BIT_STRING = 0x03;
 const UTC_TIME = 0x17;
+
+/** The algorithm's identifier, in DER. */
 const ECDSA_WITH_SHA256 = fromHex('300a06082a8648ce3d040302');
-const sequenceItems = (node: DerNode | undefined): readonly DerNode[] =>
-  (node?.tag === SEQUENCE && derNodes(node.value)) || [];
+
+/** Returns no items for anything but a well-formed sequence. */
+const sequenceItems = (node: DerNode | undefined): readonly DerNode[] => {
+  if (node?.tag !== SEQUENCE) return [];
+  return derNodes(node.value) ?? [];
+};
 
 /** Reads YYMMDDhhmmssZ or YYYYMMDDhhmmssZ as milliseconds since 1970. */
-const timeOf = ({ tag, value }: DerNode): number =>
-  Date.parse(
-    `${tag === UTC_TIME ? '20' : ''}${Buffer.from(value).toString()}`.replace(
-      /^(....)(..)(..)(..)(..)/,
-      '$1-$2-$3T$4:$5:',
-    ),
-  );
-const serial = (digits: string): string => digits.toLowerCase().replace(/^0+/, '');
+const timeOf = ({ tag, value }: DerNode): number => {
+  const century = tag === UTC_TIME ? '20' : '';
+  const compact = `${century}${Buffer.from(value).toString()}`;
+  const iso8601 = compact.replace(/^(....)(..)(..)(..)(..)/, '$1-$2-$3T$4:$5:');
+  return Date.parse(iso8601);
+};
+const normalizeSerial = (digits: string): string => digits.toLowerCase().replace(/^0+/, '');
 
-export const serialOf = ({ serialNumber }: ParsedCertificate): string => serial(serialNumber);
+export const serialOf = ({ serialNumber }: ParsedCertificate): string => normalizeSerial(serialNumber);
+
+interface SignedList {
+  readonly body: DerNode;
+  readonly algorithm: DerNode;
+  readonly signature: Uint8Array;
+}
+/** Returns undefined unless the bytes are one sequence of a body, an algorithm and a signature. */
+const parseSignedList = (der: Uint8Array): SignedList | undefined => {
+  const [outer, ...trailingNodes] = derNodes(der) ?? [];
+  const [body, algorithm, signature, ...extraItems] = sequenceItems(outer);
+  if (!body || !algorithm || signature?.tag !== BIT_STRING) return undefined;
+  const unusedBits = signature.value[0];
+  if (unusedBits !== 0 || trailingNodes.length > 0 || extraItems.length > 0) return undefined;
+  return { body, algorithm, signature: signature.value.subarray(1) };
+};
 
 /** Intel signs with ECDSA, and AMD with RSASSA-PSS and SHA-384. */
-const signsList = (issuer: ParsedCertificate, algorithm: DerNode, body: DerNode, signature: Uint8Array): boolean =>
+const signsList = (issuer: ParsedCertificate, { body, algorithm, signature }: SignedList): boolean =>
   unlessMalformed(() => {
     const key = issuer.publicKey;
     return key.asymmetricKeyType === 'ec'
       ? equalBytes(algorithm.whole, ECDSA_WITH_SHA256) && verify('sha256', body.whole, key, signature)
       : verify('sha384', body.whole, { key, padding: constants.RSA_PKCS1_PSS_PADDING }, signature);
   }) === true;
+
+/** Returns undefined if the entries are malformed. A list that revokes nothing leaves them out. */
+const revokedSerials = (entries: DerNode | undefined): string[] | undefined => {
+  if (entries?.tag !== SEQUENCE) return [];
+  return derNodes(entries.value)?.map((entry) => {
+    const [serial] = sequenceItems(entry);
+    return serial ? normalizeSerial(hex(serial.value)) : '';
+  });
+};
 
 export interface RevocationList {
   readonly valid: ValidityPeriod;
@@ -120,27 +152,17 @@ export interface RevocationList {
 }
 /** Parses a version 2 CRL in DER (RFC 5280, 5.1). Returns undefined unless `issuer` signed it. */
 export const revocationList = (der: Uint8Array, issuer: ParsedCertificate): RevocationList | undefined => {
-  const [outer, ...after] = derNodes(der) ?? [];
-  const [body, algorithm, signature, ...more] = sequenceItems(outer);
-  if (
-    !body ||
-    !algorithm ||
-    signature?.tag !== BIT_STRING ||
-    signature.value[0] !== 0 ||
-    after.length + more.length > 0
-  )
-    return undefined;
-  const [version, , , thisUpdate, nextUpdate, entries] = sequenceItems(body);
+  const list = parseSignedList(der);
+  if (!list) return undefined;
+  const [version, _algorithm, _issuerName, thisUpdate, nextUpdate, entries] = sequenceItems(list.body);
   // The issuer signs certificates too, and those begin with another tag.
-  if (version?.tag !== 0x02 || !thisUpdate || !nextUpdate) return undefined;
-  if (!signsList(issuer, algorithm, body, signature.value.subarray(1))) return undefined;
-  const revoked = entries?.tag === SEQUENCE ? derNodes(entries.value) : [];
-  const serials = revoked?.map((entry) => serial(hex(sequenceItems(entry)[0]?.value ?? new Uint8Array())));
-  return (
-    serials && {
-      valid: { from: timeOf(thisUpdate), until: timeOf(nextUpdate) },
-      serials,
-      revokes: (certificate) => serials.includes(serialOf(certificate)),
-    }
-  );
+  if (version?.tag !== INTEGER || !thisUpdate || !nextUpdate) return undefined;
+  if (!signsList(issuer, list)) return undefined;
+  const serials = revokedSerials(entries);
+  if (!serials) return undefined;
+  return {
+    valid: { from: timeOf(thisUpdate), until: timeOf(nextUpdate) },
+    serials,
+    revokes: (certificate) => serials.includes(serialOf(certificate)),
+  };
 };

@@ -70,18 +70,30 @@ export type CatalogueChangeResult =
   | { readonly ok: true; readonly catalogue: Catalogue }
   | { readonly ok: false; readonly problem: string };
 
-const moveIn = <A extends CanonicalAttribute | QueryAttribute>(
+// Each step below returns its result, or a sentence that says why the change is refused.
+
+const moveInLayer = <A extends CanonicalAttribute | QueryAttribute>(
   layer: readonly A[],
   { name: attributeName, to, successor }: Move,
-): readonly A[] | string => {
+): A[] | string => {
   const attribute = layer.find((a) => fullName(a) === attributeName);
   if (!attribute) return `there is no attribute ${attributeName} to move`;
-  if (nextState(attribute.state) !== to)
-    return `attribute ${attributeName} is ${attribute.state}: ${nextState(attribute.state) ?? 'nothing'} comes next, not ${to}`;
+  const next = nextState(attribute.state);
+  if (next !== to)
+    return `attribute ${attributeName} is ${attribute.state}: ${next ?? 'nothing'} comes next, not ${to}`;
   const newSuccessor = successor ?? attribute.successor;
   return layer.map((a) =>
     a === attribute ? { ...a, state: to, ...(newSuccessor !== undefined && { successor: newSuccessor }) } : a,
   );
+};
+
+const withMove = (catalogue: Catalogue, move: Move): Catalogue | string => {
+  if (move.layer === 'canonical') {
+    const moved = moveInLayer(catalogue.canonicalAttributes, move);
+    return typeof moved === 'string' ? moved : { ...catalogue, canonicalAttributes: moved };
+  }
+  const moved = moveInLayer(catalogue.queryAttributes, move);
+  return typeof moved === 'string' ? moved : { ...catalogue, queryAttributes: moved };
 };
 
 type Raise = Extract<CatalogueChange, { kind: 'raiseBound' }>;
@@ -99,8 +111,8 @@ const withCrossing = (catalogue: Catalogue, change: Crossing): Catalogue | strin
   if (!attribute) return `there is no query attribute ${change.name} to approve`;
   const approved = change.kind === 'approveCrossDomain';
   const before = attribute.crossDomain;
-  if ((before?.approved ?? false) === approved)
-    return `attribute ${change.name} is ${approved ? 'approved already' : 'not approved, so nothing can be withdrawn'}`;
+  if (approved && before?.approved) return `attribute ${change.name} is approved already`;
+  if (!approved && !before?.approved) return `attribute ${change.name} is not approved, so nothing can be withdrawn`;
   const crossDomain = { from: approved ? change.from : before!.from, approved, why: change.why };
   const queryAttributes = catalogue.queryAttributes.map((a) => (a === attribute ? { ...a, crossDomain } : a));
   return { ...catalogue, queryAttributes };
@@ -113,17 +125,18 @@ const withJoin = (catalogue: Catalogue, { kind, name: identifierName, domains, w
   const { joins: before = [], ...attribute } = identifier;
   const others = before.filter((approval) => !isApprovalOf(approval, domains));
   const approves = kind === 'approveJoin';
-  // `others` is shorter exactly if the pair is approved already.
-  if (approves === others.length < before.length)
-    return `joins of ${domains.join(' and ')} by ${identifierName} are ${approves ? 'approved already' : 'not approved'}`;
+  const wasApproved = others.length < before.length;
+  const pair = domains.join(' and ');
+  if (approves && wasApproved) return `joins of ${pair} by ${identifierName} are approved already`;
+  if (!approves && !wasApproved) return `joins of ${pair} by ${identifierName} are not approved`;
   const joins = approves ? [...others, { domains, why }] : others;
+  // The schema limits the number of approvals.
   const changed = CanonicalAttribute.safeParse({ ...attribute, ...(joins.length > 0 && { joins }) }).data;
   if (!changed) return `identifier ${identifierName} has all the approvals that it can hold`;
   const canonicalAttributes = catalogue.canonicalAttributes.map((a) => (a === identifier ? changed : a));
   return { ...catalogue, canonicalAttributes };
 };
 
-/** Returns the changed catalogue, or the problem. */
 const withChange = (catalogue: Catalogue, change: ObjectChange): Catalogue | string => {
   switch (change.kind) {
     case 'addDomain':
@@ -148,18 +161,12 @@ const withChange = (catalogue: Catalogue, change: ObjectChange): Catalogue | str
     case 'approveJoin':
     case 'withdrawJoin':
       return withJoin(catalogue, change);
-    case 'move': {
-      const canonical =
-        change.layer === 'canonical' ? moveIn(catalogue.canonicalAttributes, change) : catalogue.canonicalAttributes;
-      const query = change.layer === 'query' ? moveIn(catalogue.queryAttributes, change) : catalogue.queryAttributes;
-      if (typeof canonical === 'string') return canonical;
-      if (typeof query === 'string') return query;
-      return { ...catalogue, canonicalAttributes: [...canonical], queryAttributes: [...query] };
-    }
+    case 'move':
+      return withMove(catalogue, change);
   }
 };
 
-const nameIn = (change: ObjectChange): string => {
+const changedObjectName = (change: ObjectChange): string => {
   if ('attribute' in change) return change.attribute.name;
   if ('name' in change) return change.name;
   return change.kind === 'addDomain' ? change.domain.name : change.domain;
@@ -175,12 +182,12 @@ export const tryChanges = (
   for (const change of changes) {
     if (change.kind === 'setTable') {
       const outcome = withTable(catalogue, change.table);
-      ({ catalogue } = outcome);
+      catalogue = outcome.catalogue;
       faults.push(...outcome.faults);
       continue;
     }
     const step = withChange(catalogue, change);
-    const name = nameIn(change);
+    const name = changedObjectName(change);
     if (typeof step === 'string') faults.push({ name, missing: name, message: step });
     else catalogue = step;
   }

@@ -33,28 +33,49 @@ export interface CatalogueFault {
   readonly place?: readonly [table: string, part: string];
 }
 
-/** The names that occur more than once. */
-const repeated = (names: readonly string[]): readonly string[] => {
+type Faults = Generator<CatalogueFault>;
+type Attribute = CanonicalAttribute | QueryAttribute;
+type DomainsByName = ReadonlyMap<string, Domain>;
+
+const repeatedNames = (names: readonly string[]): readonly string[] => {
   const seen = new Set<string>();
-  return [...new Set(names.filter((name) => seen.size === seen.add(name).size))];
+  const repeated = new Set<string>();
+  for (const name of names) {
+    if (seen.has(name)) repeated.add(name);
+    seen.add(name);
+  }
+  return [...repeated];
 };
 
-const domainFaults = function* ({ domains }: Catalogue): Generator<CatalogueFault> {
-  const known = new Map(domains.map((domain) => [domain.name, domain]));
+const duplicateNameFaults = function* (objects: readonly { readonly name: string }[]): Faults {
+  for (const name of repeatedNames(objects.map((object) => object.name)))
+    yield { name, message: `two objects are named ${name}` };
+};
+
+/** A domain whose ancestors form a cycle is too deep as well. */
+const isTooDeep = (domain: Domain, known: DomainsByName): boolean => {
+  let ancestor: Domain | undefined = domain;
+  for (let level = 0; ancestor && level < MAX_LEVELS; level++) ancestor = known.get(ancestor.parent ?? '');
+  return ancestor !== undefined;
+};
+
+/** The domains must form one tree of at most `MAX_LEVELS` levels. */
+const hierarchyFaults = function* (domains: readonly Domain[], known: DomainsByName): Faults {
   const roots = domains.filter(({ parent }) => parent === undefined);
   if (domains.length > 0 && roots.length !== 1)
     yield { name: roots.at(-1)?.name ?? '', message: `one domain, the global one, has no parent: not ${roots.length}` };
   for (const { name, parent } of domains)
     if (parent !== undefined && !known.has(parent))
       yield { name, missing: parent, message: `domain ${name} is below ${parent}, which there is not` };
-  const levels = (domain: Domain | undefined, above = 0): number =>
-    !domain || above > MAX_LEVELS ? above : levels(known.get(domain.parent ?? ''), above + 1);
-  for (const { name } of domains.filter((domain) => levels(domain) > MAX_LEVELS))
+  for (const { name } of domains.filter((domain) => isTooDeep(domain, known)))
     yield {
       name,
       message: `domain ${name} is below more than global domain, family and concrete domain, or below itself`,
       place: [name, 'table'],
     };
+};
+
+const unknownJoinFaults = function* (domains: readonly Domain[], known: DomainsByName): Faults {
   for (const { name, joins = [] } of domains)
     for (const missing of joins.filter((joined) => !known.has(joined))) {
       const nearest = nearestName(missing, [...known.keys()]);
@@ -66,6 +87,12 @@ const domainFaults = function* ({ domains }: Catalogue): Generator<CatalogueFaul
         place: [name, 'joins'],
       };
     }
+};
+
+const unknownDomainFaults = function* (attributes: readonly Attribute[], known: DomainsByName): Faults {
+  for (const { name, domain } of attributes)
+    if (!known.has(domain))
+      yield { name, missing: domain, message: `attribute ${name} is of domain ${domain}, which there is not` };
 };
 
 /** The source types that each kind of derivation accepts. */
@@ -105,23 +132,24 @@ const numberProblems = function* (rule: DerivationRule): Generator<string, undef
     yield `its range runs from ${low} to ${high}; write the lower bound first, and a higher one after it`;
 };
 
-/** Each problem is the end of a sentence. */
-const derivationProblems = function* (
+const groupProblems = function* ({ derivation, granularity }: QueryAttribute): Generator<string, undefined> {
+  const bounds = derivation.kind === 'threshold' ? derivation.bands.map(({ atLeast }) => atLeast) : [];
+  if (bounds.some((bound, i) => i > 0 && bound <= bounds[i - 1]!)) yield 'its bands do not ascend';
+  const groups = groupNames(derivation);
+  for (const name of repeatedNames(groups)) yield `two of its groups are named ${name}`;
+  if (groups.length > 0 && (granularity.minimumBuckets ?? 1) > groups.length)
+    yield 'its granularity asks for more groups than it has';
+};
+
+/** Finds the settings that this kind of attribute does not take. */
+const settingProblems = function* (
   attribute: QueryAttribute,
   source: CanonicalAttribute,
 ): Generator<string, undefined> {
   const { derivation, granularity, groupable, measure } = attribute;
   const { kind } = derivation;
-  const misread = sourceProblem(derivation, source);
-  if (misread !== undefined) yield misread;
-  yield* numberProblems(derivation);
-  const bounds = kind === 'threshold' ? derivation.bands.map(({ atLeast }) => atLeast) : [];
-  if (bounds.some((bound, i) => i > 0 && bound <= bounds[i - 1]!)) yield 'its bands do not ascend';
-  const groups = groupNames(derivation);
-  for (const same of repeated(groups)) yield `two of its groups are named ${same}`;
-  if (groups.length > 0 && (granularity.minimumBuckets ?? 1) > groups.length)
-    yield 'its granularity asks for more groups than it has';
-  if (isTableRule(derivation) && (granularity.minimumBuckets ?? (kind !== 'timestamp' && granularity.minimumDays)))
+  const unsupportedDays = kind === 'timestamp' ? undefined : granularity.minimumDays;
+  if (isTableRule(derivation) && (granularity.minimumBuckets ?? unsupportedDays))
     yield `kind ${kind} has no such granularity`;
   if (groupable && !canBeGroupable(derivation)) yield `kind ${kind} can't be grouped by`;
   if (measure && !(kind === 'aggregate' && derivation.unit === 'number')) yield 'only numbers are measured';
@@ -129,6 +157,18 @@ const derivationProblems = function* (
   if (attribute.long && kind !== 'text') yield 'only a free text can be long';
   if (attribute.period && source.type !== 'date') yield 'only a date has a period';
   if (attribute.key && kind !== 'text' && source.type !== 'integer') yield 'only a free text or an integer takes key';
+};
+
+/** Each problem is the end of a sentence. */
+const derivationProblems = function* (
+  attribute: QueryAttribute,
+  source: CanonicalAttribute,
+): Generator<string, undefined> {
+  const misread = sourceProblem(attribute.derivation, source);
+  if (misread !== undefined) yield misread;
+  yield* numberProblems(attribute.derivation);
+  yield* groupProblems(attribute);
+  yield* settingProblems(attribute, source);
 };
 export const derivationProblem = (attribute: QueryAttribute, source: CanonicalAttribute): string | undefined =>
   derivationProblems(attribute, source).next().value;
@@ -147,6 +187,23 @@ const crossingProblem = (
     : undefined;
 };
 
+const derivationFaults = function* (catalogue: Catalogue): Faults {
+  const sources = new Map(catalogue.canonicalAttributes.map((source) => [source.name, source]));
+  for (const attribute of catalogue.queryAttributes) {
+    const name = fullName(attribute);
+    const { from } = attribute.derivation;
+    const source = sources.get(from);
+    if (!source) {
+      yield { name, missing: from, message: `attribute ${name} derives from ${from}, which there is not` };
+      continue;
+    }
+    const problems = [...derivationProblems(attribute, source), crossingProblem(catalogue, attribute, source)];
+    for (const problem of problems)
+      if (problem !== undefined)
+        yield { name, message: `attribute ${name}: ${problem}`, place: [attribute.domain, attribute.name] };
+  }
+};
+
 const typeProblem = ({ type, places, directlyQueryable }: CanonicalAttribute): string | undefined => {
   if ((type === 'decimal') !== (places !== undefined)) return 'a decimal has places, and no other type has';
   return directlyQueryable && (type === 'decimal' || type === 'boolean' || type === 'timestamp')
@@ -154,10 +211,22 @@ const typeProblem = ({ type, places, directlyQueryable }: CanonicalAttribute): s
     : undefined;
 };
 
+const canonicalFaults = function* (catalogue: Catalogue, attribute: CanonicalAttribute): Faults {
+  const { name, domain, field = name } = attribute;
+  for (const { problem, table } of identifierProblems(catalogue, attribute))
+    yield {
+      name,
+      message: `attribute ${name}: ${problem}`,
+      place: table ? [table, identifierName(name)] : [domain, field],
+    };
+  const wrongType = typeProblem(attribute);
+  if (wrongType !== undefined) yield { name, message: `attribute ${name}: ${wrongType}`, place: [domain, field] };
+};
+
 const hasEnded = ({ state }: QueryAttribute): boolean => state === 'retired' || state === 'superseded';
 
 /** Attributes may have one name only if no table has both. */
-const namesakeFaults = function* (catalogue: Catalogue): Generator<CatalogueFault> {
+const namesakeFaults = function* (catalogue: Catalogue): Faults {
   const byFullName = Map.groupBy(catalogue.queryAttributes, fullName);
   const byName = Map.groupBy(catalogue.queryAttributes, ({ name }) => name);
   for (const attribute of catalogue.queryAttributes.filter(({ qualified }) => qualified)) {
@@ -176,51 +245,12 @@ const namesakeFaults = function* (catalogue: Catalogue): Generator<CatalogueFaul
   }
 };
 
-/** All faults of a catalogue. The rules record the first one, so their order must not change. */
-export const catalogueFaults = function* (catalogue: Catalogue): Generator<CatalogueFault, undefined> {
-  const { domains, canonicalAttributes, queryAttributes } = catalogue;
-  const attributes = [...canonicalAttributes, ...queryAttributes];
-  for (const objects of [domains, [...canonicalAttributes, ...queryAttributes.filter(({ qualified }) => !qualified)]])
-    for (const name of repeated(objects.map((object) => object.name)))
-      yield { name, message: `two objects are named ${name}` };
-  yield* domainFaults(catalogue);
-  for (const { name, domain } of attributes)
-    if (!domains.some((known) => known.name === domain))
-      yield { name, missing: domain, message: `attribute ${name} is of domain ${domain}, which there is not` };
-  const sources = new Map(canonicalAttributes.map((a) => [a.name, a]));
-  for (const attribute of queryAttributes) {
-    const name = fullName(attribute);
-    const { from } = attribute.derivation;
-    const source = sources.get(from);
-    if (!source) yield { name, missing: from, message: `attribute ${name} derives from ${from}, which there is not` };
-    else
-      for (const problem of [...derivationProblems(attribute, source), crossingProblem(catalogue, attribute, source)])
-        if (problem !== undefined)
-          yield { name, message: `attribute ${name}: ${problem}`, place: [attribute.domain, attribute.name] };
-  }
-  for (const layer of [canonicalAttributes, queryAttributes]) {
-    const known = new Map<string, Attribute>(layer.map((a) => [fullName(a), a]));
-    yield* layer.flatMap((attribute) => successorFault(attribute, known) ?? []);
-  }
-  for (const attribute of canonicalAttributes) {
-    const { name, domain, field = name } = attribute;
-    for (const [problem, table] of identifierProblems(catalogue, attribute))
-      yield {
-        name,
-        message: `attribute ${name}: ${problem}`,
-        place: table ? [table, identifierName(name)] : [domain, field],
-      };
-    const problem = typeProblem(attribute);
-    if (problem !== undefined) yield { name, message: `attribute ${name}: ${problem}`, place: [domain, field] };
-  }
-  yield* namesakeFaults(catalogue);
-  for (const domain of domains)
-    for (const [setting, problems] of Object.entries(linkProblemsOf(catalogue, domain)))
-      for (const problem of problems)
-        yield { name: domain.name, message: `table ${domain.name}: ${problem}`, place: [domain.name, setting] };
+const linkFaults = function* (catalogue: Catalogue, domain: Domain): Faults {
+  const { name } = domain;
+  for (const [setting, problems] of Object.entries(linkProblemsOf(catalogue, domain)))
+    for (const problem of problems) yield { name, message: `table ${name}: ${problem}`, place: [name, setting] };
 };
 
-type Attribute = CanonicalAttribute | QueryAttribute;
 /** A successor must be in the same layer, and the chain of successors must not loop (S7). */
 const successorFault = (attribute: Attribute, layer: ReadonlyMap<string, Attribute>): CatalogueFault | undefined => {
   const name = fullName(attribute);
@@ -240,4 +270,26 @@ const successorFault = (attribute: Attribute, layer: ReadonlyMap<string, Attribu
     at = next;
   }
   return undefined;
+};
+
+const successorFaults = (layer: readonly Attribute[]): CatalogueFault[] => {
+  const byFullName = new Map<string, Attribute>(layer.map((attribute) => [fullName(attribute), attribute]));
+  return layer.flatMap((attribute) => successorFault(attribute, byFullName) ?? []);
+};
+
+/** All faults of a catalogue. The rules record the first one, so their order must not change. */
+export const catalogueFaults = function* (catalogue: Catalogue): Generator<CatalogueFault, undefined> {
+  const { domains, canonicalAttributes, queryAttributes } = catalogue;
+  const domainsByName = new Map(domains.map((domain) => [domain.name, domain]));
+  yield* duplicateNameFaults(domains);
+  yield* duplicateNameFaults([...canonicalAttributes, ...queryAttributes.filter(({ qualified }) => !qualified)]);
+  yield* hierarchyFaults(domains, domainsByName);
+  yield* unknownJoinFaults(domains, domainsByName);
+  yield* unknownDomainFaults([...canonicalAttributes, ...queryAttributes], domainsByName);
+  yield* derivationFaults(catalogue);
+  yield* successorFaults(canonicalAttributes);
+  yield* successorFaults(queryAttributes);
+  for (const attribute of canonicalAttributes) yield* canonicalFaults(catalogue, attribute);
+  yield* namesakeFaults(catalogue);
+  for (const domain of domains) yield* linkFaults(catalogue, domain);
 };

@@ -42,42 +42,58 @@ export const unapprovedJoin = (
     .find((pair) => !approvals.some((approval) => isApprovalOf(approval, pair)));
 };
 
-/** `problem` is the end of a sentence. `table` is the one whose file can fix it. */
-type IdentifierProblem = readonly [problem: string, table?: string];
+interface IdentifierProblem {
+  /** The end of a sentence. */
+  readonly problem: string;
+  /** The table whose file can fix it. */
+  readonly table?: string;
+}
+type Problems = Generator<IdentifierProblem, undefined>;
 
-export const identifierProblems = function* (
-  catalogue: Catalogue,
-  attribute: CanonicalAttribute,
-): Generator<IdentifierProblem, undefined> {
-  const { name, domain, type, identifier, joins = [], directlyQueryable, tables, formerTables } = attribute;
+/** Finds the tables in which another column has the identifier's SQL name. */
+const nameClashes = function* (catalogue: Catalogue, attribute: CanonicalAttribute): Problems {
+  const { name, tables } = attribute;
+  const sqlName = identifierName(name);
+  // A table's file may turn a column into an identifier, which leaves a retired namesake.
+  const columns = catalogue.queryAttributes.filter((other) => other.name === sqlName && (!tables || isServed(other)));
+  const identifiers = catalogue.canonicalAttributes.filter(
+    (other) => other.identifier && other.name !== name && identifierName(other.name) === sqlName,
+  );
+  const tablesWithName = [...columns, ...identifiers].flatMap(homesOf);
+  for (const table of homesOf(attribute))
+    if (sqlName === 'subject' || tablesWithName.some((other) => shareRecords(catalogue, table, other)))
+      yield { problem: `SQL calls it ${sqlName}, as it does another column of the same table`, table };
+};
+
+/** An approval must name two different tables, and both must have or inherit the identifier. */
+const approvalProblems = function* (catalogue: Catalogue, attribute: CanonicalAttribute): Problems {
+  const { name, domain, tables, joins = [] } = attribute;
+  const homes = homesOf(attribute);
+  for (const { domains: pair } of joins) {
+    const table = pair[0]!;
+    if (table === pair[1]) yield { problem: `joins within ${table} need no approval`, table };
+    for (const joined of pair) {
+      const hasIdentifier = lineageOf(catalogue, joined).some((ancestor) => homes.includes(ancestor));
+      if (hasIdentifier) continue;
+      const problem = tables
+        ? `it can't join ${joined}, which is no table with this identifier; give both tables a column ${identifierName(name)} of the same kind and normalization`
+        : `it can't join ${joined}, which is neither ${domain} nor a domain below it`;
+      yield { problem, table };
+    }
+  }
+};
+
+export const identifierProblems = function* (catalogue: Catalogue, attribute: CanonicalAttribute): Problems {
+  const { type, identifier, joins = [], directlyQueryable, tables, formerTables } = attribute;
   if (type !== 'identifier') {
-    if (identifier || joins.length > 0) yield ['only the type identifier takes the fields identifier and joins'];
-    if (tables ?? formerTables) yield ['only the type identifier takes the fields tables and formerTables'];
+    if (identifier || joins.length > 0)
+      yield { problem: 'only the type identifier takes the fields identifier and joins' };
+    if (tables ?? formerTables) yield { problem: 'only the type identifier takes the fields tables and formerTables' };
     return;
   }
-  if (!identifier) yield ['say what it is, as in identifier: { kind: email }'];
-  if (identifier?.kind === 'code' && identifier.normalization) yield ['a code has no normalization'];
-  if (directlyQueryable) yield ['an identifier is never directly queryable'];
-  const inSql = identifierName(name);
-  const namesakes = [
-    // A table's file may turn a column into an identifier, which leaves a retired namesake.
-    ...catalogue.queryAttributes.filter((other) => other.name === inSql && (!tables || isServed(other))),
-    ...catalogue.canonicalAttributes.filter(
-      (other) => other.identifier && other.name !== name && identifierName(other.name) === inSql,
-    ),
-  ].flatMap(homesOf);
-  const homes = homesOf(attribute);
-  for (const home of homes)
-    if (inSql === 'subject' || namesakes.some((other) => shareRecords(catalogue, home, other)))
-      yield [`SQL calls it ${inSql}, as it does another column of the same table`, home];
-  for (const { domains } of joins) {
-    if (domains[0] === domains[1]) yield [`joins within ${domains[0]} need no approval`, domains[0]!];
-    for (const joined of domains.filter((of) => !lineageOf(catalogue, of).some((above) => homes.includes(above))))
-      yield [
-        tables
-          ? `it can't join ${joined}, which is no table with this identifier; give both tables a column ${inSql} of the same kind and normalization`
-          : `it can't join ${joined}, which is neither ${domain} nor a domain below it`,
-        domains[0]!,
-      ];
-  }
+  if (!identifier) yield { problem: 'say what it is, as in identifier: { kind: email }' };
+  if (identifier?.kind === 'code' && identifier.normalization) yield { problem: 'a code has no normalization' };
+  if (directlyQueryable) yield { problem: 'an identifier is never directly queryable' };
+  yield* nameClashes(catalogue, attribute);
+  yield* approvalProblems(catalogue, attribute);
 };

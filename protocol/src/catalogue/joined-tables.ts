@@ -5,30 +5,35 @@ import { domainNamed, isWithoutPeople } from './links.ts';
 
 type Domains = Pick<Catalogue, 'domains'>;
 
+type TableSet = readonly string[];
+
+/** Adds `tables` to the disjoint `sets`, merged with every set that shares one of them. */
+const mergeIntoSets = (sets: readonly TableSet[], tables: ReadonlySet<string>): TableSet[] => {
+  const overlaps = (set: TableSet): boolean => set.some((table) => tables.has(table));
+  const untouched = sets.filter((set) => !overlaps(set));
+  const merged = new Set([...tables, ...sets.filter(overlaps).flat()]);
+  return [...untouched, [...merged].toSorted()];
+};
+
 /**
  * The sets of tables that `joins` or links connect, directly or through others. Each is sorted. A
- * family stands for the tables below it. A link to a table without people connects nothing.
+ * family, such as `study`, stands for the tables below it, such as `study.patient`. A link to a
+ * table without people connects nothing.
  */
-export const connectedTables = (catalogue: Domains): readonly (readonly string[])[] => {
+export const connectedTables = (catalogue: Domains): readonly TableSet[] => {
   const lineages = catalogue.domains.map(({ name }) => ({ name, lineage: lineageOf(catalogue, name) }));
-  let sets: (readonly string[])[] = [];
+  let sets: TableSet[] = [];
   for (const { name, joins = [], links = [] } of catalogue.domains) {
     const linked = links.map(({ table }) => table).filter((table) => !isWithoutPeople(domainNamed(catalogue, table)));
     if (joins.length + linked.length === 0) continue;
     const listed = new Set([name, ...joins, ...linked]);
-    const tables = new Set(
-      lineages.filter(({ lineage }) => lineage.some((one) => listed.has(one))).map((one) => one.name),
-    );
-    // Merge these tables with every earlier set that shares one of them.
-    const { met = [], apart = [] } = Object.groupBy(sets, (set) =>
-      set.some((one) => tables.has(one)) ? 'met' : 'apart',
-    );
-    sets = [...apart, [...new Set([...tables, ...met.flat()])].toSorted()];
+    const listedOrBelow = lineages.filter(({ lineage }) => lineage.some((ancestor) => listed.has(ancestor)));
+    sets = mergeIntoSets(sets, new Set(listedOrBelow.map((table) => table.name)));
   }
   return sets;
 };
 
-/** Returns the first two of the tables that don't go together. */
+/** Returns the first two of the tables that are not connected. */
 export const unapprovedTables = (
   catalogue: Domains,
   tables: readonly string[],
@@ -41,9 +46,12 @@ export const unapprovedTables = (
 };
 
 /**
- * Returns the first two tables of different sides that must not meet. `sides` lists the tables of
- * each, its domain first. The identifier must be approved for the domains. A further table may
- * lack the identifier, so an approval of two tables to go together serves for it too.
+ * Checks a join across Vaults, and returns the first two tables that it must not combine. `sides`
+ * lists the tables that each side reads, its domain first.
+ *
+ * - The identifier must be approved for each pair of domains.
+ * - A further table may lack the identifier. So for any other pair of tables from different sides,
+ *   it is also enough that the two are connected.
  */
 export const unapprovedSides = (
   catalogue: Catalogue,

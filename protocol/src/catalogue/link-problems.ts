@@ -1,4 +1,9 @@
-/** Checks a table's person, key and links (ADR 0133). Each problem says what to write. */
+/**
+ * Checks a table's person, key and links (ADR 0133). Each problem says what to write.
+ *
+ * A link is a foreign key. A table names its person in a column (orders), finds its person through
+ * an `owner` link (the items of an order), or has no people (products).
+ */
 import { nearestName } from '../core/nearest-name.ts';
 import type { CanonicalAttribute, Catalogue, Domain, Link, QueryAttribute } from './catalogue.ts';
 import {
@@ -21,23 +26,28 @@ const SHARED_KEY = 'the type key is for things of one person; write integer, tex
 /**
  * Whether the column is coarser than its stored values. A link compares those, and would show them.
  */
-const hidesValues = ({ derivation: { kind }, granularity, groupable, crossDomain }: QueryAttribute): boolean =>
-  ['bucket', 'boolean', 'threshold', 'hash'].includes(kind) ||
-  (!groupable && ['values', 'listedNumbers', 'nullableBoolean', 'text'].includes(kind)) ||
-  (granularity.minimumDays ?? 0) > (kind === 'timestamp' ? 0 : 1) ||
-  (granularity.minimumBuckets ?? 1) > 1 ||
-  crossDomain !== undefined;
+const hidesValues = ({ derivation: { kind }, granularity, groupable, crossDomain }: QueryAttribute): boolean => {
+  const mergesValues = ['bucket', 'boolean', 'threshold', 'hash'].includes(kind);
+  const forbidsGrouping = !groupable && ['values', 'listedNumbers', 'nullableBoolean', 'text'].includes(kind);
+  // A minimum of one day hides nothing of a date, but it hides a timestamp's time of day.
+  const exactDays = kind === 'timestamp' ? 0 : 1;
+  const limitsGranularity = (granularity.minimumDays ?? 0) > exactDays || (granularity.minimumBuckets ?? 1) > 1;
+  return mergesValues || forbidsGrouping || limitsGranularity || crossDomain !== undefined;
+};
 
+/** Checks the columns that make up a key or a link. */
 const columnProblems = function* (catalogue: Catalogue, domain: Domain, names: readonly string[]): Problems {
   if (new Set(names).size < names.length) yield `${names.join(', ')} names a column twice`;
   for (const name of names) {
     const rule = servedColumn(catalogue, domain.name, name)?.derivation;
-    if (name === SUBJECT ? !namesItsPerson(domain) : !rule) yield `it has no column ${name}; list it under columns`;
+    const exists = name === SUBJECT ? namesItsPerson(domain) : rule !== undefined;
+    if (!exists) yield `it has no column ${name}; list it under columns`;
     if (rule?.kind === 'number' && rule.range)
       yield `a range would make different keys equal; write ${name} without a range`;
   }
 };
 
+/** Describes the stored values, such as "integers". Returns undefined for an unknown column. */
 const formOfColumn = (catalogue: Catalogue, table: string, name: string): string | undefined => {
   if (name === SUBJECT) return 'the person';
   const from = servedColumn(catalogue, table, name)?.derivation.from;
@@ -56,36 +66,51 @@ const pairProblems = function* (catalogue: Catalogue, domain: Domain, { columns 
         ? `${name} names the person; write subject: ${name}, and leave it out of columns`
         : `${name} holds ${ownForm}, and ${key} of ${target.name} holds ${targetForm}; give both one type`;
     const column = servedColumn(catalogue, domain.name, name);
-    const areKeys = [column, servedColumn(catalogue, target.name, key)].map((one) => one?.derivation.kind === 'key');
-    if (ownForm === targetForm && areKeys[0] !== areKeys[1] && !isWithoutPeople(target))
+    const hasKeyType = column?.derivation.kind === 'key';
+    const targetHasKeyType = servedColumn(catalogue, target.name, key)?.derivation.kind === 'key';
+    if (ownForm === targetForm && hasKeyType !== targetHasKeyType && !isWithoutPeople(target))
       yield `give the type key to both ${name} and ${key} of ${target.name}`;
     if (column && hidesValues(column))
       yield `a link shows the exact values of ${name}; write it without groups, bands, finest or groupable`;
-    if (column?.derivation.kind === 'key' && isWithoutPeople(target)) yield `people share ${name}, and ${SHARED_KEY}`;
+    if (hasKeyType && isWithoutPeople(target)) yield `people share ${name}, and ${SHARED_KEY}`;
   }
 };
 
-const linkProblems = function* (catalogue: Catalogue, domain: Domain, link: Link): Problems {
+const unknownTargetProblem = (catalogue: Catalogue, { columns, table }: Link): string => {
+  const known = catalogue.domains.map(({ name }) => name);
+  const nearest = known.find((name) => name.endsWith(`.${table}`)) ?? nearestName(table, known);
+  const advice = nearest ? `did you mean ${nearest}?` : 'describe it too';
+  return `${columns.join(', ')} links to ${table}, which there is not; ${advice}`;
+};
+
+/** Checks that the link's target exists, may be linked to, and has a key that fits the link. */
+const targetProblems = (catalogue: Catalogue, domain: Domain, link: Link): string[] => {
   const { columns, table, owner } = link;
-  const named = columns.join(', ');
+  const columnList = columns.join(', ');
   const target = domainNamed(catalogue, table);
+  if (!target) return [unknownTargetProblem(catalogue, link)];
+  if (isWithoutPeople(domain) && !isWithoutPeople(target))
+    return [
+      `${columnList} leads to people, so its rows are theirs; write subject: { through: ${columnList} } in place of rows`,
+    ];
+  if (owner && isWithoutPeople(target)) return [`${table} has no people, so ${columnList} leads to nobody`];
   const key = keyOf(target);
+  if (key.length === 0)
+    return [`${columnList} links to ${table}, which has no key; give that table one, as in key: id`];
+  if (key.length !== columns.length)
+    return [`the key of ${table} is ${key.join(', ')}; name one column for each, with commas between`];
+  return [...pairProblems(catalogue, domain, link, target)];
+};
+
+const linkProblems = function* (catalogue: Catalogue, domain: Domain, link: Link): Problems {
+  const { columns, table } = link;
+  const columnList = columns.join(', ');
   yield* columnProblems(catalogue, domain, columns);
-  if (!target) {
-    const known = catalogue.domains.map(({ name }) => name);
-    const nearest = known.find((name) => name.endsWith(`.${table}`)) ?? nearestName(table, known);
-    yield `${named} links to ${table}, which there is not; ${nearest ? `did you mean ${nearest}?` : 'describe it too'}`;
-  } else if (isWithoutPeople(domain) && !isWithoutPeople(target))
-    yield `${named} leads to people, so its rows are theirs; write subject: { through: ${named} } in place of rows`;
-  else if (owner && isWithoutPeople(target)) yield `${table} has no people, so ${named} leads to nobody`;
-  else if (key.length === 0) yield `${named} links to ${table}, which has no key; give that table one, as in key: id`;
-  else if (key.length !== columns.length)
-    yield `the key of ${table} is ${key.join(', ')}; name one column for each, with commas between`;
-  else yield* pairProblems(catalogue, domain, link, target);
+  yield* targetProblems(catalogue, domain, link);
   if (link.maxMatches && !isWithoutPeople(domain))
-    yield `only a table without people needs maxMatches; write ${named}: ${table}`;
-  if (domain.links?.find((other) => other.columns.join() === columns.join()) !== link)
-    yield `${named} has two links; keep one`;
+    yield `only a table without people needs maxMatches; write ${columnList}: ${table}`;
+  const firstOnColumns = domain.links?.find((other) => other.columns.join() === columns.join());
+  if (firstOnColumns !== link) yield `${columnList} has two links; keep one`;
 };
 
 const subjectProblems = function* (catalogue: Catalogue, domain: Domain): Problems {

@@ -47,7 +47,10 @@ export const BATCH_LIMITS = { tasks: 10_000, debits: 256, credits: 256 } as cons
 export const MAX_TRANSFERS = 200;
 
 const U64_MAX = 2n ** 64n - 1n;
-const byText = (a: string, b: string): number => (a < b ? -1 : a > b ? 1 : 0);
+const byText = (a: string, b: string): number => {
+  if (a === b) return 0;
+  return a < b ? -1 : 1;
+};
 const total = (transfers: readonly Transfer[]): bigint => transfers.reduce((sum, t) => sum + t.amount, 0n);
 
 /** Returns one non-zero transfer per account, ascending by address, as the contract requires. */
@@ -58,6 +61,14 @@ export const mergeTransfers = (transfers: readonly Transfer[]): Transfer[] => {
     .map(([account, amount]) => ({ account, amount }))
     .filter(({ amount }) => amount > 0n)
     .toSorted((a, b) => byText(a.account, b.account));
+};
+
+interface RoundedShare extends Transfer {
+  readonly remainder: bigint;
+}
+const byLargestRemainder = (a: RoundedShare, b: RoundedShare): number => {
+  if (a.remainder === b.remainder) return byText(a.account, b.account);
+  return a.remainder > b.remainder ? -1 : 1;
 };
 
 /**
@@ -79,17 +90,15 @@ export const distribute = (amount: bigint, parts: readonly { account: string; we
     remainder: (amount * weight) % weights,
   }));
   const unitsLeft = Number(amount - total(shares));
-  const roundedUp = new Set(
-    shares
-      .toSorted((a, b) =>
-        a.remainder === b.remainder ? byText(a.account, b.account) : a.remainder > b.remainder ? -1 : 1,
-      )
-      .slice(0, unitsLeft)
-      .map(({ account }) => account),
-  );
-  return mergeTransfers(
-    shares.map((s) => ({ account: s.account, amount: roundedUp.has(s.account) ? s.amount + 1n : s.amount })),
-  );
+  for (const share of shares.toSorted(byLargestRemainder).slice(0, unitsLeft)) share.amount += 1n;
+  return mergeTransfers(shares);
+};
+
+/** Returns no transfers if there are no accounts. */
+const distributeEqually = (amount: bigint, accounts: readonly string[]): Transfer[] => {
+  if (accounts.length === 0) return [];
+  const parts = accounts.map((account) => ({ account, weight: 1n }));
+  return distribute(amount, parts);
 };
 
 /**
@@ -101,21 +110,16 @@ export const splitFee = (charge: bigint, shares: FeeShares, who: Contributors): 
   const points = { operators, executors, verifiers, dividends, treasury };
   if (Object.values(points).reduce((a, b) => a + b, 0) !== BASIS_POINTS)
     throw new RangeError('fee shares must sum to 10,000 basis points');
-  const pots = new Map(
-    distribute(
-      charge,
-      Object.entries(points).map(([account, weight]) => ({ account, weight: BigInt(weight) })),
-    ).map(({ account, amount }) => [account, amount]),
-  );
-  const credits = (['operators', 'executors', 'verifiers'] as const).flatMap((group) =>
-    who[group].length === 0
-      ? []
-      : distribute(
-          pots.get(group) ?? 0n,
-          who[group].map((account) => ({ account, weight: 1n })),
-        ),
-  );
-  const toDividends = pots.get('dividends') ?? 0n;
+  // The charge is first divided among the five groups, whose names stand in for accounts.
+  const groups = Object.entries(points).map(([group, weight]) => ({ account: group, weight: BigInt(weight) }));
+  const pots = distribute(charge, groups);
+  const potOf = (group: keyof FeeShares): bigint => pots.find(({ account }) => account === group)?.amount ?? 0n;
+  const credits = [
+    ...distributeEqually(potOf('operators'), who.operators),
+    ...distributeEqually(potOf('executors'), who.executors),
+    ...distributeEqually(potOf('verifiers'), who.verifiers),
+  ];
+  const toDividends = potOf('dividends');
   return { credits: mergeTransfers(credits), dividends: toDividends, treasury: charge - total(credits) - toDividends };
 };
 
@@ -218,11 +222,12 @@ export const buildInstallments = ({
   mostTransfers: number;
 }): readonly Batch[] => {
   checkTask(task);
-  const size = Math.min(BATCH_LIMITS.credits, mostTransfers - 1);
-  const count = Math.ceil(task.split.credits.length / size);
+  // One transfer of each batch is the submitter's debit.
+  const creditsPerBatch = Math.min(BATCH_LIMITS.credits, mostTransfers - 1);
+  const count = Math.ceil(task.split.credits.length / creditsPerBatch);
   return Array.from({ length: count }, (_, i) => {
     const isLast = i === count - 1;
-    const credits = task.split.credits.slice(i * size, (i + 1) * size);
+    const credits = task.split.credits.slice(i * creditsPerBatch, (i + 1) * creditsPerBatch);
     const split = isLast ? { ...task.split, credits } : { credits, dividends: 0n, treasury: 0n };
     const charge = total(credits) + split.dividends + split.treasury;
     const payment = { leaf: { ...task.leaf, quote: charge, charge, refund: 0n }, split };

@@ -4,7 +4,7 @@ import type { Genesis } from './genesis.ts';
 import { usages, type Policy, type Usage } from './policy.ts';
 import { ceilDivide } from '../privacy/interval-arithmetic.ts';
 import { bestFactGuessPercent, bestGuessPercent } from '../privacy/privacy-loss.ts';
-import { firstPolicy, type PolicyRecord } from './proposal.ts';
+import { firstPolicy, type PolicyRecord, type ProposalVote } from './proposal.ts';
 import { lossUnder, totalMicroRho, yearlyMicroRho } from './yearly-limit.ts';
 import { isPilot, pilotSentences } from './pilot.ts';
 
@@ -14,13 +14,13 @@ export interface PolicySection {
 }
 
 /** Returns "a, b and c". */
-const listed = (words: readonly string[]): string => words.join(', ').replace(/, ([^,]*)$/, ' and $1');
-const moment = (ms: number): string => `${new Date(ms).toISOString().slice(0, 16).replace('T', ' ')} UTC`;
+const listText = (words: readonly string[]): string => words.join(', ').replace(/, ([^,]*)$/, ' and $1');
+const timeText = (ms: number): string => `${new Date(ms).toISOString().slice(0, 16).replace('T', ' ')} UTC`;
 const SPANS = Object.entries({ day: 86_400_000, hour: 3_600_000, minute: 60_000, second: 1000, millisecond: 1 });
 
 /** Writes a duration in the largest unit that divides it, such as "day" or "36 hours". */
-const span = (ms: number): string => {
-  const [unit, length] = SPANS.find(([, of]) => ms % of === 0)!;
+const durationText = (ms: number): string => {
+  const [unit, length] = SPANS.find(([, unitMs]) => ms % unitMs === 0)!;
   return ms === length ? unit : `${ms / length} ${unit}s`;
 };
 
@@ -52,62 +52,59 @@ const factOddsSentence = (policy: Policy): string => {
   return `${aboutOne} If ${vaultsPerPerson} Vaults record it, ${aboutAll}.`;
 };
 
-const totalSentences = (record: PolicyRecord, now: number): readonly string[] => {
+function* totalLossSentences(record: PolicyRecord, now: number): Generator<string> {
   const { policy, granted, epoch } = record;
   const since = granted || epoch === 0 ? 'the group began' : 'this version of the rules came into force';
-  return [
-    `Losses add up over the years. Since ${since}, the budgets have allowed ${lossUnder(policy, totalMicroRho(record, now))} in all.`,
-    ...(policy.privacy.yearlyLimit
-      ? []
-      : [
-          'These rules state no yearly limit. Each time the masters vote to bring budgets back early, more can be lost.',
-        ]),
-  ];
-};
+  yield `Losses add up over the years. Since ${since}, the budgets have allowed ${lossUnder(policy, totalMicroRho(record, now))} in all.`;
+  if (!policy.privacy.yearlyLimit)
+    yield 'These rules state no yearly limit. Each time the masters vote to bring budgets back early, more can be lost.';
+}
+
+function* limitSentences(record: PolicyRecord, now: number | undefined): Generator<string> {
+  const { policy } = record;
+  const { yearlyLimit, demo } = policy.privacy;
+  const year = yearlyLimit ? 'a calendar year' : 'a year';
+  if (demo) yield 'These rules are for a demo. They are not meant to protect real people.';
+  yield 'A privacy loss says how much results can tell about one person. It is written as epsilon and delta, and smaller numbers tell less.';
+  yield `In ${year}, all tasks together may cost a person at most ${lossUnder(policy, yearlyMicroRho(policy))}.`;
+  if (yearlyLimit?.schedule)
+    yield `A year's whole budget can be spent in December, and the next year's begins in January. Two adjacent years together allow ${lossUnder(policy, 2n * yearlyMicroRho(policy))}.`;
+  yield oddsSentence(policy);
+  yield factOddsSentence(policy);
+  if (record.epoch > 0)
+    yield 'A year in which a vote changed these limits can cost more, because the earlier ones count too.';
+  if (now !== undefined) yield* totalLossSentences(record, now);
+}
 
 /** Says what a person can lose. With `now`, the policy is in force, and the total is told too. */
-export const explainLimit = (record: PolicyRecord, now?: number): readonly string[] => {
-  const { policy } = record;
-  const year = policy.privacy.yearlyLimit ? 'a calendar year' : 'a year';
-  return [
-    ...(policy.privacy.demo ? ['These rules are for a demo. They are not meant to protect real people.'] : []),
-    'A privacy loss says how much results can tell about one person. It is written as epsilon and delta, and smaller numbers tell less.',
-    `In ${year}, all tasks together may cost a person at most ${lossUnder(policy, yearlyMicroRho(policy))}.`,
-    ...(policy.privacy.yearlyLimit?.schedule
-      ? [
-          `A year's whole budget can be spent in December, and the next year's begins in January. Two adjacent years together allow ${lossUnder(policy, 2n * yearlyMicroRho(policy))}.`,
-        ]
-      : []),
-    oddsSentence(policy),
-    factOddsSentence(policy),
-    ...(record.epoch > 0
-      ? ['A year in which a vote changed these limits can cost more, because the earlier ones count too.']
-      : []),
-    ...(now === undefined ? [] : totalSentences(record, now)),
-  ];
-};
+export const explainLimit = (record: PolicyRecord, now?: number): readonly string[] => [...limitSentences(record, now)];
 
-const budgets = (policy: Policy, budgetedUsages: readonly Usage[]): string[] => {
+const budgetSentences = (policy: Policy, budgetedUsages: readonly Usage[]): string[] => {
   if (budgetedUsages.length === 0) return [];
   const { subjectLimitMicroRho: limits, maxEpsilonPerTask } = policy.privacy;
+  const lossByUsage = budgetedUsages.map((usage) => `${lossUnder(policy, limits[usage])} for ${usage}`);
   return [
-    `Each person has a budget for each purpose. Over all companies and all tasks, it allows at most ${listed(budgetedUsages.map((usage) => `${lossUnder(policy, limits[usage])} for ${usage}`))}.`,
+    `Each person has a budget for each purpose. Over all companies and all tasks, it allows at most ${listText(lossByUsage)}.`,
     `One task may cost at most ${lossUnder(policy, rhoOfEpsilon(maxEpsilonPerTask))} at each company that holds the person's data. These losses add up, and stay within the budget.`,
   ];
 };
 
-const returnSentence = ({ privacy, epoch }: Policy): string => {
+const replenishmentSentence = ({ privacy, epoch }: Policy): string => {
   if (privacy.yearlyLimit?.schedule === 'atOnce') return 'A spent budget comes back on 1 January, and never sooner.';
   if (privacy.yearlyLimit?.schedule === 'carryOver')
     return "Each quarter adds a fourth of the year's budget. Unused budget carries over, and lapses on 1 January.";
   if (privacy.yearlyLimit) return 'A spent budget comes back with each quarter of the year, and never sooner.';
   return privacy.replenishEpochs === undefined
     ? 'A spent budget comes back only when two of the three masters vote for it.'
-    : `A spent budget comes back every ${span(privacy.replenishEpochs * epoch.lengthMs)}, or sooner when two masters vote for it.`;
+    : `A spent budget comes back every ${durationText(privacy.replenishEpochs * epoch.lengthMs)}, or sooner when two masters vote for it.`;
 };
 
-const companies = (count: number): string => `${count} other ${count === 1 ? 'company' : 'companies'}`;
-const assumptions = (policy: Policy, budgetedUsages: readonly Usage[]): string[] => {
+const collusionText = (count: number): string => {
+  if (count === 0) return 'no other company works';
+  return count === 1 ? 'at most 1 other company works' : `at most ${count} other companies work`;
+};
+
+const assumptionSentences = (policy: Policy, budgetedUsages: readonly Usage[]): string[] => {
   const { vaultsPerPerson: most, colludingEnterprises: colluding } = policy.privacy;
   if (most === undefined || budgetedUsages.length === 0) return [];
   const loss = (times: bigint): string => lossUnder(policy, times * yearlyMicroRho(policy));
@@ -118,7 +115,7 @@ const assumptions = (policy: Policy, budgetedUsages: readonly Usage[]): string[]
     ];
   return [
     `${promise} Beyond that, the budget grows with the square of the number of Vaults: in ${2 * most} it is up to four times as large, and a year allows ${loss(4n)}.`,
-    `A Vault may add only a share of the noise, and rely on other Vaults for the rest. The limits then hold as long as ${colluding === 0 ? 'no other company works' : `at most ${companies(colluding)} ${colluding === 1 ? 'works' : 'work'}`} together with whoever asks.`,
+    `A Vault may add only a share of the noise, and rely on other Vaults for the rest. The limits then hold as long as ${collusionText(colluding)} together with whoever asks.`,
   ];
 };
 
@@ -126,35 +123,31 @@ const assumptions = (policy: Policy, budgetedUsages: readonly Usage[]): string[]
 const EARLIER_PROMISE =
   'If an earlier version of these rules promised less, the larger promise begins when the budgets next come back.';
 
-const uses = (record: PolicyRecord, now: number | undefined): readonly string[] => {
+function* useSentences(record: PolicyRecord, now: number | undefined): Generator<string> {
   const { policy } = record;
   const { version, privacy, fees } = policy;
   const limits = privacy.subjectLimitMicroRho;
   const budgetedUsages = usages.filter((usage) => limits[usage] > 0n);
-  const closed = usages.filter((usage) => limits[usage] === 0n);
-  return [
-    'Three operators, called masters, set these rules. A change needs the votes of two.',
-    "A person's data is used only for purposes to which that person has consented.",
-    'Whoever asks gets totals or a trained model, with random noise in them, and never the records.',
-    'A task may also pick people for a message. The company that holds their data sends it, and whoever asked gets no names.',
-    `A group that counts fewer than ${privacy.minimumResultCardinality} people, noise included, is left out of a result.`,
-    ...explainLimit(record, now),
-    ...budgets(policy, budgetedUsages),
-    ...assumptions(policy, budgetedUsages),
-    ...(version > 1 && privacy.vaultsPerPerson !== undefined ? [EARLIER_PROMISE] : []),
-    ...(closed.length > 0
-      ? [`There is no budget for ${listed(closed)} use, so no total or model can be asked for it.`]
-      : []),
-    returnSentence(policy),
-    ...(privacy.actorShareBasisPoints < 10_000
-      ? [`One company that asks may use ${privacy.actorShareBasisPoints / 100} % of a budget at a time.`]
-      : []),
-    `${fees.shares.dividends / 100} % of each fee is set aside for the people whose data was used.`,
-  ];
-};
+  const closedUsages = usages.filter((usage) => limits[usage] === 0n);
+  const actorSharePercent = privacy.actorShareBasisPoints / 100;
+  yield 'Three operators, called masters, set these rules. A change needs the votes of two.';
+  yield "A person's data is used only for purposes to which that person has consented.";
+  yield 'Whoever asks gets totals or a trained model, with random noise in them, and never the records.';
+  yield 'A task may also pick people for a message. The company that holds their data sends it, and whoever asked gets no names.';
+  yield `A group that counts fewer than ${privacy.minimumResultCardinality} people, noise included, is left out of a result.`;
+  yield* limitSentences(record, now);
+  yield* budgetSentences(policy, budgetedUsages);
+  yield* assumptionSentences(policy, budgetedUsages);
+  if (version > 1 && privacy.vaultsPerPerson !== undefined) yield EARLIER_PROMISE;
+  if (closedUsages.length > 0)
+    yield `There is no budget for ${listText(closedUsages)} use, so no total or model can be asked for it.`;
+  yield replenishmentSentence(policy);
+  if (actorSharePercent < 100) yield `One company that asks may use ${actorSharePercent} % of a budget at a time.`;
+  yield `${fees.shares.dividends / 100} % of each fee is set aside for the people whose data was used.`;
+}
 
 /** A pilot promises only what each Vault enforces alone, and that follows from the first policy. */
-const usesInPilot = (record: PolicyRecord, first: PolicyRecord, now: number | undefined): readonly string[] => {
+const pilotUseSentences = (record: PolicyRecord, first: PolicyRecord, now: number | undefined): readonly string[] => {
   const { policy } = record;
   const budgetedUsages = usages.filter((usage) => policy.privacy.subjectLimitMicroRho[usage] > 0n);
   return [
@@ -163,45 +156,40 @@ const usesInPilot = (record: PolicyRecord, first: PolicyRecord, now: number | un
     'Whoever asks gets totals or a trained model, with random noise in them, and never the records.',
     `A group that counts fewer than ${policy.privacy.minimumResultCardinality} people, noise included, is left out of a result. Other members and the operator could still see its totals, with their noise.`,
     ...explainLimit(first, now),
-    ...assumptions(first.policy, budgetedUsages),
+    ...assumptionSentences(first.policy, budgetedUsages),
     'The following limits also rely on the masters.',
-    ...budgets(policy, budgetedUsages),
-    returnSentence(policy),
+    ...budgetSentences(policy, budgetedUsages),
+    replenishmentSentence(policy),
   ];
 };
 
-const program = (fingerprint: string, commit: string | undefined): string =>
+const sourceSentence = (fingerprint: string, commit: string | undefined): string =>
   commit
     ? `One allowed program has the fingerprint ${fingerprint}. The masters say that it was built from commit ${commit} of the source code. Anybody with that code can build it again and compare.`
     : `One allowed program has the fingerprint ${fingerprint}. The policy does not say from which source code it was built.`;
 
-const programs = (
-  { enclave: { measurements, hostData = [], sources } }: Policy,
-  { enclave }: Pick<Genesis, 'enclave'>,
-): readonly string[] => [
-  'A task reads the data only in an enclave: a sealed part of a computer that proves, by a fingerprint, which program it runs.',
-  ...(enclave.kind === 'simulated'
-    ? [
-        'The enclaves of this group are simulated: no hardware keeps out whoever runs the machine.',
-        ...measurements.map((measurement) => program(measurement, sources?.[measurement])),
-      ]
-    : [
-        ...hostData.map((digest) => program(digest, sources?.[digest])),
-        ...measurements.map(
-          (measurement) => `A program may run on the operating system with the fingerprint ${measurement}.`,
-        ),
-      ]),
-  "A submitter's own code runs only in a sandbox within such a program, and only where the Vault allows it.",
-];
+function* programSentences(policy: Policy, genesis: Pick<Genesis, 'enclave'>): Generator<string> {
+  const { measurements, hostData = [], sources } = policy.enclave;
+  yield 'A task reads the data only in an enclave: a sealed part of a computer that proves, by a fingerprint, which program it runs.';
+  if (genesis.enclave.kind === 'simulated') {
+    yield 'The enclaves of this group are simulated: no hardware keeps out whoever runs the machine.';
+    for (const measurement of measurements) yield sourceSentence(measurement, sources?.[measurement]);
+  } else {
+    for (const digest of hostData) yield sourceSentence(digest, sources?.[digest]);
+    for (const measurement of measurements)
+      yield `A program may run on the operating system with the fingerprint ${measurement}.`;
+  }
+  yield "A submitter's own code runs only in a sandbox within such a program, and only where the Vault allows it.";
+}
 
-const voters = ({ name, reason, votes }: PolicyRecord['proposals'][number]): string => {
-  const who = (approve: boolean): string =>
-    listed(
-      votes
-        .filter((vote) => vote.approve === approve)
-        .map(({ master, key }) => `master ${master} (key ${key.slice(0, 8)})`),
-    );
-  return `The proposal ${name} got a yes from ${who(true)}${who(false) && `, and a no from ${who(false)}`}. Its reason: "${reason}"`;
+const votersText = (votes: readonly ProposalVote[]): string =>
+  listText(votes.map(({ master, key }) => `master ${master} (key ${key.slice(0, 8)})`));
+
+const voteSentence = ({ name, reason, votes }: PolicyRecord['proposals'][number]): string => {
+  const yesVotes = votes.filter(({ approve }) => approve);
+  const noVotes = votes.filter(({ approve }) => !approve);
+  const dissent = noVotes.length > 0 ? `, and a no from ${votersText(noVotes)}` : '';
+  return `The proposal ${name} got a yes from ${votersText(yesVotes)}${dissent}. Its reason: "${reason}"`;
 };
 
 export const explainPolicy = (
@@ -213,13 +201,18 @@ export const explainPolicy = (
   return [
     {
       heading: 'What may be done with the data',
-      sentences: isPilot(genesis) ? usesInPilot(record, firstPolicy(genesis), now) : uses(record, now),
+      sentences: isPilot(genesis)
+        ? pilotUseSentences(record, firstPolicy(genesis), now)
+        : [...useSentences(record, now)],
     },
-    { heading: 'By which programs', sentences: isPilot(genesis) ? pilotSentences(genesis) : programs(policy, genesis) },
+    {
+      heading: 'By which programs',
+      sentences: isPilot(genesis) ? pilotSentences(genesis) : [...programSentences(policy, genesis)],
+    },
     {
       heading: 'Since when',
       sentences: [
-        `Version ${policy.version} of the policy came into force at ${moment(time)}, with epoch ${epoch}.`,
+        `Version ${policy.version} of the policy came into force at ${timeText(time)}, with epoch ${epoch}.`,
         'A task stays under the version that was in force when it was admitted.',
       ],
     },
@@ -227,7 +220,7 @@ export const explainPolicy = (
       heading: 'Who voted for it',
       sentences:
         proposals.length > 0
-          ? [...proposals.map(voters), `All else is as in version ${policy.version - 1}.`]
+          ? [...proposals.map(voteSentence), `All else is as in version ${policy.version - 1}.`]
           : ['Nobody voted: the three masters founded the group with this policy.'],
     },
   ];

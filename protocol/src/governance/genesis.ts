@@ -136,88 +136,116 @@ const GenesisFields = z.strictObject({
   ]),
 });
 
+export type Genesis = z.infer<typeof GenesisFields>;
+type GenesisCheck = z.core.$ZodCheck<Genesis>;
+
 /** Refuses a genesis that uses a feature which its protocol version lacks. */
-const needs = (feature: ProtocolFeature, where: string, uses: (genesis: Genesis) => unknown) =>
+const needs = (feature: ProtocolFeature, where: string, uses: (genesis: Genesis) => unknown): GenesisCheck =>
   z.refine<Genesis>((genesis) => versionHas(genesis.protocolVersion, feature) || !uses(genesis), {
     path: ['protocolVersion'],
     message: `must be at least ${INTRODUCED_IN[feature]} where ${where}`,
   });
 
-export const Genesis = GenesisFields.refine(
+const escrowOutlastsTasks = z.refine<Genesis>(
   ({ chain, policy }) =>
     !chain || chain.escrowDelaySeconds * 1000n > BigInt(policy.windows.maxTaskMs + policy.windows.challengeMs),
   {
     path: ['chain', 'escrowDelaySeconds'],
     message: 'must be longer than the longest task plus its challenge window (K2)',
   },
-)
-  .check(
-    needs('agentKeys', "an enterprise's agent has a key of its own", ({ actors }) =>
-      actors.some(({ agentKey }) => agentKey !== undefined),
-    ),
-  )
-  .refine(({ policy }) => !canForceReplenishment(policy), { path: ['policy'], message: FORCED_REPLENISHMENT_PROBLEM })
-  .refine(({ policy }) => !sharesWithoutOverlap(policy), { path: ['policy'], message: SHARES_WITHOUT_OVERLAP_PROBLEM })
-  .check(
-    needs('amdProcessors', 'the policy has enclave.amdProcessors', ({ policy }) => policy.enclave.amdProcessors),
-    needs('vaultsPerPerson', 'the policy has privacy.vaultsPerPerson', ({ policy }) => policy.privacy.vaultsPerPerson),
-    needs(
-      'yearlyLimits',
-      'the policy has privacy.yearlyLimit or privacy.demo',
-      ({ policy: { privacy } }) => (privacy.yearlyLimit ?? privacy.demo) !== undefined,
-    ),
-    needs(
-      'budgetSchedules',
-      'the policy has privacy.yearlyLimit.schedule',
-      ({ policy }) => policy.privacy.yearlyLimit?.schedule,
-    ),
-    needs(
-      'payoutPeriods',
-      'the policy has economy.dividends.payout',
-      ({ policy }) => policy.economy?.dividends.payoutMs,
-    ),
-    needs(
-      'weeklyRewards',
-      'the policy has economy.quality.receiptsPerWeek',
-      ({ policy }) => policy.economy?.quality.receiptsPerWeek,
-    ),
-    needs('tables', 'the catalogue has the types, names or joins of table files', (one) => needsTables(one.catalogue)),
-    needs('rowLimits', 'a table has maxRows', ({ catalogue }) => catalogue.domains.some(({ maxRows }) => maxRows)),
-    needs('columnHints', 'a column has common, long, period or key', (one) =>
-      one.catalogue.queryAttributes.some(hasHints),
-    ),
-    needs('bridges', 'a link has maxMatches', ({ catalogue }) => catalogue.domains.some(isBridge)),
-    needs('links', 'a table has subject, key or links, or a name beyond ASCII', (one) => needsLinks(one.catalogue)),
-  )
-  .superRefine((genesis, context) => {
-    if (!isPilot(genesis)) return;
-    const message =
-      versionHas(genesis.protocolVersion, 'pilots') && genesis.enclave.kind === 'simulated'
-        ? pilotPolicyProblem(genesis.policy)
-        : `a pilot needs protocolVersion ${INTRODUCED_IN.pilots} or later, and enclave.kind simulated`;
-    if (message) context.addIssue({ code: 'custom', path: ['profile'], message });
-  })
-  .check(needs('chainless', 'the group has no chain', ({ chain }) => !chain))
-  .refine((genesis) => hasChain(genesis) || isPilot(genesis), {
+);
+
+const agentKeysSupported = needs('agentKeys', "an enterprise's agent has a key of its own", ({ actors }) =>
+  actors.some(({ agentKey }) => agentKey !== undefined),
+);
+
+const policyChecks = [
+  z.refine<Genesis>(({ policy }) => !canForceReplenishment(policy), {
+    path: ['policy'],
+    message: FORCED_REPLENISHMENT_PROBLEM,
+  }),
+  z.refine<Genesis>(({ policy }) => !sharesWithoutOverlap(policy), {
+    path: ['policy'],
+    message: SHARES_WITHOUT_OVERLAP_PROBLEM,
+  }),
+  needs('amdProcessors', 'the policy has enclave.amdProcessors', ({ policy }) => policy.enclave.amdProcessors),
+  needs('vaultsPerPerson', 'the policy has privacy.vaultsPerPerson', ({ policy }) => policy.privacy.vaultsPerPerson),
+  needs(
+    'yearlyLimits',
+    'the policy has privacy.yearlyLimit or privacy.demo',
+    ({ policy: { privacy } }) => (privacy.yearlyLimit ?? privacy.demo) !== undefined,
+  ),
+  needs(
+    'budgetSchedules',
+    'the policy has privacy.yearlyLimit.schedule',
+    ({ policy }) => policy.privacy.yearlyLimit?.schedule,
+  ),
+  needs('payoutPeriods', 'the policy has economy.dividends.payout', ({ policy }) => policy.economy?.dividends.payoutMs),
+  needs(
+    'weeklyRewards',
+    'the policy has economy.quality.receiptsPerWeek',
+    ({ policy }) => policy.economy?.quality.receiptsPerWeek,
+  ),
+];
+
+const tableChecks = [
+  needs('tables', 'the catalogue has the types, names or joins of table files', ({ catalogue }) =>
+    needsTables(catalogue),
+  ),
+  needs('rowLimits', 'a table has maxRows', ({ catalogue }) => catalogue.domains.some(({ maxRows }) => maxRows)),
+  needs('columnHints', 'a column has common, long, period or key', ({ catalogue }) =>
+    catalogue.queryAttributes.some(hasHints),
+  ),
+  needs('bridges', 'a link has maxMatches', ({ catalogue }) => catalogue.domains.some(isBridge)),
+  needs('links', 'a table has subject, key or links, or a name beyond ASCII', ({ catalogue }) => needsLinks(catalogue)),
+];
+
+const pilotProblem = (genesis: Genesis): string | undefined => {
+  if (!isPilot(genesis)) return undefined;
+  if (!versionHas(genesis.protocolVersion, 'pilots') || genesis.enclave.kind !== 'simulated')
+    return `a pilot needs protocolVersion ${INTRODUCED_IN.pilots} or later, and enclave.kind simulated`;
+  return pilotPolicyProblem(genesis.policy);
+};
+const pilotIsValid = z.superRefine<Genesis>((genesis, context) => {
+  const message = pilotProblem(genesis);
+  if (message) context.addIssue({ code: 'custom', path: ['profile'], message });
+});
+
+const chainlessChecks = [
+  needs('chainless', 'the group has no chain', ({ chain }) => !chain),
+  z.refine<Genesis>((genesis) => hasChain(genesis) || isPilot(genesis), {
     path: ['chain'],
     message: 'only a pilot can do without a chain',
-  })
-  .refine((genesis) => hasChain(genesis) || firstSupplyOf(genesis) === 0n, {
+  }),
+  z.refine<Genesis>((genesis) => hasChain(genesis) || firstSupplyOf(genesis) === 0n, {
     path: ['actors'],
     message: 'a group without a chain has no coin, so leave out every allocation',
-  })
-  .check(
-    needs('declaredTypes', 'a column has sqlType, collation, timeZone or "" in its list', (one) =>
-      one.catalogue.queryAttributes.some(hasDeclaredType),
-    ),
-  )
-  .check(needs('notNull', 'a column has nullable: false', (one) => needsNotNull(one.catalogue.queryAttributes)))
-  .refine((genesis) => supplyAfterSchedule(genesis) <= U64_MAX, {
-    path: ['actors'],
-    message:
-      'allocations, reserve and all that the schedule mints must stay below 2^64 base units: the chain counts in 64 bits (K7)',
-  });
-export type Genesis = z.infer<typeof GenesisFields>;
+  }),
+];
+
+const columnTypeChecks = [
+  needs('declaredTypes', 'a column has sqlType, collation, timeZone or "" in its list', ({ catalogue }) =>
+    catalogue.queryAttributes.some(hasDeclaredType),
+  ),
+  needs('notNull', 'a column has nullable: false', ({ catalogue }) => needsNotNull(catalogue.queryAttributes)),
+];
+
+const supplyFits64Bits = z.refine<Genesis>((genesis) => supplyAfterSchedule(genesis) <= U64_MAX, {
+  path: ['actors'],
+  message:
+    'allocations, reserve and all that the schedule mints must stay below 2^64 base units: the chain counts in 64 bits (K7)',
+});
+
+export const Genesis = GenesisFields.check(
+  escrowOutlastsTasks,
+  agentKeysSupported,
+  ...policyChecks,
+  ...tableChecks,
+  pilotIsValid,
+  ...chainlessChecks,
+  ...columnTypeChecks,
+  supplyFits64Bits,
+);
 
 export const encodeGenesis = (genesis: Genesis): Uint8Array => encodeCanonical(genesis);
 /** Throws ZodError, RangeError or SyntaxError on anything but a canonical genesis. */

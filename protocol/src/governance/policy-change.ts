@@ -17,8 +17,9 @@ import { nearestName } from '../core/nearest-name.ts';
 const unknownParameterProblem = (name: string): string => {
   if (name === 'enclave.measurements') return 'measurements are not set as a list: allow and retire them one by one';
   const names = parameters().map((parameter) => parameter.name);
-  const near = nearestName(name, names);
-  return `there is no parameter ${name}; ${near ? `the nearest is ${near}` : 'kubectl symphony explain policy --parameters lists them'}`;
+  const nearest = nearestName(name, names);
+  const advice = nearest ? `the nearest is ${nearest}` : 'kubectl symphony explain policy --parameters lists them';
+  return `there is no parameter ${name}; ${advice}`;
 };
 
 const issueText = (issue: z.core.$ZodIssue): string => {
@@ -51,6 +52,7 @@ const updateAllowList = (
     : after;
 };
 
+/** Allows and retires enclave images, which a policy lists by measurement and by host data. */
 const withImages = (policy: Policy, change: ChangeOf<'policy'>): Policy | string => {
   const { set = {}, allow = [], retire = [], allowHostData = [], retireHostData = [] } = change;
   if ('enclave.hostData' in set && allowHostData.length + retireHostData.length > 0)
@@ -81,14 +83,19 @@ export const withSources = (
   policy: Policy,
   { allow = [], allowHostData = [] }: Pick<ChangeOf<'policy'>, 'allow' | 'allowHostData'>,
 ): Policy => {
-  const { sources: named, ...enclave } = policy.enclave;
-  const sources = [...enclave.measurements, ...(enclave.hostData ?? [])].flatMap((value) => {
-    const given = allow.find((one) => one.measurement === value) ?? allowHostData.find((one) => one.hostData === value);
-    const source = given?.source ?? named?.[value];
-    return source === undefined ? [] : [[value, source] as const];
-  });
-  return { ...policy, enclave: { ...enclave, ...(sources.length > 0 && { sources: Object.fromEntries(sources) }) } };
+  const { sources: oldSources, ...enclave } = policy.enclave;
+  const sources = new Map<string, string>();
+  for (const image of [...enclave.measurements, ...(enclave.hostData ?? [])]) {
+    const given = allow.find((one) => one.measurement === image) ?? allowHostData.find((one) => one.hostData === image);
+    const source = given?.source ?? oldSources?.[image];
+    if (source !== undefined) sources.set(image, source);
+  }
+  if (sources.size === 0) return { ...policy, enclave };
+  return { ...policy, enclave: { ...enclave, sources: Object.fromEntries(sources) } };
 };
+
+const followsFromYearlyLimit = (parameter: string): boolean =>
+  parameter.startsWith('privacy.subjectLimitMicroRho.') || parameter === 'privacy.replenishEpochs';
 
 /**
  * Derives the budgets from the yearly limit, if there is one. Refuses a change that also sets them.
@@ -96,11 +103,30 @@ export const withSources = (
 const withPeriodLimits = (policy: Policy, { set = {} }: ChangeOf<'policy'>): Policy | string => {
   const { replenishEpochs: _, ...privacy } = policy.privacy;
   if (!privacy.yearlyLimit) return policy;
-  const isDerived = /^privacy\.(subjectLimitMicroRho\.|replenishEpochs$)/;
-  if (Object.entries(set).some(([name, text]) => isDerived.test(name) && text !== NONE))
+  if (Object.entries(set).some(([name, text]) => followsFromYearlyLimit(name) && text !== NONE))
     return BESIDE_YEARLY_LIMIT_PROBLEM;
   const subjectLimitMicroRho = periodLimits(privacy.yearlyLimit, privacy.deltaExponent);
   return { ...policy, privacy: { ...privacy, subjectLimitMicroRho } };
+};
+
+/** Sets the parameters in the order of their names, and validates the result. */
+const withParameters = (policy: Policy, { set = {} }: ChangeOf<'policy'>): Policy | string => {
+  const known = parameters();
+  const settings = Object.entries(set).toSorted(([a], [b]) => (a < b ? -1 : 1));
+  let draft: unknown = policy;
+  for (const [name, text] of settings) {
+    const parameter = known.find((candidate) => candidate.name === name);
+    if (!parameter) return unknownParameterProblem(name);
+    try {
+      const value = text === NONE ? undefined : parameter.unit.read(String(text));
+      draft = withValue(draft, parameter.path, value);
+    } catch (cause) {
+      if (!(cause instanceof RangeError)) throw cause;
+      return `${name} is written as ${parameter.unit.form}, not as "${String(text).slice(0, 100)}"`;
+    }
+  }
+  const { data, error } = Policy.safeParse(draft);
+  return error ? issueText(error.issues[0]!) : data;
 };
 
 /**
@@ -108,44 +134,40 @@ const withPeriodLimits = (policy: Policy, { set = {} }: ChangeOf<'policy'>): Pol
  * invalid.
  */
 export const changedPolicy = (policy: Policy, change: ChangeOf<'policy'>): Policy | string => {
-  let next: unknown = withImages(withPolicyDefaults(policy), change);
-  if (typeof next === 'string') return next;
-  const known = parameters();
-  for (const [name, text] of Object.entries(change.set ?? {}).toSorted(([a], [b]) => (a < b ? -1 : 1))) {
-    const parameter = known.find((of) => of.name === name);
-    if (!parameter) return unknownParameterProblem(name);
-    try {
-      next = withValue(next, parameter.path, text === NONE ? undefined : parameter.unit.read(String(text)));
-    } catch (cause) {
-      if (!(cause instanceof RangeError)) throw cause;
-      return `${name} is written as ${parameter.unit.form}, not as "${String(text).slice(0, 100)}"`;
-    }
-  }
-  const { data, error } = Policy.safeParse(next);
-  return error ? issueText(error.issues[0]!) : withPeriodLimits(withSources(data, change), change);
+  const afterImages = withImages(withPolicyDefaults(policy), change);
+  if (typeof afterImages === 'string') return afterImages;
+  const afterParameters = withParameters(afterImages, change);
+  if (typeof afterParameters === 'string') return afterParameters;
+  return withPeriodLimits(withSources(afterParameters, change), change);
 };
 
 /**
  * Describes each allowed image. Host data without a commit appears only in the parameter
  * `enclave.hostData`.
  */
-const imagesOf = ({ enclave: { measurements, hostData = [], sources } }: Policy): readonly string[] => [
-  ...measurements.map(
-    (m) => `measurement ${m}, ${sources?.[m] ? `built from commit ${sources[m]}` : 'whose source is not named'}`,
-  ),
-  ...hostData.flatMap((digest) =>
-    sources?.[digest] ? [`host data ${digest}, built from commit ${sources[digest]}`] : [],
-  ),
-];
+function* imageTexts({ enclave: { measurements, hostData = [], sources } }: Policy): Generator<string> {
+  for (const measurement of measurements) {
+    const commit = sources?.[measurement];
+    const origin = commit ? `built from commit ${commit}` : 'whose source is not named';
+    yield `measurement ${measurement}, ${origin}`;
+  }
+  for (const digest of hostData) {
+    const commit = sources?.[digest];
+    if (commit) yield `host data ${digest}, built from commit ${commit}`;
+  }
+}
 
-export const policyDifference = (before: Policy, after: Policy): readonly string[] => [
-  ...parameters().flatMap((parameter) => {
-    const was = printedValue(before, parameter);
-    const is = printedValue(after, parameter);
-    return was === is ? [] : [`${parameter.name}: ${was} -> ${is}${isAmount(parameter) && is !== NONE ? ' SYM' : ''}`];
-  }),
-  ...imagesOf(after).flatMap((image) => (imagesOf(before).includes(image) ? [] : [`allows ${image}`])),
-  ...before.enclave.measurements.flatMap((m) =>
-    after.enclave.measurements.includes(m) ? [] : [`retires measurement ${m}`],
-  ),
-];
+export const policyDifference = (before: Policy, after: Policy): readonly string[] => {
+  const lines: string[] = [];
+  for (const parameter of parameters()) {
+    const oldValue = printedValue(before, parameter);
+    const newValue = printedValue(after, parameter);
+    const currency = isAmount(parameter) && newValue !== NONE ? ' SYM' : '';
+    if (oldValue !== newValue) lines.push(`${parameter.name}: ${oldValue} -> ${newValue}${currency}`);
+  }
+  const oldImages = new Set(imageTexts(before));
+  for (const image of imageTexts(after)) if (!oldImages.has(image)) lines.push(`allows ${image}`);
+  for (const measurement of before.enclave.measurements)
+    if (!after.enclave.measurements.includes(measurement)) lines.push(`retires measurement ${measurement}`);
+  return lines;
+};

@@ -7,6 +7,7 @@ import { formatEpsilon, formatSym, parseEpsilon, parseSym } from '../core/amount
 import { economyOf } from '../economy/parameters.ts';
 import { AmdProcessor, challengePolicy, Policy } from './policy.ts';
 
+/** Converts between a value in the policy and the text that users write. */
 interface Unit {
   /** The text that follows "is written as" in an error message. */
   readonly form: string;
@@ -27,22 +28,28 @@ const matching = (text: string, pattern: RegExp): string => {
   if (!pattern.test(text)) throw new RangeError(text);
   return text;
 };
-const SPANS = Object.entries({ d: 86_400_000, h: 3_600_000, m: 60_000, s: 1000, ms: 1 });
-const readSpan = (text: string): number =>
-  Number.parseInt(matching(text, /^\d{1,9}(ms|s|m|h|d)$/), 10) *
-  SPANS.find(([unit]) => unit === text.replace(/^\d+/, ''))![1];
-export const formatPolicyDuration = (ms: number): string => {
-  const [unit, length] = SPANS.find(([, of]) => ms % of === 0)!;
-  return `${ms / length}${unit}`;
+
+const DURATION = /^\d{1,9}(ms|s|m|h|d)$/;
+const MS_PER_SUFFIX: Readonly<Record<string, number>> = { d: 86_400_000, h: 3_600_000, m: 60_000, s: 1000, ms: 1 };
+const readDurationMs = (text: string): number => {
+  const count = Number.parseInt(matching(text, DURATION), 10);
+  const suffix = text.replace(/^\d+/, '');
+  return count * MS_PER_SUFFIX[suffix]!;
 };
+/** Uses the largest unit of time that divides the duration. */
+export const formatPolicyDuration = (ms: number): string => {
+  const [suffix, suffixMs] = Object.entries(MS_PER_SUFFIX).find(([, length]) => ms % length === 0)!;
+  return `${ms / suffixMs}${suffix}`;
+};
+
 const digits = (text: string): string => matching(text, /^\d{1,15}$/);
+
+export const AMD_PROCESSOR_FORM = 'CPUID:TCB:MITIGATIONS:PLATFORM_INFO, such as 00a10f11:0x561b000000000000:0x2:0x20';
+const AMD_PROCESSOR = /^[0-9a-f]{8}(:0x[0-9a-f]{1,16}){3}$/;
 
 /** Throws RangeError. */
 export const parseAmdProcessor = (text: string): AmdProcessor => {
-  const [cpuid, tcb, mitigations, platformInfo] = matching(
-    text.toLowerCase(),
-    /^[0-9a-f]{8}(:0x[0-9a-f]{1,16}){3}$/,
-  ).split(':');
+  const [cpuid, tcb, mitigations, platformInfo] = matching(text.toLowerCase(), AMD_PROCESSOR).split(':');
   return {
     cpuid: cpuid!,
     minimumTcb: BigInt(tcb!),
@@ -52,14 +59,13 @@ export const parseAmdProcessor = (text: string): AmdProcessor => {
 };
 export const formatAmdProcessor = ({ cpuid, minimumTcb, mitigations, platformInfo }: AmdProcessor): string =>
   [cpuid, ...[minimumTcb, mitigations, platformInfo].map((value) => `0x${value.toString(16)}`)].join(':');
-export const AMD_PROCESSOR_FORM = 'CPUID:TCB:MITIGATIONS:PLATFORM_INFO, such as 00a10f11:0x561b000000000000:0x2:0x20';
 
 const units = {
   amdProcessor: { form: AMD_PROCESSOR_FORM, read: parseAmdProcessor, print: formatAmdProcessor },
-  span: { form: '300ms, 5s, 10m, 2h or 7d', read: readSpan, print: formatPolicyDuration },
+  milliseconds: { form: '300ms, 5s, 10m, 2h or 7d', read: readDurationMs, print: formatPolicyDuration },
   seconds: {
     form: '5s, 10m, 2h or 7d',
-    read: (text) => BigInt(readSpan(matching(text, /\d[smhd]$/))) / 1000n,
+    read: (text) => BigInt(readDurationMs(matching(text, /\d[smhd]$/))) / 1000n,
     print: (value) => formatPolicyDuration(Number(value) * 1000),
   },
   sym: { form: 'an amount of SYM, such as 1.5', read: parseSym, print: formatSym },
@@ -69,9 +75,9 @@ const units = {
     read: (text) => BigInt(matching(text, /^0x[0-9a-f]{1,16}$/)),
     print: (n: bigint) => `0x${n.toString(16)}`,
   },
-  large: { form: 'a whole number', read: (text) => BigInt(digits(text)), print: String },
-  whole: { form: 'a whole number', read: (text) => Number(digits(text)), print: String },
-  truth: { form: 'true or false', read: (text) => matching(text, /^(true|false)$/) === 'true', print: String },
+  bigint: { form: 'a whole number', read: (text) => BigInt(digits(text)), print: String },
+  integer: { form: 'a whole number', read: (text) => Number(digits(text)), print: String },
+  boolean: { form: 'true or false', read: (text) => matching(text, /^(true|false)$/) === 'true', print: String },
   text: { form: 'text', read: String, print: String },
 } satisfies Record<string, Unit>;
 const listOf = (unit: Unit): Unit => ({
@@ -80,25 +86,26 @@ const listOf = (unit: Unit): Unit => ({
   print: (items: readonly unknown[]) => items.map((item) => unit.print(item)).join(','),
 });
 
+/** Chooses a field's unit by its type and its name. */
 const unitOf = (schema: unknown, field: string): Unit => {
   if (schema instanceof z.ZodArray) return listOf(unitOf(schema.element, field));
   if (schema === AmdProcessor) return units.amdProcessor;
-  if (schema instanceof z.ZodNumber) return field.endsWith('Ms') ? units.span : units.whole;
-  if (schema instanceof z.ZodBoolean) return units.truth;
+  if (schema instanceof z.ZodNumber) return field.endsWith('Ms') ? units.milliseconds : units.integer;
+  if (schema instanceof z.ZodBoolean) return units.boolean;
   if (!(schema instanceof z.ZodBigInt)) return units.text;
   if (field.endsWith('Seconds')) return units.seconds;
   if (field.endsWith('Tcb')) return units.tcb;
   if (field === 'maxEpsilonPerTask' || field === 'epsilon') return units.epsilon;
   // Only amounts of SYM have this bound.
-  return schema.maxValue === 2n ** 63n ? units.sym : units.large;
+  return schema.maxValue === 2n ** 63n ? units.sym : units.bigint;
 };
 
 export const parameterName = (path: readonly PropertyKey[]): string => path.join('.').replace(/(Ms|Seconds)$/, '');
 /** These can't be set: the log counts versions, and images are allowed or retired one by one. */
-const NO_PARAMETERS = new Set(['version', 'enclave.measurements', 'enclave.sources']);
+const UNSETTABLE_PATHS = new Set(['version', 'enclave.measurements', 'enclave.sources']);
 
 const parametersUnder = (schema: unknown, path: readonly string[]): readonly PolicyParameter[] => {
-  if (NO_PARAMETERS.has(path.join('.'))) return [];
+  if (UNSETTABLE_PATHS.has(path.join('.'))) return [];
   if (schema instanceof z.ZodOptional || schema instanceof z.ZodExactOptional)
     return parametersUnder(schema.unwrap(), path);
   if (schema instanceof z.ZodObject)
@@ -119,8 +126,11 @@ export const withPolicyDefaults = (policy: Policy): Policy => ({
   challenges: challengePolicy(policy),
 });
 
-export const valueOf = (policy: Policy, { path }: PolicyParameter): unknown =>
-  path.reduce<unknown>((part, field) => fieldsOf(part)[field], withPolicyDefaults(policy));
+export const valueOf = (policy: Policy, { path }: PolicyParameter): unknown => {
+  let value: unknown = withPolicyDefaults(policy);
+  for (const field of path) value = fieldsOf(value)[field];
+  return value;
+};
 export const printedValue = (policy: Policy, parameter: PolicyParameter): string => {
   const value = valueOf(policy, parameter);
   return value === undefined ? NONE : parameter.unit.print(value);

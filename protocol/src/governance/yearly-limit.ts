@@ -1,4 +1,10 @@
-/** The privacy loss that a policy allows in a year, and has allowed so far (rule B1, ADR 0101). */
+/**
+ * The privacy loss that a policy allows in a year, and has allowed so far (rule B1, ADR 0101).
+ *
+ * A limit is stated as an epsilon, but enforced in millionths of rho (zCDP), in which losses add
+ * up. Each usage gets a fresh budget in each period. With a yearly limit, periods follow the
+ * calendar. Without one, a period lasts `replenishEpochs` epochs, or until the masters vote.
+ */
 import { largestRhoWithin } from '../privacy/accounting.ts';
 import { deltaOf, lossText, privacyLoss } from '../privacy/privacy-loss.ts';
 import { usages, type Policy, type Usage } from './policy.ts';
@@ -8,6 +14,7 @@ import { nextQuarterStart, nextYearStart, quarterOf, QUARTERS_A_YEAR, yearOf } f
 type Privacy = Policy['privacy'];
 type YearlyLimit = NonNullable<Privacy['yearlyLimit']>;
 
+const BASIS_POINTS = 10_000;
 const YEAR_MS = 365 * 86_400_000;
 
 /**
@@ -33,7 +40,7 @@ export const periodLimits = (
   const { epsilon, shares } = yearlyLimit;
   const year = largestRhoWithin(epsilon, deltaOf(deltaExponent));
   const limit = (usage: Usage): bigint =>
-    (year * BigInt(shares[usage] ?? 0)) / BigInt(10_000 * periodsAYear(yearlyLimit));
+    (year * BigInt(shares[usage] ?? 0)) / BigInt(BASIS_POINTS * periodsAYear(yearlyLimit));
   return {
     personal: limit('personal'),
     marketing: limit('marketing'),
@@ -58,19 +65,26 @@ export const yearlyMicroRho = (policy: Policy): bigint => {
   return BigInt(periods) * periodMicroRho(policy);
 };
 
-/**
- * Returns the sum of all budgets up to `now`, under the policy in force. Without a yearly limit, it
- * lacks those that votes have brought forward under this version. A version that protocol version 4
- * adopted knows nothing of the versions before it.
- */
-export const totalMicroRho = ({ policy, epoch, time, granted }: PolicyRecord, now: number): bigint => {
+/** Counts the periods that have begun on schedule since the policy came into force. */
+const periodsSince = ({ policy, epoch, time }: PolicyRecord, now: number): number => {
   const { yearlyLimit, replenishEpochs } = policy.privacy;
   const until = Math.max(time, now);
-  const epochs = (epoch % (replenishEpochs ?? 1)) + (until - time) / policy.epoch.lengthMs;
-  const periodsSince = yearlyLimit
-    ? periodOf(yearlyLimit, until) - periodOf(yearlyLimit, time)
-    : Math.floor(epochs / (replenishEpochs ?? Infinity));
-  return (granted?.microRho ?? periodMicroRho(policy)) + BigInt(periodsSince) * periodMicroRho(policy);
+  if (yearlyLimit) return periodOf(yearlyLimit, until) - periodOf(yearlyLimit, time);
+  if (replenishEpochs === undefined) return 0;
+  const epochsIntoPeriod = epoch % replenishEpochs;
+  const epochsSince = (until - time) / policy.epoch.lengthMs;
+  return Math.floor((epochsIntoPeriod + epochsSince) / replenishEpochs);
+};
+
+/**
+ * Returns the sum of all budgets up to `now`, under the policy in force. The sum lacks:
+ * - budgets that votes have brought forward under this policy, if it has no yearly limit;
+ * - the budgets of earlier policies, if this one was adopted before protocol version 5.
+ */
+export const totalMicroRho = (record: PolicyRecord, now: number): bigint => {
+  const perPeriod = periodMicroRho(record.policy);
+  const grantedAtStart = record.granted?.microRho ?? perPeriod;
+  return grantedAtStart + BigInt(periodsSince(record, now)) * perPeriod;
 };
 
 /** Returns a text such as "epsilon 5 at delta 10^-6". */

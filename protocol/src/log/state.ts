@@ -284,6 +284,9 @@ export interface Records {
 export type RecordKind = keyof Records;
 
 /**
+ * An immutable state: each write returns a new one. A record is one leaf, except for a wide task,
+ * which asks many Vaults. `put` splits such a task into a head and pieces, and `get` joins them.
+ *
  * The map has these keys:
  *
  * - meta/, semantics/, economy/, upgrade/, replacement/, forgotten/
@@ -308,13 +311,15 @@ export class State {
 
   get<K extends RecordKind>(kind: K, name = ''): Records[K] | undefined {
     const bytes = this.map.get(`${kind}/${name}`);
-    const joined = bytes && kind === 'task' ? this.#joined(name, bytes) : undefined;
-    return bytes && ((joined?.record ?? decodedOnce(bytes)) as Records[K]);
+    if (!bytes) return undefined;
+    const wideTask = kind === 'task' ? this.#joined(name, bytes) : undefined;
+    return (wideTask?.record ?? decodedOnce(bytes)) as Records[K];
   }
   /** Reads a task without its lists of Vaults, which takes one leaf however wide the task is. */
   head(uid: string): TaskHead | undefined {
     const bytes = this.map.get(`task/${uid}`);
-    return bytes && (joinedTasks.get(bytes)?.record ?? (decodedOnce(bytes) as TaskHead));
+    if (!bytes) return undefined;
+    return joinedTasks.get(bytes)?.record ?? (decodedOnce(bytes) as TaskHead);
   }
   /** Returns undefined unless the task is wide. */
   wideTask(uid: string): JoinedTask | undefined {
@@ -323,7 +328,8 @@ export class State {
   }
   /** Lists the leaves that hold the rest of a wide task's record. Other tasks have none. */
   pieceKeys(uid: string): readonly string[] {
-    const names = this.head(uid)?.wide ? pieceNames((name) => this.map.get(pieceKey(uid, name))) : [];
+    if (!this.head(uid)?.wide) return [];
+    const names = pieceNames((name) => this.map.get(pieceKey(uid, name)));
     return names.map((name) => pieceKey(uid, name)).filter((key) => this.map.has(key));
   }
   /** Returns a wide task joined from its pieces, cached. Undefined for any other task. */
@@ -363,8 +369,10 @@ export class State {
     return new State(this.map.set(key, bytes));
   }
   drop(kind: RecordKind, name: string): State {
-    const keys = [`${kind}/${name}`, ...(kind === 'task' ? this.pieceKeys(name) : [])];
-    return new State(keys.reduce((map, key) => map.delete(key), this.map));
+    const pieceKeys = kind === 'task' ? this.pieceKeys(name) : [];
+    let map = this.map.delete(`${kind}/${name}`);
+    for (const key of pieceKeys) map = map.delete(key);
+    return new State(map);
   }
   dropRaw(key: string): State {
     return new State(this.map.delete(key));

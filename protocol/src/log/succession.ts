@@ -112,34 +112,54 @@ export const decodeGenesisFile = (bytes: Uint8Array): Genesis => {
 
 /** The part of a genesis that a succession changes. */
 type Masters = Pick<Genesis, 'masters'>;
+/** The height and state root after which a generation begins. */
+interface Base {
+  readonly height: bigint;
+  readonly stateRoot: string;
+}
 interface Generation<G> {
   readonly genesis: G;
   readonly number: bigint;
-  /** The height and state root after which it begins. The first generation has none. */
+  /** The first generation has none. */
   readonly base?: Base;
 }
+const keysOf = ({ genesis }: Generation<Masters>): readonly string[] =>
+  genesis.masters.map(({ publicKey }) => publicKey);
+
 /** The generations of each derived genesis, in order. They are not part of its bytes. */
 const generations = new WeakMap<object, readonly Generation<Genesis>[]>();
 const generationsOf = <G extends Masters>(genesis: G): readonly Generation<Masters>[] =>
   generations.get(genesis) ?? [{ genesis, number: FIRST_GENERATION }];
 
-const fail = (link: number, why: string): never => {
-  throw new RangeError(`SuccessionInvalid: link ${link + 1}: ${why}`);
+/** The facts against which one link is verified. */
+interface LinkContext {
+  /** The group's original genesis, and its digest. */
+  readonly genesis: Genesis;
+  readonly group: string;
+  readonly outgoing: Generation<Genesis>;
+  readonly linkIndex: number;
+}
+/** The committee that a link of either kind appoints. */
+interface Appointment {
+  readonly generation: bigint;
+  readonly keys: readonly string[];
+  /** In its seat, a new master signs its TLS authority and its reward address. */
+  readonly seats: readonly Seat[];
+  readonly base: Base;
+}
+
+const fail = (linkIndex: number, why: string): never => {
+  throw new RangeError(`SuccessionInvalid: link ${linkIndex + 1}: ${why}`);
 };
-/** Returns the masters after `before`. A master with a new key takes its details from its seat. */
-const mastersOf = (
-  before: Generation<Genesis>,
-  {
-    generation,
-    keys,
-    seats,
-  }: { readonly generation: bigint; readonly keys: readonly string[]; readonly seats: readonly Seat[] },
-  linkIndex: number,
-  group: string,
+
+/** A master with a new key takes its details from its seat, which that key must have signed. */
+const appointedMasters = (
+  { generation, keys, seats }: Appointment,
+  { outgoing, group, linkIndex }: LinkContext,
 ): Genesis['masters'] =>
   keys.map((publicKey, master) => {
-    const same = before.genesis.masters[master];
-    if (same?.publicKey === publicKey) return same;
+    const incumbent = outgoing.genesis.masters[master];
+    if (incumbent?.publicKey === publicKey) return incumbent;
     const seat = seats.find(
       ({ terms }) => terms.master === master && terms.publicKey === publicKey && terms.generation === generation,
     );
@@ -150,22 +170,10 @@ const mastersOf = (
     return { publicKey, tlsAuthority, rewardAddress };
   });
 
-interface Base {
-  readonly height: bigint;
-  readonly stateRoot: string;
-}
-interface Appointed {
-  readonly generation: bigint;
-  readonly keys: readonly string[];
-  readonly seats: readonly Seat[];
-  readonly base: Base;
-}
 const verifyRecoveryLink = (
   { claim, signatures, seats }: RecoveryLink,
-  genesis: Genesis,
-  linkIndex: number,
-  group: string,
-): Appointed => {
+  { genesis, group, linkIndex }: LinkContext,
+): Appointment => {
   if (claim.genesis !== group) fail(linkIndex, 'it is of another genesis');
   const signers = signatures.filter((s) =>
     verifySignature(genesis.recoveryKeys[s.key] ?? '', recoveryMessage(claim), s.signature),
@@ -174,6 +182,7 @@ const verifyRecoveryLink = (
   const { generation, keys, height, stateRoot } = claim;
   return { generation, keys, seats, base: { height, stateRoot } };
 };
+
 /** Returns the state key of the handover to a generation. */
 export const handoverKey = (generation: bigint): string => `succession/${generation}`;
 /** Returns the leaf that the contracts read (`committee::advance`). */
@@ -183,30 +192,44 @@ export const committeeLeaf = ({
   const { generation } = seat.terms;
   return { key: committeeKey(generation), value: encodeCommittee({ generation, keys }) };
 };
-const verifyReplacementLink = (
-  link: ReplacementLink,
-  before: Generation<Genesis>,
-  linkIndex: number,
-  group: string,
-): Appointed => {
+
+/** Checks that the certified state holds both the handover and the new committee. */
+const verifyHandoverLeaves = (link: ReplacementLink, linkIndex: number): void => {
   const { handover, certificate } = link;
-  const { head } = certificate;
-  const { generation, master, publicKey } = handover.seat.terms;
-  const bad = certificateFault(certificate, group, { generation: before.number, keys: keysOf(before) });
-  if (bad) fail(linkIndex, `the masters before did not certify it: ${bad.code}`);
-  if (head.height !== handover.last) fail(linkIndex, 'it is certified at another height than it names');
-  const { keys } = handover;
-  if (keysOf(before).with(master, publicKey).join() !== keys.join())
-    fail(linkIndex, 'another seat than the one it names has a new key');
   const committee = committeeLeaf(link);
-  const entries = [
-    { key: handoverKey(generation), value: encodeCanonical(handover), siblings: link.path },
+  const leaves = [
+    { key: handoverKey(appointedBy(link)), value: encodeCanonical(handover), siblings: link.path },
     { ...committee, siblings: link.committeePath },
   ];
-  for (const { key, value, siblings } of entries)
-    if (!verifyEntryPath(fromHex(head.stateRoot), key, value, { siblings: siblings.map(fromHex) }))
+  for (const { key, value, siblings } of leaves)
+    if (!verifyEntryPath(fromHex(certificate.head.stateRoot), key, value, { siblings: siblings.map(fromHex) }))
       fail(linkIndex, `${key} is not in that state`);
-  return { generation, keys, seats: [handover.seat], base: { height: head.height, stateRoot: head.stateRoot } };
+};
+
+const verifyReplacementLink = (link: ReplacementLink, { outgoing, group, linkIndex }: LinkContext): Appointment => {
+  const { seat, keys, last } = link.handover;
+  const { height, stateRoot } = link.certificate.head;
+  const fault = certificateFault(link.certificate, group, { generation: outgoing.number, keys: keysOf(outgoing) });
+  if (fault) fail(linkIndex, `the masters before did not certify it: ${fault.code}`);
+  if (height !== last) fail(linkIndex, 'it is certified at another height than it names');
+  const expectedKeys = keysOf(outgoing).with(seat.terms.master, seat.terms.publicKey);
+  if (expectedKeys.join() !== keys.join()) fail(linkIndex, 'another seat than the one it names has a new key');
+  verifyHandoverLeaves(link, linkIndex);
+  return { generation: seat.terms.generation, keys, seats: [seat], base: { height, stateRoot } };
+};
+
+/** Verifies a link, and returns the generation that it appoints. */
+const nextGeneration = (link: SuccessionLink, context: LinkContext): Generation<Genesis> => {
+  const { genesis, outgoing, linkIndex } = context;
+  if (appointedBy(link) !== outgoing.number + 1n)
+    fail(linkIndex, `it appoints generation ${appointedBy(link)} after ${outgoing.number}`);
+  const appointment = isReplacement(link) ? verifyReplacementLink(link, context) : verifyRecoveryLink(link, context);
+  const { generation, keys, base } = appointment;
+  const goesBack = base.height < (outgoing.base?.height ?? 0n);
+  const mayGoBack = !genesis.chain && !isReplacement(link);
+  if (goesBack && !mayGoBack) fail(linkIndex, 'it begins below the one before');
+  if (new Set(keys).size !== MASTERS) fail(linkIndex, 'two masters have one key');
+  return { genesis: derivedGenesis(genesis, appointedMasters(appointment, context)), number: generation, base };
 };
 
 /** The original genesis and links of each derived genesis. */
@@ -223,27 +246,16 @@ export const successionOf = (genesis: Genesis): { readonly first: Genesis; reado
  */
 export const applySuccession = (genesis: Genesis, links: Succession): Genesis => {
   const group = genesisDigest(genesis);
-  let history: readonly Generation<Genesis>[] = [{ genesis, number: FIRST_GENERATION }];
+  let current: Generation<Genesis> = { genesis, number: FIRST_GENERATION };
+  const history = [current];
   for (const [linkIndex, link] of links.entries()) {
-    const before = history.at(-1) ?? fail(linkIndex, 'there is none before');
-    if (appointedBy(link) !== before.number + 1n)
-      fail(linkIndex, `it appoints generation ${appointedBy(link)} after ${before.number}`);
-    const next = isReplacement(link)
-      ? verifyReplacementLink(link, before, linkIndex, group)
-      : verifyRecoveryLink(link, genesis, linkIndex, group);
-    const mayGoBack = !genesis.chain && !isReplacement(link);
-    if (!mayGoBack && next.base.height < (before.base?.height ?? 0n)) fail(linkIndex, 'it begins below the one before');
-    if (new Set(next.keys).size !== MASTERS) fail(linkIndex, 'two masters have one key');
-    const newest = derivedGenesis(genesis, mastersOf(before, next, linkIndex, group));
-    history = [...history, { genesis: newest, number: next.generation, base: next.base }];
-    generations.set(newest, history);
-    successions.set(newest, { first: genesis, links: links.slice(0, linkIndex + 1) });
+    current = nextGeneration(link, { genesis, group, outgoing: current, linkIndex });
+    history.push(current);
+    generations.set(current.genesis, [...history]);
+    successions.set(current.genesis, { first: genesis, links: links.slice(0, linkIndex + 1) });
   }
-  return history.at(-1)?.genesis ?? genesis;
+  return current.genesis;
 };
-
-const keysOf = ({ genesis }: Generation<Masters>): readonly string[] =>
-  genesis.masters.map(({ publicKey }) => publicKey);
 
 /**
  * The last height that still counts for the generation before these. A recovery from an old backup

@@ -1,7 +1,8 @@
 /**
  * The certified record of a task, as an enterprise reads it (rule N6, ADR 0083). A narrow task's
  * leaf is its whole record. A wide task's leaf is its head, and comes with the pieces that the
- * reader asked for, so that no Vault has to read what the others state.
+ * reader asked for, so that no Vault has to read what the others state. A task is wide if it
+ * asks many Vaults. `wide-task.ts` describes its pieces.
  */
 import type { CertifiedLeaf, LeafPiece } from '../core/certificate.ts';
 import { fromHex } from '../core/encoding/bytes.ts';
@@ -37,7 +38,11 @@ export interface TaskReading {
 }
 export const readsVault = ({ vaults = [] }: TaskReading): ((vault: string) => boolean) => {
   const named = new Set(vaults);
-  return (vault) => named.has(vault) || named.has('*') || named.has(`${vault.slice(0, vault.indexOf('/'))}/*`);
+  return (vault) => {
+    if (named.has(vault) || named.has('*')) return true;
+    const namespace = vault.slice(0, vault.indexOf('/'));
+    return named.has(`${namespace}/*`);
+  };
 };
 
 /** Returns undefined unless the leaf is the head of a wide task. */
@@ -47,6 +52,7 @@ const wideHeadOf = ({ value }: TaskLeaf): StoredHead | undefined => {
 };
 /** The key `"outline":{"` in hex. Quotes within a text are escaped, so no text contains it. */
 const OUTLINE_FIELD = '226f75746c696e65223a7b22';
+/** Searches the hex first, which saves decoding the leaves of narrow tasks. */
 export const isWideLeaf = (leaf: TaskLeaf): boolean =>
   leaf.value.includes(OUTLINE_FIELD) && wideHeadOf(leaf) !== undefined;
 
@@ -61,13 +67,14 @@ export const piecesToSend = (
   if (!joined) return [];
   const { record, outline, tree } = joined;
   const reads = readsVault(reading);
-  const names = [
-    ...(known.includes(outline.roster) ? [] : [ROSTER]),
-    ...(reading.set && outline.members && !known.includes(outline.members) ? [SET] : []),
-    ...record.parts.flatMap(({ vault }) =>
-      reads(vault) ? [partPiece(vault), ...(reading.attestations ? [attestationPiece(vault)] : [])] : [],
-    ),
-  ];
+  const names: string[] = [];
+  if (!known.includes(outline.roster)) names.push(ROSTER);
+  if (reading.set && outline.members && !known.includes(outline.members)) names.push(SET);
+  for (const { vault } of record.parts) {
+    if (!reads(vault)) continue;
+    names.push(partPiece(vault));
+    if (reading.attestations) names.push(attestationPiece(vault));
+  }
   return names.flatMap((name) => {
     const value = state.map.get(pieceKey(uid, name));
     return value ? [{ name, value, siblings: tree.prove(name)?.siblings ?? [] }] : [];
@@ -87,6 +94,38 @@ export const listDigest = ({ value }: LeafPiece): string => {
 };
 
 /**
+ * Picks proven pieces from untrusted ones, of which several may have the same name. Each method
+ * adds the first piece that matches a commitment to `proven`, and returns its decoded value. It
+ * returns undefined if none matches.
+ */
+class PiecePicker {
+  readonly proven: LeafPiece[] = [];
+  readonly #offered: ReadonlyMap<string, readonly LeafPiece[]>;
+
+  constructor(offered: readonly LeafPiece[]) {
+    this.#offered = Map.groupBy(offered, ({ name }) => name);
+  }
+
+  pickList(name: string, digest: string): unknown {
+    return this.#pick(name, (piece) => listDigest(piece) === digest);
+  }
+  pickPart(vault: string, root: Uint8Array): StoredPart | undefined {
+    const isUnderRoot = (piece: LeafPiece): boolean => verifyEntryPath(root, piece.name, piece.value, piece);
+    return this.#pick(partPiece(vault), isUnderRoot) as StoredPart | undefined;
+  }
+  pickAttestation(vault: string, digest: string | undefined): unknown {
+    return this.#pick(attestationPiece(vault), ({ value }) => encodedAttestationDigest(value) === digest);
+  }
+
+  #pick(name: string, matches: (piece: LeafPiece) => boolean): unknown {
+    const piece = this.#offered.get(name)?.find(matches);
+    if (!piece) return undefined;
+    this.proven.push(piece);
+    return decodedOnce(piece.value);
+  }
+}
+
+/**
  * Returns just the pieces that the reading needs, or undefined if one is missing or is not the one
  * that the head commits to. The caller must have verified the leaf. `offered` is untrusted.
  */
@@ -98,29 +137,23 @@ export const provenPieces = (
   const head = wideHeadOf(leaf);
   if (!head) return [];
   const { outline } = head;
-  const byName = Map.groupBy(offered, ({ name }) => name);
-  const proven: LeafPiece[] = [];
-  // Adds the first offered piece of this name that fits to `proven`, and returns its value.
-  const take = (name: string, fits: (piece: LeafPiece) => boolean): unknown => {
-    const piece = byName.get(name)?.find(fits);
-    if (piece) proven.push(piece);
-    return piece && decodedOnce(piece.value);
-  };
-  const roster = take(ROSTER, (piece) => listDigest(piece) === outline.roster) as Roster | undefined;
+  const picker = new PiecePicker(offered);
+  const roster = picker.pickList(ROSTER, outline.roster) as Roster | undefined;
   if (!roster) return undefined;
-  if (reading.set && outline.members && !take(SET, (piece) => listDigest(piece) === outline.members)) return undefined;
-  const root = fromHex(outline.parts);
+  if (reading.set && outline.members && !picker.pickList(SET, outline.members)) return undefined;
+
+  const partsRoot = fromHex(outline.parts);
   const reads = readsVault(reading);
-  const hasPiecesOf = ({ vault }: Roster['vaults'][number]): boolean => {
-    const isInTree = (piece: LeafPiece): boolean => verifyEntryPath(root, piece.name, piece.value, piece);
-    const part = take(partPiece(vault), isInTree) as StoredPart | undefined;
-    if (!part?.enclave || !reading.attestations || head.state !== 'dispatched') return part !== undefined;
-    return (
-      take(attestationPiece(vault), ({ value }) => encodedAttestationDigest(value) === part.enclave?.attested) !==
-      undefined
-    );
-  };
-  return roster.vaults.every((listed) => !reads(listed.vault) || hasPiecesOf(listed)) ? proven : undefined;
+  // The state holds attestations only while the task is dispatched.
+  const needsAttestations = reading.attestations && head.state === 'dispatched';
+  for (const { vault } of roster.vaults) {
+    if (!reads(vault)) continue;
+    const part = picker.pickPart(vault, partsRoot);
+    if (!part) return undefined;
+    if (!needsAttestations || !part.enclave) continue;
+    if (picker.pickAttestation(vault, part.enclave.attested) === undefined) return undefined;
+  }
+  return picker.proven;
 };
 
 /**

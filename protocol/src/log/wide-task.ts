@@ -9,6 +9,9 @@
  *   piece/<uid>/attestation/<vault>   its enclave's attestation, while the task is dispatched
  *
  * The head commits to every piece, so its certificate proves them all.
+ *
+ * A task is wide if it asks many Vaults. A part is one Vault's progress in the task, a survivor is
+ * a Vault whose output enters the sum, and a review checks one step of a challenged task.
  */
 import type { Attestation } from '../attestation/attestation.ts';
 import { hex } from '../core/encoding/bytes.ts';
@@ -26,13 +29,17 @@ export type TaskHead = Omit<TaskRecord, keyof TaskLists>;
 
 /** A review, with its index among all reviews of the task. */
 type PlacedReview = readonly [place: number, review: Review];
+/** The head's summary of the lists. */
 export interface Outline {
-  /** The digests of the pieces `roster` and `set`, and the root of a Merkle map of the parts. */
+  /** The digest of the piece `roster`. */
   readonly roster: string;
+  /** The digest of the piece `set`. */
   readonly members?: string;
+  /** The root of a Merkle map of the parts. */
   readonly parts: string;
-  /** One digit for each Vault: the index in `partStates`, and 1 for a survivor. */
+  /** One digit for each Vault of the roster: the index of its state in `partStates`. */
   readonly states: string;
+  /** One digit for each Vault of the roster: 1 for a survivor, and otherwise 0. */
   readonly survivors?: string;
   readonly set?: Omit<MaskSet, 'members'>;
   /** The reviews of steps that are no Vault's. */
@@ -67,16 +74,28 @@ export const listsOf = ({ parts, leftOut, survivors, maskSet, reviews }: TaskRec
   ...(reviews && { reviews }),
 });
 
+const headOf = (task: TaskRecord): TaskHead => {
+  const { parts: _parts, leftOut: _leftOut, survivors: _survivors, maskSet: _set, reviews: _reviews, ...head } = task;
+  return head;
+};
+
 /** Returns a piece's decoded value, or undefined if the reader does not hold it. */
 export type PieceReader = (name: string) => unknown;
 
+/** Drops a stored part's reviews, and replaces its attestation's digest with the attestation. */
 const joinPart = (stored: StoredPart, read: PieceReader): VaultPart => {
   const { reviews: _, ...part } = stored;
-  const attestation = part.enclave && (read(attestationPiece(part.vault)) as Attestation | undefined);
-  if (!part.enclave || !attestation) return part;
+  if (!part.enclave) return part;
+  const attestation = read(attestationPiece(part.vault)) as Attestation | undefined;
+  if (!attestation) return part;
   const { attested: _digest, ...enclave } = part.enclave;
   return { ...part, enclave: { ...enclave, attestation } };
 };
+
+const survivorNames = (vaults: Roster['vaults'], digits: string): string[] =>
+  vaults.filter((_, i) => digits[i] === '1').map(({ vault }) => vault);
+const reviewsInOrder = (placed: readonly PlacedReview[]): Review[] =>
+  placed.toSorted(([placeA], [placeB]) => placeA - placeB).map(([, review]) => review);
 
 /**
  * Builds a record from the roster and any other pieces. A part whose piece is missing has only the
@@ -84,32 +103,36 @@ const joinPart = (stored: StoredPart, read: PieceReader): VaultPart => {
  */
 export const joinPieces = ({ outline, ...head }: StoredHead, read: PieceReader): TaskRecord => {
   const { vaults, leftOut } = read(ROSTER) as Roster;
-  const placed = [...(outline.reviews ?? [])];
-  const parts = vaults.map((listed, i): VaultPart => {
+  const reviews = [...(outline.reviews ?? [])];
+  const parts: VaultPart[] = [];
+  for (let i = 0; i < vaults.length; i++) {
+    const listed = vaults[i]!;
     const stored = read(partPiece(listed.vault)) as StoredPart | undefined;
-    placed.push(...(stored?.reviews ?? []));
-    return stored ? joinPart(stored, read) : { ...listed, state: partStates[Number(outline.states[i])]! };
-  });
+    if (stored?.reviews) reviews.push(...stored.reviews);
+    if (stored) parts.push(joinPart(stored, read));
+    else parts.push({ ...listed, state: partStates[Number(outline.states[i])]! });
+  }
   const { survivors, set } = outline;
   const members = set && (read(SET) as MaskSet['members'] | undefined);
   return {
     ...head,
     parts,
     ...(leftOut && { leftOut }),
-    ...(survivors && { survivors: vaults.flatMap(({ vault }, i) => (survivors[i] === '1' ? [vault] : [])) }),
+    ...(survivors && { survivors: survivorNames(vaults, survivors) }),
     ...(set && members && { maskSet: { ...set, members } }),
-    ...(placed.length > 0 && { reviews: placed.toSorted(([a], [b]) => a - b).map(([, review]) => review) }),
+    ...(reviews.length > 0 && { reviews: reviewsInOrder(reviews) }),
   };
 };
 
 /** Lists the pieces that a task may have. */
 export const pieceNames = (bytesOf: (name: string) => Uint8Array | undefined): readonly string[] => {
   const roster = bytesOf(ROSTER);
-  const { vaults } = roster ? (decodeTrusted(roster) as Roster) : { vaults: [] };
+  if (!roster) return [ROSTER, SET];
+  const { vaults } = decodeTrusted(roster) as Roster;
   return [ROSTER, SET, ...vaults.flatMap(({ vault }) => [partPiece(vault), attestationPiece(vault)])];
 };
 
-/** Joins all pieces of a task. */
+/** Joins all pieces of a task, and builds the Merkle map of the parts as it reads them. */
 export const joinTask = (head: StoredHead, bytesOf: (name: string) => Uint8Array | undefined): JoinedTask => {
   let tree = MerkleMap.empty;
   const record = joinPieces(head, (name) => {
@@ -156,7 +179,12 @@ const placedReviews = ({ reviews = [] }: TaskRecord, holds: (review: Review) => 
 const isOfNoVault = ({ step }: Review): boolean => !step.includes('/');
 
 /** Writes a Vault's pieces. Returns the bytes of its part, and the part as it will be read. */
-const writePart = (writes: Writes, task: TaskRecord, part: VaultPart, before: VaultPart | undefined) => {
+const writePart = (
+  writes: Writes,
+  task: TaskRecord,
+  part: VaultPart,
+  before: VaultPart | undefined,
+): { bytes: Uint8Array; part: VaultPart } => {
   const { attestation, ...enclave } = part.enclave ?? {};
   if (attestation !== before?.enclave?.attestation)
     writes.set(attestationPiece(part.vault), attestation && encodeCanonical(attestation));
@@ -173,24 +201,82 @@ const writePart = (writes: Writes, task: TaskRecord, part: VaultPart, before: Va
 const differing = <T>(list: readonly T[] = [], other: readonly T[] = []): readonly T[] =>
   list === other ? [] : list.filter((item, i) => item !== other[i]);
 
-/** Writes the parts that differ from those before, or whose reviews do. */
-const writeParts = (writes: Writes, task: TaskRecord, before: JoinedTask | undefined) => {
-  const previous = before?.record;
+/** Returns the steps with a review that was added, changed or removed. */
+const stepsWithChangedReviews = (task: TaskRecord, previous: TaskRecord | undefined): ReadonlySet<string> => {
   const changed = [...differing(task.reviews, previous?.reviews), ...differing(previous?.reviews, task.reviews)];
-  const reviewed = new Set(changed.map(({ step }) => step));
+  return new Set(changed.map(({ step }) => step));
+};
+
+interface WrittenParts {
+  /** All parts, as a later read would return them. */
+  readonly parts: TaskRecord['parts'];
+  readonly tree: MerkleMap;
+  readonly states: Outline['states'];
+}
+
+/** Writes the parts that differ from those before, or whose reviews do. */
+const writeParts = (writes: Writes, task: TaskRecord, before: JoinedTask | undefined): WrittenParts => {
+  const previous = before?.record;
+  const reviewed = stepsWithChangedReviews(task, previous);
   const parts = [...task.parts];
   let tree = before?.tree ?? MerkleMap.empty;
   let states = before?.outline.states ?? '';
   for (let i = 0; i < parts.length; i++) {
     const next = parts[i]!;
     const old = previous?.parts[i];
-    if (next === old && (reviewed.size === 0 || !reviewed.has(next.vault))) continue;
+    const hasChangedReviews = reviewed.size > 0 && reviewed.has(next.vault);
+    if (next === old && !hasChangedReviews) continue;
     const { bytes, part } = writePart(writes, task, next, old);
     parts[i] = part;
     tree = tree.set(partPiece(part.vault), bytes);
     states = `${states.slice(0, i)}${partStates.indexOf(part.state)}${states.slice(i + 1)}`;
   }
   return { parts, tree, states };
+};
+
+/** Builds the outline, and writes the roster and the mask set's members if they are new. */
+const writeOutline = (
+  writes: Writes,
+  task: TaskRecord,
+  { tree, states }: WrittenParts,
+  before: JoinedTask | undefined,
+): Outline => {
+  const outline: { -readonly [Field in keyof Outline]: Outline[Field] } = {
+    roster: before?.outline.roster ?? writeList(writes, ROSTER, rosterOf(task)),
+    parts: hex(tree.root()),
+    states,
+  };
+  if (task.survivors) {
+    const isUnchanged = before !== undefined && task.survivors === before.record.survivors;
+    outline.survivors = isUnchanged ? before.outline.survivors! : survivorDigits(task);
+  }
+  if (task.maskSet) {
+    const { members, ...set } = task.maskSet;
+    const isUnchanged = before !== undefined && members === before.record.maskSet?.members;
+    outline.set = set;
+    outline.members = isUnchanged ? before.outline.members! : writeList(writes, SET, members);
+  }
+  const reviews = placedReviews(task, isOfNoVault);
+  if (reviews.length > 0) outline.reviews = reviews;
+  return outline;
+};
+
+/** Returns the record as a later read would join it, which `State` caches. */
+const recordAsStored = (
+  task: TaskRecord,
+  head: TaskHead,
+  { parts }: WrittenParts,
+  previous: TaskRecord | undefined,
+): TaskRecord => {
+  const { leftOut, survivors, maskSet, reviews } = task;
+  const fields = Object.entries({ ...head, leftOut, survivors, maskSet })
+    .filter(([, value]) => value !== undefined)
+    .map(([name, value]) => [name, asStored<unknown>(value, previous?.[name as keyof TaskRecord])]);
+  return {
+    ...(Object.fromEntries(fields) as Omit<TaskRecord, 'parts'>),
+    parts,
+    ...(reviews && { reviews: listAsStored(reviews, previous?.reviews) }),
+  };
 };
 
 export interface SplitTask {
@@ -203,34 +289,10 @@ export interface SplitTask {
  * identity, because the rules copy just what they change. The roster never changes.
  */
 export const splitTask = (task: TaskRecord, before?: JoinedTask): SplitTask => {
-  const { parts: _, leftOut, survivors, maskSet, reviews, ...fields } = task;
-  const writes = new Map() as Writes;
-  const previous = before?.record;
-  const previousOutline = before?.outline;
-  const { parts, tree, states } = writeParts(writes, task, before);
-  const { members, ...set } = maskSet ?? {};
-  const ofNoVault = placedReviews(task, isOfNoVault);
-  const outline = {
-    roster: previousOutline?.roster ?? writeList(writes, ROSTER, rosterOf(task)),
-    parts: hex(tree.root()),
-    states,
-    ...(survivors && {
-      survivors: survivors === previous?.survivors ? previousOutline?.survivors : survivorDigits(task),
-    }),
-    ...(members && {
-      set,
-      members: members === previous?.maskSet?.members ? previousOutline?.members : writeList(writes, SET, members),
-    }),
-    ...(ofNoVault.length > 0 && { reviews: ofNoVault }),
-  } as Outline;
-  // The record as a later read would join it, which `State` caches.
-  const storedFields = Object.entries({ ...fields, leftOut, survivors, maskSet }).flatMap(([name, value]) =>
-    value === undefined ? [] : [[name, asStored(value, previous?.[name as keyof TaskRecord])]],
-  );
-  const record = {
-    ...(Object.fromEntries(storedFields) as Omit<TaskRecord, 'parts'>),
-    parts,
-    ...(reviews && { reviews: listAsStored(reviews, previous?.reviews) }),
-  };
-  return { head: encodeCanonical({ ...fields, outline }), writes, joined: { record, outline, tree } };
+  const head = headOf(task);
+  const writes: Writes = new Map();
+  const written = writeParts(writes, task, before);
+  const outline = writeOutline(writes, task, written, before);
+  const record = recordAsStored(task, head, written, before?.record);
+  return { head: encodeCanonical({ ...head, outline }), writes, joined: { record, outline, tree: written.tree } };
 };

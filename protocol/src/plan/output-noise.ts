@@ -21,53 +21,68 @@ import { fastGaussian } from '../privacy/fast-gaussian.ts';
 
 type Noised = Pick<Plan, 'group' | 'measures' | 'cellsPerSubject' | 'epsilon' | 'compute' | 'sql' | 'recordCap'>;
 
+interface EpsilonSplit extends Pick<Plan, 'epsilon' | 'measures'> {
+  /** Present if the output has a vector. */
+  readonly vector?: object | undefined;
+  /** Whether the plan selects an audience by a noised threshold. */
+  readonly threshold?: boolean;
+}
+
 /**
  * Epsilon of the counts and of each measure or vector, in millionths: equal shares, rounded down.
  * Beside a noised threshold the count has half, rounded up.
  */
-export const epsilonShare = ({
-  epsilon,
-  measures = [],
-  vector,
-  threshold,
-}: Pick<Plan, 'epsilon' | 'measures'> & {
-  readonly vector?: object | undefined;
-  readonly threshold?: boolean;
-}): MicroEpsilon =>
-  (threshold ? (epsilon + 1n) / 2n : epsilon / BigInt(1 + measures.length + (vector ? 1 : 0))) as MicroEpsilon;
+export const epsilonShare = ({ epsilon, measures = [], vector, threshold }: EpsilonSplit): MicroEpsilon => {
+  if (threshold) return ((epsilon + 1n) / 2n) as MicroEpsilon;
+  const partCount = 1 + measures.length + (vector ? 1 : 0);
+  return (epsilon / BigInt(partCount)) as MicroEpsilon;
+};
+
 /** Epsilon of a plan's counts, in millionths. */
 export const countEpsilon = (plan: Pick<Plan, 'epsilon' | 'measures' | 'compute'>): MicroEpsilon =>
   epsilonShare({ ...plan, vector: vectorOf(plan), threshold: hasThreshold(plan) });
-/** The threshold takes the rho that the count leaves, three quarters. Each costs epsilon^2 / 2. */
+
+/**
+ * Epsilon of an audience's threshold, in millionths. An epsilon costs rho = epsilon^2 / 2. So the
+ * count, at half the epsilon, costs a quarter of the plan's rho, and the threshold takes the rest.
+ */
 export const thresholdEpsilon = (plan: Pick<Plan, 'epsilon' | 'compute'>): bigint =>
   integerSqrt(plan.epsilon ** 2n - countEpsilon(plan) ** 2n);
+
 /** Returns the cost of all parts together. A histogram is charged as if it were pure epsilon-DP. */
-export const rhoOfParts = (of: Pick<Plan, 'epsilon' | 'measures'>): MicroRho =>
-  (BigInt(1 + (of.measures?.length ?? 0)) * rhoOfEpsilon(epsilonShare(of))) as MicroRho;
+export const rhoOfParts = (plan: Pick<Plan, 'epsilon' | 'measures'>): MicroRho => {
+  const partCount = 1 + (plan.measures?.length ?? 0);
+  return (BigInt(partCount) * rhoOfEpsilon(epsilonShare(plan))) as MicroRho;
+};
 
 const magnitude = (n: number): bigint => BigInt(n < 0 ? -n : n);
 type Additive = Extract<PlanMeasure, { kind: 'sum' | 'mean' }>;
 export const measureBound = ({ low, high }: Additive): bigint =>
   magnitude(low) > magnitude(high) ? magnitude(low) : magnitude(high);
+
 /** Scale of a sum's noise. */
 export const measureScale = (measure: Additive, plan: Pick<Plan, 'cellsPerSubject' | 'epsilon' | 'measures'>): Scale =>
   sumScale(measureBound(measure) * BigInt(plan.cellsPerSubject), epsilonShare(plan));
+
 /** Variance of Gaussian noise where a subject adds at most `bound` to each of its cells. */
 export const cellsVariance = (bound: bigint, cellsPerSubject: number, epsilon: MicroEpsilon): Variance => {
-  const one = gaussianVariance(bound, rhoOfEpsilon(epsilon));
-  return { ...one, numerator: one.numerator * BigInt(cellsPerSubject) };
+  const oneCell = gaussianVariance(bound, rhoOfEpsilon(epsilon));
+  return { ...oneCell, numerator: oneCell.numerator * BigInt(cellsPerSubject) };
 };
+
 /** The sampler needs a variance of at least 1. Rounding up only adds noise. */
 const atLeastOne = (variance: Variance): Variance =>
   variance.numerator < variance.denominator ? { numerator: 1n, denominator: 1n } : variance;
+
 /** Variance of the noise on each number of a vector. */
 export const vectorVariance = ({ bound, microRho }: Pick<PlanVector, 'bound' | 'microRho'>): Variance =>
   atLeastOne(gaussianVariance(BigInt(bound), microRho));
+
 /** Variance of each bin's noise. */
 export const histogramVariance = (plan: Pick<Plan, 'cellsPerSubject' | 'epsilon' | 'measures'>): Variance =>
   atLeastOne(cellsVariance(1n, plan.cellsPerSubject, epsilonShare(plan)));
 
-const laplace = (seed: Uint8Array, values: readonly bigint[], offset: number, scale: Scale): bigint[] =>
+const addLaplaceNoise = (seed: Uint8Array, values: readonly bigint[], offset: number, scale: Scale): bigint[] =>
   values.map((value, i) => value + discreteLaplace(seed, offset + i, scale));
 
 const noisePart = (
@@ -78,9 +93,9 @@ const noisePart = (
 ): bigint[] => {
   if (vector)
     return fastGaussian(seed, offset, values.length, vectorVariance(vector)).map((noise, i) => values[i]! + noise);
-  if (!measure) return laplace(seed, values, offset, queryScale(plan.cellsPerSubject, countEpsilon(plan)));
+  if (!measure) return addLaplaceNoise(seed, values, offset, queryScale(plan.cellsPerSubject, countEpsilon(plan)));
   if (measure.kind === 'quantile') return noiseVector(seed, offset, values, histogramVariance(plan));
-  return laplace(seed, values, offset, measureScale(measure, plan));
+  return addLaplaceNoise(seed, values, offset, measureScale(measure, plan));
 };
 
 /**

@@ -1,6 +1,8 @@
 /**
- * The mechanism of shared noise (rules B6, B7, B9; ADR 0082). Laplace noise has no shares that the
- * sampler can draw, so every number gets discrete Gaussian noise at the rho that its part costs.
+ * The mechanism of shared noise (rules B6, B7, B9; ADR 0082). A Vault adds only a share of the
+ * variance that it would add alone, and relies on the other Vaults of the sum for the rest. Laplace
+ * noise has no shares that the sampler can draw, so every number gets discrete Gaussian noise at
+ * the rho that its part costs.
  *
  * A sum of discrete Gaussians is not one. Kairouz, Liu and Steinke (2021, theorem 1) show that n
  * shares of variance s on d numbers of sensitivity D are e^2 / 2-zCDP, with
@@ -23,6 +25,7 @@ export const MIN_SHARE_VARIANCE = 1n << 12n;
 /** A result holds the bits that rounding dropped in two bytes a number. */
 const MAX_SHIFT = 16n;
 
+/** Consecutive numbers of an output whose noise has the same variance. */
 interface Run {
   readonly offset: number;
   readonly length: number;
@@ -52,20 +55,32 @@ const wholeVariances = (plan: Plan): readonly (Run & { readonly variance: Varian
   });
 };
 
+/** Returns the variance of numbers that count in units of 2^-shift, rounded up. */
+const inFineUnits = ({ numerator, denominator }: Variance, shift: bigint): bigint =>
+  ceilDivide(numerator << (2n * shift), denominator);
+
+/** Returns the least shift, up to `MAX_SHIFT`, at which a share reaches `MIN_SHARE_VARIANCE`. */
+const shiftFor = (share: Variance): bigint => {
+  let shift = 0n;
+  while (shift < MAX_SHIFT && inFineUnits(share, shift) < MIN_SHARE_VARIANCE) shift++;
+  return shift;
+};
+
+/** Applies the minimum and the margin of 1 that the bound at the top of this file needs. */
+const varianceToDraw = (variance: Variance, shift: bigint): bigint => {
+  const needed = inFineUnits(variance, shift);
+  return (needed < MIN_SHARE_VARIANCE ? MIN_SHARE_VARIANCE : needed) + 1n;
+};
+
 /** Returns the runs of an output in order, or none if the plan shares no noise. */
 export const sharedRuns = (plan: Plan): readonly SharedRun[] => {
   if (!plan.sharedNoise) return [];
   const overlap = BigInt(plan.overlapBound);
   const honest = BigInt(plan.sharedNoise.honest);
-  return wholeVariances(plan).map(({ offset, length, variance: { numerator, denominator } }) => {
-    const varianceAt = (shift: bigint, part: bigint): bigint =>
-      ceilDivide((numerator * part) << (2n * shift), denominator * honest);
-    let shift = 0n;
-    while (shift < MAX_SHIFT && varianceAt(shift, overlap) < MIN_SHARE_VARIANCE) shift++;
-    const [whole, share] = [honest, overlap]
-      .map((part) => varianceAt(shift, part))
-      .map((variance) => (variance < MIN_SHARE_VARIANCE ? MIN_SHARE_VARIANCE : variance) + 1n);
-    return { offset, length, shift, whole: whole!, share: share! };
+  return wholeVariances(plan).map(({ offset, length, variance: whole }) => {
+    const share = { numerator: whole.numerator * overlap, denominator: whole.denominator * honest };
+    const shift = shiftFor(share);
+    return { offset, length, shift, whole: varianceToDraw(whole, shift), share: varianceToDraw(share, shift) };
   });
 };
 
@@ -77,11 +92,11 @@ export const noiseOfVault = (seed: Uint8Array, exact: readonly bigint[], plan: P
   if (!plan.sharedNoise) return noiseOutput(seed, exact, plan);
   if (exact.length !== outputLength(plan)) throw new RangeError('not the numbers of the plan');
   const addsWhole = plan.sharedNoise.whole?.includes(vault) ?? false;
-  return sharedRuns(plan).flatMap(({ offset, length, shift, whole, share }) =>
-    fastGaussian(seed, offset, length, { numerator: addsWhole ? whole : share, denominator: 1n }).map(
-      (noise, i) => (exact[offset + i]! << shift) + noise,
-    ),
-  );
+  return sharedRuns(plan).flatMap(({ offset, length, shift, whole, share }) => {
+    const variance = { numerator: addsWhole ? whole : share, denominator: 1n };
+    const draws = fastGaussian(seed, offset, length, variance);
+    return draws.map((noise, i) => (exact[offset + i]! << shift) + noise);
+  });
 };
 
 /** Returns the shift of each number, or undefined if the output counts in whole units. */

@@ -1,7 +1,7 @@
 /**
  * Decides when Vaults share their noise (rule B9, ADR 0082). A person is in at most m Vaults, so a
  * sum needs m times the variance that one Vault would add. If h of the Vaults in the sum are sure
- * to be honest, each adds the share m/h.
+ * to be honest, each adds the share m/h. The code calls m `overlapBound`, and h `honest`.
  */
 import * as z from 'zod';
 import { NEWEST_PROTOCOL, versionHas } from '../core/protocol-version.ts';
@@ -31,19 +31,25 @@ type Shareable = Pick<Plan, 'overlapBound' | 'audience' | 'compute' | 'join'>;
 export const sharesNoise = (
   { sharedNoise }: { readonly sharedNoise?: { readonly minimumColluding: number } | undefined },
   { privacy }: Policy,
-): boolean => sharedNoise !== undefined && (privacy.colludingEnterprises ?? -1) >= sharedNoise.minimumColluding;
+): boolean => {
+  if (!sharedNoise || privacy.colludingEnterprises === undefined) return false;
+  return privacy.colludingEnterprises >= sharedNoise.minimumColluding;
+};
 
 /**
- * Returns h. Any quorum may be the one that delivers, so it is taken to hold all asked Vaults of
- * the submitter's side and of the `colluding` enterprises that have most.
+ * Returns the number of honest Vaults in the worst quorum, since any quorum may be the one that
+ * delivers. It holds all asked Vaults of the submitter's side, and all those of the `colluding`
+ * enterprises with the most Vaults.
  */
 export const honestVaults = (asked: Asked<{ readonly enterprise: string }>, colluding: number): number => {
   const { vaults, quorum } = asked;
-  const side = sideOf(asked.submitter, asked);
-  const others = vaults.filter(({ enterprise }) => !side.includes(enterprise));
-  const counts = [...Map.groupBy(others, ({ enterprise }) => enterprise).values()].map(({ length }) => length);
-  const suspect = counts.toSorted((a, b) => b - a).slice(0, colluding);
-  return suspect.reduce((honest, count) => honest - count, quorum - (vaults.length - others.length));
+  const submittersSide = sideOf(asked.submitter, asked);
+  const others = vaults.filter(({ enterprise }) => !submittersSide.includes(enterprise));
+  const submittersVaults = vaults.length - others.length;
+  const byEnterprise = Map.groupBy(others, ({ enterprise }) => enterprise);
+  const largestFirst = [...byEnterprise.values()].map(({ length }) => length).toSorted((a, b) => b - a);
+  const colludersVaults = largestFirst.slice(0, colluding).reduce((sum, count) => sum + count, 0);
+  return quorum - submittersVaults - colludersVaults;
 };
 
 /**
@@ -97,6 +103,7 @@ export interface NoisedSum {
 /** Returns the variance of a sum, given that of one Vault's whole noise. */
 export const varianceOfSum = ({ numerator, denominator }: Variance, { vaults, noiseShares }: NoisedSum): Variance => {
   const { sharing = 0, overlapBound = 1, honest = 1 } = noiseShares ?? {};
+  // The factor is (vaults - sharing) + sharing * m/h, over the common denominator h.
   return {
     numerator: numerator * BigInt((vaults - sharing) * honest + sharing * overlapBound),
     denominator: denominator * BigInt(honest),
@@ -109,5 +116,7 @@ export const noiseDraws = (sum: NoisedSum): number => {
   return Number(numerator) / Number(denominator);
 };
 
-export const noiseSharesText = ({ sharing, overlapBound, honest }: NoiseShares, vaults: number): string =>
-  `${sharing === vaults ? `all ${vaults}` : `${sharing} of ${vaults}`} Vaults add ${overlapBound}/${honest} of their variance, as at least ${honest} are taken to be honest`;
+export const noiseSharesText = ({ sharing, overlapBound, honest }: NoiseShares, vaults: number): string => {
+  const howMany = sharing === vaults ? `all ${vaults}` : `${sharing} of ${vaults}`;
+  return `${howMany} Vaults add ${overlapBound}/${honest} of their variance, as at least ${honest} are taken to be honest`;
+};

@@ -1,6 +1,10 @@
 /**
  * The change `setTable` makes a table what its definition says (rules S1, S2, S4, ADR 0109). A
  * column's rule is applied when a task reads it, so a new rule needs nothing of stored records.
+ *
+ * The catalogue holds a table as a domain. A field, which Vaults store, is a canonical attribute.
+ * A column, which derives from a field, is a query attribute. `edit.refuse` records a fault without
+ * throwing, so that one pass can report several.
  */
 import { encodeCanonical } from '../../core/encoding/canonical.ts';
 import {
@@ -9,14 +13,12 @@ import {
   isServed,
   MAX_ATTRIBUTES,
   MAX_DOMAINS,
-  RECEIPT_DOMAIN,
+  type CanonicalAttribute,
   type Catalogue,
   type QueryAttribute,
 } from '../catalogue.ts';
 import { sourceProblem, type CatalogueFault } from '../catalogue-problem.ts';
 import { isNumberType } from '../declared-type.ts';
-import { domainNamed, isWithoutPeople, ownerLinkOf, storedFields } from '../links.ts';
-import { staysFilled } from './column-difference.ts';
 import {
   DEFAULT_OVERLAP_BOUND,
   defaultParent,
@@ -29,6 +31,7 @@ import {
 import { TableEdit } from './edit.ts';
 import { findField, setFields } from './fields.ts';
 import { setIdentifiers } from './identifiers.ts';
+import { checkNotNull, checkStoredRows } from './stored-rows.ts';
 
 /** The cluster shows no larger definition, and clients read the catalogue from there. */
 const MAX_COLUMN_BYTES = 32 * 1024;
@@ -41,23 +44,38 @@ const addFamily = (edit: TableEdit, name: string | undefined, root: string): voi
   edit.domains.set(name, { name, ...(parent && { parent }), overlapBound: DEFAULT_OVERLAP_BOUND, description: '' });
 };
 
-const setDomain = (edit: TableEdit, definition: TableDefinition): void => {
-  const { name, rows, maxRows, subject, key, links, joins, description = '', ...given } = definition;
-  const old = edit.domains.get(name);
-  const root = rootOf([...edit.domains.values()]);
-  const parent = old ? old.parent : (given.parent ?? defaultParent(name, root));
-  const least = old?.overlapBound ?? 1;
-  const { overlapBound = old?.overlapBound ?? DEFAULT_OVERLAP_BOUND } = given;
-  if (overlapBound < least)
+/** Returns the table's overlap bound, and refuses one that falls. */
+const resolveOverlapBound = (edit: TableEdit, requested: number | undefined): number => {
+  const current = edit.domains.get(edit.table)?.overlapBound;
+  const bound = requested ?? current ?? DEFAULT_OVERLAP_BOUND;
+  const least = current ?? 1;
+  if (bound < least)
     edit.refuse('overlapBound', `its overlapBound is ${least}, and can only rise; leave it out to keep it`);
-  if (given.parent !== undefined && given.parent !== parent)
+  return bound;
+};
+
+/** Returns the table's parent, and refuses one that changes or does not exist. */
+const resolveParent = (edit: TableEdit, requested: string | undefined, root: string): string | undefined => {
+  const old = edit.domains.get(edit.table);
+  if (requested === undefined) return old ? old.parent : defaultParent(edit.table, root);
+  if (old && requested !== old.parent) {
     edit.refuse(
       'parent',
       'stored records have the fields of its parent, so that stays; leave it out, or give the table another name',
     );
-  else if (given.parent !== undefined && given.parent !== root && !edit.domains.has(given.parent))
-    edit.refuse('parent', `there is no table ${given.parent}; describe it first, or leave parent out`);
-  if (!old) edit.checkName('table', name);
+    return old.parent;
+  }
+  if (requested !== root && !edit.domains.has(requested))
+    edit.refuse('parent', `there is no table ${requested}; describe it first, or leave parent out`);
+  return requested;
+};
+
+const setDomain = (edit: TableEdit, definition: TableDefinition): void => {
+  const { name, rows, maxRows, subject, key, links, joins, description = '' } = definition;
+  const root = rootOf([...edit.domains.values()]);
+  const overlapBound = resolveOverlapBound(edit, definition.overlapBound);
+  const parent = resolveParent(edit, definition.parent, root);
+  if (!edit.domains.has(name)) edit.checkName('table', name);
   addFamily(edit, parent, root);
   edit.domains.set(name, {
     name,
@@ -76,17 +94,71 @@ const setDomain = (edit: TableEdit, definition: TableDefinition): void => {
 /**
  * Refuses a column that would move to another field, and lose its records, for lack of a `from`.
  */
-const checkField = (edit: TableEdit, { name, derivation }: ColumnDefinition, old: QueryAttribute | undefined): void => {
-  const present = old && isServed(old) ? edit.canonical.get(old.derivation.from) : undefined;
-  if (!present || !isServed(present) || derivation.from !== name || findField(edit, name) === present) return;
+const checkKeepsField = (
+  edit: TableEdit,
+  { name, derivation }: ColumnDefinition,
+  old: QueryAttribute | undefined,
+): void => {
+  if (!old || !isServed(old)) return;
+  const oldField = edit.canonical.get(old.derivation.from);
+  if (!oldField || !isServed(oldField)) return;
+  const namesAnotherField = derivation.from !== name;
+  if (namesAnotherField || findField(edit, name) === oldField) return;
   edit.refuse(
     name,
-    `${name} is stored in the field ${present.name}; write from: ${present.name} to keep its records, or from: ${edit.table}.${name} for a field of its own`,
+    `${name} is stored in the field ${oldField.name}; write from: ${oldField.name} to keep its records, or from: ${edit.table}.${name} for a field of its own`,
   );
 };
 
-const setColumn = (edit: TableEdit, column: ColumnDefinition, old: QueryAttribute | undefined): void => {
+/**
+ * Builds a column's attribute. It keeps an old one's full name and deprecation, and for the same
+ * source also its cross-domain approval.
+ */
+const attributeOf = (
+  edit: TableEdit,
+  column: ColumnDefinition,
+  source: CanonicalAttribute,
+  old: QueryAttribute | undefined,
+): QueryAttribute => {
   const { name, derivation, granularity = {}, groupable = canBeGroupable(derivation), description = '' } = column;
+  const isNameTaken = edit.canonical.has(name) || edit.query.has(name);
+  const isQualified = old ? old.qualified : isNameTaken;
+  const isSameSource = old?.derivation.from === source.name;
+  const isDeprecated = old?.state === 'deprecated';
+  return {
+    ...column,
+    domain: edit.table,
+    ...(isQualified && { qualified: true }),
+    state: isDeprecated ? 'deprecated' : 'active',
+    derivation: { ...derivation, from: source.name },
+    granularity,
+    groupable,
+    ...(isSameSource && old.crossDomain && { crossDomain: old.crossDomain }),
+    ...(isDeprecated && old.successor !== undefined && { successor: old.successor }),
+    description,
+  };
+};
+
+const checkNewColumnName = (edit: TableEdit, attribute: QueryAttribute, source: CanonicalAttribute): void => {
+  const { name } = attribute;
+  if (name.includes('.')) return edit.refuse(name, `the name of the column ${name} has a dot; write _ in its place`);
+  // The name of a column's own field has been checked, and it holds the column's name.
+  if (source.field !== name) edit.checkName(name, fullName(attribute));
+};
+
+/** A column that is too large already may stay so, but must not grow. */
+const checkColumnSize = (edit: TableEdit, attribute: QueryAttribute, old: QueryAttribute | undefined): void => {
+  const { name } = attribute;
+  const bytes = encodeCanonical(attribute).length;
+  if (bytes > MAX_COLUMN_BYTES && bytes > encodeCanonical(old ?? null).length)
+    edit.refuse(
+      name,
+      `${name} takes ${bytes} bytes, above ${MAX_COLUMN_BYTES}; list fewer values, or write ${name}: text`,
+    );
+};
+
+const setColumn = (edit: TableEdit, column: ColumnDefinition, old: QueryAttribute | undefined): void => {
+  const { name, derivation } = column;
   if (name === 'subject') return edit.refuse(name, 'every table has the column subject; leave it out');
   const source = findField(edit, derivation.from);
   if (!source) return;
@@ -101,111 +173,53 @@ const setColumn = (edit: TableEdit, column: ColumnDefinition, old: QueryAttribut
       name,
       `${name} needs ${formText(formOf(derivation))}, and the field ${source.name} holds ${formText(source)}; write from: ${edit.freeName(edit.table, name)} for a new field`,
     );
-  const isQualified = old ? old.qualified : edit.canonical.has(name) || edit.query.has(name);
-  const isDeprecated = old?.state === 'deprecated';
-  const attribute: QueryAttribute = {
-    ...column,
-    domain: edit.table,
-    ...(isQualified && { qualified: true }),
-    state: isDeprecated ? 'deprecated' : 'active',
-    derivation: { ...derivation, from: source.name },
-    granularity,
-    groupable,
-    ...(isSameSource && old.crossDomain && { crossDomain: old.crossDomain }),
-    ...(isDeprecated && old.successor !== undefined && { successor: old.successor }),
-    description,
-  };
-  if (!old && name.includes('.')) edit.refuse(name, `the name of the column ${name} has a dot; write _ in its place`);
-  // The name of a column's own field has been checked, and it holds the column's name.
-  else if (!old && source.field !== name) edit.checkName(name, fullName(attribute));
-  const bytes = encodeCanonical(attribute).length;
-  if (bytes > MAX_COLUMN_BYTES && bytes > encodeCanonical(old ?? null).length)
-    edit.refuse(
-      name,
-      `${name} takes ${bytes} bytes, above ${MAX_COLUMN_BYTES}; list fewer values, or write ${name}: text`,
-    );
+  const attribute = attributeOf(edit, column, source, old);
+  if (!old) checkNewColumnName(edit, attribute, source);
+  checkColumnSize(edit, attribute, old);
   edit.query.set(fullName(attribute), attribute);
 };
 
-/**
- * Refuses a change that gives stored rows to other people, discloses them, or lets a link meet two.
- */
-const checkStoredRows = (edit: TableEdit, base: Catalogue, now: TableDefinition): void => {
-  const { table } = edit;
-  const old = domainNamed(base, table);
-  if (!old) return;
-  // A field of another type is new, and no stored row has a value in it.
-  const keepsFields = (before: readonly string[] = [], after: readonly string[] = []): boolean =>
-    before.length === after.length &&
-    storedFields(edit.catalogue, table, after).every((field, i) => {
-      const stored = storedFields(base, table, before)[i] ?? '';
-      return field === stored || field === edit.canonical.get(stored)?.successor;
-    });
-  const oldOwner = ownerLinkOf(old);
-  const owner = ownerLinkOf(now);
-  const advice = 'keep that, or give the table another name';
-  if (isWithoutPeople(old) !== isWithoutPeople(now))
-    edit.refuse('rows', `its stored rows belong to ${isWithoutPeople(old) ? 'nobody' : 'people'}; ${advice}`);
-  else if (oldOwner?.table !== owner?.table || !keepsFields(oldOwner?.columns, owner?.columns))
-    edit.refuse(
-      'subject',
-      `its stored rows have their person from ${oldOwner?.columns.join(', ') ?? 'a column'}; ${advice}`,
-    );
-  const isReliedOn = isWithoutPeople(old) || base.domains.some((other) => ownerLinkOf(other)?.table === table);
-  if (isReliedOn && !keepsFields(old.key, now.key))
-    edit.refuse('key', `links rely on its key ${old.key?.join(', ')}; ${advice}`);
-  // Only imports count the matches, so a join would silently miss those that are stored already.
-  for (const { columns, maxMatches = Infinity } of isWithoutPeople(now) ? (now.links ?? []) : []) {
-    const before = old.links?.find((link) => keepsFields(link.columns, columns))?.maxMatches ?? Infinity;
-    if (maxMatches < before)
-      edit.refuse(
-        'links',
-        `stored rows may have more matches, so maxMatches can only rise; give the table another name`,
-      );
-  }
+const isText = ({ derivation: { kind } }: ColumnDefinition): boolean => kind === 'values' || kind === 'text';
+
+const fitsSqlType = (column: ColumnDefinition): boolean => {
+  if (!isNumberType(column)) return isText(column);
+  if (column.derivation.kind === 'threshold') return false;
+  const { type } = formOf(column.derivation);
+  return type === 'integer' || (type === 'decimal' && column.sqlType !== 'integer');
 };
 
-/**
- * Refuses `nullable: false` where stored rows may be NULL. Questions would silently miss a stored
- * row that is NULL, and only imports check rows.
- */
-const checkNotNull = (edit: TableEdit, isNew: boolean, before: ReadonlyMap<string, QueryAttribute>): void => {
-  const hasReceipts = `${RECEIPT_DOMAIN}.`.startsWith(`${edit.table}.`);
-  for (const column of edit.query.values()) {
-    const { name, domain, nullable = true } = column;
-    if (nullable || domain !== edit.table || !isServed(column)) continue;
-    if (hasReceipts || !(isNew || staysFilled(column, before.get(name))))
-      edit.refuse(name, `${name} may be NULL in stored rows; leave out nullable, or give the table another name`);
-  }
-};
-
-/**
- * Checks that sqlType, collation and timeZone fit the column. A field keeps its time zone, because
- * Vaults have stored its times on that clock.
- */
-const checkDeclaredType = (edit: TableEdit, base: Catalogue, column: ColumnDefinition): void => {
+/** Checks that sqlType, collation and timeZone fit the column. */
+const checkDeclaredType = (edit: TableEdit, column: ColumnDefinition): void => {
   const { name, derivation, sqlType, collation, timeZone } = column;
   const { type } = formOf(derivation);
-  const isText = derivation.kind === 'values' || derivation.kind === 'text';
-  const isNumber =
-    derivation.kind !== 'threshold' && (type === 'integer' || (type === 'decimal' && sqlType !== 'integer'));
   if (sqlType === 'enum' && derivation.kind !== 'values')
     edit.refuse(name, `${name} is an enum; list its values in their order`);
-  else if (sqlType && !(isNumberType(column) ? isNumber : isText))
+  else if (sqlType && !fitsSqlType(column))
     edit.refuse(name, `sqlType ${sqlType} does not fit the values of ${name}; leave it out`);
-  if (collation && !isText) edit.refuse(name, `${name} is no text; leave out collation`);
+  if (collation && !isText(column)) edit.refuse(name, `${name} is no text; leave out collation`);
   if (timeZone && type !== 'timestamp' && type !== 'date') edit.refuse(name, `${name} is no time; leave out timeZone`);
+};
+
+/** A field keeps its time zone, because Vaults have stored its times on that clock. */
+const checkKeepsTimeZone = (edit: TableEdit, base: Catalogue, column: ColumnDefinition): void => {
+  const { name, derivation, timeZone } = column;
   const field = findField(edit, derivation.from)?.name;
   const readers = [...base.queryAttributes, ...edit.query.values()].filter((one) => one.derivation.from === field);
   const other = readers.find((one) => one.timeZone !== timeZone);
-  if (other)
-    edit.refuse(
-      name,
-      `the field of ${name} has ${other.timeZone ? `timeZone ${other.timeZone}` : 'no timeZone'}; keep that, or write from: ${edit.freeName(edit.table, name)} for a new field`,
-    );
+  if (!other) return;
+  const otherZone = other.timeZone ? `timeZone ${other.timeZone}` : 'no timeZone';
+  edit.refuse(
+    name,
+    `the field of ${name} has ${otherZone}; keep that, or write from: ${edit.freeName(edit.table, name)} for a new field`,
+  );
 };
 
-const checkSize = (edit: TableEdit): void => {
+const checkDistinctNames = (edit: TableEdit, parts: readonly { readonly name: string }[]): void => {
+  for (const [name, namesakes] of Map.groupBy(parts, (part) => part.name))
+    if (namesakes.length > 1) edit.refuse(name, `it has ${name} twice; keep one`);
+};
+
+const checkCatalogueSize = (edit: TableEdit): void => {
   if (edit.domains.size > MAX_DOMAINS)
     edit.refuse('table', `a catalogue has at most ${MAX_DOMAINS} tables and families`);
   const attributes = Math.max(edit.canonical.size, edit.query.size);
@@ -223,20 +237,24 @@ export const withTable = (
 ): { catalogue: Catalogue; faults: readonly CatalogueFault[] } => {
   const { name: table, columns, identifiers = [], fields = [] } = definition;
   const edit = new TableEdit(base, table);
-  const before = new Map(base.queryAttributes.filter(({ domain }) => domain === table).map((old) => [old.name, old]));
-  for (const parts of [[...columns, ...identifiers], fields])
-    for (const [name, same] of Map.groupBy<string, { name: string }>(parts, (part) => part.name))
-      if (same.length > 1) edit.refuse(name, `it has ${name} twice; keep one`);
+  const oldColumns = new Map(
+    base.queryAttributes.filter(({ domain }) => domain === table).map((old) => [old.name, old]),
+  );
+  checkDistinctNames(edit, [...columns, ...identifiers]);
+  checkDistinctNames(edit, fields);
   setDomain(edit, definition);
-  for (const column of columns) checkField(edit, column, before.get(column.name));
+  for (const column of columns) checkKeepsField(edit, column, oldColumns.get(column.name));
   setFields(edit, definition);
   setIdentifiers(edit, definition);
   // Retire all columns. `setColumn` then brings back those that the file still has.
-  for (const old of before.values()) if (isServed(old)) edit.query.set(fullName(old), { ...old, state: 'retired' });
-  for (const column of columns) setColumn(edit, column, before.get(column.name));
-  for (const column of columns) checkDeclaredType(edit, base, column);
+  for (const old of oldColumns.values()) if (isServed(old)) edit.query.set(fullName(old), { ...old, state: 'retired' });
+  for (const column of columns) setColumn(edit, column, oldColumns.get(column.name));
+  for (const column of columns) {
+    checkDeclaredType(edit, column);
+    checkKeepsTimeZone(edit, base, column);
+  }
   checkStoredRows(edit, base, definition);
-  checkNotNull(edit, !domainNamed(base, table), before);
-  checkSize(edit);
+  checkNotNull(edit, base, oldColumns);
+  checkCatalogueSize(edit);
   return { catalogue: edit.catalogue, faults: edit.faults };
 };

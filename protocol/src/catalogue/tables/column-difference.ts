@@ -1,4 +1,4 @@
-/** Tells those who vote what columns make public, and what a repaired one does (rule G5). */
+/** Tells those who vote what columns make public, and how a column changes (rule G5). */
 import { someOf } from '../../core/lists.ts';
 import { groupNames, isServed, type DerivationRule, type QueryAttribute } from '../catalogue.ts';
 import { DECLARED_KEYS } from '../declared-type.ts';
@@ -18,49 +18,59 @@ const finestOf = ({ granularity: { minimumDays, minimumBuckets } }: QueryAttribu
 };
 
 /** The values that `rule` lists and `other` does not. */
-const valuesBeyond = (rule: DerivationRule | undefined, other: DerivationRule | undefined): readonly string[] => {
+const valuesOnlyIn = (rule: DerivationRule | undefined, other: DerivationRule | undefined): readonly string[] => {
   const known = new Set(valuesOf(other));
   return valuesOf(rule).filter((value) => !known.has(value));
 };
 
-const commonBeyond = ({ common = [] }: QueryAttribute, other: QueryAttribute | undefined): readonly string[] =>
+const commonValuesOnlyIn = ({ common = [] }: QueryAttribute, other: QueryAttribute | undefined): readonly string[] =>
   common.filter((value) => !other?.common?.includes(value));
 
 export const publishesValues = (column: QueryAttribute, old: QueryAttribute | undefined): boolean =>
-  valuesBeyond(column.derivation, old?.derivation).length > 0 || commonBeyond(column, old).length > 0;
+  valuesOnlyIn(column.derivation, old?.derivation).length > 0 || commonValuesOnlyIn(column, old).length > 0;
 
 /** Whether each row that Vaults took under the old column has a value under the new one. */
-export const staysFilled = ({ derivation: now }: QueryAttribute, old: QueryAttribute | undefined): boolean =>
-  old?.nullable === false &&
-  isServed(old) &&
-  old.derivation.kind === now.kind &&
-  old.derivation.from === now.from &&
-  ('otherwise' in now || (!('otherwise' in old.derivation) && valuesBeyond(old.derivation, now).length === 0));
+export const staysFilled = ({ derivation: rule }: QueryAttribute, old: QueryAttribute | undefined): boolean => {
+  if (!old || old.nullable !== false || !isServed(old)) return false;
+  const oldRule = old.derivation;
+  const readsAlike = oldRule.kind === rule.kind && oldRule.from === rule.from;
+  if (!readsAlike) return false;
+  // `otherwise` gives a value to each row whose own value is not listed.
+  if ('otherwise' in rule) return true;
+  if ('otherwise' in oldRule) return false;
+  return valuesOnlyIn(oldRule, rule).length === 0;
+};
 
-export const publishesRange = (column: QueryAttribute, old: QueryAttribute | undefined): boolean =>
-  ![undefined, rangeOf(old?.derivation)].includes(rangeOf(column.derivation));
+export const publishesRange = (column: QueryAttribute, old: QueryAttribute | undefined): boolean => {
+  const range = rangeOf(column.derivation);
+  return range !== undefined && range !== rangeOf(old?.derivation);
+};
 
 /**
  * Describes what has changed in a column. Each statement continues a sentence that begins with the
  * column's name.
  */
-export const changesOfColumn = (column: QueryAttribute, before: QueryAttribute): string[] => {
-  const { derivation: now } = column;
-  const { derivation: old } = before;
-  const gained = [...valuesBeyond(now, old), ...commonBeyond(column, before)];
-  const lost = [...valuesBeyond(old, now), ...commonBeyond(before, column)];
-  return [
-    ...(gained.length > 0 ? [`also lists ${someOf(gained, MAX_NAMED_VALUES)}`] : []),
-    ...(lost.length > 0 ? [`no longer lists ${someOf(lost, MAX_NAMED_VALUES)}`] : []),
-    ...(now.kind === 'text' && old.kind !== 'text' ? ['becomes open text, so a question may name any value'] : []),
-    ...(rangeOf(now) === rangeOf(old) ? [] : [`range: ${rangeOf(old) ?? 'none'} -> ${rangeOf(now) ?? 'none'}`]),
-    ...(finestOf(column) === finestOf(before) ? [] : [`finest: ${finestOf(before)} -> ${finestOf(column)}`]),
-    ...DECLARED_KEYS.filter((key) => column[key] !== before[key]).map(
-      (key) => `${key}: ${before[key] ?? 'none'} -> ${column[key] ?? 'none'}`,
-    ),
-    ...(column.period === before.period ? [] : [`period: ${before.period ?? 'day'} -> ${column.period ?? 'day'}`]),
-    ...(column.key === before.key ? [] : [column.key ? 'becomes a key' : 'is no longer a key']),
-    ...(column.long === before.long ? [] : [column.long ? 'has long values' : 'no longer has long values']),
-    ...(column.groupable && !before.groupable ? ['can be grouped by'] : []),
-  ];
+export const changesOfColumn = (column: QueryAttribute, old: QueryAttribute): string[] => {
+  const rule = column.derivation;
+  const oldRule = old.derivation;
+  const changes: string[] = [];
+
+  const gained = [...valuesOnlyIn(rule, oldRule), ...commonValuesOnlyIn(column, old)];
+  const lost = [...valuesOnlyIn(oldRule, rule), ...commonValuesOnlyIn(old, column)];
+  if (gained.length > 0) changes.push(`also lists ${someOf(gained, MAX_NAMED_VALUES)}`);
+  if (lost.length > 0) changes.push(`no longer lists ${someOf(lost, MAX_NAMED_VALUES)}`);
+  if (rule.kind === 'text' && oldRule.kind !== 'text')
+    changes.push('becomes open text, so a question may name any value');
+
+  if (rangeOf(rule) !== rangeOf(oldRule))
+    changes.push(`range: ${rangeOf(oldRule) ?? 'none'} -> ${rangeOf(rule) ?? 'none'}`);
+  if (finestOf(column) !== finestOf(old)) changes.push(`finest: ${finestOf(old)} -> ${finestOf(column)}`);
+  for (const key of DECLARED_KEYS)
+    if (column[key] !== old[key]) changes.push(`${key}: ${old[key] ?? 'none'} -> ${column[key] ?? 'none'}`);
+  if (column.period !== old.period) changes.push(`period: ${old.period ?? 'day'} -> ${column.period ?? 'day'}`);
+
+  if (column.key !== old.key) changes.push(column.key ? 'becomes a key' : 'is no longer a key');
+  if (column.long !== old.long) changes.push(column.long ? 'has long values' : 'no longer has long values');
+  if (column.groupable && !old.groupable) changes.push('can be grouped by');
+  return changes;
 };

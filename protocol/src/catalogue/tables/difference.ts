@@ -1,10 +1,50 @@
 /** Tells those who vote what a table's file changes (rule G5). The lines enter the log. */
 import { isCanonicallyEqual } from '../../core/encoding/canonical.ts';
-import { isServed, type Catalogue } from '../catalogue.ts';
+import { isServed, type Catalogue, type Domain, type QueryAttribute } from '../catalogue.ts';
 import { identifierName, identifiersOf } from '../identifiers.ts';
 import { connectedTables } from '../joined-tables.ts';
 import { homesOf } from '../lookup.ts';
 import { changesOfColumn, publishesRange, publishesValues } from './column-difference.ts';
+
+const servedColumns = ({ queryAttributes }: Catalogue, table: string): QueryAttribute[] =>
+  queryAttributes.filter((column) => column.domain === table && isServed(column));
+
+function* rowStatements(catalogue: Catalogue, domain: Domain): Generator<string> {
+  if (domain.rows === 'one-per-subject') yield 'has one row for each subject';
+  if (domain.rows === 'without-people') yield 'has no people, so a Vault that offers it discloses its columns';
+  if (domain.maxRows) yield `counts at most ${domain.maxRows} rows of each subject`;
+  if (domain.subject) yield `names its person in ${domain.subject}`;
+  if (domain.key) yield `has the key ${domain.key.join(', ')}`;
+  for (const { name, nullable } of servedColumns(catalogue, domain.name))
+    if (nullable === false) yield `refuses rows in which ${name} is NULL`;
+}
+
+function* linkStatements({ links = [], joins = [] }: Domain): Generator<string> {
+  for (const { owner, table, columns } of links) {
+    const verb = owner ? 'finds its person in' : 'links to';
+    yield `${verb} ${table} by ${columns.join(', ')}`;
+  }
+  for (const { columns, maxMatches } of links)
+    if (maxMatches) yield `has at most ${maxMatches} rows for each ${columns.join(', ')}, and can be joined on that`;
+  for (const other of joins) yield `joins ${other}`;
+}
+
+function* fieldStatements(catalogue: Catalogue, table: string, saysInherited: boolean): Generator<string> {
+  const fields = catalogue.canonicalAttributes.filter(isServed);
+  const ownFields = new Set(fields.filter((field) => homesOf(field).includes(table)).map(({ name }) => name));
+  for (const { column, kind } of identifiersOf(catalogue, table)) {
+    const verb = saysInherited && !ownFields.has(column) ? 'inherits' : 'has';
+    yield `${verb} the identifier ${column} (${kind})`;
+  }
+  for (const { name, joins = [] } of fields)
+    for (const { domains } of joins) {
+      if (!domains.includes(table)) continue;
+      const partner = domains.find((other) => other !== table);
+      yield `matches people with ${partner} by ${identifierName(name)}`;
+    }
+  for (const { name, domain, directlyQueryable } of fields)
+    if (domain === table && directlyQueryable) yield `lets tasks name the field ${name} directly`;
+}
 
 /**
  * Describes a table's settings. Each statement continues a sentence that begins with the table's
@@ -13,75 +53,65 @@ import { changesOfColumn, publishesRange, publishesValues } from './column-diffe
 const statementsOn = (catalogue: Catalogue, table: string, saysInherited: boolean): readonly string[] => {
   const domain = catalogue.domains.find(({ name }) => name === table);
   if (!domain) return [];
-  const served = catalogue.canonicalAttributes.filter(isServed);
-  const ownFields = new Set(served.filter((field) => homesOf(field).includes(table)).map(({ name }) => name));
   return [
-    ...(domain.rows === 'one-per-subject' ? ['has one row for each subject'] : []),
-    ...(domain.rows === 'without-people' ? ['has no people, so a Vault that offers it discloses its columns'] : []),
-    ...(domain.maxRows ? [`counts at most ${domain.maxRows} rows of each subject`] : []),
-    ...(domain.subject ? [`names its person in ${domain.subject}`] : []),
-    ...(domain.key ? [`has the key ${domain.key.join(', ')}`] : []),
-    ...catalogue.queryAttributes
-      .filter((column) => column.domain === table && column.nullable === false && isServed(column))
-      .map(({ name }) => `refuses rows in which ${name} is NULL`),
-    ...(domain.links ?? []).map(
-      (link) => `${link.owner ? 'finds its person in' : 'links to'} ${link.table} by ${link.columns.join(', ')}`,
-    ),
-    ...(domain.links ?? []).flatMap(({ columns, maxMatches }) =>
-      maxMatches ? `has at most ${maxMatches} rows for each ${columns.join(', ')}, and can be joined on that` : [],
-    ),
-    ...(domain.joins ?? []).map((other) => `joins ${other}`),
-    ...identifiersOf(catalogue, table).map(
-      ({ column, kind }) =>
-        `${saysInherited && !ownFields.has(column) ? 'inherits' : 'has'} the identifier ${column} (${kind})`,
-    ),
-    ...served.flatMap(({ name, joins = [] }) =>
-      joins
-        .filter(({ domains }) => domains.includes(table))
-        .map(
-          ({ domains }) => `matches people with ${domains.find((other) => other !== table)} by ${identifierName(name)}`,
-        ),
-    ),
-    ...served.flatMap(({ name, domain: home, directlyQueryable }) =>
-      home === table && directlyQueryable ? [`lets tasks name the field ${name} directly`] : [],
-    ),
+    ...rowStatements(catalogue, domain),
+    ...linkStatements(domain),
+    ...fieldStatements(catalogue, table, saysInherited),
   ];
 };
 
-const attributeLines = (before: Catalogue, after: Catalogue, table: string): string[] => {
-  const columnsIn = ({ queryAttributes }: Catalogue) =>
-    new Map(queryAttributes.filter((one) => one.domain === table && isServed(one)).map((one) => [one.name, one]));
-  const old = columnsIn(before);
-  const now = columnsIn(after);
-  const columns = [...now.values()];
-  const kept = columns.filter(({ name }) => old.has(name));
-  const stored = new Map(before.canonicalAttributes.map((field) => [field.name, field]));
-  const read = new Set(columns.map(({ derivation }) => derivation.from));
-  const fields = after.canonicalAttributes.filter(({ domain, tables }) => domain === table && !tables);
-  const listing = <T extends { name: string }>(sentence: string, objects: T[], holds: (one: T) => boolean) => {
-    const names = objects.filter(holds).map(({ name }) => name);
-    return names.length > 0 ? [`${table} ${sentence}: ${names.join(', ')}`] : [];
-  };
-  return [
-    ...listing('gains columns', columns, ({ name }) => !old.has(name)),
-    ...listing('changes columns', kept, (column) => !isCanonicallyEqual(column, old.get(column.name))),
-    ...kept.flatMap((column) =>
-      changesOfColumn(column, old.get(column.name) ?? column).map(
-        (statement) => `${table}.${column.name} ${statement}`,
-      ),
-    ),
-    ...listing('makes public the listed values of', columns, (column) => publishesValues(column, old.get(column.name))),
-    ...listing('makes public the ranges of', columns, (column) => publishesRange(column, old.get(column.name))),
-    ...listing('loses columns', [...old.values()], ({ name }) => !now.has(name)),
-    ...listing(
-      'stores these columns anew, so they are NULL until each Vault imports its records again',
-      kept,
-      ({ derivation }) => !stored.has(derivation.from),
-    ),
-    ...listing('gains fields that no column reads', fields, ({ name }) => !stored.has(name) && !read.has(name)),
-  ];
+/** Returns the line "heading: a, b", or no line for an empty list. */
+const listing = (heading: string, objects: readonly { readonly name: string }[]): string[] => {
+  const names = objects.map(({ name }) => name);
+  return names.length > 0 ? [`${heading}: ${names.join(', ')}`] : [];
 };
 
+const columnsByName = (catalogue: Catalogue, table: string): ReadonlyMap<string, QueryAttribute> =>
+  new Map(servedColumns(catalogue, table).map((column) => [column.name, column]));
+
+function* columnLines(before: Catalogue, after: Catalogue, table: string): Generator<string> {
+  const oldColumns = columnsByName(before, table);
+  const newColumns = columnsByName(after, table);
+  const columns = [...newColumns.values()];
+
+  const gained = columns.filter(({ name }) => !oldColumns.has(name));
+  yield* listing(`${table} gains columns`, gained);
+
+  const kept = columns.filter(({ name }) => oldColumns.has(name));
+  const changed = kept.filter((column) => !isCanonicallyEqual(column, oldColumns.get(column.name)));
+  yield* listing(`${table} changes columns`, changed);
+  for (const column of kept)
+    for (const change of changesOfColumn(column, oldColumns.get(column.name)!))
+      yield `${table}.${column.name} ${change}`;
+
+  const withNewValues = columns.filter((column) => publishesValues(column, oldColumns.get(column.name)));
+  yield* listing(`${table} makes public the listed values of`, withNewValues);
+  const withNewRange = columns.filter((column) => publishesRange(column, oldColumns.get(column.name)));
+  yield* listing(`${table} makes public the ranges of`, withNewRange);
+
+  const lost = [...oldColumns.values()].filter(({ name }) => !newColumns.has(name));
+  yield* listing(`${table} loses columns`, lost);
+}
+
+/** Describes the new fields, in which no stored record has a value. */
+function* newFieldLines(before: Catalogue, after: Catalogue, table: string): Generator<string> {
+  const oldFields = new Set(before.canonicalAttributes.map(({ name }) => name));
+  const oldColumns = columnsByName(before, table);
+  const columns = [...columnsByName(after, table).values()];
+
+  const moved = columns.filter(({ name, derivation }) => oldColumns.has(name) && !oldFields.has(derivation.from));
+  yield* listing(
+    `${table} stores these columns anew, so they are NULL until each Vault imports its records again`,
+    moved,
+  );
+
+  const readFields = new Set(columns.map(({ derivation }) => derivation.from));
+  const ownFields = after.canonicalAttributes.filter(({ domain, tables }) => domain === table && !tables);
+  const unread = ownFields.filter(({ name }) => !oldFields.has(name) && !readFields.has(name));
+  yield* listing(`${table} gains fields that no column reads`, unread);
+}
+
+/** Without `saysInherited`, a table is said to have an identifier that it only inherits. */
 export const tableDifference = (
   before: Catalogue,
   after: Catalogue,
@@ -90,41 +120,45 @@ export const tableDifference = (
 ): string[] => {
   const old = before.domains.find(({ name }) => name === table);
   const { parent, overlapBound } = after.domains.find(({ name }) => name === table)!;
+  const lines: string[] = [];
+  if (!old) lines.push(parent ? `adds the table ${table} below ${parent}` : `adds the table ${table}`);
+  if (old?.overlapBound !== overlapBound) lines.push(`${table} has places for ${overlapBound} Vaults`);
+
   const statedBefore = new Set(statementsOn(before, table, saysInherited));
   const statedAfter = new Set(statementsOn(after, table, saysInherited));
-  const lines = [
-    ...(old ? [] : [`adds the table ${table}${parent ? ` below ${parent}` : ''}`]),
-    ...(old?.overlapBound === overlapBound ? [] : [`${table} has places for ${overlapBound} Vaults`]),
-    ...[...statedAfter].filter((statement) => !statedBefore.has(statement)).map((statement) => `${table} ${statement}`),
-    ...[...statedBefore]
-      .filter((statement) => !statedAfter.has(statement))
-      .map((statement) => `${table} no longer ${statement}`),
-    ...attributeLines(before, after, table),
-  ];
+  for (const statement of statedAfter) if (!statedBefore.has(statement)) lines.push(`${table} ${statement}`);
+  for (const statement of statedBefore) if (!statedAfter.has(statement)) lines.push(`${table} no longer ${statement}`);
+
+  lines.push(...columnLines(before, after, table), ...newFieldLines(before, after, table));
   return lines.length > 0 ? lines : [`${table} stays as it is, but for descriptions`];
 };
 
 /** A status cuts a line after 1,000 characters, and a table's name has up to 100. */
 const TABLES_IN_A_LINE = 8;
 
+type TableSets = readonly (readonly string[])[];
+
+/** Returns those sets of two or more tables that none of `others` contains. */
+const setsNotWithin = (sets: TableSets, others: TableSets): TableSets =>
+  sets.filter((set) => set.length > 1 && !others.some((other) => set.every((table) => other.includes(table))));
+
+function* tableSetLines(heading: string, sets: TableSets): Generator<string> {
+  for (const set of sets)
+    for (let start = 0; start < set.length; start += TABLES_IN_A_LINE) {
+      const opening = start === 0 ? heading : 'and with them';
+      yield `${opening}: ${set.slice(start, start + TABLES_IN_A_LINE).join(', ')}`;
+    }
+}
+
 /**
  * Describes the sets of tables that a change connects or separates. One `joins` can connect tables
  * that it does not name, so voters read each whole set.
  */
 export const connectionDifference = (before: Catalogue, after: Catalogue): string[] => {
-  const lines = (sentence: string, of: Catalogue, unless: Catalogue): string[] => {
-    const others = connectedTables(unless);
-    return connectedTables(of)
-      .filter((set) => set.length > 1 && !others.some((other) => set.every((table) => other.includes(table))))
-      .flatMap((set) =>
-        Array.from({ length: Math.ceil(set.length / TABLES_IN_A_LINE) }, (_, i) => {
-          const tables = set.slice(i * TABLES_IN_A_LINE, (i + 1) * TABLES_IN_A_LINE);
-          return `${i === 0 ? sentence : 'and with them'}: ${tables.join(', ')}`;
-        }),
-      );
-  };
+  const oldSets = connectedTables(before);
+  const newSets = connectedTables(after);
   return [
-    ...lines('lets one statement read any of these together', after, before),
-    ...lines('no longer lets one statement read all of these together', before, after),
+    ...tableSetLines('lets one statement read any of these together', setsNotWithin(newSets, oldSets)),
+    ...tableSetLines('no longer lets one statement read all of these together', setsNotWithin(oldSets, newSets)),
   ];
 };

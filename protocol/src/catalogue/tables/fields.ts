@@ -1,10 +1,21 @@
 /**
  * Sets the canonical attributes of a table (rule S1). Vaults hold records of each, so none changes
  * how it is stored. A field of another type is a new attribute, which supersedes the old one.
+ *
+ * A table's file calls a canonical attribute a field. The file can declare one under `fields`, or
+ * imply it by a column that reads it. A fault is reported at a `part` of the file, which is the
+ * name of that field or column.
  */
 import { isServed, type CanonicalAttribute } from '../catalogue.ts';
 import { sourceProblem } from '../catalogue-problem.ts';
-import { formText, impliedField, isSameForm, type FieldDefinition, type TableDefinition } from './definition.ts';
+import {
+  formText,
+  impliedField,
+  isSameForm,
+  type ColumnDefinition,
+  type FieldDefinition,
+  type TableDefinition,
+} from './definition.ts';
 import type { TableEdit } from './edit.ts';
 
 /** In the table study.patient, `study.patient.age` is another way to write `age`. */
@@ -20,12 +31,15 @@ export const findField = (edit: TableEdit, name: string): CanonicalAttribute | u
   if (exact && isServed(exact) && (name.includes('.') || lineage.includes(exact.domain))) return exact;
   const field = shortName(edit, name);
   const fields = [...canonical.values()].filter((one) => isServed(one) && !one.tables && lineage.includes(one.domain));
-  return lineage.flatMap((home) =>
-    fields.filter((one) => one.domain === home && (one.field === field || one.name === `${home}.${field}`)),
-  )[0];
+  // The lineage begins with the table itself, so its own field wins over an inherited one.
+  for (const home of lineage) {
+    const found = fields.find((one) => one.domain === home && (one.field === field || one.name === `${home}.${field}`));
+    if (found) return found;
+  }
+  return undefined;
 };
 
-/** Adds a canonical attribute, and returns its name. A fault is reported at the file's `part`. */
+/** Adds a canonical attribute, and returns its name. */
 const addField = (edit: TableEdit, part: string, definition: FieldDefinition): string => {
   const field = shortName(edit, definition.name);
   const isShort = !field.includes('.');
@@ -69,17 +83,45 @@ const replaceField = (edit: TableEdit, part: string, old: CanonicalAttribute, de
   edit.canonical.set(old.name, { ...former, state: 'superseded', successor });
 };
 
-/** Adds, replaces or updates a field. `isDeclared` is false if only a column implies it. */
-const setField = (edit: TableEdit, part: string, definition: FieldDefinition, isDeclared: boolean): void => {
+/** Adds, replaces or updates a field. */
+const setField = (edit: TableEdit, part: string, definition: FieldDefinition): void => {
   const old = findField(edit, definition.name);
-  if (!old) return void addField(edit, part, definition);
-  const isOwn = old.domain === edit.table;
-  // A column says how its own field is stored. It has no say over a field that it only names.
-  if (!isDeclared && !(isOwn && old.field === definition.name)) return;
+  if (!old) {
+    addField(edit, part, definition);
+    return;
+  }
   if (!isSameForm(old, definition)) return replaceField(edit, part, old, definition);
-  if (!isOwn) return edit.refuse(part, `the field ${old.name} belongs to ${old.domain}; describe it there`);
+  if (old.domain !== edit.table)
+    return edit.refuse(part, `the field ${old.name} belongs to ${old.domain}; describe it there`);
   const { directlyQueryable = false, description = '' } = definition;
   edit.canonical.set(old.name, { ...old, directlyQueryable, description });
+};
+
+/** Sets a field that the file does not declare, from the columns that read it. */
+const setImpliedField = (edit: TableEdit, field: string, readers: readonly ColumnDefinition[]): void => {
+  const old = findField(edit, field);
+  if (old) {
+    // A column says how its own field is stored. It has no say over a field that it only names.
+    if (old.domain !== edit.table || old.field !== field) return;
+    // Groups read integers as well as texts, so they alone are no reason to store a field again.
+    const hasOwnColumn = readers.some(({ name }) => name === field);
+    const suitsReaders = readers.every(({ derivation }) => sourceProblem(derivation, old) === undefined);
+    if (suitsReaders && !hasOwnColumn) return;
+  }
+  const implied = impliedField(readers, field);
+  if (implied) setField(edit, readers[0]!.name, implied);
+};
+
+/** Groups the columns by the short name of the field that they read. */
+const readersByField = (
+  edit: TableEdit,
+  columns: readonly ColumnDefinition[],
+): ReadonlyMap<string, readonly ColumnDefinition[]> => {
+  const withShortNames = columns.map((column) => ({
+    ...column,
+    derivation: { ...column.derivation, from: shortName(edit, column.derivation.from) },
+  }));
+  return Map.groupBy(withShortNames, ({ derivation }) => derivation.from);
 };
 
 /**
@@ -90,19 +132,8 @@ export const setFields = (edit: TableEdit, { columns, fields = [] }: TableDefini
   for (const old of edit.canonical.values())
     if (old.domain === edit.table && old.directlyQueryable)
       edit.canonical.set(old.name, { ...old, directlyQueryable: false });
-  const declared = fields.map((field) => ({ ...field, name: shortName(edit, field.name) }));
-  for (const field of fields) setField(edit, field.name, field, true);
-  const readers = columns.map((column) => ({
-    ...column,
-    derivation: { ...column.derivation, from: shortName(edit, column.derivation.from) },
-  }));
-  for (const [from, ofField] of Map.groupBy(readers, ({ derivation }) => derivation.from)) {
-    const implied = impliedField(ofField, from);
-    if (!implied || declared.some(({ name }) => name === from)) continue;
-    const old = findField(edit, from);
-    // Groups read integers as well as texts, so they alone are no reason to store a field again.
-    const fits =
-      old && ofField.every(({ name, derivation }) => name !== from && sourceProblem(derivation, old) === undefined);
-    if (!fits) setField(edit, ofField[0]!.name, implied, false);
-  }
+  for (const field of fields) setField(edit, field.name, field);
+  const declared = new Set(fields.map(({ name }) => shortName(edit, name)));
+  for (const [field, readers] of readersByField(edit, columns))
+    if (!declared.has(field)) setImpliedField(edit, field, readers);
 };

@@ -7,77 +7,106 @@ import { identifierName } from '../identifiers.ts';
 import { formText, isSameForm, rootOf, type IdentifierDefinition, type TableDefinition } from './definition.ts';
 import type { TableEdit } from './edit.ts';
 
-/** Returns the name of the canonical attribute, which is added if no table has it yet. */
-const attributeFor = (edit: TableEdit, { name, form, description }: IdentifierDefinition): string => {
-  const wanted = { type: 'identifier', identifier: form } as const;
-  const namesakes = [...edit.canonical.values()].filter(
-    (one) => one.identifier && isServed(one) && identifierName(one.name) === name,
-  );
-  const inherited = namesakes.find(({ tables, domain }) => !tables && edit.lineage.includes(domain));
-  if (inherited && !isSameForm(inherited, wanted))
-    edit.refuse(
-      name,
-      `it has ${name} from ${inherited.domain}, with ${formText(inherited)}; write the same, or choose another name`,
-    );
-  const shared = namesakes.find((one) => one.tables && isSameForm(one, wanted));
-  if (inherited) return inherited.name;
-  if (shared) {
-    if (description !== undefined) edit.canonical.set(shared.name, { ...shared, description });
-    return shared.name;
-  }
-  const full = edit.freeName('person', name);
-  edit.checkName(name, full);
-  edit.canonical.set(full, {
-    name: full,
+type Approval = NonNullable<CanonicalAttribute['joins']>[number];
+
+/** Adds a canonical attribute that belongs to no table yet, and returns its name. */
+const addAttribute = (edit: TableEdit, { name, form, description }: IdentifierDefinition): string => {
+  const attributeName = edit.freeName('person', name);
+  edit.checkName(name, attributeName);
+  edit.canonical.set(attributeName, {
+    name: attributeName,
     domain: rootOf([...edit.domains.values()]),
-    ...wanted,
+    type: 'identifier',
+    identifier: form,
     field: name,
     tables: [],
     state: 'active',
     directlyQueryable: false,
     description: description ?? '',
   });
-  return full;
+  return attributeName;
+};
+
+/** Returns the name of the canonical attribute: an inherited one, a shared one, or a new one. */
+const findOrAddAttribute = (edit: TableEdit, definition: IdentifierDefinition): string => {
+  const { name, form, description } = definition;
+  const wanted = { type: 'identifier', identifier: form } as const;
+  const namesakes = [...edit.canonical.values()].filter(
+    (one) => one.identifier && isServed(one) && identifierName(one.name) === name,
+  );
+  const inherited = namesakes.find(({ tables, domain }) => !tables && edit.lineage.includes(domain));
+  if (inherited) {
+    if (!isSameForm(inherited, wanted))
+      edit.refuse(
+        name,
+        `it has ${name} from ${inherited.domain}, with ${formText(inherited)}; write the same, or choose another name`,
+      );
+    return inherited.name;
+  }
+  const shared = namesakes.find((one) => one.tables && isSameForm(one, wanted));
+  if (!shared) return addAttribute(edit, definition);
+  if (description !== undefined) edit.canonical.set(shared.name, { ...shared, description });
+  return shared.name;
 };
 
 /**
- * Updates an identifier's tables and approvals from one table's file. `defined` is undefined if the
- * file lacks the identifier. An approval belongs to the file of the table that it names first.
+ * Makes the table's own approvals name exactly these partners. An approval belongs to the file of
+ * the table that it names first.
  */
-const withTable = (
-  attribute: CanonicalAttribute,
-  table: string,
-  defined: IdentifierDefinition | undefined,
-): CanonicalAttribute => {
-  const { joins: before = [], formerTables: formerBefore = [], ...rest } = attribute;
-  const { tables } = attribute;
-  const isDropped = !defined && tables?.includes(table) === true;
-  const partners = defined?.joins ?? [];
-  const kept = before.filter(({ domains: [first, second = ''] }) =>
-    first === table ? partners.includes(second) : !(isDropped && second === table),
-  );
+const withPartners = (approvals: readonly Approval[], table: string, partners: readonly string[]): Approval[] => {
+  const kept = approvals.filter(({ domains: [owner, partner = ''] }) => owner !== table || partners.includes(partner));
   const added = [...new Set(partners)]
     .filter((partner) => !kept.some(({ domains }) => domains[0] === table && domains[1] === partner))
     .map((partner) => ({ domains: [table, partner], why: `The file of the table ${table} approves it.` }));
-  const joins = [...kept, ...added];
-  const withOrWithout = (list: readonly string[], isIn: boolean): string[] =>
-    [...list.filter((other) => other !== table), ...(isIn ? [table] : [])].toSorted();
-  const formerTables = withOrWithout(formerBefore, isDropped || (!defined && formerBefore.includes(table)));
+  return [...kept, ...added];
+};
+
+/** Adds the table to the list or removes it, and sorts the list. */
+const withMembership = (list: readonly string[], table: string, isMember: boolean): string[] => {
+  const members = list.filter((other) => other !== table);
+  if (isMember) members.push(table);
+  return members.toSorted();
+};
+
+/**
+ * Updates an identifier's tables and approvals from one table's file. `definition` is undefined if
+ * the file lacks the identifier.
+ */
+const updatedAttribute = (
+  attribute: CanonicalAttribute,
+  table: string,
+  definition: IdentifierDefinition | undefined,
+): CanonicalAttribute => {
+  const { joins: oldJoins = [], formerTables: oldFormerTables = [], ...rest } = attribute;
+  const { tables } = attribute;
+  const isInFile = definition !== undefined;
+  const isDroppedNow = !isInFile && tables?.includes(table) === true;
+  const staysDropped = !isInFile && oldFormerTables.includes(table);
+  const formerTables = withMembership(oldFormerTables, table, isDroppedNow || staysDropped);
+
+  let joins = withPartners(oldJoins, table, definition?.joins ?? []);
+  // Other tables can't join a table by an identifier that it has dropped.
+  if (isDroppedNow) joins = joins.filter(({ domains: [, partner] }) => partner !== table);
   return {
     ...rest,
-    ...(tables && { tables: withOrWithout(tables, defined !== undefined) }),
+    ...(tables && { tables: withMembership(tables, table, isInFile) }),
     ...(formerTables.length > 0 && { formerTables }),
     ...(joins.length > 0 && { joins }),
   };
 };
 
+const approvalsFitSchema = ({ joins }: CanonicalAttribute): boolean =>
+  !joins || CanonicalAttribute.shape.joins.safeParse(joins).success;
+
 export const setIdentifiers = (edit: TableEdit, { identifiers = [] }: TableDefinition): void => {
-  const defined = new Map(identifiers.map((definition) => [attributeFor(edit, definition), definition]));
-  for (const attribute of [...edit.canonical.values()].filter(({ identifier }) => identifier)) {
-    const changed = withTable(attribute, edit.table, defined.get(attribute.name));
+  const definitions = new Map<string, IdentifierDefinition>();
+  for (const definition of identifiers) definitions.set(findOrAddAttribute(edit, definition), definition);
+
+  const allIdentifiers = [...edit.canonical.values()].filter(({ identifier }) => identifier);
+  for (const attribute of allIdentifiers) {
+    const updated = updatedAttribute(attribute, edit.table, definitions.get(attribute.name));
     const name = identifierName(attribute.name);
-    if (CanonicalAttribute.shape.joins.safeParse(changed.joins).success || !changed.joins)
-      edit.canonical.set(attribute.name, changed);
+    if (approvalsFitSchema(updated)) edit.canonical.set(attribute.name, updated);
     else
       edit.refuse(
         name,

@@ -1,4 +1,7 @@
-/** Finds what a release can't read, and so no genesis or block of its version may hold (X4). */
+/**
+ * Tells which protocol features (`INTRODUCED_IN`) a catalogue or a change of it needs. A release
+ * without the feature can't read it, so no genesis or block of that version may hold it (X4).
+ */
 import {
   isTableRule,
   type CanonicalAttribute,
@@ -8,35 +11,58 @@ import {
 } from '../catalogue.ts';
 import type { CatalogueChange } from '../catalogue-change.ts';
 import { DECLARED_KEYS, type DeclaredType } from '../declared-type.ts';
+import type { ColumnDefinition } from './definition.ts';
 
-const isNewDomain = ({ rows, joins }: Domain): boolean => (rows ?? joins) !== undefined;
-const isNewCanonical = ({ type, places, field, tables, formerTables }: CanonicalAttribute): boolean =>
-  ['decimal', 'boolean', 'timestamp'].includes(type) || (places ?? field ?? tables ?? formerTables) !== undefined;
-const isNewQuery = ({ qualified, derivation }: QueryAttribute): boolean => qualified ?? isTableRule(derivation);
+const isAnySet = (...settings: readonly unknown[]): boolean => settings.some((setting) => setting !== undefined);
+
+// The feature `tables`: the settings and types that came with table files.
+
+const domainNeedsTables = ({ rows, joins }: Domain): boolean => isAnySet(rows, joins);
+const fieldNeedsTables = ({ type, places, field, tables, formerTables }: CanonicalAttribute): boolean =>
+  ['decimal', 'boolean', 'timestamp'].includes(type) || isAnySet(places, field, tables, formerTables);
+const columnNeedsTables = ({ qualified, derivation }: QueryAttribute): boolean => qualified ?? isTableRule(derivation);
 
 export const needsTables = ({ domains, canonicalAttributes, queryAttributes }: Catalogue): boolean =>
-  domains.some(isNewDomain) || canonicalAttributes.some(isNewCanonical) || queryAttributes.some(isNewQuery);
+  domains.some(domainNeedsTables) ||
+  canonicalAttributes.some(fieldNeedsTables) ||
+  queryAttributes.some(columnNeedsTables);
 
 export const changeNeedsTables = (change: CatalogueChange): boolean => {
-  if (change.kind === 'addDomain') return isNewDomain(change.domain);
-  if (change.kind === 'addQuery') return isNewQuery(change.attribute);
-  return 'attribute' in change ? isNewCanonical(change.attribute) : change.kind === 'setTable';
+  if (change.kind === 'addDomain') return domainNeedsTables(change.domain);
+  if (change.kind === 'addQuery') return columnNeedsTables(change.attribute);
+  if ('attribute' in change) return fieldNeedsTables(change.attribute);
+  return change.kind === 'setTable';
 };
 
-const isLinked = ({ rows, subject, key, links }: Pick<Domain, 'rows' | 'subject' | 'key' | 'links'>): boolean =>
-  rows === 'without-people' || (subject ?? key ?? links) !== undefined;
+// The feature `links`: keys, links, tables without people, and names in any script.
+
+const domainNeedsLinks = ({ rows, subject, key, links }: Pick<Domain, 'rows' | 'subject' | 'key' | 'links'>): boolean =>
+  rows === 'without-people' || isAnySet(subject, key, links);
+
+const BEYOND_PRINTABLE_ASCII = /[^ -~]/;
 type Named = Partial<Pick<CanonicalAttribute, 'name' | 'field' | 'successor'> & Pick<QueryAttribute, 'derivation'>>;
 const hasNonAsciiName = ({ name, field, successor, derivation }: Named): boolean =>
-  /[^ -~]/.test([name, field, successor, derivation?.from].join());
+  BEYOND_PRINTABLE_ASCII.test([name, field, successor, derivation?.from].join());
 
 export const needsLinks = ({ domains, canonicalAttributes, queryAttributes }: Catalogue): boolean =>
-  domains.some(isLinked) || [...canonicalAttributes, ...queryAttributes].some(hasNonAsciiName);
+  domains.some(domainNeedsLinks) || [...canonicalAttributes, ...queryAttributes].some(hasNonAsciiName);
 
 export const changeNeedsLinks = (change: CatalogueChange): boolean => {
-  if (change.kind === 'addDomain') return isLinked(change.domain);
+  if (change.kind === 'addDomain') return domainNeedsLinks(change.domain);
   if (change.kind !== 'setTable') return 'attribute' in change && hasNonAsciiName(change.attribute);
   const { columns, fields = [], identifiers = [] } = change.table;
-  return isLinked(change.table) || [...columns, ...fields, ...identifiers].some(hasNonAsciiName);
+  return domainNeedsLinks(change.table) || [...columns, ...fields, ...identifiers].some(hasNonAsciiName);
+};
+
+// The features `notNull`, `declaredTypes`, `rowLimits`, `bridges` and `columnHints`.
+
+const columnsDefinedBy = (change: CatalogueChange): readonly (QueryAttribute | ColumnDefinition)[] => {
+  if (change.kind === 'addQuery') return [change.attribute];
+  return change.kind === 'setTable' ? change.table.columns : [];
+};
+const domainsDefinedBy = (change: CatalogueChange): readonly Pick<Domain, 'maxRows' | 'links'>[] => {
+  if (change.kind === 'addDomain') return [change.domain];
+  return change.kind === 'setTable' ? [change.table] : [];
 };
 
 export const needsNotNull = (columns: readonly Pick<QueryAttribute, 'nullable'>[]): boolean =>
@@ -45,27 +71,23 @@ export const needsNotNull = (columns: readonly Pick<QueryAttribute, 'nullable'>[
 export const changeNeedsNotNull = (change: CatalogueChange): boolean =>
   change.kind === 'setTable' && needsNotNull(change.table.columns);
 
+/** Listing the empty text came with the same feature as sqlType, collation and timeZone. */
 export const hasDeclaredType = (column: DeclaredType & Pick<QueryAttribute, 'derivation'>): boolean =>
   DECLARED_KEYS.some((key) => key in column) ||
   (column.derivation.kind === 'values' && column.derivation.values.includes(''));
 
 export const changeNeedsDeclaredTypes = (change: CatalogueChange): boolean =>
-  change.kind === 'addQuery'
-    ? hasDeclaredType(change.attribute)
-    : change.kind === 'setTable' && change.table.columns.some(hasDeclaredType);
+  columnsDefinedBy(change).some(hasDeclaredType);
 
 export const changeNeedsRowLimits = (change: CatalogueChange): boolean =>
-  change.kind === 'addDomain' ? 'maxRows' in change.domain : change.kind === 'setTable' && 'maxRows' in change.table;
+  domainsDefinedBy(change).some((domain) => 'maxRows' in domain);
 
+/** A bridge is a table that limits the matches of a link, so that a join can follow it back. */
 export const isBridge = ({ links = [] }: Pick<Domain, 'links'>): boolean => links.some(({ maxMatches }) => maxMatches);
 
-export const changeNeedsBridges = (change: CatalogueChange): boolean =>
-  change.kind === 'addDomain' ? isBridge(change.domain) : change.kind === 'setTable' && isBridge(change.table);
+export const changeNeedsBridges = (change: CatalogueChange): boolean => domainsDefinedBy(change).some(isBridge);
 
 export const hasHints = (column: Pick<QueryAttribute, 'common' | 'long' | 'period' | 'key'>): boolean =>
-  (column.common ?? column.long ?? column.period ?? column.key) !== undefined;
+  isAnySet(column.common, column.long, column.period, column.key);
 
-export const changeNeedsHints = (change: CatalogueChange): boolean =>
-  change.kind === 'addQuery'
-    ? hasHints(change.attribute)
-    : change.kind === 'setTable' && change.table.columns.some(hasHints);
+export const changeNeedsHints = (change: CatalogueChange): boolean => columnsDefinedBy(change).some(hasHints);

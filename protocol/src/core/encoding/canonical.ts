@@ -36,7 +36,9 @@ const writeObject = (object: { readonly [key: string]: Canonical | undefined }):
   // Without a comparator, `toSorted` orders by UTF-16 code units.
   for (const key of isSorted(keys) ? keys : keys.toSorted()) {
     const value = object[key];
-    if (value !== undefined) text += `${text === '' ? '' : ','}${quoted(key)}:${write(value)}`;
+    if (value === undefined) continue;
+    const separator = text === '' ? '' : ',';
+    text += `${separator}${quoted(key)}:${write(value)}`;
   }
   return `{${text}}`;
 };
@@ -75,29 +77,42 @@ const hasBackslashInKey = (value: unknown): boolean =>
   typeof value === 'object' &&
   value !== null &&
   Object.entries(value).some(([key, item]) => key.includes('\\') || hasBackslashInKey(item));
+
+/** Matches a JSON string with its quotes, and then the colon if that string is a key. */
+const STRING_OR_KEY = /("[^"\\]*(?:\\.[^"\\]*)*")(\s*:)?/g;
+
+/** Parses `{"a":5,"b":6}` as `{"0":5,"1":6}`, and then puts the real keys back. */
+const parseWithNumberedKeys = (text: string): unknown => {
+  const keys: unknown[] = [];
+  const numbered = text.replaceAll(STRING_OR_KEY, (match, literal: string, colon?: string) => {
+    if (!colon) return match;
+    const number = keys.length;
+    keys.push(JSON.parse(literal));
+    return `"${number}":`;
+  });
+  return JSON.parse(numbered, (_, item: unknown): unknown => {
+    if (typeof item !== 'object' || item === null || Array.isArray(item)) return item;
+    return Object.fromEntries(Object.entries(item).map(([number, field]) => [keys[Number(number)], field]));
+  });
+};
+
 /**
- * Once JSON.parse of Node 24 has read `{"a":1,"\\":1}`, it reads `{"a":1,"\n":1}` as the same: it
- * compares keys that it knows with the text before unescaping. Such a wrong key always has a
- * backslash, so then the text is read again with numbers in place of its keys.
+ * Works around a bug in JSON.parse of Node 24. Once that has read `{"a":1,"\\":1}`, it reads
+ * `{"a":1,"\n":1}` as the same: it compares keys that it knows with the text before unescaping.
+ * Such a wrong key always has a backslash.
  */
 const parseJson = (text: string): unknown => {
   const value: unknown = JSON.parse(text);
-  if (!text.includes('\\') || !hasBackslashInKey(value)) return value;
-  const keys: unknown[] = [];
-  const numbered = text.replaceAll(/("[^"\\]*(?:\\.[^"\\]*)*")(\s*:)?/g, (whole, key: string, colon?: string) =>
-    colon ? `"${keys.push(JSON.parse(key)) - 1}":` : whole,
-  );
-  return JSON.parse(numbered, (_, item: unknown): unknown =>
-    typeof item === 'object' && item !== null && !Array.isArray(item)
-      ? Object.fromEntries(Object.entries(item).map(([number, field]) => [keys[Number(number)], field]))
-      : item,
-  );
+  const mayHaveWrongKey = text.includes('\\') && hasBackslashInKey(value);
+  return mayHaveWrongKey ? parseWithNumberedKeys(text) : value;
 };
 
+/** A bigint has no leading zeros and at most 78 digits, which is enough for 256 bits. */
+const ENCODED_BIGINT = /^#(?:0|-?[1-9]\d{0,77})$/;
 const reviveString = (text: string): string | bigint => {
   if (!text.startsWith('#')) return text;
   if (text.startsWith('##')) return text.slice(1);
-  if (!/^#(?:0|-?[1-9]\d{0,77})$/.test(text)) throw new RangeError('malformed integer');
+  if (!ENCODED_BIGINT.test(text)) throw new RangeError('malformed integer');
   return BigInt(text.slice(1));
 };
 /** Converts encoded bigints in place. A reviver in JSON.parse is several times slower. */

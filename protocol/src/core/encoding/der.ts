@@ -10,31 +10,53 @@ export interface DerNode {
 }
 const MAX_NODES = 4096;
 
-const readNode = (bytes: Uint8Array, offset: number): { node: DerNode; end: number } | undefined => {
+// Tags of nodes.
+const INTEGER = 0x02;
+const BIT_STRING = 0x03;
+const OCTET_STRING = 0x04;
+const SEQUENCE = 0x30;
+const EXTENSIONS = 0xa3;
+/** A tag with all of these bits continues in further bytes, which this reader refuses. */
+const LONG_TAG_BITS = 0x1f;
+
+const HIGH_BIT = 0x80;
+const LOW_BITS = 0x7f;
+const MAX_LENGTH_BYTES = 3;
+
+/**
+ * Reads a node's length, and the offset at which its value starts. A first byte below 128 is the
+ * length itself. Otherwise its low bits count the bytes that hold the length.
+ */
+const readLength = (bytes: Uint8Array, offset: number): { length: number; start: number } | undefined => {
+  const first = bytes[offset];
+  if (first === undefined) return undefined;
+  if (first < HIGH_BIT) return { length: first, start: offset + 1 };
+  const lengthBytes = first & LOW_BITS;
+  if (lengthBytes === 0 || lengthBytes > MAX_LENGTH_BYTES) return undefined;
+  let length = 0;
+  for (let i = 1; i <= lengthBytes; i++) length = length * 256 + (bytes[offset + i] ?? 0);
+  const hasShorterForm = length < HIGH_BIT || length < 256 ** (lengthBytes - 1);
+  return hasShorterForm ? undefined : { length, start: offset + 1 + lengthBytes };
+};
+
+const readNode = (bytes: Uint8Array, offset: number): DerNode | undefined => {
   const tag = bytes[offset];
-  // The length's first byte is the length itself below 0x80, and else counts the bytes that follow.
-  const first = bytes[offset + 1];
-  if (tag === undefined || first === undefined || (tag & 0x1f) === 0x1f) return undefined;
-  const lengthBytes = first < 0x80 ? 0 : first & 0x7f;
-  if (first === 0x80 || lengthBytes > 3) return undefined;
-  let length = lengthBytes === 0 ? first : 0;
-  for (let i = 0; i < lengthBytes; i++) length = length * 256 + (bytes[offset + 2 + i] ?? 0);
-  if (lengthBytes > 0 && length < (lengthBytes === 1 ? 0x80 : 256 ** (lengthBytes - 1))) return undefined;
-  const start = offset + 2 + lengthBytes;
-  const end = start + length;
-  return end > bytes.length
-    ? undefined
-    : { node: { tag, value: bytes.subarray(start, end), whole: bytes.subarray(offset, end) }, end };
+  if (tag === undefined || (tag & LONG_TAG_BITS) === LONG_TAG_BITS) return undefined;
+  const extent = readLength(bytes, offset + 1);
+  if (!extent) return undefined;
+  const end = extent.start + extent.length;
+  if (end > bytes.length) return undefined;
+  return { tag, value: bytes.subarray(extent.start, end), whole: bytes.subarray(offset, end) };
 };
 
 /** Returns the nodes in `bytes`, or undefined unless they fill it exactly. */
 export const derNodes = (bytes: Uint8Array): readonly DerNode[] | undefined => {
   const nodes: DerNode[] = [];
   for (let offset = 0; offset < bytes.length;) {
-    const read = readNode(bytes, offset);
-    if (!read || nodes.length >= MAX_NODES) return undefined;
-    nodes.push(read.node);
-    offset = read.end;
+    const node = readNode(bytes, offset);
+    if (!node || nodes.length >= MAX_NODES) return undefined;
+    nodes.push(node);
+    offset += node.whole.length;
   }
   return nodes;
 };
@@ -44,24 +66,32 @@ const singleNode = (bytes: Uint8Array): DerNode | undefined => {
   return nodes?.length === 1 ? nodes[0] : undefined;
 };
 
-/** Formats an object identifier in dotted form. */
-const oid = (value: Uint8Array): string => {
-  const parts: number[] = [];
-  let current = 0;
-  for (const byte of value) {
-    current = current * 128 + (byte & 0x7f);
-    if ((byte & 0x80) !== 0) continue;
-    if (parts.length === 0)
-      parts.push(Math.min(2, Math.floor(current / 40)), current - 40 * Math.min(2, Math.floor(current / 40)));
-    else parts.push(current);
-    current = 0;
-  }
-  return parts.join('.');
+/** Returns the children of the one node in `bytes`, or none if that is missing or malformed. */
+const childrenOf = (bytes: Uint8Array | undefined): readonly DerNode[] => {
+  const parent = bytes && singleNode(bytes);
+  if (!parent) return [];
+  return derNodes(parent.value) ?? [];
 };
 
-const SEQUENCE = 0x30;
-const BIT_STRING = 0x03;
-const EXTENSIONS = 0xa3;
+/**
+ * Formats an object identifier in dotted form (X.690, 8.19). Its numbers are in base 128, and the
+ * high bit says that another digit follows.
+ */
+const oid = (value: Uint8Array): string => {
+  const numbers: number[] = [];
+  let current = 0;
+  for (const byte of value) {
+    current = current * 128 + (byte & LOW_BITS);
+    if ((byte & HIGH_BIT) !== 0) continue;
+    numbers.push(current);
+    current = 0;
+  }
+  // The first two parts are packed as 40 * first + second, and the first is at most 2.
+  const [packed, ...rest] = numbers;
+  if (packed === undefined) return '';
+  const first = Math.min(2, Math.floor(packed / 40));
+  return [first, packed - 40 * first, ...rest].join('.');
+};
 
 /**
  * Returns a certificate's extension values by object identifier. Returns undefined if it is not
@@ -74,9 +104,9 @@ export const certificateExtensions = (certificate: Uint8Array): ReadonlyMap<stri
   if (parts?.length !== 3 || body?.tag !== SEQUENCE || algorithm?.tag !== SEQUENCE || signature?.tag !== BIT_STRING)
     return undefined;
   const wrapper = derNodes(body.value)?.find(({ tag }) => tag === EXTENSIONS);
-  const list = wrapper && singleNode(wrapper.value);
   const extensions = new Map<string, Uint8Array>();
-  for (const extension of (list && derNodes(list.value)) ?? []) {
+  for (const extension of childrenOf(wrapper?.value)) {
+    // An optional flag `critical` may stand between the name and the value.
     const fields = derNodes(extension.value);
     const name = fields?.[0];
     const value = fields?.at(-1);
@@ -88,16 +118,20 @@ export const certificateExtensions = (certificate: Uint8Array): ReadonlyMap<stri
 
 /** Reads a sequence of (object identifier, value) pairs, skipping malformed ones. */
 export const derByName = (bytes: Uint8Array | undefined): ReadonlyMap<string, Uint8Array> => {
-  const list = bytes && singleNode(bytes);
-  const pairs = ((list && derNodes(list.value)) ?? []).map(({ value }) => derNodes(value) ?? []);
-  return new Map(pairs.flatMap(([name, value]) => (name && value ? [[oid(name.value), value.whole] as const] : [])));
+  const values = new Map<string, Uint8Array>();
+  for (const pair of childrenOf(bytes)) {
+    const [name, value] = derNodes(pair.value) ?? [];
+    if (name && value) values.set(oid(name.value), value.whole);
+  }
+  return values;
 };
 
 /** Reads a non-negative DER INTEGER of up to four bytes, or returns undefined. */
 export const derSmallInteger = (bytes: Uint8Array): number | undefined => {
   const node = singleNode(bytes);
-  if (node?.tag !== 0x02 || node.value.length < 1 || node.value.length > 4 || (node.value[0]! & 0x80) !== 0)
-    return undefined;
+  if (node?.tag !== INTEGER || node.value.length < 1 || node.value.length > 4) return undefined;
+  const isNegative = (node.value[0]! & HIGH_BIT) !== 0;
+  if (isNegative) return undefined;
   return node.value.reduce((n, byte) => n * 256 + byte, 0);
 };
 /**
@@ -107,5 +141,5 @@ export const derSmallInteger = (bytes: Uint8Array): number | undefined => {
 export const derOctets = (bytes: Uint8Array, length: number): Uint8Array | undefined => {
   if (bytes.length === length) return bytes;
   const node = singleNode(bytes);
-  return node?.tag === 0x04 && node.value.length === length ? node.value : undefined;
+  return node?.tag === OCTET_STRING && node.value.length === length ? node.value : undefined;
 };

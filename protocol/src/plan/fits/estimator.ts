@@ -1,6 +1,10 @@
 /**
- * The interface of a fit with standard errors, and the way of its real numbers through a round's
- * integers (ADR 0122).
+ * The interface of a statistical fit with standard errors (ADR 0122).
+ *
+ * A fit runs in rounds. In each, every person contributes a vector of integers, the Vaults add the
+ * vectors up with noise, and `step` computes the next model from the totals. A segment is a part of
+ * that vector with a contribution bound of its own. Fits compute with real numbers, so this file
+ * also converts those to integers and back.
  */
 import type { ModelCheck, NoisedSums, VectorSegment } from '../models/learner.ts';
 import type { FeatureRow, PlanTraining } from '../models/plan.ts';
@@ -35,6 +39,7 @@ interface Contribution {
 
 /** The norm of a whole round's vector. Rounding to integers then costs about the seventh digit. */
 const ROUND_BOUND = 1 << 24;
+/** The squares of the segments' bounds add up, so a share of the budget enters by its root. */
 export const boundOfShare = (share: number): number => Math.floor(ROUND_BOUND * Math.sqrt(share));
 
 /**
@@ -55,9 +60,9 @@ export const realSegment = (
       const reals = scratch(length);
       return (row, into) => {
         write(row, reals);
-        let square = 0;
-        for (let i = 0; i < length; i++) square += reals[i]! * reals[i]!;
-        const factor = bound / Math.max(norm, Math.sqrt(square));
+        let squaredNorm = 0;
+        for (let i = 0; i < length; i++) squaredNorm += reals[i]! * reals[i]!;
+        const factor = bound / Math.max(norm, Math.sqrt(squaredNorm));
         for (let i = 0; i < length; i++) into[i] = Math.round(reals[i]! * factor);
       };
     },
@@ -71,26 +76,36 @@ export const realSegment = (
 /** Returns 1 for a row without NULLs, and otherwise 0. A row ends with its label and this flag. */
 export const completeness = ({ features }: PlanTraining, row: FeatureRow): number => row[features.length + 1]!;
 
-/** Counts the people whose label lies in the lower half, in the upper half, and who have a NULL. */
-export const countSegment = (training: PlanTraining, share = 0.3): RealSegment =>
+const DEFAULT_COUNT_SHARE = 0.3;
+const INCOMPLETE_INDEX = 2;
+
+/**
+ * Makes a segment of three counts: the people whose label lies in the lower half of its range,
+ * those in the upper half, and those who have a NULL.
+ */
+export const countSegment = (training: PlanTraining, share: number = DEFAULT_COUNT_SHARE): RealSegment =>
   realSegment(3, share, () => ({
     norm: 1,
     write: (row, into) => {
-      const half = Number(2 * row[training.features.length]! > training.label!.most);
-      into[completeness(training, row) ? half : 2] = 1;
+      const label = row[training.features.length]!;
+      const halfIndex = Number(2 * label > training.label!.most);
+      into[completeness(training, row) ? halfIndex : INCOMPLETE_INDEX] = 1;
     },
   }));
 
+/** NaN becomes `low`. */
+export const clamp = (value: number, low: number, high: number): number => (value > low ? Math.min(value, high) : low);
+
+/** `ModelState.memory` keeps sums for later rounds, in fixed point with this value for 1. */
 const MEMORY_UNIT = 1 << 30;
 /** Honest sums stay far below this, and the product with the unit stays below `WIDEST_SUM`. */
 const MAX_REMEMBERED = 1e28;
-export const clamp = (value: number, low: number, high: number): number => (value > low ? Math.min(value, high) : low);
+const toFixedPoint = (value: number): bigint =>
+  BigInt(Math.round(clamp(value, -MAX_REMEMBERED, MAX_REMEMBERED) * MEMORY_UNIT));
 
 /** Writes each list as its length, its noise and its values. */
 export const toMemory = (lists: readonly Measured[]): bigint[] =>
-  lists
-    .flatMap(({ values, noise }) => [values.length, noise, ...values])
-    .map((value) => BigInt(Math.round(clamp(value, -MAX_REMEMBERED, MAX_REMEMBERED) * MEMORY_UNIT)));
+  lists.flatMap(({ values, noise }) => [values.length, noise, ...values]).map(toFixedPoint);
 
 export const fromMemory = (memory: readonly bigint[]): Measured[] => {
   const numbers = memory.map((value) => Number(value) / MEMORY_UNIT);
